@@ -27,6 +27,7 @@ const PROGRAMS = [
   "dig",
   "openssl",
   "mkfs.ext4",
+  "btrfs",
   "bzip2",
   "xz",
   "systemd-analyze",

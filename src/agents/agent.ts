@@ -22,7 +22,13 @@ import { Checker } from "./checks/checker.ts";
 import { FetchQueue } from "./fetcher/fetch-queue.ts";
 import type { ContainerFiles } from "./files/container-files.ts";
 import { LaunchQueue } from "./launch-queue.ts";
-import { FULL_DISK_RETRY_MS, LAUNCH_BATCH_MS, SECRETS_PURGE_MS, TIMER_MS_MAX } from "./limits.ts";
+import {
+  DISK_WATCH_MS_DEFAULT,
+  FULL_DISK_RETRY_MS,
+  LAUNCH_BATCH_MS,
+  SECRETS_PURGE_MS,
+  TIMER_MS_MAX,
+} from "./limits.ts";
 import { MasterLink } from "./master-link.ts";
 import { recoverNetwork, removeOrphanedNetworks } from "./networks/recovery.ts";
 import { denyMemberEntry } from "./policy/launch-policy.ts";
@@ -30,7 +36,7 @@ import { joinNamespaceGroup, watchNamespaceGroups } from "./policy/namespace-gro
 import { AgentRejected, listRunningWorkloads } from "./running-workloads.ts";
 import type { ContainerControls, ContainerLimits } from "./runtime.ts";
 import { evictOnDiskPressure } from "./sandboxes/disk-eviction.ts";
-import { watchDisks } from "./sandboxes/disk-watch.ts";
+import { DiskWatch } from "./sandboxes/disk-watch.ts";
 import { collectOnLowDisk } from "./sandboxes/low-disk.ts";
 import { findContainer } from "./supervisor/container-calls.ts";
 import { type ClockReading, type Core, createCore, loadRecords } from "./supervisor/core.ts";
@@ -79,7 +85,8 @@ class AgentDriver implements Agent {
   readonly #checker: Checker;
   /** Background jobs in progress. */
   readonly #backgroundJobs = new Set<Promise<void>>();
-  #stopDiskWatch: () => void = () => undefined;
+  readonly #diskWatch: DiskWatch;
+  #stopEviction: () => void = () => undefined;
   #stopLowDiskCollector: () => void = () => undefined;
   #finishBatchWait: () => void = () => undefined;
   #stopNamespaceWatch: (() => void) | undefined;
@@ -89,10 +96,18 @@ class AgentDriver implements Agent {
   constructor(options: AgentOptions) {
     this.#options = options;
     this.#core = createCore(toSupervisorSettings(options), options.random, options.logger);
+    this.#diskWatch = new DiskWatch(this.#core, {
+      ...options,
+      intervalMs: options.settings.diskWatchMs ?? DISK_WATCH_MS_DEFAULT,
+      enforcesSizes: options.settings.diskWatchMs !== undefined,
+      steadyMs: () => this.#readClocks().steadyMs,
+      onInput: (input) => this.#enqueueInput(input),
+    });
     this.#launches = new LaunchQueue({
       ...options,
       joinNamespace: (container) =>
         joinNamespaceGroup(this.#core, options.runtime.namespaceGroups, container),
+      withLayerLimit: (container, spec) => this.#diskWatch.withLayerLimit(container, spec),
       isRunning: () => this.#phase === "running",
       onInput: (input) => this.#enqueueInput(input),
     });
@@ -102,6 +117,7 @@ class AgentDriver implements Agent {
       ...(options.settings.masterBackoffMsMax === undefined
         ? {}
         : { backoffMsMax: options.settings.masterBackoffMsMax }),
+      diskUsage: () => this.#diskWatch.usage(),
       onDialed: (attempt) => this.#enqueueInput({ kind: "dialed", attempt }),
       onFrame: (frame) => this.#onFrame(frame),
       onRejected: (reason) => this.#exitRejected(reason),
@@ -153,7 +169,8 @@ class AgentDriver implements Agent {
     replaceAll(this.#inputs, [...found, ...this.#inputs]);
     await this.#pump();
     this.#options.usageHistory?.start(this.#core);
-    this.#watchDisks();
+    this.#diskWatch.start();
+    this.#evictOnDiskPressure();
     this.#collectOnLowDisk();
     const groups = this.#options.runtime.namespaceGroups;
     this.#stopNamespaceWatch = groups && watchNamespaceGroups(this.#core, groups, this.#options);
@@ -162,17 +179,13 @@ class AgentDriver implements Agent {
     this.#runInBackground("kill orphans", this.#killOrphans());
   }
 
-  #watchDisks(): void {
+  #evictOnDiskPressure(): void {
     const intervalMs = this.#options.settings.diskWatchMs;
     if (intervalMs === undefined) return;
-    const onExceeded = (id: ContainerId) => this.#enqueueInput({ kind: "disk-exceeded", id });
     const onEvicted = (id: ContainerId, reason: string) =>
       this.#enqueueInput({ kind: "disk-exceeded", id, reason });
-    const options = { diskStatus: () => null, ...this.#options, intervalMs, onExceeded, onEvicted };
-    const stops = [watchDisks(this.#core, options), evictOnDiskPressure(this.#core, options)];
-    this.#stopDiskWatch = () => {
-      for (const stop of stops) stop();
-    };
+    const options = { diskStatus: () => null, ...this.#options, intervalMs, onEvicted };
+    this.#stopEviction = evictOnDiskPressure(this.#core, options);
   }
 
   #collectOnLowDisk(): void {
@@ -427,7 +440,8 @@ class AgentDriver implements Agent {
     this.#stopNamespaceWatch?.();
     this.#timer?.cancel();
     this.#purgeTimer?.cancel();
-    this.#stopDiskWatch();
+    this.#diskWatch.stop();
+    this.#stopEviction();
     this.#stopLowDiskCollector();
     this.#options.logs?.stop();
     this.#options.images?.stop();

@@ -23,6 +23,8 @@ export interface LaunchQueueOptions {
   /** Once the agent has stopped, queued launches are not started. */
   readonly isRunning: () => boolean;
   readonly onInput: (input: Input) => void;
+  /** Returns the spec with the limit of its writable layer. @throws Error if there is no room for a new layer */
+  readonly withLayerLimit?: (container: ContainerRecord, spec: ContainerSpec) => ContainerSpec;
 }
 
 /** A launch that has released its slot while it waits for an external service, such as a registry. */
@@ -100,7 +102,8 @@ export class LaunchQueue {
         await this.#options.runtime.preparePod?.(spec);
         return { kind: "started", id, pid: 0 };
       }
-      const specWithToken = await this.#withToken(container, spec);
+      const limited = this.#options.withLayerLimit?.(container, spec) ?? spec;
+      const specWithToken = await this.#withToken(container, limited);
       const { pid } = await this.#options.runtime.launch(specWithToken, (work) =>
         this.#withoutSlot(launch, work),
       );

@@ -37,6 +37,22 @@ export const SANDBOX_RETENTION_MS = 604_800_000;
 export const SANDBOXES_RETAINED_MAX = 10_000;
 /** Interval between checks of the free disk space against `--gc-disk-headroom`. */
 export const LOW_DISK_CHECK_MS = 10_000;
+/** Interval between measurements for the namespaces' limits, on an agent that does not enforce sizes. */
+export const DISK_WATCH_MS_DEFAULT = 15_000;
+/** While a volume or namespace is over its limit, it is measured again after this time at the earliest. */
+export const DISK_RECHECK_MS_MIN = 1_000;
+/** The pause before that is this multiple of the time that the last measurement took. */
+export const DISK_RECHECK_PAUSE_FACTOR = 5;
+/** Over a limit, a task may write this much, so that it can start and delete data. */
+export const DISK_GROWTH_BYTES_MIN = 1024 * 1024;
+/** The status of a failed task names a volume that holds this fraction of its size. */
+export const VOLUME_FULL_FRACTION = 0.95;
+/** A namespace's limit `logs` leaves each stream of a running task at least this much. */
+export const LOG_CAP_BYTES_MIN = 64 * 1024;
+/** Over that limit, a sandbox is still retained this long, so that clients can read the task's last output. */
+export const LOG_LIMIT_SANDBOX_AGE_MS_MIN = 10_000;
+/** Under disk pressure, the agent waits this long for a namespace's measurements before it compares the others. */
+export const EVICTION_MEASURE_MS_MAX = 3_000;
 /** Interval between checks of whether a container is filling the disk. */
 export const EVICTION_CHECK_MS = 1_000;
 /** On a disk that is low, a container is evicted if it would use up the rest within this time. */

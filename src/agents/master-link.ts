@@ -1,7 +1,12 @@
 // The agent's connection to the leading master: finds the leader, registers, detects timeouts and reconnects with
 // backoff. Only the latest connection is used; frames from older ones are ignored.
 
-import type { FromAgent, RegisterAgent, StatusReport } from "../contract/agent-protocol.ts";
+import type {
+  FromAgent,
+  NamespaceDiskUsage,
+  RegisterAgent,
+  StatusReport,
+} from "../contract/agent-protocol.ts";
 import { STATUSES_FRAME_BYTES_MAX } from "../contract/agent-protocol.ts";
 import type { InventoryItem, InventoryRequestFrame } from "../contract/inventory.ts";
 import type { DiskStatus } from "../contract/metrics/disk-pressure.ts";
@@ -40,6 +45,8 @@ export interface MasterLinkOptions {
   readonly isDnsBlocked?: (() => boolean) | undefined;
   /** Reported with every pong. */
   readonly diskStatus?: () => DiskStatus | null;
+  /** Reported with every pong. */
+  readonly diskUsage?: () => readonly NamespaceDiskUsage[];
   /**
    * Called for every new connection. Call `register` with this attempt once all frames from older connections are
    * handled.
@@ -215,7 +222,13 @@ export class MasterLink {
     if (frame.kind === "ping") {
       const disk = this.#options.diskStatus?.()?.pressure ?? "none";
       const dns = this.#options.isDnsBlocked?.() === true ? ({ isDnsBlocked: true } as const) : {};
-      this.#write({ kind: "pong", ...(disk === "none" ? {} : { disk }), ...dns });
+      const diskUsage = this.#options.diskUsage?.() ?? [];
+      this.#write({
+        kind: "pong",
+        ...(disk === "none" ? {} : { disk }),
+        ...dns,
+        ...(diskUsage.length > 0 && { diskUsage }),
+      });
       return;
     }
     if (frame.kind === "redirect") {

@@ -35,6 +35,8 @@ export interface Sandboxes {
   remove(relativePath: string): Promise<void>;
   /** Returns the fraction of the sandboxes' disk that is available. */
   freeFraction?(): Promise<number>;
+  /** In bytes, with nested sandboxes. */
+  usage?(relativePath: string): Promise<number>;
 }
 
 /** Indexes and rotates the containers' `stdout` and `stderr`. Failures do not affect the container. */
@@ -44,6 +46,10 @@ export interface ContainerLogs {
   recovered(spec: ContainerSpec): void;
   /** Stops after a last rotation. The output stays readable. */
   exited(id: ContainerId): void;
+  /** The bytes that each stream of a running container retains. */
+  retainedBytes?(id: ContainerId): readonly number[];
+  /** Rotates each stream at this size at the latest, whatever the container's options say. */
+  cap?(id: ContainerId, bytes: number): void;
   /** Removes the indexes of a sandbox and of the sandboxes in it. @param sandbox absolute */
   remove(sandbox: string): Promise<void>;
   stop(): void;
@@ -52,8 +58,11 @@ export interface ContainerLogs {
 /** The directories of persistent volumes. Both operations are idempotent, and durable when they resolve. */
 export interface Volumes {
   absolute(path: string): string;
-  /** Keeps existing contents. Rejects with a message for the framework (disk full, disk not mounted). */
-  create(location: VolumeLocation): Promise<void>;
+  /**
+   * Keeps existing contents. Rejects with a message for the framework (disk full, disk not mounted).
+   * @param limitMb the size to which the file system holds the volume, if it can
+   */
+  create(location: VolumeLocation, limitMb?: number): Promise<void>;
   /** Removes the volume and all its contents. Never touches anything outside it, whatever a task left inside. */
   remove(location: VolumeLocation): Promise<void>;
   /** In bytes. */

@@ -96,7 +96,7 @@ export interface Runtime {
    * Returns the bytes used by a running container's sandbox and writable layer, excluding volumes. Absent if the
    * runtime does not support it.
    */
-  diskUsage?(spec: ContainerSpec): Promise<number>;
+  diskUsage?(spec: ContainerSpec, part?: "layer"): Promise<number>;
   /** Removes an exited container's snapshot, cgroup and state, but not its sandbox. Idempotent. */
   remove(id: ContainerId): Promise<void>;
   /**
@@ -209,6 +209,8 @@ export interface ContainerSpec {
   readonly stop?: StopOptions;
   /** Run on this writable layer, which outlives the container. */
   readonly layer?: LayerSpec;
+  /** The size to which the file system holds the writable layer if it can, or 0 for none. Set at launch, like `joined`. */
+  readonly layerLimitMb?: number;
   /** The persistent volumes to mount. */
   readonly volumes?: readonly VolumeMount[];
   /** Defaults to the host network. */

@@ -70,10 +70,22 @@ export type FromAgent =
   | ImageReport
   | InventoryFrame
   /** `disk` is the pressure on the work directory's disk. Omitted if there is none, and by older agents. */
-  | { readonly kind: "pong"; readonly disk?: "low" | "full"; readonly isDnsBlocked?: true }
+  | {
+      readonly kind: "pong";
+      readonly disk?: "low" | "full";
+      readonly isDnsBlocked?: true;
+      readonly diskUsage?: readonly NamespaceDiskUsage[];
+    }
   | UsageReport
   /** The agent is shutting down permanently (SIGUSR1) and has killed its tasks. */
   | { readonly kind: "unregister" };
+
+/** In MB: what counts toward a namespace's limits `disk` and `logs` on one agent. */
+export interface NamespaceDiskUsage {
+  readonly namespace: string;
+  readonly disk: number;
+  readonly logs: number;
+}
 
 export interface StatusReport {
   readonly frameworkId: string;

@@ -13,5 +13,11 @@ export interface AgentVolume {
   /** `DiskInfo.source`; null for the agent's work directory. */
   readonly source: { readonly type: string; readonly root: string } | null;
   /** Set for a named volume. Once it is `initialized`, missing data is an error and is never replaced. */
-  readonly named?: { readonly owner: string; readonly name: string; readonly initialized: boolean };
+  readonly named?: {
+    readonly owner: string;
+    readonly name: string;
+    readonly initialized: boolean;
+    /** The size to which the agent holds the volume. Absent if the volume has no size of its own. */
+    readonly limitMb?: number;
+  };
 }

@@ -16,7 +16,7 @@ export interface VolumeRequest {
   /** Absolute in an image, or relative to the sandbox. */
   readonly containerPath: string;
   readonly readOnly?: boolean;
-  /** The disk space to reserve if the volume is new. It is accounted for, but not enforced. Default: 128. */
+  /** The size of the volume if it is new. Without one, it reserves 128 MB and may grow beyond that. */
   readonly sizeMb?: number;
   /** Do not fill a new volume from the image. */
   readonly noCopy?: boolean;
@@ -30,6 +30,8 @@ export interface VolumeInfo {
   /** The namespace whose tasks mount the volume, whichever principal launches them. */
   readonly namespace?: string;
   readonly sizeMb: number;
+  /** The volume is held to its size. Otherwise `sizeMb` is only reserved. */
+  readonly isLimited?: true;
   readonly agentId: string;
   readonly hostname: string;
   /** The data directory, relative to the agent's work directory. */

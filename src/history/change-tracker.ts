@@ -123,6 +123,7 @@ const PART_BY_EVENT: { readonly [Kind in Event["kind"]]: StatePart | null } = {
   VolumeMounted: "volumes",
   VolumeInitialized: "volumes",
   VolumeAdopted: "volumes",
+  VolumeResized: "volumes",
   VolumeRemoved: "volumes",
   ImageAdded: "images",
   ImageTagged: "images",

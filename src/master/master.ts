@@ -322,6 +322,7 @@ class MasterLoop implements Master {
       cycleTimes: this.cycleTimes,
       acceptsProposals: () => this.node.acceptsProposals(),
       commonFormat: () => this.node.status().commonFormat,
+      members: () => this.members(),
       propose: (payload) => this.node.propose(payload),
       onProposed: () => {
         if (this.replica.isCheckpointDue()) this.checkpoints.onDue(false);

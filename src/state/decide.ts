@@ -58,7 +58,7 @@ import { decideSetCondition } from "./health/conditions.ts";
 import { decideImages } from "./images/decide.ts";
 import { OFFERS_BYTES_MAX, OFFERS_PER_CYCLE_MAX } from "./limits.ts";
 import type { ClusterState, Offer } from "./model.ts";
-import { decideCreateVolume, decideRemoveVolume } from "./named-volumes/decide.ts";
+import { decideCreateVolume, decideRemoveVolume, decideResizeVolume } from "./named-volumes/decide.ts";
 import { decideNamespace } from "./namespaces/decide.ts";
 import { decideNetwork } from "./network/decide.ts";
 import { withNetworkReport } from "./network/subnets.ts";
@@ -99,6 +99,7 @@ type OperatorCommand = Extract<
       | "stop-maintenance"
       | "operate"
       | "create-volume"
+      | "resize-volume"
       | "remove-volume"
       | "update-weights"
       | "update-quotas"
@@ -249,6 +250,8 @@ function decideForOperator(state: ClusterState, command: OperatorCommand, contex
       return decideStopMaintenance(state, command.machines);
     case "operate":
       return decideOperate(state, command, context);
+    case "resize-volume":
+      return decideResizeVolume(state, command, context);
     case "create-volume":
       return decideCreateVolume(state, command, context);
     case "remove-volume":

@@ -464,7 +464,13 @@ export interface AgentVolume {
   /** The disk source; null for the agent's root disk. */
   readonly source: { readonly type: string; readonly root: string } | null;
   /** Set if this is a named volume. `initialized`: a task has run with it. Since format 8. */
-  readonly named?: { readonly owner: string; readonly name: string; readonly initialized: boolean };
+  readonly named?: {
+    readonly owner: string;
+    readonly name: string;
+    readonly initialized: boolean;
+    /** The size of a volume with `isLimited`. */
+    readonly limitMb?: number;
+  };
 }
 
 export interface Agent {

@@ -8,6 +8,7 @@ import { DEFAULT_PATH, findProgram } from "../../src/agents/runtimes/programs.ts
 
 /** A program's name, or the absolute path of a file, and the Debian package that provides it. */
 const PACKAGES = {
+  btrfs: "btrfs-progs",
   buildah: "buildah",
   busybox: "busybox-static",
   bzip2: "bzip2",

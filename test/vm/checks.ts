@@ -4,6 +4,7 @@ import type { Guest } from "./guest.ts";
 import * as kubernetes from "./kubernetes.ts";
 import * as lifecycle from "./lifecycle.ts";
 import { checkVirtualAddress } from "./network.ts";
+import * as quotas from "./quotas.ts";
 import * as resources from "./resources.ts";
 
 /** A check may return a measurement, which is printed. */
@@ -58,6 +59,13 @@ const LIFECYCLE: Checks = {
   "purging the package keeps the data": lifecycle.checkRemoval,
 };
 
+const QUOTAS: Checks = {
+  ...FIRST_BOOT,
+  "the agent gets file systems with project quotas": quotas.mountFileSystems,
+  "ext4 holds a volume to its size, also after a resize": quotas.checkVolume,
+  "XFS holds a writable layer to the task's disk": quotas.checkLayer,
+};
+
 const KUBERNETES: Checks = {
   ...FIRST_BOOT,
   "a registry serves the pods' images": kubernetes.startRegistry,
@@ -72,6 +80,7 @@ const KUBERNETES: Checks = {
 export const PARTS = {
   services: SERVICES,
   resources: RESOURCES,
+  quotas: QUOTAS,
   lifecycle: LIFECYCLE,
   kubernetes: KUBERNETES,
 } as const;

@@ -17,7 +17,7 @@ export const FILES_DIR = "/media/files";
 export const KUBERNETES_LABEL = "kubernetes";
 
 const PACKAGES = [
-  ...["linux-image-cloud-amd64", "systemd", "systemd-sysv", "udev", "dbus", "kmod", "e2fsprogs"],
+  ...["linux-image-cloud-amd64", "systemd", "systemd-sysv", "udev", "dbus", "kmod", "e2fsprogs", "xfsprogs"],
   ...["cloud-init", "qemu-guest-agent", "ca-certificates", "curl", "procps", "zstd"],
   // The dynamically linked busybox is Debian's default.
   ...[

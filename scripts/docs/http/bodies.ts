@@ -140,6 +140,7 @@ export interface Bodies {
   VirtualAddressList: { addresses: VirtualAddressInfo[] };
   NamedVolume: VolumeInfo;
   NamedVolumeList: VolumeListing;
+  NamedVolumeSize: { size: number | string };
   NamedVolumeRequest: { name: string; size?: number | string; agent?: string };
   CertificateList: { certificates: ((KnownCertificate | RevokedCertificate) & { agentId: string | null })[] };
   RevocationRequest: { certificate: string };

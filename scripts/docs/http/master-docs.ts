@@ -297,6 +297,12 @@ export const VOLUME_DOCS: RouteDocs = {
     body: typed("NamedVolumeRequest"),
     responses: { 409: ["The volume exists with another size or agent, or the agent has no room.", TEXT] },
   }),
+  "PUT /tepui/v1/volumes": ok("Resize a named volume", typed("NamedVolume"), {
+    query: { name: [STRING, "`NAME` or `SCOPE/NAME`."], owner: VOLUME_OWNER },
+    required: ["name"],
+    body: typed("NamedVolumeSize"),
+    responses: { 404: ["No such volume.", TEXT], 409: ["The agent or the quota has no room.", TEXT] },
+  }),
   "DELETE /tepui/v1/volumes": ok("Delete a named volume and its data", undefined, {
     query: { name: [STRING, "`NAME` or `SCOPE/NAME`."], owner: VOLUME_OWNER },
     required: ["name"],

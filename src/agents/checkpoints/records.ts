@@ -43,6 +43,8 @@ export interface AgentRecord {
 }
 
 export interface TaskRecord {
+  /** Why the agent has told the executor to kill the task for its disk usage. */
+  eviction?: string;
   readonly frameworkId: string;
   readonly taskId: string;
   /** Null for a task that was rejected before it got a container. */
@@ -141,8 +143,10 @@ export interface ContainerRecord {
   gpus?: readonly string[];
   /** Paths of the persistent volumes that the container uses, if any. */
   volumes?: readonly string[];
-  /** Why the agent stops the container for its disk usage, if the disk is nearly full. */
+  /** Why the agent stops the container for its disk usage, unless it has exceeded its own allocation. */
   eviction?: string;
+  /** The namespace that the container had at its launch. */
+  namespace?: string;
   /** URIs that remain to be fetched. Removed when the fetch completes. */
   uris?: readonly CommandInfoURI[];
   /** The container's own networks and addresses. Absent on the host network. */
@@ -184,6 +188,7 @@ export interface SandboxRecord {
   readonly path: string;
   /** When the container terminated, on the steady clock. */
   readonly endedMs: number;
+  readonly namespace?: string;
 }
 
 /** Identifies one volume among all that have had the same role and id on this agent. */
@@ -211,6 +216,8 @@ export interface VolumeRecord {
   next: VolumeIdentity | null;
   /** As in the master's latest list. */
   named?: NonNullable<AgentVolume["named"]>;
+  /** The size to which the volume is held. Absent if it has none of its own, or was created by an older release. */
+  limitMb?: number;
 }
 
 /** The agent registration under which the cluster knows the volumes. */

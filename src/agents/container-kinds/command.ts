@@ -7,7 +7,8 @@ import { describeWaitStatus } from "../../kernel/wait-status.ts";
 import { type ContainerRecord, isTerminal, type TaskRecord } from "../checkpoints/records.ts";
 import { resumeChecks, startChecks } from "../checks/checks.ts";
 import type { ContainerExit } from "../runtime.ts";
-import { allocatedDiskMb } from "../sandboxes/disk-watch.ts";
+import { allocatedDiskMb } from "../sandboxes/disk-consumers.ts";
+import { volumeMessage } from "../sandboxes/disk-rules.ts";
 import { type Core, setSteadyDeadline, tasksIn } from "../supervisor/core.ts";
 import { dropTask } from "../supervisor/drop-task.ts";
 import { resizeExecutor } from "../supervisor/resizing.ts";
@@ -77,7 +78,18 @@ function exitStatus(core: Core, container: ContainerRecord, task: TaskRecord, ex
   if (container.ending?.cause === "disk-limit") {
     return agentStatus(core, task, outOfDisk(allocatedDiskMb(core, container), container.eviction));
   }
-  return commandStatus(core, task, container, exitStatusFields(container, exit.waitStatus));
+  const fields = exitStatusFields(container, exit.waitStatus);
+  return commandStatus(core, task, container, withFullVolume(core, container, fields));
+}
+
+/** If the file system enforces a volume's size, the task sees only a failed write. */
+function withFullVolume(core: Core, { volumes = [] }: ContainerRecord, fields: StatusFields): StatusFields {
+  const full = volumes
+    .flatMap((path) => core.volumes.get(path) ?? [])
+    .find((each) => core.fullVolumes.has(each));
+  return full === undefined || fields.state !== "TASK_FAILED"
+    ? fields
+    : { ...fields, message: `${fields.message}. ${volumeMessage(full, "has reached")}` };
 }
 
 /** A requested kill takes precedence over the exit code (MESOS-7975). */

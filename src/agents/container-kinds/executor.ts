@@ -3,7 +3,7 @@
 import type { TaskStatusReason } from "../../contract/types.ts";
 import { type ContainerRecord, isTerminal, type TaskRecord } from "../checkpoints/records.ts";
 import type { ContainerExit } from "../runtime.ts";
-import { allocatedDiskMb } from "../sandboxes/disk-watch.ts";
+import { allocatedDiskMb } from "../sandboxes/disk-consumers.ts";
 import { type Core, emitEffect, tasksIn } from "../supervisor/core.ts";
 import { dropTask } from "../supervisor/drop-task.ts";
 import { currentSpec } from "../supervisor/gpus.ts";

@@ -60,6 +60,7 @@ export class TaskLog {
   /** The streams whose rotation failed, with the size at which it is tried again. */
   #retryAt: Partial<LogOffsets> = {};
   #isClosed = false;
+  #capBytes = Number.POSITIVE_INFINITY;
 
   constructor(options: TaskLogOptions, index: IndexSnapshot) {
     this.#options = options;
@@ -73,6 +74,22 @@ export class TaskLog {
   /** Whether a rotation is pending or in progress. */
   get isRotating(): boolean {
     return this.#rotationTimer !== null;
+  }
+
+  get retainedBytes(): readonly number[] {
+    return LOG_STREAMS.map((stream) => this.#last[stream] - this.start[stream]);
+  }
+
+  /** Limits each stream, unless the container's own limit is lower. */
+  cap(bytes: number): void {
+    this.#capBytes = bytes;
+    this.#scheduleRotation();
+  }
+
+  get #rotation(): LogRotation {
+    const { rotation } = this.#options;
+    const ownBytes = rotation.maxBytes * rotation.maxFiles || Number.POSITIVE_INFINITY;
+    return ownBytes <= this.#capBytes ? rotation : { maxBytes: this.#capBytes, maxFiles: 1 };
   }
 
   /** @returns a function that ends the hold after LOG_HOLD_MS, within which a polling client sends its next request */
@@ -166,7 +183,7 @@ export class TaskLog {
   }
 
   #exceedsLimit(stream: LogStream): boolean {
-    const { maxBytes, maxFiles } = this.#options.rotation;
+    const { maxBytes, maxFiles } = this.#rotation;
     const size = this.#last[stream];
     return (
       maxBytes > 0 && size - this.start[stream] > maxBytes * maxFiles && size >= (this.#retryAt[stream] ?? 0)
@@ -207,7 +224,7 @@ export class TaskLog {
 
   /** Retains all files but one, as rotation by renaming does; or half of a single file. */
   #newStart(stream: LogStream, fd: number): number {
-    const { maxBytes, maxFiles } = this.#options.rotation;
+    const { maxBytes, maxFiles } = this.#rotation;
     const size = Math.min(fstatSync(fd).size, this.#last[stream]);
     const wanted = size - Math.ceil(maxBytes * Math.max(maxFiles - 1, 0.5));
     const held = this.#activeHolds().reduce(

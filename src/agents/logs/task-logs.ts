@@ -70,6 +70,18 @@ export class TaskLogs implements ContainerLogs {
     this.#closeWhenRotated(sandbox);
   }
 
+  retainedBytes(id: ContainerId): readonly number[] {
+    return this.#logOf(id)?.retainedBytes ?? [];
+  }
+
+  cap(id: ContainerId, bytes: number): void {
+    this.#logOf(id)?.cap(bytes);
+  }
+
+  #logOf(id: ContainerId): TaskLog | undefined {
+    return this.#logs.get(this.#sandboxes.get(id) ?? "");
+  }
+
   async remove(sandbox: string): Promise<void> {
     const realPath = this.#realPath(sandbox);
     this.#close(realPath);

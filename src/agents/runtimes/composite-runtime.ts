@@ -58,7 +58,7 @@ export function createCompositeRuntime(images: Runtime, plain: Runtime): Runtime
     controls: (id) => images.controls?.(id),
     imageOf: async (id) => (owners.get(id) === images ? await images.imageOf?.(id) : undefined),
     signal: (id, signal) => onAll(candidatesFor(id), (runtime) => runtime.signal(id, signal)),
-    diskUsage: async (spec) => (await runtimeFor(spec).diskUsage?.(spec)) ?? 0,
+    diskUsage: async (spec, part) => (await runtimeFor(spec).diskUsage?.(spec, part)) ?? 0,
     remove: async (id) => {
       const candidates = candidatesFor(id);
       owners.delete(id);

@@ -2,16 +2,26 @@
 import { DISK_FULL_BYTES } from "../../contract/limits.ts";
 import type { DiskStatus } from "../../contract/metrics/disk-pressure.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
+import { groupBy } from "../../kernel/lists.ts";
+import type { Clock, Logger } from "../../kernel/ports.ts";
 import type { ContainerRecord } from "../checkpoints/records.ts";
-import { EVICTION_CHECK_MS, EVICTION_HORIZON_MS } from "../limits.ts";
-import type { Volumes } from "../ports.ts";
-import type { Core } from "../supervisor/core.ts";
+import { EVICTION_CHECK_MS, EVICTION_HORIZON_MS, EVICTION_MEASURE_MS_MAX } from "../limits.ts";
+import { type Core, tasksIn } from "../supervisor/core.ts";
 import { tasksWithin } from "../views/agent-state.ts";
-import { allocatedDiskMb, type DiskWatchOptions, MEBIBYTE } from "./disk-watch.ts";
+import {
+  allocatedDiskMb,
+  type DiskPorts,
+  MEBIBYTE,
+  namespaceOfContainer,
+  runningContainers,
+} from "./disk-consumers.ts";
 
-export interface EvictionOptions extends Omit<DiskWatchOptions, "onExceeded"> {
+export interface EvictionOptions extends DiskPorts {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** How often a full disk is measured although nothing grows. */
+  readonly intervalMs: number;
   readonly diskStatus: () => DiskStatus | null;
-  readonly volumes: Pick<Volumes, "usage">;
   readonly onEvicted: (id: ContainerId, reason: string) => void;
 }
 
@@ -29,6 +39,7 @@ export function evictOnDiskPressure(core: Core, options: EvictionOptions): () =>
   const { clock, diskStatus, logger } = options;
   let before: { readonly freeBytes: number; readonly atMs: number } | undefined;
   let measured = new Map<ContainerId, Excess>();
+  const measureAll = createMeasurer(core, options);
   let nextFullCheckMs = 0;
   let isStopped = false;
 
@@ -49,9 +60,10 @@ export function evictOnDiskPressure(core: Core, options: EvictionOptions): () =>
     before = { freeBytes: disk.freeBytes, atMs };
     if (!mustMeasure) return;
     nextFullCheckMs = atMs + options.intervalMs;
-    const earlier = measured;
-    measured = await measureAll(core, options);
-    for (const [id, { total }] of isStopped ? [] : offenders(earlier, measured, disk).slice(0, 1)) {
+    const latest = await measureAll();
+    const worst = offenders(measured, latest, disk).slice(0, 1);
+    measured = new Map([...measured, ...latest].filter(([id]) => core.containers.has(id)));
+    for (const [id, { total }] of isStopped ? [] : worst) {
       logger.warn("stopping the container that fills the disk", {
         id,
         excessBytes: total,
@@ -90,15 +102,32 @@ function offenders(
   return [...now].filter(offends).sort(([, a], [, b]) => b.total - a.total);
 }
 
-async function measureAll(core: Core, options: EvictionOptions): Promise<Map<ContainerId, Excess>> {
-  const all = new Map<ContainerId, Excess>();
-  for (const container of [...core.containers.values()]) {
-    if (container.phase !== "running" || container.ending !== null || container.spec.inside !== undefined)
-      continue;
-    const excess = await measure(core, container, options).catch(() => undefined);
-    if (excess !== undefined) all.set(container.containerId, excess);
+/** Measures the namespaces concurrently. The results of one that takes too long go into a later call. */
+function createMeasurer(core: Core, options: EvictionOptions): () => Promise<Map<ContainerId, Excess>> {
+  const busy = new Set<string>();
+  let results = new Map<ContainerId, Excess>();
+  async function measureNamespace([namespace, containers]: readonly [string, readonly ContainerRecord[]]) {
+    if (busy.has(namespace)) return;
+    busy.add(namespace);
+    for (const container of containers) {
+      const excess = await measure(core, container, options).catch(() => undefined);
+      if (excess !== undefined) results.set(container.containerId, excess);
+    }
+    busy.delete(namespace);
   }
-  return all;
+  return async () => {
+    const groups = groupBy(runningContainers(core), (each) => namespaceOfContainer(core, each));
+    await new Promise<void>((resolve) => {
+      const timeout = options.clock.after(EVICTION_MEASURE_MS_MAX, resolve);
+      void Promise.all([...groups].map(measureNamespace)).then(() => {
+        timeout.cancel();
+        resolve();
+      });
+    });
+    const finished = results;
+    results = new Map();
+    return finished;
+  };
 }
 
 async function measure(core: Core, container: ContainerRecord, options: EvictionOptions): Promise<Excess> {
@@ -106,7 +135,11 @@ async function measure(core: Core, container: ContainerRecord, options: Eviction
   const own =
     ((await runtime.diskUsage?.(container.spec)) ?? 0) - allocatedDiskMb(core, container) * MEBIBYTE;
   let inVolumes = -persistentMb(core, container) * MEBIBYTE;
-  for (const path of container.volumes ?? []) inVolumes += (await volumes.usage?.(path)) ?? 0;
+  const ofTasks = tasksIn(core, container.containerId).flatMap((task) => task.volumes ?? []);
+  for (const path of new Set([...(container.volumes ?? []), ...ofTasks])) {
+    const namedMb = core.volumes.get(path)?.named?.limitMb ?? 0;
+    inVolumes += ((await volumes.usage?.(path)) ?? 0) - namedMb * MEBIBYTE;
+  }
   return { own, total: Math.max(0, own) + Math.max(0, inVolumes), atMs: clock.monotonicMs() };
 }
 

@@ -1,75 +1,199 @@
-// Periodically measures the disk usage of running containers and reports those that exceed their allocation. Containers
-// are measured one at a time, to keep the load on the agent low.
-import { parseExecutorLabels } from "../../contract/executor-labels.ts";
-import type { Resource } from "../../contract/types.ts";
-import type { ContainerId } from "../../kernel/ids.ts";
-import type { Clock, Logger } from "../../kernel/ports.ts";
-import { type ContainerRecord, isTerminal, kindOf } from "../checkpoints/records.ts";
-import type { Runtime } from "../runtime.ts";
+// Periodically measures disk usage, and enforces the sizes of containers and volumes and the namespaces' limits `disk`
+// and `logs`. Each namespace has its own rounds and measures one directory at a time, so a huge tree delays only its owner.
+import { namespaceNameOf } from "../../access/namespaces.ts";
+import type { NamespaceDiskUsage } from "../../contract/agent-protocol.ts";
+import { errorMessage } from "../../kernel/errors.ts";
+import type { Clock, Logger, Timer } from "../../kernel/ports.ts";
+import { type ContainerRecord, kindOf, taskKey } from "../checkpoints/records.ts";
+import type { Layer } from "../files/container-files.ts";
+import { DISK_RECHECK_MS_MIN, DISK_RECHECK_PAUSE_FACTOR } from "../limits.ts";
+import type { ContainerSpec } from "../runtime.ts";
 import type { Core } from "../supervisor/core.ts";
-import { tasksWithin } from "../views/agent-state.ts";
+import type { Input } from "../supervisor/effects.ts";
+import {
+  allocatedDiskMb,
+  type DiskPorts,
+  listConsumers,
+  MEBIBYTE,
+  namespaceOfContainer,
+  namespaceOfVolume,
+  runningContainers,
+} from "./disk-consumers.ts";
+import { isFull, judge, type Measured, namespaceDiskMessage, type Verdict } from "./disk-rules.ts";
+import { LogLimit, type LogLimitOptions } from "./log-limit.ts";
 
-export const MEBIBYTE = 1024 * 1024;
-
-export interface DiskWatchOptions {
-  readonly runtime: Runtime;
+export interface DiskWatchOptions extends DiskPorts, Pick<LogLimitOptions, "sandboxes" | "steadyMs"> {
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Pause between two rounds. */
   readonly intervalMs: number;
-  readonly onExceeded: (id: ContainerId) => void;
+  /** Whether containers and volumes are held to their sizes. The limits of namespaces always apply. */
+  readonly enforcesSizes: boolean;
+  readonly onInput: (input: Input) => void;
 }
 
-/** @returns a function that stops the watch */
-export function watchDisks(core: Core, options: DiskWatchOptions): () => void {
-  let isStopped = false;
-  const round = async () => {
-    for (const container of [...core.containers.values()]) {
-      if (isStopped) return;
-      if (await isExceeded(core, container, options)) options.onExceeded(container.containerId);
-    }
-    next();
-  };
-  const next = () => {
-    if (!isStopped) timer = options.clock.after(options.intervalMs, () => void round());
-  };
-  let timer = options.clock.after(options.intervalMs, () => void round());
-  return () => {
-    isStopped = true;
-    timer.cancel();
-  };
+interface Watched {
+  isBusy: boolean;
+  /** See `Measured`. Undefined until the first round of an agent process, when the earlier usage is unknown. */
+  floors: ReadonlyMap<string, number> | undefined;
+  diskBytes?: number | undefined;
+  logBytes?: number | undefined;
+  recheck?: Timer;
 }
 
-async function isExceeded(core: Core, container: ContainerRecord, options: DiskWatchOptions) {
-  const megabytes = allocatedDiskMb(core, container);
-  const { runtime, logger } = options;
-  if (container.phase !== "running" || container.ending !== null || megabytes === 0) return false;
-  try {
-    const bytes = (await runtime.diskUsage?.(container.spec)) ?? 0;
-    if (bytes <= megabytes * MEBIBYTE) return false;
-    logger.warn("disk limit exceeded", { id: container.containerId, bytes, megabytes });
-    return true;
-  } catch (error) {
-    logger.warn("failed to measure disk usage", { id: container.containerId, error });
-    return false;
+const UNKNOWN = Number.POSITIVE_INFINITY;
+
+export class DiskWatch {
+  readonly #core: Core;
+  readonly #options: DiskWatchOptions;
+  readonly #logLimit: LogLimit;
+  /** By namespace. The empty name stands for everything outside namespaces. */
+  readonly #watched = new Map<string, Watched>();
+  #timer: Timer | undefined;
+  #isStopped = false;
+
+  constructor(core: Core, options: DiskWatchOptions) {
+    this.#core = core;
+    this.#options = options;
+    this.#logLimit = new LogLimit(core, {
+      ...options,
+      onSandboxRemoved: (path) => options.onInput({ kind: "sandbox-removed", path }),
+      onError: (error) => this.#warn(error),
+    });
   }
-}
 
-/**
- * Returns the disk allocated to a container's sandbox, in megabytes, or 0 if none is. Tasks in a pod share the pod's
- * total, because their sandboxes are inside the pod's.
- */
-export function allocatedDiskMb(core: Core, container: ContainerRecord): number {
-  const pod = kindOf(container) === "member" ? container.parent : undefined;
-  const { containerId, executor } = (pod === undefined ? undefined : core.containers.get(pod)) ?? container;
-  const tasks = tasksWithin(core, containerId).filter(({ state }) => !isTerminal(state));
-  // An executor that manages its own cgroups, such as a Kubernetes node, also enforces the limits of its tasks.
-  if (parseExecutorLabels(executor).delegatesCgroup) return 0;
-  const resources = [...(executor?.resources ?? []), ...tasks.flatMap(({ info }) => info.resources ?? [])];
-  return resources.filter(isSandboxDisk).reduce((sum, { scalar }) => sum + (scalar?.value ?? 0), 0);
-}
+  start(): void {
+    for (const name of this.#namespaces([])) this.#watched.set(name, { isBusy: false, floors: undefined });
+    this.#schedule();
+  }
 
-/** Persistent volumes and dedicated disks do not count toward the sandbox. */
-function isSandboxDisk({ name, disk }: Resource): boolean {
-  return name === "disk" && disk?.persistence === undefined && disk?.source === undefined;
+  stop(): void {
+    this.#isStopped = true;
+    this.#timer?.cancel();
+    for (const { recheck } of this.#watched.values()) recheck?.cancel();
+  }
+
+  /** Omits what is not measured, because the namespace has no such limit. */
+  usage(): readonly NamespaceDiskUsage[] {
+    const toMb = (bytes: number) => Math.ceil(bytes / MEBIBYTE);
+    return [...this.#watched].flatMap(([namespace, { diskBytes, logBytes }]) =>
+      diskBytes || logBytes ? { namespace, disk: toMb(diskBytes ?? 0), logs: toMb(logBytes ?? 0) } : [],
+    );
+  }
+
+  /** @throws Error for a layer that would outlive its container, while the namespace is over its limit */
+  withLayerLimit(container: ContainerRecord, spec: ContainerSpec): ContainerSpec {
+    const namespace = namespaceOfContainer(this.#core, container);
+    const totalMb = this.#totalMb(namespace);
+    const isOver =
+      totalMb !== undefined && (this.#watched.get(namespace)?.diskBytes ?? 0) > totalMb * MEBIBYTE;
+    if (isOver && spec.layer !== undefined && spec.layer.mustExist !== true)
+      throw new Error(namespaceDiskMessage(namespace, totalMb));
+    // The allocation of an executor or pod grows with its tasks.
+    const isFixed =
+      this.#options.enforcesSizes && spec.image !== undefined && kindOf(container) === "command";
+    const layerLimitMb = isFixed ? allocatedDiskMb(this.#core, container) : 0;
+    return layerLimitMb === 0 ? spec : { ...spec, layerLimitMb };
+  }
+
+  #schedule(): void {
+    this.#timer = this.#options.clock.after(this.#options.intervalMs, () => {
+      this.#schedule();
+      void this.#startRounds();
+    });
+  }
+
+  async #startRounds(): Promise<void> {
+    const layers = await this.#layers();
+    const names = this.#namespaces(layers);
+    for (const [name, { isBusy }] of this.#watched)
+      if (!isBusy && !names.has(name)) this.#watched.delete(name);
+    for (const name of names) {
+      const watched = this.#watched.get(name) ?? { isBusy: false, floors: new Map() };
+      this.#watched.set(name, watched);
+      if (!watched.isBusy) void this.#round(name, watched, layers);
+    }
+  }
+
+  #namespaces(layers: readonly Layer[]): ReadonlySet<string> {
+    const core = this.#core;
+    return new Set([
+      ...runningContainers(core).map((container) => namespaceOfContainer(core, container)),
+      ...[...core.volumes.values()].map((volume) => namespaceOfVolume(core, volume)),
+      ...[...core.sandboxes.values()].flatMap(({ namespace }) => namespace ?? []),
+      ...layers.map(({ role }) => namespaceNameOf(role)),
+    ]);
+  }
+
+  async #layers(): Promise<readonly Layer[]> {
+    if (![...this.#core.policies.values()].some(({ policy }) => policy.max?.disk !== undefined)) return [];
+    return (
+      (await this.#options.runtime
+        .files?.()
+        ?.list()
+        .catch((error: unknown) => this.#warn(error))) ?? []
+    );
+  }
+
+  /** Over a limit, rounds follow each other closely, so that a restarted task cannot write for a whole interval. */
+  async #round(namespace: string, watched: Watched, layers: readonly Layer[]): Promise<void> {
+    const { clock } = this.#options;
+    const startMs = clock.monotonicMs();
+    watched.recheck?.cancel();
+    watched.isBusy = true;
+    watched.logBytes = await this.#logLimit.enforce(namespace);
+    const { isOver, stops } = await this.#measure(namespace, watched, layers);
+    watched.isBusy = false;
+    if (this.#isStopped) return;
+    for (const stop of stops) this.#stopWriter(stop);
+    if (!isOver) return;
+    const pauseMs = Math.max(
+      DISK_RECHECK_MS_MIN,
+      DISK_RECHECK_PAUSE_FACTOR * (clock.monotonicMs() - startMs),
+    );
+    watched.recheck = clock.after(pauseMs, async () => {
+      const current = await this.#layers();
+      if (!watched.isBusy) await this.#round(namespace, watched, current);
+    });
+  }
+
+  async #measure(namespace: string, watched: Watched, layers: readonly Layer[]): Promise<Verdict> {
+    const { enforcesSizes } = this.#options;
+    const totalMb = this.#totalMb(namespace);
+    const consumers = listConsumers(this.#core, this.#options, namespace, layers);
+    const measured: Measured[] = [];
+    for (const consumer of consumers) {
+      const isLimited = totalMb !== undefined || (enforcesSizes && consumer.sizeMb > 0);
+      if (!isLimited || this.#isStopped) continue;
+      const bytes = await consumer.measure().catch((error: unknown) => this.#warn(error));
+      const floorBytes = watched.floors === undefined ? UNKNOWN : (watched.floors.get(consumer.key) ?? 0);
+      if (bytes !== undefined) measured.push({ ...consumer, bytes, floorBytes });
+    }
+    for (const each of measured)
+      if (each.volume !== undefined)
+        this.#core.fullVolumes[enforcesSizes && isFull(each) ? "add" : "delete"](each.volume);
+    const verdict = judge(measured, { namespace, totalMb, enforcesSizes });
+    watched.floors = new Map(consumers.map(({ key }) => [key, verdict.floors.get(key) ?? UNKNOWN]));
+    watched.diskBytes = totalMb === undefined ? undefined : verdict.totalBytes;
+    return verdict;
+  }
+
+  #stopWriter({ writer, reason }: Verdict["stops"][number]): void {
+    const { logger, onInput } = this.#options;
+    logger.warn("disk limit exceeded", { id: writer.containerId, reason });
+    if ("taskId" in writer)
+      onInput({
+        kind: "task-disk-exceeded",
+        taskKey: taskKey(writer.frameworkId, writer.taskId),
+        reason: reason ?? "",
+      });
+    else onInput({ kind: "disk-exceeded", id: writer.containerId, ...(reason && { reason }) });
+  }
+
+  #totalMb(namespace: string): number | undefined {
+    return this.#core.policies.get(namespace)?.policy.max?.disk;
+  }
+
+  #warn(error: unknown): undefined {
+    this.#options.logger.warn("failed to check disk usage", { error: errorMessage(error) });
+  }
 }

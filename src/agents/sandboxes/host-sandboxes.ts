@@ -6,6 +6,7 @@ import { assert } from "../../kernel/assert.ts";
 import type { ContainerLogs, Sandboxes } from "../ports.ts";
 import { RuntimeFailure } from "../runtime.ts";
 import { currentUserName, findAccount } from "../runtimes/accounts.ts";
+import { diskUsage } from "../runtimes/disk-usage.ts";
 import { mountPoints, rejectIfMounted } from "../runtimes/mount-points.ts";
 
 const DIR_MODE = 0o755;
@@ -38,6 +39,7 @@ export function createHostSandboxes(workDir: string, logs?: ContainerLogs): Sand
       await rm(path, { recursive: true, force: true });
       await logs?.remove(path);
     },
+    usage: (relativePath) => diskUsage(absolute(relativePath)),
     async freeFraction() {
       // The sandboxes may be on a disk of their own.
       const { bavail, blocks } = await statfs(join(root, "slaves")).catch(() => statfs(root));

@@ -109,6 +109,8 @@ export interface Core {
   converted: readonly Resource[];
   /** Paths of the volumes that are being created or removed. */
   readonly volumesBusy: Set<string>;
+  /** The volumes that had no room left at their last measurement. Not checkpointed. */
+  readonly fullVolumes: WeakSet<VolumeRecord>;
   /** Keys of the tasks whose volumes are being attached to a running executor. */
   readonly attaching: Set<string>;
   /** Containers that are waiting for their volumes, with the user that each runs as. */
@@ -159,6 +161,7 @@ export function createCore(settings: SupervisorSettings, random: Random, logger:
     registration: null,
     converted: [],
     volumesBusy: new Set(),
+    fullVolumes: new WeakSet(),
     attaching: new Set(),
     awaitingVolumes: new Map(),
     executors: new Map(),
@@ -348,7 +351,8 @@ export function forgetContainerIfDone(core: Core, id: ContainerId): void {
   // A nested container's sandbox is a subdirectory of its parent's.
   if (container.parent === undefined) {
     core.history.addExecutor(container);
-    addSandbox(core, { path: container.sandbox, endedMs: core.now.steadyMs });
+    const { sandbox: path, namespace } = container;
+    addSandbox(core, { path, endedMs: core.now.steadyMs, ...(namespace && { namespace }) });
   } else {
     core.childrenOf.get(container.parent)?.delete(id);
     forgetContainerIfDone(core, container.parent);

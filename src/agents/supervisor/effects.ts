@@ -53,6 +53,8 @@ export type Input =
   | { readonly kind: "sandbox-removed"; readonly path: string }
   /** The container uses more disk than it was allocated. */
   | { readonly kind: "disk-exceeded"; readonly id: ContainerId; readonly reason?: string }
+  /** A task of a custom executor has filled one of its own volumes. */
+  | { readonly kind: "task-disk-exceeded"; readonly taskKey: string; readonly reason: string }
   /** Sent after an agent restart. `pid` is null if the runtime does not know the container. */
   | {
       readonly kind: "recovered";
@@ -69,7 +71,7 @@ export type Input =
     }
   | { readonly kind: "container-call"; readonly requestId: number; readonly call: ContainerCall }
   | { readonly kind: "executor-disconnected"; readonly streamId: string }
-  | { readonly kind: "volume-created"; readonly path: string }
+  | { readonly kind: "volume-created"; readonly path: string; readonly limitMb?: number }
   | { readonly kind: "volume-removed"; readonly path: string }
   | { readonly kind: "volume-failed"; readonly path: string; readonly message: string }
   /** `error` is null if the task's volumes are now attached to the executor. */
@@ -110,7 +112,7 @@ export type Effect =
       readonly limits: ContainerLimits;
     }
   | { readonly do: "remove-sandbox"; readonly path: string }
-  | { readonly do: "create-volume"; readonly location: VolumeLocation }
+  | { readonly do: "create-volume"; readonly location: VolumeLocation; readonly limitMb?: number }
   | { readonly do: "remove-volume"; readonly location: VolumeLocation }
   | {
       readonly do: "attach-volumes";

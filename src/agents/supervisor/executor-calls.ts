@@ -1,8 +1,10 @@
 // Handles executor calls: subscriptions, status updates and messages. The checks and their order match Mesos. The HTTP
 // server has already validated the call's structure.
+
 import type { ExecutorCall, TaskStatus } from "../../contract/types.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
 import { type ContainerRecord, isTerminal, type TaskRecord } from "../checkpoints/records.ts";
+import { outOfDisk } from "../container-kinds/terminal-statuses.ts";
 import { EXECUTOR_HEARTBEAT_MS, UPDATE_UUIDS_RETAINED } from "../limits.ts";
 import {
   type Core,
@@ -127,7 +129,9 @@ function recordUpdate(core: Core, container: ContainerRecord, task: TaskRecord, 
   const uuid = toHex(status.uuid);
   if (task.received.includes(uuid)) return;
   task.received = [...task.received, uuid].slice(-UPDATE_UUIDS_RETAINED);
-  const isQueued = enqueueStatus(core, task, executorStatus(core, status, container));
+  const isEvicted = task.eviction !== undefined && status.state === "TASK_KILLED";
+  const cause = isEvicted ? outOfDisk(0, task.eviction) : {};
+  const isQueued = enqueueStatus(core, task, { ...executorStatus(core, status, container), ...cause });
   if (!isQueued)
     core.logger.warn("status update from executor dropped", { taskId: task.taskId, state: status.state });
 }

@@ -2,11 +2,17 @@
 // URIs until the fetch completes, so a restarted agent fetches them again.
 
 import type { ContainerRecord } from "../checkpoints/records.ts";
-import { launchPolicy } from "../policy/launch-policy.ts";
+import { launchPolicy, policyOf } from "../policy/launch-policy.ts";
 import { launchWithVolumes } from "../volumes/volumes.ts";
-import { type Core, emitEffect } from "./core.ts";
+import { type Core, emitEffect, saveContainer } from "./core.ts";
 
 export function fetchAndLaunch(core: Core, container: ContainerRecord): void {
+  // The container's tasks, whose role names the namespace, are gone when its sandbox is retained.
+  const namespace = policyOf(core, container)?.name;
+  if (namespace !== undefined && container.namespace === undefined) {
+    container.namespace = namespace;
+    saveContainer(core, container);
+  }
   if (container.uris !== undefined)
     emitEffect(core, { do: "fetch", container, ...launchPolicy(core, container) });
   else launchWithVolumes(core, container.containerId, container.spec.user ?? null);

@@ -1,7 +1,7 @@
 // The container lifecycle (launching, running, terminated), including recovery after an agent restart. Each transition
 // is checkpointed before its effects are performed. Behavior specific to a kind is in container-kinds/.
 import type { ContainerId } from "../../kernel/ids.ts";
-import { type ContainerRecord, executorKey, kindOf } from "../checkpoints/records.ts";
+import { type ContainerRecord, executorKey, isTerminal, kindOf } from "../checkpoints/records.ts";
 import type { ContainerOutcome } from "../container-kinds/hooks.ts";
 import { hooksFor } from "../container-kinds/kinds.ts";
 import type { ContainerExit, ContainerImage, RuntimeFailureCode } from "../runtime.ts";
@@ -13,11 +13,12 @@ import {
   forgetContainerIfDone,
   nestedContainers,
   saveContainer,
+  saveTask,
   tasksIn,
 } from "./core.ts";
 import { fetchAndLaunch } from "./fetch-and-launch.ts";
 import { hasMovedMachine, hasRebooted } from "./machine-identity.ts";
-import { signalTermination, terminateContainer } from "./termination.ts";
+import { killTask, signalTermination, terminateContainer } from "./termination.ts";
 import { respondToWaits } from "./waiting-clients.ts";
 
 export function onStarted(core: Core, id: ContainerId, pid: number, image?: ContainerImage): void {
@@ -46,6 +47,15 @@ export function onDiskExceeded(core: Core, id: ContainerId, reason?: string): vo
   // The termination checkpoints the record.
   if (reason !== undefined && container.ending === null) container.eviction = reason;
   terminateContainer(core, container, "disk-limit", 0);
+}
+
+/** The executor and its other tasks keep running. */
+export function onTaskDiskExceeded(core: Core, taskKey: string, reason: string): void {
+  const task = core.tasks.get(taskKey);
+  if (task === undefined || isTerminal(task.state)) return;
+  task.eviction = reason;
+  saveTask(core, task);
+  killTask(core, task.frameworkId, task.taskId, { grace_period: { nanoseconds: 0n } });
 }
 
 /** Called when the deadline `register:<id>` expires. */

@@ -48,6 +48,7 @@ import {
   onRecovered,
   onStarted,
   onSubscriptionTimeout,
+  onTaskDiskExceeded,
 } from "./lifecycle.ts";
 import { hasMovedMachine, saveMachineIdentity } from "./machine-identity.ts";
 import { acknowledge, resendAll, retryStatus } from "./status-streams.ts";
@@ -111,6 +112,9 @@ function dispatch(core: Core, input: Input): void {
     case "disk-exceeded":
       onDiskExceeded(core, input.id, input.reason);
       return;
+    case "task-disk-exceeded":
+      onTaskDiskExceeded(core, input.taskKey, input.reason);
+      return;
     case "exited":
       onExited(core, input.exit);
       return;
@@ -156,7 +160,7 @@ function dispatch(core: Core, input: Input): void {
 function handleVolumeResult(core: Core, result: Extract<Input, { kind: `volume${string}` }>): void {
   switch (result.kind) {
     case "volume-created":
-      onVolumeCreated(core, result.path);
+      onVolumeCreated(core, result.path, result.limitMb);
       deliverWaitingTasks(core);
       return;
     case "volume-removed":

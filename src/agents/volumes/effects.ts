@@ -24,7 +24,8 @@ export async function performVolumeEffect(dependencies: Dependencies, effect: Vo
     return { kind: "volumes-attached", taskKey: effect.taskKey, error: failure };
   const { path } = effect.location;
   if (failure !== null) return { kind: "volume-failed", path, message: failure };
-  return { kind: effect.do === "create-volume" ? "volume-created" : "volume-removed", path };
+  if (effect.do === "remove-volume") return { kind: "volume-removed", path };
+  return { kind: "volume-created", path, ...(effect.limitMb && { limitMb: effect.limitMb }) };
 }
 
 /** Attaches a task's GPUs and volumes to its executor before the task is delivered. */
@@ -38,7 +39,7 @@ async function attach(runtime: Runtime, { spec, pid, mounts }: Attachment): Prom
 async function execute({ volumes, runtime }: Dependencies, effect: VolumeEffect): Promise<void> {
   switch (effect.do) {
     case "create-volume":
-      return volumes.create(effect.location);
+      return volumes.create(effect.location, effect.limitMb);
     case "remove-volume":
       return volumes.remove(effect.location);
     case "attach-volumes":

@@ -1,26 +1,32 @@
 // Persistent volumes as host directories.
 import { constants } from "node:fs";
-import { lstat, mkdir, open, rmdir, stat, unlink } from "node:fs/promises";
+import { lstat, mkdir, open, readdir, rmdir, stat, unlink } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import { errorMessage, hasCode } from "../../kernel/errors.ts";
 import type { Volumes } from "../ports.ts";
 import { diskUsage } from "../runtimes/disk-usage.ts";
 import { isMountPoint } from "../runtimes/mount-points.ts";
 import { emptyDir } from "./empty-dir.ts";
+import type { Quotas } from "./quotas.ts";
 
 const DIR_MODE = 0o755;
 /** `volumes/roles/<role>/<id>` */
 const VOLUME_PATH_DEPTH = 4;
 
 /** @param workDir the agent's work directory */
-export function createHostVolumes(workDir: string): Volumes {
+export function createHostVolumes(workDir: string, quotas?: Quotas, isEnforcing = false): Volumes {
   const absolute = (path: string) => resolve(workDir, path);
   return {
     absolute,
     usage: (path) => diskUsage(absolute(path)),
-    create: ({ path, mounted }) => {
+    create: ({ path, mounted }, limitMb) => {
       const dir = absolute(path);
-      const work = () => (mounted ? assertMounted(dir) : createVolume(dir));
+      const work = async () => {
+        if (mounted) return await assertMounted(dir);
+        await createVolume(dir, isEnforcing ? quotas : undefined);
+        // A limit from the time when the agent enforced sizes must not outlast a resize.
+        await quotas?.limit(dir, isEnforcing ? (limitMb ?? 0) : 0);
+      };
       return withErrorContext(`cannot create the persistent volume at ${dir}`, work);
     },
     remove: ({ path, mounted }) => {
@@ -42,11 +48,13 @@ async function withErrorContext(context: string, work: () => Promise<void>): Pro
 }
 
 /** Syncs even if the directory already exists: an earlier attempt may have crashed between mkdir and the sync. */
-async function createVolume(dir: string): Promise<void> {
+async function createVolume(dir: string, quotas: Quotas | undefined): Promise<void> {
   await createParents(dirname(dir));
+  if ((await lstat(dir).catch(() => undefined)) === undefined) await quotas?.createSubvolume(dir);
   await mkdir(dir, { mode: DIR_MODE }).catch(async (error: unknown) => {
     if (!hasCode(error, "EEXIST") || !(await lstat(dir)).isDirectory()) throw error;
   });
+  if (quotas !== undefined && (await readdir(dir)).length === 0) await quotas.assignProject(dir);
   let ancestor = dir;
   for (let level = 0; level < VOLUME_PATH_DEPTH; level++) {
     ancestor = dirname(ancestor);

@@ -72,6 +72,14 @@ export function volumeUses(resources: readonly Resource[]): readonly VolumeUse[]
   });
 }
 
+/** Returns a function that gives the size of a persistent volume among the resources, in MB. */
+export function volumeSizes(resources: readonly Resource[]) {
+  const sizes = new Map<string, number | undefined>();
+  for (const resource of resources)
+    for (const { role, id } of volumeUses([resource])) sizes.set(`${role} ${id}`, resource.scalar?.value);
+  return ({ role, id }: AgentVolume) => sizes.get(`${role} ${id}`);
+}
+
 /** Rounds to thousandths, as the master's accounting does. */
 function hasSize({ type, scalar }: Resource): boolean {
   return type === "SCALAR" && Math.round((scalar?.value ?? 0) * 1_000) > 0;

@@ -20,9 +20,9 @@ import {
   tasksIn,
 } from "../supervisor/core.ts";
 import { assignGpus } from "../supervisor/gpus.ts";
-import { locateVolume, type VolumeLocation, type VolumeUse } from "./paths.ts";
+import { locateVolume, type VolumeLocation, type VolumeUse, volumeSizes } from "./paths.ts";
 
-type DesiredVolume = VolumeIdentity & VolumeLocation;
+type DesiredVolume = VolumeIdentity & VolumeLocation & { readonly limitMb: number | undefined };
 
 /** Applies the master's authoritative list. Volumes that it no longer contains are destroyed. */
 export function applyVolumeList(core: Core, { registration, asOf, volumes, converted }: AgentVolumes): void {
@@ -39,16 +39,41 @@ export function applyVolumeList(core: Core, { registration, asOf, volumes, conve
     if (isAdopted || record.knownBy === registration) reactivate(core, record);
   }
   const desired = new Map<string, DesiredVolume>();
+  const sizes = volumeSizes(converted ?? []);
   for (const volume of volumes) {
     const location = findLocation(core, volume);
-    if (location.ok) desired.set(location.value.path, { ...identityOf(volume), ...location.value });
-    else core.logger.error("volume rejected", { role: volume.role, id: volume.id, reason: location.error });
+    if (location.ok) {
+      const { path, mounted } = location.value;
+      const limitMb = limitOf(volume, core.volumes.get(path), mounted ? undefined : sizes(volume));
+      desired.set(path, { ...identityOf(volume), path, mounted, limitMb });
+    } else core.logger.error("volume rejected", { role: volume.role, id: volume.id, reason: location.error });
   }
   for (const record of core.volumes.values()) {
     if (!desired.has(record.path)) handleUnlisted(core, record, asOf);
   }
-  for (const volume of desired.values()) ensureVolume(core, volume, asOf);
+  for (const volume of desired.values()) {
+    updateLimit(core, volume);
+    ensureVolume(core, volume, asOf);
+  }
   labelNamedVolumes(core, volumes);
+}
+
+/** A persistent volume from a release that did not enforce sizes gets no limit, because it may have outgrown its size. */
+function limitOf(volume: AgentVolume, record: VolumeRecord | undefined, sizeMb: number | undefined) {
+  if (volume.named !== undefined) return volume.named.limitMb;
+  const isOld = record !== undefined && isSameVolume(record.identity, volume) && record.limitMb === undefined;
+  return isOld ? undefined : sizeMb;
+}
+
+/** Creating a volume again keeps its data and sets its limit. */
+function updateLimit(core: Core, { path, limitMb }: DesiredVolume): void {
+  const record = core.volumes.get(path);
+  if (record === undefined || record.limitMb === limitMb) return;
+  core.fullVolumes.delete(record);
+  if (limitMb === undefined) delete record.limitMb;
+  else record.limitMb = limitMb;
+  if (record.phase === "ready") record.phase = "making";
+  saveVolume(core, record);
 }
 
 function labelNamedVolumes(core: Core, volumes: readonly AgentVolume[]): void {
@@ -131,10 +156,18 @@ function destroy(core: Core, record: VolumeRecord): void {
  * Exception: if the cluster was restored from an older state, the agent may hold a newer volume with the same role and
  * id. That volume is adopted, because the older volume's data is already gone.
  */
-function ensureVolume(core: Core, { path, mounted, ...identity }: DesiredVolume, asOf: number): void {
+function ensureVolume(core: Core, desired: DesiredVolume, asOf: number): void {
+  const { path, mounted, limitMb, ...identity } = desired;
   const record = core.volumes.get(path);
   if (record === undefined) {
-    const fresh: VolumeRecord = { path, mounted, identity, phase: "making", next: null };
+    const fresh: VolumeRecord = {
+      path,
+      mounted,
+      identity,
+      phase: "making",
+      next: null,
+      ...(limitMb && { limitMb }),
+    };
     saveVolume(core, fresh);
     advanceVolume(core, fresh);
     return;
@@ -172,12 +205,12 @@ export function resumeVolumes(core: Core): void {
 
 /** Starts the volume's pending operation, unless one is in progress or the volume is in use. */
 export function advanceVolume(core: Core, record: VolumeRecord): void {
-  const { path, mounted, phase } = record;
+  const { path, mounted, phase, limitMb } = record;
   if (core.volumesBusy.has(path)) return;
   switch (phase) {
     case "making":
       core.volumesBusy.add(path);
-      emitEffect(core, { do: "create-volume", location: { path, mounted } });
+      emitEffect(core, { do: "create-volume", location: { path, mounted }, ...(limitMb && { limitMb }) });
       return;
     case "removing":
       if (isVolumeInUse(core, path)) return;
@@ -198,10 +231,10 @@ export function retryVolume(core: Core, path: string): void {
   if (record !== undefined) advanceVolume(core, record);
 }
 
-export function onVolumeCreated(core: Core, path: string): void {
+export function onVolumeCreated(core: Core, path: string, limitMb: number | undefined): void {
   const record = finishOperation(core, path);
   if (record === undefined) return;
-  if (record.phase === "making") {
+  if (record.phase === "making" && record.limitMb === limitMb) {
     record.phase = "ready";
     saveVolume(core, record);
     launchWaiting(core);

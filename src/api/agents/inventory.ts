@@ -193,9 +193,10 @@ function toVolume({ role, id, since, named }: Extract<InventoryItem, { type: "vo
   check(isStrings([role, id, named?.owner ?? ""]) && Number.isSafeInteger(since), "volume");
   const volume = { role: asId<RoleName>(role), id, since };
   if (named === undefined) return volume;
-  const { owner, name, initialized } = named;
+  const { owner, name, initialized, limitMb } = named;
   check(role === NAMED_VOLUMES_ROLE && validateVolumeName(name) === null, "volume name");
-  return { ...volume, named: { owner, name, initialized: initialized === true } };
+  const limit = typeof limitMb === "number" && { limitMb };
+  return { ...volume, named: { owner, name, initialized: initialized === true, ...limit } };
 }
 
 function toExecutor(item: InventoryExecutor): ReportedExecutor {

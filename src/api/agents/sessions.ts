@@ -340,11 +340,15 @@ export class AgentSessions {
     this.writeFrame(session, this.pingFrame);
   }
 
-  private onPong(session: Session, { disk, isDnsBlocked }: { disk?: unknown; isDnsBlocked?: unknown }): void {
+  private onPong(
+    session: Session,
+    { disk, isDnsBlocked, diskUsage }: { disk?: unknown; isDnsBlocked?: unknown; diskUsage?: unknown },
+  ): void {
     session.liveness.recordPong();
     if (session.agentId !== null) {
       this.health?.reportDisk("agent", session.agentId, disk);
       this.health?.reportDns(session.agentId, isDnsBlocked === true);
+      this.context.namespaceDisks?.report(session.agentId, diskUsage);
     }
     const { registration } = session;
     if (session.phase !== "confirming" || registration === null) return;

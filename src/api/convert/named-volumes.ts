@@ -26,8 +26,11 @@ export function taskVolumes(
     if (container === undefined) continue;
     const requests = volumeRequests(container);
     if (!requests.ok) return { error: requests.error };
-    for (const { name, sizeMb = VOLUME_SIZE_MB_DEFAULT } of requests.value)
-      volumes.push({ name, sizeMb, ...(container === linked ? { isLinked: true } : {}) });
+    for (const { name, sizeMb } of requests.value) {
+      const size =
+        sizeMb === undefined ? { sizeMb: VOLUME_SIZE_MB_DEFAULT } : ({ sizeMb, isLimited: true } as const);
+      volumes.push({ name, ...size, ...(container === linked ? { isLinked: true } : {}) });
+    }
   }
   if (volumes.length > VOLUMES_PER_TASK_MAX)
     return { error: `A task may mount at most ${VOLUMES_PER_TASK_MAX} named volumes` };

@@ -75,7 +75,7 @@ import {
 import { reachabilityReply } from "./tepui/reachability.ts";
 import { statusReply } from "./tepui/status.ts";
 import { createTicket, createToken, listTokens, login, logout, revokeToken } from "./tepui/tokens.ts";
-import { createVolume, listVolumes, removeVolume } from "./tepui/volumes.ts";
+import { createVolume, listVolumes, removeVolume, resizeVolume } from "./tepui/volumes.ts";
 import { whyReply } from "./tepui/why.ts";
 import { uiReply } from "./ui/files.ts";
 
@@ -156,6 +156,7 @@ export const PATH_HANDLERS: Readonly<Record<Exclude<PathName, CallPath>, Endpoin
   "POST /tepui/v1/inventory": getInventory,
   "GET /tepui/v1/volumes": listVolumes,
   "POST /tepui/v1/volumes": createVolume,
+  "PUT /tepui/v1/volumes": resizeVolume,
   "DELETE /tepui/v1/volumes": removeVolume,
   "GET /tepui/v1/images": listImages,
   "POST /tepui/v1/images": registerImages,

@@ -2,13 +2,13 @@
 // streams changes. POST changes several keys atomically. DELETE removes a store.
 
 import type { Chunks } from "../../contract/codec/composer.ts";
+import { diskOutage } from "../../master/leader/disk-outage.ts";
 import type { Outcome } from "../../master/types.ts";
 import { checkClaims } from "../../state/claims/check.ts";
 import { DECLARATIONS_SINCE, TASK_SECRETS_SINCE } from "../../state/format.ts";
 import { findStore, type Store, type StoreName, type StoreValue, storeIdOf } from "../../state/stores.ts";
 import { type ApiContext, confirmReply, replyToOutcome, unconfirmedReply } from "../context.ts";
 import type { EndpointHandler, PathRequest } from "../endpoints/request.ts";
-import { diskOutage } from "../health/disk-outage.ts";
 import { badRequest, legacyJson, longLegacyJson, type Reply, text } from "../http/reply.ts";
 import { createTimeSlicer } from "../metrics/time-slicer.ts";
 import { authorizeClaims, checkMemberClaims } from "./claims.ts";

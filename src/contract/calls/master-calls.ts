@@ -226,6 +226,7 @@ export const MASTER_PATHS = {
   /** Named volumes. The handlers authorize each volume by its owner or its path. */
   "GET /tepui/v1/volumes": { servedBy: "leader", needs: [] },
   "POST /tepui/v1/volumes": { servedBy: "leader", needs: [] },
+  "PUT /tepui/v1/volumes": { servedBy: "leader", needs: [] },
   "DELETE /tepui/v1/volumes": { servedBy: "leader", needs: [] },
   /** The handlers authorize by the images' owner. */
   "GET /tepui/v1/images": { servedBy: "leader", needs: [] },

@@ -27,6 +27,7 @@ import { createProcessRuntime } from "../../agents/runtimes/process/process-runt
 import { createHostSandboxes } from "../../agents/sandboxes/host-sandboxes.ts";
 import { UsageHistory } from "../../agents/usage/usage-history.ts";
 import { createHostVolumes } from "../../agents/volumes/host-volumes.ts";
+import { Quotas } from "../../agents/volumes/quotas.ts";
 import type { LogRotation } from "../../contract/container-options/log-options.ts";
 import { createDiskGauge } from "../../contract/metrics/disk-pressure.ts";
 import type { Attribute } from "../../contract/types.ts";
@@ -297,7 +298,7 @@ function buildAgent(
     disk: createNodeDisk(join(workDirectory, "meta")),
     diskStatus: createDiskGauge(workDirectory),
     sandboxes: createHostSandboxes(workDirectory, parts.logs),
-    volumes: createHostVolumes(workDirectory),
+    volumes: createHostVolumes(workDirectory, new Quotas(config.logger), config.diskWatchMs != null),
     fetcher: createFetcher({
       cacheDir: config.fetcherCache?.dir ?? join(workDirectory, "fetched"),
       ...(config.fetcherCache === undefined ? {} : { cacheBytesMax: config.fetcherCache.bytesMax }),

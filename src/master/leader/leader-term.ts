@@ -1,5 +1,6 @@
 // One term of leadership: the command pipeline, deadlines, allocation cycles and policy. It starts once the whole log
 // is applied and is discarded when the master steps down. Longer-lived state is in master.ts.
+
 import type { ConstraintCache } from "../../allocator/index.ts";
 import { SlicedCycles } from "../../allocator/index.ts";
 import {
@@ -26,6 +27,7 @@ import { ELECTION_AGENT_WAIT_MS } from "../../state/preemption/limits.ts";
 import { SearchSchedule } from "../../state/preemption/schedule.ts";
 import { hasDisconnectedAgents, hasPreemptionWork } from "../../state/preemption/start.ts";
 import { ALLOCATION_PAUSE_FACTOR, DEADLINE_CHECK_MS } from "../limits.ts";
+import type { MemberView } from "../members.ts";
 import type { CycleTimes } from "../metrics/cycle-times.ts";
 import type { DeciderOptions } from "../options.ts";
 import type { Replica } from "../replica.ts";
@@ -33,6 +35,7 @@ import { TimerGroup } from "../timers.ts";
 import type { Outcome } from "../types.ts";
 import { AllocationSchedule } from "./allocation-schedule.ts";
 import { countOffers, triggersAllocation } from "./allocation-triggers.ts";
+import { DiskOutageGate } from "./disk-outage.ts";
 import { Pipeline } from "./pipeline.ts";
 
 export interface LeaderTermOptions {
@@ -43,6 +46,7 @@ export interface LeaderTermOptions {
   readonly cycleTimes: CycleTimes;
   /** False while Raft does not accept proposals. */
   acceptsProposals(): boolean;
+  members(): readonly MemberView[];
   /** The newest format version that every member reports it can read. */
   commonFormat(): number;
   /** @returns the entry's index, or null if the proposal is rejected */
@@ -57,6 +61,7 @@ export interface LeaderTermOptions {
 
 export class LeaderTerm {
   private readonly options: LeaderTermOptions;
+  private readonly outageGate = new DiskOutageGate(() => this.options.members());
   private readonly pipeline: Pipeline;
   private readonly timers: TimerGroup;
   private readonly allocation: AllocationSchedule;
@@ -233,7 +238,8 @@ export class LeaderTerm {
   }
 
   private decide(state: ClusterState, command: Command, context: Context): Decision {
-    if (command.kind !== "allocate" && command.kind !== "preempt") return decide(state, command, context);
+    if (command.kind !== "allocate" && command.kind !== "preempt")
+      return this.outageGate.filter(state, command, decide(state, command, context));
     const { clock } = this.options.master;
     const started = clock.monotonicMs();
     const decision = decide(state, command, context);

@@ -1,10 +1,12 @@
 // Changes the catalog of cluster images. The API has already resolved references and applied the workload policy.
+import { limitMessage } from "../../access/maxima.ts";
 import { namespacesOfOwner } from "../../kernel/namespaced-names.ts";
 import { accepted, type Decision, dropped, rejected } from "../decide/decision.ts";
 import { mastersTooOld } from "../decide/format.ts";
 import type { ClusterState } from "../model.ts";
 import { applyImageEvent, hasTag, imagesOf } from "./catalog.ts";
 import { IMAGE_TAGS_MAX, OWNER_IMAGE_CONFIG_BYTES_MAX, OWNER_IMAGES_MAX } from "./limits.ts";
+import { imagesMb } from "./size.ts";
 import { type ClusterImage, IMAGES_SINCE, type ImageCommand, type ImageEvent } from "./types.ts";
 
 export function decideImages(state: ClusterState, command: ImageCommand): Decision {
@@ -14,9 +16,10 @@ export function decideImages(state: ClusterState, command: ImageCommand): Decisi
   const before = imagesOf(state, command.owner);
   const events = eventsOf(before, command);
   if (typeof events === "string") return rejected("image-unknown", `No such image: ${events}`);
-  const excess = checkLimits(
-    events.reduce((images, event) => applyImageEvent(images, event, state.wall), before),
-  );
+  const after = events.reduce((images, event) => applyImageEvent(images, event, state.wall), before);
+  const excess =
+    checkLimits(after) ??
+    (command.kind === "add-images" ? checkSize(state, command.owner, before, after) : null);
   if (excess !== null) return rejected("operation-conflict", excess);
   return events.length === 0 ? dropped() : accepted(events);
 }
@@ -40,6 +43,27 @@ function eventsOf(images: readonly ClusterImage[], command: ImageCommand): reado
     case "remove-images":
       return [...new Set(command.ids)].filter(exists).map((id) => ({ kind: "ImageRemoved", ...change, id }));
   }
+}
+
+/** A namespace whose limit was lowered can still add what it already has. */
+function checkSize(
+  state: ClusterState,
+  owner: string,
+  before: readonly ClusterImage[],
+  after: readonly ClusterImage[],
+): string | null {
+  const [namespace = ""] = namespacesOfOwner(owner);
+  const maximum = state.namespaces.get(namespace)?.policy.max?.images;
+  if (maximum === undefined) return null;
+  const megabytes = imagesMb(after);
+  return megabytes <= maximum || megabytes <= imagesMb(before)
+    ? null
+    : limitMessage(
+        namespace,
+        "images",
+        maximum,
+        `Its images would take ${megabytes} MB. Remove or prune some`,
+      );
 }
 
 function checkLimits(images: readonly ClusterImage[]): string | null {

@@ -1,6 +1,6 @@
 // Creates and removes named volumes on request.
 
-import { availableOn } from "../../allocator/index.ts";
+import { add, availableOn } from "../../allocator/index.ts";
 import type { AgentId } from "../../kernel/ids.ts";
 import { workloadsOf } from "../../kernel/legacy/frameworks.ts";
 import { namespacesOfOwner, prefixOf } from "../../kernel/namespaced-names.ts";
@@ -10,6 +10,7 @@ import { accepted, type Decision, dropped, rejected } from "../decide/decision.t
 import { mastersTooOld } from "../decide/format.ts";
 import { convertOnAgent } from "../decide/resources/operator.ts";
 import type { Event } from "../events.ts";
+import { agentOf } from "../lookups.ts";
 import type { Agent, ClusterState, Framework } from "../model.ts";
 import { AWAITS_AGENTS, isRestoring } from "../restore/model.ts";
 import {
@@ -20,11 +21,19 @@ import {
   unreservedDisk,
   unreservedDiskMb,
 } from "./disk.ts";
-import { findNamedVolume, liveUsers, NAMED_VOLUMES_SINCE, persistentVolumeOf } from "./model.ts";
-import { checkNamespaceVolumes } from "./namespaces.ts";
+import {
+  findNamedVolume,
+  liveUsers,
+  NAMED_VOLUMES_SINCE,
+  persistentVolumeOf,
+  VOLUME_LIMITS_SINCE,
+  volumeStatus,
+} from "./model.ts";
+import { checkNamespaceVolumes, namespaceOfVolume, servicesOwnersOf } from "./namespaces.ts";
 import type { VolumeCommand, VolumeName } from "./types.ts";
 
 type CreateVolume = Extract<VolumeCommand, { kind: "create-volume" }>;
+type ResizeVolume = Extract<VolumeCommand, { kind: "resize-volume" }>;
 
 const USERS_NAMED_MAX = 5;
 const ADOPTIONS_PER_ENTRY_MAX = 100;
@@ -62,6 +71,46 @@ export function decideCreateVolume(state: ClusterState, command: CreateVolume, {
   const decision = convertOnAgent(state, agent, operation, now);
   if (decision.kind === "rejected") return decision;
   return accepted([...decision.events, { kind: "VolumeCreated", owner, name, ...place }]);
+}
+
+/** Tasks keep running. A size below the volume's contents deletes nothing, but the contents can then only shrink. */
+export function decideResizeVolume(state: ClusterState, command: ResizeVolume, { now }: Context): Decision {
+  const { owner, name, sizeMb } = command;
+  if (state.format < VOLUME_LIMITS_SINCE) return mastersTooOld();
+  const volume = findNamedVolume(state, command);
+  if (volume === undefined) return rejected("volume-unknown", `Volume "${name}" does not exist`);
+  const status = volumeStatus(state, volume);
+  if (status.status === "lost") return conflict(status.reason);
+  const resized: Event = { kind: "VolumeResized", owner, name, sizeMb };
+  const addedMb = sizeMb - volume.sizeMb;
+  if (addedMb === 0) return volume.isLimited ? dropped() : accepted([resized]);
+  const agent = agentOf(state, volume.agentId);
+  const [before, after] = [persistentDisk(volume), persistentDisk({ ...volume, sizeMb })];
+  if (addedMb < 0) {
+    const disk = { consumed: before, converted: add(after, unreservedDisk(-addedMb)) };
+    return accepted([
+      { kind: "AgentResourcesConverted", agentId: agent.id, operation: "SHRINK_VOLUME", ...disk, by: null },
+      resized,
+    ]);
+  }
+  const namespace = namespaceOfVolume(state, volume, servicesOwnersOf(state));
+  const excess = namespace === undefined ? null : checkNamespaceVolumes(state, namespace, [sizeMb], volume);
+  if (excess !== null) return conflict(excess);
+  const freeMb = freeDiskMb(state, agent);
+  if (freeMb < addedMb)
+    return conflict(
+      `Volume "${name}" needs ${addedMb} MB more disk, but agent ${agent.spec.hostname} has ${freeMb} MB free`,
+    );
+  const disk = { source: add(before, unreservedDisk(addedMb)), resources: after };
+  const operation = {
+    kind: "convert",
+    type: "GROW_VOLUME",
+    operationId: null,
+    invalid: null,
+    ...disk,
+  } as const;
+  const decision = convertOnAgent(state, agent, operation, now);
+  return decision.kind === "rejected" ? decision : accepted([...decision.events, resized]);
 }
 
 /** The agent deletes the data when it is next connected. The data of a lost volume stays on its disk. */

@@ -3,7 +3,7 @@ import type { Resources } from "../../allocator/index.ts";
 import { serializeMeta } from "../../allocator/resources/metadata.ts";
 import { AGENT_RESOURCES_MAX } from "../limits.ts";
 import type { Agent, ClusterState } from "../model.ts";
-import { NAMED_VOLUMES_MAX, NAMED_VOLUMES_ROLE } from "./model.ts";
+import { NAMED_VOLUMES_MAX, NAMED_VOLUMES_ROLE, VOLUME_LIMITS_SINCE } from "./model.ts";
 import type { VolumePlace, VolumeSpec } from "./types.ts";
 
 export function unreservedDisk(sizeMb: number): Resources {
@@ -31,7 +31,8 @@ export function persistentDisk({ persistenceId, sizeMb }: VolumePlace): Resource
  */
 export function newPlace(state: ClusterState, agent: Agent, spec: VolumeSpec, earlier: number): VolumePlace {
   const persistenceId = `${spec.name.replace("/", "_")}-${state.eventCount + earlier}`;
-  return { agentId: agent.id, hostname: agent.spec.hostname, persistenceId, sizeMb: spec.sizeMb };
+  const place = { agentId: agent.id, hostname: agent.spec.hostname, persistenceId, sizeMb: spec.sizeMb };
+  return spec.isLimited && state.format >= VOLUME_LIMITS_SINCE ? { ...place, isLimited: true } : place;
 }
 
 /** @param added the number of new volumes */

@@ -16,6 +16,7 @@ import {
   NAMED_VOLUMES_SINCE,
   namedVolumeId,
   persistentVolumeOf,
+  VOLUME_LIMITS_SINCE,
 } from "./model.ts";
 import type { NamedVolume, VolumeName } from "./types.ts";
 
@@ -58,6 +59,17 @@ export const VOLUME_EVENTS = {
     },
     text: label,
   },
+  VolumeResized: {
+    since: VOLUME_LIMITS_SINCE,
+    evolve: volumeResized,
+    preserve: (cow, event) => {
+      cow.namedVolumes();
+      preserveAgentOf(cow, event);
+    },
+    effects: (event, state) => volumesEffects(state, volumeOf(state, event).agentId),
+    text: (e) => `${label(e)} to ${e.sizeMb} MB`,
+    subjects: (e) => [label(e)],
+  },
   VolumeRemoved: {
     since: NAMED_VOLUMES_SINCE,
     evolve: (state, event) => void state.namedVolumes.delete(namedVolumeId(event)),
@@ -70,11 +82,28 @@ export const VOLUME_EVENTS = {
 
 function volumeCreated(state: ClusterState, event: EventOf<"VolumeCreated">, wall: WallMillis): void {
   const createdAt = creationTime(state, state.agents.get(event.agentId), wall);
-  const { owner, name, agentId, hostname, persistenceId, sizeMb } = event;
+  const { owner, name, agentId, hostname, persistenceId, sizeMb, isLimited } = event;
   const id = namedVolumeId(event);
-  const volume = { id, owner, name, agentId, hostname, persistenceId, sizeMb, createdAt, users: [] };
+  const volume = {
+    id,
+    owner,
+    name,
+    agentId,
+    hostname,
+    persistenceId,
+    sizeMb,
+    createdAt,
+    users: [],
+    ...(isLimited && { isLimited }),
+  };
   state.namedVolumes.set(id, volume);
   labelPersistentVolume(state, volume, false);
+}
+
+function volumeResized(state: ClusterState, event: EventOf<"VolumeResized">): void {
+  const volume: NamedVolume = { ...volumeOf(state, event), sizeMb: event.sizeMb, isLimited: true };
+  state.namedVolumes.set(volume.id, volume);
+  labelPersistentVolume(state, volume, persistentVolumeOf(state, volume)?.named?.initialized === true);
 }
 
 function volumeMounted(state: ClusterState, event: EventOf<"VolumeMounted">): void {
@@ -97,7 +126,12 @@ function volumeAdopted(state: ClusterState, { owner, name, from = "" }: EventOf<
 function labelPersistentVolume(state: ClusterState, volume: NamedVolume, initialized: boolean): void {
   const agent = agentOf(state, volume.agentId);
   const persistent = persistentVolumeOf(state, volume);
-  const named = { owner: volume.owner, name: volume.name, initialized };
+  const named = {
+    owner: volume.owner,
+    name: volume.name,
+    initialized,
+    ...(volume.isLimited && { limitMb: volume.sizeMb }),
+  };
   agent.volumes = (agent.volumes ?? []).map((each) => (each === persistent ? { ...each, named } : each));
 }
 

@@ -83,7 +83,7 @@ function resolveUses(
   const uses = new Map<string, VolumeUse>();
   for (const { taskId, volumes = [] } of tasks) {
     const namespace = namespaceOfTask(state, framework.spec.name, { id: taskId, role });
-    for (const { name, sizeMb, isLinked } of volumes) {
+    for (const { name, isLinked, ...size } of volumes) {
       const volume = resolveVolume(state, principal, namespace, name);
       if (typeof volume === "string") return volume;
       const id = namedVolumeId(volume);
@@ -91,7 +91,7 @@ function resolveUses(
         volume.owner === principal ? findNamedVolume(state, volume) : findNamespaceVolume(state, volume.name);
       const taskIds = new Set([...(uses.get(id)?.taskIds ?? []), taskId]);
       const isOfExecutor = isLinked !== true || uses.get(id)?.isOfExecutor === true;
-      uses.set(id, { ...volume, sizeMb, id, existing, namespace, taskIds, isOfExecutor });
+      uses.set(id, { ...volume, ...size, id, existing, namespace, taskIds, isOfExecutor });
     }
   }
   return [...uses.values()];

@@ -6,6 +6,7 @@ import type { Agent, AgentVolume, ClusterState } from "../model.ts";
 import type { NamedVolume, VolumeName, VolumePlace, VolumeUser } from "./types.ts";
 
 export const NAMED_VOLUMES_SINCE = 8;
+export const VOLUME_LIMITS_SINCE = 11;
 export const NAMED_VOLUMES_MAX = 100_000;
 
 /**

@@ -63,16 +63,19 @@ export function resolveVolume(
 /**
  * A namespace's volumes together must fit into the disk limit of its quota.
  * @param sizesMb of the volumes that are not yet in the state
+ * @param replaced does not count
  */
 export function checkNamespaceVolumes(
   state: ClusterState,
   namespace: string,
   sizesMb: readonly number[],
+  replaced?: NamedVolume,
 ): string | null {
   const servicesOwners = servicesOwnersOf(state);
   const all = [...sizesMb];
   for (const volume of state.namedVolumes.values())
-    if (namespaceOfVolume(state, volume, servicesOwners) === namespace) all.push(volume.sizeMb);
+    if (volume !== replaced && namespaceOfVolume(state, volume, servicesOwners) === namespace)
+      all.push(volume.sizeMb);
   if (all.length > NAMESPACE_VOLUMES_MAX)
     return `Namespace '${namespace}' has reached the limit of ${NAMESPACE_VOLUMES_MAX} named volumes (NAMESPACE_VOLUMES_MAX)`;
   const limit = state.allocator.roles.get(asId<RoleName>(namespace))?.quota?.limits.get("disk") ?? Infinity;

@@ -11,6 +11,8 @@ export interface VolumeName {
 export interface VolumeSpec {
   readonly name: string;
   readonly sizeMb: number;
+  /** The request names the size. */
+  readonly isLimited?: true;
   /** The task of a custom executor uses it, and the executor does not. */
   readonly isLinked?: true;
 }
@@ -27,6 +29,8 @@ export interface VolumePlace {
   readonly hostname: string;
   readonly persistenceId: string;
   readonly sizeMb: number;
+  /** A user chose the size, so the agent holds the volume to it. Since format 11. */
+  readonly isLimited?: true;
 }
 
 /** Immutable. */
@@ -42,9 +46,11 @@ export type VolumeCommand =
   | ({
       readonly kind: "create-volume";
       readonly sizeMb: number;
+      readonly isLimited?: true;
       /** Null selects the agent with the most free disk space. */
       readonly agentId: AgentId | null;
     } & VolumeName)
+  | ({ readonly kind: "resize-volume"; readonly sizeMb: number } & VolumeName)
   | ({ readonly kind: "remove-volume" } & VolumeName);
 
 export type VolumeEvent =
@@ -59,4 +65,6 @@ export type VolumeEvent =
    * With `from` (since format 9), a namespace takes it over from the services.
    */
   | ({ readonly kind: "VolumeAdopted"; readonly from?: string } & VolumeName)
+  /** Follows the AgentResourcesConverted that changes the reservation. From now on the volume is held to its size. */
+  | ({ readonly kind: "VolumeResized"; readonly sizeMb: number } & VolumeName)
   | ({ readonly kind: "VolumeRemoved" } & VolumeName);

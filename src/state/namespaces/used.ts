@@ -3,8 +3,11 @@
 import type { NamespaceUsage } from "../../access/maxima.ts";
 import type { Millis } from "../../kernel/ids.ts";
 import { DOCKER_FRAMEWORK, isKubernetes, workloadsOf } from "../../kernel/legacy/frameworks.ts";
+import { namespaceOwner } from "../../kernel/namespaced-names.ts";
 import { publishedPortsOf } from "../claims/conflicts.ts";
 import { isExpired } from "../evolve/tokens.ts";
+import { imagesOf } from "../images/catalog.ts";
+import { imagesMb } from "../images/size.ts";
 import type { AccessToken, ClusterState, FrameworkSpec } from "../model.ts";
 import { servicesOwnersOf } from "../named-volumes/namespaces.ts";
 import { NOTHING_HELD, topLevelRole } from "./held.ts";
@@ -21,6 +24,7 @@ export function usageOf(state: ClusterState, namespace: string): NamespaceUsage 
     frameworks: frameworksOf(state, namespace),
     kubernetes: kubernetesClustersOf(state, namespace),
     tokens: tokensOf(state, namespace, state.time),
+    images: imagesMb(imagesOf(state, namespaceOwner(namespace))),
   };
 }
 

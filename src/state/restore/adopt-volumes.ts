@@ -9,7 +9,7 @@ import {
   unreservedDisk,
   unreservedDiskMb,
 } from "../named-volumes/disk.ts";
-import { findNamedVolume, persistentVolumeOf } from "../named-volumes/model.ts";
+import { findNamedVolume, persistentVolumeOf, VOLUME_LIMITS_SINCE } from "../named-volumes/model.ts";
 import type { NamedVolume } from "../named-volumes/types.ts";
 import { volumeKey, volumesIn } from "../volumes.ts";
 import type { Adoption } from "./adoption.ts";
@@ -77,17 +77,19 @@ export function adoptNamedVolume(adoption: Adoption, volume: ReportedVolume): re
   const displaced = getsName && other !== undefined ? moveAside(adoption, other) : [];
   if (displaced === null || (!getsName && findNamedVolume(state, { owner, name }) !== undefined)) return [];
   const disk = { consumed: unreservedDisk(sizeMb), converted: persistentDisk(place) };
+  // A reservation that had to shrink is no limit, because tasks would be killed for data that was within the size.
+  const isLimited = named.limitMb === sizeMb && state.format >= VOLUME_LIMITS_SINCE;
   return [
     ...displaced,
     { kind: "AgentResourcesConverted", agentId: agent.id, operation: "CREATE", ...disk, by: null },
-    { kind: "VolumeCreated", owner, name, ...place },
+    { kind: "VolumeCreated", owner, name, ...place, ...(isLimited && { isLimited }) },
     ...(named.initialized ? [{ kind: "VolumeInitialized", owner, name } as const] : []),
   ];
 }
 
 /** Frees the volume's name. Returns null if its new name is taken too. */
 function moveAside({ state }: Adoption, volume: NamedVolume): readonly Event[] | null {
-  const { owner, agentId, hostname, persistenceId, sizeMb } = volume;
+  const { owner, agentId, hostname, persistenceId, sizeMb, isLimited } = volume;
   const removed: Event = { kind: "VolumeRemoved", owner, name: volume.name };
   const persistent = persistentVolumeOf(state, volume);
   if (persistent === undefined) return [removed];
@@ -95,7 +97,16 @@ function moveAside({ state }: Adoption, volume: NamedVolume): readonly Event[] |
   if (findNamedVolume(state, { owner, name }) !== undefined) return null;
   return [
     removed,
-    { kind: "VolumeCreated", owner, name, agentId, hostname, persistenceId, sizeMb },
+    {
+      kind: "VolumeCreated",
+      owner,
+      name,
+      agentId,
+      hostname,
+      persistenceId,
+      sizeMb,
+      ...(isLimited && { isLimited }),
+    },
     ...(persistent.named?.initialized === true ? [{ kind: "VolumeInitialized", owner, name } as const] : []),
   ];
 }

@@ -124,7 +124,10 @@ test("an agent that boots before the master joins with setup's invitation, in it
   expect(await master.read("/run/systemctl.log")).toMatch(
     /enable --now tepui-master tepui-services\n.*enable tepui-agent/s,
   );
-  expect(JSON.parse(await agent.read("/etc/tepui/agent.json"))).toMatchObject({ runtime: "containerd" });
+  expect(JSON.parse(await agent.read("/etc/tepui/agent.json"))).toMatchObject({
+    runtime: "containerd",
+    "enforce-container-disk-quota": true,
+  });
   expect(await agent.run("stat -c %a /etc/tepui/*")).toBe("600\n");
   expect(await agent.run("curl -sko /dev/null -w '%{http_code}' https://localhost:5051/state")).toBe("401");
 });

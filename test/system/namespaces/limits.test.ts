@@ -30,7 +30,9 @@ test("a container without limits gets those of its namespace, and cannot ask for
 });
 
 test("the streams and sessions of a removed member end, and those of others stay", async () => {
-  await shop.run("tepui service run idle --image busybox --mem 16 -- 'trap exit TERM; sleep 600 & wait'");
+  await shop.run(
+    "tepui service run idle --image busybox --mem 16 -- 'trap exit TERM; sleep 600 & echo $! > /pid; wait'",
+  );
   const env = await cluster.member("max", "shop", "developer");
   const curl = "curl -sSN --cacert $TEPUI_CA --oauth2-bearer $TEPUI_TOKEN";
   const scripts = [
@@ -256,6 +258,12 @@ test("on full disks, the masters use their reserves and accept only deletions", 
     done`);
   const reserves = await onServers("stat -c %s /var/lib/tepui/master/reserve");
   for (const bytes of reserves) expect(Number(bytes)).toBeLessThan(64 * 1024 * 1024);
+  expect(await refusal("tepui run --image busybox --mem 16 -- true")).toContain("only deletions");
+  expect(await refusal("tepui volume create data")).toContain("only deletions");
+  const instance = () => shop.run("tepui exec idle -- sh -uc 'echo $MESOS_TASK_ID'");
+  const killed = await instance();
+  await shop.shell("tepui exec idle -- sh -c 'kill $(cat /pid)'");
+  await vi.waitFor(async () => expect(await instance()).not.toBe(killed), POLL);
   // A framework learns of it with its next write.
   await shop.run("tepui service scale idle 0");
   expect(await refusal("tepui service scale idle 1")).toContain("only deletions");

@@ -14,7 +14,7 @@ import { agentTotal } from "../../../src/state/agent-resources.ts";
 import type { Command } from "../../../src/state/commands.ts";
 import type { Effect } from "../../../src/state/effects.ts";
 import { agentOf } from "../../../src/state/lookups.ts";
-import { findNamedVolume } from "../../../src/state/named-volumes/model.ts";
+import { findNamedVolume, VOLUME_LIMITS_SINCE } from "../../../src/state/named-volumes/model.ts";
 import { numberOfStatus, uuidOf } from "../../../src/state/operation-uuids.ts";
 import { EMPTY_INVENTORY, type Inventory } from "../../../src/state/restore/inventory.ts";
 import { RESTORE_SETTLE_MS } from "../../../src/state/restore/limits.ts";
@@ -331,6 +331,19 @@ test("of two volumes with one name, the newer keeps it while offers are paused, 
     "twice-restored-N": late.id,
   });
   expect(late.removals()).toEqual([]);
+});
+
+test("a volume from after the backup is held to its size only if it was before", async () => {
+  const cluster = newCluster();
+  cluster.do({ kind: "raise-format", format: VOLUME_LIMITS_SINCE });
+  const host = await new Host(cluster).connect();
+  const restore = backUp(cluster);
+  for (const name of ["free", "sized"]) await host.createVolume(name);
+  await host.do({ kind: "resize-volume", owner: "", name: "sized", sizeMb: 7 });
+  const restored = restore();
+  await host.connect(restored);
+  const limited = [...restored.state.namedVolumes.values()].filter(({ isLimited }) => isLimited);
+  expect(limited).toMatchObject([{ name: "sized", sizeMb: 7 }]);
 });
 
 test("an agent without an inventory keeps its tasks and volumes, is listed, and is adopted after its upgrade", async () => {

@@ -1,6 +1,6 @@
 // Each namespace has a limit in the stores of one owner.
 import { expect, test } from "vitest";
-import { diskOutage } from "../../../src/api/health/disk-outage.ts";
+import { diskOutage } from "../../../src/master/leader/disk-outage.ts";
 import { FORMAT_VERSION } from "../../../src/state/format.ts";
 import { fullNamespaces } from "../../../src/state/namespaces/store-usage.ts";
 import type { StoreValue } from "../../../src/state/stores.ts";

@@ -408,11 +408,11 @@ class ContainerdRuntime implements Runtime {
     await this.#guarded(({ session }) => session.cgroups.resize(id, pid, limits));
   }
 
-  diskUsage({ id, sandbox, layer }: ContainerSpec): Promise<number> {
+  diskUsage({ id, sandbox, layer }: ContainerSpec, part?: "layer"): Promise<number> {
     return this.#guarded(async ({ session, layers }) => {
       const { connection, snapshotter } = session;
       const [own, changed] = await Promise.all([
-        diskUsage(sandbox),
+        part === "layer" ? 0 : diskUsage(sandbox),
         layer === undefined
           ? connection.call(snapshotUsage, { snapshotter, key: id }).then(({ size }) => size)
           : layers.size(layer.id),

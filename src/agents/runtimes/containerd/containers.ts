@@ -1,7 +1,7 @@
 // The lifecycle of one container in containerd: snapshot, container object, task and cleanup.
 
-import { access, appendFile } from "node:fs/promises";
-import { join } from "node:path";
+import { access, appendFile, readdir } from "node:fs/promises";
+import { dirname, join } from "node:path";
 import { status } from "@grpc/grpc-js";
 import { asId, type ContainerId } from "../../../kernel/ids.ts";
 import type { Clock } from "../../../kernel/ports.ts";
@@ -49,6 +49,7 @@ import { sendStopSignal } from "./stop-signal.ts";
 
 const RUNTIME_NAME = "io.containerd.runc.v2";
 const AGENT_LABEL = "tepui.agent";
+const UPPER_DIR = "upperdir=";
 const HOST_FILES = ["/etc/resolv.conf", "/etc/hosts"];
 const SIGNAL_NUMBERS = { SIGTERM: 15, SIGKILL: 9 } as const;
 
@@ -106,6 +107,7 @@ export async function startContainer(
   if (group !== undefined) session.podByContainer.set(spec.id, group);
   await session.cgroups.prepare(group);
   await writeImageRecord(session, spec, image);
+  await limitLayer(session, spec, mounts);
   const options = await prepareContainer(session, spec, root);
   await root.onPrepared?.(options);
   if (spec.layer?.isLayerOnly === true) return 0;
@@ -126,6 +128,16 @@ export async function startContainer(
   } catch (error) {
     throw toExecFailure(error) ?? error;
   }
+}
+
+/** The overlay's upper and work directories must be in one project, so their parent gets the quota. */
+async function limitLayer({ quotas }: Session, spec: ContainerSpec, mounts: readonly Mount[]): Promise<void> {
+  const { layerLimitMb = 0, layer } = spec;
+  const upper = mounts[0]?.options.find((option) => option.startsWith(UPPER_DIR))?.slice(UPPER_DIR.length);
+  // A layer that outlives its container may have the limit of an earlier one.
+  if (upper === undefined || (layerLimitMb === 0 && layer === undefined)) return;
+  if (layerLimitMb > 0 && (await readdir(upper)).length === 0) await quotas.assignProject(dirname(upper));
+  await quotas.limit(dirname(upper), layerLimitMb);
 }
 
 export async function closeInputOf({ connection }: Session, containerId: ContainerId): Promise<void> {

@@ -7,6 +7,7 @@ import { status } from "@grpc/grpc-js";
 import type { ContainerId } from "../../../kernel/ids.ts";
 import type { Logger } from "../../../kernel/ports.ts";
 import type { ImagePeers } from "../../images/local-images.ts";
+import { Quotas } from "../../volumes/quotas.ts";
 import { AgentCgroups, agentKeyOf } from "../cgroups/agent-cgroups.ts";
 import { isNamespaceDir } from "../cgroups/namespace-cgroups.ts";
 import { taskOomScoreAdj } from "../oom-score.ts";
@@ -54,6 +55,7 @@ export interface Session {
   /** Distinguishes this agent's containers from others in the namespace. */
   readonly agentKey: string;
   readonly cgroups: AgentCgroups;
+  readonly quotas: Quotas;
   /** Whether the kernel supports swap limits for cgroups. */
   readonly limitSwap: boolean;
   /** Maps a container to the pod whose cgroup contains it. */
@@ -96,7 +98,16 @@ export async function openSession(options: SessionOptions): Promise<Session> {
     options.logger.info("runtime.containerd-connected", { address, version, snapshotter });
     const oomScoreAdj = taskOomScoreAdj();
     const { directory, isolation } = options;
-    const found = { agentKey, cgroups, limitSwap, oomScoreAdj, podByContainer: new Map(), ipcs: new Map() };
+    const quotas = new Quotas(options.logger);
+    const found = {
+      agentKey,
+      cgroups,
+      quotas,
+      limitSwap,
+      oomScoreAdj,
+      podByContainer: new Map(),
+      ipcs: new Map(),
+    };
     return { connection, records, outputScript, images, snapshotter, directory, isolation, ...found };
   } catch (error) {
     connection.close();

@@ -332,8 +332,8 @@ class ProcessRuntime implements Runtime {
     return this.#resizes.add(id, () => this.#cgroups.resize(id, pid, limits));
   }
 
-  diskUsage({ sandbox }: ContainerSpec): Promise<number> {
-    return diskUsage(sandbox);
+  async diskUsage({ sandbox }: ContainerSpec, part?: "layer"): Promise<number> {
+    return part === "layer" ? 0 : await diskUsage(sandbox);
   }
 
   async remove(id: ContainerId): Promise<void> {

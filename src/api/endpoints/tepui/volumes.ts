@@ -1,4 +1,4 @@
-// /tepui/v1/volumes: lists, creates and removes named volumes. The volumes of namespaces, services and jobs are
+// /tepui/v1/volumes: lists, creates, resizes and removes named volumes. The volumes of namespaces, services and jobs are
 // authorized by path, like the services themselves, and all others by their owner.
 
 import { firstDenial, serviceRulesOf } from "../../../access/authorizer.ts";
@@ -28,7 +28,7 @@ import {
   namespaceOfVolume,
   servicesOwnersOf,
 } from "../../../state/named-volumes/namespaces.ts";
-import type { NamedVolume, VolumeName } from "../../../state/named-volumes/types.ts";
+import type { NamedVolume, VolumeCommand, VolumeName } from "../../../state/named-volumes/types.ts";
 import { confirmReply, type GatedContext, replyToOutcome } from "../../context.ts";
 import { badRequest, empty, forbidden, legacyJson, type Reply, text } from "../../http/reply.ts";
 import { ID_CHARACTERS_MAX } from "../../limits.ts";
@@ -88,12 +88,32 @@ export async function createVolume(context: GatedContext, request: PathRequest):
   const denial = authorize(context, request.principal, volume, "create");
   if (denial !== null) return denial;
   const given = size ?? findNamedVolume(state, volume)?.sizeMb ?? VOLUME_SIZE_MB_DEFAULT;
-  const sizeMb = isString(given) || typeof given === "number" ? parseVolumeSize(given) : undefined;
-  if (sizeMb === undefined)
-    return badRequest('"size" must be a number of megabytes, or a size such as "10G"');
+  const sizeMb = parseSize(given);
+  if (typeof sizeMb !== "number") return sizeMb;
   const agentId = agent === undefined ? null : findAgent(state, agent);
   if (agentId !== null && typeof agentId !== "string") return agentId;
-  const outcome = await context.master.submit({ kind: "create-volume", ...volume, sizeMb, agentId });
+  const limit = size == null ? {} : ({ isLimited: true } as const);
+  return await submit(context, request, { kind: "create-volume", ...volume, sizeMb, ...limit, agentId });
+}
+
+export async function resizeVolume(context: GatedContext, request: PathRequest): Promise<Reply> {
+  const volume = parseName(context.master.state(), request.query.get("name") ?? "", request);
+  if ("status" in volume) return volume;
+  const denial = authorize(context, request.principal, volume, "resize");
+  if (denial !== null) return denial;
+  const sizeMb = parseSize(parseJsonFields(request.body).size);
+  if (typeof sizeMb !== "number") return sizeMb;
+  return await submit(context, request, { kind: "resize-volume", ...volume, sizeMb });
+}
+
+function parseSize(given: unknown): number | Reply {
+  const sizeMb = isString(given) || typeof given === "number" ? parseVolumeSize(given) : undefined;
+  return sizeMb ?? badRequest('"size" must be a number of megabytes, or a size such as "10G"');
+}
+
+/** Responds with the volume. */
+async function submit(context: GatedContext, request: PathRequest, volume: VolumeCommand): Promise<Reply> {
+  const outcome = await context.master.submit(volume);
   const after = context.master.state();
   const created = findNamedVolume(after, volume);
   const done =
@@ -153,7 +173,7 @@ function authorize(
   { gate, master }: GatedContext,
   principal: Principal | null,
   { owner, name }: VolumeName,
-  action: "create" | "remove",
+  action: "create" | "resize" | "remove",
 ): Reply | null {
   // A member gets the same response whether or not the namespace exists.
   const isByPath = principal?.role === "member" || namespacesOfOwner(owner).length > 0;
@@ -188,6 +208,7 @@ export function volumeInfo(
     owner,
     ...(namespace === undefined ? {} : { namespace }),
     sizeMb,
+    ...(volume.isLimited && { isLimited: true }),
     agentId,
     hostname,
     path,

@@ -1,4 +1,4 @@
-// `tepui volume`: lists, creates and removes named volumes.
+// `tepui volume`: lists, creates, resizes and removes named volumes.
 
 import { Command } from "commander";
 import type { VolumeInfo, VolumeListing } from "../../../contract/named-volumes.ts";
@@ -17,6 +17,7 @@ import { print, printJson, printNotice } from "../../output/terminal.ts";
 const PATH = "/tepui/v1/volumes";
 const NAME_HELP =
   "NAME, or GROUP/NAME for a volume of a namespace or of the services and jobs in a top-level group";
+const SIZE_HELP = "the most that the volume may hold, in MB or with a unit such as 10G";
 const OWNER_HELP = "the principal that owns the volume (default: the principal of the services)";
 
 interface VolumeFlags extends OperatorFlags, NamespaceFlags {
@@ -26,7 +27,7 @@ interface VolumeFlags extends OperatorFlags, NamespaceFlags {
 }
 
 export function volumeCommand(): Command {
-  const command = new Command("volume").description("list, create and remove named volumes");
+  const command = new Command("volume").description("list, create, resize and remove named volumes");
   const subcommands = [
     command
       .command("ls")
@@ -38,10 +39,17 @@ export function volumeCommand(): Command {
       .command("create")
       .description("create a volume ahead of its first use, to choose its size or agent")
       .argument("<name>", NAME_HELP)
-      .option("--size <size>", "disk space to reserve, in MB or with a unit such as 10G (default: 128)")
+      .option("--size <size>", `${SIZE_HELP} (default: no limit, and 128 MB reserved)`)
       .option("--agent <agent>", "ID or hostname (default: the agent with the most free disk space)")
       .option("--owner <principal>", OWNER_HELP)
       .action(create),
+    command
+      .command("resize")
+      .description("change the size of a volume, also while tasks use it; deletes no data")
+      .argument("<name>", NAME_HELP)
+      .argument("<size>", SIZE_HELP)
+      .option("--owner <principal>", OWNER_HELP)
+      .action(resize),
     command
       .command("rm")
       .alias("remove")
@@ -72,9 +80,19 @@ function toRow({ name, owner, sizeMb, hostname, status, users }: VolumeInfo): re
 async function create(name: string, flags: VolumeFlags): Promise<void> {
   const query = new URLSearchParams(ownerQuery(flags, await fetchListing(flags)));
   const body = { name: normalize(name), size: flags.size, agent: flags.agent };
-  const volume = JSON.parse(
-    await sendToLeader(clusterTarget(flags), "POST", `${PATH}?${query}`, body),
-  ) as VolumeInfo;
+  printVolume(await sendToLeader(clusterTarget(flags), "POST", `${PATH}?${query}`, body), flags);
+}
+
+async function resize(name: string, size: string, flags: VolumeFlags): Promise<void> {
+  const query = new URLSearchParams({
+    name: normalize(name),
+    ...ownerQuery(flags, await fetchListing(flags)),
+  });
+  printVolume(await sendToLeader(clusterTarget(flags), "PUT", `${PATH}?${query}`, { size }), flags);
+}
+
+function printVolume(json: string, flags: VolumeFlags): void {
+  const volume = JSON.parse(json) as VolumeInfo;
   if (flags.json === true) printJson(volume);
   else print(`Volume ${volume.name} has ${volume.sizeMb} MB on ${volume.hostname}.`);
 }

@@ -138,7 +138,7 @@ export const settings: readonly Setting[] = [
   {
     flags: "--enforce-container-disk-quota",
     description:
-      "kill tasks that exceed their disk allocation, counting both sandbox and image, and on a nearly full disk the task that is filling it",
+      "kill tasks that exceed their disk allocation, counting both sandbox and image, or the size of a volume, and on a nearly full disk the task that is filling it",
   },
   {
     flags: "--container-disk-watch-interval <seconds>",

@@ -153,6 +153,7 @@ async function settingsText(invitation: string, flags: AgentSettings): Promise<s
     resources: withInstalledPorts(resources),
     "work-dir": WORK_DIR,
     runtime: hasContainerd ? "containerd" : "process",
+    "enforce-container-disk-quota": true,
     "authenticate-http-readonly": true,
     "authenticate-http-readwrite": true,
     "authenticate-http-executors": true,

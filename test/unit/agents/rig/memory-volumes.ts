@@ -7,6 +7,10 @@ export class MemoryVolumes {
   readonly dirs = new Map<string, string[]>();
   /** The operations performed, in order. */
   readonly operations: string[] = [];
+  /** Disk usage by directory. */
+  readonly bytes = new Map<string, number>();
+  /** The limits that were set, in order. */
+  readonly limits: number[] = [];
   /** If set, operations reject with this message. */
   failure: string | null = null;
   /** Operations wait for this promise. */
@@ -25,8 +29,10 @@ export class MemoryVolumes {
         : Promise.reject(new Error(this.failure));
     return {
       absolute: (path) => (path.startsWith("/") ? path : `/var/lib/agent/${path}`),
-      create: ({ path }) =>
+      usage: async (path) => this.bytes.get(path) ?? 0,
+      create: ({ path }, limitMb) =>
         operate(() => {
+          if (limitMb !== undefined) this.limits.push(limitMb);
           this.operations.push(`make ${path}`);
           if (!this.dirs.has(path)) this.dirs.set(path, []);
         }),

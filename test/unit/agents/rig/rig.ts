@@ -56,6 +56,7 @@ export class Rig {
   readonly networks = new MemoryNetworks();
   readonly exits: { readonly reason: string; readonly failed: boolean }[] = [];
   readonly sandboxes: string[] = [];
+  sandboxBytes = 0;
   readonly removedSandboxes: string[] = [];
   /** The available fraction of the sandboxes' disk. */
   freeFraction: () => number = () => 1;
@@ -145,6 +146,7 @@ export class Rig {
         return `/var/lib/agent/${path}`;
       },
       remove: async (path) => void this.removedSandboxes.push(path),
+      usage: async () => this.sandboxBytes,
       freeFraction: async () => this.freeFraction(),
     };
   }

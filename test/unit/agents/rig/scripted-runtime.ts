@@ -52,7 +52,7 @@ export class ScriptedMachine {
   recoveryMs = 0;
   /** The disk usage reported for every container. */
   diskBytes = 0;
-  diskUsage = (_spec: ContainerSpec): number => this.diskBytes;
+  diskUsage = (_spec: ContainerSpec): number | Promise<number> => this.diskBytes;
   #nextPid = 100;
 
   constructor(clock: VirtualClock) {
@@ -86,7 +86,7 @@ export class ScriptedMachine {
       inspect: (id) => whileAlive(() => (this.containers.get(id)?.exit === null ? "running" : "ended")),
       statistics: (id) => whileAlive(() => (this.containers.get(id)?.exit === null ? USAGE : null)),
       signal: (id, signal) => whileAlive(() => this.#signal(id, signal)),
-      diskUsage: (spec) => whileAlive(() => this.diskUsage(spec)),
+      diskUsage: (spec) => whileAlive(() => this.diskUsage(spec)).then((bytes) => bytes),
       remove: (id) => whileAlive(() => this.#remove(id)),
       list: () => whileAlive(() => [...this.containers.keys()]),
       stop: () => whileAlive(() => undefined),

@@ -90,3 +90,18 @@ test.each([
   expect(add(allowed).kind).toBe("accepted");
   expect(add([excess])).toMatchObject({ rejection: { message: expect.stringContaining(name) } });
 });
+
+test("a namespace's images are held to its limit, and a shared layer counts once", () => {
+  const { cluster, add } = setUp();
+  cluster.do(createNamespace("shop", { policy: { max: { images: 10 } } }));
+  const image = (number: number, ...layers: string[]) =>
+    newImage(number, [], {
+      layerBytes: layers.map(() => 4 * 1024 * 1024),
+      config: JSON.stringify({ rootfs: { diff_ids: layers } }),
+    });
+  expect(add([image(1, "base"), image(2, "base", "a")], "namespace:shop").kind).toBe("accepted");
+  expect(add([image(3, "base", "b")], "namespace:shop")).toMatchObject({
+    rejection: { message: expect.stringContaining("limit images (10 MB). Its images would take 12 MB") },
+  });
+  expect(add([image(3, "base", "b", "c")]).kind).toBe("accepted");
+});

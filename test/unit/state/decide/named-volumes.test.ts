@@ -176,3 +176,30 @@ test("a volume that is linked for an executor's task is free when that task has 
   cluster.status(frameworkId, "pod", "TASK_FINISHED");
   expect(cluster.try(REMOVE).decision.kind).toBe("accepted");
 });
+
+test("resize-volume changes the reservation and tells the agent the limit, also while a task runs", () => {
+  const { cluster, agents, launch } = setUp();
+  const [a] = agents;
+  expect(JSON.stringify(agentMessages(launch("one", a)))).not.toContain("limitMb");
+  const resize = (sizeMb: number) => ({ ...REMOVE, kind: "resize-volume", sizeMb }) as const;
+  for (const sizeMb of [30, 80, 10]) {
+    const lists = agentMessages(cluster.do(resize(sizeMb))).filter(({ kind }) => kind === "volumes");
+    expect(lists.at(-1)).toMatchObject({ volumes: [{ named: { limitMb: sizeMb } }] });
+    cluster.allocate();
+    expect(agentTotal(agentOf(cluster.state, a))).toContainEqual(scalars({ disk: 100 - sizeMb })[0]);
+  }
+  expect(cluster.try(resize(101)).decision).toMatchObject({
+    rejection: { message: expect.stringContaining("needs 91 MB more disk") },
+  });
+  const restored = decodeSnapshot(encodeSnapshot(cluster.state));
+  expect(restored.ok && restored.value.namedVolumes).toEqual(cluster.state.namedVolumes);
+});
+
+test("a volume with a size gets a limit only once all masters know of limits", () => {
+  const isLimited = [10, FORMAT_VERSION].map((format) => {
+    const { cluster, agents, launch } = setUp(format);
+    launch("one", agents[0], { volumes: [{ name: "data", sizeMb: 30, isLimited: true }] });
+    return [...cluster.state.namedVolumes.values()][0]?.isLimited;
+  });
+  expect(isLimited).toEqual([undefined, true]);
+});

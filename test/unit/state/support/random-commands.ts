@@ -292,6 +292,7 @@ function changeVolumesAndImages(cluster: Cluster, a: number, c: number): void {
   const volume = { owner: "", name: `data-${a % 5}`, askedBy: "ops" };
   if (c % 2 === 0) cluster.try({ kind: "remove-volume", ...volume });
   else cluster.try({ kind: "create-volume", ...volume, sizeMb: 8, agentId: null });
+  cluster.try({ kind: "resize-volume", ...volume, sizeMb: 4 + 4 * (c % 3) });
 }
 
 /** Returns a stand-in for an encoded TaskInfo that covers the range of byte values. */

@@ -56,7 +56,7 @@ export interface ImageStore {
     withoutSlot: WithoutSlot,
     report?: ProgressListener,
     dockerConfig?: string,
-    namespace?: string,
+    namespace?: { readonly scope: string; readonly imagesMb: number | undefined },
   ): Promise<ReadyImage>;
   /** Like `ensure` for a cluster image, which it fetches from another agent if necessary. */
   ensureHeld(reference: string, image: LaunchImage, withoutSlot: WithoutSlot): Promise<ReadyImage>;
@@ -69,6 +69,16 @@ export interface ImageStore {
   /** Aborts all pulls in progress. */
   close(): void;
 }
+
+/** Launches share a pull only if all of this is equal, so that one namespace's limit fails no other's launch. */
+interface Pull {
+  readonly name: string;
+  readonly dockerConfig: string | undefined;
+  readonly owner: string;
+  readonly imagesMb: number | undefined;
+}
+
+const BYTES_PER_MB = 1024 * 1024;
 
 /** Maps Node's architecture names to GOARCH where they differ. */
 const ARCHITECTURES: Readonly<Record<string, string>> = { x64: "amd64", ia32: "386" };
@@ -100,7 +110,12 @@ export function createImageStore(
   };
   const archiveOnce = singleFlight((path) => ensureArchive(connection, platform, path, known, find));
   const pullOnce = singleFlight(async (pullKey) => {
-    const [name = "", dockerConfig, owner = ""]: readonly (string | undefined)[] = JSON.parse(pullKey);
+    const { name, dockerConfig, owner, imagesMb }: Pull = JSON.parse(pullKey);
+    const checkSize = (bytes: number) => {
+      const megabytes = Math.ceil(bytes / BYTES_PER_MB);
+      if (imagesMb !== undefined && megabytes > imagesMb)
+        throw new Error(`it has ${megabytes} MB, more than the namespace's limit images (${imagesMb} MB)`);
+    };
     const settings = { ...registries, dockerConfig: dockerConfig ?? registries.dockerConfig };
     const pull = () =>
       pullImage(
@@ -109,7 +124,7 @@ export function createImageStore(
         platform,
         name,
         settings,
-        { http, signal: closing.signal, access: { owner, isPrivate: owner !== "" } },
+        { http, signal: closing.signal, access: { owner, isPrivate: owner !== "" }, checkSize },
         progress.reporterFor(name),
       );
     await slots.run(() => withPullErrors(name, pull));
@@ -118,7 +133,8 @@ export function createImageStore(
     return image;
   });
   return {
-    ensure: async (image, pull, withoutSlot, report = () => undefined, dockerConfig, namespace) => {
+    ensure: async (image, pull, withoutSlot, report = () => undefined, dockerConfig, asker) => {
+      const { scope: namespace, imagesMb } = asker ?? {};
       if (isArchivePath(image)) return await archiveOnce(image);
       const shared = normalizeReference(image);
       if (isReservedName(shared)) throw notFound(image, "the name is reserved");
@@ -128,7 +144,7 @@ export function createImageStore(
         (await findCached(name)) ?? (name === shared ? undefined : await findCached(shared));
       const found = pull === "always" ? undefined : await cached();
       const owner = name === shared ? "" : namespaceOwner(namespace ?? "");
-      const pullKey = JSON.stringify(dockerConfig === undefined ? [name] : [name, dockerConfig, owner]);
+      const pullKey = JSON.stringify({ name, dockerConfig, owner, imagesMb } satisfies Pull);
       return found ?? (await withoutSlot(() => progress.during(name, report, () => pullOnce(pullKey))));
     },
     ensureHeld: (reference, image, withoutSlot) =>

@@ -18,7 +18,10 @@ export async function ensureLaunchImage(
   withoutSlot: WithoutSlot = (work) => work(),
   report: ProgressListener = () => undefined,
 ): Promise<ReadyImage> {
-  const namespace = policy && cacheScopeOf(policy.namespace);
+  const namespace = policy && {
+    scope: cacheScopeOf(policy.namespace),
+    imagesMb: policy.namespace.policy.max?.images,
+  };
   const [, held] = clusterImages?.find(([reference]) => reference === name) ?? [];
   if (held === undefined) return await store.ensure(name, pull, withoutSlot, report, logins, namespace);
   const image = await store.ensureHeld(name, held, withoutSlot).catch((error: unknown) => {

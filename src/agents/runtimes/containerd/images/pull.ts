@@ -16,6 +16,8 @@ import { labelSnapshotRef, unpackLayers, withLease } from "./unpack.ts";
 
 export interface PullOptions extends Pick<PullContext, "http" | "signal"> {
   readonly access: BlobAccess;
+  /** Throws to refuse the image before its layers are downloaded. */
+  readonly checkSize?: (bytes: number) => void;
   /** Names the stored image. By default it gets the name that was pulled. */
   readonly publish?: (content: ImageContent) => Promise<void>;
 }
@@ -30,7 +32,7 @@ export async function pullImage(
   platform: Platform,
   name: string,
   settings: RegistrySettings,
-  { http, signal, access, publish }: PullOptions,
+  { http, signal, access, publish, checkSize }: PullOptions,
   progress: PullReporter,
 ): Promise<{ readonly content: ImageContent; readonly target: Descriptor }> {
   const stored = (document: Descriptor) => readStored(connection, document, access);
@@ -43,6 +45,7 @@ export async function pullImage(
     documents.set(blob.digest, document);
     return document;
   });
+  checkSize?.(content.layers.reduce((sum, { size }) => sum + size, 0));
   const counted = progress.downloads(content.layers);
   const open = (blob: Descriptor): OpenBlob => {
     const document = documents.get(blob.digest);

@@ -14,7 +14,7 @@ type Millis = ReadonlyMap<string, number>;
 
 /** Omits the namespaces that the client may not view. */
 export function viewNamespaces(
-  { master, gate }: GatedContext,
+  { master, gate, namespaceDisks }: GatedContext,
   principal: Principal | null,
   namespaces: readonly Namespace[],
 ): readonly NamespaceInfo[] {
@@ -30,7 +30,7 @@ export function viewNamespaces(
           members: withPrincipals(state, members),
           ...quotaOf(state, name),
           allocated: allocatedTo(state, role, offered.get(role)),
-          used: usageOf(state, name),
+          used: { ...usageOf(state, name), ...namespaceDisks?.highest(name, state.agents, policy.max) },
         }
       : { members: [], guarantees: {}, limits: {}, allocated: {} };
     const yourRole = principal?.memberships?.find(({ namespace }) => namespace === name)?.role ?? null;
