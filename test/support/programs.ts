@@ -41,6 +41,8 @@ const PACKAGES = {
   runc: "runc",
   "tini-static": "tini",
   tinyproxy: "tinyproxy-bin",
+  wg: "wireguard-tools",
+  "wireguard-go": "wireguard-go",
   xorrisofs: "xorriso",
   "systemd-analyze": "systemd",
   xz: "xz-utils",

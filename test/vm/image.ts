@@ -29,6 +29,7 @@ const PACKAGES = [
     "conntrack",
     "iproute2",
     "busybox",
+    "wireguard-tools",
   ],
 ];
 
