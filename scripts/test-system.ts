@@ -22,6 +22,8 @@ const KUBERNETES_PROGRAMS = [...CONTAINER_PROGRAMS, "etcd", "/usr/bin/chromium"]
 
 const PROGRAMS = [
   ...KUBERNETES_PROGRAMS,
+  "wg",
+  "wireguard-go",
   "tinyproxy",
   "redis-server",
   "dig",

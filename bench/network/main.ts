@@ -18,8 +18,17 @@ const { seconds, rounds, changes, services } = parseOptions(
   },
 );
 
-await ensurePrograms(["ip", "nft", "iptables", "conntrack", "iperf3", "/usr/lib/cni/bridge"]);
-const lab = await NetworkLab.create(5);
+await ensurePrograms([
+  "ip",
+  "nft",
+  "iptables",
+  "conntrack",
+  "iperf3",
+  "wg",
+  "wireguard-go",
+  "/usr/lib/cni/bridge",
+]);
+const lab = await NetworkLab.create(7);
 for (const signal of ["SIGINT", "SIGTERM"])
   process.once(signal, () => void lab.destroy().finally(() => process.exit(1)));
 try {

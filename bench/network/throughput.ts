@@ -29,10 +29,19 @@ export async function measureThroughput(
     [memberRow(client), memberRow(server), serviceRow(VIRTUAL_ADDRESS, [server.address])],
     [one, two],
   );
+  const [left, right] = lab.hosts.slice(5) as [Host, Host];
+  await lab.registerEncrypted([left, right]);
+  const encrypted = await Promise.all([lab.launch(left, "left"), lab.launch(right, "right")]);
+  await lab.send(
+    encrypted.map((each) => memberRow(each)),
+    [left, right],
+  );
+  const isKernel = (await shell(left, "ip link show type wireguard")).trim() !== "";
   const paths: readonly (readonly [name: string, from: Place, to: Place])[] = [
     [BASELINE, await plainContainer(plainOne, plainTwo, 1), await plainContainer(plainTwo, plainOne, 2)],
     ["container to container", client, server],
     ["container to virtual address", client, { ...server, address: VIRTUAL_ADDRESS }],
+    [`container to container, ${isKernel ? "WireGuard" : "wireguard-go"}`, ...encrypted],
   ];
   const results: Record<string, number[]> = Object.fromEntries(paths.map(([name]) => [name, []]));
   for (let round = 0; round < rounds; round++)

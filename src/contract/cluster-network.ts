@@ -1,5 +1,6 @@
 // The cluster network's contract: the labels with which frameworks use it, its DNS names, and the frames between the
 // leader and the agents. All addresses are IPv4 in dotted form, and all ranges are in CIDR form.
+import type { EncryptionConfig, EncryptionReport } from "../kernel/network/encryption-stages.ts";
 import { VIP_DOMAIN } from "../kernel/network-names.ts";
 
 export { CLUSTER_NETWORK, NETWORK_ATTRIBUTE, VIP_DOMAIN } from "../kernel/network-names.ts";
@@ -16,6 +17,9 @@ export const INTERNAL_LABEL = "tepui.internal";
 export const SCOPE_LABEL = "tepui.scope";
 /** Marathon's labels `VIP_0`, `VIP_1` and so on, on the ports of a DiscoveryInfo. */
 export const VIP_LABEL_PREFIX = "VIP_";
+
+/** The UDP port of an encrypted network. WireGuard's usual one is left to the host's own tunnels. */
+export const WIREGUARD_PORT = 7453;
 
 export const DNS_DOMAIN_DEFAULT = "mesos";
 /** Service names are `NAME.svc.DOMAIN`, where the domain is the masters' DNS domain. */
@@ -72,6 +76,8 @@ export interface AgentNetworkStatus {
    * every other name against the named networks before a launch, so the agent need not know them.
    */
   readonly localNetworks: readonly string[];
+  /** Absent if the agent is too old, or its settings rule out the network. */
+  readonly encryption?: EncryptionReport;
 }
 
 /** Reports a change of the status. Sent only after a `network-config` frame, which shows that the master accepts it. */
@@ -96,6 +102,8 @@ export interface NetworkConfig {
   readonly subnet: string | null;
   /** The masters' DNS domain, such as `mesos`. Set even if the masters serve no DNS. */
   readonly domain: string;
+  /** Absent if encryption has never been turned on. */
+  readonly encryption?: EncryptionConfig;
 }
 
 /** Changes to the agent's table, in order. Only agents with a subnet and no problem receive them. */
@@ -123,7 +131,12 @@ export type NetworkChange =
   | { readonly kind: "begin" }
   | { readonly kind: "complete" }
   /** Keyed by subnet; includes the receiving agent. `address` is the agent's VXLAN endpoint; null removes the row. */
-  | { readonly kind: "peer"; readonly subnet: string; readonly address: string | null }
+  | {
+      readonly kind: "peer";
+      readonly subnet: string;
+      readonly address: string | null;
+      readonly publicKey?: string;
+    }
   /** Keyed by name: `db.shop.svc`, `db.marathon.l4lb.thisdcos.directory` or `1.2.3.4`. See `dnsNameOf`. */
   | { readonly kind: "virtual-address"; readonly name: string; readonly value: VirtualAddress | null }
   /** Keyed by container address. */

@@ -1,4 +1,4 @@
-// The bodies of /tepui/v1/networks and /tepui/v1/virtual-addresses.
+// The bodies of /tepui/v1/networks, /tepui/v1/network-encryption and /tepui/v1/virtual-addresses.
 import type { VirtualPort } from "./cluster-network.ts";
 
 /** The cluster network and its named networks. */
@@ -12,6 +12,26 @@ export interface NetworkListing {
   readonly agents: readonly AgentNetworkInfo[];
   /** The principals of the built-in services and jobs, which must own the networks that those use. */
   readonly servicesOwners: readonly string[];
+  /** Present if all traffic between agents on the cluster network is encrypted. */
+  readonly isEncrypted?: true;
+}
+
+/** The response of GET /tepui/v1/network-encryption. */
+export interface NetworkEncryption {
+  /** What the operator has asked for. */
+  readonly target: "on" | "off";
+  /** With `accepting` agents still send clear text, and with `sending` they still accept it. */
+  readonly stage: "off" | "accepting" | "sending" | "on";
+  /** The agents on the cluster network, except unreachable ones. */
+  readonly agents: readonly {
+    readonly id: string;
+    readonly hostname: string;
+    readonly publicKey: string | null;
+    /** Why the agent cannot encrypt; null if it can. */
+    readonly problem: string | null;
+    /** Why the agent has not completed the stage; null if it has. */
+    readonly pending: string | null;
+  }[];
 }
 
 /** A network whose members can reach only each other. */

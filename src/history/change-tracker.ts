@@ -101,6 +101,7 @@ const PART_BY_EVENT: { readonly [Kind in Event["kind"]]: StatePart | null } = {
   CertificateRevoked: "cluster",
   NetworkRangesSet: null,
   AgentNetworkChanged: null,
+  NetworkEncryptionChanged: "agents",
   NetworkCreated: "networks",
   NetworkDeleted: "networks",
   VirtualAddressAssigned: null,

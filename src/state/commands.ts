@@ -87,6 +87,8 @@ export interface Settings {
   readonly initialWeights?: readonly RoleWeight[];
   /** The cluster network is off if omitted. */
   readonly network?: NetworkRanges;
+  /** Turns the cluster network's encryption on, if it has never been set. */
+  readonly encryptNetwork?: boolean;
 }
 
 /** The rate at which disconnected agents are marked unreachable. */

@@ -183,6 +183,8 @@ function dispatch(state: ClusterState, command: Command, context: Context): Deci
     case "note-certificate":
       return decideNoteCertificate(state, command.certificate);
     case "report-network":
+    case "change-network-encryption":
+    case "advance-network-encryption":
     case "create-network":
     case "delete-network":
     case "release-virtual-address":

@@ -14,6 +14,7 @@ import type {
   StreamId,
   TaskId,
 } from "../kernel/ids.ts";
+import type { EncryptionConfig } from "../kernel/network/encryption-stages.ts";
 import type {
   AgentSpec,
   AgentVolume,
@@ -123,7 +124,9 @@ export type AgentMessage =
   /** `config` is null if the cluster network is off. */
   | {
       readonly kind: "network-config";
-      readonly config: (NetworkRanges & { readonly subnet: string | null }) | null;
+      readonly config:
+        | (NetworkRanges & { readonly subnet: string | null; readonly encryption?: EncryptionConfig })
+        | null;
     }
   | {
       readonly kind: "run";

@@ -11,9 +11,10 @@ import { Machine } from "./machine.ts";
 
 const SYSTEM_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 /** A network namespace outlives its machine, so remove what a real machine would lose. */
-const RESET_NETWORK = `for type in bridge vxlan; do
+const RESET_NETWORK = `for type in bridge vxlan wireguard; do
   for link in $(ip -o link show type $type | cut -d: -f2); do ip link delete $link; done
 done
+ip route flush type blackhole
 ip rule flush; ip rule add priority 32766 lookup main; ip rule add priority 32767 lookup default
 sysctl -q net.ipv4.ip_forward=0 net.ipv4.conf.all.src_valid_mark=0
 nft flush ruleset`;

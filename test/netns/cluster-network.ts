@@ -1,11 +1,14 @@
 // Hosts in network namespaces that run the agent's network modules. The caller plays the leader and sends the frames.
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { NetworkChange } from "../../src/contract/cluster-network.ts";
 import type { NetworkInfo } from "../../src/contract/types.ts";
+import type { EncryptionConfig } from "../../src/kernel/network/encryption-stages.ts";
+import { eventually } from "../support/cluster.ts";
 import { run } from "./commands.ts";
 import { labName, removeLeftovers, removeOwn } from "./leftovers.ts";
 import { createNetwork } from "./network.ts";
@@ -64,7 +67,20 @@ export function shell(
 }
 
 export function startAgent({ inside, directory, address }: Omit<Host, "agent">): Remote<HostRequests> {
-  return new Remote(inside, "./network-host.ts", [directory, address]);
+  const path = `PATH=${isolateWireguard(`${directory}-wireguard`)}:${process.env.PATH}`;
+  return new Remote([...inside, "env", path], "./network-host.ts", [directory, address]);
+}
+
+/** The hosts share /run, where wireguard-go names its socket after the device. @returns a directory for the PATH */
+function isolateWireguard(dir: string): string {
+  mkdirSync(join(dir, "run"), { recursive: true });
+  for (const program of ["wg", "wireguard-go"]) {
+    const script = `mount --no-mtab --bind ${dir}/run /run && PATH=\${PATH#*:} exec ${program} "$@"`;
+    writeFileSync(join(dir, program), `#!/bin/sh\nexec unshare --mount sh -c '${script}' sh "$@"\n`, {
+      mode: 0o755,
+    });
+  }
+  return dir;
 }
 
 export class NetworkLab {
@@ -94,16 +110,31 @@ export class NetworkLab {
   }
 
   /** Sends what the leader sends after a registration. */
-  async register(host: Host, peers = this.hosts): Promise<void> {
+  async register(host: Host, peers = this.hosts, encryption?: EncryptionConfig): Promise<void> {
     const config = {
       range: "10.240.0.0/12",
       virtualRange: "198.18.0.0/15",
       subnet: host.subnet,
       domain: "mesos",
+      ...(encryption && { encryption }),
     };
     await host.agent.call("receive", { kind: "network-config", config });
     const rows = peers.map(({ subnet, address }): NetworkChange => ({ kind: "peer", subnet, address }));
     await this.send([{ kind: "begin" }, ...rows, { kind: "complete" }], [host]);
+  }
+
+  /** Registers the hosts with encryption on, and waits for their handshakes. */
+  async registerEncrypted(hosts: readonly Host[]): Promise<void> {
+    const reportOf = async ({ agent }: Host) => (await agent.call("status", null)).encryption;
+    const rows: NetworkChange[] = [];
+    for (const host of hosts) {
+      await this.register(host, [host], { stage: "on", revision: 1, keyRevision: 0 });
+      const { subnet, address } = host;
+      rows.push({ kind: "peer", subnet, address, publicKey: (await reportOf(host))?.publicKey ?? "" });
+    }
+    await this.send(rows, hosts);
+    for (const host of hosts)
+      await eventually("a handshake", async () => (await reportOf(host))?.unreached.length === 0);
   }
 
   /** Resolves when the changes are in effect. */

@@ -3,6 +3,7 @@
 import { join } from "node:path";
 import { findFaults } from "../../src/agents/cluster-network/inspection.ts";
 import { type NetworkFrame, readSavedTable } from "../../src/agents/cluster-network/journal.ts";
+import { readKey } from "../../src/agents/cluster-network/wireguard-key.ts";
 import { createNetworks } from "../../src/agents/networks/networks.ts";
 import type { NetworkInfo } from "../../src/contract/types.ts";
 import { openClusterNetwork } from "../../src/host/containers/cluster-network.ts";
@@ -42,7 +43,11 @@ const requests = {
   status: async (_: null) => ({ ...clusterNetwork.register(), warnings }),
   repair: (_: null) => networks.repairFirewall(),
   /** What `tepui doctor` reports for the agent with this work directory. */
-  faults: async (dir: string) => findFaults(await readSavedTable(join(dir, "cluster-network"))),
+  faults: async (dir: string) =>
+    findFaults(
+      await readSavedTable(join(dir, "cluster-network")),
+      await readKey(join(dir, "cluster-network")),
+    ),
   leave: (_: null) => clusterNetwork.leave(),
 };
 

@@ -1,4 +1,5 @@
 // The checks of the VM test. Each depends on the ones before it in its part.
+import * as encryption from "./encryption.ts";
 import * as firstBoot from "./first-boot.ts";
 import type { Guest } from "./guest.ts";
 import * as kubernetes from "./kubernetes.ts";
@@ -66,6 +67,14 @@ const QUOTAS: Checks = {
   "XFS holds a writable layer to the task's disk": quotas.checkLayer,
 };
 
+const ENCRYPTION: Checks = {
+  ...FIRST_BOOT,
+  "encryption uses the kernel's WireGuard": encryption.checkTurnOn,
+  "the agent rotates its key": encryption.checkRotate,
+  "the agent restores the device without a master, and it carries a peer's packets": encryption.checkPeer,
+  "turning encryption off removes the device": encryption.checkTurnOff,
+};
+
 const KUBERNETES: Checks = {
   ...FIRST_BOOT,
   "a registry serves the pods' images": kubernetes.startRegistry,
@@ -78,6 +87,7 @@ const KUBERNETES: Checks = {
 };
 
 export const PARTS = {
+  encryption: ENCRYPTION,
   services: SERVICES,
   resources: RESOURCES,
   quotas: QUOTAS,

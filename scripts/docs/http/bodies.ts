@@ -13,7 +13,11 @@ import type {
   NamespaceInfo,
   NewNamespace,
 } from "../../../src/contract/namespace-listing.ts";
-import type { NetworkListing, VirtualAddressInfo } from "../../../src/contract/network-listing.ts";
+import type {
+  NetworkEncryption,
+  NetworkListing,
+  VirtualAddressInfo,
+} from "../../../src/contract/network-listing.ts";
 import type { IssuedCertificate } from "../../../src/frameworks/docker/hosting/issuer.ts";
 import type { renderJob, renderRun, renderSchedule } from "../../../src/frameworks/jobs/api/render.ts";
 import type { renderChronosJob } from "../../../src/frameworks/jobs/definitions/chronos.ts";
@@ -134,6 +138,8 @@ export interface Bodies {
   NamespaceChanges: NamespaceChanges;
   MemberRequest: { role: MemberRole };
   NetworkList: NetworkListing;
+  NetworkEncryption: NetworkEncryption;
+  NetworkEncryptionRequest: { readonly action: "on" | "off" | "rotate" };
   NetworkRequest: { name: string };
   TaskNetworksRequest: { frameworkId: string; taskId: string; networks: NetworkMembership[] };
   BackendsRequest: { name: string; ports: NonNullable<VirtualAddressInfo["ports"]> };

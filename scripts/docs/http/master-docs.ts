@@ -397,6 +397,18 @@ export const NETWORK_DOCS: RouteDocs = {
     "List the virtual addresses that the client may view",
     typed("VirtualAddressList"),
   ),
+  "GET /tepui/v1/network-encryption": ok(
+    "Show the stage of the cluster network's encryption, and each agent's progress",
+    typed("NetworkEncryption"),
+  ),
+  "POST /tepui/v1/network-encryption": ok(
+    "Start to turn the cluster network's encryption on or off, or to rotate the agents' keys",
+    undefined,
+    {
+      body: typed("NetworkEncryptionRequest"),
+      responses: { 409: ["An agent cannot encrypt, or there are no keys in use to rotate.", TEXT] },
+    },
+  ),
   "PUT /tepui/v1/task-networks": ok(
     "Replace the networks and aliases of a running task, and wait until the agents have applied them; needs `manage_networks` for its framework's principal",
     undefined,

@@ -1,6 +1,6 @@
 // The agent's membership in the cluster network: receives the leader's frames, reports whether the agent can join, and
 // keeps the kernel in step with the table. The host's network is not touched until the cluster has a container on the
-// network or a virtual address.
+// network or a virtual address, or encrypts the network.
 
 import { once } from "node:events";
 import { type FSWatcher, watch } from "node:fs";
@@ -16,6 +16,7 @@ import type {
 import { BRIDGE } from "../../contract/container-options/network-spec.ts";
 import type { NetworkInfo } from "../../contract/types.ts";
 import type { TaskScope } from "../../kernel/namespaced-names.ts";
+import { isAtLeast } from "../../kernel/network/encryption-stages.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import { readConfigurations } from "../networks/configurations.ts";
 import { HostWatcher } from "../networks/host-watcher.ts";
@@ -23,11 +24,12 @@ import type { ClusterNetworkLink } from "../ports.ts";
 import { Semaphore } from "../runtimes/semaphore.ts";
 import { DataPath } from "./data-path.ts";
 import type { PreparedHost } from "./delegation.ts";
+import { Encryption } from "./encryption.ts";
 import { readGuard } from "./guard.ts";
 import { hasTable } from "./inspection.ts";
 import { Journal, type NetworkFrame } from "./journal.ts";
 import type { Layout } from "./layout.ts";
-import { REMOVAL_ATTEMPTS_MAX, REMOVAL_RETRY_MS, VXLAN_DEVICE } from "./limits.ts";
+import { HANDSHAKE_POLL_MS, REMOVAL_ATTEMPTS_MAX, REMOVAL_RETRY_MS, VXLAN_DEVICE } from "./limits.ts";
 import { readLocalMembers } from "./local-members.ts";
 import {
   findMissingRequirement,
@@ -61,6 +63,8 @@ export class ClusterNetwork implements ClusterNetworkLink {
   readonly #options: ClusterNetworkOptions;
   readonly #journal: Journal;
   readonly #dataPath: DataPath;
+  readonly #encryption: Encryption;
+  #handshakeTimer: NodeJS.Timeout | undefined;
   readonly #lock = new Semaphore(1);
   #nextSync: Promise<void> | null = null;
   /** Held once the host meets the requirements. */
@@ -93,6 +97,7 @@ export class ClusterNetwork implements ClusterNetworkLink {
     this.#options = options;
     this.#problem = options.disabled;
     this.#journal = new Journal(options.dir, this.table);
+    this.#encryption = new Encryption(options.dir, this.table);
     this.#dataPath = new DataPath(options.dir, this.table, options.logger);
   }
 
@@ -167,6 +172,7 @@ export class ClusterNetwork implements ClusterNetworkLink {
     await this.#readLocalNetworks();
     await this.#lock.run(async () => {
       if (this.#options.disabled !== null || this.#isClosed) return;
+      await this.#encryption.inspect();
       try {
         if (this.#hostLock === null) await this.#claimHost();
         else if (this.#isInUse) await this.#dataPath.verify();
@@ -177,6 +183,7 @@ export class ClusterNetwork implements ClusterNetworkLink {
         return;
       }
       await this.#sync(false);
+      await this.#readHandshakes();
     });
   }
 
@@ -195,6 +202,7 @@ export class ClusterNetwork implements ClusterNetworkLink {
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#watcher?.close();
+    clearTimeout(this.#handshakeTimer);
     await this.#lock.run(async () => {
       this.#hostWatcher?.close();
       this.#hostLock?.close();
@@ -228,24 +236,49 @@ export class ClusterNetwork implements ClusterNetworkLink {
       await this.#journal
         .flush()
         .catch((error: unknown) => logger.warn("cluster-network.not-saved", { error }));
-      this.#setProblem(await this.#updateHost(isNeeded).then(() => null, firstLine));
+      await this.#encryption.rotate();
+      // Frames keep arriving, and the agent must confirm only what it has applied.
+      const layout = this.#layout();
+      const problem = await this.#updateHost(layout, isNeeded).then(() => null, firstLine);
+      if (layout !== null) await this.#encryption.confirm(layout);
+      this.#setProblem(problem);
+      this.#pollHandshakes();
     }
     this.#report();
   }
 
-  async #updateHost(isNeeded: boolean): Promise<void> {
-    const { config, members, localMembers, virtualAddresses } = this.table;
+  async #readHandshakes(): Promise<void> {
     const layout = this.#layout();
+    if (layout === null || !this.ownsHost) return;
+    await this.#encryption.readHandshakes(layout);
+    this.#report();
+    this.#pollHandshakes();
+  }
+
+  /** WireGuard sends no notifications. */
+  #pollHandshakes(): void {
+    if (this.#handshakeTimer !== undefined || this.#encryption.report().unreached.length === 0) return;
+    this.#handshakeTimer = setTimeout(() => {
+      this.#handshakeTimer = undefined;
+      void this.#lock.run(() => this.#readHandshakes());
+    }, HANDSHAKE_POLL_MS).unref();
+  }
+
+  async #updateHost(layout: Layout | null, isNeeded: boolean): Promise<void> {
+    const { config, members, localMembers, virtualAddresses } = this.table;
     if (layout === null && this.#isInUse && localMembers.size === 0)
       this.#isInUse = !(await this.#dataPath.remove());
     // A route that is added later does not take the network away from running containers.
     const collision = config === null || this.#isInUse ? null : await findRouteCollision(config);
     if (collision !== null) throw new Error(collision);
     if (layout === null) return;
-    this.#isInUse ||= isNeeded || members.size + localMembers.size + virtualAddresses.size > 0;
+    this.#isInUse ||=
+      isNeeded ||
+      isAtLeast(layout.encryption, "accepting") ||
+      members.size + localMembers.size + virtualAddresses.size > 0;
     if (!this.#isInUse) return;
     this.#hostWatcher ??= new HostWatcher(this.#dataPath.monitors(), () => this.repair());
-    this.#mtu = await this.#dataPath.sync(layout);
+    this.#mtu = await this.#dataPath.sync(layout, this.#encryption.key);
   }
 
   async #readLocalNetworks(): Promise<void> {
@@ -276,7 +309,8 @@ export class ClusterNetwork implements ClusterNetworkLink {
   #status(): AgentNetworkStatus {
     const problem = this.#problem;
     const address = problem === null ? this.#options.address : null;
-    return { problem, address, localNetworks: this.#localNetworks };
+    const encryption = this.#options.disabled === null && { encryption: this.#encryption.report() };
+    return { problem, address, localNetworks: this.#localNetworks, ...encryption };
   }
 
   #report(): void {

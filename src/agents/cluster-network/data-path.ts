@@ -1,8 +1,9 @@
 // Makes the kernel match the agent's table: the nftables table, the routing rules, the links and the iptables chains.
 // Nothing here is needed for a packet to flow, so traffic continues while the agent is down. Calls must not overlap.
+import { isAtLeast } from "../../kernel/network/encryption-stages.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import { ADMIN_CHAIN, type Chain, ensureChains, removeChains } from "../networks/firewall.ts";
-import { applyRepairs } from "../networks/host-repairs.ts";
+import { applyRepairs, type Repair } from "../networks/host-repairs.ts";
 import type { Monitor } from "../networks/host-watcher.ts";
 import { runNft } from "../networks/programs.ts";
 import { aliasRepairs, readContainerLinks } from "./container-links.ts";
@@ -11,14 +12,24 @@ import { Flows } from "./flows.ts";
 import { admitMark, nextMark, readGuard, removeGuard, revokeMark } from "./guard.ts";
 import { hasTable, inspectHost } from "./inspection.ts";
 import { gatewayOf, type Layout } from "./layout.ts";
-import { VXLAN_DEVICE } from "./limits.ts";
+import { VXLAN_DEVICE, VXLAN_PORT, WIREGUARD_DEVICE } from "./limits.ts";
 import { routingMonitor, tableMonitors } from "./monitors.ts";
-import { DELETE_TABLE, requireMark, ruleset, setMark, signed } from "./ruleset.ts";
+import { clampSegments, DELETE_TABLE, requireMark, ruleset, setMark, signed } from "./ruleset.ts";
 import type { NetworkTable } from "./table.ts";
-import { aliasOf, deleteTunnel, isOwnedBy, peerChanges, readTunnel } from "./tunnel.ts";
+import {
+  aliasOf,
+  containerMtu,
+  deleteTunnel,
+  isOwnedBy,
+  peerChanges,
+  readTunnel,
+  readUnderlay,
+} from "./tunnel.ts";
+import { blackholeRepairs, type OwnKey, removalRepairs, wireguardRepairs } from "./wireguard.ts";
 
 interface Installed {
   readonly alias: string;
+  readonly stage: string | undefined;
   readonly elements: Elements;
   /** The subnets that have a route. */
   readonly peers: Map<string, string>;
@@ -57,15 +68,16 @@ export class DataPath {
   }
 
   /** Applies the table's changes, or rebuilds everything if that is not possible. @returns the containers' MTU */
-  async sync(layout: Layout): Promise<number> {
+  async sync(layout: Layout, key: OwnKey | null): Promise<number> {
     const installed = this.#isTableChanged ? null : this.#installed;
-    if (installed?.alias !== aliasOf(this.#dir, layout)) await this.#rebuild(layout);
+    if (installed?.alias !== aliasOf(this.#dir, layout) || installed.stage !== layout.encryption?.stage)
+      await this.#rebuild(layout);
     else
       await this.#update(layout, installed).catch((error: unknown) => {
         this.#logger.warn("cluster-network.rebuilding", { error });
         return this.#rebuild(layout);
       });
-    this.#mtu ??= await this.#repairHost(layout);
+    this.#mtu ??= await this.#repairHost(layout, key);
     return this.#mtu;
   }
 
@@ -84,6 +96,7 @@ export class DataPath {
     const [tunnel, guard] = await Promise.all([readTunnel(), readGuard()]);
     if (tunnel !== null && !isOwnedBy(tunnel, this.#dir)) return true;
     await removeChains([FORWARD, INPUT]);
+    await applyRepairs([...(await removalRepairs()), ...(await blackholeRepairs(undefined))]);
     if (await hasTable()) await runNft(DELETE_TABLE);
     if (tunnel !== null) await deleteTunnel();
     if (guard.range !== undefined && (await readContainerLinks(guard.range)).length > 0) return false;
@@ -97,13 +110,15 @@ export class DataPath {
     this.#isTableChanged = false;
     this.#mtu = null;
     const mark = nextMark((await readGuard()).marks);
+    const underlay = isAtLeast(layout.encryption, "accepting") ? await readUnderlay(layout.address) : null;
+    const clamp = underlay === null ? "" : clampSegments(containerMtu(layout, underlay));
     const changed = this.#table.takeChanges();
     const elements = new Elements(this.#table);
     const peers = new Map(this.#table.peers);
-    const script = `${ruleset(layout)}${setMark(layout, mark)}${elements.initial()}`;
+    const script = `${ruleset(layout)}${clamp}${setMark(layout, mark)}${elements.initial()}`;
     // The old table would admit a deleted flow again.
     await this.#commit(mark, script).finally(() => this.flows.follow(changed.members));
-    this.#installed = { alias: aliasOf(this.#dir, layout), elements, peers };
+    this.#installed = { alias: aliasOf(this.#dir, layout), stage: layout.encryption?.stage, elements, peers };
     this.flows.sweep(layout);
     this.#logger.info("cluster-network.ready", { device: VXLAN_DEVICE, subnet: layout.subnet });
   }
@@ -111,6 +126,8 @@ export class DataPath {
   async #update(layout: Layout, { elements, peers }: Installed): Promise<void> {
     const changed = this.#table.takeChanges();
     const { script, removedUdpBackends } = elements.update(changed);
+    // WireGuard's peers are compared as a whole.
+    if (changed.subnets.size > 0 && isAtLeast(layout.encryption, "accepting")) this.#mtu = null;
     const changedPeers = [...changed.subnets]
       .map((subnet) => [subnet, this.#table.peers.get(subnet)] as const)
       .filter(([subnet, endpoint]) => peers.get(subnet) !== endpoint);
@@ -145,29 +162,39 @@ export class DataPath {
   }
 
   /** The nftables table comes first, because the device accepts packets from anyone once it is up. */
-  async #repairHost(layout: Layout): Promise<number> {
+  async #repairHost(layout: Layout, key: OwnKey | null): Promise<number> {
     const peers = this.#installed?.peers ?? this.#table.peers;
-    const { repairs, links, mtu, problem } = await inspectHost(
+    const { repairs, links, mtu, underlayMtu, problem } = await inspectHost(
       aliasOf(this.#dir, layout),
       layout,
       peers,
       this.#mark,
     );
-    await applyRepairs([...repairs, ...aliasRepairs(links)]);
-    for (const each of repairs) this.#logger.info("cluster-network.repaired", { problem: each.problem });
+    await this.#apply(repairs);
+    await applyRepairs(aliasRepairs(links));
     await ensureChains(iptablesChains(layout));
     if (problem !== null) throw new Error(problem);
+    // Last, so that everything that keeps clear text off the underlay is in place if WireGuard fails.
+    await this.#apply(await wireguardRepairs(layout, this.#table, key, underlayMtu));
     return mtu;
+  }
+
+  async #apply(repairs: readonly Repair[]): Promise<void> {
+    await applyRepairs(repairs);
+    for (const { problem } of repairs) this.#logger.info("cluster-network.repaired", { problem });
   }
 }
 
 /** An accept in the nftables table does not override a DROP policy of iptables. That table does the filtering. */
-function iptablesChains({ range, subnet }: Layout): readonly Chain[] {
+function iptablesChains({ range, subnet, encryption }: Layout): readonly Chain[] {
   const bothWays = (target: string) => [`-s ${range} -j ${target}`, `-d ${range} -j ${target}`];
   const dns = (protocol: string) =>
     `-s ${subnet} -d ${gatewayOf(subnet)} -p ${protocol} --dport 53 -j ACCEPT`;
+  const decrypted = isAtLeast(encryption, "accepting")
+    ? [`-i ${WIREGUARD_DEVICE} -p udp --dport ${VXLAN_PORT} -j ACCEPT`]
+    : [];
   return [
     { ...FORWARD, rules: [...bothWays(ADMIN_CHAIN), ...bothWays("ACCEPT")] },
-    { ...INPUT, rules: [dns("udp"), dns("tcp")] },
+    { ...INPUT, rules: [dns("udp"), dns("tcp"), ...decrypted] },
   ];
 }

@@ -3,7 +3,7 @@ import type { NetworkConfig } from "../../contract/cluster-network.ts";
 import type { NetworkConfiguration } from "../networks/configurations.ts";
 import { formatAddress, parseSubnet } from "../networks/default-bridge.ts";
 
-export interface Layout extends Pick<NetworkConfig, "range" | "virtualRange"> {
+export interface Layout extends Pick<NetworkConfig, "range" | "virtualRange" | "encryption"> {
   readonly subnet: string;
   /** The agent's VXLAN endpoint. */
   readonly address: string;
@@ -16,6 +16,11 @@ export const CNI_PLUGINS = ["loopback", "ptp", "host-local", "firewall", "portma
 /** The host's own address in a subnet. */
 export function gatewayOf(subnet: string): string {
   return formatAddress(parseSubnet(subnet).address + 1);
+}
+
+/** The address at which an agent receives VXLAN packets inside WireGuard. No container gets a subnet's first address. */
+export function tunnelAddressOf(subnet: string): string {
+  return formatAddress(parseSubnet(subnet).address);
 }
 
 export function contains(subnet: string, address: string): boolean {

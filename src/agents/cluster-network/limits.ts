@@ -6,6 +6,18 @@ export const VXLAN_ID = 7453;
 export const VXLAN_DEVICE = "tepui-vxlan";
 /** The outer IPv4, UDP and VXLAN headers, and the inner Ethernet header. */
 export const VXLAN_OVERHEAD_BYTES = 50;
+export const WIREGUARD_DEVICE = "tepui-wg";
+/** The outer IPv4 and UDP headers, and WireGuard's header and authentication tag. */
+export const WIREGUARD_OVERHEAD_BYTES = 60;
+/** WireGuard pads a packet to a multiple of this size. */
+export const WIREGUARD_PADDING_BYTES = 16;
+/** Keepalives start a handshake without traffic, and keep NAT bindings. */
+export const WIREGUARD_KEEPALIVE_SECONDS = 25;
+export const WIREGUARD_DUMP_BYTES_MAX = 16 * 1024 * 1024;
+/** How often the agent looks for a handshake that is missing. */
+export const HANDSHAKE_POLL_MS = 1_000;
+/** Identifies the route that discards clear text. The VXLAN device's route has the metric 0, and takes precedence. */
+export const BLACKHOLE_METRIC = 7453;
 export const NFT_TABLE = "ip tepui";
 /** The first of the four priorities of the routing rules. */
 export const GUARD_PRIORITY = 74;

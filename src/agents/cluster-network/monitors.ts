@@ -34,7 +34,8 @@ export function routingMonitor(currentMark: () => number): Monitor {
   const isRelevant = (line: string) => {
     // The kernel reports a deleted permanent neighbor as FAILED.
     if (line.startsWith("[NEIGH]")) return line.includes(VXLAN_DEVICE) && /permanent|failed/i.test(line);
-    if (line.startsWith("[ROUTE]")) return / dev (veth|tepui-)|default/.test(line) && !line.includes("::");
+    if (line.startsWith("[ROUTE]"))
+      return / dev (veth|tepui-)|default|blackhole/.test(line) && !line.includes("::");
     if (line.startsWith(`[RULE]${GUARD_PRIORITY}:`)) return false;
     if (line.startsWith(`[RULE]Deleted ${GUARD_PRIORITY}:`)) return line.includes(`${hex(currentMark())}/`);
     return !line.includes("inet6");

@@ -5,7 +5,7 @@ import { formatSubnet, overlaps, parseSubnet, readRoutes } from "../networks/def
 import { findPlugin, runNft, runOrThrow } from "../networks/programs.ts";
 import { findInstalled } from "../runtimes/programs.ts";
 import { CNI_PLUGINS } from "./layout.ts";
-import { MARK_STEP, NFT_VERSION_MIN, VXLAN_DEVICE } from "./limits.ts";
+import { MARK_STEP, NFT_VERSION_MIN, VXLAN_DEVICE, WIREGUARD_DEVICE } from "./limits.ts";
 import { ruleset, setMark } from "./ruleset.ts";
 
 /** Programs and their packages. */
@@ -14,6 +14,8 @@ const PROGRAMS = { nft: "nftables", ip: "iproute2", bridge: "iproute2", iptables
 const EXAMPLE = { range: "10.0.0.0/8", virtualRange: "198.18.0.0/15", subnet: "10.0.0.0/24", address: "" };
 /** VPN clients replace the default route with two routes of prefix length 1. */
 const ROUTE_PREFIX_MIN = 8;
+/** As in the blackhole route of an encrypted network. */
+const NO_DEVICE = "*";
 
 /** @returns what is missing, as a sentence for the operator, or null */
 export async function findMissingRequirement(pluginDirs: readonly string[]): Promise<string | null> {
@@ -45,10 +47,14 @@ export async function findRouteCollision({
   range,
   virtualRange,
 }: Pick<NetworkConfig, "range" | "virtualRange">): Promise<string | null> {
-  const routes = (await readRoutes()).filter(
-    ({ device, prefix }) =>
-      prefix >= ROUTE_PREFIX_MIN && device !== VXLAN_DEVICE && !(prefix === 32 && device.startsWith("veth")),
-  );
+  const routes = (await readRoutes())
+    .filter(
+      ({ device, prefix }) =>
+        prefix >= ROUTE_PREFIX_MIN &&
+        ![VXLAN_DEVICE, WIREGUARD_DEVICE].includes(device) &&
+        !(prefix === 32 && device.startsWith("veth")),
+    )
+    .filter((route) => route.device !== NO_DEVICE || formatSubnet(route) !== range);
   for (const each of [range, virtualRange]) {
     const route = routes.find((other) => overlaps(other, parseSubnet(each)));
     if (route !== undefined)

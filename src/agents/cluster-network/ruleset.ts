@@ -1,10 +1,11 @@
-// The cluster network's nftables table. Its rules depend only on the agent's addresses. Services, containers and peers
+// The cluster network's nftables table. Its rules depend only on the agent's addresses and encryption. Services, containers and peers
 // are elements of hash sets, so neither a change nor a packet costs more in a larger cluster. A chain or a verdict map
 // entry per service would: nft loads, and the kernel validates, all of them for every change.
 // Every supported version of nft must accept both these rules and its own listing of them, which operators save.
+import { isAtLeast } from "../../kernel/network/encryption-stages.ts";
 import { formatAddress, parseSubnet } from "../networks/default-bridge.ts";
 import { hex } from "./guard.ts";
-import type { Layout } from "./layout.ts";
+import { type Layout, tunnelAddressOf } from "./layout.ts";
 import {
   BACKEND_DRAWS_MAX,
   BACKENDS_MAX,
@@ -17,6 +18,7 @@ import {
   VXLAN_DEVICE,
   VXLAN_ID,
   VXLAN_PORT,
+  WIREGUARD_DEVICE,
 } from "./limits.ts";
 
 /** The destination that the client asked for, before and after NAT. */
@@ -34,6 +36,8 @@ const IS_SPOOFED = "fib saddr . iif oif missing";
 const SLOT = "meta priority";
 
 const REJECT_LISTINGS = "ip saddr @namespaced ip daddr . tcp dport @listings reject with tcp reset";
+
+const TCP_IP_HEADERS_BYTES = 40;
 
 const SIGNATURE = ["set signature { type mark; }", "chain signature { }"];
 export const [SIGNATURE_BEGIN, SIGNATURE_END] = [1, 2];
@@ -66,6 +70,13 @@ export function signed(script: string): string {
     ...sign(SIGNATURE_END),
     `flush chain ${NFT_TABLE} signature`,
   ].join("\n");
+}
+
+/** Containers that are older than the encryption have a larger MTU. This keeps their new connections from being fragmented. */
+export function clampSegments(mtu: number): string {
+  const size = mtu - TCP_IP_HEADERS_BYTES;
+  const rule = `oifname "${VXLAN_DEVICE}" tcp flags & syn == syn tcp option maxseg size > ${size} tcp option maxseg size set ${size}`;
+  return `table ${NFT_TABLE} {\n${chain("clamp", [rule], "filter hook postrouting priority -150")}\n}\n`;
 }
 
 /** The commands that make the table set this mark (see guard.ts). */
@@ -202,20 +213,28 @@ function failureDetection({ virtualRange }: Layout): readonly string[] {
 }
 
 /** The agent of the container that opens a connection enforces isolation, in the chain `shared` (see elements.ts). */
-function filter({ range, virtualRange, subnet }: Layout): readonly string[] {
+function filter({ range, virtualRange, subnet, encryption }: Layout): readonly string[] {
   // A virtual address that is still the destination has no backend.
   const reject = [
     `ip daddr ${virtualRange} meta l4proto tcp reject with tcp reset`,
     `ip daddr ${virtualRange} reject`,
   ];
+  const fromWireguard = [
+    `iifname "${WIREGUARD_DEVICE}" ip daddr ${tunnelAddressOf(subnet)} ${IS_VXLAN} notrack accept`,
+    `iifname "${WIREGUARD_DEVICE}" drop`,
+  ];
   return [
     chain(
       "sources",
-      [`ip saddr ${range} ${IS_SPOOFED} drop`, `${IS_VXLAN} goto from_peers`],
+      [
+        `ip saddr ${range} ${IS_SPOOFED} drop`,
+        ...(isAtLeast(encryption, "accepting") ? fromWireguard : []),
+        `${IS_VXLAN} goto from_peers`,
+      ],
       "filter hook prerouting priority -300",
     ),
     chain("from_peers", [
-      "fib daddr type local ip saddr != @peers drop",
+      `fib daddr type local ${isAtLeast(encryption, "on") ? "" : "ip saddr != @peers "}drop`,
       // A container's packet to a peer would be masqueraded, and the peer would then trust it.
       'iifname "veth*" drop',
       'iifname "tepui-*" drop',

@@ -41,6 +41,7 @@ export class NetworkTable {
   listings: readonly Address[] = [];
   /** VXLAN endpoints by subnet. */
   readonly #peers = new Map<string, string>();
+  readonly #publicKeys = new Map<string, string>();
   readonly #byName = new Map<string, VirtualAddress>();
   readonly #byAddress = new Map<string, VirtualAddress>();
   readonly #members = new Map<string, Member>();
@@ -53,6 +54,11 @@ export class NetworkTable {
 
   get peers(): ReadonlyMap<string, string> {
     return this.#peers;
+  }
+
+  /** The peers' WireGuard keys, by subnet. */
+  get publicKeys(): ReadonlyMap<string, string> {
+    return this.#publicKeys;
   }
 
   /** By name, such as `db.shop.svc` or `db.marathon.l4lb.thisdcos.directory`. */
@@ -117,7 +123,10 @@ export class NetworkTable {
   /** The leader's rows. */
   rows(): readonly Row[] {
     return [
-      ...[...this.#peers].map(([subnet, address]): Row => ({ kind: "peer", subnet, address })),
+      ...[...this.#peers].map(([subnet, address]): Row => {
+        const publicKey = this.#publicKeys.get(subnet);
+        return { kind: "peer", subnet, address, ...(publicKey !== undefined && { publicKey }) };
+      }),
       ...[...this.#members].map(([address, value]): Row => ({ kind: "member", address, value })),
       ...[...this.#byName].map(([name, value]): Row => ({ kind: "virtual-address", name, value })),
     ];
@@ -141,6 +150,7 @@ export class NetworkTable {
   #setRow(row: Row): void {
     if (row.kind === "peer") {
       setOrDelete(this.#peers, row.subnet, row.address);
+      setOrDelete(this.#publicKeys, row.subnet, row.address === null ? null : (row.publicKey ?? null));
       this.#changed.subnets.add(row.subnet);
     } else if (row.kind === "member")
       this.#changeMember(row.address, () => setOrDelete(this.#members, row.address, row.value));

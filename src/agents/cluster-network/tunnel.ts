@@ -1,6 +1,7 @@
 // The VXLAN device, and for each peer a route, a neighbor entry and a forwarding entry. A device's MAC address follows
 // from its subnet, so the kernel needs no ARP, no learning and no multicast.
 import { createHash } from "node:crypto";
+import { isAtLeast } from "../../kernel/network/encryption-stages.ts";
 import {
   type Link,
   queryIp,
@@ -10,14 +11,21 @@ import {
   runBatch,
 } from "../networks/host-repairs.ts";
 import { runOrThrow } from "../networks/programs.ts";
-import { gatewayOf, type Layout } from "./layout.ts";
-import { VXLAN_DEVICE as DEVICE, VXLAN_ID, VXLAN_OVERHEAD_BYTES, VXLAN_PORT } from "./limits.ts";
+import { gatewayOf, type Layout, tunnelAddressOf } from "./layout.ts";
+import {
+  VXLAN_DEVICE as DEVICE,
+  VXLAN_ID,
+  VXLAN_OVERHEAD_BYTES,
+  VXLAN_PORT,
+  WIREGUARD_OVERHEAD_BYTES,
+  WIREGUARD_PADDING_BYTES,
+} from "./limits.ts";
 
 type Peer = readonly [subnet: string, endpoint: string | undefined];
 
 export interface Underlay {
   readonly device: string;
-  /** The MTU that remains for containers. */
+  /** The MTU that remains inside VXLAN. */
   readonly mtu: number;
   /** False behind NAT, as with a floating IP. */
   readonly hasAddress: boolean;
@@ -45,6 +53,13 @@ export async function readUnderlay(address: string): Promise<Underlay | null> {
   if (own !== undefined && !own.flags.includes("LOOPBACK")) return describe(own);
   const [[link]] = await queryIp<[Link]>([`link show dev ${route?.dev ?? "lo"}`]);
   return link === undefined || (own === undefined && route === undefined) ? null : describe(link);
+}
+
+/** The largest packet of a container that crosses the underlay in one piece. */
+export function containerMtu({ encryption }: Layout, { mtu }: Underlay): number {
+  if (!isAtLeast(encryption, "accepting")) return mtu;
+  const payload = mtu + VXLAN_OVERHEAD_BYTES - WIREGUARD_OVERHEAD_BYTES;
+  return payload - (payload % WIREGUARD_PADDING_BYTES) - VXLAN_OVERHEAD_BYTES;
 }
 
 export async function readTunnel(): Promise<Tunnel | null> {
@@ -132,7 +147,8 @@ function peerEntries(layout: Layout, [subnet, endpoint]: Peer): readonly Entry[]
   if (subnet === layout.subnet) return [];
   const [gateway, mac] = [gatewayOf(subnet), macOf(subnet)];
   const route = entry.route({ dst: subnet, gateway, prefsrc: gatewayOf(layout.subnet) });
-  return [entry.fdb(mac, endpoint), entry.neighbor(gateway, mac), route];
+  const destination = isAtLeast(layout.encryption, "sending") ? tunnelAddressOf(subnet) : endpoint;
+  return [entry.fdb(mac, destination), entry.neighbor(gateway, mac), route];
 }
 
 /** Omits the routes to other ranges, such as that of a Kubernetes node to its Services. */

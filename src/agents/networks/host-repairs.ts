@@ -7,7 +7,8 @@ export type Repair = {
   /** What is wrong, as a sentence for the operator. */
   readonly problem: string;
 } & (
-  | { readonly kind: "sysctl"; readonly path: string }
+  | { readonly kind: "sysctl"; readonly path: string; readonly value: string }
+  | { readonly kind: "program"; readonly argv: readonly string[] }
   | {
       /** The commands of the kind `container` are for `ip`. They may fail, because the container may have just exited. */
       readonly kind: "ip" | "bridge" | "container";
@@ -54,12 +55,15 @@ export function repairWith(
   return commands.length === 0 ? [] : [{ kind, problem, commands }];
 }
 
-/** @param name below /proc/sys/net/ipv4, of a sysctl that must be 1. That of a device that is gone needs no repair. */
-export async function sysctlRepairs(name: string): Promise<readonly Repair[]> {
+/**
+ * @param name below /proc/sys/net/ipv4. That of a device that is gone needs no repair.
+ * @param isNew an earlier repair creates the device
+ */
+export async function sysctlRepairs(name: string, value = "1", isNew = false): Promise<readonly Repair[]> {
   const path = `/proc/sys/net/ipv4/${name}`;
-  const value = await readFile(path, "latin1").catch(() => "");
-  const problem = `the sysctl net.ipv4.${name.replaceAll("/", ".")} is 0`;
-  return value.trim() === "0" ? [{ kind: "sysctl", problem, path }] : [];
+  const current = (await readFile(path, "latin1").catch(() => value)).trim();
+  const problem = `the sysctl net.ipv4.${name.replaceAll("/", ".")} is ${isNew ? "not set" : current}`;
+  return isNew || current !== value ? [{ kind: "sysctl", problem, path, value }] : [];
 }
 
 /** Turning on `ip_forward` also turns on forwarding for every device. */
@@ -78,7 +82,8 @@ export async function applyRepairs(repairs: readonly Repair[]): Promise<void> {
 }
 
 async function apply(repair: Repair): Promise<void> {
-  if (repair.kind === "sysctl") await writeFile(repair.path, "1");
+  if (repair.kind === "sysctl") await writeFile(repair.path, repair.value);
+  else if (repair.kind === "program") await runOrThrow(repair.argv);
   else if (repair.kind !== "container") await runBatch(repair.kind, repair.commands);
   else await runProgram(["ip", "-force", "-batch", "-"], {}, `${repair.commands.join("\n")}\n`);
 }

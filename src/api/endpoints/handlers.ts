@@ -21,6 +21,7 @@ import type { BuildResult } from "../lists/build-queue.ts";
 import { versionInfo } from "../master-info.ts";
 import { visibleMetrics } from "../metrics/member-metrics.ts";
 import { expositionReply, snapshotReply } from "../metrics/replies.ts";
+import { changeNetworkEncryption, getNetworkEncryption } from "../network/encryption.ts";
 import { setTaskNetworks } from "../network/task-networks.ts";
 import { proxyRequest } from "../proxy/handler.ts";
 import { changeStore, getStores, removeStore } from "../store/handlers.ts";
@@ -149,6 +150,8 @@ export const PATH_HANDLERS: Readonly<Record<Exclude<PathName, CallPath>, Endpoin
   "GET /tepui/v1/networks": listNetworks,
   "POST /tepui/v1/networks": createNetwork,
   "DELETE /tepui/v1/networks": deleteNetwork,
+  "GET /tepui/v1/network-encryption": getNetworkEncryption,
+  "POST /tepui/v1/network-encryption": changeNetworkEncryption,
   "PUT /tepui/v1/task-networks": setTaskNetworks,
   "GET /tepui/v1/virtual-addresses": listVirtualAddresses,
   "POST /tepui/v1/virtual-addresses": declareBackends,

@@ -5,9 +5,17 @@ import type { AgentNetworkStatus } from "../../contract/cluster-network.ts";
 import { ipVersionOf } from "../../kernel/address.ts";
 import type { AgentId } from "../../kernel/ids.ts";
 import { isMessageObject } from "../../kernel/is-object.ts";
+import {
+  ENCRYPTION_STAGES,
+  type EncryptionConfig,
+  type EncryptionReport,
+  UNREACHED_PEERS_MAX,
+} from "../../kernel/network/encryption-stages.ts";
 import type { Connection } from "../../kernel/ports.ts";
 import { AGENT_LOCAL_NETWORKS_MAX, AGENT_NETWORK_TEXT_CHARACTERS_MAX } from "../limits.ts";
 import type { Barriers } from "./barriers.ts";
+
+const PUBLIC_KEY = /^[A-Za-z0-9+/]{42}[AEIMQUYcgkosw048]=$/;
 
 export interface AgentLink extends Pick<Connection, "send" | "bufferedBytes"> {
   status: AgentNetworkStatus;
@@ -58,12 +66,44 @@ export function isNetworkStatus(value: unknown): value is AgentNetworkStatus {
 }
 
 /** Bounds a status and drops unknown fields, because it may be written to the log. */
-export function normalizeStatus({ problem, address, localNetworks }: AgentNetworkStatus): AgentNetworkStatus {
+export function normalizeStatus({
+  problem,
+  address,
+  localNetworks,
+  encryption,
+}: AgentNetworkStatus): AgentNetworkStatus {
   return {
     problem: problem?.slice(0, AGENT_NETWORK_TEXT_CHARACTERS_MAX) ?? null,
     address: address !== null && ipVersionOf(address) === 4 ? address : null,
     localNetworks: localNetworks
       .filter(({ length }) => length <= AGENT_NETWORK_TEXT_CHARACTERS_MAX)
       .slice(0, AGENT_LOCAL_NETWORKS_MAX),
+    ...(isMessageObject(encryption) && { encryption: normalizeEncryption(encryption) }),
   };
+}
+
+/** Other agents pass the key to `wg`, which would refuse all their peers because of one malformed key. */
+function normalizeEncryption({
+  publicKey,
+  problem,
+  applied,
+  unreached,
+}: Record<string, unknown>): EncryptionReport {
+  const isKey = typeof publicKey === "string" && PUBLIC_KEY.test(publicKey);
+  return {
+    publicKey: isKey ? publicKey : null,
+    problem: typeof problem === "string" ? problem.slice(0, AGENT_NETWORK_TEXT_CHARACTERS_MAX) : null,
+    applied: isMessageObject(applied) ? toEncryptionConfig(applied) : null,
+    unreached: Array.isArray(unreached)
+      ? unreached.slice(0, UNREACHED_PEERS_MAX).filter((each) => typeof each === "string")
+      : [],
+  };
+}
+
+function toEncryptionConfig(fields: Record<string, unknown>): EncryptionConfig | null {
+  const { revision, keyRevision } = fields;
+  const stage = ENCRYPTION_STAGES.find((each) => each === fields.stage);
+  return stage !== undefined && typeof revision === "number" && typeof keyRevision === "number"
+    ? { stage, revision, keyRevision }
+    : null;
 }

@@ -245,6 +245,10 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ["Let two namespaces share a network", "tepui network create payments --share shop,bank"],
   ],
   "network rm": [["Delete a named network", "tepui network rm backend"]],
+  "network encryption on": [["Encrypt the traffic between agents", "tepui network encryption on"]],
+  "network encryption off": [["Stop encrypting it", "tepui network encryption off"]],
+  "network encryption rotate": [["Replace all agents' keys", "tepui network encryption rotate"]],
+  "network encryption status": [["Show which agents a change waits for", "tepui network encryption status"]],
   "network addresses": [["List the virtual addresses", "tepui network addresses"]],
   "network release": [
     ["Release the address of the removed service /shop/db", "tepui network release db.shop"],

@@ -217,6 +217,8 @@ export const MASTER_PATHS = {
   "GET /tepui/v1/networks": { servedBy: "leader", needs: [] },
   "POST /tepui/v1/networks": { servedBy: "leader", needs: [] },
   "DELETE /tepui/v1/networks": { servedBy: "leader", needs: [] },
+  "GET /tepui/v1/network-encryption": { servedBy: "leader", needs: ["get_endpoints"] },
+  "POST /tepui/v1/network-encryption": { servedBy: "leader", needs: ["change_members"] },
   "PUT /tepui/v1/task-networks": { servedBy: "leader", needs: [] },
   "GET /tepui/v1/virtual-addresses": { servedBy: "leader", needs: [] },
   "POST /tepui/v1/virtual-addresses": { servedBy: "leader", needs: [] },

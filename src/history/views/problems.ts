@@ -36,6 +36,7 @@ const KINDS = {
   "disk-full": ["agents", "agents have a full disk"],
   "volume-lost": ["volumes", "volumes are lost"],
   "network-broken": ["agents", "agents have left the cluster network"],
+  "network-encryption": ["agents", "changes of the network's encryption are incomplete"],
   "crash-loop": ["services", "services are in a crash loop"],
   "launch-failure": ["services", "services cannot launch"],
   unhealthy: ["services", "services are unhealthy"],
@@ -93,6 +94,7 @@ export function problemsView(
     ...volumeProblems(state),
     ...restoreProblems(state),
     ...networkProblems(state),
+    ...encryptionProblems(state),
     ...storeKeyProblems(state),
     ...serviceProblems(state, wallMs, inflate),
     ...claimProblems(state),
@@ -169,6 +171,13 @@ function networkProblems({ network, agents }: ClusterState): readonly Problem[] 
     const severity = agent.tasks.size === 0 ? "warning" : "critical";
     return [{ kind: "network-broken", severity, text, view: "agents", id }];
   });
+}
+
+/** A change normally takes seconds. Only the leader knows which agents it waits for. */
+function encryptionProblems({ network: { encryption } }: ClusterState): readonly Problem[] {
+  if (encryption === undefined || encryption.stage === encryption.target) return [];
+  const text = `The cluster network's encryption is being turned ${encryption.target}; tepui network encryption status shows which agents it waits for.`;
+  return [{ kind: "network-encryption", severity: "warning", text, view: "agents" }];
 }
 
 function diskProblems(state: ClusterState): readonly Problem[] {

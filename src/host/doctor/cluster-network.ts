@@ -8,7 +8,9 @@ import {
   findRouteCollision,
   findUnsupportedRule,
 } from "../../agents/cluster-network/requirements.ts";
+import { findMissingWireguard } from "../../agents/cluster-network/wireguard.ts";
 import type { NetworkConfig } from "../../contract/cluster-network.ts";
+import { isAtLeast } from "../../kernel/network/encryption-stages.ts";
 import { whyDisabled } from "../containers/cluster-network.ts";
 import { DEFAULT_PLUGINS } from "../containers/networks.ts";
 import type { AgentRuntime, Daemon } from "./daemon.ts";
@@ -52,6 +54,11 @@ export async function checkClusterNetwork(
       commands: [await installCommand(["conntrack"])],
     });
   const config = await clusterNetworkOf(daemon);
+  const wireguard = isAtLeast(config?.encryption, "accepting") ? await findMissingWireguard() : null;
+  if (wireguard !== null)
+    warn(`the cluster network is encrypted, but ${wireguard}`, {
+      commands: [await installCommand(["wireguard-tools", "wireguard-go"])],
+    });
   const collision = config === null ? null : await findRouteCollision(config);
   if (collision !== null) warn(collision, { fix: "Remove the route, or give the masters another range." });
   const { bypass } = missing === null ? await readGuard() : { bypass: undefined };

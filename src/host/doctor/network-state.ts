@@ -4,6 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { findFaults } from "../../agents/cluster-network/inspection.ts";
 import { readSavedTable } from "../../agents/cluster-network/journal.ts";
 import { firstLine } from "../../agents/cluster-network/requirements.ts";
+import { readKey } from "../../agents/cluster-network/wireguard-key.ts";
 import type { Attachment } from "../../agents/networks/attachment.ts";
 import { bridgeRepairs, bridgesOf } from "../../agents/networks/bridge-link.ts";
 import { isNamespace } from "../../agents/networks/namespace.ts";
@@ -52,7 +53,8 @@ async function inspect(workDirectory: string): Promise<readonly Finding[]> {
 async function findAllFaults(workDirectory: string): Promise<readonly string[]> {
   const attachments = await liveAttachments(join(workDirectory, "networks"));
   const repairs = await Promise.all(bridgesOf(attachments).map((each) => bridgeRepairs(each, attachments)));
-  const faults = await findFaults(await readSavedTable(join(workDirectory, "cluster-network")));
+  const dir = join(workDirectory, "cluster-network");
+  const faults = await findFaults(await readSavedTable(dir), await readKey(dir));
   return [...new Set([...faults, ...repairs.flat().map(({ problem }) => problem)])];
 }
 

@@ -3,14 +3,16 @@
 
 import { setImmediate } from "node:timers/promises";
 import type { AgentLink, AgentLinks } from "../../api/index.ts";
+import { isStageConfirmed } from "../../api/network/encryption-progress.ts";
 import type { ZoneChange } from "../../dns/changes.ts";
 import { errorStack } from "../../kernel/errors.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import type { Master } from "../../master/types.ts";
 import type { Event } from "../../state/events.ts";
-import { NETWORK_SINCE } from "../../state/format.ts";
+import { NETWORK_ENCRYPTION_SINCE } from "../../state/format.ts";
 import { findTask } from "../../state/lookups.ts";
 import type { ClusterState } from "../../state/model.ts";
+import { encryptionOf } from "../../state/network/encryption.ts";
 import { hasJoined, type NetworkRanges } from "../../state/network/model.ts";
 import { rangesProblem } from "../../state/network/subnets.ts";
 import { namespacesKey } from "../../state/network/task-namespace.ts";
@@ -41,7 +43,7 @@ export function startNetworkFeed(options: NetworkFeedOptions): () => void {
   const poll = (): void => {
     const state = master.state();
     const hasFreedAgents = feed?.takeFreedAgents() === true;
-    if (hasFreedAgents || (format < NETWORK_SINCE && state.format >= NETWORK_SINCE))
+    if (hasFreedAgents || (format < NETWORK_ENCRYPTION_SINCE && state.format > format))
       void resubmitReports(options);
     format = state.format;
     if (feed?.isCurrent() === true) return;
@@ -56,7 +58,10 @@ export function startNetworkFeed(options: NetworkFeedOptions): () => void {
     poll();
     await feed?.whenPublished();
   };
-  const timer = setInterval(poll, NETWORK_POLL_MS).unref();
+  const timer = setInterval(() => {
+    poll();
+    advanceEncryption(options);
+  }, NETWORK_POLL_MS).unref();
   return () => {
     clearInterval(timer);
     links.onSubscribe = () => undefined;
@@ -65,17 +70,27 @@ export function startNetworkFeed(options: NetworkFeedOptions): () => void {
   };
 }
 
+function advanceEncryption({ master, links }: NetworkFeedOptions): void {
+  const state = master.state();
+  const { stage, target, revision } = encryptionOf(state);
+  if (stage !== target && master.status().ready && isStageConfirmed(state, links))
+    void master.submit({ kind: "advance-network-encryption", revision });
+}
+
 /**
- * Retries the agents that could join but were refused: during a rolling upgrade, while the range was exhausted, or while
- * another agent had their address.
+ * Retries the agents that could join but were refused: during a rolling upgrade, while the range was exhausted, while another
+ * agent had their address, or while the network was encrypted. After an upgrade, it also records the agents' keys.
  */
 async function resubmitReports({ master, links }: NetworkFeedOptions): Promise<void> {
   // An agent that was just refused has no link until its registration is committed.
   if (!(await master.confirmRead())) return;
   const { network } = master.state();
-  for (const [agentId, { status }] of links.all)
-    if (status.problem === null && !hasJoined(network, agentId))
+  for (const [agentId, { status }] of links.all) {
+    const isKeyRecorded =
+      network.agents.get(agentId)?.publicKey === (status.encryption?.publicKey ?? undefined);
+    if (status.problem === null && !(hasJoined(network, agentId) && isKeyRecorded))
       void master.submit({ kind: "report-network", agentId, report: status });
+  }
 }
 
 /** The feed of one term of leadership. */
@@ -122,7 +137,7 @@ class TermFeed {
     return ready && term === this.#term && namespacesKey(this.#state) === this.#namespaces;
   }
 
-  /** Whether an agent has given up its subnet or address since the last call. */
+  /** Whether an agent has given up its subnet or address, or encryption has ended, since the last call. */
   takeFreedAgents(): boolean {
     const hasFreedAgents = this.#hasFreedAgents;
     this.#hasFreedAgents = false;
@@ -151,6 +166,8 @@ class TermFeed {
 
   #record(event: Event): void {
     if (event.kind === "AgentRemoved" || event.kind === "AgentDisconnected") this.#hasFreedAgents = true;
+    if (event.kind === "NetworkEncryptionChanged" && event.encryption.stage === "off")
+      this.#hasFreedAgents = true;
     if ("store" in event) {
       if (this.#health.apply(event, this.#state)) this.#schedule();
     } else if (!this.#isOtherTask(event) && this.#dirty.add(event)) this.#schedule();

@@ -7,7 +7,7 @@ import { DeclaredHealth } from "../../dns/zone/declared-health.ts";
 import type { AgentId, FrameworkId, TaskId } from "../../kernel/ids.ts";
 import { qualifiedName } from "../../kernel/namespaced-names.ts";
 import type { ClusterState } from "../../state/model.ts";
-import { virtualAddressNames } from "../../state/network/model.ts";
+import { type NetworkAgent, virtualAddressNames } from "../../state/network/model.ts";
 import { namespaceOfAddress } from "../../state/network/task-namespace.ts";
 import { deletePair, setPair } from "../../state/pairs.ts";
 import { type Endpoint, readEndpoint, taskKey } from "./endpoints.ts";
@@ -28,7 +28,7 @@ export class NetworkRows {
   readonly #byMemberAddress: Index = new Map();
   readonly #byVirtualAddress: Index = new Map();
   readonly #subnets = new Map<AgentId, string>();
-  readonly #changedPeers = new Map<string, string | null>();
+  readonly #changedPeers = new Map<string, Pick<NetworkAgent, "address" | "publicKey"> | null>();
   readonly #changedMembers = new Set<string>();
   readonly #changedAddresses = new Set<string>();
 
@@ -61,7 +61,7 @@ export class NetworkRows {
       this.#changedPeers.set(before, null);
     if (agent !== undefined) {
       this.#subnets.set(id, agent.subnet);
-      this.#changedPeers.set(agent.subnet, agent.address);
+      this.#changedPeers.set(agent.subnet, agent);
     }
     yield* this.#refreshAll(this.#byAgent.get(id));
   }
@@ -84,7 +84,10 @@ export class NetworkRows {
 
   /** Yields the rows that may have changed since the last call. A member precedes the addresses that lead to it. */
   *takeChanges(): Generator<Row> {
-    for (const [subnet, address] of this.#changedPeers) yield { kind: "peer", subnet, address };
+    for (const [subnet, peer] of this.#changedPeers) {
+      const { address = null, publicKey } = peer ?? {};
+      yield { kind: "peer", subnet, address, ...(publicKey !== undefined && { publicKey }) };
+    }
     for (const address of this.#changedMembers)
       yield { kind: "member", address, value: this.#member(address) };
     for (const name of this.#changedAddresses)

@@ -1,10 +1,11 @@
-// Events of the cluster network. They have no effects: the leader's network feed derives the agents' tables from the
+// Events of the cluster network. Most have no effects: the leader's network feed derives the agents' tables from the
 // state.
 
 import type { CopyOnWrite } from "../checkpoint/copy-on-write.ts";
 import type { EventOf } from "../events.ts";
-import { DELEGATED_NETWORK_SINCE, TASK_NETWORK_CHANGES_SINCE } from "../format.ts";
+import { DELEGATED_NETWORK_SINCE, NETWORK_ENCRYPTION_SINCE, TASK_NETWORK_CHANGES_SINCE } from "../format.ts";
 import { findTask } from "../lookups.ts";
+import { encryptionEffects } from "../network/encryption.ts";
 import {
   agentNetworkChanged,
   backendsDeclared,
@@ -41,6 +42,17 @@ export const NETWORK_EVENTS = {
     },
     text: ({ agent: { id, subnet, address, problem } }) =>
       `${id}: ${subnet} via ${address}${problem === null ? "" : `: ${problem}`}`,
+  },
+  NetworkEncryptionChanged: {
+    ...COMMON,
+    since: NETWORK_ENCRYPTION_SINCE,
+    evolve: ({ network }, { encryption }) => {
+      network.encryption = encryption;
+    },
+    effects: (_, state) => encryptionEffects(state),
+    text: ({ encryption: { stage, target, revision, keyRevision } }) =>
+      revision === keyRevision ? "new keys" : stage === target ? stage : `turning ${target}, stage ${stage}`,
+    subjects: ({ encryption }) => [encryption.target],
   },
   NetworkCreated: {
     ...COMMON,

@@ -8,10 +8,15 @@ export type NetworkCommand =
   /** `owner` is the owner for which the request was authorized. */
   | { readonly kind: "delete-network"; readonly name: string; readonly owner: string }
   | { readonly kind: "release-virtual-address"; readonly name: string; readonly owner: string }
+  | { readonly kind: "change-network-encryption"; readonly action: EncryptionAction }
+  /** All agents have confirmed this revision. */
+  | { readonly kind: "advance-network-encryption"; readonly revision: number }
   | DeclareBackends
   | ChangeTaskNetworks
   /** Renews the virtual addresses that are in use, and releases those that have been unused for too long. */
   | { readonly kind: "collect-virtual-addresses" };
+
+export type EncryptionAction = "on" | "off" | "rotate";
 
 /** Assigns an address to the name if it has none, and replaces its declared backends. */
 export interface DeclareBackends {

@@ -8,6 +8,7 @@ import type { ClusterState } from "../model.ts";
 import { changeTaskNetworks } from "./change-task.ts";
 import type { NetworkCommand } from "./commands.ts";
 import { declareBackends } from "./declared-backends.ts";
+import { decideAdvanceEncryption, decideChangeEncryption } from "./encryption.ts";
 import {
   ADDRESSES_PER_EVENT_MAX,
   NAMED_NETWORKS_MAX,
@@ -28,6 +29,10 @@ export function decideNetwork(state: ClusterState, command: NetworkCommand, cont
   switch (command.kind) {
     case "report-network":
       return decideReportNetwork(state, command.agentId, command.report, context.settings);
+    case "change-network-encryption":
+      return decideChangeEncryption(state, command.action, context.settings);
+    case "advance-network-encryption":
+      return decideAdvanceEncryption(state, command.revision);
     case "create-network":
       return createNetwork(state, command, context);
     case "delete-network":

@@ -1,6 +1,13 @@
 // The events of the cluster network. Since format 8.
 import type { FrameworkId, TaskId } from "../../kernel/ids.ts";
-import type { DeclaredPort, Membership, NetworkAgent, NetworkRanges, TaskNetwork } from "./model.ts";
+import type {
+  DeclaredPort,
+  Encryption,
+  Membership,
+  NetworkAgent,
+  NetworkRanges,
+  TaskNetwork,
+} from "./model.ts";
 
 export type NetworkEvent =
   /** Frees all subnets and virtual addresses; no task uses them. Null turns the network off. */
@@ -10,6 +17,8 @@ export type NetworkEvent =
    * agent had it before a restore, and the rotation stays where it is.
    */
   | { readonly kind: "AgentNetworkChanged"; readonly agent: NetworkAgent; readonly isAdopted?: true }
+  /** Since format 11. */
+  | { readonly kind: "NetworkEncryptionChanged"; readonly encryption: Encryption }
   | { readonly kind: "NetworkCreated"; readonly name: string; readonly owner: string }
   | { readonly kind: "NetworkDeleted"; readonly name: string }
   | {

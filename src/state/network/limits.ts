@@ -17,3 +17,5 @@ export const VIRTUAL_ADDRESS_RENEWAL_MS = 86_400_000;
 export const ADDRESSES_PER_EVENT_MAX = 1_000;
 /** With more named networks, offers do not list them, and an agent that cannot join one fails the task instead. */
 export const OFFERED_NETWORK_NAMES_MAX = 200;
+/** The agents that one message names. */
+export const AGENTS_NAMED_MAX = 10;

@@ -1,6 +1,8 @@
 // The replicated state of the cluster network: its ranges, the agents' subnets, virtual addresses and named networks.
 // Records are immutable. Property names are part of the snapshot format.
+
 import type { AgentId, Millis, WallMillis } from "../../kernel/ids.ts";
+import type { EncryptionConfig, EncryptionReport } from "../../kernel/network/encryption-stages.ts";
 
 export interface NetworkState {
   /** Null until the first agent joins, and after the network is turned off. */
@@ -15,6 +17,12 @@ export interface NetworkState {
   countsByGroup: Map<string, number>;
   /** By name, at most NAMED_NETWORKS_MAX. */
   networks: Map<string, NamedNetwork>;
+  /** Since format 11. Absent until encryption is first turned on. */
+  encryption?: Encryption;
+}
+
+export interface Encryption extends EncryptionConfig {
+  readonly target: "on" | "off";
 }
 
 export interface NetworkRanges {
@@ -34,6 +42,7 @@ export interface AgentNetworkReport {
   readonly problem: string | null;
   readonly address: string | null;
   readonly localNetworks: readonly string[];
+  readonly encryption?: EncryptionReport;
 }
 
 export interface NetworkAgent {
@@ -45,6 +54,10 @@ export interface NetworkAgent {
   /** Why the agent takes no new tasks on the network, or null. */
   readonly problem: string | null;
   readonly localNetworks: readonly string[];
+  /** Since format 11. WireGuard's. Of the agents with one address, only the latest to join has a key. */
+  readonly publicKey?: string;
+  /** Since format 11. Why the agent cannot encrypt. */
+  readonly encryptionProblem?: string;
 }
 
 export interface VirtualAddressRecord {

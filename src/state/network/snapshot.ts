@@ -5,6 +5,7 @@ import type { UnitReader } from "../checkpoint/draft.ts";
 import { TAGS, type Unit, unit, unitsOfList } from "../checkpoint/unit.ts";
 import { addVirtualAddress } from "./evolve.ts";
 import type {
+  Encryption,
   NamedNetwork,
   NetworkAgent,
   NetworkAllocation,
@@ -12,13 +13,15 @@ import type {
   VirtualAddressRecord,
 } from "./model.ts";
 
-/** @param allocation as of the start of the snapshot, because it has no before-image */
+/** `allocation` and `encryption` are as of the start of the snapshot, because they have no before-images. */
 export function* networkUnits(
   allocation: NetworkAllocation | null,
+  encryption: Encryption | undefined,
   network: NetworkState,
   images: BeforeImages,
 ): Generator<Unit, void> {
   if (allocation !== null) yield unit(TAGS.networkAllocation, allocation);
+  if (encryption !== undefined) yield unit(TAGS.networkEncryption, encryption);
   yield* unitsOfList(TAGS.networkAgents, images.list(network.agents, valuesOf));
   yield* unitsOfList(TAGS.virtualAddresses, images.list(network.addresses, valuesOf));
   yield* unitsOfList(TAGS.namedNetworks, images.list(network.networks, valuesOf));
@@ -29,6 +32,12 @@ export const networkReaders: readonly (readonly [number, UnitReader])[] = [
     TAGS.networkAllocation,
     ({ state }, allocation: NetworkAllocation) => {
       state.network.allocation = allocation;
+    },
+  ],
+  [
+    TAGS.networkEncryption,
+    ({ state }, encryption: Encryption) => {
+      state.network.encryption = encryption;
     },
   ],
   [

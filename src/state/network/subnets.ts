@@ -2,18 +2,20 @@
 // so a cluster whose agents cannot join logs nothing.
 import { cidrOf, numberToIpv4 } from "../../kernel/cidr.ts";
 import type { AgentId } from "../../kernel/ids.ts";
+import { isAtLeast } from "../../kernel/network/encryption-stages.ts";
 import { CLUSTER_NETWORK } from "../../kernel/network-names.ts";
 import type { RegisterAgent, Settings } from "../commands.ts";
 import { rescissionEvents } from "../decide/agents/removal.ts";
 import { type Decision, dropped } from "../decide/decision.ts";
 import type { Effect } from "../effects.ts";
 import type { Event } from "../events.ts";
-import { NETWORK_SINCE } from "../format.ts";
+import { NETWORK_ENCRYPTION_SINCE, NETWORK_SINCE } from "../format.ts";
 import { isConnected } from "../lookups.ts";
 import type { ClusterState } from "../model.ts";
 import { opaqueEqual } from "../opaque.ts";
+import { agentConfig, encryptionAfterReport, whyCannotEncrypt } from "./encryption.ts";
 import { SUBNET_PREFIX } from "./limits.ts";
-import type { AgentNetworkReport, NetworkAgent, NetworkRanges, NetworkState } from "./model.ts";
+import type { AgentNetworkReport, Encryption, NetworkAgent, NetworkRanges, NetworkState } from "./model.ts";
 import { findAttachedTask } from "./usage.ts";
 
 const SUBNET_SIZE = 2 ** (32 - SUBNET_PREFIX);
@@ -78,28 +80,78 @@ export function decideReportNetwork(
 ): Decision {
   const agent = state.agents.get(agentId);
   if (agent === undefined || state.format < NETWORK_SINCE) return dropped();
-  const { events, effects } = applyReport(state, agentId, report, settings);
+  const before = state.network.agents.get(agentId);
+  // No other agent can have joined with the address in the meantime. All agents report at each stage of the encryption.
+  const hasAddress = isConnected(agent) && before?.problem === null && before.address === report.address;
+  const { events, effects } = applyReport(state, agentId, report, settings, hasAddress);
   // Outstanding offers show the previous status.
-  const rescinded = events.length === 0 ? [] : rescissionEvents(state, agent, "agent-changed");
+  const isShown = events.some(
+    (each) =>
+      each.kind === "AgentNetworkChanged" &&
+      each.agent.id === agentId &&
+      !opaqueEqual(withoutKey(each.agent), { ...(before && withoutKey(before)) }),
+  );
+  const rescinded = isShown ? rescissionEvents(state, agent, "agent-changed") : [];
   return { kind: "accepted", events: [...rescinded, ...events], reply: null, effects };
 }
 
-/** @param report undefined for an agent that does not support the network */
+/**
+ * @param report undefined for an agent that does not support the network
+ * @param hasAddress the agent is known to be the only one that has joined with its address
+ */
 function applyReport(
   state: ClusterState,
   agentId: AgentId,
   report: AgentNetworkReport | undefined,
   settings: Settings,
+  hasAddress = false,
 ): { readonly events: readonly Event[]; readonly effects: readonly Effect[] } {
   const ranges = activeRanges(state.network, settings.network ?? null);
-  const agent = ranges === null ? undefined : recordAfter(state, agentId, report, ranges);
-  const config = ranges === null ? null : { ...ranges, subnet: agent?.subnet ?? null };
+  const changed = ranges === null ? null : encryptionAfterReport(state, report?.encryption, settings);
+  const encryption = changed?.encryption ?? state.network.encryption;
+  const agent =
+    ranges === null ? undefined : recordAfter(state, agentId, report, { ...ranges, encryption, hasAddress });
+  const config = ranges === null ? null : agentConfig(ranges, agent?.subnet ?? null, encryption);
   const effects: Effect[] =
     report === undefined ? [] : [{ to: "agent", agentId, message: { kind: "network-config", config } }];
+  const events: Event[] = changed === null ? [] : [changed];
   const before = state.network.agents.get(agentId);
-  if (agent === undefined || opaqueEqual({ ...agent }, { ...before })) return { events: [], effects };
+  if (agent === undefined || opaqueEqual({ ...agent }, { ...before })) return { events, effects };
   const first: Event[] = state.network.allocation === null ? [{ kind: "NetworkRangesSet", ranges }] : [];
-  return { events: [...first, { kind: "AgentNetworkChanged", agent }], effects };
+  const hadKey = before?.publicKey !== undefined && before.address === agent.address;
+  const superseded = agent.publicKey === undefined || hadKey ? [] : supersede(state, agent);
+  return { events: [...events, ...first, ...superseded, { kind: "AgentNetworkChanged", agent }], effects };
+}
+
+/** WireGuard accepts a source address from only one peer. The earlier agent may have lost its work directory. */
+function supersede({ network }: ClusterState, { id, address }: NetworkAgent): readonly Event[] {
+  const encryptionProblem = `agent ${id} has joined with its address`;
+  return [...network.agents.values()]
+    .filter((other) => other.address === address && other.id !== id && other.publicKey !== undefined)
+    .map((other) => ({ kind: "AgentNetworkChanged", agent: { ...withoutKey(other), encryptionProblem } }));
+}
+
+function withoutKey({ publicKey: _key, encryptionProblem: _problem, ...rest }: NetworkAgent) {
+  return rest;
+}
+
+function keyFields({
+  encryption,
+}: AgentNetworkReport): Pick<NetworkAgent, "publicKey" | "encryptionProblem"> {
+  const { publicKey = null, problem = null } = encryption ?? {};
+  return {
+    ...(publicKey !== null && { publicKey }),
+    ...(problem !== null && { encryptionProblem: problem }),
+  };
+}
+
+/** Why the network's encryption keeps the agent from joining, or null. */
+export function encryptionProblem(
+  encryption: Encryption | undefined,
+  report: AgentNetworkReport,
+): string | null {
+  const reason = isAtLeast(encryption, "accepting") ? whyCannotEncrypt(keyFields(report)) : null;
+  return reason === null ? null : `the network is encrypted, but ${reason}`;
 }
 
 /** Returns undefined if the agent gets no subnet. */
@@ -107,21 +159,34 @@ function recordAfter(
   state: ClusterState,
   id: AgentId,
   report: AgentNetworkReport | undefined,
-  { range }: NetworkRanges,
+  {
+    range,
+    encryption,
+    hasAddress,
+  }: NetworkRanges & { readonly encryption: Encryption | undefined; readonly hasAddress: boolean },
 ): NetworkAgent | undefined {
   const before = state.network.agents.get(id);
   if (report === undefined)
-    return before === undefined ? undefined : { ...before, problem: UNSUPPORTED_AGENT };
+    return before === undefined ? undefined : { ...withoutKey(before), problem: UNSUPPORTED_AGENT };
   // In a cluster that is larger than its range, most agents end here, and the searches below would be quadratic.
   if (before === undefined && state.network.agents.size >= subnetCount(range)) return undefined;
   const { address, localNetworks } = report;
-  const problem = report.problem ?? addressProblem(state, id, address);
+  const ownProblem = report.problem ?? (hasAddress ? null : addressProblem(state, id, address));
+  const problem = ownProblem ?? encryptionProblem(encryption, report);
+  // An agent with a problem keeps its sessions, but must not take the address from the agent that has it now.
+  const mayHaveKey = ownProblem === null || before?.publicKey !== undefined;
+  const key =
+    state.format < NETWORK_ENCRYPTION_SINCE
+      ? {}
+      : mayHaveKey
+        ? keyFields(report)
+        : { encryptionProblem: ownProblem };
   // Frameworks learn only from the record that the agent has a CNI network with the built-in network's name.
   const needsRecord = problem === null || localNetworks.includes(CLUSTER_NETWORK);
   if (!needsRecord || address === null)
-    return before === undefined ? undefined : { ...before, problem, localNetworks };
+    return before === undefined ? undefined : { ...withoutKey(before), problem, localNetworks, ...key };
   const subnet = before?.subnet ?? nextSubnet(state.network, range);
-  return subnet === null ? undefined : { id, subnet, address, problem, localNetworks };
+  return subnet === null ? undefined : { id, subnet, address, problem, localNetworks, ...key };
 }
 
 /** A host has one VXLAN endpoint, so only one of its agents can join. */

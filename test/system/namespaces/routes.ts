@@ -109,6 +109,8 @@ export function masterPaths(work: Work): Probes {
     ...all("filtered", "ANY /frameworks, ANY /tasks, GET /weights, GET /quota, GET /maintenance/schedule"),
     ...all("filtered", "GET /maintenance/status, ANY /metrics, ANY /metrics/snapshot, ANY /tepui/v1/status"),
     ...all("cluster", "GET /tepui/v1/disk-pressure, POST /tepui/v1/store-keys"),
+    ...all("cluster", "POST /tepui/v1/network-encryption"),
+    ...all("filtered", "GET /tepui/v1/network-encryption"),
     ...all("filtered", "GET /tepui/v1/store-key-ids, GET /tepui/v1/store-keys"),
     ...all("filtered", "GET /tepui/v1/committed, GET /tepui/v1/whoami, GET /tepui/v1/orders"),
     ...all("filtered", "GET /tepui/v1/networks, GET /tepui/v1/virtual-addresses, GET /tepui/v1/volumes"),

@@ -18,10 +18,12 @@ import { namespaceOwner, namespacesOfOwner, prefixOf } from "../../../kernel/nam
 import { NETWORK_SINCE } from "../../../state/format.ts";
 import type { Agent } from "../../../state/model.ts";
 import { servicesOwnersOf } from "../../../state/named-volumes/namespaces.ts";
+import { encryptionOf } from "../../../state/network/encryption.ts";
 import { type NamedNetwork, type NetworkRanges, virtualAddressNames } from "../../../state/network/model.ts";
 import {
   activeRanges,
   addressProblem,
+  encryptionProblem,
   rangesProblem,
   subnetCount,
   UNSUPPORTED_AGENT,
@@ -51,6 +53,7 @@ export function listNetworks(context: ListingContext, request: PathRequest): Pro
   const ranges = activeRanges(state.network, flags);
   const isFull = ranges !== null && state.network.agents.size >= subnetCount(ranges.range);
   const warnings = [rangesProblem(state.network, flags), isFull ? exhausted(ranges) : null];
+  const { stage, target } = encryptionOf(state);
   const listing: NetworkListing = {
     range: ranges?.range ?? null,
     virtualRange: ranges?.virtualRange ?? null,
@@ -58,6 +61,7 @@ export function listNetworks(context: ListingContext, request: PathRequest): Pro
     networks: [...state.network.networks.values()].filter((network) => !isNetworkHidden(request, network)),
     agents: [...state.agents.values()].map((agent) => agentInfo(context, agent, ranges)),
     servicesOwners: servicesOwnersOf(state),
+    ...(stage === "on" && target === "on" && { isEncrypted: true }),
   };
   return confirmReply(context, legacyJson(JSON.stringify(listing), null), request.target);
 }
@@ -87,6 +91,7 @@ function whyNoSubnet(
   return (
     status.problem ??
     addressProblem(state, id, status.address) ??
+    encryptionProblem(encryptionOf(state), status) ??
     (isFull ? exhausted(ranges) : "the agent is waiting for a subnet")
   );
 }

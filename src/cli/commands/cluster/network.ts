@@ -11,6 +11,7 @@ import { qualifyScopedName, withNamespace } from "../../flags/namespace-scope.ts
 import { withSettings } from "../../flags/settings.ts";
 import { table } from "../../output/table.ts";
 import { print, printJson, printNotice } from "../../output/terminal.ts";
+import { encryptionCommand } from "./network-encryption.ts";
 
 const NETWORKS = "/tepui/v1/networks";
 const ADDRESSES = "/tepui/v1/virtual-addresses";
@@ -59,7 +60,7 @@ export function networkCommand(): Command {
   for (const subcommand of subcommands) withSettings(subcommand, operatorSettings);
   for (const subcommand of subcommands.filter((each) => ["create", "rm"].includes(each.name())))
     withNamespace(subcommand, qualifyScopedName);
-  return command;
+  return command.addCommand(encryptionCommand());
 }
 
 export async function fetchNetworks(flags: OperatorFlags): Promise<NetworkListing> {
@@ -73,8 +74,16 @@ async function list(flags: OperatorFlags): Promise<void> {
   else printListing(listing);
 }
 
-function printListing({ range, virtualRange, networks, agents, warnings }: NetworkListing): void {
+function printListing({
+  range,
+  virtualRange,
+  networks,
+  agents,
+  warnings,
+  isEncrypted,
+}: NetworkListing): void {
   print(`Containers have addresses in ${range}, and services in ${virtualRange}.`);
+  if (isEncrypted === true) print("The traffic between agents is encrypted.");
   const named = networks.map(({ name, owner }) => [name, owner || NO_OWNER]);
   print("");
   print(table(["NETWORK", "OWNER"], [[CLUSTER_NETWORK, NO_OWNER], ...named]));

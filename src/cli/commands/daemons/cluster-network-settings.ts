@@ -1,7 +1,7 @@
 // Cluster network settings of `tepui master`.
 import { InvalidArgumentError } from "commander";
 import { isSpecialUse, overlaps, parseCidr } from "../../../kernel/cidr.ts";
-import type { NetworkRanges } from "../../../state/network/model.ts";
+import type { Settings } from "../../../state/commands.ts";
 import type { Setting } from "../../flags/settings.ts";
 
 const OFF = "off";
@@ -22,20 +22,28 @@ export const clusterNetworkSettings: readonly Setting[] = [
     default: "198.18.0.0/15",
     parse: parseRange,
   },
+  {
+    flags: "--encrypt-network",
+    description:
+      "encrypt the cluster network with WireGuard; ignored once the log has a setting, which tepui network encryption changes",
+  },
 ];
 
 export interface ClusterNetworkFlags {
   readonly clusterNetwork: string;
   readonly virtualAddressRange: string;
+  readonly encryptNetwork?: boolean;
 }
 
-/** Returns the `network` field of the master's settings. @throws Error */
-export function toNetworkSettings(flags: ClusterNetworkFlags): { readonly network?: NetworkRanges } {
+/** Returns the network's fields of the master's settings. @throws Error */
+export function toNetworkSettings(flags: ClusterNetworkFlags): Pick<Settings, "network" | "encryptNetwork"> {
   const { clusterNetwork: range, virtualAddressRange: virtualRange } = flags;
+  if (range === OFF && flags.encryptNetwork === true)
+    throw new Error("--encrypt-network cannot be combined with --cluster-network off");
   if (range === OFF) return {};
   if (overlaps(range, virtualRange))
     throw new Error(`--cluster-network ${range} overlaps with --virtual-address-range ${virtualRange}`);
-  return { network: { range, virtualRange } };
+  return { network: { range, virtualRange }, ...(flags.encryptNetwork === true && { encryptNetwork: true }) };
 }
 
 function parseRange(text: string): string {

@@ -30,10 +30,12 @@ interface SetupFlags extends InstallFlags {
   readonly masters?: readonly string[];
   readonly agents?: readonly string[];
   readonly renew?: boolean;
+  readonly encryptNetwork?: boolean;
 }
 
 /** The contents of machines.json. */
-interface SavedPlan extends Pick<ClusterPlan, "masters" | "agents" | "region" | "preemption"> {
+interface SavedPlan
+  extends Pick<ClusterPlan, "masters" | "agents" | "region" | "preemption" | "encryptNetwork"> {
   readonly install?: InstallOptions;
 }
 
@@ -78,6 +80,12 @@ export function setupCommand(): Command {
       defaultText: "the cluster name",
       variable: "TEPUI_SETUP_REGION",
     },
+    {
+      flags: "--encrypt-network",
+      description:
+        "encrypt a new cluster's network with WireGuard; for a running one, use tepui network encryption on",
+      variable: "TEPUI_SETUP_ENCRYPT_NETWORK",
+    },
     hoursSetting,
     ...installSettings,
   ]).action(setup);
@@ -93,6 +101,8 @@ async function setup(name: string, flags: SetupFlags): Promise<void> {
   const install = { ...existing.install, ...toInstallOptions(flags) };
   if (!isNew && flags.region !== undefined && flags.region.trim() !== existing.region)
     throw new Error("--region applies only to a new cluster, because all masters must have the same region");
+  if (!isNew && flags.encryptNetwork === true && existing.encryptNetwork !== true)
+    throw new Error("--encrypt-network applies only to a new cluster; run: tepui network encryption on");
   if (flags.renew === true) {
     if (isNew) throw new Error(`there is nothing to renew in ${dir}`);
     if (flags.masters !== undefined || flags.agents !== undefined)
@@ -127,6 +137,7 @@ async function setup(name: string, flags: SetupFlags): Promise<void> {
     agents,
     region,
     preemption,
+    encryptNetwork: flags.encryptNetwork === true || existing.encryptNetwork,
     initialMembers: isNew ? masters : null,
   };
   if (added.masters.length > 0 && masters.length % 2 === 0)
@@ -156,7 +167,7 @@ function newRegion({ region }: SetupFlags, cluster: string, masters: readonly Ma
 
 function savePlan(
   dir: string,
-  { masters, agents, region, preemption }: ClusterPlan,
+  { masters, agents, region, preemption, encryptNetwork }: ClusterPlan,
   install: InstallOptions,
 ): Promise<void> {
   const saved: SavedPlan = {
@@ -164,6 +175,7 @@ function savePlan(
     agents,
     region,
     preemption,
+    encryptNetwork,
     ...(Object.keys(install).length > 0 && { install }),
   };
   return write(dir, { "machines.json": `${JSON.stringify(saved, null, 2)}\n` });

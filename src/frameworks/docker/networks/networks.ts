@@ -28,6 +28,7 @@ import {
   type NetworkRequest,
   taskNetworkOf,
 } from "./model.ts";
+import { checkEncryption } from "./request.ts";
 import { membershipsOf, taskNetworkFields } from "./task-networks.ts";
 
 export class DockerNetworks implements Networks {
@@ -84,6 +85,7 @@ export class DockerNetworks implements Networks {
       const { clock, random } = this.#engine;
       const id = digestOf(Array.from({ length: 8 }, () => random.uint32()).join());
       const listing = await this.#named.list();
+      checkEncryption(request, listing);
       const network: Network = { ...request, id, namespace, taskNetwork, createdAt: clock.wallMs() };
       const isShared = listing.networks.some(
         ({ name, owner }) => name === taskNetwork && namespacesOfOwner(owner).includes(namespace),

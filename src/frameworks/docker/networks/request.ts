@@ -1,4 +1,5 @@
 // Validates the body of `POST /networks/create`.
+import type { NetworkListing } from "../../../contract/network-listing.ts";
 import {
   flag,
   honored,
@@ -54,11 +55,11 @@ interface Body {
 }
 
 const BRIDGE_OPTION = "com.docker.network.bridge.";
+const ENCRYPTED = "encrypted";
 const IS_TRUE = /^(1|t|true)$/i;
 
 /** The options that restrict traffic, and their values that do not. Ignoring another value would expose containers. */
-const RESTRICTIONS: ReadonlyMap<string, RegExp | null> = new Map([
-  ["encrypted", null],
+const RESTRICTIONS: ReadonlyMap<string, RegExp> = new Map([
   [`${BRIDGE_OPTION}enable_icc`, IS_TRUE],
   [`${BRIDGE_OPTION}enable_ip_masquerade`, IS_TRUE],
   [`${BRIDGE_OPTION}host_binding_ipv4`, /^0\.0\.0\.0$/],
@@ -78,6 +79,18 @@ export function parseNetworkRequest(json: unknown, warn: Warn): NetworkRequest {
   return { name, driver, scope, isInternal, isAttachable, options, labels };
 }
 
+/** Like dockerd, it ignores the option's value. */
+export function checkEncryption(
+  { options }: NetworkRequest,
+  { isEncrypted }: Pick<NetworkListing, "isEncrypted">,
+): void {
+  if (ENCRYPTED in options && isEncrypted !== true)
+    throw new EngineError(
+      400,
+      `The option ${ENCRYPTED} needs an encrypted cluster network: ask an operator to run tepui network encryption on`,
+    );
+}
+
 function driverOf(driver: string): "bridge" | "overlay" {
   if (driver === "bridge" || driver === "overlay") return driver;
   if (driver === "host" || driver === "null")
@@ -88,8 +101,9 @@ function driverOf(driver: string): "bridge" | "overlay" {
 }
 
 function checkOption(key: string, value: string, warn: Warn): void {
+  if (key === ENCRYPTED) return;
   const allowed = RESTRICTIONS.get(key);
   if (allowed === undefined) warn(`The option ${key} is ignored: ${ONE_CONFIGURATION}`);
-  else if (allowed?.test(value.trim()) !== true)
+  else if (!allowed.test(value.trim()))
     throw new EngineError(400, `The option ${key}${value === "" ? "" : `=${value}`} is not supported`);
 }

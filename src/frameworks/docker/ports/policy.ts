@@ -9,8 +9,8 @@ export interface PortPolicy {
   ownPorts(): Promise<readonly number[]>;
 }
 
-/** Tepui's default ports, which another host of the API may need: VXLAN, Docker's API, the DNS API and the kubelet. */
-const RESERVED = [DEFAULT_PORTS.api, DEFAULT_PORTS.agent, DEFAULT_PORTS.raft, 4789, 2376, 8123, 10_250];
+/** Tepui's default ports, which another host of the API may need: VXLAN, WireGuard, Docker's API, the DNS API and the kubelet. */
+const RESERVED = [DEFAULT_PORTS.api, DEFAULT_PORTS.agent, DEFAULT_PORTS.raft, 4789, 7453, 2376, 8123, 10_250];
 /** The ports that agents give to tasks by default. */
 const TASK_PORTS: PortRange = { begin: 31_000, end: 32_000 };
 

@@ -2,7 +2,9 @@
 import { lookup } from "node:dns/promises";
 import { readFile } from "node:fs/promises";
 import { networkInterfaces } from "node:os";
-import { NFT_TABLE, VXLAN_PORT } from "../../../agents/cluster-network/limits.ts";
+import { NFT_TABLE, VXLAN_PORT, WIREGUARD_DEVICE } from "../../../agents/cluster-network/limits.ts";
+import { WIREGUARD_PORT } from "../../../contract/cluster-network.ts";
+import { isAtLeast } from "../../../kernel/network/encryption-stages.ts";
 import { isLoopback } from "../../net/host-ip.ts";
 import { parseAddressOrThrow } from "../../net/tcp-network.ts";
 import { clusterNetworkOf, whyNotJoining } from "../cluster-network.ts";
@@ -129,11 +131,27 @@ async function expectedTraffic(daemon: Daemon): Promise<readonly Traffic[]> {
       ...(end > begin ? { lastPort: end } : {}),
     }),
   );
-  const vxlan: readonly Traffic[] =
-    listeners.length === 0 || whyNotJoining(daemon) !== null
-      ? []
-      : [{ ...base, name: "the cluster network's VXLAN port", protocol: "udp", port: VXLAN_PORT }];
-  return [...listeners, ...taskPorts, ...vxlan];
+  const joins = listeners.length > 0 && whyNotJoining(daemon) === null;
+  return [...listeners, ...taskPorts, ...(joins ? await tunnelTraffic(daemon, base) : [])];
+}
+
+async function tunnelTraffic(
+  daemon: Daemon,
+  base: Omit<Traffic, "name" | "protocol" | "port">,
+): Promise<readonly Traffic[]> {
+  const encryption = (await clusterNetworkOf(daemon))?.encryption;
+  const vxlan: Traffic = {
+    ...base,
+    name: "the cluster network's VXLAN port",
+    protocol: "udp",
+    port: VXLAN_PORT,
+  };
+  if (!isAtLeast(encryption, "accepting")) return [vxlan];
+  return [
+    ...(isAtLeast(encryption, "on") ? [] : [vxlan]),
+    { ...vxlan, name: "the cluster network's WireGuard port", port: WIREGUARD_PORT },
+    { ...vxlan, name: `VXLAN on ${WIREGUARD_DEVICE}`, arrivesOn: WIREGUARD_DEVICE, destination: null },
+  ];
 }
 
 async function resolve(host: string | null): Promise<string | null> {

@@ -2,7 +2,7 @@
 import { fillDisk, wipeWorkDirectory } from "./disks.ts";
 import type { Event } from "./event.ts";
 import { changeAddress, rotateAuthority, rotateKey } from "./identity.ts";
-import { flushFirewall, resetLinks, resetSysctls, restoreFirewall } from "./network.ts";
+import { encryptNetwork, flushFirewall, resetLinks, resetSysctls, restoreFirewall } from "./network.ts";
 import { failOver, reboot, restartAgents, restartEverything, restartServices } from "./restarts.ts";
 import { restoreBackup, stepClocks } from "./time.ts";
 
@@ -19,6 +19,7 @@ export const EVENTS = {
   "restore a saved nft ruleset": restoreFirewall("nft"),
   "reset the links": resetLinks,
   "reset the sysctls": resetSysctls,
+  "encrypt the network": encryptNetwork,
   "fill a disk": fillDisk,
   "step the clocks": stepClocks,
   "wipe a work directory": wipeWorkDirectory,

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { pick } from "../../../../src/kernel/random.ts";
 import { expectIsolation } from "../isolation.ts";
-import { isOfBank } from "../probe.ts";
+import { isOfBank, recovered } from "../probe.ts";
 import { type Event, isNamed, type World } from "./event.ts";
 
 const ROUNDS = 12;
@@ -40,4 +40,9 @@ export const resetSysctls: Event = (world: World) => underWatch(world, "sysctl -
 export const resetLinks: Event = async (world) => {
   const resets = ["ip link set tepui-vxlan down; ip link set tepui-vxlan up", "ip link delete tepui-vxlan"];
   await underWatch(world, pick(world.random, resets));
+};
+
+/** The later events run on the encrypted network. */
+export const encryptNetwork: Event = async ({ cluster }) => {
+  await recovered(() => cluster.asAdmin("tepui network encryption on"));
 };

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import type { Containers } from "../../../../src/frameworks/docker/engine.ts";
 import type { ContainerDefinition } from "../../../../src/frameworks/docker/model.ts";
 import { parseEndpoint } from "../../../../src/frameworks/docker/networks/endpoints.ts";
-import { parseNetworkRequest } from "../../../../src/frameworks/docker/networks/request.ts";
+import { checkEncryption, parseNetworkRequest } from "../../../../src/frameworks/docker/networks/request.ts";
 import { portsOf } from "../../../../src/frameworks/docker/ports/requests.ts";
 
 const BRIDGE = "com.docker.network.bridge";
@@ -24,7 +24,6 @@ test.each([
   [{ ConfigFrom: { Network: "other" } }, {}, "ConfigFrom"],
   [{ Driver: "macvlan" }, {}, "macvlan"],
   [{ IPAM: { Driver: "dhcp" } }, {}, "IPAM.Driver"],
-  [{ Options: { encrypted: "" } }, {}, "encrypted"],
   [{ Options: { [`${BRIDGE}.enable_icc`]: "false" } }, {}, "enable_icc"],
   [{ Options: { [`${BRIDGE}.host_binding_ipv4`]: "127.0.0.1" } }, {}, "host_binding_ipv4"],
   [{ Labels: ["a"] }, {}, "Labels"],
@@ -43,6 +42,14 @@ test("settings that a network works without are warnings, and Go's zero values a
   expect(warningsOf(body, { Aliases: ["a b"] })).toEqual(
     ["IPAM.Config", `${BRIDGE}.name`, "alias a b"].map((name) => expect.stringContaining(name)),
   );
+});
+
+test("the option encrypted is accepted only while the cluster network is encrypted", () => {
+  const body = { Name: "back", Options: { encrypted: "" } };
+  const request = parseNetworkRequest(body, () => undefined);
+  expect(() => checkEncryption(request, {})).toThrow("tepui network encryption on");
+  expect(() => checkEncryption(request, { isEncrypted: true })).not.toThrow();
+  expect(warningsOf(body)).toEqual([]);
 });
 
 test("port bindings are read in their loose forms", () => {

@@ -1,6 +1,7 @@
 // Builders and random commands for the cluster network.
 
 import { type AgentId, asId, type FrameworkId } from "../../../../src/kernel/ids.ts";
+import type { EncryptionReport } from "../../../../src/kernel/network/encryption-stages.ts";
 import type { VolumeSpec } from "../../../../src/state/named-volumes/types.ts";
 import type { NetworkRequest, RequestedVip } from "../../../../src/state/network/commands.ts";
 import { VIRTUAL_ADDRESS_UNUSED_MS_MAX } from "../../../../src/state/network/limits.ts";
@@ -10,6 +11,10 @@ import type { Cluster } from "./cluster.ts";
 
 export function networkReport(address: string, more: Partial<AgentNetworkReport> = {}): AgentNetworkReport {
   return { problem: null, address, localNetworks: [], ...more };
+}
+
+export function encryptionReport(publicKey: string, more: Partial<EncryptionReport> = {}): EncryptionReport {
+  return { publicKey, problem: null, applied: null, unreached: [], ...more };
 }
 
 export function joinNetwork(cluster: Cluster, agentId: AgentId, report: AgentNetworkReport) {
@@ -74,13 +79,19 @@ export function changeNetwork(cluster: Cluster, a: number, b: number): void {
       .map((name) => ({ name, aliases: [`a${a % 5}`] }));
     changeTaskNetworks(cluster, task.frameworkId, task.id, networks);
   }
+  if (a % 7 === 0) cluster.try({ kind: "change-network-encryption", action: b % 3 === 0 ? "off" : "on" });
+  if (a % 3 === 0 && network.encryption !== undefined)
+    cluster.do({ kind: "advance-network-encryption", revision: network.encryption.revision });
   if (b % 16 === 3)
     cluster.try({ kind: "declare-backends", name: `s${a % 9}.svc`, owner: "", ports: declaredPorts(a % 3) });
   else if (b % 8 < 4 && agentId !== undefined)
     joinNetwork(
       cluster,
       agentId,
-      networkReport(`10.0.0.${a % 9}`, b % 32 === 0 ? { problem: "collision" } : {}),
+      networkReport(`10.0.0.${a % 9}`, {
+        ...(b % 32 === 0 && { problem: "collision" }),
+        ...(a % 5 > 0 && { encryption: encryptionReport(`key-${a % 4}`) }),
+      }),
     );
   else if (b % 8 === 4) cluster.try({ kind: "create-network", ...named });
   else if (b % 8 === 5) cluster.try({ kind: "delete-network", ...named });

@@ -1,0 +1,88 @@
+// `tepui network encryption`: turns WireGuard between the agents on or off, rotates their keys, and shows the progress.
+import { setTimeout as sleep } from "node:timers/promises";
+import { Command } from "commander";
+import { WIREGUARD_PORT } from "../../../contract/cluster-network.ts";
+import type { NetworkEncryption } from "../../../contract/network-listing.ts";
+import type { EncryptionAction } from "../../../state/network/commands.ts";
+import { clusterTarget, queryLeader, sendToLeader } from "../../client/masters.ts";
+import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
+import { withSettings } from "../../flags/settings.ts";
+import { table } from "../../output/table.ts";
+import { print, printJson } from "../../output/terminal.ts";
+
+const PATH = "/tepui/v1/network-encryption";
+const POLL_MS = 500;
+/** How long the command waits for the next stage. WireGuard repeats a handshake every five seconds. */
+const STAGE_MS_MAX = 60_000;
+
+const ACTIONS: Readonly<Record<EncryptionAction, string>> = {
+  on: "encrypt the traffic between agents with WireGuard, without interrupting it",
+  off: "stop encrypting the traffic between agents, without interrupting it",
+  rotate: "make every agent replace its WireGuard key; traffic pauses for a few seconds",
+};
+
+export function encryptionCommand(): Command {
+  const command = new Command("encryption").description("manage the encryption of the cluster network");
+  for (const action of ["on", "off", "rotate"] as const)
+    command
+      .command(action)
+      .description(ACTIONS[action])
+      .action((flags: OperatorFlags) => change(action, flags));
+  command
+    .command("status")
+    .description("show whether the network is encrypted, and each agent's public key and progress")
+    .action(async (flags: OperatorFlags) => show(await fetchStatus(flags), flags));
+  for (const subcommand of command.commands) withSettings(subcommand, operatorSettings);
+  return command;
+}
+
+async function fetchStatus(flags: OperatorFlags): Promise<NetworkEncryption> {
+  return (await queryLeader(PATH, clusterTarget(flags))) as NetworkEncryption;
+}
+
+async function change(action: EncryptionAction, flags: OperatorFlags): Promise<void> {
+  await sendToLeader(clusterTarget(flags), "POST", PATH, { action });
+  const status = await waitForAgents(flags);
+  show(status, flags);
+  if (!isSettled(status))
+    throw new Error(
+      `some agents are not ready; the masters continue when they are. Agents must reach each other on UDP port ${WIREGUARD_PORT}`,
+    );
+  if (status.target !== (action === "off" ? "off" : "on"))
+    throw new Error(`another request has turned encryption ${status.target}`);
+}
+
+function isSettled({ stage, target, agents }: NetworkEncryption): boolean {
+  return stage === target && agents.every(({ pending }) => pending === null);
+}
+
+async function waitForAgents(flags: OperatorFlags): Promise<NetworkEncryption> {
+  let status = await fetchStatus(flags);
+  let deadline = performance.now() + STAGE_MS_MAX;
+  while (!isSettled(status) && performance.now() < deadline) {
+    await sleep(POLL_MS);
+    const { stage } = status;
+    status = await fetchStatus(flags);
+    if (status.stage !== stage) deadline = performance.now() + STAGE_MS_MAX;
+  }
+  return status;
+}
+
+function show(status: NetworkEncryption, flags: OperatorFlags): void {
+  if (flags.json === true) printJson(status);
+  else printStatus(status);
+}
+
+function printStatus({ stage, target, agents }: NetworkEncryption): void {
+  print(
+    stage === target ? `Encryption is ${stage}.` : `Encryption is being turned ${target} (stage: ${stage}).`,
+  );
+  if (agents.length === 0) return;
+  const rows = agents.map(({ hostname, publicKey, problem, pending }) => [
+    hostname,
+    publicKey ?? "-",
+    pending ?? (problem === null ? "ready" : `it cannot encrypt: ${problem}`),
+  ]);
+  print("");
+  print(table(["HOSTNAME", "PUBLIC KEY", "STATUS"], rows));
+}
