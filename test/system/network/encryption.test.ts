@@ -55,8 +55,8 @@ function totals(): { readonly returned: number; readonly lost: number; readonly 
 
 async function expectTraffic(): Promise<void> {
   const { returned, exchanges } = await eventually("the client's totals", totals, POLL.timeout);
-  await expect.poll(() => totals().returned, POLL).toBeGreaterThan(returned + 50);
-  await expect.poll(() => totals().exchanges, POLL).toBeGreaterThan(exchanges + 5);
+  const hasGrown = () => totals().returned > returned + 50 && totals().exchanges > exchanges + 5;
+  await eventually("more traffic", hasGrown, POLL.timeout, () => client.log().slice(-500));
 }
 
 /** Counts the packets on the second server's interface until the action has ended. */
@@ -182,6 +182,22 @@ test.for([
 ])("the agent repairs %s", { timeout: TIMEOUT_MS }, ([, script = ""]) =>
   expectOnlyEncrypted(() => two.run(script)),
 );
+
+test("it stays on when all masters and an agent restart", { timeout: TIMEOUT_MS }, async () => {
+  await expectOnlyEncrypted(async () => {
+    const { lost } = totals();
+    await Promise.all(cluster.servers.map((server) => cluster.stop(server, "master", "SIGKILL")));
+    await cluster.stop(one, "agent");
+    await Promise.all(cluster.servers.map((server) => cluster.start(server, "master")));
+    await cluster.start(one, "agent");
+    const ready = { pending: null };
+    await expect
+      .poll(() => encryption("status"), POLL)
+      .toMatchObject({ stage: "on", agents: [ready, ready, ready] });
+    await expectTraffic();
+    expect(totals().lost).toBe(lost);
+  });
+});
 
 test("rotation replaces every key", { timeout: TIMEOUT_MS }, async () => {
   const keysOf = ({ agents }: NetworkEncryption) => agents.map(({ publicKey }) => publicKey);

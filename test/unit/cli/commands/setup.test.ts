@@ -81,3 +81,23 @@ test("turns preemption on in a new cluster, and gives a later master the setting
   await writeFile(join(dir, "machines.json"), JSON.stringify(ofOlderVersion));
   expect(await addMaster(3)).toBeUndefined();
 });
+
+test("--encrypt-network reaches every master of a new cluster, and is refused for an existing one", async () => {
+  const parent = await mkdtemp(join(tmpdir(), "tepui-setup-encryption-"));
+  onTestFinished(() => rm(parent, { recursive: true }));
+  const printed = vi.spyOn(process.stdout, "write").mockReturnValue(true);
+  onTestFinished(() => printed.mockRestore());
+  const setup = (name: string, ...args: string[]) =>
+    setupCommand().parseAsync([join(parent, name), "--masters", ...args], { from: "user" });
+  const setting = async (master: string) =>
+    JSON.parse(await readFile(join(parent, master, "master.json"), "utf8"))["encrypt-network"];
+  await setup("encrypted", "10.0.0.1", "--encrypt-network");
+  await setup("encrypted", "10.0.0.2");
+  await setup("plain", "10.0.0.1");
+  expect(await Promise.all(["encrypted/m1", "encrypted/m2", "plain/m1"].map(setting))).toEqual([
+    true,
+    true,
+    undefined,
+  ]);
+  await expect(setup("plain", "10.0.0.2", "--encrypt-network")).rejects.toThrow("network encryption on");
+});
