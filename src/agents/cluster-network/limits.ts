@@ -16,8 +16,11 @@ export const WIREGUARD_KEEPALIVE_SECONDS = 25;
 export const WIREGUARD_DUMP_BYTES_MAX = 16 * 1024 * 1024;
 /** How often the agent looks for a handshake that is missing. */
 export const HANDSHAKE_POLL_MS = 1_000;
-/** Identifies the route that discards clear text. The VXLAN device's route has the metric 0, and takes precedence. */
-export const BLACKHOLE_METRIC = 7453;
+/**
+ * Identifies the route that discards clear text. The VXLAN device's route has the metric 0, and takes precedence.
+ * A Kubernetes node flushes all routes with the metric 7453.
+ */
+export const BLACKHOLE_METRIC = 7454;
 export const NFT_TABLE = "ip tepui";
 /** The first of the four priorities of the routing rules. */
 export const GUARD_PRIORITY = 74;

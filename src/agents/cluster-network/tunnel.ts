@@ -8,6 +8,7 @@ import {
   type Repair,
   type Route,
   repairWith,
+  routesOf,
   runBatch,
 } from "../networks/host-repairs.ts";
 import { runOrThrow } from "../networks/programs.ts";
@@ -156,8 +157,8 @@ async function readEntries({ subnet, range, virtualRange }: Layout): Promise<rea
   const [[addresses, routes, virtualRoutes, neighbors], fdb] = await Promise.all([
     queryIp<[Link, Route, Route, { dst: string; lladdr?: string }]>([
       `address show dev ${DEVICE} to ${gatewayOf(subnet)}`,
-      `route show dev ${DEVICE} root ${range}`,
-      `route show dev ${DEVICE} exact ${virtualRange}`,
+      `${routesOf(DEVICE)} root ${range}`,
+      `${routesOf(DEVICE)} exact ${virtualRange}`,
       `neighbor show dev ${DEVICE} nud permanent`,
     ]),
     runOrThrow(["bridge", "-json", "fdb", "show", "dev", DEVICE]),

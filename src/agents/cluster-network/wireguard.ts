@@ -9,6 +9,7 @@ import {
   type Repair,
   type Route,
   repairWith,
+  routesOf,
   sysctlRepairs,
 } from "../networks/host-repairs.ts";
 import { runProgram } from "../networks/programs.ts";
@@ -152,7 +153,7 @@ export async function wireguardRepairs(
 async function routeRepairs(layout: Layout, table: Peers, exists: boolean): Promise<readonly Repair[]> {
   const own = tunnelAddressOf(layout.subnet);
   const [links, routes] = exists
-    ? await queryIp<[Link, Route]>([`address show dev ${DEVICE} to ${own}`, `route show dev ${DEVICE}`])
+    ? await queryIp<[Link, Route]>([`address show dev ${DEVICE} to ${own}`, routesOf(DEVICE)])
     : [[], []];
   const wanted = new Set(keyedPeers(layout, table).map(({ subnet }) => tunnelAddressOf(subnet)));
   const present = new Set(links.length === 0 ? [] : routes.map(({ dst }) => dst));

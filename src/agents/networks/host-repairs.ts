@@ -46,6 +46,11 @@ export async function queryIp<Rows extends readonly object[]>(
   return output.trim().split("\n").map(parse) as never;
 }
 
+/** The query for a device's routes. In a batch, iproute2 6.15 also lists blackhole routes unless the query has a type. */
+export function routesOf(device: string): string {
+  return `route show dev ${device} type unicast`;
+}
+
 /** A repair that runs the commands, or none if there are no commands. */
 export function repairWith(
   kind: "ip" | "bridge" | "container",
