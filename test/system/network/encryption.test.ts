@@ -59,6 +59,13 @@ async function expectTraffic(): Promise<void> {
   await eventually("more traffic", hasGrown, POLL.timeout, () => client.log().slice(-500));
 }
 
+/** The client counts a loss 200 datagrams late, and prints its totals every 20. */
+async function settledLosses(): Promise<number> {
+  const { returned } = totals();
+  await eventually("more datagrams", () => totals().returned > returned + 240, POLL.timeout);
+  return totals().lost;
+}
+
 /** Counts the packets on the second server's interface until the action has ended. */
 async function capture(action: () => Promise<unknown>): Promise<Record<"clear" | "encrypted", number>> {
   const sniffer = two.start(`capture-${performance.now()}`, ["python3", TRAFFIC, "capture"]);
@@ -114,7 +121,7 @@ test("turning it on waits for a blocked port, loses no packet, and ends the clea
     clear: expect.toSatisfy((count) => count > 50),
     encrypted: 0,
   });
-  const { lost } = totals();
+  const lost = await settledLosses();
   await one.run("iptables -I INPUT -p udp --dport 7453 -j DROP");
   const request = `curl -sSfL --cacert $TEPUI_CA --cert $TEPUI_CERT --key $TEPUI_KEY https://${one.address}:5050/tepui/v1/network-encryption --json '{"action":"on"}'`;
   await eventually("the request to be accepted", () => asAdmin(request).then(() => true), POLL.timeout);
@@ -124,7 +131,7 @@ test("turning it on waits for a blocked port, loses no packet, and ends the clea
   await one.run("iptables -D INPUT -p udp --dport 7453 -j DROP");
   expect(await encryption("on")).toMatchObject({ stage: "on" });
   await expectOnlyEncrypted();
-  expect(totals().lost).toBe(lost);
+  expect(await settledLosses()).toBe(lost);
   expect(await networkFindings(two)).toEqual([]);
 });
 
@@ -158,10 +165,9 @@ test("traffic continues without the agent, and stops without the devices", {
   timeout: TIMEOUT_MS,
 }, async () => {
   await expectOnlyEncrypted(async () => {
-    const { lost } = totals();
+    const lost = await settledLosses();
     await cluster.stop(two, "agent", "SIGKILL");
-    await expectTraffic();
-    expect(totals().lost).toBe(lost);
+    expect(await settledLosses()).toBe(lost);
     // With a default route, a host would send the containers' packets to its gateway.
     await two.run(`ip route add default via ${one.address}`);
     for (const device of ["tepui-wg", "tepui-vxlan"]) {
@@ -185,7 +191,7 @@ test.for([
 
 test("it stays on when all masters and an agent restart", { timeout: TIMEOUT_MS }, async () => {
   await expectOnlyEncrypted(async () => {
-    const { lost } = totals();
+    const lost = await settledLosses();
     await Promise.all(cluster.servers.map((server) => cluster.stop(server, "master", "SIGKILL")));
     await cluster.stop(one, "agent");
     await Promise.all(cluster.servers.map((server) => cluster.start(server, "master")));
@@ -194,8 +200,7 @@ test("it stays on when all masters and an agent restart", { timeout: TIMEOUT_MS 
     await expect
       .poll(() => encryption("status"), POLL)
       .toMatchObject({ stage: "on", agents: [ready, ready, ready] });
-    await expectTraffic();
-    expect(totals().lost).toBe(lost);
+    expect(await settledLosses()).toBe(lost);
   });
 });
 
@@ -222,13 +227,12 @@ test("an agent that has lost its work directory joins with a new key", { timeout
 });
 
 test("turning it off loses no packet, and removes the device", { timeout: TIMEOUT_MS }, async () => {
-  await expectTraffic();
-  const { lost } = totals();
+  const lost = await settledLosses();
   expect(await encryption("off")).toMatchObject({ stage: "off" });
   expect(await capture(expectTraffic)).toMatchObject({
     clear: expect.toSatisfy((count) => count > 50),
     encrypted: 0,
   });
-  expect(totals().lost).toBe(lost);
+  expect(await settledLosses()).toBe(lost);
   expect(await two.run("ip route show type blackhole; ip link show | grep tepui-wg || true")).toBe("");
 });
