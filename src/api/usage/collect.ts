@@ -43,6 +43,8 @@ export interface Usage {
   readonly workloads: number;
   /** The agents whose samples are missing. */
   readonly missingAgents: { readonly notResponding: number; readonly olderRelease: number };
+  /** With the parameter `agents`: the latest sample of each, by id. Omits the missing agents. */
+  readonly byAgent?: Readonly<Record<string, UsageMetrics<number>>>;
 }
 
 export interface UsageCluster {
@@ -59,6 +61,13 @@ export async function collectUsage(
   const { clock, usageAgents } = cluster;
   const { fromMs, stepMs, points } = query.window;
   const { targets, missingAgents } = selectAgents(cluster, query, viewer);
+  const byAgent = new Map<string, UsageMetrics<number>>();
+  for (const id of query.agents ?? [])
+    if (usageAgents.indexOf(asId(id)) !== undefined && !targets.includes(asId(id)))
+      byAgent.set(
+        id,
+        mapMetrics(() => 0),
+      );
   const series = mapMetrics(() => new Array<number>(points).fill(0));
   const consumers = new Map<string, Consumer>();
   const deadline = clock.monotonicMs() + USAGE_QUERY_TIMEOUT_MS;
@@ -68,6 +77,7 @@ export async function collectUsage(
         clock.monotonicMs() < deadline ? await requestVisible(usageAgents, id, query, viewer) : null;
       if (result === null) missingAgents.notResponding += 1;
       else addResult(series, consumers, result);
+      if (result !== null && query.agents !== undefined) byAgent.set(id, latestSample(result));
     }
   };
   await Promise.all(Array.from({ length: USAGE_REQUESTS_IN_FLIGHT_MAX }, work));
@@ -78,17 +88,24 @@ export async function collectUsage(
     consumers: topConsumers([...consumers.values()]),
     workloads: consumers.size,
     missingAgents,
+    ...(query.agents && { byAgent: Object.fromEntries(byAgent) }),
   };
+}
+
+/** A busy agent may not have taken the last sample yet. */
+function latestSample({ series }: UsageResultFrame): UsageMetrics<number> {
+  const index = series.memAllocated.at(-1) === 0 ? -2 : -1;
+  return mapMetrics((metric) => round(series[metric].at(index) ?? 0));
 }
 
 function selectAgents(
   { agents, usageAgents }: UsageCluster,
-  { agent, scope }: UsageQuery,
+  { agent, agents: listed, scope }: UsageQuery,
   viewer: UsageViewer,
 ) {
   const targets: AgentId[] = [];
   const missingAgents = { notResponding: 0, olderRelease: 0 };
-  for (const id of agent === undefined ? agents.keys() : [asId<AgentId>(agent)]) {
+  for (const id of (agent === undefined ? listed : [agent])?.map(asId<AgentId>) ?? agents.keys()) {
     const index = usageAgents.indexOf(id);
     if (index === undefined)
       missingAgents[agents.get(id)?.connection.kind === "connected" ? "olderRelease" : "notResponding"] += 1;

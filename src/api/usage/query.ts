@@ -10,15 +10,17 @@ import {
 import { pathOfJob } from "../../kernel/legacy/frameworks.ts";
 import { parseDurationMs } from "../../kernel/parse-duration.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
-import { USAGE_WINDOW_MS_MAX, USAGE_WINDOW_MS_MIN } from "./limits.ts";
+import { USAGE_AGENTS_LISTED_MAX, USAGE_WINDOW_MS_MAX, USAGE_WINDOW_MS_MIN } from "./limits.ts";
 
 export interface UsageQuery {
   readonly scope: UsageScope;
   readonly agent: string | undefined;
+  /** Selects these agents, and reports each one separately too. */
+  readonly agents?: readonly string[];
   readonly window: UsageWindow;
 }
 
-const PARAMETERS = ["at", "window", "namespace", "service", "job", "framework", "task", "agent"];
+const PARAMETERS = ["at", "window", "namespace", "service", "job", "framework", "task", "agent", "agents"];
 /** The time that agents get to take a sample. */
 const SAMPLING_DELAY_MS = 2_000;
 /** In a larger cluster, a window over many agents advances only once a minute, so that its result is shared longer. */
@@ -42,6 +44,9 @@ export function parseUsageQuery(
   const [agent, service, job] = [get("agent"), get("service"), get("job")];
   if (get("task") !== undefined && (agent === undefined || get("framework") === undefined))
     return err("The parameter 'task' requires 'framework' and 'agent'");
+  const agents = get("agents")?.split(/\s*,\s*/);
+  if (agents !== undefined && (agent !== undefined || agents.length > USAGE_AGENTS_LISTED_MAX))
+    return err(`The parameter 'agents' takes up to ${USAGE_AGENTS_LISTED_MAX} ids, and excludes 'agent'`);
   const scope = Object.entries({
     namespace: get("namespace")?.toLowerCase(),
     service: service?.replace(/^\/?/, "/"),
@@ -49,14 +54,19 @@ export function parseUsageQuery(
     framework: get("framework"),
     task: get("task"),
   }).filter(([, value]) => value !== undefined);
-  const isLarge = agent === undefined && agentCount > SMALL_CLUSTER_AGENTS;
+  const isLarge = (agent ?? agents) === undefined && agentCount > SMALL_CLUSTER_AGENTS;
   const window = alignWindow(
     atMs,
     windowMs,
     nowMs,
     isLarge ? LARGE_CLUSTER_ALIGNMENT_MS : USAGE_FINE_STEP_MS,
   );
-  return ok({ scope: Object.fromEntries(scope), agent, window });
+  return ok({
+    scope: Object.fromEntries(scope),
+    agent,
+    ...(agents && { agents: [...new Set(agents)] }),
+    window,
+  });
 }
 
 function parseTime(text: string, nowMs: number): number {

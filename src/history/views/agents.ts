@@ -17,9 +17,12 @@ export function agentRow(state: ClusterState, agent: Agent) {
   const { spec, connection } = agent;
   const total = amountsOf(spec.resources);
   const used = agentUsage(state, agent);
+  const has = (type: "disk-low" | "disk-full") =>
+    state.conditions.size > 0 && state.conditions.has(conditionKey({ subject: "agent", id: agent.id, type }));
   return {
     id: agent.id,
     host: spec.hostname,
+    ip: spec.ip ?? null,
     port: spec.port,
     state: connection.kind,
     version: spec.version,
@@ -29,6 +32,9 @@ export function agentRow(state: ClusterState, agent: Agent) {
     cpusUsed: used.cpus,
     mem: total.mem,
     memUsed: used.mem,
+    disk: total.disk,
+    diskUsed: used.disk,
+    diskPressure: has("disk-full") ? "full" : has("disk-low") ? "low" : "none",
     gpus: total.gpus,
     gpusUsed: used.gpus,
   };
@@ -39,11 +45,8 @@ export function agentDetail(state: ClusterState, id: string) {
   const agent = [...state.agents.values()].find((candidate) => candidate.id === id);
   if (agent === undefined) return null;
   const { spec, registeredAt, reregisteredAt, tasks } = agent;
-  const has = (type: "disk-low" | "disk-full") =>
-    state.conditions.has(conditionKey({ subject: "agent", id, type }));
   return {
     ...agentRow(state, agent),
-    diskPressure: has("disk-full") ? "full" : has("disk-low") ? "low" : "none",
     attributes: spec.attributes,
     resources: formatResources(spec.resources),
     registeredAt,

@@ -9,6 +9,7 @@ import { asId } from "../../kernel/ids.ts";
 import { groupBy } from "../../kernel/lists.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { serviceDiagnoser } from "./diagnoses.ts";
+import { virtualAddressRows } from "./service-addresses.ts";
 import { type Inflate, readRecord, readRecords } from "./store-records.ts";
 
 const STORE = "marathon";
@@ -25,6 +26,7 @@ interface Definition {
   readonly role: string;
   readonly labels?: Readonly<Record<string, string>>;
   readonly container?: { readonly docker?: { readonly image?: string } };
+  readonly networks?: readonly { readonly name?: string }[];
   readonly scaling?: { readonly instances: number };
   readonly containers?: readonly {
     readonly resources: { readonly cpus: number; readonly mem: number };
@@ -47,12 +49,15 @@ interface Instance {
   readonly goal: string;
   readonly since: number;
   readonly place?: { readonly agentId: string; readonly host: string };
-  readonly tasks: Readonly<
-    Record<
-      string,
-      { readonly id: string; readonly message?: string; readonly health?: { readonly isHealthy: boolean } }
-    >
-  >;
+  readonly tasks: Readonly<Record<string, InstanceTask>>;
+}
+
+interface InstanceTask {
+  readonly id: string;
+  readonly message?: string;
+  readonly health?: { readonly isHealthy: boolean };
+  readonly hostPorts?: readonly number[];
+  readonly ipAddresses?: readonly { readonly ipAddress: string }[];
 }
 
 interface Deployment {
@@ -216,9 +221,19 @@ export function serviceDetail(state: ClusterState, id: string, inflate: Inflate)
   const [failure] = [...readRecords<object>(state, STORE, `failure/${id}`, inflate)].filter(
     ([rest]) => rest === "",
   );
+  const { networks = [] } =
+    readRecord<Spec>(state, STORE, `spec/${id}@${row.version}`, inflate)?.definition ?? {};
+  const hasNamedNetwork = networks.some(({ name }) => name !== undefined);
+  const taskIds = instances.flatMap(({ tasks }) => Object.values(tasks).map((task) => task.id));
   return {
     ...row,
     frameworkId: frameworkId ?? null,
+    hasNamedNetwork,
+    virtualAddresses: virtualAddressRows(
+      state,
+      { id, frameworkId: frameworkId ?? "", hasNamedNetwork },
+      taskIds,
+    ),
     instances: instanceRows(instances.map((each) => withAgentState(state, each))).map((each) => ({
       ...each,
       isServing: isInstanceServing(state, each.id, inflate),
@@ -266,6 +281,8 @@ function instanceRow(instance: Instance) {
     since,
     host: place?.host ?? null,
     agentId: place?.agentId ?? null,
+    hostPorts: all.flatMap(({ hostPorts = [] }) => hostPorts.filter((port) => port > 0)),
+    ip: all[0]?.ipAddresses?.[0]?.ipAddress ?? null,
     version: specVersion,
     restarts: Math.max(0, incarnation - 1),
     taskIds: all.map((task) => task.id),

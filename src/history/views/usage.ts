@@ -9,20 +9,23 @@ import { type Amounts, sumOf } from "./amounts.ts";
 type Usage = Omit<Amounts, "disk">;
 /** Returns the allocated amount of a resource, in thousandths. */
 type AllocatedAmount = (name: string) => number;
+/** Returns the amount of a resource that tasks and executors have, in its unit. */
+type UsedAmount = (name: string) => number;
 
 const MILLIS = 1_000;
 
 /** The usage of tasks and executors on all reachable agents. */
 export function clusterUsage({ allocator, offers }: ClusterState): Usage {
   const clients = [...allocator.clients.values()];
-  return withoutOffers((name) => sumAllocated(clients, name), offers.values());
+  return usageOf(withoutOffers((name) => sumAllocated(clients, name), offers.values()));
 }
 
 /** For an unreachable agent, returns the resources that its tasks will use again if it reregisters. */
-export function agentUsage(state: ClusterState, agent: Agent): Usage {
+export function agentUsage(state: ClusterState, agent: Agent): Amounts {
   if (agent.connection.kind === "unreachable") return sumOf(usesOf(state, agent));
   const allocated = state.allocator.agents.get(agent.id)?.allocated ?? [];
-  return withoutOffers((name) => scalarOf(allocated, name), offersOf(state, agent));
+  const used = withoutOffers((name) => scalarOf(allocated, name), offersOf(state, agent));
+  return { ...usageOf(used), disk: used("disk") };
 }
 
 export function frameworkUsage(state: ClusterState, framework: Framework): Usage {
@@ -30,7 +33,7 @@ export function frameworkUsage(state: ClusterState, framework: Framework): Usage
   const own = [...(frameworks.get(framework.id)?.clients.values() ?? [])]
     .flatMap((number) => clients.get(number) ?? [])
     .filter(({ role }) => canViewRole(state, role));
-  return withoutOffers((name) => sumAllocated(own, name), offersOf(state, framework));
+  return usageOf(withoutOffers((name) => sumAllocated(own, name), offersOf(state, framework)));
 }
 
 function sumAllocated(
@@ -45,11 +48,14 @@ function offersOf({ offers }: ClusterState, owner: Pick<Agent, "offers">): reado
 }
 
 /** The allocator counts offered resources as allocated, except for optimistic offers. */
-function withoutOffers(allocated: AllocatedAmount, offers: Iterable<Offer>): Usage {
+function withoutOffers(allocated: AllocatedAmount, offers: Iterable<Offer>): UsedAmount {
   const offered: readonly Resources[] = [...offers]
     .filter(({ optimistic }) => optimistic !== true)
     .map(({ resources }) => resources);
-  const used = (name: string): number =>
+  return (name) =>
     offered.reduce((rest, resources) => rest - scalarOf(resources, name), allocated(name)) / MILLIS;
+}
+
+function usageOf(used: UsedAmount): Usage {
   return { cpus: used("cpus"), mem: used("mem"), gpus: used("gpus") };
 }

@@ -60,6 +60,22 @@ function createCluster() {
   return { clock, usageAgents, agents, asked, add, collect };
 }
 
+test("reports the listed agents separately, and asks no others", async () => {
+  const { asked, add, collect } = createCluster();
+  add("a", ["/shop/web", "/bank/db"]);
+  add("idle", []);
+  add("old", "older release");
+  add("unlisted", ["/shop/web"]);
+  expect((await collect("agents=a,idle,old,gone")).byAgent).toEqual({
+    a: mapMetrics(() => 2),
+    idle: mapMetrics(() => 0),
+  });
+  expect(asked).toEqual(["a"]);
+  const shop: UsageViewer = { ...EVERYTHING, canViewWorkload: ({ role }) => role === "shop" };
+  expect((await collect("agents=a", shop)).byAgent).toEqual({ a: mapMetrics(() => 1) });
+  expect(() => parse(`agents=${"a,".repeat(100)}b`)).toThrow("up to 100");
+});
+
 test("sums the agents that respond, and counts the others", async () => {
   const { clock, usageAgents, agents, add, collect } = createCluster();
   add("a", ["/shop/web", "/shop/db"]);
