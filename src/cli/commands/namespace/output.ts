@@ -22,10 +22,14 @@ export function printNamespace(namespace: NamespaceInfo): void {
   const { name, members, policy } = namespace;
   printNamespaces([namespace]);
   print("");
-  const memberRows = members.map((member) => [formatMember(member), member.role, member.principal ?? ""]);
+  const memberRows = members.map((member) =>
+    member.principal === undefined
+      ? [formatMember(member), member.role, ""]
+      : [member.principal, member.role, member.name],
+  );
   if (members.length === 0)
     print(`No members. Create a token for one with: tepui tokens create NAME --namespace ${name}`);
-  else print(table(["MEMBER", "ROLE", "TOKEN OF"], memberRows));
+  else print(table(["MEMBER", "ROLE", "TOKEN ID"], memberRows));
   print("");
   const limitRows = MAXIMUM_NAMES.map((each) => {
     const [{ per }, used] = [MAXIMA[each], namespace.used?.[each]];
