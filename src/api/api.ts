@@ -51,6 +51,7 @@ import { MasterMetrics } from "./metrics/metrics.ts";
 import { AgentLinks } from "./network/agent-links.ts";
 import { OperatorEndpoint } from "./operator/endpoint.ts";
 import { OperatorStreams } from "./operator/subscribers.ts";
+import { Downloads } from "./proxy/downloads.ts";
 import { isSessionUpgrade, TerminalSessions } from "./proxy/terminal-sessions.ts";
 import { Tickets } from "./proxy/tickets.ts";
 import { SchedulerEndpoint } from "./scheduler/endpoint.ts";
@@ -161,6 +162,7 @@ class HttpApi implements Api {
     this.context.reads.close();
     this.agents.closeAll();
     this.context.sessions.endAll();
+    this.context.downloads.endAll();
     const closed = new Promise<void>((resolve) => this.server.close(() => resolve()));
     this.server.closeAllConnections();
     for (const connection of this.upgraded) connection.destroy();
@@ -273,6 +275,7 @@ class HttpApi implements Api {
           : { cache: new ResponseCache(history), liveUpdates: new LiveUpdates(history, base, backlog) },
       ui: options.ui ?? (async () => null),
       sessions: new TerminalSessions(base.date),
+      downloads: new Downloads(),
       tickets: new Tickets((principal) => issueProxyToken(base, principal)),
       prober: new TcpProber(),
       trust,

@@ -23,6 +23,7 @@ import type { BuildResult } from "./lists/build-queue.ts";
 import type { Reads } from "./lists/reads.ts";
 import type { MasterMetrics } from "./metrics/metrics.ts";
 import type { AgentLinks } from "./network/agent-links.ts";
+import type { Downloads } from "./proxy/downloads.ts";
 import type { TerminalSessions } from "./proxy/terminal-sessions.ts";
 import type { Tickets } from "./proxy/tickets.ts";
 import type { SecretBox } from "./store/secrets.ts";
@@ -60,6 +61,7 @@ export interface ApiContext extends BaseContext {
   readonly ui: UiFiles;
   /** The web UI's terminal sessions in containers. */
   readonly sessions: TerminalSessions;
+  readonly downloads: Downloads;
   readonly tickets: Tickets;
   readonly prober: TcpProber;
   /** The TLS settings for requests that are proxied for the web UI. Null for plain HTTP. */

@@ -13,6 +13,13 @@ export function launchBrowser(executablePath = CHROMIUM): Promise<Browser> {
   });
 }
 
+/** Fills in the web UI's sign-in form. @param name "" with a token */
+export async function signIn(page: Page, name: string, secret: string): Promise<void> {
+  await page.getByLabel("User name").fill(name);
+  await page.getByLabel("Password or token").fill(secret);
+  await page.getByRole("button", { name: "Sign in" }).click();
+}
+
 /** @param rules the ids of the rules to check; all by default */
 export async function accessibilityViolations(
   page: Page,

@@ -2,13 +2,16 @@
 
 import { lazy, Suspense } from "react";
 import { Route, Switch } from "wouter";
+import { SecretsPage } from "./access/secrets-page.tsx";
+import { TokensPage } from "./access/tokens-page.tsx";
 import { Loading, NotFound } from "./components/status.tsx";
 import { MastersPage } from "./health/masters-page.tsx";
 import { AgentPage } from "./pages/agent.tsx";
+import { AgentsPage } from "./pages/agents.tsx";
 import { ExplainPage } from "./pages/explain.tsx";
 import { FrameworkPage } from "./pages/framework.tsx";
 import { JobPage, JobsPage } from "./pages/jobs.tsx";
-import { AgentsPage, FrameworksPage, OffersPage, TasksPage } from "./pages/lists.tsx";
+import { FrameworksPage, OffersPage, TasksPage } from "./pages/lists.tsx";
 import { MaintenancePage } from "./pages/maintenance.tsx";
 import { NamespacesPage } from "./pages/namespaces.tsx";
 import { OverviewPage } from "./pages/overview.tsx";
@@ -61,6 +64,8 @@ export function Routes() {
       </Route>
       <Route path="/ui/maintenance" component={MaintenancePage} />
       <Route path="/ui/namespaces" component={NamespacesPage} />
+      <Route path="/ui/secrets" component={SecretsPage} />
+      <Route path="/ui/tokens" component={TokensPage} />
       <Route path="/ui/usage">
         <Suspense fallback={<Loading error={null} />}>
           <UsagePage />

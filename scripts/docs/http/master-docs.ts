@@ -114,7 +114,9 @@ export const ACCESS_DOCS: RouteDocs = {
     description: "`words` holds the arguments of `tepui can-i`.",
     body: typed("PermissionQuery"),
   }),
-  "POST /tepui/v1/login": ok("Exchange a principal's secret for a token", typed("NewToken")),
+  "POST /tepui/v1/login": ok("Exchange a principal's secret for a token", typed("NewToken"), {
+    description: 'The token is valid for 30 days. The body `{"seconds": N}` shortens that.',
+  }),
   "DELETE /tepui/v1/login": ok("Revoke the token that authenticates this request"),
   "GET /tepui/v1/sign-in": ok("Get the OpenID Connect issuer and client settings", typed("SingleSignOn"), {
     responses: { 404: ["Single sign-on is not configured.", TEXT] },
@@ -230,6 +232,10 @@ export const INTERNAL_DOCS: RouteDocs = {
   "GET /tepui/v1/agent": returns(101, "Upgrade to the agent protocol", undefined, {
     responses: { 426: ["The request has no `Upgrade` header.", TEXT] },
   }),
+  "GET /tepui/v1/downloads": ok("Get a file whose download the web UI has started", content("*/*"), {
+    suffix: "/{id}",
+    description: "`id` is valid once. The proxy returns it for `POST agents/ID/downloads?path=PATH`.",
+  }),
   "GET /tepui/v1/pass": PROXY,
   "POST /tepui/v1/pass": PROXY,
   "PUT /tepui/v1/pass": PROXY,
@@ -273,6 +279,7 @@ export const VOLUME_DOCS: RouteDocs = {
       job: [STRING, "The ID of a job."],
       framework: [STRING, "The ID of a framework."],
       agent: [STRING, "The ID of an agent."],
+      agents: [STRING, "The IDs of up to 100 agents, separated by commas. Adds `byAgent`."],
       task: [STRING, "The ID of a task. Requires `framework` and `agent`."],
     },
     responses: { 404: ["The agent is not in the cluster.", TEXT] },

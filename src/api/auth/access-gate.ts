@@ -10,6 +10,7 @@ import {
   findDenial,
 } from "../../access/gate.ts";
 import { AGENT_ID_HEADER, requestCredential } from "../../contract/auth/request-credential.ts";
+import { WEB_UI_HEADER } from "../../contract/auth/web-ui.ts";
 import type { PathName } from "../../contract/calls/master-calls.ts";
 import { err, ok } from "../../kernel/result.ts";
 import { findEndpoint, findRoute } from "../endpoints/routes.ts";
@@ -41,7 +42,7 @@ export function createAccessGate({ authenticator, acls, requiresAuthentication }
       const result = authenticateRequest(authenticator, credential, isRequired);
       const onMisusedTicket = isRequired ? TICKET_REJECTED : ACCEPTED_AS_ANONYMOUS;
       const finish = (found: AuthenticationResult): Identity =>
-        toIdentity(isMisusedTicket(found, request) ? onMisusedTicket : found, realm);
+        toIdentity(isMisusedTicket(found, request) ? onMisusedTicket : found, realm, request);
       return result instanceof Promise ? result.then(finish) : finish(result);
     },
     async refresh(holder) {
@@ -86,8 +87,8 @@ function isMisusedTicket(
   return !isWhoami || (agentId !== undefined && agentId !== onlyAt && onlyAt !== "*");
 }
 
-function toIdentity(result: AuthenticationResult, realm: Realm): Identity {
-  return result.isAccepted ? ok(result.principal) : err(challenge(result.denial, realm));
+function toIdentity(result: AuthenticationResult, realm: Realm, request: IncomingMessage): Identity {
+  return result.isAccepted ? ok(result.principal) : err(challenge(result.denial, realm, request));
 }
 
 const REALM_NAMES: Readonly<Record<Realm, string>> = {
@@ -97,12 +98,10 @@ const REALM_NAMES: Readonly<Record<Realm, string>> = {
   agents: "tepui-master-agents",
 };
 
-function challenge(denial: Denial, realm: Realm): Reply {
-  const name = REALM_NAMES[realm];
-  return text(denial.status, denial.text, [
-    "WWW-Authenticate",
-    `Basic realm="${name}", Bearer realm="${name}"`,
-  ]);
+function challenge(denial: Denial, realm: Realm, { headers }: IncomingMessage): Reply {
+  const schemes = WEB_UI_HEADER in headers ? ["Bearer"] : ["Basic", "Bearer"];
+  const challenges = schemes.map((scheme) => `${scheme} realm="${REALM_NAMES[realm]}"`);
+  return text(denial.status, denial.text, ["WWW-Authenticate", challenges.join(", ")]);
 }
 
 /** GET endpoints that must stay protected when read-only access is unauthenticated. */

@@ -23,7 +23,7 @@ import { visibleMetrics } from "../metrics/member-metrics.ts";
 import { expositionReply, snapshotReply } from "../metrics/replies.ts";
 import { changeNetworkEncryption, getNetworkEncryption } from "../network/encryption.ts";
 import { setTaskNetworks } from "../network/task-networks.ts";
-import { proxyRequest } from "../proxy/handler.ts";
+import { downloadReply, proxyRequest } from "../proxy/handler.ts";
 import { changeStore, getStores, removeStore } from "../store/handlers.ts";
 import { getStoreKeyIds, getStoreKeys, reencryptSecrets } from "../store-keys/endpoints.ts";
 import { forwardedUsageReply, usageReply } from "../usage/endpoint.ts";
@@ -132,6 +132,7 @@ export const PATH_HANDLERS: Readonly<Record<Exclude<PathName, CallPath>, Endpoin
   "POST /tepui/v1/pass": proxyRequest,
   "PUT /tepui/v1/pass": proxyRequest,
   "DELETE /tepui/v1/pass": proxyRequest,
+  "GET /tepui/v1/downloads": downloadReply,
   "GET /tepui/v1/whoami": whoAmI,
   "GET /tepui/v1/sign-in": getSignInProvider,
   "POST /tepui/v1/can-i": canI,

@@ -37,7 +37,10 @@ const CALLS: Readonly<Record<UpstreamKind, readonly string[]>> = {
 };
 
 const PATHS: Readonly<Record<UpstreamKind, readonly string[]>> = {
-  leader: ["GET /tasks", "POST /tepui/v1/can-i"],
+  leader: [
+    ...["GET /tasks", "POST /tepui/v1/can-i", "POST /tepui/v1/login", "DELETE /tepui/v1/login"],
+    ...["GET /tepui/v1/tokens", "POST /tepui/v1/tokens", "DELETE /tepui/v1/tokens"],
+  ],
   agents: ["GET /files/download", `GET ${LOGS_PATH}`],
   masters: ["GET /tepui/v1/status"],
   services: ["GET /v2/volumes"],
@@ -49,7 +52,7 @@ const NAMESPACES_PATH = "/tepui/v1/namespaces";
 /** The REST API of services and jobs. All methods and subpaths are allowed. */
 const SERVICES_PATHS = [
   ...["/v2/apps", "/v2/pods", "/v2/groups", "/v2/definitions", "/v2/deployments", "/v2/queue", "/v2/tasks"],
-  ...["/v1/jobs", "/v1/queue"],
+  ...["/v2/secrets", "/v1/jobs", "/v1/queue"],
 ];
 
 export interface ProxyRequest {

@@ -3,10 +3,11 @@
 // a ticket.
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Principal } from "../../contract/auth/permissions.ts";
+import { WEB_UI_HEADER } from "../../contract/auth/web-ui.ts";
 import type { AgentCallName } from "../../contract/calls/agent-calls.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
 import type { ApiContext } from "../context.ts";
-import type { PathRequest } from "../endpoints/request.ts";
+import type { EndpointHandler, PathRequest } from "../endpoints/request.ts";
 import { forbidden, type Reply, text } from "../http/reply.ts";
 import { callTypeOf, checkAllowlist, type UpstreamKind } from "./allowlist.ts";
 import { forwardedHeaders, relayResponse, sendUpstream, type Upstream } from "./relay.ts";
@@ -22,6 +23,9 @@ const SESSION_CALLS: readonly string[] = [
   "LAUNCH_NESTED_CONTAINER_SESSION",
   "ATTACH_CONTAINER_OUTPUT",
 ] satisfies readonly AgentCallName[];
+/** On an agent: starts a download, which the browser then collects. See downloads.ts. */
+const START_DOWNLOAD = "POST /downloads";
+const DOWNLOAD = { method: "GET", path: "/files/download", body: "" };
 
 export async function proxyRequest(
   context: ApiContext,
@@ -35,7 +39,9 @@ export async function proxyRequest(
   const { pathname: path } = new URL(`http://upstream${subpath}`);
   const isSession = upstreamKind === "agents" && `${method} ${path}` === `POST ${SESSIONS_PATH}`;
   const isAllowedSession = isSession && SESSION_CALLS.includes(callTypeOf(body));
-  const disallowed = isAllowedSession ? null : checkAllowlist(upstreamKind, { method, path, body });
+  const isDownload = upstreamKind === "agents" && `${method} ${path}` === START_DOWNLOAD;
+  const proxied = isDownload ? DOWNLOAD : { method, path, body };
+  const disallowed = isAllowedSession ? null : checkAllowlist(upstreamKind, proxied);
   if (disallowed !== null) return text(404, `Masters do not proxy ${disallowed}`);
   const upstream = resolveUpstream(context, upstreamKind, id, principal !== null);
   if (!upstream.ok) return upstream.error;
@@ -50,11 +56,12 @@ export async function proxyRequest(
   };
   if (isSession) return await context.sessions.launch(upstream.value, body, headers, response);
   const abort = new AbortController();
-  response.once("close", () => abort.abort());
+  const cancel = (): void => abort.abort();
+  response.once("close", cancel);
   const search = query.size === 0 ? "" : `?${query}`;
   const upstreamResponse = await sendUpstream(
     upstream.value,
-    { method, path: path + search, body, headers },
+    { ...proxied, path: proxied.path + search, headers },
     abort.signal,
   );
   if ("body" in upstreamResponse) return upstreamResponse;
@@ -63,6 +70,13 @@ export async function proxyRequest(
     upstreamResponse.destroy();
     return text(503, "The leader has changed: try again");
   }
+  if (isDownload && statusCode === 200) {
+    response.off("close", cancel);
+    return context.downloads.hold(upstreamResponse, principal?.name ?? "");
+  }
+  // The browser would prompt a user who is already signed in.
+  if (principal !== null && WEB_UI_HEADER in request.headers)
+    delete upstreamResponse.headers["www-authenticate"];
   relayResponse(upstreamResponse, response, context.date());
   return null;
 }
@@ -105,3 +119,11 @@ async function agentTicket(
 
 const CERTIFICATE_NEEDS_LEADER =
   "You authenticated with a certificate, for which only the leader can proxy requests: use the leader's web UI, or sign in with a principal and secret";
+
+export const downloadReply: EndpointHandler = ({ downloads, date }, { rest }, { response }) => {
+  const file = downloads.take(rest.slice(1));
+  if (file === undefined)
+    return text(404, "This download link was used or has expired: download the file again");
+  relayResponse(file, response, date());
+  return null;
+};

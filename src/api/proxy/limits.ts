@@ -12,3 +12,7 @@ export const SESSION_INPUT_BYTES_MAX = 1024 * 1024;
 export const TICKET_CACHE_TTL_MS = 4 * 60 * 1_000;
 /** The size of the ticket cache. The oldest ticket is evicted first. */
 export const TICKETS_CACHED_MAX = 1_000;
+/** A download is dropped if the browser has not requested it within this time. */
+export const DOWNLOAD_START_TIMEOUT_MS = 30_000;
+/** One user's downloads that the browser has not requested yet. A further one gets a 429. */
+export const DOWNLOADS_WAITING_PER_PRINCIPAL_MAX = 10;

@@ -185,6 +185,8 @@ export const MASTER_PATHS = {
   "POST /tepui/v1/pass": { servedBy: "each", needs: [] },
   "PUT /tepui/v1/pass": { servedBy: "each", needs: [] },
   "DELETE /tepui/v1/pass": { servedBy: "each", needs: [] },
+  /** A path prefix. The secret id of a download that the web UI has started is the credential. */
+  "GET /tepui/v1/downloads": { servedBy: "each", isPublic: true, needs: [] },
   "GET /tepui/v1/whoami": { servedBy: "each", needs: [] },
   "POST /tepui/v1/can-i": { servedBy: "leader", needs: [] },
   /** Exchanges a secret for a token. */

@@ -151,6 +151,7 @@ export function masterPaths(work: Work): Probes {
     ...all("other", "ANY /redirect, ANY /help, ANY /system/stats.json, ANY /files/debug, GET /ui"),
     ...all("other", "GET /tepui/v1/reachability, GET /tepui/v1/members, GET /tepui/v1/sign-in"),
     ...all("other", "POST /tepui/v1/login, DELETE /tepui/v1/login, POST /tepui/v1/tickets"),
+    ...all("other", "GET /tepui/v1/downloads"),
     ...all("other", "GET /tepui/v1/tokens, POST /tepui/v1/tokens, DELETE /tepui/v1/tokens"),
     ...all("other", "GET /tepui/v1/authority, POST /tepui/v1/networks, DELETE /tepui/v1/networks"),
     "PUT /tepui/v1/task-networks": developer({

@@ -70,6 +70,7 @@ test("returns 401 to unauthenticated clients on every non-public route and call"
     "GET /tepui/v1/store-key-ids",
     "GET /ui",
     "POST /tepui/v1/forwarded-usage",
+    "GET /tepui/v1/downloads",
     "GET /tepui/v1/sign-in",
     "GET /tepui/v1/authority",
     "agent /health",

@@ -7,6 +7,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { SERVICES_ROUTES } from "../../../scripts/docs/http/services-routes.ts";
 import { AGENT_CALLS, AGENT_PATHS } from "../../../src/contract/calls/agent-calls.ts";
 import { MASTER_CALLS, MASTER_PATHS } from "../../../src/contract/calls/master-calls.ts";
+import { signIn } from "../../support/browser.ts";
 import { eventually, startTestCluster, type TestCluster } from "../../support/cluster.ts";
 import { tepui } from "../../support/tepui.ts";
 
@@ -278,11 +279,9 @@ test("creating a token without a role prints a warning, and a token signs in to 
     args: ["--disable-gpu", "--disable-background-networking"],
   });
   try {
-    const context = await browser.newContext({
-      httpCredentials: { username: "token", password: stdout.trim() },
-    });
-    const page = await context.newPage();
+    const page = await browser.newPage();
     await page.goto(`${master}/ui/services`);
+    await signIn(page, "", stdout);
     await page.getByRole("link", { name: "shop/web", exact: true }).waitFor();
     expect(await page.content()).not.toContain(MARKER);
   } finally {

@@ -7,16 +7,21 @@ import { type DockerCluster, startDockerCluster } from "../../docker/cluster.ts"
 import type { Environment } from "../../machines/machine.ts";
 import type { SetupClusterOptions } from "../../machines/setup-cluster.ts";
 import { launcherScript } from "../../machines/site.ts";
-import { accessibilityViolations, launchBrowser } from "../../support/browser.ts";
+import { accessibilityViolations, launchBrowser, signIn } from "../../support/browser.ts";
 
 /** `kim` develops in the namespace `shop`, `lee` in `bank`, and `ops` is an operator of the cluster. */
 export type User = "kim" | "lee" | "ops";
+
+type OpenOptions = Omit<BrowserContextOptions, "httpCredentials"> & {
+  /** Signs in with this token instead of the user's. */
+  readonly token?: string;
+};
 
 export interface ErrandSite extends DockerCluster {
   /** Runs a script on the workstation as the user. @returns its standard output */
   as(user: User, script: string): Promise<string>;
   /** Opens a path below /ui/ on the first master. Errors in the page fail the errand. */
-  open(user: User, path?: string, options?: BrowserContextOptions): Promise<Page>;
+  open(user: User, path?: string, options?: OpenOptions): Promise<Page>;
 }
 
 export interface ErrandRunner extends DockerCluster {
@@ -62,10 +67,8 @@ export async function startErrandSite(options: SetupClusterOptions = {}): Promis
   const browser = await launchBrowser(launcher);
   const baseURL = `https://${cluster.servers[0]?.address}:5050/ui/`;
 
-  async function newContext(user: User, contextOptions: BrowserContextOptions = {}): Promise<BrowserContext> {
-    const httpCredentials = { username: user, password: users[user].TEPUI_TOKEN ?? "" };
+  async function newContext(contextOptions: BrowserContextOptions): Promise<BrowserContext> {
     const context = await browser.newContext({
-      httpCredentials,
       baseURL,
       ignoreHTTPSErrors: true,
       reducedMotion: "reduce",
@@ -78,8 +81,11 @@ export async function startErrandSite(options: SetupClusterOptions = {}): Promis
   async function attempt({ run }: Errand): Promise<void> {
     const contexts: BrowserContext[] = [];
     const pageErrors: string[] = [];
-    const open: ErrandSite["open"] = async (user, path = "", contextOptions) => {
-      const context = await newContext(user, contextOptions);
+    const open: ErrandSite["open"] = async (user, path = "", options = {}) => {
+      const { token = users[user].TEPUI_TOKEN ?? "", ...contextOptions } = options;
+      // The browser uses these only for the requests that an errand makes itself.
+      const httpCredentials = { username: user, password: token };
+      const context = await newContext({ ...contextOptions, httpCredentials });
       contexts.push(context);
       const page = await context.newPage();
       page.on("pageerror", ({ message }) => void pageErrors.push(message));
@@ -88,6 +94,8 @@ export async function startErrandSite(options: SetupClusterOptions = {}): Promis
         (line) => void (line.text().includes("Content Security Policy") && pageErrors.push(line.text())),
       );
       await page.goto(baseURL + path);
+      await signIn(page, "", token);
+      await page.getByText("Signed in as").waitFor();
       return page;
     };
     try {
@@ -110,4 +118,11 @@ export async function assertAccessible(page: Page): Promise<void> {
   assert.deepEqual(await accessibilityViolations(page, COLOR_RULES), [], `dark ${page.url()}`);
   await page.emulateMedia({ colorScheme: "light" });
   assert.deepEqual(await accessibilityViolations(page), [], `light ${page.url()}`);
+}
+
+export async function assertUsable(page: Page): Promise<void> {
+  await assertAccessible(page);
+  await page.setViewportSize({ width: 390, height: 800 });
+  assert.equal(await page.evaluate("document.documentElement.scrollWidth"), 390, page.url());
+  await page.setViewportSize({ width: 1280, height: 720 });
 }

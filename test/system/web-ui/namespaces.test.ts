@@ -1,10 +1,13 @@
 // Tests the web UI in Chromium as members of a namespace.
+import { readFile } from "node:fs/promises";
 import { type Browser, chromium, type Page } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { signIn } from "../../support/browser.ts";
 import {
   credentialsOf,
   LOG_LINE,
   MARKER,
+  request,
   startTwoTeams,
   type TwoTeams,
   type User,
@@ -29,10 +32,13 @@ afterAll(async () => {
 });
 
 async function openAs(user: User, path: string): Promise<Page> {
-  const page = await (await browser.newContext({ httpCredentials: credentialsOf(user) })).newPage();
+  const page = await (await browser.newContext()).newPage();
   page.on("pageerror", ({ message }) => void failures.push(message));
   page.on("response", (response) => void (response.status() === 403 && failures.push(response.url())));
   page.setDefaultTimeout(20_000);
+  await page.goto(`${teams.master}/ui/`);
+  await signIn(page, credentialsOf(user).username, credentialsOf(user).password);
+  await page.getByText("Signed in as").waitFor();
   await visit(page, path);
   return page;
 }
@@ -46,13 +52,14 @@ async function visit(page: Page, path: string): Promise<void> {
 
 test("every page works for a member, and shows nothing of another namespace", async () => {
   const page = await openAs("outsider", "");
-  const lists = "why services jobs tasks frameworks agents maintenance namespaces roles offers events";
+  const lists =
+    "why services jobs tasks frameworks agents maintenance namespaces roles offers events secrets tokens";
   for (const path of [...lists.split(" "), "why/marathon", "services/%2Fshop%2Fweb"]) {
     await visit(page, path);
     expect(await page.locator("body").textContent(), path).not.toContain(MARKER);
   }
   await visit(page, "namespaces");
-  await page.getByText(/^[\d.]+ of 32 MB$/).waitFor();
+  await page.getByText(/^[\d.]+ MB of 32 MB$/).waitFor();
   await visit(page, "services/%2Fshop%2Fweb");
   await page.getByRole("button", { name: "Restart" }).click();
   await page.getByRole("dialog").getByRole("button", { name: "Restart" }).click();
@@ -90,4 +97,51 @@ test("a namespace's admin adds and removes a member", async () => {
   await remove.waitFor({ state: "detached" });
   expect(await page.getByRole("button", { name: /^Remove/ }).count()).toBe(3);
   expect(failures).toEqual([]);
+});
+
+test("a signed-in developer downloads a file through a link that works once", async () => {
+  const page = await openAs("teammate", `tasks/${teams.scheduler.framework.id()}/hush-live?show=files`);
+  const started = page.waitForEvent("download");
+  await page
+    .getByRole("row")
+    .filter({ hasText: "stdout" })
+    .getByRole("link", { name: "Download" })
+    .first()
+    .click();
+  const download = await started;
+  expect(download.suggestedFilename()).toBe("stdout");
+  expect(await readFile(await download.path(), "utf8")).toContain(LOG_LINE);
+  expect((await fetch(download.url())).status).toBe(404);
+});
+
+test("signing out ends the access in all tabs, and revokes the token that replaced the password", async () => {
+  const page = await openAs("owner", "services");
+  const tab = await page.context().newPage();
+  await visit(tab, "tasks");
+  const { username, password } = credentialsOf("owner");
+  const listTokens = async () => (await request("admin", `${teams.master}/tepui/v1/tokens`)).text;
+  expect(await listTokens()).toContain(username);
+  const stored = JSON.stringify(await page.context().storageState());
+  expect([stored.includes("tepui_"), stored.includes(btoa(`${username}:${password}`))]).toEqual([
+    true,
+    false,
+  ]);
+
+  await page.getByRole("button", { name: "Sign out" }).click();
+  for (const each of [page, tab]) await each.getByRole("heading", { name: "Sign in to Tepui" }).waitFor();
+  expect(await listTokens()).not.toContain(username);
+  expect(await page.context().storageState()).toEqual({ cookies: [], origins: [] });
+  await page.goBack();
+  await signIn(page, username, "wrong");
+  await page.getByText("The user name or password is wrong.").waitFor();
+});
+
+test("the page says so if it cannot end the access", async () => {
+  const { username, password } = credentialsOf("viewer");
+  const page = await browser.newPage({
+    extraHTTPHeaders: { Authorization: `Basic ${btoa(`${username}:${password}`)}` },
+  });
+  await visit(page, "");
+  await page.getByRole("button", { name: "Sign out" }).click();
+  await page.getByRole("dialog").getByText("Your browser or a proxy adds your credentials").waitFor();
 });

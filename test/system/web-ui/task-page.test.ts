@@ -7,6 +7,7 @@ import { type Browser, chromium, type Page } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { Framework, runTasks } from "../../../src/frameworks/sdk/index.ts";
 import { createCa, issueCertificate } from "../../../src/http/ca.ts";
+import { signIn } from "../../support/browser.ts";
 import { getJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";
 
 const CHATTY_COMMAND = "echo first; echo begun > note; while true; do echo tick; sleep 0.2; done";
@@ -55,7 +56,6 @@ afterAll(async () => {
 
 async function taskPageAs(username: string, password: string, task = "loud"): Promise<Page> {
   const context = await browser.newContext({
-    httpCredentials: { username, password },
     ignoreHTTPSErrors: true,
   });
   const page = await context.newPage();
@@ -65,6 +65,7 @@ async function taskPageAs(username: string, password: string, task = "loud"): Pr
   });
   page.setDefaultTimeout(60_000);
   await page.goto(`https://${cluster.apis[0]}/ui/tasks/${framework.id()}/${task}`);
+  await signIn(page, username, password);
   await page.getByRole("heading", { name: `${task} running` }).waitFor();
   return page;
 }

@@ -4,6 +4,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { AddressInfo } from "node:net";
 import { afterEach, expect, it } from "vitest";
 import { ALLOW_ALL_GATE, type Gate } from "../../../src/api/auth/gate.ts";
+import { DOWNLOADS_WAITING_PER_PRINCIPAL_MAX } from "../../../src/api/proxy/limits.ts";
 import { asId } from "../../../src/kernel/ids.ts";
 import { ok } from "../../../src/kernel/result.ts";
 import { sendRequest, subscribe, type TestResponse } from "./support/client.ts";
@@ -82,6 +83,18 @@ it("forwards a request to an agent and sandboxes the response", async () => {
   expect(parseBody(await pass(`agents/${agentId}/files/download?path=%2Fa%20b`)).url).toBe(
     "/files/download?path=%2Fa+b",
   );
+});
+
+it("holds a download until the browser collects it, once, and bounds those that wait", async () => {
+  const { pass, agentId, port } = await startProxy(await startUpstream());
+  const start = () => pass(`agents/${agentId}/downloads?path=%2Fa`, { method: "POST", body: "" });
+  const path = `/tepui/v1/downloads/${JSON.parse((await start()).text).download}`;
+  const file = await sendRequest(port, { path });
+  expect(parseBody(file)).toMatchObject({ method: "GET", url: "/files/download?path=%2Fa" });
+  expect(file.headers["content-security-policy"]).toContain("sandbox");
+  expect((await sendRequest(port, { path })).status).toBe(404);
+  for (let i = 0; i < DOWNLOADS_WAITING_PER_PRINCIPAL_MAX; i++) expect((await start()).status).toBe(200);
+  expect((await start()).status).toBe(429);
 });
 
 it("sends an agent a ticket from the leader instead of the client's credential", async () => {
@@ -171,7 +184,7 @@ it("proxies only allowlisted requests, and only to upstreams that the cluster kn
     pass(`agents/${agentId}/files/download/../../flags`),
     pass("agents/127.0.0.1/api/v1", call("READ_FILE")),
     pass("leader/api/v1", call("MARK_AGENT_GONE")),
-    pass("leader/tepui/v1/tokens"),
+    pass("leader/tepui/v1/certificates"),
     pass("services/v2/apps"),
     pass("elsewhere/x"),
     pass(""),

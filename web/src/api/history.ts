@@ -1,6 +1,7 @@
 // Queries to the master's history API. A live query is refetched when the part of the cluster state that it depends on changes.
 import { keepPreviousData, type QueryFunctionContext, useIsFetching, useQuery } from "@tanstack/react-query";
 import { useUiLocation } from "../navigation.ts";
+import { apiFetch } from "./credential.ts";
 import { checkAccess, latestIndex } from "./live-updates.ts";
 import { HttpError } from "./proxy.ts";
 import { queryClient } from "./query-client.ts";
@@ -69,7 +70,7 @@ export async function fetchView<View>(
   minIndex = 0,
 ): Promise<View> {
   const search = new URLSearchParams(Object.entries(params).filter(([, value]) => value !== ""));
-  const response = await fetch(`/tepui/v1/history/${path}?${search}`, {
+  const response = await apiFetch(`/tepui/v1/history/${path}?${search}`, {
     headers: { Accept: "application/json", ...(minIndex > 0 ? { "Tepui-As-Of": String(minIndex) } : {}) },
     signal,
   });

@@ -1,8 +1,10 @@
 // Who the user is, and what a member of namespaces may do.
 import { useQuery } from "@tanstack/react-query";
-import { proxyRequest } from "./proxy.ts";
+import type { WebUiContext } from "../../../src/contract/auth/web-ui.ts";
+import { apiFetch, currentCredential } from "./credential.ts";
+import { HttpError, proxyRequest } from "./proxy.ts";
 
-interface Identity {
+export interface Identity extends WebUiContext {
   readonly name: string | null;
   readonly role: string | null;
   readonly memberships?: readonly { readonly namespace: string; readonly role: string }[];
@@ -13,14 +15,24 @@ export type Permissions = readonly (readonly string[])[];
 
 const REFRESH_MS = 30_000;
 
+export const IDENTITY_KEY = ["whoami"];
+
+/** @throws HttpError with the status 401 if the master does not accept the credential */
+export async function fetchIdentity(credential = currentCredential()): Promise<Identity> {
+  const response = await apiFetch(
+    "/tepui/v1/whoami",
+    { signal: AbortSignal.timeout(REFRESH_MS) },
+    credential,
+  );
+  if (!response.ok) throw new HttpError(response.status, await response.text());
+  return (await response.json()) as Identity;
+}
+
 /** Undefined until it has loaded. */
 export function useIdentity(): Identity | undefined {
-  const queryFn = async (): Promise<Identity> => {
-    const response = await fetch("/tepui/v1/whoami");
-    if (!response.ok) throw new Error(await response.text());
-    return (await response.json()) as Identity;
-  };
-  return useQuery({ queryKey: ["whoami"], queryFn, staleTime: REFRESH_MS, refetchInterval: REFRESH_MS }).data;
+  const queryFn = () => fetchIdentity();
+  return useQuery({ queryKey: IDENTITY_KEY, queryFn, staleTime: REFRESH_MS, refetchInterval: REFRESH_MS })
+    .data;
 }
 
 /** Whether the user has no rights outside their namespaces. */
@@ -30,11 +42,15 @@ export function useIsMember(): boolean {
 
 /** Whether to show a control. Members see only what they may use; other users are told why an action is denied. */
 export function useIsOffered(permissions: Permissions): boolean {
-  const identity = useIdentity();
-  const isMember = identity?.role === "member";
-  const queryFn = () => findDenial(permissions);
-  const { data } = useQuery({ queryKey: ["can-i", identity, permissions], queryFn, enabled: isMember });
-  return !isMember || data === null;
+  const isMember = useIsMember();
+  const isAllowed = useIsAllowed(permissions, isMember);
+  return !isMember || isAllowed === true;
+}
+
+/** Undefined until the leader has responded. */
+export function useIsAllowed(permissions: Permissions, enabled = true): boolean | undefined {
+  const queryFn = async () => (await findDenial(permissions)) === null;
+  return useQuery({ queryKey: ["can-i", useIdentity(), permissions], queryFn, enabled }).data;
 }
 
 /** Returns why a permission is denied, or null. If the check itself fails, the user may try: the server decides anyway. */

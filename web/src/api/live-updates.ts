@@ -1,6 +1,7 @@
 // Subscribes to the master's stream of change notifications (server-sent events). The stream reconnects with backoff, so a leader
 // change or a master restart needs no page reload.
 import { useSyncExternalStore } from "react";
+import { apiFetch } from "./credential.ts";
 
 interface LiveStatus {
   /** "denied": the master rejects the user's credentials or permissions. */
@@ -26,6 +27,7 @@ const HEARTBEAT_TIMEOUT_MS = 12_000;
 /** An open stream outlives its credentials, so they are checked this often. */
 const ACCESS_CHECK_MS = 30_000;
 const STREAM_URL = "/tepui/v1/history/live";
+const DATA_FIELD = "data: ";
 const BACKOFF_MIN_MS = 500;
 const BACKOFF_MAX_MS = 4_000;
 
@@ -34,7 +36,8 @@ let onChange: ChangeListener = () => undefined;
 let status: LiveStatus = { connection: "connecting", leader: "", time: 0 };
 let lastIndex = 0;
 let isCheckingAccess = false;
-let source: EventSource | null = null;
+/** Closes the stream. */
+let source: AbortController | null = null;
 /** The heartbeat timeout while the stream is open, the reconnect delay while it is closed. */
 let timer: number | undefined;
 let backoffMs = BACKOFF_MIN_MS;
@@ -48,18 +51,23 @@ export function startLiveUpdates(listener: ChangeListener): void {
   window.setInterval(() => source !== null && void checkAccess(), ACCESS_CHECK_MS);
 }
 
-/** EventSource hides the status of a response, so this requests the stream once more. */
+/** Requests the stream once more, for the status of the response. */
 export async function checkAccess(): Promise<void> {
   if (isCheckingAccess || status.connection === "denied") return;
   isCheckingAccess = true;
-  const response = await fetch(STREAM_URL, { signal: AbortSignal.timeout(HEARTBEAT_TIMEOUT_MS) }).catch(
-    () => null,
-  );
+  const response = await requestStream(AbortSignal.timeout(HEARTBEAT_TIMEOUT_MS)).catch(() => null);
   isCheckingAccess = false;
   response?.body?.cancel().catch(() => undefined);
-  if (response?.status !== 401 && response?.status !== 403) return;
-  disconnect();
-  updateStatus({ connection: "denied" });
+}
+
+/** EventSource cannot send a token. */
+async function requestStream(signal: AbortSignal): Promise<Response> {
+  const response = await apiFetch(STREAM_URL, { signal, cache: "no-store" });
+  if (response.status === 401 || response.status === 403) {
+    disconnect();
+    updateStatus({ connection: "denied" });
+  }
+  return response;
 }
 
 /** The latest log index that the stream has reported; 0 if unknown. */
@@ -83,34 +91,38 @@ function updateStatus(update: Partial<LiveStatus>): void {
 
 function connect(): void {
   disconnect();
-  // Each attempt would open the browser's password prompt again.
   if (status.connection === "denied") return;
-  source = new EventSource(STREAM_URL);
-  source.onopen = () => {
-    // The stream does not replay the changes that happened while it was closed.
-    lastIndex = 0;
-    backoffMs = BACKOFF_MIN_MS;
-    updateStatus({ connection: "open" });
-    onChange(null);
-  };
-  source.onmessage = ({ data }: MessageEvent<string>) => {
-    const {
-      leader,
-      index = lastIndex,
-      time = status.time,
-      touched = [],
-    } = JSON.parse(data) as ChangeNotification;
-    lastIndex = index;
-    resetHeartbeatTimeout();
-    if (leader !== status.leader || time !== status.time) updateStatus({ leader, time });
-    if (touched.length > 0) onChange(touched);
-  };
-  source.onerror = () => {
-    // The browser closes the stream after an error response, but not after a network error.
-    if (source?.readyState === EventSource.CLOSED) void checkAccess();
-    reconnectLater();
-  };
+  source = new AbortController();
+  const { signal } = source;
   resetHeartbeatTimeout();
+  void readStream(signal)
+    .catch(() => undefined)
+    .then(() => signal.aborted || reconnectLater());
+}
+
+async function readStream(signal: AbortSignal): Promise<void> {
+  const { ok, body } = await requestStream(signal);
+  if (!ok || body === null) return;
+  // The stream does not replay the changes that happened while it was closed.
+  lastIndex = 0;
+  backoffMs = BACKOFF_MIN_MS;
+  updateStatus({ connection: "open" });
+  onChange(null);
+  const reader = body.pipeThrough(new TextDecoderStream()).getReader();
+  let partialLine = "";
+  for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) {
+    const lines = (partialLine + chunk.value).split("\n");
+    partialLine = lines.pop() ?? "";
+    for (const line of lines)
+      if (line.startsWith(DATA_FIELD)) receive(JSON.parse(line.slice(DATA_FIELD.length)));
+  }
+}
+
+function receive({ leader, index = lastIndex, time = status.time, touched = [] }: ChangeNotification): void {
+  lastIndex = index;
+  resetHeartbeatTimeout();
+  if (leader !== status.leader || time !== status.time) updateStatus({ leader, time });
+  if (touched.length > 0) onChange(touched);
 }
 
 function resetHeartbeatTimeout(): void {
@@ -120,7 +132,7 @@ function resetHeartbeatTimeout(): void {
 
 function disconnect(): void {
   window.clearTimeout(timer);
-  source?.close();
+  source?.abort();
   source = null;
 }
 

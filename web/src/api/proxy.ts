@@ -1,4 +1,5 @@
 // Requests that the master serving the web UI proxies to the leader, an agent or the services framework.
+import { apiFetch } from "./credential.ts";
 
 /** An error response. The message is the server's. */
 export class HttpError extends Error {
@@ -32,7 +33,7 @@ export async function proxyRequest<Body>(
     Accept: "application/json",
     ...(body === undefined ? {} : { "Content-Type": "application/json" }),
   };
-  const response = await fetch(proxyUrl(path), {
+  const response = await apiFetch(proxyUrl(path), {
     method,
     headers,
     body: body === undefined ? null : JSON.stringify(body),

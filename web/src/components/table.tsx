@@ -1,5 +1,6 @@
 // A paginated table. The master filters, sorts and paginates, so the browser holds only one page of rows.
-import type { PointerEvent, ReactNode } from "react";
+import { type PointerEvent, type ReactNode, useEffect } from "react";
+import { type AnyRow, type Page, paginate } from "../../../src/history/views/paginate.ts";
 import { useView } from "../api/history.ts";
 import { formatNumber, formatState } from "../format.ts";
 import { navigateTo, useUiLocation } from "../navigation.ts";
@@ -19,7 +20,6 @@ export interface Column<Row> {
 }
 
 interface TableProps<Row> {
-  readonly path: string;
   readonly title: string;
   readonly columns: readonly Column<Row>[];
   readonly rowKey: (row: Row) => string;
@@ -37,13 +37,47 @@ interface TableProps<Row> {
 
 const PAGE_SIZE = 50;
 
-export function Table<Row>(props: TableProps<Row>) {
-  const { path, title, columns, rowKey, states = [], emptyMessage, fixedFilters = {} } = props;
+interface ViewTableProps<Row> extends TableProps<Row> {
+  /** A list of the history API. */
+  readonly path: string;
+  /** Receives the rows of the displayed page. */
+  readonly onRows?: (rows: readonly Row[]) => void;
+}
+
+export function Table<Row>({ path, onRows, ...props }: ViewTableProps<Row>) {
   const view = useTableView(props);
   const { search, sort, desc, page, filters } = view;
   const offset = String((page - 1) * PAGE_SIZE);
-  const query = { ...filters, ...fixedFilters, search, sort, desc, offset, limit: String(PAGE_SIZE) };
-  const { data, error } = useView<{ total: number; rows: Row[] }>(path, query);
+  const query = { ...filters, ...props.fixedFilters, search, sort, desc, offset, limit: String(PAGE_SIZE) };
+  const { data, error } = useView<Page<Row>>(path, query);
+  useEffect(() => onRows?.(data?.rows ?? []), [onRows, data]);
+  return <TablePage {...props} view={view} data={data} error={error} />;
+}
+
+interface LocalTableProps<Row> extends TableProps<Row> {
+  /** Undefined until they have loaded. */
+  readonly rows: readonly Row[] | undefined;
+  readonly error: string | null;
+}
+
+/** For a list that its API returns whole. */
+export function LocalTable<Row extends AnyRow>({ rows, ...props }: LocalTableProps<Row>) {
+  const view = useTableView(props);
+  const { search, sort, desc, page, filters: only } = view;
+  const query = { search, sort, only, isDescending: desc === "true", offset: (page - 1) * PAGE_SIZE };
+  const data = rows === undefined ? null : paginate(rows, { ...query, limit: PAGE_SIZE });
+  return <TablePage {...props} view={view} data={data} />;
+}
+
+interface TablePageProps<Row> extends TableProps<Row> {
+  readonly view: TableView;
+  readonly data: Page<Row> | null;
+  readonly error: string | null;
+}
+
+function TablePage<Row>(props: TablePageProps<Row>) {
+  const { title, columns, rowKey, states = [], emptyMessage, fixedFilters = {}, view, data, error } = props;
+  const { search, filters } = view;
   const isUnfiltered = search === "" && Object.keys(filters).length === 0;
   return (
     <section>
@@ -75,7 +109,7 @@ export function Table<Row>(props: TableProps<Row>) {
             ))}
           </tbody>
         </table>
-        {data === null && <div className="table-placeholder" />}
+        {data === null && error === null && <div className="table-placeholder" />}
         {data?.total === 0 && (
           <div className="empty">
             {isUnfiltered ? (emptyMessage ?? "No items.") : "No results match the current filters."}

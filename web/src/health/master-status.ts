@@ -1,12 +1,13 @@
 // Polls the status of every master through the master that served the UI. This needs no leader.
 import { useQuery } from "@tanstack/react-query";
+import { apiFetch } from "../api/credential.ts";
 import { proxyUrl } from "../api/proxy.ts";
 import type { MasterStatus, MasterStatuses } from "./masters.ts";
 
 const TIMEOUT_MS = 3_000;
 
 async function fetchOwnStatus(): Promise<MasterStatus> {
-  const response = await fetch("/tepui/v1/status");
+  const response = await apiFetch("/tepui/v1/status");
   if (!response.ok) throw new Error(await response.text());
   return (await response.json()) as MasterStatus;
 }
@@ -14,7 +15,7 @@ async function fetchOwnStatus(): Promise<MasterStatus> {
 async function fetchPeerStatus(id: string, hasLeader: boolean): Promise<MasterStatuses["byId"][string]> {
   try {
     const url = proxyUrl(`masters/${encodeURIComponent(id)}/tepui/v1/status`);
-    const response = await fetch(url, { signal: AbortSignal.timeout(TIMEOUT_MS) });
+    const response = await apiFetch(url, { signal: AbortSignal.timeout(TIMEOUT_MS) });
     if (response.ok) return (await response.json()) as MasterStatus;
     return response.status === 502 ? "unreachable" : "unknown";
   } catch {

@@ -1,7 +1,7 @@
 // The layout around every page: sidebar, connection banner, time slider and search dialog.
 import { type ReactNode, useState } from "react";
+import { Account } from "../access/account.tsx";
 import { useIsOutdated, useView } from "../api/history.ts";
-import { useIdentity } from "../api/identity.ts";
 import { Icon } from "../components/icons.tsx";
 import { Link } from "../components/link.tsx";
 import { formatNumber } from "../format.ts";
@@ -71,12 +71,12 @@ export function Layout({ children }: { readonly children: ReactNode }) {
               ))}
             </ul>
           ))}
-          <Memberships />
         </nav>
       </header>
       <div className="content">
         <ConnectionBanner />
         <main id="main" tabIndex={-1} aria-busy={isOutdated}>
+          <Account />
           <SectionTabs />
           <ErrorBoundary key={page}>{children}</ErrorBoundary>
         </main>
@@ -100,23 +100,6 @@ function SectionTabs() {
         </Link>
       ))}
     </nav>
-  );
-}
-
-function Memberships() {
-  const { name, memberships = [] } = useIdentity() ?? {};
-  if (memberships.length === 0) return null;
-  return (
-    <ul aria-label="Your namespaces">
-      <li className="group">Signed in as {name}</li>
-      {memberships.map(({ namespace, role }) => (
-        <li key={namespace}>
-          <Link page="namespaces">
-            {namespace} ({role})
-          </Link>
-        </li>
-      ))}
-    </ul>
   );
 }
 

@@ -28,7 +28,7 @@ export const NAV_GROUPS: readonly (readonly [string, readonly NavItem[]])[] = [
     [
       { page: "services", title: "Services", icon: "services" },
       { page: "jobs", title: "Jobs", icon: "jobs" },
-      withTabs("Docker", "docker", { docker: "Projects", containers: "Containers" }),
+      withTabs("Docker", "docker", { containers: "Containers", docker: "Projects" }),
       withTabs("Kubernetes", "kubernetes", { kubernetes: "Clusters", pods: "Pods" }),
       { page: "spark", title: "Spark", icon: "spark" },
       withTabs("Tasks", "tasks", { tasks: "All tasks", frameworks: "Frameworks" }),
@@ -43,6 +43,7 @@ export const NAV_GROUPS: readonly (readonly [string, readonly NavItem[]])[] = [
       { page: "networks", title: "Networks", icon: "networks" },
       { page: "images", title: "Images", icon: "images" },
       withTabs("Allocation", "namespaces", { namespaces: "Namespaces", roles: "Roles", offers: "Offers" }),
+      withTabs("Secrets and tokens", "key", { secrets: "Secrets", tokens: "Tokens" }),
     ],
   ],
 ];

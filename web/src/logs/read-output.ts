@@ -1,5 +1,6 @@
 // Reads a task's output from its agent. It is polled, because a browser opens only six connections to a master.
 import { queryOptions } from "@tanstack/react-query";
+import { apiFetch } from "../api/credential.ts";
 import { HttpError, proxyUrl } from "../api/proxy.ts";
 import { fromBase64 } from "../task/bytes.ts";
 import { readFile } from "../task/sandbox-api.ts";
@@ -51,7 +52,9 @@ async function readChunks(
   const search = new URLSearchParams(
     params.flatMap(([name, value]) => (value === null ? [] : [[name, String(value)]])),
   );
-  const response = await fetch(proxyUrl(`agents/${task.agentId}/tepui/v1/agent/logs?${search}`), { signal });
+  const response = await apiFetch(proxyUrl(`agents/${task.agentId}/tepui/v1/agent/logs?${search}`), {
+    signal,
+  });
   const text = await response.text();
   if (response.status === 404 && !text.startsWith(NO_SANDBOX)) return readFiles(task, selection, offsets);
   // A task that is starting has no sandbox yet.

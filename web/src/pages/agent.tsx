@@ -9,13 +9,12 @@ import { ErrorMessage, Loading, StateLabel } from "../components/status.tsx";
 import { formatCount, formatDateTime, formatMemory } from "../format.ts";
 import { useUiLocation } from "../navigation.ts";
 import { UsageChart } from "../usage/chart.tsx";
-import { type AgentRow, TaskList } from "./lists.tsx";
+import { type AgentRow, agentAddress } from "./agents.tsx";
+import { TaskList } from "./lists.tsx";
 
 interface Agent extends AgentRow {
-  readonly version: string;
   readonly gpus: number;
   readonly gpusUsed: number;
-  readonly diskPressure: "none" | "low" | "full";
   readonly attributes: Readonly<Record<string, string>>;
   readonly resources: string;
   readonly registeredAt: number;
@@ -55,6 +54,7 @@ export function AgentPage({ id }: { readonly id: string }) {
             <h2>Allocation</h2>
             <UsageBar label="CPUs" used={data.cpusUsed} total={data.cpus} />
             <UsageBar label="Memory" used={data.memUsed} total={data.mem} isMemory />
+            <UsageBar label="Disk" used={data.diskUsed} total={data.disk} isMemory />
             {data.gpus > 0 && <UsageBar label="GPUs" used={data.gpusUsed} total={data.gpus} />}
             <p className="muted">
               {frameworks.length === 0 && "No framework has tasks on this agent."}
@@ -74,6 +74,7 @@ export function AgentPage({ id }: { readonly id: string }) {
             <PropertyList
               items={[
                 ["ID", <code key="id">{data.id}</code>],
+                ["Address", agentAddress(data)],
                 ["Registered", formatDateTime(data.registeredAt)],
                 ["Version", data.version],
                 [

@@ -1,8 +1,7 @@
-// The list pages for tasks, agents, frameworks and offers.
+// The list pages for tasks, frameworks and offers.
 
 import { useView } from "../api/history.ts";
 import { Link } from "../components/link.tsx";
-import { Meter } from "../components/meter.tsx";
 import { StateLabel } from "../components/status.tsx";
 import { type Column, Table } from "../components/table.tsx";
 import { formatCount, formatDateTime, formatMemory, formatNumber, formatTime } from "../format.ts";
@@ -124,94 +123,6 @@ export function TasksPage() {
       )}
       <TaskList title="Tasks" />
     </>
-  );
-}
-
-export interface AgentRow {
-  readonly id: string;
-  readonly host: string;
-  readonly port: number;
-  readonly state: string;
-  readonly keptOut: string | null;
-  readonly tasks: number;
-  readonly cpus: number;
-  readonly cpusUsed: number;
-  readonly mem: number;
-  readonly memUsed: number;
-}
-
-const AGENT_COLUMNS: readonly Column<AgentRow>[] = [
-  {
-    field: "host",
-    title: "Agent",
-    width: 1.6,
-    render: ({ id, host, port }) => (
-      <Link page={`agents/${encodeURIComponent(id)}`}>
-        {host}:{port}
-      </Link>
-    ),
-  },
-  {
-    field: "state",
-    title: "State",
-    width: 0.9,
-    render: ({ state, keptOut }) => <StateLabel name={state === "connected" ? (keptOut ?? state) : state} />,
-  },
-  {
-    field: "tasks",
-    title: "Tasks",
-    isNumber: true,
-    width: 0.5,
-    isOptional: true,
-    render: ({ tasks }) => formatNumber(tasks),
-  },
-  {
-    field: "cpusUsed",
-    title: "Allocated CPUs",
-    width: 1.4,
-    render: ({ cpus, cpusUsed }) => (
-      <UsageGauge used={cpusUsed} total={cpus} format={formatNumber} label="CPUs" />
-    ),
-  },
-  {
-    field: "memUsed",
-    title: "Allocated memory",
-    width: 1.4,
-    isOptional: true,
-    render: ({ mem, memUsed }) => (
-      <UsageGauge used={memUsed} total={mem} format={formatMemory} label="Memory" />
-    ),
-  },
-];
-
-interface UsageGaugeProps {
-  readonly used: number;
-  readonly total: number;
-  readonly label: string;
-  readonly format: (value: number) => string;
-}
-
-function UsageGauge({ used, total, label, format }: UsageGaugeProps) {
-  const text = `${format(used)} of ${format(total)}`;
-  return (
-    <span className="gauge">
-      <Meter label={`${label}: ${text} allocated`} parts={[used]} total={total} />
-      <span>{text}</span>
-    </span>
-  );
-}
-
-export function AgentsPage() {
-  return (
-    <Table
-      path="agents"
-      title="Agents"
-      columns={AGENT_COLUMNS}
-      rowKey={({ id }) => id}
-      sort="host"
-      states={["unreachable", "disconnected"]}
-      emptyMessage="No agents are registered."
-    />
   );
 }
 

@@ -1,41 +1,20 @@
-// The namespaces page: each namespace's quota, usage, members and workload policy.
+// The namespaces page: each namespace's quota, limits, usage, members and workload policy.
 
 import { useMutation, useQuery } from "@tanstack/react-query";
 import type { FormEvent } from "react";
-import { useView } from "../api/history.ts";
+import { formatMember } from "../../../src/access/namespaces.ts";
+import type { NamespaceInfo } from "../../../src/contract/namespace-listing.ts";
 import { useIdentity } from "../api/identity.ts";
 import { proxyRequest } from "../api/proxy.ts";
 import { queryClient } from "../api/query-client.ts";
 import { Link } from "../components/link.tsx";
 import { PropertyList } from "../components/property-list.tsx";
 import { ErrorMessage, Loading } from "../components/status.tsx";
-import { formatMemory, formatResource } from "../format.ts";
 import { useUiLocation } from "../navigation.ts";
 import { UsageChart } from "../usage/chart.tsx";
-import { QuotaBar, type Role } from "./roles.tsx";
-
-interface Member {
-  readonly kind: string;
-  readonly name: string;
-  readonly role: string;
-}
+import { NamespaceLimits, NamespaceQuota } from "./namespace-limits.tsx";
 
 type Rule = boolean | string | readonly string[];
-
-interface Maxima {
-  readonly store?: number;
-  readonly memory?: number;
-  readonly pids?: number;
-}
-
-interface Namespace {
-  readonly name: string;
-  readonly members?: readonly Member[];
-  /** The other fields are rules. */
-  readonly policy: { readonly max?: Maxima };
-  readonly used?: Maxima;
-  readonly yourRole?: string | null;
-}
 
 const PATH = "leader/tepui/v1/namespaces";
 const QUERY_KEY = ["namespaces"];
@@ -47,7 +26,7 @@ export function NamespacesPage() {
   const { at, namespace: selected } = useUiLocation();
   const { data, error } = useQuery({
     queryKey: QUERY_KEY,
-    queryFn: () => proxyRequest<{ namespaces: readonly Namespace[] }>(PATH),
+    queryFn: () => proxyRequest<{ namespaces: readonly NamespaceInfo[] }>(PATH),
     refetchInterval: REFRESH_MS,
   });
   return (
@@ -63,13 +42,15 @@ export function NamespacesPage() {
           No namespaces. A cluster admin creates one with <code>tepui namespace create</code>.
         </p>
       )}
-      {data?.namespaces.map((namespace) => (
-        <NamespaceCards
-          key={namespace.name}
-          namespace={namespace}
-          hasChart={data.namespaces.length <= CHARTS_MAX || namespace.name === selected}
-        />
-      ))}
+      {data?.namespaces
+        .filter(({ name }) => selected === "" || name === selected)
+        .map((namespace) => (
+          <NamespaceCards
+            key={namespace.name}
+            namespace={namespace}
+            hasChart={data.namespaces.length <= CHARTS_MAX || namespace.name === selected}
+          />
+        ))}
     </section>
   );
 }
@@ -78,47 +59,31 @@ function NamespaceCards({
   namespace,
   hasChart,
 }: {
-  readonly namespace: Namespace;
+  readonly namespace: NamespaceInfo;
   readonly hasChart: boolean;
 }) {
   const { name } = namespace;
-  const stored = namespace.used?.store ?? 0;
-  const { max = {}, ...rules } = namespace.policy;
-  const [role] = useView<{ rows: readonly Role[] }>("roles", { name }).data?.rows ?? [];
+  const { max: _max, ...rules } = namespace.policy;
   return (
     <section className="cards namespace" aria-label={name}>
-      <div className="role wide">
+      <article className="role wide">
         <header>
           <h2>{name}</h2>
-          <span>
-            Allocated: {formatResource("cpus", role?.cpus ?? 0)}, {formatMemory(role?.mem ?? 0)}
-          </span>
           {!hasChart && (
             <Link page="usage" query={{ namespace: name }}>
               View usage
             </Link>
           )}
         </header>
-        {role?.quota.map((quota) => (
-          <QuotaBar key={quota.name} quota={quota} />
-        ))}
-      </div>
+        <NamespaceQuota name={name} />
+      </article>
+      <NamespaceLimits namespace={namespace} />
       {hasChart && <UsageChart scope={{ namespace: name }} />}
       <Members namespace={namespace} />
       <article>
         <h2>Workload policy</h2>
         <PropertyList
           items={Object.entries<Rule>(rules).map(([rule, value]) => [ruleName(rule), formatRule(value)])}
-        />
-      </article>
-      <article>
-        <h2>Limits</h2>
-        <PropertyList
-          items={[
-            ["store", max.store === undefined ? `${stored} MB, no limit` : `${stored} of ${max.store} MB`],
-            ["memory", max.memory === undefined ? "no limit" : `${max.memory} MB per container`],
-            ["pids", max.pids === undefined ? "no limit" : `${max.pids} per container`],
-          ]}
         />
       </article>
     </section>
@@ -142,7 +107,7 @@ async function changeMember(namespace: string, member: string, role?: string): P
   await queryClient.invalidateQueries({ queryKey: QUERY_KEY });
 }
 
-function Members({ namespace: { name, members = [], yourRole } }: { readonly namespace: Namespace }) {
+function Members({ namespace: { name, members = [], yourRole } }: { readonly namespace: NamespaceInfo }) {
   const clusterRole = useIdentity()?.role;
   const canManage = yourRole === "admin" || clusterRole === "admin" || clusterRole === null;
   const change = useMutation({
@@ -159,17 +124,22 @@ function Members({ namespace: { name, members = [], yourRole } }: { readonly nam
       <h2>Members</h2>
       {members.length === 0 && <p className="muted">No members.</p>}
       <ul className="plain pending">
-        {members.map(({ kind, name: memberName, role }) => {
-          const member = kind === "principal" ? memberName : `${kind}:${memberName}`;
+        {members.map((each) => {
+          const member = formatMember(each);
+          const { role, principal } = each;
           return (
             <li key={member}>
               <span>
-                {member} <span className="muted">{role}</span>
+                {principal ?? member}{" "}
+                <span className="muted">
+                  {role}
+                  {principal !== undefined && `, with the token ${each.name}`}
+                </span>
               </span>
               {canManage && (
                 <button
                   type="button"
-                  aria-label={`Remove ${member}`}
+                  aria-label={`Remove ${principal ?? member}`}
                   onClick={() => change.mutate({ member })}
                 >
                   Remove

@@ -1,5 +1,6 @@
 // The cluster overview: problems, pending workloads, allocation, usage and recent events.
 import { useView } from "../api/history.ts";
+import { useIdentity } from "../api/identity.ts";
 import { useLiveStatus } from "../api/live-updates.ts";
 import { Link } from "../components/link.tsx";
 import { UsageBar } from "../components/meter.tsx";
@@ -9,6 +10,7 @@ import { ProblemsCard } from "../health/problems.tsx";
 import { useUiLocation } from "../navigation.ts";
 import { RecentEvents } from "../timeline/recent-events.tsx";
 import { UsageChart } from "../usage/chart.tsx";
+import { NamespaceQuota } from "./namespace-limits.tsx";
 import { PendingList, type PendingView } from "./pending.tsx";
 
 interface Resources {
@@ -32,7 +34,7 @@ export function OverviewPage() {
   const { data, error } = useView<Overview>("overview");
   const [{ at }, live] = [useUiLocation(), useLiveStatus()];
   if (data === null) return <Loading error={error} />;
-  const { total, used, offered, leader } = data;
+  const { leader } = data;
   return (
     <section>
       <header className="page-header">
@@ -55,18 +57,38 @@ export function OverviewPage() {
           <h2>Agents</h2>
           <StateCounts page="agents" counts={data.agents} emptyMessage="No agents." />
         </article>
-        <article className="summary allocation">
-          <h2>Allocation</h2>
-          <UsageBar label="CPUs" used={used.cpus} offered={offered.cpus} total={total.cpus} />
-          <UsageBar label="Memory" used={used.mem} offered={offered.mem} total={total.mem} isMemory />
-          {total.gpus > 0 && (
-            <UsageBar label="GPUs" used={used.gpus} offered={offered.gpus} total={total.gpus} />
-          )}
-        </article>
+        <Allocation overview={data} />
         <UsageChart />
         <RecentEvents />
       </div>
     </section>
+  );
+}
+
+/** A member, and a user who has selected a namespace, sees its quota instead of the cluster's capacity. */
+function Allocation({ overview: { total, used, offered } }: { readonly overview: Overview }) {
+  const { namespace: selected } = useUiLocation();
+  const { role, memberships = [] } = useIdentity() ?? {};
+  const own = memberships.map(({ namespace }) => namespace);
+  if (role === "member" || selected !== "")
+    return (selected === "" ? own : [selected]).map((name) => (
+      <article key={name} className="summary allocation" aria-label={`Quota of ${name}`}>
+        <h2>
+          Quota of{" "}
+          <Link page="namespaces" query={{ namespace: name }}>
+            {name}
+          </Link>
+        </h2>
+        <NamespaceQuota name={name} />
+      </article>
+    ));
+  return (
+    <article className="summary allocation">
+      <h2>Allocation</h2>
+      <UsageBar label="CPUs" used={used.cpus} offered={offered.cpus} total={total.cpus} />
+      <UsageBar label="Memory" used={used.mem} offered={offered.mem} total={total.mem} isMemory />
+      {total.gpus > 0 && <UsageBar label="GPUs" used={used.gpus} offered={offered.gpus} total={total.gpus} />}
+    </article>
   );
 }
 

@@ -116,14 +116,15 @@ function RoleCard({ role }: { readonly role: Role }) {
 }
 
 /** The bar's full width is the limit; a line marks the guarantee. */
-export function QuotaBar({ quota: { name, used, guarantee, limit } }: { readonly quota: Quota }) {
+export function QuotaBar({ quota, label = "Quota" }: { readonly quota: Quota; readonly label?: string }) {
+  const { name, used, guarantee, limit } = quota;
   const bounds = [
     ...(guarantee > 0 ? [`${formatResource(name, guarantee)} guaranteed`] : []),
     ...(limit === null ? [] : [`limit ${formatResource(name, limit)}`]),
   ].join(", ");
   return (
     <div className="bar">
-      <span className="bar-label">Quota</span>
+      <span className="bar-label sentence">{label}</span>
       <Meter
         label={`${formatResourceName(name)}: ${formatResource(name, used)} allocated, ${bounds}`}
         parts={[used]}

@@ -1,4 +1,5 @@
 // The pages of Docker Compose projects and containers.
+import { Link } from "../components/link.tsx";
 import { PropertyList } from "../components/property-list.tsx";
 import { ErrorMessage, Loading, StateLabel } from "../components/status.tsx";
 import { type Column, Table } from "../components/table.tsx";
@@ -142,7 +143,8 @@ export function ProjectsPage() {
       states={["degraded", "stopped"]}
       emptyMessage={
         <>
-          No projects. Run <code>tepui docker context</code>, and then <code>docker compose up</code>.
+          No Compose projects. Containers from <code>docker run</code> are under{" "}
+          <Link page="containers">Containers</Link>.
         </>
       }
     />
@@ -156,7 +158,8 @@ export function ContainersPage() {
       columns={CONTAINER_COLUMNS}
       emptyMessage={
         <>
-          No containers. Run <code>tepui docker context</code>, and then <code>docker run</code>.
+          No containers. Run <code>tepui docker context</code>, and then <code>docker run</code> or{" "}
+          <code>docker compose up</code>. Swarm services are under <Link page="services">Services</Link>.
         </>
       }
     />

@@ -7,6 +7,7 @@ import { WorkloadTabs } from "../logs/workload-tabs.tsx";
 import { useUiLocation } from "../navigation.ts";
 import { DiagnosisNotices } from "../pages/diagnosis.tsx";
 import { UsageChart } from "../usage/chart.tsx";
+import { ServiceAddresses } from "./addresses.tsx";
 import { Definition } from "./definition.tsx";
 import { DefinitionDetails } from "./definition-details.tsx";
 import { DeploymentProgress } from "./deployment.tsx";
@@ -36,6 +37,7 @@ export function ServicePage({ id }: { readonly id: string }) {
         <div className="cards">
           <Definition service={data} />
           <DefinitionDetails id={id} />
+          <ServiceAddresses service={data} />
         </div>
         <InstanceTable service={data} />
         <UsageChart scope={{ service: id }} />

@@ -18,12 +18,16 @@ export interface ServiceRow {
 
 export interface Service extends ServiceRow {
   readonly frameworkId: string | null;
+  readonly hasNamedNetwork: boolean;
+  readonly virtualAddresses: readonly { readonly name: string; readonly address: string }[];
   readonly instances: readonly {
     readonly id: string;
     readonly state: string;
     readonly since: number;
     readonly host: string | null;
     readonly agentId: string | null;
+    readonly hostPorts: readonly number[];
+    readonly ip: string | null;
     readonly version: string;
     readonly taskIds: readonly string[];
     readonly restarts: number;

@@ -1,9 +1,9 @@
 // Displays a text file and follows its end. Scrolling up or searching loads earlier lines.
 import { memo, type ReactNode, useMemo, useSyncExternalStore } from "react";
 import { parseAnsi } from "./ansi.ts";
+import { DownloadLink } from "./download-link.tsx";
 import { FileFollower, type FileSnapshot } from "./file-follower.ts";
 import { type Block, partialLine } from "./file-window.ts";
-import { downloadUrl } from "./sandbox-api.ts";
 import { type SearchMatch, useFileScroll } from "./use-file-scroll.ts";
 
 export interface FileViewProps {
@@ -45,9 +45,9 @@ export function FileView({ agentId, path, name, isLive, sizeMax, children }: Fil
           onChange={scroll.clearSearch}
         />
         <span role="status">{searchStatus}</span>
-        <a href={downloadUrl(agentId, path)} download>
+        <DownloadLink agentId={agentId} path={path}>
           Download
-        </a>
+        </DownloadLink>
       </form>
       {snapshot.error !== null && (
         <p className="error" role="status">

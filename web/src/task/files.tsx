@@ -4,8 +4,9 @@ import { Link } from "../components/link.tsx";
 import { Loading } from "../components/status.tsx";
 import { formatBytes, formatDateTime } from "../format.ts";
 import { useUiLocation } from "../navigation.ts";
+import { DownloadLink } from "./download-link.tsx";
 import { FileView, type FileViewProps } from "./file-view.tsx";
-import { downloadUrl, listFiles, readFile } from "./sandbox-api.ts";
+import { listFiles, readFile } from "./sandbox-api.ts";
 import type { TaskLocation } from "./task-location.ts";
 
 /** The URL parameter that holds the directory, relative to the sandbox. */
@@ -98,9 +99,9 @@ function DirListing({ agentId, path, dir, isLive }: DirListingProps) {
                 <td>{formatDateTime(modifiedAt)}</td>
                 <td>
                   {!isDir && (
-                    <a href={downloadUrl(agentId, `${path}/${name}`)} download>
+                    <DownloadLink agentId={agentId} path={`${path}/${name}`}>
                       Download<span className="visually-hidden"> {name}</span>
-                    </a>
+                    </DownloadLink>
                   )}
                 </td>
               </tr>
@@ -121,7 +122,10 @@ function FilePreview(props: FileViewProps) {
   if (!isBinary) return <FileView {...props} />;
   return (
     <p className="empty">
-      {name} is a binary file. <a href={downloadUrl(agentId, path)}>Download</a>
+      {name} is a binary file.{" "}
+      <DownloadLink agentId={agentId} path={path}>
+        Download
+      </DownloadLink>
     </p>
   );
 }

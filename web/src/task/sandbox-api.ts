@@ -1,4 +1,5 @@
-// Lists, reads and downloads sandbox files through the agent's API.
+// Lists and reads sandbox files through the agent's API.
+import { apiFetch } from "../api/credential.ts";
 import { HttpError, operatorCall, proxyUrl } from "../api/proxy.ts";
 import { fromBase64 } from "./bytes.ts";
 
@@ -58,12 +59,8 @@ export async function outputSizesAt(
   until: number,
 ): Promise<{ readonly stdout: number; readonly stderr: number }> {
   const query = new URLSearchParams({ path: sandbox, until: String(until), tail: "0" });
-  const response = await fetch(proxyUrl(`agents/${agentId}/tepui/v1/agent/logs?${query}`));
+  const response = await apiFetch(proxyUrl(`agents/${agentId}/tepui/v1/agent/logs?${query}`));
   if (!response.ok) throw new HttpError(response.status, await response.text());
   // Without lines, the response only says where it starts.
   return (await response.json()).start;
-}
-
-export function downloadUrl(agentId: string, path: string): string {
-  return proxyUrl(`agents/${agentId}/files/download?${new URLSearchParams({ path })}`);
 }

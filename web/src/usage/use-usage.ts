@@ -1,5 +1,6 @@
 // Queries the usage history. It is polled, because samples are not in the log and so have nothing to do with commits.
 import { keepPreviousData, useQuery } from "@tanstack/react-query";
+import { apiFetch } from "../api/credential.ts";
 import { fetchView } from "../api/history.ts";
 import { HttpError } from "../api/proxy.ts";
 import { sleep } from "../api/refetch-limiter.ts";
@@ -7,7 +8,7 @@ import { useUiLocation } from "../navigation.ts";
 
 /** Parameters of /tepui/v1/usage. Without any, the whole cluster or the selected namespace. */
 export type UsageScope = Readonly<
-  Partial<Record<"namespace" | "service" | "job" | "agent" | "framework" | "task", string>>
+  Partial<Record<"namespace" | "service" | "job" | "agent" | "agents" | "framework" | "task", string>>
 >;
 
 type Metrics<Value> = Readonly<Record<"cpusUsed" | "cpusAllocated" | "memUsed" | "memAllocated", Value>>;
@@ -27,6 +28,8 @@ export interface Usage {
   readonly consumers: readonly Consumer[];
   readonly workloads: number;
   readonly missingAgents: { readonly notResponding: number; readonly olderRelease: number };
+  /** The latest sample of each of `agents`. */
+  readonly byAgent?: Readonly<Record<string, Metrics<number>>>;
 }
 
 /** The agents' sampling interval. */
@@ -35,7 +38,11 @@ const STEP_MS = 10_000;
 const DEBOUNCE_MS = 250;
 const TIMEOUT_MS = 40_000;
 
-export function useUsage(scope: UsageScope, window: string): { usage: Usage | null; error: string | null } {
+export function useUsage(
+  scope: UsageScope,
+  window: string,
+  enabled = true,
+): { usage: Usage | null; error: string | null } {
   const { at, namespace } = useUiLocation();
   const atMs = wallTimeOf(at);
   const end = atMs === null ? at : String(Math.ceil(atMs / STEP_MS) * STEP_MS);
@@ -44,6 +51,7 @@ export function useUsage(scope: UsageScope, window: string): { usage: Usage | nu
     queryKey: ["usage", params, end],
     queryFn: ({ signal }) => fetchUsage(params, end, signal),
     placeholderData: keepPreviousData,
+    enabled,
     staleTime: STEP_MS,
     // The samples of a recent point in time may still have been due.
     refetchInterval: ({ state }) =>
@@ -73,7 +81,7 @@ async function fetchUsage(
     ? String((await fetchView<{ time: number }>("namespaces", { at: end }, signal)).time)
     : end;
   const search = new URLSearchParams(Object.entries({ ...params, at }).filter(([, value]) => value !== ""));
-  const response = await fetch(`/tepui/v1/usage?${search}`, {
+  const response = await apiFetch(`/tepui/v1/usage?${search}`, {
     signal: AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]),
   });
   if (!response.ok) throw new HttpError(response.status, await response.text());

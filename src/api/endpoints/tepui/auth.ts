@@ -12,6 +12,8 @@ import {
 import type { Principal } from "../../../access/principal.ts";
 import { isMember, taskAclObject } from "../../../access/workloads.ts";
 import { AGENT_ID_HEADER } from "../../../contract/auth/request-credential.ts";
+import { WEB_UI_HEADER, type WebUiContext } from "../../../contract/auth/web-ui.ts";
+import { DNS_DOMAIN_DEFAULT } from "../../../contract/cluster-network.ts";
 import { taskNameMatcher } from "../../../contract/codec/task-name.ts";
 import type { ClusterState } from "../../../state/model.ts";
 import { visibleState } from "../../../state/read-filter.ts";
@@ -27,35 +29,51 @@ import type { PathRequest } from "../request.ts";
  * about the client of an open session.
  */
 export async function whoAmI(
-  { gate }: ApiContext,
+  context: ApiContext,
   { principal: client, query }: PathRequest,
   { request }: { readonly request: IncomingMessage },
 ): Promise<Reply> {
+  const { gate } = context;
   const [name, holder] = [query.get("principal"), query.get("holder")];
   if (name === null && holder === null)
-    return describePrincipal(gate, client, AGENT_ID_HEADER in request.headers);
+    return json({
+      ...describePrincipal(gate, client, AGENT_ID_HEADER in request.headers),
+      ...(WEB_UI_HEADER in request.headers && webUiContext(context, client, request)),
+    });
   const denial = gate.authorize(client, [{ permission: "register_agents", object: {} }]);
   if (denial !== null) return denial;
   const other = parseHolder(holder === null ? { name, role: query.get("role") } : parseJsonFields(holder));
   if (other === null) return badRequest("The role is unknown");
-  return describePrincipal(gate, await gate.refresh(other), true);
+  return json(describePrincipal(gate, await gate.refresh(other), true));
+}
+
+function webUiContext(
+  context: ApiContext,
+  client: Principal | null,
+  { headers }: IncomingMessage,
+): WebUiContext {
+  return {
+    isSecured: context.gate.isSecured,
+    isByCertificate: client !== null && headers.authorization === undefined,
+    dnsDomain: context.advertised().dnsDomain ?? DNS_DOMAIN_DEFAULT,
+  };
 }
 
 function describePrincipal(
   gate: ApiContext["gate"],
   principal: Principal | null,
   isForAgent: boolean,
-): Reply {
+): object {
   const serviceRules = serviceRulesOf(gate.acls(), principal);
   // Agents apply these rules to the tasks of services and jobs.
   const rules = serviceRules.view.length + serviceRules.change.length === 0 ? {} : { serviceRules };
-  return json({
+  return {
     name: principal?.name ?? null,
     role: principal?.role ?? null,
     ...rules,
     ...membershipsOf(principal),
     ...(isForAgent && holderField(principal)),
-  });
+  };
 }
 
 function holderField(principal: Principal | null): Pick<Principal, "holder"> {

@@ -29,14 +29,12 @@ type TokenRequest = TokenIdentity &
   Pick<CreateToken, "lifeMs" | "memberRole">;
 
 /** Exchanges a secret for a token, so that the client need not store the secret. */
-export async function login(context: ApiContext, { principal, target }: PathRequest): Promise<Reply> {
+export async function login(context: ApiContext, { body, principal, target }: PathRequest): Promise<Reply> {
   if (principal === null || principal.isBySecret !== true)
     return badRequest("Log in with a principal and its secret, not with a token");
-  return await issueToken(
-    context,
-    { ...identityOf(context.master.state(), principal), lifeMs: LOGIN_TTL_MS },
-    target,
-  );
+  const { seconds } = parseJsonFields(body);
+  const lifeMs = isValidLifetime(seconds) ? Math.min(seconds * 1_000, LOGIN_TTL_MS) : LOGIN_TTL_MS;
+  return await issueToken(context, { ...identityOf(context.master.state(), principal), lifeMs }, target);
 }
 
 export async function logout(context: ApiContext, { principal, target }: PathRequest): Promise<Reply> {

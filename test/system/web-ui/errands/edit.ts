@@ -155,10 +155,8 @@ export const errands: Errand[] = [
       await replaceText(other, "id: /shop/web\ncmd: sleep 1");
       await other.getByText("Permission denied").waitFor();
 
-      const { TEPUI_TOKEN: password = "" } = await site.member("val", "shop", "viewer");
-      const viewer = await site.open("kim", "services/%2Fshop%2Fweb", {
-        httpCredentials: { username: "val", password },
-      });
+      const { TEPUI_TOKEN: token = "" } = await site.member("val", "shop", "viewer");
+      const viewer = await site.open("kim", "services/%2Fshop%2Fweb", { token });
       await viewer.getByText(/MODE\s*\(redacted\)/).waitFor();
       assert.equal(await viewer.getByRole("link", { name: "Edit" }).count(), 0);
     },

@@ -99,11 +99,11 @@ async function masterOutage(site: ErrandSite): Promise<void> {
 }
 
 async function expiryAndLockout(site: ErrandSite): Promise<void> {
-  const password = (await asAdmin(site, "tepui tokens create deploy-bot --role viewer --days 40")).trim();
+  const token = (await asAdmin(site, "tepui tokens create deploy-bot --role viewer --days 40")).trim();
   const [ops, lee, page] = await Promise.all([
     site.open("ops", inDays(35)),
     site.open("lee", inDays(35)),
-    site.open("ops", "../", { httpCredentials: { username: "deploy-bot", password } }),
+    site.open("ops", "../", { token }),
   ]);
   await problemsOn(ops)
     .getByRole("link", { name: /The token of deploy-bot .* expires in 5 days/ })
@@ -113,12 +113,12 @@ async function expiryAndLockout(site: ErrandSite): Promise<void> {
 
   const footer = page.getByRole("contentinfo");
   await footer.getByText("Live", { exact: true }).waitFor();
-  await asAdmin(site, `tepui tokens revoke ${password}`);
+  await asAdmin(site, `tepui tokens revoke ${token}`);
   await footer.getByText("No access").waitFor();
   await problemsOn(page).getByRole("heading", { name: "Health unknown" }).waitFor();
   await assertAccessible(page);
   await page.getByRole("button", { name: "Sign in again" }).click();
-  await footer.getByText("No access").waitFor();
+  await page.getByText("Your token has expired or was revoked.").waitFor();
 }
 
 export const errands: readonly Errand[] = [

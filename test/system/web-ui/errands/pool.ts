@@ -1,7 +1,7 @@
 // Everything on the pool under its own name: a Compose project with its volume, network and image, and a preemption.
 import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
-import { assertAccessible, type Errand, type ErrandSite, type User } from "../errand-site.ts";
+import { assertUsable, type Errand, type ErrandSite, type User } from "../errand-site.ts";
 
 const MARKUP = "<b>nowhere";
 const COMPOSE = `cat > compose.yaml <<'END'
@@ -24,15 +24,10 @@ const link = (page: Page, name: string) => page.getByRole("link", { name, exact:
 const row = (page: Page, hasText: RegExp) => page.getByRole("row").filter({ hasText });
 const follow = (page: Page, name: string) => link(page, name).first().click();
 
-async function assertUsable(page: Page): Promise<void> {
-  await assertAccessible(page);
-  await page.setViewportSize({ width: 390, height: 800 });
-  assert.equal(await page.evaluate("document.documentElement.scrollWidth"), 390, page.url());
-  await page.setViewportSize({ width: 1280, height: 720 });
-}
-
 async function readProject(page: Page): Promise<void> {
   await follow(page, "Docker");
+  await row(page, /till-cache-1.*running/).waitFor();
+  await follow(page, "Projects");
   await row(page, /till.*degraded.*shop/)
     .getByRole("link")
     .click();
@@ -78,7 +73,7 @@ async function assertHiddenFromOthers(site: ErrandSite): Promise<void> {
   await row(ops, /till-cache-1/).waitFor({ state: "detached" });
   await row(ops, /bank\/ledger.*running/).waitFor();
   await follow(ops, "Docker");
-  await ops.getByText("No projects.").waitFor();
+  await ops.getByText("No containers.").waitFor();
   const { y = 0, height = Number.NaN } =
     (await ops.getByRole("navigation", { name: "Main" }).boundingBox()) ?? {};
   assert.ok(y + height < LAPTOP_VIEWPORT_HEIGHT, `the sidebar ends at ${y + height} px`);

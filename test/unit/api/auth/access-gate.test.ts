@@ -151,6 +151,18 @@ test("a login token replaces the secret until it is revoked, and is never expose
   expect((await principal()).status).toBe(401);
 });
 
+test("the web UI gets no password prompt, and a login token as short-lived as it asks", async () => {
+  const { port } = await startSecured();
+  const challenge = async (headers: Record<string, string>) =>
+    (await sendRequest(port, { path: "/tepui/v1/whoami", headers })).headers["www-authenticate"];
+  expect(await challenge({})).toContain("Basic");
+  expect(await challenge({ "Tepui-Web-UI": "true" })).toMatch(/^Bearer realm="[\w-]+"$/);
+  const headers = as("kim");
+  await sendRequest(port, { method: "POST", path: "/tepui/v1/login", headers, body: '{"seconds":600}' });
+  const { tokens } = JSON.parse((await sendRequest(port, { path: "/tepui/v1/tokens", headers })).text);
+  expect(tokens[0].expiresInMs).toBeLessThanOrEqual(600_000);
+});
+
 test("a ticket identifies its holder to one agent, and masters reject it", async () => {
   const { port } = await startSecured();
   const agent = new FakeAgent(port);

@@ -75,6 +75,7 @@ describe("a secured master", () => {
       "/tepui/v1/store-key-ids",
       "/ui",
       "/tepui/v1/forwarded-usage",
+      "/tepui/v1/downloads",
       "/tepui/v1/sign-in",
       "/tepui/v1/authority",
     ]);

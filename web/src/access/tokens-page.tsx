@@ -1,0 +1,180 @@
+// Lists, creates and revokes tokens: all for the cluster's admins, and a namespace's for its admins.
+import { useMutation, useQuery } from "@tanstack/react-query";
+import { type FormEvent, useState } from "react";
+import { Action } from "../actions/action.tsx";
+import { useIsAllowed } from "../api/identity.ts";
+import { proxyRequest } from "../api/proxy.ts";
+import { queryClient } from "../api/query-client.ts";
+import { ErrorMessage, Loading } from "../components/status.tsx";
+import { type Column, LocalTable } from "../components/table.tsx";
+import { formatDateTime, formatDuration, formatTimestamp } from "../format.ts";
+import { useUiLocation } from "../navigation.ts";
+import { NamespaceField, useNamespaceChoices } from "./namespace-field.tsx";
+
+type Token = {
+  readonly id: string;
+  readonly principal: string;
+  readonly role: string | null;
+  readonly namespace?: string;
+  readonly memberRole?: string;
+  readonly createdBy?: string;
+  readonly createdAt: number;
+  readonly expiresInMs: number | null;
+};
+
+const PATH = "leader/tepui/v1/tokens";
+const QUERY_KEY = ["tokens"];
+const REFRESH_MS = 10_000;
+const SECONDS_PER_DAY = 86_400;
+/** The first is the default. */
+const CLUSTER_ROLES = ["viewer", "member", "framework", "agent", "operator", "admin"];
+const MEMBER_ROLES = ["developer", "viewer", "admin"];
+
+const COLUMNS: readonly Column<Token>[] = [
+  { field: "principal", title: "Name", width: 1.5, render: ({ principal }) => principal },
+  { field: "id", title: "ID", isOptional: true, render: ({ id }) => <code>{id}</code> },
+  { field: "namespace", title: "Namespace", isOptional: true, render: ({ namespace = "–" }) => namespace },
+  { field: "role", title: "Role", render: ({ role }) => role ?? "unrestricted" },
+  {
+    field: "createdBy",
+    title: "Created by",
+    width: 1.2,
+    isOptional: true,
+    render: ({ createdBy = "–" }) => createdBy,
+  },
+  {
+    field: "createdAt",
+    title: "Created",
+    width: 1.5,
+    isOptional: true,
+    render: ({ createdAt }) => <time title={formatDateTime(createdAt)}>{formatTimestamp(createdAt)}</time>,
+  },
+  {
+    field: "expiresInMs",
+    title: "Expires",
+    isOptional: true,
+    render: ({ expiresInMs }) => (expiresInMs === null ? "never" : `in ${formatDuration(expiresInMs)}`),
+  },
+  { field: "", title: "Actions", render: (token) => <RevokeToken token={token} /> },
+];
+
+export function TokensPage() {
+  const { at, namespace } = useUiLocation();
+  const isAllowedEverywhere = useIsAllowed([["create", "token"]]);
+  const choices = useNamespaceChoices(isAllowedEverywhere === true, ["admin"]);
+  const isAllowed = isAllowedEverywhere === true || choices.length > 0;
+  const { data, error } = useQuery({
+    queryKey: QUERY_KEY,
+    queryFn: () => proxyRequest<{ tokens: readonly Token[] }>(PATH),
+    refetchInterval: REFRESH_MS,
+    enabled: isAllowed,
+  });
+  if (isAllowedEverywhere === undefined) return <Loading error={null} />;
+  const rows = (isAllowed ? data?.tokens : [])
+    ?.filter((token) => namespace === "" || token.namespace === namespace)
+    .map((token) => ({ ...token, role: token.memberRole ?? token.role }));
+  return (
+    <>
+      {at !== "" && <p className="notice">Tokens are shown as they are now.</p>}
+      <LocalTable
+        title="Tokens"
+        columns={COLUMNS}
+        rows={rows}
+        error={error?.message ?? null}
+        rowKey={({ id }) => id}
+        sort="principal"
+        emptyMessage={
+          isAllowed ? "No tokens." : "Only the admins of a namespace or of the cluster manage tokens."
+        }
+      />
+      {choices.length > 0 && <TokenForm choices={choices} />}
+    </>
+  );
+}
+
+function RevokeToken({ token: { id, principal } }: { readonly token: Token }) {
+  const run = async (): Promise<string> => {
+    await proxyRequest(`${PATH}?${new URLSearchParams({ id })}`, "DELETE");
+    await queryClient.invalidateQueries({ queryKey: QUERY_KEY });
+    return "Revoked.";
+  };
+  // The list has only the tokens that the user may revoke.
+  return (
+    <Action
+      title="Revoke"
+      heading={`Revoke the token of ${principal}?`}
+      permissions={[]}
+      isDangerous
+      run={run}
+    >
+      <p>
+        Whoever uses the token <code>{id}</code> loses access, including open streams and shells. This cannot
+        be undone.
+      </p>
+    </Action>
+  );
+}
+
+async function createToken(form: HTMLFormElement, namespace: string) {
+  const { principal, role, days } = Object.fromEntries(new FormData(form));
+  const created = await proxyRequest<{ principal: string; token: string }>(PATH, "POST", {
+    principal: String(principal).trim(),
+    role,
+    namespace: namespace || null,
+    seconds: days === "" ? null : Number(days) * SECONDS_PER_DAY,
+  });
+  void queryClient.invalidateQueries({ queryKey: QUERY_KEY });
+  return created;
+}
+
+function TokenForm({ choices }: { readonly choices: readonly string[] }) {
+  const [chosen, setChosen] = useState("");
+  const namespace = choices.includes(chosen) ? chosen : (choices[0] ?? "");
+  const { mutate, data, error, isPending } = useMutation({
+    mutationFn: (form: HTMLFormElement) => createToken(form, namespace),
+  });
+  const submit = (event: FormEvent<HTMLFormElement>): void => {
+    event.preventDefault();
+    mutate(event.currentTarget);
+  };
+  return (
+    <article className="access-form">
+      <h2>Create a token</h2>
+      <form className="inline-form" onSubmit={submit}>
+        <NamespaceField choices={choices} value={namespace} onChange={setChosen} />
+        <label>
+          Name
+          <input
+            key={data?.token}
+            name="principal"
+            required
+            placeholder="a person or a program"
+            autoCapitalize="none"
+          />
+        </label>
+        <label>
+          Role
+          <select key={namespace} name="role">
+            {(namespace === "" ? CLUSTER_ROLES : MEMBER_ROLES).map((role) => (
+              <option key={role}>{role}</option>
+            ))}
+          </select>
+        </label>
+        <label className="days">
+          Days valid
+          <input name="days" type="number" min="1" defaultValue="90" placeholder="no expiry" />
+        </label>
+        <button type="submit" disabled={isPending}>
+          Create token
+        </button>
+      </form>
+      <ErrorMessage error={error?.message ?? null} />
+      {data !== undefined && (
+        <p className="notice new-token" role="status">
+          Copy the token of {data.principal} now. It is not shown again.
+          <code>{data.token}</code>
+        </p>
+      )}
+    </article>
+  );
+}

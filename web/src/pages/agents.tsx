@@ -1,0 +1,162 @@
+// The list of agents.
+import { useState } from "react";
+import { formatAddress } from "../../../src/kernel/address.ts";
+import { useIsMember } from "../api/identity.ts";
+import { Link } from "../components/link.tsx";
+import { Meter } from "../components/meter.tsx";
+import { StateLabel } from "../components/status.tsx";
+import { type Column, Table } from "../components/table.tsx";
+import { formatMemory, formatNumber } from "../format.ts";
+import { useUiLocation } from "../navigation.ts";
+import { type Usage, useUsage } from "../usage/use-usage.ts";
+
+/** The fields that end in `Used` are allocations, not measurements. */
+export interface AgentRow {
+  readonly id: string;
+  readonly host: string;
+  readonly ip: string | null;
+  readonly port: number;
+  readonly state: string;
+  readonly keptOut: string | null;
+  readonly version: string;
+  readonly tasks: number;
+  readonly cpus: number;
+  readonly cpusUsed: number;
+  readonly mem: number;
+  readonly memUsed: number;
+  readonly disk: number;
+  readonly diskUsed: number;
+  readonly diskPressure: "none" | "low" | "full";
+}
+
+export function agentAddress({ ip, host, port }: AgentRow): string {
+  return formatAddress({ host: ip ?? host, port });
+}
+
+export function AgentsPage() {
+  const [rows, setRows] = useState<readonly AgentRow[]>([]);
+  // One query for the displayed agents, however large the cluster is.
+  const agents = rows
+    .map(({ id }) => id)
+    .sort()
+    .join();
+  const { usage } = useUsage({ agents }, "1m", agents !== "");
+  return (
+    <Table
+      path="agents"
+      title="Agents"
+      columns={agentColumns(usage?.byAgent)}
+      rowKey={({ id }) => id}
+      sort="host"
+      states={["unreachable", "disconnected"]}
+      emptyMessage="No agents are registered."
+      onRows={setRows}
+    />
+  );
+}
+
+const IDENTITY_COLUMNS: readonly Column<AgentRow>[] = [
+  {
+    field: "host",
+    title: "Agent",
+    width: 1.5,
+    render: (agent) => (
+      <>
+        <Link page={`agents/${encodeURIComponent(agent.id)}`}>
+          {agent.host}:{agent.port}
+        </Link>
+        <span className="cell-note">{agent.ip}</span>
+      </>
+    ),
+  },
+  {
+    field: "state",
+    title: "State",
+    width: 1.1,
+    render: ({ state, keptOut }) => <StateLabel name={state === "connected" ? (keptOut ?? state) : state} />,
+  },
+  { field: "version", title: "Version", width: 0.7, isOptional: true, render: ({ version }) => version },
+  {
+    field: "tasks",
+    title: "Tasks",
+    isNumber: true,
+    width: 0.6,
+    isOptional: true,
+    render: ({ tasks }) => formatNumber(tasks),
+  },
+];
+
+function agentColumns(samples: Usage["byAgent"] = {}): readonly Column<AgentRow>[] {
+  return [
+    ...IDENTITY_COLUMNS,
+    {
+      field: "cpusUsed",
+      title: "Allocated CPUs",
+      width: 1.5,
+      render: ({ id, cpus, cpusUsed }) => (
+        <Gauge
+          label="CPUs"
+          allocated={cpusUsed}
+          total={cpus}
+          used={samples[id]?.cpusUsed}
+          format={formatNumber}
+        />
+      ),
+    },
+    {
+      field: "memUsed",
+      title: "Allocated memory",
+      width: 1.8,
+      isOptional: true,
+      render: ({ id, mem, memUsed }) => (
+        <Gauge
+          label="Memory"
+          allocated={memUsed}
+          total={mem}
+          used={samples[id]?.memUsed}
+          format={formatMemory}
+        />
+      ),
+    },
+    {
+      field: "diskUsed",
+      title: "Allocated disk",
+      width: 1.8,
+      isOptional: true,
+      render: ({ disk, diskUsed, diskPressure }) => (
+        <>
+          <Gauge label="Disk" allocated={diskUsed} total={disk} format={formatMemory} />
+          {diskPressure !== "none" && (
+            <span className="cell-note error">{diskPressure === "full" ? "disk full" : "low on space"}</span>
+          )}
+        </>
+      ),
+    },
+  ];
+}
+
+interface GaugeProps {
+  readonly label: string;
+  readonly allocated: number;
+  readonly total: number;
+  /** What the agent has measured. */
+  readonly used?: number | undefined;
+  readonly format: (value: number) => string;
+}
+
+function Gauge({ label, allocated, total, used, format }: GaugeProps) {
+  const text = `${format(allocated)} of ${format(total)}`;
+  // The allocation is the whole agent's, but the samples cover only the tasks in view.
+  const [{ namespace }, isMember] = [useUiLocation(), useIsMember()];
+  const user = namespace || (isMember ? "you" : "");
+  const note = user === "" ? "used" : `used by ${user}`;
+  return (
+    <span className="gauge compact">
+      <Meter label={`${label}: ${text} allocated`} parts={[allocated]} total={total} />
+      <span>
+        {text}
+        {used !== undefined && <span className="cell-note">{`${format(used)} ${note}`}</span>}
+      </span>
+    </span>
+  );
+}
