@@ -19,6 +19,7 @@ export const REMAIN_KINDS = [
   "networks",
   "reservations",
   "stores",
+  "store entries",
 ] as const;
 
 /** An object that a namespace owns. */

@@ -2,10 +2,12 @@
 // that create or delete a namespace.
 import { namespaceNameOf } from "../../access/namespaces.ts";
 import { traitsOf } from "../../allocator/resources/metadata.ts";
+import { chargedNamespace } from "../../kernel/declarations/entry.ts";
 import type { Remain, RemainsListing } from "../../kernel/declarations/remains.ts";
 import { legacyObject } from "../../kernel/legacy/entries.ts";
 import {
   DOCKER_FRAMEWORK,
+  isBuiltInName,
   isKubernetes,
   jobIdOf,
   workloadInId,
@@ -15,6 +17,7 @@ import { namespaceOwner, prefixOf } from "../../kernel/namespaced-names.ts";
 import { imagesOf } from "../images/catalog.ts";
 import type { ClusterState } from "../model.ts";
 import { servicesOwnersOf } from "../named-volumes/namespaces.ts";
+import type { Store } from "../stores.ts";
 
 /** Returns undefined if no namespace of the name is known to have existed, because then nothing belonged to one. */
 export function listRemains(state: ClusterState, namespace: string): RemainsListing | undefined {
@@ -114,15 +117,37 @@ function reservationsOf({ agents }: ClusterState, namespace: string): readonly R
 }
 
 /** The principal `shop:NAME` is the namespace's, unless it has a token from outside the namespace. */
-function storesOf({ stores, tokens }: ClusterState, namespace: string): readonly Remain[] {
+function storesOf(state: ClusterState, namespace: string): readonly Remain[] {
+  const { stores, tokens } = state;
   const outsiders = new Set(
     [...tokens.values()].flatMap(({ principal, claims }) =>
       claims?.tokenNamespace === namespace ? [] : principal,
     ),
   );
-  return [...stores.all.values()]
-    .filter(({ owner }) => owner.startsWith(`${namespace}:`) && !outsiders.has(owner))
-    .map(({ owner, name }) => ({ kind: "stores", name: `${owner}/${name}`, id: owner }));
+  return [...stores.all.values()].flatMap((store): readonly Remain[] => {
+    const { owner, name } = store;
+    return owner.startsWith(`${namespace}:`) && !outsiders.has(owner)
+      ? [{ kind: "stores", name: `${owner}/${name}`, id: owner }]
+      : entriesOf(state, store, namespace);
+  });
+}
+
+/** Another principal's entries can hold the namespace's ports and host names. The built-in frameworks delete their own. */
+function entriesOf(state: ClusterState, store: Store, namespace: string): readonly Remain[] {
+  const { owner, name, charged, entries } = store;
+  if (charged?.has(namespace) !== true) return [];
+  if ((isBuiltInName(name) || name === "kubernetes") && servicesOwnersOf(state).includes(owner)) return [];
+  const isShared = [...state.frameworks.values()].some(
+    ({ spec }) => spec.principal === owner && spec.roles.some((role) => namespaceNameOf(role) !== namespace),
+  );
+  return [...entries.values()]
+    .filter(({ declares }) => chargedNamespace(declares) === namespace)
+    .map(({ key }) => ({
+      kind: "store entries",
+      name: `${owner}/${name}/${key}`,
+      id: owner,
+      ...(isShared && { isShared }),
+    }));
 }
 
 function distinct(remains: readonly Remain[]): readonly Remain[] {

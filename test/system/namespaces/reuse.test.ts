@@ -20,6 +20,11 @@ const tryAsAdmin = (script: string) => cluster.workstation.shell(script, { env: 
 const url = (port: number, path: string) => `https://${cluster.servers[0]?.address}:${port}${path}`;
 const get = (port: number, path: string) => `${CURL} '${url(port, path)}'`;
 
+function claim(namespace: string, ports: readonly string[], hostNames: readonly string[] = []): string {
+  const put = { "port/a": { value: "", declares: { paths: [`/${namespace}/edge`], ports, hostNames } } };
+  return `${get(5050, "/tepui/v1/stores/edge")} --fail-with-body --json '${JSON.stringify({ put })}'`;
+}
+
 async function member(user: string, role: "admin" | "developer" = "developer"): Promise<DockerClient> {
   const client = await createClient(cluster.workstation, user, "", await cluster.member(user, "shop", role));
   await vi.waitFor(() => client.run("tepui docker context"), POLL);
@@ -37,6 +42,7 @@ beforeAll(async () => {
     prepare: installDockerCli,
     agents: 1,
     resources: "cpus:4;mem:4096;disk:5000",
+    ports: "[80-80,31000-32000]",
   });
   await asAdmin(`tepui namespace create bank; tepui namespace create shop
     tepui network create link --owner namespace:shop,bank`);
@@ -47,7 +53,7 @@ afterAll(() => cluster?.destroy());
 
 test("every stream of a removed member ends within 20 seconds, and its command exits", async () => {
   await old.run(`set -e; tepui service run idle --image busybox --mem 16 -- ${IDLE}
-    docker run -d --name first-box -m 16m busybox sh -c 'trap exit TERM; while sleep 1; do echo open; done'`);
+    docker run -d --name first-box -m 16m -p 443:80 busybox sh -c 'trap exit TERM; while sleep 1; do echo open; done'`);
   const max = await member("max");
   const scripts = [
     "tepui exec idle -- sh -c 'echo open; sleep 600'",
@@ -74,12 +80,14 @@ test("every stream of a removed member ends within 20 seconds, and its command e
 test("a purge lists and deletes everything that the namespace owns", async () => {
   const token = (await old.run("tepui tokens create ci")).trim();
   await old.run(`set -e
-    tepui service run web --image busybox --mem 16 -e WORD=first -v data:/data -- 'echo first | tee /data/word;' ${IDLE}
+    tepui service run web --image busybox --mem 16 -e WORD=first -v data:/data -p 80:80 -- 'echo first | tee /data/word;'${IDLE}
     tepui job run --name first-job --image busybox --mem 16 -- true
     printf first | tepui secret set shop/first-secret
     echo first | docker config create first-config -
+    ${claim("shop", ["2000"])}
     docker network create first-net; docker volume create first-volume; docker pull busybox
-    docker service create -d --name first-swarm --limit-memory 16m busybox sh -c ${IDLE}
+    docker service create -d --name first-swarm --limit-memory 16m -p 2001:80 \\
+      --label 'traefik.http.routers.web.rule=Host("shop.example.com")' busybox sh -c ${IDLE}
     TEPUI_TOKEN=${token}; ${get(5050, "/tepui/v1/stores/notes")} -f --json '{"put": {"key": "first"}}'`);
   const { slaves, frameworks } = JSON.parse(await old.run(get(5050, "/state")));
   const resources = [
@@ -128,11 +136,16 @@ test("a purge lists and deletes everything that the namespace owns", async () =>
     "first-net",
   ];
   owned.push("first-volume", "first-swarm", "shop/data", "busybox", "shop:ci/notes", "reservations: shop on");
+  owned.push("kim/edge/port/a");
+  const takeOver = claim("bank", ["80", "443", "2000", "2001"], ["shop.example.com"]);
+  for (const script of [takeOver, claim("bank", [], ["shop.example.com"])])
+    expect((await tryAsAdmin(script)).stdout).toContain("already in use");
   const refused = await tryAsAdmin("tepui namespace rm shop");
   expect(refused.code).toBe(1);
   const output = await asAdmin("tepui namespace rm shop --purge");
   for (const name of owned) for (const text of [refused.stderr, output]) expect(text).toContain(name);
   expect(await asAdmin("tepui network ls")).toMatch(/^link +namespace:bank\s/m);
+  await vi.waitFor(() => asAdmin(takeOver), POLL);
 });
 
 test("the next team of that name sees nothing of the first, also after restarts", async () => {
@@ -149,7 +162,7 @@ test("the next team of that name sees nothing of the first, also after restarts"
   );
   await vi.waitFor(() => next.run("docker ps && tepui service ls"), POLL);
   await next.run(
-    `tepui service run web --image busybox --mem 16 -v data:/data -- 'echo "files: [$(ls /data)]";' ${IDLE}`,
+    `tepui service run web --image busybox --mem 16 -v data:/data -- 'echo "files: [$(ls /data)]";'${IDLE}`,
   );
   await expect.poll(() => next.run("tepui logs web"), POLL).toContain("files: []");
   expect(await next.run(get(5050, "/tepui/v1/history/timeline"))).toContain("/shop/web");

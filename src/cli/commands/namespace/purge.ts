@@ -68,9 +68,17 @@ function createRemover(namespace: string, flags: RemoveFlags): (remain: Remain) 
       networks: () => masters("networks", { name }),
       reservations: () => unreserve(id, name.slice(0, name.indexOf(" ")), flags),
       stores: () => masters(`stores/${encodeURIComponent(name.slice(id.length + 1))}`, { owner: id }),
+      "store entries": () => deleteEntry(id, name.slice(id.length + 1), flags),
     };
     return removers[kind]();
   };
+}
+
+/** @param location `STORE/KEY` */
+function deleteEntry(owner: string, location: string, flags: RemoveFlags): Promise<unknown> {
+  const [store = "", ...key] = location.split("/");
+  const path = `/tepui/v1/stores/${encodeURIComponent(store)}?${new URLSearchParams({ owner })}`;
+  return sendToLeader(clusterTarget(flags), "POST", path, { delete: [key.join("/")] });
 }
 
 interface Reserved {

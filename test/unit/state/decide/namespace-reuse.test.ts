@@ -88,6 +88,18 @@ test("what never belonged to a namespace does not count as its remains", () => {
   expect(refusalToCreate(cluster)).toBeNull();
 });
 
+test("the entries that other stores declare for a namespace remain, with their claims", () => {
+  const cluster = clusterAt();
+  cluster.do(createNamespace("shop"));
+  const put = ["shop", "bank"].map((key) => ({ key, value: "", declares: { paths: [`/${key}/web`] } }));
+  cluster.do({ kind: "change-store", store: { owner: "kim", name: "edge" }, expect: [], put, deleted: [] });
+  cluster.do(DELETE);
+  const remain = { kind: "store entries", name: "kim/edge/shop", id: "kim" };
+  expect(listRemains(cluster.state, "shop")?.remains).toEqual([remain]);
+  cluster.subscribe({ principal: "kim", roles: [asId("bank")] });
+  expect(listRemains(cluster.state, "shop")?.remains).toEqual([{ ...remain, isShared: true }]);
+});
+
 test("a deleted namespace loses its weights and leaves the networks that it shared", () => {
   const cluster = clusterAt();
   for (const name of ["shop", "bank"]) cluster.do(createNamespace(name));
