@@ -95,11 +95,12 @@ test("a purge lists and deletes everything that the namespace owns", async () =>
       name: "cpus",
       type: "SCALAR",
       scalar: { value: 0.5 },
-      reservations: [{ type: "DYNAMIC", role: "shop", principal: "kim" }],
+      reservations: [{ type: "DYNAMIC", role: "shop", principal: "ops" }],
     },
   ];
-  await old.run(
-    `${get(5050, "/reserve")} -f -d slaveId=${slaves[0].id} -d 'resources=${JSON.stringify(resources)}'`,
+  const ops = `TEPUI_TOKEN=${(await asAdmin("tepui tokens create ops --role admin")).trim()}`;
+  await asAdmin(
+    `${ops}; ${get(5050, "/reserve")} --fail-with-body -d slaveId=${slaves[0].id} -d 'resources=${JSON.stringify(resources)}'`,
   );
   const task = frameworks
     .flatMap(({ tasks }: { tasks: readonly object[] }) => tasks)
@@ -122,7 +123,7 @@ test("a purge lists and deletes everything that the namespace owns", async () =>
     get(8080, `/v2/apps/shop/web/versions/${version}`),
     "docker events --since 0 --until 0s",
     "docker config ls",
-    "tepui volume ls",
+    "docker volume ls",
     "tepui network ls | sed s/link/first/",
   ];
   await expect.poll(() => visibleTraces(old), POLL).toEqual(traces);
@@ -137,8 +138,8 @@ test("a purge lists and deletes everything that the namespace owns", async () =>
   ];
   owned.push("first-volume", "first-swarm", "shop/data", "busybox", "shop:ci/notes", "reservations: shop on");
   owned.push("kim/edge/port/a");
-  const takeOver = claim("bank", ["80", "443", "2000", "2001"], ["shop.example.com"]);
-  for (const script of [takeOver, claim("bank", [], ["shop.example.com"])])
+  const takeOver = `${ops}; ${claim("bank", ["80", "443", "2000", "2001"], ["shop.example.com"])}`;
+  for (const script of [takeOver, `${ops}; ${claim("bank", [], ["shop.example.com"])}`])
     expect((await tryAsAdmin(script)).stdout).toContain("already in use");
   const refused = await tryAsAdmin("tepui namespace rm shop");
   expect(refused.code).toBe(1);
