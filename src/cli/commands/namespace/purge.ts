@@ -82,6 +82,8 @@ function deleteEntry(owner: string, location: string, flags: RemoveFlags): Promi
 }
 
 interface Reserved {
+  readonly role?: string;
+  readonly reservation?: object;
   readonly disk?: { readonly persistence?: object };
   readonly reservations?: readonly { readonly type: string }[];
 }
@@ -93,7 +95,10 @@ async function unreserve(agentId: string, role: string, flags: RemoveFlags): Pro
       readonly reserved_resources_full: Readonly<Record<string, readonly Reserved[]>>;
     }[];
   };
-  const reserved = slaves[0]?.reserved_resources_full[role] ?? [];
+  // The endpoint writes both formats of a reservation, and an operation accepts only one.
+  const reserved = (slaves[0]?.reserved_resources_full[role] ?? []).map(
+    ({ role: _role, reservation: _reservation, ...resource }) => resource,
+  );
   const resources = reserved.filter(({ reservations }) => reservations?.at(-1)?.type === "DYNAMIC");
   const volumes = reserved.filter(({ disk }) => disk?.persistence !== undefined);
   const agent_id = { value: agentId };
