@@ -69,11 +69,12 @@ function addChange(draft: Draft, [id, head]: readonly [string, Omit<RecentChange
   draft.change = change;
 }
 
-/** Shares the store's entry object if the key has not changed since. */
+/** Shares the store's entry object if the key has not changed since. Re-encryption changes only the value. */
 function addChangedEntry(draft: Draft, entry: StoredEntry): void {
   const { stores } = draft.state;
   const { storeId, put } = requireParent(draft.change);
   const current = stores.all.get(storeId)?.entries.get(entry.key);
-  put.push(current?.version === entry.version ? current : detachEntry(entry));
+  const isCurrent = current?.version === entry.version && current.value === entry.value;
+  put.push(isCurrent ? current : detachEntry(entry));
   stores.recentCharacters += entrySize(entry);
 }

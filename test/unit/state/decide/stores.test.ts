@@ -109,6 +109,15 @@ test("an owner's stores have a combined size limit, but can always shrink", () =
   cluster.do(change({ put: [{ key: "more", value }] }));
 });
 
+test("a snapshot keeps the recent change of a secret that has been re-encrypted since", () => {
+  const cluster = clusterAtLatestFormat();
+  const version = revisionOf(cluster, change({ put: [{ key: "a", value: "00ff", secret: true }] })) ?? 0;
+  cluster.do({ kind: "reencrypt-secret", secret: { storeId: "web/apps", key: "a", version, value: "11ff" } });
+  const snapshot = encodeSnapshot(cluster.state);
+  const decoded = decodeSnapshot(snapshot);
+  expect(decoded.ok && decoded.value.stores).toEqual(cluster.state.stores);
+});
+
 test("a change may use the reserve, and any change may shrink stores that are beyond the limit", () => {
   const cluster = clusterAtLatestFormat();
   const value = "v".repeat(1024 * 1024);
