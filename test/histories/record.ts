@@ -39,6 +39,7 @@ import {
   changeTaskNetworks,
   createServicesVolume,
   declaredPorts,
+  encryptionReport,
   joinNetwork,
   networkReport,
   networkRequest,
@@ -121,6 +122,7 @@ function simulate(seed: string): History {
     preemptOnce,
     failLaunch,
     electAfterOutage,
+    encryptNetwork,
   ];
   for (let step = 0; step < STEPS; step++) {
     if (step === FORMAT_RAISED_AT) cluster.do({ kind: "raise-format", format: FORMAT_VERSION });
@@ -214,6 +216,14 @@ function useNetwork(cluster: Cluster): boolean {
   cluster.do({ kind: "release-virtual-address", name: "member.svc", owner });
   cluster.do({ kind: "declare-backends", name: "declared.svc", owner, ports: declaredPorts(2) });
   return true;
+}
+
+function encryptNetwork(cluster: Cluster): boolean {
+  for (const [at, agentId] of [...cluster.state.network.agents.keys()].entries()) {
+    const report = networkReport(`10.0.2.${at}`, { encryption: encryptionReport(`key-${at}`) });
+    cluster.try({ kind: "report-network", agentId, report });
+  }
+  return cluster.try({ kind: "change-network-encryption", action: "on" }).events.length > 0;
 }
 
 function answerInverseOffer(cluster: Cluster): boolean {

@@ -4,17 +4,12 @@ import { withinLimits } from "../../kernel/declarations/entry.ts";
 import { errorMessage } from "../../kernel/errors.ts";
 import type { Clock, Logger, Timer } from "../../kernel/ports.ts";
 import { FrameworkError, type KeyStore, type StoreChange, type StoreEntry } from "../sdk/index.ts";
+import type { ClaimRegistry, WorkloadClaims } from "./claim-registry.ts";
 import { RequestError } from "./errors.ts";
 import { CLAIMS_PER_CHANGE_MAX, CLAIMS_SYNC_MS } from "./limits.ts";
 import { TERM_KEY } from "./store-writer.ts";
 
 const KEY_PREFIX = "claims";
-
-export interface WorkloadClaims {
-  readonly path: string;
-  readonly ports: readonly string[];
-  readonly hostNames: readonly string[];
-}
 
 export interface ClaimsOptions {
   readonly store: KeyStore;
@@ -28,7 +23,7 @@ export interface ClaimsOptions {
   readonly inUse: () => Iterable<WorkloadClaims>;
 }
 
-export class Claims {
+export class Claims implements ClaimRegistry {
   readonly #options: ClaimsOptions;
   /** The stored values by key. Null after a write with an unknown outcome. */
   readonly #stored = new Map<string, string | null>();
@@ -65,12 +60,10 @@ export class Claims {
     }).catch((error: unknown) => logger.warn("cannot update the claims", { error: errorMessage(error) }));
   }
 
-  /** Returns why the masters would refuse the claims. */
   check(claims: readonly WorkloadClaims[]): Promise<string | undefined> {
     return this.#enqueue(() => this.#request(claims, { dryRun: true }));
   }
 
-  /** Takes the claims until `release`. Returns why the masters refused them. */
   take(claims: readonly WorkloadClaims[]): Promise<string | undefined> {
     return this.#enqueue(async () => {
       const refusal = await this.#request(claims, {});
@@ -79,7 +72,6 @@ export class Claims {
     });
   }
 
-  /** Call it when the request has ended. The claims that are in use by then remain. */
   release(claims: readonly WorkloadClaims[]): Promise<void> {
     this.#pending.delete(claims);
     return this.sync();

@@ -4,7 +4,7 @@
 import type { OfferOperation } from "../../contract/types.ts";
 import type { Result } from "../../kernel/result.ts";
 import type { UserRequest } from "../../kernel/user-request.ts";
-import type { Claims } from "../runtime/claims.ts";
+import type { ClaimRegistry } from "../runtime/claim-registry.ts";
 import type { Now } from "../runtime/steady-time.ts";
 import type { PathId } from "../shared/definitions/types.ts";
 import type { Place, RemainingOffer } from "../shared/placement/place.ts";
@@ -14,7 +14,7 @@ import type { DesiredState, Instance, InstanceTask, RejectReason, RunSpec, Servi
 /** The core's interface for the REST API and the CLI. */
 export interface Services {
   /** The registry of published ports and host names. Absent if the core runs without masters. */
-  readonly claims?: Pick<Claims, "check" | "take" | "release"> | undefined;
+  readonly claims?: ClaimRegistry | undefined;
   /** Returns an immutable snapshot. */
   state(): ServicesState;
   /** The time on the clocks that the state uses. */

@@ -1,7 +1,8 @@
 // Allocates host ports. All namespaces share them, since they are ports of the API's hosts.
 import { isDeepStrictEqual } from "node:util";
 import { errorMessage, hasCode } from "../../../kernel/errors.ts";
-import type { Claims, WorkloadClaims } from "../../runtime/claims.ts";
+import type { WorkloadClaims } from "../../runtime/claim-registry.ts";
+import type { Claims } from "../../runtime/claims.ts";
 import type { EngineBase, PortBackend, Ports, Table } from "../engine.ts";
 import { EngineError } from "../http/errors.ts";
 import type { PublishedPort } from "../model.ts";

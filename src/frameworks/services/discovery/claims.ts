@@ -1,5 +1,5 @@
 // What a service claims in the whole cluster: its fixed host ports, its ports on the ingress, and its Traefik host names.
-import type { WorkloadClaims } from "../../runtime/claims.ts";
+import type { WorkloadClaims } from "../../runtime/claim-registry.ts";
 import { INGRESS_LABEL } from "../core/run-spec.ts";
 import { ServicePorts, servicePortsOf } from "../core/state/service-ports.ts";
 import { changedKeys } from "../definitions/edits/overlay-map.ts";

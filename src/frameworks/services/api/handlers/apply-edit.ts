@@ -2,7 +2,7 @@
 
 import { isDeepEqual } from "../../../../kernel/deep-equal.ts";
 import { err, type Result } from "../../../../kernel/result.ts";
-import type { WorkloadClaims } from "../../../runtime/claims.ts";
+import type { WorkloadClaims } from "../../../runtime/claim-registry.ts";
 import { errorReply, type Reply } from "../../../shared/api/reply.ts";
 import { type ApiRequest, queryFlag } from "../../../shared/api/request.ts";
 import { createRejection, type Rejection } from "../../../shared/definitions/rejection.ts";

@@ -2,7 +2,7 @@
 
 import { ANY_HOST_NAME, isHostName, parsePorts } from "../../../../kernel/declarations/claims.ts";
 import { isObject } from "../../../../kernel/is-object.ts";
-import type { WorkloadClaims } from "../../../runtime/claims.ts";
+import type { WorkloadClaims } from "../../../runtime/claim-registry.ts";
 import { errorReply, json, message, type Reply } from "../../../shared/api/reply.ts";
 import { type ApiRequest, bodyOf } from "../../../shared/api/request.ts";
 import type { AppDefinition } from "../../definitions/types.ts";
