@@ -1,5 +1,5 @@
 // Adopts an agent's reservations, persistent volumes and named volumes.
-import { availableOn, contains, type Resources, without } from "../../allocator/index.ts";
+import { add, availableOn, contains, type Resources, without } from "../../allocator/index.ts";
 import { type Meta, parseMeta, serializeMeta } from "../../allocator/resources/metadata.ts";
 import { agentTotal } from "../agent-resources.ts";
 import type { Event } from "../events.ts";
@@ -84,6 +84,30 @@ export function adoptNamedVolume(adoption: Adoption, volume: ReportedVolume): re
     { kind: "AgentResourcesConverted", agentId: agent.id, operation: "CREATE", ...disk, by: null },
     { kind: "VolumeCreated", owner, name, ...place, ...(isLimited && { isLimited }) },
     ...(named.initialized ? [{ kind: "VolumeInitialized", owner, name } as const] : []),
+  ];
+}
+
+/** Keeps the size to which a volume has grown since the backup. At the old size, its agent would kill its tasks. */
+export function adoptVolumeSize({ state, agent }: Adoption, { named, id }: ReportedVolume): readonly Event[] {
+  const volume = named && findNamedVolume(state, named);
+  if (volume?.agentId !== agent.id || volume.persistenceId !== id || volume.isLimited !== true) return [];
+  if (persistentVolumeOf(state, volume) === undefined) return [];
+  const freeMb = Math.floor(unreservedDiskMb(availableOn(state.allocator, agent.id)));
+  const addedMb = Math.min((named?.limitMb ?? 0) - volume.sizeMb, freeMb);
+  if (addedMb <= 0) return [];
+  const sizeMb = volume.sizeMb + addedMb;
+  const consumed = add(persistentDisk(volume), unreservedDisk(addedMb));
+  const converted = persistentDisk({ ...volume, sizeMb });
+  return [
+    {
+      kind: "AgentResourcesConverted",
+      agentId: agent.id,
+      operation: "GROW_VOLUME",
+      consumed,
+      converted,
+      by: null,
+    },
+    { kind: "VolumeResized", owner: volume.owner, name: volume.name, sizeMb },
   ];
 }
 

@@ -13,7 +13,7 @@ import { isTerminal } from "../statuses.ts";
 import { volumeKey } from "../volumes.ts";
 import { adoptSubnet } from "./adopt-network.ts";
 import { adoptExecutor, adoptFramework, adoptLaunch, endedEvents, updateKnownTask } from "./adopt-tasks.ts";
-import { adoptNamedVolume, adoptReserved, isLaterVolume } from "./adopt-volumes.ts";
+import { adoptNamedVolume, adoptReserved, adoptVolumeSize, isLaterVolume } from "./adopt-volumes.ts";
 import type { Adoption } from "./adoption.ts";
 import { EMPTY_INVENTORY, type Inventory } from "./inventory.ts";
 import { RESTORE_SETTLE_MS, UNADOPTED_LISTED_MAX } from "./limits.ts";
@@ -43,6 +43,7 @@ const STEPS: readonly Step[] = [
   each(({ namespaces }) => namespaces, adoptNamespace),
   each(({ reserved }) => reserved, adoptReserved),
   each(({ volumes }) => volumes, adoptNamedVolume),
+  each(({ volumes }) => volumes, adoptVolumeSize),
   each(({ frameworks }) => frameworks, adoptFramework),
   each(({ executors }) => executors, adoptExecutor),
   each(({ launches }) => launches, adoptLaunch),

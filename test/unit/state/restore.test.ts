@@ -346,6 +346,20 @@ test("a volume from after the backup is held to its size only if it was before",
   expect(limited).toMatchObject([{ name: "sized", sizeMb: 7 }]);
 });
 
+test("a volume keeps the size to which it grew after the backup", async () => {
+  const cluster = newCluster();
+  cluster.do({ kind: "raise-format", format: VOLUME_LIMITS_SINCE });
+  const host = await new Host(cluster).connect();
+  await host.createVolume("db");
+  await host.do({ kind: "resize-volume", owner: "", name: "db", sizeMb: 7 });
+  const restore = backUp(cluster);
+  await host.do({ kind: "resize-volume", owner: "", name: "db", sizeMb: 70 });
+  const restored = restore();
+  await host.connect(restored);
+  expect(findNamedVolume(restored.state, { owner: "", name: "db" })).toMatchObject({ sizeMb: 70 });
+  expect(host.removals()).toEqual([]);
+});
+
 test("an agent without an inventory keeps its tasks and volumes, is listed, and is adopted after its upgrade", async () => {
   const cluster = newCluster();
   const host = await new Host(cluster).connect();
