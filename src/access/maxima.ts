@@ -14,11 +14,13 @@ interface Maximum {
   /** Below it, nothing could be deployed or started. */
   readonly minimum: number;
   readonly isMegabytes?: true;
+  readonly isPercent?: true;
   /** Absent if the limit applies to the whole namespace. */
   readonly per?: "container" | "agent" | "server" | "second" | "member";
 }
 
 export const MAXIMA: Readonly<Record<MaximumName, Maximum>> = {
+  share: { minimum: 1, isPercent: true },
   store: { minimum: 1, isMegabytes: true },
   memory: { minimum: 6, isMegabytes: true, per: "container" },
   pids: { minimum: 8, per: "container" },
@@ -45,9 +47,10 @@ export function parseMaxima(json: unknown): Result<NamespaceMaxima, string> {
   for (const [given, value] of Object.entries(json)) {
     const name = MAXIMUM_NAMES.find((each) => each === given);
     if (name === undefined) return err(`Unknown limit "${given}"; expecting ${MAXIMUM_NAMES.join(", ")}`);
-    const { minimum } = MAXIMA[name];
-    if (typeof value !== "number" || !Number.isInteger(value) || value < minimum || value > VALUE_MAX)
-      return err(`The limit ${limitName(name)} must be a whole number from ${minimum} to ${VALUE_MAX}`);
+    const { minimum, isPercent } = MAXIMA[name];
+    const maximum = isPercent ? 100 : VALUE_MAX;
+    if (typeof value !== "number" || !Number.isInteger(value) || value < minimum || value > maximum)
+      return err(`The limit ${limitName(name)} must be a whole number from ${minimum} to ${maximum}`);
   }
   return ok(json);
 }
@@ -58,7 +61,8 @@ export function limitName(name: MaximumName): string {
 }
 
 export function formatMaximum(name: MaximumName, value: number | undefined): string {
-  return value === undefined ? "none" : `${value}${MAXIMA[name].isMegabytes ? " MB" : ""}`;
+  const { isMegabytes, isPercent } = MAXIMA[name];
+  return value === undefined ? "none" : `${value}${isMegabytes ? " MB" : ""}${isPercent ? "%" : ""}`;
 }
 
 export function raiseHint(namespace: string, name: MaximumName): string {

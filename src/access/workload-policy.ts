@@ -24,6 +24,8 @@ export interface WorkloadPolicy {
 
 /** An absent field sets no limit. */
 export interface NamespaceMaxima {
+  /** In percent: how much of the cluster's CPUs, memory and disk it may request, where its quota has no limit. */
+  readonly share?: number;
   /** In MB: what the namespace's definitions, configs and secrets may take of a store that it shares with others. */
   readonly store?: number;
   /** In MB: the memory that a container may use if it requests less. It is also the limit of one that sets none. */
@@ -64,6 +66,7 @@ export interface NamespaceMaxima {
 
 /** For new namespaces. */
 export const DEFAULT_MAXIMA: Required<NamespaceMaxima> = {
+  share: 80,
   store: 32,
   memory: 4_096,
   pids: 8_192,

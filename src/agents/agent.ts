@@ -32,7 +32,7 @@ import {
 import { MasterLink } from "./master-link.ts";
 import { recoverNetwork, removeOrphanedNetworks } from "./networks/recovery.ts";
 import { denyMemberEntry } from "./policy/launch-policy.ts";
-import { joinNamespaceGroup, watchNamespaceGroups } from "./policy/namespace-groups.ts";
+import { groupUsage, joinNamespaceGroup, watchNamespaceGroups } from "./policy/namespace-groups.ts";
 import { AgentRejected, listRunningWorkloads } from "./running-workloads.ts";
 import type { ContainerControls, ContainerLimits } from "./runtime.ts";
 import { evictOnDiskPressure } from "./sandboxes/disk-eviction.ts";
@@ -117,7 +117,10 @@ class AgentDriver implements Agent {
       ...(options.settings.masterBackoffMsMax === undefined
         ? {}
         : { backoffMsMax: options.settings.masterBackoffMsMax }),
-      diskUsage: () => this.#diskWatch.usage(),
+      namespaceUsage: () => [
+        ...this.#diskWatch.usage(),
+        ...groupUsage(this.#core, options.runtime.namespaceGroups),
+      ],
       onDialed: (attempt) => this.#enqueueInput({ kind: "dialed", attempt }),
       onFrame: (frame) => this.#onFrame(frame),
       onRejected: (reason) => this.#exitRejected(reason),

@@ -3,7 +3,7 @@
 
 import type {
   FromAgent,
-  NamespaceDiskUsage,
+  NamespaceAgentUsage,
   RegisterAgent,
   StatusReport,
 } from "../contract/agent-protocol.ts";
@@ -46,7 +46,7 @@ export interface MasterLinkOptions {
   /** Reported with every pong. */
   readonly diskStatus?: () => DiskStatus | null;
   /** Reported with every pong. */
-  readonly diskUsage?: () => readonly NamespaceDiskUsage[];
+  readonly namespaceUsage?: () => readonly NamespaceAgentUsage[];
   /**
    * Called for every new connection. Call `register` with this attempt once all frames from older connections are
    * handled.
@@ -222,12 +222,12 @@ export class MasterLink {
     if (frame.kind === "ping") {
       const disk = this.#options.diskStatus?.()?.pressure ?? "none";
       const dns = this.#options.isDnsBlocked?.() === true ? ({ isDnsBlocked: true } as const) : {};
-      const diskUsage = this.#options.diskUsage?.() ?? [];
+      const namespaceUsage = this.#options.namespaceUsage?.() ?? [];
       this.#write({
         kind: "pong",
         ...(disk === "none" ? {} : { disk }),
         ...dns,
-        ...(diskUsage.length > 0 && { diskUsage }),
+        ...(namespaceUsage.length > 0 && { namespaceUsage }),
       });
       return;
     }

@@ -126,6 +126,20 @@ export interface NamespaceGroups {
   /** Brings the existing groups up to date, and removes those without containers. */
   update(current: (name: string) => NamespaceGroup): Promise<void>;
   processesOf(name: string): number;
+  usage(): readonly NamespaceGroupUsage[];
+}
+
+export function requestedBytes({ containers }: Pick<NamespaceGroup, "containers">): number {
+  return [...containers.values()].reduce((sum, each) => sum + (each.softMemoryBytes ?? each.memoryBytes), 0);
+}
+
+export interface NamespaceGroupUsage {
+  readonly name: string;
+  /** Without the page cache, which the kernel reclaims at the limit. */
+  readonly memoryBytes: number;
+  readonly processes: number;
+  /** The processes of the container that has the most. */
+  readonly pids: number;
 }
 
 /** The containers and pods of one namespace, and the limits on their totals. */

@@ -37,7 +37,7 @@ import { LiveUpdates } from "./endpoints/ui/live-updates.ts";
 import { ResponseCache } from "./endpoints/ui/response-cache.ts";
 import { fetchDiskPressure } from "./health/master-disks.ts";
 import { HealthMonitor } from "./health/monitor.ts";
-import { NamespaceDisks } from "./health/namespace-disks.ts";
+import { NamespaceReports } from "./health/namespace-reports.ts";
 import { Backlog } from "./http/backlog.ts";
 import { Compressor } from "./http/compressor.ts";
 import { httpDate } from "./http/date.ts";
@@ -229,7 +229,7 @@ class HttpApi implements Api {
         operatorStreamsMax: limits.OPERATOR_STREAMS_MAX,
         ...options.limits,
       },
-      namespaceDisks: new NamespaceDisks(),
+      namespaceReports: new NamespaceReports(),
       startedAt: clock.wallMs(),
       isLeading: () => this.leading,
       date: httpDate(clock),

@@ -2,7 +2,7 @@
 import type { MemberId } from "../kernel/ids.ts";
 import type { Clock, Logger, Random } from "../kernel/ports.ts";
 import type { Master } from "../master/types.ts";
-import type { NamespaceDisks } from "./health/namespace-disks.ts";
+import type { NamespaceReports } from "./health/namespace-reports.ts";
 import type { Advertised, ApiLimits } from "./types.ts";
 
 export interface BaseContext {
@@ -12,7 +12,7 @@ export interface BaseContext {
   readonly logger: Logger;
   readonly limits: ApiLimits;
   /** Absent in simulations. */
-  readonly namespaceDisks?: NamespaceDisks;
+  readonly namespaceReports?: NamespaceReports;
   readonly flags: Readonly<Record<string, string>>;
   /** The wall-clock time at which the API was created. */
   readonly startedAt: number;

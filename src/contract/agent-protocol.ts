@@ -74,17 +74,21 @@ export type FromAgent =
       readonly kind: "pong";
       readonly disk?: "low" | "full";
       readonly isDnsBlocked?: true;
-      readonly diskUsage?: readonly NamespaceDiskUsage[];
+      readonly namespaceUsage?: readonly NamespaceAgentUsage[];
     }
   | UsageReport
   /** The agent is shutting down permanently (SIGUSR1) and has killed its tasks. */
   | { readonly kind: "unregister" };
 
-/** In MB: what counts toward a namespace's limits `disk` and `logs` on one agent. */
-export interface NamespaceDiskUsage {
+/** What counts toward a namespace's limits on one agent, in their units. A namespace may have several entries. */
+export interface NamespaceAgentUsage {
   readonly namespace: string;
-  readonly disk: number;
-  readonly logs: number;
+  readonly disk?: number;
+  readonly logs?: number;
+  readonly burst?: number;
+  readonly processes?: number;
+  /** Of the container that has the most. */
+  readonly pids?: number;
 }
 
 export interface StatusReport {

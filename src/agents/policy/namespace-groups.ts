@@ -1,11 +1,17 @@
 // Keeps the runtime informed of each namespace's containers and of the limits on their totals.
 import { limitMessage } from "../../access/maxima.ts";
+import type { NamespaceAgentUsage } from "../../contract/agent-protocol.ts";
 import { containerMaxima } from "../../contract/workload-policy/maxima.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
 import type { Clock, Logger } from "../../kernel/ports.ts";
 import { type ContainerRecord, kindOf } from "../checkpoints/records.ts";
 import { LAUNCH_PROCESSES_MIN, NAMESPACE_GROUPS_INTERVAL_MS } from "../limits.ts";
-import type { ContainerLimits, NamespaceGroup, NamespaceGroups } from "../runtime.ts";
+import {
+  type ContainerLimits,
+  type NamespaceGroup,
+  type NamespaceGroups,
+  requestedBytes,
+} from "../runtime.ts";
 import type { AgentState } from "../views/agent-state.ts";
 import { policyOf } from "./launch-policy.ts";
 
@@ -44,6 +50,16 @@ export function watchNamespaceGroups(
     isStopped = true;
     timer.cancel();
   };
+}
+
+export function groupUsage(
+  state: AgentState,
+  groups: NamespaceGroups | undefined,
+): readonly NamespaceAgentUsage[] {
+  return (groups?.usage() ?? []).map(({ name, memoryBytes, processes, pids }) => {
+    const aboveRequests = memoryBytes - requestedBytes(groupOf(state, name));
+    return { namespace: name, burst: Math.ceil(Math.max(0, aboveRequests) / BYTES_PER_MB), processes, pids };
+  });
 }
 
 /** The message for a container that the kernel has killed at its namespace's limit, or null if it has none. */

@@ -1,7 +1,7 @@
 // Periodically measures disk usage, and enforces the sizes of containers and volumes and the namespaces' limits `disk`
 // and `logs`. Each namespace has its own rounds and measures one directory at a time, so a huge tree delays only its owner.
 import { namespaceNameOf } from "../../access/namespaces.ts";
-import type { NamespaceDiskUsage } from "../../contract/agent-protocol.ts";
+import type { NamespaceAgentUsage } from "../../contract/agent-protocol.ts";
 import { errorMessage } from "../../kernel/errors.ts";
 import type { Clock, Logger, Timer } from "../../kernel/ports.ts";
 import { type ContainerRecord, kindOf, taskKey } from "../checkpoints/records.ts";
@@ -73,7 +73,7 @@ export class DiskWatch {
   }
 
   /** Omits what is not measured, because the namespace has no such limit. */
-  usage(): readonly NamespaceDiskUsage[] {
+  usage(): readonly NamespaceAgentUsage[] {
     const toMb = (bytes: number) => Math.ceil(bytes / MEBIBYTE);
     return [...this.#watched].flatMap(([namespace, { diskBytes, logBytes }]) =>
       diskBytes || logBytes ? { namespace, disk: toMb(diskBytes ?? 0), logs: toMb(logBytes ?? 0) } : [],

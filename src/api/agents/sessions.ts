@@ -342,13 +342,17 @@ export class AgentSessions {
 
   private onPong(
     session: Session,
-    { disk, isDnsBlocked, diskUsage }: { disk?: unknown; isDnsBlocked?: unknown; diskUsage?: unknown },
+    {
+      disk,
+      isDnsBlocked,
+      namespaceUsage,
+    }: { disk?: unknown; isDnsBlocked?: unknown; namespaceUsage?: unknown },
   ): void {
     session.liveness.recordPong();
     if (session.agentId !== null) {
       this.health?.reportDisk("agent", session.agentId, disk);
       this.health?.reportDns(session.agentId, isDnsBlocked === true);
-      this.context.namespaceDisks?.report(session.agentId, diskUsage);
+      this.context.namespaceReports?.report(session.agentId, namespaceUsage);
     }
     const { registration } = session;
     if (session.phase !== "confirming" || registration === null) return;

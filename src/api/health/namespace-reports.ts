@@ -1,17 +1,20 @@
-// What each namespace uses of its limits `disk` and `logs`, as the agents report it to the leader with every pong.
+// What each namespace uses of its limits on one agent, as the agents report it to the leader with every pong.
 import type { NamespaceUsage } from "../../access/maxima.ts";
 import type { NamespaceMaxima } from "../../access/workload-policy.ts";
-import type { NamespaceDiskUsage } from "../../contract/agent-protocol.ts";
+import type { NamespaceAgentUsage } from "../../contract/agent-protocol.ts";
 import { isMessageObject } from "../../kernel/is-object.ts";
+import { maxOf } from "../../kernel/lists.ts";
 
-export class NamespaceDisks {
-  /** By agent, then by namespace. */
-  readonly #reports = new Map<string, ReadonlyMap<string, NamespaceDiskUsage>>();
+const MEASURED = ["disk", "logs", "burst", "processes", "pids"] as const;
+
+export class NamespaceReports {
+  /** By agent. */
+  readonly #reports = new Map<string, readonly NamespaceAgentUsage[]>();
 
   report(agentId: string, reported: unknown): void {
     const valid = Array.isArray(reported) ? reported.filter(isUsage) : [];
     if (valid.length === 0) this.#reports.delete(agentId);
-    else this.#reports.set(agentId, new Map(valid.map((usage) => [usage.namespace, usage])));
+    else this.#reports.set(agentId, valid);
   }
 
   /**
@@ -23,24 +26,26 @@ export class NamespaceDisks {
     agents: ReadonlyMap<string, unknown>,
     max: NamespaceMaxima = {},
   ): NamespaceUsage {
-    const highest = { disk: 0, logs: 0 };
-    for (const [agentId, report] of this.#reports) {
-      const usage = report.get(namespace);
-      if (!agents.has(agentId)) this.#reports.delete(agentId);
-      else if (usage !== undefined) {
-        highest.disk = Math.max(highest.disk, usage.disk);
-        highest.logs = Math.max(highest.logs, usage.logs);
-      }
-    }
-    return { ...(max.disk && { disk: highest.disk }), ...(max.logs && { logs: highest.logs }) };
+    for (const agentId of this.#reports.keys()) if (!agents.has(agentId)) this.#reports.delete(agentId);
+    const own = [...this.#reports.values()].flatMap((report) =>
+      report.filter((usage) => usage.namespace === namespace),
+    );
+    return Object.fromEntries(
+      MEASURED.filter((name) => max[name] !== undefined).map((name) => [
+        name,
+        maxOf(
+          own.map((usage) => usage[name] ?? 0),
+          0,
+        ),
+      ]),
+    );
   }
 }
 
-function isUsage(value: unknown): value is NamespaceDiskUsage {
+function isUsage(value: unknown): value is NamespaceAgentUsage {
   return (
     isMessageObject(value) &&
     typeof value.namespace === "string" &&
-    Number.isFinite(value.disk) &&
-    Number.isFinite(value.logs)
+    MEASURED.every((name) => Number.isFinite(value[name] ?? 0))
   );
 }

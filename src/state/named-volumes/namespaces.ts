@@ -5,6 +5,7 @@ import { asId, type RoleName } from "../../kernel/ids.ts";
 import { workloadsOf } from "../../kernel/legacy/frameworks.ts";
 import { namespaceOwner, namespacesOfOwner, prefixOf, qualifiedName } from "../../kernel/namespaced-names.ts";
 import type { ClusterState } from "../model.ts";
+import { checkShare } from "../namespaces/share.ts";
 import { NAMESPACE_VOLUMES_MAX } from "./limits.ts";
 import { findNamedVolume } from "./model.ts";
 import type { NamedVolume, VolumeName } from "./types.ts";
@@ -61,7 +62,7 @@ export function resolveVolume(
 }
 
 /**
- * A namespace's volumes together must fit into the disk limit of its quota.
+ * A namespace's volumes together must fit into the disk limit of its quota, or else into its share.
  * @param sizesMb of the volumes that are not yet in the state
  * @param replaced does not count
  */
@@ -81,6 +82,6 @@ export function checkNamespaceVolumes(
   const limit = state.allocator.roles.get(asId<RoleName>(namespace))?.quota?.limits.get("disk") ?? Infinity;
   const totalMb = all.reduce((sum, each) => sum + each, 0);
   return totalMb * 1_000 <= limit
-    ? null
+    ? checkShare(state, namespace, "disk", totalMb * 1_000)
     : `The volumes of namespace '${namespace}' would have ${totalMb} MB, but its disk limit is ${limit / 1_000} MB`;
 }

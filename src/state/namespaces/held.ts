@@ -7,15 +7,22 @@ import type { Held } from "./model.ts";
 
 type Counted = Pick<ClusterState, "held">;
 
-export const NOTHING_HELD: Readonly<Held> = { tasks: 0, addresses: 0, hostPorts: 0 };
+export const NOTHING_HELD: Readonly<Held> = {
+  tasks: 0,
+  addresses: 0,
+  hostPorts: 0,
+  cpus: 0,
+  mem: 0,
+  disk: 0,
+};
 
 /** Call when the task starts to hold its resources, and with -1 when it stops. */
 export function countTask(state: Counted, { role, resources, network }: Task, sign: 1 | -1): void {
-  count(state, role, sign, sign * addressesOf(network), sign * portsIn(resources));
+  count(state, role, resources, sign, 1, addressesOf(network));
 }
 
 export function countExecutor(state: Counted, { role, resources }: Executor, sign: 1 | -1): void {
-  count(state, role, 0, 0, sign * portsIn(resources));
+  count(state, role, resources, sign, 0, 0);
 }
 
 /** Each task of a pod counts, although they share an address. */
@@ -25,12 +32,13 @@ export function addressesOf(network: TaskNetwork | undefined): number {
   return network.networks.length > 0 || network.isChanged === true ? 1 : 0;
 }
 
-export function portsIn(resources: Resources): number {
-  let ports = 0;
-  for (const { name, value } of resources)
-    if (name === "ports" && value.kind === "ranges")
-      for (const { begin, end } of value.ranges) ports += end - begin + 1;
-  return ports;
+export function addResources(held: Held, resources: Resources, sign: 1 | -1 = 1): void {
+  for (const { name, value } of resources) {
+    if (value.kind === "scalar") {
+      if (name === "cpus" || name === "mem" || name === "disk") held[name] += sign * value.millis;
+    } else if (name === "ports" && value.kind === "ranges")
+      for (const { begin, end } of value.ranges) held.hostPorts += sign * (end - begin + 1);
+  }
 }
 
 /** Like `namespaceNameOf`, but allocates nothing for a role without a slash. */
@@ -39,12 +47,19 @@ export function topLevelRole(role: string): string {
   return slash < 0 ? role : role.slice(0, slash);
 }
 
-function count({ held }: Counted, role: string, tasks: number, addresses: number, hostPorts: number): void {
+function count(
+  { held }: Counted,
+  role: string,
+  resources: Resources,
+  sign: 1 | -1,
+  tasks: number,
+  addresses: number,
+): void {
   const name = topLevelRole(role);
   if (!held.has(name)) held.set(name, { ...NOTHING_HELD });
   const total = held.get(name) as Held;
-  total.tasks += tasks;
-  total.addresses += addresses;
-  total.hostPorts += hostPorts;
-  if (total.tasks === 0 && total.hostPorts === 0) held.delete(name);
+  total.tasks += sign * tasks;
+  total.addresses += sign * addresses;
+  addResources(total, resources, sign);
+  if (total.tasks + total.hostPorts + total.cpus + total.mem + total.disk === 0) held.delete(name);
 }

@@ -1,12 +1,13 @@
-// Refuses a launch that would exceed the limits tasks, addresses or host-ports of its role's namespace.
+// Refuses a launch that would exceed the limits share, tasks, addresses or host-ports of its role's namespace.
 import { limitMessage } from "../../access/maxima.ts";
 import type { Event } from "../events.ts";
 import { agentOf, findTask } from "../lookups.ts";
 import type { AttachContext } from "../network/attach.ts";
 import { pairsOf } from "../pairs.ts";
-import { addressesOf, NOTHING_HELD, portsIn, topLevelRole } from "./held.ts";
+import { addResources, addressesOf, NOTHING_HELD, topLevelRole } from "./held.ts";
 import { NAMESPACE_AGENT_ADDRESSES_MAX } from "./limits.ts";
 import type { Held } from "./model.ts";
+import { checkShare, SHARED_RESOURCES } from "./share.ts";
 import { addressesUsedBy } from "./used.ts";
 
 export interface LimitContext extends AttachContext {
@@ -27,15 +28,13 @@ export function hasLaunchLimits({ state, role }: LimitContext): boolean {
 
 /** Adds the launch to `context.held`, unless it exceeds a limit. A launch is refused only for what it needs. */
 export function holdWithinLimits(context: LimitContext, events: readonly Event[]): LimitReached | null {
-  const needed = heldBy(events);
-  const inCall = {
-    tasks: context.held.tasks + needed.tasks,
-    addresses: context.held.addresses + needed.addresses,
-    hostPorts: context.held.hostPorts + needed.hostPorts,
-  };
+  const needed = withLaunch(NOTHING_HELD, events);
+  const inCall = withLaunch(context.held, events);
   const needsAddress = needed.addresses > 0 || events.some(({ kind }) => kind === "VirtualAddressAssigned");
   const message =
-    checkTasksAndPorts(context, inCall, needed) ?? (needsAddress ? checkAddresses(context, inCall) : null);
+    checkTasksAndPorts(context, inCall, needed) ??
+    checkShares(context, inCall, needed) ??
+    (needsAddress ? checkAddresses(context, inCall) : null);
   if (message !== null) return { limitReached: message };
   context.held = inCall;
   return null;
@@ -49,6 +48,16 @@ function checkTasksAndPorts({ state, role }: LimitContext, inCall: Held, needed:
     return limitMessage(name, "tasks", tasks, "Stop some of its tasks");
   if (hostPorts !== undefined && needed.hostPorts > 0 && before.hostPorts + inCall.hostPorts > hostPorts)
     return limitMessage(name, "hostPorts", hostPorts, "Use fewer host ports");
+  return null;
+}
+
+function checkShares({ state, role }: LimitContext, inCall: Held, needed: Held): string | null {
+  const name = topLevelRole(role);
+  const before = state.held.get(name) ?? NOTHING_HELD;
+  for (const each of SHARED_RESOURCES) {
+    const message = needed[each] > 0 ? checkShare(state, name, each, before[each] + inCall[each]) : null;
+    if (message !== null) return message;
+  }
   return null;
 }
 
@@ -76,15 +85,15 @@ function addressesOnAgent({ state, agentId }: LimitContext, namespace: string): 
   return addresses;
 }
 
-function heldBy(events: readonly Event[]): Held {
-  const held = { ...NOTHING_HELD };
+function withLaunch(before: Readonly<Held>, events: readonly Event[]): Held {
+  const held = { ...before };
   for (const event of events) {
     if (event.kind === "TaskNetworkAttached") held.addresses += addressesOf(event.network);
     if (event.kind !== "TaskLaunched" && event.kind !== "TaskGroupLaunched") continue;
     const tasks = event.kind === "TaskLaunched" ? [event] : event.tasks;
     held.tasks += tasks.length;
-    held.hostPorts += portsIn(event.executor?.starts?.resources ?? []);
-    for (const { resources } of tasks) held.hostPorts += portsIn(resources);
+    addResources(held, event.executor?.starts?.resources ?? []);
+    for (const { resources } of tasks) addResources(held, resources);
   }
   return held;
 }

@@ -5,6 +5,10 @@ export interface Held {
   /** On the cluster network, without virtual addresses. */
   addresses: number;
   hostPorts: number;
+  /** These three are in thousandths. */
+  cpus: number;
+  mem: number;
+  disk: number;
 }
 
 /** Immutable. */

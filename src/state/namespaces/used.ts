@@ -11,11 +11,13 @@ import { imagesMb } from "../images/size.ts";
 import type { AccessToken, ClusterState, FrameworkSpec } from "../model.ts";
 import { servicesOwnersOf } from "../named-volumes/namespaces.ts";
 import { NOTHING_HELD, topLevelRole } from "./held.ts";
+import { shareUsedBy } from "./share.ts";
 import { CHARACTERS_PER_MB, largestCharge } from "./store-usage.ts";
 
 export function usageOf(state: ClusterState, namespace: string): NamespaceUsage {
   const { tasks, hostPorts } = state.held.get(namespace) ?? NOTHING_HELD;
   return {
+    share: shareUsedBy(state, namespace),
     publishedPorts: publishedPortsOf(state, namespace).size,
     store: Math.ceil((largestCharge(state.stores, namespace) / CHARACTERS_PER_MB) * 100) / 100,
     tasks,

@@ -24,7 +24,7 @@ async function runningTasks(env: Environment): Promise<{ id: string; name: strin
 beforeAll(async () => {
   cluster = await startSetupCluster();
   await run(cluster.admin, `tepui namespace create shop --guarantee "cpus:4;mem:1024"`);
-  await run(cluster.admin, `tepui namespace create research --guarantee "cpus:2;mem:1024"`);
+  await run(cluster.admin, `tepui namespace create research --guarantee "cpus:2;mem:1024" --max share=100`);
   shop = await cluster.member("kim", "shop", "developer");
   research = await cluster.member("lee", "research", "developer");
 });

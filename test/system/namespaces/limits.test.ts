@@ -70,6 +70,14 @@ const why = async (name: string) => (await shop.shell(`tepui why ${name}`)).stdo
 const used = async () => JSON.parse(await shop.run("tepui namespace show shop --json")).used;
 const SLEEP = "--image busybox --mem 16 -- 'trap exit TERM; sleep 600 & wait'";
 
+test("limit share: a service that asks for more than the cluster has leaves room for others", async () => {
+  await shop.run(`tepui service run all --detach --instances 13 --cpus 1 ${SLEEP}`);
+  await expect.poll(() => why("all"), POLL).toContain(reached("share (80%)"));
+  await expect.poll(async () => (await used()).share, POLL).toBeGreaterThanOrEqual(75);
+  await bank.run("tepui job run --name large --image busybox --cpus 0.5 --mem 16 -- true");
+  await shop.run("tepui service rm all");
+});
+
 test("limit burst: the kernel kills the namespace's container that is above its request", async () => {
   await lower({ burst: 16 });
   const app = {
@@ -99,6 +107,13 @@ test("limit processes: containers on one agent share it, also after the agent re
   await shop.run(`${run("forks")} 'sh -c "while :; do sleep 600 & done"; exec sleep 600'`);
   await expect.poll(() => shop.run("docker logs forks 2>&1"), POLL).toContain("can't fork");
   expect((await shop.run("docker top forks")).trim().split("\n").length).toBeLessThanOrEqual(41);
+  await expect
+    .poll(used, POLL)
+    .toMatchObject({
+      processes: expect.toSatisfy((count) => count > 30),
+      pids: expect.toSatisfy((count) => count > 20),
+      burst: 0,
+    });
   expect(await refusal(`${run("third")} true`)).toContain(reached("processes (40 per agent)"));
   await bank.run(
     "tepui job run --name forks --image busybox --mem 32 -- 'for i in $(seq 60); do sleep 1 & done; wait'",
@@ -167,6 +182,7 @@ test("limits store and stores: a member's own key-value stores", async () => {
   expect(await shop.run(put("own?reserve", "d"))).toContain("revision");
   expect(await shop.run(put("own?reserve", "e"))).toContain("too-large");
   expect(await shop.run(put("second", "a"))).toContain(reached("stores (1 per member)"));
+  expect((await used()).stores).toBe(1);
   expect(await bank.run(fill)).not.toContain("isFull");
   await shop.run(`${CURL} -f -X DELETE ${urlOf(5050, "/tepui/v1/stores/own")}`);
   expect(await shop.run(put("second", "a"))).toContain("revision");

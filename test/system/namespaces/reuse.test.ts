@@ -33,7 +33,9 @@ async function member(user: string, role: "admin" | "developer" = "developer"): 
 
 async function visibleTraces(client: DockerClient): Promise<readonly string[]> {
   const visible: string[] = [];
-  for (const script of traces) if (/first/.test((await client.shell(script)).stdout)) visible.push(script);
+  // The timeline has a field of that name.
+  for (const script of traces)
+    if (/first(?!":)/.test((await client.shell(script)).stdout)) visible.push(script);
   return visible;
 }
 

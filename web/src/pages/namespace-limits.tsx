@@ -60,8 +60,8 @@ function Limit({ name, maximum, used }: LimitProps) {
 }
 
 function describeLimit({ name, maximum, used }: LimitProps): string {
-  const { isMegabytes, per } = MAXIMA[name];
-  const format = isMegabytes ? formatMemory : formatNumber;
+  const { isMegabytes, isPercent, per } = MAXIMA[name];
+  const format = isMegabytes ? formatMemory : (value: number) => formatNumber(value) + (isPercent ? "%" : "");
   if (maximum === undefined) return used === undefined ? "no limit" : `${format(used)}, no limit`;
   const limit = `${format(maximum)}${per === undefined ? "" : ` per ${per}`}`;
   return used === undefined ? `up to ${limit}` : `${format(used)} of ${limit}`;

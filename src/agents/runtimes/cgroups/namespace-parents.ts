@@ -2,7 +2,8 @@
 import { existsSync, mkdirSync } from "node:fs";
 import { join, relative } from "node:path";
 import type { ContainerId } from "../../../kernel/ids.ts";
-import type { NamespaceGroup, NamespaceGroups } from "../../runtime.ts";
+import { maxOf } from "../../../kernel/lists.ts";
+import type { NamespaceGroup, NamespaceGroups, NamespaceGroupUsage } from "../../runtime.ts";
 import { dirsIn, enableControllers, readText, removeEmptyCgroups } from "./cgroups.ts";
 import { type Hierarchy, parseCgroupMounts } from "./mounts.ts";
 import { namespaceDir, namespaceSettings, namespacesBelow } from "./namespace-cgroups.ts";
@@ -58,10 +59,31 @@ export class NamespaceParents implements NamespaceGroups {
   }
 
   processesOf(name: string): number {
-    const subtree = this.#subtrees().find(({ controllers }) => controllers.includes("pids"));
-    return subtree === undefined
-      ? 0
-      : Number(readText(join(namespaceDir(subtree.parent, name), "pids.current")));
+    return Number(this.#read("pids", name, "pids.current"));
+  }
+
+  usage(): readonly NamespaceGroupUsage[] {
+    return [...this.names].map((name) => {
+      const [, anonymous = 0] =
+        /^(?:total_rss|anon) (\d+)/m.exec(this.#read("memory", name, "memory.stat")) ?? [];
+      const dir = this.#dirOf("pids", name);
+      const containers = dir === undefined ? [] : dirsIn(dir);
+      const pids = maxOf(
+        containers.map((id) => Number(this.#read("pids", name, join(id, "pids.current")))),
+        0,
+      );
+      return { name, memoryBytes: Number(anonymous), processes: this.processesOf(name), pids };
+    });
+  }
+
+  #dirOf(controller: "pids" | "memory", name: string): string | undefined {
+    const subtree = this.#subtrees().find(({ controllers }) => controllers.includes(controller));
+    return subtree && namespaceDir(subtree.parent, name);
+  }
+
+  #read(controller: "pids" | "memory", name: string, file: string): string {
+    const dir = this.#dirOf(controller, name);
+    return dir === undefined ? "" : readText(join(dir, file));
   }
 
   /** Removes the namespaces' cgroups that have no containers. */

@@ -15,9 +15,13 @@ export function storeOvercommitment(
         "If that fills up, no namespace can deploy. Lower some with: tepui namespace update NAME --max store=MB";
 }
 
-export function unboundedQuotaNote(name: string): string {
+export function unboundedQuotaNote(name: string, share: number | undefined): string {
+  const amount =
+    share === undefined
+      ? "all free CPUs and memory"
+      : `${share}% of a cluster that has other namespaces (limit share)`;
   return (
-    `Note: '${name}' has no quota limit, so it can use all free CPUs and memory. ` +
+    `Note: '${name}' has no quota limit, so it can use ${amount}. ` +
     `Set one with: tepui namespace update ${name} --limit "cpus:N;mem:MB"`
   );
 }

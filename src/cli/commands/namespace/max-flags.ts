@@ -6,10 +6,14 @@ import { DEFAULT_MAXIMA, type NamespaceMaxima } from "../../../access/workload-p
 /** @returns the limit's name and its value, which is undefined for `none` @throws InvalidArgumentError */
 export function parseMaxFlag(text: string): readonly [MaximumName, number | undefined] | "defaults" {
   if (/^defaults?$/i.test(text.trim())) return "defaults";
-  const [, given, amount, unit] =
-    /^([\w-]+)\s*[=:]\s*(?:(\d+)\s*(?:([mg])i?b?)?|none)$/.exec(text.trim().toLowerCase()) ?? [];
+  const [, given, amount, unit, percent] =
+    /^([\w-]+)\s*[=:]\s*(?:(\d+)\s*(?:([mg])i?b?|(%))?|none)$/.exec(text.trim().toLowerCase()) ?? [];
   const name = MAXIMUM_NAMES.find((each) => each.toLowerCase() === given?.replace(/[-_]/g, ""));
-  if (name === undefined || (!MAXIMA[name].isMegabytes && unit !== undefined))
+  if (
+    name === undefined ||
+    (!MAXIMA[name].isMegabytes && unit !== undefined) ||
+    (!MAXIMA[name].isPercent && percent !== undefined)
+  )
     throw new InvalidArgumentError(
       `"${text}" is not of the form memory=512, memory=8G or memory=none, or the word defaults. The limits are ${MAXIMUM_NAMES.map(limitName).join(", ")}.`,
     );

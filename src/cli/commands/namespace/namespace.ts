@@ -198,7 +198,7 @@ async function create(name: string, flags: CreateFlags): Promise<void> {
   printResult(created, flags);
   for (const warning of await policyWarnings(created.name, flags)) print(warning, process.stderr);
   if (flags.limit === undefined && Object.keys(created.limits).length === 0)
-    print(unboundedQuotaNote(created.name), process.stderr);
+    print(unboundedQuotaNote(created.name, created.policy.max?.share), process.stderr);
   await warnAboutStore(flags);
   const client = (await queryLeader("/tepui/v1/whoami", clusterTarget(flags))) as {
     readonly name: string | null;

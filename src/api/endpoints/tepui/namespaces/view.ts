@@ -4,6 +4,7 @@ import { consumedQuota } from "../../../../allocator/quota/quota.ts";
 import type { Permission, Principal } from "../../../../contract/auth/permissions.ts";
 import type { NamespaceInfo, ResourceAmounts } from "../../../../contract/namespace-listing.ts";
 import { asId, type RoleName } from "../../../../kernel/ids.ts";
+import { maxOf } from "../../../../kernel/lists.ts";
 import { sortedAmounts } from "../../../../kernel/sorted-amounts.ts";
 import { offeredAmounts } from "../../../../state/decide/quota-rescinds.ts";
 import type { ClusterState } from "../../../../state/model.ts";
@@ -14,7 +15,7 @@ type Millis = ReadonlyMap<string, number>;
 
 /** Omits the namespaces that the client may not view. */
 export function viewNamespaces(
-  { master, gate, namespaceDisks }: GatedContext,
+  { master, gate, namespaceReports }: GatedContext,
   principal: Principal | null,
   namespaces: readonly Namespace[],
 ): readonly NamespaceInfo[] {
@@ -25,12 +26,17 @@ export function viewNamespaces(
   const offered = offeredAmounts(state, new Set(visible.map(({ name }) => asId<RoleName>(name))));
   return visible.map(({ name, policy, members, since }) => {
     const role = asId<RoleName>(name);
+    const named = withPrincipals(state, members);
     const details = can("get_quotas", name)
       ? {
-          members: withPrincipals(state, members),
+          members: named,
           ...quotaOf(state, name),
           allocated: allocatedTo(state, role, offered.get(role)),
-          used: { ...usageOf(state, name), ...namespaceDisks?.highest(name, state.agents, policy.max) },
+          used: {
+            ...usageOf(state, name),
+            stores: mostStores(state, named),
+            ...namespaceReports?.highest(name, state.agents, policy.max),
+          },
         }
       : { members: [], guarantees: {}, limits: {}, allocated: {} };
     const yourRole = principal?.memberships?.find(({ namespace }) => namespace === name)?.role ?? null;
@@ -51,6 +57,16 @@ function withPrincipals({ tokens }: ClusterState, members: Namespace["members"])
     const token = member.kind === "token" ? tokens.get(member.name) : undefined;
     return token === undefined ? member : { ...member, principal: token.principal };
   });
+}
+
+/** Members of a single sign-on group are not counted, because the masters have no list of them. */
+function mostStores({ stores }: ClusterState, members: NamespaceInfo["members"]): number {
+  const counts = new Map(members.map(({ name, principal = name }) => [principal, 0]));
+  for (const { owner } of stores.all.values()) {
+    const count = counts.get(owner);
+    if (count !== undefined) counts.set(owner, count + 1);
+  }
+  return maxOf(counts.values(), 0);
 }
 
 function allocatedTo(
