@@ -178,7 +178,7 @@ test("a pod that fits nowhere says why, and runs when there is room", async () =
 
 test("the namespace cannot be removed, and other namespaces do not see the cluster", async () => {
   const { workstation } = site;
-  await expect(asAdmin("tepui namespace rm platform")).rejects.toThrow("the Kubernetes clusters dev");
+  await expect(asAdmin("tepui namespace rm platform")).rejects.toThrow("Kubernetes clusters: dev");
   await asAdmin("tepui namespace create shop");
   const env = await site.member("lee", "shop", "developer");
   const url = `https://${site.servers[0]?.address}:8080/v2/kubernetes`;

@@ -60,9 +60,11 @@ async function lower(limits: Readonly<Record<string, number>>): Promise<void> {
       .map(([name, value]) => `--max ${name}=${format(value)}`)
       .join(" ");
   await asAdmin(`tepui namespace update shop ${flags((value) => value)}`);
-  onTestFinished(
-    async () => void (await asAdmin(`tepui namespace update shop ${flags(() => "none")} --max defaults`)),
-  );
+  onTestFinished(async () => {
+    await asAdmin(
+      `tepui namespace update shop ${flags(() => "none")}; tepui namespace update shop --max defaults`,
+    );
+  });
 }
 
 const reached = (limit: string) => `Namespace 'shop' has reached its limit ${limit}`;
@@ -71,10 +73,10 @@ const used = async () => JSON.parse(await shop.run("tepui namespace show shop --
 const SLEEP = "--image busybox --mem 16 -- 'trap exit TERM; sleep 600 & wait'";
 
 test("limit share: a service that asks for more than the cluster has leaves room for others", async () => {
-  await shop.run(`tepui service run all --detach --instances 13 --cpus 1 ${SLEEP}`);
+  await shop.run(`tepui service run all --detach --instances 13 ${SLEEP.replace("16", "1000")}`);
   await expect.poll(() => why("all"), POLL).toContain(reached("share (80%)"));
-  await expect.poll(async () => (await used()).share, POLL).toBeGreaterThanOrEqual(75);
-  await bank.run("tepui job run --name large --image busybox --cpus 0.5 --mem 16 -- true");
+  await expect.poll(async () => (await used()).share, POLL).toBeGreaterThanOrEqual(73);
+  await bank.run("tepui job run --name large --image busybox --mem 1000 -- true");
   await shop.run("tepui service rm all");
 });
 
@@ -107,13 +109,11 @@ test("limit processes: containers on one agent share it, also after the agent re
   await shop.run(`${run("forks")} 'sh -c "while :; do sleep 600 & done"; exec sleep 600'`);
   await expect.poll(() => shop.run("docker logs forks 2>&1"), POLL).toContain("can't fork");
   expect((await shop.run("docker top forks")).trim().split("\n").length).toBeLessThanOrEqual(41);
-  await expect
-    .poll(used, POLL)
-    .toMatchObject({
-      processes: expect.toSatisfy((count) => count > 30),
-      pids: expect.toSatisfy((count) => count > 20),
-      burst: 0,
-    });
+  await expect.poll(used, POLL).toMatchObject({
+    processes: expect.toSatisfy((count) => count > 30),
+    pids: expect.toSatisfy((count) => count > 20),
+    burst: 0,
+  });
   expect(await refusal(`${run("third")} true`)).toContain(reached("processes (40 per agent)"));
   await bank.run(
     "tepui job run --name forks --image busybox --mem 32 -- 'for i in $(seq 60); do sleep 1 & done; wait'",
