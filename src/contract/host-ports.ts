@@ -8,7 +8,7 @@ export const INSTALLED_AGENT_PORTS = portsResourceText(WEB_PORTS);
 
 export function noAgentOffersPort(port: number): string {
   const resources = portsResourceText([...new Set([...WEB_PORTS, port])].sort((a, b) => a - b));
-  return `no agent offers port ${port}; restart an agent with --resources '${resources}'`;
+  return `no agent offers port ${port}; use one that is offered (by default 31000-32000), or restart an agent with --resources '${resources}'`;
 }
 
 /** The given ports and an agent's default range. */

@@ -49,7 +49,7 @@ export function toShellExitCode(waitStatus: number): number {
 export function parseShellExitCode(text: string): number | undefined {
   const [, status] = EXIT_STATUS.exec(text) ?? [];
   if (status !== undefined) return Number(status);
-  const [, name] = /terminated with signal (.+?)(?: \(core dumped\))?$/.exec(text) ?? [];
+  const [, name] = /terminated with signal (.+?)(?: \(core dumped\))?(?:\. |$)/.exec(text) ?? [];
   if (name === undefined) return undefined;
   const known = Object.keys(signalNames).find((number) => signalNames[Number(number)] === name);
   const number = known ?? /^Unknown signal (\d+)$/.exec(name)?.[1];

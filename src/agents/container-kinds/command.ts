@@ -6,6 +6,7 @@ import { COMMAND_PREFIX } from "../../kernel/task-messages.ts";
 import { describeWaitStatus } from "../../kernel/wait-status.ts";
 import { type ContainerRecord, isTerminal, type TaskRecord } from "../checkpoints/records.ts";
 import { resumeChecks, startChecks } from "../checks/checks.ts";
+import { forkMessage } from "../policy/namespace-groups.ts";
 import type { ContainerExit } from "../runtime.ts";
 import { allocatedDiskMb } from "../sandboxes/disk-consumers.ts";
 import { volumeMessage } from "../sandboxes/disk-rules.ts";
@@ -79,7 +80,8 @@ function exitStatus(core: Core, container: ContainerRecord, task: TaskRecord, ex
     return agentStatus(core, task, outOfDisk(allocatedDiskMb(core, container), container.eviction));
   }
   const fields = exitStatusFields(container, exit.waitStatus);
-  return commandStatus(core, task, container, withFullVolume(core, container, fields));
+  const explained = exit.failedToFork === true ? withCause(fields, forkMessage(core, container)) : fields;
+  return commandStatus(core, task, container, withFullVolume(core, container, explained));
 }
 
 /** If the file system enforces a volume's size, the task sees only a failed write. */
@@ -87,9 +89,11 @@ function withFullVolume(core: Core, { volumes = [] }: ContainerRecord, fields: S
   const full = volumes
     .flatMap((path) => core.volumes.get(path) ?? [])
     .find((each) => core.fullVolumes.has(each));
-  return full === undefined || fields.state !== "TASK_FAILED"
-    ? fields
-    : { ...fields, message: `${fields.message}. ${volumeMessage(full, "has reached")}` };
+  return full === undefined ? fields : withCause(fields, volumeMessage(full, "has reached"));
+}
+
+function withCause(fields: StatusFields, cause: string): StatusFields {
+  return fields.state === "TASK_FAILED" ? { ...fields, message: `${fields.message}. ${cause}` } : fields;
 }
 
 /** A requested kill takes precedence over the exit code (MESOS-7975). */

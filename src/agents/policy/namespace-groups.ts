@@ -71,6 +71,19 @@ export function burstMessage(state: AgentState, container: ContainerRecord): str
     : `Memory limit exceeded: ${limitMessage(namespace.name, "burst", burst, "Request the memory that its containers use")}`;
 }
 
+/** The kernel does not record which limit made the `fork` fail. */
+export function forkMessage(state: AgentState, container: ContainerRecord): string {
+  const namespace = policyOf(state, container);
+  const { pids, processes } = namespace?.policy.max ?? {};
+  const limits = [
+    pids && `pids (${pids} per container)`,
+    processes && `processes (${processes} per agent)`,
+  ].filter(Boolean);
+  const known =
+    limits.length === 0 ? "" : `. Namespace '${namespace?.name}' has the limits ${limits.join(" and ")}`;
+  return `The container could not start a process or thread, because it had reached a limit${known}`;
+}
+
 function groupOf(state: AgentState, name: string): NamespaceGroup {
   const namespace = state.policies.get(name);
   const { burst, processes } = namespace === undefined ? {} : containerMaxima(namespace.policy);

@@ -69,7 +69,7 @@ async function lower(limits: Readonly<Record<string, number>>): Promise<void> {
 
 const reached = (limit: string) => `Namespace 'shop' has reached its limit ${limit}`;
 const why = async (name: string) => (await shop.shell(`tepui why ${name}`)).stdout;
-const used = async () => JSON.parse(await shop.run("tepui namespace show shop --json")).used;
+const used = async () => JSON.parse(await shop.run("tepui namespace show --json")).used;
 const SLEEP = "--image busybox --mem 16 -- 'trap exit TERM; sleep 600 & wait'";
 
 test("limit share: a service that asks for more than the cluster has leaves room for others", async () => {
@@ -121,6 +121,12 @@ test("limit processes: containers on one agent share it, also after the agent re
   await shop.run("docker rm -f quiet forks third; docker volume rm pin");
 });
 
+test("limit pids: the status of a failed task names it", async () => {
+  await lower({ pids: 20 });
+  const forks = "tepui run --image busybox --mem 32 -- 'for i in $(seq 30); do sleep 5 & done'";
+  await expect.poll(async () => (await shop.shell(forks)).stderr, POLL).toContain("pids (20 per container)");
+});
+
 test("limit tasks: Docker reports it, and services and jobs wait", async () => {
   await lower({ tasks: 0 });
   expect(await refusal("docker run --rm busybox true")).toContain(reached("tasks (0)"));
@@ -129,6 +135,12 @@ test("limit tasks: Docker reports it, and services and jobs wait", async () => {
   );
   for (const name of ["waiting", "later"])
     await expect.poll(() => why(name), POLL).toContain(reached("tasks (0)"));
+  const followed = cluster.workstation.start(
+    "followed",
+    "tepui job run --name followed --image busybox --mem 16 -- true".split(" "),
+    { env: shop.env },
+  );
+  await expect.poll(() => followed.log(), POLL).toContain(reached("tasks (0)"));
   await asAdmin("tepui namespace update shop --max tasks=100");
   await expect.poll(() => shop.run("tepui job runs later"), POLL).toMatch(/succe/i);
   await shop.run("tepui service rm waiting");

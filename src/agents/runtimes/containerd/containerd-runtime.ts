@@ -45,6 +45,7 @@ import {
   closeInputOf,
   deleteStoppedTask,
   ensureImage,
+  failedToFork,
   findTask,
   listAgentContainers,
   listTasksById,
@@ -521,12 +522,13 @@ class ContainerdRuntime implements Runtime {
     const waitStatus = exitStatus === "lost" ? WAIT_STATUS_KILLED : waitStatusOfCode(exitStatus);
     const outOfMemory = (await ranOutOfMemory(state.session, id)) || tracked.outOfMemory;
     const exit = { waitStatus, outOfMemory, ...isUnseen };
+    const forks = waitStatus !== 0 && failedToFork(state.session, id) && { failedToFork: true };
     await state.session.records.write(id, { stage: "ended", pid: tracked.pid, ...exit });
     await deleteStoppedTask(state.session, id).catch((error: unknown) => {
       this.#options.logger.warn("runtime.task-not-deleted", { id, error });
     });
     await waitUntilFlushed(terminalDir(state.session, id), this.#options.clock);
-    this.#report(state, tracked, { id, ...exit });
+    this.#report(state, tracked, { id, ...exit, ...forks });
   }
 
   #reportAgain(

@@ -180,7 +180,7 @@ async function startAndFollow(client: ServicesClient, name: string, flags: RunFl
     follow: () => !isFinished,
   }).catch((error: Error) => error);
   let status = started.status;
-  void reportWaitingReason(name, flags.master, () => status === "INITIAL" && !isFinished);
+  void reportWaitingReason(name, flags.master, () => (isFinished ? "SUCCESS" : status));
   const finished = await waitForRun(client, name, started.id, (run) => {
     const state = formatRunState(run);
     if (state !== lastPrinted) printNotice(`${name}: ${state}`);
@@ -201,10 +201,13 @@ async function startAndFollow(client: ServicesClient, name: string, flags: RunFl
 async function reportWaitingReason(
   name: string,
   masters: readonly string[],
-  isWaiting: () => boolean,
+  status: () => RunView["status"],
 ): Promise<void> {
+  const isWaiting = () => status() === "INITIAL";
   for (let lastPrinted = ""; ; ) {
     await sleep(REASON_POLL_MS, undefined, { ref: false });
+    // A run whose launch is refused at a limit waits again.
+    if (status() === "STARTING") continue;
     if (!isWaiting()) return;
     const reason = await fetchCausesLine(masters, "job", name);
     if (reason === undefined || reason === lastPrinted || !isWaiting()) continue;

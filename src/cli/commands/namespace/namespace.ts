@@ -12,6 +12,7 @@ import type { NamespaceChanges, NamespaceInfo, NewNamespace } from "../../../con
 import { errorMessage } from "../../../kernel/errors.ts";
 import { clusterTarget, queryLeader, sendToLeader } from "../../client/masters.ts";
 import { type OperatorFlags, operatorSettings, serviceSettings } from "../../flags/client-settings.ts";
+import { type NamespaceFlags, withNamespace } from "../../flags/namespace-scope.ts";
 import { type Amounts, parseAmounts } from "../../flags/resource-amounts.ts";
 import { type Setting, validated, withSettings } from "../../flags/settings.ts";
 import { print, printJson } from "../../output/terminal.ts";
@@ -135,8 +136,12 @@ export function namespaceCommand(): Command {
   add("ls", "list the namespaces that you may see", [watchSetting, ...operatorSettings])
     .alias("list")
     .action(withWatch(list));
-  add("show", "show a namespace's quota, usage, members and policy")
-    .argument("<name>", NAME_HELP)
+  withNamespace(
+    add("show", "show a namespace's quota, usage, members and policy"),
+    undefined,
+    "the default for the name",
+  )
+    .argument("[name]", NAME_HELP)
     .action(show);
   add(
     "update",
@@ -256,7 +261,9 @@ async function list(flags: OperatorFlags): Promise<void> {
   else printNamespaces(namespaces);
 }
 
-async function show(name: string, flags: OperatorFlags): Promise<void> {
+async function show(given: string | undefined, flags: OperatorFlags & NamespaceFlags): Promise<void> {
+  const name = given ?? flags.namespace;
+  if (name === undefined) throw new Error("name a namespace; tepui namespace ls lists them");
   printResult(await fetchNamespace(name, flags), flags);
 }
 

@@ -11,13 +11,22 @@ const SINGLE_SIGN_ON_WARNING =
   "Warning: that was the last namespace, so single sign-on users who match no --oidc-roles rule are now " +
   "viewers of the whole cluster. Create a namespace to confine them again.";
 
-/** Without `--force` or `--purge`, these prevent the deletion. The masters refuse it for some others. */
+/** Without `--force` or `--purge`, these prevent the deletion. */
 const DEFINITIONS: ReadonlySet<Remain["kind"]> = new Set([
   "services",
   "jobs",
   "secrets",
   "Docker containers",
   "Kubernetes clusters",
+] as const);
+
+/** The masters refuse to delete a namespace that has these. */
+const BLOCKERS: ReadonlySet<Remain["kind"]> = new Set([
+  "tasks",
+  "frameworks",
+  "volumes",
+  "images",
+  "networks",
 ] as const);
 
 export async function removeNamespace(given: string, flags: RemoveFlags): Promise<void> {
@@ -45,10 +54,11 @@ function assertRemovable(name: string, { isDeleted, remains }: RemainsListing, {
     throw new Error(
       `Namespace '${name}' does not exist${all === "" ? "" : `. It left ${all}. --purge deletes them`}`,
     );
-  if (force !== true && remains.some(({ kind }) => DEFINITIONS.has(kind)))
-    throw new Error(
-      `namespace ${name} still has ${all}. Remove them first, use --purge to delete them, or --force to keep them`,
-    );
+  if (force === true || !remains.some(({ kind }) => DEFINITIONS.has(kind))) return;
+  const remedy = remains.some(({ kind }) => BLOCKERS.has(kind))
+    ? "or use --purge to delete them"
+    : "use --purge to delete them, or --force to keep them";
+  throw new Error(`namespace ${name} still has ${all}. Remove them first, ${remedy}`);
 }
 
 async function purgeListed(name: string, { isDeleted, remains, newer }: RemainsListing, flags: RemoveFlags) {

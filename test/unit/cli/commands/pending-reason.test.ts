@@ -35,7 +35,7 @@ function holder(name: string) {
 it.each<[string, Report]>([
   ["no agent is registered", report("cpus:1; mem:32")],
   [
-    "no agent offers port 80; restart an agent with --resources 'ports:[80-80,443-443,31000-32000]'",
+    "no agent offers port 80; use one that is offered (by default 31000-32000), or restart an agent with --resources 'ports:[80-80,443-443,31000-32000]'",
     report("cpus:1; ports:[80-80]", { lacksTotal: "cpus:1; ports:[80-80]" }, { lacksTotal: "ports:[80-80]" }),
   ],
   [

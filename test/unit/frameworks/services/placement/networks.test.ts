@@ -176,7 +176,7 @@ test.each([
   [{ networks: ["cluster"] }, "no agent can join the network cluster; tepui network ls shows why"],
   [
     { ports: [8080] },
-    "no agent offers port 8080; restart an agent with --resources 'ports:[80-80,443-443,8080-8080,31000-32000]'",
+    "no agent offers port 8080; use one that is offered (by default 31000-32000), or restart an agent with --resources 'ports:[80-80,443-443,8080-8080,31000-32000]'",
   ],
 ])("explains why a task that needs %j waits", (needs, message) => {
   const agent = {
