@@ -42,7 +42,7 @@ const REDACTED = "[redacted]";
  * @param name the field that holds the message
  */
 export function withoutEnvironment(message: JsonObject, name: string): JsonObject {
-  const { variables, parameters, data } = message;
+  const { variables, parameters, parameter, data } = message;
   if (name === "environment" && Array.isArray(variables))
     return { ...message, variables: variables.map((each) => withValue(each, () => REDACTED)) };
   if (name === "docker" && Array.isArray(parameters)) {
@@ -51,6 +51,11 @@ export function withoutEnvironment(message: JsonObject, name: string): JsonObjec
         ? withValue(each, (text) => text.replace(/=.*/s, `=${REDACTED}`))
         : each;
     return { ...message, parameters: parameters.map(redact) };
+  }
+  // The mount options of shared storage may contain a password.
+  if (name === "driver_options" && Array.isArray(parameter)) {
+    const redact = (each: JsonObject) => (each.key === "o" ? withValue(each, () => REDACTED) : each);
+    return { ...message, parameter: parameter.map(redact) };
   }
   if (data === undefined || name === "value") return message;
   const { data: _data, ...rest } = message;

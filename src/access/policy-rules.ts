@@ -6,7 +6,7 @@ import { parseMaxima } from "./maxima.ts";
 import { RULE_NAMES, type WorkloadPolicy } from "./workload-policy.ts";
 
 export type PolicyField = keyof typeof RULE_NAMES;
-export type ListField = "capabilities" | "hostMounts" | "registries";
+export type ListField = "capabilities" | "hostMounts" | "registries" | "sharedStorage";
 
 export const POLICY_FIELDS = Object.keys(RULE_NAMES) as readonly PolicyField[];
 
@@ -37,6 +37,11 @@ const LISTS: Readonly<Record<ListField, ListSyntax>> = {
         .replace(/\/+$/, ""),
     pattern: /^(?:\*|[a-z0-9[][a-z0-9._:/[\]-]*)$/,
     expected: "a registry or repository prefix such as docker.io/library, or *",
+  },
+  sharedStorage: {
+    normalize: (text) => text.toLowerCase().replace(/^\[|\]$/g, ""),
+    pattern: /^(?:\*|[\w:][\w.:-]*)$/,
+    expected: "a server's name or address without a path, tmpfs, or *",
   },
 };
 

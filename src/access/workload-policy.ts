@@ -18,6 +18,8 @@ export interface WorkloadPolicy {
   readonly registries: readonly string[];
   /** The seccomp profile `user-namespaces`, which image builds need. Absent means false. */
   readonly userNamespaces?: boolean;
+  /** The NFS and SMB servers whose shares tasks may mount, and `tmpfs` for such volumes. `*` allows all. Absent means none. */
+  readonly sharedStorage?: readonly string[];
   /** Limits besides the quota. A change replaces all of them. */
   readonly max?: NamespaceMaxima;
 }
@@ -110,4 +112,5 @@ export const RULE_NAMES = {
   plainProcesses: "plain-processes",
   registries: "registries",
   userNamespaces: "user-namespaces",
+  sharedStorage: "shared-storage",
 } as const satisfies Readonly<Record<Exclude<keyof WorkloadPolicy, "max">, string>>;

@@ -68,6 +68,8 @@ export const SANDBOX_SWEEP_MS = 3_600_000;
 export const VOLUME_RETRY_MS = 30_000;
 /** Maximum number of passes to empty a removed volume. Each pass removes one directory level. */
 export const VOLUME_EMPTYING_ROUNDS_MAX = 100_000;
+/** A volume with more unused subpaths and mount points than this does not count as empty. */
+export const VOLUME_PLACEHOLDERS_MAX = 256;
 /** Maximum length of a persistence id or a role component, which become directory names. */
 export const VOLUME_NAME_CHARACTERS_MAX = 255;
 

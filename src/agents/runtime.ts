@@ -320,6 +320,10 @@ export interface VolumeMount {
   readonly owned: boolean;
   /** Set for a named volume, whose `source` is created on first use. */
   readonly named?: NamedVolumeMount;
+  /** The part of a named volume to mount, relative to `source`. */
+  readonly subpath?: string;
+  /** The subpath on the host, without symlinks. Set at launch, when `source` becomes a mount of it. */
+  readonly origin?: string;
 }
 
 export interface NamedVolumeMount {

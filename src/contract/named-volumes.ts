@@ -1,6 +1,8 @@
 // Named volumes: how a task requests one, what the masters report about them, and where such a task can launch.
 import { qualifiedName } from "../kernel/namespaced-names.ts";
 import { err, ok, type Result } from "../kernel/result.ts";
+import { normalizeTarget } from "./container-options/paths.ts";
+import { parseStorage, type StorageOptions, splitPassword } from "./container-options/storage.ts";
 import type { ContainerInfo, Offer, Parameter, Resource, TaskInfo, Volume } from "./types.ts";
 
 /** The disk space that a new volume reserves unless its request has a size. */
@@ -18,8 +20,12 @@ export interface VolumeRequest {
   readonly readOnly?: boolean;
   /** The size of the volume if it is new. Without one, it reserves 128 MB and may grow beyond that. */
   readonly sizeMb?: number;
-  /** Do not fill a new volume from the image. */
+  /** Do not fill an empty volume from the image. */
   readonly noCopy?: boolean;
+  /** Mount only this directory or file of the volume. A missing directory is created. */
+  readonly subpath?: string;
+  /** Mount shared storage, such as an NFS export. The masters keep no record of it, and any agent can run the task. */
+  readonly driverOptions?: StorageOptions;
 }
 
 /** A named volume as the masters report it. */
@@ -76,18 +82,60 @@ export function volumePath(name: string): string {
   return name.includes("/") ? `/${name}` : "/";
 }
 
-/** Builds the entry for `ContainerInfo.volumes`. */
-export function namedVolume({ name, containerPath, readOnly, sizeMb, noCopy }: VolumeRequest): Volume {
-  const parameter = [
-    ...(sizeMb === undefined ? [] : [{ key: "size", value: `${sizeMb}` }]),
-    ...(noCopy === true ? [{ key: "nocopy", value: "true" }] : []),
-  ];
+/** Builds the entry for `ContainerInfo.volumes`. A password in the mount options becomes a secret. */
+export function namedVolume(request: VolumeRequest): Volume {
+  const { name, containerPath, readOnly, sizeMb, noCopy, subpath, driverOptions: storage } = request;
+  const { o, password } = splitPassword(storage?.o?.trim() ?? "");
+  // Older releases reject the first option that they do not know, and quote it.
+  const values = { type: storage?.type, device: storage?.device, o: o || undefined, subpath, size: sizeMb };
+  const parameter = Object.entries({ ...values, nocopy: noCopy || undefined }).flatMap(([key, value]) =>
+    value === undefined ? [] : { key, value: `${value}` },
+  );
   const options = parameter.length === 0 ? {} : { driver_options: { parameter } };
   return {
     container_path: containerPath,
     mode: readOnly === true ? "RO" : "RW",
-    source: { type: "DOCKER_VOLUME", docker_volume: { driver: "local", name, ...options } },
+    source: {
+      type: "DOCKER_VOLUME",
+      docker_volume: { driver: "local", name, ...options },
+      ...(password !== undefined && { secret: { type: "VALUE", value: { data: utf8Of(password) } } }),
+    },
   };
+}
+
+/** The frameworks' cores import this file, and have no TextEncoder. */
+function utf8Of(text: string): Uint8Array {
+  const units = encodeURIComponent(text.replace(/\p{Cs}/gu, "\uFFFD")).match(/%..|./g) ?? [];
+  return Uint8Array.from(units, (unit) =>
+    unit.length === 1 ? unit.charCodeAt(0) : Number.parseInt(unit.slice(1), 16),
+  );
+}
+
+/** Whether the volume is a directory on one agent, and not shared storage. */
+export function isOnAgent({ driverOptions }: Pick<VolumeRequest, "driverOptions">): boolean {
+  return driverOptions === undefined;
+}
+
+export function isSharedStorage(volume: Volume): boolean {
+  const request = containerVolume(volume, undefined);
+  return request !== null && typeof request !== "string" && !isOnAgent(request);
+}
+
+/** Returns the validation error, or null. */
+export function validateVolumeOptions({
+  name,
+  subpath,
+  sizeMb,
+  driverOptions,
+}: Omit<VolumeRequest, "containerPath">): string | null {
+  if (subpath !== undefined && (subpath.startsWith("/") || normalizeTarget(`x/${subpath}`) === null))
+    return `Invalid subpath ${JSON.stringify(subpath)} of volume "${name}": expected a relative path without ".."`;
+  if (driverOptions === undefined) return null;
+  const storage = parseStorage(driverOptions);
+  if (!storage.ok) return `Invalid options of volume "${name}": ${storage.error}`;
+  return sizeMb === undefined
+    ? null
+    : `Invalid options of volume "${name}": shared storage has no size. For a tmpfs, use o=size=100m`;
 }
 
 /** Whether the driver means a named volume. Other drivers are not supported. */
@@ -101,7 +149,7 @@ export function volumeDriver(container: ContainerInfo | undefined): string | und
   return parameters?.findLast(({ key }) => key.trim() === "volume-driver")?.value ?? volume_driver;
 }
 
-/** Returns the named volumes that the container requests, or the first validation error. */
+/** Returns the named volumes that the container requests, without shared storage, or the first validation error. */
 export function volumeRequests(
   container: ContainerInfo | undefined,
 ): Result<readonly VolumeRequest[], string> {
@@ -114,9 +162,9 @@ export function volumeRequests(
   ]) {
     if (request === null) continue;
     if (typeof request === "string") return err(request);
-    const error = validateVolumeName(request.name);
+    const error = validateVolumeName(request.name) ?? validateVolumeOptions(request);
     if (error !== null) return err(error);
-    requests.push(request);
+    if (isOnAgent(request)) requests.push(request);
   }
   return ok(requests);
 }
@@ -143,14 +191,26 @@ export function containerVolume(
     const sizeMb = key === "size" ? parseVolumeSize(value) : undefined;
     if (sizeMb !== undefined) request = { ...request, sizeMb };
     else if (key === "nocopy") request = { ...request, noCopy: value !== "false" };
-    else return `Invalid option ${key}=${value} of volume "${name}": expected size (such as 10G) or nocopy`;
+    else if (key === "subpath") request = { ...request, ...subpathOf(value) };
+    else if (key === "type" || key === "device" || key === "o")
+      request = {
+        ...request,
+        driverOptions: { type: "", device: "", ...request.driverOptions, [key]: value },
+      };
+    else
+      return `Invalid option ${key === "size" ? `size=${value}` : key} of volume "${name}": expected size (such as 10G), nocopy, subpath, type, device or o`;
   }
-  return request;
+  return validateVolumeOptions(request) ?? request;
+}
+
+/** An empty path and `.` mean the whole volume. An invalid path is kept for `validateVolumeOptions`. */
+function subpathOf(path = ""): Pick<VolumeRequest, "subpath"> {
+  return normalizeTarget(`x/${path}`) === "x" ? {} : { subpath: normalizeTarget(path) ?? path };
 }
 
 const VOLUME_FLAGS: ReadonlySet<string> = new Set("ro rw z Z nocopy cached delegated consistent".split(" "));
 const MOUNT_KEYS: ReadonlySet<string> = new Set(
-  "type source src target destination dst readonly ro volume-nocopy volume-driver".split(" "),
+  "type source src target destination dst readonly ro volume-nocopy volume-driver volume-subpath".split(" "),
 );
 
 /** Returns the request in a Docker `volume` or `mount` parameter, or null if the parameter has none. */
@@ -175,7 +235,8 @@ function mountVolume(value: string): VolumeRequest | null {
     return null;
   if (name === undefined || containerPath === undefined) return null;
   if (![...fields.keys()].every((key) => MOUNT_KEYS.has(key))) return null;
-  return { name, containerPath, readOnly: isSet("readonly") || isSet("ro"), noCopy: isSet("volume-nocopy") };
+  const flags = { readOnly: isSet("readonly") || isSet("ro"), noCopy: isSet("volume-nocopy") };
+  return { name, containerPath, ...flags, ...subpathOf(fields.get("volume-subpath")) };
 }
 
 type VolumeNeed = Pick<VolumeRequest, "name" | "sizeMb">;

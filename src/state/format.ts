@@ -41,6 +41,9 @@ export const TASK_NETWORK_CHANGES_SINCE = 10;
 /** The first format with the workload policy rule user-namespaces. */
 export const USER_NAMESPACES_SINCE = 10;
 
+/** The first format with the workload policy rule shared-storage. */
+export const SHARED_STORAGE_SINCE = 11;
+
 /** The first format with the cluster network's encryption, and the agents' public keys. */
 export const NETWORK_ENCRYPTION_SINCE = 11;
 

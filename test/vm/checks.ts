@@ -5,6 +5,7 @@ import type { Guest } from "./guest.ts";
 import * as kubernetes from "./kubernetes.ts";
 import * as lifecycle from "./lifecycle.ts";
 import { checkVirtualAddress } from "./network.ts";
+import * as nfs from "./nfs.ts";
 import * as quotas from "./quotas.ts";
 import * as resources from "./resources.ts";
 
@@ -67,6 +68,16 @@ const QUOTAS: Checks = {
   "XFS holds a writable layer to the task's disk": quotas.checkLayer,
 };
 
+const NFS: Checks = {
+  ...FIRST_BOOT,
+  "an NFS server starts": nfs.startServer,
+  "a service fills an export, and another mounts a subpath of it": nfs.checkShared,
+  "a missing export fails its task with the server's reason": nfs.checkMissingExport,
+  "a server that does not respond fails only its own tasks": nfs.checkHungServer,
+  "removing the services leaves the data and no mount": nfs.checkRemoval,
+  "a service mounts an SMB share with a password": nfs.checkSmb,
+};
+
 const ENCRYPTION: Checks = {
   ...FIRST_BOOT,
   "encryption uses the kernel's WireGuard": encryption.checkTurnOn,
@@ -91,6 +102,7 @@ export const PARTS = {
   services: SERVICES,
   resources: RESOURCES,
   quotas: QUOTAS,
+  nfs: NFS,
   lifecycle: LIFECYCLE,
   kubernetes: KUBERNETES,
 } as const;

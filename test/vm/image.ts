@@ -30,6 +30,8 @@ const PACKAGES = [
     "iproute2",
     "busybox",
     "wireguard-tools",
+    "nfs-kernel-server",
+    "samba",
   ],
 ];
 
@@ -81,6 +83,17 @@ async function build(dir: string): Promise<void> {
     await writeFile(join(root, path), text);
   }
   await run("chroot", [root, "systemctl", "enable", "systemd-networkd"]);
+  // Only the NFS part needs these units, and they would slow every boot.
+  await run("chroot", [
+    root,
+    "systemctl",
+    "disable",
+    "nfs-server",
+    "nfs-client.target",
+    "rpcbind",
+    "rpcbind.socket",
+  ]);
+  await run("chroot", [root, "systemctl", "mask", "smbd", "nmbd"]);
   await copyFile(join(root, "vmlinuz"), image.kernel);
   await copyFile(join(root, "initrd.img"), image.initrd);
   await run("mkfs.ext4", ["-q", "-d", root, image.disk, "12G"]);

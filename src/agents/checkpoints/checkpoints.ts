@@ -22,10 +22,10 @@ const DIR = "checkpoints";
 const TEMP_PATH = `${DIR}/draft`;
 const SPARE_PATH = `${DIR}/spare`;
 /**
- * Byte patterns that indicate a secret in a packed record: the type of a variable or volume, and the image pull config
- * field.
+ * Byte patterns that indicate a secret in a packed record: the type of a variable or volume, the image pull config
+ * field, and the password of shared storage.
  */
-const SECRET_MARKS = ["\xa6SECRET", "\xa6config"].map((mark) => Buffer.from(mark, "latin1"));
+const SECRET_MARKS = ["\xa6SECRET", "\xa6config", "\xa8password"].map((mark) => Buffer.from(mark, "latin1"));
 const packr = new Packr({ useRecords: false });
 
 /** A key with its packed record, or with null to delete the record. */

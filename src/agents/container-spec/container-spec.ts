@@ -194,6 +194,8 @@ export function buildSpec(
   };
   // As in Mesos, a Docker container ignores the framework's user.
   const user = options.user ?? (container?.type === "DOCKER" ? command.user : userOf(command, framework));
+  const owner = framework.principal ?? "";
+  const mounts = options.mounts.map((mount) => (mount.kind === "storage" ? { ...mount, owner } : mount));
   return {
     id: containerId,
     ...toCommandLine(command, container, options.entrypoint),
@@ -208,7 +210,7 @@ export function buildSpec(
       ? { stop: stopOptions(command, options) }
       : {}),
     ...(network === undefined ? {} : { network }),
-    ...nonEmptyOptions({ ...options, linux: withParentIpc(placement.pod, options.linux) }),
+    ...nonEmptyOptions({ ...options, mounts, linux: withParentIpc(placement.pod, options.linux) }),
     ...podGroupOf(placement.pod),
     ...(terminal === null ? {} : { terminal }),
     ...(terminal === null && hasFlag(container?.docker?.parameters, "interactive") ? { hasInput: true } : {}),

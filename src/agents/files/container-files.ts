@@ -31,6 +31,8 @@ export interface FileSettings {
   /** The workload policy forbids root, so an upload must not create files of other users. */
   readonly isRootDenied: boolean;
   readonly hasHostMounts: boolean;
+  /** The mount points of shared storage. */
+  readonly storagePaths?: readonly string[];
 }
 
 /** The methods reject with a FileError. Operations on one layer run one at a time, and delay its next launch. */

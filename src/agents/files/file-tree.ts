@@ -21,6 +21,8 @@ export interface TreeMount {
   readonly isReadOnly: boolean;
   /** Replaces the mount point, for a mount that the kernel does not have. Null if its source no longer exists. */
   readonly source?: FileHandle | null;
+  /** Why the agent does not enter the mount, phrased to follow its path. */
+  readonly refusal?: string;
 }
 
 /** An open inode. The code that opened it closes `handle`. */
@@ -62,7 +64,8 @@ export class FileTree {
     if (Buffer.byteLength(path) > PATH_BYTES)
       throw new FileError(400, `${parent.path}: the path is too long`);
     if (parent.isHidden) return undefined;
-    const { source, isReadOnly = parent.isReadOnly } = this.mounts.get(path) ?? {};
+    const { source, refusal, isReadOnly = parent.isReadOnly } = this.mounts.get(path) ?? {};
+    if (refusal !== undefined) throw new FileError(409, `${path} ${refusal}`);
     if (source != null)
       return await this.#node(await open(hostPath({ handle: source }), O_PATH), path, isReadOnly);
     const handle = await open(hostPath(parent, name), O_PATH | constants.O_NOFOLLOW).catch(ignoreMissing);

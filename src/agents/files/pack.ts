@@ -85,6 +85,10 @@ class Packer {
 
   async *children(dir: TreeNode, prefix: string): AsyncGenerator<Uint8Array> {
     for (const name of ((await readdir(hostPath(dir)).catch(ignoreMissing)) ?? []).sort()) {
+      if (!this.#includesMounts && this.#tree.mounts.get(posix.join(dir.path, name))?.refusal !== undefined) {
+        yield header(dir, { path: `${prefix}${name}/`, type: "Directory" });
+        continue;
+      }
       const node = await this.#tree.child(dir, name);
       if (node === undefined && name.includes("\uFFFD"))
         throw new FileError(400, `${dir.path} contains a name that is not valid UTF-8`);

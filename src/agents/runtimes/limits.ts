@@ -127,3 +127,10 @@ export const SHRINK_RETRY_MS = 1_000;
 export const EXEC_FLUSH_BYTES_MAX = 4_194_304;
 /** On cgroup v1, an OOM kill is attributed to a container's own limit if its peak usage came this close. */
 export const OWN_MEMORY_LIMIT_MARGIN_BYTES = 2 * 1024 * 1024;
+
+/** Timeout for mounting shared storage, and for creating a mount point in it. */
+export const STORAGE_TIMEOUT_MS = 30_000;
+/** Timeout for filling shared storage from an image. */
+export const STORAGE_FILL_TIMEOUT_MS = 600_000;
+/** Timeout for detaching a mount. */
+export const UNMOUNT_TIMEOUT_MS = 10_000;

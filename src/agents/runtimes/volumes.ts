@@ -1,12 +1,26 @@
 // Prepares volumes at launch: checks that they exist, sets their owner and, for plain processes, symlinks them into the
-// sandbox. Tasks control the contents of sandboxes and volumes, so symlinks in them are never followed.
+// sandbox. Tasks control the contents of sandboxes and volumes, so no symlink may lead out of them.
 
 import { constants } from "node:fs";
-import { type FileHandle, lstat, mkdir, open, readlink, rm, stat, symlink, unlink } from "node:fs/promises";
+import {
+  type FileHandle,
+  lstat,
+  mkdir,
+  open,
+  readlink,
+  realpath,
+  rm,
+  stat,
+  symlink,
+  unlink,
+} from "node:fs/promises";
+import { dirname, join } from "node:path";
 import type { SandboxMount, SecretMount } from "../../contract/container-options/types.ts";
 import { errorMessage } from "../../kernel/errors.ts";
 import { type ContainerSpec, RuntimeFailure, type VolumeMount } from "../runtime.ts";
-import { ensureVolumeData, type FillVolume } from "../volumes/named-data.ts";
+import { withVolumePath } from "../volumes/contents/beneath.ts";
+import { type CopyFromImage, fillIfEmpty } from "../volumes/contents/fill.ts";
+import { ensureVolumeData, exclusively } from "../volumes/named-data.ts";
 import type { Account } from "./accounts.ts";
 import { isMountPoint } from "./mount-points.ts";
 
@@ -15,33 +29,61 @@ const DIR_FLAGS = constants.O_RDONLY | constants.O_DIRECTORY | constants.O_NOFOL
 const FILE_FLAGS = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
 const DIR_MODE = 0o755;
 
+/** What a container with an image adds to the preparation of its volumes. */
+interface ImageAccess {
+  readonly copy: CopyFromImage;
+  /** Mounts an open subpath at a path that no task can change, and returns that path. */
+  pin(handle: FileHandle, isFile: boolean, index: number): Promise<string>;
+}
+
 /**
- * Makes the container's user the owner of the volumes, unless that user is root.
- * @param fillFrom fills a new named volume from a directory of the container's image
+ * Fills empty named volumes, and makes the container's user the owner of persistent ones, unless that user is root.
+ * @returns the volumes, with the subpath in each source
  * @throws RuntimeFailure if a volume is missing
  */
 export async function prepareVolumes(
   volumes: readonly VolumeMount[] | undefined,
   account: Account | undefined,
-  fillFrom?: (path: string) => FillVolume,
-): Promise<void> {
-  for (const volume of volumes ?? []) {
-    await withVolumeError(volume, async () => {
-      const { named, source, target } = volume;
-      if (named !== undefined) {
-        const fill = named.noCopy || !target.startsWith("/") ? undefined : fillFrom?.(target);
-        await ensureVolumeData(source, named, account, fill);
-      }
-      if (volume.mounted && !(await isMountPoint(volume.source))) throw new Error("no disk is mounted there");
-      const dir = await open(volume.source, DIR_FLAGS);
-      try {
-        if (volume.owned && account !== undefined && account.uid !== 0)
-          await dir.chown(account.uid, account.gid);
-      } finally {
-        await dir.close();
-      }
-    });
+  image?: ImageAccess,
+): Promise<readonly VolumeMount[]> {
+  const prepared: VolumeMount[] = [];
+  for (const [index, volume] of (volumes ?? []).entries()) {
+    const { named, source } = volume;
+    const prepare = async () => {
+      if (named === undefined) return await preparePersistent(volume, account);
+      await ensureVolumeData(source, named);
+      return await prepareNamed(volume, index, account, image);
+    };
+    prepared.push(await withVolumeError(volume, () => exclusively(source, prepare)));
   }
+  return prepared;
+}
+
+function prepareNamed(
+  volume: VolumeMount,
+  index: number,
+  user: Account | undefined,
+  image: ImageAccess | undefined,
+): Promise<VolumeMount> {
+  const { named, source, target, readOnly, subpath } = volume;
+  const copy = named?.noCopy === true || !target.startsWith("/") ? undefined : image?.copy;
+  return withVolumePath(source, subpath ?? "", {}, async ({ path, isFile }, handle) => {
+    if (!isFile) await fillIfEmpty(handle, { target, readOnly, copy, user, workDir: dirname(source) });
+    if (subpath === undefined) return volume;
+    const origin = join(await realpath(source), path);
+    return { ...volume, origin, source: (await image?.pin(handle, isFile, index)) ?? origin };
+  });
+}
+
+async function preparePersistent(volume: VolumeMount, account: Account | undefined): Promise<VolumeMount> {
+  if (volume.mounted && !(await isMountPoint(volume.source))) throw new Error("no disk is mounted there");
+  const dir = await open(volume.source, DIR_FLAGS);
+  try {
+    if (volume.owned && account !== undefined && account.uid !== 0) await dir.chown(account.uid, account.gid);
+  } finally {
+    await dir.close();
+  }
+  return volume;
 }
 
 /** @param owner the owner of the directories created between the sandbox and the links */
@@ -181,15 +223,18 @@ function pathOf(dir: FileHandle): string {
   return `/proc/self/fd/${dir.fd}`;
 }
 
-async function withVolumeError(
-  { source, target }: Pick<VolumeMount, "source" | "target">,
-  work: () => Promise<void>,
-): Promise<void> {
+/** @param subject the volume, or the start of the error message */
+export async function withVolumeError<T>(
+  subject: Pick<VolumeMount, "source" | "target"> | string,
+  work: () => Promise<T>,
+): Promise<T> {
   try {
-    await work();
+    return await work();
   } catch (error) {
-    const reason = errorMessage(error);
-    const text = `the volume at ${source} cannot be used as ${target}: ${reason}`;
-    throw new RuntimeFailure("volume-unavailable", text, { cause: error });
+    const context =
+      typeof subject === "string"
+        ? subject
+        : `the volume at ${subject.source} cannot be used as ${subject.target}`;
+    throw new RuntimeFailure("volume-unavailable", `${context}: ${errorMessage(error)}`, { cause: error });
   }
 }

@@ -4,7 +4,12 @@
 import { imageOf } from "../../contract/container-options/container-options.ts";
 import { normalizeTarget } from "../../contract/container-options/paths.ts";
 import { mountsInSandbox, resolveSandboxMount } from "../../contract/container-options/sandbox-mounts.ts";
-import { linkedVolumes, type VolumeRequest, volumeRequests } from "../../contract/named-volumes.ts";
+import {
+  isSharedStorage,
+  linkedVolumes,
+  type VolumeRequest,
+  volumeRequests,
+} from "../../contract/named-volumes.ts";
 import type { TaskInfo } from "../../contract/types.ts";
 import { namespaceOwner, qualifiedName, type TaskScope } from "../../kernel/namespaced-names.ts";
 import { type ContainerRecord, isTerminal, type TaskRecord } from "../checkpoints/records.ts";
@@ -40,6 +45,8 @@ export function claimVolumes(
   if (!requests.ok) return { kind: "invalid", error: requests.error };
   const linkedRequests = volumeRequests(linkedVolumes(info));
   if (!linkedRequests.ok) return { kind: "invalid", error: linkedRequests.error };
+  if (linkedVolumes(info)?.volumes?.some(isSharedStorage) === true)
+    return { kind: "invalid", error: "The task of a custom executor cannot mount shared storage" };
   const namedUses = [...requests.value, ...linkedRequests.value].map(({ name, containerPath }) => ({
     id: name,
     containerPath,
@@ -69,7 +76,7 @@ function resolveRequests(
   requests: readonly VolumeRequest[],
 ): readonly ClaimedVolume[] | null {
   const claimed: ClaimedVolume[] = [];
-  for (const { name, containerPath, readOnly = false, noCopy = false } of requests) {
+  for (const { name, containerPath, readOnly = false, noCopy = false, subpath } of requests) {
     const record = findInScope(core, owner, scope, name);
     const target = normalizeTarget(containerPath);
     if (record === undefined || target === null) return null;
@@ -78,7 +85,7 @@ function resolveRequests(
     claimed.push({
       id: name,
       path: record.path,
-      mount: { source, mounted: false, target, readOnly, owned: false, named },
+      mount: { source, mounted: false, target, readOnly, owned: false, named, ...(subpath && { subpath }) },
     });
   }
   return claimed;
@@ -157,10 +164,12 @@ function formatIds(volumes: readonly ClaimedVolume[]): string {
 }
 
 function isSameMount(a: VolumeMount, b: VolumeMount): boolean {
-  return a.source === b.source && a.target === b.target && a.readOnly === b.readOnly;
+  return (
+    a.source === b.source && a.subpath === b.subpath && a.target === b.target && a.readOnly === b.readOnly
+  );
 }
 
 function conflictsWith(a: VolumeMount, b: VolumeMount): boolean {
-  if (a.target === b.target) return a.source !== b.source;
+  if (a.target === b.target) return a.source !== b.source || a.subpath !== b.subpath;
   return a.target.startsWith(`${b.target}/`) || b.target.startsWith(`${a.target}/`);
 }

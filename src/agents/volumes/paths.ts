@@ -100,9 +100,11 @@ export function validateVolumeUses(
       return `The container_path "${containerPath}" of persistent volume "${id}" is absolute, which needs an image`;
     }
     for (const other of targets) {
-      if (isWithin(target, other) || isWithin(other, target)) {
-        return `The container_path "${containerPath}" of persistent volume "${id}" conflicts with another volume`;
-      }
+      const conflict = `The container_path "${containerPath}" of persistent volume "${id}" conflicts with another volume`;
+      if (target === other) return conflict;
+      // A plain process gets symlinks, and the inner one would become part of the outer volume's data.
+      if (!hasImage && (isWithin(target, other) || isWithin(other, target)))
+        return `${conflict}: only a task with an image can mount one volume inside another`;
     }
     targets.add(target);
   }

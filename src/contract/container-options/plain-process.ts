@@ -46,6 +46,7 @@ function isIdentityMount(mount: Mount): boolean {
 function unsupportedMount({ kind, target, ...mount }: Mount): string | null {
   if ("configMode" in mount)
     return target.startsWith("/") ? `a config file at the absolute path "${target}"` : null;
+  if (kind === "storage") return `shared storage at "${target}"`;
   if (kind !== "host" && kind !== "sandbox") return `the ${kind} volume at "${target}"`;
   if (target.startsWith("/")) return `the absolute container_path "${target}"`;
   return "readOnly" in mount && mount.readOnly ? `the read-only volume at "${target}"` : null;

@@ -8,10 +8,15 @@ export function mountsInSandbox({
   volumes = [],
 }: {
   readonly mounts?: readonly Mount[];
-  readonly volumes?: readonly Pick<HostMount, "source" | "target" | "readOnly">[];
+  readonly volumes?: readonly (Pick<HostMount, "source" | "target" | "readOnly"> & {
+    readonly subpath?: string;
+  })[];
 }): readonly Mount[] {
   const persistent = volumes.map(
-    ({ source, target, readOnly }): HostMount => ({ kind: "host", source, target, readOnly, isMade: false }),
+    ({ source, subpath, target, readOnly }): Mount =>
+      subpath === undefined
+        ? { kind: "host", source, target, readOnly, isMade: false }
+        : { kind: "sandbox", sandbox: source, path: subpath, target, readOnly },
   );
   return [...mounts, ...persistent].filter(({ target }) => !target.startsWith("/"));
 }
@@ -43,6 +48,7 @@ export function resolveSandboxMount(
         readOnly,
       };
     case "image":
+    case "storage":
       if (subpath === "") return { ...volume, target, readOnly };
       break;
     default:

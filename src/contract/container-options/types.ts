@@ -4,7 +4,7 @@
 import type { ContainerId } from "../../kernel/ids.ts";
 
 /** A mount other than the sandbox and the persistent volumes. */
-export type Mount = HostMount | SandboxMount | TmpfsMount | SecretMount | ImageMount;
+export type Mount = HostMount | SandboxMount | TmpfsMount | SecretMount | ImageMount | StorageMount;
 
 /** A bind mount of a host path. */
 export interface HostMount {
@@ -46,6 +46,31 @@ export interface ImageMount {
   /** See `imageLogins` of ContainerSpec. */
   readonly logins?: string;
   readonly readOnly: boolean;
+}
+
+/** A file system that the agent mounts. */
+export interface Storage {
+  /** `bind` for a directory of the host. */
+  readonly type: string;
+  readonly device: string;
+  /** As in mount(8), without the server's address and the password. */
+  readonly options: readonly string[];
+  /** The name or address of an NFS or SMB server. */
+  readonly server?: string;
+  readonly password?: string;
+}
+
+/** Shared storage: a volume whose data belongs to no agent. */
+export interface StorageMount {
+  readonly kind: "storage";
+  readonly target: string;
+  readonly name: string;
+  /** The framework's principal. Outside namespaces, its containers share a tmpfs of the same name. */
+  readonly owner?: string;
+  readonly storage: Storage;
+  readonly subpath?: string;
+  readonly readOnly: boolean;
+  readonly noCopy: boolean;
 }
 
 export interface SecretMount {

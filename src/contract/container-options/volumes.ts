@@ -1,13 +1,14 @@
-// Parses ContainerInfo.volumes: host paths, sandbox paths, secrets and images.
+// Parses ContainerInfo.volumes: host paths, sandbox paths, secrets, images and shared storage.
 
 import { CONFIG_DRIVER } from "../config-file.ts";
-import { containerVolume, volumeDriver } from "../named-volumes.ts";
+import { containerVolume, type VolumeRequest, volumeDriver } from "../named-volumes.ts";
 import type { ContainerInfo, Volume } from "../types.ts";
 import { configFileMount } from "./config-file.ts";
 import type { OptionsDraft } from "./draft.ts";
 import { normalizeTarget } from "./paths.ts";
 import { resolveSandboxMount } from "./sandbox-mounts.ts";
 import { registryCredentials, secretBytes } from "./secrets.ts";
+import { isValidPassword, parseStorage } from "./storage.ts";
 import type { Mount, SandboxMount } from "./types.ts";
 
 /** Absolute host paths of the sandboxes that a volume can refer to. */
@@ -21,17 +22,50 @@ export interface SandboxPaths {
 
 export function parseVolumes(container: ContainerInfo, sandboxes: SandboxPaths, draft: OptionsDraft): void {
   for (const volume of container.volumes ?? []) {
-    // `claimVolumes` mounts named volumes.
-    if (containerVolume(volume, volumeDriver(container)) !== null) continue;
+    const request = containerVolume(volume, volumeDriver(container));
+    // `claimVolumes` mounts named volumes, and reports invalid ones.
+    if (request !== null && (typeof request === "string" || request.driverOptions === undefined)) continue;
     const target = normalizeTarget(volume.container_path);
     const mount =
       target === null
         ? "a container_path that is not a path within the container"
-        : toMount(volume, target, container, sandboxes);
+        : request === null
+          ? toMount(volume, target, container, sandboxes)
+          : storageMount(request, volume, target, draft);
     if (typeof mount !== "string") draft.mounts.push(mount);
     else
       draft.unsupported.push(`${mount} (ContainerInfo.volumes, container_path "${volume.container_path}")`);
   }
+}
+
+/** The mount is returned even without its password, so that a master can check it against the workload policy. */
+function storageMount(
+  { name, driverOptions = { type: "", device: "" }, subpath, readOnly, noCopy = false }: VolumeRequest,
+  { source }: Volume,
+  target: string,
+  { unsupported }: OptionsDraft,
+): Mount | string {
+  const parsed = parseStorage(driverOptions);
+  if (!parsed.ok) return parsed.error;
+  let storage = parsed.value;
+  if (source?.secret !== undefined) {
+    const bytes = secretBytes(source.secret);
+    // A secret from a file often ends with a newline.
+    const password = bytes.toString().replace(/\r?\n$/, "");
+    if (typeof bytes === "string") unsupported.push(`${bytes} (the password of volume "${name}")`);
+    else if (isValidPassword(password)) storage = { ...storage, password };
+    else unsupported.push(`a comma, quote or control character in the password of volume "${name}"`);
+  }
+  const isReadOnly = readOnly === true || storage.options.includes("ro");
+  return {
+    kind: "storage",
+    target,
+    name,
+    storage,
+    readOnly: isReadOnly,
+    noCopy,
+    ...(subpath && { subpath }),
+  };
 }
 
 /** @returns the mount, or a description of the unsupported request */

@@ -2,7 +2,7 @@
 // the spec that it is about to launch.
 import type { WorkloadPolicy } from "../../access/workload-policy.ts";
 import type { NetworkSpec } from "../container-options/network-types.ts";
-import type { LinuxOptions, Mount } from "../container-options/types.ts";
+import type { LinuxOptions, Mount, Storage } from "../container-options/types.ts";
 import { localPath } from "../container-options/uris.ts";
 import type { CommandInfoURI } from "../types.ts";
 import { checkHostPath } from "./host-paths.ts";
@@ -69,12 +69,25 @@ export function checkRoot({ root }: WorkloadPolicy, hasImage: boolean): Denial |
 export function checkMounts(policy: WorkloadPolicy, mounts: readonly Mount[]): Denial | null {
   return firstDenial(mounts, (mount) => {
     if (mount.kind === "image") return checkImage(policy, mount.image);
+    if (mount.kind === "storage") return checkStorage(policy, mount.storage);
     if (mount.kind !== "host") return null;
     return (
       checkHostPath(policy, "mounting the host path", mount.source) ??
       needsPrivileged(policy, mount.propagation === "shared", "mount propagation to the host")
     );
   });
+}
+
+/** A server is allowed as a whole, because it follows symlinks in the path of a mount. */
+function checkStorage(policy: WorkloadPolicy, { type, device, server }: Storage): Denial | null {
+  if (type === "bind") return checkHostPath(policy, "mounting the host path", device);
+  const value = type === "tmpfs" ? type : server;
+  if (value === undefined) return needsPrivileged(policy, true, `volumes of the type '${type}'`);
+  const { sharedStorage = [] } = policy;
+  // The name of a server must not match the entry for tmpfs.
+  if (sharedStorage.includes("*") || (sharedStorage.includes(value) && server !== "tmpfs")) return null;
+  const what = server === undefined ? "tmpfs volumes" : `mounting shares of the server '${server}'`;
+  return { rule: "shared-storage", what, value };
 }
 
 export function checkUris(policy: WorkloadPolicy, uris: readonly CommandInfoURI[] = []): Denial | null {

@@ -1,5 +1,7 @@
 // The state of the Docker framework. Every object belongs to a namespace, which is "" outside namespaces. Times are
 // milliseconds since the epoch.
+
+import type { StorageOptions } from "../../contract/container-options/storage.ts";
 import type { Skewed } from "../runtime/steady-time.ts";
 import type { ContainerConfig, EndpointSettings, HostConfig, MountPoint } from "./containers/api-types.ts";
 
@@ -8,7 +10,10 @@ export interface ContainerMount extends MountPoint {
   readonly options?: {
     /** A bind mount's source is created as a directory if it is missing. */
     readonly createsSource?: boolean;
-    /** A new volume is not filled from the image. */
+    readonly subpath?: string;
+    /** The volume is shared storage. */
+    readonly driverOptions?: StorageOptions;
+    /** An empty volume is not filled from the image. */
     readonly noCopy?: boolean;
     /** The disk space that a new volume reserves. */
     readonly sizeMb?: number;

@@ -1,6 +1,7 @@
 // `tepui/sdk`: the public API for framework authors.
 
 export type { NetworkMembership, VirtualPort } from "../../contract/cluster-network.ts";
+export type { StorageOptions } from "../../contract/container-options/storage.ts";
 export type {
   AddedImage,
   ImageDetails,

@@ -9,7 +9,12 @@ import { accepted, type Decision, rejected } from "../decide/decision.ts";
 import { mastersTooOld } from "../decide/format.ts";
 import { decideUpdateQuotas } from "../decide/quotas.ts";
 import type { Event } from "../events.ts";
-import { MAXIMA_SINCE, NAMESPACE_IDENTITY_SINCE, USER_NAMESPACES_SINCE } from "../format.ts";
+import {
+  MAXIMA_SINCE,
+  NAMESPACE_IDENTITY_SINCE,
+  SHARED_STORAGE_SINCE,
+  USER_NAMESPACES_SINCE,
+} from "../format.ts";
 import type { ClusterState } from "../model.ts";
 import { virtualAddressNames } from "../network/model.ts";
 import { attachedTasks } from "../network/usage.ts";
@@ -37,6 +42,12 @@ export function decideNamespace(state: ClusterState, command: NamespaceCommand):
   )
     return mastersTooOld();
   if ("policy" in command && command.policy.max !== undefined && state.format < MAXIMA_SINCE)
+    return mastersTooOld();
+  if (
+    "policy" in command &&
+    command.policy.sharedStorage !== undefined &&
+    state.format < SHARED_STORAGE_SINCE
+  )
     return mastersTooOld();
   switch (command.kind) {
     case "create-namespace":

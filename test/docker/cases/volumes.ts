@@ -12,6 +12,21 @@ export const cases: Case[] = [
       docker run --rm -v data:/mnt -v filled:/etc --mount src=empty,dst=/tmp,volume-nocopy busybox ls /mnt /etc/passwd`,
   },
   {
+    name: "a volume is filled while it is empty, also through a read-only mount",
+    script: `docker run --rm -v data:/missing busybox ls /missing
+      docker run --rm -v data:/tmp:ro busybox stat -c '%a %u' /tmp
+      docker run --rm -v data:/usr:nocopy busybox ls /usr
+      docker run --rm -v data:/usr:ro busybox ls /usr
+      docker run --rm -v data:/tmp busybox sh -c 'stat -c %a /tmp; ls /tmp'`,
+  },
+  {
+    name: "volumes nest, and keep their mount options",
+    script: `docker run --rm -v html:/html -v conf:/html/config -v /html/cache busybox touch /html/a /html/config/b /html/cache/c
+      docker run --rm -v html:/html -v conf:/conf busybox sh -c 'find /html /conf | sort'
+      docker volume create --opt type=tmpfs --opt device=tmpfs --opt o=size=1m memory
+      docker volume inspect -f '{{json .Options}}' memory; docker volume rm memory`,
+  },
+  {
     name: "anonymous volumes go with rm -v or prune, and named ones with prune --all",
     script: `docker run --rm -v /a -v named:/n busybox true; docker volume ls -q
       docker create --name aa -v /a busybox > /dev/null; docker volume prune -f

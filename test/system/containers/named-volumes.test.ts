@@ -80,7 +80,7 @@ afterAll(async () => {
   await rm(directory, { recursive: true, force: true });
 }, 60_000);
 
-test("a volume is filled from the image once, and missing data is reported, not replaced", async () => {
+test("a volume is filled from the image while it is empty, and missing data is reported, not replaced", async () => {
   const namedVolumes = [
     { name: "etc", containerPath: "/etc" },
     { name: "tmp", containerPath: "/tmp" },

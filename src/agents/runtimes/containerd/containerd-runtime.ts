@@ -168,10 +168,14 @@ async function startOnRoot(
   { session, layers }: RuntimeState,
   spec: ContainerSpec,
   withoutSlot: WithoutSlot,
+  clock: Clock,
 ): Promise<number> {
   if (spec.layer !== undefined) return await layers.launch(spec, spec.layer, withoutSlot);
   const image = await ensureImage(session, spec, withoutSlot);
-  return await startContainer(session, spec, await temporaryRoot(session, spec.id, image));
+  return await startContainer(session, spec, await temporaryRoot(session, spec.id, image), {
+    clock,
+    withoutSlot,
+  });
 }
 
 class ContainerdRuntime implements Runtime {
@@ -258,7 +262,7 @@ class ContainerdRuntime implements Runtime {
       }
       state.launching.set(spec.id, {});
       try {
-        const pid = await startOnRoot(state, spec, withoutSlot);
+        const pid = await startOnRoot(state, spec, withoutSlot, this.#options.clock);
         if (spec.layer?.isLayerOnly === true) {
           await records.write(spec.id, LAYER_PREPARED);
           return this.#reportAgain(state, spec.id, LAYER_PREPARED);

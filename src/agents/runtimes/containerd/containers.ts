@@ -13,7 +13,6 @@ import { SETTLE_POLL_MS, SETTLE_ROUNDS } from "../limits.ts";
 import { pause } from "../pause.ts";
 import { sendSignal } from "../proc.ts";
 import { removeTerminalFiles } from "../terminals.ts";
-import { prepareVolumes } from "../volumes.ts";
 import { ignoreNotFound, isNotFound, isStatus } from "./client/connection.ts";
 import {
   closeInput,
@@ -39,13 +38,15 @@ import type { ReadyImage } from "./images/image-store.ts";
 import { ensureLaunchImage } from "./images/launch-image.ts";
 import { cgroupDirsOf, type Session } from "./session.ts";
 import { containerOptions } from "./spec/container-options.ts";
-import { copyFromImage } from "./spec/copy-from-image.ts";
 import { prepareOutput, resolveUser } from "./spec/image-accounts.ts";
 import { checkSandboxMounts, removeMounts } from "./spec/mounts.ts";
 import { OCI_SPEC_TYPE, type OciOptions, ociSpec } from "./spec/oci-spec.ts";
 import { removePodIpc } from "./spec/pod-ipc.ts";
 import { terminalDir, withStdio } from "./stdio.ts";
 import { sendStopSignal } from "./stop-signal.ts";
+import { prepareContainerVolumes, type VolumeContext } from "./volumes/container-volumes.ts";
+import { checkNestedMounts } from "./volumes/nested-mounts.ts";
+import { pinsDirOf, removePins } from "./volumes/pins.ts";
 
 const RUNTIME_NAME = "io.containerd.runc.v2";
 const AGENT_LABEL = "tepui.agent";
@@ -59,7 +60,7 @@ export interface ContainerRoot {
   readonly snapshotKey: string;
   readonly mounts: readonly Mount[];
   /** Called when the volumes exist, before the container is created. */
-  onPrepared?(options: OciOptions): Promise<void>;
+  onPrepared?(spec: ContainerSpec, options: OciOptions): Promise<void>;
 }
 
 export async function ensureImage(
@@ -101,6 +102,7 @@ export async function startContainer(
   session: Session,
   spec: ContainerSpec,
   root: ContainerRoot,
+  waiting: Omit<VolumeContext, "mounts">,
 ): Promise<number> {
   const { group } = spec;
   const { image, mounts } = root;
@@ -108,8 +110,12 @@ export async function startContainer(
   await session.cgroups.prepare(group);
   await writeImageRecord(session, spec, image);
   await limitLayer(session, spec, mounts);
-  const options = await prepareContainer(session, spec, root);
-  await root.onPrepared?.(options);
+  const {
+    options,
+    spec: mounted,
+    nested,
+  } = await prepareContainer(session, spec, image, { ...waiting, mounts });
+  await root.onPrepared?.(mounted, options);
   if (spec.layer?.isLayerOnly === true) return 0;
   await createContainerObject(session, spec, root, options);
   try {
@@ -117,7 +123,9 @@ export async function startContainer(
       session.connection.call(createTask, { containerId: spec.id, rootfs: mounts, ...stdio }),
     );
     if (spec.terminal !== undefined) await resizeTerminalOf(session, spec.id, spec.terminal);
-    await checkSandboxMounts(spec, pid);
+    await checkSandboxMounts(mounted, pid);
+    await checkNestedMounts(nested, pid);
+    await removePins(pinsDirOf(session, spec.id), true);
     await session.records.write(spec.id, {
       stage: "running",
       pid,
@@ -166,20 +174,21 @@ export async function prepareRoot(
 async function prepareContainer(
   session: Session,
   spec: ContainerSpec,
-  { image, mounts }: ContainerRoot,
-): Promise<OciOptions> {
+  image: ReadyImage,
+  context: VolumeContext,
+) {
+  const { mounts } = context;
   const account = await resolveUser(spec.user ?? image.settings.user, image.name, mounts);
   assertUser(spec.policy, account, true);
   await assertHostPaths(spec.policy);
   await prepareOutput(join(spec.sandbox, "stdout"), account);
   await prepareOutput(join(spec.sandbox, "stderr"), account);
-  await prepareVolumes(
-    spec.volumes,
-    account,
-    (path) => (data, scratch) => copyFromImage(mounts, path, data, scratch),
-  );
+  const prepared = await prepareContainerVolumes(session, spec, account, context);
   const hostFiles = spec.joined === undefined ? await existing(HOST_FILES) : [];
-  return await containerOptions(session, spec, image, mounts, account, hostFiles);
+  return {
+    ...prepared,
+    options: await containerOptions(session, prepared.spec, image, mounts, account, hostFiles),
+  };
 }
 
 async function createContainerObject(
@@ -284,6 +293,7 @@ export async function removeContainer(session: Session, id: ContainerId, clock: 
   await killAndDeleteTask(session, id, clock);
   await ignoreNotFound(connection.call(deleteContainer, { id }));
   await ignoreNotFound(connection.call(removeSnapshot, { snapshotter, key: id }));
+  await removePins(pinsDirOf(session, id));
   await removeMounts(session, id);
   await removePodIpc(session, id);
   await removeTerminalFiles(terminalDir(session, id));

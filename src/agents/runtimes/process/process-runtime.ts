@@ -279,8 +279,7 @@ class ProcessRuntime implements Runtime {
 
   /** Volumes are symlinks, so read-only mode cannot be enforced. */
   async #linkVolumes({ id, sandbox, volumes }: ContainerSpec, identity: Identity | undefined): Promise<void> {
-    await prepareVolumes(volumes, identity?.account);
-    await linkVolumes(sandbox, volumes, identity?.account);
+    await linkVolumes(sandbox, await prepareVolumes(volumes, identity?.account), identity?.account);
     if (volumes?.some(({ readOnly }) => readOnly) === true) {
       this.#logger.warn("runtime.read-only-not-enforced", { id });
     }

@@ -20,6 +20,7 @@ const EXAMPLE_VALUES: Readonly<Record<ListField, string>> = {
   capabilities: "NET_ADMIN",
   hostMounts: "/data",
   registries: "docker.io/library",
+  sharedStorage: "nas.example.com",
 };
 
 /** @throws InvalidArgumentError */
@@ -63,7 +64,7 @@ function allow(policy: WorkloadPolicy, { field, values }: RuleFlag): unknown {
     throw new Error(
       `--allow ${RULE_NAMES[field]} needs a value, as in --allow ${RULE_NAMES[field]}=${EXAMPLE_VALUES[field]}`,
     );
-  return [...policy[field].filter((value) => value !== "*"), ...values];
+  return [...(policy[field] ?? []).filter((value) => value !== "*"), ...values];
 }
 
 function deny(policy: WorkloadPolicy, { field, values }: RuleFlag): unknown {
@@ -76,10 +77,11 @@ function deny(policy: WorkloadPolicy, { field, values }: RuleFlag): unknown {
   }
   if (!isListField(field)) return false;
   const removed = values.map((value) => normalizeRuleValue(field, value));
-  const missing = removed.find((value) => !policy[field].includes(value));
+  const listed = policy[field] ?? [];
+  const missing = removed.find((value) => !listed.includes(value));
   if (missing !== undefined)
     throw new Error(
-      `the rule ${RULE_NAMES[field]} does not list ${missing}; it lists ${policy[field].join(", ") || "nothing"}`,
+      `the rule ${RULE_NAMES[field]} does not list ${missing}; it lists ${listed.join(", ") || "nothing"}`,
     );
-  return removed.length === 0 ? [] : policy[field].filter((value) => !removed.includes(value));
+  return removed.length === 0 ? [] : listed.filter((value) => !removed.includes(value));
 }

@@ -52,6 +52,7 @@ export interface MountRequest {
   readonly BindOptions?: { readonly Propagation?: string; readonly CreateMountpoint?: boolean };
   readonly VolumeOptions?: {
     readonly NoCopy?: boolean;
+    readonly Subpath?: string;
     readonly Labels?: Readonly<Record<string, string>>;
     readonly DriverConfig?: { readonly Name?: string; readonly Options?: Readonly<Record<string, string>> };
   };

@@ -1,13 +1,14 @@
 // Creates a container from the body of a create request. Nothing is stored until the whole request has been validated.
+import { parseStorage } from "../../../contract/container-options/storage.ts";
 import { namespaceOfSurvivor, runsDefinition } from "../core/adoption.ts";
 import { containerIdOf, launchNumberOf } from "../core/step.ts";
 import type { Engine, ResolvedImage } from "../engine.ts";
 import type { Caller } from "../http/caller.ts";
 import { EngineError } from "../http/errors.ts";
-import type { Container, ContainerDefinition } from "../model.ts";
+import type { Container, ContainerDefinition, ContainerMount } from "../model.ts";
 import { portsOf } from "../ports/requests.ts";
 import type { VolumeSpec } from "../volumes/model.ts";
-import { checkClusterName, completeVolume, randomId, sizeOf } from "../volumes/request.ts";
+import { checkClusterName, completeVolume, parseVolumeOptions, randomId } from "../volumes/request.ts";
 import type { ContainerConfig, HostConfig } from "./api-types.ts";
 import { missingBindMessage } from "./bind-advice.ts";
 import { agentsOfClient, hostGatewayOf, isMissing, ownHosts } from "./client-machine.ts";
@@ -136,7 +137,8 @@ function checkPlatform(name: string, actual: string, wanted: string | undefined)
 async function storageOf({ engine, caller, warn }: Context, config: ContainerConfig, host: HostConfig) {
   const hasBinds =
     host.Binds?.some((spec) => spec.startsWith("/")) || host.Mounts?.some(({ Type }) => Type === "bind");
-  const local = hasBinds ? agentsOfClient(await engine.agents.list(), caller.address, ownHosts()) : [];
+  const clientAgents = async () => agentsOfClient(await engine.agents.list(), caller.address, ownHosts());
+  const local = hasBinds ? await clientAgents() : [];
   const pins: (readonly string[])[] = local.length === 0 ? [] : [local.map(({ id }) => id)];
   const volumes: VolumeSpec[] = [];
   const mounts = mountsOf(config, host, {
@@ -149,16 +151,29 @@ async function storageOf({ engine, caller, warn }: Context, config: ContainerCon
     useVolume(given) {
       const requested = completeVolume(given, engine.random);
       volumes.push(requested);
-      const { name, options } = engine.volumes.recorded(caller.namespace, requested.name) ?? requested;
-      return { name, ...sizeOf(options) };
+      return {
+        name: requested.name,
+        ...parseVolumeOptions(engine.volumes.recorded(caller.namespace, requested.name) ?? requested),
+      };
     },
   });
+  const binds = mounts.flatMap(hostPathOf);
+  if (!hasBinds && binds.length > 0 && host.VolumesFrom === undefined) {
+    const own = await clientAgents();
+    if (own.length > 0) pins.push(own.map(({ id }) => id));
+  }
   const agentIds = pins[0]?.filter((id) => pins.every((ids) => ids.includes(id)));
   if (agentIds?.length === 0) throw invalid("VolumesFrom combines bind mounts of different machines");
-  for (const { Type, Source } of agentIds === undefined ? mounts : [])
-    if (Type === "bind")
-      warn(`The bind mount of ${Source} uses that path on an agent, not on the client's machine`);
+  for (const path of agentIds === undefined ? binds : [])
+    warn(`The bind mount of ${path} uses that path on an agent, not on the client's machine`);
   return { mounts, volumes, ...(agentIds === undefined ? {} : { agentIds }) };
+}
+
+/** A volume with `o=bind` is a bind mount too. */
+function hostPathOf({ Type, Source, options }: ContainerMount): readonly string[] {
+  const storage = parseStorage(options?.driverOptions ?? {});
+  if (storage.ok && storage.value.type === "bind") return [storage.value.device];
+  return Type === "bind" ? [Source] : [];
 }
 
 function findVolumeSource(engine: Engine, { namespace }: Caller, reference: string): Container {

@@ -2,7 +2,7 @@
 
 import { taskUser } from "../../../contract/auth/service-rules.ts";
 import { layerParameters } from "../../../contract/layers/request.ts";
-import { namedVolume, type VolumeRequest } from "../../../contract/named-volumes.ts";
+import { isOnAgent, namedVolume, type VolumeRequest } from "../../../contract/named-volumes.ts";
 import type { CommandInfo, ContainerInfo, Labels, TaskInfo } from "../../../contract/types.ts";
 import { checkTaskPolicy } from "../../../contract/workload-policy/check-task.ts";
 import { requestingMemory } from "../../../contract/workload-policy/maxima.ts";
@@ -60,21 +60,21 @@ export function requestsOf({ definition }: Pick<Container, "definition">): Reque
   return resourceRequests(definition.hostConfig);
 }
 
-/** The names are those of the masters' listing. */
-export function volumeRequestsOf({
+/** The volumes that bind the container to an agent. The names are those of the masters' listing. */
+export function volumeRequestsOf(
+  container: Pick<Container, "namespace" | "definition">,
+): readonly VolumeRequest[] {
+  return mountedVolumes(container).filter(isOnAgent);
+}
+
+function mountedVolumes({
   namespace,
   definition,
 }: Pick<Container, "namespace" | "definition">): readonly VolumeRequest[] {
-  return definition.mounts.flatMap(({ Name, Destination, RW, options: { noCopy, sizeMb } = {} }) =>
+  return definition.mounts.flatMap(({ Name, Destination, RW, options }) =>
     Name === undefined
       ? []
-      : {
-          name: clusterVolumeName(namespace, Name),
-          containerPath: Destination,
-          readOnly: !RW,
-          ...(noCopy === undefined ? {} : { noCopy }),
-          ...(sizeMb === undefined ? {} : { sizeMb }),
-        },
+      : { name: clusterVolumeName(namespace, Name), containerPath: Destination, readOnly: !RW, ...options },
   );
 }
 
@@ -91,7 +91,7 @@ export async function authorizeLaunch(
   const requirements = {
     users: [taskUser(container.definition.config.User || "root")],
     secrets: [],
-    volumes: volumeRequestsOf(container).map(({ name }) => name),
+    volumes: mountedVolumes(container).map(({ name }) => name),
   };
   await rights?.loadUserVerdicts(requirements);
   const rejection = rights?.checkLaunch(requirements);
@@ -161,7 +161,7 @@ function containerInfoOf(container: Launchable, { isLayerOnly, hasLayer }: TaskO
         ...layerParameters({ id, mustExist: hasLayer, isLayerOnly }),
       ],
     },
-    volumes: volumeRequestsOf(container).map(namedVolume),
+    volumes: mountedVolumes(container).map(namedVolume),
     ...(network === "USER" ? { network_infos } : {}),
     ...(config.Hostname === "" ? {} : { hostname: config.Hostname }),
     ...terminalOf(definition),

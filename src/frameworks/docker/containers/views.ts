@@ -1,7 +1,9 @@
 // Renders containers for inspect and for the list.
+
 import type { Container, Health } from "../model.ts";
 import { endpointViews, networkSettingsOf } from "../networks/views.ts";
 import { portListOf } from "../ports/views.ts";
+import { redactMount } from "../volumes/model.ts";
 import type { MountPoint } from "./api-types.ts";
 import { nameOf } from "./request/config.ts";
 import { zerosOf } from "./request/decode.ts";
@@ -52,6 +54,7 @@ export function inspectView(container: Container, { isRedacted, execIds }: Inspe
     HostConfig: {
       ...HOST_CONFIG_DEFAULTS,
       ...hostConfig,
+      ...(isRedacted && hostConfig.Mounts && { Mounts: hostConfig.Mounts.map(redactMount) }),
       LogConfig: { Type: "json-file", Config: {}, ...hostConfig.LogConfig },
     },
     GraphDriver: { Name: STORAGE_DRIVER, Data: { AgentID: container.layerAgentId ?? "" } },

@@ -75,11 +75,15 @@ export async function deployApp(
   await (app === undefined
     ? callServices(engine, caller, { method: "POST", path: "/v2/apps", body })
     : put(body, "false"));
-  // The records give the volumes their labels. The app works without them.
+  // The records give the volumes their labels and options. The app works without them.
   for (const { Source: name, VolumeOptions } of volumeMountsOf(spec.TaskTemplate.ContainerSpec)) {
     if (name === undefined) continue;
     await engine.volumes
-      .ensure(caller, { name, labels: VolumeOptions?.Labels ?? {}, options: {} })
+      .ensure(caller, {
+        name,
+        labels: VolumeOptions?.Labels ?? {},
+        options: VolumeOptions?.DriverConfig?.Options ?? {},
+      })
       .catch(() => undefined);
   }
 }

@@ -1,5 +1,6 @@
 // Services and tasks as the Engine API shows them.
 import type { Caller } from "../http/caller.ts";
+import { redactMount } from "../volumes/model.ts";
 import { isDeploying, needsRollback, readyInstancesOf, updateFailureOf } from "./app-state.ts";
 import { timeOf } from "./find.ts";
 import type { Service } from "./model.ts";
@@ -8,9 +9,16 @@ import { type SwarmTask, tasksOf } from "./tasks.ts";
 
 function visibleSpec({ isRedacted }: Caller, spec: ServiceSpec): ServiceSpec {
   const { ContainerSpec } = spec.TaskTemplate;
-  if (!isRedacted || ContainerSpec.Env === undefined) return spec;
-  const Env = ContainerSpec.Env.map((entry) => entry.replace(/=.*/s, "=(redacted)"));
-  return { ...spec, TaskTemplate: { ...spec.TaskTemplate, ContainerSpec: { ...ContainerSpec, Env } } };
+  if (!isRedacted) return spec;
+  const { Env, Mounts } = ContainerSpec;
+  const redacted = {
+    ...(Env && { Env: Env.map((entry) => entry.replace(/=.*/s, "=(redacted)")) }),
+    ...(Mounts && { Mounts: Mounts.map(redactMount) }),
+  };
+  return {
+    ...spec,
+    TaskTemplate: { ...spec.TaskTemplate, ContainerSpec: { ...ContainerSpec, ...redacted } },
+  };
 }
 
 export function serviceView(caller: Caller, service: Service): object {

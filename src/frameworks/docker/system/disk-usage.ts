@@ -58,7 +58,10 @@ async function volumes({ engine, caller }: Call): Promise<object> {
   const users = engine.volumes.usersOf(caller.namespace);
   const Volumes = all.map((volume) => {
     const RefCount = Math.max(users.get(volume.name)?.length ?? 0, volume.placed?.users.length ?? 0);
-    return { ...volumeView(volume), UsageData: { RefCount, Size: volume.placed === undefined ? 0 : -1 } };
+    return {
+      ...volumeView(volume, caller),
+      UsageData: { RefCount, Size: volume.placed === undefined ? 0 : -1 },
+    };
   });
   return { Volumes };
 }

@@ -17,3 +17,25 @@ export interface Volume extends VolumeRecord {
   /** Another client of the cluster, such as a service, created the volume. */
   readonly isForeign?: true;
 }
+
+/** Whether the volume is shared storage, of which the masters know nothing. */
+export function isShared({ options }: Pick<VolumeSpec, "options">): boolean {
+  return ["type", "device", "o"].some((key) => Object.hasOwn(options, key));
+}
+
+/** For viewers: the mount options may contain a password. */
+export function redactOptions(options: VolumeSpec["options"]): VolumeSpec["options"] {
+  return options.o === undefined ? options : { ...options, o: "(redacted)" };
+}
+
+interface WithDriverOptions {
+  readonly VolumeOptions?: { readonly DriverConfig?: { readonly Options?: VolumeSpec["options"] } };
+}
+
+/** Accepts the mount requests of containers and of services. */
+export function redactMount<Mount extends WithDriverOptions>(mount: Mount): Mount {
+  const config = mount.VolumeOptions?.DriverConfig;
+  if (config?.Options === undefined) return mount;
+  const DriverConfig = { ...config, Options: redactOptions(config.Options) };
+  return { ...mount, VolumeOptions: { ...mount.VolumeOptions, DriverConfig } };
+}

@@ -1,9 +1,14 @@
 // Validates the name and the options of a new volume.
 import { parseBytes } from "../../../contract/container-options/docker-values.ts";
-import { parseVolumeSize, validateVolumeName } from "../../../contract/named-volumes.ts";
+import {
+  parseVolumeSize,
+  type VolumeRequest,
+  validateVolumeName,
+  validateVolumeOptions,
+} from "../../../contract/named-volumes.ts";
 import type { Random } from "../../../kernel/ports.ts";
 import { honored, invalid, objectOf, opaque, refused, text, textMap } from "../containers/request/decode.ts";
-import type { VolumeSpec } from "./model.ts";
+import { isShared, type VolumeSpec } from "./model.ts";
 
 /** Docker's mark of a volume that has a generated name. */
 export const ANONYMOUS_LABEL = "com.docker.volume.anonymous";
@@ -16,7 +21,9 @@ const VOLUME_REQUEST = objectOf({
   ClusterVolumeSpec: refused(opaque, "agents have no CSI plugins"),
 });
 
-interface VolumeRequest {
+export type VolumeOptions = Pick<VolumeRequest, "sizeMb" | "driverOptions">;
+
+interface CreateRequest {
   readonly Name?: string;
   readonly DriverOpts?: VolumeSpec["options"];
   readonly Labels?: VolumeSpec["labels"];
@@ -27,7 +34,7 @@ export function parseVolumeRequest(body: unknown, random: Random): VolumeSpec {
   const reject = (warning: string) => {
     throw invalid(warning.replace(" is ignored:", " is not supported:"));
   };
-  const { Name, DriverOpts = {}, Labels = {} } = VOLUME_REQUEST.decode(body, "", reject) as VolumeRequest;
+  const { Name, DriverOpts = {}, Labels = {} } = VOLUME_REQUEST.decode(body, "", reject) as CreateRequest;
   if (Name !== undefined) checkVolumeName(Name);
   return completeVolume(
     { ...(Name === undefined ? {} : { name: Name }), labels: Labels, options: DriverOpts },
@@ -39,7 +46,7 @@ export function completeVolume(
   { name, labels = {}, options = {} }: Partial<VolumeSpec>,
   random: Random,
 ): VolumeSpec {
-  sizeOf(options);
+  parseVolumeOptions({ name: name ?? "", options });
   if (name !== undefined) return { name, labels, options };
   return { name: randomId(random), labels: { ...labels, [ANONYMOUS_LABEL]: "" }, options };
 }
@@ -61,18 +68,31 @@ export function checkClusterName(name: string): void {
   if (problem !== null) throw invalid(problem);
 }
 
-/** `size` is the only option. As in Docker, a size without a unit is in bytes. */
-export function sizeOf({ size, ...others }: VolumeSpec["options"]): { readonly sizeMb?: number } {
+/** As in Docker, a size without a unit is in bytes. */
+export function parseVolumeOptions({ name, options }: Pick<VolumeSpec, "name" | "options">): VolumeOptions {
+  const { size, type, device, o, ...others } = options;
   const [other] = Object.keys(others);
-  if (other !== undefined)
-    throw invalid(
-      `the volume option "${other}" is not supported: a volume is a directory on one agent, and its only option is size. Use a bind mount for a path of the agents, or a tmpfs mount`,
-    );
-  if (size === undefined) return {};
+  if (other !== undefined) throw invalid(`create ${name}: invalid option: "${other}"`);
+  const parsed = {
+    ...(size !== undefined && { sizeMb: parseSize(size) }),
+    ...(isShared({ options }) && {
+      driverOptions: { type: type ?? "", device: device ?? "", ...(o && { o }) },
+    }),
+  };
+  checkVolumeOptions({ name, ...parsed });
+  return parsed;
+}
+
+export function checkVolumeOptions(request: Omit<VolumeRequest, "containerPath">): void {
+  const problem = validateVolumeOptions(request);
+  if (problem !== null) throw invalid(problem);
+}
+
+function parseSize(size: string): number {
   const bytes = parseBytes(size);
   const sizeMb = bytes ? parseVolumeSize(Math.ceil(bytes / 2 ** 20)) : undefined;
   if (sizeMb === undefined) throw invalid(`invalid volume option size=${size}: expected a size such as 10G`);
-  return { sizeMb };
+  return sizeMb;
 }
 
 /** 64 hexadecimal digits. */

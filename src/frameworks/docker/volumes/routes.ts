@@ -1,9 +1,10 @@
 // The Engine API's routes for volumes.
 import { namePatterns } from "../containers/name-patterns.ts";
+import type { Caller } from "../http/caller.ts";
 import { EngineError } from "../http/errors.ts";
 import { booleanParam, filtersParam } from "../http/query.ts";
 import type { Call, Reply, Route } from "../http/route.ts";
-import type { Volume } from "./model.ts";
+import { redactOptions, type Volume } from "./model.ts";
 import { parseVolumeRequest } from "./request.ts";
 import { isAnonymous } from "./volumes.ts";
 
@@ -16,7 +17,7 @@ export const volumeRoutes: readonly Route[] = [
   { method: "DELETE", path: "/volumes/:name+", access: "change", handle: remove },
 ];
 
-export function volumeView({ name, labels, options, createdAt, placed }: Volume) {
+export function volumeView({ name, labels, options, createdAt, placed }: Volume, { isRedacted }: Caller) {
   const orNull = (map: object) => (Object.keys(map).length === 0 ? null : map);
   return {
     CreatedAt: new Date(createdAt).toISOString().replace(/\.\d+Z$/, "Z"),
@@ -25,7 +26,7 @@ export function volumeView({ name, labels, options, createdAt, placed }: Volume)
     // Relative to the agent's work directory.
     Mountpoint: placed?.path ?? "",
     Name: name,
-    Options: orNull(options),
+    Options: orNull(isRedacted ? redactOptions(options) : options),
     Scope: "local",
     ...(placed && { Status: { Agent: placed.hostname, State: placed.status, Reason: placed.reason } }),
   };
@@ -49,12 +50,15 @@ async function list(call: Call): Promise<Reply> {
       filters.matchesLabels(volume.labels) &&
       (dangling === undefined || dangling === isDangling(volume)),
   );
-  return { status: 200, body: { Volumes: selected.map(volumeView), Warnings: null } };
+  return {
+    status: 200,
+    body: { Volumes: selected.map((each) => volumeView(each, call.caller)), Warnings: null },
+  };
 }
 
 async function create({ engine, caller, json }: Call): Promise<Reply> {
   const volume = await engine.volumes.ensure(caller, parseVolumeRequest(await json(), engine.random));
-  return { status: 201, body: volumeView(volume) };
+  return { status: 201, body: volumeView(volume, caller) };
 }
 
 async function find({ engine, caller, params }: Call): Promise<Volume | undefined> {
@@ -66,7 +70,7 @@ function notFound({ params }: Call): never {
 }
 
 async function inspect(call: Call): Promise<Reply> {
-  return { status: 200, body: volumeView((await find(call)) ?? notFound(call)) };
+  return { status: 200, body: volumeView((await find(call)) ?? notFound(call), call.caller) };
 }
 
 function update(): never {

@@ -7,7 +7,7 @@ import type { Caller } from "../http/caller.ts";
 import { EngineError } from "../http/errors.ts";
 import type { Container } from "../model.ts";
 import { userRequestOf } from "../state/audit.ts";
-import type { Volume, VolumeRecord, VolumeSpec } from "./model.ts";
+import { isShared, type Volume, type VolumeRecord, type VolumeSpec } from "./model.ts";
 import { clusterVolumeName, dockerVolumeName } from "./names.ts";
 import { ANONYMOUS_LABEL, checkClusterName } from "./request.ts";
 
@@ -34,6 +34,8 @@ export class DockerVolumes implements Volumes {
     for (const record of this.#records.list(namespace)) volumes.set(record.name, record);
     for (const placed of named) {
       const name = dockerVolumeName(namespace, placed.name);
+      // A service's volume of the same name is another one.
+      if (isShared(volumes.get(name) ?? { options: {} })) continue;
       const foreign = {
         name,
         labels: {},
@@ -104,17 +106,21 @@ export class DockerVolumes implements Volumes {
 
   async #destroy(owner: Owner, { name, labels, options, createdAt }: VolumeRecord): Promise<void> {
     const { namespace } = owner;
-    await this.#named.remove(clusterVolumeName(namespace, name)).catch((error: unknown) => {
-      if (!(error instanceof FrameworkError)) throw error;
-      if (error.status !== 404)
-        throw new EngineError(error.status ?? 503, `remove ${name}: ${error.message}`);
-    });
+    if (!isShared({ options })) await this.#removeData(namespace, name);
     const request = userRequestOf(owner, "removed volume", name);
     // The masters saw only this process, so a foreign volume needs a store write to name the user in the audit log.
     if (request !== undefined && this.recorded(namespace, name) === undefined)
       await this.#records.put(namespace, name, { name, labels, options, createdAt });
     await this.#records.delete(namespace, name, { request });
     this.#emit(namespace, "destroy", name);
+  }
+
+  async #removeData(namespace: string, name: string): Promise<void> {
+    await this.#named.remove(clusterVolumeName(namespace, name)).catch((error: unknown) => {
+      if (!(error instanceof FrameworkError)) throw error;
+      if (error.status !== 404)
+        throw new EngineError(error.status ?? 503, `remove ${name}: ${error.message}`);
+    });
   }
 
   /** Outside namespaces, the volumes are those of the principal that the framework shares with services and jobs. */

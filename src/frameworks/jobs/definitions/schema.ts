@@ -24,7 +24,7 @@ import {
   readMode,
   secrets,
 } from "../../shared/definitions/fields.ts";
-import { volumeSize } from "../../shared/definitions/named-volumes.ts";
+import { volumeOptions } from "../../shared/definitions/named-volumes.ts";
 import { RUN_TASKS_MAX } from "../core/limits.ts";
 import { parseCron } from "../schedule/cron.ts";
 import type {
@@ -132,8 +132,7 @@ const volume = object<JobVolume>({
   mode: optional(readMode),
   secret: optional(nonEmptyText),
   name: optional(nonEmptyText),
-  size: volumeSize,
-  noCopy: optional(bool),
+  ...volumeOptions,
 });
 
 const operator: Schema<JobConstraint["operator"]> = {

@@ -1,4 +1,5 @@
 // The job definition: Metronome's fields plus Tepui's extensions. Chronos jobs are converted to these types.
+import type { StorageOptions } from "../../../contract/container-options/storage.ts";
 import type { ConfigFile, EnvVarValueOrSecret, KVLabels, Secrets } from "../../shared/definitions/types.ts";
 
 /** A job with all defaults filled in. */
@@ -132,6 +133,10 @@ export interface JobVolume {
   readonly name?: string;
   readonly size?: number;
   readonly noCopy?: boolean;
+  /** The directory or file of the volume to mount. */
+  readonly subpath?: string;
+  /** Mounts shared storage, such as an NFS export, instead of a directory on one agent. */
+  readonly driverOptions?: StorageOptions;
 }
 
 export interface JobConstraint {

@@ -55,6 +55,11 @@ const RUN_SPEC_RULES: readonly Rule<RunSpec>[] = [
     "each volume must specify exactly one of hostPath, secret and name",
   ],
   [
+    "/volumes",
+    ({ volumes }) => volumes.some(({ name, subpath, driverOptions }) => !name && (subpath ?? driverOptions)),
+    "subpath and driverOptions need a volume with a name",
+  ],
+  [
     "/secrets",
     ({ env, volumes, secrets }) => {
       const used = [

@@ -1,6 +1,11 @@
 // A task description for framework authors, and its conversion to a Mesos TaskInfo.
 
-import { namedVolume, type VolumeRequest, volumeRequests } from "../../../contract/named-volumes.ts";
+import {
+  isOnAgent,
+  namedVolume,
+  type VolumeRequest,
+  volumeRequests,
+} from "../../../contract/named-volumes.ts";
 import { PRIORITY_LABEL } from "../../../contract/priority-label.ts";
 import type {
   CommandInfo,
@@ -130,9 +135,10 @@ export function taskInfo(
 
 /** Returns the task's named volumes, including those in its `container`. The masters reject invalid ones at launch. */
 export function volumesOf({ namedVolumes = [], container }: TaskRequest): readonly VolumeRequest[] {
-  if (container === undefined) return namedVolumes;
+  const own = namedVolumes.filter(isOnAgent);
+  if (container === undefined) return own;
   const requests = volumeRequests({ type: "MESOS", ...container });
-  return requests.ok ? [...namedVolumes, ...requests.value] : namedVolumes;
+  return requests.ok ? [...own, ...requests.value] : own;
 }
 
 /** @param graceSeconds time from SIGTERM to SIGKILL */

@@ -1,5 +1,5 @@
-// The named volumes that an app or a pod mounts.
-import type { VolumeRequest } from "../../../contract/named-volumes.ts";
+// The named volumes that an app or a pod mounts, without shared storage.
+import { isOnAgent, type VolumeRequest } from "../../../contract/named-volumes.ts";
 import { scopedVolumes } from "../../shared/definitions/named-volumes.ts";
 import type { Container } from "../../shared/definitions/types.ts";
 import type { App, Pod, PodContainer } from "./types.ts";
@@ -9,7 +9,7 @@ type Definition = Pick<App, "id" | "container"> | Pick<Pod, "id" | "containers">
 export function namedVolumesOf(definition: Definition): readonly VolumeRequest[] {
   const containers: readonly (Container | PodContainer | undefined)[] =
     "containers" in definition ? definition.containers : [definition.container];
-  return containers.flatMap((container) => scopedVolumes(definition.id, container));
+  return containers.flatMap((container) => scopedVolumes(definition.id, container)).filter(isOnAgent);
 }
 
 export function hasWritableVolume(definition: Definition): boolean {

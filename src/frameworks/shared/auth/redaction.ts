@@ -1,4 +1,4 @@
-// Hides environment values and config file contents from the viewers of a namespace.
+// Hides environment values, config file contents and mount options from the viewers of a namespace.
 
 import { isDeepEqual } from "../../../kernel/deep-equal.ts";
 import { isObject } from "../../../kernel/is-object.ts";
@@ -28,6 +28,10 @@ function mapConfidential(value: unknown, replace: Replace): unknown {
   return mapValues(value, (field, name) => {
     if ((name === "env" || name === "environment") && isObject(field))
       return mapValues(field, (each) => (typeof each === "string" ? replace(each) : each));
+    if (name === "driverOptions" && isObject(field))
+      return mapValues(field, (each, key) =>
+        key === "o" && typeof each === "string" ? replace(each) : each,
+      );
     if (name === "configs" && Array.isArray(field))
       return field.map((file) =>
         typeof file?.content === "string" ? { ...file, content: replace(file.content) } : file,

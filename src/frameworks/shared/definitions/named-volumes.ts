@@ -1,6 +1,13 @@
 // Named volumes of apps, pods and jobs: which ones a definition mounts, and under which names. A name is scoped by the
 // top-level group, so `pgdata` of `/shop/db` is the volume `shop/pgdata`.
-import { parameterVolume, type VolumeRequest, validateVolumeName } from "../../../contract/named-volumes.ts";
+import type { StorageOptions } from "../../../contract/container-options/storage.ts";
+import {
+  isOnAgent,
+  parameterVolume,
+  type VolumeRequest,
+  validateVolumeName,
+  validateVolumeOptions,
+} from "../../../contract/named-volumes.ts";
 import { bool, integer, object, optional, required, text, withDefault } from "./combinators.ts";
 import { nonEmptyText, readMode } from "./fields.ts";
 import type { AppVolume, Container, NamedVolume, PathId } from "./types.ts";
@@ -8,14 +15,24 @@ import { type Violations, when } from "./violations.ts";
 
 const MB_PER_GB = 1024;
 
-export const volumeSize = optional(integer({ min: 1, max: 2 ** 30 }));
+export const volumeOptions = {
+  size: optional(integer({ min: 1, max: 2 ** 30 })),
+  noCopy: optional(bool),
+  subpath: optional(text()),
+  driverOptions: optional(
+    object<StorageOptions>({
+      type: required(nonEmptyText),
+      device: required(nonEmptyText),
+      o: optional(text()),
+    }),
+  ),
+};
 
 export const namedVolumeSchema = object<NamedVolume>({
   containerPath: required(nonEmptyText),
   name: required(text()),
   mode: withDefault(readMode, "RW"),
-  size: volumeSize,
-  noCopy: optional(bool),
+  ...volumeOptions,
 });
 
 /** Returns the request with the name as it is written, or none if the volume is of another kind. */
@@ -23,8 +40,13 @@ export function toVolumeRequest(volume: AppVolume): readonly VolumeRequest[] {
   const { containerPath } = volume;
   const readOnly = "mode" in volume && volume.mode === "RO";
   if ("name" in volume) {
-    const { name, size, noCopy = false } = volume;
-    return [{ name, containerPath, readOnly, noCopy, ...(size === undefined ? {} : { sizeMb: size }) }];
+    const { name, size, noCopy = false, subpath, driverOptions } = volume;
+    const options = {
+      ...(size && { sizeMb: size }),
+      ...(subpath && { subpath }),
+      ...(driverOptions && { driverOptions }),
+    };
+    return [{ name, containerPath, readOnly, noCopy, ...options }];
   }
   if (!("external" in volume) || driverOf(volume) !== "local") return [];
   const { name = "", ...external } = volume.external;
@@ -45,7 +67,7 @@ function requestsOf({ volumes = [], docker }: Partial<Container> = {}): readonly
   return [...volumes.flatMap(toVolumeRequest), ...parameters];
 }
 
-/** Returns the container's named volumes under their full names. */
+/** Returns the container's named volumes under their full names, including shared storage. */
 export function scopedVolumes(
   id: PathId,
   container: Partial<Container> | undefined,
@@ -67,11 +89,22 @@ export function* validateNamedVolumes(
   { hasImage, isOnEveryAgent = false }: { readonly hasImage: boolean; readonly isOnEveryAgent?: boolean },
 ): Violations {
   const scoped = scopedVolumes(id, container);
-  for (const [index, { name, containerPath, readOnly }] of requestsOf(container).entries()) {
+  for (const [index, request] of requestsOf(container).entries()) {
+    const { name, containerPath, readOnly } = request;
     const error = name.includes("/")
       ? `the volume name "${name}" must not contain "/": a volume belongs to the top-level group of its service or job`
-      : (validateVolumeName(name) ?? validateVolumeName(scoped[index]?.name ?? ""));
+      : (validateVolumeName(name) ??
+        validateVolumeName(scoped[index]?.name ?? "") ??
+        validateVolumeOptions(request));
     if (error !== null) yield { path: "", error };
+    if (!isOnAgent(request)) {
+      yield* when(
+        !hasImage,
+        "",
+        `volume ${name} is shared storage, which only a task with an image can mount`,
+      );
+      continue;
+    }
     yield* when(
       !hasImage && (containerPath.startsWith("/") || readOnly === true),
       "",

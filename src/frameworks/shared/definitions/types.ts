@@ -1,4 +1,5 @@
 // The parts of a definition that apps, pods and jobs have in common, with Marathon's field names.
+import type { StorageOptions } from "../../../contract/container-options/storage.ts";
 
 /** The fields from which the command and the container of a task are built. An app is such a definition. */
 export interface TaskDefinition {
@@ -95,8 +96,12 @@ export interface NamedVolume {
   readonly mode: ReadMode;
   /** The megabytes of disk to reserve if the volume is new. */
   readonly size?: number;
-  /** Do not fill a new volume from the image. */
+  /** Do not fill an empty volume from the image. */
   readonly noCopy?: boolean;
+  /** The directory or file of the volume to mount. */
+  readonly subpath?: string;
+  /** Mounts shared storage, such as an NFS export, instead of a directory on one agent. */
+  readonly driverOptions?: StorageOptions;
 }
 
 export interface ContainerPortMapping {

@@ -18,6 +18,7 @@ const FIELDS: Readonly<Record<string, string>> = {
   root: "/user",
   privileged: "/container/docker/privileged",
   "host-mounts": "/container/volumes",
+  "shared-storage": "/container/volumes",
   "host-network": "/networks",
   registries: "/container/docker/image",
 };

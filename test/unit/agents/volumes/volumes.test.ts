@@ -380,11 +380,12 @@ describe("container paths", () => {
     expect(validate(false, "/data")).toContain("needs an image");
   });
 
-  test("must stay inside the container and not overlap", () => {
+  test("must stay inside the container and overlap only with an image", () => {
     for (const bad of ["", ".", "./", "..", "../x", "a/../../x", "a\0", "/", "/.."]) {
       expect(validate(true, bad)).toContain("not a path within the container");
     }
-    expect(validate(false, "a", "a/b")).toContain("conflicts with another volume");
+    expect(validate(false, "a", "a/b")).toContain("only a task with an image");
+    expect(validate(true, "/a", "/a/b")).toBeNull();
     expect(validate(false, "a", "./a/")).toContain("conflicts with another volume");
   });
 

@@ -41,6 +41,12 @@ test("with an older master, the rule user-namespaces is rejected", () => {
   expect(rejectionOf(clusterAt(), command)).toBeNull();
 });
 
+test("with an older master, the rule shared-storage is rejected", () => {
+  const command = createNamespace("shop", { policy: { sharedStorage: ["nas"] } });
+  expect(rejectionOf(clusterAt(10), command)).toContain("older version");
+  expect(rejectionOf(clusterAt(), command)).toBeNull();
+});
+
 test("a namespace whose quota is refused is not created", () => {
   const cluster = clusterAt();
   const quota = { guarantees: [["cpus", 1_000]], limits: [] } as const;

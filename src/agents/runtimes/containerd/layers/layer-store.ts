@@ -21,7 +21,13 @@ import { SETTLE_POLL_MS, SETTLE_ROUNDS } from "../../limits.ts";
 import { pause } from "../../pause.ts";
 import { ignoreNotFound, isNotFound, isStatus } from "../client/connection.ts";
 import { type Mount, removeSnapshot, snapshotMounts, snapshotUsage } from "../client/methods.ts";
-import { deleteStoppedTask, ensureImage, prepareRoot, startContainer } from "../containers.ts";
+import {
+  type ContainerRoot,
+  deleteStoppedTask,
+  ensureImage,
+  prepareRoot,
+  startContainer,
+} from "../containers.ts";
 import { readImageRecord } from "../image-record.ts";
 import type { ReadyImage } from "../images/image-store.ts";
 import type { Session } from "../session.ts";
@@ -53,13 +59,14 @@ export class LayerStore implements ContainerFiles {
         (await this.#create(spec, layer, await ensureImage(this.#session, spec, withoutSlot)));
       const { image } = record;
       const updated = { ...record, owner: layer.owner, containerId: spec.id };
-      return await startContainer(this.#session, spec, {
+      const root: ContainerRoot = {
         image,
         mounts,
         snapshotKey: this.#key(layer.id),
-        onPrepared: async (options) =>
-          await this.#records.write({ ...updated, view: await layerViewOf(spec, image, options) }, true),
-      });
+        onPrepared: async (mounted, options) =>
+          await this.#records.write({ ...updated, view: await layerViewOf(mounted, image, options) }, true),
+      };
+      return await startContainer(this.#session, spec, root, { clock: this.#clock, withoutSlot });
     };
     return this.#locked(layer.id, launch, withoutSlot);
   }
@@ -143,7 +150,7 @@ export class LayerStore implements ContainerFiles {
     const { files } = (await readImageRecord(this.#session, container)) ?? {};
     if (files === undefined) throw new FileError(501, "an older release of the agent started this container");
     return await withHandles(async (handles) => {
-      const tree = await this.#settle(handles, container);
+      const tree = await this.#settle(handles, container, files);
       if (tree === undefined) throw new FileError(409, `the container ${container} is not running`);
       return await use(tree, files);
     });
@@ -153,7 +160,7 @@ export class LayerStore implements ContainerFiles {
     return this.#withLayer(id, ({ containerId, view }, mounts) =>
       withHandles(async (handles) => {
         if (view === undefined) throw new FileError(409, `no launch on the layer ${id} has succeeded`);
-        const running = await this.#settle(handles, containerId);
+        const running = await this.#settle(handles, containerId, view.settings);
         return await use(running ?? (await openLayerTree(handles, mounts, view)), view.settings);
       }),
     );
@@ -176,12 +183,13 @@ export class LayerStore implements ContainerFiles {
    * Waits until the container is running, or has exited and its root file system is unmounted.
    * @returns the files of a running container
    */
-  async #settle(handles: Handles, id: ContainerId): Promise<FileTree | undefined> {
+  async #settle(handles: Handles, id: ContainerId, settings?: FileSettings): Promise<FileTree | undefined> {
     for (let round = 0; round < SETTLE_ROUNDS; round++) {
       const record = await this.#session.records.read(id);
       if (record?.stage === "ended") await deleteStoppedTask(this.#session, id);
       if (record === undefined || record.stage === "ended") return undefined;
-      const tree = record.stage === "running" ? await openRunningTree(handles, id, record.pid) : undefined;
+      const tree =
+        record.stage === "running" ? await openRunningTree(handles, id, record.pid, settings) : undefined;
       if (tree !== undefined) return tree;
       await handles.close();
       await pause(this.#clock, SETTLE_POLL_MS);

@@ -15,11 +15,15 @@ const SYSTEM_PATHS = ["/dev", "/proc", "/sys", "/etc/hosts", "/etc/hostname", "/
 
 export function fileSettingsOf(spec: ContainerSpec, image: ReadyImage): FileSettings {
   const { user = image.settings.user, policy, mounts = [] } = spec;
+  const storage = mounts.filter(({ kind }) => kind === "storage");
   return {
     user,
     workingDir: workingDirOf(spec, image),
     isRootDenied: policy !== undefined && checkRoot(policy.namespace.policy, true) !== null,
-    hasHostMounts: mounts.some(({ kind }) => kind === "host"),
+    hasHostMounts: mounts.some(
+      (mount) => mount.kind === "host" || (mount.kind === "storage" && mount.storage.type !== "tmpfs"),
+    ),
+    ...(storage.length > 0 && { storagePaths: storage.map(({ target }) => pathInContainer(spec, target)) }),
   };
 }
 
@@ -48,9 +52,9 @@ export function identityOf({ ino, birthtimeNs }: BigIntStats): string {
 
 function volumeMounts(spec: ContainerSpec): Promise<readonly LayerMount[]> {
   return Promise.all(
-    (spec.volumes ?? []).map(async ({ source, target, readOnly }) => ({
+    (spec.volumes ?? []).map(async ({ source, origin, target, readOnly }) => ({
       target: pathInContainer(spec, target),
-      source: await realpath(source),
+      source: origin ?? (await realpath(source)),
       isReadOnly: readOnly,
       identity: identityOf(await stat(source, { bigint: true })),
     })),

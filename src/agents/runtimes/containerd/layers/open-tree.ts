@@ -4,6 +4,8 @@ import { once } from "node:events";
 import { type FileHandle, open, readFile, readlink, writeFile } from "node:fs/promises";
 import { dirname, posix, relative } from "node:path";
 import { text } from "node:stream/consumers";
+import { isNetworkType } from "../../../../contract/container-options/storage.ts";
+import type { FileSettings } from "../../../files/container-files.ts";
 import { FileError } from "../../../files/file-error.ts";
 import { FileTree, hostPath, ignoreMissing, O_PATH, type TreeMount } from "../../../files/file-tree.ts";
 import { belongsToContainer } from "../../proc.ts";
@@ -32,12 +34,16 @@ export async function openRunningTree(
   handles: Handles,
   id: string,
   pid: number,
+  settings: FileSettings | undefined,
 ): Promise<FileTree | undefined> {
   try {
     // Keeps the volumes mounted if the container exits meanwhile.
     await handles.open(`/proc/${pid}/ns/mnt`, "r");
     const root = await handles.open(`/proc/${pid}/root`);
-    const mounts = parseMountInfo(await readFile(`/proc/${pid}/mountinfo`, "utf8"));
+    const mounts = parseMountInfo(
+      await readFile(`/proc/${pid}/mountinfo`, "utf8"),
+      settings?.storagePaths !== undefined,
+    );
     // The pid may have been reused.
     return (await belongsToContainer(pid, id)) ? new FileTree(root, mounts) : undefined;
   } catch (error) {
@@ -46,7 +52,11 @@ export async function openRunningTree(
   }
 }
 
-function parseMountInfo(mountInfo: string): ReadonlyMap<string, TreeMount> {
+/** A server that is down would block the agent's threads. */
+const ON_NETWORK = "is on a network file system: copy its files with a command in the container";
+const NOT_MOUNTED = "is shared storage, which is mounted only while the container runs";
+
+function parseMountInfo(mountInfo: string, hasStorage: boolean): ReadonlyMap<string, TreeMount> {
   const rows = mountInfo.split("\n").filter((line) => line !== "");
   return new Map(
     rows.map((line) => {
@@ -54,7 +64,11 @@ function parseMountInfo(mountInfo: string): ReadonlyMap<string, TreeMount> {
       const path = point.replaceAll(/\\([0-7]{3})/g, (_, code) =>
         String.fromCharCode(Number.parseInt(code, 8)),
       );
-      return [path, { isReadOnly: options.split(",").includes("ro") }];
+      const isRefused = hasStorage && isNetworkType(/ - (\S+)/.exec(line)?.[1] ?? "");
+      return [
+        path,
+        { isReadOnly: options.split(",").includes("ro"), ...(isRefused && { refusal: ON_NETWORK }) },
+      ];
     }),
   );
 }
@@ -72,6 +86,10 @@ export async function openLayerTree(
     const isFile = source !== null && !(await source.stat()).isDirectory();
     await createPath(tree, mount.target, isFile);
     mounts.set(await tree.realPath(mount.target), { source, isReadOnly: mount.isReadOnly });
+  }
+  for (const path of view.settings.storagePaths ?? []) {
+    await createPath(tree, path, false);
+    mounts.set(await tree.realPath(path).catch(() => path), { isReadOnly: true, refusal: NOT_MOUNTED });
   }
   for (const path of ["/etc", view.settings.workingDir]) await createPath(tree, path, false);
   mounts.set("/", { isReadOnly: view.hasReadOnlyRoot });

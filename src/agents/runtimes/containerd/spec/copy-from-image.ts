@@ -1,4 +1,4 @@
-// Copies a directory of an image into a new named volume. The layers are mounted in a private mount namespace, so the
+// Copies a directory of an image for an empty volume. The layers are mounted in a private mount namespace, so the
 // kernel applies whiteouts and opaque directories, and no mount survives a crash.
 import { execFile } from "node:child_process";
 import { mkdir, symlink } from "node:fs/promises";
@@ -11,7 +11,7 @@ const run = promisify(execFile);
 const COPY = 'if [ -d "$1" ]; then cp -aT -- "$1" "$2"; fi';
 const MOUNT_AND_COPY = `mount -t overlay -o "$3" overlay root && ${COPY}`;
 
-/** Does nothing if the image has no directory at `path`. The root file system must not be mounted yet. */
+/** Creates `destination` only if the image has a directory at `path`. The root file system must not be mounted yet. */
 export async function copyFromImage(
   root: readonly Mount[],
   path: string,

@@ -18,6 +18,7 @@ import { ignoreNotFound } from "../client/connection.ts";
 import { prepareSnapshot, removeSnapshot } from "../client/methods.ts";
 import { ensureLaunchImage } from "../images/launch-image.ts";
 import type { Session } from "../session.ts";
+import { pinsDirOf } from "../volumes/pins.ts";
 
 export interface OciMount {
   readonly destination: string;
@@ -55,6 +56,11 @@ export function pathInContainer(
   return target.startsWith("/") ? target : `${sandboxMount}/${target}`;
 }
 
+/** Where `prepareContainerVolumes` has mounted the storage. */
+export function storagePathOf(session: Session, id: string, index: number): string {
+  return join(pinsDirOf(session, id), `storage-${index}`);
+}
+
 type Prepared = Omit<OciMount, "destination">;
 
 async function prepare(
@@ -69,6 +75,11 @@ async function prepare(
       return [await prepareHostMount(mount)];
     case "sandbox":
       return [await prepareSandboxMount(mount, account)];
+    case "storage": {
+      const { options, ...rest } = bind(storagePathOf(session, spec.id, index), mount.readOnly);
+      const flags = mount.storage.options.filter((option) => /^no(?:suid|dev|exec)$/.test(option));
+      return [{ ...rest, options: [...options, ...flags] }];
+    }
     case "tmpfs":
       return [{ type: "tmpfs", source: "tmpfs", options: mount.options }];
     case "secret":

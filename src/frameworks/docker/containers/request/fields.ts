@@ -78,7 +78,7 @@ const VOLUME_OPTIONS: Fields = {
   NoCopy: honored(flag),
   Labels: honored(textMap),
   DriverConfig: honored(objectOf({ Name: refused(text, ONLY_LOCAL, "local"), Options: honored(textMap) })),
-  Subpath: refused(text, "a container mounts a whole volume. Use a separate volume"),
+  Subpath: honored(text),
 };
 
 const MOUNT: Fields = {

@@ -2,7 +2,7 @@
 import { posix } from "node:path";
 import type { Container, ContainerMount } from "../../model.ts";
 import type { VolumeSpec } from "../../volumes/model.ts";
-import { checkVolumeName } from "../../volumes/request.ts";
+import { checkVolumeName, checkVolumeOptions, type VolumeOptions } from "../../volumes/request.ts";
 import type { ContainerConfig, HostConfig, MountRequest } from "../api-types.ts";
 import { isDockerSocket } from "../bind-advice.ts";
 import { invalid } from "./decode.ts";
@@ -12,7 +12,7 @@ export interface MountContext {
   readonly isLocal: boolean;
   findContainer(reference: string): Container;
   /** Registers a volume, which is created unless it exists. Without a name, it is anonymous. */
-  useVolume(volume: Partial<VolumeSpec>): { readonly name: string; readonly sizeMb?: number };
+  useVolume(volume: Partial<VolumeSpec>): VolumeOptions & { readonly name: string };
 }
 
 const PROPAGATIONS = ["private", "rprivate", "shared", "rshared", "slave", "rslave"];
@@ -47,10 +47,7 @@ export function mountsOf(
   for (const path of Object.keys(config.Volumes ?? {})) {
     const destination = destinationOf(posix.resolve("/", path), "");
     if (!mounts.has(destination) && !taken.has(destination))
-      mounts.set(
-        destination,
-        volumeMount({}, { Destination: destination, Mode: "", RW: true }, false, context),
-      );
+      mounts.set(destination, volumeMount({}, { Destination: destination, Mode: "", RW: true }, {}, context));
   }
   return [...mounts.values()];
 }
@@ -83,8 +80,8 @@ function parseBind(spec: string, context: MountContext): ContainerMount {
   if (isBind && noCopy) throw invalid(`${prefix}field VolumeOptions must not be specified`);
   if (isBind) return bindMount(source, common, propagation, context.isLocal);
   if (propagation !== undefined) throw invalid(`${prefix}field BindOptions must not be specified`);
-  if (source === undefined) return volumeMount({}, common, noCopy, context);
-  return volumeMount({ name: source }, { ...common, Mode: Mode || "z" }, noCopy, context);
+  if (source === undefined) return volumeMount({}, common, { noCopy }, context);
+  return volumeMount({ name: source }, { ...common, Mode: Mode || "z" }, { noCopy }, context);
 }
 
 function parseMode(mode: string): readonly string[] {
@@ -127,11 +124,13 @@ function parseVolumeMount(
   common: Common,
   context: MountContext,
 ) {
-  const { NoCopy = false, Labels = {}, DriverConfig: { Options = {} } = {} } = VolumeOptions;
+  const { NoCopy = false, Subpath, Labels = {}, DriverConfig: { Options = {} } = {} } = VolumeOptions;
   if (Source === undefined && !common.RW)
     throw invalid(`${configError("volume")}must not set ReadOnly mode when using anonymous volumes`);
+  if (Source === undefined && Subpath !== undefined)
+    throw invalid(`${configError("volume")}must not set Subpath when using anonymous volumes`);
   const volume = { ...(Source === undefined ? {} : { name: Source }), labels: Labels, options: Options };
-  return volumeMount(volume, { ...common, Mode: "z" }, NoCopy, context);
+  return volumeMount(volume, { ...common, Mode: "z" }, { noCopy: NoCopy, subpath: Subpath }, context);
 }
 
 function parseTmpfsMount({ Source, TmpfsOptions = {} }: MountRequest, common: Common): ContainerMount {
@@ -170,12 +169,13 @@ function bindMount(
 function volumeMount(
   volume: Partial<VolumeSpec>,
   common: Common,
-  noCopy: boolean,
+  { noCopy, subpath }: { readonly noCopy?: boolean; readonly subpath?: string | undefined },
   context: MountContext,
 ): ContainerMount {
   if (volume.name !== undefined) checkVolumeName(volume.name);
-  const { name, sizeMb } = context.useVolume(volume);
-  const options = { ...(noCopy ? { noCopy } : {}), ...(sizeMb === undefined ? {} : { sizeMb }) };
+  const { name, ...own } = context.useVolume(volume);
+  const options = { ...(noCopy && { noCopy }), ...(subpath && { subpath }), ...own };
+  checkVolumeOptions({ name, ...options });
   return { Type: "volume", Name: name, Source: "", ...common, Driver: "local", Propagation: "", options };
 }
 

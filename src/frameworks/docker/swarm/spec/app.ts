@@ -47,7 +47,10 @@ export async function appConfigOf(context: AppContext, spec: ServiceSpec, image:
     container: {
       type: "DOCKER",
       docker: { image, parameters },
-      volumes: [...namedVolumesOf(container, warn), ...secrets.map(({ volume }) => volume)],
+      volumes: [
+        ...namedVolumesOf(container, (name) => engine.volumes.recorded(namespace, name), warn),
+        ...secrets.map(({ volume }) => volume),
+      ],
     },
     networks,
     // Otherwise an app gets a host port.

@@ -1,5 +1,7 @@
 // Converts a service's ContainerSpec to the Docker parameters, volumes and health check of its app.
 import { invalid, type Warn } from "../../containers/request/decode.ts";
+import type { VolumeSpec } from "../../volumes/model.ts";
+import { parseVolumeOptions } from "../../volumes/request.ts";
 import type { ContainerSpec, Healthcheck, Mount, TaskTemplate } from "./types.ts";
 
 const HEALTH_SECONDS_DEFAULT = 30;
@@ -76,11 +78,37 @@ export function volumeMountsOf({ Mounts = [] }: ContainerSpec): readonly Mount[]
   return Mounts.filter(({ Type }) => Type === "volume");
 }
 
-export function namedVolumesOf(container: ContainerSpec, warn: Warn): readonly object[] {
+/** @param recorded finds a volume of `docker volume create`, which applies to a mount without options of its own */
+export function namedVolumesOf(
+  container: ContainerSpec,
+  recorded: (name: string) => VolumeSpec | undefined,
+  warn: Warn,
+): readonly object[] {
   return volumeMountsOf(container).flatMap(({ Source, Target, ReadOnly, VolumeOptions }) => {
     const containerPath = pathOf("target", Target);
-    if (Source !== undefined)
-      return { name: Source, containerPath, mode: ReadOnly ? "RO" : "RW", noCopy: VolumeOptions?.NoCopy };
+    const {
+      NoCopy: noCopy,
+      Subpath: subpath,
+      DriverConfig: { Options: options = {} } = {},
+    } = VolumeOptions ?? {};
+    const hasOptions = Object.keys(options).length > 0;
+    if (Source !== undefined) {
+      const given = parseVolumeOptions({ name: Source, options });
+      const { driverOptions } = hasOptions
+        ? given
+        : parseVolumeOptions(recorded(Source) ?? { name: Source, options });
+      return {
+        name: Source,
+        containerPath,
+        mode: ReadOnly ? "RO" : "RW",
+        noCopy,
+        subpath,
+        size: given.sizeMb,
+        driverOptions,
+      };
+    }
+    if (hasOptions || subpath !== undefined)
+      throw invalid(`the anonymous volume at ${Target} cannot have options or a subpath: name it`);
     if (container.ReadOnly)
       throw invalid(`the anonymous volume at ${Target} is not supported: name it, or use a tmpfs`);
     warn(`the anonymous volume at ${Target} is ignored: each task writes to its own file system`);

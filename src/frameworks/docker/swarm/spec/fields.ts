@@ -21,7 +21,7 @@ const WINDOWS = "it applies only to Windows";
 const JOBS = "a service runs until it is removed. Use docker run or tepui job run";
 const ALWAYS_RESTARTED = "a task is always replaced when it exits";
 const OWNER = "the file belongs to the container's user";
-const ONLY_LOCAL = 'the only volume driver is "local", without options';
+const ONLY_LOCAL = 'the only volume driver is "local"';
 
 function between(min: number, max: number): JsonType {
   return {
@@ -87,9 +87,9 @@ const MOUNT: Fields = {
     Labels: honored(textMap),
     DriverConfig: section({
       Name: refused(text, ONLY_LOCAL, "local"),
-      Options: refused(textMap, ONLY_LOCAL),
+      Options: honored(textMap),
     }),
-    Subpath: refused(text, "a container mounts a whole volume. Use a separate volume"),
+    Subpath: honored(text),
   }),
   TmpfsOptions: section({ SizeBytes: honored(amount), Mode: honored(between(0, 0o7777)) }),
   ClusterOptions: refused(opaque, "cluster volumes need a CSI plugin"),

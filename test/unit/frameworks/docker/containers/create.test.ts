@@ -98,7 +98,7 @@ describe("the fields of HostConfig", () => {
       Dns: [1],
       Privileged: "false",
     }),
-    ["Mounts", [{ Type: "volume", Target: "/a", VolumeOptions: { Subpath: "b" } }]],
+    ["Mounts", [{ Type: "volume", Target: "/a", VolumeOptions: { DriverConfig: { Name: "b" } } }]],
     ["Mounts", [{ Type: "bind", Source: "/a", Target: "/a", BindOptions: { NonRecursive: true } }]],
   ])("%s: %j is refused by name, and nothing is created", async (field, value) => {
     const { create, containers, volumes } = testEngine({ policy: PERMISSIVE });

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { DEFAULT_WORKLOAD_POLICY } from "../../../../../src/access/workload-policy.ts";
 import { testEngine } from "./engine.ts";
 
 const named = [
@@ -46,9 +47,29 @@ test("the option size reaches the task that creates the named volume", async () 
   });
 });
 
+test("shared storage reaches the task with its subpath, and its removal spares a service's volume of that name", async () => {
+  const { create, callVolumes, containers, removed } = testEngine({
+    policy: { ...DEFAULT_WORKLOAD_POLICY, sharedStorage: ["nas"] },
+  });
+  const DriverOpts = { type: "nfs", device: ":/media", o: "addr=nas" };
+  await callVolumes("POST", "/volumes/create", { body: { Name: "media", DriverOpts } });
+  const mount = (Subpath: string) => ({
+    HostConfig: { Mounts: [{ Type: "volume", Source: "media", Target: "/a", VolumeOptions: { Subpath } }] },
+  });
+  await expect(create(mount("../a"))).rejects.toThrow("Invalid subpath");
+  const { task } = await create(mount("a"));
+  expect(task.container?.volumes?.[0]?.source?.docker_volume?.driver_options?.parameter).toEqual(
+    Object.entries({ ...DriverOpts, subpath: "a" }).map(([key, value]) => ({ key, value })),
+  );
+  containers.pop();
+  await callVolumes("DELETE", "/volumes/:name+", { name: "media" });
+  expect(removed).toEqual([]);
+});
+
 test.each([
   [{ Driver: "nfs" }, "Driver is not supported"],
-  [{ DriverOpts: { device: "/srv" } }, '"device" is not supported'],
+  [{ DriverOpts: { device: "/srv" } }, 'missing required option: "type"'],
+  [{ DriverOpts: { server: "nas" } }, 'invalid option: "server"'],
   [{ DriverOpts: { size: "big" } }, "size=big"],
   [{ ClusterVolumeSpec: { Group: "a" } }, "ClusterVolumeSpec is not supported"],
   [{ Future: 1 }, "Future is not supported"],

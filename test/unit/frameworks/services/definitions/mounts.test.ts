@@ -1,9 +1,13 @@
 // Config files and named volumes in definitions: validation, defaults, scoping and authorization.
 import { expect, test } from "vitest";
-import { volumeRequests } from "../../../../../src/contract/named-volumes.ts";
+import { namedVolume, volumeRequests } from "../../../../../src/contract/named-volumes.ts";
 import { requirementsOfJob } from "../../../../../src/frameworks/jobs/api/authorization.ts";
 import { parseJob } from "../../../../../src/frameworks/jobs/definitions/parse.ts";
+import { volumeRequestsOfJob } from "../../../../../src/frameworks/jobs/definitions/volumes.ts";
 import { requirementsOfSpec } from "../../../../../src/frameworks/services/api/auth/launch-requirements.ts";
+import { isPinned } from "../../../../../src/frameworks/services/core/run-spec.ts";
+import { EVERY_AGENT_LABEL } from "../../../../../src/frameworks/services/public.ts";
+import { redacted } from "../../../../../src/frameworks/shared/auth/redaction.ts";
 import { type Grant, Rights } from "../../../../../src/frameworks/shared/auth/rights.ts";
 import {
   CONFIG_BYTES_MAX,
@@ -81,6 +85,27 @@ test("every way to name a volume is scoped and authorized", () => {
   expect(requirementsOfJob("shop.dump", job("", { run: { volumes: [data] } }).run).volumes).toEqual([
     "shop/data",
   ]);
+});
+
+test("shared storage pins no service or job, and a viewer does not see its options", () => {
+  const driverOptions = { type: "cifs", device: "//nas/media", o: "password=hunter2" };
+  const volumes = [{ ...data, subpath: "a", driverOptions }];
+  const requests = new Requests();
+  const labels = { [EVERY_AGENT_LABEL]: "true" };
+  expect(requests.post({ id: "/shop/web", labels, container: { docker, volumes } })).toBeUndefined();
+  const spec = app(requests.app("/shop/web"));
+  expect([
+    isPinned(spec),
+    volumeRequestsOfJob("shop.dump", job("", { run: { docker, volumes } }).run),
+  ]).toEqual([false, []]);
+  expect(taskOf(spec).container?.volumes).toEqual([
+    namedVolume({ name: "shop/data", containerPath: "/data", subpath: "a", driverOptions }),
+  ]);
+  expect(JSON.stringify(redacted(spec))).not.toContain("hunter2");
+  const refusal = (volume: object) =>
+    JSON.stringify(requests.post({ id: "/b", container: { docker, volumes: [volume] } }));
+  expect(refusal({ ...data, subpath: "../a" })).toContain("Invalid subpath");
+  expect(refusal({ ...data, driverOptions: { type: "nfs", device: "nas" } })).toContain("SERVER:/PATH");
 });
 
 test("a pod's containers get their volumes, their own config files and the pod's", () => {
