@@ -33,7 +33,7 @@ export const FULL_ONLY: readonly string[] = [
   "test/system/runtimes/{agent-cgroups,container-options,image-config}.test.ts",
   "test/system/scheduling/offer-policy.test.ts",
   "test/system/security/{oidc-login,rotation,secured-cluster,setup}.test.ts",
-  "test/system/services/{config-files,diagnosis,http-routing}.test.ts",
+  "test/system/services/{config-files,diagnosis,http-routing,placement}.test.ts",
   "test/system/upgrades/workloads.test.ts",
   "test/system/web-ui/{errands,namespaces,task-page}.test.ts",
 ];

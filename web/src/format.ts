@@ -107,7 +107,9 @@ export function formatDuration(ms: number): string {
 /** The master writes times in UTC and sizes in megabytes. */
 export function formatCause(text: string): string {
   return text
-    .replace(/(?<=(?:attempt at|since) )\d{4}-[\d-]+T[\d:]+Z/g, (time) => formatTimestamp(Date.parse(time)))
+    .replace(/(?<=(?:attempt at|\d at|since) )\d{4}-[\d-]+T[\d:]+Z/g, (time) =>
+      formatTimestamp(Date.parse(time)),
+    )
     .replace(
       /(?<=no agent has )([\d.]+) MB( of \w+(?:; the largest has| free; the most is) )([\d.]+)/,
       (_, needed, between, available) =>

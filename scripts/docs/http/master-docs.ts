@@ -280,6 +280,7 @@ export const VOLUME_DOCS: RouteDocs = {
       framework: [STRING, "The ID of a framework."],
       agent: [STRING, "The ID of an agent."],
       agents: [STRING, "The IDs of up to 100 agents, separated by commas. Adds `byAgent`."],
+      byTask: [STRING, "`true` adds `byTask`. Requires `service` or `job`."],
       task: [STRING, "The ID of a task. Requires `framework` and `agent`."],
     },
     responses: { 404: ["The agent is not in the cluster.", TEXT] },

@@ -161,6 +161,21 @@ export const SERVICES_DOCS: RouteDocs = {
     json(UNSPECIFIED),
   ),
   "POST /v2/definitions/jobs": ok("Create or replace a job", json(UNSPECIFIED), APPLY_DEFINITION),
+  "GET /v2/rebalance": ok("List the instances that a rebalance is moving", json(UNSPECIFIED)),
+  "POST /v2/rebalance": ok(
+    "Spread the instances of services over zones and agents again",
+    json(UNSPECIFIED),
+    {
+      query: {
+        id: [
+          STRING,
+          "A service or a group; can be repeated. Default: all services that the client may change.",
+        ],
+        namespace: [STRING, "Without `id`, selects only the services of this namespace."],
+        dryRun: [STRING, "`true` lists the moves without making them."],
+      },
+    },
+  ),
   "GET /v2/volumes": ok("List persistent volumes", typed("VolumeList")),
   "DELETE /v2/volumes/{id}": ok("Delete the retained volumes of a service or group", typed("VolumeList")),
   "GET /v2/discovery/traefik": ok(

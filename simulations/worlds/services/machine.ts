@@ -65,6 +65,7 @@ export class ServicesMachine extends Machine {
       namespaces: this.openNamespaces(ports),
       probeTask: async () => ({ kind: "failed", error: "the simulation has no probes" }),
       fetchAgents: async () => [],
+      fetchUsage: async () => ({}),
       fetchPrincipal: async () => undefined,
     });
     this.#process = new FrameworkRuntime(services, {

@@ -1,5 +1,5 @@
-// A user that creates, scales, upgrades and removes apps. It retries each request until it is acknowledged, so the
-// desired state is always known.
+// A user that creates, scales, upgrades, rebalances and removes apps. It retries each change until it is acknowledged, so
+// the desired state is always known.
 import { changeApp, defaultSettings, remove } from "../../../src/frameworks/services/definitions/index.ts";
 import type { Services } from "../../../src/frameworks/services/interfaces.ts";
 import type { Random } from "../../../src/kernel/ports.ts";
@@ -112,6 +112,7 @@ export class User {
   }
 
   async #change(services: Services, id: string, app: DesiredApp | null, force: boolean): Promise<boolean> {
+    services.rebalance(IDS, { dryRun: false }).catch(() => undefined);
     if (app === null) {
       const removed = await services.change(remove("app", id).change, { force });
       // The app may already have been removed by a request whose response was lost.

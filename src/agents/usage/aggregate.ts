@@ -2,6 +2,7 @@
 import { namespaceNameOf } from "../../access/namespaces.ts";
 import {
   mapMetrics,
+  type TaskUsage,
   type UsageMetrics,
   type UsageQueryFrame,
   type UsageResultFrame,
@@ -25,6 +26,7 @@ export function runQuery(log: SampleLog, query: UsageQueryFrame): UsageResultFra
   const only = query.only === undefined ? undefined : new Set(query.only);
   const series = mapMetrics(() => new Array<number>(points).fill(0));
   const byKey = new Map<string, WorkloadUsage>();
+  const latest = new Map<string, TaskUsage & { readonly taskId: string }>();
   const select = (task: SampledTask) => {
     const key = workloadKey(task);
     if (!isInScope(task, scope) || only?.has(key) === false) return undefined;
@@ -39,9 +41,22 @@ export function runQuery(log: SampleLog, query: UsageQueryFrame): UsageResultFra
     total.memUsed += addAt(series.memUsed, point, mem * weight) / points;
     total.cpusAllocated += addAt(series.cpusAllocated, point, task.cpus * share * weight) / points;
     total.memAllocated += addAt(series.memAllocated, point, task.mem * share * weight) / points;
+    const { taskId } = task;
+    if (query.byTask !== true || startMs < (latest.get(taskId)?.fromMs ?? 0)) return;
+    const [cpusAllocated, memAllocated] = [task.cpus * share, task.mem * share];
+    latest.set(taskId, {
+      taskId,
+      fromMs: startMs,
+      cpusUsed: cpus,
+      memUsed: mem,
+      cpusAllocated,
+      memAllocated,
+    });
   });
   const workloads = [...byKey.values()].filter((each) => each.cpusAllocated + each.memAllocated > 0);
-  if (workloads.length <= USAGE_WORKLOADS_MAX) return { kind: "usage-result", id, series, workloads };
+  const tasks = query.byTask && { tasks: [...latest.values()].slice(-USAGE_WORKLOADS_MAX) };
+  if (workloads.length <= USAGE_WORKLOADS_MAX)
+    return { kind: "usage-result", id, series, workloads, ...tasks };
   // The leader authorizes by workload, so the series must not include any that is not listed.
   const largest = workloads.sort((a, b) => b.cpusUsed - a.cpusUsed).slice(0, USAGE_WORKLOADS_MAX);
   return runQuery(log, { ...query, only: largest.map(workloadKey) });

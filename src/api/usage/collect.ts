@@ -2,6 +2,7 @@
 import { namespaceNameOf } from "../../access/namespaces.ts";
 import {
   mapMetrics,
+  type TaskUsage,
   USAGE_METRICS,
   type UsageIndexFrame,
   type UsageMetrics,
@@ -45,6 +46,8 @@ export interface Usage {
   readonly missingAgents: { readonly notResponding: number; readonly olderRelease: number };
   /** With the parameter `agents`: the latest sample of each, by id. Omits the missing agents. */
   readonly byAgent?: Readonly<Record<string, UsageMetrics<number>>>;
+  /** With the parameter `byTask`: the latest sample of each task in the window, by id. */
+  readonly byTask?: Readonly<Record<string, TaskUsage>>;
 }
 
 export interface UsageCluster {
@@ -70,6 +73,7 @@ export async function collectUsage(
       );
   const series = mapMetrics(() => new Array<number>(points).fill(0));
   const consumers = new Map<string, Consumer>();
+  const byTask = new Map<string, TaskUsage>();
   const deadline = clock.monotonicMs() + USAGE_QUERY_TIMEOUT_MS;
   const work = async (): Promise<void> => {
     for (let id = targets.pop(); id !== undefined; id = targets.pop()) {
@@ -78,6 +82,7 @@ export async function collectUsage(
       if (result === null) missingAgents.notResponding += 1;
       else addResult(series, consumers, result);
       if (result !== null && query.agents !== undefined) byAgent.set(id, latestSample(result));
+      for (const { taskId, ...sample } of result?.tasks ?? []) byTask.set(taskId, sample);
     }
   };
   await Promise.all(Array.from({ length: USAGE_REQUESTS_IN_FLIGHT_MAX }, work));
@@ -89,6 +94,7 @@ export async function collectUsage(
     workloads: consumers.size,
     missingAgents,
     ...(query.agents && { byAgent: Object.fromEntries(byAgent) }),
+    ...(query.byTask && { byTask: Object.fromEntries(byTask) }),
   };
 }
 
@@ -126,14 +132,15 @@ function hasSamples({ namespaces, paths }: UsageIndexFrame, scope: UsageScope, v
 async function requestVisible(
   usageAgents: UsageAgents,
   id: AgentId,
-  { scope, window }: UsageQuery,
+  { scope, window, byTask }: UsageQuery,
   { canViewWorkload }: UsageViewer,
 ): Promise<UsageResultFrame | null> {
-  const all = await usageAgents.request(id, { scope, window });
+  const query = { scope, window, ...(byTask && { byTask }) };
+  const all = await usageAgents.request(id, query);
   if (all === null || all.workloads.every(canViewWorkload)) return all;
   const only = all.workloads.filter(canViewWorkload).map(workloadKey);
-  if (only.length === 0) return { ...all, series: mapMetrics(() => []), workloads: [] };
-  return await usageAgents.request(id, { scope, window, only });
+  if (only.length === 0) return { ...all, series: mapMetrics(() => []), workloads: [], tasks: [] };
+  return await usageAgents.request(id, { ...query, only });
 }
 
 function addResult(

@@ -18,5 +18,3 @@ export const USAGE_RESULTS_CACHED_MAX = 200;
 export const USAGE_RESULT_TTL_MS = 60_000;
 /** The top consumers by CPU, and as many by memory. */
 export const USAGE_CONSUMERS_MAX = 20;
-/** The agents whose usage one query reports separately. */
-export const USAGE_AGENTS_LISTED_MAX = 100;

@@ -2,6 +2,7 @@
 
 import type { UsageScope, UsageWindow } from "../../contract/usage/frames.ts";
 import {
+  USAGE_AGENTS_LISTED_MAX,
   USAGE_COARSE_STEP_MS,
   USAGE_FINE_RETENTION_MS,
   USAGE_FINE_STEP_MS,
@@ -10,7 +11,7 @@ import {
 import { pathOfJob } from "../../kernel/legacy/frameworks.ts";
 import { parseDurationMs } from "../../kernel/parse-duration.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
-import { USAGE_AGENTS_LISTED_MAX, USAGE_WINDOW_MS_MAX, USAGE_WINDOW_MS_MIN } from "./limits.ts";
+import { USAGE_WINDOW_MS_MAX, USAGE_WINDOW_MS_MIN } from "./limits.ts";
 
 export interface UsageQuery {
   readonly scope: UsageScope;
@@ -18,9 +19,21 @@ export interface UsageQuery {
   /** Selects these agents, and reports each one separately too. */
   readonly agents?: readonly string[];
   readonly window: UsageWindow;
+  readonly byTask?: true;
 }
 
-const PARAMETERS = ["at", "window", "namespace", "service", "job", "framework", "task", "agent", "agents"];
+const PARAMETERS = [
+  "at",
+  "window",
+  "namespace",
+  "service",
+  "job",
+  "framework",
+  "task",
+  "agent",
+  "agents",
+  "byTask",
+];
 /** The time that agents get to take a sample. */
 const SAMPLING_DELAY_MS = 2_000;
 /** In a larger cluster, a window over many agents advances only once a minute, so that its result is shared longer. */
@@ -47,6 +60,9 @@ export function parseUsageQuery(
   const agents = get("agents")?.split(/\s*,\s*/);
   if (agents !== undefined && (agent !== undefined || agents.length > USAGE_AGENTS_LISTED_MAX))
     return err(`The parameter 'agents' takes up to ${USAGE_AGENTS_LISTED_MAX} ids, and excludes 'agent'`);
+  const byTask = get("byTask");
+  if (byTask !== undefined && (byTask !== "true" || (service ?? job) === undefined))
+    return err("The parameter 'byTask' takes the value 'true', and requires 'service' or 'job'");
   const scope = Object.entries({
     namespace: get("namespace")?.toLowerCase(),
     service: service?.replace(/^\/?/, "/"),
@@ -66,6 +82,7 @@ export function parseUsageQuery(
     agent,
     ...(agents && { agents: [...new Set(agents)] }),
     window,
+    ...(byTask === undefined ? {} : { byTask: true }),
   });
 }
 

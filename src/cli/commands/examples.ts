@@ -310,6 +310,10 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ["Check this machine; some checks need root", "tepui doctor host"],
     ["Check a cluster", "tepui doctor cluster --master 10.0.0.1:5050"],
   ],
+  rebalance: [
+    ["Show which instances would move", "tepui rebalance --dry-run"],
+    ["Spread one service again", "tepui rebalance web"],
+  ],
   why: [
     ["Explain why a service is not running", "tepui why web"],
     ["Explain why it was not running ten minutes ago", "tepui why web --at 10m"],

@@ -48,6 +48,11 @@ export const COMMAND_GROUPS: readonly CommandGroup[] = [
         load: async () => (await import("./service/service.ts")).serviceCommand(),
       },
       {
+        name: "rebalance",
+        summary: "spread the instances of services over zones and agents again",
+        load: async () => (await import("./service/rebalance.ts")).rebalanceCommand(),
+      },
+      {
         name: "job",
         summary: "run batch jobs once, on a schedule or after other jobs",
         load: async () => (await import("./job/job.ts")).jobCommand(),

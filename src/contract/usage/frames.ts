@@ -45,6 +45,13 @@ export interface UsageQueryFrame {
   readonly window: UsageWindow;
   /** Selects only the workloads with these keys. */
   readonly only?: readonly string[];
+  readonly byTask?: true;
+}
+
+/** One sample of a task. */
+export interface TaskUsage extends Readonly<UsageMetrics<number>> {
+  /** When the sample's interval began. */
+  readonly fromMs: number;
 }
 
 export interface UsageResultFrame {
@@ -54,6 +61,8 @@ export interface UsageResultFrame {
   readonly series: UsageMetrics<readonly number[]>;
   /** With their means over the whole window. */
   readonly workloads: readonly (Workload & UsageMetrics<number>)[];
+  /** With `byTask`: the latest sample of each task in the window. Agents of older releases omit it. */
+  readonly tasks?: readonly (TaskUsage & { readonly taskId: string })[];
 }
 
 /** What the agent has samples of. Sent after registration, and when something is added. */
@@ -93,14 +102,23 @@ export function isUsageWindow(value: unknown): boolean {
 }
 
 export function isUsageReport(frame: { readonly [field: string]: unknown }): boolean {
-  const { kind, namespaces, paths, id, series, workloads } = frame;
+  const { kind, namespaces, paths, id, series, workloads, tasks = [] } = frame;
   if (kind === "usage-index")
     return isListOf(namespaces, isText) && (paths === null || isListOf(paths, isText));
   return (
     Number.isSafeInteger(id) &&
     isObject(series) &&
     USAGE_METRICS.every((metric) => isListOf(series[metric], Number.isFinite)) &&
-    isListOf(workloads, isWorkloadUsage)
+    isListOf(workloads, isWorkloadUsage) &&
+    isListOf(tasks, isTaskUsage)
+  );
+}
+
+function isTaskUsage(value: unknown): boolean {
+  return (
+    isObject(value) &&
+    isText(value.taskId) &&
+    ["fromMs", ...USAGE_METRICS].every((field) => Number.isFinite(value[field]))
   );
 }
 

@@ -14,3 +14,5 @@ export const USAGE_HISTORY_BYTES_MAX = 32 * 1024 * 1024;
 export const USAGE_WORKLOADS_MAX = 2_000;
 /** The points of one series. */
 export const USAGE_POINTS_MAX = 120;
+/** The agents whose usage one query reports separately. */
+export const USAGE_AGENTS_LISTED_MAX = 100;

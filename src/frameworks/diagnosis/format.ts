@@ -73,8 +73,12 @@ export function causeLine(cause: DescribedCause): string {
   return `${displayLabel(cause)}: ${cause.text}`;
 }
 
-export function reportLines({ summary, causes }: DiagnosisReport): readonly string[] {
-  return [summary, ...causes.map((cause) => `  ${causeLine(cause)}`)];
+export function reportLines({ summary, causes, autoscaling = [] }: DiagnosisReport): readonly string[] {
+  return [
+    summary,
+    ...causes.map((cause) => `  ${causeLine(cause)}`),
+    ...autoscaling.map((line) => `  autoscaling: ${line}`),
+  ];
 }
 
 function formatCause(cause: Cause): string {

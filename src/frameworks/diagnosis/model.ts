@@ -10,6 +10,8 @@ export interface Diagnosis {
   readonly running: number;
   /** The most specific cause first; empty if nothing is wrong. */
   readonly causes: readonly Cause[];
+  /** For an autoscaled service: its policy, why it holds the count, and its latest decisions. */
+  readonly autoscaling?: readonly string[];
 }
 
 export type Cause = FailureCause | InstanceCause | PlacementCause | PreemptionCause;

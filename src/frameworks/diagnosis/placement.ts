@@ -48,6 +48,7 @@ export interface Requirements {
   readonly peers: readonly Instance[];
   /** Whether agents with GPUs are reserved for tasks that need GPUs. */
   readonly avoidsGpus: boolean;
+  readonly excludedAgentId?: string | undefined;
   readonly namedVolumes?: readonly VolumeRequest[];
   /** An instance with persistent volumes can only run on the agent that has them. */
   readonly resident?: { readonly instanceId: string; readonly place: Place };
@@ -59,7 +60,12 @@ export function placementCauses(requirements: Requirements, cluster: ClusterView
   if (obstacle !== undefined) return [obstacle];
   const scalars = { ...requirements.scalars, disk: (requirements.scalars.disk ?? 0) + newMb };
   const agents = () =>
-    cluster.agents().filter(({ place }) => pin === undefined || place.agentId === pin.agentId);
+    cluster
+      .agents()
+      .filter(
+        ({ place: { agentId } }) =>
+          agentId === (pin?.agentId ?? agentId) && agentId !== requirements.excludedAgentId,
+      );
   const causes = agentCauses({ ...requirements, scalars }, { ...cluster, agents });
   return pin === undefined || causes.every(isTransient) ? causes : [pin.cause, ...causes];
 }

@@ -9,6 +9,7 @@ import {
   healthChecksOf,
   instanceCountOf,
   isOnEveryAgent,
+  isPinned,
   volumeRequestsOf,
 } from "../services/core/run-spec.ts";
 import type { Delay, Deployment, Instance, RunSpec } from "../services/model.ts";
@@ -17,7 +18,7 @@ import { volumesOf } from "../services/placement/resources/volumes.ts";
 import { portsOf } from "../services/placement/spec-ports.ts";
 import { networkNamesOf } from "../shared/placement/networks.ts";
 import { failureCause } from "./failure.ts";
-import { type Cause, type Diagnosis, relevantCauses } from "./model.ts";
+import { type Cause, type Diagnosis, isTransient, relevantCauses } from "./model.ts";
 import { type ClusterView, type Requirements, roundAmount } from "./placement.ts";
 
 export interface ServiceRecords {
@@ -28,6 +29,8 @@ export interface ServiceRecords {
   readonly failure: RecordedFailure | undefined;
   readonly delay: Delay | undefined;
 }
+
+type PlacedService = Pick<ServiceRecords, "spec" | "specAt" | "instances">;
 
 export interface Environment {
   readonly absence: ClusterView["absence"];
@@ -89,7 +92,7 @@ function isResident({ place }: Instance): boolean {
   return (place?.volumes?.length ?? 0) > 0;
 }
 
-function isCurrent({ spec, specAt }: ServiceRecords, version: string): boolean {
+function isCurrent({ spec, specAt }: PlacedService, version: string): boolean {
   if (version === spec.definition.version) return true;
   const versionSpec = specAt(version);
   return versionSpec !== undefined && configVersionOf(versionSpec) === configVersionOf(spec);
@@ -175,7 +178,14 @@ function isUnplaced(service: ServiceRecords, live: readonly Instance[]): boolean
   return !isPaused && current.length < count;
 }
 
-function requirementsOf(service: ServiceRecords, resident: Instance | undefined): Requirements {
+/** Whether a replacement for the first instance could start on another agent now. */
+export function canSpread(service: PlacedService, { placement }: Environment): boolean {
+  if (isPinned(service.spec) || isOnEveryAgent(service.spec)) return false;
+  const excludedAgentId = service.instances[0]?.place?.agentId;
+  return placement({ ...requirementsOf(service, undefined), excludedAgentId }).every(isTransient);
+}
+
+function requirementsOf(service: PlacedService, resident: Instance | undefined): Requirements {
   const { spec, instances } = service;
   const sum = (name: "cpus" | "mem" | "disk" | "gpus") =>
     roundAmount(resourceRequestsOf(spec).reduce((all, request) => all + (request[name] ?? 0), 0));

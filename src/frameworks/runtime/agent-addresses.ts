@@ -13,7 +13,7 @@ export interface AgentAddressOptions {
   /** Whether the framework has anything on an agent. */
   isNeeded(): boolean;
   fetchAgents(): Promise<readonly ListedAgent[]>;
-  update(addresses: AgentAddresses): Promise<unknown>;
+  update(addresses: AgentAddresses, agents: readonly ListedAgent[]): Promise<unknown>;
 }
 
 /** @returns a function that stops the polling */
@@ -35,7 +35,7 @@ export function followAgentAddresses({
       return address.ok ? [[id, address.value] as const] : [];
     });
     // A failed write ends the term.
-    if (addresses.length > 0) await update(new Map(addresses)).catch(() => undefined);
+    if (addresses.length > 0) await update(new Map(addresses), agents).catch(() => undefined);
   }
   return () => {
     isStopped = true;

@@ -3,6 +3,9 @@
 import { INVENTORY_PATH, type Inventory, type InventoryRequest } from "../../contract/calls/inventory.ts";
 import type { NamespaceInfo } from "../../contract/namespace-listing.ts";
 import type { NetworkListing } from "../../contract/network-listing.ts";
+import type { Offer } from "../../contract/types.ts";
+import type { TaskUsage } from "../../contract/usage/frames.ts";
+import { USAGE_AGENTS_LISTED_MAX } from "../../contract/usage/limits.ts";
 import { FrameworkError } from "../sdk/errors.ts";
 import { type Identity, identityHeaders, identityTrust } from "../sdk/identity.ts";
 import type { Platform } from "../sdk/platform.ts";
@@ -67,7 +70,9 @@ export interface ListedAgent {
   /** `slave(1)@HOST:PORT` */
   readonly pid: string;
   readonly active: boolean;
-  readonly resources: { readonly cpus?: number; readonly mem?: number };
+  readonly resources: { readonly cpus?: number; readonly mem?: number; readonly gpus?: number };
+  readonly used_resources?: ListedAgent["resources"];
+  readonly domain?: Offer["domain"];
   readonly attributes: Readonly<Record<string, string | number>>;
 }
 
@@ -79,6 +84,21 @@ export async function fetchAgents(
   const { status, text } = await query(masters, platform, {}, { method: "GET", path: "/slaves" });
   if (status !== 200) throw new FrameworkError("refused", text, status);
   return (JSON.parse(text) as { readonly slaves: readonly ListedAgent[] }).slaves;
+}
+
+/** The latest sample of each of a service's tasks, by id. @throws FrameworkError */
+export async function fetchTaskUsage(
+  masters: readonly string[],
+  platform: Platform,
+  service: string,
+  agentIds: readonly string[],
+): Promise<Readonly<Record<string, TaskUsage>>> {
+  const parameters = new URLSearchParams({ service, window: "1m", byTask: "true" });
+  if (agentIds.length <= USAGE_AGENTS_LISTED_MAX) parameters.set("agents", agentIds.join(","));
+  const get = { method: "GET", path: `/tepui/v1/usage?${parameters}`, mayBeMissing: true } as const;
+  const { status, text } = await query(masters, platform, {}, get);
+  if (status !== 200) throw new FrameworkError("refused", text, status);
+  return (JSON.parse(text) as { readonly byTask: Readonly<Record<string, TaskUsage>> }).byTask;
 }
 
 /** @throws FrameworkError */

@@ -16,8 +16,10 @@ import { startServices } from "./core/start.ts";
 import type { StateEntry } from "./core/state/entries.ts";
 import { claimsInUse } from "./discovery/claims.ts";
 import type { PlaceInstance, Services } from "./interfaces.ts";
+import { knownAgentsOf } from "./placement/listed-agents.ts";
 import { withPolicyCheck } from "./placement/policy.ts";
 import { decodeEntries, encodeEntry } from "./store/codec.ts";
+import { pollUsage, type UsagePollerOptions } from "./usage-poller.ts";
 
 /** Mesos-DNS and load balancers look for this name. */
 const FRAMEWORK_NAME = "marathon";
@@ -34,6 +36,7 @@ export interface ServicesFrameworkOptions {
   /** Reservations must name the principal. Undefined if authentication is off. */
   readonly fetchPrincipal: () => Promise<string | undefined>;
   readonly fetchAgents: () => Promise<readonly ListedAgent[]>;
+  readonly fetchUsage: UsagePollerOptions["fetchUsage"];
 }
 
 export function servicesFramework(options: ServicesFrameworkOptions): BuiltInFramework<StateEntry, Services> {
@@ -73,19 +76,30 @@ export function servicesFramework(options: ServicesFrameworkOptions): BuiltInFra
         void services.handle({ kind: "namespaces", namespaces: next }).catch(() => undefined);
         void claims.sync();
       });
+      const putAgents = (listed: readonly ListedAgent[]) =>
+        services.handle({ kind: "agents", agents: knownAgentsOf(listed) });
+      const refreshAgents = async () => await putAgents(await options.fetchAgents());
+      void refreshAgents().catch(() => undefined);
       const unfollow = followAgentAddresses({
         clock: ports.clock,
-        isNeeded: () => services.state().instances.size > 0,
+        // The first deployment must know the agents too, to spread over them.
+        isNeeded: () => true,
         fetchAgents: options.fetchAgents,
-        update(all) {
+        update(all, listed) {
           const hosts = [...all].map(([id, { host }]) => [id, host] as const);
           const addresses = new Map(hosts.filter(([, host]) => ipVersionOf(host) !== null));
-          return services.handle({ kind: "agent-addresses", addresses });
+          return Promise.all([services.handle({ kind: "agent-addresses", addresses }), putAgents(listed)]);
         },
+      });
+      const stopPolling = pollUsage({
+        services,
+        clock: ports.clock,
+        namespaces: () => namespaces.current,
+        fetchUsage: options.fetchUsage,
       });
       const roles = [...services.state().desired.specs.values()].map(({ definition }) => definition.role);
       return {
-        core: Object.assign(services, { claims }),
+        core: Object.assign(services, { claims, refreshAgents }),
         roles: [...new Set(["*", ...roles])],
         handle: (input) => services.handle(input),
         adopter: services.adopter,
@@ -97,6 +111,7 @@ export function servicesFramework(options: ServicesFrameworkOptions): BuiltInFra
           unlisten();
           claims.stop();
           unfollow();
+          stopPolling();
           checker.stop();
           services.stop(cause);
         },

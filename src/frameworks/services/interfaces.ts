@@ -37,6 +37,10 @@ export interface Services {
     id: string,
     options: { readonly force: boolean },
   ): Promise<Result<ChangeResult | undefined, DeploymentConflict>>;
+  /** Reads the list of agents again. Absent if the core runs without masters. */
+  refreshAgents?(): Promise<void>;
+  /** Starts to move the instances of these run specs that spoil the spread. Omits the run specs that need no move. */
+  rebalance(specIds: readonly PathId[], options: { readonly dryRun: boolean }): Promise<RebalancePlan>;
   /**
    * Records the request in the audit log, together with the write caused by `act`. `act` must call one method of this
    * object.
@@ -81,6 +85,20 @@ export interface KillResult {
   readonly instances: readonly Instance[];
   /** Set with `scale`. */
   readonly changed?: ChangeResult;
+}
+
+export interface RebalancePlan {
+  readonly moves: readonly Move[];
+  /** Run specs that are unevenly spread, but cannot move now. */
+  readonly skipped: readonly { readonly service: PathId; readonly reason: string }[];
+}
+
+export interface Move {
+  readonly service: PathId;
+  readonly instance: string;
+  /** Host names. Offers decide where the replacement runs, so `to` is a forecast. */
+  readonly from: string;
+  readonly to: string;
 }
 
 /** Running deployments affect the same run specs (HTTP 409). */

@@ -6,7 +6,7 @@ import type { LaunchFailureCode } from "../../kernel/declarations/launch-failure
 import type { Skewed } from "../runtime/steady-time.ts";
 import type { PathId } from "../shared/definitions/types.ts";
 import type { Place } from "../shared/placement/place.ts";
-import type { AppDefinition, PodDefinition } from "./definitions/types.ts";
+import type { AppDefinition, Autoscaling, PodDefinition } from "./definitions/types.ts";
 
 /** One version of an app or a pod. */
 export type RunSpec = (
@@ -95,6 +95,8 @@ export interface Instance extends Skewed {
   readonly since: number;
   /** RELAUNCH_AFTER_TIMEOUT replaced it. Its volumes are retained, but it is not started again. */
   readonly isReplaced?: true;
+  /** A rebalance stops it once its replacement on another agent is ready. */
+  readonly isMoving?: true;
   /** Absent until the instance is placed. */
   readonly place?: Place;
   /** By container name, which is `_app` for an app. Empty until the instance is placed. */
@@ -197,6 +199,30 @@ export interface TaskFailure extends Skewed {
   readonly launchFailure?: LaunchFailureCode;
   readonly specVersion: string;
   readonly at: number;
+}
+
+/** The state of a run spec's autoscaling. */
+export interface Autoscaler {
+  readonly policy: Autoscaling;
+  /** The version of the run spec that has this policy. */
+  readonly version: string;
+  /** The stabilization window. */
+  readonly lower: readonly LowerCount[];
+  /** Why the count does not follow the use. */
+  readonly status?: string;
+  /** The latest ones, oldest first. */
+  readonly decisions: readonly {
+    readonly at: number;
+    readonly from: number;
+    readonly to: number;
+    readonly reason: string;
+  }[];
+}
+
+/** No recommendation since `since`, in steady time, was above `count`. */
+export interface LowerCount {
+  readonly count: number;
+  readonly since: number;
 }
 
 export interface OfferStatistics {

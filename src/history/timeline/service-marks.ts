@@ -1,7 +1,7 @@
-// The marks of services: deployments, crashes, and instances that are replaced because their agent is unreachable.
+// The marks of services: deployments, autoscaling, crashes, and instances that are replaced because their agent is unreachable.
 
 import { VERSIONS_MAX } from "../../frameworks/services/core/limits.ts";
-import type { Deployment, Instance, TaskFailure } from "../../frameworks/services/model.ts";
+import type { Autoscaler, Deployment, Instance, TaskFailure } from "../../frameworks/services/model.ts";
 import { isDeepEqual } from "../../kernel/deep-equal.ts";
 import { asId } from "../../kernel/ids.ts";
 import { formatCount, type MarkContent } from "./model.ts";
@@ -26,6 +26,7 @@ export function serviceMarks(change: StoreChange): readonly MarkContent[] {
   };
   return [
     ...change.changes("wanted/").map((each) => versionMark(change, each, versionName)),
+    ...change.changes("autoscaler/").flatMap((each) => autoscalingMark(each) ?? []),
     ...change.changes("failure/").flatMap((each) => failureMark(each) ?? []),
     ...change.changes("instance/").flatMap((each) => replacementMark(change, each) ?? []),
     ...change.changes("deployment/").flatMap((each) => completionMarks(change, each)),
@@ -57,7 +58,19 @@ function versionMark(
   if (fields?.length === 0) return mark("restarted");
   if (old && next && fields?.every((field) => field === "instances" || field === "scaling"))
     return mark(`scaled from ${instancesOf(old)} to ${instancesOf(next)}`);
+  if (
+    fields?.includes("autoscaling") &&
+    fields.every((field) => /^(autoscaling|instances|scaling)$/.test(field))
+  )
+    return mark(next?.autoscaling === undefined ? "autoscaling turned off" : "autoscaling set");
   return mark(`${versionName(id, version)} deployed`, detail);
+}
+
+function autoscalingMark({ id, before, after }: KeyChange): MarkContent | null {
+  const [old, next] = [before, after].map((text) => parseRecord<Autoscaler>(text)?.decisions.at(-1));
+  if (next === undefined || isDeepEqual(old, next)) return null;
+  const action = `autoscaled from ${next.from} to ${next.to}`;
+  return { ...atPath("service", id), kind: "deployment", severity: "neutral", action, detail: next.reason };
 }
 
 function instancesOf({ instances, scaling }: Definition): number {

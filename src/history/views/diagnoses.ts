@@ -1,22 +1,32 @@
 // Diagnoses services, jobs and Docker containers from their stores and the cluster's state, which works at any point in the log.
 
+import { autoscalingLines } from "../../frameworks/diagnosis/autoscaling.ts";
 import { type ContainerState, diagnoseContainer } from "../../frameworks/diagnosis/container.ts";
 import { type DiagnosisReport, describeDiagnosis } from "../../frameworks/diagnosis/format.ts";
 import { diagnoseJob } from "../../frameworks/diagnosis/job.ts";
 import type { Diagnosis } from "../../frameworks/diagnosis/model.ts";
-import { diagnoseService, type Environment } from "../../frameworks/diagnosis/service.ts";
+import { canSpread, diagnoseService, type Environment } from "../../frameworks/diagnosis/service.ts";
 import type { Run, Task } from "../../frameworks/jobs/core/model.ts";
-import type { Delay, Deployment, Instance, RunSpec, TaskFailure } from "../../frameworks/services/model.ts";
+import type {
+  Autoscaler,
+  Delay,
+  Deployment,
+  Instance,
+  RunSpec,
+  TaskFailure,
+} from "../../frameworks/services/model.ts";
 import { groupBy } from "../../kernel/lists.ts";
 import { claimConflicts } from "../../state/claims/conflicts.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { createDiagnosisEnvironment } from "./cluster-view.ts";
 import { preemptionDiagnoser } from "./preemption-causes.ts";
-import { type Inflate, readRecords } from "./store-records.ts";
+import { type Inflate, readRecord, readRecords } from "./store-records.ts";
 
 /** One step of a deployment can have thousands of services. */
 const AWAITED_LISTED_MAX = 10;
 const CONTAINERS_LISTED_MAX = 100;
+/** Each service that shares one agent is matched against every other agent. */
+const SPREAD_MATCHES_MAX = 200_000;
 
 /**
  * Reads the store once. @returns a function that diagnoses a service by ID, or returns undefined for an unknown service
@@ -25,6 +35,7 @@ export function serviceDiagnoser(state: ClusterState, inflate: Inflate) {
   const read = <Value>(prefix: string) => new Map(readRecords<Value>(state, "marathon", prefix, inflate));
   const [specs, desiredVersions] = [read<RunSpec>("spec/"), read<string>("wanted/")];
   const [failures, delays] = [read<TaskFailure>("failure/"), read<Delay>("delay/")];
+  const autoscalers = read<Autoscaler>("autoscaler/");
   const instances = groupBy(read<Instance>("instance/").values(), ({ specId }) => specId);
   const deployments = new Map<string, Deployment>();
   for (const deployment of read<Deployment>("deployment/").values())
@@ -41,7 +52,9 @@ export function serviceDiagnoser(state: ClusterState, inflate: Inflate) {
       { spec, specAt, instances: instances.get(id) ?? [], ...records },
       environment,
     );
-    return describeDiagnosis(withConflicts(withPreemption(diagnosis), id));
+    const autoscaler = autoscalers.get(id);
+    const autoscaling = autoscaler && { autoscaling: autoscalingLines(autoscaler) };
+    return describeDiagnosis({ ...withConflicts(withPreemption(diagnosis), id), ...autoscaling });
   };
   const awaitedBy = new Map<object, readonly string[]>();
   // The store does not record which services have completed the current step, so their diagnoses decide.
@@ -59,6 +72,36 @@ export function serviceDiagnoser(state: ClusterState, inflate: Inflate) {
     return names;
   };
   return (id: string) => diagnose(id, { ...cluster, awaited });
+}
+
+/** The services whose instances all run on one agent, although another agent could run one of them. */
+export function unspreadServices(state: ClusterState, inflate: Inflate) {
+  if (state.agents.size < 2) return [];
+  const values = <Value>(prefix: string) =>
+    [...readRecords<Value>(state, "marathon", prefix, inflate)].map(([, each]) => each);
+  const deploying = new Set(
+    values<Deployment>("deployment/").flatMap(({ steps }) => steps.flat().map(({ specId }) => specId)),
+  );
+  const live = values<Instance>("instance/").filter(({ goal }) => goal === "Running");
+  const environment = createDiagnosisEnvironment(state, "marathon");
+  return [...groupBy(live, ({ specId }) => specId)]
+    .filter(([id, instances]) => !deploying.has(id) && shareAgent(instances))
+    .slice(0, SPREAD_MATCHES_MAX / state.agents.size)
+    .flatMap(([id, instances]) => {
+      const specAt = (version = "") =>
+        readRecord<RunSpec>(state, "marathon", `spec/${id}@${version}`, inflate);
+      const spec = specAt(readRecord<string>(state, "marathon", `wanted/${id}`, inflate));
+      const isUnspread = spec !== undefined && canSpread({ spec, specAt, instances }, environment);
+      return isUnspread ? [{ id, count: instances.length, host: instances[0]?.place?.host }] : [];
+    });
+}
+
+function shareAgent(instances: readonly Instance[]): boolean {
+  const agentId = instances[0]?.place?.agentId;
+  return (
+    instances.length > 1 &&
+    instances.every(({ condition, place }) => condition === "Running" && place?.agentId === agentId)
+  );
 }
 
 /** @returns a function that adds the conflicts of the claims at a path */

@@ -18,7 +18,7 @@ import {
   FRAMEWORK_DOWN_MS,
   PROBLEMS_PER_KIND_MAX,
 } from "../limits.ts";
-import { diagnoseByName, jobDiagnosis } from "./diagnoses.ts";
+import { diagnoseByName, jobDiagnosis, unspreadServices } from "./diagnoses.ts";
 import { faultProblems, fullStoreProblems } from "./framework-problems.ts";
 import { jobRows } from "./jobs.ts";
 import { expiriesAt } from "./masters.ts";
@@ -44,6 +44,7 @@ const KINDS = {
   "agent-disconnected": ["agents", "agents are disconnected"],
   "dns-blocked": ["agents", "agents cannot serve DNS to their containers"],
   "deployment-stuck": ["services", "services have a stuck deployment"],
+  "not-spread": ["services", "services run all their instances on one agent"],
   "job-failed": ["jobs", "jobs failed in their last run"],
   restore: ["agents", "agents have objects that were not adopted"],
   orphan: ["tasks", "definitions were lost in a restore"],
@@ -97,6 +98,7 @@ export function problemsView(
     ...encryptionProblems(state),
     ...storeKeyProblems(state),
     ...serviceProblems(state, wallMs, inflate),
+    ...spreadProblems(state, inflate),
     ...claimProblems(state),
     ...jobProblems(state, inflate),
     ...orphanProblems(state, inflate),
@@ -305,6 +307,16 @@ function stuckProblem({ name, causes: [cause] }: DiagnosisReport, since: number 
   if (since === undefined || cause === undefined) return null;
   const text = sentence(`The deployment of ${name.slice(1)} is stuck (${causeLine(cause)})`);
   return { kind: "deployment-stuck", severity: "warning", text, view: "services", id: name, since };
+}
+
+function spreadProblems(state: ClusterState, inflate: Inflate): readonly Problem[] {
+  return unspreadServices(state, inflate).map(({ id, count, host }) => ({
+    kind: "not-spread",
+    severity: "warning",
+    text: `All ${count} instances of service ${id.slice(1)} run on ${host}. Spread them with \`tepui rebalance ${id}\`.`,
+    view: "services",
+    id,
+  }));
 }
 
 function claimProblems(state: ClusterState): readonly Problem[] {

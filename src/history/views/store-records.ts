@@ -13,6 +13,7 @@ const REQUIRED_FIELDS: Readonly<Record<string, readonly string[]>> = {
   spec: ["definition"],
   instance: ["specId", "tasks"],
   deployment: ["steps"],
+  autoscaler: ["policy", "decisions"],
   job: ["dependencies", "schedules", "run"],
   run: ["jobId", "work", "cause"],
   "container-state": ["namespace", "name", "status", "error", "runs", "ports"],

@@ -16,6 +16,7 @@ import { withGateway } from "../../frameworks/kubernetes/hosting/gateway.ts";
 import {
   fetchAgents,
   fetchPrincipal,
+  fetchTaskUsage,
   fetchWhy,
   namespacesFetcher,
   resolvesSecrets,
@@ -162,6 +163,7 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
     place: newPlacement(),
     probeTask: createProber(),
     fetchAgents: () => fetchAgents(masters, platform),
+    fetchUsage: (service, agentIds) => fetchTaskUsage(masters, platform, service, agentIds),
     fetchPrincipal: () => fetchPrincipal(masters, platform),
   });
   const runtime = new FrameworkRuntime(services, {

@@ -23,6 +23,8 @@ export interface ClusterPlan {
   readonly region?: string | undefined;
   /** Set for clusters that were created with preemption, so that masters that are added later match the others. */
   readonly preemption?: true | undefined;
+  /** In seconds. Absent for clusters that were created with the masters' default. */
+  readonly agentReconnectTimeout?: number | undefined;
   readonly encryptNetwork?: true | undefined;
   /** The initial members; null if the masters join an existing cluster. */
   readonly initialMembers: readonly Machine[] | null;
@@ -106,6 +108,9 @@ export async function masterFiles(
     "backup-count": BACKUP_COUNT_DEFAULT,
     ...(plan.region !== undefined && { domain: { fault_domain: { region: plan.region, zone: "default" } } }),
     ...(plan.preemption && { preemption: true }),
+    ...(plan.agentReconnectTimeout !== undefined && {
+      "agent-reconnect-timeout": plan.agentReconnectTimeout,
+    }),
     ...(plan.encryptNetwork && { "encrypt-network": true }),
     ...TLS_SETTINGS,
     "tls-ca-key": "ca.key",

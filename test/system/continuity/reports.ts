@@ -5,11 +5,14 @@ import type { Cluster } from "./cluster.ts";
 
 export const NO_BACKUPS = /^warning backups/;
 export const NO_LIMITS = /^warning limits/;
+/** Replicas may gather while machines are away, and only a rebalance, which restarts them, spreads them again. */
+const NOT_SPREAD = /tepui rebalance/;
 
 /** The entries of the problem list as `KIND: TEXT`, and doctor's findings as `STATUS CHECK: MESSAGE`. */
 export async function clusterReport(cluster: Cluster): Promise<readonly string[]> {
   const { problems, problemList } = await doctor(cluster.workstation, "tepui doctor cluster", cluster.admin);
-  return [...(problemList?.map(({ kind, text }) => `${kind}: ${text}`) ?? []), ...problems];
+  const listed = problemList?.map(({ kind, text }) => `${kind}: ${text}`) ?? [];
+  return [...listed, ...problems].filter((line) => !NOT_SPREAD.test(line));
 }
 
 export async function hostReport(machine: Machine): Promise<readonly string[]> {

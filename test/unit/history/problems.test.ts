@@ -15,6 +15,7 @@ import { CONDITIONS_SINCE, type Condition } from "../../../src/state/health/type
 import { NETWORK_TURNED_OFF } from "../../../src/state/network/model.ts";
 import { masterProblems } from "../../../web/src/health/master-problems.ts";
 import { liveMasters, type MasterStatus, recordedMasters } from "../../../web/src/health/masters.ts";
+import { app } from "../frameworks/services/placement/samples.ts";
 import { Cluster, scalars } from "../state/support/cluster.ts";
 import { joinNetwork, networkReport } from "../state/support/network.ts";
 
@@ -238,4 +239,34 @@ test("the quorum of a past moment uses the voters of that moment", () => {
   raise(cluster, { subject: "master", id: "m2", type: "down", voters });
   const masters = recordedMasters(mastersView(cluster.state, 0), statusOf("m1", "m1", 5, []));
   expect(masterProblems(masters, 0)[0]?.text).toContain("Quorum is at risk: 2 of 3 masters are up");
+});
+
+test.each([
+  [{}, ["warning not-spread 1"]],
+  [{ constraints: [["hostname", "CLUSTER"]] }, []],
+  [{ cpus: 2 }, []],
+  [{ container: { volumes: [{ name: "data", containerPath: "data" }] } }, []],
+])("a service with %j on one agent is a problem only if it could spread", (fields, expected) => {
+  const cluster = new Cluster();
+  const agentId = cluster.agent(scalars({ cpus: 4, mem: 256 }));
+  const put = (key: string, value: unknown) => store(cluster, "marathon", key, "", JSON.stringify(value));
+  put(
+    "spec//web@1",
+    app({
+      id: "/web",
+      version: "1",
+      instances: 2,
+      cpus: 1,
+      mem: 32,
+      portDefinitions: [],
+      ...(fields as object),
+    }),
+  );
+  put("wanted//web", "1");
+  const instance = { specId: "/web", specVersion: "1", goal: "Running", condition: "Running", tasks: {} };
+  for (const id of ["1", "2"])
+    put(`instance/${id}`, { ...instance, id, place: { agentId, host: "first", volumes: [] } });
+  expect(problemsOf(cluster)).toEqual([]);
+  cluster.agent(scalars({ cpus: 1, mem: 256 }));
+  expect(problemsOf(cluster)).toEqual(expected);
 });

@@ -139,6 +139,17 @@ test("counts the lost and replaced tasks of an unreachable agent in its line", a
   expect(await lines({ search: "ledger" })).toEqual(["bank/ledger task unreachable on host"]);
 });
 
+test("marks each decision of the autoscaler once", async () => {
+  const cluster = new PreemptingCluster();
+  deploy(cluster, "/shop/web", "a", {});
+  const record = { policy: {}, decisions: [{ at: 1, from: 2, to: 4, reason: "CPU use is high" }] };
+  for (const status of ["", "paused"])
+    write(cluster, "marathon", { "autoscaler//shop/web": { ...record, status } });
+  const { lines } = await follow(cluster);
+  expect((await lines({}, member("shop")))[0]).toBe("shop/web autoscaled from 2 to 4 (CPU use is high)");
+  expect((await lines({}, member("bank"))).join()).not.toContain("autoscaled");
+});
+
 test("members see the preemptions of their namespace, without the other namespace's name", async () => {
   const cluster = new PreemptingCluster();
   const agentId = cluster.cpuAgent(1);

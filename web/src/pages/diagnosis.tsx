@@ -18,6 +18,7 @@ export interface Diagnosis {
   readonly kind: "service" | "job" | "container";
   readonly summary: string;
   readonly causes: readonly Cause[];
+  readonly autoscaling?: readonly string[];
 }
 
 /** Matches the CLI's text output. The API keeps the label "health check" for compatibility. */

@@ -8,6 +8,7 @@ import { useUiLocation } from "../navigation.ts";
 import { DiagnosisNotices } from "../pages/diagnosis.tsx";
 import { UsageChart } from "../usage/chart.tsx";
 import { ServiceAddresses } from "./addresses.tsx";
+import { Autoscaling } from "./autoscaling.tsx";
 import { Definition } from "./definition.tsx";
 import { DefinitionDetails } from "./definition-details.tsx";
 import { DeploymentProgress } from "./deployment.tsx";
@@ -38,6 +39,7 @@ export function ServicePage({ id }: { readonly id: string }) {
           <Definition service={data} />
           <DefinitionDetails id={id} />
           <ServiceAddresses service={data} />
+          <Autoscaling id={id} />
         </div>
         <InstanceTable service={data} />
         <UsageChart scope={{ service: id }} />

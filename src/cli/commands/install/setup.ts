@@ -35,10 +35,15 @@ interface SetupFlags extends InstallFlags {
 
 /** The contents of machines.json. */
 interface SavedPlan
-  extends Pick<ClusterPlan, "masters" | "agents" | "region" | "preemption" | "encryptNetwork"> {
+  extends Pick<
+    ClusterPlan,
+    "masters" | "agents" | "region" | "preemption" | "agentReconnectTimeout" | "encryptNetwork"
+  > {
   readonly install?: InstallOptions;
 }
 
+/** It must stay well above the 20 s in which agents notice that the leading master has lost power. */
+const AGENT_RECONNECT_SECONDS = 30;
 const CLOUD_DIR = "cloud-init";
 const NAME = /^[A-Za-z0-9][A-Za-z0-9._-]*$/;
 /** These are siblings of the machines' directories. A machine with such a name would receive their contents. */
@@ -137,6 +142,7 @@ async function setup(name: string, flags: SetupFlags): Promise<void> {
     agents,
     region,
     preemption,
+    agentReconnectTimeout: isNew ? AGENT_RECONNECT_SECONDS : existing.agentReconnectTimeout,
     encryptNetwork: flags.encryptNetwork === true || existing.encryptNetwork,
     initialMembers: isNew ? masters : null,
   };
@@ -167,7 +173,7 @@ function newRegion({ region }: SetupFlags, cluster: string, masters: readonly Ma
 
 function savePlan(
   dir: string,
-  { masters, agents, region, preemption, encryptNetwork }: ClusterPlan,
+  { masters, agents, region, preemption, agentReconnectTimeout, encryptNetwork }: ClusterPlan,
   install: InstallOptions,
 ): Promise<void> {
   const saved: SavedPlan = {
@@ -175,6 +181,7 @@ function savePlan(
     agents,
     region,
     preemption,
+    agentReconnectTimeout,
     encryptNetwork,
     ...(Object.keys(install).length > 0 && { install }),
   };

@@ -10,6 +10,7 @@ import { jsonSetting, serviceSettings } from "../../flags/client-settings.ts";
 import { withSettings } from "../../flags/settings.ts";
 import { print, printJson, printNotice } from "../../output/terminal.ts";
 import { fetchDiagnoses } from "../explain/diagnosis.ts";
+import { requireAutoscaling } from "./autoscaling.ts";
 import { type DefinitionItem, readDefinitions } from "./definition-files.ts";
 import { type FollowFlags, followDeployment, followSettings } from "./follow-deployment.ts";
 import { healthNotices } from "./health-notices.ts";
@@ -63,6 +64,10 @@ export async function applyItems(items: readonly DefinitionItem[], flags: ApplyF
   for (const each of preview.ignored) printNotice(formatIgnored(each).slice(2));
   const deleted = preview.changes.flatMap(({ id, kind }) => (kind === "deleted" ? id : []));
   await requireVolumeRetention(client, deleted);
+  await requireAutoscaling(
+    client,
+    resolved.map(({ body }) => body),
+  );
   const deployments =
     preview.changes.length === 0 && flags.pull !== true ? [] : await send(client, resolved, flags);
   if (items.some(({ place }) => place === "--name")) reportDropped(preview);

@@ -1,5 +1,6 @@
 // `tepui service scale`, `restart`, `rollback` and `rm`.
 import type { Command } from "commander";
+import type { App } from "../../../frameworks/services/definitions/types.ts";
 import { absolutePath } from "../../../frameworks/shared/definitions/paths.ts";
 import { RejectedError } from "../../client/http.ts";
 import type { AppView, DeploymentResult, PodView } from "../../client/service-types.ts";
@@ -88,10 +89,13 @@ async function scale(name: string, instances: number, flags: FollowFlags): Promi
   const client = await createServicesClient(flags);
   const id = absolutePath(name);
   const query = `force=${flags.force === true}`;
-  const isApp = (await undefinedIfNotFound(client.get(`/v2/apps${id}`))) !== undefined;
-  const deployed = isApp
-    ? await client.send<DeploymentResult>("PUT", `/v2/apps${id}?${query}`, { instances })
-    : await scalePod(client, id, instances, query);
+  const found = await undefinedIfNotFound(client.get<{ readonly app: App }>(`/v2/apps${id}`));
+  if (found?.app.autoscaling !== undefined && instances > 0)
+    printNotice(`${id} is autoscaled, so the count will change again; see tepui service update --help`);
+  const deployed =
+    found !== undefined
+      ? await client.send<DeploymentResult>("PUT", `/v2/apps${id}?${query}`, { instances })
+      : await scalePod(client, id, instances, query);
   await finish(client, deployed, flags, `${id} is scaled to ${instances} instances`);
 }
 
@@ -103,6 +107,8 @@ async function scalePod(
 ): Promise<DeploymentResult> {
   const pod = await undefinedIfNotFound(client.get<PodView>(`/v2/pods${id}`));
   if (pod === undefined) throw await serviceNotFound(client, id);
+  if ("autoscaling" in pod)
+    throw new RejectedError(`${id} is autoscaled; change its autoscaling with tepui service apply`);
   return await sendPod(client, { ...pod, scaling: { kind: "fixed", instances } }, query);
 }
 

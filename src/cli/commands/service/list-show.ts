@@ -214,7 +214,8 @@ async function causeLines(
       "",
       "no diagnosis available: it requires up-to-date masters and permission to read the cluster's history",
     ];
-  return diagnosis.causes.length === 0 ? [] : ["", ...(await linesWithStderr(diagnosis, master))];
+  const isQuiet = diagnosis.causes.length === 0 && diagnosis.autoscaling === undefined;
+  return isQuiet ? [] : ["", ...(await linesWithStderr(diagnosis, master))];
 }
 
 const VERSIONS_LISTED_MAX = 5;

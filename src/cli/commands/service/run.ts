@@ -9,6 +9,7 @@ import type { App } from "../../../frameworks/services/definitions/types.ts";
 import { isHostNetwork } from "../../../frameworks/services/placement/spec-ports.ts";
 import type { Container, Network } from "../../../frameworks/shared/definitions/types.ts";
 import { omitUndefined } from "../../../frameworks/shared/tasks/omit-undefined.ts";
+import { type AutoscalingFlags, autoscalingSettings, toAutoscaling } from "../../flags/autoscaling-flags.ts";
 import { jsonSetting, serviceSettings } from "../../flags/client-settings.ts";
 import { containerSettings, validateContainerFlags } from "../../flags/container-flags.ts";
 import {
@@ -61,6 +62,7 @@ const settings: readonly Setting[] = [
     defaultText: "1, or the current count of an existing service",
     parse: wholeNumber(0, INSTANCES_MAX),
   },
+  ...autoscalingSettings,
   { flags: "--image <image>", description: "Docker image name, or the path of an OCI archive on the agent" },
   { flags: "--cpus <n>", description: "CPUs per instance", default: 0.1, parse: positiveNumber },
   { flags: "--mem <mb>", description: "memory per instance in MB", default: 128, parse: positiveNumber },
@@ -100,7 +102,7 @@ const settings: readonly Setting[] = [
 /** Short, because a deployment waits for the first successful check. */
 const FIRST_CHECK_SECONDS = 1;
 
-interface RunFlags extends FollowFlags, PortFlags, WorkloadFlags, HealthFlags {
+interface RunFlags extends FollowFlags, PortFlags, WorkloadFlags, HealthFlags, AutoscalingFlags {
   readonly name?: string;
   readonly instances?: number;
   readonly healthPath?: string;
@@ -161,6 +163,7 @@ export function toAppDefinition(
     ...(memoryLimit === undefined ? {} : { resourceLimits: { mem: memoryLimit } }),
     ...(role === undefined ? {} : { role }),
     ...(priority === undefined ? {} : { priority }),
+    ...omitUndefined({ autoscaling: toAutoscaling(flags) }),
     ...toHealthChecks(flags),
     ...toLabels(flags),
     ...(flags.image === undefined && isHostNetwork(networks)

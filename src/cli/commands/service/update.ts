@@ -12,6 +12,7 @@ import { omitUndefined } from "../../../frameworks/shared/tasks/omit-undefined.t
 import { RejectedError } from "../../client/http.ts";
 import type { DeploymentResult } from "../../client/service-types.ts";
 import { createServicesClient } from "../../client/services.ts";
+import { type AutoscalingFlags, autoscalingSettings, toAutoscaling } from "../../flags/autoscaling-flags.ts";
 import { jsonSetting, serviceSettings } from "../../flags/client-settings.ts";
 import { configFileSetting } from "../../flags/config-files.ts";
 import { addVolume } from "../../flags/container-flags.ts";
@@ -19,13 +20,15 @@ import { minHealthySetting, prioritySetting } from "../../flags/priority-flags.t
 import { positiveNumber, withSettings } from "../../flags/settings.ts";
 import { toMounts } from "../../flags/workload-flags.ts";
 import { print, printJson } from "../../output/terminal.ts";
+import { requireAutoscaling } from "./autoscaling.ts";
 import { type FollowFlags, followDeployment, followSettings } from "./follow-deployment.ts";
 import { serviceNotFound } from "./not-found.ts";
 import { fetchCurrentDefinitions } from "./preview.ts";
 
 type Pair = readonly [string, string];
 
-interface UpdateFlags extends FollowFlags {
+interface UpdateFlags extends FollowFlags, AutoscalingFlags {
+  readonly autoscaling?: boolean;
   readonly image?: string;
   readonly pull?: boolean;
   readonly cpus?: number;
@@ -79,6 +82,8 @@ export function addUpdate(parent: Command): void {
     )
     .option("--label <name=value>", "set a label; can be repeated", addPair)
     .option("--label-rm <name>", "remove a label; can be repeated", addName);
+  for (const { flags, description, parse } of autoscalingSettings) command.option(flags, description, parse);
+  command.option("--no-autoscaling", "turn autoscaling off and keep the current number of instances");
   withSettings(command, [...followSettings, ...serviceSettings, jsonSetting]).action(update);
 }
 
@@ -104,17 +109,31 @@ async function update(
   if (spec === undefined) throw await serviceNotFound(client, id);
   if (spec.kind === "pod") throw new RejectedError(`${id} is a pod; change it with tepui service apply`);
   const changes = changedFields(spec.definition, argv, flags);
-  if (Object.keys(changes).length === 0 && flags.pull !== true && flags.minHealthy === undefined)
+  if (flags.autoscaling === false && changes.autoscaling !== undefined)
+    return command.error("error: --no-autoscaling cannot be combined with the other autoscaling flags");
+  if (
+    Object.keys(changes).length === 0 &&
+    flags.pull !== true &&
+    flags.minHealthy === undefined &&
+    flags.autoscaling !== false
+  )
     return command.error("error: specify a field to change, such as --image");
   const {
     version: _version,
     versionInfo: _info,
     cmd,
     args,
+    autoscaling,
     ...others
   } = withoutOutdatedDefaults(spec.definition, changes);
   // A partial update cannot replace `cmd` by `args` or the reverse, so the whole definition is sent.
-  const body = { ...others, ...(argv.length === 0 ? omitUndefined({ cmd, args }) : {}), ...changes };
+  const body = {
+    ...others,
+    ...(flags.autoscaling === false ? {} : omitUndefined({ autoscaling })),
+    ...(argv.length === 0 ? omitUndefined({ cmd, args }) : {}),
+    ...changes,
+  };
+  await requireAutoscaling(client, [body]);
   const path = `/v2/apps${id}?partialUpdate=false&force=${flags.force === true}${flags.pull === true ? "&pull=true" : ""}`;
   const deployed = await client.send<DeploymentResult>("PUT", path, withMinHealthy(body, flags.minHealthy));
   await followDeployment(client, deployed, flags);
@@ -129,6 +148,7 @@ function changedFields(app: AppDefinition, argv: readonly string[], flags: Updat
     cpus,
     mem,
     priority,
+    autoscaling: toAutoscaling(flags, app.autoscaling),
     cmd: argv.length === 1 ? argv[0] : undefined,
     args: argv.length > 1 ? argv : undefined,
     container: withVolumes(app.id, container ?? app.container, flags) ?? container,

@@ -79,6 +79,8 @@ export interface CoreState {
   readonly checks: Map<string, number>;
   /** The ids of the containers that mount each volume. */
   readonly volumeUsers: Map<string, Set<string>>;
+  /** The ids of the containers of each Compose service. */
+  readonly replicaSets: Map<string, Set<string>>;
   readonly tasksPerAgent: Map<string, number>;
   readonly offerControl: OfferControl;
   readonly reconciler: Reconciler;

@@ -17,6 +17,7 @@ import {
   WAIT_CHECK_MS_MIN,
 } from "./limits.ts";
 import type { CoreState, Home, OfferBatch, TaskBuilder, Tracked, Wait } from "./model.ts";
+import { launchSpread } from "./replicas.ts";
 import { call, roleOf, type Step, save } from "./step.ts";
 
 interface Plan {
@@ -88,7 +89,7 @@ function launchWaiting(step: Step, batch: Batch): void {
   }
 }
 
-/** Prefers the agent that runs the fewest of this framework's tasks. */
+/** Spreads replicas, and otherwise prefers the agent that runs the fewest of this framework's tasks. */
 function launchOnBestOffer(step: Step, container: Tracked, wait: Wait, batch: Batch): boolean {
   const { state, builder, wallMs } = step;
   const requests = builder.volumesOf(container);
@@ -100,7 +101,8 @@ function launchOnBestOffer(step: Step, container: Tracked, wait: Wait, batch: Ba
     eligible?.length === 0
       ? "its volumes are on another machine than its bind mounts"
       : requests.map(({ name }) => batch.volumes.get(name)?.reason).find((reason) => reason !== undefined);
-  for (const plan of candidates.sort((a, b) => load(a) - load(b))) {
+  candidates.sort((a, b) => load(a) - load(b));
+  return launchSpread(state, container, candidates, (plan) => {
     const { offer, resources } = plan;
     const reason = batch.volumePlacement.check(requests, offer) ?? ineligibleReason(container, offer, wallMs);
     const placement =
@@ -109,16 +111,15 @@ function launchOnBestOffer(step: Step, container: Tracked, wait: Wait, batch: Ba
         : ({ kind: "rejected", reason } as const);
     if (placement.kind === "rejected") {
       wait.reason ??= placement.reason;
-      continue;
+      return false;
     }
-    if (!plan.budget.add([placement.task])) continue;
+    if (!plan.budget.add([placement.task])) return false;
     batch.volumePlacement.claim(requests, offer);
     plan.resources = placement.remaining;
     plan.tasks.push(placement.task);
     recordLaunch(step, container, offer, taskId);
     return true;
-  }
-  return false;
+  });
 }
 
 function ineligibleReason({ endpoints }: Tracked, offer: Offer, wallMs: number): string | null {

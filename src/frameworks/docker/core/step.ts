@@ -7,6 +7,7 @@ import type { Container } from "../model.ts";
 import { containerEvent } from "./events.ts";
 import { RECONCILE_INTERVAL_MS, WAIT_CHECK_MS_MIN } from "./limits.ts";
 import type { CoreState, Effect, Leftover, Outcome, TaskBuilder, Tracked } from "./model.ts";
+import { replicaSetOf } from "./replicas.ts";
 import { containerEntries, type Entry, leftoverEntry, removalEntries } from "./store-entries.ts";
 
 export interface Step extends Now {
@@ -124,12 +125,14 @@ function updateIndexes(
   };
   count(before, -1);
   count(after, 1);
-  // A container's mounts never change.
-  if (before === undefined && after !== undefined)
-    for (const { name } of builder.volumesOf(after))
-      volumeUsers.set(name, (volumeUsers.get(name) ?? new Set<string>()).add(after.id));
-  if (before === undefined || after !== undefined) return;
-  for (const { name } of builder.volumesOf(before))
-    if (volumeUsers.get(name)?.delete(before.id) && volumeUsers.get(name)?.size === 0)
-      volumeUsers.delete(name);
+  // A container's mounts and labels never change.
+  const container = before === undefined ? after : after === undefined ? before : undefined;
+  if (container === undefined) return;
+  const update = (index: Map<string, Set<string>>, key: string): void => {
+    if (after !== undefined) index.set(key, (index.get(key) ?? new Set<string>()).add(container.id));
+    else if (index.get(key)?.delete(container.id) && index.get(key)?.size === 0) index.delete(key);
+  };
+  for (const { name } of builder.volumesOf(container)) update(volumeUsers, name);
+  const replicaSet = replicaSetOf(container);
+  if (replicaSet !== undefined) update(state.replicaSets, replicaSet);
 }

@@ -38,6 +38,7 @@ import {
   putPod,
 } from "./handlers/pods.ts";
 import { getQueue, resetDelay } from "./handlers/queue.ts";
+import { listMoves, rebalance } from "./handlers/rebalance.ts";
 import { deleteSecret, listSecrets, putSecret } from "./handlers/secrets.ts";
 import {
   deleteLeader,
@@ -159,6 +160,8 @@ export const SERVICE_ROUTES: readonly Route[] = [
   { method: "DELETE", path: "/v2/deployments/{id}", permission: "change", handle: cancelDeployment },
   { method: "GET", path: "/v2/queue", permission: "view", handle: getQueue },
   { method: "DELETE", path: "/v2/queue/{id+}/delay", permission: "change", handle: resetDelay },
+  { method: "GET", path: "/v2/rebalance", permission: "view", handle: listMoves },
+  { method: "POST", path: "/v2/rebalance", permission: "change", handle: rebalance },
   { method: "GET", path: "/v2/tasks", permission: "view", handle: listTasks },
   { method: "POST", path: "/v2/tasks/delete", permission: "change", handle: killTasks, body: "json" },
   { method: "GET", path: "/v2/volumes", permission: "view", handle: listVolumes },

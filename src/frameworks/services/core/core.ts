@@ -10,12 +10,13 @@ import { toSteady } from "../../runtime/steady-time.ts";
 import type { Restore } from "../../runtime/survivors.ts";
 import type { PathId } from "../../shared/definitions/types.ts";
 import type { MarathonEvent } from "../interfaces.ts";
-import type { Instance, RunSpec, ServicesState } from "../model.ts";
+import type { Autoscaler, Instance, RunSpec, ServicesState } from "../model.ts";
 import type { Action } from "./actions.ts";
 import { LAUNCH_CONFIRM_TIMEOUT_MS, OFFER_TIMEOUT_MS, REVIVE_INTERVAL_MS_MIN } from "./limits.ts";
 import { OfferTallies } from "./offers/offer-tally.ts";
 import { QueuedRoles } from "./offers/queued-roles.ts";
 import type { CorePorts } from "./ports.ts";
+import { KnownAgents } from "./spread/known-agents.ts";
 import type { StateEntry } from "./state/entries.ts";
 import { MutableState } from "./state/mutable-state.ts";
 import { ServicePorts } from "./state/service-ports.ts";
@@ -52,6 +53,12 @@ export interface Core {
   readonly instancesByAgent: Map<string, Set<string>>;
   /** The last address written to the instances of each agent. */
   readonly agentAddresses: Map<string, string>;
+  readonly autoscalers: Map<PathId, Autoscaler>;
+  readonly agents: KnownAgents;
+  /** Queued run specs that have left instances for agents without an offer. */
+  readonly spreadWaits: Map<PathId, { readonly untilMs: number; readonly awaited: Set<string> }>;
+  /** The ids of the instances that a rebalance moves, by run spec. */
+  readonly moves: Map<PathId, { readonly ids: Set<string>; readonly progressAt: number }>;
   /** The current versions of run specs that run one instance on every agent. */
   readonly everyAgentSpecs: Map<PathId, RunSpec>;
   readonly progress: Map<string, DeploymentProgress>;
@@ -116,6 +123,10 @@ export function newCore(random: Random, placement: Core["placement"]): Core {
     readyCounts: new Map(),
     instancesByAgent: new Map(),
     agentAddresses: new Map(),
+    autoscalers: new Map(),
+    agents: new KnownAgents(),
+    spreadWaits: new Map(),
+    moves: new Map(),
     everyAgentSpecs: new Map(),
     progress: new Map(),
     deploymentOf: new Map(),

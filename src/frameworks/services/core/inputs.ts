@@ -2,6 +2,7 @@
 
 import type { SchedulerInput } from "../../runtime/core.ts";
 import type { Namespaces } from "../../shared/definitions/namespaces.ts";
+import type { KnownAgent } from "./spread/known-agents.ts";
 
 export type Input =
   | SchedulerInput
@@ -24,11 +25,14 @@ export type Input =
   | { readonly kind: "namespaces"; readonly namespaces: Namespaces }
   /** The IP addresses of agents, by id. */
   | { readonly kind: "agent-addresses"; readonly addresses: ReadonlyMap<string, string> }
+  /** The agents that the masters can offer. */
+  | { readonly kind: "agents"; readonly agents: readonly KnownAgent[] }
   /** The core's timer fired. */
   | { readonly kind: "time" };
 
 export function nameOfInput(input: Input): string | undefined {
   if (input.kind === "health" || input.kind === "readiness")
     return `the check results of task ${input.taskId}`;
+  if (input.kind === "agents") return "the list of agents";
   return input.kind === "agent-addresses" ? "the addresses of the agents" : undefined;
 }

@@ -69,3 +69,23 @@ export const TRAEFIK_SHUTDOWN_DELAY_SECONDS = 5;
 export const SHUTDOWN_DELAY_SECONDS_MAX = 600;
 /** The shortest delay after the master refused a launch, whatever the definition's backoff. */
 export const REFUSED_LAUNCH_DELAY_MS_MIN = 5_000;
+
+/** How long replicas wait for the offer of a better agent. It covers two allocation intervals. */
+export const SPREAD_WAIT_MS = 2_000;
+/** An agent whose offer did not come in that time is not awaited for this long. */
+export const SILENT_AGENT_MS = 60_000;
+/** Agents without an offer that a run spec considers, in addition to one for each of its instances. */
+export const SPREAD_EXTRA_AGENTS = 32;
+/** The same for a rebalance. */
+export const REBALANCE_EXTRA_AGENTS = 200;
+/** A run spec's moves are canceled if none of them has finished for this long. */
+export const MOVE_TIMEOUT_MS = 600_000;
+
+/** A use within this share of the target changes nothing. Like the other autoscaling values, it is Kubernetes' default. */
+export const AUTOSCALING_TOLERANCE = 0.1;
+/** One decision doubles the count at most, or adds this many instances if that is more. */
+export const SCALE_UP_INSTANCES_MIN = 4;
+export const STABILIZATION_SECONDS_DEFAULT = 300;
+export const STABILIZATION_SECONDS_MAX = 3_600;
+/** The decisions that `tepui why` shows. The timeline has all. */
+export const AUTOSCALING_DECISIONS_MAX = 5;

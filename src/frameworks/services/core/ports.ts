@@ -1,11 +1,13 @@
 // The core's injected dependencies: clock, randomness, placement, the scheduler connection and the store.
 
+import type { TaskUsage } from "../../../contract/usage/frames.ts";
 import type { RuntimePorts } from "../../runtime/core.ts";
 import type { Adopter } from "../../runtime/survivors.ts";
 import type { Demand, DisruptionBudgets } from "../../sdk/pure.ts";
+import type { PathId } from "../../shared/definitions/types.ts";
 import type { FindSecret } from "../../shared/tasks/secrets.ts";
 import type { PlaceInstance, Services } from "../interfaces.ts";
-import type { ServicesState } from "../model.ts";
+import type { RunSpec, ServicesState } from "../model.ts";
 import type { Input } from "./inputs.ts";
 import type { StateEntry } from "./state/entries.ts";
 
@@ -21,6 +23,22 @@ export interface LiveState {
   readonly versions: Pick<ServicesState["versions"], "get">;
 }
 
+export interface AutoscaledSpec {
+  readonly spec: RunSpec;
+  /** Where its instances run. */
+  readonly agentIds: readonly string[];
+}
+
+export interface UsageReport {
+  readonly specId: PathId;
+  /** The latest sample of each task, by id. */
+  readonly tasks: Readonly<Record<string, TaskUsage>>;
+  /** Why there are no samples. */
+  readonly error?: string | undefined;
+  /** Why the namespace would refuse more instances. */
+  readonly refusal?: string | undefined;
+}
+
 /** The services on the leader. */
 export interface RunningServices extends Services {
   /** Resolves when the resulting state changes are persisted. */
@@ -30,6 +48,9 @@ export interface RunningServices extends Services {
   liveState(): LiveState;
   /** Whether the next offers need the list of named volumes. */
   needsVolumes(): boolean;
+  autoscaled(): readonly AutoscaledSpec[];
+  /** Resolves when the decision is persisted. */
+  autoscale(report: UsageReport): Promise<void>;
   demand(): readonly Demand[];
   budgets(): DisruptionBudgets;
   /** Cancels the timer, stops running actions and rejects pending requests. */

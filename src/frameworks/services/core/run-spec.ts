@@ -6,7 +6,7 @@ import { isDeepEqual } from "../../../kernel/deep-equal.ts";
 import { maxOf } from "../../../kernel/lists.ts";
 import type { PathId } from "../../shared/definitions/types.ts";
 import { namedVolumesOf } from "../definitions/mounted-volumes.ts";
-import type { AppHealthCheck, UnreachableStrategy } from "../definitions/types.ts";
+import type { AppHealthCheck, Autoscaling, UnreachableStrategy } from "../definitions/types.ts";
 import type { RunSpec } from "../model.ts";
 import { IMAGE_KILL_GRACE_SECONDS, KILL_GRACE_SECONDS_DEFAULT } from "./limits.ts";
 
@@ -58,7 +58,15 @@ export function withInstanceCount(spec: RunSpec, instances: number): RunSpec {
     : { ...spec, definition: { ...spec.definition, scaling: { kind: "fixed", instances } } };
 }
 
-/** Compares everything except versions and the instance count. */
+export function withinBounds({ minInstances = 1, maxInstances }: Autoscaling, count: number): number {
+  return Math.min(Math.max(count, minInstances), maxInstances);
+}
+
+export function isSameAutoscaling(a: RunSpec, b: RunSpec): boolean {
+  return isDeepEqual(a.definition.autoscaling, b.definition.autoscaling);
+}
+
+/** Compares everything except versions, the instance count and autoscaling. */
 export function isSameConfig(a: RunSpec, b: RunSpec): boolean {
   return isDeepEqual(configFields(a), configFields(b));
 }
@@ -71,6 +79,7 @@ function configFields({ kind, definition }: RunSpec): object {
     versionInfo: undefined,
     instances: undefined,
     scaling: undefined,
+    autoscaling: undefined,
   };
 }
 

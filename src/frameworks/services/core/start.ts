@@ -16,12 +16,14 @@ import type {
   KillOptions,
   KillResult,
   MarathonEvent,
+  RebalancePlan,
 } from "../interfaces.ts";
 import type { DesiredState, ServicesState } from "../model.ts";
 import type { Action } from "./actions.ts";
 import { adopt, classify } from "./adoption/adopt.ts";
 import { adjustToRestore } from "./adoption/restored-entries.ts";
-import { type Core, newCore, snapshotOf } from "./core.ts";
+import { autoscale } from "./autoscaling/autoscale.ts";
+import { type Core, guardSpec, instancesOf, newCore, snapshotOf } from "./core.ts";
 import {
   cancelDeployment,
   changeDesiredState,
@@ -30,12 +32,22 @@ import {
 } from "./deployments/change.ts";
 import { type Input, nameOfInput } from "./inputs.ts";
 import { clearDelay } from "./instances/backoff.ts";
+import { agentOf } from "./instances/instances.ts";
 import { checkInvariants } from "./invariants.ts";
 import { ENTRIES_PER_WRITE_MAX } from "./limits.ts";
 import { needsVolumes } from "./offers/volume-offers.ts";
-import type { CorePorts, LiveState, RunningServices, StartServices } from "./ports.ts";
+import type {
+  AutoscaledSpec,
+  CorePorts,
+  LiveState,
+  RunningServices,
+  StartServices,
+  UsageReport,
+} from "./ports.ts";
 import { budgetsOf } from "./preemption/budgets.ts";
 import { demandOf } from "./preemption/demand.ts";
+import { startMoves } from "./spread/moves.ts";
+import { planRebalance } from "./spread/rebalance.ts";
 import { keyOf, type StateEntry } from "./state/entries.ts";
 import { load } from "./state/load.ts";
 import { finishStep, handleInput } from "./step.ts";
@@ -137,6 +149,14 @@ class CoreServices implements RunningServices {
     return ok(await this.driver.run((core) => cancelDeployment(core, id, force)));
   }
 
+  rebalance(specIds: readonly PathId[], { dryRun }: { readonly dryRun: boolean }): Promise<RebalancePlan> {
+    return this.driver.run((core) => {
+      const plan = planRebalance(core, specIds);
+      if (!dryRun) startMoves(core, plan.moves);
+      return plan;
+    });
+  }
+
   resetDelay(specId: PathId): boolean {
     let wasDelayed = false;
     this.driver.post((core) => {
@@ -160,6 +180,21 @@ class CoreServices implements RunningServices {
 
   needsVolumes(): boolean {
     return needsVolumes(this.core);
+  }
+
+  autoscaled(): readonly AutoscaledSpec[] {
+    return [...this.core.autoscalers.keys()].flatMap((id) => {
+      const spec = this.core.state.specs.get(id);
+      const agentIds = new Set(instancesOf(this.core, id).flatMap((each) => agentOf(each) ?? []));
+      return spec === undefined ? [] : [{ spec, agentIds: [...agentIds] }];
+    });
+  }
+
+  autoscale(report: UsageReport): Promise<void> {
+    const { specId } = report;
+    return this.driver.run((core) => void guardSpec(core, specId, () => autoscale(core, report)), {
+      addsDataTo: namespaceNameOf(specId),
+    });
   }
 
   demand(): readonly Demand[] {

@@ -77,6 +77,9 @@ export function handleInput(core: Core, input: Input): void {
     case "agent-addresses":
       for (const [agentId, address] of input.addresses) updateAgentAddress(core, agentId, address);
       break;
+    case "agents":
+      core.agents.replace(input.agents, core.nowMs);
+      break;
     case "time":
       onTime(core);
       break;

@@ -93,6 +93,17 @@ export interface App {
   readonly role?: string;
   /** Higher priorities are launched first, are preempted last, and may preempt lower ones in their role. Default: 0. */
   readonly priority?: number;
+  readonly autoscaling?: Autoscaling;
+}
+
+/** The targets are the average use of an instance, in percent of its `cpus` or `mem`. At least one is required. */
+export interface Autoscaling {
+  readonly minInstances?: number;
+  readonly maxInstances: number;
+  readonly targetCpuPercent?: number;
+  readonly targetMemPercent?: number;
+  /** How long fewer instances must have sufficed before the service is scaled down. */
+  readonly stabilizationWindowSeconds?: number;
 }
 
 export interface Pod {
@@ -110,6 +121,7 @@ export interface Pod {
   readonly volumes?: readonly PodVolume[];
   readonly networks?: readonly Network[];
   readonly scaling?: PodScalingPolicy;
+  readonly autoscaling?: Autoscaling;
   readonly scheduling?: PodSchedulingPolicy;
   readonly executorResources?: ExecutorResources;
   readonly role?: string;

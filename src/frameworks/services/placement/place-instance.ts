@@ -15,14 +15,11 @@ import { configVersionOf, hasReadinessChecks } from "../core/run-spec.ts";
 import type { PlaceInstance, Placement, PlacementRequest } from "../interfaces.ts";
 import type { RejectReason, RunSpec } from "../model.ts";
 import { allocate, preferenceOf } from "./resources/allocate.ts";
-import { resourceRequestsOf } from "./resources/requests.ts";
+import { avoidsGpus, offersGpus } from "./resources/gpus.ts";
 import { findVolumes } from "./resources/volumes.ts";
 import { constraintsOf, hasRegionConstraint } from "./spec-constraints.ts";
 import { launchApp } from "./task-info/app-task.ts";
 import { launchPod } from "./task-info/pod-tasks.ts";
-
-/** With the value `unrestricted`, this label lets a run spec that needs no GPUs run on agents that have GPUs. */
-const GPU_LABEL = "GPU_SCHEDULING_BEHAVIOR";
 
 /** The returned function holds only caches. Its result depends only on its arguments. */
 export function newPlacement(): PlaceInstance {
@@ -84,7 +81,8 @@ function placeAt(
   const pool = new ResourcePool(unused, preferenceOf(request, acceptedRolesOf(spec)));
   const allocation = allocate(offer, pool, request, constraints);
   if (typeof allocation === "string") return reject(allocation);
-  if (allocation.volumes.length === 0 && wastesGpus(offer, spec)) return reject("DeclinedScarceResources");
+  if (allocation.volumes.length === 0 && offersGpus(offer) && avoidsGpus(spec))
+    return reject("DeclinedScarceResources");
   const secretOf = secretsOf(spec.definition.secrets, request.secret);
   const grant = { ...allocation, offer, place, request, secretOf };
   const launch =
@@ -105,10 +103,4 @@ function placeAt(
     ),
     remaining: { offer, resources: pool.resources },
   };
-}
-
-function wastesGpus({ resources = [] }: Offer, spec: RunSpec): boolean {
-  const hasGpus = resources.some(({ name, scalar }) => name === "gpus" && (scalar?.value ?? 0) > 0);
-  const needsGpus = resourceRequestsOf(spec).some(({ gpus = 0 }) => gpus > 0);
-  return hasGpus && !needsGpus && spec.definition.labels?.[GPU_LABEL]?.toLowerCase() !== "unrestricted";
 }

@@ -20,7 +20,14 @@ type StoredDeployment = Omit<Deployment, "before" | "after"> & {
 };
 
 /** Kinds whose key is `<kind>/<id>` and whose value needs no conversion. */
-const PLAIN_KINDS: ReadonlySet<string> = new Set(["group", "wanted", "instance", "delay", "failure"]);
+const PLAIN_KINDS: ReadonlySet<string> = new Set([
+  "group",
+  "wanted",
+  "instance",
+  "delay",
+  "failure",
+  "autoscaler",
+]);
 
 export function encodeEntry(entry: StateEntry): StoreWrite {
   const value = encodeValue(entry);

@@ -2,7 +2,7 @@
 import { message, type Reply } from "./reply.ts";
 
 const BOOLEANS = ["dryRun", "force", "partialUpdate", "scale", "stopCurrentJobRuns", "volumes", "wipe"];
-const DRY_RUN_ROUTES = /^(PUT \/v2\/groups|POST \/v2\/definitions)/;
+const DRY_RUN_ROUTES = /^POST \/v2\/rebalance$|^(PUT \/v2\/groups|POST \/v2\/definitions)/;
 
 /** Returns HTTP 400 if ignoring a parameter would change what the request does. */
 export function validateQuery(
@@ -22,7 +22,10 @@ export function validateQuery(
       return message(400, `Unknown query parameter ${name}; did you mean ${canonical}?`);
     if (value !== "true" && value !== "false") return message(400, `${name} must be true or false`);
     if (name === "dryRun" && value === "true" && !DRY_RUN_ROUTES.test(`${method} ${path}`))
-      return message(400, "dryRun is only supported by PUT /v2/groups and POST /v2/definitions");
+      return message(
+        400,
+        "dryRun is only supported by PUT /v2/groups, POST /v2/definitions and POST /v2/rebalance",
+      );
   }
   return undefined;
 }

@@ -79,8 +79,8 @@ class Machine {
     for (const map of [this.state.containers, this.state.tasks, this.state.tasksOf]) map.clear();
   }
 
-  async query(window: UsageWindow, scope: UsageScope = {}) {
-    this.history.receive({ kind: "usage-query", id: 1, scope, window });
+  async query(window: UsageWindow, scope: UsageScope = {}, options = {}) {
+    this.history.receive({ kind: "usage-query", id: 1, scope, window, ...options });
     await this.clock.advance(0);
     const result = this.reports.at(-1);
     if (result?.kind !== "usage-result") throw new Error("no result");
@@ -102,6 +102,17 @@ async function startMachine() {
 }
 
 const rounded = (values: readonly number[]) => values.map((value) => Number(value.toFixed(3)));
+
+test("reports each task's latest sample on request", async () => {
+  const { machine, fromMs, minutes } = await startMachine();
+  for (const taskId of [WEB, LEDGER]) machine.launch(taskId);
+  await machine.clock.advance(MINUTE_MS);
+  const scope = { service: "/shop/web" };
+  expect((await machine.query(minutes(1), scope)).tasks).toBeUndefined();
+  expect((await machine.query(minutes(1), scope, { byTask: true })).tasks).toEqual([
+    { taskId: WEB, fromMs: fromMs + 50_000, cpusUsed: 0.5, memUsed: 10, cpusAllocated: 2, memAllocated: 64 },
+  ]);
+});
 
 test("reports allocated and used amounts of tasks that have ended, by scope", async () => {
   const { machine, minutes } = await startMachine();

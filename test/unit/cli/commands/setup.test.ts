@@ -65,7 +65,7 @@ test("a master that is added later gets the same credentials as the others, if t
   expect(JSON.parse(await read("m3/master.json"))).not.toHaveProperty("credentials");
 });
 
-test("turns preemption on in a new cluster, and gives a later master the setting of the others", async () => {
+test("gives a new cluster preemption and a short agent timeout, and a later master the settings of the others", async () => {
   const parent = await mkdtemp(join(tmpdir(), "tepui-setup-preemption-"));
   onTestFinished(() => rm(parent, { recursive: true }));
   const printed = vi.spyOn(process.stdout, "write").mockReturnValue(true);
@@ -74,12 +74,13 @@ test("turns preemption on in a new cluster, and gives a later master the setting
   const read = async (file: string) => JSON.parse(await readFile(join(dir, file), "utf8"));
   const addMaster = async (number: number) => {
     await setupCommand().parseAsync([dir, "--masters", `127.0.0.${number}`], { from: "user" });
-    return (await read(`m${number}/master.json`)).preemption;
+    const settings = await read(`m${number}/master.json`);
+    return [settings.preemption, settings["agent-reconnect-timeout"]];
   };
-  expect([await addMaster(1), await addMaster(2)]).toEqual([true, true]);
-  const { preemption: _, ...ofOlderVersion } = await read("machines.json");
+  expect([await addMaster(1), await addMaster(2)]).toEqual(Array(2).fill([true, 30]));
+  const { preemption: _, agentReconnectTimeout: __, ...ofOlderVersion } = await read("machines.json");
   await writeFile(join(dir, "machines.json"), JSON.stringify(ofOlderVersion));
-  expect(await addMaster(3)).toBeUndefined();
+  expect(await addMaster(3)).toEqual([undefined, undefined]);
 });
 
 test("--encrypt-network reaches every master of a new cluster, and is refused for an existing one", async () => {

@@ -19,6 +19,7 @@ import type {
   DeploymentConflict,
   KillOptions,
   KillResult,
+  RebalancePlan,
   Services,
 } from "../../interfaces.ts";
 import type { DesiredState, Group, RunSpec, ServicesState } from "../../model.ts";
@@ -27,7 +28,8 @@ import { requirementsOfSpec } from "./launch-requirements.ts";
 import { visibleDesiredState, visibleState } from "./visible-state.ts";
 
 /** The part of `Services` that handlers use, with authorization failures added to the results. */
-export interface HandlerServices extends Pick<Services, "state" | "now" | "resetDelay" | "claims"> {
+export interface HandlerServices
+  extends Pick<Services, "state" | "now" | "resetDelay" | "claims" | "refreshAgents" | "rebalance"> {
   /** Includes what the client may not view, for conflict checks. A response must not reveal it. */
   unrestrictedState?(): ServicesState;
   change<ChangeError>(
@@ -149,6 +151,21 @@ export class RestrictedServices implements HandlerServices {
       { action: options.force ? "cancelled the deployment of" : "rolled back", about: affectedPaths },
       () => this.#services.cancelDeployment(id, options),
     );
+  }
+
+  async refreshAgents(): Promise<void> {
+    await this.#services.refreshAgents?.();
+  }
+
+  /** Leaves out the services that the client may not change. */
+  async rebalance(specIds: readonly PathId[], options: { readonly dryRun: boolean }): Promise<RebalancePlan> {
+    const plan = await this.#services.rebalance(specIds.filter(this.#rights.mayChange), { dryRun: true });
+    const about = [...new Set(plan.moves.map(({ service }) => service))];
+    if (options.dryRun || about.length === 0) return plan;
+    const { moves } = await this.#audited({ action: "rebalanced", about }, () =>
+      this.#services.rebalance(about, options),
+    );
+    return { ...plan, moves };
   }
 
   resetDelay(specId: PathId): boolean {

@@ -6,7 +6,13 @@ import { createRejection, type Rejection } from "../../../shared/definitions/rej
 import type { PathId } from "../../../shared/definitions/types.ts";
 import { type Violations, when } from "../../../shared/definitions/violations.ts";
 import { checksBeyondTask } from "../../checks/delegation.ts";
-import { instanceCountOf, isSameConfig, roleOf } from "../../core/run-spec.ts";
+import {
+  instanceCountOf,
+  isSameAutoscaling,
+  isSameConfig,
+  roleOf,
+  withInstanceCount,
+} from "../../core/run-spec.ts";
 import { servicePortsOf } from "../../core/state/service-ports.ts";
 import { changedKeys } from "../../definitions/edits/overlay-map.ts";
 import { routesOfApp } from "../../discovery/traefik-app.ts";
@@ -34,6 +40,13 @@ export function checkNamespaceRules(
   return next;
 }
 
+/** Why a request for one more instance would be rejected. */
+export function growthRefusal(spec: RunSpec, namespaces: Namespaces): string | undefined {
+  const desired = { groups: new Map(), specs: new Map([[spec.definition.id, spec]]) };
+  const [violation] = validateSpec(withInstanceCount(spec, instanceCountOf(spec) + 1), desired, namespaces);
+  return violation?.error;
+}
+
 /** Returns the run specs for which the change launches instances. Scaling down launches none. */
 export function launchedBy(
   desired: DesiredState,
@@ -43,7 +56,11 @@ export function launchedBy(
   const launched = [...changedKeys(desired.specs, next.specs)].filter((id) => {
     const [old, spec] = [desired.specs.get(id), next.specs.get(id)];
     if (old === spec || spec === undefined) return false;
-    return old === undefined || instanceCountOf(spec) > instanceCountOf(old) || !isSameConfig(old, spec);
+    const mayGrow =
+      old !== undefined && spec.definition.autoscaling !== undefined && !isSameAutoscaling(old, spec);
+    return (
+      old === undefined || mayGrow || instanceCountOf(spec) > instanceCountOf(old) || !isSameConfig(old, spec)
+    );
   });
   return [...launched, ...restart].flatMap((id) => next.specs.get(id) ?? []);
 }

@@ -10,6 +10,7 @@ import { toFieldWarnings } from "../../../shared/definitions/field-warnings.ts";
 import { omitDefaults } from "../../../shared/definitions/omit-defaults.ts";
 import { absolutePath, ROOT } from "../../../shared/definitions/paths.ts";
 import { createRejection, type Detail, type Rejection } from "../../../shared/definitions/rejection.ts";
+import { withInstanceCount } from "../../core/run-spec.ts";
 import { changeApp, changePod, type Edit } from "../../definitions/index.ts";
 import { normalizeApp } from "../../definitions/normalization/app.ts";
 import { normalizePod } from "../../definitions/normalization/pod.ts";
@@ -31,7 +32,7 @@ export function getServiceDefinition(context: ApiContext, request: ApiRequest): 
   if (spec === undefined) return notFound(`Service '${id}' does not exist`);
   const fields = fieldsOf(spec);
   return json({
-    revision: revisionOf(fields),
+    revision: revisionOf(editedFieldsOf(spec)),
     definition: omitDefaults(fields, normalizerOf(context, spec)),
   });
 }
@@ -55,6 +56,11 @@ function normalizerOf({ services, settings }: ApiContext, spec: RunSpec): (candi
 function fieldsOf({ definition }: RunSpec): object {
   const { version: _, versionInfo: __, ...fields } = { versionInfo: undefined, ...definition };
   return fields;
+}
+
+/** A decision of the autoscaler does not conflict with an edit. */
+function editedFieldsOf(spec: RunSpec): object {
+  return fieldsOf(spec.definition.autoscaling === undefined ? spec : withInstanceCount(spec, 0));
 }
 
 export async function postServiceDefinition(context: ApiContext, request: ApiRequest): Promise<Reply> {
@@ -84,7 +90,7 @@ function parseEdit(context: ApiContext, request: ApiRequest): Result<Edit, Rejec
   if (nulls.length > 0) return invalid(nulls);
   const change: Edit["change"] = (desired, version) => {
     const current = desired.specs.get(id);
-    const conflict = checkRevision(request, id, current && fieldsOf(current));
+    const conflict = checkRevision(request, id, current && editedFieldsOf(current));
     return conflict === undefined ? edit.value.change(desired, version) : err(conflict);
   };
   return ok({ ...edit.value, change });

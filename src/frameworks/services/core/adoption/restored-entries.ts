@@ -20,6 +20,8 @@ export function adjustToRestore(core: Core, entries: Iterable<StateEntry>): Iter
 function adjusted(core: Core, entry: StateEntry, idBase: number): StateEntry {
   if (entry.kind === "deployment" && entry.value !== undefined)
     return { ...entry, value: withSkew({ ...entry.value, startedAt: core.wallMs }, core) };
+  if (entry.kind === "autoscaler" && entry.value !== undefined)
+    return { ...entry, value: { ...entry.value, lower: [] } };
   if (entry.kind !== "instance" || entry.value === undefined) return entry;
   const instance = { ...entry.value, idBase };
   const isRunning = instance.condition === "Running";

@@ -15,9 +15,17 @@ import type {
   KillResult,
 } from "../../interfaces.ts";
 import type { DesiredState, Group, Instance, RunSpec } from "../../model.ts";
+import { syncAutoscaler } from "../autoscaling/records.ts";
 import { type Core, emitEvent, instancesOf, newVersion, persist } from "../core.ts";
 import { hasVolumes, killInstance, retireInstance } from "../instances/instances.ts";
-import { configVersionOf, instanceCountOf, isSameConfig, versionOf, withInstanceCount } from "../run-spec.ts";
+import {
+  configVersionOf,
+  instanceCountOf,
+  isSameAutoscaling,
+  isSameConfig,
+  versionOf,
+  withInstanceCount,
+} from "../run-spec.ts";
 import { rollbackTarget } from "../state/healthy-versions.ts";
 import { restoresDigests, withImagePolicy } from "../state/image-policy.ts";
 import { ServicePorts } from "../state/service-ports.ts";
@@ -162,6 +170,7 @@ function deploy(
     if (old !== undefined) abortDeployment(core, old, reason);
   }
   for (const [id, spec] of specs) {
+    if (spec?.definition.autoscaling === undefined) syncAutoscaler(core, id, spec);
     if (spec === undefined) storeDeletion(core, id, version);
     else storeVersion(core, id, spec);
   }
@@ -180,6 +189,7 @@ function deploy(
   for (const [groupId, value] of changedGroups) persist(core, { kind: "group", id: groupId, value });
   for (const [specId, spec] of specs) {
     persist(core, { kind: "wanted", id: specId, value: spec === undefined ? undefined : versionOf(spec) });
+    syncAutoscaler(core, specId, spec);
   }
   pruneDeletedSpecs(core);
   if (!isEmpty || changedGroups.size > 0) emitEvent(core, "group_change_success", { groupId: "/", version });
@@ -221,6 +231,7 @@ export function diffSpecs(
       (existing !== undefined &&
         spec !== undefined &&
         instanceCountOf(existing) === instanceCountOf(spec) &&
+        isSameAutoscaling(existing, spec) &&
         isSameConfig(existing, ports.assign(spec, existing)));
     if (!isSame || (spec !== undefined && restarted.has(id))) specs.set(id, spec);
   }

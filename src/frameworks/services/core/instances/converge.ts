@@ -23,11 +23,12 @@ import {
   upgradeStrategyOf,
   versionOf,
 } from "../run-spec.ts";
+import { checkMoves } from "../spread/moves.ts";
 import { markHealthy, wasHealthy } from "../state/healthy-versions.ts";
 import { resetStaleDelay } from "./backoff.ts";
 import { createInstance, hasVolumes, isIdle, isReady, killInstance, retireInstance } from "./instances.ts";
 import { inKillOrder } from "./kill-order.ts";
-import { isOnLeavingAgent } from "./leaving-agents.ts";
+import { isLeaving } from "./leaving-agents.ts";
 import { stableInstances } from "./min-healthy-time.ts";
 import { checkTimeouts } from "./timeouts.ts";
 
@@ -45,6 +46,7 @@ function converge(core: Core, specId: PathId): void {
   const until = delayedUntil(core, specId);
   let wakeAt = until > core.nowMs ? until : Number.POSITIVE_INFINITY;
   for (const instance of instancesOf(core, specId)) wakeAt = Math.min(wakeAt, checkTimeouts(core, instance));
+  wakeAt = Math.min(wakeAt, checkMoves(core, specId));
   const { spec } = target;
   trackEveryAgentSpec(core, specId, spec);
   if (spec === undefined || instanceCountOf(spec) === 0) retireAll(core, specId);
@@ -98,9 +100,9 @@ function scale(core: Core, spec: RunSpec): void {
   });
 }
 
-/** True if the instance's agent is leaving and no volume pins the instance to it. */
+/** True if the instance should leave its agent and no volume pins it there. */
 function mustMove(core: Core, spec: RunSpec, instance: Instance): boolean {
-  return isOnLeavingAgent(core, instance) && !isPinned(spec);
+  return isLeaving(core, instance) && !isPinned(spec);
 }
 
 function rollingUpdate(core: Core, spec: RunSpec): void {

@@ -78,8 +78,8 @@ function isRoutineLaunchProgress(core: Core, old: Instance, next: Instance): boo
     LAUNCH_CONDITIONS.has(old.condition) &&
     LAUNCH_CONDITIONS.has(next.condition) &&
     next.condition !== "Scheduled";
-  const hasLeavingAgents = core.maintenance.size > 0 || core.draining.size > 0;
-  if (!isLaunching || old.goal !== "Running" || next.goal !== "Running" || hasLeavingAgents) return false;
+  const isMoving = core.maintenance.size > 0 || core.draining.size > 0 || core.moves.has(next.specId);
+  if (!isLaunching || old.goal !== "Running" || next.goal !== "Running" || isMoving) return false;
   if (next.condition !== "Running") return true;
   const { spec, isReplacing } = targetOf(core, next.specId);
   if (spec === undefined || isReplacing) return false;
@@ -173,8 +173,12 @@ export function requeueOrRemove(core: Core, instance: Instance, terminalConditio
   }
   if (terminalCondition !== instance.condition && terminalCondition !== "Scheduled")
     emitInstanceChanged(core, { ...instance, condition: terminalCondition });
-  putInstance(core, { ...instance, condition: "Scheduled", since: core.wallMs });
+  putInstance(core, { ...withoutMove(instance), condition: "Scheduled", since: core.wallMs });
   if (instance.goal === "Running" && spec !== undefined) requestOffers(core, spec);
+}
+
+export function withoutMove({ isMoving: _, ...instance }: Instance): Instance {
+  return instance;
 }
 
 /** True if the instance has no active task: it is queued or stopped. */
@@ -217,6 +221,7 @@ function updateIndexes(core: Core, old: Instance | undefined, next: Instance | u
   if (oldQueue !== newQueue) {
     if (oldQueue !== undefined && old !== undefined) removeFrom(core.launchQueue, oldQueue, old.id);
     if (newQueue !== undefined && next !== undefined) addTo(core.launchQueue, newQueue, next.id);
+    if (oldQueue !== undefined && !core.launchQueue.has(oldQueue)) core.spreadWaits.delete(oldQueue);
   }
   if (oldQueue !== newQueue || old?.specVersion !== next?.specVersion) {
     countQueued(core, oldQueue === undefined ? undefined : old, -1);
@@ -227,11 +232,22 @@ function updateIndexes(core: Core, old: Instance | undefined, next: Instance | u
     Number(next !== undefined && isReady(core, next)) - Number(old !== undefined && isReady(core, old));
   if (difference !== 0) core.readyCounts.set(specId, (core.readyCounts.get(specId) ?? 0) + difference);
   if (!core.state.instancesOf.has(specId)) core.readyCounts.delete(specId);
+  if (old?.isMoving !== next?.isMoving)
+    trackMove(core, specId, (next ?? old)?.id ?? "", next?.isMoving === true);
   const [from, to] = [agentOf(old), agentOf(next)];
   if (from === to) return;
   if (from !== undefined && old !== undefined) removeFrom(core.instancesByAgent, from, old.id);
   if (from !== undefined && !core.instancesByAgent.has(from)) core.agentAddresses.delete(from);
   if (to !== undefined && next !== undefined) addTo(core.instancesByAgent, to, next.id);
+}
+
+/** Every move that starts or ends counts as progress. */
+function trackMove({ moves, nowMs }: Core, specId: string, id: string, isMoving: boolean): void {
+  const ids = moves.get(specId)?.ids ?? new Set();
+  if (isMoving) ids.add(id);
+  else ids.delete(id);
+  if (ids.size === 0) moves.delete(specId);
+  else moves.set(specId, { ids, progressAt: nowMs });
 }
 
 export function countQueued(core: Core, instance: Instance | undefined, delta: 1 | -1): void {

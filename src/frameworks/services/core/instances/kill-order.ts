@@ -1,6 +1,8 @@
 // The order in which instances are killed when a run spec is scaled down or updated.
 
 import { fieldValueOf } from "../../../shared/placement/peer-counts.ts";
+import type { Place } from "../../../shared/placement/place.ts";
+import { zoneOf } from "../../../shared/placement/spread.ts";
 import type { Instance, RunSpec } from "../../model.ts";
 import { fieldsWith } from "../../placement/spec-constraints.ts";
 import type { Core } from "../core.ts";
@@ -9,34 +11,42 @@ import { isIdle, isReady, launchedAt } from "./instances.ts";
 
 /**
  * Instances that serve no traffic come first, then those in the largest GROUP_BY groups, then by `killSelection`.
+ * Without GROUP_BY and OLDEST_FIRST, the groups are the zones and then the agents.
  * @param staying instances that are not killed but count towards their groups
  */
-export function inKillOrder(
+export function inKillOrder<Item extends Instance>(
   core: Core,
   spec: RunSpec,
-  instances: readonly Instance[],
+  instances: readonly Item[],
   staying: readonly Instance[] = [],
-): readonly Instance[] {
+): readonly Item[] {
   const sign = isOldestFirst(spec) ? 1 : -1;
   const rank = (each: Instance): number => (isIdle(each) ? 0 : isReady(core, each) ? 2 : 1);
   const keys = instances.map((each) => ({ each, rank: rank(each), age: sign * launchedAt(each), peers: 0 }));
   keys.sort((a, b) => a.rank - b.rank || a.age - b.age);
   const fields = fieldsWith(spec, ["GROUP_BY"]);
-  if (fields.length > 0) {
+  const sortByGroups = (groupsOf: GroupsOf): void => {
     const sizes = new Map<string, number>();
-    for (const each of staying) joinGroups(sizes, fields, each);
+    for (const each of staying) joinGroups(sizes, groupsOf, each);
     // Counting from the last survivor makes `peers` the size of an instance's groups after it is killed.
-    for (const key of keys.toReversed()) key.peers = joinGroups(sizes, fields, key.each);
+    for (const key of keys.toReversed()) key.peers = joinGroups(sizes, groupsOf, key.each);
     keys.sort((a, b) => a.rank - b.rank || b.peers - a.peers);
+  };
+  if (fields.length > 0)
+    sortByGroups((place) => fields.map((field) => `${field} ${fieldValueOf(place, field)}`));
+  else if (!isOldestFirst(spec)) {
+    sortByGroups(({ agentId }) => [agentId]);
+    sortByGroups((place) => [zoneOf(place)]);
   }
   return keys.map(({ each }) => each);
 }
 
+type GroupsOf = (place: Place) => readonly string[];
+
 /** @returns the total size of the instance's groups before it joined them */
-function joinGroups(sizes: Map<string, number>, fields: readonly string[], { place }: Instance): number {
+function joinGroups(sizes: Map<string, number>, groupsOf: GroupsOf, { place }: Instance): number {
   let peers = 0;
-  for (const field of fields) {
-    const group = `${field} ${place && fieldValueOf(place, field)}`;
+  for (const group of place === undefined ? ["unplaced"] : groupsOf(place)) {
     const size = sizes.get(group) ?? 0;
     sizes.set(group, size + 1);
     peers += size;

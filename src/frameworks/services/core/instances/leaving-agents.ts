@@ -10,9 +10,10 @@ export function isAgentLeaving({ maintenance, draining }: Core, agentId: string)
   return maintenance.has(agentId) || draining.has(agentId);
 }
 
-/** True if the instance has active tasks on a leaving agent. */
-export function isOnLeavingAgent(core: Core, instance: Instance): boolean {
-  return !isIdle(instance) && instance.place !== undefined && isAgentLeaving(core, instance.place.agentId);
+/** True if the instance has active tasks that a rebalance moves, or that are on a leaving agent. */
+export function isLeaving(core: Core, instance: Instance): boolean {
+  if (isIdle(instance) || instance.place === undefined) return false;
+  return instance.isMoving === true || isAgentLeaving(core, instance.place.agentId);
 }
 
 export function handleInverseOffers(core: Core, offers: readonly InverseOffer[]): void {

@@ -1,5 +1,5 @@
-// Matches queued instances to offers, by priority and then oldest first, and spreads each run spec over the available offers. A placement is
-// persisted before the offer is accepted, so the next leader knows every launched task.
+// Matches queued instances to offers, by priority and then oldest first, and spreads each run spec over the agents. A
+// placement is persisted before the offer is accepted, so the next leader knows every launched task.
 
 import { AcceptBudget } from "../../../../contract/calls/accept.ts";
 import type { VolumeListing } from "../../../../contract/named-volumes.ts";
@@ -7,9 +7,12 @@ import type { Offer, OfferOperation } from "../../../../contract/types.ts";
 import { assert } from "../../../../kernel/assert.ts";
 import { groupBy, partition, pushAll } from "../../../../kernel/lists.ts";
 import { refuseSecondsFor } from "../../../runtime/eligibility.ts";
-import type { RemainingOffer } from "../../../shared/placement/place.ts";
+import type { Place, RemainingOffer } from "../../../shared/placement/place.ts";
+import { placeOf } from "../../../shared/placement/place-of.ts";
+import type { Attempt } from "../../../shared/placement/spread.ts";
 import type { Placement } from "../../interfaces.ts";
 import type { Instance, RunSpec } from "../../model.ts";
+import { offersGpus } from "../../placement/resources/gpus.ts";
 import { release } from "../../placement/resources/release.ts";
 import { fieldsWith } from "../../placement/spec-constraints.ts";
 import {
@@ -25,7 +28,7 @@ import {
 import { vacatedAgents } from "../deployments/deployments.ts";
 import { vacanciesOf } from "../instances/converge.ts";
 import { hasVolumes, isIdle, newInstance, putInstance, updateAgentAddress } from "../instances/instances.ts";
-import { isAgentLeaving, isOnLeavingAgent } from "../instances/leaving-agents.ts";
+import { isAgentLeaving, isLeaving } from "../instances/leaving-agents.ts";
 import {
   LAUNCHES_PER_BATCH,
   LAUNCHES_PER_OFFER,
@@ -33,6 +36,7 @@ import {
   REFUSE_WAITING_SECONDS,
 } from "../limits.ts";
 import { configVersionOf, hasConstraints, isResident, roleOf } from "../run-spec.ts";
+import { SpreadOffers } from "../spread/spread-offers.ts";
 import { activeTasks } from "../tasks/reconcile.ts";
 import { inLaunchOrder } from "./launch-order.ts";
 import { isDelayed } from "./revive.ts";
@@ -41,6 +45,8 @@ import { VolumeOffers } from "./volume-offers.ts";
 
 /** An offer and the operations planned on it so far. */
 interface OfferPlan {
+  readonly place: Place;
+  readonly role: string;
   remaining: RemainingOffer;
   room: Room;
   readonly operations: OfferOperation[];
@@ -61,6 +67,7 @@ interface Batch {
   readonly plans: readonly OfferPlan[];
   readonly staying: readonly OfferPlan[];
   readonly leaving: readonly OfferPlan[];
+  readonly spreader: SpreadOffers;
   readonly volumes: VolumeOffers;
 }
 
@@ -72,6 +79,8 @@ export function handleOffers(core: Core, offers: readonly Offer[], listing?: Vol
   }
   const plans = offers.map(
     (offer): OfferPlan => ({
+      place: placeOf(offer),
+      role: offer.allocation_info?.role ?? "*",
       remaining: { offer, resources: offer.resources },
       room: roomOf(offer.resources),
       operations: [],
@@ -84,14 +93,19 @@ export function handleOffers(core: Core, offers: readonly Offer[], listing?: Vol
   const isFromLeavingAgent = ({ remaining }: OfferPlan): boolean =>
     isAgentLeaving(core, remaining.offer.agent_id.value);
   const staying = plans.filter((offer) => !isFromLeavingAgent(offer));
-  const batch = { plans, staying, leaving: plans.filter(isFromLeavingAgent), volumes };
+  const spreader = new SpreadOffers(core, plans);
+  const batch = { plans, staying, leaving: plans.filter(isFromLeavingAgent), spreader, volumes };
   const isComplete = placeAll(core, batch);
+  for (const { place, room, remaining } of plans)
+    core.agents.onOffer({ place, room, hasGpus: offersGpus(remaining.offer) });
   for (const offer of plans) if (!offer.budget.isFull) releaseOrphans(core, offer);
-  acceptOrDecline(core, plans, volumes.refuseSecondsMax, isComplete ? new Set() : stillWanted(core, plans));
+  const wanted = isComplete ? new Set<OfferPlan>() : stillWanted(core, plans);
+  for (const plan of plans) if (spreader.waitingRoles.has(plan.role)) wanted.add(plan);
+  acceptOrDecline(core, plans, volumes.refuseSecondsMax, wanted);
 }
 
 /** The offers whose unused resources the next batch needs. */
-function stillWanted(core: Core, plans: readonly OfferPlan[]): ReadonlySet<OfferPlan> {
+function stillWanted(core: Core, plans: readonly OfferPlan[]): Set<OfferPlan> {
   const specIds = [...core.launchQueue.keys(), ...core.everyAgentSpecs.keys()];
   const needs = leastNeedsOf(specIds.flatMap((id) => [...(core.state.versions.get(id)?.values() ?? [])]));
   // Only an ACCEPT without a filter makes the master allocate at once. A DECLINE does not.
@@ -171,7 +185,7 @@ function offerIdOf({ remaining }: OfferPlan): string {
  * @returns how many instances without persistent volumes were placed
  */
 function placeQueued(core: Core, spec: RunSpec, queued: readonly Instance[], batch: Batch): number {
-  const { plans, staying, leaving, volumes } = batch;
+  const { plans, staying, leaving, spreader, volumes } = batch;
   volumes.followLaunches(spec);
   const peers = peersOf(core, spec);
   const unpinned = queued.filter((each) => !hasVolumes(each));
@@ -191,38 +205,18 @@ function placeQueued(core: Core, spec: RunSpec, queued: readonly Instance[], bat
   const candidates = withVolumes.length > 0 ? withVolumes : staying;
   const needs = needsOf(spec);
   const [large, small] = partition(candidates, ({ room }) => mayFit(needs, room));
-  const placed = spread(core, unpinned, peers, large);
+  let placed = 0;
+  const place = (plan: OfferPlan): Attempt => {
+    const instance = unpinned[placed];
+    const result = instance && tryPlace(core, instance, peers, plan);
+    if (result === "placed") placed++;
+    // Constraints depend on the other placements.
+    return result === "placed" ? result : result === "UnfulfilledConstraint" ? "later" : "never";
+  };
+  spreader.spread({ spec, count: unpinned.length, offers: large, peers, place });
   // Only an instance that stays queued needs the reasons why the other offers do not match.
-  return placed + spread(core, unpinned.slice(placed), peers, small);
-}
-
-/**
- * Places instances round-robin until no offer fits another one.
- * @returns how many were placed
- */
-function spread(
-  core: Core,
-  queued: readonly Instance[],
-  peers: Instance[],
-  plans: readonly OfferPlan[],
-): number {
-  let candidates = plans;
-  let at = 0;
-  while (at < queued.length && candidates.length > 0) {
-    const stillUsable: OfferPlan[] = [];
-    const placedBefore = at;
-    for (const plan of candidates) {
-      const instance = queued[at];
-      if (instance === undefined) return at;
-      const result = tryPlace(core, instance, peers, plan);
-      if (result === "placed") at++;
-      // Constraints depend on the other placements, so a rejected offer may match in the next round.
-      if (result === "placed" || result === "UnfulfilledConstraint") stillUsable.push(plan);
-    }
-    if (at === placedBefore) break;
-    candidates = stillUsable;
-  }
-  return at;
+  for (const plan of placed < unpinned.length ? small : []) place(plan);
+  return placed;
 }
 
 function placeOnVolumes(
@@ -257,7 +251,7 @@ export function peersOf(core: Core, spec: RunSpec): Instance[] {
   // GROUP_BY balances the instances that remain after a drain. Hard limits also count those that are leaving.
   const countsLeaving = isResident(spec) || fieldsWith(spec, ["UNIQUE", "MAX_PER", "CLUSTER"]).length > 0;
   return instancesOf(core, spec.definition.id).filter((instance) => {
-    if (!countsLeaving && isOnLeavingAgent(core, instance)) return false;
+    if (!countsLeaving && isLeaving(core, instance)) return false;
     const instanceSpec = specOf(core, instance);
     const isPlaced = !isIdle(instance) || hasVolumes(instance);
     const isLost = instance.condition === "UnreachableInactive";

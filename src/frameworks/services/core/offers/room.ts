@@ -44,6 +44,10 @@ export function mayFit(needs: Room, room: Room): boolean {
   return needs.cpus <= room.cpus && needs.mem <= room.mem && needs.ports <= room.ports;
 }
 
+export function without(room: Room, needs: Room): Room {
+  return { cpus: room.cpus - needs.cpus, mem: room.mem - needs.mem, ports: room.ports - needs.ports };
+}
+
 function thousandths(amount = 0): number {
   return Math.round(amount * 1000);
 }

@@ -3,6 +3,7 @@
 import { formatTimestamp, parseTimestamp } from "../../../../kernel/timestamps.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
 import type { Deployment, RunSpec } from "../../model.ts";
+import { restorePolicies } from "../autoscaling/records.ts";
 import { type Core, persist } from "../core.ts";
 import { resumeDeployment } from "../deployments/deployments.ts";
 import { addIndexes } from "../instances/instances.ts";
@@ -22,6 +23,7 @@ export function load(core: Core, entries: Iterable<StateEntry>): void {
     else if (entry.kind === "instance") core.state.putInstance(entry.value);
     else if (entry.kind === "deployment") deployments.push(entry.value);
     else if (entry.kind === "delay") core.state.delays.set(entry.id, entry.value);
+    else if (entry.kind === "autoscaler") core.autoscalers.set(entry.id, entry.value);
     else core.state.lastFailures.set(entry.id, entry.value);
   }
   for (const { version } of core.state.groups.values())
@@ -31,6 +33,7 @@ export function load(core: Core, entries: Iterable<StateEntry>): void {
   }
   loadVersions(core, specs, desiredVersions);
   resumeDeployments(core, deployments, desiredVersions);
+  restorePolicies(core);
   for (const spec of core.state.specs.values()) {
     core.servicePorts.use(spec);
     core.offerControl.addRole(roleOf(spec));

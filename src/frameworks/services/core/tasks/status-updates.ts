@@ -122,6 +122,7 @@ function applyUpdate(
   if (next.health?.isHealthy !== task.health?.isHealthy) emitHealthEvents(core, instance, next.health);
   // A kill sent while the task was unreachable was not delivered.
   if (task.state === "TASK_UNREACHABLE") core.lastCallAt.delete(instance.id);
+  if (status.state === "TASK_UNREACHABLE" && instance.place !== undefined) core.agents.delete(instance.place);
   const tasks = { ...instance.tasks, [container]: next };
   updateCondition(core, { ...instance, tasks }, status);
 }

@@ -55,12 +55,13 @@ function withApps(
   apps: readonly AppDefinition[],
   version: string,
   settings: DefinitionSettings,
+  scaled: ReadonlySet<PathId> = new Set(),
 ): Result<DesiredState, Rejection> {
   const draft: Draft = draftOf(desired, version, settings);
   for (const definition of apps) {
     const rejection = validateUniqueId(draft, definition.id, "app");
     if (rejection !== undefined) return err(rejection);
-    putSpec(draft, { kind: "app", definition });
+    putSpec(draft, { kind: "app", definition }, scaled.has(definition.id));
   }
   return finishDraft(
     draft,
@@ -141,7 +142,10 @@ function editOf(
         if (!app.ok) return app;
         apps.push(app.value);
       }
-      return withApps(desired, apps, version, settings);
+      const scaled = updates.filter(
+        ({ partial }) => partial.autoscaling === undefined && partial.version === undefined,
+      );
+      return withApps(desired, apps, version, settings, new Set(scaled.map(({ id }) => id)));
     },
   };
 }

@@ -4,6 +4,7 @@ import { isTopLevel, isWithin, parentOf, parentsOf, ROOT } from "../../../shared
 import type { Rejection } from "../../../shared/definitions/rejection.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
 import { toRejection, when } from "../../../shared/definitions/violations.ts";
+import { instanceCountOf, withInstanceCount, withinBounds } from "../../core/run-spec.ts";
 import type { DesiredState, Group, RunSpec } from "../../model.ts";
 import type { DefinitionSettings } from "../settings.ts";
 import { hasCycle } from "../validation/dependencies.ts";
@@ -13,12 +14,19 @@ import { OverlayMap } from "./overlay-map.ts";
 export interface Draft {
   readonly groups: OverlayMap<PathId, Group>;
   readonly specs: OverlayMap<PathId, RunSpec>;
+  readonly before: DesiredState;
   readonly version: string;
   readonly settings: DefinitionSettings;
 }
 
 export function draftOf(desired: DesiredState, version: string, settings: DefinitionSettings): Draft {
-  return { groups: new OverlayMap(desired.groups), specs: new OverlayMap(desired.specs), version, settings };
+  return {
+    groups: new OverlayMap(desired.groups),
+    specs: new OverlayMap(desired.specs),
+    before: desired,
+    version,
+    settings,
+  };
 }
 
 /** Gives the groups the draft's version, and creates those that are missing. */
@@ -35,11 +43,22 @@ export function putGroup(draft: Draft, group: Group): void {
   draft.groups.set(group.id, { ...group, version: draft.version });
 }
 
-export function putSpec(draft: Draft, spec: RunSpec): void {
+/** An autoscaled service keeps its count, so that applying its definition again does not undo the autoscaling. */
+function withAutoscaledCount(spec: RunSpec, { specs }: Pick<DesiredState, "specs">): RunSpec {
+  const { id, autoscaling } = spec.definition;
+  if (autoscaling === undefined) return spec;
+  const old = specs.get(id);
+  const count = instanceCountOf(old ?? spec);
+  const isPaused = count === 0 && old?.definition.autoscaling !== undefined;
+  return withInstanceCount(spec, isPaused ? 0 : withinBounds(autoscaling, count));
+}
+
+/** @param isScaling the request is about the count itself */
+export function putSpec(draft: Draft, spec: RunSpec, isScaling = false): void {
   const { id } = spec.definition;
   dropEmptyGroup(draft, id);
   touchGroups(draft, parentsOf(id));
-  draft.specs.set(id, spec);
+  draft.specs.set(id, isScaling ? spec : withAutoscaledCount(spec, draft.before));
 }
 
 /** A run spec may take the id of an empty group. */

@@ -278,7 +278,7 @@ function scaledGroup(draft: Draft, group: PathId, factor: number): Result<Desire
   for (const [id, spec] of draft.specs) {
     if (spec.kind !== "app" || !isWithin(id, group)) continue;
     const instances = Math.ceil(spec.definition.instances * factor);
-    putSpec(draft, { kind: "app", definition: { ...spec.definition, instances } });
+    putSpec(draft, { kind: "app", definition: { ...spec.definition, instances } }, true);
   }
   touchGroups(draft, [group, ...parentsOf(group)]);
   return finishDraft(draft, []);

@@ -65,6 +65,7 @@ import type {
 import {
   anyPort,
   artifact,
+  autoscaling,
   commandCheck,
   count,
   executorResources,
@@ -319,6 +320,7 @@ const fields: Fields<App> = {
   tty: optional(bool),
   role: optional(nonEmptyText),
   priority: optional(integer()),
+  autoscaling: optional(autoscaling),
 };
 
 export const appSchema = object<App>(fields);

@@ -26,8 +26,10 @@ import type {
   PersistentVolumeInfo,
   Seccomp,
 } from "../../../shared/definitions/types.ts";
+import { STABILIZATION_SECONDS_DEFAULT, STABILIZATION_SECONDS_MAX } from "../../core/limits.ts";
 import type {
   ArgvCommand,
+  Autoscaling,
   CommandCheck,
   ExecutorResources,
   MesosCommand,
@@ -122,4 +124,15 @@ export const persistentVolume = object<PersistentVolumeInfo>({
   maxSize: optional(integer({ min: 0, long: true })),
   profileName: optional(text()),
   constraints: withDefault(list(list(text()), { unique: true }), []),
+});
+
+export const autoscaling = object<Autoscaling>({
+  minInstances: withDefault(integer({ min: 1 }), 1),
+  maxInstances: required(integer({ min: 1 })),
+  targetCpuPercent: optional(integer({ min: 1 })),
+  targetMemPercent: optional(integer({ min: 1 })),
+  stabilizationWindowSeconds: withDefault(
+    integer({ min: 0, max: STABILIZATION_SECONDS_MAX }),
+    STABILIZATION_SECONDS_DEFAULT,
+  ),
 });

@@ -51,6 +51,7 @@ import type {
 import {
   anyPort,
   artifact,
+  autoscaling,
   command,
   commandCheck,
   count,
@@ -223,6 +224,7 @@ const fields: Fields<Pod> = {
   executorResources: optional(executorResources),
   role: optional(nonEmptyText),
   priority: optional(integer()),
+  autoscaling: optional(autoscaling),
   linuxInfo: optional(linuxInfo),
   legacySharedCgroups: optional(bool),
 };

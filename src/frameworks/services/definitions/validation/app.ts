@@ -16,6 +16,7 @@ import { hasEveryAgentLabel } from "../../core/run-spec.ts";
 import { isNonEmpty } from "../normalization/legacy-fields.ts";
 import type { DefinitionSettings } from "../settings.ts";
 import type { App, AppHealthCheck, PortDefinition } from "../types.ts";
+import { validateAutoscaling } from "./autoscaling.ts";
 import {
   constraintError,
   hasDuplicates,
@@ -97,7 +98,8 @@ export function* validateApp(app: App, roles: Roles, settings: DefinitionSetting
   );
   yield* within("/container", validateContainer(app, settings));
   yield* when(
-    (app.instances ?? 1) > 1 && app.container?.volumes?.some(isDvdi) === true,
+    Math.max(app.instances ?? 1, app.autoscaling?.maxInstances ?? 1) > 1 &&
+      app.container?.volumes?.some(isDvdi) === true,
     "",
     `Number of instances is limited to 1 when declaring DVDI volumes in app [${app.id}]`,
   );
@@ -113,6 +115,7 @@ export function* validateApp(app: App, roles: Roles, settings: DefinitionSetting
   yield* validateGpus(app, settings);
   yield* validateReadinessChecks(app);
   yield* validateStrategies(app);
+  yield* validateAutoscaling(app, mem);
   yield* when(
     app.container?.type === "DOCKER" &&
       countNetworks(app, "container") > 1 &&

@@ -8,6 +8,7 @@ import { hasEveryAgentLabel } from "../../core/run-spec.ts";
 import { configsOfContainer } from "../pod-configs.ts";
 import type { DefinitionSettings } from "../settings.ts";
 import type { Endpoint, HealthCheck, Image, Pod, PodContainer, PodVolume, VolumeMount } from "../types.ts";
+import { validateAutoscaling } from "./autoscaling.ts";
 import {
   constraintError,
   hasDuplicates,
@@ -53,6 +54,10 @@ export function* validatePod(pod: Pod, settings: DefinitionSettings): Violations
   );
   if (Object.keys(secrets).length > 0) yield* validateSecrets(settings);
   yield* within("/networks", validateNetworks(networks, settings));
+  yield* validateAutoscaling(
+    pod,
+    containers.reduce((sum, { resources }) => sum + resources.mem, 0),
+  );
   const instances = scaling?.instances ?? 1;
   yield* when(instances < 0, "/scaling/instances", `got ${instances}, expected 0 or more`);
   yield* within(

@@ -21,6 +21,20 @@ describe("placement", () => {
     expect(world.ran).toHaveLength(51);
   });
 
+  test("the containers of a Compose service get an agent each, even if one agent is busier", async () => {
+    const world = await newWorld();
+    for (const id of ["x", "y", "z"]) void world.run(id, { volumes: ["shared"] });
+    await world.advance(2_000);
+    const labels = { "com.docker.compose.project": "app", "com.docker.compose.service": "worker" };
+    for (const id of names(3)) void world.run(id, { labels });
+    await world.advance(2_000);
+    expect(
+      names(3)
+        .flatMap((id) => world.runsOf(id))
+        .sort(),
+    ).toEqual(["a1", "a2", "a3"]);
+  });
+
   test("sequential starts do not wait for the allocation interval, and no offer is held", async () => {
     const world = await newWorld();
     for (const [at, id] of names(6).entries()) {

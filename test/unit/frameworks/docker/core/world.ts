@@ -28,6 +28,7 @@ export interface Spec {
   readonly retries?: number;
   readonly autoRemove?: boolean;
   readonly volumes?: readonly string[];
+  readonly labels?: Readonly<Record<string, string>>;
   /** Without it, the command runs until it is killed. */
   readonly runMs?: number;
   readonly exitCode?: number;
@@ -109,7 +110,7 @@ export class DockerWorld {
     this.#specs.set(id, spec);
     const { namespace = "", restart: Name = "no", retries: MaximumRetryCount = 0, autoRemove = false } = spec;
     const hostConfig = { AutoRemove: autoRemove, RestartPolicy: { Name, MaximumRetryCount } };
-    const config = { Image: "busybox", Labels: {} };
+    const config = { Image: "busybox", Labels: spec.labels ?? {} };
     const definition = { config, hostConfig, mounts: [] } as unknown as ContainerDefinition;
     const record = { id, namespace, name: id, createdBy: null, definition, endpoints: [] };
     const launches = spec.launches ?? 0;

@@ -137,6 +137,8 @@ export class FakeServices implements Services {
 
   cancelDeployment: Services["cancelDeployment"] = async () => ok(undefined);
 
+  rebalance: Services["rebalance"] = async () => ({ moves: [], skipped: [] });
+
   resetDelay(): boolean {
     return true;
   }

@@ -1,0 +1,76 @@
+// `tepui rebalance`: moves instances until each service is spread over the zones and agents again.
+import { setTimeout as sleep } from "node:timers/promises";
+import { Command } from "commander";
+import type { Move, RebalancePlan } from "../../../frameworks/services/interfaces.ts";
+import { absolutePath } from "../../../frameworks/shared/definitions/paths.ts";
+import { RejectedError } from "../../client/http.ts";
+import { createServicesClient, type ServicesClient } from "../../client/services.ts";
+import { jsonSetting, type ServiceFlags, serviceSettings } from "../../flags/client-settings.ts";
+import { qualifyPath, withNamespace } from "../../flags/namespace-scope.ts";
+import { withSettings } from "../../flags/settings.ts";
+import { table } from "../../output/table.ts";
+import { print, printJson, printNotice } from "../../output/terminal.ts";
+import { undefinedIfNotFound } from "./progress.ts";
+
+const POLL_MS = 1_000;
+
+interface RebalanceFlags extends ServiceFlags {
+  readonly dryRun?: boolean;
+  readonly detach?: boolean;
+}
+
+type Moving = Omit<Move, "to">;
+
+export function rebalanceCommand(): Command {
+  const command = new Command("rebalance")
+    .description(
+      "spread the instances of services over zones and agents again, within their healthy minimums",
+    )
+    .argument("[name...]", "services or groups (default: all that you may change)");
+  withSettings(command, [
+    { flags: "--dry-run", description: "show the moves without making them" },
+    { flags: "-d, --detach", description: "return without waiting for the moves to complete" },
+    ...serviceSettings,
+    jsonSetting,
+  ]);
+  return withNamespace(command, qualifyPath).action(rebalance);
+}
+
+async function rebalance(names: readonly string[], flags: RebalanceFlags): Promise<void> {
+  const client = await createServicesClient(flags);
+  if ((await fetchMoving(client)) === undefined)
+    throw new RejectedError(
+      "the active services process runs an older release that cannot rebalance; upgrade it",
+    );
+  const query = new URLSearchParams({ dryRun: String(flags.dryRun === true) });
+  for (const name of names) query.append("id", absolutePath(name));
+  if (names.length === 0 && flags.namespace !== undefined) query.set("namespace", flags.namespace);
+  const plan = await client.send<RebalancePlan>("POST", `/v2/rebalance?${query}`);
+  const { moves, skipped } = plan;
+  const rows = moves.map(({ service, instance, from, to }) => [service, instance, from, to]);
+  if (flags.json === true) printJson(plan);
+  else print(rows.length === 0 ? "nothing to move" : table(["SERVICE", "INSTANCE", "FROM", "TO"], rows));
+  for (const { service, reason } of skipped) printNotice(`${service} is skipped: ${reason}`);
+  if (moves.length === 0 || flags.dryRun === true || flags.detach === true) return;
+  printNotice("waiting for the replacements; the moves continue if you interrupt this command");
+  await waitForMoves(client, moves);
+}
+
+/** Undefined if the active process runs an older release. */
+async function fetchMoving(client: ServicesClient): Promise<readonly Moving[] | undefined> {
+  return (await undefinedIfNotFound(client.get<{ readonly moves: readonly Moving[] }>("/v2/rebalance")))
+    ?.moves;
+}
+
+/** @throws Error if the scheduler has canceled a move */
+async function waitForMoves(client: ServicesClient, moves: readonly Move[]): Promise<void> {
+  const ids = new Set(moves.map(({ instance }) => instance));
+  while ((await fetchMoving(client))?.some(({ instance }) => ids.has(instance))) await sleep(POLL_MS);
+  const query = new URLSearchParams({ dryRun: "true" });
+  const rest = await client.send<RebalancePlan>("POST", `/v2/rebalance?${query}`);
+  const stuck = rest.moves.find(({ instance }) => ids.has(instance));
+  if (stuck !== undefined)
+    throw new Error(
+      `${stuck.service} still runs on ${stuck.from}, because no replacement became ready elsewhere`,
+    );
+}

@@ -1,0 +1,98 @@
+// Decides the instance count of an autoscaled run spec from the usage of its tasks. A decision is no deployment: it would
+// lock the service against its users for as long as the new instances wait for resources.
+
+import type { Autoscaler, Instance, RunSpec } from "../../model.ts";
+import { type Core, instancesOf } from "../core.ts";
+import { isReady } from "../instances/instances.ts";
+import {
+  AUTOSCALING_DECISIONS_MAX,
+  SCALE_UP_INSTANCES_MIN,
+  STABILIZATION_SECONDS_DEFAULT,
+} from "../limits.ts";
+import type { UsageReport } from "../ports.ts";
+import { instanceCountOf, withInstanceCount, withinBounds } from "../run-spec.ts";
+import { type Reading, type Recommendation, recommend } from "./recommend.ts";
+import { amendDefinition, putAutoscaler } from "./records.ts";
+import { stableCount, withRecommendation } from "./window.ts";
+
+interface Verdict extends Pick<Autoscaler, "lower" | "status"> {
+  readonly scale?: Recommendation;
+}
+
+export function autoscale(core: Core, report: UsageReport): void {
+  const { specId } = report;
+  const [spec, record] = [core.state.specs.get(specId), core.autoscalers.get(specId)];
+  if (spec === undefined || record === undefined) return;
+  const { scale, ...verdict } = decide(core, spec, record, report);
+  const { policy, version, decisions } = record;
+  const from = instanceCountOf(spec);
+  const made = scale === undefined ? [] : [{ at: core.wallMs, from, to: scale.count, reason: scale.reason }];
+  if (scale !== undefined) amendDefinition(core, specId, (each) => withInstanceCount(each, scale.count));
+  const latest = [...decisions, ...made].slice(-AUTOSCALING_DECISIONS_MAX);
+  putAutoscaler(core, specId, { policy, version, ...verdict, decisions: latest });
+}
+
+function decide(core: Core, spec: RunSpec, record: Autoscaler, report: UsageReport): Verdict {
+  const { policy, lower } = record;
+  const current = instanceCountOf(spec);
+  if (core.deploymentOf.has(report.specId)) return { lower: [], status: "paused during the deployment" };
+  if (current === 0) return { lower: [], status: "paused while the service is scaled to 0" };
+  const bounded = withinBounds(policy, current);
+  if (bounded !== current) {
+    const reason = `the ${bounded > current ? "minimum" : "maximum"} is ${bounded}`;
+    return bounded > current && report.refusal !== undefined
+      ? { lower: [], status: `cannot add instances: ${report.refusal}` }
+      : { lower: [], scale: { count: bounded, reason } };
+  }
+  const wanted = recommend(policy, current, readingsOf(core, report));
+  if (wanted === undefined)
+    return { lower, status: `paused: ${report.error ?? "no ready instance has a usage sample yet"}` };
+  return wanted.count > current
+    ? grow(core, record, current, wanted, report)
+    : shrink(core, record, current, wanted);
+}
+
+function grow(
+  core: Core,
+  { policy }: Autoscaler,
+  current: number,
+  { count, reason }: Recommendation,
+  { specId, refusal }: UsageReport,
+): Verdict {
+  if (current === policy.maxInstances)
+    return { lower: [], status: "the use is above the target at the maximum" };
+  // The masters enforce quotas and limits when they launch, so a queued instance shows that one is reached.
+  const obstacle = core.launchQueue.has(specId) ? "earlier ones are still waiting to be launched" : refusal;
+  if (obstacle !== undefined) return { lower: [], status: `cannot add instances: ${obstacle}` };
+  const step = Math.max(current, SCALE_UP_INSTANCES_MIN);
+  return { lower: [], scale: { count: Math.min(count, current + step, policy.maxInstances), reason } };
+}
+
+function shrink(core: Core, record: Autoscaler, current: number, wanted: Recommendation): Verdict {
+  const needed = withinBounds(record.policy, wanted.count);
+  if (needed >= current) return { lower: [] };
+  const { stabilizationWindowSeconds: seconds = STABILIZATION_SECONDS_DEFAULT } = record.policy;
+  const earlier = record.lower.filter((each) => each.count < current);
+  const lower = withRecommendation(earlier, needed, core.nowMs);
+  const count = stableCount(lower, seconds * 1_000, core.nowMs);
+  if (count === undefined) return { lower, status: `scales down once the use has been low for ${seconds} s` };
+  return { lower: lower.filter((each) => each.count < count), scale: { count, reason: wanted.reason } };
+}
+
+function readingsOf(core: Core, { specId, tasks }: UsageReport): readonly Reading[] {
+  return instancesOf(core, specId)
+    .filter(({ goal, condition }) => goal === "Running" && condition !== "Killing")
+    .map((instance) => readingOf(core, instance, tasks));
+}
+
+function readingOf(core: Core, instance: Instance, usage: UsageReport["tasks"]): Reading {
+  if (!isReady(core, instance)) return { kind: "unready" };
+  const own = Object.values(instance.tasks).filter(({ state }) => state === "TASK_RUNNING");
+  const tasks = own.flatMap(({ id }) => usage[id] ?? []);
+  if (tasks.length < own.length) return { kind: "missing" };
+  const isStarting = own.some(
+    ({ id, startedAt = 0, health }) =>
+      (usage[id]?.fromMs ?? 0) < Math.max(startedAt, health?.firstSuccess ?? 0),
+  );
+  return { kind: isStarting ? "starting" : "ready", tasks };
+}

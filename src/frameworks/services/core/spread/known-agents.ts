@@ -1,0 +1,58 @@
+// The agents that could be offered, from the masters' list and from earlier offers. It is only a hint for spreading.
+import type { Place } from "../../../shared/placement/place.ts";
+import { zoneOf } from "../../../shared/placement/spread.ts";
+import type { Room } from "../offers/room.ts";
+
+export interface KnownAgent {
+  readonly place: Place;
+  /** What was free when the agent was last listed or offered. */
+  readonly room: Room;
+  readonly hasGpus: boolean;
+}
+
+export class KnownAgents {
+  readonly #byZone = new Map<string, Map<string, KnownAgent>>();
+  /** Until when an agent is not awaited, because its offer did not come. */
+  readonly #silentUntil = new Map<string, number>();
+
+  replace(agents: readonly KnownAgent[], nowMs: number): void {
+    this.#byZone.clear();
+    for (const agent of agents) this.#set(agent);
+    for (const [id, untilMs] of this.#silentUntil) if (untilMs <= nowMs) this.#silentUntil.delete(id);
+  }
+
+  onOffer(agent: KnownAgent): void {
+    this.#set(agent);
+    this.#silentUntil.delete(agent.place.agentId);
+  }
+
+  delete(place: Place): void {
+    this.#byZone.get(zoneOf(place))?.delete(place.agentId);
+  }
+
+  markSilent(agentId: string, untilMs: number): void {
+    this.#silentUntil.set(agentId, untilMs);
+  }
+
+  isSilent(agentId: string, nowMs: number): boolean {
+    return nowMs < (this.#silentUntil.get(agentId) ?? 0);
+  }
+
+  /** Takes turns among the zones, so that a short prefix has agents of each. */
+  *acrossZones(): Generator<KnownAgent, undefined> {
+    const cursors = new Set([...this.#byZone.values()].map((agents) => agents.values()));
+    while (cursors.size > 0) {
+      for (const cursor of cursors) {
+        const { value } = cursor.next();
+        if (value === undefined) cursors.delete(cursor);
+        else yield value;
+      }
+    }
+  }
+
+  #set(agent: KnownAgent): void {
+    const zone = zoneOf(agent.place);
+    const agents = this.#byZone.get(zone) ?? new Map<string, KnownAgent>();
+    this.#byZone.set(zone, agents.set(agent.place.agentId, agent));
+  }
+}

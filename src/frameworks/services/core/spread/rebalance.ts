@@ -1,0 +1,119 @@
+// Plans a rebalance. It spreads each run spec as if it were new, but keeps every instance that is where one belongs.
+import { groupBy, maxOf, minOf, pushAll } from "../../../../kernel/lists.ts";
+import type { PathId } from "../../../shared/definitions/types.ts";
+import { Constraints } from "../../../shared/placement/constraints.ts";
+import type { Place } from "../../../shared/placement/place.ts";
+import { spreadOver, zoneOf } from "../../../shared/placement/spread.ts";
+import type { Move, RebalancePlan } from "../../interfaces.ts";
+import type { RunSpec } from "../../model.ts";
+import type { Core } from "../core.ts";
+import { isReady } from "../instances/instances.ts";
+import { inKillOrder } from "../instances/kill-order.ts";
+import { REBALANCE_EXTRA_AGENTS } from "../limits.ts";
+import { mayFit, needsOf, type Room, without } from "../offers/room.ts";
+import { instanceCountOf, isOnEveryAgent, isPinned } from "../run-spec.ts";
+import { KnownAgents } from "./known-agents.ts";
+import { isSuitable, meetsConstraints, type Replica, replicasOf } from "./replicas.ts";
+
+const NO_ROOM: Room = { cpus: 0, mem: 0, ports: 0 };
+
+/** The free resources of the known agents, less what the moves planned so far take. */
+type Rooms = Map<string, Room>;
+
+interface Target {
+  readonly place: Place;
+  /** The instances on the agent that are not kept yet, in kill order. */
+  readonly surplus: Replica[];
+  isPreferred: boolean;
+  room: Room;
+}
+
+export function planRebalance(core: Core, specIds: readonly PathId[]): RebalancePlan {
+  const byRoom = [...core.agents.acrossZones()].sort((a, b) => b.room.cpus - a.room.cpus);
+  const agents = new KnownAgents();
+  agents.replace(byRoom, core.nowMs);
+  const rooms: Rooms = new Map(byRoom.map(({ place, room }) => [place.agentId, room]));
+  const zones = new Set(byRoom.map(({ place }) => zoneOf(place)));
+  const moves: Move[] = [];
+  const skipped: RebalancePlan["skipped"][number][] = [];
+  for (const service of specIds) {
+    const spec = core.state.specs.get(service);
+    const replicas = spec === undefined || isOnEveryAgent(spec) ? [] : replicasOf(core, spec);
+    if (spec === undefined || isEven(replicas, zones) || core.moves.has(service)) continue;
+    const targets = targetsOf(core, spec, replicas, agents, rooms);
+    const own = movesOf(spec, replicas.length, targets);
+    if (own.length === 0) continue;
+    const reason = obstacleOf(core, spec, replicas);
+    if (reason !== undefined) skipped.push({ service, reason });
+    else {
+      pushAll(moves, own);
+      for (const { place, room } of targets) rooms.set(place.agentId, room);
+    }
+  }
+  return { moves, skipped };
+}
+
+/** Spares most services of a large cluster the search for targets. */
+function isEven(replicas: readonly Replica[], zones: ReadonlySet<string>): boolean {
+  if (replicas.length < 2) return true;
+  if (new Set(replicas.map(({ place }) => place.agentId)).size < replicas.length) return false;
+  const byZone = groupBy(replicas, ({ place }) => zoneOf(place));
+  const sizes = [...new Set([...zones, ...byZone.keys()])].map((zone) => byZone.get(zone)?.length ?? 0);
+  return maxOf(sizes) - minOf(sizes) <= 1;
+}
+
+function obstacleOf(core: Core, spec: RunSpec, replicas: readonly Replica[]): string | undefined {
+  if (isPinned(spec)) return "its volumes tie its instances to their agents";
+  if (core.deploymentOf.has(spec.definition.id)) return "a deployment is in progress";
+  const isComplete = replicas.filter((each) => isReady(core, each)).length >= instanceCountOf(spec);
+  return isComplete ? undefined : "some of its instances are not ready";
+}
+
+/** The run spec's own agents, and the emptiest of the others. */
+function targetsOf(
+  core: Core,
+  spec: RunSpec,
+  replicas: readonly Replica[],
+  agents: KnownAgents,
+  rooms: Rooms,
+): readonly Target[] {
+  const targets = new Map<string, Target>();
+  const add = (place: Place, surplus: Replica[]): void => {
+    const room = rooms.get(place.agentId) ?? NO_ROOM;
+    targets.set(place.agentId, { place, surplus, room, isPreferred: surplus.length > 0 });
+  };
+  for (const own of groupBy(inKillOrder(core, spec, replicas), ({ place }) => place.agentId).values())
+    if (own[0] !== undefined) add(own[0].place, [...own]);
+  let examined = 0;
+  for (const agent of agents.acrossZones()) {
+    if (examined++ >= replicas.length + REBALANCE_EXTRA_AGENTS) break;
+    if (!targets.has(agent.place.agentId) && isSuitable(core, spec, agent)) add(agent.place, []);
+  }
+  return [...targets.values()];
+}
+
+/** Takes the resources of the replacements from the targets. */
+function movesOf(spec: RunSpec, count: number, targets: readonly Target[]): readonly Move[] {
+  const [needs, constraints] = [needsOf(spec), new Constraints()];
+  const peers: { readonly place: Place; readonly specVersion: string }[] = [];
+  const hosts: string[] = [];
+  const placed = spreadOver(targets, [], count, (target) => {
+    const { place, surplus } = target;
+    if (surplus.length === 0 && !mayFit(needs, target.room)) return "never";
+    if (!meetsConstraints(constraints, spec, place, peers)) return "later";
+    peers.push({ place, specVersion: "" });
+    if (surplus.pop() === undefined) {
+      hosts.push(place.host);
+      target.room = without(target.room, needs);
+    }
+    target.isPreferred = surplus.length > 0;
+    return "placed";
+  });
+  const leaving = placed < count ? [] : targets.flatMap(({ surplus }) => surplus);
+  return leaving.map(({ id, specId, place }, at) => ({
+    service: specId,
+    instance: id,
+    from: place.host,
+    to: hosts[at] ?? "",
+  }));
+}

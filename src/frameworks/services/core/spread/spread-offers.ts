@@ -1,0 +1,124 @@
+// Spreads queued instances over one batch of offers. Agents that are missing from the batch compete as well: an instance
+// that belongs on one of them stays queued for a moment, so that the first offer does not get all replicas.
+import { Constraints } from "../../../shared/placement/constraints.ts";
+import type { Place } from "../../../shared/placement/place.ts";
+import { type Attempt, spreadOver } from "../../../shared/placement/spread.ts";
+import type { Instance, RunSpec } from "../../model.ts";
+import type { Core } from "../core.ts";
+import { SILENT_AGENT_MS, SPREAD_EXTRA_AGENTS, SPREAD_WAIT_MS } from "../limits.ts";
+import { mayFit, needsOf, type Room, without } from "../offers/room.ts";
+import { roleOf, volumeRequestsOf } from "../run-spec.ts";
+import type { KnownAgent, KnownAgents } from "./known-agents.ts";
+import { sourcesToAvoid } from "./moves.ts";
+import { isSuitable, meetsConstraints, replicasOf } from "./replicas.ts";
+
+interface Offered {
+  readonly place: Place;
+  readonly role: string;
+}
+
+type Candidate<Offer> =
+  | { readonly isPreferred: true; readonly place: Place; readonly offer: Offer }
+  | { readonly isPreferred: false; readonly place: Place; room: Room };
+
+export interface SpreadRequest<Offer> {
+  readonly spec: RunSpec;
+  readonly count: number;
+  /** The offers that may fit. */
+  readonly offers: readonly Offer[];
+  /** For the constraints. It grows with each placement. */
+  readonly peers: readonly Instance[];
+  place(offer: Offer): Attempt;
+}
+
+export class SpreadOffers {
+  /** The roles with an instance that was left for another agent. Their offers must come again, in case it does not. */
+  readonly waitingRoles = new Set<string>();
+  readonly #core: Core;
+  readonly #offers: readonly Offered[];
+  readonly #constraints = new Constraints();
+  readonly #absentByRole = new Map<string, AbsentAgents>();
+
+  constructor(core: Core, offers: readonly Offered[]) {
+    this.#core = core;
+    this.#offers = offers;
+  }
+
+  spread<Offer extends Offered>(request: SpreadRequest<Offer>): void {
+    const { spec, count, offers, peers } = request;
+    if (count === 0 || offers.length === 0) return;
+    const replicas = replicasOf(this.#core, spec).map(({ place }) => place);
+    const needs = needsOf(spec);
+    const sources = sourcesToAvoid(this.#core, spec, replicas.length);
+    const candidates: Candidate<Offer>[] = [
+      ...offers.map((offer) => ({ isPreferred: true, place: offer.place, offer }) as const),
+      ...this.#awaitable(spec, count + replicas.length, needs),
+    ];
+    const awaited = new Set<string>();
+    spreadOver(candidates, replicas, count, (candidate) => {
+      if (sources.has(candidate.place.agentId)) return "never";
+      if (candidate.isPreferred) return request.place(candidate.offer);
+      if (!mayFit(needs, candidate.room)) return "never";
+      if (!meetsConstraints(this.#constraints, spec, candidate.place, peers)) return "never";
+      candidate.room = without(candidate.room, needs);
+      awaited.add(candidate.place.agentId);
+      return "placed";
+    });
+    if (awaited.size > 0) this.#wait(spec, awaited);
+  }
+
+  /** The cost follows the size of the service, and not that of the cluster. */
+  #awaitable(spec: RunSpec, total: number, needs: Room): readonly Candidate<never>[] {
+    const core = this.#core;
+    if (total < 2 || volumeRequestsOf(spec).length > 0 || this.#hasWaited(spec)) return [];
+    return this.#absentFor(roleOf(spec))
+      .first(total + SPREAD_EXTRA_AGENTS)
+      .filter((agent) => mayFit(needs, agent.room) && isSuitable(core, spec, agent))
+      .filter(({ place }) => !core.agents.isSilent(place.agentId, core.nowMs))
+      .map(({ place, room }) => ({ isPreferred: false, place, room }));
+  }
+
+  #absentFor(role: string): AbsentAgents {
+    const absent = this.#absentByRole.get(role) ?? new AbsentAgents(this.#core.agents, this.#offers, role);
+    this.#absentByRole.set(role, absent);
+    return absent;
+  }
+
+  #wait(spec: RunSpec, awaited: Set<string>): void {
+    const { id } = spec.definition;
+    const { spreadWaits, nowMs } = this.#core;
+    spreadWaits.set(id, { untilMs: spreadWaits.get(id)?.untilMs ?? nowMs + SPREAD_WAIT_MS, awaited });
+    this.waitingRoles.add(roleOf(spec));
+  }
+
+  /** An agent that did not come is not awaited again soon, or each step of a rolling update would wait for it. */
+  #hasWaited(spec: RunSpec): boolean {
+    const { agents, spreadWaits, nowMs } = this.#core;
+    const wait = spreadWaits.get(spec.definition.id);
+    if (wait === undefined || nowMs < wait.untilMs) return false;
+    for (const agentId of wait.awaited) agents.markSilent(agentId, nowMs + SILENT_AGENT_MS);
+    wait.awaited.clear();
+    return true;
+  }
+}
+
+/** The known agents that a batch does not offer to one role. They are looked up only as far as needed. */
+class AbsentAgents {
+  readonly #offered: ReadonlySet<string>;
+  readonly #cursor: Iterator<KnownAgent, undefined>;
+  readonly #found: KnownAgent[] = [];
+
+  constructor(agents: KnownAgents, offers: readonly Offered[], role: string) {
+    this.#offered = new Set(offers.filter((each) => each.role === role).map(({ place }) => place.agentId));
+    this.#cursor = agents.acrossZones();
+  }
+
+  first(count: number): readonly KnownAgent[] {
+    while (this.#found.length < count) {
+      const { value: agent } = this.#cursor.next();
+      if (agent === undefined) break;
+      if (!this.#offered.has(agent.place.agentId)) this.#found.push(agent);
+    }
+    return this.#found.slice(0, count);
+  }
+}

@@ -1,0 +1,170 @@
+// Spreading, the loss of a machine, rebalancing and autoscaling, as a namespace's developer on three secured machines.
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
+import { assertDefined } from "../../../src/kernel/assert.ts";
+import { createClient, type DockerClient, installDockerCli } from "../../docker/client.ts";
+import type { Machine } from "../../machines/machine.ts";
+import { type SetupCluster, startSetupCluster } from "../../machines/setup-cluster.ts";
+
+const POLL = { timeout: 90_000, interval: 1_000 };
+const SLEEP = "'trap exit TERM; sleep 900 & wait'";
+const SMALL = "--image busybox --mem 16";
+const HOSTS = ["host-1", "host-2", "host-3"];
+
+let cluster: SetupCluster;
+let shop: DockerClient;
+
+vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 });
+
+beforeAll(async () => {
+  cluster = await startSetupCluster({ prepare: installDockerCli });
+  await asAdmin("tepui namespace create shop; tepui namespace create bank");
+  shop = await createClient(cluster.workstation, "kim", "", await cluster.member("kim", "shop", "developer"));
+  await shop.run("tepui docker context");
+});
+
+afterAll(() => cluster?.destroy());
+
+const asAdmin = (script: string) => cluster.workstation.run(`set -e\n${script}`, { env: cluster.admin });
+
+/** Any of the three servers may be down. */
+async function get(port: number, path: string) {
+  const curl = "curl -sSfL --location-trusted -m 10 --cacert $TEPUI_CA --oauth2-bearer $TEPUI_TOKEN";
+  const attempts = cluster.servers.map(
+    ({ address }) => `${curl} --connect-timeout 1 'https://${address}:${port}${path}'`,
+  );
+  return JSON.parse(await shop.run(attempts.join(" || ")));
+}
+
+async function tasksOf(name: string): Promise<readonly { id: string; host: string; state: string }[]> {
+  return (await get(8080, `/v2/apps/shop/${name}/tasks`)).tasks;
+}
+
+async function hostsOf(name: string): Promise<readonly string[]> {
+  return (await tasksOf(name)).flatMap(({ state, host }) => (state === "TASK_RUNNING" ? host : [])).sort();
+}
+
+const problems = async () => JSON.stringify((await get(5050, "/tepui/v1/history/problems")).problems);
+const timeline = async () => JSON.stringify(await get(5050, "/tepui/v1/history/timeline"));
+const why = async (name: string) => (await shop.shell(`tepui why ${name}`)).stdout;
+
+async function servicesLeader(): Promise<Machine> {
+  const { leader } = await get(8080, "/v2/info");
+  return assertDefined(
+    cluster.servers.find(({ address }) => leader.startsWith(`${address}:`)),
+    leader,
+  );
+}
+
+async function failOverServices(): Promise<void> {
+  const leader = await servicesLeader();
+  await cluster.stop(leader, "services", "SIGKILL");
+  await vi.waitFor(async () => expect(await servicesLeader()).not.toBe(leader), POLL);
+  await cluster.start(leader, "services");
+}
+
+test("the replicas of a stack and of a Compose service get a machine each", async () => {
+  const service = { image: "busybox", command: ["sleep", "900"], init: true, stop_grace_period: "1s" };
+  const file = (services: object) => `echo '${JSON.stringify({ services })}' > compose.yaml`;
+  const replicated = { ...service, deploy: { replicas: 3 } };
+  await shop.run(`${file({ a: replicated, b: replicated })}; docker stack deploy -c compose.yaml site`);
+  await expect.poll(async () => (await get(8080, "/v2/tasks")).tasks.length, POLL).toBe(6);
+  for (const { id } of (await get(8080, "/v2/apps")).apps)
+    await expect.poll(() => hostsOf(id.slice("/shop/".length)), POLL).toEqual(HOSTS);
+  await shop.run("docker stack rm site");
+
+  // The containers that share the volume make one agent the busiest.
+  await shop.run(
+    "for i in 1 2; do docker run -d --init --name pinned-$i -v pin:/pin busybox sleep 900; done",
+  );
+  await shop.run(`${file({ worker: replicated })}; docker compose -p app up -d`);
+  const agents = await shop.run(
+    "docker inspect -f '{{.GraphDriver.Data.AgentID}}' $(docker compose -p app ps -q)",
+  );
+  expect(new Set(agents.trim().split("\n")).size).toBe(3);
+  await shop.run("docker rm -f $(docker ps -aq)");
+});
+
+test("a dead machine's replica is replaced, and a rebalance moves one back through a failover", async ({
+  annotate,
+}) => {
+  // Each new instance is unhealthy for a while, so that the failover interrupts the move.
+  const slow = `--health-cmd 'test -e /ready' --health-interval 1s -- 'trap exit TERM; sleep 6; touch /ready; sleep 900 & wait'`;
+  await shop.run(
+    `tepui service run web -n 3 ${SMALL} ${slow} & tepui service run db -v data:/data ${SMALL} -- ${SLEEP}; wait`,
+  );
+  onTestFinished(async () => void (await shop.run("tepui service rm web db")));
+  expect(await hostsOf("web")).toEqual(HOSTS);
+  const [db] = await tasksOf("db");
+  const dead = assertDefined(
+    cluster.servers.find(({ hostname }) => hostname === db?.host),
+    "the volume's machine",
+  );
+  // Without a link, the machine closes no connections.
+  await cluster.network.setLink(dead.hostname, false);
+  const start = performance.now();
+  await cluster.powerCycle([dead]);
+  await expect
+    .poll(async () => (await hostsOf("web")).join(), POLL)
+    .toMatch(new RegExp(`^(?!.*${dead.hostname})[^,]+,[^,]+,[^,]+$`));
+  await annotate(`replaced after ${Math.round((performance.now() - start) / 1_000)} s`);
+  expect((await tasksOf("db")).map(({ id }) => id)).toEqual([db?.id]);
+
+  await cluster.network.setLink(dead.hostname, true);
+  for (const daemon of ["master", "services", "agent"] as const) await cluster.start(dead, daemon);
+  await expect
+    .poll(() => shop.run("tepui rebalance --dry-run"), POLL)
+    .toMatch(new RegExp(`^/shop/web .* ${dead.hostname}$`, "m"));
+  const before = await tasksOf("web");
+  const lee = await cluster.member("lee", "bank", "developer");
+  expect(await cluster.workstation.run("tepui rebalance", { env: lee })).toBe("nothing to move\n");
+  const refused = await cluster.workstation.shell("tepui rebalance /shop/web", { env: lee });
+  expect(refused.stderr).toContain("change_services /shop/web");
+  expect(await tasksOf("web")).toHaveLength(3);
+
+  await shop.run("tepui rebalance --detach");
+  await failOverServices();
+  await expect.poll(() => hostsOf("web"), POLL).toEqual(HOSTS);
+  await expect.poll(() => tasksOf("web"), POLL).toHaveLength(3);
+  const kept = (await tasksOf("web")).filter(({ id }) => before.some((each) => each.id === id));
+  expect(kept).toHaveLength(2);
+  expect(await timeline()).toContain("rebalanced");
+});
+
+test("replicas on one machine are a problem once another can take them", async () => {
+  const agents = (verb: string) => asAdmin(`tepui agents ${verb} host-2; tepui agents ${verb} host-3`);
+  await agents("deactivate");
+  await shop.run(`tepui service run api -n 2 ${SMALL} -- ${SLEEP}`);
+  expect(await problems()).not.toContain("not-spread");
+  await agents("reactivate");
+  await expect.poll(problems, POLL).toContain("All 2 instances of service shop/api run on host-1");
+  await shop.run("tepui rebalance api");
+  await expect.poll(async () => new Set(await hostsOf("api")).size, POLL).toBe(2);
+  await expect.poll(problems, POLL).not.toContain("not-spread");
+  await shop.run("tepui service rm api");
+});
+
+test("a service follows its load within the namespace's limits", async () => {
+  await asAdmin("tepui namespace update shop --max tasks=2");
+  const busy =
+    "'trap exit TERM; until [ -e /idle ]; do for i in $(seq 5000); do :; done; sleep 0.05; done; sleep 900 & wait'";
+  const run = `tepui service run busy ${SMALL} --cpus 0.01 --max-instances 3 --cpu-target 50 --stabilization-window 20s -- ${busy}`;
+  await shop.run(run);
+  await expect
+    .poll(() => why("busy"), POLL)
+    .toMatch(/reached its limit tasks.*autoscaling: scaled from 1 to 3 at .*CPU use is \d+%/s);
+  await expect.poll(() => hostsOf("busy"), POLL).toHaveLength(2);
+  await asAdmin("tepui namespace update shop --max tasks=100");
+  await expect.poll(() => hostsOf("busy"), POLL).toEqual(HOSTS);
+  expect(await shop.run(run)).toBe("no changes\n");
+
+  for (const { id } of await tasksOf("busy")) await shop.run(`tepui exec ${id} -- touch /idle`);
+  await expect.poll(() => why("busy"), POLL).toContain("scales down once the use has been low for 20 s");
+  await failOverServices();
+  await expect.poll(() => tasksOf("busy"), POLL).toHaveLength(1);
+  expect(await timeline()).toContain("autoscaled from 1 to 3");
+  expect(await timeline()).toMatch(/autoscaled from \d to 1/);
+  const [last] = await tasksOf("busy");
+  await shop.run("tepui service update busy --no-autoscaling");
+  await expect.poll(() => why("busy"), POLL).not.toContain("autoscaling");
+  expect(await tasksOf("busy")).toMatchObject([{ id: last?.id }]);
+});
