@@ -15,6 +15,7 @@ const CONTAINER_PROGRAMS = [
   "nft",
   "conntrack",
   "iptables",
+  "rsync",
   "/usr/lib/cni/bridge",
 ] as const;
 
@@ -32,6 +33,7 @@ const PROGRAMS = [
   "btrfs",
   "bzip2",
   "xz",
+  "getfattr",
   "systemd-analyze",
   "prometheus",
   "nginx",

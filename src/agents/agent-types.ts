@@ -37,6 +37,7 @@ import type { CallReply } from "./supervisor/effects.ts";
 import type { SupervisorSummary } from "./supervisor/supervisor.ts";
 import type { UsageHistory } from "./usage/usage-history.ts";
 import type { AgentState } from "./views/agent-state.ts";
+import type { VolumeTransfers } from "./volumes/moves/types.ts";
 
 export interface AgentOptions {
   readonly clock: Clock;
@@ -57,6 +58,8 @@ export interface AgentOptions {
   /** If omitted, output is neither indexed nor rotated. */
   readonly logs?: ContainerLogs;
   readonly volumes: Volumes;
+  /** If omitted, the agent moves no volumes. */
+  readonly transfers?: VolumeTransfers | undefined;
   readonly fetcher: Fetcher;
   readonly networks: Networks;
   /** If omitted, the agent gets no frames of the cluster network. */

@@ -53,6 +53,7 @@ import {
 import type { AgentState } from "./views/agent-state.ts";
 import { listImages, listInventory } from "./views/inventory.ts";
 import { performVolumeEffect } from "./volumes/effects.ts";
+import { Mover } from "./volumes/moves/mover.ts";
 import { resumeVolumes } from "./volumes/volumes.ts";
 
 export type { Agent } from "./agent-types.ts";
@@ -83,6 +84,7 @@ class AgentDriver implements Agent {
   readonly #launches: LaunchQueue;
   readonly #fetches: FetchQueue;
   readonly #checker: Checker;
+  readonly #mover: Mover | undefined;
   /** Background jobs in progress. */
   readonly #backgroundJobs = new Set<Promise<void>>();
   readonly #diskWatch: DiskWatch;
@@ -131,6 +133,8 @@ class AgentDriver implements Agent {
       ],
       onRevoked: (certificates) => options.onRevoked?.(certificates),
     });
+    const { transfers } = options;
+    this.#mover = transfers && new Mover({ ...options, transfers, send: (frame) => this.#link.send(frame) });
     this.executors = {
       call: (call, stream) => this.#executorCall(call, stream),
       disconnected: (streamId) => this.#onExecutorDisconnected(streamId),
@@ -330,6 +334,7 @@ class AgentDriver implements Agent {
       this.#options.clusterNetwork?.receive(frame, (status) => this.#link.send(status));
     else if (frame.kind === "images-plan" || frame.kind === "image-sources")
       this.#options.images?.receive(frame);
+    else if (frame.kind === "copy-volumes") this.#mover?.receive(frame);
     else if (frame.kind === "usage-query") this.#options.usageHistory?.receive(frame);
     else this.#enqueueInput({ kind: "frame", frame });
   }
@@ -337,6 +342,7 @@ class AgentDriver implements Agent {
   #onRegistered(frame: Extract<MasterFrame, { readonly kind: "registered" }>): void {
     const { onDnsConfig, images, usageHistory } = this.#options;
     onDnsConfig?.(frame.names ?? null);
+    this.#mover?.onRegistered();
     images?.connect(frame.agentId, (report) => {
       if (frame.takesImages === true) this.#link.send(report);
     });
@@ -440,6 +446,7 @@ class AgentDriver implements Agent {
     this.#phase = "stopped";
     this.#launches.cancelTerminating();
     this.#checker.stop();
+    this.#mover?.advance([]);
     this.#stopNamespaceWatch?.();
     this.#timer?.cancel();
     this.#purgeTimer?.cancel();
@@ -514,10 +521,15 @@ class AgentDriver implements Agent {
       case "executor-close":
         this.#closeStream(effect.streamId);
         break;
+      case "advance-moves":
+        if (this.#phase === "running") this.#mover?.advance(effect.moves);
+        break;
       case "create-volume":
       case "remove-volume":
       case "attach-volumes":
-        void performVolumeEffect(this.#options, effect).then((input) => this.#enqueueInput(input));
+        void performVolumeEffect(this.#options, effect, this.#mover).then((input) =>
+          this.#enqueueInput(input),
+        );
         break;
       default:
         this.#performInBackground(effect);
@@ -526,7 +538,10 @@ class AgentDriver implements Agent {
 
   #register(attempt: number): void {
     const clusterNetwork = this.#options.clusterNetwork?.register();
-    const frame = buildRegistration(this.#core, this.#options.version);
+    const frame = {
+      ...buildRegistration(this.#core, this.#options.version),
+      ...(this.#mover && { movesVolumes: true }),
+    };
     this.#link.register(attempt, clusterNetwork === undefined ? frame : { ...frame, clusterNetwork });
   }
 

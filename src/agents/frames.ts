@@ -165,6 +165,7 @@ const toAgentFields: Readonly<Record<string, Readonly<Record<string, Check>>>> =
     window: isUsageWindow,
     only: (value) => value === undefined || isStrings(value),
   },
+  "copy-volumes": { moveId: isString, source: isString, ticket: isString, isFinal: isOptionalBoolean },
   "inventory-request": { knownImages: isStrings },
   ping: {},
 };

@@ -22,6 +22,7 @@ import { FIXED_VERBOSITY } from "../http/verbosity.ts";
 import type { MemberId, Term } from "../kernel/ids.ts";
 import type { Connection, ConnectionHandler } from "../kernel/ports.ts";
 import type { Effect } from "../state/effects.ts";
+import { MoveProgressReports } from "./agents/move-progress.ts";
 import { AgentSessions } from "./agents/sessions.ts";
 import type { SocketConnection } from "./agents/socket-connection.ts";
 import { acceptUpgrade, isAgentConnection, rejectUpgrade, serveWithoutUpgrade } from "./agents/upgrade.ts";
@@ -230,6 +231,7 @@ class HttpApi implements Api {
         ...options.limits,
       },
       namespaceReports: new NamespaceReports(),
+      moveProgress: new MoveProgressReports(),
       startedAt: clock.wallMs(),
       isLeading: () => this.leading,
       date: httpDate(clock),

@@ -1,8 +1,10 @@
 // The dependencies that all parts of the API are built from.
+
 import type { MemberId } from "../kernel/ids.ts";
 import type { Clock, Logger, Random } from "../kernel/ports.ts";
 import type { Master } from "../master/types.ts";
 import type { NamespaceReports } from "./health/namespace-reports.ts";
+import type { MoveProgressReports } from "./agents/move-progress.ts";
 import type { Advertised, ApiLimits } from "./types.ts";
 
 export interface BaseContext {
@@ -13,6 +15,7 @@ export interface BaseContext {
   readonly limits: ApiLimits;
   /** Absent in simulations. */
   readonly namespaceReports?: NamespaceReports;
+  readonly moveProgress?: MoveProgressReports;
   readonly flags: Readonly<Record<string, string>>;
   /** The wall-clock time at which the API was created. */
   readonly startedAt: number;

@@ -6,6 +6,7 @@
 import type { WorkloadPolicy } from "../access/workload-policy.ts";
 import type { EncodedMessage } from "../kernel/encoded-message.ts";
 import type { TaskScope } from "../kernel/namespaced-names.ts";
+import type { CopyVolumesFrame, MoveReportFrame } from "../kernel/volumes/moves.ts";
 import type { AgentVolume } from "./agent-volume.ts";
 import type {
   AgentNetworkStatus,
@@ -77,6 +78,7 @@ export type FromAgent =
       readonly namespaceUsage?: readonly NamespaceAgentUsage[];
     }
   | UsageReport
+  | MoveReportFrame
   /** The agent is shutting down permanently (SIGUSR1) and has killed its tasks. */
   | { readonly kind: "unregister" };
 
@@ -131,6 +133,8 @@ export interface RegisterAgent {
   readonly takesGroups?: boolean;
   /** The agent mounts the volumes that have `AgentVolume.named`. */
   readonly takesNamedVolumes?: boolean;
+  /** The agent acts on `AgentVolume.move`, and supports `copy-volumes` frames. */
+  readonly movesVolumes?: boolean;
   /** The agent applies the `scope` of `run` and `run-group` frames. Older agents ignore it. */
   readonly takesScopes?: boolean;
   /** The agent supports `revoked` frames. Older agents close the connection on one. */
@@ -222,6 +226,7 @@ export type ToAgent =
   | ImageOrder
   | InventoryRequestFrame
   | UsageQueryFrame
+  | CopyVolumesFrame
   /** Ids of revoked certificates, in addition to those sent earlier. Requires `takesRevoked`. */
   | { readonly kind: "revoked"; readonly certificates: readonly string[] }
   /** A namespace's workload policy has changed; null if the namespace was deleted. Requires `takesPolicies`. */

@@ -1,4 +1,5 @@
 // A persistent or named volume, as masters and agents describe it to each other.
+import type { MoveLabel } from "../kernel/volumes/moves.ts";
 
 /** Role and id are unique on an agent at any time. */
 export interface AgentVolume {
@@ -20,4 +21,6 @@ export interface AgentVolume {
     /** The size to which the agent holds the volume. Absent if the volume has no size of its own. */
     readonly limitMb?: number;
   };
+  /** Set on both copies of a named volume that is moving. */
+  readonly move?: MoveLabel;
 }

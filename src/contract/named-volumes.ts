@@ -44,12 +44,33 @@ export interface VolumeInfo {
   readonly path: string;
   /** Milliseconds since the epoch. */
   readonly createdAt: number;
-  /** `unavailable`: the agent is disconnected or deactivated. `lost`: the agent was removed from the cluster. */
+  /** `unavailable`: the agent is disconnected or deactivated, or a move is ending. `lost`: the agent was removed from the cluster. */
   readonly status: "available" | "unavailable" | "lost";
   /** Why the volume is not available, and what to do about it. */
   readonly reason?: string;
   /** The tasks that mount the volume. */
   readonly users: readonly { readonly frameworkId: string; readonly taskId: string }[];
+  /** Set while the volume moves to another agent. */
+  readonly move?: {
+    /** `copying`: tasks still run. `stopping`: they stop, and the difference is copied. `switched`: it is almost done. */
+    readonly phase: "copying" | "stopping" | "switched";
+    /** The target. */
+    readonly agentId: string;
+    readonly hostname: string;
+    /** The pass over the files, from 1, and the bytes that it has compared or copied. */
+    readonly progress?: { readonly pass: number; readonly bytes: number };
+  };
+  /** Why the latest move left the volume where it was. */
+  readonly moveFailure?: string;
+}
+
+/** The response of `POST /tepui/v1/volumes/move`. */
+export interface VolumeMovePlan {
+  /** The requested volume, and those that a task mounts together with it. */
+  readonly volumes: readonly { readonly name: string; readonly owner: string }[];
+  /** The target. */
+  readonly agentId: string;
+  readonly hostname: string;
 }
 
 /** The response of `GET /tepui/v1/volumes`. */

@@ -39,7 +39,7 @@ import type {
   TaskStateName,
   TaskStatus,
 } from "./model.ts";
-import type { VolumeCommand, VolumeSpec } from "./named-volumes/types.ts";
+import type { MoveCommand, VolumeCommand, VolumeSpec } from "./named-volumes/types.ts";
 import type { NamespaceCommand } from "./namespaces/types.ts";
 import type { NetworkCommand, NetworkRequest } from "./network/commands.ts";
 import type { AgentNetworkReport, NetworkRanges } from "./network/model.ts";
@@ -239,6 +239,7 @@ type CommandBody =
   | { readonly kind: "revoke-certificate"; readonly certificate: CertificateInfo }
   /** Unbinds the agent id from its certificate, so that the next agent to register with the id takes it over. */
   | VolumeCommand
+  | MoveCommand
   | ImageCommand
   | SetCondition
   | ReencryptSecret

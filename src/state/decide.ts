@@ -59,6 +59,7 @@ import { decideImages } from "./images/decide.ts";
 import { OFFERS_BYTES_MAX, OFFERS_PER_CYCLE_MAX } from "./limits.ts";
 import type { ClusterState, Offer } from "./model.ts";
 import { decideCreateVolume, decideRemoveVolume, decideResizeVolume } from "./named-volumes/decide.ts";
+import { decideMove } from "./named-volumes/moves/decide.ts";
 import { decideNamespace } from "./namespaces/decide.ts";
 import { decideNetwork } from "./network/decide.ts";
 import { withNetworkReport } from "./network/subnets.ts";
@@ -199,6 +200,10 @@ function dispatch(state: ClusterState, command: Command, context: Context): Deci
     case "remove-namespace-member":
     case "release-principal":
       return decideNamespace(state, command);
+    case "move-volume":
+    case "cancel-move":
+    case "report-move":
+      return decideMove(state, command, context);
     case "record-digest":
       return accepted([{ kind: "DigestRecorded", index: command.index, digest: command.digest }]);
     default:

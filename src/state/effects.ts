@@ -15,6 +15,7 @@ import type {
   TaskId,
 } from "../kernel/ids.ts";
 import type { EncryptionConfig } from "../kernel/network/encryption-stages.ts";
+import type { CopyVolumesFrame } from "../kernel/volumes/moves.ts";
 import type {
   AgentSpec,
   AgentVolume,
@@ -121,6 +122,7 @@ export interface InverseOfferView {
 }
 
 export type AgentMessage =
+  | CopyVolumesFrame
   /** `config` is null if the cluster network is off. */
   | {
       readonly kind: "network-config";

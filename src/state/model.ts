@@ -29,6 +29,7 @@ import type {
   Term,
   WallMillis,
 } from "../kernel/ids.ts";
+import type { MoveLabel } from "../kernel/volumes/moves.ts";
 import type { RecordedCondition } from "./health/types.ts";
 import type { ImageCatalog } from "./images/types.ts";
 import type { NamedVolume } from "./named-volumes/types.ts";
@@ -371,6 +372,7 @@ export interface AgentSpec {
   /** The agent supports task groups. */
   readonly takesGroups?: true;
   readonly takesNamedVolumes?: true;
+  readonly movesVolumes?: true;
   /** The agent keeps networks and named volumes within a task's namespace. */
   readonly takesScopes?: true;
   /** The attributes that offer constraints match on. Missing for agents in logs of older versions. */
@@ -471,6 +473,8 @@ export interface AgentVolume {
     /** The size of a volume with `isLimited`. */
     readonly limitMb?: number;
   };
+  /** Set on both copies of a named volume that is moving. Only one of them has `named`. Since format 11. */
+  readonly move?: MoveLabel;
 }
 
 export interface Agent {

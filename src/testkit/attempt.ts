@@ -11,7 +11,7 @@ export type Test = (cluster: Cluster) => unknown;
 export interface AttemptOptions {
   readonly seed: string;
   readonly options: SimulationOptions;
-  readonly test: Test;
+  readonly test: (cluster: Cluster, world: ClusterWorld) => unknown;
   /** Selects the planned faults to inject. @param run counted from 1 @param number position in that run's plan */
   readonly shouldInject: (run: number, number: number) => boolean;
 }
@@ -53,7 +53,7 @@ export async function attempt({ seed, options, test, shouldInject }: AttemptOpti
   if (failure === undefined) {
     world.loop.schedule(0, process.life, () => {
       process
-        .enter(async () => test(cluster))
+        .enter(async () => test(cluster, world))
         .then(() => world.loop.stop())
         .catch(failed);
     });

@@ -1,5 +1,6 @@
 // The machines and event loop of one simulated cluster. Masters and agents run production code. A process that exits is
 // restarted, as systemd would do.
+
 import { seededRandom } from "../kernel/random.ts";
 import { DEFAULT_POLICY } from "../state/policy.ts";
 import type { Hardware } from "./agent-specs.ts";
@@ -13,6 +14,7 @@ import { commandBehavior, type TaskBehaviorProvider } from "./task-behavior.ts";
 import { EventLoop, type Incarnation, type LoopWatcher } from "./virtual/event-loop.ts";
 import type { Range } from "./virtual/sim-disk.ts";
 import { SimNetwork } from "./virtual/sim-network.ts";
+import { SimTransfers } from "./virtual/sim-transfers.ts";
 import { Trace } from "./virtual/trace.ts";
 
 export interface WorldOptions {
@@ -38,6 +40,7 @@ export class ClusterWorld {
   readonly loop = new EventLoop();
   readonly trace: Trace;
   readonly network: SimNetwork;
+  readonly transfers: SimTransfers;
   readonly masters: readonly MasterMachine[];
   readonly agents: readonly AgentMachine[];
   readonly processes = new Map<string, UserProcess>();
@@ -57,6 +60,7 @@ export class ClusterWorld {
     this.#failed = failed;
     const random = seededRandom(`${seed} network`);
     this.network = new SimNetwork({ loop, trace, random, options: NETWORK });
+    this.transfers = new SimTransfers(loop, seededRandom(`${seed} transfers`));
     const environment: ClusterEnvironment = {
       loop,
       trace,
@@ -140,6 +144,7 @@ export class ClusterWorld {
       name: "containerd",
       info,
       gpus,
+      transfers: this.transfers,
       port: CLOSED_PORT,
       observer: {
         started: ({ taskId }) => this.trace.line(name, `started ${taskId}`),

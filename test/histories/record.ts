@@ -48,6 +48,7 @@ import { failLaunch, preemptOnce } from "../unit/state/support/preemption.ts";
 import { populate, runStep } from "../unit/state/support/random-commands.ts";
 import { reencryptSecrets } from "../unit/state/support/reencryption.ts";
 import { restoreOnce } from "../unit/state/support/restore.ts";
+import { moveVolumeOnce } from "../unit/state/support/volume-moves.ts";
 
 const [, , target = ""] = process.argv;
 const STEPS = 1_500;
@@ -114,6 +115,7 @@ function simulate(seed: string): History {
     releaseAgent,
     useNetwork,
     useNamedVolume,
+    moveVolumeOnce,
     useImage,
     useConditions,
     reencryptSecrets,

@@ -7,7 +7,7 @@ import type { MasterStatusView } from "../../../src/api/endpoints/tepui/status.t
 import type { Usage } from "../../../src/api/usage/collect.ts";
 import type { ReencryptionResult, StoreKeysView } from "../../../src/contract/calls/store-keys.ts";
 import type { NetworkMembership } from "../../../src/contract/cluster-network.ts";
-import type { VolumeInfo, VolumeListing } from "../../../src/contract/named-volumes.ts";
+import type { VolumeInfo, VolumeListing, VolumeMovePlan } from "../../../src/contract/named-volumes.ts";
 import type {
   NamespaceChanges,
   NamespaceInfo,
@@ -146,6 +146,8 @@ export interface Bodies {
   VirtualAddressList: { addresses: VirtualAddressInfo[] };
   NamedVolume: VolumeInfo;
   NamedVolumeList: VolumeListing;
+  NamedVolumeMove: VolumeMovePlan;
+  NamedVolumeMoveRequest: { agent?: string; dryRun?: boolean };
   NamedVolumeSize: { size: number | string };
   NamedVolumeRequest: { name: string; size?: number | string; agent?: string };
   CertificateList: { certificates: ((KnownCertificate | RevokedCertificate) & { agentId: string | null })[] };

@@ -311,6 +311,22 @@ export const VOLUME_DOCS: RouteDocs = {
     body: typed("NamedVolumeSize"),
     responses: { 404: ["No such volume.", TEXT], 409: ["The agent or the quota has no room.", TEXT] },
   }),
+  "POST /tepui/v1/volumes/move": ok(
+    "Start to move a named volume to another agent",
+    typed("NamedVolumeMove"),
+    {
+      description: "The volume's `move` in the listing shows the progress.",
+      query: { name: [STRING, "`NAME` or `SCOPE/NAME`."], owner: VOLUME_OWNER },
+      required: ["name"],
+      body: typed("NamedVolumeMoveRequest"),
+      responses: { 404: ["No such volume or agent.", TEXT], 409: ["The volume cannot move there.", TEXT] },
+    },
+  ),
+  "DELETE /tepui/v1/volumes/move": ok("Cancel the move of a named volume", undefined, {
+    query: { name: [STRING, "`NAME` or `SCOPE/NAME`."], owner: VOLUME_OWNER },
+    required: ["name"],
+    responses: { 404: ["No such volume.", TEXT], 409: ["The volume has already switched.", TEXT] },
+  }),
   "DELETE /tepui/v1/volumes": ok("Delete a named volume and its data", undefined, {
     query: { name: [STRING, "`NAME` or `SCOPE/NAME`."], owner: VOLUME_OWNER },
     required: ["name"],

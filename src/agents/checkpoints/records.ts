@@ -45,6 +45,8 @@ export interface AgentRecord {
 export interface TaskRecord {
   /** Why the agent has told the executor to kill the task for its disk usage. */
   eviction?: string;
+  /** The named volume for whose move the agent kills the task. */
+  movedVolume?: string;
   readonly frameworkId: string;
   readonly taskId: string;
   /** Null for a task that was rejected before it got a container. */
@@ -216,6 +218,8 @@ export interface VolumeRecord {
   next: VolumeIdentity | null;
   /** As in the master's latest list. */
   named?: NonNullable<AgentVolume["named"]>;
+  /** As in the master's latest list. */
+  move?: NonNullable<AgentVolume["move"]>;
   /** The size to which the volume is held. Absent if it has none of its own, or was created by an older release. */
   limitMb?: number;
 }

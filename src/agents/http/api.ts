@@ -14,6 +14,7 @@ import type { Agent } from "../agent-types.ts";
 import type { ImageEndpoint } from "../images/endpoint.ts";
 import type { TaskLogs } from "../logs/task-logs.ts";
 import type { ContainerPath } from "../supervisor/container-call-types.ts";
+import type { RsyncTransfers } from "../volumes/moves/rsync-transfers.ts";
 import type { AgentAccess, ApiClient } from "./auth.ts";
 import { createExitSignals } from "./exit-signals.ts";
 import { withLogStarts } from "./logs-endpoint.ts";
@@ -36,6 +37,8 @@ export interface AgentHttpOptions {
   readonly logs?: TaskLogs;
   /** If omitted, the agent transfers no cluster images. */
   readonly clusterImages?: ImageEndpoint;
+  /** If omitted, the agent serves no volumes to other agents. */
+  readonly transfers?: RsyncTransfers | undefined;
   /** Path of the agent's log file, if it has one. Served as AGENT_LOG_PATH. */
   readonly logFile?: string;
   /** The configured addresses of the agent and its masters, as `host` or `host:port`. */

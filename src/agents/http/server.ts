@@ -14,6 +14,7 @@ import { matchRoute } from "../../http/routes.ts";
 import { createHttpServer } from "../../http/server.ts";
 import { serveImages } from "../images/endpoint.ts";
 import { AGENT_CONNECTIONS_MAX } from "../limits.ts";
+import { VOLUME_COPY_PATH } from "../volumes/moves/peer.ts";
 import { type AgentApi, type AgentHttpOptions, apiForClient, createAgentApi } from "./api.ts";
 import { type AgentRealm, authenticate } from "./auth.ts";
 import { serveCall } from "./call-endpoint.ts";
@@ -47,7 +48,8 @@ export async function startAgentHttp(options: AgentHttpOptions): Promise<AgentHt
     connections,
     isLongLived: (socket: Socket) => untimedSockets.has(socket),
     tls: options.tls,
-    shouldUpgradeCallback: (request: IncomingMessage) => findRoute(request) === TUNNEL_PATH,
+    shouldUpgradeCallback: (request: IncomingMessage) =>
+      [TUNNEL_PATH, VOLUME_COPY_PATH].includes(findRoute(request)),
   };
   const handle = (request: IncomingMessage, response: ServerResponse): void => {
     route({ api, guard, open, throttle }, request, response).catch((error: unknown) => {
@@ -113,6 +115,8 @@ async function route(
   // A master has authorized the request, and its ticket is the only credential.
   if (path === AGENT_IMAGES_PATH && api.clusterImages !== undefined)
     return await serveImages(api.clusterImages, request, response, () => api.disableTimeout(request));
+  if (path === VOLUME_COPY_PATH && api.transfers !== undefined)
+    return await api.transfers.serve(request, response);
   // Authentication needs the executor's record, and an executor that is rejected exits.
   if (path === EXECUTOR_PATH && api.agent.isRecovering) {
     sendText(response, RECOVERING);

@@ -1,5 +1,6 @@
 // The supervisor's inputs and effects. The driver first checkpoints the state changes of an input, then performs its
 // effects in order.
+
 import type { FromAgent } from "../../contract/agent-protocol.ts";
 import type { ExecutorCall, ExecutorEvent, NetworkInfo } from "../../contract/types.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
@@ -16,6 +17,7 @@ import type {
   RuntimeFailureCode,
   VolumeMount,
 } from "../runtime.ts";
+import type { LocalMove } from "../volumes/moves/types.ts";
 import type { VolumeLocation } from "../volumes/paths.ts";
 import type { ContainerCall } from "./container-call-types.ts";
 
@@ -113,6 +115,8 @@ export type Effect =
     }
   | { readonly do: "remove-sandbox"; readonly path: string }
   | { readonly do: "create-volume"; readonly location: VolumeLocation; readonly limitMb?: number }
+  /** Lists all moves that the agent takes part in. */
+  | { readonly do: "advance-moves"; readonly moves: readonly LocalMove[] }
   | { readonly do: "remove-volume"; readonly location: VolumeLocation }
   | {
       readonly do: "attach-volumes";

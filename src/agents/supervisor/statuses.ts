@@ -13,6 +13,7 @@ import type {
 } from "../../contract/types.ts";
 import { ipVersionOf } from "../../kernel/address.ts";
 import { randomUuid } from "../../kernel/random.ts";
+import { stoppedForMove } from "../../kernel/volumes/moves.ts";
 import type { ContainerRecord, TaskRecord } from "../checkpoints/records.ts";
 import { imageStatusLabels } from "../checks/image-check.ts";
 import { emptyCheckStatus } from "../checks/outcome.ts";
@@ -86,6 +87,13 @@ export function withDrainingReason(core: Core, task: TaskRecord, status: TaskSta
   const isGone = state === "TASK_KILLED" && core.drain.markGone;
   const reportsGone = isGone && hasCapability(core, task.frameworkId, "PARTITION_AWARE");
   return reportsGone ? { ...draining, state: "TASK_GONE_BY_OPERATOR" } : draining;
+}
+
+/** Frameworks relaunch a preempted task without counting a failure. The message keeps the exit status. */
+export function withMoveReason({ movedVolume }: TaskRecord, status: TaskStatus): TaskStatus {
+  if (movedVolume === undefined || status.state !== "TASK_KILLED") return status;
+  const message = stoppedForMove(status.message ?? "Killed", movedVolume);
+  return { ...status, reason: "REASON_CONTAINER_PREEMPTED", message };
 }
 
 /** The state of a task that never ran: TASK_DROPPED for partition-aware frameworks, otherwise TASK_LOST. */

@@ -12,6 +12,7 @@ import { onCheckCompleted, onCheckDue } from "../checks/checks.ts";
 import { SANDBOX_SWEEP_MS, SANDBOXES_RETAINED_MAX } from "../limits.ts";
 import { networkJoined } from "../networks/recovery.ts";
 import { replacePolicies, setPolicy } from "../policy/policies.ts";
+import { checkMoves } from "../volumes/moves/local-moves.ts";
 import {
   applyVolumeList,
   onVolumeCreated,
@@ -229,6 +230,7 @@ function handleFrame(core: Core, frame: MasterFrame): void {
       return;
     case "volumes":
       applyVolumeList(core, frame);
+      checkMoves(core);
       return;
     case "policy":
       setPolicy(core, frame.namespace, frame.policy, frame.since);
@@ -240,6 +242,7 @@ function handleFrame(core: Core, frame: MasterFrame): void {
     case "images-plan":
     case "image-sources":
     case "usage-query":
+    case "copy-volumes":
       return;
     default:
       assertNever(frame);
@@ -269,6 +272,10 @@ function fire(core: Core, name: string): void {
   }
   if (kind === "volume") {
     retryVolume(core, subject);
+    return;
+  }
+  if (kind === "moves") {
+    checkMoves(core);
     return;
   }
   if (kind === "drain") {

@@ -1,10 +1,12 @@
 // Lists what the agent has, for a cluster that was restored from an older log.
+
 import type { InventoryItem, InventoryMember } from "../../contract/inventory.ts";
 import { withoutSecrets } from "../../contract/redact-secrets.ts";
 import { isTerminal, type TaskRecord } from "../checkpoints/records.ts";
 import type { NetworkTable } from "../cluster-network/table.ts";
 import type { LocalImages } from "../images/local-images.ts";
 import { type Core, containerOf } from "../supervisor/core.ts";
+import { isIncoming } from "../volumes/volumes.ts";
 
 export function listInventory(core: Core, table: NetworkTable | undefined): readonly InventoryItem[] {
   return [...networkItems(table), ...storageItems(core), ...workloadItems(core, table)].map(withoutSecrets);
@@ -34,8 +36,11 @@ function* networkItems(table: NetworkTable | undefined): Generator<InventoryItem
 
 function* storageItems(core: Core): Generator<InventoryItem> {
   for (const resource of core.converted) yield { type: "resource", resource };
-  for (const { phase, identity, named } of core.volumes.values())
-    if (phase !== "removing") yield { type: "volume", ...identity, ...(named && { named }) };
+  for (const record of core.volumes.values()) {
+    const { phase, identity, named } = record;
+    if (phase !== "removing" && !isIncoming(record))
+      yield { type: "volume", ...identity, ...(named && { named }) };
+  }
 }
 
 function* workloadItems(core: Core, table: NetworkTable | undefined): Generator<InventoryItem> {

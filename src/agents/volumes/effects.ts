@@ -1,9 +1,11 @@
 // Performs the supervisor's volume effects and turns each result into an input.
+
 import { assertNever } from "../../kernel/assert.ts";
 import { errorMessage } from "../../kernel/errors.ts";
 import type { Volumes } from "../ports.ts";
 import { CANNOT_ATTACH, type Runtime } from "../runtime.ts";
 import type { Effect, Input } from "../supervisor/effects.ts";
+import type { Mover } from "./moves/mover.ts";
 
 type VolumeEffect = Extract<Effect, { readonly do: "create-volume" | "remove-volume" | "attach-volumes" }>;
 
@@ -15,7 +17,14 @@ interface Dependencies {
 }
 
 /** Never rejects. */
-export async function performVolumeEffect(dependencies: Dependencies, effect: VolumeEffect): Promise<Input> {
+export async function performVolumeEffect(
+  dependencies: Dependencies,
+  effect: VolumeEffect,
+  mover?: Mover,
+): Promise<Input> {
+  // A copy in progress would create the files again.
+  const aborted = effect.do === "remove-volume" ? mover?.abort(effect.location.path) : undefined;
+  if (aborted !== undefined) await aborted;
   const failure = await execute(dependencies, effect).then(
     () => null,
     (error: unknown) => errorMessage(error),

@@ -60,7 +60,8 @@ export function applyVolumeList(core: Core, { registration, asOf, volumes, conve
 
 /** A persistent volume from a release that did not enforce sizes gets no limit, because it may have outgrown its size. */
 function limitOf(volume: AgentVolume, record: VolumeRecord | undefined, sizeMb: number | undefined) {
-  if (volume.named !== undefined) return volume.named.limitMb;
+  const label = volume.named ?? volume.move;
+  if (label !== undefined) return label.limitMb;
   const isOld = record !== undefined && isSameVolume(record.identity, volume) && record.limitMb === undefined;
   return isOld ? undefined : sizeMb;
 }
@@ -77,23 +78,39 @@ function updateLimit(core: Core, { path, limitMb }: DesiredVolume): void {
 }
 
 function labelNamedVolumes(core: Core, volumes: readonly AgentVolume[]): void {
-  const labels = new Map(volumes.map(({ role, id, named }) => [`${role} ${id}`, named]));
+  const labels = new Map(volumes.map((volume) => [`${volume.role} ${volume.id}`, volume]));
   for (const record of core.volumes.values()) {
-    const named = labels.get(`${record.identity.role} ${record.identity.id}`);
-    if (named === undefined || JSON.stringify(named) === JSON.stringify(record.named)) continue;
-    record.named = named;
+    const listed = labels.get(`${record.identity.role} ${record.identity.id}`);
+    if (listed === undefined) continue;
+    // The source of a move keeps its name after the switch, so that restored masters can still adopt it.
+    const { named = record.named, move } = listed;
+    if (JSON.stringify([named, move]) === JSON.stringify([record.named, record.move])) continue;
+    if (named !== undefined) record.named = named;
+    if (move === undefined) delete record.move;
+    else record.move = move;
     saveVolume(core, record);
   }
 }
 
-/** Returns undefined if the agent does not have the volume. A removed or retained volume of that name does not count. */
+/** Returns undefined if the agent does not have the volume. A removed, retained or frozen volume of that name does not count. */
 export function findNamedVolume(core: Core, owner: string, name: string): VolumeRecord | undefined {
   return [...core.volumes.values()].find(
     (record) =>
       record.named?.name === name &&
       record.named.owner === owner &&
+      !isFrozen(record) &&
       matchesVolume(record, record.identity.role, record.identity.id),
   );
+}
+
+/** Whether a move has ended the use of this copy. */
+export function isFrozen({ move }: VolumeRecord): boolean {
+  return move?.side === "source" && move.phase !== "copying";
+}
+
+/** Whether this is the target of a move that has not switched. The source then still has all the data. */
+export function isIncoming({ move, named }: VolumeRecord): boolean {
+  return move !== undefined && named === undefined;
 }
 
 /** The cluster knows the retained volume, or has adopted it after a restore, so its list applies again. */
@@ -108,7 +125,7 @@ function reactivate(core: Core, record: VolumeRecord): void {
  * retained.
  */
 function handleUnlisted(core: Core, record: VolumeRecord, asOf: number): void {
-  if (record.identity.since > asOf) retain(core, record);
+  if (record.identity.since > asOf && !isIncoming(record)) retain(core, record);
   else destroy(core, record);
 }
 

@@ -13,6 +13,7 @@ import type { ExecutorInfo, FrameworkInfo, KillPolicy } from "../../contract/typ
 import { enumNumbers } from "../../contract/types.ts";
 import { isUsageReport } from "../../contract/usage/frames.ts";
 import { isMessageObject } from "../../kernel/is-object.ts";
+import { MOVE_FAILURE_CHARACTERS_MAX } from "../../kernel/volumes/moves.ts";
 import type { AgentMessage } from "../../state/effects.ts";
 import type { DrainConfig } from "../../state/model.ts";
 import { resourcesToWire } from "../convert/resources.ts";
@@ -64,6 +65,7 @@ function decodeReportsFrame(frame: Uint8Array): AgentReport | null {
 /** Converts a message from the cluster to its agent protocol form. */
 export function toAgentMessage(message: Exclude<AgentMessage, { readonly kind: "network-config" }>): ToAgent {
   if (message.kind === "volumes") return volumesMessage(message);
+  if (message.kind === "copy-volumes") return message;
   if (message.kind === "drain") return { kind: "drain", order: toDrainRequest(message.config) };
   const { frameworkId } = message;
   switch (message.kind) {
@@ -167,6 +169,8 @@ function isFromAgent(
     case "usage-index":
     case "usage-result":
       return isUsageReport(value);
+    case "move-report":
+      return isNonEmptyString(value.moveId) && isMessageObject(value.report) && isMoveReport(value.report);
     case "inventory":
       return value.item === null || isMessageObject(value.item);
     case "pong":
@@ -175,6 +179,17 @@ function isFromAgent(
     default:
       return false;
   }
+}
+
+function isMoveReport({ step, ticket, isFinal, frozenMs, progress, reason }: PlainObject): boolean {
+  if (step === "offered")
+    return isNonEmptyString(ticket) && typeof isFinal === "boolean" && Number.isFinite(frozenMs);
+  if (step === "failed") return isNonEmptyString(reason) && reason.length <= MOVE_FAILURE_CHARACTERS_MAX;
+  if (step !== "working") return step === "copied" || step === "verified" || step === "confirmed";
+  return (
+    progress === undefined ||
+    (isMessageObject(progress) && [progress.pass, progress.bytes].every(Number.isFinite))
+  );
 }
 
 function isRegister(value: PlainObject): boolean {

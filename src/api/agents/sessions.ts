@@ -501,6 +501,8 @@ export class AgentSessions {
       this.images?.receive(agentId, message, (frame) => this.sendTo(session, frame));
     if (message.kind === "usage-index" || message.kind === "usage-result")
       this.usage?.receive(agentId, message, (frame) => this.sendTo(session, frame));
+    if (message.kind === "move-report")
+      this.context.moveProgress?.report(this.context.master.state(), agentId, message);
     const now = this.context.clock.wallMs();
     const command = this.tryDecode(session, () => reportCommand(message, agentId, now));
     if (command === undefined || command === null) return;

@@ -63,6 +63,8 @@ export function reportCommand(frame: AgentReport, agentId: AgentId, now: Millis)
       return { kind: "unregister-agent", agentId };
     case "network-status":
       return { kind: "report-network", agentId, report: frame.status };
+    case "move-report":
+      return { kind: "report-move", agentId, moveId: frame.moveId, report: frame.report };
     case "images-held":
     case "image-wanted":
     case "usage-index":
@@ -108,6 +110,7 @@ function executorOf(frame: { readonly frameworkId: string; readonly executorId: 
 
 function agentSpec({
   takesNamedVolumes,
+  movesVolumes,
   takesScopes,
   info,
   ip,
@@ -129,6 +132,7 @@ function agentSpec({
     ...(drains === true ? { drains } : {}),
     ...(takesGroups === true ? { takesGroups } : {}),
     ...(takesNamedVolumes === true ? { takesNamedVolumes } : {}),
+    ...(movesVolumes === true ? { movesVolumes } : {}),
     ...(takesScopes === true ? { takesScopes } : {}),
     facts: constraintInputs(info),
     version,

@@ -76,6 +76,7 @@ import {
 import { reachabilityReply } from "./tepui/reachability.ts";
 import { statusReply } from "./tepui/status.ts";
 import { createTicket, createToken, listTokens, login, logout, revokeToken } from "./tepui/tokens.ts";
+import { cancelMove, moveVolume } from "./tepui/volume-moves.ts";
 import { createVolume, listVolumes, removeVolume, resizeVolume } from "./tepui/volumes.ts";
 import { whyReply } from "./tepui/why.ts";
 import { uiReply } from "./ui/files.ts";
@@ -161,6 +162,8 @@ export const PATH_HANDLERS: Readonly<Record<Exclude<PathName, CallPath>, Endpoin
   "GET /tepui/v1/volumes": listVolumes,
   "POST /tepui/v1/volumes": createVolume,
   "PUT /tepui/v1/volumes": resizeVolume,
+  "POST /tepui/v1/volumes/move": moveVolume,
+  "DELETE /tepui/v1/volumes/move": cancelMove,
   "DELETE /tepui/v1/volumes": removeVolume,
   "GET /tepui/v1/images": listImages,
   "POST /tepui/v1/images": registerImages,

@@ -271,6 +271,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ["Reserve 20 GB on an agent for /shop", "tepui volume create shop/pgdata --size 20G --agent a2"],
   ],
   "volume resize": [["Make room in a full volume", "tepui volume resize shop/pgdata 40G"]],
+  "volume move": [["Move a volume and its tasks to another agent", "tepui volume move shop/pgdata --to a3"]],
   "volume rm": [["Delete a volume and its data", "tepui volume rm shop/pgdata"]],
   "certificates list": [
     ["List the client certificates that the masters have seen", "tepui certificates list"],

@@ -231,6 +231,8 @@ export const MASTER_PATHS = {
   "GET /tepui/v1/volumes": { servedBy: "leader", needs: [] },
   "POST /tepui/v1/volumes": { servedBy: "leader", needs: [] },
   "PUT /tepui/v1/volumes": { servedBy: "leader", needs: [] },
+  "POST /tepui/v1/volumes/move": { servedBy: "leader", needs: [] },
+  "DELETE /tepui/v1/volumes/move": { servedBy: "leader", needs: [] },
   "DELETE /tepui/v1/volumes": { servedBy: "leader", needs: [] },
   /** The handlers authorize by the images' owner. */
   "GET /tepui/v1/images": { servedBy: "leader", needs: [] },

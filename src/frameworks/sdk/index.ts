@@ -14,6 +14,7 @@ export {
   namedVolume,
   type VolumeInfo,
   type VolumeListing,
+  type VolumeMovePlan,
   VolumePlacement,
   type VolumeRequest,
 } from "../../contract/named-volumes.ts";

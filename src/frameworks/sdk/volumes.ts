@@ -1,5 +1,5 @@
 // The client of the masters' named volumes. It does not need a subscribed framework.
-import type { VolumeInfo, VolumeListing } from "../../contract/named-volumes.ts";
+import type { VolumeInfo, VolumeListing, VolumeMovePlan } from "../../contract/named-volumes.ts";
 import type { Identity } from "./identity.ts";
 import type { Platform } from "./platform.ts";
 import { connectToLeader, type LeaderClient } from "./transport/leader-client.ts";
@@ -46,6 +46,16 @@ export class Volumes {
     return JSON.parse(await this.#request("POST", {}, JSON.stringify({ name, ...options }))) as VolumeInfo;
   }
 
+  /**
+   * Starts to move the volume to another agent, with those that a task mounts together with it. `list` shows the move.
+   * @param agent an id or a hostname, by default an agent with room for the volume's tasks
+   */
+  async move(name: string, agent?: string): Promise<VolumeMovePlan> {
+    return JSON.parse(
+      await this.#request("POST", { name }, JSON.stringify({ agent }), "volumes/move"),
+    ) as VolumeMovePlan;
+  }
+
   /** Deletes the volume and its data. Fails with status 409 while a task uses it, and 404 if it does not exist. */
   async remove(name: string): Promise<void> {
     await this.#request("DELETE", { name });
@@ -56,10 +66,15 @@ export class Volumes {
     this.#client.close();
   }
 
-  #request(method: "GET" | "POST" | "DELETE", query: Record<string, string>, body?: string): Promise<string> {
+  #request(
+    method: "GET" | "POST" | "DELETE",
+    query: Record<string, string>,
+    body?: string,
+    resource = "volumes",
+  ): Promise<string> {
     return requestResource(this.#client, {
       method,
-      resource: "volumes",
+      resource,
       query: { ...query, ...this.#owner },
       body,
     });

@@ -27,6 +27,7 @@ import { createProcessRuntime } from "../../agents/runtimes/process/process-runt
 import { createHostSandboxes } from "../../agents/sandboxes/host-sandboxes.ts";
 import { UsageHistory } from "../../agents/usage/usage-history.ts";
 import { createHostVolumes } from "../../agents/volumes/host-volumes.ts";
+import { openRsyncTransfers } from "../../agents/volumes/moves/rsync-transfers.ts";
 import { Quotas } from "../../agents/volumes/quotas.ts";
 import type { LogRotation } from "../../contract/container-options/log-options.ts";
 import { createDiskGauge } from "../../contract/metrics/disk-pressure.ts";
@@ -176,7 +177,9 @@ export async function runAgent(config: AgentConfig): Promise<RunningAgent> {
     clock: nodeClock,
     logger: config.logger,
   });
+  const transfers = await openRsyncTransfers(workDirectory, () => tls?.files.current() ?? null);
   const agent = buildAgent(config, {
+    transfers,
     images: clusterImages.images,
     logs,
     machine,
@@ -195,6 +198,7 @@ export async function runAgent(config: AgentConfig): Promise<RunningAgent> {
   });
   const http = await startAgentHttp({
     clusterImages,
+    transfers,
     agent,
     logs,
     version: packageVersion(),
@@ -269,6 +273,7 @@ interface AgentParts
     AgentOptions,
     | "runtime"
     | "images"
+    | "transfers"
     | "networks"
     | "network"
     | "issueToken"

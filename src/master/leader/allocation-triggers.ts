@@ -15,6 +15,7 @@ const ALLOCATION_TRIGGERS: ReadonlySet<Event["kind"]> = new Set([
   "PreemptionReleased",
   "PreemptionEnded",
   "RestoreCompleted",
+  "VolumeMoveEnded",
 ] satisfies Event["kind"][]);
 
 /**

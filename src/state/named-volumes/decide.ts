@@ -1,6 +1,6 @@
 // Creates and removes named volumes on request.
 
-import { add, availableOn } from "../../allocator/index.ts";
+import { add } from "../../allocator/index.ts";
 import type { AgentId } from "../../kernel/ids.ts";
 import { workloadsOf } from "../../kernel/legacy/frameworks.ts";
 import { namespacesOfOwner, prefixOf } from "../../kernel/namespaced-names.ts";
@@ -16,10 +16,11 @@ import { AWAITS_AGENTS, isRestoring } from "../restore/model.ts";
 import {
   checkAgentSupport,
   checkVolumeLimits,
+  destroyEvents,
+  freeDiskMb,
   newPlace,
   persistentDisk,
   unreservedDisk,
-  unreservedDiskMb,
 } from "./disk.ts";
 import {
   findNamedVolume,
@@ -29,6 +30,8 @@ import {
   VOLUME_LIMITS_SINCE,
   volumeStatus,
 } from "./model.ts";
+import { endEvents } from "./moves/decide.ts";
+import { isMoving } from "./moves/model.ts";
 import { checkNamespaceVolumes, namespaceOfVolume, servicesOwnersOf } from "./namespaces.ts";
 import type { VolumeCommand, VolumeName } from "./types.ts";
 
@@ -81,6 +84,7 @@ export function decideResizeVolume(state: ClusterState, command: ResizeVolume, {
   if (volume === undefined) return rejected("volume-unknown", `Volume "${name}" does not exist`);
   const status = volumeStatus(state, volume);
   if (status.status === "lost") return conflict(status.reason);
+  if (isMoving(volume)) return conflict(`Volume "${name}" is moving: resize it afterwards`);
   const resized: Event = { kind: "VolumeResized", owner, name, sizeMb };
   const addedMb = sizeMb - volume.sizeMb;
   if (addedMb === 0) return volume.isLimited ? dropped() : accepted([resized]);
@@ -117,18 +121,16 @@ export function decideResizeVolume(state: ClusterState, command: ResizeVolume, {
 export function decideRemoveVolume(state: ClusterState, { owner, name }: VolumeName): Decision {
   const volume = findNamedVolume(state, { owner, name });
   if (volume === undefined) return rejected("volume-unknown", `Volume "${name}" does not exist`);
-  const removed: Event = { kind: "VolumeRemoved", owner, name };
-  if (persistentVolumeOf(state, volume) === undefined) return accepted([removed]);
-  const users = liveUsers(state, volume).map(({ taskId }) => taskId);
+  const isLost = persistentVolumeOf(state, volume) === undefined;
+  const users = isLost ? [] : liveUsers(state, volume).map(({ taskId }) => taskId);
   if (users.length > 0) {
     const more = users.length > USERS_NAMED_MAX ? ", ..." : "";
     return conflict(`Volume "${name}" is in use by ${users.slice(0, USERS_NAMED_MAX).join(", ")}${more}`);
   }
-  const disk = { consumed: persistentDisk(volume), converted: unreservedDisk(volume.sizeMb) };
-  const { agentId } = volume;
   return accepted([
-    { kind: "AgentResourcesConverted", agentId, operation: "DESTROY", ...disk, by: null },
-    removed,
+    ...(isMoving(volume) ? endEvents(state, volume, "The volume was removed") : []),
+    ...destroyEvents(state, volume),
+    { kind: "VolumeRemoved", owner, name },
   ]);
 }
 
@@ -171,16 +173,6 @@ function selectAgent(state: ClusterState, agentId: AgentId | null): Agent | stri
     if (best === undefined || freeMb > best.freeMb) best = { agent, freeMb };
   }
   return best?.agent ?? "No active agent supports named volumes";
-}
-
-/** Includes offered space, because offers can be rescinded. */
-function freeDiskMb(state: ClusterState, agent: Agent): number {
-  let freeMb = unreservedDiskMb(availableOn(state.allocator, agent.id));
-  for (const offerId of agent.offers.keys()) {
-    const offer = state.offers.get(offerId);
-    if (offer !== undefined && offer.optimistic !== true) freeMb += unreservedDiskMb(offer.resources);
-  }
-  return freeMb;
 }
 
 function conflict(message: string): Decision {

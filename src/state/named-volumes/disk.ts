@@ -1,9 +1,11 @@
 // The resources of a named volume: unreserved root disk, converted into a reserved persistent volume in one step.
-import type { Resources } from "../../allocator/index.ts";
+
+import { availableOn, type Resources } from "../../allocator/index.ts";
 import { serializeMeta } from "../../allocator/resources/metadata.ts";
+import type { AgentResourcesConverted } from "../events.ts";
 import { AGENT_RESOURCES_MAX } from "../limits.ts";
 import type { Agent, ClusterState } from "../model.ts";
-import { NAMED_VOLUMES_MAX, NAMED_VOLUMES_ROLE, VOLUME_LIMITS_SINCE } from "./model.ts";
+import { NAMED_VOLUMES_MAX, NAMED_VOLUMES_ROLE, persistentVolumeOf, VOLUME_LIMITS_SINCE } from "./model.ts";
 import type { VolumePlace, VolumeSpec } from "./types.ts";
 
 export function unreservedDisk(sizeMb: number): Resources {
@@ -48,4 +50,23 @@ export function checkAgentSupport({ id, spec }: Agent): string | null {
   return spec.takesNamedVolumes === true
     ? null
     : `Agent ${spec.hostname} (${id}, version ${spec.version}) does not support named volumes`;
+}
+
+/** Includes offered space, because offers can be rescinded. */
+export function freeDiskMb(state: ClusterState, agent: Agent): number {
+  let freeMb = unreservedDiskMb(availableOn(state.allocator, agent.id));
+  for (const offerId of agent.offers.keys()) {
+    const offer = state.offers.get(offerId);
+    if (offer !== undefined && offer.optimistic !== true) freeMb += unreservedDiskMb(offer.resources);
+  }
+  return freeMb;
+}
+
+/** Returns no event if the agent no longer has the volume. It deletes the data when it is next connected. */
+export function destroyEvents(state: ClusterState, place: VolumePlace): readonly AgentResourcesConverted[] {
+  if (persistentVolumeOf(state, place) === undefined) return [];
+  const disk = { consumed: persistentDisk(place), converted: unreservedDisk(place.sizeMb) };
+  return [
+    { kind: "AgentResourcesConverted", agentId: place.agentId, operation: "DESTROY", ...disk, by: null },
+  ];
 }

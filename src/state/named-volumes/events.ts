@@ -1,24 +1,16 @@
 // The events of named volumes.
 
-import { assertDefined } from "../../kernel/assert.ts";
 import type { WallMillis } from "../../kernel/ids.ts";
-import type { CopyOnWrite } from "../checkpoint/copy-on-write.ts";
 import { preserveAgent, volumesEffects } from "../event-kinds/agents.ts";
 import type { EventKinds } from "../event-kinds/event-kind.ts";
 import { noEffects } from "../event-kinds/receivers.ts";
 import type { EventOf } from "../events.ts";
-import { agentOf } from "../lookups.ts";
 import type { ClusterState } from "../model.ts";
 import { creationTime } from "../restore/model.ts";
-import {
-  findNamedVolume,
-  liveUsers,
-  NAMED_VOLUMES_SINCE,
-  namedVolumeId,
-  persistentVolumeOf,
-  VOLUME_LIMITS_SINCE,
-} from "./model.ts";
-import type { NamedVolume, VolumeName } from "./types.ts";
+import { agentEffects, isInitialized, label, preserveVolume, putVolume, volumeOf } from "./labels.ts";
+import { liveUsers, NAMED_VOLUMES_SINCE, namedVolumeId, VOLUME_LIMITS_SINCE } from "./model.ts";
+import { MOVE_EVENTS } from "./moves/events.ts";
+import type { NamedVolume } from "./types.ts";
 
 export const VOLUME_EVENTS = {
   VolumeCreated: {
@@ -41,32 +33,23 @@ export const VOLUME_EVENTS = {
   },
   VolumeInitialized: {
     since: NAMED_VOLUMES_SINCE,
-    evolve: (state, event) => labelPersistentVolume(state, volumeOf(state, event), true),
-    preserve: preserveAgentOf,
-    effects: (event, state) => volumesEffects(state, volumeOf(state, event).agentId),
+    evolve: (state, event) => putVolume(state, volumeOf(state, event), true),
+    preserve: preserveVolume,
+    effects: agentEffects,
     text: label,
   },
   VolumeAdopted: {
     since: NAMED_VOLUMES_SINCE,
     evolve: volumeAdopted,
-    preserve: (cow, { name, from = "" }) => {
-      cow.namedVolumes();
-      preserveAgentOf(cow, { owner: from, name });
-    },
-    effects: (event, state) => {
-      const { agentId } = volumeOf(state, event);
-      return state.agents.has(agentId) ? volumesEffects(state, agentId) : [];
-    },
+    preserve: (cow, { name, from = "" }) => preserveVolume(cow, { owner: from, name }),
+    effects: agentEffects,
     text: label,
   },
   VolumeResized: {
     since: VOLUME_LIMITS_SINCE,
     evolve: volumeResized,
-    preserve: (cow, event) => {
-      cow.namedVolumes();
-      preserveAgentOf(cow, event);
-    },
-    effects: (event, state) => volumesEffects(state, volumeOf(state, event).agentId),
+    preserve: preserveVolume,
+    effects: agentEffects,
     text: (e) => `${label(e)} to ${e.sizeMb} MB`,
     subjects: (e) => [label(e)],
   },
@@ -78,6 +61,7 @@ export const VOLUME_EVENTS = {
     text: label,
     subjects: (e) => [label(e)],
   },
+  ...MOVE_EVENTS,
 } satisfies Partial<EventKinds>;
 
 function volumeCreated(state: ClusterState, event: EventOf<"VolumeCreated">, wall: WallMillis): void {
@@ -96,14 +80,12 @@ function volumeCreated(state: ClusterState, event: EventOf<"VolumeCreated">, wal
     users: [],
     ...(isLimited && { isLimited }),
   };
-  state.namedVolumes.set(id, volume);
-  labelPersistentVolume(state, volume, false);
+  putVolume(state, volume, false);
 }
 
 function volumeResized(state: ClusterState, event: EventOf<"VolumeResized">): void {
   const volume: NamedVolume = { ...volumeOf(state, event), sizeMb: event.sizeMb, isLimited: true };
-  state.namedVolumes.set(volume.id, volume);
-  labelPersistentVolume(state, volume, persistentVolumeOf(state, volume)?.named?.initialized === true);
+  putVolume(state, volume, isInitialized(state, volume));
 }
 
 function volumeMounted(state: ClusterState, event: EventOf<"VolumeMounted">): void {
@@ -117,33 +99,5 @@ function volumeAdopted(state: ClusterState, { owner, name, from = "" }: EventOf<
   const before = volumeOf(state, { owner: from, name });
   const volume = { ...before, id: namedVolumeId({ owner, name }), owner };
   state.namedVolumes.delete(before.id);
-  state.namedVolumes.set(volume.id, volume);
-  const named = persistentVolumeOf(state, volume)?.named;
-  if (named !== undefined) labelPersistentVolume(state, volume, named.initialized);
-}
-
-/** The agent finds a task's volume by this label. */
-function labelPersistentVolume(state: ClusterState, volume: NamedVolume, initialized: boolean): void {
-  const agent = agentOf(state, volume.agentId);
-  const persistent = persistentVolumeOf(state, volume);
-  const named = {
-    owner: volume.owner,
-    name: volume.name,
-    initialized,
-    ...(volume.isLimited && { limitMb: volume.sizeMb }),
-  };
-  agent.volumes = (agent.volumes ?? []).map((each) => (each === persistent ? { ...each, named } : each));
-}
-
-function preserveAgentOf(cow: CopyOnWrite, name: VolumeName): void {
-  const volume = findNamedVolume(cow.state, name);
-  if (volume !== undefined) preserveAgent(cow, volume.agentId);
-}
-
-function volumeOf(state: ClusterState, { owner, name }: VolumeName): NamedVolume {
-  return assertDefined(findNamedVolume(state, { owner, name }), "named volume", { owner, name });
-}
-
-function label({ owner, name }: VolumeName): string {
-  return owner === "" ? name : `${name} of ${owner}`;
+  putVolume(state, volume, isInitialized(state, volume));
 }

@@ -17,12 +17,19 @@ export function checkNamedVolumes(state: ClusterState): void {
   assert(state.namedVolumes.size <= NAMED_VOLUMES_MAX, "more named volumes than allowed");
   for (const [id, volume] of state.namedVolumes) {
     assert(id === volume.id && id === namedVolumeId(volume), "a named volume has the wrong key", { id });
-    if (persistentVolumeOf(state, volume) === undefined) continue;
-    const total = agentTotal(agentOf(state, volume.agentId));
-    assert(containsWhole(total, persistentDisk(volume)), "a named volume's disk is not reserved", { id });
+    assert(volume.move?.other.agentId !== volume.agentId, "a volume moves to its own agent", { id });
+    for (const place of volume.move === undefined ? [volume] : [volume, volume.move.other]) {
+      const persistent = persistentVolumeOf(state, place);
+      if (persistent === undefined) continue;
+      const total = agentTotal(agentOf(state, place.agentId));
+      assert(containsWhole(total, persistentDisk(place)), "a named volume's disk is not reserved", { id });
+      assert(persistent.move?.phase === volume.move?.phase, "a volume's copy has the wrong label", { id });
+    }
   }
   for (const agent of state.agents.values()) {
-    for (const { role, id, named } of agent.volumes ?? []) {
+    for (const { role, id, named, move } of agent.volumes ?? []) {
+      const isCurrent = move === undefined || findNamedVolume(state, move)?.move?.id === move.id;
+      assert(isCurrent, "an agent has a copy for a move that has ended", { id });
       if (named === undefined) continue;
       const volume = findNamedVolume(state, named);
       const isMatch =

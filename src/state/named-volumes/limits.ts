@@ -2,3 +2,9 @@
 
 /** Named volumes of one namespace. */
 export const NAMESPACE_VOLUMES_MAX = 1_000;
+
+/** Moves of one owner's volumes that an agent takes part in at once. */
+export const OWNER_MOVES_PER_AGENT_MAX = 4;
+
+/** How long the tasks of a moving volume stay stopped for a disconnected target, before the move is rolled back. */
+export const MOVE_TARGET_WAIT_MS = 30_000;

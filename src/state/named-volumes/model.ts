@@ -80,7 +80,18 @@ export function volumeStatus(state: ClusterState, volume: NamedVolume): VolumeSt
     const reason = `${where}, which is ${kind}. Bring the agent back, or mark it gone if it will not return. ${startOver}`;
     return { status: "unavailable", reason };
   }
+  const { move } = volume;
+  if (move !== undefined && (move.phase !== "copying" || agent.deactivation !== undefined)) {
+    const target = move.phase === "switched" ? hostname : move.other.hostname;
+    return {
+      status: "unavailable",
+      reason: `Volume "${name}" is moving to agent ${target}. Its tasks start there afterwards`,
+    };
+  }
   return agent.deactivation === undefined
     ? { status: "available" }
-    : { status: "unavailable", reason: `${where}, which is deactivated or drained. Reactivate the agent` };
+    : {
+        status: "unavailable",
+        reason: `${where}, which is deactivated or drained. Reactivate the agent, or run \`tepui volume move ${name}\``,
+      };
 }

@@ -1,5 +1,7 @@
 // The state, commands and events of named volumes.
+
 import type { AgentId, ExecutorId, FrameworkId, TaskId, WallMillis } from "../../kernel/ids.ts";
+import type { MovePhase, MoveReport } from "../../kernel/volumes/moves.ts";
 
 export interface VolumeName {
   /** A principal, a namespace (see `namespaceOwner`), or empty for frameworks without one. */
@@ -40,7 +42,40 @@ export interface NamedVolume extends VolumeName, VolumePlace {
   readonly createdAt: WallMillis;
   /** May include tasks that have ended since the last launch. See `liveUsers`. */
   readonly users: readonly VolumeUser[];
+  /** Since format 11. */
+  readonly move?: VolumeMove;
+  /** Why the latest move left the volume where it was. */
+  readonly moveFailure?: string;
 }
+
+export interface VolumeMove {
+  /** Shared by the volumes that move together. */
+  readonly id: string;
+  readonly phase: MovePhase;
+  /** The copy that no task mounts: the target's until the switch, and then the source's. */
+  readonly other: VolumePlace;
+}
+
+export type MoveCommand =
+  /** A null `agentId` selects an agent. */
+  | ({ readonly kind: "move-volume"; readonly agentId: AgentId | null } & VolumeName)
+  | ({ readonly kind: "cancel-move" } & VolumeName)
+  | {
+      readonly kind: "report-move";
+      readonly agentId: AgentId;
+      readonly moveId: string;
+      readonly report: MoveReport;
+    };
+
+export type MoveEvent =
+  /** Follows the AgentResourcesConverted that creates the target's copy. */
+  | ({ readonly kind: "VolumeMoveStarted"; readonly moveId: string; readonly to: VolumePlace } & VolumeName)
+  /** No task may launch with the volume until the move ends, and its agent stops those that run. */
+  | ({ readonly kind: "VolumeFrozen" } & VolumeName)
+  /** The other copy becomes the volume. */
+  | ({ readonly kind: "VolumeMoved"; readonly agentId: AgentId } & VolumeName)
+  /** Follows the AgentResourcesConverted that destroys the other copy, unless its agent was removed. */
+  | ({ readonly kind: "VolumeMoveEnded"; readonly failure: string | null } & VolumeName);
 
 export type VolumeCommand =
   | ({
@@ -54,6 +89,7 @@ export type VolumeCommand =
   | ({ readonly kind: "remove-volume" } & VolumeName);
 
 export type VolumeEvent =
+  | MoveEvent
   /** Follows the AgentResourcesConverted that creates the persistent volume. */
   | ({ readonly kind: "VolumeCreated" } & VolumeName & VolumePlace)
   /** Follows the launch of the tasks. */

@@ -1,4 +1,5 @@
 // Applies and describes the events of a restore.
+
 import { formatResources } from "../../allocator/index.ts";
 import { assertDefined } from "../../kernel/assert.ts";
 import type { WallMillis } from "../../kernel/ids.ts";
@@ -10,6 +11,7 @@ import { startExecutor } from "../evolve/executors.ts";
 import { tokenRevoked } from "../evolve/tokens.ts";
 import { agentOf, frameworkOf } from "../lookups.ts";
 import type { ClusterState } from "../model.ts";
+import { forgetMoves, preserveMoves } from "../named-volumes/moves/restore.ts";
 import { skipAddresses } from "../network/evolve.ts";
 import { volumeKey } from "../volumes.ts";
 import { afterBackup, RESTORE_SINCE } from "./model.ts";
@@ -23,6 +25,7 @@ export const RESTORE_EVENTS = {
     evolve: clusterRestored,
     preserve: (cow) => {
       cow.tokens();
+      preserveMoves(cow);
       for (const agentId of cow.state.agents.keys()) preserveAgent(cow, agentId);
     },
     text: (e) => (e.revokesTokens ? "all tokens are revoked" : "tokens stay valid"),
@@ -83,6 +86,7 @@ function clusterRestored(state: ClusterState, event: EventOf<"ClusterRestored">,
     agent.inventory = { isAwaited: true, volumesAt, unadopted: [] };
     if (agent.deactivation !== undefined) agent.deactivation = { ...agent.deactivation, drain: null };
   }
+  forgetMoves(state);
   if (!event.revokesTokens) return;
   for (const tokenId of [...state.tokens.keys()]) tokenRevoked(state, { kind: "TokenRevoked", tokenId });
 }

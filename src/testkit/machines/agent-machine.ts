@@ -1,4 +1,5 @@
 // A machine that runs an agent. Its containers outlive the agent process.
+
 import { type Agent, createAgent } from "../../agents/agent.ts";
 import type { AgentOptions, AgentSettings } from "../../agents/agent-types.ts";
 import type { Resource } from "../../contract/types.ts";
@@ -7,6 +8,7 @@ import { seededRandom } from "../../kernel/random.ts";
 import type { Incarnation } from "../virtual/event-loop.ts";
 import { steadyMs } from "../virtual/sim-clock.ts";
 import { SimRuntime, type SimRuntimeOptions } from "../virtual/sim-runtime.ts";
+import type { SimTransfers } from "../virtual/sim-transfers.ts";
 import { SimVolumes } from "../virtual/sim-volumes.ts";
 import { type ClusterEnvironment, Machine } from "./machine.ts";
 import { membersOf } from "./master-machine.ts";
@@ -23,6 +25,8 @@ export interface AgentMachineOptions
   readonly port?: number;
   /** GPU device names. */
   readonly gpus?: readonly string[];
+  /** If omitted, the agent moves no volumes. */
+  readonly transfers?: SimTransfers;
 }
 
 export class AgentMachine extends Machine {
@@ -75,6 +79,7 @@ export class AgentMachine extends Machine {
         remove: async () => undefined,
       },
       volumes: this.volumes.mount(life),
+      transfers: this.#deps.transfers?.mount(life, this.volumes),
       fetcher,
       networks,
       probes,

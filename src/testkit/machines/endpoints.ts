@@ -1,10 +1,12 @@
 // The endpoints that a simulated master serves beside the scheduler API and the stores, with the handlers of src/api.
+
 import { confirmReply, type GatedContext } from "../../api/context.ts";
 import { agentJson } from "../../api/endpoints/legacy/views.ts";
 import type { PathRequest } from "../../api/endpoints/request.ts";
 import { getInventory } from "../../api/endpoints/tepui/inventory.ts";
 import { getNamespaces } from "../../api/endpoints/tepui/namespaces/handlers.ts";
 import { listNetworks } from "../../api/endpoints/tepui/networks.ts";
+import { cancelMove, moveVolume } from "../../api/endpoints/tepui/volume-moves.ts";
 import { createVolume, listVolumes, removeVolume } from "../../api/endpoints/tepui/volumes.ts";
 import { legacyJson, type Reply } from "../../api/http/reply.ts";
 import { AgentLinks } from "../../api/network/agent-links.ts";
@@ -20,6 +22,8 @@ export const ENDPOINTS: Readonly<Record<string, Handler>> = {
   "POST /tepui/v1/inventory": getInventory,
   "GET /tepui/v1/volumes": listVolumes,
   "POST /tepui/v1/volumes": createVolume,
+  "POST /tepui/v1/volumes/move": moveVolume,
+  "DELETE /tepui/v1/volumes/move": cancelMove,
   "DELETE /tepui/v1/volumes": removeVolume,
 };
 

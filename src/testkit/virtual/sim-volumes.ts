@@ -12,6 +12,8 @@ const FAILURE_PROBABILITY = 0.05;
 export class SimVolumes {
   /** Maps each path to a unique number, which stands for the data that tasks would write there. */
   readonly dirs = new Map<string, number>();
+  /** The number of writes to a path, in simulations that write. */
+  readonly contents = new Map<string, number>();
   readonly #loop: EventLoop;
   readonly #random: Random;
   #failure = FAILURE_PROBABILITY;
@@ -33,7 +35,11 @@ export class SimVolumes {
         this.#operate(life, () => {
           if (!this.dirs.has(path)) this.dirs.set(path, ++this.#made);
         }),
-      remove: ({ path }) => this.#operate(life, () => void this.dirs.delete(path)),
+      remove: ({ path }) =>
+        this.#operate(life, () => {
+          this.dirs.delete(path);
+          this.contents.delete(path);
+        }),
     };
   }
 

@@ -73,6 +73,10 @@ class Host {
         this.#cluster.update(asId(frameworkId), status.task_id.value, update, status.state, this.id),
       );
     };
+    this.rig.transfers = {
+      share: () => ({ ticket: "t", revoke() {} }),
+      receive: () => async () => undefined,
+    };
     await this.rig.startAgent();
     const frame = master.frames.findLast((each) => each.kind === "register");
     const command = frame && registerCommand(frame, `connection-${master.frames.length}`);
@@ -332,6 +336,50 @@ test("of two volumes with one name, the newer keeps it while offers are paused, 
   });
   expect(late.removals()).toEqual([]);
 });
+
+test.each([
+  // The steps of the move that are done at the backup and at the restore, of 4.
+  [0, 2, "source"],
+  [1, 2, "source"],
+  [0, 4, "target"],
+  [1, 4, "target"],
+  [2, 3, "target"],
+  [3, 4, "target"],
+] as const)(
+  "a restore to step %i of a move that reached step %i finds the volume on the %s",
+  async (before, after, side) => {
+    const cluster = newCluster();
+    cluster.do({ kind: "raise-format", format: VOLUME_LIMITS_SINCE });
+    const hosts = { source: await new Host(cluster).connect(), target: await new Host(cluster).connect() };
+    await hosts.source.createVolume("data");
+    const name = { owner: "", name: "data" };
+    const advance = async (step?: "copied" | "verified" | "confirmed") => {
+      const { id: agentId } = hosts.target;
+      const moveId = findNamedVolume(cluster.state, name)?.move?.id ?? "";
+      const effects = cluster.do(
+        step
+          ? { kind: "report-move", agentId, moveId, report: { step } }
+          : { kind: "move-volume", ...name, agentId },
+      );
+      for (const host of Object.values(hosts)) {
+        host.deliver(effects);
+        await host.rig.clock.advance(2_000);
+      }
+    };
+    const steps = [undefined, "copied", "verified", "confirmed"] as const;
+    for (const step of steps.slice(0, before)) await advance(step);
+    const restore = backUp(cluster);
+    for (const step of steps.slice(before, after)) await advance(step);
+    const restored = restore();
+    for (const host of Object.values(hosts)) await host.connect(restored);
+    settle(restored);
+    expect(findNamedVolume(restored.state, name)).toMatchObject({ agentId: hosts[side].id });
+    expect(findNamedVolume(restored.state, name)?.move).toBeUndefined();
+    expect(hosts[side].removals()).toEqual([]);
+    expect(hosts.target.removals()).toHaveLength(side === "source" ? 1 : 0);
+    expect(problems(restored)).toEqual([]);
+  },
+);
 
 test("a volume from after the backup is held to its size only if it was before", async () => {
   const cluster = newCluster();

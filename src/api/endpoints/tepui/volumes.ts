@@ -23,12 +23,14 @@ import {
   NAMED_VOLUMES_ROLE,
   volumeStatus,
 } from "../../../state/named-volumes/model.ts";
+import { isMoving, type MovingVolume, sidesOf } from "../../../state/named-volumes/moves/model.ts";
 import {
   findNamespaceVolume,
   namespaceOfVolume,
   servicesOwnersOf,
 } from "../../../state/named-volumes/namespaces.ts";
 import type { NamedVolume, VolumeCommand, VolumeName } from "../../../state/named-volumes/types.ts";
+import type { MoveProgressReports } from "../../agents/move-progress.ts";
 import { confirmReply, type GatedContext, replyToOutcome } from "../../context.ts";
 import { badRequest, empty, forbidden, legacyJson, type Reply, text } from "../../http/reply.ts";
 import { ID_CHARACTERS_MAX } from "../../limits.ts";
@@ -68,7 +70,7 @@ export function listVolumes(
     volumes: [...state.namedVolumes.values()].flatMap((volume) => {
       const namespace = namespaceOfVolume(state, volume, servicesOwners);
       return isSelected(volume, namespace) && isVisible(volume, namespace)
-        ? volumeInfo(state, volume, namespace)
+        ? volumeInfo(state, volume, namespace, context.moveProgress)
         : [];
     }),
     unsupportedAgents: [...state.agents.values()].flatMap(({ id, spec }) =>
@@ -138,7 +140,7 @@ export async function removeVolume(context: GatedContext, request: PathRequest):
 }
 
 /** A name in a namespace needs no owner, unless it means an older volume of another principal than the services. */
-function parseName(
+export function parseName(
   state: ClusterState,
   given: string,
   { query, principal }: PathRequest,
@@ -154,7 +156,7 @@ function parseName(
 }
 
 /** @param given an agent's id or hostname */
-function findAgent({ agents }: ClusterState, given: unknown): AgentId | Reply {
+export function findAgent({ agents }: ClusterState, given: unknown): AgentId | Reply {
   if (!isString(given)) return badRequest('"agent" must be the id or hostname of an agent');
   const wanted = given.trim();
   if (agents.has(asId<AgentId>(wanted))) return asId<AgentId>(wanted);
@@ -169,11 +171,11 @@ function findAgent({ agents }: ClusterState, given: unknown): AgentId | Reply {
 }
 
 /** Returns the error response, or null. Creating a volume for another principal needs the right to remove its volumes. */
-function authorize(
+export function authorize(
   { gate, master }: GatedContext,
   principal: Principal | null,
   { owner, name }: VolumeName,
-  action: "create" | "resize" | "remove",
+  action: "create" | "resize" | "move" | "remove",
 ): Reply | null {
   // A member gets the same response whether or not the namespace exists.
   const isByPath = principal?.role === "member" || namespacesOfOwner(owner).length > 0;
@@ -198,6 +200,7 @@ export function volumeInfo(
   state: ClusterState,
   volume: NamedVolume,
   namespace: string | undefined,
+  reports?: MoveProgressReports,
 ): VolumeInfo {
   const { name, owner, sizeMb, agentId, createdAt } = volume;
   const hostname = state.agents.get(agentId)?.spec.hostname ?? volume.hostname;
@@ -215,5 +218,13 @@ export function volumeInfo(
     createdAt,
     ...volumeStatus(state, volume),
     users,
+    ...(isMoving(volume) && { move: moveInfo(volume, reports) }),
+    ...(volume.moveFailure !== undefined && { moveFailure: volume.moveFailure }),
   };
+}
+
+function moveInfo(volume: MovingVolume, reports: MoveProgressReports | undefined) {
+  const { agentId, hostname } = sidesOf(volume).target;
+  const progress = reports?.of(volume.move.id);
+  return { phase: volume.move.phase, agentId, hostname, ...(progress && { progress }) };
 }

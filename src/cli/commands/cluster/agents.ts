@@ -1,20 +1,24 @@
 // `tepui agents`: lists agents and takes them out of service (deactivate, drain, mark gone).
+
 import { setTimeout as sleep } from "node:timers/promises";
 import { Command, InvalidArgumentError } from "commander";
 import { formatAddress } from "../../../kernel/address.ts";
 import { RejectedError } from "../../client/http.ts";
 import { clusterTarget, operatorUpdate, queryLeader, sendToLeader } from "../../client/masters.ts";
+import { namesOf } from "../../client/volume-moves.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
 import { type Setting, withSettings } from "../../flags/settings.ts";
 import { table } from "../../output/table.ts";
 import { type Line, print, printJson, printNotice } from "../../output/terminal.ts";
 import { watchSetting, withWatch } from "../../output/watch.ts";
 import { delayedRemovalsNotice } from "./delayed-removals.ts";
+import { type DataPlan, type DrainedAgent, moveData, planData } from "./drain-volumes.ts";
 import { invite, inviteSettings } from "./invite.ts";
 import { fetchNetworks } from "./network.ts";
 
 const LIST_COMMAND = "tepui agents list";
 const POLL_MS = 250;
+const NO_DATA: DataPlan = { moves: [], stays: [] };
 
 /** The fields of the `/state` response that this command reads. */
 export interface AgentsState {
@@ -23,14 +27,11 @@ export interface AgentsState {
   readonly frameworks: readonly { readonly tasks: readonly { readonly slave_id: string }[] }[];
 }
 
-export interface AgentRow {
-  readonly id: string;
+export interface AgentRow extends DrainedAgent {
   readonly hostname: string;
   readonly port: number;
-  readonly active: boolean;
   /** Mesos omits unreachable agents from `/state`; `list` adds them. */
   readonly unreachable?: true;
-  readonly deactivated: boolean;
   readonly drain_info?: {
     readonly state: string;
     readonly config: {
@@ -45,6 +46,8 @@ interface DrainFlags extends OperatorFlags {
   readonly maxGrace?: number;
   readonly markGone?: boolean;
   readonly wait?: number;
+  readonly keepVolumes?: boolean;
+  readonly dryRun?: boolean;
 }
 
 const AGENT_ARGUMENT = "<agent>";
@@ -64,6 +67,8 @@ const drainSettings: readonly Setting[] = [
     description: "wait up to this long for the drain to finish",
     parse: parseSeconds,
   },
+  { flags: "--keep-volumes", description: "leave the named volumes on the agent, as for a reboot" },
+  { flags: "--dry-run", description: "only list the volumes that would move, and the data that would stay" },
 ];
 
 export function agentsCommand(): Command {
@@ -92,8 +97,8 @@ export function agentsCommand(): Command {
   addSubcommand(
     command,
     "drain",
-    "deactivate an agent and kill its tasks, so that frameworks can reschedule them; run it again to change " +
-      "the options of a drain in progress",
+    "deactivate an agent, move its named volumes and kill its tasks, so that frameworks can reschedule them; " +
+      "run it again to change the options of a drain in progress",
     drainSettings,
   )
     .argument(AGENT_ARGUMENT, AGENT_ARGUMENT_HELP)
@@ -203,11 +208,45 @@ export function formatAgentState(agent: AgentRow, now: number): string {
 
 async function drain(agentName: string, flags: DrainFlags): Promise<void> {
   const { maxGrace, markGone = false, wait } = flags;
+  const deadlineMs = wait === undefined ? undefined : performance.now() + wait * 1_000;
+  const state = await fetchAgentsState(flags);
+  const agent = state.slaves.find(({ id }) => id === resolveAgentId(agentName, state));
+  const plan = agent === undefined ? NO_DATA : await planData(agent, flags.keepVolumes === true, flags);
+  if (flags.dryRun === true) return printPlan(plan, agent, agentName, flags);
+  for (const line of plan.stays) printNotice(line);
+  if (plan.moves.length > 0) await moveVolumes(agentName, plan, flags, deadlineMs);
   const grace = maxGrace === undefined ? {} : { max_grace_period: toDuration(maxGrace) };
   const fields = { ...grace, ...(markGone ? { mark_gone: true } : {}) };
   const agentId = await updateAgent("DRAIN_AGENT", agentName, fields, flags, true);
-  if (wait !== undefined) await waitUntilDrained(agentId, flags, performance.now() + wait * 1_000);
+  if (deadlineMs !== undefined) await waitUntilDrained(agentId, flags, deadlineMs);
   await list(flags);
+}
+
+function printPlan(plan: DataPlan, agent: AgentRow | undefined, agentName: string, flags: DrainFlags): void {
+  if (agent === undefined)
+    throw new Error(`agent "${agentName}" not found or unreachable; see ${LIST_COMMAND}`);
+  const lines = [
+    ...plan.moves.map((move) => `Would move ${namesOf(move)} to ${move.hostname}.`),
+    ...plan.stays,
+  ];
+  if (flags.json === true) printJson(plan);
+  else print(lines.length === 0 ? "The agent has no volumes." : lines);
+}
+
+/** The agent is deactivated first, so that it gets no new volumes. No other task is killed if a move fails. */
+async function moveVolumes(
+  agentName: string,
+  plan: DataPlan,
+  flags: DrainFlags,
+  deadlineMs?: number,
+): Promise<void> {
+  await updateAgent("DEACTIVATE_AGENT", agentName, {}, flags, true);
+  await moveData(plan, flags, deadlineMs).catch((error: unknown) => {
+    printNotice(
+      `the agent is deactivated, but not drained. To undo that, run tepui agents reactivate ${agentName}`,
+    );
+    throw error;
+  });
 }
 
 /** Converts to a google.protobuf.Duration. */

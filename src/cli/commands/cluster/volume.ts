@@ -3,6 +3,7 @@
 import { Command } from "commander";
 import type { VolumeInfo, VolumeListing } from "../../../contract/named-volumes.ts";
 import { clusterTarget, queryLeader, sendToLeader } from "../../client/masters.ts";
+import { describeMove, followMove, MOVE_PATH, namesOf, requestMove } from "../../client/volume-moves.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
 import {
   isInScope,
@@ -26,8 +27,14 @@ interface VolumeFlags extends OperatorFlags, NamespaceFlags {
   readonly agent?: string;
 }
 
+interface MoveFlags extends VolumeFlags {
+  readonly to?: string;
+  readonly wait: boolean;
+  readonly cancel?: boolean;
+}
+
 export function volumeCommand(): Command {
-  const command = new Command("volume").description("list, create, resize and remove named volumes");
+  const command = new Command("volume").description("list, create, resize, move and remove named volumes");
   const subcommands = [
     command
       .command("ls")
@@ -51,6 +58,17 @@ export function volumeCommand(): Command {
       .option("--owner <principal>", OWNER_HELP)
       .action(resize),
     command
+      .command("move")
+      .description(
+        "move a volume to another agent; its tasks are stopped only while the last changes are copied",
+      )
+      .argument("<name>", NAME_HELP)
+      .option("--to <agent>", "ID or hostname (default: an agent with room for the volume and its tasks)")
+      .option("--no-wait", "return once the move has started")
+      .option("--cancel", "cancel the move, and leave the volume where it is")
+      .option("--owner <principal>", OWNER_HELP)
+      .action(move),
+    command
       .command("rm")
       .alias("remove")
       .description("delete volumes and their data; fails while a task uses them")
@@ -69,7 +87,10 @@ async function list(flags: VolumeFlags): Promise<void> {
   else if (volumes.length === 0) print("No volumes.");
   else {
     print(table(["NAME", "OWNER", "MB", "AGENT", "STATUS", "USED BY"], volumes.map(toRow)));
-    for (const { reason } of volumes) if (reason !== undefined) printNotice(reason);
+    for (const volume of volumes) {
+      const notice = volume.move === undefined ? volume.reason : `${volume.name}: ${describeMove(volume)}`;
+      if (notice !== undefined) printNotice(notice);
+    }
   }
 }
 
@@ -89,6 +110,20 @@ async function resize(name: string, size: string, flags: VolumeFlags): Promise<v
     ...ownerQuery(flags, await fetchListing(flags)),
   });
   printVolume(await sendToLeader(clusterTarget(flags), "PUT", `${PATH}?${query}`, { size }), flags);
+}
+
+async function move(name: string, flags: MoveFlags): Promise<void> {
+  const volume = { name: normalize(name), ...ownerQuery(flags, await fetchListing(flags)) };
+  if (flags.cancel === true) {
+    await sendToLeader(clusterTarget(flags), "DELETE", `${MOVE_PATH}?${new URLSearchParams(volume)}`);
+    if (flags.json === true) printJson({ canceled: volume.name });
+    else print(`Volume ${volume.name} is not moving.`);
+    return;
+  }
+  const plan = await requestMove(volume, { agent: flags.to, dryRun: false }, flags);
+  if (flags.wait) await followMove(plan, flags);
+  if (flags.json === true) printJson(plan);
+  else print(`${flags.wait ? "Moved" : "Moving"} ${namesOf(plan)} to ${plan.hostname}.`);
 }
 
 function printVolume(json: string, flags: VolumeFlags): void {

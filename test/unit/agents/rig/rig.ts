@@ -1,10 +1,12 @@
 // A test rig with one machine and one master, on which agent processes are started and killed.
+
 import { createAgent } from "../../../../src/agents/agent.ts";
 import type { Agent, AgentSettings } from "../../../../src/agents/agent-types.ts";
 import type { CheckOutcome } from "../../../../src/agents/checks/outcome.ts";
 import type { ServerProbe } from "../../../../src/agents/checks/probe.ts";
 import type { Fetcher, Sandboxes } from "../../../../src/agents/ports.ts";
 import type { RuntimeName } from "../../../../src/agents/runtime.ts";
+import type { VolumeTransfers } from "../../../../src/agents/volumes/moves/types.ts";
 import type { RunTask } from "../../../../src/contract/agent-protocol.ts";
 import type { DiskStatus } from "../../../../src/contract/metrics/disk-pressure.ts";
 import type { ExecutorInfo, FrameworkInfo, TaskInfo } from "../../../../src/contract/types.ts";
@@ -57,6 +59,7 @@ export class Rig {
   readonly exits: { readonly reason: string; readonly failed: boolean }[] = [];
   readonly sandboxes: string[] = [];
   sandboxBytes = 0;
+  transfers: VolumeTransfers | undefined;
   readonly removedSandboxes: string[] = [];
   /** The available fraction of the sandboxes' disk. */
   freeFraction: () => number = () => 1;
@@ -95,6 +98,7 @@ export class Rig {
       runtime: this.machine.runtime(isAlive, this.#options.runtime),
       sandboxes: this.#sandboxes(),
       volumes: this.volumes.mount(isAlive),
+      transfers: this.transfers,
       fetcher: { fetch: (request, signal) => this.fetch(request, signal) },
       networks: this.networks,
       probes: {

@@ -77,7 +77,13 @@ export function agentSpec(
   resources: Resources = scalars({ cpus: 2, mem: 4096 }),
   hostname = "host",
 ): AgentSpec {
-  const features = { drains: true, takesGroups: true, takesNamedVolumes: true, takesScopes: true } as const;
+  const features = {
+    drains: true,
+    takesGroups: true,
+    takesNamedVolumes: true,
+    takesScopes: true,
+    movesVolumes: true,
+  } as const;
   return { hostname, port: 5051, resources, attributes: {}, version: "1", ...features, wire: { hostname } };
 }
 

@@ -42,6 +42,7 @@ import { changeNamespaces } from "./namespaces.ts";
 import { changeNetwork, randomNetworkRequest } from "./network.ts";
 import { runPreemption, stateDemand } from "./preemption.ts";
 import { reencryptSecrets } from "./reencryption.ts";
+import { reportMove } from "./volume-moves.ts";
 
 /** `action` selects the action. The other numbers select among the objects that exist at that point. */
 export interface Step {
@@ -293,6 +294,8 @@ function changeVolumesAndImages(cluster: Cluster, a: number, c: number): void {
   if (c % 2 === 0) cluster.try({ kind: "remove-volume", ...volume });
   else cluster.try({ kind: "create-volume", ...volume, sizeMb: 8, agentId: null });
   cluster.try({ kind: "resize-volume", ...volume, sizeMb: 4 + 4 * (c % 3) });
+  cluster.try({ kind: c % 7 === 0 ? "cancel-move" : "move-volume", ...volume, agentId: null });
+  for (let step = 0; step < c % 5; step++) reportMove(cluster, volume);
 }
 
 /** Returns a stand-in for an encoded TaskInfo that covers the range of byte values. */

@@ -1,0 +1,69 @@
+// Starts the move of a named volume and follows it to its end.
+import { setTimeout as sleep } from "node:timers/promises";
+import type { VolumeInfo, VolumeListing, VolumeMovePlan } from "../../contract/named-volumes.ts";
+import { printNotice } from "../output/terminal.ts";
+import { clusterTarget, queryLeader } from "./masters.ts";
+
+export const MOVE_PATH = "/tepui/v1/volumes/move";
+
+const POLL_MS = 250;
+/** How often a pass that goes on is shown. */
+const PROGRESS_MS = 5_000;
+const BYTES_PER_MB = 2 ** 20;
+
+type Flags = Parameters<typeof clusterTarget>[0];
+
+export async function listVolumes(flags: Flags): Promise<readonly VolumeInfo[]> {
+  return ((await queryLeader("/tepui/v1/volumes", clusterTarget(flags))) as VolumeListing).volumes;
+}
+
+/** Repeating the request changes nothing while the volume moves, so it is retried across leader changes. */
+export async function requestMove(
+  volume: { readonly name: string; readonly owner?: string },
+  body: { readonly agent?: string | undefined; readonly dryRun: boolean },
+  flags: Flags,
+): Promise<VolumeMovePlan> {
+  const path = `${MOVE_PATH}?${new URLSearchParams(volume)}`;
+  return (await queryLeader(path, clusterTarget(flags), body)) as VolumeMovePlan;
+}
+
+export function namesOf({ volumes }: VolumeMovePlan): string {
+  return volumes.map(({ name }) => name).join(", ");
+}
+
+/**
+ * Prints the progress to standard error.
+ * @param deadlineMs on the `performance.now()` clock
+ * @throws Error if the move was rolled back, or goes on after the deadline
+ */
+export async function followMove(plan: VolumeMovePlan, flags: Flags, deadlineMs = Infinity): Promise<void> {
+  const [first] = plan.volumes;
+  let shown = { step: "", atMs: 0 };
+  for (; performance.now() < deadlineMs; await sleep(POLL_MS)) {
+    const volume = (await listVolumes(flags)).find(
+      ({ name, owner }) => name === first?.name && owner === first.owner,
+    );
+    if (volume === undefined) throw new Error(`volume ${first?.name} was removed, or has a new owner`);
+    const { move, agentId, hostname, moveFailure = "it was moved back" } = volume;
+    if (move === undefined && agentId === plan.agentId) return;
+    if (move === undefined) throw new Error(`${namesOf(plan)} stays on ${hostname}. ${moveFailure}`);
+    const step = `${move.phase} ${move.progress?.pass ?? 1}`;
+    if (step === shown.step && performance.now() < shown.atMs + PROGRESS_MS) continue;
+    shown = { step, atMs: performance.now() };
+    printNotice(`${namesOf(plan)}: ${describeMove(volume)}`);
+  }
+  throw new Error(`timed out waiting for ${namesOf(plan)} to move; run the command again to keep waiting`);
+}
+
+/** Empty if the volume is not moving. */
+export function describeMove({ move, users, reason }: VolumeInfo): string {
+  if (move === undefined) return "";
+  const { phase, hostname, progress: { pass = 1, bytes = 0 } = {} } = move;
+  if (phase === "switched") return `switching to ${hostname}`;
+  if (phase === "stopping" && users.length > 0)
+    return `stopping ${users.map(({ taskId }) => taskId).join(", ")}`;
+  const detail = reason?.includes(" is moving ") === false ? `. ${reason}` : "";
+  const what =
+    phase === "copying" ? `copying to ${hostname}, pass ${pass}` : `copying the difference to ${hostname}`;
+  return `${what}, ${Math.round(bytes / BYTES_PER_MB)} MB${detail}`;
+}

@@ -1,0 +1,140 @@
+// Starts and cancels the move of named volumes, and advances it on the agents' reports.
+import { sum } from "../../../allocator/index.ts";
+import { formatAddress } from "../../../kernel/address.ts";
+import type { MoveReport } from "../../../kernel/volumes/moves.ts";
+import type { Context } from "../../commands.ts";
+import { accepted, type Decision, dropped, rejected, responded } from "../../decide/decision.ts";
+import { mastersTooOld } from "../../decide/format.ts";
+import { convertOnAgent } from "../../decide/resources/operator.ts";
+import { toAgent } from "../../event-kinds/receivers.ts";
+import type { Event } from "../../events.ts";
+import { agentOf, isConnected } from "../../lookups.ts";
+import type { ClusterState } from "../../model.ts";
+import { destroyEvents, newPlace, persistentDisk, unreservedDisk } from "../disk.ts";
+import { MOVE_TARGET_WAIT_MS } from "../limits.ts";
+import { findNamedVolume, liveUsers, persistentVolumeOf } from "../model.ts";
+import type { MoveCommand, VolumeName } from "../types.ts";
+import {
+  checkMoveSupport,
+  isMoving,
+  type MovingVolume,
+  sidesOf,
+  VOLUME_MOVES_SINCE,
+  volumesOfMove,
+} from "./model.ts";
+import { planMove, sizeMbOf } from "./plan.ts";
+
+type CommandOf<Kind> = Extract<MoveCommand, { kind: Kind }>;
+
+export function decideMove(state: ClusterState, command: MoveCommand, context: Context): Decision {
+  if (command.kind === "report-move") return decideReport(state, command);
+  return command.kind === "move-volume" ? decideStart(state, command, context) : decideCancel(state, command);
+}
+
+/** Succeeds without a change if the volume is on the agent or on its way there, so that a client can retry. */
+function decideStart(state: ClusterState, command: CommandOf<"move-volume">, { now }: Context): Decision {
+  if (state.format < VOLUME_MOVES_SINCE) return mastersTooOld();
+  const volume = findNamedVolume(state, command);
+  if (volume === undefined) return rejected("volume-unknown", `Volume "${command.name}" does not exist`);
+  const destination = isMoving(volume) ? sidesOf(volume).target : volume;
+  const isDone = command.agentId === null ? isMoving(volume) : command.agentId === destination.agentId;
+  if (isDone && persistentVolumeOf(state, destination) !== undefined) return dropped();
+  const plan = planMove(state, volume, command.agentId);
+  if (typeof plan === "string") return rejected("operation-conflict", plan);
+  const { volumes, target } = plan;
+  const moveId = `${state.eventCount}`;
+  const started = volumes.map(({ owner, ...spec }, index) => {
+    const to = newPlace(state, target, spec, index);
+    return { kind: "VolumeMoveStarted", owner, name: spec.name, moveId, to } as const;
+  });
+  const disk = {
+    source: unreservedDisk(sizeMbOf(volumes)),
+    resources: sum(started.map(({ to }) => persistentDisk(to))),
+  };
+  const operation = { kind: "convert", type: "CREATE", operationId: null, invalid: null, ...disk } as const;
+  const decision = convertOnAgent(state, target, operation, now);
+  return decision.kind === "rejected" ? decision : accepted([...decision.events, ...started]);
+}
+
+function decideCancel(state: ClusterState, name: VolumeName): Decision {
+  const volume = findNamedVolume(state, name);
+  if (volume === undefined) return rejected("volume-unknown", `Volume "${name.name}" does not exist`);
+  if (!isMoving(volume)) return dropped();
+  const { id, phase, other } = volume.move;
+  if (phase === "switched")
+    return rejected(
+      "operation-conflict",
+      `Volume "${volume.name}" has already switched to ${volume.hostname}`,
+    );
+  const lists = [volume, other].map(({ agentId }) => volumesOfMove(state, agentId, id));
+  const volumes = lists.find(({ length }) => length > 0) ?? [volume];
+  return accepted(volumes.flatMap((each) => endEvents(state, each, "The move was canceled")));
+}
+
+/** Deletes the copy that is not the volume. */
+export function endEvents(
+  state: ClusterState,
+  volume: MovingVolume,
+  failure: string | null,
+): readonly Event[] {
+  const { owner, name, move } = volume;
+  return [...destroyEvents(state, move.other), { kind: "VolumeMoveEnded", owner, name, failure }];
+}
+
+function decideReport(state: ClusterState, { agentId, moveId, report }: CommandOf<"report-move">): Decision {
+  const volumes = volumesOfMove(state, agentId, moveId);
+  const [first] = volumes;
+  if (first === undefined) return dropped();
+  const { phase } = first.move;
+  const { source, target } = sidesOf(first);
+  const each = (events: (volume: MovingVolume) => readonly Event[]) => accepted(volumes.flatMap(events));
+  const step = agentId === target.agentId ? report.step : null;
+  if (phase === "switched") {
+    if (step === "confirmed") return each((volume) => endEvents(state, volume, null));
+    if (persistentVolumeOf(state, target) !== undefined) return dropped();
+    // No task has run on the target, because the volume is unavailable until the move ends.
+    return each((volume) => [
+      switched(volume),
+      { kind: "VolumeMoveEnded", ...nameOf(volume), failure: removedText(target.hostname) },
+    ]);
+  }
+  const failure = failureOf(state, first, report);
+  if (failure !== null) return each((volume) => endEvents(state, volume, failure));
+  if (step === "copied" && phase === "copying")
+    return each((volume) => [{ kind: "VolumeFrozen", ...nameOf(volume) }]);
+  if (step === "verified" && phase === "stopping")
+    return volumes.some((volume) => liveUsers(state, volume).length > 0)
+      ? dropped()
+      : each((v) => [switched(v)]);
+  if (report.step !== "offered" || agentId !== source.agentId) return dropped();
+  const { ip, hostname, port } = agentOf(state, agentId).spec;
+  const order = { moveId, ticket: report.ticket, isFinal: report.isFinal };
+  const address = formatAddress({ host: ip ?? hostname, port });
+  return responded(toAgent(state, target.agentId, { kind: "copy-volumes", ...order, source: address }));
+}
+
+/** Returns why a move that has not switched must be rolled back, or null. It waits for a source that may return. */
+function failureOf(state: ClusterState, volume: MovingVolume, report: MoveReport): string | null {
+  if (report.step === "failed") return report.reason;
+  const { other } = volume.move;
+  const lost = [volume, other].find((place) => persistentVolumeOf(state, place) === undefined);
+  if (lost !== undefined) return removedText(lost.hostname);
+  const target = agentOf(state, other.agentId);
+  const isOverdue = report.step === "offered" && report.frozenMs > MOVE_TARGET_WAIT_MS;
+  if (target.connection.kind === "unreachable" || (isOverdue && !isConnected(target)))
+    return `Agent ${other.hostname} is ${target.connection.kind}`;
+  if (target.deactivation !== undefined) return `Agent ${other.hostname} was deactivated or drained`;
+  return checkMoveSupport(target) ?? checkMoveSupport(agentOf(state, volume.agentId));
+}
+
+function switched(volume: MovingVolume): Event {
+  return { kind: "VolumeMoved", ...nameOf(volume), agentId: volume.move.other.agentId };
+}
+
+function removedText(hostname: string): string {
+  return `Agent ${hostname} was removed from the cluster`;
+}
+
+function nameOf({ owner, name }: VolumeName): VolumeName {
+  return { owner, name };
+}

@@ -1,0 +1,32 @@
+// Queries about moving volumes. A move is recorded in its volumes, and in the labels of their copies on both agents.
+import type { AgentId } from "../../../kernel/ids.ts";
+import type { MoveLabel } from "../../../kernel/volumes/moves.ts";
+import type { Agent, ClusterState } from "../../model.ts";
+import { findNamedVolume } from "../model.ts";
+import type { NamedVolume, VolumeMove, VolumePlace } from "../types.ts";
+
+export const VOLUME_MOVES_SINCE = 11;
+
+export type MovingVolume = NamedVolume & { readonly move: VolumeMove };
+
+export function isMoving(volume: NamedVolume | undefined): volume is MovingVolume {
+  return volume?.move !== undefined;
+}
+
+export function sidesOf(volume: MovingVolume): Record<MoveLabel["side"], VolumePlace> {
+  const { phase, other } = volume.move;
+  return phase === "switched" ? { source: other, target: volume } : { source: volume, target: other };
+}
+
+/** @param agentId the source or the target */
+export function volumesOfMove(state: ClusterState, agentId: AgentId, id: string): readonly MovingVolume[] {
+  return (state.agents.get(agentId)?.volumes ?? [])
+    .map(({ move }) => (move?.id === id ? findNamedVolume(state, move) : undefined))
+    .filter(isMoving);
+}
+
+export function checkMoveSupport({ spec }: Agent): string | null {
+  return spec.movesVolumes === true
+    ? null
+    : `Agent ${spec.hostname} (version ${spec.version}) cannot move volumes: upgrade it, or install rsync and restart it`;
+}

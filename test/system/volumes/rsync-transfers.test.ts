@@ -1,0 +1,97 @@
+// Copies a directory with the real rsync, as root, over an HTTP server on loopback.
+import { execFile } from "node:child_process";
+import { once } from "node:events";
+import { mkdtemp, rm } from "node:fs/promises";
+import { createServer } from "node:http";
+import type { AddressInfo, Socket } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { promisify } from "node:util";
+import { expect, onTestFinished, test } from "vitest";
+import { responseToUpgrade } from "../../../src/agents/http/tunnel-endpoint.ts";
+import { openRsyncTransfers } from "../../../src/agents/volumes/moves/rsync-transfers.ts";
+import { assertDefined } from "../../../src/kernel/assert.ts";
+
+/** Everything about the files that a move must keep. */
+const DESCRIBE = String.raw`find . -printf '%p %y %m %U:%G %n %l %T@\n' | sort
+  find . -type f -exec sha256sum {} + | sort; find . | sort | xargs -d '\n' getfattr -h -d -m -`;
+/** Files that are younger than this are compared in every pass. */
+const SETTLE_MS = 1_300;
+
+async function setUp(script: string) {
+  const root = await mkdtemp(join(tmpdir(), "tepui move-"));
+  const sh = async (dir: string, text: string) =>
+    (await promisify(execFile)("sh", ["-ec", text], { cwd: join(root, dir), encoding: "latin1" })).stdout;
+  await sh(".", `mkdir -p source/data target; cd source/data; ${script}`);
+  const transfers = assertDefined(await openRsyncTransfers(root, () => null), "rsync is not installed");
+  const sockets: Socket[] = [];
+  const server = createServer().on("upgrade", (request, socket: Socket, head) => {
+    sockets.push(socket);
+    void transfers.serve(request, responseToUpgrade(request, socket, head));
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  onTestFinished(async () => {
+    server.close();
+    await rm(root, { recursive: true });
+  });
+  const volume = { copyId: "copy", path: "source", hasData: true };
+  const copy = transfers.receive({ ...volume, path: "target" });
+  const source = `127.0.0.1:${(server.address() as AddressInfo).port}`;
+  /** Returns the bytes that the source has sent. */
+  const pass = async (
+    isFinal: boolean,
+    share = transfers.share([volume], isFinal),
+    onProgress = () => {},
+  ) => {
+    await copy({ source, ticket: share.ticket, isFinal, signal: new AbortController().signal, onProgress });
+    return sockets.splice(0).reduce((all, { bytesWritten }) => all + bytesWritten, 0);
+  };
+  const expectEqual = async () =>
+    expect(await sh("target/data", DESCRIBE)).toBe(await sh("source/data", DESCRIBE));
+  return { sh, pass, expectEqual, share: () => transfers.share([volume], true) };
+}
+
+test("owners, modes, links, extended attributes, odd names and holes survive", async () => {
+  const { sh, pass, expectEqual } = await setUp(String.raw`
+    echo a > file; chown 999:70000 . file; chmod 4750 file; chmod 2700 .; ln file hard; ln -s /etc/passwd soft
+    setfattr -n user.note -v kept file; setfattr -n trusted.note -v kept file; mkfifo pipe; mkdir -m 0 closed
+    echo b > "$(printf 'not utf-8 \377')"; truncate -s 64M sparse; echo end >> sparse`);
+  await pass(false);
+  await pass(true);
+  await expectEqual();
+  expect(Number.parseInt(await sh("target/data", "du -k sparse"), 10)).toBeLessThan(100);
+});
+
+test("the final pass sends only the changed blocks, and finds changes that keep a file's size and time", async () => {
+  const { sh, pass, expectEqual } = await setUp(`
+    head -c 32M /dev/urandom > large; mkdir one two; echo 1 > one/f; echo 2 > two/f; echo 3 > edited; echo 4 > gone
+    echo 5 > linked; ln linked split; touch -d @1000 one/f two/f edited; mkdir dir; echo 6 > dir/f`);
+  await sleep(SETTLE_MS);
+  expect(await pass(false)).toBeGreaterThan(32 * 2 ** 20);
+  await sh(
+    "source/data",
+    `for i in 10 900 3000; do dd if=/dev/urandom of=large bs=8k seek=$i count=1 conv=notrunc status=none; done
+    mv one swap; mv two one; mv swap two; echo 7 > edited; touch -d @1000 edited
+    rm -r gone split dir; echo 8 > split; ln -s one dir`,
+  );
+  expect(await pass(true)).toBeLessThan(2 ** 20);
+  await expectEqual();
+});
+
+test("a revoked ticket ends the pass and admits no other, and the next pass completes the copy", async () => {
+  const { pass, share, expectEqual } = await setUp("head -c 64M /dev/urandom > large");
+  const revoked = share();
+  await expect(pass(true, revoked, revoked.revoke)).rejects.toThrow();
+  await expect(pass(true, revoked)).rejects.toThrow("needs the ticket");
+  await pass(true);
+  await expectEqual();
+});
+
+test("a source whose data is missing does not empty the copy", async () => {
+  const { sh, pass } = await setUp("echo a > file");
+  await pass(false);
+  await sh("source", "rm -r data");
+  await expect(pass(true)).rejects.toThrow("data is missing");
+  expect(await sh("target/data", "cat file")).toBe("a\n");
+});

@@ -1,0 +1,109 @@
+// Moves of named volumes in the cluster state. simulations/worlds/volumes runs the protocol with real agents.
+import { expect, test } from "vitest";
+import type { AgentId } from "../../../../src/kernel/ids.ts";
+import { agentTotal } from "../../../../src/state/agent-resources.ts";
+import { FORMAT_VERSION } from "../../../../src/state/format.ts";
+import { agentOf } from "../../../../src/state/lookups.ts";
+import { findNamedVolume, volumeStatus } from "../../../../src/state/named-volumes/model.ts";
+import { agentSpec, Cluster, scalars, taskSpec } from "../support/cluster.ts";
+import { reportMove } from "../support/volume-moves.ts";
+
+const RESOURCES = scalars({ cpus: 2, disk: 100, mem: 1024 });
+const DATA = { owner: "", name: "data" };
+
+function setUp(format = FORMAT_VERSION) {
+  const cluster = new Cluster();
+  cluster.do({ kind: "raise-format", format });
+  const frameworkId = cluster.subscribe();
+  const [source, target] = [cluster.agent(RESOURCES), cluster.agent(RESOURCES)];
+  const launch = (id: string, agentId: AgentId) => {
+    cluster.allocate();
+    const offers = [...cluster.state.offers.values()].filter((each) => each.agentId === agentId);
+    cluster.accept(offers, [
+      taskSpec(id, agentId, { volumes: [{ name: "data", sizeMb: 30, isLimited: true }] }),
+    ]);
+    return [...cluster.framework(frameworkId).tasks.keys()].some((each) => each === id);
+  };
+  launch("db", source);
+  const move = (agentId: AgentId | null = target) => ({ kind: "move-volume", ...DATA, agentId }) as const;
+  const volume = () => findNamedVolume(cluster.state, DATA);
+  const copies = () => [source, target].map((id) => cluster.state.agents.get(id)?.volumes?.length ?? 0);
+  const refusal = (agentId: AgentId | null) => JSON.stringify(cluster.try(move(agentId)).decision);
+  return { cluster, frameworkId, source, target, launch, move, volume, copies, refusal };
+}
+
+test("a volume switches only when the target has verified it and its tasks have ended, and the source goes last", () => {
+  const { cluster, frameworkId, source, target, launch, move, volume, copies } = setUp();
+  cluster.do(move());
+  cluster.do(move());
+  expect(agentOf(cluster.state, target).volumes).toMatchObject([{ move: { side: "target", limitMb: 30 } }]);
+  reportMove(cluster, DATA, { step: "verified" });
+  reportMove(cluster, DATA, { step: "copied" }, source);
+  expect(volume()?.move?.phase).toBe("copying");
+  reportMove(cluster, DATA);
+  expect([launch("early", source), launch("early", target)]).toEqual([false, false]);
+  reportMove(cluster, DATA);
+  expect(volume()?.agentId).toBe(source);
+  cluster.status(frameworkId, "db", "TASK_KILLED");
+  reportMove(cluster, DATA);
+  expect([volume()?.agentId, copies(), launch("early", target)]).toEqual([target, [1, 1], false]);
+  reportMove(cluster, DATA);
+  expect([copies(), launch("again", target)]).toEqual([[0, 1], true]);
+  expect(agentTotal(agentOf(cluster.state, source))).toEqual(RESOURCES);
+});
+
+test.each([
+  ["is canceled", "canceled"],
+  ["fails", "no space"],
+  ["loses its target", "was removed"],
+  ["has a target that is drained", "deactivated"],
+])("a move that %s leaves the volume usable on its agent", (what, reason) => {
+  const { cluster, source, target, launch, move, volume, copies } = setUp();
+  cluster.do(move());
+  reportMove(cluster, DATA);
+  if (what === "is canceled") cluster.do({ kind: "cancel-move", ...DATA });
+  if (what === "fails") reportMove(cluster, DATA, { step: "failed", reason });
+  if (what === "loses its target") cluster.do({ kind: "mark-agent-gone", agentId: target });
+  if (what.endsWith("drained")) cluster.do({ kind: "deactivate-agent", agentId: target });
+  reportMove(cluster, DATA, { step: "working" }, source);
+  expect(volume()?.moveFailure).toContain(reason);
+  expect([copies(), launch("again", source)]).toEqual([[1, 0], true]);
+});
+
+test("a volume returns to its source if the target is removed before it confirms the switch", () => {
+  const { cluster, frameworkId, source, target, move, volume } = setUp();
+  cluster.do(move());
+  cluster.status(frameworkId, "db", "TASK_KILLED");
+  for (const _ of [1, 2]) reportMove(cluster, DATA);
+  cluster.do({ kind: "mark-agent-gone", agentId: target });
+  reportMove(cluster, DATA, { step: "working" }, source);
+  const after = volume();
+  expect(after && [after.agentId, volumeStatus(cluster.state, after)]).toEqual([
+    source,
+    { status: "available" },
+  ]);
+});
+
+test("a move that cannot work is refused with its cause", () => {
+  const { cluster, target, refusal } = setUp();
+  const { movesVolumes: _, ...older } = agentSpec(RESOURCES, "older");
+  const registration = { agentId: null, spec: older, connectionId: "older", tasks: [], executors: [] };
+  cluster.do({ kind: "register-agent", ...registration });
+  expect(refusal([...cluster.state.agents.keys()].at(-1) ?? null)).toContain(
+    "Agent older (version 1) cannot move volumes",
+  );
+  expect(refusal(cluster.agent(scalars({ cpus: 2, disk: 10 })))).toContain("needs 30 MB of disk");
+  cluster.do({ kind: "deactivate-agent", agentId: target });
+  expect(refusal(target)).toContain("deactivated");
+  cluster.agent(scalars({ cpus: 0.1, disk: 100 }));
+  expect(refusal(null)).toContain("no room for the tasks");
+  expect(setUp(10).refusal(null)).toContain("upgrade all masters");
+});
+
+test("removing a moving volume deletes both copies", () => {
+  const { cluster, frameworkId, move, copies } = setUp();
+  cluster.do(move());
+  cluster.status(frameworkId, "db", "TASK_FINISHED");
+  cluster.do({ kind: "remove-volume", ...DATA });
+  expect(copies()).toEqual([0, 0]);
+});
