@@ -69,6 +69,7 @@ export const BENCHMARKS: readonly Benchmark[] = [
     runsOtherSources: true,
   },
   { name: "ui", about: "the web UI in Chromium", seconds: 140, tables: ["ui", "ui-commits"] },
+  { name: "volumes", about: "the move of a volume, against rsync", seconds: 70, tables: ["volumes"] },
   { name: "history", about: "past states", seconds: 25, tables: ["history"] },
   {
     name: "connections",

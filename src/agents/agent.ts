@@ -134,7 +134,14 @@ class AgentDriver implements Agent {
       onRevoked: (certificates) => options.onRevoked?.(certificates),
     });
     const { transfers } = options;
-    this.#mover = transfers && new Mover({ ...options, transfers, send: (frame) => this.#link.send(frame) });
+    this.#mover =
+      transfers &&
+      new Mover({
+        ...options,
+        transfers,
+        roomMb: (namespace) => this.#diskWatch.roomMb(namespace),
+        send: (frame) => this.#link.send(frame),
+      });
     this.executors = {
       call: (call, stream) => this.#executorCall(call, stream),
       disconnected: (streamId) => this.#onExecutorDisconnected(streamId),

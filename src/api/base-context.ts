@@ -3,8 +3,8 @@
 import type { MemberId } from "../kernel/ids.ts";
 import type { Clock, Logger, Random } from "../kernel/ports.ts";
 import type { Master } from "../master/types.ts";
-import type { NamespaceReports } from "./health/namespace-reports.ts";
 import type { MoveProgressReports } from "./agents/move-progress.ts";
+import type { NamespaceReports } from "./health/namespace-reports.ts";
 import type { Advertised, ApiLimits } from "./types.ts";
 
 export interface BaseContext {

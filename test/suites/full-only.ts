@@ -16,7 +16,7 @@ export const FULL_ONLY: readonly string[] = [
   "test/unit/state/{no-starvation,preemption/failures,wall-clock}.property.test.ts",
 
   "test/docker/{differential,project,restore,storage}.test.ts",
-  "test/kubernetes/{failures,restore,up,workloads}.test.ts",
+  "test/kubernetes/{failures,moved-claims,restore,up,workloads}.test.ts",
   "test/system/{application,cloud,java,limits,load,network}/**",
   "test/system/agents/{draining,full-disk,hosted-runtime,kills,layers,misconfiguration,recovery}.test.ts",
   "test/system/cli/{addresses,operator-commands,shutdown,simulate,slow-servers,up-signals}.test.ts",
@@ -35,5 +35,6 @@ export const FULL_ONLY: readonly string[] = [
   "test/system/security/{oidc-login,rotation,secured-cluster,setup}.test.ts",
   "test/system/services/{config-files,diagnosis,http-routing,placement}.test.ts",
   "test/system/upgrades/workloads.test.ts",
+  "test/system/volumes/moving.test.ts",
   "test/system/web-ui/{errands,namespaces,task-page}.test.ts",
 ];

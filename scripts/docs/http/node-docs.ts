@@ -85,6 +85,18 @@ export const AGENT_DOCS: RouteDocs<AgentRoute> = {
       },
     },
   ),
+  "GET /tepui/v1/agent/diff": ok("Download a layer as the tar archive of an OCI image layer", TAR, {
+    query: LAYER,
+    required: ["layer"],
+    responses: GONE,
+  }),
+  "PUT /tepui/v1/agent/diff": ok("Apply such an archive to a layer that is not in use", undefined, {
+    description: "Members of namespaces may not.",
+    query: LAYER,
+    required: ["layer"],
+    body: TAR,
+    responses: GONE,
+  }),
   "GET /tepui/v1/agent/changes": ok("List the paths in which a layer differs from its image", UNSPECIFIED, {
     query: LAYER,
     required: ["layer"],

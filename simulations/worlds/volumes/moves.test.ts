@@ -9,7 +9,7 @@ import type { ClusterWorld } from "../../../src/testkit/world.ts";
 import { checkState } from "../../checkers/nothing-twice.ts";
 import { VolumeWrites, whyMovesRemain } from "../../checkers/volume-moves.ts";
 
-const SEEDS = Number(process.env.TEPUI_MOVE_SEEDS ?? 6);
+const SEEDS = Number(process.env.TEPUI_MOVE_SEEDS ?? 3);
 const WRITE_EVERY_MS = 50;
 const TASKS = { db: ["data", "wal"], cache: ["cache"] };
 const FAULTS: readonly Fault[] = [
@@ -53,9 +53,14 @@ async function simulateMoves(seed: string, script: (scene: Scene) => Promise<voi
     await settle();
     await script({ cluster, world, volumes: new Volumes(cluster.connection()), settle });
     await settle();
-    expect(writes.written.size).toBe(3);
+    expect([...writes.written.keys()]).toEqual(expect.arrayContaining(Object.values(TASKS).flat()));
   };
-  const { failure } = await attempt({ seed, options: { agents: 3 }, test: run, shouldInject: () => true });
+  const { failure } = await attempt({
+    seed,
+    options: { agents: 3, tasks: ({ command }) => (command === "serve" ? { stopsAfter: "2 s" } : undefined) },
+    test: run,
+    shouldInject: () => true,
+  });
   if (failure !== undefined) throw failure.error;
 }
 
@@ -78,6 +83,21 @@ test("the volumes of one task move together, and the task is preempted once", ()
     expect(cluster.state().get_tasks?.completed_tasks?.map(({ statuses }) => statuses?.at(-1))).toMatchObject(
       [{ reason: "REASON_CONTAINER_PREEMPTED", message: expect.stringContaining("the move of volume") }],
     );
+  }));
+
+test("a task whose volumes are on two agents runs after the unused one has moved", () =>
+  simulateMoves("apart", async ({ cluster, volumes }) => {
+    const [{ hostname = "" } = {}] = (await volumes.list()).volumes;
+    await volumes.create("archive", { size: "10G", agent: hostname === "a1" ? "a2" : "a1" });
+    const framework = new Framework({ ...cluster.connection(), name: "backup" });
+    await framework.start();
+    const namedVolumes = ["data", "archive"].map((name) => ({ name, containerPath: name }));
+    const [outcome] = await runTasks(framework, [
+      { id: "backup", cpus: 1, mem: 32, command: "true", namedVolumes },
+    ]);
+    expect(outcome?.status.state).toBe("TASK_FINISHED");
+    expect(cluster.tasks({ state: "TASK_KILLED" })).toEqual([]);
+    await framework.stop();
   }));
 
 test.each(["copying", "stopping", "switched"])("a move survives each failure in the phase %s", (phase) =>

@@ -1,5 +1,5 @@
 // The interface through which a runtime provides writable layers and the files of its containers.
-import { readFile } from "node:fs/promises";
+import { type FileHandle, readFile } from "node:fs/promises";
 import { posix } from "node:path";
 import type { FileChange, FileSystemId, LayerInfo } from "../../contract/layers/api.ts";
 import type { LayerRequest } from "../../contract/layers/request.ts";
@@ -43,6 +43,9 @@ export interface ContainerFiles {
   /** Idempotent. */
   remove(id: string): Promise<void>;
   changes(id: string): Promise<readonly FileChange[]>;
+  /** Passes the layer to `send` as the uncompressed archive of an OCI image layer. */
+  readDiff(id: string, send: (archive: AsyncIterable<Uint8Array>) => Promise<void>): Promise<void>;
+  applyDiff(id: string, archive: FileHandle): Promise<void>;
   withTree<T>(id: FileSystemId, use: (tree: FileTree, settings: FileSettings) => Promise<T>): Promise<T>;
 }
 

@@ -46,15 +46,31 @@ const BLOCK_BYTES = 512;
 const PATH_BYTES_PER_ENTRY = 256;
 const ID_MAX = 0xffff_fffe;
 
-/** @param directory holds the archive in a file without a name, which a crash cannot leave behind */
-export async function withUpload(
+const LIMITS: UploadLimits = { bytes: ARCHIVE_BYTES_MAX, entries: ARCHIVE_ENTRIES_MAX };
+
+export function withUpload(
   body: AsyncIterable<Uint8Array>,
   directory: string,
   use: (read: ReadArchive) => Promise<void>,
-  limits: UploadLimits = { bytes: ARCHIVE_BYTES_MAX, entries: ARCHIVE_ENTRIES_MAX },
+  limits = LIMITS,
+): Promise<void> {
+  return withUploadedFile(
+    body,
+    directory,
+    (file) => use((visit) => readEntries(file, limits, visit)),
+    limits,
+  );
+}
+
+/** @param directory holds the upload in a file without a name, which a crash cannot leave behind */
+export async function withUploadedFile(
+  body: AsyncIterable<Uint8Array>,
+  directory: string,
+  use: (file: FileHandle) => Promise<void>,
+  limits = LIMITS,
 ): Promise<void> {
   const path = join(directory, `.upload-${randomUUID()}`);
-  const file = await atPath("the upload", () => open(path, "wx", 0o600));
+  const file = await atPath("the upload", () => open(path, "wx+", 0o600));
   try {
     await unlink(path);
     let size = 0;
@@ -63,7 +79,7 @@ export async function withUpload(
       assertSize(size, limits);
       await atPath("the upload", () => file.appendFile(chunk));
     }
-    await use((visit) => readEntries(file, limits, visit));
+    await use(file);
   } finally {
     await file.close();
   }

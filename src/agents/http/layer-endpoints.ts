@@ -20,7 +20,7 @@ import { extractArchive } from "../files/extract.ts";
 import { atPath, FileError, missingLayer } from "../files/file-error.ts";
 import type { FileTree } from "../files/file-tree.ts";
 import { ARCHIVE_STALL_MS } from "../files/limits.ts";
-import { withUpload } from "../files/upload.ts";
+import { withUpload, withUploadedFile } from "../files/upload.ts";
 import type { AgentApi } from "./api.ts";
 import { isLimitedMember } from "./container-calls.ts";
 import { containerSubject } from "./subjects.ts";
@@ -45,6 +45,11 @@ export const LAYER_HANDLERS = {
   [LAYER_PATHS.export]: handler(async (exchange) => {
     const [{ packRoot }, id] = [await pack(), await authorizeFiles(exchange)];
     await filesOf(exchange).withTree(id, (tree) => packRoot(tree, (archive) => send(exchange, archive)));
+  }),
+  [LAYER_PATHS.diff]: handler(async (exchange) => {
+    const id = await authorizeLayer(exchange);
+    if (exchange.request.method === "PUT") await applyDiff(exchange, id);
+    else await filesOf(exchange).readDiff(id, (archive) => send(exchange, archive));
   }),
   [LAYER_PATHS.changes]: handler(async (exchange) => {
     const id = await authorizeLayer(exchange);
@@ -118,6 +123,17 @@ async function upload(exchange: Exchange): Promise<void> {
       await extractArchive(tree, path, read, { noOverwriteDirNonDir, owner });
     }),
   );
+  sendText(response, EMPTY_OK);
+}
+
+/** The archive is not checked against a workload policy, as an upload is. */
+async function applyDiff(exchange: Exchange, id: string): Promise<void> {
+  const { api, request, response } = exchange;
+  if (isLimitedMember(api.client))
+    throw new FileError(403, "A member of a namespace cannot apply a diff to a layer");
+  api.disableTimeout(request);
+  const body = unlessStalled(response, request.iterator({ destroyOnReturn: false }));
+  await withUploadedFile(body, api.workDirectory, (file) => filesOf(exchange).applyDiff(id, file));
   sendText(response, EMPTY_OK);
 }
 

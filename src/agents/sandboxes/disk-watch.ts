@@ -80,6 +80,12 @@ export class DiskWatch {
     );
   }
 
+  /** What the namespace's limit leaves, as of the last measurement. */
+  roomMb(namespace: string): number | undefined {
+    const [totalMb, usedBytes] = [this.#totalMb(namespace), this.#watched.get(namespace)?.diskBytes ?? 0];
+    return totalMb === undefined ? undefined : Math.max(0, Math.floor(totalMb - usedBytes / MEBIBYTE));
+  }
+
   /** @throws Error for a layer that would outlive its container, while the namespace is over its limit */
   withLayerLimit(container: ContainerRecord, spec: ContainerSpec): ContainerSpec {
     const namespace = namespaceOfContainer(this.#core, container);

@@ -129,6 +129,7 @@ export const AGENT_PATHS = [
   { path: LAYER_PATHS.archive, methods: ["GET", "PUT"], ...CONTAINER_FILES },
   { path: LAYER_PATHS.stat, ...CONTAINER_FILES },
   { path: LAYER_PATHS.changes, ...CONTAINER_FILES },
+  { path: LAYER_PATHS.diff, methods: ["GET", "PUT"], ...CONTAINER_FILES },
   { path: LAYER_PATHS.export, ...CONTAINER_FILES },
   /** Whether the agent can connect to its masters. */
   { path: "/tepui/v1/agent/reachability", needs: ["get_endpoints"] },

@@ -5,6 +5,7 @@ export const LAYER_PATHS = {
   archive: "/tepui/v1/agent/archive",
   stat: "/tepui/v1/agent/stat",
   changes: "/tepui/v1/agent/changes",
+  diff: "/tepui/v1/agent/diff",
   export: "/tepui/v1/agent/export",
 } as const;
 

@@ -22,6 +22,7 @@ import type { Engine, EngineBase } from "./engine.ts";
 import { createEventLog } from "./events/event-log.ts";
 import { ContainerView } from "./lifecycle/container-view.ts";
 import { DockerContainers } from "./lifecycle/containers.ts";
+import { movedLayerHandler } from "./lifecycle/moved-layers.ts";
 import { OrphanedLayers } from "./lifecycle/orphaned-layers.ts";
 import { type DiagnoseDemand, overdueStartHandler } from "./lifecycle/overdue-starts.ts";
 import { taskBuilder } from "./lifecycle/task-builder.ts";
@@ -106,6 +107,7 @@ function startTerm(
     fail,
   };
   const orphanedLayers = new OrphanedLayers(base, core);
+  const onMovedLayer = movedLayerHandler(base, core);
   const onOverdue = overdueStartHandler(core, options.diagnoseDemand);
   const unfollow = followAgentAddresses({
     clock,
@@ -117,6 +119,7 @@ function startTerm(
     if (notification.kind === "changed") view.apply(notification.before, notification.after);
     else if (notification.kind === "event") base.events.emit(notification.event);
     else if (notification.kind === "orphaned-layer") orphanedLayers.add(notification.leftover);
+    else if (notification.kind === "moved-layer") onMovedLayer(notification.id).catch(() => undefined);
     else onOverdue(notification).catch(() => undefined);
   }
   const openClaims: OpenClaims = (inUse) => {

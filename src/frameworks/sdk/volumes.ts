@@ -56,6 +56,37 @@ export class Volumes {
     ) as VolumeMovePlan;
   }
 
+  /**
+   * Starts to move volumes to one of their agents, so that one task can mount them all. Those that no task uses move
+   * first, and then the smaller ones.
+   * @param volumes from `list`
+   * @param agentId the only agent to consider, if it has one of them
+   * @returns false if they are on one agent, or one of them is moving or unavailable
+   */
+  async gather(volumes: readonly VolumeInfo[], agentId?: string): Promise<boolean> {
+    const agents = new Set(volumes.map((volume) => volume.agentId));
+    if (agents.size < 2 || volumes.some(({ status, move }) => status !== "available" || move)) return false;
+    const elsewhere = (id: string) => volumes.filter((volume) => volume.agentId !== id);
+    const total = (id: string, cost: (volume: VolumeInfo) => number) =>
+      elsewhere(id).reduce((sum, each) => sum + cost(each), 0);
+    const compare = (a: string, b: string, cost: (volume: VolumeInfo) => number) =>
+      total(a, cost) - total(b, cost);
+    const targets = (agentId !== undefined && agents.has(agentId) ? [agentId] : [...agents]).sort(
+      (a, b) =>
+        compare(a, b, ({ users }) => Math.sign(users.length)) || compare(a, b, ({ sizeMb }) => sizeMb),
+    );
+    let refusal: unknown;
+    for (const target of targets) {
+      try {
+        for (const { name } of elsewhere(target)) await this.move(name, target);
+        return true;
+      } catch (error) {
+        refusal ??= error;
+      }
+    }
+    throw refusal;
+  }
+
   /** Deletes the volume and its data. Fails with status 409 while a task uses it, and 404 if it does not exist. */
   async remove(name: string): Promise<void> {
     await this.#request("DELETE", { name });

@@ -10,7 +10,7 @@ import { checkFirewall } from "./firewall/check.ts";
 import { checkMasters } from "./masters.ts";
 import { checkNetworkState } from "./network-state.ts";
 import { checkPorts } from "./ports.ts";
-import { checkCni, checkContainerd } from "./runtime.ts";
+import { checkCni, checkContainerd, checkRsync } from "./runtime.ts";
 
 export async function checkHost(daemons: readonly Daemon[], nowMs: number): Promise<readonly Finding[]> {
   if (daemons.length === 0)
@@ -38,6 +38,7 @@ function checkAgent(daemon: Daemon): readonly Promise<readonly Finding[]>[] {
     : [
         checkCgroups(severity),
         checkContainerd(runtime, severity),
+        checkRsync(),
         checkCni(runtime, severity),
         checkClusterNetwork(daemon, runtime),
         checkNetworkState(daemon),

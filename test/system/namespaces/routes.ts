@@ -252,7 +252,11 @@ export function agentPaths(work: Work): Probes {
     ),
     [LAYER_PATHS.layers]: { access: "filtered" },
     // These agents have no layers. test/system/agents/layers.test.ts covers who may access one.
-    ...all("other", `DELETE ${LAYER_PATHS.layers}, ${LAYER_PATHS.changes}`, { suffixes: ["?layer=none"] }),
+    ...all(
+      "other",
+      `DELETE ${LAYER_PATHS.layers}, ${LAYER_PATHS.changes}, GET ${LAYER_PATHS.diff}, PUT ${LAYER_PATHS.diff}`,
+      { suffixes: ["?layer=none"] },
+    ),
     // SIGCONT has no effect. The request to pause names no container, so that the task keeps running.
     [`POST ${CONTROL_PATHS.signal}`]: { access: "developer", suffixes: [`${container}&signal=18`] },
     [`POST ${CONTROL_PATHS.pause}`]: { access: "other" },

@@ -51,6 +51,7 @@ const TESTED_ELSEWHERE: Readonly<Record<string, string>> = {
   NAMESPACE_NETWORKS_MAX: "state/decide/namespaced-networks.test.ts",
   NAMESPACE_PUBLISHED_PORTS_MAX: "frameworks/docker/ports.test.ts",
   NAMESPACE_VIRTUAL_ADDRESSES_MAX: "state/decide/namespaced-networks.test.ts",
+  OWNER_MOVES_PER_AGENT_MAX: "state/decide/volume-moves.test.ts",
   NAMESPACE_VOLUMES_MAX: "state/decide/namespaced-networks.test.ts",
   NESTED_DEPTH_MAX: "agents/supervisor/container-calls.test.ts",
   NETWORK_NAMES_PER_TASK_MAX: "state/decide/network.test.ts",

@@ -1,6 +1,8 @@
 // The supervisor's part of a move: it stops the users of frozen volumes, and lists the moves for the mover. That list is
 // an effect, so the mover never reports what is not checkpointed.
+
 import { groupBy } from "../../../kernel/lists.ts";
+import { namespacesOfOwner } from "../../../kernel/namespaced-names.ts";
 import type { MovePhase } from "../../../kernel/volumes/moves.ts";
 import { isTerminal, type VolumeRecord } from "../../checkpoints/records.ts";
 import { type Core, emitEffect, saveTask, tasksIn } from "../../supervisor/core.ts";
@@ -31,6 +33,7 @@ function toMove(core: Core, records: readonly VolumeRecord[]): readonly LocalMov
     copyId: move?.copyId ?? "",
     path,
     hasData: named?.initialized === true,
+    namespace: move?.limitMb === undefined ? namespacesOfOwner(label.owner)[0] : undefined,
   }));
   const isReady = records.every(
     (record) => record.phase === "ready" && !(isFrozen(record) && isVolumeInUse(core, record.path)),

@@ -16,6 +16,8 @@ interface MoverOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly transfers: VolumeTransfers;
+  /** Undefined if the namespace has no limit `disk`. */
+  readonly roomMb: (namespace: string) => number | undefined;
   readonly send: (frame: MoveReportFrame) => void;
 }
 
@@ -193,7 +195,8 @@ class Target implements Side {
       const onProgress = (bytes: number) => {
         this.#progress = { pass, bytes: before + bytes };
       };
-      await copy({ ...order, signal, onProgress });
+      const roomMb = volume.namespace === undefined ? undefined : this.#options.roomMb(volume.namespace);
+      await copy({ ...order, roomMb, signal, onProgress });
     }
     const passMs = clock.monotonicMs() - startedMs;
     const isConverging = passMs > SHORT_PASS_MS && passMs < this.#lastPassMs && pass < LIVE_PASSES_MAX;

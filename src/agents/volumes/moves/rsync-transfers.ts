@@ -1,4 +1,5 @@
 // Copies named volumes between agents with rsync, over the source's HTTP port and with its ticket as the only credential.
+
 import { execFile } from "node:child_process";
 import { createHash, randomBytes } from "node:crypto";
 import { setMaxListeners } from "node:events";
@@ -10,6 +11,7 @@ import { pipeline } from "node:stream/promises";
 import { promisify } from "node:util";
 import type { Trust } from "../../../http/client.ts";
 import { sendText } from "../../../http/responses.ts";
+import { findProgram } from "../../runtimes/programs.ts";
 import { type Manifest, markStale, readManifest, writeManifest } from "./manifest.ts";
 import { connectToSource, keepAlive, MOVE_TICKET_HEADER, type PeerRead } from "./peer.ts";
 import { daemonConfig, runRsync, serveRsync } from "./rsync.ts";
@@ -33,8 +35,7 @@ export async function openRsyncTransfers(
   workDirectory: string,
   trust: () => Trust | null,
 ): Promise<RsyncTransfers | undefined> {
-  const paths = (process.env.PATH ?? "").split(":");
-  if (!paths.some((dir) => existsSync(join(dir, "rsync")))) return undefined;
+  if ((await findProgram("rsync", process.env.PATH, "/", undefined)) === undefined) return undefined;
   // A full disk is a reason to move volumes away, so the file is written ahead, and kept if it is current.
   const [path, config] = [join(workDirectory, CONFIG_FILE), daemonConfig()];
   if ((await readFile(path, "utf8").catch(() => "")) !== config)
@@ -88,9 +89,13 @@ export class RsyncTransfers implements VolumeTransfers {
     /** The versions of the source's files that the copy is known to have. */
     let copied: Manifest["versions"] = new Map();
     return async (request) => {
-      const { isFinal, signal } = request;
+      const { isFinal, signal, roomMb = Infinity } = request;
       const connect = (read: PeerRead) => connectToSource(request, { volume: copyId, read }, this.#trust());
       const manifest = await readManifest(await connect("manifest"));
+      if (manifest.diskBytes > roomMb * BYTES_PER_MB)
+        throw new Error(
+          `the volume exceeds the ${roomMb} MB that its namespace's limit disk leaves on the target`,
+        );
       copied = new Map([...copied].filter(([file, version]) => manifest.versions.get(file) === version));
       await checkSpace(dir, manifest.diskBytes - (await markStale(dir, (file) => copied.has(file), signal)));
       // Looking for holes doubles rsync's work.

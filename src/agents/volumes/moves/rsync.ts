@@ -16,8 +16,8 @@ const OPTIONS = [
   ...["--archive", "--hard-links", "--acls", "--xattrs", "--numeric-ids", "--delete", "--force"],
   // Times are compared to the nanosecond, and only the blocks that differ are sent and written.
   ...["--modify-window=-1", "--inplace", "--block-size=32768"],
-  // The remote shell is the connection on descriptor 3.
-  "--rsh=sh -c 'cat <&3 & exec cat >&3' --",
+  // The remote shell is the connection on descriptor 3. rsync waits for it to exit, as it does when the source closes.
+  ...["--blocking-io", "--rsh=sh -c 'exec 4<&0; cat <&4 >&3 & exec cat <&3 4<&-' --"],
 ];
 
 /** As root, the daemon confines itself to the volume, so that a task cannot swap a directory for a link out of it. */

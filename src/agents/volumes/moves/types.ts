@@ -8,6 +8,8 @@ export interface MovedVolume {
   readonly path: string;
   /** A task has run with the volume, so its data must exist. */
   readonly hasData: boolean;
+  /** Set if the volume has no size, and so counts toward this namespace's limit `disk`. */
+  readonly namespace?: string | undefined;
 }
 
 export interface LocalMove extends Pick<MoveLabel, "id" | "side" | "phase"> {
@@ -23,6 +25,8 @@ export interface Share {
 }
 
 export interface CopyRequest extends Pick<CopyVolumesFrame, "source" | "ticket" | "isFinal"> {
+  /** What the limit `disk` of the volume's namespace leaves on this agent. */
+  readonly roomMb?: number | undefined;
   readonly signal: AbortSignal;
   readonly onProgress: (bytes: number) => void;
 }

@@ -214,7 +214,7 @@ async function drain(agentName: string, flags: DrainFlags): Promise<void> {
   const plan = agent === undefined ? NO_DATA : await planData(agent, flags.keepVolumes === true, flags);
   if (flags.dryRun === true) return printPlan(plan, agent, agentName, flags);
   for (const line of plan.stays) printNotice(line);
-  if (plan.moves.length > 0) await moveVolumes(agentName, plan, flags, deadlineMs);
+  if (agent !== undefined && plan.moves.length > 0) await moveVolumes(agent, plan, flags, deadlineMs);
   const grace = maxGrace === undefined ? {} : { max_grace_period: toDuration(maxGrace) };
   const fields = { ...grace, ...(markGone ? { mark_gone: true } : {}) };
   const agentId = await updateAgent("DRAIN_AGENT", agentName, fields, flags, true);
@@ -233,20 +233,22 @@ function printPlan(plan: DataPlan, agent: AgentRow | undefined, agentName: strin
   else print(lines.length === 0 ? "The agent has no volumes." : lines);
 }
 
-/** The agent is deactivated first, so that it gets no new volumes. No other task is killed if a move fails. */
+/** The agent is deactivated first, so that it gets no new volumes. If a move fails, its tasks must start there again. */
 async function moveVolumes(
-  agentName: string,
+  agent: AgentRow,
   plan: DataPlan,
   flags: DrainFlags,
-  deadlineMs?: number,
+  deadlineMs = Infinity,
 ): Promise<void> {
-  await updateAgent("DEACTIVATE_AGENT", agentName, {}, flags, true);
-  await moveData(plan, flags, deadlineMs).catch((error: unknown) => {
-    printNotice(
-      `the agent is deactivated, but not drained. To undo that, run tepui agents reactivate ${agentName}`,
-    );
+  await updateAgent("DEACTIVATE_AGENT", agent.id, {}, flags, true);
+  try {
+    await moveData(plan, flags, deadlineMs);
+  } catch (error) {
+    const undoes = !agent.deactivated && performance.now() < deadlineMs;
+    if (undoes) await updateAgent("REACTIVATE_AGENT", agent.id, {}, flags, false).catch(() => undefined);
+    printNotice("the agent was not drained; --keep-volumes drains it without moving its volumes");
     throw error;
-  });
+  }
 }
 
 /** Converts to a google.protobuf.Duration. */

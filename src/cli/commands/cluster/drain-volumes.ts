@@ -1,14 +1,22 @@
 // What `tepui agents drain` does about the data on an agent: it moves the named volumes, and lists what stays.
+
+import { setTimeout as sleep } from "node:timers/promises";
 import { LAYER_PATHS, type LayerInfo } from "../../../contract/layers/api.ts";
 import type { VolumeInfo, VolumeMovePlan } from "../../../contract/named-volumes.ts";
 import type { Resource } from "../../../contract/types.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
+import { credentialsFor } from "../../client/agents.ts";
 import { expectOk, RejectedError, request } from "../../client/http.ts";
+import { clusterTarget, queryLeader } from "../../client/masters.ts";
 import { followMove, listVolumes, namesOf, requestMove } from "../../client/volume-moves.ts";
 import type { OperatorFlags } from "../../flags/client-settings.ts";
 import { printNotice } from "../../output/terminal.ts";
 
 const NAMED_VOLUMES_ROLE = "-volumes";
+/** How long a drain waits for the tasks of a moved volume to run again. */
+const RESTART_WAIT_MS = 60_000;
+const POLL_MS = 250;
+const AGENT_TIMEOUT_MS = 2_000;
 
 /** The fields of an agent in `/state` that this module reads. */
 export interface DrainedAgent {
@@ -60,10 +68,37 @@ export async function moveData(
   for (const { volumes } of moves) {
     const [first] = volumes;
     if (first === undefined) continue;
+    const running = await countRunning(first, flags);
     const plan = await requestMove(first, { dryRun: false }, flags);
     await followMove(plan, flags, deadlineMs);
     printNotice(`moved ${namesOf(plan)} to ${plan.hostname}`);
+    // A Docker container still needs this agent for its files.
+    const untilMs = Math.min(performance.now() + RESTART_WAIT_MS, deadlineMs ?? Infinity);
+    while ((await countRunning(first, flags)) < running) {
+      if (performance.now() < untilMs) await sleep(POLL_MS);
+      else {
+        printNotice(`not all tasks of ${namesOf(plan)} are running again; see tepui why`);
+        break;
+      }
+    }
   }
+}
+
+async function countRunning(
+  { name, owner }: VolumeMovePlan["volumes"][number],
+  flags: OperatorFlags,
+): Promise<number> {
+  const { users = [] } =
+    (await listVolumes(flags)).find((each) => each.name === name && each.owner === owner) ?? {};
+  let running = 0;
+  for (const { frameworkId, taskId } of users) {
+    const query = new URLSearchParams({ framework_id: frameworkId, task_id: taskId });
+    const { tasks } = (await queryLeader(`/tasks?${query}`, clusterTarget(flags))) as {
+      tasks: { state: string }[];
+    };
+    if (tasks.some(({ state }) => state === "TASK_RUNNING")) running++;
+  }
+  return running;
 }
 
 function staysText({ name, users }: VolumeInfo, reason: string): string {
@@ -85,12 +120,15 @@ function persistentVolumes({ reserved_resources_full: reserved = {} }: DrainedAg
 /** A drain must also work for an agent that the client cannot reach. */
 async function layers({ pid = "", active, deactivated }: DrainedAgent): Promise<readonly string[]> {
   if (!active && !deactivated) return [];
-  const url = `http://${pid.slice(pid.indexOf("@") + 1)}${LAYER_PATHS.layers}`;
-  const all = await request(url, { timeoutMs: 2_000 })
+  const address = pid.slice(pid.indexOf("@") + 1);
+  const all = await credentialsFor(address)
+    .then((credentials) =>
+      request(`http://${address}${LAYER_PATHS.layers}`, { credentials, timeoutMs: AGENT_TIMEOUT_MS }),
+    )
     .then((response) => JSON.parse(expectOk(response)) as readonly LayerInfo[])
     .catch(() => []);
   return all.map(
     ({ id, image }) =>
-      `The files of Docker container ${id.slice(0, 12)} (${image}) outside its volumes stay on the agent.`,
+      `The files of Docker container ${id.slice(0, 12)} (${image}) stay on the agent, unless it starts after its volumes have moved.`,
   );
 }

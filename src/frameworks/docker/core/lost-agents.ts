@@ -1,14 +1,18 @@
 // Handles containers that wait for an agent which makes no offers. The master's response to the reconciliation of a task
 // that does not exist tells whether the agent is registered, unreachable or gone.
+
 import type { TaskStatus } from "../../../contract/types.ts";
 import { CHECKS_PER_STEP_MAX } from "./limits.ts";
 import type { Tracked } from "./model.ts";
+import { leaveFormerHome } from "./moved-volumes.ts";
 import { explainWait, unreachableRefusal } from "./operations.ts";
 import { forgetLeftover } from "./removal.ts";
 import { containerIdOf, roleOf, type Step, save } from "./step.ts";
 import { failGoal, START_FAILED_EXIT_CODE } from "./transitions.ts";
 
 const PROBE_SUFFIX = ".probe";
+/** Follows the id of a container to ask about its former agent. */
+export const FORMER_SUFFIX = "-former";
 
 export function isProbe(taskId: string): boolean {
   return taskId.endsWith(PROBE_SUFFIX);
@@ -22,9 +26,13 @@ export function probeAgent(step: Step, id: string, agentId: string): void {
 export function handleProbe(step: Step, { task_id, agent_id, state }: TaskStatus): void {
   const { containers, leftovers, waiting } = step.state;
   const isGone = state === "TASK_GONE_BY_OPERATOR" || state === "TASK_UNKNOWN";
-  const id = containerIdOf(task_id.value);
+  const id = containerIdOf(task_id.value).replace(FORMER_SUFFIX, "");
   const container = waiting.has(id) ? containers.get(id) : undefined;
-  if (container?.home !== undefined && container.home.agentId === agent_id?.value) {
+  if (container?.formerHome !== undefined && container.formerHome.agentId === agent_id?.value) {
+    const message = `the container's files are on agent ${container.formerHome.hostname}, which is unreachable`;
+    if (isGone) leaveFormerHome(step, container);
+    else if (state === "TASK_UNREACHABLE") explainWait(step, container, message);
+  } else if (container?.home !== undefined && container.home.agentId === agent_id?.value) {
     if (isGone) leaveGoneAgent(step, container);
     else if (state === "TASK_UNREACHABLE")
       explainWait(step, container, unreachableRefusal(container).message);

@@ -17,6 +17,8 @@ export interface Tracked extends Container {
   readonly goal?: "layer" | "start" | "restart";
   /** The agent that has the layer, or may have it since a launch was sent there. */
   readonly home?: Home;
+  /** The agent that still has the container's files, after its volumes have moved away. */
+  readonly formerHome?: Home;
   readonly task?: Task;
   readonly restartDelayMs?: number;
   /** In steady time, like all deadlines of the core. */
@@ -49,10 +51,12 @@ export interface Stop {
   readonly graceSeconds: number;
 }
 
-/** What a removed container has left on its agent. */
+/** What a removed or moved container has left on an agent. */
 export interface Leftover {
   readonly id: string;
   readonly agentId: string;
+  /** The container, if it is not `id`. */
+  readonly layer?: string;
   /** The task has to end before the layer can be removed. */
   readonly taskId?: string;
 }
@@ -107,6 +111,8 @@ export type Notification =
   | { readonly kind: "event"; readonly event: EngineEvent }
   /** The container has waited too long. The receiver finds the reason and calls `explainWait`. */
   | ({ readonly kind: "overdue"; readonly id: string; readonly waitedMs: number } & Omit<Wait, "since">)
+  /** The receiver copies the container's files and calls `leaveFormerHome`. */
+  | { readonly kind: "moved-layer"; readonly id: string }
   /** The receiver removes the layer from its agent and calls `forgetLeftover`. */
   | { readonly kind: "orphaned-layer"; readonly leftover: Leftover };
 

@@ -1,5 +1,6 @@
 // Matches offers to waiting containers, oldest first. No offer is held: each one is accepted
 // or declined in the step that receives it.
+
 import { AcceptBudget } from "../../../contract/calls/accept.ts";
 import { type VolumeInfo, VolumePlacement } from "../../../contract/named-volumes.ts";
 import { noAgentCanJoin } from "../../../contract/offered-networks.ts";
@@ -17,6 +18,7 @@ import {
   WAIT_CHECK_MS_MIN,
 } from "./limits.ts";
 import type { CoreState, Home, OfferBatch, TaskBuilder, Tracked, Wait } from "./model.ts";
+import { awaitsFiles, followVolumes, formerLayerId } from "./moved-volumes.ts";
 import { launchSpread } from "./replicas.ts";
 import { call, roleOf, type Step, save } from "./step.ts";
 
@@ -80,7 +82,7 @@ function launchWaiting(step: Step, batch: Batch): void {
     const container = state.containers.get(id);
     const plans = batch.plans.filter(({ role }) => role === wait.role);
     if (container === undefined || plans.length === 0) continue;
-    const launch = () => launchOnBestOffer(step, container, wait, { ...batch, plans });
+    const launch = () => launchWithVolumes(step, container, wait, { ...batch, plans });
     if (launches === LAUNCHES_PER_STEP_MAX) state.offerControl.request(wait.role);
     else if (step.guard(() => `container ${container.name} (${id})`, launch)) {
       launches++;
@@ -89,13 +91,27 @@ function launchWaiting(step: Step, batch: Batch): void {
   }
 }
 
+function launchWithVolumes(step: Step, container: Tracked, wait: Wait, batch: Batch): boolean {
+  const volumes = step.builder.volumesOf(container).flatMap(({ name }) => batch.volumes.get(name) ?? []);
+  // A start does not time out during a move.
+  if (volumes.some(({ move }) => move !== undefined)) wait.since = step.nowMs;
+  const followed = followVolumes(step, container, volumes);
+  if (followed !== container) wait.since = step.nowMs;
+  return !awaitsFiles(followed) && launchOnBestOffer(step, followed, wait, batch);
+}
+
 /** Spreads replicas, and otherwise prefers the agent that runs the fewest of this framework's tasks. */
 function launchOnBestOffer(step: Step, container: Tracked, wait: Wait, batch: Batch): boolean {
   const { state, builder, wallMs } = step;
   const requests = builder.volumesOf(container);
   const eligible = eligibleAgents(step, container, batch.volumes);
   const load = ({ offer }: Plan): number => state.tasksPerAgent.get(offer.agent_id.value) ?? 0;
-  const candidates = batch.plans.filter(({ offer }) => eligible?.includes(offer.agent_id.value) ?? true);
+  // A layer that the container has left on an agent must be removed before it gets a new one there.
+  const candidates = batch.plans.filter(
+    ({ offer: { agent_id } }) =>
+      (eligible?.includes(agent_id.value) ?? true) &&
+      !state.leftovers.has(formerLayerId(container, agent_id.value)),
+  );
   const taskId = `${container.id}.${container.launches + 1}`;
   wait.reason =
     eligible?.length === 0
@@ -107,7 +123,7 @@ function launchOnBestOffer(step: Step, container: Tracked, wait: Wait, batch: Ba
     const reason = batch.volumePlacement.check(requests, offer) ?? ineligibleReason(container, offer, wallMs);
     const placement =
       reason === null
-        ? builder.place(container, { offer, resources, taskId, isLayerOnly: container.goal === "layer" })
+        ? builder.place(container, { offer, resources, taskId, isLayerOnly: needsLayer(container) })
         : ({ kind: "rejected", reason } as const);
     if (placement.kind === "rejected") {
       wait.reason ??= placement.reason;
@@ -120,6 +136,10 @@ function launchOnBestOffer(step: Step, container: Tracked, wait: Wait, batch: Ba
     recordLaunch(step, container, offer, taskId);
     return true;
   });
+}
+
+function needsLayer({ goal, formerHome }: Tracked): boolean {
+  return goal === "layer" || formerHome !== undefined;
 }
 
 function ineligibleReason({ endpoints }: Tracked, offer: Offer, wallMs: number): string | null {
@@ -137,7 +157,7 @@ function ineligibleReason({ endpoints }: Tracked, offer: Offer, wallMs: number):
 function recordLaunch(step: Step, container: Tracked, offer: Offer, taskId: string): void {
   assert(container.task === undefined, "a container that has a task is launched again", { taskId });
   const home = homeOf(offer);
-  const isLayerOnly = container.goal === "layer";
+  const isLayerOnly = needsLayer(container);
   const run = { taskId, agentId: home.agentId, agentAddress: home.address };
   const first = container.home === undefined ? ({ isFirst: true } as const) : {};
   save(step, container, {

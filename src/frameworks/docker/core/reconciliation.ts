@@ -1,4 +1,5 @@
 // Recovers from lost messages: after each subscription, and periodically for the containers that are in transition.
+
 import { minOf } from "../../../kernel/lists.ts";
 import type { TaskRef } from "../../runtime/core.ts";
 import {
@@ -8,8 +9,9 @@ import {
   WAIT_CHECK_MS_MAX,
   WAIT_CHECK_MS_MIN,
 } from "./limits.ts";
-import { probeAgent } from "./lost-agents.ts";
+import { FORMER_SUFFIX, probeAgent } from "./lost-agents.ts";
 import type { CoreState, Tracked, Wait } from "./model.ts";
+import { awaitsFiles } from "./moved-volumes.ts";
 import { sendKillIfDue } from "./status-updates.ts";
 import { call, type Step, schedule } from "./step.ts";
 import { FRAMEWORK_KEY } from "./store-entries.ts";
@@ -77,7 +79,15 @@ function checkWait(step: Step, container: Tracked, { since, ...wait }: Wait): vo
   const waitedMs = nowMs - since;
   const intervalMs = container.goal === "restart" ? Math.min(waitedMs, WAIT_CHECK_MS_MAX) : 0;
   state.checks.set(container.id, nowMs + Math.max(intervalMs, WAIT_CHECK_MS_MIN));
-  if (container.home !== undefined) probeAgent(step, container.id, container.home.agentId);
+  for (const [id, home] of [
+    [container.id, container.home],
+    [`${container.id}${FORMER_SUFFIX}`, container.formerHome],
+  ] as const)
+    if (home !== undefined) probeAgent(step, id, home.agentId);
+  if (awaitsFiles(container)) {
+    step.effects.push({ kind: "moved-layer", id: container.id });
+    return;
+  }
   // The last REVIVE may have been lost.
   if (waitedMs > PLACEMENT_WAIT_MS / 2) state.offerControl.requestAgain(wait.role);
   if (nowMs - Math.max(since, state.progressAt) >= PLACEMENT_WAIT_MS || waitedMs >= WAIT_CHECK_MS_MAX)

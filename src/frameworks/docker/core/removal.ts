@@ -1,5 +1,7 @@
 // Removes containers. The record goes at once; the task and the layer go as soon as their agent can be reached.
+
 import type { Tracked } from "./model.ts";
+import { removeLayerOn } from "./moved-volumes.ts";
 import { call, drop, emit, type Step, saveLeftover } from "./step.ts";
 import { leftoverEntry } from "./store-entries.ts";
 
@@ -8,6 +10,7 @@ export function removeContainer(step: Step, container: Tracked): void {
   drop(step, container);
   emit(step, container, "destroy");
   step.outcomes.push([id, { kind: "removed" }]);
+  if (container.formerHome !== undefined) removeLayerOn(step, container, container.formerHome);
   if (home === undefined) return;
   const { agentId } = home;
   saveLeftover(step, { id, agentId, ...(task === undefined ? {} : { taskId: task.id }) });

@@ -1,6 +1,8 @@
 // Applies the status updates of tasks to their containers, and kills tasks that belong to none.
+
 import type { TaskStatus } from "../../../contract/types.ts";
 import { isTerminal } from "../../../kernel/task-states.ts";
+import { wasStoppedForMove } from "../../../kernel/volumes/moves.ts";
 import { parseShellExitCode } from "../../../kernel/wait-status.ts";
 import type { Run } from "../model.ts";
 import { launchFailureOf } from "./launch-failures.ts";
@@ -88,7 +90,10 @@ function runsWith({ runs }: Tracked, { task_id, container_status: reported }: Ta
 
 function handleEnd(step: Step, container: Tracked, task: Task, status: TaskStatus): void {
   const exit = reportedExit(status);
-  if (task.phase === "running") markExited(step, container, task, exit ?? unobservedExit(container, status));
+  const isMoved = wasStoppedForMove(status.message ?? "");
+  if (task.phase === "running")
+    markExited(step, container, task, { ...(exit ?? unobservedExit(container, status)), isMoved });
+  else if (isMoved) handleFailedLaunch(step, container, task, { ...status, state: "TASK_DROPPED" });
   else if (task.phase === "launching" && exit !== undefined)
     markExited(step, markRunning(step, container, task, runsWith(container, status)), task, exit);
   else if (task.phase === "layer-only" && status.state === "TASK_FINISHED") markLayerCreated(step, container);
@@ -104,6 +109,7 @@ function reportedExit({ state, reason, message = "" }: TaskStatus): Exit | undef
   const exitCode = parseShellExitCode(message.replace(/, as requested by .*/s, ""));
   if (exitCode === undefined) return state === "TASK_FINISHED" ? { exitCode: 0 } : undefined;
   if (reason === "REASON_AGENT_DRAINING") return { exitCode, error: "the container's agent was drained" };
+  if (wasStoppedForMove(message)) return { exitCode, error: "the container's volume is moving" };
   return reason === "REASON_CONTAINER_PREEMPTED" ? { exitCode, error: message } : { exitCode };
 }
 
@@ -123,6 +129,7 @@ function markLayerCreated(step: Step, container: Tracked): void {
     goal: goal === "layer" ? undefined : goal,
   });
   step.outcomes.push([id, { kind: "layer-created" }]);
+  if (container.formerHome !== undefined) step.effects.push({ kind: "moved-layer", id });
 }
 
 function handleFailedLaunch(step: Step, before: Tracked, task: Task, status: TaskStatus): void {

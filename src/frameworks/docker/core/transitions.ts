@@ -12,11 +12,16 @@ export const KILLED_EXIT_CODE = 137;
 /** Docker's exit code for a start that failed for another reason than its command. */
 export const START_FAILED_EXIT_CODE = 128;
 
+/** Starts the container again whatever its restart policy says, and counts no restart. */
+const RESUME = { status: "restarting", goal: "restart", restartAt: undefined } as const;
+
 export interface Exit {
   readonly exitCode: number;
   readonly isOomKilled?: boolean;
   /** Set if the cluster ended the run. */
   readonly error?: string;
+  /** The run ended for the move of a volume. */
+  readonly isMoved?: boolean;
 }
 
 export interface StartFailure extends Refusal {
@@ -54,7 +59,9 @@ export function markExited(step: Step, container: Tracked, task: Task, exit: Exi
   if (isOomKilled) emit(step, container, "oom");
   if (stop !== undefined && stop.signal !== SIGKILL && exitCode === KILLED_EXIT_CODE && !isOomKilled)
     emit(step, container, "kill", { signal: String(SIGKILL) });
-  const restart = task.isStoppedByUser ? undefined : policyRestart(step, container, exitCode, ranMs);
+  const resumes = exit.isMoved === true && !container.definition.hostConfig.AutoRemove;
+  const next = resumes ? RESUME : policyRestart(step, container, exitCode, ranMs);
+  const restart = task.isStoppedByUser ? undefined : next;
   const exited = save(step, container, {
     status: "exited",
     exitCode,

@@ -50,7 +50,7 @@ export class OrphanedLayers {
       await this.#core.run((step) => probeAgent(step, id, agentId));
       throw new Error("the agent is not registered");
     }
-    await removeLayer(agentClient, agent.address, id);
+    await removeLayer(agentClient, agent.address, this.#core.state.leftovers.get(id)?.layer ?? id);
     this.#core.run((step) => forgetLeftover(step, id)).catch(() => undefined);
   }
 

@@ -5,6 +5,7 @@ import { parseQuantity } from "../core/quantity.ts";
 import { type ClusterSpec, frameworkNameOf } from "../model.ts";
 import { NODE_VOLUMES, STORAGE_CLASS } from "./claims.ts";
 
+export const PERSISTENT_VOLUMES = "/api/v1/persistentvolumes";
 export const PROVISIONER = "tepui/named-volume";
 /** Kubernetes sets these two on a claim. */
 export const PROVISIONER_ANNOTATION = "volume.kubernetes.io/storage-provisioner";
@@ -27,6 +28,7 @@ export interface Claim extends KubernetesObject {
     readonly selector?: object;
     readonly dataSourceRef?: object;
   };
+  readonly status?: { readonly phase?: string };
 }
 
 export interface ProvisionedVolume extends KubernetesObject {
@@ -111,7 +113,6 @@ export function persistentVolumeOf(
 ): Manifest {
   const { namespace, name, uid } = claim.metadata;
   const { accessModes, resources, storageClassName } = claim.spec;
-  const onNode = { key: "kubernetes.io/hostname", operator: "In", values: [nodeName] };
   return {
     apiVersion: "v1",
     kind: "PersistentVolume",
@@ -129,8 +130,13 @@ export function persistentVolumeOf(
       capacity: { storage: resources.requests.storage },
       claimRef: { apiVersion: "v1", kind: "PersistentVolumeClaim", namespace, name, uid },
       local: { path: `${NODE_VOLUMES}/${persistentVolumeNameOf(claim)}` },
-      nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions: [onNode] }] } },
+      nodeAffinity: nodeAffinityOf(nodeName),
       persistentVolumeReclaimPolicy: reclaimPolicy,
     },
   };
+}
+
+export function nodeAffinityOf(nodeName: string): object {
+  const onNode = { key: "kubernetes.io/hostname", operator: "In", values: [nodeName] };
+  return { required: { nodeSelectorTerms: [{ matchExpressions: [onNode] }] } };
 }

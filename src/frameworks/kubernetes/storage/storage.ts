@@ -11,12 +11,14 @@ import { Reconciler } from "../client/reconciler.ts";
 import type { Pod } from "../client/types.ts";
 import { nodeNameOf } from "../model.ts";
 import { type PodVolume, STORAGE_CLASS } from "./claims.ts";
+import { followVolume } from "./moved-volumes.ts";
 import {
   AGENT_ANNOTATION,
   type Claim,
   DEFAULT_STORAGE_CLASS,
   isVolumeOf,
   isVolumeOfNamesake,
+  PERSISTENT_VOLUMES,
   PROVISIONER,
   PROVISIONER_ANNOTATION,
   type ProvisionedVolume,
@@ -31,14 +33,16 @@ import {
 } from "./objects.ts";
 
 const CLASSES = "/apis/storage.k8s.io/v1/storageclasses";
-const PERSISTENT_VOLUMES = "/api/v1/persistentvolumes";
+/** The key under which the volumes of waiting pods are compared with the masters' listing, and how often. */
+const MOVES = "moves";
+const MOVES_CHECK_MS = 1_000;
 /** The masters date a volume that they adopt to its agent's return. A later volume was not lost in the restore. */
 const VOLUME_ADOPTION_MS_MAX = 3_600_000;
 
 export interface StorageOptions {
   readonly spec: VolumeOwner;
   readonly client: KubernetesClient;
-  readonly volumes: Pick<Volumes, "create" | "list" | "remove">;
+  readonly volumes: Pick<Volumes, "create" | "gather" | "list" | "remove">;
   readonly logger: Logger;
   readonly restore?: Restore | undefined;
   agentOf(nodeName: string): string | undefined;
@@ -54,12 +58,17 @@ export class Storage {
   /** Resolves when `volumesOf` knows the existing volumes. */
   readonly synced: Promise<void>;
   readonly #options: StorageOptions;
-  /** Its keys are the UIDs of claims and PersistentVolumes, and `STORAGE_CLASS`. */
+  /** Its keys are the UIDs of claims and PersistentVolumes, `STORAGE_CLASS` and `MOVES`. */
   readonly #reconciler: Reconciler;
   readonly #claims: Informer<Claim>;
   readonly #persistentVolumes: Informer<ProvisionedVolume>;
   /** The PersistentVolumes that are not released, by `NAMESPACE/CLAIM`. */
   readonly #byClaim = new Map<string, ProvisionedVolume>();
+  /** The PersistentVolumes of each pod that has waited since the last check, by the pod's UID. */
+  readonly #awaited = new Map<string, readonly ProvisionedVolume[]>();
+  /** For these pods, a move to one agent has started. One that fails is not repeated. */
+  readonly #gathered = new Set<string>();
+  #movesTimer: NodeJS.Timeout | undefined;
 
   constructor(options: StorageOptions) {
     const { client, logger } = options;
@@ -92,6 +101,7 @@ export class Storage {
     const found = [...new Set(claims)].flatMap(
       (claim) => this.#byClaim.get(`${metadata.namespace}/${claim}`) ?? [],
     );
+    if (found.length > 0) this.#await(metadata.uid, found);
     return {
       volumes: found.map((volume) => ({
         name: volume.metadata.annotations?.[VOLUME_ANNOTATION] ?? "",
@@ -103,6 +113,48 @@ export class Storage {
 
   stop(): void {
     for (const each of [this.#claims, this.#persistentVolumes, this.#reconciler]) each.stop();
+    clearTimeout(this.#movesTimer);
+  }
+
+  #await(pod: string, volumes: readonly ProvisionedVolume[]): void {
+    this.#awaited.set(pod, volumes);
+    this.#movesTimer ??= setTimeout(() => {
+      this.#movesTimer = undefined;
+      this.#reconciler.add(MOVES);
+    }, MOVES_CHECK_MS).unref();
+  }
+
+  async #followMoves(): Promise<void> {
+    const { client, volumes, spec } = this.#options;
+    // Users can write the annotation, and the framework may move the volumes of all namespaces.
+    const own = (await volumes.list()).volumes.filter(({ name }) => isVolumeOf(spec, name));
+    const byName = new Map(own.map((volume) => [volume.name, volume]));
+    for (const [pod, persistent] of [...this.#awaited]) {
+      const named = persistent.map(({ metadata }) =>
+        byName.get(metadata.annotations?.[VOLUME_ANNOTATION] ?? ""),
+      );
+      for (const [i, { metadata }] of persistent.entries()) {
+        const volume = named[i];
+        if (volume?.status === "available" && volume.agentId !== metadata.annotations?.[AGENT_ANNOTATION])
+          await followVolume(client, metadata.name, volume);
+      }
+      this.#awaited.delete(pod);
+      const found = named.filter((volume) => volume !== undefined);
+      const isGathering = !this.#gathered.has(pod) && (await volumes.gather(found));
+      if (isGathering) this.#gathered.add(pod);
+      if (isGathering || found.some(({ move }) => move !== undefined)) this.#await(pod, persistent);
+      else if (found.every(({ agentId }) => agentId === found[0]?.agentId)) this.#gathered.delete(pod);
+    }
+  }
+
+  /** The framework may have failed between the two steps of `followVolume`. The reclaim policy is then unknown. */
+  async #replaceLostVolume(claim: Claim): Promise<void> {
+    const { client, volumes, spec } = this.#options;
+    if ((await client.get(`${PERSISTENT_VOLUMES}/${claim.spec.volumeName}`)) !== undefined) return;
+    const found = (await volumes.list()).volumes.find(({ name }) => name === volumeNameOf(spec, claim));
+    if (found === undefined) return;
+    const place = { volume: found.name, agentId: found.agentId, nodeName: nodeNameOf(found.hostname) };
+    await client.create(PERSISTENT_VOLUMES, persistentVolumeOf(claim, { ...place, reclaimPolicy: "Retain" }));
   }
 
   #index(volume: ProvisionedVolume, isUsable: boolean): void {
@@ -116,6 +168,9 @@ export class Storage {
   async #reconcile(key: string): Promise<void> {
     const [claim, volume] = [this.#claims.items.get(key), this.#persistentVolumes.items.get(key)];
     if (key === STORAGE_CLASS) await this.#createClass();
+    else if (key === MOVES) await this.#followMoves();
+    else if (claim?.status?.phase === "Lost" && claim.spec.volumeName === persistentVolumeNameOf(claim))
+      await this.#replaceLostVolume(claim);
     else if (claim !== undefined) await this.#provision(claim);
     else if (volume !== undefined) await this.#reclaim(volume);
   }

@@ -13,7 +13,7 @@ export {
 } from "./control.ts";
 export { DetachKeyDetector, parseDetachKeys } from "./detach-keys.ts";
 export { exportFiles, type FileLocation, readArchive, statPath, writeArchive } from "./files.ts";
-export { listChanges, listLayers, removeLayer } from "./layers.ts";
+export { copyLayer, listChanges, listLayers, removeLayer } from "./layers.ts";
 export { readLogMessages } from "./logs.ts";
 export {
   ContainerInput,

@@ -26,3 +26,15 @@ export function listChanges(
 ): Promise<readonly FileChange[]> {
   return client.json(agent, { path: LAYER_PATHS.changes, query: { layer }, timeoutMs: 0, signal });
 }
+
+/** Copies a layer's files into the layer with the same id and image on another agent. No container may run on that one. */
+export async function copyLayer(
+  client: AgentClient,
+  layer: string,
+  { from, to }: { readonly from: string; readonly to: string },
+  signal?: AbortSignal,
+): Promise<void> {
+  const request = { path: LAYER_PATHS.diff, query: { layer }, timeoutMs: 0, signal };
+  const body = await client.stream(from, request);
+  await client.json(to, { ...request, method: "PUT", body }).finally(() => body.destroy());
+}

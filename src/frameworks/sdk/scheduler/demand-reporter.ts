@@ -1,5 +1,6 @@
 // Keeps the master's copy of a framework's demand and budgets up to date, with REQUEST calls. A statement is computed
 // when it is sent, so tasks that launch within the delay are never stated. Mesos and older masters ignore the call.
+
 import type { VolumeListing } from "../../../contract/named-volumes.ts";
 import type { SchedulerCallRequest } from "../../../contract/types.ts";
 import { FrameworkError } from "../errors.ts";
@@ -8,11 +9,13 @@ import type { PlatformClock, PlatformTimer } from "../platform.ts";
 import { warn } from "../warnings.ts";
 import type { Demand, DisruptionBudgets } from "./demand.ts";
 import { reductionsOf, toRequestCall } from "./request-call.ts";
+import { type Gather, VolumeGatherer } from "./volume-gatherer.ts";
 
 interface DemandReporterOptions {
   readonly clock: PlatformClock;
   readonly roles: () => readonly string[];
   readonly volumes: () => Promise<VolumeListing>;
+  readonly gather: Gather;
   /** Runs `work` after the ACCEPT calls in flight, and before any later REVIVE. */
   readonly inOrder: (work: () => Promise<void>) => Promise<void>;
   readonly send: (request: SchedulerCallRequest) => Promise<void>;
@@ -22,6 +25,7 @@ interface DemandReporterOptions {
 
 export class DemandReporter {
   readonly #options: DemandReporterOptions;
+  readonly #gatherer: VolumeGatherer;
   #demand: (() => readonly Demand[]) | undefined;
   #budgets: (() => DisruptionBudgets) | undefined;
   #isSubscribed = false;
@@ -37,6 +41,7 @@ export class DemandReporter {
 
   constructor(options: DemandReporterOptions) {
     this.#options = options;
+    this.#gatherer = new VolumeGatherer(options.gather);
   }
 
   setDemand(demand: () => readonly Demand[]): void {
@@ -139,13 +144,15 @@ export class DemandReporter {
   /** Reads in the background, so that a slow response delays neither the other demand nor a REVIVE. */
   #readVolumes(demands: readonly Demand[]): void {
     const now = this.#options.clock.monotonicMs();
+    const isNew = this.#gatherer.track(demands);
     if (!demands.some(({ namedVolumes = [] }) => namedVolumes.length > 0)) {
       this.#volumes = undefined;
       this.#volumesReadAt = Number.NEGATIVE_INFINITY;
-    } else if (now >= this.#volumesReadAt + VOLUMES_TIMEOUT_MS) {
+    } else if (isNew || now >= this.#volumesReadAt + VOLUMES_TIMEOUT_MS) {
       this.#volumesReadAt = now;
       const onRead = (volumes: VolumeListing): void => {
         this.#volumes = volumes;
+        void this.#gatherer.gather(demands, volumes);
         this.refresh();
       };
       // The next repetition reads them again.

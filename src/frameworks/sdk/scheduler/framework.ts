@@ -134,6 +134,7 @@ export class Framework {
       clock: this.clock,
       roles: () => frameworkInfo(this.options).roles ?? [],
       volumes: () => this.volumes(),
+      gather: async (volumes, agentId) => (await this.volumesClient?.gather(volumes, agentId)) ?? false,
       inOrder: (work) => this.callOrder.afterFilterCalls(work),
       send: (request) => this.call({ type: "REQUEST", request }),
       onError: (error) => void this.reportError(error),

@@ -24,6 +24,7 @@ function subscribedReporter(isRejected: (request: SchedulerCallRequest) => boole
     clock,
     roles: () => ["web"],
     volumes: async () => ({ volumes, unsupportedAgents: [] }),
+    gather: async () => false,
     inOrder: (work) => work(),
     send: async (request) => {
       if (isRejected(request)) throw new FrameworkError("refused", "invalid regex");

@@ -91,6 +91,7 @@ export class ScriptedAgent {
         takesGroups: true,
         takesNamedVolumes: true,
         takesScopes: true,
+        movesVolumes: true,
         ...(address !== undefined && {
           clusterNetwork: { problem: null, address, localNetworks: [] },
         }),

@@ -1,9 +1,11 @@
 // Moves of named volumes in the cluster state. simulations/worlds/volumes runs the protocol with real agents.
+
 import { expect, test } from "vitest";
 import type { AgentId } from "../../../../src/kernel/ids.ts";
 import { agentTotal } from "../../../../src/state/agent-resources.ts";
 import { FORMAT_VERSION } from "../../../../src/state/format.ts";
 import { agentOf } from "../../../../src/state/lookups.ts";
+import { OWNER_MOVES_PER_AGENT_MAX } from "../../../../src/state/named-volumes/limits.ts";
 import { findNamedVolume, volumeStatus } from "../../../../src/state/named-volumes/model.ts";
 import { agentSpec, Cluster, scalars, taskSpec } from "../support/cluster.ts";
 import { reportMove } from "../support/volume-moves.ts";
@@ -17,6 +19,8 @@ function setUp(format = FORMAT_VERSION) {
   const frameworkId = cluster.subscribe();
   const [source, target] = [cluster.agent(RESOURCES), cluster.agent(RESOURCES)];
   const launch = (id: string, agentId: AgentId) => {
+    for (const { id } of [...cluster.state.offers.values()]) cluster.decline(frameworkId, [id], 0);
+    cluster.do({ kind: "revive", frameworkId, roles: [] });
     cluster.allocate();
     const offers = [...cluster.state.offers.values()].filter((each) => each.agentId === agentId);
     cluster.accept(offers, [
@@ -106,4 +110,14 @@ test("removing a moving volume deletes both copies", () => {
   cluster.status(frameworkId, "db", "TASK_FINISHED");
   cluster.do({ kind: "remove-volume", ...DATA });
   expect(copies()).toEqual([0, 0]);
+});
+
+test("OWNER_MOVES_PER_AGENT_MAX holds back only that owner", () => {
+  const { cluster, source, target } = setUp();
+  const start = (owner: string, name: string) => {
+    cluster.do({ kind: "create-volume", owner, name, sizeMb: 1, agentId: source });
+    return cluster.try({ kind: "move-volume", owner, name, agentId: target }).decision.kind;
+  };
+  for (let i = 0; i < OWNER_MOVES_PER_AGENT_MAX; i++) expect(start("kim", `v${i}`)).toBe("accepted");
+  expect([start("kim", "more"), start("lee", "more")]).toEqual(["rejected", "accepted"]);
 });

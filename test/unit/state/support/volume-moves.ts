@@ -18,6 +18,7 @@ export function reportMove(cluster: Cluster, name: VolumeName, report?: MoveRepo
 }
 
 export function moveVolumeOnce(cluster: Cluster): boolean {
+  cluster.do({ kind: "set-policy", policy: { ...cluster.state.policy, whitelist: null } });
   const [source, target] = [1, 2].map(() => cluster.agent(scalars({ cpus: 1, mem: 64, disk: 10 })));
   const volume = { owner: "", name: `moved-${cluster.log.length}` };
   cluster.do({ kind: "create-volume", ...volume, sizeMb: 1, agentId: source ?? null });

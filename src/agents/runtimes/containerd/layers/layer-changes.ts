@@ -1,12 +1,23 @@
-// Compares a layer with its image. containerd does the comparison, which covers opaque directories, extended attributes
+// Compares a layer with its image, and applies the result to another layer.
+// containerd does the comparison, which covers opaque directories, extended attributes
 // and every snapshotter.
-import { randomUUID } from "node:crypto";
+
+import { createHash, randomUUID } from "node:crypto";
+import type { FileHandle } from "node:fs/promises";
 import { posix } from "node:path";
 import type { FileChange } from "../../../../contract/layers/api.ts";
 import { readTar } from "../../../fetcher/extract-tar.ts";
 import { LAYER_DIFF_MS_MAX } from "../../../files/limits.ts";
 import type { Connection } from "../client/connection.ts";
-import { createDiff, type Mount, readContent, viewSnapshot } from "../client/methods.ts";
+import {
+  applyDiff,
+  createDiff,
+  type Descriptor,
+  type Mount,
+  readContent,
+  viewSnapshot,
+} from "../client/methods.ts";
+import { storeBlob } from "../images/content-store.ts";
 import { withLease } from "../images/unpack.ts";
 import { resolveInImage } from "../spec/image-paths.ts";
 import type { LayerRecord } from "./layer-records.ts";
@@ -17,16 +28,47 @@ const WHITEOUT = ".wh.";
 const TRAILER_BYTES = 1_024;
 
 /** containerd removes the archive and the view of the image once the lease has ended. */
-export function listChanges(
+export function withDiff<T>(
   connection: Connection,
-  { snapshotter, image: { snapshot: parent }, view }: LayerRecord,
+  { snapshotter, image: { snapshot: parent } }: LayerRecord,
   layer: readonly Mount[],
-): Promise<readonly FileChange[]> {
+  use: (diff: Descriptor, image: readonly Mount[]) => Promise<T>,
+): Promise<T> {
   return withLease(connection, async (lease) => {
     const key = `tepui-diff-${randomUUID()}`;
     const { mounts: image } = await connection.call(viewSnapshot, { snapshotter, key, parent }, { lease });
     const request = { left: image, right: asReadOnly(layer), mediaType: TAR_LAYER, ref: key };
     const { diff } = await connection.call(createDiff, request, { lease, timeoutMs: LAYER_DIFF_MS_MAX });
+    return await use(diff, image);
+  });
+}
+
+export async function applyToLayer(
+  connection: Connection,
+  mounts: readonly Mount[],
+  archive: FileHandle,
+): Promise<void> {
+  const hash = createHash("sha256");
+  for await (const chunk of archive.createReadStream({ start: 0, autoClose: false })) hash.update(chunk);
+  const diff = {
+    mediaType: TAR_LAYER,
+    digest: `sha256:${hash.digest("hex")}`,
+    size: (await archive.stat()).size,
+  };
+  await withLease(connection, async (lease) => {
+    await storeBlob(connection, lease, diff, {}, async (target, offset) => {
+      await archive.read(target, 0, target.length, offset);
+    });
+    await connection.call(applyDiff, { diff, mounts }, { lease, timeoutMs: LAYER_DIFF_MS_MAX });
+  });
+}
+
+export function listChanges(
+  connection: Connection,
+  record: LayerRecord,
+  layer: readonly Mount[],
+): Promise<readonly FileChange[]> {
+  return withDiff(connection, record, layer, async (diff, image) => {
     if (diff.size <= TRAILER_BYTES) return [];
     const changes: FileChange[] = [];
     const content = connection.readStream(readContent, { digest: diff.digest, offset: 0, size: diff.size });
@@ -37,7 +79,7 @@ export function listChanges(
         changes.push(await toChange(image, posix.resolve("/", entry.path)));
       },
     );
-    const system = await Promise.all((view?.systemPaths ?? []).map((path) => realPath(image, path)));
+    const system = await Promise.all((record.view?.systemPaths ?? []).map((path) => realPath(image, path)));
     return withoutPaths(changes, system).sort((a, b) => (a.path < b.path ? -1 : 1));
   });
 }

@@ -1,6 +1,7 @@
 // Writable layers that outlive their containers, and access to the files of layers and running containers. A layer is a
 // snapshot with a record. Launches and file operations on a layer hold its lock, so that it is never mounted twice.
 
+import type { FileHandle } from "node:fs/promises";
 import { join } from "node:path";
 import { status } from "@grpc/grpc-js";
 import { namespaceNameOf } from "../../../../access/namespaces.ts";
@@ -29,9 +30,10 @@ import {
   startContainer,
 } from "../containers.ts";
 import { readImageRecord } from "../image-record.ts";
+import { streamBlob } from "../images/content-store.ts";
 import type { ReadyImage } from "../images/image-store.ts";
 import type { Session } from "../session.ts";
-import { listChanges } from "./layer-changes.ts";
+import { applyToLayer, listChanges, withDiff } from "./layer-changes.ts";
 import { type LayerRecord, LayerRecords } from "./layer-records.ts";
 import { layerViewOf } from "./layer-view.ts";
 import { Handles, openLayerTree, openRunningTree } from "./open-tree.ts";
@@ -142,6 +144,20 @@ export class LayerStore implements ContainerFiles {
 
   changes(id: string): Promise<readonly FileChange[]> {
     return this.#withLayer(id, (record, mounts) => listChanges(this.#session.connection, record, mounts));
+  }
+
+  readDiff(id: string, send: (archive: AsyncIterable<Uint8Array>) => Promise<void>): Promise<void> {
+    const { connection } = this.#session;
+    return this.#withLayer(id, (record, mounts) =>
+      withDiff(connection, record, mounts, (diff) => send(streamBlob(connection, diff))),
+    );
+  }
+
+  applyDiff(id: string, archive: FileHandle): Promise<void> {
+    return this.#withLayer(id, async (record, mounts) => {
+      if (await this.#isRunning(record)) throw new FileError(409, `the layer ${id} is in use`);
+      await applyToLayer(this.#session.connection, mounts, archive);
+    });
   }
 
   async withTree<T>(id: FileSystemId, use: UseTree<T>): Promise<T> {

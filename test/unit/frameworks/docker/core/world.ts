@@ -3,7 +3,13 @@
 
 import { namedVolume } from "../../../../../src/contract/named-volumes.ts";
 import { type Accepted, DockerCore } from "../../../../../src/frameworks/docker/core/core.ts";
-import type { Notification, TaskBuilder, Tracked } from "../../../../../src/frameworks/docker/core/model.ts";
+import type {
+  Leftover,
+  Notification,
+  TaskBuilder,
+  Tracked,
+} from "../../../../../src/frameworks/docker/core/model.ts";
+import { leaveFormerHome } from "../../../../../src/frameworks/docker/core/moved-volumes.ts";
 import * as operations from "../../../../../src/frameworks/docker/core/operations.ts";
 import { forgetLeftover } from "../../../../../src/frameworks/docker/core/removal.ts";
 import { containerIdOf } from "../../../../../src/frameworks/docker/core/step.ts";
@@ -46,6 +52,8 @@ export class DockerWorld {
   readonly overdue: Extract<Notification, { kind: "overdue" }>[] = [];
   /** `AGENT/CONTAINER` */
   readonly layers = new Set<string>();
+  /** `FROM TO` */
+  readonly copiedLayers: string[] = [];
   readonly store = new Map<string, string>();
   readonly cluster: TestCluster;
   /** The probability that a call is lost. */
@@ -239,16 +247,26 @@ export class DockerWorld {
     if (notification.kind === "event")
       this.events.push(`${notification.event.action} ${notification.event.id}`);
     else if (notification.kind === "overdue") this.overdue.push(notification);
-    else if (notification.kind === "orphaned-layer")
-      this.#removeLayer(notification.leftover.id, notification.leftover.agentId);
+    else if (notification.kind === "orphaned-layer") this.#removeLayer(notification.leftover);
+    else if (notification.kind === "moved-layer") this.#copyLayer(notification.id);
   }
 
-  #removeLayer(id: string, agentId: string): void {
+  #copyLayer(id: string): void {
+    const container = this.core.state.containers.get(id);
+    const from = container?.formerHome?.agentId ?? "";
+    if (container === undefined || !this.layers.has(`${from}/${id}`)) return;
+    if (this.cluster.agents.get(from)?.status === "unreachable") return;
+    this.copiedLayers.push(`${from} ${container.layerAgentId}`);
+    this.core.run((step) => leaveFormerHome(step, container)).catch(noop);
+  }
+
+  #removeLayer(leftover: Leftover): void {
+    const { id, agentId, layer = id } = leftover;
     if (this.cluster.agents.get(agentId)?.status === "unreachable") {
-      this.#later(5_000, this.#process, () => this.#removeLayer(id, agentId));
+      this.#later(5_000, this.#process, () => this.#removeLayer(leftover));
       return;
     }
-    this.layers.delete(`${agentId}/${id}`);
+    this.layers.delete(`${agentId}/${layer}`);
     this.core.run((step) => forgetLeftover(step, id)).catch(noop);
   }
 

@@ -1,0 +1,47 @@
+// A container follows its volumes to another agent. It first gets an empty layer there, into which the framework copies
+// the files of its former layer, and only then starts.
+import type { VolumeInfo } from "../../../contract/named-volumes.ts";
+import type { Home, Tracked } from "./model.ts";
+import { roleOf, type Step, save, saveLeftover } from "./step.ts";
+
+/** @param volumes those of the container that exist */
+export function followVolumes(step: Step, container: Tracked, volumes: readonly VolumeInfo[]): Tracked {
+  const { home, formerHome, layerAgentId, definition } = container;
+  const agentId = volumes[0]?.agentId;
+  const isSettled = volumes.every((volume) => volume.agentId === agentId && volume.status === "available");
+  if (agentId === undefined || !isSettled || definition.agentIds?.includes(agentId) === false)
+    return container;
+  const files = formerHome ?? (layerAgentId === undefined ? undefined : home);
+  const isBack = files?.agentId === agentId;
+  if (home === undefined ? !isBack : home.agentId === agentId) return container;
+  if (home !== undefined && home !== files) removeLayerOn(step, container, home);
+  return isBack
+    ? save(step, container, { home: files, layerAgentId: agentId, formerHome: undefined })
+    : save(step, container, { home: undefined, layerAgentId: undefined, formerHome: files });
+}
+
+/** The new layer exists, and waits for the files of the former one. */
+export function awaitsFiles({ formerHome, layerAgentId }: Tracked): boolean {
+  return formerHome !== undefined && layerAgentId !== undefined;
+}
+
+/** The files have been copied, or were lost with their agent. */
+export function leaveFormerHome(step: Step, container: Tracked): void {
+  const { id, formerHome } = container;
+  if (formerHome === undefined) return;
+  removeLayerOn(step, container, formerHome);
+  save(step, container, { formerHome: undefined });
+  const wait = step.state.waiting.get(id);
+  if (wait === undefined) return;
+  wait.since = step.nowMs;
+  step.state.offerControl.request(roleOf(container));
+}
+
+export function removeLayerOn(step: Step, container: Tracked, { agentId }: Home): void {
+  saveLeftover(step, { id: formerLayerId(container, agentId), agentId, layer: container.id });
+}
+
+/** The id of the leftover for a layer that the container has left on the agent. */
+export function formerLayerId({ id }: Tracked, agentId: string): string {
+  return `${id}-${agentId}`;
+}

@@ -1,0 +1,75 @@
+// Containers whose volume moves to another agent.
+import { expect, test } from "vitest";
+import { asId } from "../../../../../src/kernel/ids.ts";
+import { stoppedForMove } from "../../../../../src/kernel/volumes/moves.ts";
+import { DockerWorld, type Spec } from "./world.ts";
+
+async function running(spec: Spec = {}): Promise<DockerWorld> {
+  const world = new DockerWorld();
+  await world.advance(100);
+  world.cluster.createVolume("data", "a1");
+  void world.run("db", { volumes: ["data"], ...spec });
+  await world.advance(500);
+  return world;
+}
+
+/** Plays the two agents. @param pauseMs between the stop and the switch */
+async function move(world: DockerWorld, to: string, pauseMs = 100): Promise<void> {
+  const { cluster } = world;
+  const volume = () => [...cluster.state.namedVolumes.values()][0];
+  cluster.submit({ kind: "move-volume", owner: volume()?.owner ?? "", name: "data", agentId: asId(to) });
+  for (const step of ["copied", "verified", "confirmed"] as const) {
+    await world.advance(step === "verified" ? pauseMs : 100);
+    cluster.submit({
+      kind: "report-move",
+      agentId: asId(to),
+      moveId: volume()?.move?.id ?? "",
+      report: { step },
+    });
+    const message = stoppedForMove("Command exited with status 0", "data");
+    for (const { id } of step === "copied" ? cluster.alive() : [])
+      cluster.setTaskState(id, "TASK_KILLED", { reason: "REASON_CONTAINER_PREEMPTED", message });
+  }
+}
+
+test("a container without a restart policy starts again on the target, with its files, also after a failover", async () => {
+  const world = await running();
+  await move(world, "a2");
+  world.failOverFramework();
+  await world.advance(3_000);
+  expect([world.runsOf("db"), world.copiedLayers, [...world.layers]]).toEqual([
+    ["a1", "a2"],
+    ["a1 a2"],
+    ["a2/db"],
+  ]);
+  expect([world.get("db")?.restartCount, world.violations]).toEqual([0, []]);
+});
+
+test("a container with --rm ends", async () => {
+  const world = await running({ autoRemove: true });
+  await move(world, "a2");
+  await world.advance(3_000);
+  expect([world.get("db"), [...world.layers]]).toEqual([undefined, []]);
+});
+
+test("a container is not overdue during a move", async () => {
+  const world = await running();
+  await move(world, "a2", 20_000);
+  await world.advance(3_000);
+  expect([world.runsOf("db"), world.overdue]).toEqual([["a1", "a2"], []]);
+});
+
+test("a container waits for the files on an unreachable agent, and starts without them once it is gone", async () => {
+  const world = await running();
+  void world.stop("db");
+  await move(world, "a2");
+  world.setAgent("a1", "unreachable");
+  await world.advance(1_000);
+  void world.start("db");
+  await world.advance(3_000);
+  expect(world.get("db")).toMatchObject({ status: "exited", error: expect.stringContaining("unreachable") });
+  world.setAgent("a1", "gone");
+  void world.start("db");
+  await world.advance(3_000);
+  expect([world.runsOf("db"), world.copiedLayers, world.violations]).toEqual([["a1", "a2"], [], []]);
+});
