@@ -105,6 +105,22 @@ groups:
           summary: "The backups of master {{ $labels.instance }} fail"
           description: The master retries, and retains its older backups. `tepui doctor cluster` shows the error.
 
+      - alert: TepuiVolumeBackupStale
+        expr: max(tepui_volume_backups_stale) > 0
+        for: 5m
+        labels: { severity: page }
+        annotations:
+          summary: "{{ $value }} volumes have no recent backup"
+          description: No scheduled backup has succeeded for two intervals. `tepui doctor cluster` names the volumes.
+
+      - alert: TepuiVolumeBackupFailed
+        expr: max(tepui_volume_backups_failing) > 0 or max(tepui_backup_prune_failing) > 0
+        for: 15m
+        labels: { severity: ticket }
+        annotations:
+          summary: The backups of a volume fail, or their repository is not pruned
+          description: The leader retries. `tepui doctor cluster` shows the error.
+
       - alert: TepuiTasksWait
         expr: max(tepui_task_start_wait_seconds and on (instance) tepui_master_leading == 1) > 600
         for: 5m

@@ -27,6 +27,7 @@ const PROGRAMS = [
   "wireguard-go",
   "tinyproxy",
   "redis-server",
+  "restic",
   "dig",
   "openssl",
   "mkfs.ext4",

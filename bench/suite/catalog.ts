@@ -108,6 +108,7 @@ export const BENCHMARKS: readonly Benchmark[] = [
     tables: ["kubernetes"],
     needsRoot: true,
   },
+  { name: "backups", about: "an unchanged volume, against restic", seconds: 60, tables: ["backups"] },
   { name: "log", about: "appends and syncs", seconds: 5, tables: ["log"] },
   { name: "state", about: "decide, evolve and the log's codec", seconds: 10, tables: ["state"] },
   { name: "contract", about: "wire formats", seconds: 3, tables: ["contract"] },

@@ -5,6 +5,7 @@ import type { DiskStatus } from "../contract/metrics/disk-pressure.ts";
 import type { ExecutorCall, ExecutorEvent, ResourceStatistics } from "../contract/types.ts";
 import type { ContainerId } from "../kernel/ids.ts";
 import type { Clock, Disk, Logger, Network, Random } from "../kernel/ports.ts";
+import type { BackupJobs } from "./backups/backup-jobs.ts";
 import type { ContainerRecord, MachineIdentity } from "./checkpoints/records.ts";
 import type { ContainerFiles } from "./files/container-files.ts";
 import type { ClusterImages } from "./images/cluster-images.ts";
@@ -68,6 +69,8 @@ export interface AgentOptions {
   readonly images?: Pick<ClusterImages, "start" | "connect" | "receive" | "stop">;
   /** If omitted, the agent keeps no usage history. */
   readonly usageHistory?: Pick<UsageHistory, "start" | "wake" | "connect" | "receive" | "stop">;
+  /** If omitted, the agent neither backs up nor restores volumes. */
+  readonly backups?: BackupJobs;
   readonly probes: Probes;
   readonly logger: Logger;
   /** `host:port` of every master. Not empty. */

@@ -164,6 +164,7 @@ class AgentDriver implements Agent {
     this.#checker = new Checker({
       ...options,
       containers: this.containers,
+      wasPaused: (id) => options.backups?.hasPaused(id) === true,
       onInput: (input) => this.#enqueueInput(input),
     });
   }
@@ -172,6 +173,7 @@ class AgentDriver implements Agent {
     this.#phase = "recovering";
     this.#checkpoints = await openCheckpoints(this.#options.disk, () => this.#waitForDiskSpace());
     loadRecords(this.#core, this.#checkpoints.recovered);
+    await this.#options.backups?.start({ core: this.#core, containers: this.containers });
     await this.#options.runtime.start((exit) => this.#enqueueInput({ kind: "exited", exit }));
     await this.#checkCompatibility();
     await this.#options.images?.start(this.#options.runtime.images);
@@ -217,6 +219,7 @@ class AgentDriver implements Agent {
     this.#halt();
     await this.#pumping;
     await this.#fetches.stop();
+    await this.#options.backups?.stop();
     await this.#options.usageHistory?.stop();
     for (const stream of this.#streams.values()) stream.close();
     await this.#options.runtime.stop();
@@ -339,6 +342,8 @@ class AgentDriver implements Agent {
     if (frame.kind === "registered") this.#onRegistered(frame);
     if (frame.kind === "network-config" || frame.kind === "network-changes")
       this.#options.clusterNetwork?.receive(frame, (status) => this.#link.send(status));
+    else if (frame.kind === "backup-job")
+      this.#options.backups?.receive(frame, (result) => this.#link.send(result));
     else if (frame.kind === "images-plan" || frame.kind === "image-sources")
       this.#options.images?.receive(frame);
     else if (frame.kind === "copy-volumes") this.#mover?.receive(frame);
@@ -389,6 +394,7 @@ class AgentDriver implements Agent {
       if (this.#launches.hasBacklog) await this.#waitForBatch();
       const { changes, effects } = this.#step();
       await this.#save(changes);
+      this.#options.backups?.wake();
       for (const effect of effects) this.#perform(effect);
       this.#launches.cancelTerminating();
       await this.#purgeSecrets();
@@ -547,6 +553,7 @@ class AgentDriver implements Agent {
     const clusterNetwork = this.#options.clusterNetwork?.register();
     const frame = {
       ...buildRegistration(this.#core, this.#options.version),
+      ...(this.#options.backups && { takesBackups: true }),
       ...(this.#mover && { movesVolumes: true }),
     };
     this.#link.register(attempt, clusterNetwork === undefined ? frame : { ...frame, clusterNetwork });

@@ -166,6 +166,7 @@ const toAgentFields: Readonly<Record<string, Readonly<Record<string, Check>>>> =
     only: (value) => value === undefined || isStrings(value),
   },
   "copy-volumes": { moveId: isString, source: isString, ticket: isString, isFinal: isOptionalBoolean },
+  "backup-job": { id: isString, repository: isObject, job: isObject },
   "inventory-request": { knownImages: isStrings },
   ping: {},
 };

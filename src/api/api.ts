@@ -27,6 +27,7 @@ import { AgentSessions } from "./agents/sessions.ts";
 import type { SocketConnection } from "./agents/socket-connection.ts";
 import { acceptUpgrade, isAgentConnection, rejectUpgrade, serveWithoutUpgrade } from "./agents/upgrade.ts";
 import { ALLOW_ALL_GATE, requestsForAll, whenAuthenticated } from "./auth/gate.ts";
+import { createVolumeBackups } from "./backups/volume-backups.ts";
 import type { BaseContext } from "./base-context.ts";
 import type { ApiContext } from "./context.ts";
 import { EndpointDispatcher, type PathExchange } from "./endpoints/dispatcher.ts";
@@ -155,6 +156,7 @@ class HttpApi implements Api {
 
   async close(): Promise<void> {
     this.health?.stop();
+    this.context.volumeBackups.scheduler.stop();
     this.uiListener?.close();
     this.frameworks.endAll();
     this.frameworks.dropPending();
@@ -203,12 +205,14 @@ class HttpApi implements Api {
     this.leading = true;
     this.context.storeKeys.reset();
     this.health?.start();
+    this.context.volumeBackups.scheduler.start();
     this.context.logger.debug("api is accepting calls", { term });
   }
 
   onNotLeading(leader: MemberId | null): void {
     this.leading = false;
     this.health?.stop();
+    this.context.volumeBackups.scheduler.stop();
     this.frameworks.endAll();
     this.operators.endLeaderStreams();
     this.context.watchers.endAll();
@@ -242,14 +246,17 @@ class HttpApi implements Api {
     const backlog = new Backlog(unsentBytesMax, logger);
     const operatorStreams = () => this.operators.count;
     const trust = () => options.trust?.() ?? null;
-    const metrics = new MasterMetrics({ ...options, context: base, backlog, operatorStreams });
     const storeKeys = new StoreKeys({
       master,
       file: options.secrets ?? null,
       fetchKeys: (member) => fetchStoreKeyIds(member, trust()),
     });
+    const volumeBackups = createVolumeBackups(base, storeKeys.box);
+    const backupCounts = () => volumeBackups.scheduler.counts();
+    const metrics = new MasterMetrics({ ...options, context: base, backlog, operatorStreams, backupCounts });
     return {
       ...base,
+      volumeBackups,
       reads: new Reads(base, options.lists ?? null, new LeaderCommit({ ...base, trust })),
       imageHolders: new ImageHolders(base),
       usageAgents: new UsageAgents(clock),

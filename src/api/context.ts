@@ -13,6 +13,7 @@ import type { Outcome } from "../master/types.ts";
 import type { Rejection } from "../state/commands.ts";
 import type { Expiry } from "../state/health/expiries.ts";
 import type { CallObserver, Gate } from "./auth/gate.ts";
+import type { VolumeBackupParts } from "./backups/volume-backups.ts";
 import type { BaseContext } from "./base-context.ts";
 import type { LiveUpdates } from "./endpoints/ui/live-updates.ts";
 import type { ResponseCache } from "./endpoints/ui/response-cache.ts";
@@ -38,6 +39,7 @@ export interface ApiContext extends BaseContext {
   readonly imageHolders: ImageHolders;
   readonly usageAgents: UsageAgents;
   readonly usageCache: UsageCache;
+  readonly volumeBackups: VolumeBackupParts;
   /** Serves cluster-wide list queries. */
   readonly reads: Reads;
   /** Tracks the unsent bytes of all clients. */

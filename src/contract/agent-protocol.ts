@@ -8,6 +8,7 @@ import type { EncodedMessage } from "../kernel/encoded-message.ts";
 import type { TaskScope } from "../kernel/namespaced-names.ts";
 import type { CopyVolumesFrame, MoveReportFrame } from "../kernel/volumes/moves.ts";
 import type { AgentVolume } from "./agent-volume.ts";
+import type { BackupJobFrame, BackupResultFrame } from "./backups/frames.ts";
 import type {
   AgentNetworkStatus,
   NetworkAppliedFrame,
@@ -78,6 +79,7 @@ export type FromAgent =
       readonly namespaceUsage?: readonly NamespaceAgentUsage[];
     }
   | UsageReport
+  | BackupResultFrame
   | MoveReportFrame
   /** The agent is shutting down permanently (SIGUSR1) and has killed its tasks. */
   | { readonly kind: "unregister" };
@@ -141,6 +143,8 @@ export interface RegisterAgent {
   readonly takesRevoked?: boolean;
   /** The agent enforces workload policies, and supports `policy` frames. */
   readonly takesPolicies?: boolean;
+  /** The agent supports `backup-job` frames. */
+  readonly takesBackups?: boolean;
   /** The agent supports `inventory-request` frames. */
   readonly takesInventory?: boolean;
   /** Present if the agent supports `network-config` and `network-changes` frames, even if it cannot join. */
@@ -226,6 +230,7 @@ export type ToAgent =
   | ImageOrder
   | InventoryRequestFrame
   | UsageQueryFrame
+  | BackupJobFrame
   | CopyVolumesFrame
   /** Ids of revoked certificates, in addition to those sent earlier. Requires `takesRevoked`. */
   | { readonly kind: "revoked"; readonly certificates: readonly string[] }

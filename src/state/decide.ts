@@ -5,6 +5,7 @@
 import { allocate } from "../allocator/index.ts";
 import { assertNever } from "../kernel/assert.ts";
 import type { OfferId } from "../kernel/ids.ts";
+import { decideVolumeBackup } from "./backups/decide.ts";
 import { maxPackedBytes } from "./codec/packed-size.ts";
 import type { Command, Context } from "./commands.ts";
 import {
@@ -124,6 +125,14 @@ function dispatch(state: ClusterState, command: Command, context: Context): Deci
       return decideLead(state, command, context);
     case "set-condition":
       return decideSetCondition(state, command);
+    case "set-backup-repository":
+    case "request-backup-prune":
+    case "finish-backup-prune":
+    case "back-up-volume":
+    case "finish-volume-backup":
+    case "restore-volume":
+    case "finish-volume-restore":
+      return decideVolumeBackup(state, command, context);
     case "reencrypt-secret":
       return decideReencryptSecret(state, command);
     case "subscribe":

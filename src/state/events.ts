@@ -18,6 +18,7 @@ import type {
   Term,
 } from "../kernel/ids.ts";
 import type { UserRequest } from "../kernel/user-request.ts";
+import type { VolumeBackupEvent } from "./backups/types.ts";
 import type { ConditionEvent } from "./health/types.ts";
 import type { ImageEvent } from "./images/types.ts";
 import type {
@@ -60,6 +61,7 @@ type EventBody =
   | OfferEvent
   | AgentResourcesConverted
   | VolumeEvent
+  | VolumeBackupEvent
   | ImageEvent
   | ConditionEvent
   | SecretReencrypted

@@ -30,6 +30,7 @@ import type {
   WallMillis,
 } from "../kernel/ids.ts";
 import type { MoveLabel } from "../kernel/volumes/moves.ts";
+import type { BackupRepository } from "./backups/types.ts";
 import type { RecordedCondition } from "./health/types.ts";
 import type { ImageCatalog } from "./images/types.ts";
 import type { NamedVolume } from "./named-volumes/types.ts";
@@ -104,6 +105,8 @@ export interface ClusterState {
   network: NetworkState;
   /** By id, oldest first, at most NAMED_VOLUMES_MAX. */
   namedVolumes: Map<string, NamedVolume>;
+  /** Where volumes are backed up. Omitted if there is none. Since format 11. */
+  backupRepository?: BackupRepository;
   /** Cluster images by owner. Since format 10. */
   images: Map<string, ImageCatalog>;
   /** The lasting problems of masters and agents, by `conditionKey`. Since format 10. */

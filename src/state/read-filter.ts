@@ -120,8 +120,9 @@ export class ReadFilter {
       [...state.stores.all].flatMap(([id, store]) => this.#store(store).map((each) => [id, each] as const)),
     );
     const operatorActions = state.orders.filter((action) => this.at(action.at).canViewOperatorAction(action));
+    const { backupRepository: _, ...withoutRepository } = state;
     const visible = {
-      ...state,
+      ...(this.#isMember ? withoutRepository : state),
       orders: operatorActions,
       images: new Map([...state.images].filter(([owner]) => this.#canViewImages(state, owner))),
       stores: { ...state.stores, all, recent: new Map() },

@@ -48,6 +48,7 @@ import { failLaunch, preemptOnce } from "../unit/state/support/preemption.ts";
 import { populate, runStep } from "../unit/state/support/random-commands.ts";
 import { reencryptSecrets } from "../unit/state/support/reencryption.ts";
 import { restoreOnce } from "../unit/state/support/restore.ts";
+import { useVolumeBackups } from "../unit/state/support/volume-backups.ts";
 import { moveVolumeOnce } from "../unit/state/support/volume-moves.ts";
 
 const [, , target = ""] = process.argv;
@@ -117,6 +118,7 @@ function simulate(seed: string): History {
     useNamedVolume,
     moveVolumeOnce,
     useImage,
+    useVolumeBackups,
     useConditions,
     reencryptSecrets,
     useNamespace,

@@ -40,6 +40,7 @@ const PACKAGES = {
   "qemu-system-x86_64": "qemu-system-x86",
   "redis-server": "redis-server",
   rsync: "rsync",
+  restic: "restic",
   runc: "runc",
   "tini-static": "tini",
   tinyproxy: "tinyproxy-bin",
@@ -108,6 +109,13 @@ export function ensureKubernetes(env = process.env): Promise<readonly string[]> 
   const packages = ["kubernetes=1.34", "kubernetes-helm", "coredns"];
   const advice = "put Kubernetes 1.34, Helm and CoreDNS on the PATH";
   return ensureFromConda("kubernetes", programs, packages, advice, env);
+}
+
+/** Returns the path of an rclone that can serve S3, which Debian 12's cannot. */
+export async function ensureRclone(env = process.env): Promise<string> {
+  const advice = "put rclone 1.65 or newer on the PATH";
+  const [path = ""] = await ensureFromConda("rclone", ["rclone"], ["rclone>=1.65"], advice, env);
+  return path;
 }
 
 /** Returns the path of Nomad, which the benchmarks compare with. */

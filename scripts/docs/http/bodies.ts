@@ -5,6 +5,11 @@ import type { MemberRole, Membership } from "../../../src/access/namespaces.ts";
 import type { ApiContext } from "../../../src/api/context.ts";
 import type { MasterStatusView } from "../../../src/api/endpoints/tepui/status.ts";
 import type { Usage } from "../../../src/api/usage/collect.ts";
+import type {
+  BackupRepositoryInfo,
+  VolumeBackupListing,
+  VolumeBackupStatus,
+} from "../../../src/contract/backups/views.ts";
 import type { ReencryptionResult, StoreKeysView } from "../../../src/contract/calls/store-keys.ts";
 import type { NetworkMembership } from "../../../src/contract/cluster-network.ts";
 import type { VolumeInfo, VolumeListing, VolumeMovePlan } from "../../../src/contract/named-volumes.ts";
@@ -66,6 +71,7 @@ import type { workloadTasks } from "../../../src/history/views/task-status/workl
 import type { taskDetail, taskList } from "../../../src/history/views/tasks.ts";
 import type { ReachabilityReport } from "../../../src/http/reachability.ts";
 import type { RemainsListing } from "../../../src/kernel/declarations/remains.ts";
+import type { BackupPolicy } from "../../../src/kernel/volumes/backup-policy.ts";
 import type {
   AccessToken,
   CertificateInfo,
@@ -150,6 +156,19 @@ export interface Bodies {
   NamedVolumeMoveRequest: { agent?: string; dryRun?: boolean };
   NamedVolumeSize: { size: number | string };
   NamedVolumeRequest: { name: string; size?: number | string; agent?: string };
+  BackupRepository: BackupRepositoryInfo;
+  BackupRepositoryRequest: {
+    location: string;
+    password: string;
+    accessKeyId?: string;
+    secretAccessKey?: string;
+    region?: string;
+    hasMasters?: boolean;
+  };
+  VolumeBackupList: VolumeBackupListing;
+  VolumeBackupStatus: VolumeBackupStatus;
+  VolumeBackupRequest: { policy?: Partial<BackupPolicy>; now?: boolean };
+  VolumeRestoreRequest: { at?: number; id?: string; from?: string; agent?: string; replace?: boolean };
   CertificateList: { certificates: ((KnownCertificate | RevokedCertificate) & { agentId: string | null })[] };
   RevocationRequest: { certificate: string };
   RevocationResult: { revoked: CertificateInfo[] };

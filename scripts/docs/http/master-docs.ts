@@ -332,6 +332,63 @@ export const VOLUME_DOCS: RouteDocs = {
     required: ["name"],
     responses: { 404: ["No such volume.", TEXT], 409: ["A task uses the volume.", TEXT] },
   }),
+  "GET /tepui/v1/backup-repository": ok(
+    "Get the repository for the backups of volumes",
+    typed("BackupRepository"),
+  ),
+  "PUT /tepui/v1/backup-repository": ok(
+    "Set the backup repository, and create it",
+    typed("BackupRepository"),
+    {
+      body: typed("BackupRepositoryRequest"),
+      responses: { 409: ["No agent can open the repository.", TEXT] },
+    },
+  ),
+  "DELETE /tepui/v1/backup-repository": ok("Stop using the backup repository", typed("BackupRepository")),
+  "POST /tepui/v1/backup-prune": ok(
+    "Start deleting the backups that no retention keeps",
+    typed("BackupRepository"),
+  ),
+  "GET /tepui/v1/volume-backups": [
+    ok("List the backups that the client may view", typed("VolumeBackupList"), {
+      query: {
+        name: [STRING, "Only the backups of this volume."],
+        owner: VOLUME_OWNER,
+        foreign: [STRING, "`true` includes those of other clusters and deleted namespaces. For admins."],
+      },
+    }),
+    ok("Get the state of a volume's backups and restore", typed("VolumeBackupStatus"), {
+      suffix: "/status",
+      query: { name: [STRING, "`NAME` or `SCOPE/NAME`."], owner: VOLUME_OWNER },
+      required: ["name"],
+    }),
+  ],
+  "POST /tepui/v1/volume-backups": ok(
+    "Change a volume's backup policy, or request a backup",
+    typed("VolumeBackupStatus"),
+    {
+      query: { name: [STRING, "`NAME` or `SCOPE/NAME`."], owner: VOLUME_OWNER },
+      required: ["name"],
+      body: typed("VolumeBackupRequest"),
+    },
+  ),
+  "POST /tepui/v1/volume-restores": ok(
+    "Start restoring a volume from a backup",
+    typed("VolumeBackupStatus"),
+    {
+      query: { name: [STRING, "`NAME` or `SCOPE/NAME`."], owner: VOLUME_OWNER },
+      required: ["name"],
+      body: typed("VolumeRestoreRequest"),
+      responses: {
+        404: ["No such backup.", TEXT],
+        409: ["The volume has data or tasks, or no agent has room.", TEXT],
+      },
+    },
+  ),
+  "DELETE /tepui/v1/volume-restores": ok("Cancel the restore of a volume", typed("VolumeBackupStatus"), {
+    query: { name: [STRING, "`NAME` or `SCOPE/NAME`."], owner: VOLUME_OWNER },
+    required: ["name"],
+  }),
 };
 
 const NO_SUCH_NAMESPACE = { 404: ["No such namespace.", TEXT] } as const;

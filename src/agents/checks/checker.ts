@@ -2,6 +2,7 @@
 // over the network. Each outcome becomes a supervisor input.
 
 import { errorMessage } from "../../kernel/errors.ts";
+import type { ContainerId } from "../../kernel/ids.ts";
 import type { Clock } from "../../kernel/ports.ts";
 import { describeWaitStatus } from "../../kernel/wait-status.ts";
 import type { ContainerEndpoint } from "../agent-types.ts";
@@ -20,6 +21,8 @@ export interface CheckerOptions {
   readonly probes: Probes;
   readonly networks: Pick<Networks, "find">;
   readonly containers: ContainerEndpoint;
+  /** Whether a backup has paused the container, now or a moment ago. */
+  readonly wasPaused?: (id: ContainerId) => boolean;
   readonly onInput: (input: Input) => void;
 }
 
@@ -58,7 +61,10 @@ export class Checker {
     if (this.#isStopped) return;
     const deadline = new AbortController();
     this.#inFlight.add(deadline);
-    const outcome = await this.#probe(probe, timeoutMs, deadline);
+    const paused = (): CheckOutcome | undefined =>
+      this.#options.wasPaused?.(id) ? { kind: "skipped", why: "the task is paused for a backup" } : undefined;
+    const probed = paused() ?? (await this.#probe(probe, timeoutMs, deadline));
+    const outcome = paused() ?? probed;
     this.#inFlight.delete(deadline);
     this.#options.onInput({ kind: "checked", id, checkKind, outcome });
   }

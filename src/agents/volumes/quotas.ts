@@ -51,7 +51,7 @@ export class Quotas {
       const mount = await this.#projectMount(dir, dev);
       if (mount !== undefined)
         await run("xfs_quota", ["-x", "-f", "-c", `limit -p bhard=${size} ${projectId(ino)}`, mount]);
-      else if (ino === SUBVOLUME_INODE && (await isBtrfs(dir)))
+      else if (await isSubvolume(dir))
         await run("btrfs", ["qgroup", "limit", megabytes === 0 ? "none" : size, dir]);
     });
   }
@@ -74,6 +74,10 @@ export class Quotas {
       this.#logger.warn("cannot set a file system quota", { dir, error: errorMessage(error) }),
     );
   }
+}
+
+export async function isSubvolume(dir: string): Promise<boolean> {
+  return (await stat(dir, { bigint: true })).ino === SUBVOLUME_INODE && (await isBtrfs(dir));
 }
 
 async function isBtrfs(dir: string): Promise<boolean> {

@@ -22,6 +22,9 @@ import {
 import { assignGpus } from "../supervisor/gpus.ts";
 import { locateVolume, type VolumeLocation, type VolumeUse, volumeSizes } from "./paths.ts";
 
+/** The role that the masters reserve named volumes for. */
+export const NAMED_VOLUMES_ROLE = "-volumes";
+
 type DesiredVolume = VolumeIdentity & VolumeLocation & { readonly limitMb: number | undefined };
 
 /** Applies the master's authoritative list. Volumes that it no longer contains are destroyed. */
@@ -62,6 +65,8 @@ export function applyVolumeList(core: Core, { registration, asOf, volumes, conve
 function limitOf(volume: AgentVolume, record: VolumeRecord | undefined, sizeMb: number | undefined) {
   const label = volume.named ?? volume.move;
   if (label !== undefined) return label.limitMb;
+  // The target of a restore gets its label, and with it its limit, once it has its data.
+  if (volume.role === NAMED_VOLUMES_ROLE) return undefined;
   const isOld = record !== undefined && isSameVolume(record.identity, volume) && record.limitMb === undefined;
   return isOld ? undefined : sizeMb;
 }

@@ -4,6 +4,7 @@
 import { Unpackr } from "msgpackr";
 import type { DrainRequest, FromAgent, RegisterAgent, ToAgent } from "../../contract/agent-protocol.ts";
 import { STATUSES_FRAME_BYTES_MAX } from "../../contract/agent-protocol.ts";
+import { isBackupResult } from "../../contract/backups/frames.ts";
 import { decodeProtobuf, encodeProtobuf } from "../../contract/codec/codec.ts";
 import { taskInfoOf } from "../../contract/codec/encoded.ts";
 import { decodeReports, isReportsFrame, type ReceivedReport } from "../../contract/codec/status-reports.ts";
@@ -163,6 +164,8 @@ function isFromAgent(
       return isNetworkStatus(value.status);
     case "network-applied":
       return Number.isSafeInteger(value.barrier);
+    case "backup-result":
+      return isBackupResult(value);
     case "images-held":
     case "image-wanted":
       return isImageReport(value);

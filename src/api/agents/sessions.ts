@@ -23,6 +23,7 @@ import type { Outcome } from "../../master/types.ts";
 import type { Command, RegisterAgent as RegisterCommand, Rejection } from "../../state/commands.ts";
 import type { AgentMessage, ConnectionMessage } from "../../state/effects.ts";
 import { needsInventory } from "../../state/restore/model.ts";
+import type { BackupAgents } from "../backups/agents.ts";
 import type { BaseContext } from "../base-context.ts";
 import { registerCommand, reportCommand } from "../convert/agents.ts";
 import type { HealthMonitor } from "../health/monitor.ts";
@@ -80,6 +81,7 @@ interface Session {
   /** Whether the agent accepts notifications of revoked certificates. */
   takesRevoked: boolean;
   takesPolicies: boolean;
+  takesBackups: boolean;
   /** Null if the agent does not support the cluster network. */
   network: AgentLink | null;
 }
@@ -91,6 +93,7 @@ export class AgentSessions {
   private readonly images: ImageHolders | undefined;
   private readonly health: HealthMonitor | undefined;
   private readonly usage: UsageAgents | undefined;
+  private readonly backups: BackupAgents | undefined;
   private readonly packr = new Packr({ useRecords: false });
   private readonly pingFrame = Uint8Array.from(this.packr.pack({ kind: "ping" } satisfies ToAgent));
   private readonly reconnectDelays = new ReconnectDelays();
@@ -105,6 +108,7 @@ export class AgentSessions {
       readonly agentLinks?: AgentLinks;
       readonly imageHolders?: ImageHolders;
       readonly usageAgents?: UsageAgents;
+      readonly volumeBackups?: { readonly agents: BackupAgents };
     },
     health?: HealthMonitor,
   ) {
@@ -112,6 +116,7 @@ export class AgentSessions {
     this.links = context.agentLinks ?? new AgentLinks();
     this.images = context.imageHolders;
     this.usage = context.usageAgents;
+    this.backups = context.volumeBackups?.agents;
     this.context = context;
     this.secrets = context.secrets ?? null;
   }
@@ -139,6 +144,7 @@ export class AgentSessions {
       takesVolumes: false,
       takesRevoked: false,
       takesPolicies: false,
+      takesBackups: false,
       network: null,
     };
     this.byConnection.set(session.id, session);
@@ -280,6 +286,7 @@ export class AgentSessions {
       session.takesVolumes = frame.takesVolumes === true;
       session.takesRevoked = frame.takesRevoked === true;
       session.takesPolicies = frame.takesPolicies === true;
+      session.takesBackups = frame.takesBackups === true;
       session.network =
         frame.clusterNetwork === undefined
           ? null
@@ -459,6 +466,7 @@ export class AgentSessions {
       ...(session.takesPolicies && policies.length > 0 ? { policies } : {}),
     });
     this.sendRevoked(session, [...this.context.master.state().revokedCertificates.keys()]);
+    this.backups?.connect(agentId, session.takesBackups ? (frame) => this.sendTo(session, frame) : null);
     this.context.logger.info("agent connected", { agentId, connectionId: session.id });
     session.timer?.cancel();
     session.timer = this.context.clock.after(AGENT_PING_INTERVAL_MS, () => this.ping(session));
@@ -497,6 +505,7 @@ export class AgentSessions {
   private report(session: Session, agentId: AgentId, message: AgentReport): void {
     if (message.kind === "network-status" && session.network !== null)
       session.network.status = message.status;
+    if (message.kind === "backup-result") this.backups?.receive(agentId, message);
     if (message.kind === "images-held" || message.kind === "image-wanted")
       this.images?.receive(agentId, message, (frame) => this.sendTo(session, frame));
     if (message.kind === "usage-index" || message.kind === "usage-result")
@@ -590,6 +599,7 @@ export class AgentSessions {
       this.byAgent.delete(session.agentId);
       this.links.remove(session.agentId);
       this.images?.disconnect(session.agentId);
+      this.backups?.disconnect(session.agentId);
       this.usage?.disconnect(session.agentId, this.context.master.state().agents.has(session.agentId));
     }
   }

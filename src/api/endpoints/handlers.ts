@@ -5,6 +5,18 @@ import { AGENT_CONNECTION_UPGRADE } from "../../contract/agent-protocol.ts";
 import type { MASTER_PATHS, PathName } from "../../contract/calls/master-calls.ts";
 import type { Chunks } from "../../contract/codec/composer.ts";
 import { formatAddress } from "../../kernel/address.ts";
+import {
+  getBackupRepository,
+  pruneBackups,
+  removeBackupRepository,
+  setBackupRepository,
+} from "../backups/repository-endpoints.ts";
+import {
+  backUpVolume,
+  cancelVolumeRestore,
+  getVolumeBackups,
+  restoreVolume,
+} from "../backups/volume-endpoints.ts";
 import { type ApiContext, redirectTo, replyIfConfirmed, unconfirmedReply } from "../context.ts";
 import { diskPressureReply } from "../health/master-disks.ts";
 import { empty, legacyJson, longLegacyJson, type Reply, redirect, text } from "../http/reply.ts";
@@ -165,6 +177,14 @@ export const PATH_HANDLERS: Readonly<Record<Exclude<PathName, CallPath>, Endpoin
   "POST /tepui/v1/volumes/move": moveVolume,
   "DELETE /tepui/v1/volumes/move": cancelMove,
   "DELETE /tepui/v1/volumes": removeVolume,
+  "GET /tepui/v1/backup-repository": getBackupRepository,
+  "PUT /tepui/v1/backup-repository": setBackupRepository,
+  "DELETE /tepui/v1/backup-repository": removeBackupRepository,
+  "POST /tepui/v1/backup-prune": pruneBackups,
+  "GET /tepui/v1/volume-backups": getVolumeBackups,
+  "POST /tepui/v1/volume-backups": backUpVolume,
+  "POST /tepui/v1/volume-restores": restoreVolume,
+  "DELETE /tepui/v1/volume-restores": cancelVolumeRestore,
   "GET /tepui/v1/images": listImages,
   "POST /tepui/v1/images": registerImages,
   "DELETE /tepui/v1/images": removeImage,

@@ -1,6 +1,7 @@
 // A master's metrics in Prometheus' and Mesos' formats. Every master serves its own, even without a leader, so that
 // operators can see why there is none.
-import type { BackupStatus } from "../../contract/metrics/backup-status.ts";
+
+import type { BackupCounts, BackupStatus } from "../../contract/metrics/backup-status.ts";
 import { CallTimes } from "../../contract/metrics/call-times.ts";
 import { type Exposition, PrometheusRenderer } from "../../contract/metrics/exposition.ts";
 import { diskSpace, machineLoad } from "../../contract/metrics/machine.ts";
@@ -29,6 +30,7 @@ export interface MetricsSources {
   /** Certificates and tokens that expire soon. */
   readonly expiries?: () => readonly Expiry[];
   readonly backup?: () => BackupStatus | null;
+  readonly backupCounts?: () => BackupCounts;
 }
 
 export class MasterMetrics {
@@ -87,6 +89,7 @@ export class MasterMetrics {
       failures,
       expiries: this.#sources.expiries?.() ?? [],
       backup: this.#sources.backup?.() ?? null,
+      volumeBackups: this.#sources.backupCounts?.() ?? { failing: 0, stale: 0 },
       threadMonitor,
     };
   }

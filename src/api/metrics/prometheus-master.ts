@@ -17,7 +17,29 @@ export function masterMetrics(sample: MetricsSample): readonly MetricFamily[] {
     ...threadMetrics(sample),
     expiryMetric(sample),
     ...backupMetrics(sample.backup),
+    ...volumeBackupMetrics(sample),
     ...machinePrometheusMetrics(sample.machine, sample.disk),
+  ];
+}
+
+function volumeBackupMetrics({ volumeBackups, state, isLeader }: MetricsSample): readonly MetricFamily[] {
+  const hasFailed = isLeader && state.backupRepository?.pruneError !== undefined;
+  return [
+    gauge(
+      "tepui_volume_backups_failing",
+      "Volumes whose last scheduled backup failed; reported by the leader.",
+      volumeBackups.failing,
+    ),
+    gauge(
+      "tepui_volume_backups_stale",
+      "Volumes without a backup for two intervals; reported by the leader.",
+      volumeBackups.stale,
+    ),
+    gauge(
+      "tepui_backup_prune_failing",
+      "1 if the last prune of the backup repository failed; reported by the leader.",
+      hasFailed ? 1 : 0,
+    ),
   ];
 }
 

@@ -1,6 +1,7 @@
 // A sample of a master's measurements, from which both metric formats are rendered. It uses running counts only and
 // never iterates over agents or tasks.
-import type { BackupStatus } from "../../contract/metrics/backup-status.ts";
+
+import type { BackupCounts, BackupStatus } from "../../contract/metrics/backup-status.ts";
 import type { CallTimes } from "../../contract/metrics/call-times.ts";
 import type { DiskSpace, MachineLoad } from "../../contract/metrics/machine.ts";
 import type { HistogramSnapshot } from "../../kernel/histogram.ts";
@@ -36,6 +37,7 @@ export interface MetricsSample {
   /** Certificates and tokens that expire soon. */
   readonly expiries: readonly Expiry[];
   readonly backup: BackupStatus | null;
+  readonly volumeBackups: BackupCounts;
 }
 
 /** Measurements of the master's main thread. */

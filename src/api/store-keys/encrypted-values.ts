@@ -1,11 +1,12 @@
-// Finds everything in the state that a store key protects: secret store entries, and the inline secrets of tasks and
-// executors. Completed tasks are omitted, because their secrets are never decrypted again.
+// Finds everything in the state that a store key protects: secret store entries, the backup repository, and the inline
+// secrets of tasks and executors. Completed tasks are omitted, because their secrets are never decrypted again.
 
 import { taskInfoOf } from "../../contract/codec/encoded.ts";
 import { mapSecrets } from "../../contract/redact-secrets.ts";
 import { toEncodedMessage } from "../../kernel/encoded-message.ts";
 import type { ClusterState, Task } from "../../state/model.ts";
 import type { LaunchId, Reencryption } from "../../state/secrets/types.ts";
+import { REPOSITORY_SECRET_LOCATION } from "../backups/secrets.ts";
 import { keyIdOf, type SecretBox, secretLocation } from "../store/secrets.ts";
 import { ciphertextOf, MARKER_TEXT, openValue, sealValue } from "../task-secrets/sealed-values.ts";
 
@@ -17,7 +18,12 @@ export interface EncryptedValue {
   reencrypt(box: SecretBox): Reencryption | null;
 }
 
-export function* encryptedValues({ stores, frameworks }: ClusterState): Generator<EncryptedValue> {
+export function* encryptedValues({
+  stores,
+  frameworks,
+  backupRepository,
+}: ClusterState): Generator<EncryptedValue> {
+  if (backupRepository !== undefined) yield repositoryValue(backupRepository.sealed);
   for (const [storeId, { name, entries }] of stores.all)
     for (const { key, value, version, secret } of entries.values()) {
       if (secret !== true) continue;
@@ -37,6 +43,15 @@ export function* encryptedValues({ stores, frameworks }: ClusterState): Generato
       for (const { id: executorId, agentId, wire } of ofAgent.values())
         yield* inlineValues(wire, { frameworkId, agentId, executorId });
   }
+}
+
+function repositoryValue(sealedBefore: string): EncryptedValue {
+  const place = REPOSITORY_SECRET_LOCATION;
+  const reencrypt = (box: SecretBox) => {
+    const plaintext = box.open(sealedBefore, place);
+    return plaintext === null ? null : { sealedBefore, sealed: box.seal(plaintext, place) };
+  };
+  return { keyId: keyIdOf(sealedBefore), place, reencrypt };
 }
 
 function mayHoldCiphertext({ wire }: Task): boolean {

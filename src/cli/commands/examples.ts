@@ -273,6 +273,24 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   "volume resize": [["Make room in a full volume", "tepui volume resize shop/pgdata 40G"]],
   "volume move": [["Move a volume and its tasks to another agent", "tepui volume move shop/pgdata --to a3"]],
   "volume rm": [["Delete a volume and its data", "tepui volume rm shop/pgdata"]],
+  "volume backup": [
+    ["Back up a volume now", "tepui volume backup shop/pgdata"],
+    ["Back it up every hour", "tepui volume backup shop/pgdata --every 1h --keep last=24,daily=7"],
+  ],
+  "volume backups": [["List the backups of a volume", "tepui volume backups shop/pgdata"]],
+  "volume restore": [
+    ["Restore a volume whose agent is gone", "tepui volume restore shop/pgdata"],
+    [
+      "Restore an earlier state into a new volume",
+      "tepui volume restore shop/copy --from shop/pgdata --at 14:30",
+    ],
+  ],
+  "volume repository": [
+    [
+      "Back up to a shared directory",
+      "tepui volume repository /mnt/backups --repository-password-file backup-password",
+    ],
+  ],
   "certificates list": [
     ["List the client certificates that the masters have seen", "tepui certificates list"],
   ],

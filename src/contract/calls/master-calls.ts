@@ -234,6 +234,15 @@ export const MASTER_PATHS = {
   "POST /tepui/v1/volumes/move": { servedBy: "leader", needs: [] },
   "DELETE /tepui/v1/volumes/move": { servedBy: "leader", needs: [] },
   "DELETE /tepui/v1/volumes": { servedBy: "leader", needs: [] },
+  /** Backups of named volumes. The handlers authorize each like its volume. */
+  "GET /tepui/v1/backup-repository": { servedBy: "leader", needs: ["get_endpoints"] },
+  "PUT /tepui/v1/backup-repository": { servedBy: "leader", needs: ["change_members"] },
+  "DELETE /tepui/v1/backup-repository": { servedBy: "leader", needs: ["change_members"] },
+  "POST /tepui/v1/backup-prune": { servedBy: "leader", needs: ["change_members"] },
+  "GET /tepui/v1/volume-backups": { servedBy: "leader", needs: [] },
+  "POST /tepui/v1/volume-backups": { servedBy: "leader", needs: [] },
+  "POST /tepui/v1/volume-restores": { servedBy: "leader", needs: [] },
+  "DELETE /tepui/v1/volume-restores": { servedBy: "leader", needs: [] },
   /** The handlers authorize by the images' owner. */
   "GET /tepui/v1/images": { servedBy: "leader", needs: [] },
   "POST /tepui/v1/images": { servedBy: "leader", needs: [] },

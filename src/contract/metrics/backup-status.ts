@@ -13,6 +13,12 @@ export interface BackupStatus {
   readonly isStale: boolean;
 }
 
+/** How many named volumes have such backups. */
+export interface BackupCounts {
+  readonly failing: number;
+  readonly stale: number;
+}
+
 /** @param status null if the master has no backup directory */
 export function backupMetrics(status: BackupStatus | null): readonly MetricFamily[] {
   const ageMs = status?.newest?.ageMs;

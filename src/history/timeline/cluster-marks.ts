@@ -200,6 +200,10 @@ function storageContent(event: Event): Content | null {
       return imageContent(event, event.tag, "untagged");
     case "ImageRemoved":
       return imageContent(event, event.id, "removed");
+    case "VolumeRestored":
+      return volumeContent(event.name, "restored from a backup");
+    case "VolumeRestoreFailed":
+      return { ...volumeContent(event.name, "not restored"), detail: event.error };
     case "VolumeCreated":
       return { ...volumeContent(event.name, "created"), detail: `${event.sizeMb} MB on ${event.hostname}` };
     case "VolumeRemoved":

@@ -9,7 +9,12 @@ import { type BuiltInFramework, builtInFrameworks } from "../../state/health/bui
 import { describeCondition } from "../../state/health/conditions.ts";
 import { imagesOf } from "../../state/images/catalog.ts";
 import type { Agent, ClusterState } from "../../state/model.ts";
-import { persistentVolumeOf, successorOf } from "../../state/named-volumes/model.ts";
+import {
+  isBeingRestored,
+  isPlaceholder,
+  persistentVolumeOf,
+  successorOf,
+} from "../../state/named-volumes/model.ts";
 import { NETWORK_TURNED_OFF } from "../../state/network/model.ts";
 import { AWAITS_AGENTS, isRestoring, RESTORED_IMAGES_OWNER } from "../../state/restore/model.ts";
 import {
@@ -18,6 +23,7 @@ import {
   FRAMEWORK_DOWN_MS,
   PROBLEMS_PER_KIND_MAX,
 } from "../limits.ts";
+import { backupProblems } from "./backup-problems.ts";
 import { diagnoseByName, jobDiagnosis, unspreadServices } from "./diagnoses.ts";
 import { faultProblems, fullStoreProblems } from "./framework-problems.ts";
 import { jobRows } from "./jobs.ts";
@@ -35,6 +41,7 @@ const KINDS = {
   "agent-unreachable": ["agents", "agents are unreachable"],
   "disk-full": ["agents", "agents have a full disk"],
   "volume-lost": ["volumes", "volumes are lost"],
+  "volume-backup-stale": ["volumes", "volumes have no recent backup"],
   "network-broken": ["agents", "agents have left the cluster network"],
   "network-encryption": ["agents", "changes of the network's encryption are incomplete"],
   "crash-loop": ["services", "services are in a crash loop"],
@@ -46,6 +53,8 @@ const KINDS = {
   "deployment-stuck": ["services", "services have a stuck deployment"],
   "not-spread": ["services", "services run all their instances on one agent"],
   "job-failed": ["jobs", "jobs failed in their last run"],
+  "volume-backup-failed": ["volumes", "volumes failed in their last backup"],
+  "backup-prune-failed": ["volumes", "repositories were not pruned"],
   restore: ["agents", "agents have objects that were not adopted"],
   orphan: ["tasks", "definitions were lost in a restore"],
   "disk-low": ["agents", "agents are low on disk space"],
@@ -93,6 +102,7 @@ export function problemsView(
     ...diskProblems(state),
     ...dnsProblems(state),
     ...volumeProblems(state),
+    ...backupProblems(state, wallMs),
     ...restoreProblems(state),
     ...networkProblems(state),
     ...encryptionProblems(state),
@@ -223,9 +233,11 @@ function volumeProblems(state: ClusterState): readonly Problem[] {
   );
   return [...state.namedVolumes.values()].flatMap((volume): readonly Problem[] => {
     const isRemoved = persistentVolumeOf(state, volume) === undefined;
-    if (!isRemoved && !replaced.has(volume.agentId)) return [];
+    if ((!isRemoved && !replaced.has(volume.agentId)) || isBeingRestored(volume)) return [];
     const cause = isRemoved ? "was removed from the cluster" : "has lost its work directory";
-    const text = `Volume ${volume.name} is lost: its agent ${volume.hostname} ${cause}.`;
+    const text = isPlaceholder(volume)
+      ? `Volume ${volume.name} has no data, because its restore failed: ${volume.restore?.error}.`
+      : `Volume ${volume.name} is lost: its agent ${volume.hostname} ${cause}.`;
     return [{ kind: "volume-lost", severity: "critical", text, view: "volumes" }];
   });
 }

@@ -6,6 +6,7 @@ import type { IncomingMessage } from "node:http";
 import { join, resolve } from "node:path";
 import { type Agent, createAgent } from "../../agents/agent.ts";
 import type { AgentOptions, AgentStatus } from "../../agents/agent-types.ts";
+import { BackupJobs } from "../../agents/backups/backup-jobs.ts";
 import type { MachineIdentity } from "../../agents/checkpoints/records.ts";
 import { networkProbes } from "../../agents/checks/network-probes.ts";
 import type { ClusterNetwork } from "../../agents/cluster-network/cluster-network.ts";
@@ -314,6 +315,7 @@ function buildAgent(
       logger: config.logger,
       openMeter: createUsageMeters(),
     }),
+    backups: new BackupJobs({ workDirectory, clock: nodeClock, logger: config.logger }),
     probes: networkProbes,
     logger: config.logger,
     masters: config.masters,

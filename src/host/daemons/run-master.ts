@@ -40,6 +40,7 @@ import {
 import { openStoreKey } from "../auth/store-key.ts";
 import { startBackups } from "../backups/backups.ts";
 import type { BackupSettings } from "../backups/schedule.ts";
+import { BackupUploads } from "../backups/uploads.ts";
 import { type Whitelist, watchWhitelist } from "../config/whitelist.ts";
 import { type DnsConfig, dnsContact, type RunningDns, startDns } from "../dns/dns.ts";
 import { addressesToListenOn } from "../dns/own-addresses.ts";
@@ -155,7 +156,8 @@ export async function runMaster(config: MasterConfig): Promise<RunningMaster> {
   const { dataDirectory, logging, logger } = config;
   const history = createReadReplica({ dataDirectory, logging }, master, logger);
   const expiries = await startExpiryWatch(config, master);
-  const backups = config.backups && startBackups(config.backups, dataDirectory, master, logger);
+  const schedule = config.backups && startBackups(config.backups, dataDirectory, master, logger);
+  const backups = schedule && new BackupUploads({ schedule, master, secrets, clock: nodeClock, logger });
   const links = new AgentLinks();
   const api = buildApi(config, {
     links,

@@ -1,4 +1,5 @@
 // Runs the checks of one machine.
+
 import { checkCertificates } from "./certificates.ts";
 import { checkCgroups } from "./cgroups.ts";
 import { checkTimeSync } from "./clock.ts";
@@ -10,7 +11,7 @@ import { checkFirewall } from "./firewall/check.ts";
 import { checkMasters } from "./masters.ts";
 import { checkNetworkState } from "./network-state.ts";
 import { checkPorts } from "./ports.ts";
-import { checkCni, checkContainerd, checkRsync } from "./runtime.ts";
+import { checkCni, checkContainerd, checkRestic, checkRsync } from "./runtime.ts";
 
 export async function checkHost(daemons: readonly Daemon[], nowMs: number): Promise<readonly Finding[]> {
   if (daemons.length === 0)
@@ -41,6 +42,7 @@ function checkAgent(daemon: Daemon): readonly Promise<readonly Finding[]>[] {
         checkRsync(),
         checkCni(runtime, severity),
         checkClusterNetwork(daemon, runtime),
+        checkRestic(),
         checkNetworkState(daemon),
       ];
 }

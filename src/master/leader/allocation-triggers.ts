@@ -15,6 +15,8 @@ const ALLOCATION_TRIGGERS: ReadonlySet<Event["kind"]> = new Set([
   "PreemptionReleased",
   "PreemptionEnded",
   "RestoreCompleted",
+  "VolumeRestored",
+  "VolumeRestoreFailed",
   "VolumeMoveEnded",
 ] satisfies Event["kind"][]);
 

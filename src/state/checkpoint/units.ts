@@ -77,6 +77,7 @@ function headOf(state: ClusterState): unknown {
     digests,
     ...operatorsHead(state),
     ...(state.rateLimitedRemovalAt === undefined ? {} : { rateLimitedRemovalAt: state.rateLimitedRemovalAt }),
+    ...(state.backupRepository === undefined ? {} : { backupRepository: state.backupRepository }),
     ...(state.restore === undefined ? {} : { restore: state.restore }),
 
     ...(format < WALL_TIME_SINCE ? {} : { wall }),

@@ -1,5 +1,6 @@
 // The registry of all event kinds.
 
+import { VOLUME_BACKUP_EVENTS } from "../backups/events.ts";
 import { CONDITION_EVENTS } from "../health/conditions.ts";
 import { IMAGE_EVENTS } from "../images/events.ts";
 import { VOLUME_EVENTS } from "../named-volumes/events.ts";
@@ -34,6 +35,7 @@ export const EVENT_KINDS: EventKinds = {
   ...TASK_EVENTS,
   ...VOLUME_EVENTS,
   ...IMAGE_EVENTS,
+  ...VOLUME_BACKUP_EVENTS,
   ...CONDITION_EVENTS,
   ...RESTORE_EVENTS,
   ...REENCRYPTION_EVENTS,

@@ -23,7 +23,9 @@ import {
   unreservedDisk,
 } from "./disk.ts";
 import {
+  beingRestoredText,
   findNamedVolume,
+  isBeingRestored,
   liveUsers,
   NAMED_VOLUMES_SINCE,
   persistentVolumeOf,
@@ -82,6 +84,7 @@ export function decideResizeVolume(state: ClusterState, command: ResizeVolume, {
   if (state.format < VOLUME_LIMITS_SINCE) return mastersTooOld();
   const volume = findNamedVolume(state, command);
   if (volume === undefined) return rejected("volume-unknown", `Volume "${name}" does not exist`);
+  if (isBeingRestored(volume)) return conflict(beingRestoredText(volume));
   const status = volumeStatus(state, volume);
   if (status.status === "lost") return conflict(status.reason);
   if (isMoving(volume)) return conflict(`Volume "${name}" is moving: resize it afterwards`);
@@ -121,6 +124,7 @@ export function decideResizeVolume(state: ClusterState, command: ResizeVolume, {
 export function decideRemoveVolume(state: ClusterState, { owner, name }: VolumeName): Decision {
   const volume = findNamedVolume(state, { owner, name });
   if (volume === undefined) return rejected("volume-unknown", `Volume "${name}" does not exist`);
+  if (isBeingRestored(volume)) return conflict(beingRestoredText(volume));
   const isLost = persistentVolumeOf(state, volume) === undefined;
   const users = isLost ? [] : liveUsers(state, volume).map(({ taskId }) => taskId);
   if (users.length > 0) {

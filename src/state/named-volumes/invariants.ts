@@ -17,6 +17,9 @@ export function checkNamedVolumes(state: ClusterState): void {
   assert(state.namedVolumes.size <= NAMED_VOLUMES_MAX, "more named volumes than allowed");
   for (const [id, volume] of state.namedVolumes) {
     assert(id === volume.id && id === namedVolumeId(volume), "a named volume has the wrong key", { id });
+    assert(!(volume.move && volume.restore?.phase === "running"), "a volume moves during its restore", {
+      id,
+    });
     assert(volume.move?.other.agentId !== volume.agentId, "a volume moves to its own agent", { id });
     for (const place of volume.move === undefined ? [volume] : [volume, volume.move.other]) {
       const persistent = persistentVolumeOf(state, place);

@@ -61,10 +61,32 @@ export function successorOf({ agents }: ClusterState, { spec, connection }: Agen
   return undefined;
 }
 
+export function isBeingRestored({ restore }: NamedVolume): boolean {
+  return restore?.phase === "running";
+}
+
+export function beingRestoredText({ name }: VolumeName): string {
+  return `Volume "${name}" is being restored from a backup. Wait, or run \`tepui volume restore ${name} --cancel\``;
+}
+
+/** A restore created the volume, and has not succeeded. */
+export function isPlaceholder({ persistenceId }: VolumePlace): boolean {
+  return persistenceId === "";
+}
+
 export function volumeStatus(state: ClusterState, volume: NamedVolume): VolumeStatus {
   const { name, agentId, hostname } = volume;
   const where = `Volume "${name}" is on agent ${hostname} (${agentId})`;
-  const startOver = `To start again with an empty volume, run \`tepui volume rm ${name}\``;
+  const restore =
+    volume.backups?.newest === undefined
+      ? ""
+      : `To restore its last backup, run \`tepui volume restore ${name}\`. `;
+  const startOver = `${restore}To start again with an empty volume, run \`tepui volume rm ${name}\``;
+  if (isBeingRestored(volume)) return { status: "unavailable", reason: beingRestoredText(volume) };
+  if (isPlaceholder(volume)) {
+    const cause = `Volume "${name}" has no data, because its restore failed: ${volume.restore?.error}`;
+    return { status: "lost", reason: `${cause}. Restore it again. ${startOver}` };
+  }
   const agent = state.agents.get(agentId);
   if (agent === undefined || persistentVolumeOf(state, volume) === undefined) {
     const data = `Its data may still be in ${dataPathOf(volume)} in that agent's work directory`;

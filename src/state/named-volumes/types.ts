@@ -1,6 +1,7 @@
 // The state, commands and events of named volumes.
 
 import type { AgentId, ExecutorId, FrameworkId, TaskId, WallMillis } from "../../kernel/ids.ts";
+import type { BackupPolicy } from "../../kernel/volumes/backup-policy.ts";
 import type { MovePhase, MoveReport } from "../../kernel/volumes/moves.ts";
 
 export interface VolumeName {
@@ -43,6 +44,10 @@ export interface NamedVolume extends VolumeName, VolumePlace {
   /** May include tasks that have ended since the last launch. See `liveUsers`. */
   readonly users: readonly VolumeUser[];
   /** Since format 11. */
+  readonly backups?: VolumeBackups;
+  /** The latest restore. Since format 11. */
+  readonly restore?: VolumeRestore;
+  /** Since format 11. */
   readonly move?: VolumeMove;
   /** Why the latest move left the volume where it was. */
   readonly moveFailure?: string;
@@ -76,6 +81,32 @@ export type MoveEvent =
   | ({ readonly kind: "VolumeMoved"; readonly agentId: AgentId } & VolumeName)
   /** Follows the AgentResourcesConverted that destroys the other copy, unless its agent was removed. */
   | ({ readonly kind: "VolumeMoveEnded"; readonly failure: string | null } & VolumeName);
+
+/** Times are on the wall clock. */
+export interface VolumeBackups {
+  readonly policy: BackupPolicy;
+  /** When the interval was set. */
+  readonly since: number;
+  /** The event count at the last result, which identifies the next backup. */
+  readonly turn: number;
+  /** The event count of the request that awaits a backup. */
+  readonly request?: number;
+  readonly newest?: { readonly at: number; readonly backupId: string };
+  /** Set if the last attempt failed. */
+  readonly failure?: { readonly at: number; readonly error: string };
+}
+
+export interface VolumeRestore {
+  readonly phase: "running" | "failed" | "done";
+  readonly backupId: string;
+  /** The persistent volume that receives the data. */
+  readonly place: VolumePlace;
+  /** The user has allowed deleting the former data. */
+  readonly replaces: boolean;
+  readonly error?: string;
+  /** The volume that has the former data. */
+  readonly keptAs?: string;
+}
 
 export type VolumeCommand =
   | ({

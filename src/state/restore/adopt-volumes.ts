@@ -79,11 +79,14 @@ export function adoptNamedVolume(adoption: Adoption, volume: ReportedVolume): re
   const disk = { consumed: unreservedDisk(sizeMb), converted: persistentDisk(place) };
   // A reservation that had to shrink is no limit, because tasks would be killed for data that was within the size.
   const isLimited = named.limitMb === sizeMb && state.format >= VOLUME_LIMITS_SINCE;
+  // The volume may have been moved or restored since the backup, and its backups must go on.
+  const policy = getsName ? other?.backups?.policy : undefined;
   return [
     ...displaced,
     { kind: "AgentResourcesConverted", agentId: agent.id, operation: "CREATE", ...disk, by: null },
     { kind: "VolumeCreated", owner, name, ...place, ...(isLimited && { isLimited }) },
     ...(named.initialized ? [{ kind: "VolumeInitialized", owner, name } as const] : []),
+    ...(policy === undefined ? [] : [{ kind: "VolumeBackupConfigured", owner, name, policy } as const]),
   ];
 }
 

@@ -17,6 +17,10 @@ import {
 
 /** Does nothing if the secret has been changed or removed since the leader decrypted it. */
 export function decideReencryptSecret(state: ClusterState, { secret }: ReencryptSecret): Decision {
+  if ("sealed" in secret)
+    return accepted(
+      state.backupRepository?.sealed === secret.sealedBefore ? [{ kind: "SecretReencrypted", secret }] : [],
+    );
   const exists =
     "storeId" in secret
       ? state.stores.all.get(secret.storeId)?.entries.get(secret.key)?.version === secret.version
@@ -27,9 +31,14 @@ export function decideReencryptSecret(state: ClusterState, { secret }: Reencrypt
 export const REENCRYPTION_EVENTS = {
   SecretReencrypted: {
     since: REENCRYPTION_SINCE,
-    evolve: (state, { secret }) =>
-      "storeId" in secret ? reencryptEntry(state, secret) : reencryptLaunch(state, secret),
+    evolve: (state, { secret }) => {
+      if ("storeId" in secret) reencryptEntry(state, secret);
+      else if ("frameworkId" in secret) reencryptLaunch(state, secret);
+      else if (state.backupRepository !== undefined)
+        state.backupRepository = { ...state.backupRepository, sealed: secret.sealed };
+    },
     preserve: (cow, { secret }) => {
+      if ("sealed" in secret) return;
       if ("storeId" in secret) return cow.store(secret.storeId);
       const framework = cow.state.frameworks.get(secret.frameworkId);
       const launch = findLaunch(cow.state, secret);
@@ -38,10 +47,12 @@ export const REENCRYPTION_EVENTS = {
       else cow.executor(framework, launch);
     },
     effects: noEffects,
-    text: ({ secret }) =>
-      "storeId" in secret
+    text: ({ secret }) => {
+      if ("sealed" in secret) return "the backup repository";
+      return "storeId" in secret
         ? `${secret.storeId}: ${secret.key}`
-        : `${"taskId" in secret ? secret.taskId : secret.executorId} of ${secret.frameworkId}`,
+        : `${"taskId" in secret ? secret.taskId : secret.executorId} of ${secret.frameworkId}`;
+    },
   },
 } satisfies Partial<EventKinds>;
 

@@ -23,7 +23,13 @@ export type LaunchReencryption = LaunchId & {
   readonly after: EncodedMessage;
 };
 
-export type Reencryption = EntryReencryption | LaunchReencryption;
+/** The secrets of the backup repository. */
+export interface RepositoryReencryption {
+  readonly sealedBefore: string;
+  readonly sealed: string;
+}
+
+export type Reencryption = EntryReencryption | LaunchReencryption | RepositoryReencryption;
 
 export interface ReencryptSecret {
   readonly kind: "reencrypt-secret";

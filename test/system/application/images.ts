@@ -33,7 +33,7 @@ printf '%s\\n' root:x:0: nogroup:x:65534: postgres:x:999: > etc/group`;
 const PATH = "PATH=/usr/local/bin:/bin";
 const PGDATA = "/var/lib/postgresql/data";
 
-const POSTGRES: Recipe = {
+export const POSTGRES: Recipe = {
   name: "library/postgres",
   tag: "17",
   build: `add $pg/postgres $pg/initdb $pg/pg_isready

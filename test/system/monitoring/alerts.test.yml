@@ -112,6 +112,8 @@ tests:
       - { series: 'tepui_built_in_framework_down{instance="m1", name="kubernetes-dev"}', values: "1x30" }
       - { series: 'tepui_backup_failing{instance="m2"}', values: "1x30" }
       - { series: 'tepui_backup_stale{instance="m2"}', values: "0x20 1x10" }
+      - { series: 'tepui_volume_backups_failing{instance="m1"}', values: "0x10 2x20" }
+      - { series: 'tepui_volume_backups_stale{instance="m1"}', values: "0x20 1x10" }
     promql_expr_test:
       - expr: count by (alertname, name) (ALERTS{alertstate="firing"})
         eval_time: 20m
@@ -124,6 +126,8 @@ tests:
           - { labels: '{alertname="TepuiServicesDown"}', value: 1 }
           - { labels: '{alertname="TepuiBackupFailed"}', value: 1 }
           - { labels: '{alertname="TepuiBackupStale"}', value: 1 }
+          - { labels: '{alertname="TepuiVolumeBackupFailed"}', value: 1 }
+          - { labels: '{alertname="TepuiVolumeBackupStale"}', value: 1 }
 
   - name: no master reports metrics
     interval: 1m

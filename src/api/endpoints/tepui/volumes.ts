@@ -58,18 +58,10 @@ export function listVolumes(
     if (framework === null || namespace === undefined) return owner === null || volume.owner === owner;
     return isBuiltIn || roles.includes(namespace);
   };
-  const isVisible = (volume: VolumeName, namespace: string | undefined): boolean =>
-    volume.owner === (principal?.name ?? "") ||
-    context.gate.canView(
-      withFrameworkRights(context.gate, principal, namespace),
-      namespace !== undefined || servicesOwners.includes(volume.owner)
-        ? { permission: "view_services", object: { path: volumePath(volume.name) } }
-        : { permission: "view_frameworks", object: { principal: volume.owner } },
-    );
   const listing: VolumeListing = {
     volumes: [...state.namedVolumes.values()].flatMap((volume) => {
       const namespace = namespaceOfVolume(state, volume, servicesOwners);
-      return isSelected(volume, namespace) && isVisible(volume, namespace)
+      return isSelected(volume, namespace) && canViewVolume(context, principal, volume, servicesOwners)
         ? volumeInfo(state, volume, namespace, context.moveProgress)
         : [];
     }),
@@ -79,6 +71,24 @@ export function listVolumes(
     servicesOwners,
   };
   return confirmReply(context, legacyJson(JSON.stringify(listing), null), target);
+}
+
+export function canViewVolume(
+  { gate, master }: GatedContext,
+  principal: Principal | null,
+  volume: VolumeName,
+  servicesOwners = servicesOwnersOf(master.state()),
+): boolean {
+  const namespace = namespaceOfVolume(master.state(), volume, servicesOwners);
+  return (
+    volume.owner === (principal?.name ?? "") ||
+    gate.canView(
+      withFrameworkRights(gate, principal, namespace),
+      namespace !== undefined || servicesOwners.includes(volume.owner)
+        ? { permission: "view_services", object: { path: volumePath(volume.name) } }
+        : { permission: "view_frameworks", object: { principal: volume.owner } },
+    )
+  );
 }
 
 export async function createVolume(context: GatedContext, request: PathRequest): Promise<Reply> {
@@ -175,7 +185,7 @@ export function authorize(
   { gate, master }: GatedContext,
   principal: Principal | null,
   { owner, name }: VolumeName,
-  action: "create" | "resize" | "move" | "remove",
+  action: "create" | "resize" | "move" | "back up" | "restore" | "remove",
 ): Reply | null {
   // A member gets the same response whether or not the namespace exists.
   const isByPath = principal?.role === "member" || namespacesOfOwner(owner).length > 0;
@@ -193,7 +203,10 @@ export function authorize(
   const create: RequiredPermission = { permission: "create_volumes", object: { role: NAMED_VOLUMES_ROLE } };
   const destroy: RequiredPermission = { permission: "destroy_volumes", object: { principal: owner } };
   if (action === "remove") return gate.authorize(principal, [destroy]);
-  return gate.authorize(principal, owner === (principal?.name ?? "") ? [create] : [create, destroy]);
+  return gate.authorize(
+    principal,
+    owner === (principal?.name ?? "") && action !== "restore" ? [create] : [create, destroy],
+  );
 }
 
 export function volumeInfo(

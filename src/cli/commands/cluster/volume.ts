@@ -1,31 +1,28 @@
 // `tepui volume`: lists, creates, resizes and removes named volumes.
 
 import { Command } from "commander";
-import type { VolumeInfo, VolumeListing } from "../../../contract/named-volumes.ts";
-import { clusterTarget, queryLeader, sendToLeader } from "../../client/masters.ts";
+import type { VolumeInfo } from "../../../contract/named-volumes.ts";
+import { clusterTarget, sendToLeader } from "../../client/masters.ts";
 import { describeMove, followMove, MOVE_PATH, namesOf, requestMove } from "../../client/volume-moves.ts";
-import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
-import {
-  isInScope,
-  type NamespaceFlags,
-  qualifyScopedName,
-  withNamespace,
-} from "../../flags/namespace-scope.ts";
+import { operatorSettings } from "../../flags/client-settings.ts";
+import { isInScope, qualifyScopedName, withNamespace } from "../../flags/namespace-scope.ts";
 import { withSettings } from "../../flags/settings.ts";
 import { table } from "../../output/table.ts";
 import { print, printJson, printNotice } from "../../output/terminal.ts";
+import { addBackupCommands } from "../volume-backups/commands.ts";
+import { addRepositoryCommand } from "../volume-backups/repository.ts";
+import {
+  fetchListing,
+  NAME_HELP,
+  normalize,
+  OWNER_HELP,
+  ownerQuery,
+  PATH,
+  type VolumeFlags,
+  volumeQuery,
+} from "./volume-names.ts";
 
-const PATH = "/tepui/v1/volumes";
-const NAME_HELP =
-  "NAME, or GROUP/NAME for a volume of a namespace or of the services and jobs in a top-level group";
 const SIZE_HELP = "the most that the volume may hold, in MB or with a unit such as 10G";
-const OWNER_HELP = "the principal that owns the volume (default: the principal of the services)";
-
-interface VolumeFlags extends OperatorFlags, NamespaceFlags {
-  readonly owner?: string;
-  readonly size?: string;
-  readonly agent?: string;
-}
 
 interface MoveFlags extends VolumeFlags {
   readonly to?: string;
@@ -34,7 +31,9 @@ interface MoveFlags extends VolumeFlags {
 }
 
 export function volumeCommand(): Command {
-  const command = new Command("volume").description("list, create, resize, move and remove named volumes");
+  const command = new Command("volume").description(
+    "list, create, resize, move, back up and remove named volumes",
+  );
   const subcommands = [
     command
       .command("ls")
@@ -75,7 +74,9 @@ export function volumeCommand(): Command {
       .argument("<name...>", NAME_HELP)
       .option("--owner <principal>", OWNER_HELP)
       .action(remove),
+    ...addBackupCommands(command),
   ];
+  addRepositoryCommand(command);
   for (const subcommand of subcommands)
     withNamespace(withSettings(subcommand, operatorSettings), qualifyScopedName);
   return command;
@@ -105,10 +106,7 @@ async function create(name: string, flags: VolumeFlags): Promise<void> {
 }
 
 async function resize(name: string, size: string, flags: VolumeFlags): Promise<void> {
-  const query = new URLSearchParams({
-    name: normalize(name),
-    ...ownerQuery(flags, await fetchListing(flags)),
-  });
+  const query = await volumeQuery(name, flags);
   printVolume(await sendToLeader(clusterTarget(flags), "PUT", `${PATH}?${query}`, { size }), flags);
 }
 
@@ -146,24 +144,4 @@ async function remove(names: readonly string[], flags: VolumeFlags): Promise<voi
     if (flags.json !== true) print(`Removed volume ${name}.`);
   }
   if (flags.json === true) printJson({ removed });
-}
-
-/** Without services, the masters default to the client's own principal. */
-function ownerQuery(flags: VolumeFlags, { servicesOwners = [] }: VolumeListing): { owner?: string } {
-  if (flags.owner === undefined && servicesOwners.length > 1)
-    throw new Error(
-      `several principals run services (${servicesOwners.join(", ")}): choose one with --owner`,
-    );
-  const owner = flags.owner ?? servicesOwners[0];
-  return owner === undefined ? {} : { owner };
-}
-
-async function fetchListing(flags: VolumeFlags): Promise<VolumeListing> {
-  const query = new URLSearchParams(flags.owner === undefined ? {} : { owner: flags.owner });
-  return (await queryLeader(`${PATH}?${query}`, clusterTarget(flags))) as VolumeListing;
-}
-
-/** Accepts `/shop/pgdata`, as services' paths are written. */
-function normalize(name: string): string {
-  return name.trim().replace(/^\//, "");
 }

@@ -9,7 +9,7 @@ import { isWhitelisted } from "../../preemption/placement.ts";
 import { AWAITS_AGENTS, isRestoring } from "../../restore/model.ts";
 import { checkVolumeLimits, freeDiskMb } from "../disk.ts";
 import { OWNER_MOVES_PER_AGENT_MAX } from "../limits.ts";
-import { findNamedVolume, liveUsers, volumeStatus } from "../model.ts";
+import { beingRestoredText, findNamedVolume, isBeingRestored, liveUsers, volumeStatus } from "../model.ts";
 import type { NamedVolume, VolumeUser } from "../types.ts";
 import { checkMoveSupport } from "./model.ts";
 
@@ -30,6 +30,8 @@ export function planMove(
   if (status.status === "lost" || (status.status !== "available" && source?.connection.kind !== "connected"))
     return status.reason;
   const volumes = withCompanions(state, volume);
+  const restored = volumes.find(isBeingRestored);
+  if (restored !== undefined) return beingRestoredText(restored);
   const busy = volumes.find(({ move }) => move !== undefined);
   if (busy !== undefined)
     return `Volume "${busy.name}" is already moving. Wait for that, or run \`tepui volume move ${busy.name} --cancel\``;

@@ -42,6 +42,7 @@ import { changeNamespaces } from "./namespaces.ts";
 import { changeNetwork, randomNetworkRequest } from "./network.ts";
 import { runPreemption, stateDemand } from "./preemption.ts";
 import { reencryptSecrets } from "./reencryption.ts";
+import { changeVolumeBackups } from "./volume-backups.ts";
 import { reportMove } from "./volume-moves.ts";
 
 /** `action` selects the action. The other numbers select among the objects that exist at that point. */
@@ -293,6 +294,7 @@ function changeVolumesAndImages(cluster: Cluster, a: number, c: number): void {
   const volume = { owner: "", name: `data-${a % 5}`, askedBy: "ops" };
   if (c % 2 === 0) cluster.try({ kind: "remove-volume", ...volume });
   else cluster.try({ kind: "create-volume", ...volume, sizeMb: 8, agentId: null });
+  changeVolumeBackups(cluster, volume, c);
   cluster.try({ kind: "resize-volume", ...volume, sizeMb: 4 + 4 * (c % 3) });
   cluster.try({ kind: c % 7 === 0 ? "cancel-move" : "move-volume", ...volume, agentId: null });
   for (let step = 0; step < c % 5; step++) reportMove(cluster, volume);

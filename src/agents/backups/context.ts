@@ -1,0 +1,41 @@
+// What a job on one volume works with.
+import type { ContainerId } from "../../kernel/ids.ts";
+import type { Clock } from "../../kernel/ports.ts";
+import { pause } from "../runtimes/pause.ts";
+import type { ContainerCall } from "../supervisor/container-call-types.ts";
+import type { Core } from "../supervisor/core.ts";
+import type { CallReply } from "../supervisor/effects.ts";
+import { BACKUP_POLL_MS, BACKUP_SETTLE_MS_MAX } from "./limits.ts";
+import type { Restic } from "./restic.ts";
+
+export interface AgentAccess {
+  readonly core: Core;
+  readonly containers: { call(call: ContainerCall): Promise<CallReply> };
+}
+
+export interface JobContext extends AgentAccess {
+  readonly restic: Restic;
+  readonly clock: Clock;
+  /** The agent's directory for backups. */
+  readonly directory: string;
+  /** Aborted when the agent stops or the volume is removed. */
+  readonly signal: AbortSignal;
+  /** Called after each change of the agent's records, before a launch or a kill can take effect. */
+  readonly watchers: Set<() => void>;
+  /** Until when each container's checks do not count, on the monotonic clock. */
+  readonly pausedUntil: Map<ContainerId, number>;
+}
+
+/** @throws Error with the message if the condition does not hold in time */
+export async function waitUntil(
+  { clock, signal }: Pick<JobContext, "clock" | "signal">,
+  holds: () => boolean | Promise<boolean>,
+  message: string,
+): Promise<void> {
+  const deadlineMs = clock.monotonicMs() + BACKUP_SETTLE_MS_MAX;
+  while (!(await holds())) {
+    signal.throwIfAborted();
+    if (clock.monotonicMs() > deadlineMs) throw new Error(message);
+    await pause(clock, BACKUP_POLL_MS);
+  }
+}

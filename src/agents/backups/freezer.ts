@@ -1,0 +1,75 @@
+// Freezes containers through their cgroups. A watchdog process thaws them if the agent dies, and a file lets the next
+// agent process thaw them if the watchdog died too.
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { readFile, rm, writeFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { hasCode } from "../../kernel/errors.ts";
+import type { ContainerRecord } from "../checkpoints/records.ts";
+import { cgroupsOf, textOf } from "../runtimes/cgroups/statistics.ts";
+
+/** Reads a line from the agent, which it does not get if the agent dies. */
+const WATCHDOG = `trap '' HUP INT TERM
+read -r _ || for file; do case $file in */freezer.state) echo THAWED;; *) echo 0;; esac > "$file"; done`;
+
+const isV1 = (file: string) => file.endsWith("/freezer.state");
+const thawedValue = (file: string) => (isV1(file) ? "THAWED" : "0");
+
+/** Returns the file that freezes the container, or undefined if it has no such cgroup. */
+export async function findFreezer({ containerId, pid }: ContainerRecord): Promise<string | undefined> {
+  const cgroups = await cgroupsOf(containerId, pid);
+  const [v1, v2] = [cgroups.get("freezer"), cgroups.get("")];
+  return v1 === undefined ? v2 && join(v2, "cgroup.freeze") : join(v1, "freezer.state");
+}
+
+export async function isFrozen(file: string): Promise<boolean> {
+  return /^(FROZEN|frozen 1)$/m.test(await textOf(isV1(file) ? file : join(dirname(file), "cgroup.events")));
+}
+
+/**
+ * Freezes the cgroups during `work`. One that a user has paused stays paused.
+ * @param journal the file for `thawJournal`
+ */
+export async function whileFrozen<Result>(
+  freezers: readonly string[],
+  journal: string,
+  work: () => Promise<Result>,
+): Promise<Result> {
+  const files: string[] = [];
+  for (const file of freezers) if ((await textOf(file)).trim() === thawedValue(file)) files.push(file);
+  if (files.length === 0) return await work();
+  await writeFile(journal, files.join("\n"));
+  const watchdog = spawn("/bin/sh", ["-c", WATCHDOG, "tepui-thaw", ...files], {
+    detached: true,
+    stdio: ["pipe", "ignore", "ignore"],
+  });
+  watchdog.stdin.on("error", () => undefined);
+  let isThawed = false;
+  try {
+    await once(watchdog, "spawn");
+    try {
+      for (const file of files) await writeFile(file, isV1(file) ? "FROZEN" : "1");
+      return await work();
+    } finally {
+      await thaw(files);
+      isThawed = true;
+    }
+  } finally {
+    watchdog.stdin.end(isThawed ? "\n" : "");
+    await rm(journal, { force: true });
+  }
+}
+
+export async function thawJournal(journal: string): Promise<void> {
+  await thaw((await readFile(journal, "utf8")).split("\n").filter(Boolean));
+  await rm(journal);
+}
+
+/** A cgroup is gone once its container has ended. */
+async function thaw(files: readonly string[]): Promise<void> {
+  const thawOne = (file: string) =>
+    writeFile(file, thawedValue(file), { flag: "r+" }).catch((error: unknown) => {
+      if (!hasCode(error, "ENOENT", "ENODEV")) throw error;
+    });
+  await Promise.all(files.map(thawOne));
+}

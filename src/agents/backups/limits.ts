@@ -1,0 +1,24 @@
+// Bounds of an agent's backup jobs.
+
+/** The time for restic to open or list a repository. It retries an unreachable server for much longer. */
+export const RESTIC_QUERY_MS_MAX = 45_000;
+/** The time for one backup, restore or prune. */
+export const RESTIC_RUN_MS_MAX = 48 * 3_600_000;
+/** How much of restic's output is read. A list of snapshots is the largest. */
+export const RESTIC_OUTPUT_BYTES_MAX = 64 * 1024 * 1024;
+/** How much of restic's error output is kept, from its end. */
+export const RESTIC_ERROR_BYTES_MAX = 16 * 1024;
+/** How often a job starts while the repository is locked or the volume's tasks change, and the delay in between. */
+export const BACKUP_ATTEMPTS_MAX = 8;
+export const BACKUP_ATTEMPT_DELAY_MS = 2_000;
+/** The time for the user's command before a backup. */
+export const BACKUP_COMMAND_MS_MAX = 3_600_000;
+/** The time for a cgroup to freeze, and for the directory of a restore to appear; and how often to look. */
+export const BACKUP_SETTLE_MS_MAX = 20_000;
+export const BACKUP_POLL_MS = 20;
+/** A check that ends this soon after a pause may have failed because of it. */
+export const BACKUP_CHECK_GRACE_MS = 2_000;
+/** The results that an agent remembers for a new leader. */
+export const BACKUP_RESULTS_MAX = 100;
+/** The arguments of one kind in one restic command. */
+export const RESTIC_ARGUMENTS_MAX = 500;

@@ -1,0 +1,69 @@
+// /tepui/v1/backup-repository and /tepui/v1/backup-prune. Only admins choose where agents write.
+import type { BackupRepositoryInfo } from "../../contract/backups/views.ts";
+import { BACKUPS_SINCE, type VolumeBackupCommand } from "../../state/backups/types.ts";
+import type { ClusterState } from "../../state/model.ts";
+import { type ApiContext, confirmReply, replyToOutcome } from "../context.ts";
+import { parseJsonFields } from "../endpoints/json-body.ts";
+import type { PathRequest } from "../endpoints/request.ts";
+import { badRequest, forbidden, legacyJson, type Reply, text } from "../http/reply.ts";
+import { parseAccess } from "./input.ts";
+import { sealAccess } from "./secrets.ts";
+
+export async function getBackupRepository(
+  context: ApiContext,
+  { target, principal }: PathRequest,
+): Promise<Reply> {
+  if (principal?.role === "member")
+    return forbidden("A member of a namespace may not view the backup repository");
+  return await confirmReply(context, repositoryReply(context.master.state()), target);
+}
+
+/** Saves nothing unless an agent can open or create the repository. */
+export async function setBackupRepository(context: ApiContext, request: PathRequest): Promise<Reply> {
+  const { secrets, master, volumeBackups } = context;
+  const fields = parseJsonFields(request.body);
+  const access = parseAccess(fields);
+  if (!access.ok) return badRequest(access.error);
+  const { location, s3 } = access.value;
+  const hasMasters = fields.hasMasters === true;
+  if (hasMasters && s3 === undefined)
+    return badRequest(
+      "Masters do not run as root, so they cannot share a directory with the agents' restic. Put their --backup-dir on that file system instead",
+    );
+  if (secrets === null)
+    return text(409, "The leader has no --store-key to encrypt the repository's password with");
+  if (master.state().format < BACKUPS_SINCE)
+    return text(409, "Upgrade all masters before you set a backup repository");
+  const opened = await volumeBackups.catalog.open(access.value);
+  if (!opened.ok) return opened.error;
+  const repository = { location, sealed: sealAccess(access.value, secrets), hasMasters };
+  return await submit(context, request, { kind: "set-backup-repository", repository });
+}
+
+export function removeBackupRepository(context: ApiContext, request: PathRequest): Promise<Reply> {
+  return submit(context, request, { kind: "set-backup-repository", repository: null });
+}
+
+export function pruneBackups(context: ApiContext, request: PathRequest): Promise<Reply> {
+  return submit(context, request, { kind: "request-backup-prune" });
+}
+
+async function submit(
+  context: ApiContext,
+  { target }: PathRequest,
+  command: VolumeBackupCommand,
+): Promise<Reply> {
+  const outcome = await context.master.submit(command);
+  context.volumeBackups.scheduler.scan();
+  return await replyToOutcome(context, outcome, repositoryReply(context.master.state()), target);
+}
+
+function repositoryReply({ backupRepository: repository }: ClusterState): Reply {
+  const info: BackupRepositoryInfo = {
+    location: repository?.location ?? null,
+    hasMasters: repository?.hasMasters === true,
+    isPruneRequested: repository?.isPruneRequested === true,
+    pruneError: repository?.pruneError ?? null,
+  };
+  return legacyJson(JSON.stringify(info), null);
+}

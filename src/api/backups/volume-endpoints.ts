@@ -1,0 +1,221 @@
+// /tepui/v1/volume-backups and /tepui/v1/volume-restores. A backup is authorized like its volume.
+import type {
+  VolumeBackupInfo,
+  VolumeBackupListing,
+  VolumeBackupStatus,
+} from "../../contract/backups/views.ts";
+import { namespacesOfOwner } from "../../kernel/namespaced-names.ts";
+import { err, ok, type Result } from "../../kernel/result.ts";
+import { formatTimestamp } from "../../kernel/timestamps.ts";
+import type { VolumeBackupCommand } from "../../state/backups/types.ts";
+import type { ClusterState } from "../../state/model.ts";
+import { findNamedVolume } from "../../state/named-volumes/model.ts";
+import { servicesOwnersOf } from "../../state/named-volumes/namespaces.ts";
+import type { VolumeName } from "../../state/named-volumes/types.ts";
+import { type ApiContext, confirmReply, replyToOutcome } from "../context.ts";
+import { isString, parseJsonFields } from "../endpoints/json-body.ts";
+import type { PathRequest } from "../endpoints/request.ts";
+import { authorize, canViewVolume, findAgent, parseName } from "../endpoints/tepui/volumes.ts";
+import { badRequest, forbidden, legacyJson, type Reply, text } from "../http/reply.ts";
+import { parsePolicyChanges } from "./input.ts";
+import { openAccess } from "./secrets.ts";
+import { backupOf, effectiveOwner, nameTag, VOLUME_TAG } from "./tags.ts";
+
+/** `…/status` responds from the state, and everything else from the repository. */
+export async function getVolumeBackups(context: ApiContext, request: PathRequest): Promise<Reply> {
+  const { query, principal, rest, target } = request;
+  const state = context.master.state();
+  const volume = query.has("name") || rest === "/status" ? nameIn(state, request) : undefined;
+  if (volume !== undefined && "status" in volume) return volume;
+  if (volume !== undefined && !canViewVolume(context, principal, volume))
+    return forbidden(`You may not view volume "${volume.name}"`);
+  if (volume !== undefined && rest === "/status")
+    return await confirmReply(context, statusReply(state, volume), target);
+  const backups = await listBackups(context, request, volume, query.get("foreign") === "true");
+  if (!backups.ok) return backups.error;
+  const listing: VolumeBackupListing = { backups: backups.value };
+  return legacyJson(JSON.stringify(listing), null);
+}
+
+/** Changes the policy, and with `"now": true` requests a backup. */
+export async function backUpVolume(context: ApiContext, request: PathRequest): Promise<Reply> {
+  const volume = authorizedName(context, request, "back up");
+  if ("status" in volume) return volume;
+  const { policy = {}, now } = parseJsonFields(request.body);
+  const changes = parsePolicyChanges(policy);
+  if (!changes.ok) return badRequest(changes.error);
+  const denial = changes.value.command == null ? null : authorizeCommand(context, request, volume);
+  const command = {
+    kind: "back-up-volume",
+    ...volume,
+    changes: changes.value,
+    isRequested: now === true,
+  } as const;
+  return denial ?? (await submit(context, request, command));
+}
+
+/** Whoever may change a service can already run commands in its tasks. Another principal's tasks need a permission. */
+function authorizeCommand(
+  { gate, master }: ApiContext,
+  { principal }: PathRequest,
+  { owner }: VolumeName,
+): Reply | null {
+  const isByPath = namespacesOfOwner(owner).length > 0 || servicesOwnersOf(master.state()).includes(owner);
+  return isByPath || owner === principal?.name
+    ? null
+    : gate.authorize(principal, [{ permission: "launch_nested_container_sessions", object: {} }]);
+}
+
+export async function restoreVolume(context: ApiContext, request: PathRequest): Promise<Reply> {
+  const volume = authorizedName(context, request, "restore");
+  if ("status" in volume) return volume;
+  const fields = parseJsonFields(request.body);
+  const agentId = fields.agent === undefined ? null : findAgent(context.master.state(), fields.agent);
+  if (agentId !== null && typeof agentId !== "string") return agentId;
+  const backup = await chooseBackup(context, request, volume, fields);
+  if (!backup.ok) return backup.error;
+  const { id: backupId, sizeMb, isLimited } = backup.value;
+  const agentIds = context.volumeBackups.agents.capable().filter((id) => id === (agentId ?? id));
+  const restore = { backupId, sizeMb, isLimited, replaces: fields.replace === true, agentIds };
+  // Reading the list took time, in which the namespace may have been deleted and created again.
+  const namespace = context.master.state().namespaces.get(namespacesOfOwner(volume.owner)[0] ?? "");
+  if (
+    request.principal?.memberships?.some(
+      (each) => each.namespace === namespace?.name && each.since !== namespace.since,
+    )
+  )
+    return forbidden(`You may not restore volume "${volume.name}"`);
+  return await submit(context, request, { kind: "restore-volume", ...volume, ...restore });
+}
+
+export async function cancelVolumeRestore(context: ApiContext, request: PathRequest): Promise<Reply> {
+  const volume = authorizedName(context, request, "restore");
+  if ("status" in volume) return volume;
+  const { restore } = findNamedVolume(context.master.state(), volume) ?? {};
+  if (restore?.phase !== "running") return text(409, `Volume "${volume.name}" is not being restored`);
+  const { persistenceId } = restore.place;
+  return await submit(context, request, {
+    kind: "finish-volume-restore",
+    ...volume,
+    persistenceId,
+    error: "it was canceled",
+  });
+}
+
+/** A backup stays with its owner. Only an admin, who names it by its id, can restore it for another. */
+async function chooseBackup(
+  context: ApiContext,
+  request: PathRequest,
+  volume: VolumeName,
+  { from = volume.name, at, id }: Readonly<Record<string, unknown>>,
+): Promise<Result<VolumeBackupInfo, Reply>> {
+  if (
+    !isString(from) ||
+    !(at === undefined || Number.isSafeInteger(at)) ||
+    !(id === undefined || isString(id))
+  )
+    return err(badRequest('"from" and "id" must be strings, and "at" a time in milliseconds'));
+  const state = context.master.state();
+  const source = parseName(state, from, request);
+  if ("status" in source) return err(source);
+  const isAny = id !== undefined && isAdmin(context, request);
+  if (!isAny && effectiveOwner(state, source) !== effectiveOwner(state, volume))
+    return err(
+      forbidden(`The backups of "${source.name}" cannot be restored for another owner or namespace`),
+    );
+  const denial = authorize(context, request.principal, source, "restore");
+  if (denial !== null) return err(denial);
+  const backups = await listBackups(context, request, source, isAny);
+  if (!backups.ok) return backups;
+  const wanted = id?.trim().toLowerCase();
+  const chosen = backups.value.findLast(
+    (each) => each.at <= Number(at ?? Infinity) && (wanted?.startsWith(each.id) ?? true),
+  );
+  if (chosen !== undefined) return ok(chosen);
+  const oldest = backups.value[0]?.at;
+  const which =
+    wanted !== undefined
+      ? ` ${wanted}`
+      : oldest === undefined
+        ? ""
+        : ` that old: its oldest is from ${formatTimestamp(oldest)}`;
+  return err(text(404, `Volume "${source.name}" has no backup${which}`));
+}
+
+async function listBackups(
+  context: ApiContext,
+  request: PathRequest,
+  volume: VolumeName | undefined,
+  includesForeign: boolean,
+): Promise<Result<readonly VolumeBackupInfo[], Reply>> {
+  const { master, secrets, volumeBackups } = context;
+  const { principal } = request;
+  if (includesForeign && !isAdmin(context, request))
+    return err(forbidden("Only an admin may list the backups of other clusters and deleted namespaces"));
+  const state = master.state();
+  const access = openAccess(state, secrets);
+  if (!access.ok) return err(text(409, access.error));
+  const tags = [VOLUME_TAG, ...(volume === undefined ? [] : [nameTag(volume.name)])];
+  const client = principal?.memberships?.[0]?.namespace ?? `:${principal?.name}`;
+  const snapshots = await volumeBackups.catalog.list(access.value, tags, client);
+  if (!snapshots.ok) return snapshots;
+  const isListed = (backup: VolumeBackupInfo) =>
+    includesForeign ||
+    (!backup.isForeign &&
+      canViewVolume(context, principal, backup) &&
+      (volume === undefined || backup.owner === effectiveOwner(state, volume)));
+  return ok(snapshots.value.map((each) => backupOf(state, each)).filter(isListed));
+}
+
+function isAdmin({ gate }: ApiContext, { principal }: PathRequest): boolean {
+  return gate.authorize(principal, [{ permission: "change_members", object: {} }]) === null;
+}
+
+function nameIn(state: ClusterState, request: PathRequest): VolumeName | Reply {
+  return parseName(state, request.query.get("name") ?? "", request);
+}
+
+function authorizedName(
+  context: ApiContext,
+  request: PathRequest,
+  action: "back up" | "restore",
+): VolumeName | Reply {
+  const volume = nameIn(context.master.state(), request);
+  return "status" in volume ? volume : (authorize(context, request.principal, volume, action) ?? volume);
+}
+
+async function submit(
+  context: ApiContext,
+  request: PathRequest,
+  command: VolumeBackupCommand & VolumeName,
+): Promise<Reply> {
+  const outcome = await context.master.submit(command);
+  context.volumeBackups.scheduler.scan();
+  return await replyToOutcome(context, outcome, statusReply(context.master.state(), command), request.target);
+}
+
+function statusReply(state: ClusterState, { owner, name }: VolumeName): Reply {
+  const volume = findNamedVolume(state, { owner, name });
+  if (volume === undefined) return text(404, `Volume "${name}" does not exist`);
+  const { backups, restore, hostname } = volume;
+  const status: VolumeBackupStatus = {
+    name,
+    owner,
+    hostname,
+    policy: backups?.policy ?? null,
+    isRequested: backups?.request !== undefined,
+    newest: backups?.newest ?? null,
+    failure: backups?.failure ?? null,
+    restore:
+      restore === undefined
+        ? null
+        : {
+            phase: restore.phase,
+            backupId: restore.backupId,
+            hostname: restore.place.hostname,
+            error: restore.error ?? null,
+            keptAs: restore.keptAs ?? null,
+          },
+  };
+  return legacyJson(JSON.stringify(status), null);
+}

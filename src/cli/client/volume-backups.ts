@@ -1,0 +1,52 @@
+// Requests to the backup endpoints, and waiting for what they start.
+import { setTimeout as sleep } from "node:timers/promises";
+import { AccessDeniedError, expectOk, RejectedError, Retry, request, retryUntil } from "./http.ts";
+import { clusterTarget, findLeader, hasLostLeadership, queryLeader, retryOnLeader } from "./masters.ts";
+
+type ClusterFlags = Parameters<typeof clusterTarget>[0];
+
+/** The leader waits for an agent's restic, which waits for the repository. */
+const REPOSITORY_TIMEOUT_MS = 150_000;
+const POLL_MS = 250;
+/** A backup or a restore goes on while the masters restart, so waiting for it does too. */
+const MASTERS_WAIT_MS = 120_000;
+
+export function readRepository<Result>(flags: ClusterFlags, path: string): Promise<Result> {
+  return retryOnLeader<Result>(
+    clusterTarget(flags),
+    path,
+    { timeoutMs: REPOSITORY_TIMEOUT_MS },
+    (response) =>
+      response === null || hasLostLeadership(response)
+        ? new Retry(response?.text || "the leader is not responding")
+        : JSON.parse(expectOk(response)),
+  );
+}
+
+/** Sends the request exactly once. */
+export async function sendChange<Result>(
+  flags: ClusterFlags,
+  method: string,
+  path: string,
+  body?: object,
+): Promise<Result> {
+  const url = `http://${await findLeader(clusterTarget(flags))}${path}`;
+  return JSON.parse(expectOk(await request(url, { method, body, timeoutMs: REPOSITORY_TIMEOUT_MS })));
+}
+
+export async function pollUntil<Status>(
+  flags: ClusterFlags,
+  path: string,
+  isDone: (status: Status) => boolean,
+): Promise<Status> {
+  const read = () =>
+    queryLeader(path, clusterTarget(flags)).catch((error: Error) => {
+      if (error instanceof RejectedError || error instanceof AccessDeniedError) throw error;
+      return new Retry(error.message);
+    });
+  for (;;) {
+    const status = (await retryUntil(performance.now() + MASTERS_WAIT_MS, read)) as Status;
+    if (isDone(status)) return status;
+    await sleep(POLL_MS);
+  }
+}

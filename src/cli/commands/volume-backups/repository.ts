@@ -1,0 +1,83 @@
+// `tepui volume repository`: shows, sets, prunes and removes the cluster's backup repository.
+import { readFile } from "node:fs/promises";
+import { text } from "node:stream/consumers";
+import { type Command, Option } from "commander";
+import { BACKUP_PATHS, type BackupRepositoryInfo } from "../../../contract/backups/views.ts";
+import { pollUntil, readRepository, sendChange } from "../../client/volume-backups.ts";
+import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
+import { withSettings } from "../../flags/settings.ts";
+import { print, printJson, printNotice } from "../../output/terminal.ts";
+
+interface RepositoryFlags extends OperatorFlags {
+  readonly repositoryPasswordFile?: string;
+  readonly includeMasters?: true;
+  readonly prune?: true;
+  readonly remove?: true;
+}
+
+export function addRepositoryCommand(parent: Command): void {
+  const setting = ["repositoryPasswordFile", "includeMasters"];
+  const command = parent
+    .command("repository")
+    .description("show or set the restic repository for the backups of volumes")
+    .argument(
+      "[location]",
+      "a directory that all agents share, or s3:https://HOST/BUCKET/PREFIX with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY set",
+    )
+    .option(
+      "--repository-password-file <path>",
+      "the password that encrypts the backups; - for standard input",
+    )
+    .option("--include-masters", "the masters upload their own scheduled backups too; S3 only")
+    .addOption(new Option("--prune", "delete the backups that no retention keeps, now").conflicts(setting))
+    .addOption(
+      new Option("--remove", "stop using the repository; deletes no backup").conflicts([...setting, "prune"]),
+    )
+    .action(run);
+  withSettings(command, operatorSettings);
+}
+
+async function run(location: string | undefined, flags: RepositoryFlags): Promise<void> {
+  if (location !== undefined && (flags.prune ?? flags.remove))
+    throw new Error("--prune and --remove take no location");
+  if (location === undefined && (flags.repositoryPasswordFile ?? flags.includeMasters))
+    throw new Error("name the repository's location too");
+  const info = await (location === undefined ? act(flags) : set(location, flags));
+  if (flags.json === true) return printJson(info);
+  if (info.location === null) return print("No backup repository.");
+  print(`Backups of volumes${info.hasMasters ? " and masters" : ""} go to ${info.location}.`);
+  if (info.pruneError !== null) printNotice(`The last prune failed: ${info.pruneError}`);
+  if (location !== undefined)
+    printNotice("Keep the password outside the cluster: without it, nobody can read the backups.");
+}
+
+async function act(flags: RepositoryFlags): Promise<BackupRepositoryInfo> {
+  if (flags.remove) return await sendChange(flags, "DELETE", BACKUP_PATHS.repository);
+  if (!flags.prune) return await readRepository(flags, BACKUP_PATHS.repository);
+  await sendChange(flags, "POST", BACKUP_PATHS.prune);
+  const info = await pollUntil<BackupRepositoryInfo>(
+    flags,
+    BACKUP_PATHS.repository,
+    (each) => !each.isPruneRequested,
+  );
+  if (info.pruneError !== null) throw new Error(`the prune failed: ${info.pruneError}`);
+  return info;
+}
+
+async function set(location: string, flags: RepositoryFlags): Promise<BackupRepositoryInfo> {
+  const { repositoryPasswordFile: file, includeMasters } = flags;
+  if (file === undefined)
+    throw new Error("--repository-password-file is required: the backups are encrypted with it");
+  // restic's --password-file also ignores a byte order mark and surrounding white space.
+  const password = (await (file === "-" ? text(process.stdin) : readFile(file, "utf8"))).trim();
+  const [accessKeyId, secretAccessKey, region] = ["ACCESS_KEY_ID", "SECRET_ACCESS_KEY", "DEFAULT_REGION"].map(
+    (name) => process.env[`AWS_${name}`]?.trim(),
+  );
+  const s3 = location.trim().startsWith("/") ? {} : { accessKeyId, secretAccessKey, region };
+  return await sendChange(flags, "PUT", BACKUP_PATHS.repository, {
+    location,
+    password,
+    ...s3,
+    hasMasters: includeMasters,
+  });
+}

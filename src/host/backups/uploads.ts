@@ -1,0 +1,74 @@
+// Uploads a master's newest scheduled backup to the repository of the volumes' backups, if the admin has asked for that.
+import { basename, dirname, join } from "node:path";
+import { prepareResticDirectory, Restic } from "../../agents/backups/restic.ts";
+import { openAccess } from "../../api/backups/secrets.ts";
+import type { SecretBox } from "../../api/store/secrets.ts";
+import { MASTER_BACKUP_TAG } from "../../contract/backups/views.ts";
+import type { BackupStatus } from "../../contract/metrics/backup-status.ts";
+import { errorMessage } from "../../kernel/errors.ts";
+import type { Clock, Logger, Timer } from "../../kernel/ports.ts";
+import type { Master } from "../../master/types.ts";
+import { BACKUP_UPLOAD_CHECK_MS, BACKUP_UPLOAD_MS_MAX, BACKUP_UPLOAD_RETRY_MS } from "./limits.ts";
+import type { BackupSchedule } from "./schedule.ts";
+
+export interface BackupUploadsOptions {
+  readonly schedule: Pick<BackupSchedule, "status" | "stop">;
+  readonly master: Pick<Master, "state" | "status">;
+  readonly secrets: SecretBox | null;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/** A failed upload delays no local backup. */
+export class BackupUploads {
+  readonly #options: BackupUploadsOptions;
+  readonly #stopped = new AbortController();
+  #timer: Timer | undefined;
+  /** The repository and the file of the last upload. */
+  #uploaded = "";
+  #error: string | null = null;
+
+  constructor(options: BackupUploadsOptions) {
+    this.#options = options;
+    this.#checkAfter(BACKUP_UPLOAD_CHECK_MS);
+  }
+
+  stop(): void {
+    this.#options.schedule.stop();
+    this.#stopped.abort();
+    this.#timer?.cancel();
+  }
+
+  status(): BackupStatus {
+    const status = this.#options.schedule.status();
+    return { ...status, error: status.error ?? this.#error };
+  }
+
+  #checkAfter(delayMs: number): void {
+    this.#timer = this.#options.clock.after(delayMs, async () => {
+      const error = await this.#upload().then(() => null, errorMessage);
+      if (this.#stopped.signal.aborted) return;
+      this.#error = error && `cannot upload it: ${error}`;
+      if (error !== null) this.#options.logger.error("backup upload failed", { error });
+      this.#checkAfter(error === null ? BACKUP_UPLOAD_CHECK_MS : BACKUP_UPLOAD_RETRY_MS);
+    });
+  }
+
+  async #upload(): Promise<void> {
+    const { schedule, master, secrets, clock } = this.#options;
+    const { file } = schedule.status().newest ?? {};
+    if (file === undefined) return;
+    const state = master.state();
+    const upload = `${state.backupRepository?.location} ${file}`;
+    if (state.backupRepository?.hasMasters !== true || upload === this.#uploaded) return;
+    const access = openAccess(state, secrets);
+    if (!access.ok) throw new Error(access.error);
+    const directory = join(dirname(file), ".restic");
+    await prepareResticDirectory(directory);
+    const restic = new Restic({ repository: access.value, directory, clock, signal: this.#stopped.signal });
+    const flags = [`--host=${master.status().self}`, `--tag=${MASTER_BACKUP_TAG},cluster=${state.clusterId}`];
+    const options = { cwd: dirname(file), timeoutMs: BACKUP_UPLOAD_MS_MAX };
+    await restic.withRetries(() => restic.run(["backup", ...flags, basename(file)], options));
+    this.#uploaded = upload;
+  }
+}

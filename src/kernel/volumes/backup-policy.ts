@@ -1,0 +1,30 @@
+// How and when a named volume is backed up. The log, the API and the agents share these types.
+
+/** `auto` is `snapshot` where the volume is a Btrfs subvolume, and otherwise `pause`. */
+export const CONSISTENCIES = ["auto", "snapshot", "pause", "none"] as const;
+
+export type Consistency = (typeof CONSISTENCIES)[number];
+
+/** The rules of `restic forget`: `daily: 7` keeps the last backup of each of the last seven days that have one. */
+export const RETENTION_RULES = ["last", "hourly", "daily", "weekly", "monthly", "yearly"] as const;
+
+export type Retention = { readonly [Rule in (typeof RETENTION_RULES)[number]]?: number };
+
+export interface BackupPolicy {
+  /** Null if the volume is backed up only on request. */
+  readonly intervalMs: number | null;
+  readonly keep: Retention;
+  readonly consistency: Consistency;
+  /** A shell command that runs in one of the volume's tasks before each backup. */
+  readonly command: string | null;
+  /** A longer pause fails the backup. */
+  readonly pauseMsMax: number;
+}
+
+export const BACKUP_POLICY_DEFAULT: BackupPolicy = {
+  intervalMs: null,
+  keep: { last: 24, daily: 7, weekly: 4 },
+  consistency: "auto",
+  command: null,
+  pauseMsMax: 60_000,
+};

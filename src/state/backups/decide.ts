@@ -1,0 +1,74 @@
+// Configures the backup repository, and requests and records the backups of named volumes.
+import { BACKUP_POLICY_DEFAULT } from "../../kernel/volumes/backup-policy.ts";
+import type { Context } from "../commands.ts";
+import { accepted, type Decision, dropped, rejected } from "../decide/decision.ts";
+import type { Event } from "../events.ts";
+import type { ClusterState } from "../model.ts";
+import {
+  findNamedVolume,
+  isBeingRestored,
+  persistentVolumeOf,
+  volumeStatus,
+} from "../named-volumes/model.ts";
+import type { NamedVolume } from "../named-volumes/types.ts";
+import { isUnused, NO_REPOSITORY } from "./model.ts";
+import { decideFinishRestore, decideRestore } from "./restore.ts";
+import type { VolumeBackupCommand } from "./types.ts";
+
+type CommandOf<Kind> = Extract<VolumeBackupCommand, { kind: Kind }>;
+
+export function decideVolumeBackup(
+  state: ClusterState,
+  command: VolumeBackupCommand,
+  { now, wall }: Context,
+): Decision {
+  if (command.kind === "set-backup-repository") return decideRepository(state, command);
+  if (command.kind === "finish-volume-restore") return decideFinishRestore(state, command, wall);
+  if (command.kind === "finish-volume-backup") return decideFinishBackup(state, command);
+  if (command.kind === "back-up-volume") return decideBackUp(state, command);
+  if (state.backupRepository === undefined) return rejected("operation-conflict", NO_REPOSITORY);
+  switch (command.kind) {
+    case "request-backup-prune":
+      return accepted([{ kind: "BackupPruneRequested" }]);
+    case "finish-backup-prune":
+      return accepted([{ kind: "BackupPruneFinished", error: command.error }]);
+    case "restore-volume":
+      return decideRestore(state, command, now);
+  }
+}
+
+function decideRepository(state: ClusterState, { repository }: CommandOf<"set-backup-repository">): Decision {
+  if (repository === null && state.backupRepository === undefined) return dropped();
+  return accepted([{ kind: "BackupRepositoryChanged", repository }]);
+}
+
+function decideBackUp(state: ClusterState, command: CommandOf<"back-up-volume">): Decision {
+  const { owner, name, changes, isRequested } = command;
+  const volume = findNamedVolume(state, command);
+  if (volume === undefined) return rejected("volume-unknown", `Volume "${name}" does not exist`);
+  const policy = { ...(volume.backups?.policy ?? BACKUP_POLICY_DEFAULT), ...changes };
+  if (state.backupRepository === undefined && (isRequested || policy.intervalMs !== null))
+    return rejected("operation-conflict", NO_REPOSITORY);
+  const obstacle = isRequested ? backupObstacle(state, volume) : null;
+  if (obstacle !== null) return rejected("operation-conflict", obstacle);
+  const events: Event[] = [];
+  if (JSON.stringify(policy) !== JSON.stringify(volume.backups?.policy))
+    events.push({ kind: "VolumeBackupConfigured", owner, name, policy });
+  if (isRequested) events.push({ kind: "VolumeBackupRequested", owner, name });
+  return accepted(events);
+}
+
+/** Returns why the volume cannot be backed up now, or null. A drained agent can still read its volumes. */
+export function backupObstacle(state: ClusterState, volume: NamedVolume): string | null {
+  const isConnected = state.agents.get(volume.agentId)?.connection.kind === "connected";
+  if (isConnected && persistentVolumeOf(state, volume) !== undefined && !isBeingRestored(volume))
+    return isUnused(state, volume) ? `Volume "${volume.name}" has no data: no task has used it yet` : null;
+  const status = volumeStatus(state, volume);
+  return status.status === "available" ? null : status.reason;
+}
+
+function decideFinishBackup(state: ClusterState, command: CommandOf<"finish-volume-backup">): Decision {
+  const { owner, name, turn, request, outcome } = command;
+  if (findNamedVolume(state, command)?.backups?.turn !== turn) return dropped();
+  return accepted([{ kind: "VolumeBackupFinished", owner, name, request, outcome }]);
+}

@@ -1,0 +1,144 @@
+// The events of the backups of named volumes. They have no effects: the leader's scheduler reads the state.
+import { assertDefined } from "../../kernel/assert.ts";
+import type { WallMillis } from "../../kernel/ids.ts";
+import type { CopyOnWrite } from "../checkpoint/copy-on-write.ts";
+import { type EventKinds, preserveNothing } from "../event-kinds/event-kind.ts";
+import { noEffects } from "../event-kinds/receivers.ts";
+import type { EventOf } from "../events.ts";
+import type { ClusterState } from "../model.ts";
+import {
+  agentEffects,
+  isInitialized,
+  label,
+  preserveVolume,
+  putVolume,
+  volumeOf,
+} from "../named-volumes/labels.ts";
+import { findNamedVolume, namedVolumeId } from "../named-volumes/model.ts";
+import type { NamedVolume, VolumeName } from "../named-volumes/types.ts";
+import { BACKUPS_SINCE } from "./types.ts";
+
+const OF_REPOSITORY = { since: BACKUPS_SINCE, preserve: preserveNothing, effects: noEffects };
+const OF_VOLUME = {
+  since: BACKUPS_SINCE,
+  preserve: (cow: CopyOnWrite) => cow.namedVolumes(),
+  effects: noEffects,
+};
+const subjects = (event: VolumeName) => [label(event)];
+
+export const VOLUME_BACKUP_EVENTS = {
+  BackupRepositoryChanged: {
+    ...OF_REPOSITORY,
+    evolve: (state, { repository }, wall) => {
+      if (repository === null) delete state.backupRepository;
+      else state.backupRepository = { ...repository, prunedAt: wall };
+    },
+    text: (e) => e.repository?.location ?? "removed",
+    subjects: (e) => (e.repository === null ? [] : [e.repository.location]),
+  },
+  BackupPruneRequested: {
+    ...OF_REPOSITORY,
+    evolve: (state) => {
+      state.backupRepository = { ...repositoryOf(state), isPruneRequested: true };
+    },
+    text: () => "of the backup repository",
+    subjects: () => [],
+  },
+  BackupPruneFinished: {
+    ...OF_REPOSITORY,
+    evolve: (state, { error }, wall) => {
+      const { location, sealed, hasMasters } = repositoryOf(state);
+      const failure = error === null ? {} : { pruneError: error };
+      state.backupRepository = { location, sealed, hasMasters, prunedAt: wall, ...failure };
+    },
+    text: (e) => e.error ?? "succeeded",
+  },
+  VolumeBackupConfigured: {
+    ...OF_VOLUME,
+    evolve: (state, event, wall) => {
+      const volume = volumeOf(state, event);
+      const { policy } = event;
+      const before = volume.backups;
+      const since = before?.policy.intervalMs === policy.intervalMs ? before.since : wall;
+      put(state, { ...volume, backups: { turn: state.eventCount, ...before, policy, since } });
+    },
+    text: (e) =>
+      `${label(e)}, ${e.policy.intervalMs === null ? "on request" : `every ${e.policy.intervalMs / 1_000} s`}`,
+    subjects,
+  },
+  VolumeBackupRequested: {
+    ...OF_VOLUME,
+    evolve: (state, event) => {
+      const volume = volumeOf(state, event);
+      put(state, { ...volume, backups: { ...backupsOf(volume), request: state.eventCount } });
+    },
+    text: label,
+    subjects,
+  },
+  VolumeBackupFinished: {
+    ...OF_VOLUME,
+    evolve: backupFinished,
+    text: (e) => `${label(e)}: ${"error" in e.outcome ? e.outcome.error : e.outcome.backupId}`,
+  },
+  VolumeRestoreStarted: {
+    ...OF_VOLUME,
+    evolve: (state, event) => {
+      const { backupId, place, replaces } = event;
+      put(state, { ...volumeOf(state, event), restore: { phase: "running", backupId, place, replaces } });
+    },
+    text: (e) => `${label(e)} from ${e.backupId} on ${e.place.agentId}`,
+    subjects,
+  },
+  VolumeRestoreFailed: {
+    ...OF_VOLUME,
+    evolve: (state, event) => {
+      const volume = volumeOf(state, event);
+      put(state, { ...volume, restore: { ...restoreOf(volume), phase: "failed", error: event.error } });
+    },
+    text: (e) => `${label(e)}: ${e.error}`,
+  },
+  VolumeRestored: {
+    since: BACKUPS_SINCE,
+    evolve: volumeRestored,
+    preserve: (cow, event) => preserveVolume(cow, event, findNamedVolume(cow.state, event)?.restore?.place),
+    effects: ({ owner, name, keptAs }, state) =>
+      (keptAs === null ? [name] : [keptAs, name]).flatMap((each) =>
+        agentEffects({ owner, name: each }, state),
+      ),
+    text: (e) => `${label(e)}${e.keptAs === null ? "" : `; its former data is ${e.keptAs}`}`,
+  },
+} satisfies Partial<EventKinds>;
+
+function backupFinished(state: ClusterState, event: EventOf<"VolumeBackupFinished">, at: WallMillis): void {
+  const volume = volumeOf(state, event);
+  const { request, failure: _failure, ...rest } = backupsOf(volume);
+  const { outcome } = event;
+  const backups = {
+    ...rest,
+    turn: state.eventCount,
+    // A request that arrived during this backup needs a backup of its own.
+    ...(request === undefined || request === event.request ? {} : { request }),
+    ...("error" in outcome ? { failure: { at, ...outcome } } : { newest: { at, ...outcome } }),
+  };
+  put(state, { ...volume, backups });
+}
+
+function volumeRestored(state: ClusterState, event: EventOf<"VolumeRestored">): void {
+  const before = volumeOf(state, event);
+  const { keptAs } = event;
+  if (keptAs !== null) {
+    const { backups: _backups, restore: _restore, ...former } = before;
+    const kept = { ...former, name: keptAs, id: namedVolumeId({ owner: before.owner, name: keptAs }) };
+    putVolume(state, kept, isInitialized(state, kept));
+  }
+  const restore = { ...restoreOf(before), phase: "done", ...(keptAs !== null && { keptAs }) } as const;
+  putVolume(state, { ...before, ...restore.place, users: [], restore }, true);
+}
+
+function put({ namedVolumes }: ClusterState, volume: NamedVolume): void {
+  namedVolumes.set(volume.id, volume);
+}
+
+const repositoryOf = (state: ClusterState) => assertDefined(state.backupRepository, "backup repository");
+const backupsOf = (volume: NamedVolume) => assertDefined(volume.backups, "backup policy", { id: volume.id });
+const restoreOf = (volume: NamedVolume) => assertDefined(volume.restore, "volume restore", { id: volume.id });

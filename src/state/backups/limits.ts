@@ -1,0 +1,10 @@
+// Bounds of the backups of named volumes in the state.
+
+/** A volume's backups are stale after two intervals and this time, which covers a queue and a failover. */
+export const VOLUME_BACKUP_STALE_GRACE_MS = 600_000;
+/** The delay after a failed scheduled backup, unless its interval is shorter. */
+export const VOLUME_BACKUP_RETRY_MS = 300_000;
+/** How often the repository is pruned. */
+export const BACKUP_PRUNE_INTERVAL_MS = 6 * 3_600_000;
+/** The part of a volume's name that remains in the name of the copy that a restore keeps. */
+export const KEPT_VOLUME_NAME_CHARACTERS_MAX = 170;

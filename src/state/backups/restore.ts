@@ -1,0 +1,193 @@
+// Restores a named volume. The agent fills a new persistent volume, and one event then gives it the volume's name. Until
+// then the volume's former data is untouched, and no task launches with the volume.
+
+import type { Millis, WallMillis } from "../../kernel/ids.ts";
+import { namespacesOfOwner, prefixOf } from "../../kernel/namespaced-names.ts";
+import { agentTotal } from "../agent-resources.ts";
+import { accepted, type Decision, dropped, rejected } from "../decide/decision.ts";
+import { convertOnAgent } from "../decide/resources/operator.ts";
+import type { Event } from "../events.ts";
+import { agentOf, findTask, frameworkOf, taskOf } from "../lookups.ts";
+import type { Agent, ClusterState, Task } from "../model.ts";
+import {
+  checkVolumeLimits,
+  destroyEvents,
+  freeDiskMb,
+  newPlace,
+  persistentDisk,
+  unreservedDisk,
+} from "../named-volumes/disk.ts";
+import {
+  beingRestoredText,
+  findNamedVolume,
+  isBeingRestored,
+  liveUsers,
+  persistentVolumeOf,
+} from "../named-volumes/model.ts";
+import { checkNamespaceVolumes, namespaceOfVolume, servicesOwnersOf } from "../named-volumes/namespaces.ts";
+import type { NamedVolume, VolumePlace } from "../named-volumes/types.ts";
+import { pairsOf } from "../pairs.ts";
+import { AWAITS_AGENTS, isRestoring } from "../restore/model.ts";
+import { isTerminal, orLost, sentState, statusOfTask, taskRef } from "../statuses.ts";
+import { KEPT_VOLUME_NAME_CHARACTERS_MAX } from "./limits.ts";
+import type { VolumeBackupCommand } from "./types.ts";
+
+type RestoreVolume = Extract<VolumeBackupCommand, { kind: "restore-volume" }>;
+type FinishRestore = Extract<VolumeBackupCommand, { kind: "finish-volume-restore" }>;
+
+/** Succeeds without a change while the same backup is being restored, so that a client can retry. */
+export function decideRestore(state: ClusterState, command: RestoreVolume, now: Millis): Decision {
+  const { owner, name, backupId, replaces } = command;
+  const volume = findNamedVolume(state, command);
+  if (volume !== undefined && isBeingRestored(volume) && volume.restore?.backupId === backupId)
+    return dropped();
+  const sizeMb = Math.max(volume?.sizeMb ?? 0, command.sizeMb);
+  const agent =
+    (volume === undefined ? null : checkExisting(state, volume, replaces)) ??
+    checkRoom(state, command, sizeMb, volume) ??
+    selectAgent(state, command, sizeMb, volume);
+  if (typeof agent === "string") return rejected("operation-conflict", agent);
+  const isLimited = volume === undefined ? command.isLimited : volume.isLimited === true;
+  const place = newPlace(state, agent, { name, sizeMb, ...(isLimited && { isLimited }) }, 0);
+  const disk = { source: unreservedDisk(sizeMb), resources: persistentDisk(place) };
+  const operation = { kind: "convert", type: "CREATE", operationId: null, invalid: null, ...disk } as const;
+  const decision = convertOnAgent(state, agent, operation, now);
+  if (decision.kind === "rejected") return decision;
+  // A record without data holds the name, so that no launch creates an empty volume, even if the restore fails.
+  const placeholder: Event = { kind: "VolumeCreated", owner, name, ...place, persistenceId: "" };
+  return accepted([
+    ...decision.events,
+    ...(volume === undefined ? [placeholder] : []),
+    { kind: "VolumeRestoreStarted", owner, name, backupId, place, replaces },
+  ]);
+}
+
+function checkExisting(state: ClusterState, volume: NamedVolume, replaces: boolean): string | null {
+  const { name, hostname } = volume;
+  if (isBeingRestored(volume)) return beingRestoredText(volume);
+  if (volume.move !== undefined)
+    return `Volume "${name}" is moving. Wait, or run \`tepui volume move ${name} --cancel\``;
+  if (!isReachable(state, volume)) return null;
+  if (!replaces)
+    return `Volume "${name}" has data on agent ${hostname}. Add --replace to delete that data once the restore has succeeded, or restore into a new volume with --from`;
+  return checkUnused(state, volume);
+}
+
+function checkUnused(state: ClusterState, volume: NamedVolume): string | null {
+  const [user] = liveUsers(state, volume);
+  return user === undefined
+    ? null
+    : `Volume "${volume.name}" is in use by ${user.taskId} on agent ${volume.hostname}: stop its tasks first`;
+}
+
+function isReachable(state: ClusterState, place: VolumePlace): boolean {
+  const isConnected = state.agents.get(place.agentId)?.connection.kind === "connected";
+  return isConnected && persistentVolumeOf(state, place) !== undefined;
+}
+
+function checkRoom(
+  state: ClusterState,
+  command: RestoreVolume,
+  sizeMb: number,
+  volume: NamedVolume | undefined,
+): string | null {
+  const { owner, name } = command;
+  if (isRestoring(state)) return `${AWAITS_AGENTS}: try again shortly`;
+  const namespace = namespaceOfVolume(state, command, servicesOwnersOf(state));
+  if (namespace === undefined && namespacesOfOwner(owner).length > 0)
+    return `Volume "${name}" cannot belong to ${owner}: the namespace '${prefixOf(name)}' does not exist`;
+  // A namespace that is over its limit, for example by the copy that an earlier restore kept, must still recover.
+  const grows = volume === undefined || sizeMb > volume.sizeMb;
+  return namespace !== undefined && grows ? checkNamespaceVolumes(state, namespace, [sizeMb], volume) : null;
+}
+
+/** Prefers the volume's agent, and then the one with the most free disk space. */
+function selectAgent(
+  state: ClusterState,
+  { name, agentIds }: RestoreVolume,
+  sizeMb: number,
+  volume: NamedVolume | undefined,
+): Agent | string {
+  const active = agentIds
+    .flatMap((id) => state.agents.get(id) ?? [])
+    .filter(({ connection, deactivation }) => connection.kind === "connected" && deactivation === undefined)
+    .map((agent) => ({ agent, freeMb: freeDiskMb(state, agent) }))
+    .sort((a, b) => b.freeMb - a.freeMb);
+  const best =
+    active.find(({ agent, freeMb }) => agent.id === volume?.agentId && freeMb >= sizeMb) ?? active[0];
+  if (best === undefined)
+    return `No agent can restore volume "${name}": it must be active and support backups`;
+  if (best.freeMb < sizeMb)
+    return `Volume "${name}" needs ${sizeMb} MB of disk, but agent ${best.agent.spec.hostname} has ${best.freeMb} MB free`;
+  return checkVolumeLimits(state, agentTotal(best.agent), 1) ?? best.agent;
+}
+
+export function decideFinishRestore(state: ClusterState, command: FinishRestore, wall: WallMillis): Decision {
+  const { owner, name } = command;
+  const volume = findNamedVolume(state, command);
+  const restore = volume?.restore;
+  if (volume === undefined || restore?.phase !== "running") return dropped();
+  if (restore.place.persistenceId !== command.persistenceId) return dropped();
+  const error =
+    command.error ??
+    (persistentVolumeOf(state, restore.place) === undefined ? "its agent left the cluster" : null) ??
+    (isReachable(state, volume) ? checkUnused(state, volume) : null);
+  // After a restore of the masters, the log may not know how this restore ended. Either copy may have newer data.
+  const { since = Number.POSITIVE_INFINITY } = persistentVolumeOf(state, restore.place) ?? {};
+  const isInDoubt = since < (state.restore?.revision ?? 0);
+  if (error !== null) {
+    const disposal = isInDoubt
+      ? keepTarget(state, volume, restore.place)
+      : destroyEvents(state, restore.place);
+    return accepted([...disposal, { kind: "VolumeRestoreFailed", owner, name, error }]);
+  }
+  const mayDelete = restore.replaces && !isInDoubt && liveUsers(state, volume).length === 0;
+  if (mayDelete || persistentVolumeOf(state, volume) === undefined)
+    return accepted([...destroyEvents(state, volume), { kind: "VolumeRestored", owner, name, keptAs: null }]);
+  // The absent agent's data is newer than the backup, and the agent may return.
+  const keptAs = freeName(state, volume, "replaced");
+  return accepted([...endUsers(state, volume, wall), { kind: "VolumeRestored", owner, name, keptAs }]);
+}
+
+function keepTarget(state: ClusterState, volume: NamedVolume, place: VolumePlace): readonly Event[] {
+  const kept = { owner: volume.owner, name: freeName(state, volume, "restored") };
+  return [
+    { kind: "VolumeCreated", ...kept, ...place },
+    { kind: "VolumeInitialized", ...kept },
+  ];
+}
+
+function freeName(state: ClusterState, { owner, name }: NamedVolume, word: string): string {
+  for (let number = state.eventCount; ; number++) {
+    const candidate = `${name.slice(0, KEPT_VOLUME_NAME_CHARACTERS_MAX)}-${word}-${number}`;
+    if (findNamedVolume(state, { owner, name: candidate }) === undefined) return candidate;
+  }
+}
+
+/**
+ * Frameworks wait for ever for an unreachable task that has a volume, so the tasks end here, with the rest of their
+ * groups. If their agent returns, it kills them as unknown.
+ */
+function endUsers(state: ClusterState, volume: NamedVolume, wall: WallMillis): readonly Event[] {
+  const users = new Set(
+    liveUsers(state, volume).map(({ frameworkId, taskId }) => findTask(state, frameworkId, taskId)),
+  );
+  const onAgent = [...pairsOf(agentOf(state, volume.agentId).tasks)].map(([frameworkId, taskId]) =>
+    taskOf(state, frameworkId, taskId),
+  );
+  const podOf = (task: Task) => task.group && `${task.frameworkId} ${task.executorId}`;
+  const pods = new Set(onAgent.flatMap((task) => (users.has(task) ? (podOf(task) ?? []) : [])));
+  const message = `Its agent is absent, and volume "${volume.name}" was restored on another`;
+  return onAgent
+    .filter((task) => (users.has(task) || pods.has(podOf(task) ?? "")) && !isTerminal(sentState(task)))
+    .map((task) => {
+      const framework = frameworkOf(state, task.frameworkId);
+      const latestState = orLost(framework, "TASK_GONE_BY_OPERATOR");
+      const status = statusOfTask(
+        task,
+        { state: latestState, reason: "AGENT_REMOVED_BY_OPERATOR", message },
+        wall,
+      );
+      return { kind: "TaskStatusUpdated", ...taskRef(framework, task), status, latestState };
+    });
+}

@@ -1,0 +1,132 @@
+// The commands of docs/guides/volume-backups.md on a secured cluster with a real S3 server: Postgres is backed up under
+// writes, its machine is destroyed, and one command brings it back.
+
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import type { VolumeInfo } from "../../../src/contract/named-volumes.ts";
+import { assertDefined } from "../../../src/kernel/assert.ts";
+import type { Environment, Machine } from "../../machines/machine.ts";
+import { type SetupCluster, startSetupCluster, workDirectory } from "../../machines/setup-cluster.ts";
+import type { Site } from "../../machines/site.ts";
+import { ensureRclone } from "../../support/programs.ts";
+import { POSTGRES, pushImages } from "../application/images.ts";
+import { examplesIn, ROOT } from "../manual/examples.ts";
+
+const POLL = { timeout: 150_000, interval: 1_000 };
+const SECRET_KEY = "your-secret-key";
+const PAGE = "docs/guides/volume-backups.md";
+const [REPOSITORY = "", BACK_UP = "", RESTORE = ""] = examplesIn(
+  PAGE,
+  readFileSync(join(ROOT, PAGE), "utf8"),
+).map(({ commands }) => commands.join("\n"));
+
+let cluster: SetupCluster;
+let shop: Environment;
+let location: string;
+
+const run = (script: string, env = shop) => cluster.workstation.run(`set -e\n${script}`, { env });
+const sql = (query: string) => run(`tepui exec db -- psql -qtAc "${query}"`);
+
+async function machineOfVolume(): Promise<Machine> {
+  const volumes: readonly VolumeInfo[] = JSON.parse(await run("tepui volume ls --json"));
+  const { hostname } = volumes.find(({ name }) => name === "shop/pgdata") ?? {};
+  return assertDefined(
+    cluster.servers.find((each) => each.hostname === hostname),
+    "the volume's machine",
+  );
+}
+
+/** The volumes of host-1 are on Btrfs. */
+async function prepare(site: Site): Promise<void> {
+  await pushImages(join(site.directory, "registry"), [
+    { ...POSTGRES, build: `${POSTGRES.build}; add $pg/psql` },
+  ]);
+  const server = assertDefined(site.servers[0], "host-1");
+  await server.run(`set -e; truncate --size 1G /var/lib/btrfs.img; mkfs.btrfs -q /var/lib/btrfs.img
+    dir=${workDirectory(site, server)}/volumes; mkdir -p $dir; mount -o loop /var/lib/btrfs.img $dir; btrfs quota enable $dir`);
+}
+
+vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 });
+
+beforeAll(async () => {
+  cluster = await startSetupCluster({ prepare });
+  const { workstation } = cluster;
+  const address = `${workstation.address}:9000`;
+  await workstation.run("mkdir s3");
+  const serve = ["serve", "s3", "s3", "--addr", address, "--auth-key", `backup,${SECRET_KEY}`];
+  const s3 = workstation.start("s3", [await ensureRclone(), ...serve]);
+  await vi.waitFor(() => expect(s3.log()).toContain(address), POLL);
+  location = `s3:http://${address}/backups/production`;
+  await run("tepui namespace create shop; tepui namespace create bank", cluster.admin);
+  shop = await cluster.member("kim", "shop", "developer");
+});
+
+afterAll(() => cluster?.destroy());
+
+test("only an admin sets the repository, and the masters upload their backups to it", async () => {
+  const script = REPOSITORY.replace(/s3:\S+/, location);
+  await expect(run(script)).rejects.toThrow(/not authorized|permission/i);
+  await run(script, cluster.admin);
+  const restic = `AWS_ACCESS_KEY_ID=backup AWS_SECRET_ACCESS_KEY=${SECRET_KEY} restic --no-cache -r ${location} -p backup-password`;
+  await expect
+    .poll(() => run(`${restic} ls latest --tag tepui-master || true`), POLL)
+    .toMatch(/^\/tepui-.*\.backup$/m);
+});
+
+test("a volume on Btrfs is backed up from a snapshot, and one without a size is restored beyond its reservation", async () => {
+  const job = (name: string, script: string) =>
+    run(`tepui job run --name ${name} --image busybox --mem 64 -v files:/data -- '${script}'`);
+  await run("tepui volume create files --agent host-1");
+  await job("write", "dd if=/dev/zero of=/data/file bs=1M count=140 conv=fsync; echo end >> /data/file");
+  await run("tepui volume backup files; tepui volume restore files --replace");
+  expect(await run("tepui volume backups files")).toMatch(/shop\/files .* snapshot$/m);
+  expect(await job("read", "tail -c 4 /data/file")).toContain("end");
+  expect(await cluster.servers[0]?.run("btrfs subvolume list /var/lib/tepui/*/volumes")).not.toContain(
+    ".backup",
+  );
+});
+
+test("Postgres returns from its last backup after its machine is destroyed", async () => {
+  await run(BACK_UP);
+  await vi.waitFor(() => sql("create table orders (id serial primary key, note text)"), POLL);
+  const insert = "insert into orders (note) select md5(n::text) from generate_series(1, 100) n";
+  const writes = `while psql -qc "${insert}"; do sleep 0.05; done`;
+  cluster.workstation.start("writes", ["tepui", "exec", "db", "--", "sh", "-c", writes], { env: shop });
+  const count = async () => Number(await sql("select count(*) from orders"));
+  await expect.poll(count, POLL).toBeGreaterThan(0);
+  const committed = await count();
+  await run("tepui volume backup pgdata");
+  const afterBackup = await count();
+  await expect.poll(count, POLL).toBeGreaterThan(afterBackup);
+
+  const lost = await machineOfVolume();
+  await lost.powerOff();
+  await vi.waitFor(() => run(RESTORE), POLL);
+  expect(await machineOfVolume()).not.toBe(lost);
+  const rows = await vi.waitFor(count, POLL);
+  expect(rows).toBeGreaterThanOrEqual(committed);
+  expect(rows).toBeLessThanOrEqual(afterBackup);
+  expect(await sql("select max(id) = count(*) and count(*) % 100 = 0 from orders")).toBe("t\n");
+  await run("tepui volume backup pgdata");
+});
+
+test("another namespace gets no backup, and no log has a secret", async () => {
+  const bank = await cluster.member("lee", "bank", "developer");
+  const [{ id }] = JSON.parse(await run("tepui volume backups pgdata --json"));
+  expect(await run("tepui volume backups", bank)).toBe("No backups.\n");
+  const attempts = {
+    "backups shop/pgdata": "may not view",
+    "backups --foreign": "Only an admin",
+    "restore loot --from shop/pgdata": "another owner or namespace",
+    [`restore pgdata --id ${id}`]: "has no backup",
+  };
+  for (const [words, message] of Object.entries(attempts))
+    await expect(run(`tepui volume ${words}`, bank), words).rejects.toThrow(message);
+  const password = (await run("cat backup-password")).trim();
+  const survivor = await machineOfVolume();
+  const files = `/var/lib/tepui ${join(cluster.directory, survivor.hostname, "logs")}`;
+  expect(await survivor.shell(`grep -rlF -D skip -e '${password}' -e ${SECRET_KEY} ${files}`)).toMatchObject({
+    stdout: "",
+  });
+});

@@ -1,0 +1,62 @@
+// Backs up and restores named volumes.
+import type { VolumeBackupCommand } from "../../../../src/state/backups/types.ts";
+import { findNamedVolume } from "../../../../src/state/named-volumes/model.ts";
+import type { VolumeName } from "../../../../src/state/named-volumes/types.ts";
+import type { Cluster } from "./cluster.ts";
+
+export const SET_REPOSITORY = {
+  kind: "set-backup-repository",
+  repository: { location: "/backups", sealed: "c2VhbGVk", hasMasters: false },
+} as const;
+
+export function restoreCommand(
+  cluster: Cluster,
+  volume: VolumeName,
+  more: Partial<Extract<VolumeBackupCommand, { kind: "restore-volume" }>> = {},
+): VolumeBackupCommand {
+  const backup = { backupId: "0123abcd", sizeMb: 4, isLimited: false };
+  return {
+    kind: "restore-volume",
+    ...volume,
+    ...backup,
+    replaces: true,
+    agentIds: [...cluster.state.agents.keys()],
+    ...more,
+  };
+}
+
+export function finishRestore(cluster: Cluster, volume: VolumeName, error: string | null = null) {
+  const { persistenceId = "" } = findNamedVolume(cluster.state, volume)?.restore?.place ?? {};
+  return cluster.try({ kind: "finish-volume-restore", ...volume, persistenceId, error });
+}
+
+function backUp(cluster: Cluster, volume: VolumeName, error: string | null): void {
+  cluster.try({ kind: "back-up-volume", ...volume, changes: { intervalMs: 60_000 }, isRequested: true });
+  const { turn = 0, request = null } = findNamedVolume(cluster.state, volume)?.backups ?? {};
+  const outcome = error === null ? { backupId: "0123abcd" } : { error };
+  cluster.try({ kind: "finish-volume-backup", ...volume, turn, request, outcome });
+}
+
+/** Leaves some restores running, so that other commands meet them. */
+export function changeVolumeBackups(cluster: Cluster, volume: VolumeName, a: number): void {
+  const error = a % 3 === 0 ? "no space left" : null;
+  if (cluster.state.backupRepository === undefined) cluster.try(SET_REPOSITORY);
+  finishRestore(cluster, volume, error);
+  backUp(cluster, volume, error);
+  if (a % 4 === 0) cluster.try(restoreCommand(cluster, volume));
+  cluster.try(a % 2 === 0 ? { kind: "request-backup-prune" } : { kind: "finish-backup-prune", error });
+}
+
+/** Produces every event. */
+export function useVolumeBackups(cluster: Cluster): boolean {
+  const volume = { owner: "", name: "backed-up" };
+  cluster.do(SET_REPOSITORY);
+  for (const error of ["no space left", null]) {
+    if (cluster.try(restoreCommand(cluster, volume)).decision.kind === "rejected") return false;
+    finishRestore(cluster, volume, error);
+  }
+  backUp(cluster, volume, null);
+  cluster.do({ kind: "request-backup-prune" });
+  cluster.do({ kind: "finish-backup-prune", error: null });
+  return true;
+}
