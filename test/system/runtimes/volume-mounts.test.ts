@@ -201,6 +201,17 @@ test("a host directory is filled, takes subpaths and nested mounts, and keeps it
   expect((await stat(device)).uid).toBe(999);
 });
 
+test("a policy without root keeps the image's files out of a host directory, and a new subpath is the user's", async () => {
+  const device = await newDirectory();
+  const namespace = {
+    name: "shop",
+    policy: { ...DEFAULT_WORKLOAD_POLICY, root: "none", hostMounts: [device] },
+  } as const;
+  const policy = { namespace, violation: null, hostPaths: [], clusterRanges: [] };
+  const mounts = [shared({ device }, "/html", { subpath: "new" })];
+  expect(await run("touch /html/own; ls /html", { user: "1000", policy, mounts })).toBe("own");
+});
+
 test("storage that cannot be mounted fails the launch with the reason, and without the password", async () => {
   const [allowed, outside] = [await newDirectory(), await newDirectory()];
   const failure = (storage: Partial<Storage>, more: Partial<ContainerSpec> = {}) =>

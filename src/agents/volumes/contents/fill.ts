@@ -106,7 +106,7 @@ async function chooseOwner(dir: FileHandle, image: Ownership | undefined, fill: 
   const current = await dir.stat();
   if (image === undefined) {
     if (isUnclaimed(current) && !readOnly && user !== undefined && user.uid !== 0)
-      await dir.chown(user.uid, user.gid);
+      await setOwnership(dir, { ...user, mode: DIR_MODE });
   } else if (isUnclaimed(current) || (!readOnly && image.uid !== 0 && current.uid !== user?.uid))
     await setOwnership(dir, image);
 }

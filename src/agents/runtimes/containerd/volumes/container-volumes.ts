@@ -55,7 +55,7 @@ export async function prepareContainerVolumes(
         ),
     }),
   );
-  const launch = { session, spec, root, worker: new StorageProcess(clock) };
+  const launch = { session, spec, root, user: account, worker: new StorageProcess(clock) };
   const resolve = async () => {
     for (const [index, mount] of (spec.mounts ?? []).entries())
       planned.push(await plan(launch, mount, index));

@@ -3,7 +3,9 @@ import { createHash } from "node:crypto";
 import { readFile, realpath } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import type { Storage, StorageMount } from "../../../../contract/container-options/types.ts";
+import { checkRoot } from "../../../../contract/workload-policy/check-container.ts";
 import { qualifiedName } from "../../../../kernel/namespaced-names.ts";
+import type { Owner } from "../../../files/file-tree.ts";
 import type { ContainerSpec } from "../../../runtime.ts";
 import type { VolumePath } from "../../../volumes/contents/beneath.ts";
 import { exclusively } from "../../../volumes/named-data.ts";
@@ -18,6 +20,7 @@ export interface StorageLaunch {
   readonly session: Session;
   readonly spec: ContainerSpec;
   readonly root: readonly Mount[];
+  readonly user: Owner;
   readonly worker: StorageProcess;
 }
 
@@ -27,7 +30,7 @@ export async function mountStorage(
   mount: StorageMount,
   index: number,
 ): Promise<VolumePath> {
-  const { session, spec, root, worker } = launch;
+  const { session, spec, root, user, worker } = launch;
   const { storage, subpath = "", noCopy, readOnly } = mount;
   const workDir = await ensureFilesDir(session, spec.id);
   const path = storagePathOf(session, spec.id, index);
@@ -40,9 +43,12 @@ export async function mountStorage(
       worker.call("mount", { storage: (await findTmpfs(launch, mount)) ?? storage, path: volume, workDir }),
     );
   }
-  const mayFill = !noCopy && mount.target.startsWith("/") && !storage.options.includes("ro");
+  // A fill writes as root, and could leave a setuid program outside the container.
+  const isRootDenied =
+    !isTmpfs && spec.policy !== undefined && checkRoot(spec.policy.namespace.policy, true) !== null;
+  const mayFill = !noCopy && !isRootDenied && mount.target.startsWith("/") && !storage.options.includes("ro");
   const target = pathInContainer(spec, mount.target);
-  const job = { volume, subpath, path, target, readOnly, workDir };
+  const job = { volume, subpath, path, target, readOnly, user, workDir };
   return await worker.call("prepare", { ...job, root: mayFill ? root : undefined });
 }
 

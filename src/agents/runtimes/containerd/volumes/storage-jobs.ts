@@ -5,7 +5,7 @@ import { open, readlink, rm, statfs, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Storage } from "../../../../contract/container-options/types.ts";
 import { hasCode } from "../../../../kernel/errors.ts";
-import { O_PATH } from "../../../files/file-tree.ts";
+import { O_PATH, type Owner } from "../../../files/file-tree.ts";
 import { assertHostPaths } from "../../../policy/host-checks.ts";
 import type { LaunchPolicy } from "../../../runtime.ts";
 import { type OpenOptions, type VolumePath, withVolumePath } from "../../../volumes/contents/beneath.ts";
@@ -31,6 +31,7 @@ interface PrepareJob {
   readonly path: string;
   readonly target: string;
   readonly readOnly: boolean;
+  readonly user: Owner;
   /** The container's root file system, if it may fill the volume. */
   readonly root?: readonly Mount[] | undefined;
   readonly workDir: string;
@@ -95,16 +96,22 @@ async function addressOf(server: string): Promise<string> {
   return found.address;
 }
 
-function prepare({ volume, subpath, path, root, ...fill }: PrepareJob): Promise<VolumePath> {
+function prepare({ volume, subpath, path, root, ...job }: PrepareJob): Promise<VolumePath> {
   return withVolumePath(volume, subpath, {}, async (found, handle) => {
-    if (root !== undefined && !found.isFile)
-      await fillIfEmpty(handle, { ...fill, user: undefined, copy: copyFromImage.bind(null, root) }).catch(
-        (error: NodeJS.ErrnoException) => {
-          const reason = error.syscall === undefined ? error.message : error.message.replace(/, .*/s, "");
-          throw new Error(`it cannot be filled from the image (${reason}). Set nocopy to mount it as it is`);
-        },
-      );
+    // The owner of the storage itself is its administrator's choice.
+    const fill = { ...job, user: found.path === "" ? undefined : job.user };
+    if (!found.isFile && root !== undefined)
+      await fillIfEmpty(handle, { ...fill, copy: copyFromImage.bind(null, root) }).catch(explainFill);
+    // The server may not let root look into the directory.
+    else if (!found.isFile && fill.user !== undefined)
+      await fillIfEmpty(handle, { ...fill, copy: undefined }).catch(() => undefined);
     await pinHandle(handle, path, found.isFile);
     return found;
   });
+}
+
+/** The paths in a system call's error mean nothing to the user. */
+function explainFill({ syscall, message }: NodeJS.ErrnoException): never {
+  const reason = syscall === undefined ? message : message.replace(/, .*/s, "");
+  throw new Error(`it cannot be filled from the image (${reason}). Set nocopy to mount it as it is`);
 }
