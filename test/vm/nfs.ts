@@ -56,7 +56,10 @@ export async function checkShared(guest: Guest): Promise<void> {
 export async function checkMissingExport(guest: Guest): Promise<string> {
   await deployOnNfs(guest, "missing", "true", {}, `${VM_ADDRESS}:/srv/none`);
   const message = await failureOf(guest, "missing");
-  assert.match(message, /volume "media" \(nfs \S+\) cannot be mounted: .*(does not exist|No such file)/);
+  assert.match(
+    message,
+    /volume "media" \(nfs \S+\) cannot be mounted: .*(does not exist|No such file|Couldn't follow remote path)/,
+  );
   return message;
 }
 
