@@ -6,6 +6,7 @@ import { isObject } from "../is-object.ts";
 import { prefixOf } from "../namespaced-names.ts";
 import {
   DOCKER_FRAMEWORK,
+  isBuiltInName,
   JOBS_FRAMEWORK,
   pathInId,
   pathOfJob,
@@ -24,6 +25,13 @@ export type Inflate = (packed: string) => string;
 
 /** The keys of the namespaces' secrets in the services' store start with this. */
 export const SECRET_KEY_PREFIX = "secret/";
+
+/** The list of Kubernetes clusters. */
+const KUBERNETES_STORE = "kubernetes";
+
+export function isBuiltInStore(storeName: string): boolean {
+  return isBuiltInName(storeName) || storeName === KUBERNETES_STORE;
+}
 
 /** Whether the entry needs its framework even while the framework has no task. */
 export function isStoredWork(storeName: string, key: string): boolean {
@@ -142,7 +150,7 @@ export function legacyObject(
   }
   if (storeName === JOBS_FRAMEWORK)
     return kind === "job" ? inside(pathOfJob(id), { kind: "jobs", name: id }) : undefined;
-  if (storeName === "kubernetes") {
+  if (storeName === KUBERNETES_STORE) {
     const isInside = kind === "cluster" && field(parse(entry), "spec", "role") === namespace;
     return isInside ? { kind: "Kubernetes clusters", name: id } : undefined;
   }

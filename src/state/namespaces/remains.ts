@@ -4,10 +4,9 @@ import { namespaceNameOf } from "../../access/namespaces.ts";
 import { traitsOf } from "../../allocator/resources/metadata.ts";
 import { chargedNamespace } from "../../kernel/declarations/entry.ts";
 import type { Remain, RemainsListing } from "../../kernel/declarations/remains.ts";
-import { legacyObject } from "../../kernel/legacy/entries.ts";
+import { isBuiltInStore, legacyObject } from "../../kernel/legacy/entries.ts";
 import {
   DOCKER_FRAMEWORK,
-  isBuiltInName,
   isKubernetes,
   jobIdOf,
   workloadInId,
@@ -136,7 +135,7 @@ function storesOf(state: ClusterState, namespace: string): readonly Remain[] {
 function entriesOf(state: ClusterState, store: Store, namespace: string): readonly Remain[] {
   const { owner, name, charged, entries } = store;
   if (charged?.has(namespace) !== true) return [];
-  if ((isBuiltInName(name) || name === "kubernetes") && servicesOwnersOf(state).includes(owner)) return [];
+  if (isBuiltInStore(name) && servicesOwnersOf(state).includes(owner)) return [];
   const isShared = [...state.frameworks.values()].some(
     ({ spec }) => spec.principal === owner && spec.roles.some((role) => namespaceNameOf(role) !== namespace),
   );
