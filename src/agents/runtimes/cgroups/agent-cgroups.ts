@@ -107,6 +107,10 @@ export class AgentCgroups {
     return this.#subtrees.find(({ controllers }) => controllers.includes("memory")) ?? this.#subtrees[0];
   }
 
+  get pids(): Subtree | undefined {
+    return this.#subtrees.find(({ controllers }) => controllers.includes("pids"));
+  }
+
   /** A task's cgroup directory in each usable hierarchy. */
   taskDirs(id: ContainerId, pod: ContainerId | undefined): readonly string[] {
     return this.#usable().map((subtree) => taskDir(subtree, id, pod));

@@ -279,7 +279,9 @@ export function ranOutOfMemory(session: Session, id: string): Promise<boolean | 
 
 /** Must be called before the container's task is deleted. */
 export function failedToFork(session: Session, id: string): boolean {
-  return cgroupDirsOf(session, id).some((dir) => /^max [1-9]/m.test(readText(join(dir, "pids.events"))));
+  return cgroupDirsOf(session, id, session.cgroups.pids).some((dir) =>
+    /^max [1-9]/m.test(readText(join(dir, "pids.events"))),
+  );
 }
 
 /** Deletes a stopped task. Resolves when all its output has been written. */

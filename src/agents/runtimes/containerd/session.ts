@@ -116,9 +116,12 @@ export async function openSession(options: SessionOptions): Promise<Session> {
 }
 
 /** The directory of a container's cgroup in the primary hierarchy. Empty on a host without cgroups. */
-export function cgroupDirsOf({ cgroups, directory, podByContainer }: Session, id: string): readonly string[] {
-  const { primary } = cgroups;
-  return primary === undefined ? [] : [containerCgroup(primary, directory, id, podByContainer.get(id))];
+export function cgroupDirsOf(
+  { cgroups, directory, podByContainer }: Session,
+  id: string,
+  subtree = cgroups.primary,
+): readonly string[] {
+  return subtree === undefined ? [] : [containerCgroup(subtree, directory, id, podByContainer.get(id))];
 }
 
 export function sharesMemoryLimit(session: Session, id: string): boolean {

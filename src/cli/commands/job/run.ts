@@ -206,11 +206,11 @@ async function reportWaitingReason(
   const isWaiting = () => status() === "INITIAL";
   for (let lastPrinted = ""; ; ) {
     await sleep(REASON_POLL_MS, undefined, { ref: false });
-    // A run whose launch is refused at a limit waits again.
-    if (status() === "STARTING") continue;
-    if (!isWaiting()) return;
+    if (!isWaiting() && status() !== "STARTING") return;
     const reason = await fetchCausesLine(masters, "job", name);
-    if (reason === undefined || reason === lastPrinted || !isWaiting()) continue;
+    if (reason === undefined || reason === lastPrinted) continue;
+    // A run whose launch was refused at a limit of its namespace stays STARTING.
+    if (!isWaiting() && !reason.includes("has reached its limit")) continue;
     printNotice(`waiting: ${reason}`);
     lastPrinted = reason;
   }
