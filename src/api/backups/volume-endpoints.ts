@@ -54,7 +54,7 @@ export async function backUpVolume(context: ApiContext, request: PathRequest): P
   return denial ?? (await submit(context, request, command));
 }
 
-/** Whoever may change a service can already run commands in its tasks. Another principal's tasks need a permission. */
+/** A user who may change a service can already run commands in its tasks. Another principal's need a permission. */
 function authorizeCommand(
   { gate, master }: ApiContext,
   { principal }: PathRequest,

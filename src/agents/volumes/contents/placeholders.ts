@@ -1,5 +1,5 @@
 // The agent creates missing subpaths and mount points in a volume. They must not keep the image of a task that starts later
-// from filling it, so they get a modification time that marks them until somebody writes to them.
+// from filling it, so they get a modification time that marks them until a task writes to them.
 import { type FileHandle, lstat, opendir } from "node:fs/promises";
 import { VOLUME_PLACEHOLDERS_MAX } from "../../limits.ts";
 import { inside, orElse, withDirectory } from "./handles.ts";
