@@ -5,6 +5,7 @@ import { add, type Resources } from "../../../../src/allocator/index.ts";
 import { asId } from "../../../../src/kernel/ids.ts";
 import type { TaskSpec } from "../../../../src/state/commands.ts";
 import { FORMAT_VERSION } from "../../../../src/state/format.ts";
+import { checkNamespaceVolumes } from "../../../../src/state/named-volumes/namespaces.ts";
 import { NAMESPACE_AGENT_ADDRESSES_MAX } from "../../../../src/state/namespaces/limits.ts";
 import { usageOf } from "../../../../src/state/namespaces/used.ts";
 import {
@@ -151,4 +152,15 @@ test("a namespace without a quota limit leaves a part of the cluster to the othe
   expect(launch(shop, cpus(2), cpus(1))).toEqual([reached("share")]);
   setQuota([], [["cpus", 90_000]]);
   expect(launch(shop, cpus(8))).toEqual([]);
+});
+
+test("the limit share covers volumes, but not in a cluster's only namespace", () => {
+  const cluster = new Cluster();
+  cluster.do({ kind: "raise-format", format: FORMAT_VERSION });
+  cluster.agent(scalars({ cpus: 1, mem: 100, disk: 1_000 }));
+  cluster.do(createNamespace("shop", { policy: { max: { share: 80 } } }));
+  expect(checkNamespaceVolumes(cluster.state, "shop", [900])).toBeNull();
+  cluster.do(createNamespace("bank"));
+  expect(checkNamespaceVolumes(cluster.state, "shop", [800])).toBeNull();
+  expect(checkNamespaceVolumes(cluster.state, "shop", [800, 1])).toEqual(reached("share (80%)"));
 });
