@@ -9,6 +9,8 @@ export interface Address {
 
 /** The default port of each kind of process. */
 export const DEFAULT_PORTS = { api: 5050, agent: 5051, raft: 5052, services: 8080, docker: 2376 } as const;
+/** Where the Docker API is served, the services' port is the master's plus this. That leaves 8080 to `docker run -p 8080:80`. */
+export const SERVICES_PORT_OFFSET_WITH_DOCKER = 9;
 
 const PORT_MAX = 65_535;
 const IPV6_GROUPS = 8;

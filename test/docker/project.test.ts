@@ -38,7 +38,7 @@ async function leaderOf(daemon: "master" | "services"): Promise<Machine> {
   const address = await run(
     daemon === "master"
       ? `${curl} -o /dev/null -w '%{redirect_url}' https://10.0.0.1:5050/master/redirect`
-      : `${curl} -o /dev/null -D - https://10.0.0.1:8080/v2/apps | grep -i x-marathon-leader`,
+      : `${curl} -o /dev/null -D - https://10.0.0.1:5059/v2/apps | grep -i x-marathon-leader`,
   );
   return assertDefined(
     cluster.servers.find((server) => address.includes(`${server.address}:`)),

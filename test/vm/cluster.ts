@@ -5,7 +5,7 @@ import { FILES_DIR, VM_ADDRESS } from "./image.ts";
 
 export const MASTER = `https://${VM_ADDRESS}:5050`;
 export const AGENT = `https://${VM_ADDRESS}:5051`;
-export const SERVICES = `https://${VM_ADDRESS}:8080`;
+export const SERVICES = `https://${VM_ADDRESS}:5059`;
 export const IMAGE = `${FILES_DIR}/busybox.tar`;
 export const ADMIN_DIR = `${FILES_DIR}/admin`;
 export const CURL = `curl --silent --show-error --max-time 100 --cacert ${ADMIN_DIR}/ca.pem`;

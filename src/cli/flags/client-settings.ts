@@ -28,7 +28,8 @@ export interface OperatorFlags {
 export const serviceSettings: readonly Setting[] = [
   {
     flags: "--services <host:port>",
-    description: "address of the services API (default port 8080); separate several with commas",
+    description:
+      "address of the services API (default port 8080; tepui setup uses 5059); separate several with commas",
     defaultText: "discovered through the masters",
     separator: ",",
     parse: parseServicesAddress,

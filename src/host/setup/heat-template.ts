@@ -132,7 +132,7 @@ function agentGroup({ masters }: ClusterPlan): object {
 }
 
 /** Clients reach the APIs and tasks. Only masters reach the Raft port. */
-function securityGroups({ masters, agents }: ClusterPlan): object {
+function securityGroups({ masters, agents, servicesPort = DEFAULT_PORTS.services }: ClusterPlan): object {
   const ethertype = masters.some(({ address }) => ipVersionOf(address.host) === 6) ? "IPv6" : "IPv4";
   const clients = { ethertype, remote_ip_prefix: param("client_cidr") };
   // Without a group ID, the rule refers to its own group.
@@ -145,6 +145,8 @@ function securityGroups({ masters, agents }: ClusterPlan): object {
     port_range_max: max,
   });
   const apiPorts = [...new Set(masters.map(({ address }) => address.port))];
+  // Unless the API has 8080, that is the port that Compose projects publish most often.
+  const servicesPorts = new Set([servicesPort, DEFAULT_PORTS.services]);
   const agentPorts = [...new Set([DEFAULT_PORTS.agent, ...agents.map(({ address }) => address.port)])];
   const group = (rules: readonly object[]) => ({ type: "OS::Neutron::SecurityGroup", properties: { rules } });
   return {
@@ -152,9 +154,7 @@ function securityGroups({ masters, agents }: ClusterPlan): object {
     master_group: group([
       ...apiPorts.map((port) => allow(sameGroup, "tcp", port + DEFAULT_PORTS.raft - DEFAULT_PORTS.api)),
       ...[clients, cluster].flatMap((from) => [
-        ...[...apiPorts, DEFAULT_PORTS.services, DEFAULT_PORTS.docker, 53].map((port) =>
-          allow(from, "tcp", port),
-        ),
+        ...[...apiPorts, ...servicesPorts, DEFAULT_PORTS.docker, 53].map((port) => allow(from, "tcp", port)),
         allow(from, "udp", 53),
       ]),
       allow(cluster, "tcp", 8123),

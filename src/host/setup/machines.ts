@@ -26,6 +26,8 @@ export interface ClusterPlan {
   /** In seconds. Absent for clusters that were created with the masters' default. */
   readonly agentReconnectTimeout?: number | undefined;
   readonly encryptNetwork?: true | undefined;
+  /** Absent for clusters that were created with the services' default. */
+  readonly servicesPort?: number | undefined;
   /** The initial members; null if the masters join an existing cluster. */
   readonly initialMembers: readonly Machine[] | null;
 }
@@ -143,13 +145,13 @@ export async function masterFiles(
 }
 
 /** The services process runs next to each master, and one instance is active. */
-function servicesSettings({ masters }: ClusterPlan, machine: Machine): object {
+function servicesSettings({ masters, servicesPort }: ClusterPlan, machine: Machine): object {
   const { address } = machine;
   return {
     master: masters.map((each) => formatAddress(each.address)),
     ...(isLocalMachine(machine)
       ? { listen: address.host, port: address.port + DEFAULT_PORTS.services - DEFAULT_PORTS.api }
-      : { listen: "0.0.0.0", "docker-port": DEFAULT_PORTS.docker }),
+      : { listen: "0.0.0.0", port: servicesPort, "docker-port": DEFAULT_PORTS.docker }),
     hostname: address.host,
     "tls-cert": "services.pem",
     "tls-key": "services.key",

@@ -6,9 +6,9 @@ const LISTENING = `listening() { docker exec $1 sh -c "until netstat -ln | grep 
 export const cases: Case[] = [
   {
     name: "published ports forward TCP with half-close, and are exclusive until the container stops",
-    script: `${LISTENING}; docker run -d --name count -p 18080:7 -p 80:7 --expose 9/udp busybox nc -ll -p 7 -e wc -c
+    script: `${LISTENING}; docker run -d --name count -p 18080:7 -p 80:7 -p 8080:7 --expose 9/udp busybox nc -ll -p 7 -e wc -c
       listening count 7; docker port count | sort; docker ps --format '{{.Ports}}'
-      for port in 18080 80; do $PYTHON -c "
+      for port in 18080 80 8080; do $PYTHON -c "
 import socket
 s = socket.create_connection(('$API_HOST', $port)); s.sendall(b'x' * 300000); s.shutdown(socket.SHUT_WR)
 print(s.makefile().read().strip())"; done

@@ -39,7 +39,7 @@ const visit = () => run(`curl --silent --show-error --fail --max-time 20 http://
 const rowsIn = (page: string) => Number(page.split(" ")[1]);
 
 async function machinesOf(app: string): Promise<Machine[]> {
-  const url = `https://${entry?.address ?? "10.0.0.1"}:8080/v2/apps/shop/${app}/tasks`;
+  const url = `https://${entry?.address ?? "10.0.0.1"}:5059/v2/apps/shop/${app}/tasks`;
   const { tasks } = JSON.parse(await run(`curl -sS --cacert $TEPUI_CA --oauth2-bearer $TEPUI_TOKEN ${url}`));
   return cluster.servers.filter(({ hostname }) =>
     tasks.some(({ host }: { host: string }) => host === hostname),

@@ -169,10 +169,10 @@ test("a service spreads over zones, and survives an agent's restart with an expi
     instances: 6,
     constraints: [["@zone", "GROUP_BY", "2"]],
   };
-  const create = `${curl("8080/v2/apps")} -f -H content-type:application/json -d '${JSON.stringify(app)}'`;
+  const create = `${curl("5059/v2/apps")} -f -H content-type:application/json -d '${JSON.stringify(app)}'`;
   await eventually("the services to start", () => admin(create), TIMEOUT_MS);
   const running = async () => {
-    const { tasks } = JSON.parse(await admin(curl("8080/v2/apps/spread/tasks")));
+    const { tasks } = JSON.parse(await admin(curl("5059/v2/apps/spread/tasks")));
     const all: { id: string; zone: string }[] = tasks.filter(
       ({ state }: { state: string }) => state === "TASK_RUNNING",
     );

@@ -25,7 +25,7 @@ beforeAll(async () => {
     const agents: readonly { active: boolean }[] = JSON.parse(await asAdmin("tepui agents list --json"));
     return agents.every(({ active }) => active);
   });
-  await eventually("the services to listen", () => host(1).run("ss -ltn | grep :8080"));
+  await eventually("the services to listen", () => host(1).run("ss -ltn | grep :5059"));
 });
 
 afterAll(() => cluster?.destroy());

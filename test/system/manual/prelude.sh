@@ -13,6 +13,7 @@ curl() {
     [[ $arg =~ ^-[A-Z]*L$ ]] && options+=(--max-redirs 5)
     if [[ $arg =~ ^(http://)?(localhost|10\.0\.0\.1):((5050|8080).*) ]]; then
       arg=localhost:${BASH_REMATCH[3]}
+      [ -z "$TEPUI_CA" ] || arg=${arg/#localhost:8080/localhost:5059}
       [ -z "$TEPUI_CA" ] || options+=(--proto-default https --cacert "$TEPUI_CA")
       [ -z "$TEPUI_CERT" ] || options+=(--cert "$TEPUI_CERT" --key "$TEPUI_KEY")
       [ -z "$TEPUI_TOKEN" ] || options+=(--location-trusted --oauth2-bearer "$TEPUI_TOKEN")

@@ -37,7 +37,7 @@ test("the streams and sessions of a removed member end, and those of others stay
   const curl = "curl -sSN --cacert $TEPUI_CA --oauth2-bearer $TEPUI_TOKEN";
   const scripts = [
     "tepui exec idle -- sh -c 'echo open; sleep 600'",
-    `${curl} -i -H 'Accept: text/event-stream' https://${cluster.servers[0]?.address}:8080/v2/events`,
+    `${curl} -i -H 'Accept: text/event-stream' https://${cluster.servers[0]?.address}:5059/v2/events`,
     `${curl} -L --location-trusted --json '{"type": "SUBSCRIBE"}' https://${cluster.servers[0]?.address}:5050/api/v1`,
   ];
   const open = (name: string, script: string, variables: typeof env) =>
@@ -214,7 +214,7 @@ test("limit requests: masters, agents and the services respond with 429, and Tep
   for (const url of [
     urlOf(5050, "/tepui/v1/namespaces"),
     urlOf(5051, "/containers"),
-    urlOf(8080, "/v2/apps"),
+    urlOf(5059, "/v2/apps"),
   ]) {
     const flood = `${CURL} -i -Z --parallel-immediate '${url}?n=[1-60]'`;
     await expect
@@ -227,14 +227,14 @@ test("limit requests: masters, agents and the services respond with 429, and Tep
 
 test("limit streams: a further request waits until a stream ends", async () => {
   await lower({ streams: 2 });
-  const events = `exec ${CURL} -i -H 'Accept: text/event-stream' ${urlOf(8080, "/v2/events")}`;
+  const events = `exec ${CURL} -i -H 'Accept: text/event-stream' ${urlOf(5059, "/v2/events")}`;
   const streams = [0, 1].map((at) =>
     cluster.workstation.start(`stream-${at}`, ["sh", "-c", events], { env: shop.env }),
   );
   // An earlier test has left a stream open.
   for (const stream of streams) await expect.poll(() => stream.log(), POLL).toMatch(/200 OK|429 Too/);
   await expect
-    .poll(() => shop.run(`${CURL} ${urlOf(8080, "/v2/apps")}`), POLL)
+    .poll(() => shop.run(`${CURL} ${urlOf(5059, "/v2/apps")}`), POLL)
     .toContain(reached("streams (2 per server)"));
   const listed = shop.run("tepui service ls");
   await bank.run("tepui service ls");

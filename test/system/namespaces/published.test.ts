@@ -76,7 +76,7 @@ test("the limit counts the ports of services and containers together", async () 
 
 test("a port mapping without a host port is private, and an older namespace gets a warning", async () => {
   const hostPortsOf = async (client: DockerClient, id: string) => {
-    const url = `https://${cluster.servers[0]?.address}:8080/v2/apps/${id}/tasks`;
+    const url = `https://${cluster.servers[0]?.address}:5059/v2/apps/${id}/tasks`;
     const text = await client.run(`curl -sSf --cacert $TEPUI_CA --oauth2-bearer $TEPUI_TOKEN ${url}`);
     return (JSON.parse(text).tasks[0].ports as number[]).filter((port) => port > 0);
   };
@@ -117,7 +117,7 @@ test("no Traefik rule captures another team's requests", async () => {
     "--global.checkNewVersion=false",
     "--global.sendAnonymousUsage=false",
     "--entryPoints.web.address=127.0.0.1:8000",
-    `--providers.http.endpoint=https://${server?.address}:8080/v2/discovery/traefik`,
+    `--providers.http.endpoint=https://${server?.address}:5059/v2/discovery/traefik`,
     `--providers.http.headers.Authorization=Bearer ${token}`,
     "--providers.http.tls.insecureSkipVerify=true",
   ];

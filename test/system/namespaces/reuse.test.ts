@@ -66,7 +66,7 @@ test("every stream of a removed member ends within 20 seconds, and its command e
     "docker attach --no-stdin first-box",
     "docker exec first-box sh -c 'echo open; sleep 600'",
     "docker events --since 0 --format 'open {{.Action}}'",
-    `${get(8080, "/v2/events")} -iN -H 'Accept: text/event-stream'`,
+    `${get(5059, "/v2/events")} -iN -H 'Accept: text/event-stream'`,
     `${get(5050, "/api/v1")} -N --json '{"type": "SUBSCRIBE"}'`,
   ];
   const sessions = scripts.map((script, at) =>
@@ -107,7 +107,7 @@ test("a purge lists and deletes everything that the namespace owns", async () =>
   const task = frameworks
     .flatMap(({ tasks }: { tasks: readonly object[] }) => tasks)
     .find(({ id }: { id: string }) => id.startsWith("shop_web"));
-  const [version] = JSON.parse(await old.run(get(8080, "/v2/apps/shop/web/versions"))).versions;
+  const [version] = JSON.parse(await old.run(get(5059, "/v2/apps/shop/web/versions"))).versions;
   const { index } = JSON.parse(await old.run(get(5050, "/tepui/v1/history/overview")));
   traces = [
     get(
@@ -122,7 +122,7 @@ test("a purge lists and deletes everything that the namespace owns", async () =>
     get(5050, "/tepui/v1/history/timeline"),
     `${get(5050, "/tepui/v1/history/events")} | sed s/kim/first/`,
     get(5050, "/tepui/v1/usage"),
-    get(8080, `/v2/apps/shop/web/versions/${version}`),
+    get(5059, `/v2/apps/shop/web/versions/${version}`),
     "docker events --since 0 --until 0s",
     "docker config ls",
     "docker volume ls",

@@ -171,7 +171,7 @@ test("agents keep their ids and tasks at new addresses, and clients and other ag
   await eventually("the container's output", async () => (await attach()).includes("attached"), WAIT_MS);
   const backends = () =>
     run(
-      `${CURL} -u admin:$(cat production/admin/password) 'https://10.0.0.1:8080/v2/apps?embed=apps.backends'`,
+      `${CURL} -u admin:$(cat production/admin/password) 'https://10.0.0.1:5059/v2/apps?embed=apps.backends'`,
     );
   await eventually(
     "the new backends",

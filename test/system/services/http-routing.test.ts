@@ -139,7 +139,7 @@ test("Prometheus discovers the ready instances with a viewer token", async () =>
   for (const { scrapeUrl } of targets) expect(await run(`curl -sf ${scrapeUrl}`)).toBe("Welcome to nginx\n");
   expect(
     await run(
-      `curl -s -o /dev/null -w '%{http_code}' --cacert $TEPUI_CA https://10.0.0.1:8080/v2/discovery/prometheus`,
+      `curl -s -o /dev/null -w '%{http_code}' --cacert $TEPUI_CA https://10.0.0.1:5059/v2/discovery/prometheus`,
     ),
   ).toBe("401");
 });

@@ -36,7 +36,7 @@ async function get(port: number, path: string) {
 }
 
 async function tasksOf(name: string): Promise<readonly { id: string; host: string; state: string }[]> {
-  return (await get(8080, `/v2/apps/shop/${name}/tasks`)).tasks;
+  return (await get(5059, `/v2/apps/shop/${name}/tasks`)).tasks;
 }
 
 async function hostsOf(name: string): Promise<readonly string[]> {
@@ -48,7 +48,7 @@ const timeline = async () => JSON.stringify(await get(5050, "/tepui/v1/history/t
 const why = async (name: string) => (await shop.shell(`tepui why ${name}`)).stdout;
 
 async function servicesLeader(): Promise<Machine> {
-  const { leader } = await get(8080, "/v2/info");
+  const { leader } = await get(5059, "/v2/info");
   return assertDefined(
     cluster.servers.find(({ address }) => leader.startsWith(`${address}:`)),
     leader,
@@ -67,8 +67,8 @@ test("the replicas of a stack and of a Compose service get a machine each", asyn
   const file = (services: object) => `echo '${JSON.stringify({ services })}' > compose.yaml`;
   const replicated = { ...service, deploy: { replicas: 3 } };
   await shop.run(`${file({ a: replicated, b: replicated })}; docker stack deploy -c compose.yaml site`);
-  await expect.poll(async () => (await get(8080, "/v2/tasks")).tasks.length, POLL).toBe(6);
-  for (const { id } of (await get(8080, "/v2/apps")).apps)
+  await expect.poll(async () => (await get(5059, "/v2/tasks")).tasks.length, POLL).toBe(6);
+  for (const { id } of (await get(5059, "/v2/apps")).apps)
     await expect.poll(() => hostsOf(id.slice("/shop/".length)), POLL).toEqual(HOSTS);
   await shop.run("docker stack rm site");
 

@@ -15,7 +15,7 @@ import {
 import { EXIT } from "../../../host/exit-codes.ts";
 import { launcherCommand } from "../../../host/launcher.ts";
 import { LOG_LEVELS, type LogLevel } from "../../../host/logging/levels.ts";
-import { DEFAULT_PORTS } from "../../../kernel/address.ts";
+import { DEFAULT_PORTS, SERVICES_PORT_OFFSET_WITH_DOCKER } from "../../../kernel/address.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { request } from "../../client/http.ts";
 import { DEFAULT_PORT, parsePort } from "../../flags/common-settings.ts";
@@ -28,8 +28,6 @@ import { BLOCKED_PORTS, webUiUrl } from "./web-ui-address.ts";
 
 /** The services port is relative to the base port, so that several clusters can run on one machine. */
 const SERVICES_PORT_OFFSET = DEFAULT_PORTS.services - DEFAULT_PORTS.api;
-/** Leaves 8080 to `docker run -p 8080:80`. */
-const SERVICES_PORT_OFFSET_WITH_DOCKER = 9;
 /** The cluster is usable without the services, so it is reported as ready after this time regardless. */
 const SERVICES_TIMEOUT_MS = 30_000;
 const SERVICES_POLL_MS = 50;

@@ -15,10 +15,17 @@ import {
   isLocalMachine,
   type Machine,
   masterFiles,
+  raftAddressOf,
 } from "../../../host/setup/machines.ts";
 import { createCa, type KeyPair } from "../../../http/ca.ts";
-import { DEFAULT_PORTS, formatAddress, parseAddress } from "../../../kernel/address.ts";
+import {
+  DEFAULT_PORTS,
+  formatAddress,
+  parseAddress,
+  SERVICES_PORT_OFFSET_WITH_DOCKER,
+} from "../../../kernel/address.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
+import { parsePort } from "../../flags/common-settings.ts";
 import { withSettings } from "../../flags/settings.ts";
 import { print, printNotice } from "../../output/terminal.ts";
 import { hoursSetting, type InstallFlags, installSettings, toInstallOptions } from "./cloud-settings.ts";
@@ -31,13 +38,20 @@ interface SetupFlags extends InstallFlags {
   readonly agents?: readonly string[];
   readonly renew?: boolean;
   readonly encryptNetwork?: boolean;
+  readonly servicesPort?: number;
 }
 
 /** The contents of machines.json. */
 interface SavedPlan
   extends Pick<
     ClusterPlan,
-    "masters" | "agents" | "region" | "preemption" | "agentReconnectTimeout" | "encryptNetwork"
+    | "masters"
+    | "agents"
+    | "region"
+    | "preemption"
+    | "agentReconnectTimeout"
+    | "encryptNetwork"
+    | "servicesPort"
   > {
   readonly install?: InstallOptions;
 }
@@ -91,6 +105,14 @@ export function setupCommand(): Command {
         "encrypt a new cluster's network with WireGuard; for a running one, use tepui network encryption on",
       variable: "TEPUI_SETUP_ENCRYPT_NETWORK",
     },
+    {
+      flags: "--services-port <port>",
+      description:
+        "port of a new cluster's services API; with Marathon's 8080, containers cannot publish that port",
+      defaultText: `the masters' port plus ${SERVICES_PORT_OFFSET_WITH_DOCKER}, normally ${DEFAULT_PORTS.api + SERVICES_PORT_OFFSET_WITH_DOCKER}`,
+      variable: "TEPUI_SETUP_SERVICES_PORT",
+      parse: parsePort,
+    },
     hoursSetting,
     ...installSettings,
   ]).action(setup);
@@ -108,6 +130,8 @@ async function setup(name: string, flags: SetupFlags): Promise<void> {
     throw new Error("--region applies only to a new cluster, because all masters must have the same region");
   if (!isNew && flags.encryptNetwork === true && existing.encryptNetwork !== true)
     throw new Error("--encrypt-network applies only to a new cluster; run: tepui network encryption on");
+  if (!isNew && flags.servicesPort !== undefined && flags.servicesPort !== existing.servicesPort)
+    throw new Error('--services-port applies only to a new cluster; set "port" in each services.json');
   if (flags.renew === true) {
     if (isNew) throw new Error(`there is nothing to renew in ${dir}`);
     if (flags.masters !== undefined || flags.agents !== undefined)
@@ -144,6 +168,7 @@ async function setup(name: string, flags: SetupFlags): Promise<void> {
     preemption,
     agentReconnectTimeout: isNew ? AGENT_RECONNECT_SECONDS : existing.agentReconnectTimeout,
     encryptNetwork: flags.encryptNetwork === true || existing.encryptNetwork,
+    servicesPort: isNew ? newServicesPort(flags, masters, agents) : existing.servicesPort,
     initialMembers: isNew ? masters : null,
   };
   if (added.masters.length > 0 && masters.length % 2 === 0)
@@ -171,9 +196,31 @@ function newRegion({ region }: SetupFlags, cluster: string, masters: readonly Ma
   return region?.trim() || (masters.every(isLocalMachine) ? undefined : cluster);
 }
 
+/** The masters of a trial cluster share a machine, so each has its own port. */
+function newServicesPort(
+  flags: SetupFlags,
+  masters: readonly Machine[],
+  agents: readonly Machine[],
+): number | undefined {
+  const first = masters.find((each) => !isLocalMachine(each));
+  if (first === undefined) {
+    if (flags.servicesPort === undefined) return undefined;
+    throw new Error("--services-port does not apply to masters on a loopback address");
+  }
+  const port = flags.servicesPort ?? first.address.port + SERVICES_PORT_OFFSET_WITH_DOCKER;
+  const taken = [
+    ...[...masters, ...agents].map(({ address }) => formatAddress(address)),
+    ...masters.map(raftAddressOf),
+  ];
+  const isTaken = masters.some(({ address }) => taken.includes(formatAddress({ ...address, port })));
+  if (isTaken || port === 0 || port === DEFAULT_PORTS.docker)
+    throw new Error(`the services API cannot use port ${port}: choose another with --services-port`);
+  return port;
+}
+
 function savePlan(
   dir: string,
-  { masters, agents, region, preemption, agentReconnectTimeout, encryptNetwork }: ClusterPlan,
+  { masters, agents, region, preemption, agentReconnectTimeout, encryptNetwork, servicesPort }: ClusterPlan,
   install: InstallOptions,
 ): Promise<void> {
   const saved: SavedPlan = {
@@ -183,6 +230,7 @@ function savePlan(
     preemption,
     agentReconnectTimeout,
     encryptNetwork,
+    servicesPort,
     ...(Object.keys(install).length > 0 && { install }),
   };
   return write(dir, { "machines.json": `${JSON.stringify(saved, null, 2)}\n` });

@@ -17,7 +17,8 @@ export interface World {
 /** Resolves to the witnesses that it had a reason to restart, if any. */
 export type Event = ((world: World) => Promise<Selector>) | ((world: World) => Promise<void>);
 
-const PORTS = { master: 5050, services: 8080, agent: 5051 } as const;
+/** The services have 8080 if an earlier release set the cluster up. */
+const PORTS = { master: "5050", services: "5059 or sport = 8080", agent: "5051" } as const;
 
 export async function startAndWait(cluster: Cluster, machine: Machine, daemon: Daemon): Promise<void> {
   await cluster.start(machine, daemon);
