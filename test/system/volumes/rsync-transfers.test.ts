@@ -1,7 +1,7 @@
 // Copies a directory with the real rsync, as root, over an HTTP server on loopback.
 import { execFile } from "node:child_process";
 import { once } from "node:events";
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { createServer } from "node:http";
 import type { AddressInfo, Socket } from "node:net";
 import { tmpdir } from "node:os";
@@ -76,6 +76,37 @@ test("the final pass sends only the changed blocks, and finds changes that keep 
     rm -r gone split dir; echo 8 > split; ln -s one dir`,
   );
   expect(await pass(true)).toBeLessThan(2 ** 20);
+  await expectEqual();
+});
+
+test("large files that grew, shrank, were swapped or became links are equal after the final pass", async () => {
+  const { sh, pass, expectEqual } = await setUp(String.raw`
+    for f in grown shrunk one two linked holed "$(printf 'odd \377&+')" dir/f; do
+      mkdir -p dir; head -c 5000000 /dev/urandom > "$f"; done
+    chmod 4750 grown; ln linked split; touch -d @1000 one two; mkdir ../../outside; cp dir/f ../../outside`);
+  await pass(false);
+  // An earlier pass has made a link of this directory, and the source then has a directory again.
+  await sh("target/data", "rm -r dir; ln -s ../../outside dir; cp ../../outside/f ../../before");
+  await sh(
+    "source/data",
+    `for f in grown odd* dir/f; do head -c 70001 /dev/urandom >> "$f"; done; truncate -s 4500001 shrunk
+    mv one swap; mv two one; mv swap two; rm split; cp grown split; fallocate -p -l 4M holed`,
+  );
+  await pass(true);
+  await expectEqual();
+  await sh(".", "cmp before outside/f");
+  expect(Number.parseInt(await sh("target/data", "du -k holed"), 10)).toBeLessThan(1_000);
+});
+
+test("the final pass reads a large file only on the source, and only once", async () => {
+  const { sh, pass, expectEqual } = await setUp("head -c 64M /dev/urandom > large");
+  await pass(false);
+  await sh("source/data", "dd if=/dev/urandom of=large bs=8k seek=99 count=1 conv=notrunc status=none");
+  // The counter includes the child processes that have exited.
+  const readBytes = async () => Number(/rchar: (\d+)/.exec(await readFile("/proc/self/io", "utf8"))?.[1]);
+  const before = await readBytes();
+  await pass(true);
+  expect((await readBytes()) - before).toBeLessThan(70 * 2 ** 20);
   await expectEqual();
 });
 

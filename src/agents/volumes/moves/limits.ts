@@ -15,6 +15,13 @@ export const FAILED_PASSES_MAX = 5;
 /** Files of one volume that are remembered between passes. The others are compared by content in every pass. */
 export const MANIFEST_FILES_MAX = 2_000_000;
 
+/** In the final pass, a file of this size is updated by the digests of its blocks. That costs a connection for each. */
+export const LARGE_FILE_BYTES_MIN = 4 * 2 ** 20;
+export const BLOCK_BYTES = 32 * 2 ** 10;
+export const BLOCKS_PER_READ = 64;
+/** The digests that the target keeps for one volume: 128 MB, for 256 GB of files. It reads further files when it needs them. */
+export const DIGESTED_BLOCKS_MAX = 2 ** 23;
+
 /** TCP keepalive finds a peer that has vanished. rsync itself may be silent for long while it reads a large file. */
 export const PEER_KEEPALIVE_MS = 10_000;
 export const PEER_CONNECT_TIMEOUT_MS = 10_000;

@@ -3,7 +3,7 @@
 // time cannot be set, so the source lists it, and the target makes rsync compare each file for which it differs.
 import { spawn } from "node:child_process";
 import { lutimes, unlink } from "node:fs/promises";
-import { MANIFEST_FILES_MAX } from "./limits.ts";
+import { LARGE_FILE_BYTES_MIN, MANIFEST_FILES_MAX } from "./limits.ts";
 
 /** A file that has changed this recently may change again without getting a new time. */
 const SETTLE_SECONDS = 1.1;
@@ -12,9 +12,15 @@ const BLOCK_BYTES = 512;
 const STALE_TIME = 86_400.123_456;
 const END = "end";
 
-interface FileEntry {
+export interface LargeFile {
   /** Relative, with one character for each byte, because names need not be valid UTF-8. */
   readonly path: string;
+  readonly size: number;
+  /** In seconds, with all digits of the fraction. */
+  readonly modifiedAt: string;
+}
+
+interface FileEntry extends LargeFile {
   /** The inode and its change time; empty if that is too recent. */
   readonly version: string;
   readonly links: number;
@@ -27,6 +33,8 @@ export interface Manifest {
   readonly versions: ReadonlyMap<string, string>;
   readonly diskBytes: number;
   readonly hasHoles: boolean;
+  /** Those without holes or other names, which only rsync preserves. */
+  readonly largeFiles: readonly LargeFile[];
 }
 
 /**
@@ -40,7 +48,7 @@ export async function* writeManifest(
   signal: AbortSignal,
 ): AsyncGenerator<Buffer> {
   yield Buffer.from(`${startedMs / 1_000}\0`);
-  const format = String.raw`%i %C@ %n %b %s %P\0`;
+  const format = String.raw`%i %C@ %n %b %s %T@ %P\0`;
   const find = spawn("find", [dir, "-type", "f", "-printf", format], {
     stdio: ["ignore", "pipe", "ignore"],
     signal,
@@ -66,9 +74,11 @@ async function* readEntries(chunks: AsyncIterable<Buffer>): AsyncGenerator<FileE
 }
 
 function parseEntry(line: string, settledAt: number): FileEntry {
-  const [inode, changedAt, links, blocks, size, ...path] = line.split(" ");
+  const [inode, changedAt, links, blocks, size, modifiedAt = "", ...path] = line.split(" ");
   return {
     path: path.join(" "),
+    size: Number(size),
+    modifiedAt,
     version: Number(changedAt) < settledAt ? `${inode} ${changedAt}` : "",
     links: Number(links),
     diskBytes: (Number(blocks) * BLOCK_BYTES) / Number(links),
@@ -77,8 +87,11 @@ function parseEntry(line: string, settledAt: number): FileEntry {
 }
 
 export async function readManifest(chunks: AsyncIterable<Buffer>): Promise<Manifest> {
-  const manifest = { versions: new Map<string, string>(), diskBytes: 0, hasHoles: false };
-  for await (const { path, version, diskBytes, isSparse } of readEntries(chunks)) {
+  const largeFiles: LargeFile[] = [];
+  const manifest = { versions: new Map<string, string>(), diskBytes: 0, hasHoles: false, largeFiles };
+  for await (const entry of readEntries(chunks)) {
+    const { path, version, diskBytes, isSparse } = entry;
+    if (entry.size >= LARGE_FILE_BYTES_MIN && entry.links === 1 && !isSparse) largeFiles.push(entry);
     if (version !== "" && manifest.versions.size < MANIFEST_FILES_MAX) manifest.versions.set(path, version);
     manifest.diskBytes += diskBytes;
     manifest.hasHoles ||= isSparse;

@@ -10,12 +10,14 @@ import type { CopyRequest } from "./types.ts";
 export const VOLUME_COPY_PATH = "/tepui/v1/agent/volume-copy";
 export const MOVE_TICKET_HEADER = "tepui-move-ticket";
 
-/** What the source sends after the upgrade: the list of its files, or rsync's protocol. */
-export type PeerRead = "manifest" | "rsync";
+/** What the source sends after the upgrade: the list of its files, rsync's protocol, or the changed blocks of a file. */
+export type PeerRead =
+  | { readonly read: "manifest" | "rsync" }
+  | { readonly read: "blocks"; readonly file: string };
 
 export async function connectToSource(
   { source, ticket, signal }: CopyRequest,
-  query: { readonly volume: string; readonly read: PeerRead },
+  query: { readonly volume: string } & PeerRead,
   trust: Trust | null,
 ): Promise<Socket> {
   const headers = { Connection: "Upgrade", Upgrade: "tcp", [MOVE_TICKET_HEADER]: ticket };

@@ -12,6 +12,7 @@ import { promisify } from "node:util";
 import type { Trust } from "../../../http/client.ts";
 import { sendText } from "../../../http/responses.ts";
 import { findProgram } from "../../runtimes/programs.ts";
+import { LargeFileCopies, serveChangedBlocks } from "./large-files.ts";
 import { type Manifest, markStale, readManifest, writeManifest } from "./manifest.ts";
 import { connectToSource, keepAlive, MOVE_TICKET_HEADER, type PeerRead } from "./peer.ts";
 import { daemonConfig, runRsync, serveRsync } from "./rsync.ts";
@@ -81,6 +82,8 @@ export class RsyncTransfers implements VolumeTransfers {
     response.detachSocket(socket);
     socket.write("HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n");
     if (query.get("read") === "rsync") serveRsync(socket, join(this.#workDirectory, CONFIG_FILE), dir);
+    else if (query.get("read") === "blocks")
+      await serveChangedBlocks(socket, dir, query.get("file") ?? "").catch(() => socket.destroy());
     else await pipeline(listFiles(dir, shared), socket.resume()).catch(() => undefined);
   }
 
@@ -88,24 +91,38 @@ export class RsyncTransfers implements VolumeTransfers {
     const dir = resolve(this.#workDirectory, path);
     /** The versions of the source's files that the copy is known to have. */
     let copied: Manifest["versions"] = new Map();
+    const largeFiles = new LargeFileCopies(dir);
     return async (request) => {
       const { isFinal, signal, roomMb = Infinity } = request;
-      const connect = (read: PeerRead) => connectToSource(request, { volume: copyId, read }, this.#trust());
-      const manifest = await readManifest(await connect("manifest"));
+      const connect = (read: PeerRead) =>
+        connectToSource(request, { volume: copyId, ...read }, this.#trust());
+      const manifest = await readManifest(await connect({ read: "manifest" }));
       if (manifest.diskBytes > roomMb * BYTES_PER_MB)
         throw new Error(
           `the volume exceeds the ${roomMb} MB that its namespace's limit disk leaves on the target`,
         );
       copied = new Map([...copied].filter(([file, version]) => manifest.versions.get(file) === version));
-      await checkSpace(dir, manifest.diskBytes - (await markStale(dir, (file) => copied.has(file), signal)));
+      const updated = new Set<string>();
+      for (const file of isFinal ? manifest.largeFiles : []) {
+        const connectForBlocks = () => connect({ read: "blocks", file: file.path });
+        if (!copied.has(file.path) && (await largeFiles.update(file, connectForBlocks, signal)))
+          updated.add(file.path);
+      }
+      const isCurrent = (file: string) => copied.has(file) || updated.has(file);
+      await checkSpace(dir, manifest.diskBytes - (await markStale(dir, isCurrent, signal)));
       // Looking for holes doubles rsync's work.
       const options = [...ONLY_DATA, "--info=progress2", ...(manifest.hasHoles ? ["--sparse"] : [])];
       const onOutput = (text: string) => reportProgress(text, request);
-      await runRsync(await connect("rsync"), dir, { options, toleratesChanges: !isFinal, onOutput });
+      await runRsync(await connect({ read: "rsync" }), dir, {
+        options,
+        toleratesChanges: !isFinal,
+        onOutput,
+      });
       copied = manifest.versions;
-      if (isFinal) await verify(await connect("rsync"), dir);
+      if (isFinal) await verify(await connect({ read: "rsync" }), dir);
       // A live pass syncs too, so that the final one has little left to write.
       await run("sync", ["-f", dir], { signal });
+      if (!isFinal) await largeFiles.prepare(manifest.largeFiles, signal);
     };
   }
 }
