@@ -49,7 +49,7 @@ try {
   const command = `exec ${process.execPath} ${join(import.meta.dirname, "writer.ts")}`;
   await cli("service", "run", "writer", "--mem", "256", "-v", "data:data", "--", command);
   const source = await dataDirectory();
-  await sh(`head -c ${options.megabytes}M /dev/urandom > ${source}/file; sync -f .; sleep 2`);
+  await sh(`head -c ${options.megabytes}M /dev/urandom > file; mv file ${source}; sync -f .; sleep 2`);
   const plainCopy = await seconds(() => sh(`rsync -a ${source}/ plain; sync -f .`));
   const move = await seconds(() => cli("volume", "move", "data"));
   const target = await dataDirectory();

@@ -33,7 +33,8 @@ export async function bootVm({ image, dir, isos, hasVirtualClock }: VmOptions): 
   const guestAgentSocket = join(dir, "guest-agent.sock");
   await promisify(execFile)("qemu-img", ["create", "-q", "-f", "qcow2", "-F", "raw", "-b", image.disk, disk]);
   const args = [
-    HAS_KVM ? ["-accel", "kvm", "-cpu", "host"] : ["-accel", "tcg"],
+    // With a thread for each emulated CPU, the guest's kernel may panic while it patches its own code.
+    HAS_KVM ? ["-accel", "kvm", "-cpu", "host"] : ["-accel", "tcg,thread=single"],
     hasVirtualClock && !HAS_KVM ? ["-smp", "1", "-icount", "shift=0"] : ["-smp", "2"],
     ["-m", String(MEMORY_MB), "-nic", "none", "-display", "none"],
     ["-kernel", image.kernel, "-initrd", image.initrd],

@@ -98,15 +98,25 @@ test("large files that grew, shrank, were swapped or became links are equal afte
   expect(Number.parseInt(await sh("target/data", "du -k holed"), 10)).toBeLessThan(1_000);
 });
 
-test("the final pass reads a large file only on the source, and only once", async () => {
-  const { sh, pass, expectEqual } = await setUp("head -c 64M /dev/urandom > large");
+test("the final pass reads a large file only on the source, and no pass leaves one in use to rsync", async () => {
+  const { sh, pass, expectEqual } = await setUp("head -c 64M /dev/urandom > 'large [*]'");
   await pass(false);
-  await sh("source/data", "dd if=/dev/urandom of=large bs=8k seek=99 count=1 conv=notrunc status=none");
   // The counter includes the child processes that have exited.
-  const readBytes = async () => Number(/rchar: (\d+)/.exec(await readFile("/proc/self/io", "utf8"))?.[1]);
-  const before = await readBytes();
-  await pass(true);
-  expect((await readBytes()) - before).toBeLessThan(70 * 2 ** 20);
+  const counter = async () => Number(/rchar: (\d+)/.exec(await readFile("/proc/self/io", "utf8"))?.[1]);
+  const megabytesRead = async (work: () => Promise<unknown>) => {
+    const before = await counter();
+    await work();
+    return ((await counter()) - before) / 2 ** 20;
+  };
+  const write = (script: string) => sh("source/data", `exec 3>>'large [*]'; ${script}`);
+  await write("echo >&3");
+  const writer = write("while [ ! -e ../done ]; do echo >&3; sleep 0.01; done");
+  // The source reads the file, and the target reads its copy for the next pass.
+  const live = await megabytesRead(() => pass(false)).finally(() => sh("source", "touch done"));
+  await writer;
+  expect(live).toBeLessThan(2.5 * 64);
+  await write("echo >&3");
+  expect(await megabytesRead(() => pass(true))).toBeLessThan(1.5 * 64);
   await expectEqual();
 });
 

@@ -1,4 +1,4 @@
-// Updates large files in the final pass of a move. rsync would read both copies and search them at every offset, at about
+// Updates the large files that have changed between the passes of a move. rsync would read both copies and search them at every offset, at about
 // 100 MB/s. Here the target computes its digests while the tasks still run, so only the source reads the file, once.
 //
 // The target sends the key and its digests. The source responds with a record for each block that differs: its index,
@@ -44,6 +44,8 @@ async function* changedBlocks(file: FileHandle, key: KeyObject, digests: Buffer)
   yield Buffer.alloc(HEADER_BYTES);
 }
 
+type Connect = (path: string) => Promise<Duplex>;
+
 interface Digests {
   /** The inode and change time of the copy for which they were computed. */
   readonly version: string;
@@ -72,16 +74,22 @@ export class LargeFileCopies {
     this.#digests = current;
   }
 
-  /** Gives the copy the source's content and modification time. Returns false if it is left to rsync. */
-  async update(
-    { path, size, modifiedAt }: LargeFile,
-    connect: () => Promise<Duplex>,
-    signal: AbortSignal,
-  ): Promise<boolean> {
-    return await this.#withCopy(path, async (copy) => {
+  /** Gives the copies their sources' content and modification time. Returns their paths; the rest is left to rsync. */
+  async update(files: readonly LargeFile[], connect: Connect, signal: AbortSignal): Promise<Set<string>> {
+    const updated = new Set<string>();
+    for (const file of files) {
+      // A task may have removed the file. Any other cause fails rsync too, which reports it.
+      if (await this.#updateOne(file, connect, signal).catch(() => false)) updated.add(file.path);
+      signal.throwIfAborted();
+    }
+    return updated;
+  }
+
+  #updateOne({ path, size, modifiedAt }: LargeFile, connect: Connect, signal: AbortSignal): Promise<boolean> {
+    return this.#withCopy(path, async (copy) => {
       const { bytes } = await this.#digestsOf(path, copy, signal);
       this.#digests.delete(path);
-      const socket = await connect();
+      const socket = await connect(path);
       socket.write(Buffer.concat([this.#key.export(), encodeCount(bytes.length / DIGEST_BYTES), bytes]));
       await writeBlocks(socket, copy, this.#key).finally(() => socket.destroy());
       await copy.truncate(size);

@@ -15,7 +15,7 @@ export const FAILED_PASSES_MAX = 5;
 /** Files of one volume that are remembered between passes. The others are compared by content in every pass. */
 export const MANIFEST_FILES_MAX = 2_000_000;
 
-/** In the final pass, a file of this size is updated by the digests of its blocks. That costs a connection for each. */
+/** A file of this size is updated by the digests of its blocks. That costs a connection for each. */
 export const LARGE_FILE_BYTES_MIN = 4 * 2 ** 20;
 export const BLOCK_BYTES = 32 * 2 ** 10;
 export const BLOCKS_PER_READ = 64;

@@ -102,19 +102,18 @@ export class RsyncTransfers implements VolumeTransfers {
           `the volume exceeds the ${roomMb} MB that its namespace's limit disk leaves on the target`,
         );
       copied = new Map([...copied].filter(([file, version]) => manifest.versions.get(file) === version));
-      const updated = new Set<string>();
-      for (const file of isFinal ? manifest.largeFiles : []) {
-        const connectForBlocks = () => connect({ read: "blocks", file: file.path });
-        if (!copied.has(file.path) && (await largeFiles.update(file, connectForBlocks, signal)))
-          updated.add(file.path);
-      }
+      const changed = manifest.largeFiles.filter((file) => !copied.has(file.path));
+      const updated = await largeFiles.update(changed, (file) => connect({ read: "blocks", file }), signal);
       const isCurrent = (file: string) => copied.has(file) || updated.has(file);
       await checkSpace(dir, manifest.diskBytes - (await markStale(dir, isCurrent, signal)));
       // Looking for holes doubles rsync's work.
       const options = [...ONLY_DATA, "--info=progress2", ...(manifest.hasHoles ? ["--sparse"] : [])];
+      // A task may have written to them again, and rsync would then read them in full.
+      const skipped = isFinal ? [] : [...updated];
       const onOutput = (text: string) => reportProgress(text, request);
       await runRsync(await connect({ read: "rsync" }), dir, {
         options,
+        skipped,
         toleratesChanges: !isFinal,
         onOutput,
       });
@@ -155,6 +154,7 @@ async function verify(socket: Parameters<typeof runRsync>[0], dir: string): Prom
   };
   await runRsync(socket, dir, {
     options: [...ONLY_DATA, "--dry-run", "--itemize-changes"],
+    skipped: [],
     toleratesChanges: false,
     onOutput,
   });

@@ -20,6 +20,13 @@ const OPTIONS = [
   ...["--blocking-io", "--rsh=sh -c 'exec 4<&0; cat <&4 >&3 & exec cat <&3 4<&-' --"],
 ];
 
+const EXCLUDES_ON_STDIN = ["--from0", "--exclude-from=-"];
+
+/** A backslash is an escape only in a pattern that has a wildcard. */
+function patternFor(path: string): string {
+  return `/${/[*?[]/.test(path) ? path.replaceAll(/[*?[\\]/g, "\\$&") : path}\0`;
+}
+
 /** As root, the daemon confines itself to the volume, so that a task cannot swap a directory for a link out of it. */
 export function daemonConfig(): string {
   const asRoot = process.getuid?.() === 0 ? ["use chroot = yes", "uid = 0", "gid = 0"] : ["use chroot = no"];
@@ -46,16 +53,23 @@ export function serveRsync(socket: Duplex, config: string, dir: string): void {
 
 export interface RsyncRun {
   readonly options: readonly string[];
+  /** Relative paths, with one character for each byte. */
+  readonly skipped: readonly string[];
   readonly toleratesChanges: boolean;
   readonly onOutput: (text: string) => void;
 }
 
 /** Pulls the volume into `dir`. Settles only when all of rsync's processes have exited, which closing the socket causes. */
 export async function runRsync(socket: Duplex, dir: string, run: RsyncRun): Promise<void> {
-  const rsync = spawn("rsync", [...OPTIONS, ...run.options, `source::${MODULE}/`, `${dir}/`], {
-    stdio: ["ignore", "pipe", "pipe", "pipe"],
-    env: environment(),
-  });
+  const rsync = spawn(
+    "rsync",
+    [...OPTIONS, ...EXCLUDES_ON_STDIN, ...run.options, `source::${MODULE}/`, `${dir}/`],
+    {
+      stdio: ["pipe", "pipe", "pipe", "pipe"],
+      env: environment(),
+    },
+  );
+  rsync.stdin?.on("error", () => undefined).end(run.skipped.map(patternFor).join(""), "latin1");
   const connection = rsync.stdio[3] as Duplex;
   let errors = "";
   rsync.stdout?.setEncoding("utf8").on("data", run.onOutput);
