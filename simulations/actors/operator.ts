@@ -1,5 +1,6 @@
 // An operator that transfers leadership and replaces members by the documented procedure, despite crashes and leader
 // changes.
+
 import type { MemberId } from "../../src/kernel/ids.ts";
 import type { Random } from "../../src/kernel/ports.ts";
 import { between, chance, pick } from "../../src/kernel/random.ts";
@@ -9,6 +10,7 @@ import { AGENT_PORT } from "../../src/testkit/machines/ports.ts";
 import type { EventLoop, Incarnation } from "../../src/testkit/virtual/event-loop.ts";
 import type { Range } from "../../src/testkit/virtual/sim-disk.ts";
 import type { Trace } from "../../src/testkit/virtual/trace.ts";
+import { DISK_ERROR } from "../checkers/masters-stay-up.ts";
 
 /** Polling interval during a replacement. */
 const POLL_INTERVAL_MS: Range = { low: 100, high: 1_000 };
@@ -131,9 +133,15 @@ export class Operator {
     };
     // A dead leader never responds.
     loop.schedule(RESPONSE_TIMEOUT_MS * 1_000, this.#life, done);
-    void leader.changeMembers(change).then((outcome) => {
+    const response = leader.changeMembers(change).then(
+      (outcome) => (outcome.kind === "done" ? "done" : outcome.reason),
+      (error: unknown) => {
+        if (!DISK_ERROR.test(String(error))) throw error;
+        return "the leader's disk failed";
+      },
+    );
+    void response.then((text) => {
       done();
-      const text = outcome.kind === "done" ? "done" : outcome.reason;
       this.#options.trace.line("operator", `${change.kind} ${change.id}: ${text}`);
     });
   }

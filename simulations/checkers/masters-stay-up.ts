@@ -6,7 +6,7 @@ import { type Check, CheckFailure, createCheck } from "./check.ts";
 const check: Check = createCheck("masters-stay-up");
 
 /** Matches injected disk errors. */
-const DISK_ERROR = /EIO|ENOSPC/;
+export const DISK_ERROR = /EIO|ENOSPC/;
 
 /** Checks the reason for which a process exited without being killed. */
 export function checkExit(
