@@ -111,7 +111,7 @@ test("added machines get certificates from the same CAs, and existing files are 
   const more = await setup("--masters", "m4=10.0.0.4", "--agents", "[fd00::5]");
   expect(more).toMatchObject({
     code: 0,
-    stdout: expect.stringContaining("tepui members add m4 10.0.0.4:5052 10.0.0.4:5050"),
+    stdout: expect.stringContaining("tepui members add m4 10.0.0.4:5052 10.0.0.4:5050 --promote"),
   });
   expect(JSON.parse(await readFile(join(dir, "trial", "m4", "master.json"), "utf8"))).toMatchObject({
     join: true,

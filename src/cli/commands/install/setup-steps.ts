@@ -59,7 +59,7 @@ export function nextSteps(
   if (isLocalCluster(plan)) return localSteps(dir, masters, agents);
   const join = masters.map(
     (machine) =>
-      `  tepui members add ${machine.name} ${raftAddressOf(machine)} ${formatAddress(machine.address)}`,
+      `  tepui members add ${machine.name} ${raftAddressOf(machine)} ${formatAddress(machine.address)} --promote`,
   );
   return [
     `Created ${dir}. Install Tepui on each machine, then start it:`,
