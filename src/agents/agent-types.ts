@@ -134,6 +134,8 @@ export interface Agent {
   readonly files: ContainerFiles | undefined;
   /** Returns why a member of a namespace may not access the container's processes or files, or null. */
   denyMemberEntry(container: ContainerRecord): string | null;
+  /** The data directory of a named volume. Undefined unless tasks can mount the volume on this agent. */
+  volumeData(owner: string, name: string): string | undefined;
   /** True until the agent has recovered its containers. */
   readonly isRecovering: boolean;
   /** A read-only view of the current records. */

@@ -54,7 +54,7 @@ import type { AgentState } from "./views/agent-state.ts";
 import { listImages, listInventory } from "./views/inventory.ts";
 import { performVolumeEffect } from "./volumes/effects.ts";
 import { Mover } from "./volumes/moves/mover.ts";
-import { resumeVolumes } from "./volumes/volumes.ts";
+import { findNamedVolume, resumeVolumes } from "./volumes/volumes.ts";
 
 export type { Agent } from "./agent-types.ts";
 
@@ -251,6 +251,11 @@ class AgentDriver implements Agent {
 
   denyMemberEntry(container: ContainerRecord): string | null {
     return denyMemberEntry(this.#core, container);
+  }
+
+  volumeData(owner: string, name: string): string | undefined {
+    const record = findNamedVolume(this.#core, owner, name);
+    return record && `${this.#core.settings.absoluteVolume(record.path)}/data`;
   }
 
   async usage(id: ContainerId): Promise<ResourceStatistics | null> {

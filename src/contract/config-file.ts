@@ -15,13 +15,15 @@ export interface ConfigFileOptions {
   readonly mode?: string;
   /** How the secret's value is encoded. Store entries are text, so a binary file in a store needs base64. */
   readonly encoding?: "base64";
+  /** The owner, instead of the task's user. Needs an image. */
+  readonly uid?: string;
 }
 
 export function configFileVolume(
-  { containerPath, mode, encoding }: ConfigFileOptions,
+  { containerPath, mode, encoding, uid }: ConfigFileOptions,
   secret: Secret,
 ): Volume {
-  const parameter = Object.entries({ mode, encoding }).flatMap(([key, value]) =>
+  const parameter = Object.entries({ mode, encoding, uid }).flatMap(([key, value]) =>
     value === undefined ? [] : { key, value },
   );
   const docker_volume = { driver: CONFIG_DRIVER, name: "config", driver_options: { parameter } };

@@ -32,8 +32,7 @@ export async function startDockerCluster(options: SetupClusterOptions = {}): Pro
   await installDockerCli(cluster);
   async function connect(user: string, credentials: Environment, flags = ""): Promise<DockerClient> {
     const client = await createClient(cluster.workstation, user, "", credentials);
-    await client.run(`tepui docker context ${flags}`);
-    const endpoint = await client.run("docker context inspect --format '{{.Endpoints.docker.Host}}'");
+    const [endpoint = ""] = /tcp:[^,]+/.exec(await client.run(`tepui docker context ${flags}`)) ?? [];
     return Object.assign(client, {
       env: Object.assign(client.env, { API_HOST: new URL(endpoint).hostname }),
     });

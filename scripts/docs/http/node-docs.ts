@@ -22,6 +22,16 @@ const CONTAINER_PATH = {
   responses: { 404: ["No such file."], ...GONE },
 } as const;
 const TAR = content("application/x-tar");
+const UPLOAD = {
+  description: "Members of namespaces may not. They use the proxy of `tepui docker context`.",
+  query: {
+    owner: [STRING, "The volume's owner."],
+    volume: [STRING, "The volume's name."],
+    path: [STRING, "`files`, or a path below it."],
+  },
+  required: ["volume", "path"],
+  responses: { 410: ["The volume is not on this agent."] },
+} as const;
 
 export const NODE_DOCS = {
   "GET /health": ok("Check health"),
@@ -106,6 +116,29 @@ export const AGENT_DOCS: RouteDocs<AgentRoute> = {
     query: FILE_SYSTEM,
     responses: GONE,
   }),
+  "GET /tepui/v1/agent/uploads": ok(
+    "List what a client has uploaded into a named volume",
+    UNSPECIFIED,
+    UPLOAD,
+  ),
+  "PUT /tepui/v1/agent/uploads": ok(
+    "Apply a client's changes, except to files that tasks have written",
+    undefined,
+    {
+      ...UPLOAD,
+      body: TAR,
+    },
+  ),
+  "GET /tepui/v1/agent/uploads/files": ok("Download an uploaded path as a tar archive", TAR, UPLOAD),
+  "PUT /tepui/v1/agent/config-file": ok(
+    "Replace the content of a running container's config file",
+    undefined,
+    {
+      query: { container: [STRING, "The container's id."], path: [STRING, "The file's mount point."] },
+      required: ["container", "path"],
+      body: content("application/octet-stream"),
+    },
+  ),
   "GET /tepui/v1/agent/reachability": ok(
     "Test TCP connections from this agent to its masters",
     typed("Reachability"),

@@ -46,6 +46,8 @@ export interface ContainerFiles {
   /** Passes the layer to `send` as the uncompressed archive of an OCI image layer. */
   readDiff(id: string, send: (archive: AsyncIterable<Uint8Array>) => Promise<void>): Promise<void>;
   applyDiff(id: string, archive: FileHandle): Promise<void>;
+  /** Replaces the content of a running container's secret or config file. @param index of the mount in its spec */
+  rewriteSecret(container: string, index: number, content: Uint8Array): Promise<void>;
   withTree<T>(id: FileSystemId, use: (tree: FileTree, settings: FileSettings) => Promise<T>): Promise<T>;
 }
 

@@ -25,7 +25,7 @@ import type { AgentApi } from "./api.ts";
 import { isLimitedMember } from "./container-calls.ts";
 import { containerSubject } from "./subjects.ts";
 
-interface Exchange {
+export interface Exchange {
   readonly api: AgentApi;
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
@@ -33,7 +33,7 @@ interface Exchange {
 }
 
 /** Loaded lazily, because the `tar` library would slow down every agent's startup. */
-const pack = () => import("../files/pack.ts");
+export const pack = () => import("../files/pack.ts");
 
 export const LAYER_HANDLERS = {
   [LAYER_PATHS.layers]: handler((each) => (each.request.method === "DELETE" ? remove(each) : list(each))),
@@ -57,7 +57,7 @@ export const LAYER_HANDLERS = {
   }),
 };
 
-function handler(handle: (exchange: Exchange) => Promise<void>) {
+export function handler(handle: (exchange: Exchange) => Promise<void>) {
   return async (api: AgentApi, request: IncomingMessage, response: ServerResponse): Promise<void> => {
     const query = new URL(request.url ?? "/", "http://agent").searchParams;
     try {
@@ -74,7 +74,7 @@ function handler(handle: (exchange: Exchange) => Promise<void>) {
   };
 }
 
-function filesOf({ api }: Exchange): ContainerFiles {
+export function filesOf({ api }: Exchange): ContainerFiles {
   const { files } = api.agent;
   if (files === undefined) throw new FileError(501, "this agent runs only plain processes");
   return files;
@@ -137,12 +137,12 @@ async function applyDiff(exchange: Exchange, id: string): Promise<void> {
   sendText(response, EMPTY_OK);
 }
 
-async function send({ response }: Exchange, archive: AsyncIterable<Uint8Array>): Promise<void> {
+export async function send({ response }: Exchange, archive: AsyncIterable<Uint8Array>): Promise<void> {
   writeResponseHead(response, 200, { "Content-Type": "application/x-tar" });
   await pipeline(unlessStalled(response, archive), response);
 }
 
-async function* unlessStalled(
+export async function* unlessStalled(
   response: ServerResponse,
   chunks: AsyncIterable<Uint8Array>,
 ): AsyncGenerator<Uint8Array> {
@@ -174,7 +174,7 @@ async function authorizePath(exchange: Exchange): Promise<<T>(use: UsePath<T>) =
 const ROOT_ON_HOST =
   "Files are copied as root, but the container mounts a host path and its workload policy forbids root (rule root)";
 
-async function authorizeFiles(exchange: Exchange): Promise<FileSystemId> {
+export async function authorizeFiles(exchange: Exchange): Promise<FileSystemId> {
   const { api, query } = exchange;
   const id = query.get("container");
   if (id === null) return { layer: await authorizeLayer(exchange) };
@@ -220,14 +220,14 @@ function layerSubject({ frameworkName, principal, role, user }: Layer): AclObjec
   return inRole({ user, ...owner, ...frameworkScope(frameworkName, [role]) }, role);
 }
 
-function rootSession(object: AclObject): readonly AuthorizationRequest[] {
+export function rootSession(object: AclObject): readonly AuthorizationRequest[] {
   return [
     { permission: "launch_nested_container_sessions_under_parent_with_user", object },
     { permission: "launch_nested_container_sessions_as_user", object: { ...object, user: "root" } },
   ];
 }
 
-function authorize({ client }: AgentApi, needs: readonly AuthorizationRequest[]): void {
+export function authorize({ client }: AgentApi, needs: readonly AuthorizationRequest[]): void {
   const denial = client?.authorize(needs) ?? null;
   if (denial !== null) throw new FileError(denial.status, denial.text);
 }

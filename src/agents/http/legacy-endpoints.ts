@@ -18,6 +18,7 @@ import { serveLogs } from "./logs-endpoint.ts";
 import { metricsSnapshot, metricsText } from "./metrics.ts";
 import { sandboxSubject } from "./subjects.ts";
 import { serveTunnel } from "./tunnel-endpoint.ts";
+import { UPLOAD_HANDLERS } from "./upload-endpoints.ts";
 
 type PathHandler = (
   api: AgentApi,
@@ -46,6 +47,7 @@ export const PATH_HANDLERS: Readonly<Record<AgentPath, PathHandler>> = {
   "/files/debug": json(attachedFiles),
   ...CONTROL_HANDLERS,
   ...LAYER_HANDLERS,
+  ...UPLOAD_HANDLERS,
   "/tepui/v1/agent/logs": serveLogs,
   "/tepui/v1/agent/tunnel": serveTunnel,
   "/tepui/v1/agent/reachability": json(({ prober, masters = [] }) => prober.probe(masters)),

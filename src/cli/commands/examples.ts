@@ -171,6 +171,8 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ["Point the docker CLI at your namespace", "tepui docker context --namespace shop"],
     ["Print the variables for Docker's SDKs and Testcontainers", "tepui docker context --env"],
   ],
+  "docker proxy": [["Start the proxy after a reboot, and list what it uploads", "tepui docker proxy"]],
+  "docker download": [["Copy back what containers wrote to ./data", "tepui docker download ./data"]],
   "kubernetes create": [
     ["Create a cluster from the programs on the agents' PATH", "tepui kubernetes create dev"],
     [

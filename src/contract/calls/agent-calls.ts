@@ -5,6 +5,7 @@ import type { Permission } from "../auth/permissions.ts";
 import { CONTROL_PATHS } from "../container-control.ts";
 import { LAYER_PATHS } from "../layers/api.ts";
 import type { AgentCallType, ExecutorCallType } from "../types.ts";
+import { UPLOAD_PATHS } from "../uploads/api.ts";
 import type { AccessSpec, CallSpec } from "./call-spec.ts";
 import * as rows from "./call-spec.ts";
 
@@ -131,6 +132,9 @@ export const AGENT_PATHS = [
   { path: LAYER_PATHS.changes, ...CONTAINER_FILES },
   { path: LAYER_PATHS.diff, methods: ["GET", "PUT"], ...CONTAINER_FILES },
   { path: LAYER_PATHS.export, ...CONTAINER_FILES },
+  { path: UPLOAD_PATHS.uploads, methods: ["GET", "PUT"], ...CONTAINER_FILES },
+  { path: UPLOAD_PATHS.files, ...CONTAINER_FILES },
+  { path: UPLOAD_PATHS.configFile, methods: ["PUT"], ...CONTAINER_FILES },
   /** Whether the agent can connect to its masters. */
   { path: "/tepui/v1/agent/reachability", needs: ["get_endpoints"] },
   /** The agent state that `tepui state` prints. */

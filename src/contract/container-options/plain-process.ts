@@ -44,6 +44,7 @@ function isIdentityMount(mount: Mount): boolean {
 
 /** A symlink must be inside the sandbox and cannot be read-only. */
 function unsupportedMount({ kind, target, ...mount }: Mount): string | null {
+  if ("uid" in mount) return `a config file with an owner at "${target}"`;
   if ("configMode" in mount)
     return target.startsWith("/") ? `a config file at the absolute path "${target}"` : null;
   if (kind === "storage") return `shared storage at "${target}"`;

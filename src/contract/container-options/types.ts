@@ -80,6 +80,8 @@ export interface SecretMount {
   readonly data: string;
   /** Set for a config file: its permission bits. */
   readonly configMode?: number;
+  /** A config file's owner, instead of the task's user. */
+  readonly uid?: number;
 }
 
 /** Linux options for an isolated container. */

@@ -19,6 +19,10 @@ export interface ContainerMount extends MountPoint {
     readonly sizeMb?: number;
     /** A tmpfs mount's options, as in mount(8). */
     readonly tmpfs?: string;
+    /** The client's proxy uploads the content of `Source`, which clients see as a bind mount. */
+    readonly upload?: "directory" | "file";
+    /** An uploaded file that has no volume. `data` is base64, and may be a secret. */
+    readonly content?: { readonly data: string; readonly mode: number; readonly uid: number };
   };
 }
 

@@ -10,6 +10,7 @@ import { monitoringRoutes } from "./monitoring/routes.ts";
 import { networkRoutes } from "./networks/routes.ts";
 import { streamRoutes } from "./streams/routes.ts";
 import { swarmRoutes } from "./swarm/routes.ts";
+import { uploadRoutes } from "./uploads/routes.ts";
 import { volumeRoutes } from "./volumes/routes.ts";
 
 const groups: readonly (readonly Route[])[] = [
@@ -22,6 +23,7 @@ const groups: readonly (readonly Route[])[] = [
   imageRoutes,
   monitoringRoutes,
   volumeRoutes,
+  uploadRoutes,
   networkRoutes,
   swarmRoutes,
 ];

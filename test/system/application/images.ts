@@ -65,7 +65,7 @@ const REDIS: Recipe = {
   config: { Cmd: ["redis-server", "--protected-mode", "no", "--save", ""], Env: [PATH] },
 };
 
-const NGINX: Recipe = {
+export const NGINX: Recipe = {
   name: "library/nginx",
   tag: "1.27",
   build:
@@ -82,7 +82,7 @@ then printf 'Content-Type: text/plain\\r\\n\\r\\n%s %s\\n' "$VERSION" "$rows"
 else printf 'Status: 500 Error\\r\\n\\r\\n'
 fi`;
 
-function webApp(version: string): Recipe {
+export function webApp(version: string): Recipe {
   return {
     name: "shop/web",
     tag: version,

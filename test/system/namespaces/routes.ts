@@ -2,6 +2,7 @@
 
 import { CONTROL_PATHS } from "../../../src/contract/container-control.ts";
 import { LAYER_PATHS } from "../../../src/contract/layers/api.ts";
+import { UPLOAD_PATHS } from "../../../src/contract/uploads/api.ts";
 import { HISTORY_PATHS } from "../../../src/history/handler.ts";
 import { MARKER } from "../../support/two-teams.ts";
 
@@ -261,6 +262,10 @@ export function agentPaths(work: Work): Probes {
       `DELETE ${LAYER_PATHS.layers}, ${LAYER_PATHS.changes}, GET ${LAYER_PATHS.diff}, PUT ${LAYER_PATHS.diff}`,
       { suffixes: ["?layer=none"] },
     ),
+    ...all("cluster", `GET ${UPLOAD_PATHS.uploads}, PUT ${UPLOAD_PATHS.uploads}, ${UPLOAD_PATHS.files}`, {
+      suffixes: [`?owner=namespace:${MARKER}&volume=${MARKER}/none&path=files`],
+    }),
+    [`PUT ${UPLOAD_PATHS.configFile}`]: { access: "developer", suffixes: [`${container}&path=/`] },
     // SIGCONT has no effect. The request to pause names no container, so that the task keeps running.
     [`POST ${CONTROL_PATHS.signal}`]: { access: "developer", suffixes: [`${container}&signal=18`] },
     [`POST ${CONTROL_PATHS.pause}`]: { access: "other" },

@@ -12,6 +12,10 @@ export async function isUnused(dir: FileHandle): Promise<boolean> {
   return (await countPlaceholders(dir, { left: VOLUME_PLACEHOLDERS_MAX })) !== undefined;
 }
 
+export function isPlaceholderAt(path: string): Promise<boolean> {
+  return isPlaceholder(Buffer.from(path), { left: VOLUME_PLACEHOLDERS_MAX });
+}
+
 /** Returns undefined at the first entry that is not a placeholder. */
 async function countPlaceholders(dir: FileHandle, budget: { left: number }): Promise<number | undefined> {
   let count = 0;

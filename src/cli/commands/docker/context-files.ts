@@ -5,6 +5,8 @@ import { homedir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { hasCode } from "../../../kernel/errors.ts";
 import { isObject } from "../../../kernel/is-object.ts";
+import { type ProxyPaths, proxyDirectory, proxyPaths } from "./proxy/control.ts";
+import { SERVER_FILE } from "./proxy/upstream.ts";
 
 /** Marks the contexts that this command may replace and remove. */
 const DESCRIPTION_PREFIX = "Tepui";
@@ -16,6 +18,8 @@ export interface DockerContext {
   readonly host: string;
   /** PEM. */
   readonly files: Readonly<Record<"ca" | "cert" | "key", string>>;
+  /** Makes Docker's CLI connect to the local proxy, which then has the files and the host. */
+  readonly proxy?: ProxyPaths | undefined;
 }
 
 export function dockerConfigDirectory({ DOCKER_CONFIG }: NodeJS.ProcessEnv = process.env): string {
@@ -34,18 +38,35 @@ export async function ownerOfContext(config: string, name: string): Promise<"tep
   return description.startsWith(DESCRIPTION_PREFIX) ? "tepui" : "other";
 }
 
+/** Undefined if Tepui has no such context. */
+export async function isProxied(config: string, name: string): Promise<boolean | undefined> {
+  if ((await ownerOfContext(config, name)) !== "tepui") return undefined;
+  const { Endpoints } = (await readJson(metaPath(config, name))) ?? {};
+  return (
+    isObject(Endpoints) && isObject(Endpoints.docker) && String(Endpoints.docker.Host).startsWith("unix:")
+  );
+}
+
 export async function writeContext(
   config: string,
-  { name, description, host, files }: DockerContext,
+  { name, description, host, files, proxy }: DockerContext,
 ): Promise<void> {
-  for (const [file, pem] of Object.entries(files))
-    await write(join(certificateDirectory(config, name), `${file}.pem`), pem);
+  const directory = proxy?.certificates ?? certificateDirectory(config, name);
+  for (const [file, pem] of Object.entries(files)) await write(join(directory, `${file}.pem`), pem);
+  if (proxy !== undefined) await write(join(directory, SERVER_FILE), host.replace("tcp://", ""));
   const meta = {
     Name: name,
     Metadata: { Description: `${DESCRIPTION_PREFIX}: ${description}` },
-    Endpoints: { docker: { Host: host, SkipTLSVerify: false } },
+    Endpoints: {
+      docker: { Host: proxy === undefined ? host : `unix://${proxy.socket}`, SkipTLSVerify: false },
+    },
   };
   await write(metaPath(config, name), JSON.stringify(meta));
+  if (proxy !== undefined)
+    return await rm(contextDirectory(config, "tls", name), { recursive: true, force: true });
+  // Without its socket, a former proxy exits. The list of its containers stays for its return.
+  const former = proxyPaths(config, name);
+  for (const path of [former.socket, join(former.certificates, "key.pem")]) await rm(path, { force: true });
 }
 
 export async function selectedContext(config: string): Promise<string | undefined> {
@@ -63,6 +84,7 @@ export async function removeContext(config: string, name: string): Promise<void>
   if ((await selectedContext(config)) === name) await selectContext(config, undefined);
   for (const kind of ["meta", "tls"] as const)
     await rm(contextDirectory(config, kind, name), { recursive: true, force: true });
+  await rm(proxyDirectory(config, name), { recursive: true, force: true });
 }
 
 function contextDirectory(config: string, kind: "meta" | "tls", name: string): string {

@@ -11,31 +11,32 @@ import { print } from "../../output/terminal.ts";
 import {
   certificateDirectory,
   dockerConfigDirectory,
+  isProxied,
   ownerOfContext,
   removeContext,
   selectContext,
   selectedContext,
   writeContext,
 } from "./context-files.ts";
+import { CONTEXT_NAME } from "./context-name.ts";
+import { addDownloadCommand } from "./download.ts";
+import { addProxyCommand } from "./proxy/command.ts";
+import { ensureProxy, type ProxyPaths, proxyObstacle, proxyPaths } from "./proxy/control.ts";
 import { exportLines } from "./shell-exports.ts";
 
 interface ContextFlags extends ServiceFlags {
   readonly name?: string;
   readonly server?: string;
   readonly env?: boolean;
+  readonly proxy?: boolean;
+  readonly direct?: boolean;
   readonly remove?: boolean;
 }
 
 type Issued = IssuedCertificate & { readonly address: string };
 
 const settings: readonly Setting[] = [
-  {
-    flags: "--name <name>",
-    description: "name of the context",
-    variable: "TEPUI_DOCKER_CONTEXT",
-    defaultText: "tepui-NAMESPACE, or tepui outside namespaces",
-    parse: parseName,
-  },
+  { ...CONTEXT_NAME, defaultText: "tepui-NAMESPACE, or tepui outside namespaces" },
   {
     flags: "--server <host[:port]>",
     description: "address of the Docker API: any services process, or a TCP load balancer in front of them",
@@ -48,6 +49,17 @@ const settings: readonly Setting[] = [
     description:
       "print shell commands that set the variables for Docker's SDKs, instead of selecting the context",
     variable: "TEPUI_DOCKER_ENV",
+  },
+  {
+    flags: "--proxy",
+    description:
+      "connect through a local proxy, which uploads the files of bind mounts. A new context does, except with --env",
+    variable: "TEPUI_DOCKER_PROXY",
+  },
+  {
+    flags: "--direct",
+    description: "connect without the proxy: bind mounts are paths on the agents",
+    variable: "TEPUI_DOCKER_DIRECT",
   },
   { flags: "--remove", description: "remove the context and its key", variable: "TEPUI_DOCKER_REMOVE" },
 ];
@@ -63,15 +75,13 @@ export function dockerCommand(): Command {
   withNamespace(context, undefined, "namespace that the context sees").action((flags: ContextFlags) => {
     if (flags.remove === true && flags.env === true)
       context.error("error: --remove cannot be used with --env");
+    if (flags.proxy === true && flags.direct === true)
+      context.error("error: --proxy cannot be used with --direct");
     return flags.remove === true ? remove(flags) : create(flags);
   });
+  addProxyCommand(command);
+  addDownloadCommand(command);
   return command;
-}
-
-function parseName(text: string): string {
-  const name = text.trim();
-  if (/^[a-z\d][\w.+-]+$/i.test(name) && name !== "default") return name;
-  throw new InvalidArgumentError('It must be letters, digits and "_.+-", and not "default".');
 }
 
 function parseServer(text: string): string {
@@ -93,21 +103,45 @@ async function create(flags: ContextFlags): Promise<void> {
     throw new Error(`docker context ${name} exists and is not Tepui's; choose another name with --name`);
   const host = `tcp://${flags.server ?? issued.address}`;
   const description = describe(issued);
+  const proxy = await chooseProxy(config, name, flags);
   await writeContext(config, {
     name,
     description,
     host,
     files: { ca: issued.ca, cert: issued.certificate, key },
+    proxy,
   });
-  if (flags.env === true) return printVariables(host, certificateDirectory(config, name));
+  if (proxy !== undefined) await ensureProxy(config, name);
+  if (flags.env === true)
+    return printVariables(
+      host,
+      proxy?.certificates ?? certificateDirectory(config, name),
+      flags.proxy === true ? proxy : undefined,
+    );
   await selectContext(config, name);
   const overriding = ["DOCKER_HOST", "DOCKER_CONTEXT"].filter((variable) => process.env[variable]);
   print([
     `Selected docker context ${name}: ${host}, ${description}.`,
     `Its certificate works for as long as your credential does, until ${issued.expiresAt.slice(0, 10)} at the latest.`,
+    proxy === undefined
+      ? "Bind mounts are paths on the agents. To upload those of this machine: tepui docker context --proxy"
+      : "A local proxy uploads the files of bind mounts. After a reboot, start it with: tepui docker proxy",
     ...overriding.map((variable) => `${variable} overrides the selection in this shell: unset ${variable}`),
     "To build images: export DOCKER_BUILDKIT=0",
   ]);
+}
+
+/** An existing context keeps its kind, because its bind mounts would change their meaning. */
+async function chooseProxy(
+  config: string,
+  name: string,
+  flags: ContextFlags,
+): Promise<ProxyPaths | undefined> {
+  const paths = proxyPaths(config, name);
+  const obstacle = proxyObstacle(paths);
+  if (flags.proxy === true && obstacle !== undefined) throw new Error(obstacle);
+  const isDefault = (await isProxied(config, name)) ?? (flags.env !== true && obstacle === undefined);
+  return flags.proxy === true || (isDefault && flags.direct !== true) ? paths : undefined;
 }
 
 async function fetchCertificate(flags: ContextFlags, request: string): Promise<Issued> {
@@ -126,12 +160,20 @@ function describe({ namespace, principal, isReadOnly }: Issued): string {
   return `${scope}${principal === null ? "" : `, as ${principal}`}${isReadOnly ? ", read-only" : ""}`;
 }
 
-function printVariables(host: string, certificates: string): void {
+function printVariables(host: string, certificates: string, proxy: ProxyPaths | undefined): void {
+  const connection =
+    proxy === undefined
+      ? { DOCKER_HOST: host, DOCKER_TLS_VERIFY: "1", DOCKER_CERT_PATH: certificates }
+      : // Testcontainers would look for published ports on this machine.
+        {
+          DOCKER_HOST: `unix://${proxy.socket}`,
+          DOCKER_TLS_VERIFY: "",
+          DOCKER_CERT_PATH: "",
+          TESTCONTAINERS_HOST_OVERRIDE: new URL(host).hostname,
+        };
   print(
     exportLines({
-      DOCKER_HOST: host,
-      DOCKER_TLS_VERIFY: "1",
-      DOCKER_CERT_PATH: certificates,
+      ...connection,
       DOCKER_BUILDKIT: "0",
       // Testcontainers' reaper would mount Docker's socket, which agents do not have.
       TESTCONTAINERS_RYUK_DISABLED: "true",

@@ -1,9 +1,10 @@
 // What to tell a user whose bind mount cannot work on a cluster.
+import type { PolicyViolation } from "../../../contract/workload-policy/violation.ts";
 import type { Container, ContainerDefinition } from "../model.ts";
+import { isSystemPath } from "../uploads/system-paths.ts";
 
-export const BIND_ALTERNATIVES =
-  "Instead of a bind mount, use a named volume for data, `configs` with `content` in a Compose file, " +
-  "an image that is built with the files, or `docker cp` into the created container";
+const PROXY_ADVICE =
+  "To upload a file or directory of your machine, use the local proxy: tepui docker context --proxy";
 
 const SOCKET_ADVICE =
   "Agents have no Docker socket. For Testcontainers, set TESTCONTAINERS_RYUK_DISABLED=true";
@@ -16,7 +17,18 @@ export function missingBindMessage({ agentIds }: ContainerDefinition, source: st
   const message = `invalid mount config for type "bind": bind source path does not exist: ${source}`;
   if (isDockerSocket(source)) return `${message}. ${SOCKET_ADVICE}`;
   if (agentIds !== undefined) return message;
-  return `${message}. The container runs on an agent, which does not have the client's files. ${BIND_ALTERNATIVES}`;
+  return `${message}. The container runs on an agent, which does not have the client's files. ${PROXY_ADVICE}`;
+}
+
+/** Allowing a path of the client's machine on the agents would not help. */
+export function explainViolation({ message }: PolicyViolation, { mounts }: ContainerDefinition): string {
+  const [, denial, path] = /^(.* mounting the host path '(.*)' \(rule host-mounts\))/s.exec(message) ?? [];
+  if (path === undefined || isSystemPath(path)) return message;
+  const isBind = mounts.some(({ Type, Source }) => Type === "bind" && Source === path);
+  const advice = isBind
+    ? PROXY_ADVICE
+    : "For a directory of your machine, use a bind mount instead of a volume with o=bind";
+  return `${denial}. ${advice}. Only a path that the agents have needs that rule`;
 }
 
 /** Returns Docker's message and the alternatives if a launch failed because the agent lacks a bind mount's source. */

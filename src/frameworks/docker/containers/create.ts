@@ -7,6 +7,8 @@ import type { Caller } from "../http/caller.ts";
 import { EngineError } from "../http/errors.ts";
 import type { Container, ContainerDefinition, ContainerMount } from "../model.ts";
 import { portsOf } from "../ports/requests.ts";
+import type { UploadedMount } from "../uploads/api.ts";
+import { hasAgentBinds, UPLOADED_MOUNTS, withUploads } from "../uploads/mounts.ts";
 import type { VolumeSpec } from "../volumes/model.ts";
 import { checkClusterName, completeVolume, parseVolumeOptions, randomId } from "../volumes/request.ts";
 import type { ContainerConfig, HostConfig } from "./api-types.ts";
@@ -23,6 +25,7 @@ import { authorizeLaunch, volumeRequestsOf } from "./task.ts";
 interface CreateRequest extends Partial<ContainerConfig> {
   readonly HostConfig?: RequestedHostConfig;
   readonly NetworkingConfig?: { readonly EndpointsConfig?: unknown };
+  readonly TepuiUploads?: unknown;
   readonly name?: string;
   readonly platform?: string;
 }
@@ -99,7 +102,15 @@ export async function createContainer(
 
 async function define(context: Context, id: string, request: CreateRequest, options: CreateOptions) {
   const { engine, caller, warn } = context;
-  const { HostConfig = {}, NetworkingConfig: _networks, name: _name, platform, ...given } = request;
+  const {
+    HostConfig = {},
+    NetworkingConfig: _networks,
+    name: _name,
+    platform,
+    TepuiUploads = [],
+    ...given
+  } = request;
+  const uploads = UPLOADED_MOUNTS.decode(TepuiUploads, "TepuiUploads", warn) as readonly UploadedMount[];
   if (given.Image === undefined) throw invalid("Image is required to create a container");
   validateConfig(given);
   const hostConfig = completeHostConfig(HostConfig, warn);
@@ -107,7 +118,7 @@ async function define(context: Context, id: string, request: CreateRequest, opti
   checkPlatform(given.Image, image.platform, options.platform ?? platform);
   // On the host network, the container has the hostname of its agent.
   const config = mergeConfig(given, image.config, hostConfig.NetworkMode === "host" ? "" : id.slice(0, 12));
-  const { volumes, ...storage } = await storageOf(context, config, hostConfig);
+  const { volumes, ...storage } = await storageOf(context, config, hostConfig, uploads);
   const isRootDenied = engine.namespaces.current.policies.get(caller.namespace)?.root === "none";
   const definition: ContainerDefinition = {
     imageId: image.id,
@@ -134,14 +145,18 @@ function checkPlatform(name: string, actual: string, wanted: string | undefined)
   );
 }
 
-async function storageOf({ engine, caller, warn }: Context, config: ContainerConfig, host: HostConfig) {
-  const hasBinds =
-    host.Binds?.some((spec) => spec.startsWith("/")) || host.Mounts?.some(({ Type }) => Type === "bind");
+async function storageOf(
+  { engine, caller, warn }: Context,
+  config: ContainerConfig,
+  host: HostConfig,
+  uploads: readonly UploadedMount[],
+) {
+  const hasBinds = hasAgentBinds(host, uploads);
   const clientAgents = async () => agentsOfClient(await engine.agents.list(), caller.address, ownHosts());
   const local = hasBinds ? await clientAgents() : [];
   const pins: (readonly string[])[] = local.length === 0 ? [] : [local.map(({ id }) => id)];
   const volumes: VolumeSpec[] = [];
-  const mounts = mountsOf(config, host, {
+  const requestedMounts = mountsOf(config, host, {
     isLocal: local.length > 0,
     findContainer(reference) {
       const source = findVolumeSource(engine, caller, reference);
@@ -157,6 +172,7 @@ async function storageOf({ engine, caller, warn }: Context, config: ContainerCon
       };
     },
   });
+  const mounts = withUploads(caller, requestedMounts, uploads);
   const binds = mounts.flatMap(hostPathOf);
   if (!hasBinds && binds.length > 0 && host.VolumesFrom === undefined) {
     const own = await clientAgents();

@@ -14,9 +14,10 @@ import { EngineError } from "../http/errors.ts";
 import type { Container, ContainerDefinition } from "../model.ts";
 import { pathOfContainer } from "../model.ts";
 import { taskNetworkFields } from "../networks/task-networks.ts";
+import { beforeUpload, secretFileVolumes } from "../uploads/mounts.ts";
 import { clusterVolumeName } from "../volumes/names.ts";
 import type { ContainerConfig } from "./api-types.ts";
-import { BIND_ALTERNATIVES } from "./bind-advice.ts";
+import { explainViolation } from "./bind-advice.ts";
 import { STOP_SECONDS_DEFAULT, STOP_SECONDS_FOREVER } from "./limits.ts";
 import { parametersByField } from "./parameters.ts";
 import { type Requests, resourceLimits, resourceRequests } from "./resources.ts";
@@ -101,8 +102,7 @@ export async function authorizeLaunch(
   await engine.namespaces.refresh();
   const violation = policyViolation(engine, container);
   if (violation === null) return;
-  const advice = violation.rule === "host-mounts" ? `. ${BIND_ALTERNATIVES}` : "";
-  throw new EngineError(403, violation.message + advice);
+  throw new EngineError(403, explainViolation(violation, container.definition));
 }
 
 function policyViolation({ namespaces }: EngineBase, container: Launchable) {
@@ -147,8 +147,9 @@ function environmentOf({ Env, Hostname }: ContainerConfig): ReadonlyMap<string, 
 }
 
 function containerInfoOf(container: Launchable, { isLayerOnly, hasLayer }: TaskOptions): ContainerInfo {
-  const { id, definition } = container;
+  const { id, namespace, definition } = container;
   const { config, imageReference } = definition;
+  const mounts = isLayerOnly ? beforeUpload(definition.mounts) : definition.mounts;
   const { network, network_infos } = taskNetworkFields(container);
   return {
     type: "DOCKER",
@@ -161,7 +162,10 @@ function containerInfoOf(container: Launchable, { isLayerOnly, hasLayer }: TaskO
         ...layerParameters({ id, mustExist: hasLayer, isLayerOnly }),
       ],
     },
-    volumes: mountedVolumes(container).map(namedVolume),
+    volumes: [
+      ...mountedVolumes({ namespace, definition: { ...definition, mounts } }).map(namedVolume),
+      ...secretFileVolumes(definition),
+    ],
     ...(network === "USER" ? { network_infos } : {}),
     ...(config.Hostname === "" ? {} : { hostname: config.Hostname }),
     ...terminalOf(definition),

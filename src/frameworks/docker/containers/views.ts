@@ -3,6 +3,7 @@
 import type { Container, Health } from "../model.ts";
 import { endpointViews, networkSettingsOf } from "../networks/views.ts";
 import { portListOf } from "../ports/views.ts";
+import { mountView } from "../uploads/mounts.ts";
 import { redactMount } from "../volumes/model.ts";
 import type { MountPoint } from "./api-types.ts";
 import { nameOf } from "./request/config.ts";
@@ -115,7 +116,7 @@ function healthView({ status, failingStreak, log }: Health, isRedacted: boolean)
 }
 
 function mountViews({ definition }: Container): readonly MountPoint[] {
-  return definition.mounts.map(({ options: _, ...mount }) => mount);
+  return definition.mounts.map(mountView);
 }
 
 /** An unset time is Go's zero time. */

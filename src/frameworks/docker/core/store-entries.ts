@@ -28,8 +28,9 @@ export function containerEntries(before: Tracked | undefined, after: Tracked): r
   const declares = { paths: [pathOfContainer(after)], images: digestsIn([definition.imageId]) };
   const stateEntry: Entry = [STATE_PREFIX + after.id, state, false, declares];
   if (before?.definition === definition && before.endpoints === endpoints) return [stateEntry];
+  const isSecret = definition.mounts.some(({ options }) => options?.content !== undefined);
   return [
-    [DEFINITION_PREFIX + after.id, { definition, endpoints }, false, chargeTo(after.namespace).declares],
+    [DEFINITION_PREFIX + after.id, { definition, endpoints }, isSecret, chargeTo(after.namespace).declares],
     stateEntry,
   ];
 }

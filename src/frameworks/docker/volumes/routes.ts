@@ -4,6 +4,7 @@ import type { Caller } from "../http/caller.ts";
 import { EngineError } from "../http/errors.ts";
 import { booleanParam, filtersParam } from "../http/query.ts";
 import type { Call, Reply, Route } from "../http/route.ts";
+import { UPLOAD_LABELS } from "../uploads/api.ts";
 import { redactOptions, type Volume } from "./model.ts";
 import { parseVolumeRequest } from "./request.ts";
 import { isAnonymous } from "./volumes.ts";
@@ -89,7 +90,10 @@ async function prune(call: Call): Promise<Reply> {
   const { engine, caller, query, version } = call;
   const filters = filtersParam(query, ["all", "label", "label!"]);
   const includesNamed = version < 42 || filters.boolean("all") === true;
+  // Docker never prunes the directory of a bind mount, so its stand-in needs a filter that names it.
+  const includesUploads = filters.values("label").some((label) => label.startsWith(UPLOAD_LABELS.path));
   const candidates = (await engine.volumes.list(caller))
+    .filter(({ labels }) => includesUploads || !Object.hasOwn(labels, UPLOAD_LABELS.path))
     .filter(danglingTest(call))
     .filter(
       (each) => !each.isForeign && (includesNamed || isAnonymous(each)) && filters.matchesLabels(each.labels),

@@ -33,6 +33,7 @@ import { readImageRecord } from "../image-record.ts";
 import { streamBlob } from "../images/content-store.ts";
 import type { ReadyImage } from "../images/image-store.ts";
 import type { Session } from "../session.ts";
+import { rewriteSecretMount } from "../spec/mounts.ts";
 import { applyToLayer, listChanges, withDiff } from "./layer-changes.ts";
 import { type LayerRecord, LayerRecords } from "./layer-records.ts";
 import { layerViewOf } from "./layer-view.ts";
@@ -158,6 +159,10 @@ export class LayerStore implements ContainerFiles {
       if (await this.#isRunning(record)) throw new FileError(409, `the layer ${id} is in use`);
       await applyToLayer(this.#session.connection, mounts, archive);
     });
+  }
+
+  rewriteSecret(container: string, index: number, content: Uint8Array): Promise<void> {
+    return rewriteSecretMount(this.#session, container, index, content);
   }
 
   async withTree<T>(id: FileSystemId, use: UseTree<T>): Promise<T> {

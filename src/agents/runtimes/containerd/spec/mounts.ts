@@ -115,20 +115,31 @@ async function prepareSandboxMount(mount: SandboxMount, account: Account): Promi
 async function prepareSecretMount(
   session: Session,
   { id }: ContainerSpec,
-  { data, configMode }: SecretMount,
+  { data, configMode, uid }: SecretMount,
   account: Account,
   index: number,
 ): Promise<Prepared> {
   const path = join(await ensureFilesDir(session, id), `secret-${index}`);
   const file = await open(path, "wx", 0o400);
   try {
-    await file.chown(account.uid, account.gid);
+    await file.chown(uid ?? account.uid, account.gid);
     await file.writeFile(Buffer.from(data, "base64"));
     if (configMode !== undefined) await file.chmod(configMode);
   } finally {
     await file.close();
   }
   return bind(path, true);
+}
+
+/** Writes in place, because the container has mounted the inode. */
+export async function rewriteSecretMount(session: Session, id: string, index: number, content: Uint8Array) {
+  const file = await open(join(filesDirOf(session, id), `secret-${index}`), "r+");
+  try {
+    await file.writeFile(content);
+    await file.truncate(content.length);
+  } finally {
+    await file.close();
+  }
 }
 
 async function prepareImageMount(

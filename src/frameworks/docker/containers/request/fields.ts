@@ -213,6 +213,8 @@ export const CREATE_REQUEST = objectOf({
   HostConfig: honored(objectOf(HOST_CONFIG)),
   // networks/endpoints.ts decodes the endpoints.
   NetworkingConfig: honored(objectOf({ EndpointsConfig: honored(opaque) })),
+  // uploads/mounts.ts decodes this addition of the local proxy.
+  TepuiUploads: honored(opaque),
   // dockerode repeats the query parameters in the body.
   name: honored(text),
   platform: honored(text),

@@ -172,7 +172,7 @@ describe("the workload policy", () => {
   test.each([
     [{ Privileged: true }, /rule privileged/],
     [{ CapAdd: ["SYS_ADMIN"] }, /rule capabilities/],
-    [{ Binds: ["/srv/../etc:/etc"] }, /host path '\/etc'.*named volume/],
+    [{ Binds: ["/srv/../etc:/etc"] }, /host path '\/etc'.*--allow host-mounts=\/etc$/],
   ])("refuses %j at create", async (HostConfig, message) => {
     const { create, containers } = testEngine({ policy: { hostMounts: ["/srv"] } });
     await expect(create({ HostConfig })).rejects.toMatchObject({
@@ -215,7 +215,9 @@ describe("a bind mount", () => {
     expect(onAgent.mounts).toMatchObject([{ isMade: false }, { isMade: false }]);
     const explain = (path: string) =>
       explainMissingBind(container, `ENOENT: no such file or directory, stat '${path}'`);
-    expect(explain("/home/ann/html")).toMatch(/does not exist: \/home\/ann\/html.*named volume.*docker cp/);
+    expect(explain("/home/ann/html")).toMatch(
+      /does not exist: \/home\/ann\/html.*tepui docker context --proxy/,
+    );
     expect(explain("/var/run/docker.sock")).toContain("TESTCONTAINERS_RYUK_DISABLED");
     expect(explain("/other")).toBeUndefined();
   });

@@ -86,5 +86,5 @@ export function testEngine({ policy, address = "192.0.2.99", named = [] }: Optio
     return (await route?.handle(call as unknown as Call))?.body;
   }
 
-  return { create, callVolumes, containers, removed, volumes };
+  return { engine, caller, create, callVolumes, containers, removed, volumes };
 }

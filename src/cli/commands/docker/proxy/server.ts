@@ -1,0 +1,89 @@
+// The proxy's process: an HTTP server on a socket that only its user can open.
+import { once } from "node:events";
+import { chmod, rm } from "node:fs/promises";
+import type { IncomingMessage } from "node:http";
+import type { Socket } from "node:net";
+import { EngineRequest, responseOnReleased } from "../../../../frameworks/docker/http/hijack.ts";
+import { packageVersion } from "../../../../host/version.ts";
+import { Server } from "../../../../http/node-http.ts";
+import { CONTROL_PATH, type ProxyPaths, type ProxyStatus } from "./control.ts";
+import { type Call, respond, respondError, tunnel } from "./forward.ts";
+import { handle } from "./handlers.ts";
+import { PROXY_RESCAN_MS, PROXY_TICK_MS } from "./limits.ts";
+import { lstatIfPresent } from "./scan.ts";
+import { Tracker } from "./tracker.ts";
+import { Upstream } from "./upstream.ts";
+
+/** Also releases the connection for every upgrade that the client asks for, whatever its path. */
+class ProxyRequest extends EngineRequest {
+  override get upgrade(): boolean {
+    return super.upgrade || this.headers.upgrade !== undefined;
+  }
+
+  override set upgrade(_isRequested: boolean) {
+    // The getter decides.
+  }
+}
+
+export interface RunningProxy {
+  /** Resolves after `close`, or when the socket has been removed or belongs to another proxy. */
+  readonly closed: Promise<unknown>;
+  close(): void;
+}
+
+export async function startProxy(paths: ProxyPaths): Promise<RunningProxy> {
+  const upstream = await Upstream.load(paths.certificates);
+  const tracker = new Tracker(upstream, paths.containers);
+  const version = packageVersion();
+  const agentPaths = new Set<string>();
+  let queue: Promise<unknown> = Promise.resolve();
+  const inTurn: Call["inTurn"] = (work) => {
+    const result = queue.then(work);
+    queue = result.catch(() => undefined);
+    return result;
+  };
+  async function control({ request, response }: Call): Promise<void> {
+    if (request.method === "POST") await upstream.reload();
+    const status: ProxyStatus = {
+      version,
+      pid: process.pid,
+      server: upstream.server,
+      paths: tracker.status(),
+    };
+    respond(response, 200, status);
+  }
+  const server = new Server(
+    { IncomingMessage: ProxyRequest, requestTimeout: 0, keepAliveTimeout: 0 },
+    (request, response) => {
+      const call = { upstream, tracker, agentPaths, inTurn, request, response };
+      (request.url === CONTROL_PATH ? control : handle)(call).catch((error: unknown) =>
+        respondError(response, error),
+      );
+    },
+  );
+  server.on("upgrade", (request: IncomingMessage, socket: Socket, head: Buffer) => {
+    socket.on("error", () => socket.destroy());
+    if (head.length > 0) socket.unshift(head);
+    tunnel(upstream, request, socket).catch((error: unknown) =>
+      respondError(responseOnReleased(request, socket), error),
+    );
+  });
+  await rm(paths.socket, { force: true });
+  await once(server.listen(paths.socket), "listening");
+  await chmod(paths.socket, 0o600);
+  const { ino } = lstatIfPresent(paths.socket) ?? {};
+  const ended = new AbortController();
+  const timers = [
+    setInterval(() => (lstatIfPresent(paths.socket)?.ino === ino ? tracker.tick() : close()), PROXY_TICK_MS),
+    setInterval(() => void tracker.forgetRemoved().catch(() => undefined), PROXY_RESCAN_MS),
+  ];
+  function close(): void {
+    for (const timer of timers) clearInterval(timer);
+    tracker.close();
+    // Closing the server removes the socket's path, which may be another proxy's by now.
+    if (lstatIfPresent(paths.socket)?.ino === ino) server.close();
+    server.unref().closeAllConnections();
+    ended.abort();
+  }
+  return { closed: once(ended.signal, "abort"), close };
+}

@@ -1,0 +1,95 @@
+// Turns the bind mounts of a Swarm service into volumes, and fills them before its first task starts.
+import { posix } from "node:path";
+import { finished } from "node:stream/promises";
+import { EngineError } from "../../../../frameworks/docker/http/errors.ts";
+import { fieldsOf, listOf, localBindsOf } from "./binds.ts";
+import { type Call, readObject, relay, respond, send } from "./forward.ts";
+import { type Plan, planUploads, TIME_FILES } from "./plan.ts";
+import { serviceKey } from "./tracker.ts";
+import { compare, sendChanges } from "./upload.ts";
+import { readJson } from "./upstream.ts";
+
+type Fields = Readonly<Record<string, unknown>>;
+
+function containerOf(spec: unknown): Fields {
+  return fieldsOf(fieldsOf(fieldsOf(spec).TaskTemplate).ContainerSpec);
+}
+
+function mountsOf(spec: unknown): readonly Fields[] {
+  return listOf(containerOf(spec).Mounts).map(fieldsOf);
+}
+
+function sourceOf({ Source }: Fields): string {
+  return posix.resolve("/", String(Source));
+}
+
+/** `docker service update` sends back the spec that it has read, whose paths another user may have chosen. */
+export async function readServices(call: Call): Promise<void> {
+  const received = await send(call);
+  if (received.statusCode !== 200) return await relay(call, received);
+  const body = await readJson<unknown>(received);
+  for (const { Spec, PreviousSpec } of [body].flat().map(fieldsOf))
+    for (const mount of [Spec, PreviousSpec].flatMap(mountsOf))
+      if (mount.Type !== "volume") call.agentPaths.add(sourceOf(mount));
+  respond(call.response, 200, body, received.headers);
+}
+
+export async function deployService(call: Call): Promise<void> {
+  const { upstream, tracker, agentPaths, response } = call;
+  const { bytes, body: spec } = await readObject(call);
+  const mounts = mountsOf(spec);
+  // A volume for the time zone would draw all services to one agent.
+  const binds = (await localBindsOf({ HostConfig: { Mounts: mounts } }))
+    .filter(({ source }) => !agentPaths.has(source) && !TIME_FILES.includes(source))
+    .map((bind) => ({ ...bind, mustExist: false }));
+  const Project = fieldsOf(spec.Labels)["com.docker.stack.namespace"];
+  const scope = { Project: typeof Project === "string" ? Project : undefined, hasSecretFiles: false };
+  const plan = binds.length === 0 ? undefined : await call.inTurn(() => planUploads(upstream, binds, scope));
+  if (plan === undefined || plan.mounts.length === 0) return await relay(call, await send(call, bytes));
+  await fillVolumes(call, spec, plan);
+  const ContainerSpec = { ...containerOf(spec), Mounts: mounts.map((mount) => asVolume(mount, plan)) };
+  const rewritten = { ...spec, TaskTemplate: { ...fieldsOf(spec.TaskTemplate), ContainerSpec } };
+  const received = await send(call, Buffer.from(JSON.stringify(rewritten)));
+  if (received.statusCode !== 200 && received.statusCode !== 201) return await relay(call, received);
+  const reply = await readJson<Fields>(received);
+  tracker.add(serviceKey(String(spec.Name)), plan.volumes, true);
+  const Warnings = [...listOf(reply.Warnings), ...plan.warnings];
+  respond(response, received.statusCode, { ...reply, Warnings }, received.headers);
+}
+
+function uploadOf(mount: Fields, { mounts }: Plan) {
+  const target = posix.resolve("/", String(mount.Target));
+  return mounts.find(({ Source, Target }) => Source === sourceOf(mount) && Target === target);
+}
+
+function asVolume(mount: Fields, plan: Plan): Fields {
+  const { Volume: Source, Subpath } = uploadOf(mount, plan) ?? {};
+  const { Target, ReadOnly } = mount;
+  return Source === undefined
+    ? mount
+    : { Type: "volume", Source, Target, ReadOnly, VolumeOptions: { NoCopy: true, Subpath } };
+}
+
+/** A container that never starts places new volumes, on the agent of the service's other volumes. */
+async function fillVolumes(call: Call, spec: Fields, plan: Plan): Promise<void> {
+  const { upstream } = call;
+  const { Image, User } = containerOf(spec);
+  const Mounts = mountsOf(spec).filter(
+    (mount) => (mount.Type === "volume" && mount.Source) || uploadOf(mount, plan),
+  );
+  const json = { Image, User, Cmd: ["true"], HostConfig: { Mounts }, TepuiUploads: plan.mounts };
+  const create = () => upstream.json<{ Id: string }>("POST", "/containers/create", { json });
+  const { Id } = await create().catch(async (error: unknown) => {
+    if (!(error instanceof EngineError && error.status === 404)) throw error;
+    const headers = { "X-Registry-Auth": call.request.headers["x-registry-auth"] ?? "" };
+    const query = { fromImage: /[:@][^/]*$/.test(String(Image)) ? String(Image) : `${Image}:latest` };
+    await finished((await upstream.stream("POST", "/images/create", { query, headers })).resume());
+    return await create();
+  });
+  try {
+    for (const upload of plan.volumes)
+      await sendChanges(upstream, upload, await compare(upstream, upload), Id);
+  } finally {
+    await upstream.json("DELETE", `/containers/${Id}`, { query: { force: "true", v: "true" } });
+  }
+}

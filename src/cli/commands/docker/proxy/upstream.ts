@@ -1,0 +1,141 @@
+// The proxy's connections to the cluster's Docker API.
+import { once } from "node:events";
+import { readFile } from "node:fs/promises";
+import type { ClientRequest, IncomingMessage, OutgoingHttpHeaders } from "node:http";
+import type { Agent } from "node:https";
+import { join } from "node:path";
+import { Readable } from "node:stream";
+import { pipeline } from "node:stream/promises";
+import { type ConnectionOptions, connect, createSecureContext, type TLSSocket } from "node:tls";
+import { TCP_KEEPALIVE_DELAY_MS } from "../../../../contract/limits.ts";
+import { EngineError } from "../../../../frameworks/docker/http/errors.ts";
+import { https } from "../../../../http/client.ts";
+import { setConnectTimeout } from "../../../../http/connect-timeout.ts";
+import { readBody } from "../../../../http/request-body.ts";
+import { DEFAULT_PORTS, parseAddress } from "../../../../kernel/address.ts";
+import { errorMessage } from "../../../../kernel/errors.ts";
+import {
+  PROXY_CONNECT_TIMEOUT_MS,
+  PROXY_IDLE_CONNECTION_MS,
+  PROXY_RESPONSE_BYTES_MAX,
+  PROXY_STALL_MS,
+} from "./limits.ts";
+
+/** In the directory with the certificates: `host:port`. */
+export const SERVER_FILE = "server";
+
+export interface OwnRequest {
+  readonly query?: Readonly<Record<string, string>>;
+  readonly headers?: OutgoingHttpHeaders;
+  readonly json?: unknown;
+  readonly body?: AsyncIterable<Uint8Array>;
+}
+
+export class Upstream {
+  readonly #directory: string;
+  #server = "";
+  #options: ConnectionOptions = {};
+  #pool: Agent | undefined;
+
+  private constructor(directory: string) {
+    this.#directory = directory;
+  }
+
+  /** @param directory has ca.pem, cert.pem, key.pem and SERVER_FILE */
+  static async load(directory: string): Promise<Upstream> {
+    const upstream = new Upstream(directory);
+    await upstream.reload();
+    return upstream;
+  }
+
+  get server(): string {
+    return this.#server;
+  }
+
+  /** Requests in progress keep their connections, unless the server has changed. */
+  async reload(): Promise<void> {
+    const read = (name: string) => readFile(join(this.#directory, name), "utf8");
+    const [ca, cert, key, server] = await Promise.all([
+      read("ca.pem"),
+      read("cert.pem"),
+      read("key.pem"),
+      read(SERVER_FILE),
+    ]);
+    const address = parseAddress(server.trim(), DEFAULT_PORTS.docker);
+    if (!address.ok) throw new Error(`${join(this.#directory, SERVER_FILE)}: ${address.error}`);
+    // The former machine may be down, and its requests would hang.
+    if (this.#server !== server.trim()) this.#pool?.destroy();
+    this.#server = server.trim();
+    const servername = /^[\d.]+$|:/.test(address.value.host) ? "" : address.value.host;
+    this.#options = { ...address.value, servername, secureContext: createSecureContext({ ca, cert, key }) };
+    this.#pool = new (https().Agent)({
+      ...this.#options,
+      keepAlive: true,
+      timeout: PROXY_IDLE_CONNECTION_MS,
+    });
+  }
+
+  /** For a hijacked stream. */
+  async connect(): Promise<TLSSocket> {
+    const options = { ...this.#options, allowHalfOpen: true };
+    const socket = connect(options);
+    prepare(socket.on("error", () => socket.destroy()));
+    await once(socket, "secureConnect").catch((error: unknown) => Promise.reject(this.unreachable(error)));
+    return socket;
+  }
+
+  open(method: string, path: string, headers: OutgoingHttpHeaders, timeout = 0): ClientRequest {
+    const { host, port } = this.#options;
+    const outgoing = https().request({ host, port, method, path, headers, agent: this.#pool, timeout });
+    return outgoing.once("socket", (socket) => prepare((socket as TLSSocket).setTimeout(timeout)));
+  }
+
+  /** @throws EngineError unless the status is 2xx */
+  async stream(
+    method: string,
+    path: string,
+    { query, json, body, ...own }: OwnRequest = {},
+  ): Promise<IncomingMessage> {
+    const headers = { ...own.headers, ...(json !== undefined && { "Content-Type": "application/json" }) };
+    const outgoing = this.open(
+      method,
+      query ? `${path}?${new URLSearchParams(query)}` : path,
+      headers,
+      PROXY_STALL_MS,
+    );
+    outgoing.once("timeout", () => outgoing.destroy(new Error("the request timed out")));
+    const response = await new Promise<IncomingMessage>((resolve, reject) => {
+      outgoing.once("response", resolve).on("error", (error) => reject(this.unreachable(error)));
+      if (body === undefined) outgoing.end(json === undefined ? undefined : JSON.stringify(json));
+      else pipeline(Readable.from(body).once("error", reject), outgoing).catch(() => undefined);
+    });
+    const { statusCode = 0 } = response;
+    if (statusCode < 300) return response;
+    const { message } = (await readJson<{ message?: string }>(response).catch(() => undefined)) ?? {};
+    if (!outgoing.writableEnded) outgoing.destroy();
+    throw new EngineError(statusCode, message ?? `HTTP ${statusCode}`);
+  }
+
+  async json<Response>(method: string, path: string, own?: OwnRequest): Promise<Response> {
+    return await readJson<Response>(await this.stream(method, path, own));
+  }
+
+  unreachable(error: unknown): EngineError {
+    return new EngineError(
+      502,
+      `the request to ${this.#server} failed: ${errorMessage(error)}. If that machine is down, run tepui docker context --server HOST`,
+    );
+  }
+}
+
+function prepare(socket: TLSSocket): void {
+  if (socket.connecting) setConnectTimeout(socket, PROXY_CONNECT_TIMEOUT_MS);
+  socket.setNoDelay().setKeepAlive(true, TCP_KEEPALIVE_DELAY_MS);
+}
+
+/** An empty body is undefined. */
+export async function readJson<Value>(response: IncomingMessage): Promise<Value> {
+  const body = await readBody(response, PROXY_RESPONSE_BYTES_MAX);
+  if (body.kind !== "whole") throw new EngineError(502, "the cluster's response is incomplete or too large");
+  return (body.bytes.length === 0 ? undefined : JSON.parse(Buffer.from(body.bytes).toString())) as Value;
+}

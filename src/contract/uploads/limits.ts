@@ -1,0 +1,12 @@
+// The limits of files that a client uploads in place of bind mounts.
+
+/** The files of one mounted path together, without the directories that belong to containers. */
+export const UPLOAD_BYTES_MAX = 1024 ** 3;
+/** The files, directories and symlinks of one mounted path. */
+export const UPLOAD_ENTRIES_MAX = 50_000;
+/** The agent's record of the uploads into one volume, and the list of changes in one upload. */
+export const UPLOAD_RECORD_BYTES_MAX = 64 * 1024 ** 2;
+/** A read-only file up to this size is stored encrypted with its container, instead of in a volume. */
+export const SECRET_FILE_BYTES_MAX = 256 * 1024;
+/** Such files of one container together. In base64 they fit into a create request. */
+export const SECRET_FILES_BYTES_MAX = 512 * 1024;

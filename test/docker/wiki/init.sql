@@ -1,0 +1,1 @@
+create table pages (title text primary key); insert into pages values ('Home');
