@@ -32,7 +32,7 @@ export interface ResolveRequest {
   readonly MustExist?: boolean;
 }
 
-export interface UploadLocation {
+interface UploadLocation {
   readonly Volume: string;
   readonly Subpath: string;
 }

@@ -24,7 +24,7 @@ import {
 /** In the directory with the certificates: `host:port`. */
 export const SERVER_FILE = "server";
 
-export interface OwnRequest {
+interface OwnRequest {
   readonly query?: Readonly<Record<string, string>>;
   readonly headers?: OutgoingHttpHeaders;
   readonly json?: unknown;
