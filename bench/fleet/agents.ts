@@ -164,6 +164,7 @@ class EmulatedAgent {
     const ip = numberToIpv4(FIRST_IP + this.#number);
     return {
       kind: "register",
+      takesVolumeOptions: true,
       protocolVersion: PROTOCOL_VERSION,
       ...(this.#id === undefined ? {} : { agentId: this.#id }),
       instance: this.#instance,

@@ -28,6 +28,7 @@ export const MAXIMA: Readonly<Record<MaximumName, Maximum>> = {
   processes: { minimum: 8, per: "agent" },
   disk: { minimum: 1, isMegabytes: true, per: "agent" },
   images: { minimum: 1, isMegabytes: true },
+  backups: { minimum: 0, isMegabytes: true },
   logs: { minimum: 1, isMegabytes: true, per: "agent" },
   tasks: { minimum: 0 },
   addresses: { minimum: 0 },

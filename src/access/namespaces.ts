@@ -21,6 +21,8 @@ export interface Namespace {
    * see nothing from before. Since format 11.
    */
   readonly since?: number;
+  /** The size of its volumes' backups when they were last measured. Since format 11. */
+  readonly backupsMb?: number;
 }
 
 /** A principal's highest role in one namespace. */

@@ -42,6 +42,8 @@ export interface NamespaceMaxima {
   readonly disk?: number;
   /** In MB: its images. */
   readonly images?: number;
+  /** In MB: the backups of its volumes, with equal data counted once. */
+  readonly backups?: number;
   /** In MB: its tasks' logs on one agent. */
   readonly logs?: number;
   /** Its tasks that have not ended. */
@@ -76,6 +78,7 @@ export const DEFAULT_MAXIMA: Required<NamespaceMaxima> = {
   processes: 16_384,
   disk: 20_480,
   images: 20_480,
+  backups: 102_400,
   logs: 2_048,
   tasks: 2_000,
   addresses: 2_000,

@@ -16,7 +16,7 @@ export {
 } from "./agents.ts";
 export { isEligible } from "./capabilities.ts";
 export { ConstraintCache } from "./constraints/cache.ts";
-export { satisfies } from "./constraints/evaluate.ts";
+export { findConstraintFailures, satisfies } from "./constraints/evaluate.ts";
 export type {
   AgentProperties,
   AttributeConstraint,

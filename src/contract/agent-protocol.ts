@@ -135,6 +135,8 @@ export interface RegisterAgent {
   readonly takesGroups?: boolean;
   /** The agent mounts the volumes that have `AgentVolume.named`. */
   readonly takesNamedVolumes?: boolean;
+  /** The agent mounts shared storage and subpaths. */
+  readonly takesVolumeOptions?: boolean;
   /** The agent acts on `AgentVolume.move`, and supports `copy-volumes` frames. */
   readonly movesVolumes?: boolean;
   /** The agent applies the `scope` of `run` and `run-group` frames. Older agents ignore it. */

@@ -11,6 +11,9 @@ export const SHRINK_LIMITS_LABEL = "TEPUI_SHRINK_LIMITS";
 /** A shell command that the agent runs after the executor has ended, with the executor's user and environment. */
 export const CLEANUP_COMMAND_LABEL = "TEPUI_CLEANUP_COMMAND";
 
+/** On a task of an executor with a delegated cgroup: the name of the cgroup below it that has the task's processes. */
+export const TASK_CGROUP_LABEL = "TEPUI_TASK_CGROUP";
+
 /** The delegated cgroup's path, relative to the root of each hierarchy. */
 export const CGROUP_VARIABLE = "TEPUI_CGROUP";
 /** The path of an executable that runs the agent's own `tepui`. */

@@ -80,6 +80,14 @@ export interface VolumeListing {
   readonly unsupportedAgents: readonly string[];
   /** The principals that run the built-in services and jobs; normally one. */
   readonly servicesOwners?: readonly string[];
+  /** Only with `?shared=true`. */
+  readonly shared?: readonly SharedStorageInfo[];
+}
+
+/** Shared storage that tasks mount. */
+export interface SharedStorageInfo extends Pick<VolumeInfo, "name" | "owner" | "users"> {
+  readonly type: string;
+  readonly device: string;
 }
 
 /** Returns the validation error, or null. */
@@ -135,6 +143,13 @@ function utf8Of(text: string): Uint8Array {
 /** Whether the volume is a directory on one agent, and not shared storage. */
 export function isOnAgent({ driverOptions }: Pick<VolumeRequest, "driverOptions">): boolean {
   return driverOptions === undefined;
+}
+
+/** Whether any of the mounts is shared storage or a subpath, which releases before log format 11 do not support. */
+export function hasVolumeOptions(
+  mounts: readonly Pick<VolumeRequest, "driverOptions" | "subpath">[],
+): boolean {
+  return mounts.some((mount) => !isOnAgent(mount) || mount.subpath !== undefined);
 }
 
 export function isSharedStorage(volume: Volume): boolean {

@@ -133,6 +133,8 @@ const PART_BY_EVENT: { readonly [Kind in Event["kind"]]: StatePart | null } = {
   BackupRepositoryChanged: "volumes",
   BackupPruneRequested: "volumes",
   BackupPruneFinished: "volumes",
+  BackupsMeasured: "volumes",
+  VolumeBackupsDeleted: "volumes",
   VolumeBackupConfigured: "volumes",
   VolumeBackupRequested: "volumes",
   VolumeBackupFinished: "volumes",

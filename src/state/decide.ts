@@ -128,6 +128,8 @@ function dispatch(state: ClusterState, command: Command, context: Context): Deci
     case "set-backup-repository":
     case "request-backup-prune":
     case "finish-backup-prune":
+    case "delete-volume-backups":
+    case "record-backups-size":
     case "back-up-volume":
     case "finish-volume-backup":
     case "restore-volume":

@@ -375,6 +375,8 @@ export interface AgentSpec {
   /** The agent supports task groups. */
   readonly takesGroups?: true;
   readonly takesNamedVolumes?: true;
+  /** The agent mounts shared storage and subpaths. */
+  readonly takesVolumeOptions?: true;
   readonly movesVolumes?: true;
   /** The agent keeps networks and named volumes within a task's namespace. */
   readonly takesScopes?: true;

@@ -82,7 +82,8 @@ test("shared storage runs on every agent, and removing the volume deletes none o
   expect(await client.run("docker run --name lister -v site_media:/m busybox ls /m/part")).toBe("stack\n");
   expect((await client.shell("docker cp lister:/m/part .")).stderr).toContain("/m is shared storage");
   expect(await client.run("docker export lister | tar -t | grep ^m/")).toBe("m/\n");
-  expect(await client.run("tepui volume ls")).not.toContain("media");
+  expect(await client.run("tepui volume ls")).toMatch(/^shop.site_media .* .srv.media +shared +shop_site/m);
+  expect(await client.run("tepui volume ls --json")).not.toContain("media");
   await client.run("docker rm lister; docker stack rm site; docker volume rm site_media");
   expect(await files()).toEqual(servers.map(() => "stack\n"));
   await allow("--deny host-mounts");

@@ -16,7 +16,7 @@ export const FULL_ONLY: readonly string[] = [
   "test/unit/state/{no-starvation,preemption/failures,wall-clock}.property.test.ts",
 
   "test/docker/{bind-mounts,differential,project,restore,storage}.test.ts",
-  "test/kubernetes/{failures,moved-claims,restore,up,workloads}.test.ts",
+  "test/kubernetes/{backed-up-claims,failures,moved-claims,restore,up,workloads}.test.ts",
   "test/system/{application,cloud,java,limits,load,network}/**",
   "test/system/agents/{draining,full-disk,hosted-runtime,kills,layers,misconfiguration,recovery}.test.ts",
   "test/system/backups/**",
@@ -36,6 +36,6 @@ export const FULL_ONLY: readonly string[] = [
   "test/system/security/{oidc-login,rotation,secured-cluster,setup}.test.ts",
   "test/system/services/{config-files,diagnosis,http-routing,placement}.test.ts",
   "test/system/upgrades/workloads.test.ts",
-  "test/system/volumes/moving.test.ts",
+  "test/system/volumes/{moving,older-release}.test.ts",
   "test/system/web-ui/{errands,namespaces,task-page}.test.ts",
 ];

@@ -298,6 +298,7 @@ export const VOLUME_DOCS: RouteDocs = {
     query: {
       owner: [STRING, "Only the volumes of this principal."],
       frameworkId: [STRING, "Only the volumes that this framework can mount."],
+      shared: [STRING, "`true` adds the shared storage that tasks mount."],
     },
   }),
   "POST /tepui/v1/volumes": ok("Create a named volume", typed("NamedVolume"), {
@@ -370,6 +371,19 @@ export const VOLUME_DOCS: RouteDocs = {
       query: { name: [STRING, "`NAME` or `SCOPE/NAME`."], owner: VOLUME_OWNER },
       required: ["name"],
       body: typed("VolumeBackupRequest"),
+    },
+  ),
+  "DELETE /tepui/v1/volume-backups": ok(
+    "Delete backups of a volume, and list them",
+    typed("VolumeBackupList"),
+    {
+      query: {
+        name: [STRING, "`NAME` or `SCOPE/NAME`."],
+        owner: VOLUME_OWNER,
+        ids: [STRING, "The IDs of the backups, separated by commas, or `all`."],
+      },
+      required: ["name", "ids"],
+      responses: { 404: ["No such backup. Nothing is deleted.", TEXT] },
     },
   ),
   "POST /tepui/v1/volume-restores": ok(

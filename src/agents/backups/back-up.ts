@@ -3,12 +3,12 @@ import { join } from "node:path";
 import type { BackupJob } from "../../contract/backups/frames.ts";
 import type { ContainerRecord } from "../checkpoints/records.ts";
 import { type JobContext, waitUntil } from "./context.ts";
-import { findFreezer, isFrozen, whileFrozen } from "./freezer.ts";
+import { findFreezer, findNestedFreezer, isFrozen, whileFrozen } from "./freezer.ts";
 import { BACKUP_CHECK_GRACE_MS } from "./limits.ts";
 import { PRECOPY_TAG } from "./repository.ts";
 import { type RunOptions, TransientError } from "./restic.ts";
 import { canSnapshot, hasData, openSource, type Source, snapshotPathOf, withSnapshot } from "./source.ts";
-import { isSteady, runCommand, usersOf } from "./users.ts";
+import { isSteady, runCommand, taskCgroupsOf, usersOf } from "./users.ts";
 
 export const JOURNAL_SUFFIX = ".frozen";
 /** restic saved a snapshot, but could not read all files. */
@@ -52,8 +52,13 @@ async function saveAtRest(backup: Backup, source: Source): Promise<string> {
     await restic.run(backupArguments(backup, [PRECOPY_TAG]), { ...source, toleratedCode: INCOMPLETE });
   const users = usersOf(core, path);
   const disturbed = new AbortController();
+  const nested = () => users.flatMap((each) => taskCgroupsOf(core, each, path) ?? []).join();
+  const nestedBefore = nested();
   const watch = () => {
-    if (!usersOf(core, path).every((each) => users.includes(each) && isSteady(each)))
+    if (
+      !usersOf(core, path).every((each) => users.includes(each) && isSteady(each)) ||
+      nested() !== nestedBefore
+    )
       disturbed.abort(new TransientError("the volume's tasks keep starting or stopping"));
   };
   watchers.add(watch);
@@ -76,12 +81,9 @@ async function whilePaused(
   work: () => Promise<string>,
 ): Promise<string> {
   const { clock, pausedUntil, policy, directory, persistenceId } = backup;
-  const freezers = (await Promise.all(users.map(findFreezer))).flatMap((file) => file ?? []);
-  disturbed.signal.throwIfAborted();
-  if (freezers.length < users.length)
-    throw new Error(
-      "a task cannot be paused, because it has no image and no cgroup v2: use --consistency none",
-    );
+  const found = Promise.all(users.map((user) => freezersOf(backup, user)));
+  // A task that has ended meanwhile has no cgroup, which is a reason to try again.
+  const freezers = (await found.finally(() => disturbed.signal.throwIfAborted())).flat();
   if (users.some(({ containerId }) => pausedUntil.get(containerId) === Number.POSITIVE_INFINITY))
     throw new TransientError("the backup of another volume has paused one of the tasks");
   const tooLong = `the tasks were paused for ${policy.pauseMsMax / 1_000} s without a result: raise --max-pause`;
@@ -98,6 +100,28 @@ async function whilePaused(
     for (const { containerId } of users)
       pausedUntil.set(containerId, clock.monotonicMs() + BACKUP_CHECK_GRACE_MS);
   }
+}
+
+/** Of a Kubernetes node, only the pods that use the volume are frozen. */
+async function freezersOf({ core, path }: Backup, user: ContainerRecord): Promise<readonly string[]> {
+  const names = taskCgroupsOf(core, user, path);
+  if (names === undefined) {
+    const file = await findFreezer(user);
+    if (file !== undefined) return [file];
+    throw new Error(
+      "a task cannot be paused, because it has no image and no cgroup v2: use --consistency none",
+    );
+  }
+  if (names.includes(""))
+    throw new Error(
+      "a task names no cgroup to pause (TEPUI_TASK_CGROUP): replace a pod that an earlier release launched",
+    );
+  const files = (await Promise.all(names.map((name) => findNestedFreezer(user, name)))).flatMap(
+    (file) => file ?? [],
+  );
+  if (files.length < names.length)
+    throw new TransientError("a pod that uses the volume is starting or stopping");
+  return files;
 }
 
 async function save(backup: Backup, method: string, options: RunOptions): Promise<string> {

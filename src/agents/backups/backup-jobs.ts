@@ -17,7 +17,7 @@ import { backUpVolume, JOURNAL_SUFFIX } from "./back-up.ts";
 import { type AgentAccess, type JobContext, waitUntil } from "./context.ts";
 import { thawJournal } from "./freezer.ts";
 import { BACKUP_RESULTS_MAX } from "./limits.ts";
-import { listSnapshots, openRepository, pruneRepository } from "./repository.ts";
+import { listSnapshots, measureSnapshots, openRepository, pruneRepository } from "./repository.ts";
 import { prepareResticDirectory, Restic } from "./restic.ts";
 import { restoreVolume } from "./restore.ts";
 import { removeSnapshot, SNAPSHOT_PREFIX } from "./source.ts";
@@ -99,7 +99,7 @@ export class BackupJobs {
     if (this.#lastOnVolume.get(key) === finished) this.#lastOnVolume.delete(key);
     this.#running.delete(id);
     if (result.error !== undefined) logger.warn("backup job failed", { id, error: result.error });
-    if (job.do === "list" || job.do === "open") return result;
+    if (["list", "open", "measure"].includes(job.do)) return result;
     this.#results.set(id, result);
     for (const old of [...this.#results.keys()].slice(0, -BACKUP_RESULTS_MAX)) this.#results.delete(old);
     for (const [each, until] of this.#pausedUntil)
@@ -117,8 +117,10 @@ export class BackupJobs {
         return await openRepository(restic).then(() => ({}));
       case "list":
         return { snapshots: await listSnapshots(restic, job.tags) };
+      case "measure":
+        return { bytes: await measureSnapshots(restic, job) };
       case "prune":
-        return await pruneRepository(restic, job.groups).then(() => ({}));
+        return await pruneRepository(restic, job).then(() => ({}));
       case "backup":
       case "restore": {
         const agent = assertDefined(this.#agent, "started agent");

@@ -1,12 +1,15 @@
 // Freezes containers through their cgroups. A watchdog process thaws them if the agent dies, and a file lets the next
 // agent process thaw them if the watchdog died too.
+
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { readFile, rm, writeFile } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { basename, dirname, join } from "node:path";
 import { hasCode } from "../../kernel/errors.ts";
 import type { ContainerRecord } from "../checkpoints/records.ts";
+import { cgroupPids } from "../runtimes/cgroups/cgroups.ts";
 import { cgroupsOf, textOf } from "../runtimes/cgroups/statistics.ts";
+import { TASK_CGROUP_DEPTH_MAX } from "./limits.ts";
 
 /** Reads a line from the agent, which it does not get if the agent dies. */
 const WATCHDOG = `trap '' HUP INT TERM
@@ -17,7 +20,36 @@ const thawedValue = (file: string) => (isV1(file) ? "THAWED" : "0");
 
 /** Returns the file that freezes the container, or undefined if it has no such cgroup. */
 export async function findFreezer({ containerId, pid }: ContainerRecord): Promise<string | undefined> {
+  return freezerIn(await cgroupsOf(containerId, pid));
+}
+
+/** Returns the file that freezes the cgroup of this name below the container's, or undefined if it has no processes. */
+export async function findNestedFreezer(
+  { containerId, pid }: ContainerRecord,
+  name: string,
+): Promise<string | undefined> {
+  // On cgroup v1, only the nested containers are in the freezer's hierarchy, so one of their processes leads there.
   const cgroups = await cgroupsOf(containerId, pid);
+  const root = cgroups.get("pids") ?? cgroups.get("");
+  const dir = root === undefined ? undefined : await findBelow(root, name);
+  const [member] = dir === undefined ? [] : await cgroupPids([dir]);
+  return member === undefined ? undefined : freezerIn(await cgroupsOf(name, member));
+}
+
+async function findBelow(root: string, name: string): Promise<string | undefined> {
+  let level = [root];
+  for (let depth = 0; depth < TASK_CGROUP_DEPTH_MAX; depth++) {
+    const entries = await Promise.all(
+      level.map((dir) => readdir(dir, { withFileTypes: true }).catch(() => [])),
+    );
+    level = entries.flat().flatMap((each) => (each.isDirectory() ? join(each.parentPath, each.name) : []));
+    const found = level.find((dir) => basename(dir) === name);
+    if (found !== undefined) return found;
+  }
+  return undefined;
+}
+
+function freezerIn(cgroups: ReadonlyMap<string, string>): string | undefined {
   const [v1, v2] = [cgroups.get("freezer"), cgroups.get("")];
   return v1 === undefined ? v2 && join(v2, "cgroup.freeze") : join(v1, "freezer.state");
 }

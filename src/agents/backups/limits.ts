@@ -22,3 +22,5 @@ export const BACKUP_CHECK_GRACE_MS = 2_000;
 export const BACKUP_RESULTS_MAX = 100;
 /** The arguments of one kind in one restic command. */
 export const RESTIC_ARGUMENTS_MAX = 500;
+/** How far below an executor's cgroup the cgroup of one of its tasks may be. */
+export const TASK_CGROUP_DEPTH_MAX = 6;

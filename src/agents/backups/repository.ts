@@ -1,8 +1,9 @@
 // The jobs that concern the whole repository: opening, listing and pruning it.
 import {
+  BACKUP_ID_CHARACTERS,
   BACKUPS_LISTED_MAX,
+  type BackupJob,
   type ResticSnapshot,
-  type RetentionGroup,
 } from "../../contract/backups/frames.ts";
 import { errorMessage } from "../../kernel/errors.ts";
 import { RESTIC_ARGUMENTS_MAX, RESTIC_QUERY_MS_MAX } from "./limits.ts";
@@ -36,8 +37,27 @@ export async function listSnapshots(
     .slice(-BACKUPS_LISTED_MAX);
 }
 
-export async function pruneRepository(restic: Restic, groups: readonly RetentionGroup[]): Promise<void> {
+/** @returns the bytes of the snapshots' data, with equal data counted once */
+export async function measureSnapshots(
+  restic: Restic,
+  { tags, deletedIds }: Extract<BackupJob, { do: "measure" }>,
+): Promise<number> {
+  const deleted = new Set(deletedIds);
+  const all = deleted.size === 0 ? [] : await listSnapshots(restic, tags);
+  const kept = all.map(({ id }) => id).filter((id) => !deleted.has(id.slice(0, BACKUP_ID_CHARACTERS)));
+  if (kept.length === 0 && all.length > 0) return 0;
+  const selection = kept.length === all.length ? [`--tag=${tags.join()}`] : kept;
+  const { stdout } = await restic.run(["stats", "--json", "--no-lock", "--mode=raw-data", ...selection]);
+  return JSON.parse(stdout).total_size;
+}
+
+export async function pruneRepository(
+  restic: Restic,
+  { groups, deletedIds }: Extract<BackupJob, { do: "prune" }>,
+): Promise<void> {
   const run = (args: readonly string[]) => restic.withRetries(() => restic.run(args));
+  // First, so that the retention does not keep a deleted backup in place of another. restic skips an unknown ID.
+  for (const ids of batches(deletedIds)) await run(["forget", "--quiet", ...ids]);
   for (const { tag, series, keep } of groups) {
     const rules = Object.entries(keep).map(([rule, count]) => `--keep-${rule}=${count}`);
     for (const hosts of series.length === 0 ? [[]] : batches(series))

@@ -1,5 +1,6 @@
 // The containers that use a volume, and the user's command in one of them.
 
+import { parseExecutorLabels, TASK_CGROUP_LABEL } from "../../contract/executor-labels.ts";
 import { randomUuid } from "../../kernel/random.ts";
 import { describeWaitStatus } from "../../kernel/wait-status.ts";
 import { type ContainerRecord, isTerminal, kindOf } from "../checkpoints/records.ts";
@@ -21,6 +22,21 @@ export function usersOf(core: Core, path: string): readonly ContainerRecord[] {
   return [...new Set([...core.containers.values()].filter(uses).flatMap(withNested))].filter(
     (each) => each.phase !== "ended" && each.spec.inside === undefined && kindOf(each) !== "pod",
   );
+}
+
+/**
+ * The names of the cgroups of the container's tasks that use the volume, if it hosts containers of its own, as a Kubernetes
+ * node does. Otherwise undefined. A name is empty if the task declares none.
+ */
+export function taskCgroupsOf(
+  core: Core,
+  { containerId, executor, volumes }: ContainerRecord,
+  path: string,
+): readonly string[] | undefined {
+  if (volumes?.includes(path) || !parseExecutorLabels(executor).delegatesCgroup) return undefined;
+  return tasksIn(core, containerId)
+    .filter((task) => !isTerminal(task.state) && task.volumes?.includes(path))
+    .map(({ info }) => info.labels?.labels?.findLast(({ key }) => key === TASK_CGROUP_LABEL)?.value ?? "");
 }
 
 export function isSteady({ phase, ending }: ContainerRecord): boolean {

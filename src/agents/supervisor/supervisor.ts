@@ -334,6 +334,7 @@ export function buildRegistration(core: Core, version: string): RegisterAgent {
     drains: true,
     takesGroups: true,
     takesNamedVolumes: true,
+    takesVolumeOptions: true,
     takesScopes: true,
     takesRevoked: true,
     takesPolicies: true,

@@ -1,13 +1,15 @@
 // /tepui/v1/backup-repository and /tepui/v1/backup-prune. Only admins choose where agents write.
+
 import type { BackupRepositoryInfo } from "../../contract/backups/views.ts";
-import { BACKUPS_SINCE, type VolumeBackupCommand } from "../../state/backups/types.ts";
+import { BACKUPS_SINCE } from "../../state/backups/types.ts";
 import type { ClusterState } from "../../state/model.ts";
-import { type ApiContext, confirmReply, replyToOutcome } from "../context.ts";
+import { type ApiContext, confirmReply } from "../context.ts";
 import { parseJsonFields } from "../endpoints/json-body.ts";
 import type { PathRequest } from "../endpoints/request.ts";
 import { badRequest, forbidden, legacyJson, type Reply, text } from "../http/reply.ts";
 import { parseAccess } from "./input.ts";
 import { sealAccess } from "./secrets.ts";
+import { submit } from "./submit.ts";
 
 export async function getBackupRepository(
   context: ApiContext,
@@ -37,25 +39,22 @@ export async function setBackupRepository(context: ApiContext, request: PathRequ
   const opened = await volumeBackups.catalog.open(access.value);
   if (!opened.ok) return opened.error;
   const repository = { location, sealed: sealAccess(access.value, secrets), hasMasters };
-  return await submit(context, request, { kind: "set-backup-repository", repository });
+  const reply = await submit(
+    context,
+    request,
+    { kind: "set-backup-repository", repository },
+    repositoryReply,
+  );
+  void volumeBackups.sizes.measureAll();
+  return reply;
 }
 
 export function removeBackupRepository(context: ApiContext, request: PathRequest): Promise<Reply> {
-  return submit(context, request, { kind: "set-backup-repository", repository: null });
+  return submit(context, request, { kind: "set-backup-repository", repository: null }, repositoryReply);
 }
 
 export function pruneBackups(context: ApiContext, request: PathRequest): Promise<Reply> {
-  return submit(context, request, { kind: "request-backup-prune" });
-}
-
-async function submit(
-  context: ApiContext,
-  { target }: PathRequest,
-  command: VolumeBackupCommand,
-): Promise<Reply> {
-  const outcome = await context.master.submit(command);
-  context.volumeBackups.scheduler.scan();
-  return await replyToOutcome(context, outcome, repositoryReply(context.master.state()), target);
+  return submit(context, request, { kind: "request-backup-prune" }, repositoryReply);
 }
 
 function repositoryReply({ backupRepository: repository }: ClusterState): Reply {

@@ -6,7 +6,7 @@ import type { BackupCounts } from "../../contract/metrics/backup-status.ts";
 import type { AgentId } from "../../kernel/ids.ts";
 import { namespacesOfOwner } from "../../kernel/namespaced-names.ts";
 import { TimerGroup } from "../../master/timers.ts";
-import { backupObstacle } from "../../state/backups/decide.ts";
+import { backupObstacle, checkBackupLimit } from "../../state/backups/decide.ts";
 import { backupDueAt, isBackupFailing, isBackupStale, pruneUrgency } from "../../state/backups/model.ts";
 import type { BackupRepository, VolumeBackupCommand } from "../../state/backups/types.ts";
 import type { ClusterState } from "../../state/model.ts";
@@ -24,11 +24,14 @@ import {
 } from "./limits.ts";
 import { retentionGroups } from "./retention.ts";
 import { openAccess } from "./secrets.ts";
+import type { BackupSizes } from "./sizes.ts";
 import { effectiveOwner, seriesOf, tagsOf } from "./tags.ts";
+import { TrackedVolumes } from "./tracked-volumes.ts";
 
 export interface BackupSchedulerOptions extends Pick<BaseContext, "master" | "clock"> {
   readonly agents: BackupAgents;
   readonly secrets: SecretBox | null;
+  readonly sizes: BackupSizes;
 }
 
 interface Work {
@@ -47,6 +50,7 @@ const PRUNE = "prune";
 export class BackupScheduler {
   readonly #options: BackupSchedulerOptions;
   readonly #timers: TimerGroup;
+  readonly #volumes: TrackedVolumes;
   /** By the persistence id that the job reads or writes, or PRUNE. Null while this master does not lead. */
   #running: Map<string, Work> | null = null;
   #counts: BackupCounts = { failing: 0, stale: 0 };
@@ -54,6 +58,7 @@ export class BackupScheduler {
   constructor(options: BackupSchedulerOptions) {
     this.#options = options;
     this.#timers = new TimerGroup(options.clock);
+    this.#volumes = new TrackedVolumes(options.master);
   }
 
   start(): void {
@@ -64,6 +69,7 @@ export class BackupScheduler {
 
   stop(): void {
     this.#timers.cancelAll();
+    this.#volumes.stop();
     this.#running = null;
     this.#counts = { failing: 0, stale: 0 };
   }
@@ -78,9 +84,7 @@ export class BackupScheduler {
     if (running === null) return;
     const { master, clock } = this.#options;
     const [state, wallMs] = [master.state(), clock.wallMs()];
-    const volumes: NamedVolume[] = [];
-    for (const volume of state.namedVolumes.values())
-      if (volume.backups ?? volume.restore) volumes.push(volume);
+    const volumes = this.#volumes.list();
     this.#counts = {
       failing: volumes.filter(isBackupFailing).length,
       stale: volumes.filter((volume) => isBackupStale(state, volume, wallMs)).length,
@@ -88,7 +92,7 @@ export class BackupScheduler {
     if (running.has(PRUNE)) return;
     for (const volume of volumes) this.#restore(running, state, volume);
     const repository = state.backupRepository;
-    const urgency = repository === undefined ? "none" : pruneUrgency(repository, wallMs);
+    const urgency = pruneUrgency(state, wallMs);
     if (urgency !== "urgent") this.#backUp(running, state, volumes, wallMs);
     if (repository !== undefined && urgency !== "none" && running.size === 0)
       this.#prune(running, state, repository);
@@ -130,18 +134,27 @@ export class BackupScheduler {
         continue;
       if (isConnected && !hasRoom(running, agentId, effectiveOwner(state, volume, servicesOwners))) continue;
       const obstacle = backupObstacle(state, volume);
-      if (obstacle === null || backups.request !== undefined)
-        this.#start(running, persistenceId, backupWork(state, volume, backups, obstacle));
+      if (obstacle !== null && backups.request === undefined) continue;
+      const refusal = obstacle ?? checkBackupLimit(state, volume);
+      this.#start(running, persistenceId, backupWork(state, volume, backups, refusal));
     }
   }
 
-  #prune(running: Map<string, Work>, state: ClusterState, { prunedAt }: BackupRepository): void {
+  #prune(
+    running: Map<string, Work>,
+    state: ClusterState,
+    { prunedAt, deletedIds = [] }: BackupRepository,
+  ): void {
     if (this.#options.agents.capable().length === 0) return;
     this.#start(running, PRUNE, {
-      id: `prune ${prunedAt}`,
+      id: `prune ${prunedAt} ${deletedIds.length}`,
       agentId: null,
-      job: { do: "prune", groups: retentionGroups(state) },
-      finish: ({ error = null }) => ({ kind: "finish-backup-prune", error }),
+      job: { do: "prune", groups: retentionGroups(state), deletedIds },
+      finish: ({ error = null }) => ({
+        kind: "finish-backup-prune",
+        error,
+        removed: error === null ? deletedIds.length : 0,
+      }),
     });
   }
 
@@ -149,8 +162,17 @@ export class BackupScheduler {
     running.set(key, work);
     void this.#perform(running, work).then((isRecorded) => {
       running.delete(key);
-      if (isRecorded) this.scan();
+      if (!isRecorded) return;
+      this.#measureAfter(work);
+      this.scan();
     });
+  }
+
+  #measureAfter({ job, owner = "" }: Work): void {
+    const { sizes } = this.#options;
+    if (typeof job === "string") return;
+    if (job.do === "prune") void sizes.measureAll();
+    for (const namespace of namespacesOfOwner(owner)) void sizes.measure(namespace);
   }
 
   /** A job without a recorded result starts again at a later scan. */
@@ -162,7 +184,8 @@ export class BackupScheduler {
       if (!access.ok) return { error: access.error };
       // The state may be ahead of the log, and a prune must not follow a retention that is never committed.
       if (!(await master.confirmRead())) return null;
-      const frame = { id, repository: access.value, job };
+      // A restore of the masters repeats ids, for which an agent would return the result of an earlier job.
+      const frame = { id: `${id} ${master.state().restore?.revision ?? 0}`, repository: access.value, job };
       return await (agentId === null ? agents.runAnywhere(frame) : agents.run(agentId, frame));
     };
     const result = await run();

@@ -1,6 +1,6 @@
 // The tags that say whose volume a restic snapshot is of. They are the only record of a backup, so backups outlast the log.
 import { createHash } from "node:crypto";
-import type { ResticSnapshot } from "../../contract/backups/frames.ts";
+import { BACKUP_ID_CHARACTERS, type ResticSnapshot } from "../../contract/backups/frames.ts";
 import type { VolumeBackupInfo } from "../../contract/backups/views.ts";
 import { VOLUME_SIZE_MB_DEFAULT } from "../../contract/named-volumes.ts";
 import { namespaceOwner, namespacesOfOwner, prefixOf } from "../../kernel/namespaced-names.ts";
@@ -10,8 +10,6 @@ import { namespaceOfVolume, servicesOwnersOf } from "../../state/named-volumes/n
 import type { NamedVolume, VolumeName } from "../../state/named-volumes/types.ts";
 
 export const VOLUME_TAG = "tepui-volume";
-/** As restic shows it. */
-const ID_CHARACTERS = 8;
 
 export function nameTag(name: string): string {
   return `name=${name}`;
@@ -28,15 +26,13 @@ export function effectiveOwner(
 }
 
 /** `since` tells a namespace from the deleted ones of its name. */
-function identityTags(state: ClusterState, volume: VolumeName): readonly string[] {
-  const owner = effectiveOwner(state, volume);
+export function ownerTags(state: ClusterState, owner: string): readonly string[] {
   const since = state.namespaces.get(namespacesOfOwner(owner)[0] ?? "")?.since ?? 0;
-  return [
-    `cluster=${state.clusterId}`,
-    `owner=${encodeURIComponent(owner)}`,
-    `since=${since}`,
-    nameTag(volume.name),
-  ];
+  return [`cluster=${state.clusterId}`, `owner=${encodeURIComponent(owner)}`, `since=${since}`];
+}
+
+function identityTags(state: ClusterState, volume: VolumeName): readonly string[] {
+  return [...ownerTags(state, effectiveOwner(state, volume)), nameTag(volume.name)];
 }
 
 export function tagsOf(state: ClusterState, volume: NamedVolume): readonly string[] {
@@ -57,7 +53,7 @@ export function backupOf(state: ClusterState, { id, at, tags }: ResticSnapshot):
     namespacesOfOwner(owner).length > 0 &&
     (namespace === undefined || `${namespace.since ?? 0}` !== value("since"));
   return {
-    id: id.slice(0, ID_CHARACTERS),
+    id: id.slice(0, BACKUP_ID_CHARACTERS),
     at,
     name: tagged.name,
     owner,

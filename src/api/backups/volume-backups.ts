@@ -1,18 +1,22 @@
 // The parts of the leader that back up and restore volumes.
+
 import type { BaseContext } from "../base-context.ts";
 import type { SecretBox } from "../store/secrets.ts";
 import { BackupAgents } from "./agents.ts";
 import { BackupCatalog } from "./catalog.ts";
 import { BackupScheduler } from "./scheduler.ts";
+import { BackupSizes } from "./sizes.ts";
 
 export interface VolumeBackupParts {
   readonly agents: BackupAgents;
   readonly catalog: BackupCatalog;
   readonly scheduler: BackupScheduler;
+  readonly sizes: BackupSizes;
 }
 
 export function createVolumeBackups(context: BaseContext, secrets: SecretBox | null): VolumeBackupParts {
   const agents = new BackupAgents(context);
-  const scheduler = new BackupScheduler({ ...context, agents, secrets });
-  return { agents, catalog: new BackupCatalog(agents, context.random), scheduler };
+  const sizes = new BackupSizes({ ...context, agents, secrets });
+  const scheduler = new BackupScheduler({ ...context, agents, secrets, sizes });
+  return { agents, catalog: new BackupCatalog(agents, context.random), scheduler, sizes };
 }

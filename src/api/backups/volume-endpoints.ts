@@ -1,4 +1,5 @@
 // /tepui/v1/volume-backups and /tepui/v1/volume-restores. A backup is authorized like its volume.
+import { BACKUP_ID_CHARACTERS } from "../../contract/backups/frames.ts";
 import type {
   VolumeBackupInfo,
   VolumeBackupListing,
@@ -7,18 +8,18 @@ import type {
 import { namespacesOfOwner } from "../../kernel/namespaced-names.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
 import { formatTimestamp } from "../../kernel/timestamps.ts";
-import type { VolumeBackupCommand } from "../../state/backups/types.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { findNamedVolume } from "../../state/named-volumes/model.ts";
 import { servicesOwnersOf } from "../../state/named-volumes/namespaces.ts";
 import type { VolumeName } from "../../state/named-volumes/types.ts";
-import { type ApiContext, confirmReply, replyToOutcome } from "../context.ts";
+import { type ApiContext, confirmReply } from "../context.ts";
 import { isString, parseJsonFields } from "../endpoints/json-body.ts";
 import type { PathRequest } from "../endpoints/request.ts";
 import { authorize, canViewVolume, findAgent, parseName } from "../endpoints/tepui/volumes.ts";
 import { badRequest, forbidden, legacyJson, type Reply, text } from "../http/reply.ts";
 import { parsePolicyChanges } from "./input.ts";
 import { openAccess } from "./secrets.ts";
+import { submit } from "./submit.ts";
 import { backupOf, effectiveOwner, nameTag, VOLUME_TAG } from "./tags.ts";
 
 /** `…/status` responds from the state, and everything else from the repository. */
@@ -32,9 +33,7 @@ export async function getVolumeBackups(context: ApiContext, request: PathRequest
   if (volume !== undefined && rest === "/status")
     return await confirmReply(context, statusReply(state, volume), target);
   const backups = await listBackups(context, request, volume, query.get("foreign") === "true");
-  if (!backups.ok) return backups.error;
-  const listing: VolumeBackupListing = { backups: backups.value };
-  return legacyJson(JSON.stringify(listing), null);
+  return backups.ok ? listingReply(backups.value) : backups.error;
 }
 
 /** Changes the policy, and with `"now": true` requests a backup. */
@@ -51,7 +50,7 @@ export async function backUpVolume(context: ApiContext, request: PathRequest): P
     changes: changes.value,
     isRequested: now === true,
   } as const;
-  return denial ?? (await submit(context, request, command));
+  return denial ?? (await submit(context, request, command, statusReply));
 }
 
 /** A user who may change a service can already run commands in its tasks. Another principal's need a permission. */
@@ -77,15 +76,20 @@ export async function restoreVolume(context: ApiContext, request: PathRequest): 
   const { id: backupId, sizeMb, isLimited } = backup.value;
   const agentIds = context.volumeBackups.agents.capable().filter((id) => id === (agentId ?? id));
   const restore = { backupId, sizeMb, isLimited, replaces: fields.replace === true, agentIds };
-  // Reading the list took time, in which the namespace may have been deleted and created again.
-  const namespace = context.master.state().namespaces.get(namespacesOfOwner(volume.owner)[0] ?? "");
-  if (
-    request.principal?.memberships?.some(
-      (each) => each.namespace === namespace?.name && each.since !== namespace.since,
-    )
-  )
+  if (hasLostNamespace(context, request, volume))
     return forbidden(`You may not restore volume "${volume.name}"`);
-  return await submit(context, request, { kind: "restore-volume", ...volume, ...restore });
+  return await submit(context, request, { kind: "restore-volume", ...volume, ...restore }, statusReply);
+}
+
+/** Reading a list takes time, in which the namespace may have been deleted and created again. */
+function hasLostNamespace(
+  { master }: ApiContext,
+  { principal }: PathRequest,
+  { owner }: VolumeName,
+): boolean {
+  const namespace = master.state().namespaces.get(namespacesOfOwner(owner)[0] ?? "");
+  const { memberships = [] } = principal ?? {};
+  return memberships.some((each) => each.namespace === namespace?.name && each.since !== namespace.since);
 }
 
 export async function cancelVolumeRestore(context: ApiContext, request: PathRequest): Promise<Reply> {
@@ -93,13 +97,39 @@ export async function cancelVolumeRestore(context: ApiContext, request: PathRequ
   if ("status" in volume) return volume;
   const { restore } = findNamedVolume(context.master.state(), volume) ?? {};
   if (restore?.phase !== "running") return text(409, `Volume "${volume.name}" is not being restored`);
-  const { persistenceId } = restore.place;
-  return await submit(context, request, {
-    kind: "finish-volume-restore",
-    ...volume,
-    persistenceId,
-    error: "it was canceled",
-  });
+  const result = { persistenceId: restore.place.persistenceId, error: "it was canceled" };
+  return await submit(context, request, { kind: "finish-volume-restore", ...volume, ...result }, statusReply);
+}
+
+/** restic deletes only while no backup runs, so the backups are hidden now and removed by the next prune. */
+export async function deleteVolumeBackups(context: ApiContext, request: PathRequest): Promise<Reply> {
+  const volume = authorizedName(context, request, "remove");
+  if ("status" in volume) return volume;
+  const wanted =
+    request.query
+      .get("ids")
+      ?.toLowerCase()
+      .match(/[^\s,]+/g) ?? [];
+  if (wanted.length === 0) return badRequest('"ids" must be a list of backups, or "all"');
+  const listed = await listBackups(context, request, volume, false);
+  if (!listed.ok) return listed.error;
+  const ids = new Set(wanted.map((id) => id.slice(0, BACKUP_ID_CHARACTERS)));
+  const isAll = ids.delete("all");
+  const backups = listed.value.filter(({ id }) => ids.delete(id) || isAll);
+  if (ids.size > 0) return text(404, `Volume "${volume.name}" has no backup ${[...ids].join(", ")}`);
+  if (hasLostNamespace(context, request, volume))
+    return forbidden(`You may not delete the backups of volume "${volume.name}"`);
+  const command = { kind: "delete-volume-backups", ...volume, ids: backups.map(({ id }) => id) } as const;
+  const reply = await submit(context, request, command, () => listingReply(backups));
+  // The client may request a backup next, which the former size would refuse.
+  for (const namespace of namespacesOfOwner(effectiveOwner(context.master.state(), volume)))
+    await context.volumeBackups.sizes.measure(namespace);
+  return reply;
+}
+
+function listingReply(backups: readonly VolumeBackupInfo[]): Reply {
+  const listing: VolumeBackupListing = { backups };
+  return legacyJson(JSON.stringify(listing), null);
 }
 
 /** A backup stays with its owner. Only an admin, who names it by its id, can restore it for another. */
@@ -157,6 +187,7 @@ async function listBackups(
   if (!access.ok) return err(text(409, access.error));
   const tags = [VOLUME_TAG, ...(volume === undefined ? [] : [nameTag(volume.name)])];
   const client = principal?.memberships?.[0]?.namespace ?? `:${principal?.name}`;
+  const deleted = new Set(state.backupRepository?.deletedIds);
   const snapshots = await volumeBackups.catalog.list(access.value, tags, client);
   if (!snapshots.ok) return snapshots;
   const isListed = (backup: VolumeBackupInfo) =>
@@ -164,7 +195,8 @@ async function listBackups(
     (!backup.isForeign &&
       canViewVolume(context, principal, backup) &&
       (volume === undefined || backup.owner === effectiveOwner(state, volume)));
-  return ok(snapshots.value.map((each) => backupOf(state, each)).filter(isListed));
+  const backups = snapshots.value.map((each) => backupOf(state, each));
+  return ok(backups.filter((backup) => !deleted.has(backup.id) && isListed(backup)));
 }
 
 function isAdmin({ gate }: ApiContext, { principal }: PathRequest): boolean {
@@ -178,20 +210,10 @@ function nameIn(state: ClusterState, request: PathRequest): VolumeName | Reply {
 function authorizedName(
   context: ApiContext,
   request: PathRequest,
-  action: "back up" | "restore",
+  action: "back up" | "restore" | "remove",
 ): VolumeName | Reply {
   const volume = nameIn(context.master.state(), request);
   return "status" in volume ? volume : (authorize(context, request.principal, volume, action) ?? volume);
-}
-
-async function submit(
-  context: ApiContext,
-  request: PathRequest,
-  command: VolumeBackupCommand & VolumeName,
-): Promise<Reply> {
-  const outcome = await context.master.submit(command);
-  context.volumeBackups.scheduler.scan();
-  return await replyToOutcome(context, outcome, statusReply(context.master.state(), command), request.target);
 }
 
 function statusReply(state: ClusterState, { owner, name }: VolumeName): Reply {

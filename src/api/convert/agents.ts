@@ -111,6 +111,7 @@ function executorOf(frame: { readonly frameworkId: string; readonly executorId: 
 
 function agentSpec({
   takesNamedVolumes,
+  takesVolumeOptions,
   movesVolumes,
   takesScopes,
   info,
@@ -133,6 +134,7 @@ function agentSpec({
     ...(drains === true ? { drains } : {}),
     ...(takesGroups === true ? { takesGroups } : {}),
     ...(takesNamedVolumes === true ? { takesNamedVolumes } : {}),
+    ...(takesVolumeOptions === true ? { takesVolumeOptions } : {}),
     ...(movesVolumes === true ? { movesVolumes } : {}),
     ...(takesScopes === true ? { takesScopes } : {}),
     facts: constraintInputs(info),

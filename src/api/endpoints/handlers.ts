@@ -14,6 +14,7 @@ import {
 import {
   backUpVolume,
   cancelVolumeRestore,
+  deleteVolumeBackups,
   getVolumeBackups,
   restoreVolume,
 } from "../backups/volume-endpoints.ts";
@@ -183,6 +184,7 @@ export const PATH_HANDLERS: Readonly<Record<Exclude<PathName, CallPath>, Endpoin
   "POST /tepui/v1/backup-prune": pruneBackups,
   "GET /tepui/v1/volume-backups": getVolumeBackups,
   "POST /tepui/v1/volume-backups": backUpVolume,
+  "DELETE /tepui/v1/volume-backups": deleteVolumeBackups,
   "POST /tepui/v1/volume-restores": restoreVolume,
   "DELETE /tepui/v1/volume-restores": cancelVolumeRestore,
   "GET /tepui/v1/images": listImages,

@@ -279,7 +279,10 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ["Back up a volume now", "tepui volume backup shop/pgdata"],
     ["Back it up every hour", "tepui volume backup shop/pgdata --every 1h --keep last=24,daily=7"],
   ],
-  "volume backups": [["List the backups of a volume", "tepui volume backups shop/pgdata"]],
+  "volume backups": [
+    ["List the backups of a volume", "tepui volume backups shop/pgdata"],
+    ["Delete one of them", "tepui volume backups shop/pgdata --rm 4f1c09ab"],
+  ],
   "volume restore": [
     ["Restore a volume whose agent is gone", "tepui volume restore shop/pgdata"],
     [

@@ -5,6 +5,8 @@ import type { BackupPolicy, Retention } from "../../kernel/volumes/backup-policy
 
 /** The newest backups that one list returns. With their tags, they fit into one frame. */
 export const BACKUPS_LISTED_MAX = 5_000;
+/** As restic shows the ID of a snapshot. */
+export const BACKUP_ID_CHARACTERS = 8;
 export const BACKUP_ERROR_CHARACTERS_MAX = 600;
 
 export interface RepositoryAccess {
@@ -29,7 +31,13 @@ export type BackupJob =
       readonly isConfined: boolean;
     }
   | { readonly do: "restore"; readonly persistenceId: string; readonly backupId: string }
-  | { readonly do: "prune"; readonly groups: readonly RetentionGroup[] };
+  /** Measures the data of the snapshots that have all of the tags, apart from the deleted ones. */
+  | { readonly do: "measure"; readonly tags: readonly string[]; readonly deletedIds: readonly string[] }
+  | {
+      readonly do: "prune";
+      readonly groups: readonly RetentionGroup[];
+      readonly deletedIds: readonly string[];
+    };
 
 export interface RetentionGroup {
   /** Only the snapshots with this tag count. */
@@ -57,6 +65,7 @@ export interface ResticSnapshot {
 export interface BackupJobResult {
   readonly error?: string;
   readonly backupId?: string;
+  readonly bytes?: number;
   /** Oldest first. */
   readonly snapshots?: readonly ResticSnapshot[];
 }
@@ -70,6 +79,7 @@ export function isBackupResult({
   id,
   error,
   backupId,
+  bytes = 0,
   snapshots = [],
 }: Readonly<Record<string, unknown>>): boolean {
   const isShort = (text: unknown) => typeof text === "string" && text.length <= BACKUP_ERROR_CHARACTERS_MAX;
@@ -81,6 +91,7 @@ export function isBackupResult({
     each.tags.every((tag) => typeof tag === "string");
   return (
     [id, error ?? "", backupId ?? ""].every(isShort) &&
+    Number.isSafeInteger(bytes) &&
     Array.isArray(snapshots) &&
     snapshots.every(isSnapshot)
   );

@@ -241,6 +241,7 @@ export const MASTER_PATHS = {
   "POST /tepui/v1/backup-prune": { servedBy: "leader", needs: ["change_members"] },
   "GET /tepui/v1/volume-backups": { servedBy: "leader", needs: [] },
   "POST /tepui/v1/volume-backups": { servedBy: "leader", needs: [] },
+  "DELETE /tepui/v1/volume-backups": { servedBy: "leader", needs: [] },
   "POST /tepui/v1/volume-restores": { servedBy: "leader", needs: [] },
   "DELETE /tepui/v1/volume-restores": { servedBy: "leader", needs: [] },
   /** The handlers authorize by the images' owner. */

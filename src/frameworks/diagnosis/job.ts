@@ -1,7 +1,7 @@
 // Diagnoses the active runs of a job, with the same causes as a service.
 
 import type { Run, Task } from "../jobs/core/model.ts";
-import { volumeRequestsOfJob } from "../jobs/definitions/volumes.ts";
+import { jobUsesVolumeOptions, volumeRequestsOfJob } from "../jobs/definitions/volumes.ts";
 import { networkNamesOf } from "../shared/placement/networks.ts";
 import { failureCause } from "./failure.ts";
 import { type Cause, type Diagnosis, relevantCauses } from "./model.ts";
@@ -63,6 +63,7 @@ function requirementsOf({ jobId, work }: Run): Requirements {
     ]),
     peers: [],
     namedVolumes: volumeRequestsOfJob(jobId, work),
+    usesVolumeOptions: jobUsesVolumeOptions(work),
     avoidsGpus: false,
   };
 }

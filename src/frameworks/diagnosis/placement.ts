@@ -4,6 +4,7 @@ import { WEB_PORTS } from "../../contract/host-ports.ts";
 import type { VolumeRequest } from "../../contract/named-volumes.ts";
 import { canJoinNetwork } from "../../contract/offered-networks.ts";
 import type { Resource } from "../../contract/types.ts";
+import { lacksVolumeOptions, TOO_OLD_FOR_VOLUME_OPTIONS } from "../../kernel/volumes/older-agents.ts";
 import type { AppDefinition } from "../services/definitions/types.ts";
 import type { Instance } from "../services/model.ts";
 import type { AppConstraint } from "../shared/definitions/types.ts";
@@ -50,6 +51,7 @@ export interface Requirements {
   readonly avoidsGpus: boolean;
   readonly excludedAgentId?: string | undefined;
   readonly namedVolumes?: readonly VolumeRequest[];
+  readonly usesVolumeOptions?: boolean;
   /** An instance with persistent volumes can only run on the agent that has them. */
   readonly resident?: { readonly instanceId: string; readonly place: Place };
 }
@@ -107,7 +109,11 @@ function obstacleOf(agent: AgentView, requirements: Requirements, cluster: Clust
   const absent = cluster.absence(agent.place);
   if (absent !== null) return { kind: "agent-unreachable", agent: absent, taskIds: [] };
   const hasGpus = requirements.avoidsGpus && agent.free.some(({ name }) => name === "gpus");
-  const reason = agent.exclusion ?? (hasGpus ? "reserved for tasks that use its GPUs" : null);
+  const isTooOld = requirements.usesVolumeOptions === true && lacksVolumeOptions(agent.place);
+  const reason =
+    agent.exclusion ??
+    (isTooOld ? TOO_OLD_FOR_VOLUME_OPTIONS : null) ??
+    (hasGpus ? "reserved for tasks that use its GPUs" : null);
   return reason === null ? undefined : { kind: "agent-excluded", host: agent.place.host, reason };
 }
 

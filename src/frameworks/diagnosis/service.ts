@@ -12,6 +12,7 @@ import {
   isPinned,
   volumeRequestsOf,
 } from "../services/core/run-spec.ts";
+import { usesVolumeOptions } from "../services/definitions/mounted-volumes.ts";
 import type { Delay, Deployment, Instance, RunSpec } from "../services/model.ts";
 import { resourceRequestsOf } from "../services/placement/resources/requests.ts";
 import { volumesOf } from "../services/placement/resources/volumes.ts";
@@ -209,6 +210,7 @@ function requirementsOf(service: PlacedService, resident: Instance | undefined):
     ),
     peers: instances.filter(isPeer),
     namedVolumes: volumeRequestsOf(spec),
+    usesVolumeOptions: usesVolumeOptions(spec.definition),
     avoidsGpus: sum("gpus") === 0 && volumes.length === 0 && !isUnrestricted,
     ...(resident?.place === undefined
       ? {}

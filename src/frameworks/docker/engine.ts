@@ -77,6 +77,8 @@ export interface Table<Value> {
 
 export interface WriteOptions {
   readonly secret?: boolean;
+  /** See `Declaration.needs`. */
+  readonly needs?: readonly string[];
   /** For the audit log; see `userRequestOf`. */
   readonly request?: UserRequest | undefined;
 }

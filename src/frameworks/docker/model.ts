@@ -2,6 +2,7 @@
 // milliseconds since the epoch.
 
 import type { StorageOptions } from "../../contract/container-options/storage.ts";
+import { hasVolumeOptions } from "../../contract/named-volumes.ts";
 import type { Skewed } from "../runtime/steady-time.ts";
 import type { ContainerConfig, EndpointSettings, HostConfig, MountPoint } from "./containers/api-types.ts";
 
@@ -144,4 +145,8 @@ export interface RecordedEvent extends EngineEvent {
 /** The path by which the masters and their ACLs know a container. */
 export function pathOfContainer({ namespace, name }: Pick<Container, "namespace" | "name">): string {
   return `${namespace === "" ? "" : `/${namespace}`}/${name}`;
+}
+
+export function usesVolumeOptions({ mounts = [] }: ContainerDefinition): boolean {
+  return hasVolumeOptions(mounts.flatMap(({ options }) => options ?? []));
 }

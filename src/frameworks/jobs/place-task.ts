@@ -4,7 +4,7 @@ import { pathOfJob } from "../../contract/auth/service-rules.ts";
 import { PRIORITY_LABEL } from "../../contract/priority-label.ts";
 import type { TaskInfo } from "../../contract/types.ts";
 import { WORKLOAD_LABEL, workloadLabel } from "../../kernel/declarations/workload.ts";
-import type { OfferConstraint } from "../sdk/index.ts";
+import { type OfferConstraint, placementLabel } from "../sdk/index.ts";
 import type { Namespaces } from "../shared/definitions/namespaces.ts";
 import type { AppConstraint, TaskDefinition } from "../shared/definitions/types.ts";
 import { formatDouble } from "../shared/definitions/violations.ts";
@@ -25,7 +25,7 @@ import { checkDefinitionPolicy, type FieldViolation } from "../shared/tasks/poli
 import { type FindSecret, type SecretOf, secretsOf } from "../shared/tasks/secrets.ts";
 import type { PlaceTask, TaskToPlace } from "./core/ports.ts";
 import type { RunSpec } from "./definitions/types.ts";
-import { containerOfJob } from "./definitions/volumes.ts";
+import { containerOfJob, volumeRequestsOfJob } from "./definitions/volumes.ts";
 
 /** Name of the jobs' store. */
 export const JOBS_STORE = "jobs";
@@ -93,6 +93,10 @@ function taskOf(
         : ({ name, type: "SECRET", secret: secretOf(value.secret) } as const),
   );
   const container = containerInfoOf(definition, taskId, NO_PORTS, secretOf, JOBS_STORE);
+  const placement =
+    volumeRequestsOfJob(jobId, runSpec).length === 0
+      ? undefined
+      : placementLabel({ constraints: [constraintsOfJob(runSpec)] });
   return {
     name: jobId,
     task_id: { value: taskId },
@@ -101,6 +105,7 @@ function taskOf(
     ...labelsOf({
       ...(priority === 0 ? undefined : { [PRIORITY_LABEL]: String(priority) }),
       [WORKLOAD_LABEL]: workloadLabel({ kind: "job", path: pathOfJob(jobId) }).value,
+      ...(placement && { [placement.key]: placement.value }),
     }),
     ...killPolicyOf(taskKillGracePeriodSeconds),
     ...(timeLimitSeconds === undefined

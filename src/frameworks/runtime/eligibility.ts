@@ -1,6 +1,8 @@
 // Whether work may be placed on an offer's agent at all, whatever resources the offer has.
+
 import { canJoinNetwork } from "../../contract/offered-networks.ts";
 import type { Offer, Unavailability } from "../../contract/types.ts";
+import { lacksVolumeOptions } from "../../kernel/volumes/older-agents.ts";
 import { REFUSE_MAINTENANCE_SECONDS } from "./limits.ts";
 
 const NS_PER_MS = 1_000_000n;
@@ -9,12 +11,14 @@ export interface Needs {
   readonly role?: string;
   /** The names of the networks that the task joins. */
   readonly networks?: readonly string[];
+  /** The task mounts shared storage or a subpath. Called only for an agent that supports neither. */
+  readonly usesVolumeOptions?: () => boolean;
   /** Rules out the agents in other regions. An agent without a region is in every region. */
   readonly region?: string | undefined;
 }
 
 export type Ineligibility =
-  | { readonly kind: "role" | "region" | "maintenance" }
+  | { readonly kind: "role" | "region" | "maintenance" | "volume-options" }
   | { readonly kind: "network"; readonly network: string };
 
 /** Undefined if the offer is eligible. */
@@ -27,6 +31,7 @@ export function ineligibilityOf(offer: Offer, needs: Needs, wallMs: number): Ine
     const attributes = (offer.attributes ?? []).map(({ name, text }) => ({ name, text: text?.value ?? "" }));
     if (!canJoinNetwork(network, attributes)) return { kind: "network", network };
   }
+  if (lacksVolumeOptions(offer) && needs.usesVolumeOptions?.() === true) return { kind: "volume-options" };
   return isInMaintenance(offer.unavailability, wallMs) ? { kind: "maintenance" } : undefined;
 }
 

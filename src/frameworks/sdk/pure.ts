@@ -16,3 +16,4 @@ export {
   type OfferConstraintTest,
   type OfferPreferences,
 } from "./scheduler/offer-preferences.ts";
+export { placementLabel, type TaskPlacement } from "./scheduler/placement-label.ts";

@@ -1,5 +1,6 @@
 // The problems of the backups of named volumes.
-import { isBackupFailing, isBackupStale } from "../../state/backups/model.ts";
+import type { Namespace } from "../../access/namespaces.ts";
+import { backupLimitText, isBackupFailing, isBackupStale } from "../../state/backups/model.ts";
 import type { ClusterState } from "../../state/model.ts";
 import type { NamedVolume } from "../../state/named-volumes/types.ts";
 
@@ -11,8 +12,15 @@ export function backupProblems(state: ClusterState, wallMs: number) {
   const prune = { kind: "backup-prune-failed", severity: "warning", text, since: prunedAt, ...VIEW } as const;
   return [
     ...[...state.namedVolumes.values()].flatMap((volume) => problemOf(state, volume, wallMs) ?? []),
+    ...[...state.namespaces.values()].flatMap((namespace) => limitProblemOf(namespace) ?? []),
     ...(pruneError === undefined ? [] : [prune]),
   ];
+}
+
+/** A limit of 0 turns backups off, which is no problem of its own. */
+function limitProblemOf(namespace: Namespace) {
+  const text = (namespace.backupsMb ?? 0) > 0 ? backupLimitText(namespace) : null;
+  return text === null ? undefined : ({ kind: "backup-limit", severity: "warning", text, ...VIEW } as const);
 }
 
 function problemOf(state: ClusterState, volume: NamedVolume, wallMs: number) {

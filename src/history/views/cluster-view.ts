@@ -9,6 +9,7 @@ import type { Environment } from "../../frameworks/diagnosis/service.ts";
 import { placeOf } from "../../frameworks/shared/placement/place-of.ts";
 import { asId } from "../../kernel/ids.ts";
 import { prefixOf } from "../../kernel/namespaced-names.ts";
+import { withVolumeAttribute } from "../../kernel/volumes/older-agents.ts";
 import { findStoreByName } from "../../state/health/built-in-frameworks.ts";
 import { isInMaintenanceWindow } from "../../state/machines.ts";
 import type { Agent, ClusterState, Offer } from "../../state/model.ts";
@@ -56,7 +57,10 @@ function agentView(state: ClusterState, agent: Agent): AgentView {
   const info = { ...spec.wire, hostname: spec.hostname, agent_id: { value: id } };
   const place = placeOf(info as unknown as Parameters<typeof placeOf>[0]);
   return {
-    place: { ...place, attributes: [...place.attributes, ...networkAttributesOf(state.network, id)] },
+    place: {
+      ...place,
+      attributes: withVolumeAttribute([...place.attributes, ...networkAttributesOf(state.network, id)], spec),
+    },
     total: toWireResources(state, entry?.total ?? NO_RESOURCES),
     free: toWireResources(state, sum([entry?.free ?? NO_RESOURCES, offeredResources(offers)])),
     exclusion: exclusionOf(state, agent),

@@ -48,11 +48,13 @@ const KINDS = {
   "launch-failure": ["services", "services cannot launch"],
   unhealthy: ["services", "services are unhealthy"],
   "claim-conflict": ["services", "published ports and host names are in conflict"],
+  "volume-drained": ["volumes", "volumes are on a drained agent"],
   "agent-disconnected": ["agents", "agents are disconnected"],
   "dns-blocked": ["agents", "agents cannot serve DNS to their containers"],
   "deployment-stuck": ["services", "services have a stuck deployment"],
   "not-spread": ["services", "services run all their instances on one agent"],
   "job-failed": ["jobs", "jobs failed in their last run"],
+  "backup-limit": ["volumes", "namespaces have reached their limit of backups"],
   "volume-backup-failed": ["volumes", "volumes failed in their last backup"],
   "backup-prune-failed": ["volumes", "repositories were not pruned"],
   restore: ["agents", "agents have objects that were not adopted"],
@@ -102,6 +104,7 @@ export function problemsView(
     ...diskProblems(state),
     ...dnsProblems(state),
     ...volumeProblems(state),
+    ...drainedVolumeProblems(state),
     ...backupProblems(state, wallMs),
     ...restoreProblems(state),
     ...networkProblems(state),
@@ -239,6 +242,17 @@ function volumeProblems(state: ClusterState): readonly Problem[] {
       ? `Volume ${volume.name} has no data, because its restore failed: ${volume.restore?.error}.`
       : `Volume ${volume.name} is lost: its agent ${volume.hostname} ${cause}.`;
     return [{ kind: "volume-lost", severity: "critical", text, view: "volumes" }];
+  });
+}
+
+/** DRAIN_AGENT moves no volumes. The problem needs no waiting task, because a scheduled job has none yet. */
+function drainedVolumeProblems({ namedVolumes, agents }: ClusterState): readonly Problem[] {
+  return [...namedVolumes.values()].flatMap(({ name, agentId, hostname, move }): readonly Problem[] => {
+    if (agents.get(agentId)?.deactivation?.drain == null || move !== undefined) return [];
+    const text =
+      `Volume ${name} is on the drained agent ${hostname}, so its workloads wait. ` +
+      `Run \`tepui volume move ${name}\`, or reactivate the agent.`;
+    return [{ kind: "volume-drained", severity: "warning", text, view: "volumes" }];
   });
 }
 

@@ -22,6 +22,8 @@ export interface Declaration {
   readonly ports?: readonly string[];
   /** Claims host names in lower case, such as `example.com` or `*.example.com`, for the namespace of the first path. */
   readonly hostNames?: readonly string[];
+  /** For the built-in frameworks: features that the value uses and earlier releases ignore. Those then get no lease. */
+  readonly needs?: readonly string[];
 }
 
 export const DECLARATION_FIELDS = [
@@ -32,6 +34,7 @@ export const DECLARATION_FIELDS = [
   "chargedTo",
   "ports",
   "hostNames",
+  "needs",
 ] as const;
 
 /** Per field. */
@@ -71,4 +74,9 @@ export function chargedNamespace(declaration: Declaration | undefined): string |
 /** Charges an entry to a namespace without showing it to the members. */
 export function chargeTo(namespace: string | undefined): { readonly declares?: Declaration } {
   return namespace === undefined || namespace === "" ? {} : { declares: { chargedTo: [namespace] } };
+}
+
+/** The field for an entry whose workload mounts shared storage or a subpath. */
+export function needsVolumeOptions(isUsed: boolean): Pick<Declaration, "needs"> {
+  return isUsed ? { needs: ["shared storage or a subpath"] } : {};
 }

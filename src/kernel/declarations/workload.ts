@@ -1,6 +1,7 @@
 // The workload that a framework declares for a task. The declaration is a label of the TaskInfo, so it needs no event,
 // passes through older masters, and comes back with the agents' tasks after a restore.
 import type { StoredTaskInfo } from "../encoded-message.ts";
+import { readTaskLabel } from "./task-labels.ts";
 
 export const WORKLOAD_LABEL = "TEPUI_WORKLOAD";
 
@@ -23,59 +24,9 @@ export function workloadLabel({ kind, path }: Workload): { readonly key: string;
 
 /** Returns undefined if the task has no such label, and null if the label is invalid. */
 export function readWorkloadLabel(task: StoredTaskInfo): Workload | null | undefined {
-  const text = typeof task === "string" ? encodedLabel(task) : decodedLabel(task);
+  const text = readTaskLabel(task, WORKLOAD_LABEL);
   if (text === undefined) return undefined;
   const [, kind, path] = WORKLOAD.exec(text) ?? [];
   const isValid = kind !== undefined && path !== undefined && path.length <= WORKLOAD_PATH_CHARACTERS_MAX;
   return isValid ? { kind, path } : null;
-}
-
-interface Labeled {
-  readonly labels?: { readonly labels?: readonly { readonly key: string; readonly value?: string }[] };
-}
-
-function decodedLabel({ labels }: Labeled): string | undefined {
-  const label = labels?.labels?.findLast(({ key }) => key === WORKLOAD_LABEL);
-  return label && (label.value ?? "");
-}
-
-/** Protobuf field numbers of TaskInfo, Labels and Label. */
-const FIELDS = { taskLabels: 10, labels: 1, key: 1, value: 2 };
-
-/** Skips the other fields without decoding them, because every launch and every row of a task list comes here. */
-function encodedLabel(task: string): string | undefined {
-  if (!task.includes(WORKLOAD_LABEL)) return undefined;
-  let found: string | undefined;
-  for (const labels of fieldValues(task, FIELDS.taskLabels))
-    for (const label of fieldValues(labels, FIELDS.labels))
-      if (label.includes(WORKLOAD_LABEL) && fieldValues(label, FIELDS.key).at(-1) === WORKLOAD_LABEL)
-        found = fieldValues(label, FIELDS.value).at(-1) ?? "";
-  return found;
-}
-
-/** The values of a length-delimited field, in a message with one character per byte. */
-function fieldValues(message: string, field: number): readonly string[] {
-  const values: string[] = [];
-  let at = 0;
-  const readVarint = (): number => {
-    let value = 0;
-    for (let factor = 1; at < message.length; factor *= 128) {
-      const byte = message.charCodeAt(at++);
-      value += (byte & 127) * factor;
-      if (byte < 128) break;
-    }
-    return value;
-  };
-  while (at < message.length) {
-    const tag = readVarint();
-    const wireType = tag % 8;
-    if (wireType === 0) readVarint();
-    else if (wireType === 1 || wireType === 5) at += wireType === 1 ? 8 : 4;
-    else if (wireType === 2) {
-      const length = readVarint();
-      if (tag === field * 8 + 2) values.push(message.slice(at, at + length));
-      at += length;
-    } else break;
-  }
-  return values;
 }

@@ -27,6 +27,16 @@ export function workloadsOf(name: string): { readonly workloads?: Workloads } {
   return name === JOBS_FRAMEWORK ? { workloads: "jobs" } : {};
 }
 
+/** Whether a services process from before log format 11 acquires the lease. Later ones always use the store's reserve. */
+export function isOlderLeaseWrite(change: {
+  readonly store: { readonly name: string };
+  readonly put: readonly { readonly key: string }[];
+  readonly usesReserve?: boolean;
+}): boolean {
+  const { store, put, usesReserve } = change;
+  return usesReserve !== true && store.name === SERVICES_FRAMEWORK && put.some(({ key }) => key === "lease");
+}
+
 export function isKubernetes(frameworkName: string): boolean {
   return frameworkName.startsWith("kubernetes-");
 }

@@ -1,4 +1,5 @@
 // Configures the backup repository, and requests and records the backups of named volumes.
+
 import { BACKUP_POLICY_DEFAULT } from "../../kernel/volumes/backup-policy.ts";
 import type { Context } from "../commands.ts";
 import { accepted, type Decision, dropped, rejected } from "../decide/decision.ts";
@@ -10,8 +11,10 @@ import {
   persistentVolumeOf,
   volumeStatus,
 } from "../named-volumes/model.ts";
+import { namespaceOfVolume, servicesOwnersOf } from "../named-volumes/namespaces.ts";
 import type { NamedVolume } from "../named-volumes/types.ts";
-import { isUnused, NO_REPOSITORY } from "./model.ts";
+import { DELETED_BACKUPS_MAX } from "./limits.ts";
+import { backupLimitText, isUnused, NO_REPOSITORY } from "./model.ts";
 import { decideFinishRestore, decideRestore } from "./restore.ts";
 import type { VolumeBackupCommand } from "./types.ts";
 
@@ -30,8 +33,14 @@ export function decideVolumeBackup(
   switch (command.kind) {
     case "request-backup-prune":
       return accepted([{ kind: "BackupPruneRequested" }]);
-    case "finish-backup-prune":
-      return accepted([{ kind: "BackupPruneFinished", error: command.error }]);
+    case "finish-backup-prune": {
+      const { error, removed = 0 } = command;
+      return accepted([{ kind: "BackupPruneFinished", error, ...(removed > 0 && { removed }) }]);
+    }
+    case "delete-volume-backups":
+      return decideDelete(state, command);
+    case "record-backups-size":
+      return decideSize(state, command);
     case "restore-volume":
       return decideRestore(state, command, now);
   }
@@ -42,6 +51,31 @@ function decideRepository(state: ClusterState, { repository }: CommandOf<"set-ba
   return accepted([{ kind: "BackupRepositoryChanged", repository }]);
 }
 
+function decideDelete(
+  state: ClusterState,
+  { owner, name, ids }: CommandOf<"delete-volume-backups">,
+): Decision {
+  const pending = new Set(state.backupRepository?.deletedIds);
+  const added = ids.filter((id) => !pending.has(id));
+  if (added.length === 0) return dropped();
+  return pending.size + added.length <= DELETED_BACKUPS_MAX
+    ? accepted([{ kind: "VolumeBackupsDeleted", owner, name, ids: added }])
+    : rejected(
+        "operation-conflict",
+        `${pending.size} deleted backups already wait for the next prune (DELETED_BACKUPS_MAX): ask an admin to run \`tepui volume repository --prune\``,
+      );
+}
+
+function decideSize(
+  state: ClusterState,
+  { namespace, since, sizeMb }: CommandOf<"record-backups-size">,
+): Decision {
+  const current = state.namespaces.get(namespace);
+  if (current === undefined || (current.since ?? 0) !== since || (current.backupsMb ?? 0) === sizeMb)
+    return dropped();
+  return accepted([{ kind: "BackupsMeasured", namespace, sizeMb }]);
+}
+
 function decideBackUp(state: ClusterState, command: CommandOf<"back-up-volume">): Decision {
   const { owner, name, changes, isRequested } = command;
   const volume = findNamedVolume(state, command);
@@ -49,7 +83,7 @@ function decideBackUp(state: ClusterState, command: CommandOf<"back-up-volume">)
   const policy = { ...(volume.backups?.policy ?? BACKUP_POLICY_DEFAULT), ...changes };
   if (state.backupRepository === undefined && (isRequested || policy.intervalMs !== null))
     return rejected("operation-conflict", NO_REPOSITORY);
-  const obstacle = isRequested ? backupObstacle(state, volume) : null;
+  const obstacle = isRequested ? (backupObstacle(state, volume) ?? checkBackupLimit(state, volume)) : null;
   if (obstacle !== null) return rejected("operation-conflict", obstacle);
   const events: Event[] = [];
   if (JSON.stringify(policy) !== JSON.stringify(volume.backups?.policy))
@@ -65,6 +99,11 @@ export function backupObstacle(state: ClusterState, volume: NamedVolume): string
     return isUnused(state, volume) ? `Volume "${volume.name}" has no data: no task has used it yet` : null;
   const status = volumeStatus(state, volume);
   return status.status === "available" ? null : status.reason;
+}
+
+export function checkBackupLimit(state: ClusterState, volume: NamedVolume): string | null {
+  const namespace = state.namespaces.get(namespaceOfVolume(state, volume, servicesOwnersOf(state)) ?? "");
+  return namespace === undefined ? null : backupLimitText(namespace);
 }
 
 function decideFinishBackup(state: ClusterState, command: CommandOf<"finish-volume-backup">): Decision {

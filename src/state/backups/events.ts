@@ -1,4 +1,5 @@
 // The events of the backups of named volumes. They have no effects: the leader's scheduler reads the state.
+
 import { assertDefined } from "../../kernel/assert.ts";
 import type { WallMillis } from "../../kernel/ids.ts";
 import type { CopyOnWrite } from "../checkpoint/copy-on-write.ts";
@@ -16,6 +17,7 @@ import {
 } from "../named-volumes/labels.ts";
 import { findNamedVolume, namedVolumeId } from "../named-volumes/model.ts";
 import type { NamedVolume, VolumeName } from "../named-volumes/types.ts";
+import { changeNamespace } from "../namespaces/evolve.ts";
 import { BACKUPS_SINCE } from "./types.ts";
 
 const OF_REPOSITORY = { since: BACKUPS_SINCE, preserve: preserveNothing, effects: noEffects };
@@ -30,8 +32,10 @@ export const VOLUME_BACKUP_EVENTS = {
   BackupRepositoryChanged: {
     ...OF_REPOSITORY,
     evolve: (state, { repository }, wall) => {
+      const { location, deletedIds = [] } = state.backupRepository ?? {};
+      const pending = deletions(location === repository?.location ? deletedIds : []);
       if (repository === null) delete state.backupRepository;
-      else state.backupRepository = { ...repository, prunedAt: wall };
+      else state.backupRepository = { ...repository, prunedAt: wall, ...pending };
     },
     text: (e) => e.repository?.location ?? "removed",
     subjects: (e) => (e.repository === null ? [] : [e.repository.location]),
@@ -46,12 +50,25 @@ export const VOLUME_BACKUP_EVENTS = {
   },
   BackupPruneFinished: {
     ...OF_REPOSITORY,
-    evolve: (state, { error }, wall) => {
-      const { location, sealed, hasMasters } = repositoryOf(state);
+    evolve: (state, { error, removed = 0 }, wall) => {
+      const { location, sealed, hasMasters, deletedIds = [] } = repositoryOf(state);
       const failure = error === null ? {} : { pruneError: error };
-      state.backupRepository = { location, sealed, hasMasters, prunedAt: wall, ...failure };
+      const pending = deletions(deletedIds.slice(removed));
+      state.backupRepository = { location, sealed, hasMasters, prunedAt: wall, ...failure, ...pending };
     },
     text: (e) => e.error ?? "succeeded",
+  },
+  BackupsMeasured: {
+    ...OF_REPOSITORY,
+    evolve: (state, { namespace, sizeMb }) =>
+      changeNamespace(state, namespace, () => ({ backupsMb: sizeMb })),
+    text: (e) => `${e.namespace}: ${e.sizeMb} MB`,
+  },
+  VolumeBackupsDeleted: {
+    ...OF_VOLUME,
+    evolve: backupsDeleted,
+    text: (e) => `${label(e)}: ${e.ids.length === 1 ? e.ids.join() : `${e.ids.length} backups`}`,
+    subjects,
   },
   VolumeBackupConfigured: {
     ...OF_VOLUME,
@@ -108,6 +125,20 @@ export const VOLUME_BACKUP_EVENTS = {
     text: (e) => `${label(e)}${e.keptAs === null ? "" : `; its former data is ${e.keptAs}`}`,
   },
 } satisfies Partial<EventKinds>;
+
+function deletions(deletedIds: readonly string[]) {
+  return deletedIds.length === 0 ? {} : { deletedIds };
+}
+
+/** Without its newest backup, a volume with a schedule is due for another. */
+function backupsDeleted(state: ClusterState, event: EventOf<"VolumeBackupsDeleted">): void {
+  const repository = repositoryOf(state);
+  state.backupRepository = { ...repository, deletedIds: [...(repository.deletedIds ?? []), ...event.ids] };
+  const volume = findNamedVolume(state, event);
+  if (volume?.backups?.newest === undefined) return;
+  const { newest, ...backups } = volume.backups;
+  if (event.ids.includes(newest.backupId)) put(state, { ...volume, backups });
+}
 
 function backupFinished(state: ClusterState, event: EventOf<"VolumeBackupFinished">, at: WallMillis): void {
   const volume = volumeOf(state, event);

@@ -8,3 +8,5 @@ export const VOLUME_BACKUP_RETRY_MS = 300_000;
 export const BACKUP_PRUNE_INTERVAL_MS = 6 * 3_600_000;
 /** The part of a volume's name that remains in the name of the copy that a restore keeps. */
 export const KEPT_VOLUME_NAME_CHARACTERS_MAX = 170;
+/** The deleted backups that wait for the next prune. */
+export const DELETED_BACKUPS_MAX = 20_000;

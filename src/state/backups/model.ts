@@ -1,9 +1,10 @@
 // When a volume's backup is due or stale, and when the repository is due to be pruned.
+import { limitMessage } from "../../access/maxima.ts";
+import type { Namespace } from "../../access/namespaces.ts";
 import type { ClusterState } from "../model.ts";
 import { persistentVolumeOf } from "../named-volumes/model.ts";
 import type { NamedVolume } from "../named-volumes/types.ts";
 import { BACKUP_PRUNE_INTERVAL_MS, VOLUME_BACKUP_RETRY_MS, VOLUME_BACKUP_STALE_GRACE_MS } from "./limits.ts";
-import type { BackupRepository } from "./types.ts";
 
 export const NO_REPOSITORY =
   "The cluster has no backup repository: an admin sets one with `tepui volume repository LOCATION`";
@@ -38,9 +39,22 @@ export function isBackupFailing({ backups }: NamedVolume): boolean {
   return backups?.failure !== undefined && backups.policy.intervalMs !== null;
 }
 
-/** A prune that is `due` waits for an idle repository. An `urgent` one also keeps new backups from starting. */
-export function pruneUrgency(repository: BackupRepository, wallMs: number): "none" | "due" | "urgent" {
-  const intervals = Math.abs(wallMs - repository.prunedAt) / BACKUP_PRUNE_INTERVAL_MS;
+/** Null unless the namespace's backups have reached its limit. */
+export function backupLimitText({ name, policy, backupsMb = 0 }: Namespace): string | null {
+  const maximum = policy.max?.backups ?? Number.POSITIVE_INFINITY;
+  const remedy = "Delete backups with `tepui volume backups NAME --rm ID`";
+  return backupsMb < maximum ? null : limitMessage(name, "backups", maximum, remedy);
+}
+
+/**
+ * A prune that is `due` waits for an idle repository. An `urgent` one also keeps new backups from starting. A restore of
+ * the masters may bring back a shorter retention, so it starts a new interval in which users can correct that.
+ */
+export function pruneUrgency(state: ClusterState, wallMs: number): "none" | "due" | "urgent" {
+  const { backupRepository: repository, restore } = state;
+  if (repository === undefined) return "none";
+  const ageOf = (at = Number.NEGATIVE_INFINITY) => Math.abs(wallMs - at) / BACKUP_PRUNE_INTERVAL_MS;
+  const intervals = Math.min(ageOf(repository.prunedAt), ageOf(restore?.at));
   if (repository.isPruneRequested === true || intervals >= 4) return "urgent";
   return intervals >= 1 ? "due" : "none";
 }

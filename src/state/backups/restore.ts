@@ -26,6 +26,7 @@ import {
 } from "../named-volumes/model.ts";
 import { checkNamespaceVolumes, namespaceOfVolume, servicesOwnersOf } from "../named-volumes/namespaces.ts";
 import type { NamedVolume, VolumePlace } from "../named-volumes/types.ts";
+import { UserPlacement } from "../named-volumes/user-placement.ts";
 import { pairsOf } from "../pairs.ts";
 import { AWAITS_AGENTS, isRestoring } from "../restore/model.ts";
 import { isTerminal, orLost, sentState, statusOfTask, taskRef } from "../statuses.ts";
@@ -101,7 +102,7 @@ function checkRoom(
   return namespace !== undefined && grows ? checkNamespaceVolumes(state, namespace, [sizeMb], volume) : null;
 }
 
-/** Prefers the volume's agent, and then the one with the most free disk space. */
+/** Prefers the volume's agent, then those on which its tasks can run, and then the one with the most free disk space. */
 function selectAgent(
   state: ClusterState,
   { name, agentIds }: RestoreVolume,
@@ -113,8 +114,11 @@ function selectAgent(
     .filter(({ connection, deactivation }) => connection.kind === "connected" && deactivation === undefined)
     .map((agent) => ({ agent, freeMb: freeDiskMb(state, agent) }))
     .sort((a, b) => b.freeMb - a.freeMb);
+  const placement = new UserPlacement(state, volume?.users ?? []);
   const best =
-    active.find(({ agent, freeMb }) => agent.id === volume?.agentId && freeMb >= sizeMb) ?? active[0];
+    active.find(({ agent, freeMb }) => agent.id === volume?.agentId && freeMb >= sizeMb) ??
+    active.find(({ agent, freeMb }) => freeMb >= sizeMb && placement.check(agent) === null) ??
+    active[0];
   if (best === undefined)
     return `No agent can restore volume "${name}": it must be active and support backups`;
   if (best.freeMb < sizeMb)

@@ -21,14 +21,30 @@ export interface BackupRepository extends RepositorySettings {
   readonly prunedAt: number;
   readonly pruneError?: string;
   readonly isPruneRequested?: true;
+  /** The backups that users have deleted, oldest deletion first. The next prune removes them from the repository. */
+  readonly deletedIds?: readonly string[];
 }
 
 export type BackupOutcome = { readonly backupId: string } | { readonly error: string };
 
+interface PruneOutcome {
+  readonly error: string | null;
+  /** How many of `deletedIds` the prune has removed. */
+  readonly removed?: number;
+}
+
 export type VolumeBackupCommand =
   | { readonly kind: "set-backup-repository"; readonly repository: RepositorySettings | null }
   | { readonly kind: "request-backup-prune" }
-  | { readonly kind: "finish-backup-prune"; readonly error: string | null }
+  | ({ readonly kind: "finish-backup-prune" } & PruneOutcome)
+  | ({ readonly kind: "delete-volume-backups"; readonly ids: readonly string[] } & VolumeName)
+  /** `since` is that of the namespace that was measured. */
+  | {
+      readonly kind: "record-backups-size";
+      readonly namespace: string;
+      readonly since: number;
+      readonly sizeMb: number;
+    }
   | ({
       readonly kind: "back-up-volume";
       readonly changes: Partial<BackupPolicy>;
@@ -61,7 +77,9 @@ export type VolumeBackupCommand =
 export type VolumeBackupEvent =
   | { readonly kind: "BackupRepositoryChanged"; readonly repository: RepositorySettings | null }
   | { readonly kind: "BackupPruneRequested" }
-  | { readonly kind: "BackupPruneFinished"; readonly error: string | null }
+  | ({ readonly kind: "BackupPruneFinished" } & PruneOutcome)
+  | ({ readonly kind: "VolumeBackupsDeleted"; readonly ids: readonly string[] } & VolumeName)
+  | { readonly kind: "BackupsMeasured"; readonly namespace: string; readonly sizeMb: number }
   | ({ readonly kind: "VolumeBackupConfigured"; readonly policy: BackupPolicy } & VolumeName)
   | ({ readonly kind: "VolumeBackupRequested" } & VolumeName)
   | ({

@@ -4,6 +4,7 @@ import { storeLimitMessage } from "../../access/maxima.ts";
 import { chargedNamespace } from "../../kernel/declarations/entry.ts";
 import { checkClaims } from "../claims/check.ts";
 import type { ChangeStore } from "../commands.ts";
+import { checkOlderLease } from "../declarations/older-lease.ts";
 import type { Event } from "../events.ts";
 import { DECLARATIONS_SINCE } from "../format.ts";
 import { STORE_OWNER_CHARACTERS_MAX, STORE_RESERVE_CHARACTERS_MAX, STORES_MAX } from "../limits.ts";
@@ -35,6 +36,8 @@ export function decideChangeStore(state: ClusterState, command: ChangeStore): De
     checkLimits(state, store, command) ??
     checkNamespaces(state, store, command);
   if (rejection !== null) return rejection;
+  const tooOld = checkOlderLease(state, command);
+  if (tooOld !== null) return rejected("operation-invalid", tooOld);
   const refusal = command.forceClaims === true ? null : checkClaims(state, command);
   if (refusal !== null) return rejected("claim-refused", refusal);
   if (frameworkId !== undefined && !state.frameworks.has(frameworkId))

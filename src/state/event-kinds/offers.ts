@@ -1,7 +1,9 @@
 // Offer events.
+
 import { namespaceNameOf } from "../../access/namespaces.ts";
 import { formatResources, type Resources } from "../../allocator/index.ts";
 import type { FrameworkId } from "../../kernel/ids.ts";
+import { withVolumeAttribute } from "../../kernel/volumes/older-agents.ts";
 import type { CopyOnWrite } from "../checkpoint/copy-on-write.ts";
 import type { Effect, OfferView } from "../effects.ts";
 import type { EventOf } from "../events.ts";
@@ -86,13 +88,17 @@ function offersMadeEffects(event: EventOf<"OffersMade">, state: ClusterState): r
   const views = new Map<FrameworkId, OfferView[]>();
   for (const offer of event.offers) {
     const framework = frameworkOf(state, offer.frameworkId);
-    const networkAttributes = networkAttributesOf(state.network, offer.agentId, namespaceNameOf(offer.role));
+    const agent = agentOf(state, offer.agentId).spec;
+    const networkAttributes = withVolumeAttribute(
+      networkAttributesOf(state.network, offer.agentId, namespaceNameOf(offer.role)),
+      agent,
+    );
     const view: OfferView = {
       offer,
-      agent: agentOf(state, offer.agentId).spec,
+      agent,
       executorIds: [...(framework.executors.get(offer.agentId)?.keys() ?? [])],
       multiRole: framework.spec.capabilities.includes("MULTI_ROLE"),
-      unavailability: findMaintenance(state, agentOf(state, offer.agentId).spec)?.unavailability ?? null,
+      unavailability: findMaintenance(state, agent)?.unavailability ?? null,
       ...(networkAttributes.length === 0 ? {} : { networkAttributes }),
     };
     const others = views.get(framework.id);

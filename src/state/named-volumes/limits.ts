@@ -8,3 +8,7 @@ export const OWNER_MOVES_PER_AGENT_MAX = 4;
 
 /** How long the tasks of a moving volume stay stopped for a disconnected target, before the move is rolled back. */
 export const MOVE_TARGET_WAIT_MS = 30_000;
+/** A task with a longer label TEPUI_PLACEMENT keeps its volumes from moving. */
+export const PLACEMENT_LABEL_CHARACTERS_MAX = 16_384;
+/** The work of evaluating constraints to choose the agent of one volume, about 100 ms. */
+export const VOLUME_PLACEMENT_WORK_MAX = 1_000_000;

@@ -27,6 +27,7 @@ export function usageOf(state: ClusterState, namespace: string): NamespaceUsage 
     kubernetes: kubernetesClustersOf(state, namespace),
     tokens: tokensOf(state, namespace, state.time),
     images: imagesMb(imagesOf(state, namespaceOwner(namespace))),
+    backups: state.namespaces.get(namespace)?.backupsMb ?? 0,
   };
 }
 

@@ -161,6 +161,33 @@ test("a restore survives the death of the master and the agent, and a task waits
   await expect.poll(() => cli("job logs reader"), POLL).toContain("two");
 });
 
+test("masters that are restored from an older backup list and restore the newer backups, and make their own", async () => {
+  const [master, data] = [cluster.masters[0], join(cluster.dataDirectory, "m1")];
+  const backUp = async (volume: string) => {
+    await cli(`volume backup ${volume}`);
+    return (await backupsOf(volume)).length;
+  };
+  await job("old", "echo one > /data/file");
+  const { result, resume } = await stalled(() => cli("volume backup old"));
+  await cli(`log export ${data} ${directory}/masters`);
+  await resume();
+  await result;
+  await job("new", "echo two > /data/file");
+  await backUp("new");
+  await cli("volume rm new");
+  await master?.stop("SIGTERM");
+  await rm(data, { recursive: true });
+  const member = `m1=127.0.0.1:${cluster.port + 2},127.0.0.1:${cluster.port}`;
+  await cli(`restore ${directory}/masters --data-dir ${data} --member ${member}`);
+  master?.start();
+  // The restored request has the id of a job whose result the agent remembers.
+  await expect.poll(() => backupsOf("old"), POLL).toHaveLength(2);
+  await vi.waitFor(() => cli("volume restore new"), POLL);
+  expect(await sh(`cat ${await dataOf("new")}/file`)).toBe("two\n");
+  expect(await backUp("new")).toBe(2);
+  for (const volume of ["old", "new"]) await cli(`volume backups ${volume} --rm all`);
+});
+
 test("a prune applies the retention despite a stale lock, and a damaged backup replaces nothing", async () => {
   const restic = "restic -r repository -p password --no-cache";
   await sh(`mkfifo input; sleep 60 > input & s=$!; ${restic} backup --stdin < input & r=$!

@@ -114,6 +114,7 @@ export function masterPaths(work: Work): Probes {
     ...all("cluster", "GET /tepui/v1/backup-repository, PUT /tepui/v1/backup-repository"),
     ...all("cluster", "DELETE /tepui/v1/backup-repository, POST /tepui/v1/backup-prune"),
     ...all("other", "GET /tepui/v1/volume-backups, POST /tepui/v1/volume-backups"),
+    ...all("other", "DELETE /tepui/v1/volume-backups"),
     ...all("other", "POST /tepui/v1/volume-restores, DELETE /tepui/v1/volume-restores"),
     ...all("filtered", "GET /tepui/v1/network-encryption"),
     ...all("filtered", "GET /tepui/v1/store-key-ids, GET /tepui/v1/store-keys"),

@@ -3,7 +3,7 @@ import { readFile } from "node:fs/promises";
 import { createRequire } from "node:module";
 import { type Browser, chromium, type Page } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { Framework, runTasks } from "../../../src/frameworks/sdk/index.ts";
+import { Framework, runTasks, Volumes } from "../../../src/frameworks/sdk/index.ts";
 import { startTestCluster, type TestCluster } from "../../support/cluster.ts";
 
 let browser: Browser;
@@ -176,6 +176,28 @@ test("decodes percent signs in the URL exactly once, and supports the back butto
   await page.getByRole("heading", { name: id }).waitFor();
   await page.goBack();
   expect(await page.getByLabel("Search tasks").inputValue()).toBe(id);
+});
+
+test("the dialog of a drain lists the volumes that would stay, and the problem list then names them", async () => {
+  const volumes = new Volumes({ masters: cluster.apis });
+  const { agentId } = await volumes.create("ledger");
+  await open(`agents/${agentId}`);
+  await page.getByRole("button", { name: "Drain" }).click();
+  const dialog = page.getByRole("dialog");
+  await dialog.getByRole("listitem").getByText("ledger").waitFor();
+  await dialog.getByText("tepui agents drain").waitFor();
+  expect(await accessibilityViolations()).toEqual([]);
+  await dialog.getByRole("button", { name: "Drain" }).click();
+  await dialog.getByText("Draining").waitFor();
+  await open("");
+  await page.getByText("tepui volume move ledger").waitFor();
+  await open("volumes");
+  await page.getByText("Last backup").waitFor();
+  await open(`agents/${agentId}`);
+  await page.getByRole("button", { name: "Reactivate" }).click();
+  await dialog.getByRole("button", { name: "Reactivate" }).click();
+  await dialog.getByText("Reactivated").waitFor();
+  await volumes.remove("ledger");
 });
 
 test("reconnects after the master restarts", async () => {

@@ -181,7 +181,11 @@ describe.each([10, FORMAT_VERSION])("in format %i", (format) => {
       specOf("/web", running("4")),
     ];
     put(cluster, "marathon", ...specs.map(({ entry }) => entry));
-    const job = { kind: "job", id: "shop.report", value: { run: { docker: { image: `r@${digest("5")}` } } } };
+    const job = {
+      kind: "job",
+      id: "shop.report",
+      value: { run: { volumes: [], docker: { image: `r@${digest("5")}` } } },
+    };
     put(cluster, "jobs", {
       key: "job/shop.report",
       value: JSON.stringify(job.value),

@@ -11,6 +11,8 @@ interface ActionProps {
   readonly heading: string;
   /** Describes the effect of the action. */
   readonly children: ReactNode;
+  /** Follows the description, and is mounted anew whenever the dialog opens, so that it can load what the action affects. */
+  readonly preview?: ReactNode;
   readonly permissions: Permissions;
   readonly isDangerous?: boolean;
   /** False hides the button. An open dialog stays, so that its result can still be read. */
@@ -20,7 +22,16 @@ interface ActionProps {
 }
 
 export function Action(props: ActionProps) {
-  const { title, heading, children, permissions, isDangerous = false, isAvailable = true, run } = props;
+  const {
+    title,
+    heading,
+    children,
+    preview,
+    permissions,
+    isDangerous = false,
+    isAvailable = true,
+    run,
+  } = props;
   const dialog = useRef<HTMLDialogElement>(null);
   const isOffered = useIsOffered(permissions);
   const headingId = useId();
@@ -43,7 +54,10 @@ export function Action(props: ActionProps) {
       <dialog ref={dialog} className="action" aria-labelledby={headingId}>
         <h2 id={headingId}>{heading}</h2>
         {result === undefined ? (
-          <div>{children}</div>
+          <div>
+            {children}
+            {authorization.isSuccess && preview}
+          </div>
         ) : (
           <p role="status" className={error === null ? undefined : "error"}>
             {result}

@@ -1,7 +1,9 @@
 // Operator actions on agents and frameworks.
+
 import { operatorCall } from "../api/proxy.ts";
 import { formatCount } from "../format.ts";
 import { Action } from "./action.tsx";
+import { DrainedVolumes } from "./drained-volumes.tsx";
 
 interface AgentActionsProps {
   readonly id: string;
@@ -40,6 +42,7 @@ export function AgentActions({ id, host, tasks, isDeactivated }: AgentActionsPro
         isDangerous
         isAvailable={!isDeactivated}
         run={drain}
+        preview={<DrainedVolumes id={id} host={host} />}
       >
         <p>
           {tasks === 0

@@ -26,6 +26,8 @@ interface Volume {
   readonly sizeMb: number;
   readonly users: readonly { readonly task: TaskRef; readonly workload: ObjectRef }[];
   readonly createdAt: number;
+  readonly movingTo: string | null;
+  readonly backedUpAt: number | null;
 }
 
 const VOLUME_COLUMNS: readonly Column<Volume>[] = [
@@ -33,10 +35,11 @@ const VOLUME_COLUMNS: readonly Column<Volume>[] = [
     field: "name",
     title: "Volume",
     width: 1.8,
-    render: ({ name, reason }) => (
+    render: ({ name, reason, movingTo }) => (
       <>
         <span title={name}>{name}</span>
         {reason !== null && <span className="cell-note">{reason}</span>}
+        {reason === null && movingTo !== null && <span className="cell-note">Moving to {movingTo}</span>}
       </>
     ),
   },
@@ -66,6 +69,7 @@ const VOLUME_COLUMNS: readonly Column<Volume>[] = [
     isOptional: true,
     render: ({ sizeMb }) => formatMemory(sizeMb),
   },
+  timeColumn("backedUpAt", "Last backup"),
   timeColumn("createdAt", "Created"),
 ];
 

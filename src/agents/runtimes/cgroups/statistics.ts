@@ -73,7 +73,7 @@ export async function membersOf(
 /** The container's cgroup directory by controller. The key "" is the v2 cgroup. */
 type Cgroups = ReadonlyMap<string, string>;
 
-export async function cgroupsOf(id: ContainerId, pid: number): Promise<Cgroups> {
+export async function cgroupsOf(id: string, pid: number): Promise<Cgroups> {
   const { mounts } = await readHostInfo();
   return cgroupsIn(await textOf(`/proc/${pid}/cgroup`), mounts, id);
 }

@@ -32,6 +32,7 @@ import {
 import type { NamedVolume, VolumeCommand, VolumeName } from "../../../state/named-volumes/types.ts";
 import type { MoveProgressReports } from "../../agents/move-progress.ts";
 import { confirmReply, type GatedContext, replyToOutcome } from "../../context.ts";
+import { sharedStorageOf } from "../../convert/shared-storage.ts";
 import { badRequest, empty, forbidden, legacyJson, type Reply, text } from "../../http/reply.ts";
 import { ID_CHARACTERS_MAX } from "../../limits.ts";
 import { withDefaultNamespace } from "../../network/default-namespace.ts";
@@ -69,6 +70,12 @@ export function listVolumes(
       spec.takesNamedVolumes ? [] : id,
     ),
     servicesOwners,
+    ...(query.get("shared") === "true" && {
+      shared: sharedStorageOf(state).filter(
+        (each) =>
+          (owner ?? each.owner) === each.owner && canViewVolume(context, principal, each, servicesOwners),
+      ),
+    }),
   };
   return confirmReply(context, legacyJson(JSON.stringify(listing), null), target);
 }

@@ -25,8 +25,9 @@ export function ownerQuery(flags: VolumeFlags, { servicesOwners = [] }: VolumeLi
   return owner === undefined ? {} : { owner };
 }
 
-export async function fetchListing(flags: VolumeFlags): Promise<VolumeListing> {
+export async function fetchListing(flags: VolumeFlags, hasShared = false): Promise<VolumeListing> {
   const query = new URLSearchParams(flags.owner === undefined ? {} : { owner: flags.owner });
+  if (hasShared) query.set("shared", "true");
   return (await queryLeader(`${PATH}?${query}`, clusterTarget(flags))) as VolumeListing;
 }
 

@@ -1,7 +1,7 @@
 // `tepui volume`: lists, creates, resizes and removes named volumes.
 
 import { Command } from "commander";
-import type { VolumeInfo } from "../../../contract/named-volumes.ts";
+import type { SharedStorageInfo, VolumeInfo } from "../../../contract/named-volumes.ts";
 import { clusterTarget, sendToLeader } from "../../client/masters.ts";
 import { describeMove, followMove, MOVE_PATH, namesOf, requestMove } from "../../client/volume-moves.ts";
 import { operatorSettings } from "../../flags/client-settings.ts";
@@ -40,6 +40,7 @@ export function volumeCommand(): Command {
       .alias("list")
       .description("list named volumes with their agents and the tasks that use them")
       .option("--owner <principal>", "only the volumes of this principal")
+      .option("--shared", "only the shared storage that tasks mount; without it, --json leaves that out")
       .action(list),
     command
       .command("create")
@@ -82,21 +83,27 @@ export function volumeCommand(): Command {
   return command;
 }
 
-async function list(flags: VolumeFlags): Promise<void> {
-  const volumes = (await fetchListing(flags)).volumes.filter(({ name }) => isInScope(name, flags));
-  if (flags.json === true) printJson(volumes);
-  else if (volumes.length === 0) print("No volumes.");
-  else {
-    print(table(["NAME", "OWNER", "MB", "AGENT", "STATUS", "USED BY"], volumes.map(toRow)));
-    for (const volume of volumes) {
-      const notice = volume.move === undefined ? volume.reason : `${volume.name}: ${describeMove(volume)}`;
-      if (notice !== undefined) printNotice(notice);
-    }
+async function list(flags: VolumeFlags & { readonly shared?: true }): Promise<void> {
+  const listing = await fetchListing(flags, flags.shared ?? flags.json !== true);
+  const volumes = flags.shared ? [] : listing.volumes.filter(({ name }) => isInScope(name, flags));
+  const shared = (listing.shared ?? []).filter(({ name }) => isInScope(name, flags));
+  if (flags.json === true) return printJson(flags.shared ? shared : volumes);
+  const rows = [...volumes.map(toRow), ...shared.map(toSharedRow)];
+  print(
+    rows.length === 0 ? "No volumes." : table(["NAME", "OWNER", "MB", "AGENT", "STATUS", "USED BY"], rows),
+  );
+  for (const volume of volumes) {
+    const notice = volume.move === undefined ? volume.reason : `${volume.name}: ${describeMove(volume)}`;
+    if (notice !== undefined) printNotice(notice);
   }
 }
 
 function toRow({ name, owner, sizeMb, hostname, status, users }: VolumeInfo): readonly string[] {
   return [name, owner, `${sizeMb}`, hostname, status, users.map(({ taskId }) => taskId).join(", ")];
+}
+
+function toSharedRow({ name, owner, device, users }: SharedStorageInfo): readonly string[] {
+  return [name, owner, "-", device, "shared", users.map(({ taskId }) => taskId).join(", ")];
 }
 
 async function create(name: string, flags: VolumeFlags): Promise<void> {

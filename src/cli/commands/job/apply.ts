@@ -15,6 +15,7 @@ import { jsonSetting, type ServiceFlags, serviceSettings } from "../../flags/cli
 import { withSettings } from "../../flags/settings.ts";
 import { print, printJson } from "../../output/terminal.ts";
 import { type Fields, readDefinitions } from "../service/definition-files.ts";
+import { requireNewFields } from "../service/new-fields.ts";
 import { diffFields, type Preview, previewLines, type SpecChange } from "../service/preview.ts";
 import { qualifyJobDefinition } from "../service/relative-names.ts";
 import { nextRunLines } from "./next-runs.ts";
@@ -114,6 +115,7 @@ export function preserveIntervalStart(job: DesiredJob, before: Fields | undefine
 
 export async function defineJob(client: ServicesClient, body: Fields, exists: boolean): Promise<JobView> {
   const id = String(body.id);
+  await requireNewFields(client, [body]);
   if (exists) return await client.send("PUT", `/v0/scheduled-jobs/${encodeURIComponent(id)}`, body);
   return await client.send("POST", "/v0/scheduled-jobs", body);
 }

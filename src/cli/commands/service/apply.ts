@@ -10,10 +10,10 @@ import { jsonSetting, serviceSettings } from "../../flags/client-settings.ts";
 import { withSettings } from "../../flags/settings.ts";
 import { print, printJson, printNotice } from "../../output/terminal.ts";
 import { fetchDiagnoses } from "../explain/diagnosis.ts";
-import { requireAutoscaling } from "./autoscaling.ts";
 import { type DefinitionItem, readDefinitions } from "./definition-files.ts";
 import { type FollowFlags, followDeployment, followSettings } from "./follow-deployment.ts";
 import { healthNotices } from "./health-notices.ts";
+import { requireNewFields } from "./new-fields.ts";
 import {
   checkClaims,
   fetchCurrentDefinitions,
@@ -64,7 +64,7 @@ export async function applyItems(items: readonly DefinitionItem[], flags: ApplyF
   for (const each of preview.ignored) printNotice(formatIgnored(each).slice(2));
   const deleted = preview.changes.flatMap(({ id, kind }) => (kind === "deleted" ? id : []));
   await requireVolumeRetention(client, deleted);
-  await requireAutoscaling(
+  await requireNewFields(
     client,
     resolved.map(({ body }) => body),
   );

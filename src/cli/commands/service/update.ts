@@ -20,8 +20,8 @@ import { minHealthySetting, prioritySetting } from "../../flags/priority-flags.t
 import { positiveNumber, withSettings } from "../../flags/settings.ts";
 import { toMounts } from "../../flags/workload-flags.ts";
 import { print, printJson } from "../../output/terminal.ts";
-import { requireAutoscaling } from "./autoscaling.ts";
 import { type FollowFlags, followDeployment, followSettings } from "./follow-deployment.ts";
+import { requireNewFields } from "./new-fields.ts";
 import { serviceNotFound } from "./not-found.ts";
 import { fetchCurrentDefinitions } from "./preview.ts";
 
@@ -133,7 +133,7 @@ async function update(
     ...(argv.length === 0 ? omitUndefined({ cmd, args }) : {}),
     ...changes,
   };
-  await requireAutoscaling(client, [body]);
+  await requireNewFields(client, [body]);
   const path = `/v2/apps${id}?partialUpdate=false&force=${flags.force === true}${flags.pull === true ? "&pull=true" : ""}`;
   const deployed = await client.send<DeploymentResult>("PUT", path, withMinHealthy(body, flags.minHealthy));
   await followDeployment(client, deployed, flags);

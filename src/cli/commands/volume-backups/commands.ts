@@ -69,10 +69,15 @@ export function addBackupCommands(parent: Command): readonly Command[] {
     .action(backUp);
   const backups = parent
     .command("backups")
-    .description("list the backups in the repository, also those of removed volumes")
+    .description("list or delete the backups in the repository, also those of removed volumes")
     .argument("[name]", NAME_HELP)
     .option("--foreign", "for admins: include the backups of other clusters and of deleted namespaces")
-    .action(list);
+    .addOption(
+      new Option("--rm <id...>", "delete these backups of the volume, or `all`").conflicts("foreign"),
+    )
+    .action((name: string | undefined, flags: VolumeFlags & { readonly rm?: readonly string[] }) =>
+      flags.rm === undefined ? list(name, flags) : remove(name, flags.rm, flags),
+    );
   const restore = parent
     .command("restore")
     .description("restore a volume from a backup; if its agent is gone, on another agent")
@@ -170,6 +175,19 @@ async function list(
   if (status !== undefined) printPolicy(status);
   if (status?.failure)
     printNotice(`The last backup failed at ${formatTime(status.failure.at)}: ${status.failure.error}`);
+}
+
+async function remove(name: string | undefined, ids: readonly string[], flags: VolumeFlags): Promise<void> {
+  if (name === undefined) throw new Error("name the volume first: tepui volume backups NAME --rm ID");
+  const query = await volumeQuery(name, flags);
+  query.set("ids", ids.join());
+  const { backups } = await sendChange<VolumeBackupListing>(
+    flags,
+    "DELETE",
+    `${BACKUP_PATHS.backups}?${query}`,
+  );
+  if (flags.json === true) printJson(backups);
+  else print(backups.length === 0 ? "No backups." : backups.map(({ id }) => `Deleted backup ${id}.`));
 }
 
 function toRow({ id, at, name, owner, consistency, isForeign }: VolumeBackupInfo): readonly string[] {

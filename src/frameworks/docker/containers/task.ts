@@ -7,7 +7,7 @@ import type { CommandInfo, ContainerInfo, Labels, TaskInfo } from "../../../cont
 import { checkTaskPolicy } from "../../../contract/workload-policy/check-task.ts";
 import { requestingMemory } from "../../../contract/workload-policy/maxima.ts";
 import { WORKLOAD_LABEL, workloadLabel } from "../../../kernel/declarations/workload.ts";
-import { killPolicyWithGrace } from "../../sdk/index.ts";
+import { clusterNetworkConstraints, killPolicyWithGrace, placementLabel } from "../../sdk/index.ts";
 import type { EngineBase } from "../engine.ts";
 import type { Caller } from "../http/caller.ts";
 import { EngineError } from "../http/errors.ts";
@@ -188,5 +188,13 @@ function labelsOf(container: Launchable): Labels {
     "com.docker.compose.project": labels["com.docker.compose.project"],
     "com.docker.compose.service": labels["com.docker.compose.service"],
   });
-  return { labels: entries.flatMap(([key, value]) => (value === undefined ? [] : { key, value })) };
+  const own = entries.flatMap(([key, value]) => (value === undefined ? [] : { key, value }));
+  if (volumeRequestsOf(container).length === 0) return { labels: own };
+  const { agentIds } = definition;
+  const placement = { constraints: constraintsOf(container), ...(agentIds && { agentIds }) };
+  return { labels: [...own, placementLabel(placement)] };
+}
+
+export function constraintsOf({ endpoints }: Pick<Container, "endpoints">) {
+  return [clusterNetworkConstraints(endpoints.map(({ taskNetwork }) => taskNetwork))];
 }

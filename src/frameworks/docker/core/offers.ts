@@ -7,8 +7,10 @@ import { noAgentCanJoin } from "../../../contract/offered-networks.ts";
 import type { Offer, Resource, TaskInfo } from "../../../contract/types.ts";
 import { formatAddress } from "../../../kernel/address.ts";
 import { assert } from "../../../kernel/assert.ts";
+import { TOO_OLD_FOR_VOLUME_OPTIONS } from "../../../kernel/volumes/older-agents.ts";
 import { ineligibilityOf } from "../../runtime/eligibility.ts";
 import type { Demand } from "../../sdk/pure.ts";
+import { usesVolumeOptions } from "../model.ts";
 import { eligibleAgents } from "./affinity.ts";
 import {
   DECLINE_RESTART_SECONDS,
@@ -142,13 +144,17 @@ function needsLayer({ goal, formerHome }: Tracked): boolean {
   return goal === "layer" || formerHome !== undefined;
 }
 
-function ineligibleReason({ endpoints }: Tracked, offer: Offer, wallMs: number): string | null {
+function ineligibleReason({ endpoints, definition }: Tracked, offer: Offer, wallMs: number): string | null {
   const obstacle = ineligibilityOf(
     offer,
-    { networks: endpoints.map(({ taskNetwork }) => taskNetwork) },
+    {
+      networks: endpoints.map(({ taskNetwork }) => taskNetwork),
+      usesVolumeOptions: () => usesVolumeOptions(definition),
+    },
     wallMs,
   );
   if (obstacle === undefined) return null;
+  if (obstacle.kind === "volume-options") return `agent ${offer.hostname} is ${TOO_OLD_FOR_VOLUME_OPTIONS}`;
   if (obstacle.kind !== "network") return `agent ${offer.hostname} is scheduled for maintenance`;
   const endpoint = endpoints.find(({ taskNetwork }) => taskNetwork === obstacle.network);
   return noAgentCanJoin(endpoint?.name ?? obstacle.network);

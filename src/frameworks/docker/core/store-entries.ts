@@ -1,7 +1,12 @@
 // The core's keys in the store. A container has two, so that a change of its state does not write its definition again.
 
-import { chargeTo, type Declaration, digestsIn } from "../../../kernel/declarations/entry.ts";
-import { pathOfContainer } from "../model.ts";
+import {
+  chargeTo,
+  type Declaration,
+  digestsIn,
+  needsVolumeOptions,
+} from "../../../kernel/declarations/entry.ts";
+import { pathOfContainer, usesVolumeOptions } from "../model.ts";
 import type { Leftover, Tracked } from "./model.ts";
 
 /** An undefined value deletes the key. */
@@ -25,7 +30,11 @@ export interface Stored {
 
 export function containerEntries(before: Tracked | undefined, after: Tracked): readonly Entry[] {
   const { definition, endpoints, ...state } = after;
-  const declares = { paths: [pathOfContainer(after)], images: digestsIn([definition.imageId]) };
+  const declares = {
+    paths: [pathOfContainer(after)],
+    images: digestsIn([definition.imageId]),
+    ...needsVolumeOptions(usesVolumeOptions(definition)),
+  };
   const stateEntry: Entry = [STATE_PREFIX + after.id, state, false, declares];
   if (before?.definition === definition && before.endpoints === endpoints) return [stateEntry];
   const isSecret = definition.mounts.some(({ options }) => options?.content !== undefined);

@@ -1,16 +1,15 @@
 // Fits a container's task into an offer, with the shared placement helpers.
-import { clusterNetworkConstraints } from "../../sdk/pure.ts";
 import { preferPlainResources } from "../../shared/placement/reservations.ts";
 import { ResourcePool } from "../../shared/placement/resource-pool.ts";
 import { takeScalars } from "../../shared/placement/scalars.ts";
-import { requestsOf, taskOf, volumeRequestsOf } from "../containers/task.ts";
+import { constraintsOf, requestsOf, taskOf, volumeRequestsOf } from "../containers/task.ts";
 import type { TaskBuilder } from "../core/model.ts";
 
 export const taskBuilder: TaskBuilder = {
   volumesOf: volumeRequestsOf,
   demandOf: (container) => ({
     resources: { ...requestsOf(container) },
-    constraints: [clusterNetworkConstraints(container.endpoints.map(({ taskNetwork }) => taskNetwork))],
+    constraints: constraintsOf(container),
   }),
   place(container, { offer, resources, taskId, isLayerOnly }) {
     const pool = new ResourcePool(resources, preferPlainResources);

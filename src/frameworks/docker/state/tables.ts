@@ -47,12 +47,16 @@ function openTable(kind: string, stored: readonly StoreEntry[], write: Write): T
     get: (namespace, key) => namespaces.get(namespace)?.get(key),
     list,
     all: () => [...namespaces.keys()].flatMap(list),
-    async put(namespace, key, value, { secret = false, request } = {}) {
+    async put(namespace, key, value, { secret = false, request, needs } = {}) {
       const storeKey = `${kind}/${namespace}/${key}`;
       if (storeKey.length > KEY_CHARACTERS_MAX) throw new EngineError(400, "the name is too long");
       checkStoredSize(value);
       set(namespace, key, value);
-      await write([storeKey, value, secret, chargeTo(namespace).declares], request);
+      const { declares } = chargeTo(namespace);
+      await write(
+        [storeKey, value, secret, needs === undefined ? declares : { ...declares, needs }],
+        request,
+      );
     },
     async delete(namespace, key, { request } = {}) {
       if (namespaces.get(namespace)?.delete(key) === true)

@@ -10,7 +10,7 @@ import { ineligibilityOf, refuseSecondsFor } from "../../runtime/eligibility.ts"
 import { withSkew } from "../../runtime/steady-time.ts";
 import { networkNamesOf } from "../../shared/placement/networks.ts";
 import type { RemainingOffer } from "../../shared/placement/place.ts";
-import { volumeRequestsOfJob } from "../definitions/volumes.ts";
+import { jobUsesVolumeOptions, volumeRequestsOfJob } from "../definitions/volumes.ts";
 import { DECLINE_SECONDS, DECLINE_VOLUME_SECONDS, LAUNCHES_PER_STEP_MAX } from "./limits.ts";
 import type { JobsState, Run, RunState, Task } from "./model.ts";
 import type { TaskToPlace } from "./ports.ts";
@@ -127,7 +127,11 @@ function launchNext(
     index,
   });
   const request = requestOf(step, runState.run, index, (previous?.attempt ?? 0) + 1);
-  const needs = { role: roleOf(request.work), networks: networkNamesOf(request.work.networks) };
+  const needs = {
+    role: roleOf(request.work),
+    networks: networkNamesOf(request.work.networks),
+    usesVolumeOptions: () => jobUsesVolumeOptions(request.work),
+  };
   const requests = volumeRequestsOfJob(request.jobId, request.work);
   for (let tried = 0; tried < available.length; tried++) {
     const offerIndex = (first + tried) % available.length;

@@ -1,7 +1,9 @@
 // The persisted state of the jobs framework: one entry per store key.
+
 import { pathOfJob } from "../../../contract/auth/service-rules.ts";
-import { type Declaration, digestsIn } from "../../../kernel/declarations/entry.ts";
+import { type Declaration, digestsIn, needsVolumeOptions } from "../../../kernel/declarations/entry.ts";
 import type { JobDefinition } from "../definitions/types.ts";
+import { jobUsesVolumeOptions } from "../definitions/volumes.ts";
 import type { JobProgress, Run, Task } from "./model.ts";
 
 /** An entry whose `value` is undefined deletes its key. */
@@ -30,10 +32,10 @@ export function declarationOf(entry: JobsStoreEntry): Declaration {
   if (entry.kind === "framework" || entry.value === undefined) return { paths: [] };
   if (entry.kind === "task") return { paths: [] };
   if (entry.kind === "progress") return { paths: [pathOfJob(entry.id)] };
-  const [jobId, { docker, ucr }] =
+  const [jobId, run] =
     entry.kind === "job" ? [entry.id, entry.value.run] : [entry.value.jobId, entry.value.work];
-  const [paths, images] = [[pathOfJob(jobId)], digestsIn([docker?.image, ucr?.image.id])];
-  return images.length === 0 ? { paths } : { paths, images };
+  const [paths, images] = [[pathOfJob(jobId)], digestsIn([run.docker?.image, run.ucr?.image.id])];
+  return { paths, ...(images.length > 0 && { images }), ...needsVolumeOptions(jobUsesVolumeOptions(run)) };
 }
 
 /**

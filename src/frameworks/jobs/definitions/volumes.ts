@@ -1,6 +1,6 @@
 // The container and the named volumes of a job.
 import { pathOfJob } from "../../../contract/auth/service-rules.ts";
-import { isOnAgent, type VolumeRequest } from "../../../contract/named-volumes.ts";
+import { hasVolumeOptions, isOnAgent, type VolumeRequest } from "../../../contract/named-volumes.ts";
 import { scopedVolumes } from "../../shared/definitions/named-volumes.ts";
 import type { AppVolume, Container } from "../../shared/definitions/types.ts";
 import type { JobVolume, RunSpec } from "./types.ts";
@@ -31,4 +31,8 @@ function toAppVolume({
 /** The job `shop.backup` mounts the same named volumes as the services in `/shop`. */
 export function volumeRequestsOfJob(id: string, runSpec: RunSpec): readonly VolumeRequest[] {
   return scopedVolumes(pathOfJob(id), containerOfJob(runSpec)).filter(isOnAgent);
+}
+
+export function jobUsesVolumeOptions(runSpec: RunSpec): boolean {
+  return hasVolumeOptions(scopedVolumes("/job", containerOfJob(runSpec)));
 }

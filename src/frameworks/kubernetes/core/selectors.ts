@@ -44,16 +44,18 @@ export function allowsNode(pod: Pod, hostname: string, labels: Labels): boolean 
   return termsOf(pod).some((term) => term.every(isMet));
 }
 
-/** The pod's requirements for a label to have one of some values, for the master's choice of an agent to preempt on. */
+/** For the master's choice of an agent to preempt on, or to move a volume to. `Gt` and `Lt` only require the label. */
 export function constraintsOf(pod: Pod): readonly (readonly OfferConstraint[])[] {
   return termsOf(pod).map((term) =>
-    term
-      .filter(({ key, operator }) => operator === "In" && !PLATFORM_LABEL.test(key))
-      .map(({ key, values = [] }) => {
-        const agent = AGENT_FIELDS.get(key);
-        const matches = `(?i)${values.join("|").replaceAll(".", "\\.")}`;
-        return agent === undefined ? { attribute: key, matches } : { agent, matches };
-      }),
+    term.flatMap(({ key, operator, values = [] }): OfferConstraint | [] => {
+      if (PLATFORM_LABEL.test(key)) return [];
+      const agent = AGENT_FIELDS.get(key);
+      const subject = agent === undefined ? { attribute: key } : { agent };
+      const regex = `(?i)${values.join("|").replaceAll(".", "\\.")}`;
+      if (operator === "In") return { ...subject, matches: regex };
+      if (operator === "NotIn") return { ...subject, notMatches: regex };
+      return { ...subject, exists: operator !== "DoesNotExist" };
+    }),
   );
 }
 

@@ -1,10 +1,12 @@
 // Builds the tasks of control plane replicas, nodes and pods.
 
+import { CLUSTER_NETWORK } from "../../../contract/cluster-network.ts";
+import { TASK_CGROUP_LABEL } from "../../../contract/executor-labels.ts";
 import { HANDOVER_LABEL } from "../../../contract/handover-label.ts";
 import { PRIORITY_LABEL } from "../../../contract/priority-label.ts";
 import type { ExecutorInfo, KillPolicy, Resource, TaskInfo } from "../../../contract/types.ts";
 import type { Random } from "../../../kernel/ports.ts";
-import { workloadLabel } from "../../sdk/pure.ts";
+import { clusterNetworkConstraints, placementLabel, workloadLabel } from "../../sdk/pure.ts";
 import type { Pod } from "../client/types.ts";
 import {
   CONTROL_PLANE_COMMAND,
@@ -20,6 +22,7 @@ import { EVICTION_SECONDS } from "./limits.ts";
 import { podNameOf } from "./lookups.ts";
 import type { ExecutorRecord } from "./model.ts";
 import type { PodSize, Size } from "./pod-size.ts";
+import { constraintsOf } from "./selectors.ts";
 
 export const POD_TASK_PREFIX = "pod.";
 
@@ -94,14 +97,22 @@ export function podTaskOf(
 ): TaskInfo {
   const { namespace, name, uid } = pod.metadata;
   const { priority = 0, terminationGracePeriodSeconds = POD_GRACE_SECONDS_DEFAULT } = pod.spec;
+  const labels = [HANDOVER, { key: PRIORITY_LABEL, value: String(priority) }, clusterLabel(spec)];
   return {
     ...taskOn(node, id, { kind: "pod", namespace, name, uid }, resources),
     ...volumesContainer(volumes),
     name: podNameOf(pod),
     limits: { cpus: { value: limits.cpus }, mem: { value: limits.mem } },
-    labels: { labels: [HANDOVER, { key: PRIORITY_LABEL, value: String(priority) }, clusterLabel(spec)] },
+    labels: { labels: volumes.length === 0 ? labels : [...labels, ...volumeLabelsOf(pod)] },
     kill_policy: killPolicyOf(Math.min(Math.max(terminationGracePeriodSeconds, 0), EVICTION_SECONDS)),
   };
+}
+
+/** What the masters and the agent need to know to move and back up the pod's volumes. */
+function volumeLabelsOf(pod: Pod) {
+  const network = clusterNetworkConstraints([CLUSTER_NETWORK]);
+  const constraints = constraintsOf(pod).map((group) => [...group, ...network]);
+  return [placementLabel({ constraints }), { key: TASK_CGROUP_LABEL, value: `pod${pod.metadata.uid}` }];
 }
 
 function clusterLabel({ name, role }: ClusterSpec) {

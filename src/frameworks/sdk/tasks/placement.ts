@@ -1,9 +1,11 @@
 // Assigns pending tasks to offers: first fit, round-robin over the offers to spread the tasks across agents.
+
 import { AcceptBudget } from "../../../contract/calls/accept.ts";
-import { VolumePlacement } from "../../../contract/named-volumes.ts";
+import { hasVolumeOptions, VolumePlacement } from "../../../contract/named-volumes.ts";
 import { canJoinNetwork, noAgentCanJoin } from "../../../contract/offered-networks.ts";
 import type { Offer } from "../../../contract/types.ts";
 import { maxOf } from "../../../kernel/lists.ts";
+import { lacksVolumeOptions, TOO_OLD_FOR_VOLUME_OPTIONS } from "../../../kernel/volumes/older-agents.ts";
 import { TASKS_PER_ACCEPT_MAX } from "../limits.ts";
 import { networksOf } from "./networks.ts";
 import { OfferedPorts } from "./ports.ts";
@@ -71,7 +73,7 @@ function placeNext<Task extends { readonly request: TaskRequest }>(
   for (; plan.next < pending.length; plan.next++) {
     const task = pending[plan.next];
     if (task === undefined || placed.has(task) || !fits(task.request, plan.remaining)) continue;
-    if (!canJoin(task.request, plan.offer)) continue;
+    if (!canJoin(task.request, plan.offer) || !canMount(task.request, plan.offer)) continue;
     const requests = volumesOf(task.request);
     if (volumes.check(requests, plan.offer) !== null) continue;
     plan.isTruncated = plan.tasks.length === TASKS_PER_ACCEPT_MAX || !plan.budget.add([task.request]);
@@ -101,6 +103,8 @@ export function explainNoFit(
   const needs = `${request.cpus} CPUs and ${request.mem} MB${ports.join("")}`;
   if (offers.length === 0) return `it needs ${needs}; there are no offers`;
   if (!offers.some((offer) => canJoin(request, offer))) return noAgentCanJoin(networksOf(request).join(", "));
+  if (!offers.some((offer) => canMount(request, offer)))
+    return `the agents are ${TOO_OLD_FOR_VOLUME_OPTIONS}`;
   const largest = (name: string): number => maxOf(offers.map((offer) => amountOf(offer, name)));
   return `it needs ${needs}; the largest offers have ${largest("cpus")} CPUs and ${largest("mem")} MB`;
 }
@@ -141,6 +145,10 @@ function canJoin(request: TaskRequest, { attributes = [] }: Offer): boolean {
       attributes.map(({ name, text }) => ({ name, text: text?.value ?? "" })),
     ),
   );
+}
+
+function canMount({ namedVolumes }: TaskRequest, offer: Offer): boolean {
+  return namedVolumes === undefined || !lacksVolumeOptions(offer) || !hasVolumeOptions(namedVolumes);
 }
 
 function toThousandths(value: number): number {

@@ -58,21 +58,26 @@ export function placementDemandOf(
   const isSequential =
     fieldsWith(spec, ["MAX_PER", "GROUP_BY", "CLUSTER"]).length > 0 ||
     fieldsWith(spec, ["UNIQUE"]).some((field) => PSEUDOATTRIBUTES.get(field) !== "hostname");
-  const constraints =
-    homeRegion === undefined || hasRegionConstraint(spec) ? [group] : inRegion(group, homeRegion);
   return {
-    constraints,
+    constraints: inRegion(group, spec, homeRegion),
     excludedAgentIds,
     onePerAgent,
     countMax: isSequential ? 1 : Number.POSITIVE_INFINITY,
   };
 }
 
+/** The constraints that do not depend on other instances. */
+export function fixedConstraintsOf(spec: RunSpec, homeRegion: string | undefined) {
+  return inRegion(agentConstraintsOf(constraintsOf(spec), spec.definition.networks), spec, homeRegion);
+}
+
 /** An agent without a region counts as being in the masters' region. */
 function inRegion(
   group: readonly OfferConstraint[],
-  region: string,
+  spec: RunSpec,
+  region: string | undefined,
 ): readonly (readonly OfferConstraint[])[] {
+  if (region === undefined || hasRegionConstraint(spec)) return [group];
   return [
     [...group, { agent: "region", equals: region }],
     [...group, { agent: "region", exists: false }],

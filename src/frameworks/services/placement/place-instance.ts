@@ -12,6 +12,7 @@ import { ResourcePool } from "../../shared/placement/resource-pool.ts";
 import { secretsOf } from "../../shared/tasks/secrets.ts";
 import { withDelegatedChecks } from "../checks/delegation.ts";
 import { configVersionOf, hasReadinessChecks } from "../core/run-spec.ts";
+import { usesVolumeOptions } from "../definitions/mounted-volumes.ts";
 import type { PlaceInstance, Placement, PlacementRequest } from "../interfaces.ts";
 import type { RejectReason, RunSpec } from "../model.ts";
 import { allocate, preferenceOf } from "./resources/allocate.ts";
@@ -44,12 +45,19 @@ function findRejectReason(
 ): RejectReason | undefined {
   const { role, networks } = spec.definition;
   const region = homeRegion === undefined || hasRegionConstraint(spec) ? undefined : homeRegion;
-  const obstacle = ineligibilityOf(offer, { role, networks: networkNamesOf(networks), region }, nowMs)?.kind;
+  const needs = {
+    role,
+    networks: networkNamesOf(networks),
+    region,
+    usesVolumeOptions: () => usesVolumeOptions(spec.definition),
+  };
+  const obstacle = ineligibilityOf(offer, needs, nowMs)?.kind;
   if (obstacle === "role" || !hasAcceptedResources(offer, spec)) return "UnfulfilledRole";
   const others = { instances: peers, since: configVersionOf(spec) };
   if (
     obstacle === "region" ||
     obstacle === "network" ||
+    obstacle === "volume-options" ||
     !constraints.areMet(constraintsOf(spec), place, others)
   )
     return "UnfulfilledConstraint";

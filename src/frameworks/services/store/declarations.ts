@@ -1,8 +1,15 @@
 // What the masters need to know about the core's entries: whose they are, which tasks are not ready, and which images to keep.
-import { DECLARATION_ITEMS_MAX, digestsIn, withinLimits } from "../../../kernel/declarations/entry.ts";
+
+import {
+  DECLARATION_ITEMS_MAX,
+  digestsIn,
+  needsVolumeOptions,
+  withinLimits,
+} from "../../../kernel/declarations/entry.ts";
 import type { Declaration } from "../../sdk/index.ts";
 import { healthChecksOf, imagesOf } from "../core/run-spec.ts";
 import type { StateEntry } from "../core/state/entries.ts";
+import { usesVolumeOptions } from "../definitions/mounted-volumes.ts";
 import type { Deployment, Instance, RunSpec } from "../model.ts";
 
 export function declarationOf(entry: StateEntry): Declaration {
@@ -10,8 +17,10 @@ export function declarationOf(entry: StateEntry): Declaration {
   if (entry.kind === "framework" || entry.value === undefined) return { paths: [] };
   if (entry.kind === "instance") return instanceDeclaration(entry.value, entry.spec);
   if (entry.kind === "deployment") return deploymentDeclaration(entry.value);
-  const images = entry.kind === "spec" ? pinnedImages(entry.value) : [];
-  return images.length === 0 ? { paths: [entry.id] } : { paths: [entry.id], images };
+  if (entry.kind !== "spec") return { paths: [entry.id] };
+  const images = pinnedImages(entry.value);
+  const needs = needsVolumeOptions(usesVolumeOptions(entry.value.definition));
+  return { paths: [entry.id], ...(images.length > 0 && { images }), ...needs };
 }
 
 /** A task with checks is pending from its launch on, because DNS sees it running before the services do. */

@@ -1,7 +1,9 @@
 // The list of named volumes, with the tasks that mount them.
+
 import { prefixOf } from "../../../kernel/namespaced-names.ts";
 import type { ClusterState } from "../../../state/model.ts";
 import { liveUsers, volumeStatus } from "../../../state/named-volumes/model.ts";
+import { isMoving, sidesOf } from "../../../state/named-volumes/moves/model.ts";
 import { unfilteredState } from "../../../state/visibility/unfiltered.ts";
 import type { Inflate } from "../store-records.ts";
 import { namespaceOf, taskLink, workloadOfTask } from "./workloads.ts";
@@ -31,6 +33,8 @@ export function volumeRows(state: ClusterState, inflate: Inflate) {
       state: status.status,
       reason: status.status === "available" ? null : status.reason,
       tasks: users.length,
+      movingTo: isMoving(volume) ? sidesOf(volume).target.hostname : null,
+      backedUpAt: volume.backups?.newest?.at ?? null,
     };
   });
 }

@@ -1,4 +1,5 @@
 // Decides which volumes move together, and where to.
+
 import { add, availableOn, contains, type Resources, sum } from "../../../allocator/index.ts";
 import type { AgentId } from "../../../kernel/ids.ts";
 import { agentTotal } from "../../agent-resources.ts";
@@ -11,6 +12,7 @@ import { checkVolumeLimits, freeDiskMb } from "../disk.ts";
 import { OWNER_MOVES_PER_AGENT_MAX } from "../limits.ts";
 import { beingRestoredText, findNamedVolume, isBeingRestored, liveUsers, volumeStatus } from "../model.ts";
 import type { NamedVolume, VolumeUser } from "../types.ts";
+import { UserPlacement } from "../user-placement.ts";
 import { checkMoveSupport } from "./model.ts";
 
 export interface MovePlan {
@@ -18,7 +20,7 @@ export interface MovePlan {
   readonly target: Agent;
 }
 
-/** @param agentId null selects an agent that has room for the volumes and their tasks */
+/** @param agentId null selects an agent that has room for the volumes, and on which their tasks can run */
 export function planMove(
   state: ClusterState,
   volume: NamedVolume,
@@ -40,6 +42,8 @@ export function planMove(
   if (agentId === null) return selectTarget(state, volume, volumes);
   const target = state.agents.get(agentId);
   if (target === undefined) return `Agent ${agentId} is not connected`;
+  const unsuitable = new UserPlacement(state, allLiveUsers(state, volumes)).check(target);
+  if (unsuitable !== null) return `${unsuitable}. To move the volume anyway, stop the task first`;
   return checkTarget(state, target, volume.owner, volumes) ?? { volumes, target };
 }
 
@@ -85,29 +89,49 @@ function checkTarget(
   return checkAgent(agent, owner) ?? checkVolumeLimits(state, agentTotal(agent), volumes.length);
 }
 
+/** Tasks that have ended may start again, so they count too, unless no agent suits both them and the running ones. */
 function selectTarget(
+  state: ClusterState,
+  volume: NamedVolume,
+  volumes: readonly NamedVolume[],
+): MovePlan | string {
+  const [all, live] = [volumes.flatMap(({ users }) => users), allLiveUsers(state, volumes)];
+  const plan = selectTargetFor(state, volume, volumes, all);
+  const mayRelax = typeof plan === "string" && live.length > 0 && live.length < all.length;
+  return mayRelax ? selectTargetFor(state, volume, volumes, live) : plan;
+}
+
+function selectTargetFor(
   state: ClusterState,
   { name, owner, agentId }: NamedVolume,
   volumes: readonly NamedVolume[],
+  users: readonly VolumeUser[],
 ): MovePlan | string {
   const needed = resourcesOfUsers(state, volumes);
+  const placement = new UserPlacement(state, users);
   let best: { readonly target: Agent; readonly freeMb: number } | undefined;
-  let obstacle = "The cluster has no other agent";
+  let [obstacle, unsuitable]: (string | null)[] = [null, null];
   for (const target of state.agents.values()) {
-    if (target.id === agentId) continue;
-    const error = checkTarget(state, target, owner, volumes) ?? checkRoom(state, target, needed);
     const freeMb = freeDiskMb(state, target);
-    if (error !== null) obstacle = error;
-    else if (best === undefined || freeMb > best.freeMb) best = { target, freeMb };
+    if (target.id === agentId || (best !== undefined && freeMb <= best.freeMb)) continue;
+    const mismatch = placement.check(target);
+    const error = mismatch ?? checkTarget(state, target, owner, volumes) ?? checkRoom(state, target, needed);
+    if (error === null) best = { target, freeMb };
+    else if (mismatch === null) obstacle = error;
+    else unsuitable ??= mismatch;
   }
   return best === undefined
-    ? `No agent can take volume "${name}". ${obstacle}`
+    ? `No agent can take volume "${name}". ${obstacle ?? unsuitable ?? "The cluster has no other agent"}`
     : { volumes, target: best.target };
+}
+
+function allLiveUsers(state: ClusterState, volumes: readonly NamedVolume[]): readonly VolumeUser[] {
+  return volumes.flatMap((volume) => liveUsers(state, volume));
 }
 
 /** Reserved resources and ports are left out, because a framework may choose others on the next agent. */
 function resourcesOfUsers(state: ClusterState, volumes: readonly NamedVolume[]): Resources {
-  const users = volumes.flatMap((volume) => liveUsers(state, volume));
+  const users = allLiveUsers(state, volumes);
   const tasks = new Set(users.flatMap((user) => findTask(state, user.frameworkId, user.taskId) ?? []));
   return sum([...tasks].map(({ resources }) => resources)).filter(
     ({ meta, value }) => meta === "" && value.kind === "scalar",

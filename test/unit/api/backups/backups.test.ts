@@ -90,6 +90,7 @@ test("a new leader asks for the same job, and a prune has the retention of each 
   expect(jobs.map(({ job }) => job)).toContainEqual({
     do: "prune",
     groups: [{ tag: "tepui-volume", series, keep: { last: 2 } }],
+    deletedIds: [],
   });
   await expect.poll(status).toMatchObject({ newest: { backupId: "4" } });
 });
@@ -99,7 +100,9 @@ test("a failed scheduled backup is in the metrics", async () => {
   await call("POST", "volume-backups?name=data", { policy: { intervalMs: 60_000 } });
   await agent.respond({ error: "no route" });
   await expect
-    .poll(async () => (await sendRequest(port, { method: "GET", path: "/metrics" })).text)
+    .poll(async () => (await sendRequest(port, { method: "GET", path: "/metrics" })).text, {
+      timeout: 10_000,
+    })
     .toContain("tepui_volume_backups_failing 1");
 });
 

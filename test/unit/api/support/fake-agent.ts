@@ -54,6 +54,7 @@ export class FakeAgent {
   register(agentId?: string, info: AgentInfo = AGENT_INFO, overrides: Partial<RegisterAgent> = {}): void {
     this.send({
       kind: "register",
+      takesVolumeOptions: true,
       protocolVersion: PROTOCOL_VERSION,
       ...(agentId === undefined ? {} : { agentId }),
       info,

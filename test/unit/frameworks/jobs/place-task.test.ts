@@ -99,3 +99,10 @@ it("places a task only where its resources fit and its constraints are met", () 
     "placed",
   ]);
 });
+
+it("declares the constraints of a task with a named volume", () => {
+  const placement = { constraints: [{ attribute: "rack", operator: "IS", value: "r2" } as const] };
+  const task = taskOf({ placement, volumes: [{ name: "data", containerPath: "data" }] });
+  const value = '{"constraints":[[{"attribute":"rack","equals":"r2"}]]}';
+  expect(task?.labels?.labels).toContainEqual({ key: "TEPUI_PLACEMENT", value });
+});

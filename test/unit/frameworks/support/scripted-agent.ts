@@ -83,6 +83,7 @@ export class ScriptedAgent {
     const command = registerCommand(
       {
         kind: "register",
+        takesVolumeOptions: true,
         protocolVersion: PROTOCOL_VERSION,
         version: "1",
         agentId: this.id,

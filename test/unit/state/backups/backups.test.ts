@@ -1,10 +1,12 @@
 // Backups in the cluster state: when they are due, and a restore that no task sees half done.
+
 import { expect, test } from "vitest";
 import { backupProblems } from "../../../../src/history/views/backup-problems.ts";
 import { assertDefined } from "../../../../src/kernel/assert.ts";
-import { type AgentId, asIndex } from "../../../../src/kernel/ids.ts";
+import { type AgentId, asIndex, asWallMillis } from "../../../../src/kernel/ids.ts";
 import { agentTotal } from "../../../../src/state/agent-resources.ts";
-import { backupDueAt } from "../../../../src/state/backups/model.ts";
+import { DELETED_BACKUPS_MAX } from "../../../../src/state/backups/limits.ts";
+import { backupDueAt, pruneUrgency } from "../../../../src/state/backups/model.ts";
 import type { BackupOutcome } from "../../../../src/state/backups/types.ts";
 import type { Command } from "../../../../src/state/commands.ts";
 import { FORMAT_VERSION } from "../../../../src/state/format.ts";
@@ -139,4 +141,41 @@ test("a schedule retries a failure, reports it, and becomes stale", () => {
   cluster.do({ kind: "back-up-volume", ...DATA, changes: {}, isRequested: true });
   finish({ backupId: "started before the request" });
   expect(backupDueAt(volume(), now)).toBe(0);
+});
+
+test("a namespace at its limit gets no backup, and others do", () => {
+  const { cluster, refusal } = setUp();
+  const policy = { max: { backups: 10 } };
+  cluster.do({ kind: "create-namespace", name: "shop", members: [], policy, quota: null, force: false });
+  const own = { owner: "namespace:shop", name: "shop/data" };
+  cluster.do(restoreCommand(cluster, own));
+  finishRestore(cluster, own);
+  const backUp = (volume = own) =>
+    refusal({ kind: "back-up-volume", ...volume, changes: {}, isRequested: true });
+  const measure = (sizeMb: number, since = 0) =>
+    cluster.do({ kind: "record-backups-size", namespace: "shop", since, sizeMb });
+  measure(9);
+  measure(99, 1);
+  expect([backUp(), backupProblems(cluster.state, 0)]).toEqual([null, []]);
+  measure(10);
+  expect([backUp(), backUp(DATA)]).toEqual([expect.stringContaining("limit backups (10 MB)"), null]);
+  expect(backupProblems(cluster.state, 0)).toMatchObject([{ kind: "backup-limit" }]);
+});
+
+test("deleted backups wait for a prune that has removed them, up to DELETED_BACKUPS_MAX", () => {
+  const { cluster, refusal } = setUp();
+  const remove = (ids: readonly string[]) => refusal({ kind: "delete-volume-backups", ...DATA, ids });
+  expect(remove(Array.from({ length: DELETED_BACKUPS_MAX }, (_, i) => `${i}`))).toBeNull();
+  expect([remove(["0"]), remove(["more"])]).toEqual([null, expect.stringContaining("DELETED_BACKUPS_MAX")]);
+  cluster.do(SET_REPOSITORY);
+  cluster.do({ kind: "finish-backup-prune", error: null, removed: DELETED_BACKUPS_MAX - 1 });
+  expect(cluster.state.backupRepository?.deletedIds).toEqual([`${DELETED_BACKUPS_MAX - 1}`]);
+});
+
+test("a restore of the masters postpones the prune", () => {
+  const { state } = setUp().cluster;
+  const at = asWallMillis(state.wall + 48 * HOUR);
+  expect(pruneUrgency(state, at)).toBe("urgent");
+  state.restore = { index: asIndex(1), backupAt: state.wall, at, revision: 1, skipped: 0, resumesAt: null };
+  expect([at + 5 * HOUR, at + 6 * HOUR].map((each) => pruneUrgency(state, each))).toEqual(["none", "due"]);
 });

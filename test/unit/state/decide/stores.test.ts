@@ -187,3 +187,14 @@ test("a store behaves like a Map, also after a restore, and its changes reproduc
     { numRuns: 50, seed: 16 },
   );
 });
+
+test("an older services process gets no lease while an entry needs a newer one", () => {
+  const cluster = clusterAtLatestFormat();
+  const acquire = (usesReserve: boolean) =>
+    cluster.try(change({ store: { ...WEB, name: "marathon" }, ...put("lease"), usesReserve })).decision.kind;
+  const store = { ...WEB, name: "docker" };
+  cluster.do(change({ store, put: [{ key: "a", value: "", declares: { needs: ["subpaths"] } }] }));
+  expect([acquire(false), acquire(true)]).toEqual(["rejected", "accepted"]);
+  cluster.do(change({ store, deleted: ["a"] }));
+  expect(acquire(false)).toBe("accepted");
+});

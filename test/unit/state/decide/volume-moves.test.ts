@@ -1,6 +1,9 @@
 // Moves of named volumes in the cluster state. simulations/worlds/volumes runs the protocol with real agents.
 
 import { expect, test } from "vitest";
+import { placementLabel, type TaskPlacement } from "../../../../src/frameworks/sdk/pure.ts";
+import { volumeRows } from "../../../../src/history/views/pool/volumes.ts";
+import { problemsView } from "../../../../src/history/views/problems.ts";
 import type { AgentId } from "../../../../src/kernel/ids.ts";
 import { agentTotal } from "../../../../src/state/agent-resources.ts";
 import { FORMAT_VERSION } from "../../../../src/state/format.ts";
@@ -8,12 +11,13 @@ import { agentOf } from "../../../../src/state/lookups.ts";
 import { OWNER_MOVES_PER_AGENT_MAX } from "../../../../src/state/named-volumes/limits.ts";
 import { findNamedVolume, volumeStatus } from "../../../../src/state/named-volumes/model.ts";
 import { agentSpec, Cluster, scalars, taskSpec } from "../support/cluster.ts";
+import { restoreCommand, SET_REPOSITORY } from "../support/volume-backups.ts";
 import { reportMove } from "../support/volume-moves.ts";
 
 const RESOURCES = scalars({ cpus: 2, disk: 100, mem: 1024 });
 const DATA = { owner: "", name: "data" };
 
-function setUp(format = FORMAT_VERSION) {
+function setUp(format = FORMAT_VERSION, placement?: TaskPlacement) {
   const cluster = new Cluster();
   cluster.do({ kind: "raise-format", format });
   const frameworkId = cluster.subscribe();
@@ -23,9 +27,9 @@ function setUp(format = FORMAT_VERSION) {
     cluster.do({ kind: "revive", frameworkId, roles: [] });
     cluster.allocate();
     const offers = [...cluster.state.offers.values()].filter((each) => each.agentId === agentId);
-    cluster.accept(offers, [
-      taskSpec(id, agentId, { volumes: [{ name: "data", sizeMb: 30, isLimited: true }] }),
-    ]);
+    const task = taskSpec(id, agentId, { volumes: [{ name: "data", sizeMb: 30, isLimited: true }] });
+    const labels = { labels: id === "db" && placement ? [placementLabel(placement)] : [] };
+    cluster.accept(offers, [{ ...task, wire: { ...(task.wire as object), labels } }]);
     return [...cluster.framework(frameworkId).tasks.keys()].some((each) => each === id);
   };
   launch("db", source);
@@ -120,4 +124,69 @@ test("OWNER_MOVES_PER_AGENT_MAX holds back only that owner", () => {
   };
   for (let i = 0; i < OWNER_MOVES_PER_AGENT_MAX; i++) expect(start("kim", `v${i}`)).toBe("accepted");
   expect([start("kim", "more"), start("lee", "more")]).toEqual(["rejected", "accepted"]);
+});
+
+/** It has less free disk space than the other agents. */
+function addAgentInRack(cluster: Cluster, rack: string): AgentId | undefined {
+  const spec = {
+    ...agentSpec(scalars({ cpus: 2, disk: 50, mem: 1024 }), `in-${rack}`),
+    attributes: { rack },
+  };
+  cluster.do({ kind: "register-agent", agentId: null, spec, connectionId: rack, tasks: [], executors: [] });
+  return [...cluster.state.agents.keys()].at(-1);
+}
+
+const IN_RACK_2 = { constraints: [[{ attribute: "rack", matches: "2|3" }]] };
+
+test("a volume moves only to an agent that satisfies the constraints of its tasks", () => {
+  const { cluster, target, move, volume, refusal } = setUp(FORMAT_VERSION, IN_RACK_2);
+  addAgentInRack(cluster, "1");
+  expect(refusal(null)).toContain("Task db may not run on agent host: its constraint on rack is not met");
+  expect(refusal(target)).toContain("stop the task first");
+  const suitable = addAgentInRack(cluster, "2");
+  cluster.do(move(null));
+  expect(volume()?.move?.other.agentId).toBe(suitable);
+});
+
+test("a task that has ended restricts only the masters' choice, and yields to a running task", () => {
+  const { cluster, frameworkId, source, target, launch, move, refusal } = setUp(FORMAT_VERSION, {
+    agentIds: [],
+  });
+  launch("web", source);
+  cluster.status(frameworkId, "db", "TASK_FINISHED");
+  expect(cluster.try(move(null)).decision.kind).toBe("accepted");
+  cluster.do({ kind: "cancel-move", ...DATA });
+  cluster.status(frameworkId, "web", "TASK_FINISHED");
+  expect(refusal(null)).toContain("bind mount");
+  expect(cluster.try(move(target)).decision.kind).toBe("accepted");
+});
+
+test("an invalid declaration is named", () => {
+  const { refusal } = setUp(FORMAT_VERSION, JSON.parse('{ "constraints": [[{ "rack": 1 }]] }'));
+  expect(refusal(null)).toContain("TEPUI_PLACEMENT is invalid");
+});
+
+test("the evaluation of constraints ends at VOLUME_PLACEMENT_WORK_MAX", () => {
+  const group = [1, 2, 3, 4, 5].map((n) => ({ agent: "hostname", notMatches: `${n}`.repeat(500) }) as const);
+  expect(setUp(FORMAT_VERSION, { constraints: [group] }).refusal(null)).toContain("take too long");
+});
+
+test("a restore prefers an agent on which the volume's tasks can run", () => {
+  const { cluster, source, volume } = setUp(FORMAT_VERSION, IN_RACK_2);
+  const suitable = addAgentInRack(cluster, "2");
+  cluster.do(SET_REPOSITORY);
+  cluster.disconnectAgent(source);
+  cluster.do(restoreCommand(cluster, DATA));
+  expect(volume()?.restore?.place.agentId).toBe(suitable);
+});
+
+test("a volume on a drained agent is a problem until it moves, which the list of volumes shows", () => {
+  const { cluster, source, move } = setUp();
+  const problems = () =>
+    problemsView(cluster.state, cluster.state.wall, String).problems.map(({ text }) => text);
+  cluster.do({ kind: "drain-agent", agentId: source, config: { maxGraceNanos: null, markGone: false } });
+  expect(problems()).toEqual([expect.stringContaining("tepui volume move data")]);
+  cluster.do(move());
+  expect(problems()).toEqual([]);
+  expect(volumeRows(cluster.state, String)).toMatchObject([{ movingTo: "host", backedUpAt: null }]);
 });

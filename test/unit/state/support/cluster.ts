@@ -83,6 +83,7 @@ export function agentSpec(
     takesNamedVolumes: true,
     takesScopes: true,
     movesVolumes: true,
+    takesVolumeOptions: true,
   } as const;
   return { hostname, port: 5051, resources, attributes: {}, version: "1", ...features, wire: { hostname } };
 }

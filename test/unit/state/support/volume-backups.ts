@@ -44,6 +44,9 @@ export function changeVolumeBackups(cluster: Cluster, volume: VolumeName, a: num
   finishRestore(cluster, volume, error);
   backUp(cluster, volume, error);
   if (a % 4 === 0) cluster.try(restoreCommand(cluster, volume));
+  if (a % 5 === 0) cluster.try({ kind: "delete-volume-backups", ...volume, ids: ["0123abcd"] });
+  for (const { name, since = 0 } of cluster.state.namespaces.values())
+    cluster.try({ kind: "record-backups-size", namespace: name, since, sizeMb: a % 3 });
   cluster.try(a % 2 === 0 ? { kind: "request-backup-prune" } : { kind: "finish-backup-prune", error });
 }
 
@@ -56,7 +59,19 @@ export function useVolumeBackups(cluster: Cluster): boolean {
     finishRestore(cluster, volume, error);
   }
   backUp(cluster, volume, null);
+  cluster.do({ kind: "delete-volume-backups", ...volume, ids: ["0123abcd", "4567cdef"] });
   cluster.do({ kind: "request-backup-prune" });
-  cluster.do({ kind: "finish-backup-prune", error: null });
+  cluster.do({ kind: "finish-backup-prune", error: null, removed: 1 });
+  const namespace = "backs-up";
+  cluster.try({
+    kind: "create-namespace",
+    name: namespace,
+    members: [],
+    policy: {},
+    quota: null,
+    force: true,
+  });
+  cluster.do({ kind: "record-backups-size", namespace, since: 0, sizeMb: 3 });
+  cluster.try({ kind: "delete-namespace", name: namespace });
   return true;
 }

@@ -40,7 +40,7 @@ export function launchApp(app: AppDefinition, grant: Grant): Launch {
       ? { executor: executorOf(app, id, command, container, executorResources) }
       : { command, ...omitUndefined({ container }) }),
     discovery: discoveryOf(app.id, app.networks, ports, hostPorts),
-    ...taskLabelsOf(request.spec, app.labels),
+    ...taskLabelsOf(request, app.labels),
     ...killPolicyOf(app.taskKillGracePeriodSeconds),
     ...limitsOf(app.resourceLimits),
     ...omitUndefined({

@@ -3,25 +3,34 @@
 import { HANDOVER_LABEL } from "../../../../contract/handover-label.ts";
 import { PRIORITY_LABEL } from "../../../../contract/priority-label.ts";
 import type { Labels } from "../../../../contract/types.ts";
-import { workloadLabel } from "../../../sdk/pure.ts";
+import { placementLabel, workloadLabel } from "../../../sdk/pure.ts";
 import type { KVLabels } from "../../../shared/definitions/types.ts";
 import { labelsOf } from "../../../shared/tasks/labels.ts";
-import { isOnEveryAgent, isPinned, priorityOf } from "../../core/run-spec.ts";
-import type { RunSpec } from "../../model.ts";
+import { isOnEveryAgent, isPinned, priorityOf, volumeRequestsOf } from "../../core/run-spec.ts";
+import type { PlacementRequest } from "../../interfaces.ts";
+import { fixedConstraintsOf } from "../demand.ts";
 
 /** How long a task may stay on a draining agent. By then its replacement is ready or cannot be placed. */
 const HANDOVER_SECONDS = "600";
 
 /** Instances that are pinned to their agent get no handover time, because they cannot be replaced elsewhere. */
-export function taskLabelsOf(spec: RunSpec, own: KVLabels | undefined): { readonly labels?: Labels } {
+export function taskLabelsOf(
+  { spec, homeRegion }: PlacementRequest,
+  own: KVLabels | undefined,
+): { readonly labels?: Labels } {
   const priority = priorityOf(spec);
   // A task with a lower priority than its demand would be preempted by its own service.
   const isLabeled = priority !== 0 || own?.[PRIORITY_LABEL] !== undefined;
   const { key, value } = workloadLabel({ kind: "service", path: spec.definition.id });
+  const placement =
+    volumeRequestsOf(spec).length === 0
+      ? undefined
+      : placementLabel({ constraints: fixedConstraintsOf(spec, homeRegion) });
   const labels: KVLabels = {
     ...own,
     ...(isLabeled ? { [PRIORITY_LABEL]: String(priority) } : undefined),
     [key]: value,
+    ...(placement && { [placement.key]: placement.value }),
   };
   if (isPinned(spec) || isOnEveryAgent(spec)) return labelsOf(labels);
   const seconds = labels[HANDOVER_LABEL] ?? spec.definition.labels?.[HANDOVER_LABEL] ?? HANDOVER_SECONDS;

@@ -105,7 +105,7 @@ function taskOf(
     command: commandOfContainer(pod, container, environmentOfContainer(pod, container, executorId, context)),
     container: containerOf(pod, container, secretOf),
     discovery: discoveryOf(pod.id, pod.networks, containerPorts.ports, containerPorts.hostPorts),
-    ...taskLabelsOf(request.spec, container.labels),
+    ...taskLabelsOf(request, container.labels),
     ...killPolicyOf(lifecycle?.killGracePeriodSeconds),
     ...limitsOf(container.resourceLimits),
     ...(healthCheck === undefined

@@ -206,6 +206,13 @@ describe("a bind mount", () => {
     expect(onAgent.mounts).toMatchObject([{ isMade: true }, { isMade: false }]);
   });
 
+  test("keeps the container's volumes on that machine", async () => {
+    const { create } = testEngine({ policy: PERMISSIVE, address: `::ffff:${AGENT_ADDRESS}` });
+    const { task } = await create({ HostConfig: { Binds: [...Binds, "data:/data"] } });
+    const label = task.labels?.labels?.find(({ key }) => key === "TEPUI_PLACEMENT");
+    expect(JSON.parse(label?.value ?? "{}")).toMatchObject({ agentIds: ["a1"] });
+  });
+
   test("of a client on another machine is never created, and its failure has advice", async () => {
     const { container, onAgent, warnings } = await testEngine({ policy: PERMISSIVE }).create({
       HostConfig: { Binds },

@@ -1,9 +1,24 @@
 // Persistent volumes are created on the first launch, reused on relaunch, and released at the end.
+
 import { expect, test } from "vitest";
 import type { Resource } from "../../../../../src/contract/types.ts";
 import { release } from "../../../../../src/frameworks/services/placement/resources/release.ts";
+import { declarationOf } from "../../../../../src/frameworks/services/store/declarations.ts";
 import type { AppVolume } from "../../../../../src/frameworks/shared/definitions/types.ts";
-import { app, instance, offered, PLAIN, place, placed, pod, ports, scalar, tasksOf } from "./samples.ts";
+import { parsePlacement } from "../../../../../src/state/declarations/placement.ts";
+import {
+  app,
+  instance,
+  offered,
+  PLAIN,
+  place,
+  placed,
+  pod,
+  ports,
+  scalar,
+  taskOf,
+  tasksOf,
+} from "./samples.ts";
 
 const toDb = { allocation_info: { role: "db" } };
 const ID = instance().id;
@@ -140,4 +155,30 @@ test("releases only the reservations of removed instances", () => {
     },
   ]);
   expect(released.remaining.resources).toEqual([...PLAIN, scalar("cpus", 2, others)]);
+});
+
+function withNamedVolume(options: object) {
+  const volumes = [{ name: "data", containerPath: "data", mode: "RW", ...options } as const];
+  return app({ container: { type: "MESOS", volumes }, constraints: [["hostname", "LIKE", "host."]] });
+}
+
+test("a task with a named volume declares its constraints", () => {
+  const label = taskOf(withNamedVolume({})).labels?.labels?.find(({ key }) => key === "TEPUI_PLACEMENT");
+  expect(parsePlacement(label?.value ?? "")?.constraints).toEqual([
+    [{ selector: { kind: "hostname" }, predicate: { kind: "text-matches", regex: "host." } }],
+  ]);
+});
+
+test("only a service with a subpath avoids older agents and services processes", () => {
+  const attributes = [{ name: "tepui.no-volume-options", type: "TEXT", text: { value: "true" } } as const];
+  const outcomes = [{}, { subpath: "a" }]
+    .map(withNamedVolume)
+    .map((value) => [
+      place(value, offered(PLAIN, { attributes })).kind,
+      "needs" in declarationOf({ kind: "spec", id: "/shop/web", version: "", value }),
+    ]);
+  expect(outcomes).toEqual([
+    ["placed", false],
+    ["rejected", true],
+  ]);
 });

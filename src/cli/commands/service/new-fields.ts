@@ -1,0 +1,28 @@
+// Keeps a definition from a services process of an older release, which would ignore some of its fields.
+import { isObject } from "../../../kernel/is-object.ts";
+import { RejectedError } from "../../client/http.ts";
+import type { ServicesClient } from "../../client/services.ts";
+import { undefinedIfNotFound } from "./progress.ts";
+
+/** @param definitions apps, pods, groups or jobs @throws RejectedError */
+export async function requireNewFields(
+  client: ServicesClient,
+  definitions: readonly unknown[],
+): Promise<void> {
+  const [feature] = definitions.flatMap(featuresIn);
+  // The release that added these fields also added this route.
+  if (feature === undefined || (await undefinedIfNotFound(client.get("/v2/rebalance"))) !== undefined) return;
+  throw new RejectedError(`the active services process runs an older release without ${feature}; upgrade it`);
+}
+
+function featuresIn(definition: unknown): readonly string[] {
+  if (!isObject(definition)) return [];
+  const { autoscaling, driverOptions, subpath, apps, pods, groups, run, container, containers, volumes } =
+    definition;
+  return [
+    ...(isObject(autoscaling) ? ["autoscaling"] : []),
+    ...(isObject(driverOptions) ? ["shared storage"] : []),
+    ...(subpath ? ["subpaths"] : []),
+    ...[apps, pods, groups, run, container, containers, volumes].flat().flatMap(featuresIn),
+  ];
+}

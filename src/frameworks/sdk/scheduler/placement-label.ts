@@ -1,0 +1,16 @@
+// Tells the masters where a task may run, so that they move its named volumes only there.
+import { PLACEMENT_LABEL } from "../../../kernel/declarations/placement.ts";
+import type { OfferConstraint } from "./offer-preferences.ts";
+
+/** The agents that can run a task. */
+export interface TaskPlacement {
+  /** An agent must satisfy all constraints of at least one group. Every attribute is compared as text. Default: all agents. */
+  readonly constraints?: readonly (readonly OfferConstraint[])[];
+  /** An agent must be one of these. Default: all agents. */
+  readonly agentIds?: readonly string[];
+}
+
+/** Returns the label for a task with named volumes. The masters move the volumes only to agents that it allows. */
+export function placementLabel(placement: TaskPlacement): { readonly key: string; readonly value: string } {
+  return { key: PLACEMENT_LABEL, value: JSON.stringify(placement) };
+}

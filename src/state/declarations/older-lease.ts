@@ -1,0 +1,23 @@
+// Keeps a services process of an earlier release from becoming the active one while a definition uses a feature that it
+// would ignore. It would mount an empty local volume in place of shared storage, for example.
+import {
+  DOCKER_FRAMEWORK,
+  isOlderLeaseWrite,
+  JOBS_FRAMEWORK,
+  SERVICES_FRAMEWORK,
+} from "../../kernel/legacy/frameworks.ts";
+import type { ChangeStore } from "../commands.ts";
+import type { ClusterState } from "../model.ts";
+import { findStore } from "../stores.ts";
+
+/** Returns the refusal, or null. */
+export function checkOlderLease({ stores }: ClusterState, change: ChangeStore): string | null {
+  if (!isOlderLeaseWrite(change)) return null;
+  for (const name of [SERVICES_FRAMEWORK, JOBS_FRAMEWORK, DOCKER_FRAMEWORK])
+    for (const { key, declares } of findStore(stores, { ...change.store, name })?.entries.values() ?? []) {
+      const [feature] = declares?.needs ?? [];
+      if (feature !== undefined)
+        return `Upgrade this services process: ${declares?.paths?.[0] ?? key} uses ${feature}, which its release ignores`;
+    }
+  return null;
+}

@@ -1,0 +1,85 @@
+// Whether the tasks that use a volume could run on another agent.
+import {
+  type AgentProperties,
+  findConstraintFailures,
+  isEligible,
+  RegexCache,
+  type RoleConstraints,
+} from "../../allocator/index.ts";
+import { PLACEMENT_LABEL } from "../../kernel/declarations/placement.ts";
+import { readTaskLabel } from "../../kernel/declarations/task-labels.ts";
+import { type DeclaredPlacement, parsePlacement } from "../declarations/placement.ts";
+import { findTask } from "../lookups.ts";
+import type { Agent, ClusterState, Task } from "../model.ts";
+import { networkAttributesOf } from "../network/offer-attributes.ts";
+import { agentPropertiesOf } from "../requirements.ts";
+import { VOLUME_PLACEMENT_WORK_MAX } from "./limits.ts";
+import type { VolumeUser } from "./types.ts";
+
+interface User {
+  readonly task: Task;
+  readonly declared: DeclaredPlacement | null;
+  readonly ofRole: RoleConstraints | undefined;
+}
+
+export class UserPlacement {
+  readonly #state: ClusterState;
+  readonly #users = new Map<string, User>();
+  readonly #regexes = new RegexCache();
+  #evaluations = 0;
+
+  /** A task that has ended counts for as long as its framework's list of completed tasks has it. */
+  constructor(state: ClusterState, users: readonly VolumeUser[]) {
+    this.#state = state;
+    for (const { frameworkId, taskId } of users) {
+      const { completedTasks, offerConstraints } = state.frameworks.get(frameworkId) ?? {};
+      const task =
+        findTask(state, frameworkId, taskId) ?? completedTasks?.findLast(({ id }) => id === taskId);
+      if (task === undefined) continue;
+      const label = readTaskLabel(task.wire, PLACEMENT_LABEL) ?? "{}";
+      const key = `${frameworkId} ${task.role} ${label}`;
+      const ofRole = offerConstraints?.find(({ role }) => role === task.role)?.constraints;
+      if (!this.#users.has(key)) this.#users.set(key, { task, declared: parsePlacement(label), ofRole });
+    }
+  }
+
+  /** Returns why one of the tasks cannot run on the agent, or null. */
+  check(agent: Agent): string | null {
+    for (const user of this.#users.values()) {
+      const reason = this.#checkUser(user, agent);
+      if (reason !== null)
+        return `Task ${user.task.id} may not run on agent ${agent.spec.hostname}: ${reason}`;
+    }
+    return null;
+  }
+
+  #checkUser({ task, declared, ofRole }: User, agent: Agent): string | null {
+    if (declared === null) return `its label ${PLACEMENT_LABEL} is invalid`;
+    if (declared.agentIds?.includes(agent.id) === false)
+      return "it is tied to another machine, for example by a bind mount";
+    const { frameworks, agents } = this.#state.allocator;
+    const [framework, entry] = [frameworks.get(task.frameworkId), agents.get(agent.id)];
+    if (framework !== undefined && entry !== undefined && !isEligible(framework, entry))
+      return "its framework takes no offers from agents with GPUs or in other regions";
+    const properties = agentPropertiesOf(this.#state, agent.id);
+    const attributes = [
+      ...Object.entries(agent.spec.attributes).map(([name, text]) => ({ name, text })),
+      ...networkAttributesOf(this.#state.network, agent.id),
+    ];
+    return (
+      this.#checkConstraints(declared.constraints, { ...properties, attributes }) ??
+      this.#checkConstraints(ofRole ?? [[]], properties)
+    );
+  }
+
+  #checkConstraints(constraints: RoleConstraints, properties: AgentProperties): string | null {
+    this.#evaluations += constraints.reduce((sum, { length }) => sum + length, 0);
+    const isSpent = () => this.#evaluations + this.#regexes.work > VOLUME_PLACEMENT_WORK_MAX;
+    const matches = (regex: string, text: string) => (isSpent() ? null : this.#regexes.matches(regex, text));
+    const [failure] = isSpent() ? [] : findConstraintFailures(constraints, properties, matches);
+    if (isSpent()) return "its constraints take too long to evaluate (VOLUME_PLACEMENT_WORK_MAX)";
+    if (failure === undefined) return null;
+    const { selector } = failure.constraint;
+    return `its constraint on ${selector.kind === "attribute" ? selector.name : selector.kind} is not met`;
+  }
+}

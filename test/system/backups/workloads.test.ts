@@ -1,0 +1,102 @@
+// A developer's Docker volumes and services on a secured cluster: backups, their limit and deletion, and drains.
+import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import type { VolumeBackupInfo } from "../../../src/contract/backups/views.ts";
+import type { VolumeInfo } from "../../../src/contract/named-volumes.ts";
+import { type DockerCluster, startDockerCluster } from "../../docker/cluster.ts";
+
+const POLL = { timeout: 40_000, interval: 500 };
+const SLEEP = "trap exit TERM; sleep 600 & wait";
+
+let cluster: DockerCluster;
+
+const run = (script: string) => cluster.client.run(`set -e\n${script}`);
+const asAdmin = (script: string) => cluster.workstation.run(`set -e\n${script}`, { env: cluster.admin });
+const backupsOf = async (name: string): Promise<readonly VolumeBackupInfo[]> =>
+  JSON.parse(await run(`tepui volume backups ${name} --json`));
+const problems = () => asAdmin("tepui doctor cluster --json || true");
+
+async function hostOf(name: string): Promise<string | undefined> {
+  const volumes: readonly VolumeInfo[] = JSON.parse(await run("tepui volume ls --json"));
+  return volumes.find((volume) => volume.name === `shop/${name}`)?.hostname;
+}
+
+vi.setConfig({ testTimeout: 120_000, hookTimeout: 180_000 });
+
+beforeAll(async () => {
+  cluster = await startDockerCluster();
+  await asAdmin(`echo 'correct horse' > password; tepui namespace create bank
+    tepui volume repository ${cluster.directory}/backups --repository-password-file password`);
+});
+
+afterAll(() => cluster?.destroy());
+
+test("a running container's volume is backed up, and the container starts with the restored files", async () => {
+  await run(`docker run -d --name app -v notes:/data busybox sh -c '${SLEEP}'
+    docker exec app sh -c 'echo before > /data/file'; tepui volume backup notes
+    docker exec app sh -c 'echo after > /data/file'`);
+  expect(await backupsOf("notes")).toMatchObject([{ consistency: "pause" }]);
+  await run("docker stop app");
+  await vi.waitFor(() => run("tepui volume restore notes --replace"), POLL);
+  expect(await run("docker start app > /dev/null; docker exec app cat /data/file")).toBe("before\n");
+  await run("docker rm -f app");
+  await vi.waitFor(() => run("docker volume rm notes"), POLL);
+  await run("tepui volume restore notes");
+  expect(await run("docker run --rm -v notes:/data busybox cat /data/file")).toBe("before\n");
+});
+
+test("at its limit a namespace gets no further backup, until a developer deletes one", async () => {
+  await asAdmin("tepui namespace update shop --max backups=2");
+  await run(`docker run --rm -v large:/data busybox dd if=/dev/urandom of=/data/file bs=1M count=3
+    tepui volume backup large`);
+  await expect.poll(() => run("tepui namespace show shop"), POLL).toMatch(/^backups .*\b4 MB/m);
+  await expect(run("tepui volume backup notes")).rejects.toThrow("limit backups (2 MB)");
+  await expect.poll(problems, POLL).toContain("limit backups (2 MB)");
+
+  const [{ id } = { id: "" }] = await backupsOf("large");
+  for (const env of [
+    await cluster.member("vic", "shop", "viewer"),
+    await cluster.member("lee", "bank", "developer"),
+  ])
+    await expect(
+      cluster.workstation.run(`tepui volume backups shop/large --rm ${id}`, { env }),
+    ).rejects.toThrow(/not authorized|permission|may not/i);
+  await expect(run(`tepui volume backups notes --rm all ${id}`)).rejects.toThrow(`has no backup ${id}`);
+  expect(await run(`tepui volume backups large --rm ${id}`)).toBe(`Deleted backup ${id}.\n`);
+  await expect(run("tepui volume restore copy --from large")).rejects.toThrow("has no backup");
+  await run("tepui volume backup notes");
+  expect(await problems()).not.toContain("limit backups");
+
+  await asAdmin("tepui volume repository --prune");
+  expect(await backupsOf("large")).toEqual([]);
+  expect(await backupsOf("notes")).toHaveLength(2);
+  expect(
+    Number.parseInt(await asAdmin(`du -sk ${cluster.directory}/backups/data --apparent-size`), 10),
+  ).toBeLessThan(3_000);
+});
+
+test("a drain moves a volume only where its service may run, and names what stays", async () => {
+  const app = (id: string, hosts: string) =>
+    JSON.stringify({
+      id: `/shop/${id}`,
+      cmd: SLEEP,
+      mem: 32,
+      constraints: [["hostname", "LIKE", hosts]],
+      container: { docker: { image: "busybox" }, volumes: [{ name: id, containerPath: "/data" }] },
+    });
+  // Without the constraint, host-2 would be the choice.
+  await run("tepui volume rm notes large; tepui volume create filler --agent host-3 --size 300");
+  for (const [id, hosts] of Object.entries({ db: "host-[13]", pinned: "host-1" }))
+    await run(
+      `tepui volume create ${id} --agent host-1; echo '${app(id, hosts)}' > app.json; tepui service apply app.json`,
+    );
+  await expect(run("tepui volume move db --to host-2")).rejects.toThrow(
+    "its constraint on hostname is not met",
+  );
+  expect(await asAdmin("tepui agents drain host-1 --wait 90 2>&1")).toMatch(
+    /Volume shop.pinned stays .* may not run on/,
+  );
+  expect(await hostOf("db")).toBe("host-3");
+  await run("tepui exec db -- true");
+  await expect.poll(problems, POLL).toContain("shop/pinned is on the drained agent host-1");
+  await expect.poll(() => run("tepui why pinned || true"), POLL).toContain("tepui volume move shop/pinned");
+});
