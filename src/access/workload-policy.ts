@@ -20,6 +20,8 @@ export interface WorkloadPolicy {
   readonly userNamespaces?: boolean;
   /** The NFS and SMB servers whose shares tasks may mount, and `tmpfs` for such volumes. `*` allows all. Absent means none. */
   readonly sharedStorage?: readonly string[];
+  /** A Docker socket with the rights of a developer of the namespace. Absent means false. */
+  readonly dockerSocket?: boolean;
   /** Limits besides the quota. A change replaces all of them. */
   readonly max?: NamespaceMaxima;
 }
@@ -116,4 +118,5 @@ export const RULE_NAMES = {
   registries: "registries",
   userNamespaces: "user-namespaces",
   sharedStorage: "shared-storage",
+  dockerSocket: "docker-socket",
 } as const satisfies Readonly<Record<Exclude<keyof WorkloadPolicy, "max">, string>>;

@@ -2,7 +2,7 @@
 // state, so that containers outlive the agent process. The supervisor maps containers to tasks and interprets their
 // exits.
 
-import type { Readable, Writable } from "node:stream";
+import type { Duplex, Readable, Writable } from "node:stream";
 import type { LogRotation } from "../contract/container-options/log-options.ts";
 import type {
   DelegationSpec,
@@ -157,6 +157,8 @@ export interface ContainerControls {
   /** Freezes all processes. Idempotent, like `resume`. `Runtime.signal` resumes a paused container. */
   pause(): Promise<void>;
   resume(): Promise<void>;
+  /** `accept` returns the next client of the container's Docker socket, or undefined if the signal is aborted first. */
+  readonly dockerSocket?: { accept(signal: AbortSignal): Promise<Duplex | undefined> } | undefined;
 }
 
 export interface ContainerStreams {

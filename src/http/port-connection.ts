@@ -8,6 +8,10 @@ import { dial } from "./tcp-proxy.ts";
 
 /** `GET` with `container`, `port` and `protocol` in the query, and `Upgrade: tcp`. Responds 101, or 502 if refused. */
 export const TUNNEL_PATH = "/tepui/v1/agent/tunnel";
+/** With this `protocol`, the tunnel leads to the next client of the container's Docker socket. */
+export const SOCKET_PROTOCOL = "docker-socket";
+/** Without such a client, the response is 408 after this time. */
+export const SOCKET_ACCEPT_WAIT_MS = 20_000;
 /** Further datagrams are dropped while this many bytes wait for a slow reader. */
 export const DATAGRAM_BUFFER_BYTES_MAX = 256 * 1024;
 

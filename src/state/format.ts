@@ -44,6 +44,9 @@ export const USER_NAMESPACES_SINCE = 10;
 /** The first format with the workload policy rule shared-storage. */
 export const SHARED_STORAGE_SINCE = 11;
 
+/** The first format with the workload policy rule docker-socket. */
+export const DOCKER_SOCKET_SINCE = 11;
+
 /** The first format with the cluster network's encryption, and the agents' public keys. */
 export const NETWORK_ENCRYPTION_SINCE = 11;
 

@@ -87,14 +87,25 @@ export function swarmCases(current: () => DockerCluster): void {
     await eventually("the volume to be unused", () => run("docker volume rm blog_data"), TIMEOUT_MS);
   });
 
+  test("a job and a migration run once, their tasks are containers, and leaving the swarm removes nothing", async () => {
+    const create = "docker service create --quiet --no-resolve-image";
+    await run(`docker swarm init
+      ${create} --detach --name migration --restart-condition on-failure busybox echo migrated
+      ${create} --name job --mode replicated-job --replicas 2 busybox true`);
+    await soon("docker ps -a --filter name=migration --format '{{.State}}'").toBe("exited");
+    expect(await run("docker logs $(docker ps -aq --filter name=migration)")).toMatch(/^migrated$/m);
+    await run("docker swarm leave --force");
+    expect(await run(REPLICAS)).toBe("job 0/2 (2/2 completed)\nmigration 0/1");
+    await run("docker service rm job migration");
+  });
+
   test("what a service cannot have is refused by name and changes nothing", async () => {
     const create = "docker service create --detach --no-resolve-image --name refused";
     const refusals = {
-      [`${create} --mode replicated-job busybox`]: "Mode.ReplicatedJob is not supported",
       [`${create} --env 'SLOT={{.Task.Slot}}' busybox`]: "Env[0] has a template",
       [`${create} --publish 9311:80 --mount type=bind,source=/etc,target=/host busybox`]: "host-mounts",
       [`${create} --stop-signal NOPE busybox`]: "stop-signal is not supported",
-      "docker swarm leave": "docker swarm leave is not supported",
+      "docker swarm update --autolock": "autolock is not supported",
     };
     for (const [command, message] of Object.entries(refusals))
       await expect(run(command)).rejects.toThrow(message);

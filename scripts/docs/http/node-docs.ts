@@ -192,7 +192,10 @@ export const AGENT_DOCS: RouteDocs<AgentRoute> = {
       query: {
         container: [STRING, "The id of a running container that has its own network."],
         port: [INTEGER, "The port inside the container."],
-        protocol: [STRING, "`tcp`, or `udp`, for which each datagram follows its length in two bytes."],
+        protocol: [
+          STRING,
+          "`tcp`, or `udp`, for which each datagram follows its length in two bytes. `docker-socket` needs no port, and waits for the next client of the container's Docker socket (408 if none connects).",
+        ],
       },
       responses: {
         101: ["The request had `Upgrade: tcp`, and the connection now leads to the port.", TEXT],

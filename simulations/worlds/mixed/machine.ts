@@ -75,6 +75,7 @@ export class MixedMachine extends ServicesMachine {
         publishing: { forwarder, allowed: [], ownPorts: async () => [] },
         servicesApi: { services: () => undefined, request: unsupported },
         diagnoseDemand: async () => ({}),
+        serveSocket: (socket) => socket.destroy(),
         agentClient: new NoAgentClient(null, unsupported),
       }),
     );

@@ -1,8 +1,9 @@
-// Connects a client to a port of a container, for hosts that have no route to the container.
+// Connects a client to a port of a container, for hosts that have no route to the container, or to its Docker socket.
 import type { IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
+import type { Duplex } from "node:stream";
 import { ServerResponse } from "../../http/node-http.ts";
-import { connectToPort } from "../../http/port-connection.ts";
+import { connectToPort, SOCKET_ACCEPT_WAIT_MS, SOCKET_PROTOCOL } from "../../http/port-connection.ts";
 import { sendText } from "../../http/responses.ts";
 import { splice } from "../../http/tcp-proxy.ts";
 import { errorMessage } from "../../kernel/errors.ts";
@@ -38,6 +39,8 @@ export async function serveTunnel(api: AgentApi, request: IncomingMessage, respo
   const object = container === undefined ? { id } : containerSubject(api.agent.state, container);
   const denial = api.client?.authorize([{ permission: "attach_containers_input", object }]) ?? null;
   if (denial !== null) return sendText(response, denial);
+  if (upgrades.has(response) && protocol === SOCKET_PROTOCOL)
+    return await serveSocket(api, id, request, response);
   const isPort = Number.isInteger(port) && port > 0 && port <= 65_535;
   if (!upgrades.has(response) || !isPort || (protocol !== "tcp" && protocol !== "udp"))
     return sendText(response, { status: 400, text: EXPECTED });
@@ -45,15 +48,31 @@ export async function serveTunnel(api: AgentApi, request: IncomingMessage, respo
   const address = container?.exit === undefined && container?.networks?.[0]?.ip_addresses?.[0]?.ip_address;
   if (!address)
     return sendText(response, { status: 404, text: `No running container ${id} has its own network` });
-  const { socket } = request;
   try {
-    const upstream = await connectToPort(address, port, protocol);
-    if (socket.destroyed) return void upstream.destroy();
-    response.detachSocket(socket);
-    socket.allowHalfOpen = true;
-    socket.write("HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n");
-    splice(socket, upstream);
+    switchTo(await connectToPort(address, port, protocol), request, response);
   } catch (error) {
     sendText(response, { status: 502, text: `Cannot connect to port ${port}: ${errorMessage(error)}` });
   }
+}
+
+async function serveSocket(api: AgentApi, id: string, request: IncomingMessage, response: ServerResponse) {
+  const listener = api.agent.controls(asId(id))?.dockerSocket;
+  if (listener === undefined)
+    return sendText(response, { status: 404, text: `No running container ${id} has a Docker socket` });
+  const waiting = new AbortController();
+  const stop = (): void => waiting.abort();
+  const timer = setTimeout(stop, SOCKET_ACCEPT_WAIT_MS);
+  request.socket.once("end", stop).once("close", stop);
+  const client = await listener.accept(waiting.signal);
+  clearTimeout(timer);
+  if (client === undefined) sendText(response, { status: 408, text: "No client has connected" });
+  else switchTo(client, request, response);
+}
+
+function switchTo(upstream: Duplex, { socket }: IncomingMessage, response: ServerResponse): void {
+  if (socket.destroyed) return void upstream.destroy();
+  response.detachSocket(socket);
+  socket.allowHalfOpen = true;
+  socket.write("HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n");
+  splice(socket, upstream);
 }

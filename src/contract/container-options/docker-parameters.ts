@@ -18,11 +18,15 @@ import type { OptionsDraft } from "./draft.ts";
 import { HOSTNAME } from "./hostname.ts";
 import { parseLogOption } from "./log-options.ts";
 import { isNetworkParameter } from "./network-spec.ts";
+import { normalizeTarget } from "./paths.ts";
 import { parseRlimit } from "./rlimits.ts";
 import { parseSignal } from "./signals.ts";
 
 /** @returns a description of the expected format if the value is invalid */
 type Parser = (value: string, draft: OptionsDraft) => string | undefined;
+
+/** Its value is the path of a DockerSocketMount. */
+export const DOCKER_SOCKET_PARAMETER = "docker-socket";
 
 /** Accepted and ignored: these matter only to the Docker daemon and its listings. */
 const IGNORED_PARAMETERS = ["annotation", "label", "log-driver", "name", "pull", "quiet", "rm", "sig-proxy"];
@@ -39,6 +43,7 @@ const parsers: ReadonlyMap<string, Parser> = new Map<string, Parser>([
   ["dns-search", (value, draft) => parseDns("search", value, draft)],
   ["dns-option", (value, draft) => parseDns("options", value, draft)],
   ["dns-opt", (value, draft) => parseDns("options", value, draft)],
+  [DOCKER_SOCKET_PARAMETER, parseSocket],
   ["entrypoint", stringParser("entrypoint")],
   ["env", parseEnv],
   ["group-add", parseGroup],
@@ -241,6 +246,13 @@ function parseSysctl(value: string, { linux }: OptionsDraft): string | undefined
   const [name = ""] = value.split("=", 1);
   if (!/^[\w./-]+$/.test(name) || name === value) return "name=value";
   linux.sysctls = { ...linux.sysctls, [name]: value.slice(name.length + 1) };
+  return undefined;
+}
+
+function parseSocket(value: string, { mounts }: OptionsDraft): string | undefined {
+  const target = normalizeTarget(value.trim());
+  if (!target?.startsWith("/")) return "an absolute path";
+  mounts.push({ kind: "docker-socket", target });
   return undefined;
 }
 

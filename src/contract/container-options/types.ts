@@ -4,7 +4,14 @@
 import type { ContainerId } from "../../kernel/ids.ts";
 
 /** A mount other than the sandbox and the persistent volumes. */
-export type Mount = HostMount | SandboxMount | TmpfsMount | SecretMount | ImageMount | StorageMount;
+export type Mount =
+  | HostMount
+  | SandboxMount
+  | TmpfsMount
+  | SecretMount
+  | ImageMount
+  | StorageMount
+  | DockerSocketMount;
 
 /** A bind mount of a host path. */
 export interface HostMount {
@@ -36,6 +43,12 @@ export interface TmpfsMount {
   readonly target: string;
   /** Options as in mount(8). */
   readonly options: readonly string[];
+}
+
+/** A Unix socket on which the agent listens. The task's framework collects the connections and serves them. */
+export interface DockerSocketMount {
+  readonly kind: "docker-socket";
+  readonly target: string;
 }
 
 /** An image's file system. */

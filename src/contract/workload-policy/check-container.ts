@@ -41,6 +41,8 @@ const HOST_NETWORK: Denial = {
   remedy: "Give the task a network",
 };
 
+const DOCKER_SOCKET: Denial = { rule: "docker-socket", what: "mounting Docker's socket" };
+
 function checkPlainProcess({ plainProcesses }: WorkloadPolicy): Denial | null {
   return plainProcesses
     ? null
@@ -70,6 +72,7 @@ export function checkMounts(policy: WorkloadPolicy, mounts: readonly Mount[]): D
   return firstDenial(mounts, (mount) => {
     if (mount.kind === "image") return checkImage(policy, mount.image);
     if (mount.kind === "storage") return checkStorage(policy, mount.storage);
+    if (mount.kind === "docker-socket") return policy.dockerSocket === true ? null : DOCKER_SOCKET;
     if (mount.kind !== "host") return null;
     return (
       checkHostPath(policy, "mounting the host path", mount.source) ??

@@ -3,6 +3,7 @@
 
 import type { RecordedFailure } from "../services/core/instances/failures.ts";
 import { isServing } from "../services/core/instances/serving.ts";
+import { hasEnded, restartPolicyOf } from "../services/core/restart-policy.ts";
 import {
   configVersionOf,
   hasHealthChecks,
@@ -57,7 +58,8 @@ export function diagnoseService(service: ServiceRecords, environment: Environmen
     ...pendingRequirements(service, live).flatMap(environment.placement),
     ...(starting === 0 ? [] : [{ kind: "starting", count: starting } as const]),
   ]);
-  const wanted = isOnEveryAgent(spec) ? null : instanceCountOf(spec);
+  const completed = instances.filter(({ outcome }) => outcome === "complete").length;
+  const wanted = isOnEveryAgent(spec) ? null : Math.max(0, instanceCountOf(spec) - completed);
   return { kind: "service", name: spec.definition.id, wanted, running: running.length, causes };
 }
 
@@ -107,12 +109,13 @@ function failureCauses(service: ServiceRecords, live: readonly Instance[]): read
   const isWaiting = instance?.condition === "Scheduled";
   // Older releases recorded no streak.
   const count = streak?.count ?? Number(isWaiting && (state === "TASK_FAILED" || state === "TASK_ERROR"));
-  const hasRecovered = instance === undefined || isServing(spec, instance);
-  if (count === 0 || (count === 1 && hasRecovered)) return [];
+  const { outcome } = service.instances.find((each) => id.startsWith(`${each.id}.`)) ?? {};
+  const hasRecovered = instance === undefined ? outcome === undefined : isServing(spec, instance);
+  if (count === 0 || outcome === "complete" || (count === 1 && hasRecovered)) return [];
   if (state === "TASK_KILLED")
     return [{ kind: "health-check", check: healthCheckText(spec), message, restarts: count }];
   const nextAttemptAt = isWaiting ? (delay?.until ?? null) : null;
-  const restarts = count - Number(isWaiting);
+  const restarts = count - Number(isWaiting || outcome !== undefined);
   const cause = failureCause(failure, { restarts, nextAttemptAt, task: { id, agentId, host } });
   // A running instance may crash again, but it proves that the launch works now.
   return cause.kind !== "crash-loop" && hasLaunched(service, live) ? [] : [cause];
@@ -167,7 +170,8 @@ function pendingRequirements(service: ServiceRecords, live: readonly Instance[])
 /** An instance that has never been placed is not persisted, so it shows only as a shortfall. */
 function isUnplaced(service: ServiceRecords, live: readonly Instance[]): boolean {
   const { spec, deployment, instances } = service;
-  const count = instanceCountOf(spec);
+  const { concurrency = Infinity } = restartPolicyOf(spec) ?? {};
+  const count = Math.min(instanceCountOf(spec) - instances.filter(hasEnded).length, concurrency);
   if (isInLaterStep(service)) return false;
   if (isOnEveryAgent(spec)) return count > 0 && live.length === 0;
   const action = deployment?.steps[deployment.step]?.find(({ specId }) => specId === spec.definition.id);

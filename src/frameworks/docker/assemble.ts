@@ -8,7 +8,9 @@ import { createImages } from "./images/catalog.ts";
 import { reportAttachments } from "./networks/events.ts";
 import { DockerNetworks } from "./networks/networks.ts";
 import { type OpenClaims, PublishedPorts, type Publishing } from "./ports/ports.ts";
+import { ApiSockets, type ServeConnection } from "./socket/sockets.ts";
 import { ExecRegistry } from "./streams/execs.ts";
+import { ServiceContainers } from "./swarm/containers/task-containers.ts";
 import { followApps } from "./swarm/follow-apps.ts";
 import { DockerServices } from "./swarm/services.ts";
 import { DockerVolumes } from "./volumes/volumes.ts";
@@ -24,6 +26,7 @@ export function assemble(
   publishing: Publishing,
   containersOf: (engine: Engine) => Containers,
   openClaims: OpenClaims,
+  serveSocket: ServeConnection,
 ): Engine {
   const engine = { ...base } as Engine;
   Object.assign(engine, {
@@ -33,6 +36,7 @@ export function assemble(
     networks: new DockerNetworks(engine),
     ports: new PublishedPorts(engine, publishing, openClaims),
     services: new DockerServices(engine),
+    tasks: new ServiceContainers(engine),
     volumes: new DockerVolumes(engine, new NamedVolumes({ masters: base.masters, platform: base.platform })),
   } satisfies Partial<Parts>);
   // Background work that uses other parts starts here.
@@ -40,5 +44,6 @@ export function assemble(
   monitorHealth(engine);
   removeAbandonedBuilders(engine);
   followApps(engine);
+  new ApiSockets(engine, serveSocket).start();
   return engine;
 }

@@ -23,7 +23,7 @@ import type {
 } from "./model.ts";
 import type { Network, NetworkRequest } from "./networks/model.ts";
 import type { Execs } from "./streams/model.ts";
-import type { SwarmServices } from "./swarm/model.ts";
+import type { SwarmServices, TaskContainers } from "./swarm/model.ts";
 import type { Volume, VolumeSpec } from "./volumes/model.ts";
 
 /** What every part is built from. */
@@ -63,6 +63,7 @@ export interface Engine extends EngineBase {
   readonly volumes: Volumes;
   readonly ports: Ports;
   readonly services: SwarmServices;
+  readonly tasks: TaskContainers;
 }
 
 /** JSON values in the store under `KIND/NAMESPACE/KEY`. Reads see a write at once. */
@@ -194,6 +195,8 @@ export interface Networks {
   remove(caller: Caller, network: Network): Promise<void>;
   /** The range of all container addresses; null if the cluster network is turned off. */
   range(): Promise<string | null>;
+  /** Virtual addresses by name, including those of `names` that exist. At most a few seconds old. */
+  virtualAddresses(names: readonly string[]): Promise<ReadonlyMap<string, string>>;
   /**
    * Validates the networks of a create request. `mode` is `HostConfig.NetworkMode`, `requested` is the unvalidated
    * `NetworkingConfig.EndpointsConfig`, and `links` is `HostConfig.Links`.

@@ -27,6 +27,7 @@ import { OrphanedLayers } from "./lifecycle/orphaned-layers.ts";
 import { type DiagnoseDemand, overdueStartHandler } from "./lifecycle/overdue-starts.ts";
 import { taskBuilder } from "./lifecycle/task-builder.ts";
 import type { OpenClaims, Publishing } from "./ports/ports.ts";
+import type { ServeConnection } from "./socket/sockets.ts";
 import { cachedAgents } from "./state/agents.ts";
 import { openTables } from "./state/tables.ts";
 import { withRestoredVersions } from "./swarm/restored-versions.ts";
@@ -44,6 +45,7 @@ export interface DockerFrameworkOptions {
   readonly publishing: Publishing;
   readonly servicesApi: LocalServicesApi;
   readonly diagnoseDemand: DiagnoseDemand;
+  readonly serveSocket: ServeConnection;
   /** Default: a client that uses HTTP. */
   readonly agentClient?: AgentClient;
 }
@@ -134,6 +136,7 @@ function startTerm(
       options.publishing,
       (engine) => new DockerContainers(engine, core, view),
       openClaims,
+      options.serveSocket,
     ),
     roles: core.state.offerControl.roles,
     handle: (input) => core.handle(input),

@@ -11,6 +11,8 @@ export interface ContainerMount extends MountPoint {
   readonly options?: {
     /** A bind mount's source is created as a directory if it is missing. */
     readonly createsSource?: boolean;
+    /** The bind mount is the namespace's Docker socket, and not a path on the agent. */
+    readonly isApiSocket?: true;
     readonly subpath?: string;
     /** The volume is shared storage. */
     readonly driverOptions?: StorageOptions;
@@ -73,6 +75,8 @@ export interface PublishedPort {
 /** One start of a container, which is one task. */
 export interface Run {
   readonly taskId: string;
+  /** Only for the task of a service, which another framework runs. */
+  readonly frameworkId?: string;
   readonly agentId: string;
   /** `host:port` of the agent's API. */
   readonly agentAddress: string;

@@ -77,6 +77,12 @@ export type Condition =
 /** `Stopped` kills the instance and retains its volumes. `Decommissioned` kills it and destroys them. */
 export type Goal = "Running" | "Stopped" | "Decommissioned";
 
+/**
+ * Why a restart policy has stopped an instance. `restarting` keeps the restarts of a run spec on every agent until the
+ * next offer of the instance's agent.
+ */
+export type Outcome = "complete" | "failed" | "restarting";
+
 /** One replica of an app or a pod. It retains its id across relaunches. */
 export interface Instance extends Skewed {
   /** For example, `web_front.instance-UUID`. */
@@ -97,6 +103,14 @@ export interface Instance extends Skewed {
   readonly isReplaced?: true;
   /** A rebalance stops it once its replacement on another agent is ready. */
   readonly isMoving?: true;
+  /** Only with the goal `Stopped`. */
+  readonly outcome?: Outcome;
+  /** The exits that count towards a restart policy's attempts, in one config version. The times are steady. */
+  readonly restarts?: {
+    readonly version: string;
+    readonly count: number;
+    readonly times?: readonly number[];
+  };
   /** Absent until the instance is placed. */
   readonly place?: Place;
   /** By container name, which is `_app` for an app. Empty until the instance is placed. */

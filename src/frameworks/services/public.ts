@@ -1,7 +1,10 @@
 // The services' public API: all that another framework may import. Docker's Swarm mode runs its services as apps.
 export { instancesOf, specOf } from "./api/render/specs.ts";
 export type { LocalServicesApi } from "./api/server.ts";
+export { UPDATE_DELAY_LABEL } from "./core/instances/min-healthy-time.ts";
 export { isServing } from "./core/instances/serving.ts";
+export { hasEnded, RESTART_LABELS } from "./core/restart-policy.ts";
 export { EVERY_AGENT_LABEL } from "./core/run-spec.ts";
 export type { AppDefinition, UpgradeStrategy } from "./definitions/types.ts";
-export type { Condition, Instance, ServicesState, TaskFailure } from "./model.ts";
+export type { Condition, Instance, InstanceTask, ServicesState, TaskFailure } from "./model.ts";
+export { checkSpecPolicy } from "./placement/policy.ts";

@@ -47,6 +47,7 @@ interface Instance {
   readonly incarnation?: number;
   readonly condition: string;
   readonly goal: string;
+  readonly outcome?: string;
   readonly since: number;
   readonly place?: { readonly agentId: string; readonly host: string };
   readonly tasks: Readonly<Record<string, InstanceTask>>;
@@ -108,17 +109,23 @@ function serviceRow(
   const live = instances.filter(({ goal }) => goal === "Running");
   const running = live.filter(({ condition }) => condition === "Running");
   const unhealthy = running.filter(isUnhealthy).length;
-  const wanted = definition.instances ?? definition.scaling?.instances ?? 0;
-  const unplaced = Math.max(0, wanted - countAccountedFor(definition, instances, deployments, wanted));
+  const count = (wanted: string) => instances.filter(({ outcome }) => outcome === wanted).length;
+  const wanted = Math.max(
+    0,
+    (definition.instances ?? definition.scaling?.instances ?? 0) - count("complete"),
+  );
+  const due = Math.min(wanted - count("failed"), Number(definition.labels?.TEPUI_CONCURRENCY) || wanted);
+  const unplaced = Math.max(0, due - countAccountedFor(definition, instances, deployments, wanted));
   const waiting = live.filter(({ condition }) => condition === WAITING).length + unplaced;
   const isDeploying = deployments.some((each) => affectsService(each, definition.id));
   return {
     id: definition.id,
     kind,
     runs: imageOrCommand(definition),
-    state: FAILING.has(cause?.kind)
-      ? "failing"
-      : stateOf({ wanted, running: running.length, waiting, unhealthy, isDeploying }),
+    state:
+      FAILING.has(cause?.kind) || count("failed") > 0
+        ? "failing"
+        : stateOf({ wanted, running: running.length, waiting, unhealthy, isDeploying }),
     cause: cause?.label ?? null,
     wanted,
     running: diagnosis?.running ?? running.length,

@@ -90,6 +90,7 @@ export function hostDocker(options: DockerHostingOptions): DockerHosting {
       runner = runtime.add(
         dockerFramework({
           diagnoseDemand,
+          serveSocket: (socket, engine, authorize) => api.serve(socket, engine, async () => authorize()),
           publishing,
           servicesApi: options.servicesApi,
           store,

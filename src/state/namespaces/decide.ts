@@ -10,6 +10,7 @@ import { mastersTooOld } from "../decide/format.ts";
 import { decideUpdateQuotas } from "../decide/quotas.ts";
 import type { Event } from "../events.ts";
 import {
+  DOCKER_SOCKET_SINCE,
   MAXIMA_SINCE,
   NAMESPACE_IDENTITY_SINCE,
   SHARED_STORAGE_SINCE,
@@ -48,6 +49,8 @@ export function decideNamespace(state: ClusterState, command: NamespaceCommand):
     command.policy.sharedStorage !== undefined &&
     state.format < SHARED_STORAGE_SINCE
   )
+    return mastersTooOld();
+  if ("policy" in command && command.policy.dockerSocket !== undefined && state.format < DOCKER_SOCKET_SINCE)
     return mastersTooOld();
   switch (command.kind) {
     case "create-namespace":

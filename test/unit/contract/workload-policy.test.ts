@@ -58,6 +58,7 @@ const PARAMETERS: Readonly<Record<string, readonly [value: string, rule: string 
   "dns-opt": ["ndots:1", null],
   "dns-option": ["ndots:1", null],
   "dns-search": ["example.com", null],
+  "docker-socket": ["/run/docker.sock", "docker-socket"],
   entrypoint: ["sh", null],
   env: ["A=b", null],
   "group-add": ["0", null],

@@ -301,6 +301,9 @@ class ContainerdRuntime implements Runtime {
       const task = await this.#findStartingTask(state, id, record);
       if (task?.status === "STOPPED") return this.#track(state, id, task.pid, task.exitStatus);
       if (task !== undefined && task.status !== "CREATED" && task.status !== "UNKNOWN") {
+        await state.session.sockets.resume(id).catch((error: unknown) => {
+          this.#options.logger.warn("runtime.docker-socket-not-resumed", { id, error });
+        });
         const started = this.#track(state, id, task.pid, undefined);
         const recovered = state.containers.get(id);
         if (recovered !== undefined && task.status !== "RUNNING") recovered.isPaused = Promise.resolve(true);
@@ -398,6 +401,7 @@ class ContainerdRuntime implements Runtime {
           sendSignal([tracked.pid], signal);
           if (signal === constants.signals.SIGKILL) await resumeIfPaused(state, id);
         }),
+      dockerSocket: this.#state?.session.sockets.get(id),
       pause: () => this.#guarded(({ session }) => setPaused(session, id, tracked, true)),
       resume: () => this.#guarded(({ session }) => setPaused(session, id, tracked, false)),
     };
@@ -461,6 +465,7 @@ class ContainerdRuntime implements Runtime {
     state.stopEvents();
     state.reconciling?.cancel();
     state.session.images.close();
+    state.session.sockets.close();
     state.session.connection.close();
     await removeEmptyParents(legacyParent(state.session.directory));
     await state.session.cgroups.stop();

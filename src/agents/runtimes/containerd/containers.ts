@@ -297,6 +297,7 @@ export async function removeContainer(session: Session, id: ContainerId, clock: 
   await ignoreNotFound(connection.call(removeSnapshot, { snapshotter, key: id }));
   await removePins(pinsDirOf(session, id));
   await removeMounts(session, id);
+  await session.sockets.remove(id);
   await removePodIpc(session, id);
   await removeTerminalFiles(terminalDir(session, id));
   await removeCgroups(await ownCgroups(session, id)).catch(() => undefined);

@@ -263,11 +263,13 @@ export class ExecProcesses {
     const account = user === undefined ? undefined : await users.get(user);
     // The container may have changed its /etc/passwd since it started.
     if (account !== undefined && init.user?.uid !== 0) assertUser(spec.policy, account, true);
+    // The container's own user keeps the groups that were added to it.
+    const isOwnUser = account?.uid === init.user?.uid && account?.gid === init.user?.gid;
     return {
       ...init,
       args: spec.argv,
       env: mergeEnvironment(init.env, spec.environment, spec.agentVariables),
-      ...(account === undefined ? {} : { user: account }),
+      ...(account === undefined || isOwnUser ? {} : { user: account }),
       ...(spec.workingFolder === undefined ? {} : { cwd: spec.workingFolder }),
       ...(spec.hasAllCapabilities === true ? { capabilities: await allCapabilities() } : {}),
       ...terminalOf(spec.io?.terminal ?? null),

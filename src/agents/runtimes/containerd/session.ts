@@ -26,6 +26,7 @@ import type { RegistrySettings } from "./images/registry/repository.ts";
 import { writeOutputScript } from "./output-script.ts";
 import { openRecordStore, type RecordStore } from "./records.ts";
 import { type Isolation, seccompFilterFor } from "./spec/isolation.ts";
+import { DockerSockets } from "./volumes/docker-sockets.ts";
 
 export interface SessionOptions {
   /** Absolute path of containerd's socket. */
@@ -56,6 +57,7 @@ export interface Session {
   readonly agentKey: string;
   readonly cgroups: AgentCgroups;
   readonly quotas: Quotas;
+  readonly sockets: DockerSockets;
   /** Whether the kernel supports swap limits for cgroups. */
   readonly limitSwap: boolean;
   /** Maps a container to the pod whose cgroup contains it. */
@@ -103,6 +105,7 @@ export async function openSession(options: SessionOptions): Promise<Session> {
       agentKey,
       cgroups,
       quotas,
+      sockets: new DockerSockets(directory),
       limitSwap,
       oomScoreAdj,
       podByContainer: new Map(),

@@ -117,6 +117,7 @@ async function create(flags: ContextFlags): Promise<void> {
       host,
       proxy?.certificates ?? certificateDirectory(config, name),
       flags.proxy === true ? proxy : undefined,
+      issued,
     );
   await selectContext(config, name);
   const overriding = ["DOCKER_HOST", "DOCKER_CONTEXT"].filter((variable) => process.env[variable]);
@@ -160,7 +161,12 @@ function describe({ namespace, principal, isReadOnly }: Issued): string {
   return `${scope}${principal === null ? "" : `, as ${principal}`}${isReadOnly ? ", read-only" : ""}`;
 }
 
-function printVariables(host: string, certificates: string, proxy: ProxyPaths | undefined): void {
+function printVariables(
+  host: string,
+  certificates: string,
+  proxy: ProxyPaths | undefined,
+  { hasSocket }: Issued,
+): void {
   const connection =
     proxy === undefined
       ? { DOCKER_HOST: host, DOCKER_TLS_VERIFY: "1", DOCKER_CERT_PATH: certificates }
@@ -175,10 +181,18 @@ function printVariables(host: string, certificates: string, proxy: ProxyPaths | 
     exportLines({
       ...connection,
       DOCKER_BUILDKIT: "0",
-      // Testcontainers' reaper would mount Docker's socket, which agents do not have.
-      TESTCONTAINERS_RYUK_DISABLED: "true",
+      ...reaperVariables(hasSocket === true),
     }),
   );
+}
+
+/** Testcontainers' reaper mounts Docker's socket. In Java, it is privileged by default. */
+function reaperVariables(hasSocket: boolean): Readonly<Record<string, string>> {
+  if (!hasSocket) return { TESTCONTAINERS_RYUK_DISABLED: "true" };
+  return {
+    TESTCONTAINERS_DOCKER_SOCKET_OVERRIDE: "/var/run/docker.sock",
+    TESTCONTAINERS_RYUK_CONTAINER_PRIVILEGED: "false",
+  };
 }
 
 /** Falls back to the selected context, because the masters do not report the namespace of a revoked token. */

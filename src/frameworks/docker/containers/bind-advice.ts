@@ -7,7 +7,7 @@ const PROXY_ADVICE =
   "To upload a file or directory of your machine, use the local proxy: tepui docker context --proxy";
 
 const SOCKET_ADVICE =
-  "Agents have no Docker socket. For Testcontainers, set TESTCONTAINERS_RYUK_DISABLED=true";
+  "Containers get a Docker socket only in a namespace with the rule docker-socket. For Testcontainers, set TESTCONTAINERS_RYUK_DISABLED=true";
 
 export function isDockerSocket(path: string): boolean {
   return path.endsWith("/docker.sock");

@@ -1,4 +1,5 @@
 // Creates a container from the body of a create request. Nothing is stored until the whole request has been validated.
+
 import { parseStorage } from "../../../contract/container-options/storage.ts";
 import { namespaceOfSurvivor, runsDefinition } from "../core/adoption.ts";
 import { containerIdOf, launchNumberOf } from "../core/step.ts";
@@ -7,8 +8,9 @@ import type { Caller } from "../http/caller.ts";
 import { EngineError } from "../http/errors.ts";
 import type { Container, ContainerDefinition, ContainerMount } from "../model.ts";
 import { portsOf } from "../ports/requests.ts";
+import { socketTestOf } from "../socket/mounts.ts";
 import type { UploadedMount } from "../uploads/api.ts";
-import { hasAgentBinds, UPLOADED_MOUNTS, withUploads } from "../uploads/mounts.ts";
+import { agentBindSources, UPLOADED_MOUNTS, withUploads } from "../uploads/mounts.ts";
 import type { VolumeSpec } from "../volumes/model.ts";
 import { checkClusterName, completeVolume, parseVolumeOptions, randomId } from "../volumes/request.ts";
 import type { ContainerConfig, HostConfig } from "./api-types.ts";
@@ -151,13 +153,16 @@ async function storageOf(
   host: HostConfig,
   uploads: readonly UploadedMount[],
 ) {
-  const hasBinds = hasAgentBinds(host, uploads);
+  const sources = agentBindSources(host, uploads);
+  const isApiSocket = await socketTestOf(engine, caller.namespace, sources);
+  const hasBinds = !sources.every(isApiSocket);
   const clientAgents = async () => agentsOfClient(await engine.agents.list(), caller.address, ownHosts());
   const local = hasBinds ? await clientAgents() : [];
   const pins: (readonly string[])[] = local.length === 0 ? [] : [local.map(({ id }) => id)];
   const volumes: VolumeSpec[] = [];
   const requestedMounts = mountsOf(config, host, {
     isLocal: local.length > 0,
+    isApiSocket,
     findContainer(reference) {
       const source = findVolumeSource(engine, caller, reference);
       if (source.definition.agentIds !== undefined) pins.push(source.definition.agentIds);
@@ -189,7 +194,7 @@ async function storageOf(
 function hostPathOf({ Type, Source, options }: ContainerMount): readonly string[] {
   const storage = parseStorage(options?.driverOptions ?? {});
   if (storage.ok && storage.value.type === "bind") return [storage.value.device];
-  return Type === "bind" ? [Source] : [];
+  return Type === "bind" && !options?.isApiSocket ? [Source] : [];
 }
 
 function findVolumeSource(engine: Engine, { namespace }: Caller, reference: string): Container {

@@ -1,4 +1,5 @@
 // `GET /containers/json` and its filters.
+
 import { listLayers } from "../../sdk/agent/index.ts";
 import type { Engine } from "../engine.ts";
 import { booleanParam, type Filters, filtersParam, integerParam } from "../http/query.ts";
@@ -7,6 +8,7 @@ import { hasStatus } from "../images/catalog.ts";
 import type { Container } from "../model.ts";
 import { parsePortRange } from "../ports/ranges.ts";
 import { exposedPortsOf } from "../ports/requests.ts";
+import { isTask, visibleTasks } from "../swarm/containers/lookup.ts";
 import { namePatterns } from "./name-patterns.ts";
 import { invalid } from "./request/decode.ts";
 import { isRunning } from "./status.ts";
@@ -80,9 +82,8 @@ function portTest(filter: string, value: string): (port: number, protocol: strin
 }
 
 async function testsOf(filters: Filters, call: Call): Promise<readonly Test[]> {
-  // The tasks of Docker's services are not containers of this framework.
-  const isTask = filters.boolean("is-task") === true;
-  const tests: Test[] = [({ definition }) => !isTask && !definition.isInternal];
+  const wantsTasks = filters.boolean("is-task");
+  const tests: Test[] = [(each) => wantsTasks !== !isTask(each) && !each.definition.isInternal];
   if (filters.values("label").length > 0)
     tests.push(({ definition }) => filters.matchesLabels(definition.config.Labels));
   for (const [name, parse] of Object.entries(PARSERS)) {
@@ -99,8 +100,8 @@ export async function listContainers(call: Call): Promise<Reply> {
   const limit = integerParam(query, "limit") ?? 0;
   const isAll = booleanParam(query, "all") || limit > 0 || filters.values("status").length > 0;
   const tests = await testsOf(filters, call);
-  const selected = engine.containers
-    .list(caller.namespace)
+  const tasks = await visibleTasks(call);
+  const selected = [...engine.containers.list(caller.namespace), ...tasks]
     .filter((container) => (isAll || isRunning(container)) && tests.every((test) => test(container)))
     .reverse()
     .sort((a, b) => b.createdAt - a.createdAt)

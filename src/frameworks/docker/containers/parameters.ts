@@ -1,4 +1,5 @@
 // Converts a container's definition to the Docker parameters of its task.
+import { DOCKER_SOCKET_PARAMETER } from "../../../contract/container-options/docker-parameters.ts";
 import type { Parameter } from "../../../contract/types.ts";
 import type { ContainerDefinition, ContainerMount } from "../model.ts";
 import type { HostConfig } from "./api-types.ts";
@@ -56,6 +57,7 @@ function mountParameters(mount: ContainerMount): readonly Parameter[] {
   const { Type, Source, Destination, RW, Propagation, options = {} } = mount;
   if (Type === "volume") return [];
   if (Type === "tmpfs") return parameters("tmpfs", [`${Destination}:${options.tmpfs ?? ""}`]);
+  if (options.isApiSocket) return parameters(DOCKER_SOCKET_PARAMETER, [Destination]);
   if (options.createsSource === true)
     return parameters("volume", [`${Source}:${Destination}:${RW ? "rw" : "ro"},${Propagation}`]);
   const flags = `ro=${!RW},bind-propagation=${Propagation},bind-create-src=false`;

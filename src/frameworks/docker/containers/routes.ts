@@ -1,6 +1,8 @@
 // The Engine API's routes that create, show and update containers.
+
 import { booleanParam, textParam } from "../http/query.ts";
 import type { Call, Reply, Route } from "../http/route.ts";
+import { findContainerOrTask } from "../swarm/containers/lookup.ts";
 import { createContainer } from "./create.ts";
 import { listContainers, sizesOf } from "./list.ts";
 import { updateContainer } from "./update.ts";
@@ -19,8 +21,9 @@ async function create({ engine, caller, query, json }: Call): Promise<Reply> {
   return { status: 201, body: { Id: container.id, Warnings: warnings } };
 }
 
-async function inspect({ engine, caller, params, query }: Call): Promise<Reply> {
-  const container = engine.containers.find(caller.namespace, params.id ?? "");
+async function inspect(call: Call): Promise<Reply> {
+  const { engine, caller, query } = call;
+  const container = await findContainerOrTask(call, "view");
   const sizes = booleanParam(query, "size")
     ? await sizesOf(engine, caller.namespace, [container])
     : undefined;

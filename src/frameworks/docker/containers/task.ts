@@ -14,6 +14,7 @@ import { EngineError } from "../http/errors.ts";
 import type { Container, ContainerDefinition } from "../model.ts";
 import { pathOfContainer } from "../model.ts";
 import { taskNetworkFields } from "../networks/task-networks.ts";
+import { authorizeSocket } from "../socket/mounts.ts";
 import { beforeUpload, secretFileVolumes } from "../uploads/mounts.ts";
 import { clusterVolumeName } from "../volumes/names.ts";
 import type { ContainerConfig } from "./api-types.ts";
@@ -86,9 +87,11 @@ export function argvOf({ Entrypoint, Cmd }: ContainerConfig): readonly string[] 
 /** Rejects with 403 if the user's permissions or the namespace's workload policy rule the container out. */
 export async function authorizeLaunch(
   engine: EngineBase,
-  { rights }: Caller,
+  caller: Caller,
   container: Launchable,
 ): Promise<void> {
+  const { rights } = caller;
+  if (container.definition.mounts.some(({ options }) => options?.isApiSocket)) await authorizeSocket(caller);
   const requirements = {
     users: [taskUser(container.definition.config.User || "root")],
     secrets: [],

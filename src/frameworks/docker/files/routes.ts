@@ -2,7 +2,7 @@
 
 import type { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
-import type { FileChange } from "../../../contract/layers/api.ts";
+import type { FileChange, FileSystemId } from "../../../contract/layers/api.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import {
   AgentError,
@@ -17,6 +17,13 @@ import { EngineError } from "../http/errors.ts";
 import { booleanParam } from "../http/query.ts";
 import type { Call, Reply, Route } from "../http/route.ts";
 import type { Container } from "../model.ts";
+import { requireLiveRun } from "../streams/runs.ts";
+import {
+  authorizeEntry,
+  findContainerOrTask,
+  findPlainContainer,
+  isTask,
+} from "../swarm/containers/lookup.ts";
 import { pathStatHeader } from "./path-stat.ts";
 
 const CHANGE_KINDS: Readonly<Record<FileChange["kind"], number>> = { modified: 0, added: 1, deleted: 2 };
@@ -31,18 +38,18 @@ export const fileRoutes: readonly Route[] = [
 
 function statArchive(call: Call): Promise<Reply> {
   const path = pathOf(call);
-  return onLayer(call, async (agent, layer) => ({
+  return onLayer(call, async (agent, files) => ({
     status: 200,
-    headers: pathStatHeader(await statPath(call.engine.agentClient, agent, { layer, path })),
+    headers: pathStatHeader(await statPath(call.engine.agentClient, agent, { ...files, path })),
   }));
 }
 
 function getArchive(call: Call): Promise<undefined> {
   const [path, { agentClient }] = [pathOf(call), call.engine];
-  return onLayer(call, async (agent, layer) => {
-    const headers = pathStatHeader(await statPath(agentClient, agent, { layer, path }));
-    const archive = await readArchive(agentClient, agent, { layer, path }, call.signal);
-    emit(call, "archive-path");
+  return onLayer(call, async (agent, files, container) => {
+    const headers = pathStatHeader(await statPath(agentClient, agent, { ...files, path }));
+    const archive = await readArchive(agentClient, agent, { ...files, path }, call.signal);
+    emit(call, container, "archive-path");
     return await send(call, archive, { ...headers, "Content-Type": "application/x-tar" });
   });
 }
@@ -53,32 +60,28 @@ function putArchive(call: Call): Promise<Reply> {
     noOverwriteDirNonDir: booleanParam(call.query, "noOverwriteDirNonDir"),
     asContainerUser: booleanParam(call.query, "copyUIDGID"),
   };
-  return onLayer(call, async (agent, layer) => {
-    await writeArchive(call.engine.agentClient, agent, { layer, path }, call.request, options);
-    emit(call, "extract-to-dir");
+  return onLayer(call, async (agent, files, container) => {
+    await writeArchive(call.engine.agentClient, agent, { ...files, path }, call.request, options);
+    emit(call, container, "extract-to-dir");
     return { status: 200 };
   });
 }
 
 async function getChanges(call: Call): Promise<Reply> {
-  if (containerOf(call).layerAgentId === undefined) return { status: 200, body: null };
-  const changes = await onLayer(call, (agent, layer) =>
-    listChanges(call.engine.agentClient, agent, layer, call.signal),
+  if ((await findPlainContainer(call)).layerAgentId === undefined) return { status: 200, body: null };
+  const changes = await onLayer(call, (agent, _, { id }) =>
+    listChanges(call.engine.agentClient, agent, id, call.signal),
   );
   const body = changes.map(({ path, kind }) => ({ Path: path, Kind: CHANGE_KINDS[kind] }));
   return { status: 200, body: body.length === 0 ? null : body };
 }
 
 function exportContainer(call: Call): Promise<undefined> {
-  return onLayer(call, async (agent, layer) => {
-    const archive = await exportFiles(call.engine.agentClient, agent, { layer }, call.signal);
-    emit(call, "export");
+  return onLayer(call, async (agent, files, container) => {
+    const archive = await exportFiles(call.engine.agentClient, agent, files, call.signal);
+    emit(call, container, "export");
     return await send(call, archive, { "Content-Type": "application/octet-stream" });
   });
-}
-
-function containerOf({ engine, caller, params }: Call): Container {
-  return engine.containers.find(caller.namespace, params.id ?? "");
 }
 
 /** Docker resolves a relative path against the root, not the working directory. */
@@ -89,12 +92,15 @@ function pathOf({ query }: Call): string {
 }
 
 /** Places a container that has no layer yet, and converts the agent's errors. */
-async function onLayer<T>(call: Call, work: (agent: string, layer: string) => Promise<T>): Promise<T> {
-  const { engine, caller, params, query } = call;
-  const { id } = containerOf(call);
-  const agent = await engine.containers.ensureLayer(caller, id);
+async function onLayer<T>(
+  call: Call,
+  work: (agent: string, files: FileSystemId, container: Container) => Promise<T>,
+): Promise<T> {
+  const { params, query } = call;
+  const container = await findContainerOrTask(call, "change");
+  const [agent, files] = await locate(call, container);
   try {
-    return await work(agent, id);
+    return await work(agent, files, container);
   } catch (error) {
     if (error instanceof EngineError) throw error;
     if (!(error instanceof AgentError))
@@ -108,6 +114,18 @@ async function onLayer<T>(call: Call, work: (agent: string, layer: string) => Pr
   }
 }
 
+/** A task has files only while it runs. */
+async function locate(
+  { engine, caller }: Call,
+  container: Container,
+): Promise<readonly [string, FileSystemId]> {
+  if (!isTask(container))
+    return [await engine.containers.ensureLayer(caller, container.id), { layer: container.id }];
+  authorizeEntry(engine, container);
+  const { agentAddress, containerId } = requireLiveRun(container);
+  return [agentAddress, { container: containerId }];
+}
+
 async function send(
   { response }: Call,
   archive: Readable,
@@ -119,6 +137,6 @@ async function send(
   return undefined;
 }
 
-function emit(call: Call, action: string): void {
-  call.engine.events.emit(containerEvent(containerOf(call), action));
+function emit(call: Call, container: Container, action: string): void {
+  call.engine.events.emit(containerEvent(container, action));
 }

@@ -8,7 +8,7 @@ import type { KeyStore } from "../../sdk/index.ts";
 import type { Engine } from "../engine.ts";
 import { EngineError } from "../http/errors.ts";
 import type { Route } from "../http/route.ts";
-import { EngineServer } from "../http/server.ts";
+import { EngineServer, type Session } from "../http/server.ts";
 import { type AccessOptions, authorize, type Client } from "./access.ts";
 import {
   type Authority,
@@ -122,7 +122,10 @@ export class DockerApi implements CertificateIssuer {
       throw new EngineError(422, "request must be a certificate signing request in PEM format");
     });
     const expiresAt = new Date(grant.expiresAt).toISOString();
-    return { ca: authority.ca.cert, certificate, namespace, principal, isReadOnly, expiresAt };
+    const socket = this.#options.namespaces.current.policies.get(namespace)?.dockerSocket === true && {
+      hasSocket: true as const,
+    };
+    return { ca: authority.ca.cert, certificate, namespace, principal, isReadOnly, ...socket, expiresAt };
   }
 
   #addListener(listener: Server): void {
@@ -171,7 +174,8 @@ export class DockerApi implements CertificateIssuer {
     let reason = "the services have no leader, or the leader is still starting";
     while (!socket.destroyed) {
       const active = engine();
-      if (active !== undefined) return this.#serve(socket, client, active);
+      if (active !== undefined)
+        return this.serve(socket, active, (access) => authorize(this.#options, client, access));
       const leader = isForwarded ? undefined : otherLeader();
       try {
         if (leader !== undefined)
@@ -184,12 +188,13 @@ export class DockerApi implements CertificateIssuer {
     }
   }
 
-  #serve(socket: Socket, client: Client, engine: Engine): void {
+  /** Serves a connection whose client is identified, until the term ends. */
+  serve(socket: Socket, engine: Engine, authorize: Session["authorize"]): void {
     const sockets = this.#socketsOf(engine).add(socket);
     socket.once("close", () => sockets.delete(socket));
     this.#server.serve(socket, {
       engine: () => (engine.signal.aborted ? unavailable("the leader has changed") : engine),
-      authorize: (access) => authorize(this.#options, client, access),
+      authorize,
     });
   }
 

@@ -16,6 +16,8 @@ export interface IssuedCertificate {
   readonly namespace: string;
   readonly principal: string | null;
   readonly isReadOnly: boolean;
+  /** The namespace's containers may mount Docker's socket. */
+  readonly hasSocket?: true;
   /** ISO 8601. */
   readonly expiresAt: string;
 }

@@ -1,4 +1,5 @@
 // The routes that start, stop and remove containers.
+
 import { parseSignal } from "../../../contract/container-options/signals.ts";
 import { SIGKILL } from "../core/transitions.ts";
 import type { StopOptions } from "../engine.ts";
@@ -6,6 +7,8 @@ import { EngineError } from "../http/errors.ts";
 import { booleanParam, integerParam, textParam } from "../http/query.ts";
 import type { Call, Reply, Route } from "../http/route.ts";
 import type { Container } from "../model.ts";
+import { findContainerOrTask, findPlainContainer, isTask, notForTasks } from "../swarm/containers/lookup.ts";
+import { killTask, stopTask } from "../swarm/containers/signals.ts";
 import { parseContainerName } from "./names.ts";
 import { pruneContainers } from "./prune.ts";
 import { waitForContainer } from "./wait.ts";
@@ -16,11 +19,13 @@ const NOT_MODIFIED = { status: 304 };
 type Handler = (call: Call, container: Container) => Promise<Reply | undefined>;
 
 function onContainer(action: string, handler: Handler, method: Route["method"] = "POST"): Route {
+  const appliesToTasks = ["/stop", "/kill", ""].includes(action);
   return {
     method,
     path: `/containers/:id${action}`,
     access: action === "/wait" ? "view" : "change",
-    handle: (call) => handler(call, call.engine.containers.find(call.caller.namespace, call.params.id ?? "")),
+    handle: async (call) =>
+      handler(call, await (appliesToTasks ? findContainerOrTask(call, "change") : findPlainContainer(call))),
   };
 }
 
@@ -46,8 +51,12 @@ async function start(call: Call, { id }: Container): Promise<Reply> {
   return (await engine.containers.start(caller, id)) ? DONE : NOT_MODIFIED;
 }
 
-async function stop({ engine, caller, query }: Call, { id }: Container): Promise<Reply> {
-  return (await engine.containers.stop(caller, id, stopOptionsOf(query))) ? DONE : NOT_MODIFIED;
+async function stop(call: Call, container: Container): Promise<Reply> {
+  const options = stopOptionsOf(call.query);
+  const stopping = isTask(container)
+    ? stopTask(call, container, options)
+    : call.engine.containers.stop(call.caller, container.id, options);
+  return (await stopping) ? DONE : NOT_MODIFIED;
 }
 
 async function restart({ engine, caller, query }: Call, { id }: Container): Promise<Reply> {
@@ -60,12 +69,15 @@ function stopOptionsOf(query: URLSearchParams): StopOptions {
   return { ...(signal === undefined ? {} : { signal }), ...(seconds === undefined ? {} : { seconds }) };
 }
 
-async function kill({ engine, caller, query, params }: Call, { id }: Container): Promise<Reply> {
+async function kill(call: Call, container: Container): Promise<Reply> {
+  const { engine, caller, query, params } = call;
   const text = textParam(query, "signal");
   const signal = text === undefined ? SIGKILL : parseSignal(text);
   try {
     if (signal === undefined) throw new EngineError(400, `invalid signal: ${text}`);
-    await engine.containers.kill(caller, id, signal);
+    await (isTask(container)
+      ? killTask(call, container, signal)
+      : engine.containers.kill(caller, container.id, signal));
     return DONE;
   } catch (error) {
     if (!(error instanceof EngineError)) throw error;
@@ -89,9 +101,14 @@ async function rename({ engine, query }: Call, container: Container): Promise<Re
   return DONE;
 }
 
-async function remove({ engine, caller, query }: Call, { id }: Container): Promise<Reply> {
+async function remove(call: Call, container: Container): Promise<Reply> {
+  const { engine, caller, query } = call;
+  if (isTask(container)) {
+    if (container.status !== "running" || !booleanParam(query, "force")) throw notForTasks(container);
+    return await kill(call, container);
+  }
   if (booleanParam(query, "link")) throw new EngineError(400, "removing a link is not supported");
-  await engine.containers.remove(caller, id, {
+  await engine.containers.remove(caller, container.id, {
     force: booleanParam(query, "force"),
     volumes: booleanParam(query, "v"),
   });

@@ -1,10 +1,12 @@
 // GET /containers/:id/stats: one sample of a container's resource usage, or one per second.
+
 import type { ContainerStatistics, InterfaceCounters } from "../../../contract/container-control.ts";
 import { readStatistics } from "../../sdk/agent/index.ts";
 import { EngineError } from "../http/errors.ts";
 import { booleanParam } from "../http/query.ts";
 import type { Call, Reply } from "../http/route.ts";
 import type { Container } from "../model.ts";
+import { findContainerOrTask, getContainerOrTask } from "../swarm/containers/lookup.ts";
 import { askAgent } from "./ask-agent.ts";
 
 const SAMPLE_INTERVAL_MS = 1_000;
@@ -14,11 +16,11 @@ const ZERO_TIME = "0001-01-01T00:00:00Z";
 type Sample = ContainerStatistics | undefined;
 
 export async function stats(call: Call): Promise<Reply | undefined> {
-  const { engine, caller, params, query } = call;
+  const { engine, query } = call;
   const isStream = booleanParam(query, "stream", true);
   const isOneShot = booleanParam(query, "one-shot");
   if (isStream && isOneShot) throw new EngineError(400, "cannot have stream=true and one-shot=true");
-  const container = engine.containers.find(caller.namespace, params.id ?? "");
+  const container = await findContainerOrTask(call, "view");
   const first = await askAgent(engine, container, readStatistics);
   if (isStream) return await stream(call, container, first);
   if (isOneShot || first === undefined) return { status: 200, body: statsView(container, first, undefined) };
@@ -43,7 +45,7 @@ async function stream(call: Call, initial: Container, first: Sample): Promise<un
   send(initial, first);
   for (;;) {
     await nextSampleTime(call);
-    const container = engine.containers.get(initial.id);
+    const container = getContainerOrTask(engine, initial.id);
     if (container === undefined || signal.aborted) return void response.end();
     await askAgent(engine, container, readStatistics).then(
       (sample) => send(container, sample),

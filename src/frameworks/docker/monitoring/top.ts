@@ -1,8 +1,10 @@
 // GET /containers/:id/top. Docker runs ps(1) with the client's arguments; this supports its common formats.
+
 import type { ContainerProcess } from "../../../contract/container-control.ts";
 import { listProcesses } from "../../sdk/agent/index.ts";
 import { EngineError } from "../http/errors.ts";
 import type { Call, Reply } from "../http/route.ts";
+import { findContainerOrTask } from "../swarm/containers/lookup.ts";
 import { askAgent } from "./ask-agent.ts";
 
 type Column = readonly [title: string, render: (process: ContainerProcess, nowMs: number) => string | number];
@@ -44,8 +46,9 @@ const FULL_FORMAT = "user=UID,pid,ppid,c,stime,tty,time,cmd";
 const USER_FORMAT = "user,pid,pcpu,pmem,vsz,rss,tty,stat,start,bsdtime,args";
 const SHORT_FORMAT = "pid,tty,time,comm=CMD";
 
-export async function top({ engine, caller, params, query }: Call): Promise<Reply> {
-  const container = engine.containers.find(caller.namespace, params.id ?? "");
+export async function top(call: Call): Promise<Reply> {
+  const { engine, query } = call;
+  const container = await findContainerOrTask(call, "change");
   const columns = columnsOf(query.get("ps_args")?.trim() || "-ef");
   const processes = await askAgent(engine, container, listProcesses);
   if (processes === undefined) throw new EngineError(409, `container ${container.id} is not running`);

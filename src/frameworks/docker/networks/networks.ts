@@ -1,4 +1,5 @@
 // Keeps Docker's networks and the masters' named networks in step, and applies memberships to running tasks.
+
 import type { NetworkListing } from "../../../contract/network-listing.ts";
 import { noAgentCanJoin } from "../../../contract/offered-networks.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
@@ -17,7 +18,9 @@ import {
   NETWORK_REMOVAL_RETRY_MS,
   NETWORK_REQUEST_TIMEOUT_MS,
   NETWORK_STATUS_CACHE_MS,
+  NEW_ADDRESS_CACHE_MS,
   NO_NETWORK_CACHE_MS,
+  VIRTUAL_ADDRESSES_CACHE_MS,
 } from "./limits.ts";
 import {
   builtInNetworks,
@@ -37,6 +40,7 @@ export class DockerNetworks implements Networks {
   /** The latest change of each network or container. */
   readonly #changes = new Map<string, Promise<unknown>>();
   #status: { readonly listing: Promise<NetworkListing>; untilMs: number } | undefined;
+  #virtual: { readonly addresses: Promise<ReadonlyMap<string, string>>; readonly atMs: number } | undefined;
 
   constructor(engine: Engine) {
     const { masters, platform } = engine;
@@ -70,6 +74,24 @@ export class DockerNetworks implements Networks {
     if (found === undefined || reference === "") throw new EngineError(404, `network ${reference} not found`);
     if (other !== undefined) throw new EngineError(400, `network ${reference} is ambiguous`);
     return found;
+  }
+
+  /** The listing scans the cluster's tasks, so polling clients share it. */
+  async virtualAddresses(names: readonly string[]): Promise<ReadonlyMap<string, string>> {
+    if (names.length === 0) return new Map();
+    const [cached, now] = [this.#virtual, this.#engine.clock.monotonicMs()];
+    const known = await cached?.addresses;
+    const isComplete = names.every((name) => known?.has(name));
+    const isFresh =
+      cached !== undefined &&
+      now < cached.atMs + (isComplete ? VIRTUAL_ADDRESSES_CACHE_MS : NEW_ADDRESS_CACHE_MS);
+    if (this.#virtual === undefined || (!isFresh && this.#virtual === cached)) {
+      const listed = this.#named
+        .addresses()
+        .then((all) => new Map(all.map(({ name, address }) => [name, address])));
+      this.#virtual = { atMs: now, addresses: listed.catch(() => known ?? new Map()) };
+    }
+    return await this.#virtual.addresses;
   }
 
   async range(): Promise<string | null> {

@@ -5,7 +5,7 @@ import { digestOf, givesAddress, isAttached, isBuiltIn, type Network } from "./m
 import { dnsNamesOf } from "./task-networks.ts";
 
 /** Each agent has a /24, whose first address is its own. */
-const PREFIX_LENGTH = 24;
+export const PREFIX_LENGTH = 24;
 
 /** The fields that are empty unless the container runs. */
 function operationalFields(container: Container, endpoint: Endpoint | undefined) {

@@ -1,4 +1,5 @@
 // POST /containers/{id}/attach and /resize.
+
 import type { LogStream } from "../../../contract/task-logs.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { EOF, type InputResult, sendInput, type TerminalWindow } from "../../sdk/agent/index.ts";
@@ -8,6 +9,7 @@ import { EngineError } from "../http/errors.ts";
 import { booleanParam, integerParam, textParam } from "../http/query.ts";
 import type { Call, Reply } from "../http/route.ts";
 import type { Container, Run } from "../model.ts";
+import { findPlainContainer } from "../swarm/containers/lookup.ts";
 import { detachKeysOf, HijackedClient } from "./hijacked.ts";
 import { DOCKER_STREAM_RETRY_MS, TERMINAL_SIZE_MAX } from "./limits.ts";
 import { streamParam } from "./logs.ts";
@@ -25,9 +27,9 @@ interface Attachment {
 }
 
 export async function attachContainer(call: Call): Promise<undefined> {
-  const { engine, caller, params, query } = call;
+  const { engine, query } = call;
   const detachKeys = detachKeysOf(textParam(query, "detachKeys"));
-  const container = engine.containers.find(caller.namespace, params.id ?? "");
+  const container = await findPlainContainer(call);
   assertAttachable(container);
   const { Tty, OpenStdin } = container.definition.config;
   const [replays, follows] = [booleanParam(query, "logs"), booleanParam(query, "stream")];

@@ -1,4 +1,5 @@
 // The handlers that create, start, resize and inspect execs.
+
 import { errorMessage } from "../../../kernel/errors.ts";
 import { type ContainerInput, EOF } from "../../sdk/agent/index.ts";
 import { authorizeLaunch } from "../containers/task.ts";
@@ -6,6 +7,7 @@ import type { Engine } from "../engine.ts";
 import { EngineError } from "../http/errors.ts";
 import type { Call, Reply } from "../http/route.ts";
 import type { Container } from "../model.ts";
+import { authorizeEntry, findContainerOrTask } from "../swarm/containers/lookup.ts";
 import { windowParam } from "./attach.ts";
 import { parseExecConfig, parseExecStart } from "./exec-request.ts";
 import { requireUnpausedRun } from "./execs.ts";
@@ -14,11 +16,13 @@ import { DOCKER_EXEC_RESIZE_WAIT_MS } from "./limits.ts";
 import type { Exec, ExecConfig, ExecProcess } from "./model.ts";
 import { delay } from "./runs.ts";
 
-export async function createExec({ engine, caller, params, json }: Call): Promise<Reply> {
+export async function createExec(call: Call): Promise<Reply> {
+  const { engine, caller, json } = call;
   const body = await json();
-  const container = engine.containers.find(caller.namespace, params.id ?? "");
+  const container = await findContainerOrTask(call, "change");
   const config = parseExecConfig(body, container);
   requireUnpausedRun(container);
+  authorizeEntry(engine, container);
   await authorizeLaunch(engine, caller, asLaunched(container, config));
   return { status: 201, body: { Id: engine.execs.create(container, config).id } };
 }

@@ -1,9 +1,11 @@
 // The execs of all containers. As in Docker, they are kept in memory only.
+
 import { deferred } from "../../../kernel/deferred.ts";
 import { containerEvent } from "../core/events.ts";
 import type { Engine } from "../engine.ts";
 import { EngineError } from "../http/errors.ts";
 import type { Container } from "../model.ts";
+import { getContainerOrTask } from "../swarm/containers/lookup.ts";
 import { randomId } from "../volumes/request.ts";
 import { startDetached, startSession } from "./exec-process.ts";
 import { DOCKER_EXEC_RETENTION_MS, DOCKER_EXECS_EXITED_MAX, DOCKER_EXECS_MAX } from "./limits.ts";
@@ -33,7 +35,7 @@ export class ExecRegistry implements Execs {
 
   find(namespace: string, id: string): { readonly exec: Exec; readonly container: Container } {
     const exec = this.#byId.get(id);
-    const container = exec && this.#engine.containers.get(exec.containerId);
+    const container = exec && getContainerOrTask(this.#engine, exec.containerId);
     if (exec === undefined || container?.namespace !== namespace)
       throw new EngineError(404, `No such exec instance: ${id}`);
     return { exec, container };
@@ -90,7 +92,7 @@ export class ExecRegistry implements Execs {
   }
 
   emit({ id, containerId }: Exec, action: string, attributes: Readonly<Record<string, string>> = {}): void {
-    const container = this.#engine.containers.get(containerId);
+    const container = getContainerOrTask(this.#engine, containerId);
     if (container === undefined || container.definition.isInternal === true) return;
     this.#engine.events.emit(containerEvent(container, action, { execID: id, ...attributes }));
   }

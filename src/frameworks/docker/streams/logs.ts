@@ -1,9 +1,11 @@
 // GET /containers/{id}/logs.
+
 import type { LogStream } from "../../../contract/task-logs.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { EngineError } from "../http/errors.ts";
 import { booleanParam, timeParam } from "../http/query.ts";
 import type { Call } from "../http/route.ts";
+import { findContainerOrTask } from "../swarm/containers/lookup.ts";
 import { encodeOutput, send, streamContentType } from "./frames.ts";
 import { type LineQuery, type LogLine, readLines } from "./log-lines.ts";
 import { sourceOf } from "./output.ts";
@@ -40,10 +42,10 @@ export function parseLogsRequest(query: URLSearchParams, now: number): LogsReque
 }
 
 export async function containerLogs(call: Call): Promise<undefined> {
-  const { engine, caller, params, response } = call;
+  const { engine, response } = call;
   const now = engine.clock.wallMs();
   const request = parseLogsRequest(call.query, now);
-  const container = engine.containers.find(caller.namespace, params.id ?? "");
+  const container = await findContainerOrTask(call, "change");
   const { config, hostConfig } = container.definition;
   if (container.status === "removing" || container.status === "dead")
     throw new EngineError(409, "can not get logs from container which is dead or marked for removal");

@@ -40,7 +40,7 @@ export interface OutputChunk {
 export function sourceOf(engine: Engine, id: string, run: Run): OutputSource {
   return {
     agent: run.agentAddress,
-    path: `/frameworks/${engine.frameworkId()}/executors/${run.taskId}/runs/latest`,
+    path: `/frameworks/${run.frameworkId ?? engine.frameworkId()}/executors/${run.taskId}/runs/latest`,
     isRunning: () => isRunning(engine, id, run),
   };
 }

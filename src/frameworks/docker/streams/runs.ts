@@ -1,8 +1,10 @@
 // Finds the run of a container that streams connect to.
+
 import type { Clock } from "../../../kernel/ports.ts";
 import type { Engine } from "../engine.ts";
 import { EngineError } from "../http/errors.ts";
 import type { Container, Run } from "../model.ts";
+import { getContainerOrTask } from "../swarm/containers/lookup.ts";
 
 export type LiveRun = Run & { readonly containerId: string };
 
@@ -24,8 +26,8 @@ export function requireLiveRun(container: Container): LiveRun {
   return run;
 }
 
-export function isRunning({ containers }: Engine, id: string, { taskId }: Run): boolean {
-  return liveRun(containers.get(id))?.taskId === taskId;
+export function isRunning(engine: Engine, id: string, { taskId }: Run): boolean {
+  return liveRun(getContainerOrTask(engine, id))?.taskId === taskId;
 }
 
 /** Resolves when the container's command has started; to undefined if the start fails or the container is removed. */

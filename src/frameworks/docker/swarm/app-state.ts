@@ -1,6 +1,7 @@
 // Reads the state of a service from its app.
 import { toSteady } from "../../runtime/steady-time.ts";
 import {
+  type AppDefinition,
   type Instance,
   instancesOf,
   isServing,
@@ -9,6 +10,7 @@ import {
   type TaskFailure,
 } from "../../services/public.ts";
 import { SERVICE_ID_LABEL, type Service, type ServiceRecord } from "./model.ts";
+import { withReplicas } from "./spec/mode.ts";
 
 /** Docker's default for `UpdateConfig.Monitor`. */
 const MONITOR_NS_DEFAULT = 5e9;
@@ -23,10 +25,16 @@ export function serviceOf(record: ServiceRecord, state: ServicesState): Service 
   const Image = image === record.image ? TaskTemplate.ContainerSpec.Image : image;
   const spec = {
     ...record.spec,
-    Mode: Mode.Global === undefined ? { Replicated: { Replicas: app.instances } } : Mode,
+    Mode: withReplicas(Mode, app.instances),
     TaskTemplate: { ...TaskTemplate, ContainerSpec: { ...TaskTemplate.ContainerSpec, Image } },
   };
   return { ...record, spec, image, app, state };
+}
+
+/** The current definition stands in for a version that was pruned. */
+export function appAt({ state, appId, app }: Service, version: string): AppDefinition {
+  const spec = state.versions.get(appId)?.get(version);
+  return spec?.kind === "app" ? spec.definition : app;
 }
 
 export function isReady(state: ServicesState, instance: Instance): boolean {

@@ -1,13 +1,14 @@
 // Sends a service's app to the services' API.
-import type { AppDefinition } from "../../services/public.ts";
+import { type AppDefinition, UPDATE_DELAY_LABEL } from "../../services/public.ts";
 import type { Engine } from "../engine.ts";
 import type { Caller } from "../http/caller.ts";
 import { hasStatus } from "../images/catalog.ts";
 import { swarmIdOf } from "./find.ts";
-import { REVISION_LABEL, SERVICE_ID_LABEL, type ServiceRecord } from "./model.ts";
+import { REVISION_LABEL, type Revision, SERVICE_ID_LABEL, type ServiceRecord } from "./model.ts";
 import { callServices } from "./services-api.ts";
 import { type AppConfig, type AppContext, appConfigOf } from "./spec/app.ts";
-import { volumeMountsOf } from "./spec/container.ts";
+import { secondsOf, volumeMountsOf } from "./spec/container.ts";
+import { isJob, replicasOf } from "./spec/mode.ts";
 import { upgradeStrategyOf } from "./spec/scheduling.ts";
 import type { ServiceSpec } from "./spec/types.ts";
 
@@ -27,11 +28,11 @@ export async function imageOf({ images }: Engine, namespace: string, spec: Servi
 
 export async function prepareApp(
   context: AppContext,
-  spec: ServiceSpec,
-  image: string,
+  { spec, image, iteration }: Omit<Revision, "digest">,
 ): Promise<{ readonly config: AppConfig; readonly digest: string }> {
   const config = await appConfigOf(context, spec, image);
-  return { config, digest: swarmIdOf(JSON.stringify([config, spec.TaskTemplate.ForceUpdate], canonical)) };
+  const parts = [config, spec.TaskTemplate.ForceUpdate, ...(iteration === undefined ? [] : [iteration])];
+  return { config, digest: swarmIdOf(JSON.stringify(parts, canonical)) };
 }
 
 /** The order of a map's keys has no meaning. */
@@ -45,6 +46,8 @@ interface Deployment {
   readonly config: AppConfig | undefined;
   /** Absent for a new service. */
   readonly app?: AppDefinition;
+  /** How many tasks a global service has. */
+  readonly taskCount?: number;
 }
 
 /** As in Swarm, a change supersedes an update in progress. */
@@ -52,10 +55,10 @@ export async function deployApp(
   engine: Engine,
   caller: Caller,
   record: ServiceRecord,
-  { config, app }: Deployment,
+  { config, app, taskCount = 1 }: Deployment,
 ) {
   const { id, appId, spec, digest, update } = record;
-  const instances = spec.Mode.Replicated?.Replicas ?? app?.instances;
+  const instances = replicasOf(spec) ?? app?.instances;
   const put = (body: object, partialUpdate: string) =>
     callServices(engine, caller, {
       method: "PUT",
@@ -65,12 +68,13 @@ export async function deployApp(
     });
   if (config === undefined) return void (instances === app?.instances || (await put({ instances }, "true")));
   const settings = update?.rollback === undefined ? spec.UpdateConfig : spec.RollbackConfig;
+  const delay = settings?.Delay && { [UPDATE_DELAY_LABEL]: String(secondsOf(settings.Delay)) };
   const body = {
     ...config,
     id: appId,
     instances,
-    upgradeStrategy: upgradeStrategyOf(settings, instances ?? 1),
-    labels: { ...config.labels, [SERVICE_ID_LABEL]: id, [REVISION_LABEL]: digest },
+    upgradeStrategy: upgradeStrategyOf(isJob(spec) ? {} : settings, replicasOf(spec) ?? taskCount),
+    labels: { ...config.labels, ...(delay || {}), [SERVICE_ID_LABEL]: id, [REVISION_LABEL]: digest },
   };
   await (app === undefined
     ? callServices(engine, caller, { method: "POST", path: "/v2/apps", body })

@@ -6,8 +6,8 @@ import { readLines } from "../streams/log-lines.ts";
 import { encodeLine, type LogsRequest, parseLogsRequest } from "../streams/logs.ts";
 import { delay } from "../streams/runs.ts";
 import { SERVICE_LOGS_POLL_MS } from "./limits.ts";
-import type { Service } from "./model.ts";
-import { type SwarmTask, tasksOf } from "./tasks.ts";
+import type { Service, SwarmTask } from "./model.ts";
+import { tasksOf } from "./tasks.ts";
 
 const LIVE_STATES: ReadonlySet<string> = new Set(["starting", "running"]);
 const ENDED_STATES: ReadonlySet<string> = new Set(["complete", "failed"]);

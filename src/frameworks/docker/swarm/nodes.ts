@@ -1,5 +1,5 @@
 // The cluster as a swarm: every agent is a worker node.
-import { machine } from "node:os";
+import { hostname, machine } from "node:os";
 import { isDeepStrictEqual } from "node:util";
 import type { AgentSummary, EngineBase } from "../engine.ts";
 import { filtersParam } from "../http/query.ts";
@@ -41,7 +41,17 @@ export async function listNodes({ agents, table, clock }: EngineBase): Promise<r
   return nodes;
 }
 
-function viewOf(node: Node): object {
+/** The node that clients call `self` is the agent on the API's host, or else the first. */
+export function selfOf<Agent extends AgentSummary>(
+  agents: readonly Agent[],
+  host = hostname(),
+): Agent | undefined {
+  return agents.find((agent) => agent.hostname === host) ?? agents[0];
+}
+
+/** Scripts expect `self` to be the leader, and the CLI prints a join token only with its address. */
+function viewOf(node: Node, self: Node | undefined): object {
+  const Addr = node.address.replace(/:\d+$/, "");
   return {
     ID: node.id,
     Version: { Index: 1 },
@@ -54,7 +64,9 @@ function viewOf(node: Node): object {
       Resources: { NanoCPUs: Math.round(node.cpus * 1e9), MemoryBytes: Math.round(node.memoryMb * 2 ** 20) },
       Engine: {},
     },
-    Status: { State: node.isActive ? "ready" : "down", Addr: node.address.replace(/:\d+$/, "") },
+    Status: { State: node.isActive ? "ready" : "down", Addr },
+    ManagerStatus:
+      node === self ? { Leader: true, Reachability: "reachable", Addr: `${Addr}:2377` } : undefined,
   };
 }
 
@@ -62,7 +74,9 @@ export async function getNodes({ engine, query }: Call): Promise<Reply> {
   const filters = filtersParam(query, ["id", "name", "label", "node.label", "role", "membership"]);
   const hasLabel = ({ attributes }: Node, label: string) =>
     Object.entries(attributes).some(([key, value]) => label === key || label === `${key}=${value}`);
-  const nodes = (await listNodes(engine)).filter(
+  const all = await listNodes(engine);
+  const self = selfOf(all);
+  const nodes = all.filter(
     (node) =>
       matchesPrefixes(filters, node) &&
       filters.matchesLabels(node.attributes) &&
@@ -70,11 +84,12 @@ export async function getNodes({ engine, query }: Call): Promise<Reply> {
       filters.matches("role", (role) => role === "worker") &&
       filters.matches("membership", (membership) => membership === "accepted"),
   );
-  return { status: 200, body: nodes.map(viewOf) };
+  return { status: 200, body: nodes.map((node) => viewOf(node, self)) };
 }
 
 export async function inspectNode({ engine, params }: Call): Promise<Reply> {
-  return { status: 200, body: viewOf(findByReference("node", await listNodes(engine), params.id ?? "")) };
+  const nodes = await listNodes(engine);
+  return { status: 200, body: viewOf(findByReference("node", nodes, params.id ?? ""), selfOf(nodes)) };
 }
 
 export function swarmOf(engine: EngineBase): object {
@@ -82,9 +97,9 @@ export function swarmOf(engine: EngineBase): object {
   return { ID: engine.frameworkId() ?? "", Version: { Index: 1 }, Spec };
 }
 
-/** For GET /info. The node that clients call `self` is the agent on the API's host, or else the first. */
-export function swarmInfo(engine: EngineBase, agents: readonly AgentSummary[], hostname: string): object {
-  const self = agents.find((agent) => agent.hostname === hostname) ?? agents[0];
+/** For GET /info. */
+export function swarmInfo(engine: EngineBase, agents: readonly AgentSummary[], host: string): object {
+  const self = selfOf(agents, host);
   return {
     NodeID: self?.id ?? "",
     NodeAddr: self?.address.replace(/:\d+$/, "") ?? "",

@@ -1,4 +1,5 @@
 // The routes of Swarm: services, tasks, nodes, secrets and configs.
+
 import { errorMessage } from "../../../kernel/errors.ts";
 import { invalid } from "../containers/request/decode.ts";
 import { EngineError } from "../http/errors.ts";
@@ -7,30 +8,26 @@ import type { Call, Reply, Route } from "../http/route.ts";
 import { scopeOf } from "../images/catalog.ts";
 import { qualifiedName } from "../images/names.ts";
 import { pullCredentials } from "../images/registry-auth.ts";
+import { loadAddresses } from "./addresses.ts";
 import { fileRoutes } from "./file-routes.ts";
 import { configStore, secretStore } from "./file-stores.ts";
 import { checkVersion, findByReference, matchesPrefixes } from "./find.ts";
 import { sendLogs } from "./logs.ts";
-import type { Service } from "./model.ts";
-import { getNodes, inspectNode, listNodes, swarmOf } from "./nodes.ts";
+import { membershipRoutes } from "./membership.ts";
+import type { Service, SwarmTask } from "./model.ts";
+import { getNodes, inspectNode, listNodes } from "./nodes.ts";
+import { modeNameOf } from "./spec/mode.ts";
 import { parseSpec } from "./spec/parse.ts";
 import type { ServiceSpec } from "./spec/types.ts";
-import { type SwarmTask, tasksOf } from "./tasks.ts";
+import { tasksOf } from "./tasks.ts";
 import { serviceStatusOf, serviceView, taskView } from "./views.ts";
 
-const MEMBERSHIP =
-  "the cluster already acts as a swarm. Add machines with tepui join, and manage them with tepui agents";
 const ok = (body: unknown): Reply => ({ status: 200, body });
 
 export const swarmRoutes: readonly Route[] = [
   { method: "GET", path: "/services", access: "view", handle: listServices },
   { method: "POST", path: "/services/create", access: "change", addsData: true, handle: createService },
-  {
-    method: "GET",
-    path: "/services/:id",
-    access: "view",
-    handle: (call) => ok(serviceView(call.caller, findService(call))),
-  },
+  { method: "GET", path: "/services/:id", access: "view", handle: inspectService },
   { method: "POST", path: "/services/:id/update", access: "change", handle: updateService },
   { method: "DELETE", path: "/services/:id", access: "change", handle: removeService },
   {
@@ -40,30 +37,14 @@ export const swarmRoutes: readonly Route[] = [
     handle: (call) => sendLogs(call, findService(call)),
   },
   { method: "GET", path: "/tasks", access: "view", handle: listTasks },
-  {
-    method: "GET",
-    path: "/tasks/:id",
-    access: "view",
-    handle: (call) => ok(taskView(call.caller, findTask(call))),
-  },
+  { method: "GET", path: "/tasks/:id", access: "view", handle: inspectTask },
   { method: "GET", path: "/tasks/:id/logs", access: "change", handle: taskLogs },
   { method: "GET", path: "/nodes", access: "view", handle: getNodes },
   { method: "GET", path: "/nodes/:id", access: "view", handle: inspectNode },
-  { method: "GET", path: "/swarm", access: "view", handle: ({ engine }) => ok(swarmOf(engine)) },
   ...fileRoutes(secretStore),
   ...fileRoutes(configStore),
-  ...["init", "join", "leave", "update", "unlock"].map((name) =>
-    refuse("POST", `/swarm/${name}`, `swarm ${name}`),
-  ),
-  refuse("GET", "/swarm/unlockkey", "swarm unlock-key"),
-  refuse("POST", "/nodes/:id/update", "node update"),
-  refuse("DELETE", "/nodes/:id", "node rm"),
+  ...membershipRoutes,
 ];
-
-function refuse(method: Route["method"], path: string, command: string): Route {
-  const body = { message: `docker ${command} is not supported: ${MEMBERSHIP}` };
-  return { method, path, access: "view", handle: () => ({ status: 501, body }) };
-}
 
 function visibleServices({ engine, caller }: Call): readonly Service[] {
   return engine.services
@@ -87,7 +68,17 @@ function findTask(call: Call): SwarmTask {
   return findByReference("task", visibleServices(call).flatMap(tasksOf), call.params.id ?? "");
 }
 
-function listServices(call: Call): Reply {
+async function inspectService(call: Call): Promise<Reply> {
+  const service = findService(call);
+  return ok(serviceView(call.caller, service, await loadAddresses(call, [service])));
+}
+
+async function inspectTask(call: Call): Promise<Reply> {
+  const { engine, caller } = call;
+  return ok(taskView(caller, findTask(call), await engine.networks.list(caller.namespace)));
+}
+
+async function listServices(call: Call): Promise<Reply> {
   const filters = filtersParam(call.query, ["id", "name", "label", "mode", "runtime"]);
   const hasStatus = booleanParam(call.query, "status");
   const services = visibleServices(call).filter(
@@ -95,11 +86,12 @@ function listServices(call: Call): Reply {
       matchesPrefixes(filters, service) &&
       filters.matchesLabels(service.spec.Labels) &&
       filters.matches("runtime", (runtime) => runtime === "container") &&
-      filters.matches("mode", (mode) => mode === (service.spec.Mode.Global ? "global" : "replicated")),
+      filters.matches("mode", (mode) => mode === modeNameOf(service.spec)),
   );
+  const addresses = await loadAddresses(call, services);
   return ok(
     services.map((service) => ({
-      ...serviceView(call.caller, service),
+      ...serviceView(call.caller, service, addresses),
       ServiceStatus: hasStatus ? serviceStatusOf(service) : undefined,
     })),
   );
@@ -133,7 +125,10 @@ async function createService(call: Call): Promise<Reply> {
   const Warnings: string[] = [];
   const warn = (warning: string) => void Warnings.push(warning);
   const spec = await readSpec(call, `service-${engine.random.uint32().toString(36)}`, warn);
-  return { status: 201, body: { ID: await engine.services.create({ caller, warn }, spec), Warnings } };
+  return {
+    status: 201,
+    body: { ID: await engine.services.create({ caller, warn, warnings: Warnings }, spec), Warnings },
+  };
 }
 
 async function updateService(call: Call): Promise<Reply> {
@@ -174,7 +169,8 @@ async function listTasks(call: Call): Promise<Reply> {
         filters.matches("runtime", (runtime) => runtime === "container") &&
         filters.matches("_up-to-date", () => task.isUpToDate),
     );
-  return ok(tasks.map((task) => taskView(call.caller, task)));
+  const networks = await call.engine.networks.list(call.caller.namespace);
+  return ok(tasks.map((task) => taskView(call.caller, task, networks)));
 }
 
 function taskLogs(call: Call): Promise<undefined> {

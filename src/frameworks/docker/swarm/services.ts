@@ -4,7 +4,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { toSteady, toWall, withSkew } from "../../runtime/steady-time.ts";
-import type { ServicesState } from "../../services/public.ts";
+import { instancesOf, type ServicesState } from "../../services/public.ts";
 import { invalid } from "../containers/request/decode.ts";
 import type { Engine, Table } from "../engine.ts";
 import type { Caller } from "../http/caller.ts";
@@ -25,6 +25,7 @@ import {
 import { listNodes } from "./nodes.ts";
 import { portRequestsOf, updateBackends } from "./published-ports.ts";
 import { callServices } from "./services-api.ts";
+import { isJob, modeNameOf } from "./spec/mode.ts";
 import { appIdOf, stackOf } from "./spec/names.ts";
 import type { ServiceSpec } from "./spec/types.ts";
 
@@ -52,7 +53,9 @@ export class DockerServices implements SwarmServices {
       const now = clock.wallMs();
       const id = swarmIdOf(name, `${now} ${random.uint32()} ${random.uint32()}`);
       const image = await imageOf(this.#engine, namespace, spec);
-      const { config, digest } = await prepareApp({ ...change, engine: this.#engine }, spec, image);
+      const revision = { spec, image, ...(isJob(spec) && { iteration: 0 }) };
+      const { config, digest } = await prepareApp({ ...change, engine: this.#engine }, revision);
+      const warnings = stackOf(spec) === "" ? [] : (change.warnings ?? []);
       const stale = this.#records.get(namespace, name);
       if (stale !== undefined) await this.#forget(stale);
       try {
@@ -62,10 +65,10 @@ export class DockerServices implements SwarmServices {
           namespace,
           name,
           appId,
-          spec,
-          image,
+          ...revision,
           digest,
           ports,
+          ...(warnings.length > 0 && { warnings }),
           index: 1,
           createdAt: now,
           updatedAt: now,
@@ -85,14 +88,13 @@ export class DockerServices implements SwarmServices {
     return this.#inOrder(requested, async () => {
       const service = this.#current(requested);
       if (spec.Name !== service.name) throw invalid("renaming services is not supported");
-      if ((spec.Mode.Global === undefined) !== (service.spec.Mode.Global === undefined))
-        throw invalid("service mode change is not allowed");
+      if (modeNameOf(spec) !== modeNameOf(service.spec)) throw invalid("service mode change is not allowed");
       // Scaling keeps the image even if its tag has moved.
       const isScaling =
         isDeepStrictEqual(spec.TaskTemplate, service.spec.TaskTemplate) &&
         !isDeepStrictEqual(spec.Mode, service.spec.Mode);
       const image = isScaling ? service.image : await imageOf(this.#engine, service.namespace, spec);
-      await this.#change(change, service, { spec, image });
+      await this.#change(change, service, { spec, image, iteration: nextIteration(service) });
     });
   }
 
@@ -101,7 +103,7 @@ export class DockerServices implements SwarmServices {
       const service = this.#current(requested);
       if (service.previous === undefined)
         throw invalid(`service ${service.name} does not have a previous spec`);
-      await this.#change(change, service, service.previous, reason);
+      await this.#change(change, service, { ...service.previous, iteration: nextIteration(service) }, reason);
     });
   }
 
@@ -130,6 +132,7 @@ export class DockerServices implements SwarmServices {
     const { namespace, name, previous, update } = record;
     const service = serviceOf(record, this.#state());
     if (service === undefined) return await this.#forget(record).then(() => this.#emit("remove", record));
+    void this.#engine.tasks.refresh(service);
     await updateBackends(this.#engine, service);
     const caller = { namespace, principal: null, rights: null, isRedacted: false, address: null };
     const change = { caller, warn: () => undefined };
@@ -157,34 +160,46 @@ export class DockerServices implements SwarmServices {
   /** @param rollback the reason, if the change is a rollback */
   async #change(change: ServiceChange, service: Service, next: Omit<Revision, "digest">, rollback?: string) {
     const engine = this.#engine;
-    const { app, state: _, ...before } = service;
+    const { app, state, warnings: _, ...before } = service;
     const { namespace, name, id } = before;
-    const { spec, image } = next;
-    const { config, digest } = await prepareApp({ ...change, engine }, spec, image);
+    const { spec, image, iteration } = next;
+    const { config, digest } = await prepareApp({ ...change, engine }, next);
     const replacesTasks = digest !== app.labels[REVISION_LABEL] || image !== before.image;
-    if (!replacesTasks && rollback === undefined && isDeepStrictEqual(spec, before.spec)) return;
     const now = engine.clock.now();
-    const previous = { spec: before.spec, image: before.image, digest: before.digest };
+    const touched = { ...before, index: before.index + 1, updatedAt: now.wallMs };
+    // A repeated deployment keeps the spec to which a rollback returns.
+    if (!replacesTasks && rollback === undefined && isDeepStrictEqual(spec, before.spec))
+      return await this.#records.put(namespace, name, touched).then(() => this.#emit("update", touched));
+    const previous = {
+      spec: before.spec,
+      image: before.image,
+      digest: before.digest,
+      iteration: before.iteration,
+    };
     const { replaced = [] } = before;
     const record: ServiceRecord = {
-      ...before,
+      ...touched,
       spec,
       image,
       digest,
-      index: before.index + 1,
-      updatedAt: now.wallMs,
+      iteration,
       previous,
       replaced:
         digest === before.digest ? replaced : [previous, ...replaced].slice(0, SERVICE_REVISIONS_KEPT),
       update:
-        replacesTasks || rollback !== undefined
+        !isJob(spec) && (replacesTasks || rollback !== undefined)
           ? withSkew({ startedAt: now.wallMs, rollback }, now)
           : undefined,
     };
     checkStoredSize(record);
     const ports = await engine.ports.reserve(namespace, id, portRequestsOf(spec));
     try {
-      await deployApp(engine, change.caller, record, { config: replacesTasks ? config : undefined, app });
+      const taskCount = instancesOf(state, app.id).length;
+      await deployApp(engine, change.caller, record, {
+        config: replacesTasks ? config : undefined,
+        app,
+        taskCount,
+      });
     } catch (error) {
       await engine.ports.reserve(namespace, id, before.ports);
       throw error;
@@ -222,7 +237,9 @@ export class DockerServices implements SwarmServices {
 
   async #forget({ namespace, name, id }: Pick<ServiceRecord, "namespace" | "name" | "id">): Promise<void> {
     await this.#engine.ports.release(namespace, id);
-    await this.#records.delete(namespace, name);
+    const deleted = this.#records.delete(namespace, name);
+    this.#engine.tasks.forget({ namespace, id });
+    await deleted;
   }
 
   #state(): ServicesState {
@@ -247,6 +264,10 @@ export class DockerServices implements SwarmServices {
   #emit(action: string, { namespace, id, name }: ServiceRecord): void {
     this.#engine.events.emit({ namespace, type: "service", action, id, attributes: { name } });
   }
+}
+
+function nextIteration({ iteration }: Service): number | undefined {
+  return iteration === undefined ? undefined : iteration + 1;
 }
 
 function keyOf({ namespace, name }: Pick<Service, "namespace" | "name">): string {

@@ -1,27 +1,18 @@
 // Swarm's tasks: the instances of a service's app, and its latest failed task.
-import { type Condition, type Instance, instancesOf, type TaskFailure } from "../../services/public.ts";
+import { parseShellExitCode } from "../../../kernel/wait-status.ts";
+import {
+  type Condition,
+  hasEnded,
+  type Instance,
+  instancesOf,
+  type TaskFailure,
+} from "../../services/public.ts";
+import { digestOf } from "../networks/model.ts";
 import { isReady, isUpToDate } from "./app-state.ts";
 import { swarmIdOf } from "./find.ts";
-import { REVISION_LABEL, type Service } from "./model.ts";
+import { REVISION_LABEL, type Service, type SwarmTask } from "./model.ts";
+import { isGlobal, isJob } from "./spec/mode.ts";
 import type { ServiceSpec } from "./spec/types.ts";
-
-export interface SwarmTask {
-  readonly id: string;
-  readonly name: string;
-  readonly service: Service;
-  readonly spec: ServiceSpec;
-  /** Absent in a global service. */
-  readonly slot: number | undefined;
-  readonly isUpToDate: boolean;
-  readonly desiredState: "running" | "shutdown";
-  readonly state: string;
-  readonly since: number;
-  readonly error?: string | undefined;
-  readonly agentId?: string | undefined;
-  /** The Mesos task id. Absent until the task is placed. */
-  readonly taskId?: string | undefined;
-  readonly containerId?: string | undefined;
-}
 
 const STATES: Partial<Record<Condition, string>> = {
   Scheduled: "pending",
@@ -34,60 +25,106 @@ const STATES: Partial<Record<Condition, string>> = {
   UnreachableInactive: "orphaned",
 };
 
-/** Instances have no slots, so each group of tasks is numbered in the order of creation. */
+/** The exit code of a task whose status has none, as in Docker. */
+const UNKNOWN_EXIT_CODE = 255;
+
+/** Instances have no slots, so each group of tasks is numbered in the order of creation. A job's slots start at 0. */
 export function tasksOf(service: Service): readonly SwarmTask[] {
-  const { state, appId } = service;
-  const failure = state.lastFailures.get(appId);
-  const current = instancesOf(state, appId).map((instance) => instanceTask(service, instance));
-  const hasFailed =
-    failure !== undefined &&
-    failure.at >= service.createdAt &&
-    current.every(({ taskId }) => taskId !== failure.taskId);
+  const { state, appId, spec } = service;
   const counts = new Map<string, number>();
-  return [...current, ...(hasFailed ? [failedTask(failure)] : [])].map(({ version, ...task }) => {
-    const isCurrent = isUpToDate(service, version);
-    const group = `${isCurrent} ${task.desiredState}`;
-    counts.set(group, (counts.get(group) ?? 0) + 1);
-    const slot = service.spec.Mode.Global === undefined ? counts.get(group) : undefined;
-    const name = `${service.name}.${slot ?? task.agentId}.${task.id}`;
-    return { ...task, service, slot, name, isUpToDate: isCurrent, spec: specAt(service, version) };
-  });
+  const slots = new Map<string, number>();
+  const instances = instancesOf(state, appId);
+  for (const instance of instances) {
+    const group = `${isUpToDate(service, instance.specVersion)} ${isWanted(instance) || hasEnded(instance)}`;
+    const slot = counts.get(group) ?? (isJob(spec) ? 0 : 1);
+    counts.set(group, slot + 1);
+    slots.set(instance.id, slot);
+  }
+  const tasks = instances.map((each) => numbered(service, instanceTask(service, each), slots.get(each.id)));
+  const failure = state.lastFailures.get(appId);
+  if (failure === undefined || failure.at < service.createdAt) return tasks;
+  if (tasks.some(({ taskId }) => taskId === failure.taskId)) return tasks;
+  const slot = slots.get(instances.find(({ id }) => failure.taskId.startsWith(`${id}.`))?.id ?? "");
+  return [...tasks, numbered(service, endedTask(service, failure), slot ?? (isJob(spec) ? 0 : 1))];
 }
 
-type Unnumbered = Omit<SwarmTask, "service" | "slot" | "name" | "isUpToDate" | "spec"> & {
-  readonly version: string;
-};
+/** The id of a task's container in the Engine API. */
+export function containerIdOf(taskId: string): string {
+  return digestOf("container", taskId);
+}
 
-function instanceTask({ state, appId }: Service, instance: Instance): Unnumbered {
-  const { condition, goal, place, since, specVersion } = instance;
-  const [task] = condition === "Scheduled" ? [] : Object.values(instance.tasks);
+type Unnumbered = Omit<SwarmTask, "service" | "slot" | "name" | "isUpToDate" | "spec">;
+
+function numbered(service: Service, task: Unnumbered, number: number | undefined): SwarmTask {
+  const slot = isGlobal(service.spec) ? undefined : number;
+  const name = `${service.name}.${slot ?? task.agentId}.${task.id}`;
+  const { version } = task;
+  return {
+    ...task,
+    service,
+    slot,
+    name,
+    isUpToDate: isUpToDate(service, version),
+    spec: specAt(service, version),
+  };
+}
+
+function isWanted({ goal, condition, outcome }: Instance): boolean {
+  return (
+    outcome === "restarting" ||
+    (goal === "Running" && condition !== "Killing" && STATES[condition] !== "orphaned")
+  );
+}
+
+function instanceTask(service: Service, instance: Instance): Unnumbered {
+  const { state, appId, spec } = service;
+  const { condition, place, since, specVersion, outcome } = instance;
+  const [last] = Object.values(instance.tasks);
+  if (hasEnded(instance) && last !== undefined) {
+    const { id: taskId, state = "", message = "" } = last;
+    return endedTask(service, {
+      taskId,
+      agentId: place?.agentId ?? "",
+      state,
+      message,
+      specVersion,
+      at: since,
+    });
+  }
+  const task = condition === "Scheduled" ? undefined : last;
   const reason = task === undefined ? state.offers.get(appId)?.unusedOffers[0]?.reason : undefined;
-  const isWanted = goal === "Running" && condition !== "Killing" && STATES[condition] !== "orphaned";
   return {
     id: swarmIdOf(task?.id ?? instance.id),
     version: specVersion,
-    desiredState: isWanted ? "running" : "shutdown",
+    desiredState: isWanted(instance) ? (isJob(spec) ? "complete" : "running") : "shutdown",
     // As in Swarm, a task is starting until it is healthy.
     state:
       condition === "Running" && !isReady(state, instance) ? "starting" : (STATES[condition] ?? "shutdown"),
     since,
     error: reason && `no suitable node (${reason}); see tepui why ${appId}`,
-    agentId: task && place?.agentId,
+    agentId: task !== undefined || outcome === "restarting" ? place?.agentId : undefined,
     taskId: task?.id,
-    containerId: task?.containerId,
+    live: task,
   };
 }
 
-function failedTask({ taskId, agentId, state, message, specVersion, at }: TaskFailure): Unnumbered {
-  const result = state === "TASK_FINISHED" ? { state: "complete" } : { state: "failed", error: message };
+function endedTask(service: Service, ending: Omit<TaskFailure, "host">): Unnumbered {
+  const { taskId, agentId, state, message, specVersion, at } = ending;
+  const isComplete = state === "TASK_FINISHED";
   return {
     id: swarmIdOf(taskId),
     version: specVersion,
-    desiredState: "shutdown",
+    desiredState: isComplete && isJob(service.spec) ? "complete" : "shutdown",
     since: at,
     agentId,
     taskId,
-    ...result,
+    ...(isComplete
+      ? { state: "complete", exitCode: 0 }
+      : {
+          state: "failed",
+          error: message || state,
+          exitCode: parseShellExitCode(message) ?? UNKNOWN_EXIT_CODE,
+        }),
   };
 }
 

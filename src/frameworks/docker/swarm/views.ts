@@ -1,27 +1,41 @@
 // Services and tasks as the Engine API shows them.
+
 import type { Caller } from "../http/caller.ts";
+import type { Network } from "../networks/model.ts";
 import { redactMount } from "../volumes/model.ts";
+import { type Addresses, attachmentsOf, virtualIpsOf } from "./addresses.ts";
 import { isDeploying, needsRollback, readyInstancesOf, updateFailureOf } from "./app-state.ts";
 import { timeOf } from "./find.ts";
-import type { Service } from "./model.ts";
+import type { Service, SwarmTask } from "./model.ts";
+import { LOG_OPTIONS } from "./spec/container.ts";
+import { isJob } from "./spec/mode.ts";
 import type { ServiceSpec } from "./spec/types.ts";
-import { type SwarmTask, tasksOf } from "./tasks.ts";
+import { containerIdOf, tasksOf } from "./tasks.ts";
 
 function visibleSpec({ isRedacted }: Caller, spec: ServiceSpec): ServiceSpec {
-  const { ContainerSpec } = spec.TaskTemplate;
+  const { ContainerSpec, LogDriver } = spec.TaskTemplate;
   if (!isRedacted) return spec;
   const { Env, Mounts } = ContainerSpec;
   const redacted = {
     ...(Env && { Env: Env.map((entry) => entry.replace(/=.*/s, "=(redacted)")) }),
     ...(Mounts && { Mounts: Mounts.map(redactMount) }),
   };
+  // The options of other log drivers include tokens.
+  const options = Object.entries(LogDriver?.Options ?? {}).map(([key, value]) => [
+    key,
+    LOG_OPTIONS.includes(key) ? value : "(redacted)",
+  ]);
   return {
     ...spec,
-    TaskTemplate: { ...spec.TaskTemplate, ContainerSpec: { ...ContainerSpec, ...redacted } },
+    TaskTemplate: {
+      ...spec.TaskTemplate,
+      ContainerSpec: { ...ContainerSpec, ...redacted },
+      ...(options.length > 0 && { LogDriver: { ...LogDriver, Options: Object.fromEntries(options) } }),
+    },
   };
 }
 
-export function serviceView(caller: Caller, service: Service): object {
+export function serviceView(caller: Caller, service: Service, addresses: Addresses): object {
   const { spec, previous, ports } = service;
   const Ports = spec.EndpointSpec?.Ports?.map((port, at) => ({
     ...port,
@@ -34,17 +48,25 @@ export function serviceView(caller: Caller, service: Service): object {
     UpdatedAt: timeOf(service.updatedAt),
     Spec: visibleSpec(caller, spec),
     PreviousSpec: previous && visibleSpec(caller, previous.spec),
-    Endpoint: { Spec: spec.EndpointSpec, Ports },
+    Endpoint: { Spec: spec.EndpointSpec, Ports, VirtualIPs: virtualIpsOf(service, addresses) },
     UpdateStatus: updateStatusOf(service),
+    JobStatus: isJob(spec)
+      ? { JobIteration: { Index: service.iteration }, LastExecution: timeOf(service.updatedAt) }
+      : undefined,
   };
 }
 
 export function serviceStatusOf(service: Service): object {
-  const wanted = () => tasksOf(service).filter(({ desiredState }) => desiredState === "running").length;
+  const { Replicated, ReplicatedJob } = service.spec.Mode;
+  const count = (test: (task: SwarmTask) => boolean) => tasksOf(service).filter(test).length;
+  const wanted = () =>
+    count(({ desiredState, state }) => desiredState !== "shutdown" && state !== "complete");
   return {
     RunningTasks: readyInstancesOf(service).length,
-    DesiredTasks: service.spec.Mode.Replicated?.Replicas ?? wanted(),
-    CompletedTasks: 0,
+    DesiredTasks: Replicated?.Replicas ?? ReplicatedJob?.MaxConcurrent ?? wanted(),
+    CompletedTasks: isJob(service.spec)
+      ? count(({ state, isUpToDate }) => isUpToDate && state === "complete")
+      : 0,
   };
 }
 
@@ -68,8 +90,15 @@ function updateStatusOf(service: Service): object | undefined {
     : status("rollback_started", rollback);
 }
 
-export function taskView(caller: Caller, task: SwarmTask): object {
+export function taskView(caller: Caller, task: SwarmTask, networks: readonly Network[]): object {
+  const {
+    service: { iteration, warnings },
+    taskId,
+    live,
+    exitCode,
+  } = task;
   const time = timeOf(task.since);
+  const hasContainer = taskId !== undefined && (live?.containerId ?? exitCode) !== undefined;
   return {
     ID: task.id,
     Version: { Index: 1 },
@@ -81,12 +110,16 @@ export function taskView(caller: Caller, task: SwarmTask): object {
     Slot: task.slot,
     NodeID: task.agentId,
     DesiredState: task.desiredState,
+    NetworksAttachments: attachmentsOf(task, networks),
+    JobIteration: iteration !== undefined && task.isUpToDate ? { Index: iteration } : undefined,
     Status: {
       Timestamp: time,
       State: task.state,
       Message: task.state,
-      Err: task.error,
-      ContainerStatus: task.containerId && { ContainerID: task.containerId },
+      Err: task.error ?? (warnings && `warning: ${warnings.join("; ")}`),
+      ContainerStatus: hasContainer
+        ? { ContainerID: containerIdOf(taskId), PID: 0, ExitCode: exitCode ?? 0 }
+        : undefined,
       PortStatus: {},
     },
   };

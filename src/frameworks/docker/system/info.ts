@@ -112,9 +112,10 @@ export async function info(facts: ServerFacts, call: Call): Promise<Reply> {
 }
 
 function containerCounts({ engine, caller }: Call) {
-  const containers = engine.containers
-    .list(caller.namespace)
-    .filter(({ definition }) => !definition.isInternal);
+  const containers = [
+    ...engine.containers.list(caller.namespace),
+    ...engine.tasks.known(caller.namespace),
+  ].filter(({ definition }) => !definition.isInternal);
   const count = (wanted: ContainerStatus) => containers.filter(({ status }) => status === wanted).length;
   const [running, paused] = [count("running") + count("restarting"), count("paused")];
   return {

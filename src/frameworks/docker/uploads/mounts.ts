@@ -28,15 +28,15 @@ export const UPLOADED_MOUNTS = listOf(
   }),
 );
 
-export function hasAgentBinds(
+export function agentBindSources(
   { Binds = [], Mounts = [] }: HostConfig,
   uploads: readonly UploadedMount[],
-): boolean {
+): readonly string[] {
   const sources = [
     ...Binds.flatMap((spec) => (spec.startsWith("/") ? spec.split(":", 1) : [])),
     ...Mounts.flatMap(({ Type, Source = "" }) => (Type === "bind" ? Source : [])),
   ];
-  return sources.some((source) => !uploads.some(({ Source }) => Source === posix.resolve("/", source)));
+  return sources.filter((source) => !uploads.some(({ Source }) => Source === posix.resolve("/", source)));
 }
 
 export function withUploads(

@@ -24,4 +24,4 @@ export {
   waitForExitStatus,
 } from "./process-io.ts";
 export { type InputResult, sendInput } from "./task-input.ts";
-export { openTunnel, type TunnelTarget } from "./tunnel.ts";
+export { acceptSocketClient, openTunnel, type TunnelTarget } from "./tunnel.ts";

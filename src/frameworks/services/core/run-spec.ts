@@ -9,6 +9,7 @@ import { namedVolumesOf } from "../definitions/mounted-volumes.ts";
 import type { AppHealthCheck, Autoscaling, UnreachableStrategy } from "../definitions/types.ts";
 import type { RunSpec } from "../model.ts";
 import { IMAGE_KILL_GRACE_SECONDS, KILL_GRACE_SECONDS_DEFAULT } from "./limits.ts";
+import { runsAtMostOnce } from "./restart-policy.ts";
 
 /** Label that runs one instance on every agent that has the resources and satisfies the constraints. */
 export const EVERY_AGENT_LABEL = "TEPUI_EVERY_AGENT";
@@ -149,7 +150,7 @@ export function unreachableTimeoutsOf(spec: RunSpec): UnreachableTimeouts | unde
     spec.kind === "app"
       ? spec.definition.unreachableStrategy
       : spec.definition.scheduling?.unreachableStrategy;
-  if (strategy === "disabled") return undefined;
+  if (strategy === "disabled" || runsAtMostOnce(spec)) return undefined;
   const { inactiveAfterSeconds = 0, expungeAfterSeconds = 0 } = strategy ?? {};
   return {
     inactiveAfterMs: inactiveAfterSeconds * 1_000,

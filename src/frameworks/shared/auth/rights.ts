@@ -97,6 +97,15 @@ export class Rights {
     return forbidden(`change_services ${path}`, this.#changeDenial(path));
   }
 
+  /** Checks that the client may view and change every path below this one. */
+  checkAllBelow(path: string): Rejection | undefined {
+    const { view, change } = this.#options;
+    const named = [...view.rules, ...change.rules].flatMap(({ paths = [] }) => paths);
+    return [`${path}/%`, ...named.filter((each) => each.startsWith(`${path}/`))]
+      .map((each) => this.checkChange(each) ?? this.checkView(each))
+      .find((each) => each !== undefined);
+  }
+
   /** A source that contains `..` must be allowed both as written and normalized, since either may be looked up. */
   checkSecret(source: string): Rejection | undefined {
     const path = pathOfSecret(source);

@@ -19,6 +19,7 @@ const FIELDS: Readonly<Record<string, string>> = {
   privileged: "/container/docker/privileged",
   "host-mounts": "/container/volumes",
   "shared-storage": "/container/volumes",
+  "docker-socket": "/container/docker/parameters",
   "host-network": "/networks",
   registries: "/container/docker/image",
 };

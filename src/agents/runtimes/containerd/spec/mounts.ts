@@ -80,6 +80,8 @@ async function prepare(
       const flags = mount.storage.options.filter((option) => /^no(?:suid|dev|exec)$/.test(option));
       return [{ ...rest, options: [...options, ...flags] }];
     }
+    case "docker-socket":
+      return [bind(await session.sockets.create(spec.id), false, "slave")];
     case "tmpfs":
       return [{ type: "tmpfs", source: "tmpfs", options: mount.options }];
     case "secret":

@@ -77,7 +77,10 @@ async function plan(launch: StorageLaunch, mount: RequestedMount, index: number)
   if (mount.kind === "sandbox") return { target, isFile: () => isFile(join(mount.sandbox, mount.path)) };
   // A launch that only creates its layer must not depend on a server.
   if (mount.kind !== "storage" || spec.layer?.isLayerOnly === true)
-    return { target, isFile: () => Promise.resolve(mount.kind === "secret") };
+    return {
+      target,
+      isFile: () => Promise.resolve(mount.kind === "secret" || mount.kind === "docker-socket"),
+    };
   const { type, device, server } = mount.storage;
   const what = `${type} ${device}${server === undefined || device.includes(server) ? "" : ` on ${server}`}`;
   const found = await withVolumeError(`volume "${mount.name}" (${what}) cannot be mounted`, () =>

@@ -10,6 +10,7 @@ import { invalid } from "./decode.ts";
 export interface MountContext {
   /** Whether the client's machine is an agent. Only then is the missing source of a bind mount created. */
   readonly isLocal: boolean;
+  isApiSocket(source: string): boolean;
   findContainer(reference: string): Container;
   /** Registers a volume, which is created unless it exists. Without a name, it is anonymous. */
   useVolume(volume: Partial<VolumeSpec>): VolumeOptions & { readonly name: string };
@@ -43,7 +44,10 @@ export function mountsOf(
   const mounts = new Map<string, ContainerMount>();
   for (const mount of (host.VolumesFrom ?? []).flatMap((spec) => inheritedMounts(spec, context)))
     if (!taken.has(mount.Destination)) mounts.set(mount.Destination, mount);
-  for (const mount of own) mounts.set(mount.Destination, mount);
+  for (const mount of own) {
+    const isApiSocket = mount.Type === "bind" && context.isApiSocket(mount.Source);
+    mounts.set(mount.Destination, isApiSocket ? { ...mount, options: { isApiSocket } } : mount);
+  }
   for (const path of Object.keys(config.Volumes ?? {})) {
     const destination = destinationOf(posix.resolve("/", path), "");
     if (!mounts.has(destination) && !taken.has(destination))

@@ -6,10 +6,20 @@ import type { Warn } from "../../containers/request/decode.ts";
 import { validateFieldParameters } from "../../containers/request/host-config.ts";
 import type { Engine } from "../../engine.ts";
 import type { Caller } from "../../http/caller.ts";
+import { authorizeSocket, socketTestOf } from "../../socket/mounts.ts";
 import { configStore, secretPathOf, secretStore } from "../file-stores.ts";
 import { findByReference } from "../find.ts";
-import { environmentOf, healthChecksOf, namedVolumesOf, parametersOf, secondsOf } from "./container.ts";
+import {
+  bindMountsOf,
+  environmentOf,
+  healthChecksOf,
+  namedVolumesOf,
+  parametersOf,
+  secondsOf,
+} from "./container.ts";
+import { isGlobal } from "./mode.ts";
 import { networksOf } from "./names.ts";
+import { backoffOf, restartLabelsOf } from "./restarts.ts";
 import { constraintsOf, resourcesOf } from "./scheduling.ts";
 import type { ContainerSpec, Labels, ServiceSpec } from "./types.ts";
 
@@ -37,7 +47,10 @@ export async function appConfigOf(context: AppContext, spec: ServiceSpec, image:
     configsOf(context, container),
   ]);
   const networks = networksOf(namespace, spec, available);
-  const parameters = parametersOf(task, mayGainPrivileges(context));
+  const sources = bindMountsOf(container).map(({ Source = "" }) => Source);
+  const isApiSocket = await socketTestOf(engine, namespace, sources);
+  if (sources.some(isApiSocket)) await authorizeSocket(caller);
+  const parameters = parametersOf(task, mayGainPrivileges(context), isApiSocket);
   for (const parameter of parameters) validateFieldParameters(parameter.key, [parameter]);
   return {
     args: [...(container.Command?.slice(1) ?? []), ...(container.Args ?? [])],
@@ -61,7 +74,7 @@ export async function appConfigOf(context: AppContext, spec: ServiceSpec, image:
     constraints: constraintsOf(task, agents, warn),
     healthChecks: healthChecksOf(container.Healthcheck, warn),
     taskKillGracePeriodSeconds: secondsOf(container.StopGracePeriod),
-    backoffSeconds: secondsOf(task.RestartPolicy?.Delay),
+    ...backoffOf(spec),
     labels: labelsOf(spec),
   };
 }
@@ -71,11 +84,16 @@ function mayGainPrivileges({ engine, caller }: AppContext): boolean {
 }
 
 /** A change of an app's labels replaces its tasks, so it gets only those service labels that Tepui reads. */
-function labelsOf({ Labels = {}, Mode, TaskTemplate: { ContainerSpec } }: ServiceSpec): Labels {
+function labelsOf(spec: ServiceSpec): Labels {
+  const {
+    Labels = {},
+    TaskTemplate: { ContainerSpec },
+  } = spec;
   return {
     ...ContainerSpec.Labels,
     ...Object.fromEntries(Object.entries(Labels).filter(([key]) => /^(TEPUI_|traefik\.)/.test(key))),
-    ...(Mode.Global === undefined ? {} : { [EVERY_AGENT_LABEL]: "true" }),
+    ...(isGlobal(spec) ? { [EVERY_AGENT_LABEL]: "true" } : {}),
+    ...restartLabelsOf(spec),
     ...(ContainerSpec.Healthcheck?.Test?.[0] === "NONE" ? { [IMAGE_HEALTHCHECK_LABEL]: "false" } : {}),
   };
 }

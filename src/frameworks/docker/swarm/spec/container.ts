@@ -1,9 +1,13 @@
 // Converts a service's ContainerSpec to the Docker parameters, volumes and health check of its app.
+import { DOCKER_SOCKET_PARAMETER } from "../../../../contract/container-options/docker-parameters.ts";
+import { partition } from "../../../../kernel/lists.ts";
 import { invalid, type Warn } from "../../containers/request/decode.ts";
+import type { SocketTest } from "../../socket/mounts.ts";
 import type { VolumeSpec } from "../../volumes/model.ts";
 import { parseVolumeOptions } from "../../volumes/request.ts";
 import type { ContainerSpec, Healthcheck, Mount, TaskTemplate } from "./types.ts";
 
+export const LOG_OPTIONS: readonly string[] = ["max-size", "max-file"];
 const HEALTH_SECONDS_DEFAULT = 30;
 const HEALTH_RETRIES_DEFAULT = 3;
 
@@ -15,8 +19,10 @@ export function secondsOf(nanoseconds: number | undefined): number | undefined {
 export function parametersOf(
   { ContainerSpec: container, Resources, LogDriver }: TaskTemplate,
   mayGainPrivileges: boolean,
+  isApiSocket: SocketTest,
 ): readonly { readonly key: string; readonly value: string }[] {
   const { DNSConfig = {}, Privileges = {}, Mounts = [] } = container;
+  const [sockets, binds] = partition(bindMountsOf(container), ({ Source = "" }) => isApiSocket(Source));
   const pairs = (map: object = {}) => Object.entries(map).map((pair) => pair.join("="));
   const values: Record<string, readonly (string | number | boolean | undefined)[] | undefined> = {
     entrypoint: [container.Command?.[0]],
@@ -36,12 +42,15 @@ export function parametersOf(
     "cap-drop": container.CapabilityDrop,
     ulimit: container.Ulimits?.map(({ Name = "", Soft = 0, Hard = 0 }) => `${Name}=${Soft}:${Hard}`),
     "pids-limit": [Resources?.Limits?.Pids],
-    "log-opt": pairs(LogDriver?.Options),
+    "log-opt": pairs(LogDriver?.Options).filter((pair) =>
+      LOG_OPTIONS.some((key) => pair.startsWith(`${key}=`) && pair !== `${key}=`),
+    ),
     "security-opt": [
       mayGainPrivileges && !Privileges.NoNewPrivileges && "no-new-privileges=false",
       Privileges.Seccomp?.Mode === "unconfined" && "seccomp=unconfined",
     ],
-    mount: Mounts.filter(({ Type = "bind" }) => Type === "bind").map(bindMount),
+    mount: binds.map(bindMount),
+    [DOCKER_SOCKET_PARAMETER]: sockets.map(({ Target }) => pathOf("target", Target)),
     tmpfs: Mounts.filter(({ Type }) => Type === "tmpfs").map(tmpfsMount),
   };
   return Object.entries(values).flatMap(([key, list = []]) =>
@@ -72,6 +81,10 @@ function bindMount({ Source, Target, ReadOnly = false, BindOptions = {} }: Mount
 function tmpfsMount({ Target, ReadOnly, TmpfsOptions: { SizeBytes, Mode } = {} }: Mount): string {
   const options = [ReadOnly && "ro", SizeBytes && `size=${SizeBytes}`, Mode && `mode=${Mode.toString(8)}`];
   return `${pathOf("target", Target, ":")}:${options.filter(Boolean).join(",")}`;
+}
+
+export function bindMountsOf({ Mounts = [] }: ContainerSpec): readonly Mount[] {
+  return Mounts.filter(({ Type = "bind" }) => Type === "bind");
 }
 
 export function volumeMountsOf({ Mounts = [] }: ContainerSpec): readonly Mount[] {

@@ -1,5 +1,6 @@
 // Every field of the Engine API 1.45's ServiceSpec, SecretSpec and ConfigSpec, and what happens to it.
 import {
+  type Field,
   type Fields,
   flag,
   honored,
@@ -8,18 +9,17 @@ import {
   type JsonType,
   keepingZero,
   listOf,
+  mapOf,
   objectOf,
   opaque,
   refused,
   text,
   textMap,
   texts,
-  warning,
 } from "../../containers/request/decode.ts";
+import { LOG_OPTIONS } from "./container.ts";
 
 const WINDOWS = "it applies only to Windows";
-const JOBS = "a service runs until it is removed. Use docker run or tepui job run";
-const ALWAYS_RESTARTED = "a task is always replaced when it exits";
 const OWNER = "the file belongs to the container's user";
 const ONLY_LOCAL = 'the only volume driver is "local"';
 
@@ -55,12 +55,35 @@ const plainText: JsonType = {
   },
 };
 
-const restartCondition: JsonType = {
-  zero: "",
+/** Unlike a container, a service keeps an ignored field, because clients update it by sending its spec back. */
+function ignored(type: JsonType, reason: string, ...except: readonly unknown[]): Field {
+  return honored({
+    ...type,
+    decode(value, path, warn) {
+      const decoded = type.decode(value, path, warn);
+      const isSet = Array.isArray(decoded) ? decoded.length > 0 : Boolean(decoded);
+      if (isSet && !except.includes(decoded)) warn(`${path} is ignored: ${reason}`);
+      return decoded;
+    },
+  });
+}
+
+const ratio: JsonType = {
+  zero: 0,
+  keepsZero: true,
+  decode(value, path) {
+    if (typeof value === "number" && value >= 0 && value <= 1) return value;
+    throw invalid(`${path} must be between 0 and 1`);
+  },
+};
+
+const logOptions: JsonType = {
+  ...textMap,
   decode(value, path, warn) {
-    const condition = oneOf("any", "on-failure", "none").decode(value, path, warn);
-    if (condition === "none") throw invalid(`${path} "none" is not supported: ${JOBS}`);
-    return condition;
+    const options = textMap.decode(value, path, warn) as object;
+    for (const key of Object.keys(options).filter((each) => !LOG_OPTIONS.includes(each)))
+      warn(`${path}.${key} is ignored: only ${LOG_OPTIONS.join(" and ")} apply`);
+    return options;
   },
 };
 
@@ -84,10 +107,10 @@ const MOUNT: Fields = {
   }),
   VolumeOptions: section({
     NoCopy: honored(flag),
-    Labels: honored(textMap),
+    Labels: honored(mapOf(plainText)),
     DriverConfig: section({
       Name: refused(text, ONLY_LOCAL, "local"),
-      Options: honored(textMap),
+      Options: honored(mapOf(plainText)),
     }),
     Subpath: honored(text),
   }),
@@ -97,8 +120,8 @@ const MOUNT: Fields = {
 
 const FILE: Fields = {
   Name: honored(text),
-  UID: warning(text, OWNER, "0"),
-  GID: warning(text, OWNER, "0"),
+  UID: ignored(text, OWNER, "0"),
+  GID: ignored(text, OWNER, "0"),
   Mode: honored(between(0, 0o777)),
 };
 
@@ -109,7 +132,7 @@ const PRIVILEGES: Fields = {
     Mode: honored(oneOf("default", "unconfined")),
     Profile: refused(text, "a service cannot bring its own seccomp profile"),
   }),
-  AppArmor: section({ Mode: warning(text, "containers run without AppArmor profiles", "disabled") }),
+  AppArmor: section({ Mode: ignored(text, "containers run without AppArmor profiles", "disabled") }),
   NoNewPrivileges: honored(flag),
 };
 
@@ -124,7 +147,7 @@ const CONTAINER: Fields = {
   User: honored(text),
   Groups: honored(texts),
   Privileges: section(PRIVILEGES),
-  Init: honored(flag),
+  Init: honored(keepingZero(flag)),
   TTY: honored(flag),
   OpenStdin: honored(flag),
   ReadOnly: honored(flag),
@@ -137,12 +160,15 @@ const CONTAINER: Fields = {
     Timeout: honored(amount),
     Retries: honored(amount),
     StartPeriod: honored(amount),
-    StartInterval: warning(amount, "the check also runs at its Interval during the start period"),
+    StartInterval: ignored(amount, "the check also runs at its Interval during the start period"),
   }),
   Hosts: honored(texts),
   DNSConfig: section({ Nameservers: honored(texts), Search: honored(texts), Options: honored(texts) }),
   Secrets: sections({
-    File: section({ ...FILE, Mode: warning(amount, "a secret has the mode 0400", 0o400, 0o440, 0o444) }),
+    File: section({
+      ...FILE,
+      Mode: ignored(between(0, 0o7777), "a secret has the mode 0400", 0o400, 0o440, 0o444),
+    }),
     SecretID: honored(text),
     SecretName: honored(text),
   }),
@@ -157,7 +183,7 @@ const CONTAINER: Fields = {
   CapabilityAdd: honored(texts),
   CapabilityDrop: honored(texts),
   Ulimits: sections({ Name: honored(text), Soft: honored(integer), Hard: honored(integer) }),
-  OomScoreAdj: warning(integer, "agents set the OOM score of their containers"),
+  OomScoreAdj: ignored(between(-1_000, 1_000), "agents set the OOM score of their containers"),
 };
 
 const NETWORKS = sections({
@@ -180,37 +206,40 @@ const TASK: Fields = {
     }),
   }),
   RestartPolicy: section({
-    Condition: warning(restartCondition, `${ALWAYS_RESTARTED}, also with the status 0`, "any"),
+    Condition: honored(oneOf("any", "on-failure", "none")),
     Delay: honored(keepingZero(amount)),
-    MaxAttempts: warning(amount, ALWAYS_RESTARTED),
-    Window: warning(amount, ALWAYS_RESTARTED),
+    MaxAttempts: honored(keepingZero(amount)),
+    Window: honored(keepingZero(amount)),
   }),
   Placement: section({
     Constraints: honored(texts),
-    Preferences: warning(opaque, "use Constraints or MaxReplicas"),
+    Preferences: ignored(
+      listOf(objectOf({ Spread: section({ SpreadDescriptor: honored(text) }) })),
+      "tasks spread over zones and agents",
+    ),
     MaxReplicas: honored(amount),
     // The CLI copies these from the image, and an agent fails a task whose image lacks its platform.
     Platforms: sections({ Architecture: honored(text), OS: honored(text) }),
   }),
   Networks: NETWORKS,
   LogDriver: section({
-    Name: warning(text, "agents keep the output of tasks in files", "json-file", "local"),
-    Options: section({ "max-size": honored(text), "max-file": honored(text) }),
+    Name: ignored(text, "agents keep the output of tasks in files", "json-file", "local"),
+    Options: honored(logOptions),
   }),
   ForceUpdate: honored(amount),
 };
 
 const UPDATE: Fields = {
   Parallelism: honored(keepingZero(amount)),
-  Delay: warning(amount, "the next tasks are replaced as soon as the previous ones are healthy"),
-  FailureAction: warning(
+  Delay: honored(amount),
+  FailureAction: ignored(
     oneOf("pause", "continue", "rollback"),
     "an update waits until its new tasks are healthy",
     "pause",
     "rollback",
   ),
   Monitor: honored(amount),
-  MaxFailureRatio: warning(opaque, "the first failed task triggers the FailureAction"),
+  MaxFailureRatio: ignored(ratio, "the first failed task triggers the FailureAction"),
   Order: honored(oneOf("stop-first", "start-first")),
 };
 
@@ -221,8 +250,15 @@ export const SERVICE_SPEC = objectOf({
   Mode: section({
     Replicated: section({ Replicas: honored(keepingZero(amount)) }),
     Global: honored(keepingZero(objectOf({}))),
-    ReplicatedJob: refused(keepingZero(opaque), JOBS),
-    GlobalJob: refused(keepingZero(opaque), JOBS),
+    ReplicatedJob: honored(
+      keepingZero(
+        objectOf({
+          MaxConcurrent: honored(keepingZero(amount)),
+          TotalCompletions: honored(keepingZero(amount)),
+        }),
+      ),
+    ),
+    GlobalJob: honored(keepingZero(objectOf({}))),
   }),
   UpdateConfig: section(UPDATE),
   RollbackConfig: section(UPDATE),
@@ -235,7 +271,7 @@ export const SERVICE_SPEC = objectOf({
       Protocol: honored(oneOf("tcp", "udp")),
       TargetPort: honored(port),
       PublishedPort: honored(port),
-      PublishMode: warning(
+      PublishMode: ignored(
         oneOf("ingress", "host"),
         "ports are published on the hosts of this API",
         "ingress",

@@ -9,7 +9,7 @@ import {
 import type { Network as AppNetwork } from "../../../shared/definitions/types.ts";
 import { invalid } from "../../containers/request/decode.ts";
 import { isBuiltIn, type Network } from "../../networks/model.ts";
-import type { ServiceSpec } from "./types.ts";
+import type { NetworkAttachment, ServiceSpec } from "./types.ts";
 
 const STACK_LABEL = "com.docker.stack.namespace";
 
@@ -41,15 +41,29 @@ function join(separator: string, ...parts: readonly string[]): string {
   return parts.filter((part) => part !== "").join(separator);
 }
 
+export function virtualNameOf(namespace: string, spec: ServiceSpec): string {
+  return join(".", spec.Name, namespace);
+}
+
+/** Omits networks that have been removed. */
+export function attachedNetworksOf(spec: ServiceSpec, available: readonly Network[]) {
+  return attachmentsOf(spec).flatMap(({ Target, Aliases: aliases = [] }) => {
+    const network = available.find(({ id, name }) => id === Target || name === Target);
+    return network === undefined ? [] : [{ network, aliases }];
+  });
+}
+
+function attachmentsOf({ TaskTemplate: { Networks = [] } }: ServiceSpec): readonly NetworkAttachment[] {
+  return Networks.length > 0 ? Networks : [{ Target: "bridge" }];
+}
+
 /** @param available the namespace's networks */
 export function networksOf(
   namespace: string,
   spec: ServiceSpec,
   available: readonly Network[],
 ): readonly AppNetwork[] {
-  const attachments = spec.TaskTemplate.Networks ?? [];
-  const joined = attachments.length > 0 ? attachments : [{ Target: "bridge" }];
-  return joined.map(({ Target, Aliases = [] }) => {
+  return attachmentsOf(spec).map(({ Target, Aliases = [] }) => {
     const network = available.find(({ id, name }) => id === Target || name === Target);
     if (network === undefined) throw invalid(`network ${Target} not found`);
     if (network.name === "none") throw invalid("the network none cannot be used with services");
@@ -79,7 +93,7 @@ function labelsOf(namespace: string, spec: ServiceSpec, network: Network, aliase
   const isRoundRobin = spec.EndpointSpec?.Mode === "dnsrr";
   const isOwn = stack !== "" && segmentOf(network.labels[STACK_LABEL] ?? "") === stack && !isRoundRobin;
   const virtual = [
-    join(".", spec.Name, namespace),
+    virtualNameOf(namespace, spec),
     ...(isOwn ? aliases.map((each) => `${each}.${scope}`) : []),
   ];
   const direct = [

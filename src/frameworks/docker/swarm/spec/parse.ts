@@ -4,6 +4,7 @@ import type { Engine } from "../../engine.ts";
 import { qualifiedName } from "../../images/names.ts";
 import { SERVICE_NAME_LENGTH } from "../limits.ts";
 import { SERVICE_SPEC } from "./fields.ts";
+import { completeMode, isJob } from "./mode.ts";
 import type { NetworkAttachment, PortConfig, ServiceSpec } from "./types.ts";
 
 type Decoded = Partial<ServiceSpec> & { readonly Networks?: readonly NetworkAttachment[] };
@@ -23,8 +24,7 @@ export async function parseSpec(body: unknown, context: Context): Promise<Servic
   if (TaskTemplate?.ContainerSpec?.Image === undefined)
     throw invalid("TaskTemplate.ContainerSpec.Image: image reference must be provided");
   qualifiedName(TaskTemplate.ContainerSpec.Image);
-  if (Mode.Global !== undefined && Mode.Replicated !== undefined)
-    throw invalid("must specify only one service mode");
+  if (isJob({ Mode }) && spec.UpdateConfig !== undefined) throw invalid("Jobs may not have an update config");
   const attachments = TaskTemplate.Networks ?? legacyNetworks ?? [];
   const Networks = await Promise.all(attachments.map((each) => withNetworkId(each, context)));
   const { Mode: endpointMode = "vip", Ports } = EndpointSpec;
@@ -34,7 +34,7 @@ export async function parseSpec(body: unknown, context: Context): Promise<Servic
     Labels,
     // Clients expect these objects to exist.
     TaskTemplate: { Resources: {}, Placement: {}, ForceUpdate: 0, ...TaskTemplate, Networks },
-    Mode: Mode.Global === undefined ? { Replicated: { Replicas: Mode.Replicated?.Replicas ?? 1 } } : Mode,
+    Mode: completeMode(Mode),
     EndpointSpec: { Mode: endpointMode, ...(Ports === undefined ? {} : { Ports: Ports.map(completePort) }) },
   };
 }

@@ -1,4 +1,4 @@
-// A ServiceSpec after decoding: only the honored fields, without zero values. Durations are in nanoseconds.
+// A ServiceSpec after decoding: without unknown fields and zero values. Durations are in nanoseconds.
 
 export type Labels = Readonly<Record<string, string>>;
 
@@ -6,16 +6,28 @@ export interface ServiceSpec {
   readonly Name: string;
   readonly Labels?: Labels;
   readonly TaskTemplate: TaskTemplate;
-  readonly Mode: { readonly Replicated?: { readonly Replicas?: number }; readonly Global?: object };
+  readonly Mode: Mode;
   readonly UpdateConfig?: UpdateConfig;
   readonly RollbackConfig?: UpdateConfig;
   readonly EndpointSpec?: { readonly Mode?: string; readonly Ports?: readonly PortConfig[] };
 }
 
+export interface Mode {
+  readonly Replicated?: { readonly Replicas?: number };
+  readonly Global?: object;
+  readonly ReplicatedJob?: { readonly MaxConcurrent?: number; readonly TotalCompletions?: number };
+  readonly GlobalJob?: object;
+}
+
 export interface TaskTemplate {
   readonly ContainerSpec: ContainerSpec;
   readonly Resources?: { readonly Limits?: Resources; readonly Reservations?: Resources };
-  readonly RestartPolicy?: { readonly Delay?: number };
+  readonly RestartPolicy?: {
+    readonly Condition?: string;
+    readonly Delay?: number;
+    readonly MaxAttempts?: number;
+    readonly Window?: number;
+  };
   readonly Placement?: { readonly Constraints?: readonly string[]; readonly MaxReplicas?: number };
   readonly Networks?: readonly NetworkAttachment[];
   readonly LogDriver?: { readonly Options?: Labels };
@@ -96,6 +108,7 @@ export interface FileReference {
 export interface UpdateConfig {
   /** Absent means all tasks at once. */
   readonly Parallelism?: number;
+  readonly Delay?: number;
   readonly FailureAction?: string;
   readonly Monitor?: number;
   readonly Order?: string;

@@ -12,6 +12,7 @@ import {
   vacatedAgents,
 } from "../deployments/deployments.ts";
 import { requestOffers } from "../offers/revive.ts";
+import { hasEnded, restartPolicyOf, runsAtMostOnce } from "../restart-policy.ts";
 import {
   configVersionOf,
   healthyMinOf,
@@ -26,10 +27,19 @@ import {
 import { checkMoves } from "../spread/moves.ts";
 import { markHealthy, wasHealthy } from "../state/healthy-versions.ts";
 import { resetStaleDelay } from "./backoff.ts";
-import { createInstance, hasVolumes, isIdle, isReady, killInstance, retireInstance } from "./instances.ts";
+import {
+  createInstance,
+  hasVolumes,
+  isIdle,
+  isReady,
+  killInstance,
+  requeueOrRemove,
+  retireInstance,
+} from "./instances.ts";
 import { inKillOrder } from "./kill-order.ts";
 import { isLeaving } from "./leaving-agents.ts";
-import { stableInstances } from "./min-healthy-time.ts";
+import { settledInstances, stableInstances } from "./min-healthy-time.ts";
+import { withoutOutcome } from "./outcomes.ts";
 import { checkTimeouts } from "./timeouts.ts";
 
 export function convergeAll(core: Core): void {
@@ -49,6 +59,7 @@ function converge(core: Core, specId: PathId): void {
   wakeAt = Math.min(wakeAt, checkMoves(core, specId));
   const { spec } = target;
   trackEveryAgentSpec(core, specId, spec);
+  forgetOutcomes(core, specId, spec);
   if (spec === undefined || instanceCountOf(spec) === 0) retireAll(core, specId);
   else if (isOnEveryAgent(spec)) convergeEveryAgent(core, spec, target.isReplacing);
   else if (target.isReplacing) rollingUpdate(core, spec);
@@ -70,6 +81,32 @@ function trackEveryAgentSpec(core: Core, specId: PathId, spec: RunSpec | undefin
   }
 }
 
+/** Outcomes apply only to the current configuration. A scale-down drops them before it kills an instance. */
+function forgetOutcomes(core: Core, specId: PathId, spec: RunSpec | undefined): void {
+  const all = instancesOf(core, specId);
+  if (all.every(({ outcome }) => outcome === undefined)) return;
+  const isWanted = spec !== undefined && instanceCountOf(spec) > 0;
+  const [current, old] = partition(all, (each) => isWanted && isCurrent(core, spec, each));
+  const live = current.filter(
+    (each) => each.goal === "Running" && each.condition !== "UnreachableInactive" && !isLeaving(core, each),
+  );
+  const room =
+    !isWanted || isOnEveryAgent(spec) ? Infinity : Math.max(0, instanceCountOf(spec) - live.length);
+  const ended = current.filter(hasEnded).sort((a, b) => Number(isFailed(a)) - Number(isFailed(b)));
+  for (const instance of [...old, ...ended.slice(room)])
+    if (instance.outcome !== undefined) requeueOrRemove(core, withoutOutcome(instance), "Scheduled");
+}
+
+function isFailed({ outcome }: Instance): boolean {
+  return outcome === "failed";
+}
+
+/** How many instances should be running now. */
+function wantedCount(spec: RunSpec, { ended }: InstancesByGoal): number {
+  const remaining = Math.max(0, instanceCountOf(spec) - ended.length);
+  return Math.min(remaining, restartPolicyOf(spec)?.concurrency ?? remaining);
+}
+
 function retireAll(core: Core, specId: PathId): void {
   for (const instance of instancesOf(core, specId))
     if (instance.goal === "Running") retireInstance(core, instance);
@@ -86,7 +123,7 @@ function recordHealth(core: Core, spec: RunSpec): void {
 function scale(core: Core, spec: RunSpec): void {
   const groups = instancesByGoal(core, spec);
   const [leaving, staying] = partition(groups.live, (each) => mustMove(core, spec, each));
-  const count = instanceCountOf(spec);
+  const count = wantedCount(spec, groups);
   if (leaving.length === 0) {
     retireSurplus(core, spec, staying, staying.length - count);
     addInstances(core, spec, groups.stopped, count - staying.length);
@@ -102,29 +139,37 @@ function scale(core: Core, spec: RunSpec): void {
 
 /** True if the instance should leave its agent and no volume pins it there. */
 function mustMove(core: Core, spec: RunSpec, instance: Instance): boolean {
-  return isLeaving(core, instance) && !isPinned(spec);
+  return isLeaving(core, instance) && !isPinned(spec) && !runsAtMostOnce(spec);
 }
 
 function rollingUpdate(core: Core, spec: RunSpec): void {
   const groups = instancesByGoal(core, spec);
   const isOld = (each: Instance): boolean => !isCurrent(core, spec, each) || mustMove(core, spec, each);
   const [old, current] = partition(groups.live, isOld);
-  replaceInstances(core, spec, groups, current, old, boundsOf(spec, instanceCountOf(spec)));
+  const { healthyMin, max } = boundsOf(spec, instanceCountOf(spec));
+  const { concurrency = Infinity } = restartPolicyOf(spec) ?? {};
+  // A failed instance counts as one that never becomes ready, and so halts the update.
+  const completed = groups.ended.filter((each) => !isFailed(each)).length;
+  replaceInstances(core, spec, groups, current, old, {
+    healthyMin: Math.min(healthyMin - completed, concurrency - 1),
+    max: Math.min(max - groups.ended.length, concurrency),
+  });
 }
 
 /** Replaces old instances with new ones, as many at a time as the bounds allow. */
 function replaceInstances(
   core: Core,
   spec: RunSpec,
-  { live, stopped, terminating }: InstancesByGoal,
+  groups: InstancesByGoal,
   current: readonly Instance[],
   old: readonly Instance[],
   { healthyMin, max }: Bounds,
 ): void {
-  const count = instanceCountOf(spec);
+  const { live, stopped, terminating } = groups;
+  const count = wantedCount(spec, groups);
   retireSurplus(core, spec, current, current.length - count);
   const readyCount =
-    old.filter((each) => isReady(core, each)).length + stableInstances(core, spec, current).length;
+    old.filter((each) => isReady(core, each)).length + settledInstances(core, spec, current).length;
   const removed = killOld(core, spec, inKillOrder(core, spec, old, current), readyCount - healthyMin);
   const pinned = isResident(spec) ? old.length : 0;
   const headroom = max - (live.length + terminating.length - removed);
@@ -198,17 +243,18 @@ function addInstances(core: Core, spec: RunSpec, stopped: readonly Instance[], c
  * instances.
  */
 function convergeEveryAgent(core: Core, spec: RunSpec, isReplacing: boolean): void {
-  const { live, stopped } = instancesByGoal(core, spec);
+  const { live, stopped, ended } = instancesByGoal(core, spec);
   const occupied = new Set(live.map(({ place }) => place?.agentId));
   const returning = stopped.filter(({ place }) => !occupied.has(place?.agentId));
   addInstances(core, spec, returning, returning.length);
   const [current, old] = partition(live, (each) => !isReplacing || isCurrent(core, spec, each));
   const served = new Set<string | undefined>();
-  const stable = new Set(stableInstances(core, spec, current));
+  const stable = new Set(settledInstances(core, spec, current));
   for (const instance of inKillOrder(core, spec, current).toReversed()) {
     if (served.has(instance.place?.agentId)) retireInstance(core, instance);
     else if (!isReplacing || stable.has(instance)) served.add(instance.place?.agentId);
   }
+  for (const each of ended) if (!isFailed(each)) served.add(each.place?.agentId);
   const [replaced, others] = partition(old, ({ place }) => served.has(place?.agentId));
   for (const instance of replaced) retireInstance(core, instance);
   // Vacated agents still count. Otherwise each kill would lower the minimum and allow the next kill.
@@ -231,12 +277,14 @@ export function vacanciesOf(core: Core, spec: RunSpec): (agentId: string) => boo
   const { id } = spec.definition;
   const size = (): number => core.state.instancesOf.get(id)?.size ?? 0;
   let sizeMax: number | undefined;
-  // An instance that waits for its volumes has no task, so `instancesByAgent` omits it.
-  const withVolumes = new Set(
-    (isResident(spec) ? instancesOf(core, id) : []).filter(hasVolumes).map(({ place }) => place?.agentId),
+  // An instance that waits for its volumes has no task, so `instancesByAgent` omits it, like one that has ended.
+  const idle = isResident(spec) || restartPolicyOf(spec) !== undefined ? instancesOf(core, id) : [];
+  const taken = new Set(
+    idle.filter((each) => hasVolumes(each) || hasEnded(each)).map(({ place }) => place?.agentId),
   );
+
   return (agentId) => {
-    if (withVolumes.has(agentId)) return false;
+    if (taken.has(agentId)) return false;
     const onAgent = [...(core.instancesByAgent.get(agentId) ?? [])].flatMap(
       (each) => core.state.instances.get(each) ?? [],
     );
@@ -262,17 +310,26 @@ interface InstancesByGoal {
   readonly stopped: readonly Instance[];
   /** Instances that are being killed and will not be relaunched. */
   readonly terminating: readonly Instance[];
+  /** Instances that their restart policy does not start again. */
+  readonly ended: readonly Instance[];
 }
 
 function instancesByGoal(core: Core, spec: RunSpec): InstancesByGoal {
-  const [live, stopped, terminating]: [Instance[], Instance[], Instance[]] = [[], [], []];
+  const [live, stopped, terminating, ended]: [Instance[], Instance[], Instance[], Instance[]] = [
+    [],
+    [],
+    [],
+    [],
+  ];
   for (const instance of instancesOf(core, spec.definition.id)) {
     if (instance.condition === "UnreachableInactive" || instance.isReplaced === true) continue;
-    if (instance.goal === "Running") live.push(instance);
+    if (instance.outcome === "restarting") continue;
+    if (hasEnded(instance)) ended.push(instance);
+    else if (instance.goal === "Running") live.push(instance);
     else if (instance.goal === "Stopped" && isIdle(instance)) stopped.push(instance);
     else terminating.push(instance);
   }
-  return { live, stopped, terminating };
+  return { live, stopped, terminating, ended };
 }
 
 function isCurrent(core: Core, spec: RunSpec, { specId, specVersion }: Instance): boolean {
@@ -282,9 +339,10 @@ function isCurrent(core: Core, spec: RunSpec, { specId, specVersion }: Instance)
 
 function hasReachedTarget(core: Core, specId: PathId, { spec, isReplacing }: Target): boolean {
   if (spec === undefined) return instancesOf(core, specId).every(isRetained);
-  const { live, terminating } = instancesByGoal(core, spec);
-  const count = instanceCountOf(spec);
-  if (terminating.length > 0 || live.length < count) return false;
+  const groups = instancesByGoal(core, spec);
+  const { live, terminating, ended } = groups;
+  const count = wantedCount(spec, groups);
+  if (terminating.length > 0 || live.length < count || ended.some(isFailed)) return false;
   if (isReplacing && !live.every((each) => isCurrent(core, spec, each))) return false;
   if (isOnEveryAgent(spec)) return live.every((each) => isReady(core, each));
   // Replacements for instances on leaving agents may stay queued for a long time, and must not block the deployment.

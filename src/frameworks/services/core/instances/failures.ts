@@ -57,8 +57,9 @@ export function recordRecovery(core: Core, specId: PathId): void {
   if (recorded?.streak === undefined) return;
   const { streak, ...failure } = recorded;
   const instance = instancesOf(core, specId).find(({ id }) => failure.taskId.startsWith(`${id}.`));
+  if (instance?.outcome === "failed") return;
   const upSince =
-    instance === undefined
+    instance === undefined || instance.outcome === "complete"
       ? toSteady(failure, failure.at)
       : isReady(core, instance)
         ? steadySince(instance)

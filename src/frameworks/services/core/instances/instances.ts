@@ -9,6 +9,7 @@ import { addTo, type Core, emitEvent, persist, removeFrom, sendCall, specOf } fr
 import { isAwaited, targetOf } from "../deployments/deployments.ts";
 import { ORPHANED_VOLUMES_MS_MAX } from "../limits.ts";
 import { requestOffers } from "../offers/revive.ts";
+import { restartPolicyOf } from "../restart-policy.ts";
 import { graceSecondsOf, instanceCountOf, isOnEveryAgent, roleOf, versionOf } from "../run-spec.ts";
 import { isServing } from "./serving.ts";
 import { shutdownDelayMs } from "./shutdown-delay.ts";
@@ -83,7 +84,11 @@ function isRoutineLaunchProgress(core: Core, old: Instance, next: Instance): boo
   if (next.condition !== "Running") return true;
   const { spec, isReplacing } = targetOf(core, next.specId);
   if (spec === undefined || isReplacing) return false;
-  return !isAwaited(core, next.specId) || (core.readyCounts.get(next.specId) ?? 0) < instanceCountOf(spec);
+  if (!isAwaited(core, next.specId)) return true;
+  // With a restart policy, fewer ready instances can complete the deployment.
+  return (
+    restartPolicyOf(spec) === undefined && (core.readyCounts.get(next.specId) ?? 0) < instanceCountOf(spec)
+  );
 }
 
 /** Records the address of an agent in its instances. The event makes the health checker use the new address. */
@@ -166,7 +171,8 @@ export function requeueOrRemove(core: Core, instance: Instance, terminalConditio
   const spec = specOf(core, instance);
   // For a run spec that runs on every agent, the next offer creates a new instance.
   const isDone = instance.goal === "Stopped" || (spec !== undefined && isOnEveryAgent(spec));
-  if (instance.goal === "Decommissioned" || (isDone && !hasVolumes(instance))) {
+  const isRetained = hasVolumes(instance) || instance.outcome !== undefined;
+  if (instance.goal === "Decommissioned" || (isDone && !isRetained)) {
     removeInstance(core, instance, terminalCondition === "Scheduled" ? "Killed" : terminalCondition);
     if (instance.goal === "Running" && spec !== undefined) requestOffers(core, spec);
     return;
@@ -174,7 +180,8 @@ export function requeueOrRemove(core: Core, instance: Instance, terminalConditio
   if (terminalCondition !== instance.condition && terminalCondition !== "Scheduled")
     emitInstanceChanged(core, { ...instance, condition: terminalCondition });
   putInstance(core, { ...withoutMove(instance), condition: "Scheduled", since: core.wallMs });
-  if (instance.goal === "Running" && spec !== undefined) requestOffers(core, spec);
+  const isWanted = instance.goal === "Running" || instance.outcome === "restarting";
+  if (isWanted && spec !== undefined) requestOffers(core, spec);
 }
 
 export function withoutMove({ isMoving: _, ...instance }: Instance): Instance {

@@ -1,12 +1,33 @@
 // Minimum healthy time for new instances. Without checks, an instance that crashes right after starting briefly looks
 // ready, and must not cause old instances to be killed.
 
-import { minOf } from "../../../../kernel/lists.ts";
+import { maxOf, minOf } from "../../../../kernel/lists.ts";
+import { toSteady } from "../../../runtime/steady-time.ts";
 import type { Instance, RunSpec } from "../../model.ts";
 import { type Core, steadySince } from "../core.ts";
 import { MIN_HEALTHY_MS } from "../limits.ts";
-import { hasHealthChecks, hasReadinessChecks } from "../run-spec.ts";
+import { hasHealthChecks, hasReadinessChecks, labelsOf } from "../run-spec.ts";
 import { isReady } from "./instances.ts";
+
+/** Label that makes a rolling update wait until each new instance has been ready for this many seconds. */
+export const UPDATE_DELAY_LABEL = "TEPUI_UPDATE_DELAY_SECONDS";
+
+/** The instances that let a rolling update continue. */
+export function settledInstances(
+  core: Core,
+  spec: RunSpec,
+  current: readonly Instance[],
+): readonly Instance[] {
+  const stable = stableInstances(core, spec, current);
+  const delayMs = Number.parseFloat(labelsOf(spec)[UPDATE_DELAY_LABEL] ?? "") * 1_000;
+  if (!(delayMs > 0)) return stable;
+  const settledAt = (instance: Instance) => {
+    const times = Object.values(instance.tasks).map(({ health }) => health?.firstSuccess ?? 0);
+    return Math.min(core.nowMs, toSteady(instance, maxOf(times, instance.since))) + delayMs;
+  };
+  core.timers.add(minOf(stable.map(settledAt).filter((at) => at > core.nowMs)), spec.definition.id);
+  return stable.filter((each) => settledAt(each) <= core.nowMs);
+}
 
 /**
  * Returns the ready instances. If the version has no checks, returns none until one of them has run for MIN_HEALTHY_MS.

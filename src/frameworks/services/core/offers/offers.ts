@@ -29,12 +29,14 @@ import { vacatedAgents } from "../deployments/deployments.ts";
 import { vacanciesOf } from "../instances/converge.ts";
 import { hasVolumes, isIdle, newInstance, putInstance, updateAgentAddress } from "../instances/instances.ts";
 import { isAgentLeaving, isLeaving } from "../instances/leaving-agents.ts";
+import { withoutOutcome } from "../instances/outcomes.ts";
 import {
   LAUNCHES_PER_BATCH,
   LAUNCHES_PER_OFFER,
   REFUSE_IDLE_SECONDS,
   REFUSE_WAITING_SECONDS,
 } from "../limits.ts";
+import { restartPolicyOf } from "../restart-policy.ts";
 import { configVersionOf, hasConstraints, isResident, roleOf } from "../run-spec.ts";
 import { SpreadOffers } from "../spread/spread-offers.ts";
 import { activeTasks } from "../tasks/reconcile.ts";
@@ -234,12 +236,18 @@ function placeOnVolumes(
 function placeOnEveryAgent(core: Core, spec: RunSpec, plans: readonly OfferPlan[]): void {
   const { id } = spec.definition;
   const isVacant = vacanciesOf(core, spec);
+  const all = restartPolicyOf(spec) === undefined ? [] : instancesOf(core, id);
+  const restarting = new Map(
+    all.filter(({ outcome }) => outcome === "restarting").map((each) => [each.place?.agentId, each]),
+  );
   let peers: Instance[] | undefined;
   for (const plan of plans) {
     const agentId = plan.remaining.offer.agent_id.value;
     if (!isVacant(agentId)) continue;
     peers ??= peersOf(core, spec);
-    const result = tryPlace(core, newInstance(core, spec), peers, plan);
+    const earlier = restarting.get(agentId);
+    const instance = earlier && ({ ...withoutOutcome(earlier), goal: "Running" } as const);
+    const result = tryPlace(core, instance ?? newInstance(core, spec), peers, plan);
     // The new version's constraints exclude this agent, so the update must not wait for a replacement there.
     if (result === "UnfulfilledConstraint" && vacatedAgents(core, id).delete(agentId)) core.dirty.add(id);
   }

@@ -5,7 +5,7 @@ import type { NetworkInfo, TaskStatus } from "../../../../contract/types.ts";
 import { launchFailureField } from "../../../../kernel/declarations/launch-failure.ts";
 import { isTerminal } from "../../../../kernel/task-states.ts";
 import type { Condition, Instance, InstanceTask, IpAddress } from "../../model.ts";
-import { type Core, emitEvent, sendCall } from "../core.ts";
+import { type Core, emitEvent, sendCall, specOf } from "../core.ts";
 import { delayLaunches } from "../instances/backoff.ts";
 import { recordFailure } from "../instances/failures.ts";
 import {
@@ -17,6 +17,8 @@ import {
   requeueOrRemove,
 } from "../instances/instances.ts";
 import { recordDrain } from "../instances/leaving-agents.ts";
+import { applyRestartPolicy } from "../instances/outcomes.ts";
+import { hasEnded, runsAtMostOnce } from "../restart-policy.ts";
 import { findTask, instanceIdOf } from "./find-task.ts";
 import { emitHealthEvents, withHealth, withReadiness } from "./health.ts";
 import { acceptDigest, withImageCheck } from "./images.ts";
@@ -165,7 +167,8 @@ function updateCondition(core: Core, instance: Instance, status: TaskStatus): vo
   const needsKill =
     condition !== "Killing" && (instance.goal !== "Running" || instance.condition === "Killing");
   if (needsKill) killInstance(core, next, instance.goal);
-  else if (isDrained(instance, status)) putInstance(core, { ...next, goal: "Decommissioned" });
+  else if (isDrained(instance, status) && !runsAtMostOnce(specOf(core, instance)))
+    putInstance(core, { ...next, goal: "Decommissioned" });
   else putInstance(core, next);
 }
 
@@ -183,10 +186,16 @@ function isDrained(instance: Instance, { state, reason }: TaskStatus): boolean {
 }
 
 function handleTermination(core: Core, instance: Instance, condition: Condition, status: TaskStatus): void {
+  const next = applyRestartPolicy(core, instance, condition, status);
   const wasKilled = instance.condition === "Killing";
-  if (!wasKilled && BACKOFF_STATES.has(status.state) && status.reason !== "REASON_INVALID_OFFERS")
+  if (
+    !wasKilled &&
+    !hasEnded(next) &&
+    BACKOFF_STATES.has(status.state) &&
+    status.reason !== "REASON_INVALID_OFFERS"
+  )
     delayLaunches(core, instance, status.reason?.endsWith("_UNAUTHORIZED") === true);
-  recordIfFailed(core, instance, condition, status);
+  if (next.outcome !== "complete") recordIfFailed(core, instance, condition, status);
   const tasks = Object.fromEntries(
     Object.entries(instance.tasks).map(([name, { id, state, message, ipAddresses }]) => [
       name,
@@ -198,7 +207,7 @@ function handleTermination(core: Core, instance: Instance, condition: Condition,
   const isWithoutVolumes =
     instance.condition === "Provisioned" && instance.incarnation === 1 && instance.idBase === undefined;
   if (isWithoutVolumes && hasVolumes(instance)) removeInstance(core, instance, condition);
-  else requeueOrRemove(core, { ...instance, tasks }, condition);
+  else requeueOrRemove(core, { ...next, tasks }, condition);
 }
 
 function recordIfFailed(core: Core, instance: Instance, condition: Condition, status: TaskStatus): void {

@@ -32,6 +32,7 @@ import {
   validateRole,
   validateUnreachableStrategy,
 } from "./common.ts";
+import { validateRestartPolicy } from "./restart-policy.ts";
 import type { Roles } from "./roles.ts";
 import { validateVolumes } from "./volumes.ts";
 
@@ -116,6 +117,7 @@ export function* validateApp(app: App, roles: Roles, settings: DefinitionSetting
   yield* validateReadinessChecks(app);
   yield* validateStrategies(app);
   yield* validateAutoscaling(app, mem);
+  yield* validateRestartPolicy(app);
   yield* when(
     app.container?.type === "DOCKER" &&
       countNetworks(app, "container") > 1 &&

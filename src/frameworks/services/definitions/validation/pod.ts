@@ -23,6 +23,7 @@ import {
   validateRole,
   validateUnreachableStrategy,
 } from "./common.ts";
+import { validateRestartPolicy } from "./restart-policy.ts";
 import type { Roles } from "./roles.ts";
 import { validateDisk } from "./volumes.ts";
 
@@ -54,6 +55,7 @@ export function* validatePod(pod: Pod, settings: DefinitionSettings): Violations
   );
   if (Object.keys(secrets).length > 0) yield* validateSecrets(settings);
   yield* within("/networks", validateNetworks(networks, settings));
+  yield* validateRestartPolicy(pod);
   yield* validateAutoscaling(
     pod,
     containers.reduce((sum, { resources }) => sum + resources.mem, 0),
