@@ -147,6 +147,8 @@ export class LaunchQueue {
     const joined = await this.#withoutSlot(launch, () =>
       network.owner === undefined ? networks.join(id, network) : networks.find(network.owner),
     );
+    // An exec enters the namespaces of its container, which may have outlived the owner of its network.
+    if (joined === null && spec.inside !== undefined && spec.image !== undefined) return spec;
     // Do not recreate the network: its owner is gone, so it would never be removed.
     if (joined === null) throw new Error("the container whose network it shares has terminated");
     this.#options.onInput({ kind: "joined", id, networks: joined.networks });

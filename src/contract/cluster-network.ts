@@ -1,7 +1,9 @@
 // The cluster network's contract: the labels with which frameworks use it, its DNS names, and the frames between the
 // leader and the agents. All addresses are IPv4 in dotted form, and all ranges are in CIDR form.
+import { ipVersionOf } from "../kernel/address.ts";
+import { isSpecialUse } from "../kernel/cidr.ts";
 import type { EncryptionConfig, EncryptionReport } from "../kernel/network/encryption-stages.ts";
-import { VIP_DOMAIN } from "../kernel/network-names.ts";
+import { CLUSTER_NETWORK, VIP_DOMAIN } from "../kernel/network-names.ts";
 
 export { CLUSTER_NETWORK, NETWORK_ATTRIBUTE, VIP_DOMAIN } from "../kernel/network-names.ts";
 
@@ -13,6 +15,8 @@ export const ALIAS_LABEL = "tepui.alias";
 export const LINK_LABEL = "tepui.link";
 /** NetworkInfo label: a container that has it with the value `true` on all its networks reaches nothing beyond them. */
 export const INTERNAL_LABEL = "tepui.internal";
+/** NetworkInfo label: an address such as `172.20.0.5/24`, at which the members with an address in that subnet reach the container. */
+export const ADDRESS_LABEL = "tepui.address";
 /** NetworkInfo label: the suffix, such as `shop`, under which the container looks up short service names. */
 export const SCOPE_LABEL = "tepui.scope";
 /** Marathon's labels `VIP_0`, `VIP_1` and so on, on the ports of a DiscoveryInfo. */
@@ -41,6 +45,17 @@ export function isLink(text: string): boolean {
   return names.length === 2 && names.every(isDnsName);
 }
 
+/** Whether the text is valid as the value of ADDRESS_LABEL. */
+export function isStaticAddress(text: string): boolean {
+  const [, address = ""] = /^([\d.]+)\/(?:[89]|[12]\d|30)$/.exec(text) ?? [];
+  return ipVersionOf(address) === 4 && !isSpecialUse(address);
+}
+
+/** `cluster`, or a namespace's own, such as `shop/cluster`. */
+export function isDefaultNetwork(name: string): boolean {
+  return name.split("/").at(-1) === CLUSTER_NETWORK;
+}
+
 /** The search domains of a container, most specific first: `a.b` gives `a.b.svc.D`, `b.svc.D` and `svc.D`. */
 export function searchDomains(scope: string | null, domain: string): readonly string[] {
   const labels = [...(scope === null ? [] : scope.toLowerCase().split(".")), SERVICE_SUBDOMAIN];
@@ -63,6 +78,8 @@ export interface NetworkMembership {
   readonly links?: readonly string[];
   /** A container whose memberships are all internal reaches nothing beyond its networks. */
   readonly isInternal?: boolean;
+  /** See ADDRESS_LABEL. */
+  readonly address?: string;
 }
 
 /** What an agent reports about itself, in `register` and in `network-status` frames. */

@@ -29,6 +29,12 @@ export function cidrOf(range: string): Cidr {
   return { start: ipv4ToNumber(address), size: 2 ** (32 - Number(prefix)) };
 }
 
+/** Clears the bits after the prefix: `10.1.2.3/24` gives `10.1.2.0/24`. */
+export function subnetOf(address: string): string {
+  const { start, size } = cidrOf(address);
+  return address.replace(/^[^/]+/, numberToIpv4(start - (start % size)));
+}
+
 /** @param other a range or a single address */
 export function overlaps(range: string, other: string): boolean {
   const a = cidrOf(range);

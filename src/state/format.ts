@@ -62,6 +62,9 @@ export const DECLARATIONS_SINCE = 11;
 /** The first format in which a token records its creator, and a ticket always records the token that requested it. */
 export const TOKEN_ORIGINS_SINCE = 11;
 
+/** The first format in which a member of a named network can have a static address. */
+export const STATIC_ADDRESSES_SINCE = 11;
+
 /** The first format in which a workload policy has limits. */
 export const MAXIMA_SINCE = 11;
 

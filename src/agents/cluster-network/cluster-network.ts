@@ -22,6 +22,7 @@ import { readConfigurations } from "../networks/configurations.ts";
 import { HostWatcher } from "../networks/host-watcher.ts";
 import type { ClusterNetworkLink } from "../ports.ts";
 import { Semaphore } from "../runtimes/semaphore.ts";
+import { ContainerRules } from "./container-rules.ts";
 import { DataPath } from "./data-path.ts";
 import type { PreparedHost } from "./delegation.ts";
 import { Encryption } from "./encryption.ts";
@@ -63,6 +64,9 @@ export class ClusterNetwork implements ClusterNetworkLink {
   readonly #options: ClusterNetworkOptions;
   readonly #journal: Journal;
   readonly #dataPath: DataPath;
+  readonly #containerRules: ContainerRules;
+  /** The latest update of those rules. It runs outside the lock, so that it delays no other container. */
+  #containersUpdated: Promise<void> = Promise.resolve();
   readonly #encryption: Encryption;
   #handshakeTimer: NodeJS.Timeout | undefined;
   readonly #lock = new Semaphore(1);
@@ -99,6 +103,7 @@ export class ClusterNetwork implements ClusterNetworkLink {
     this.#journal = new Journal(options.dir, this.table);
     this.#encryption = new Encryption(options.dir, this.table);
     this.#dataPath = new DataPath(options.dir, this.table, options.logger);
+    this.#containerRules = new ContainerRules(options.networksDir, this.table, options.logger);
   }
 
   register(): AgentNetworkStatus {
@@ -113,7 +118,8 @@ export class ClusterNetwork implements ClusterNetworkLink {
     const connection = this.#connection;
     const barrier = frame.kind === "network-changes" ? frame.barrier : undefined;
     if (barrier === undefined) this.#journal.apply(frame);
-    void this.sync().then(() => {
+    void this.sync().then(async () => {
+      if (barrier !== undefined) await this.#containersUpdated;
       // The leader of a later connection may be too old for the frame.
       if (barrier !== undefined && connection === this.#connection)
         send({ kind: "network-applied", barrier });
@@ -146,14 +152,18 @@ export class ClusterNetwork implements ClusterNetworkLink {
   }
 
   /** Resolves when the container's memberships are in effect. @param infos null removes the container */
-  setLocal(
+  async setLocal(
     address: string,
     infos: readonly NetworkInfo[] | null,
     scope?: TaskScope,
     owner?: string,
   ): Promise<void> {
     this.table.setLocal(address, infos, scope, owner);
-    return this.sync().then(() => this.#dataPath.flows.forgotten(address));
+    const layout = this.#layout();
+    await Promise.all([
+      layout && this.#containerRules.update(layout, address),
+      this.sync().then(() => this.#dataPath.flows.forgotten(address)),
+    ]);
   }
 
   /** Resolves when the table's current content is in effect. Changes that arrive during a run share the next one. */
@@ -278,6 +288,7 @@ export class ClusterNetwork implements ClusterNetworkLink {
       members.size + localMembers.size + virtualAddresses.size > 0;
     if (!this.#isInUse) return;
     this.#hostWatcher ??= new HostWatcher(this.#dataPath.monitors(), () => this.repair());
+    this.#containersUpdated = this.#containerRules.updateAll(layout);
     this.#mtu = await this.#dataPath.sync(layout, this.#encryption.key);
   }
 

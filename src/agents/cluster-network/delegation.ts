@@ -1,7 +1,6 @@
 // Reserves addresses of the agent's subnet for an executor that starts containers itself. The agent holds their leases in
 // its own IPAM directory, and the executor's CNI configuration assigns only these addresses. They are therefore members
 // of the executor's network before a container has them, and never belong to another namespace in between.
-import { existsSync } from "node:fs";
 import { mkdir, rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { DelegatedNetwork } from "../../contract/container-options/delegated-network.ts";
@@ -10,7 +9,7 @@ import { detach } from "../networks/attachment.ts";
 import { formatAddress, parseSubnet } from "../networks/default-bridge.ts";
 import { readLeases } from "../networks/leases.ts";
 import { findPlugin, runOrThrow, runProgram } from "../networks/programs.ts";
-import { CNI_NETWORK, cniConfiguration, gatewayOf, type Layout } from "./layout.ts";
+import { CNI_NETWORK, cniConfiguration, firewallPlugins, gatewayOf, type Layout } from "./layout.ts";
 import { VXLAN_DEVICE } from "./limits.ts";
 
 /** The agent's side of the network, once it is set up. */
@@ -30,7 +29,6 @@ export interface Delegate {
 
 /** `hostAddress` and `nameServer`. */
 const HOST_ADDRESSES = 2;
-const FIREWALLD_DIR = "/run/firewalld";
 
 /** After a failure, call `revokeAddresses`. */
 export async function delegateAddresses(
@@ -50,15 +48,13 @@ export async function delegateAddresses(
     hasPortMappings: true,
     only: addresses,
   });
-  // The firewall plugin is slow, and only firewalld needs it.
-  const needed = plugins.filter(({ type }) => type !== "firewall" || existsSync(FIREWALLD_DIR));
   const cniConfigDir = join(dir, "cni");
   const cniCacheDir = join(dir, "cni-cache");
   await mkdir(cniConfigDir, { recursive: true });
   await mkdir(cniCacheDir, { mode: 0o700 });
   await writeFile(
     join(cniConfigDir, `${name}.conflist`),
-    JSON.stringify({ cniVersion: versions[0], name, plugins: needed }),
+    JSON.stringify({ cniVersion: versions[0], name, plugins }),
   );
   const cniPluginDir = dirname(await findPlugin("ptp", pluginDirs));
   const { range } = layout;
@@ -117,10 +113,7 @@ function removeRules(address: string, containerId: string, pluginFolders: readon
       interface: "eth0",
       network: CNI_NETWORK,
       version,
-      plugins: [
-        ...(existsSync(FIREWALLD_DIR) ? [{ type: "firewall" }] : []),
-        { type: "portmap", capabilities: { portMappings: true } },
-      ],
+      plugins: [...firewallPlugins(), { type: "portmap", capabilities: { portMappings: true } }],
       pluginFolders,
       // portmap removes all rules of the container, but only if it is given a mapping.
       capabilities: { portMappings: [{ hostPort: 1, containerPort: 1, protocol: "tcp" }] },

@@ -2,17 +2,22 @@
 // agent's own containers. The nftables code and the DNS relay read it.
 
 import {
+  ADDRESS_LABEL,
   ALIAS_LABEL,
   INTERNAL_LABEL,
+  isStaticAddress,
   LINK_LABEL,
   type Member,
   type NetworkChange,
   type NetworkConfig,
+  type NetworkMembership,
   SCOPE_LABEL,
   type VirtualAddress,
 } from "../../contract/cluster-network.ts";
+import { hasPorts } from "../../contract/container-options/network-spec.ts";
 import type { NetworkInfo } from "../../contract/types.ts";
 import type { Address } from "../../kernel/address.ts";
+import { overlaps, subnetOf } from "../../kernel/cidr.ts";
 import { prefixOf, qualifiedDnsName, type TaskScope } from "../../kernel/namespaced-names.ts";
 
 /** A container of this agent. It is known before it starts, and so before the leader reports it. */
@@ -20,6 +25,8 @@ export interface LocalMember extends Pick<Member, "networks"> {
   /** The group in which short names resolve. */
   readonly scope: string | null;
   readonly namespace?: string;
+  /** It has port mappings, which are open to everyone. */
+  readonly isPublished?: true;
   /** The id of the container that owns the address. */
   readonly owner?: string | undefined;
 }
@@ -107,6 +114,14 @@ export class NetworkTable {
     return this.#index.get(alias === undefined ? network : `${network} ${alias}`) ?? NONE;
   }
 
+  /** The static address at which a member of the network reaches another one. Both need an address in the same subnet. */
+  staticAddressOf(peer: string, { name, address: own }: NetworkMembership): string | undefined {
+    if (own === undefined) return undefined;
+    const { address = "" } = this.networksOf(peer).find((each) => each.name === name) ?? {};
+    const [host = ""] = address.split("/");
+    return isStaticAddress(address) && overlaps(subnetOf(own), host) ? host : undefined;
+  }
+
   apply(change: NetworkChange): void {
     if (change.kind === "begin") this.#snapshot = [];
     else if (change.kind === "complete") this.#completeSnapshot();
@@ -116,7 +131,8 @@ export class NetworkTable {
 
   /** @param infos the container's NetworkInfos on the cluster network; null removes the container */
   setLocal(address: string, infos: readonly NetworkInfo[] | null, scope?: TaskScope, owner?: string): void {
-    const member = infos && { ...localMember(infos, scope), owner };
+    const published = infos?.some(hasPorts) ? ({ isPublished: true } as const) : {};
+    const member = infos && { ...localMember(infos, scope), ...published, owner };
     this.#changeMember(address, () => setOrDelete(this.#local, address, member));
   }
 
@@ -199,8 +215,13 @@ export function localMember(infos: readonly NetworkInfo[], taskScope?: TaskScope
     (labels?.labels ?? [])
       .filter(({ key }) => key === label)
       .map(({ value = "" }) => value.trim().toLowerCase());
+  const addressOf = (info: NetworkInfo) => {
+    const address = values(info, ADDRESS_LABEL).find(isStaticAddress);
+    return address === undefined ? {} : { address };
+  };
   const networks = infos.map((info) => ({
     name: info.name ?? "",
+    ...addressOf(info),
     aliases: values(info, ALIAS_LABEL),
     links: values(info, LINK_LABEL),
     isInternal: values(info, INTERNAL_LABEL).includes("true"),

@@ -46,6 +46,7 @@ export function unsupportedFeatures(
   task: Pick<TaskInfo, "command" | "container" | "executor" | "resources">,
   runtime: RuntimeName,
   parentSandbox?: Omit<SandboxPaths, "own">,
+  mayShareNetwork = false,
 ): readonly string[] {
   const resources = (task.resources ?? []).flatMap((resource) => requestedFeatures(resourceRules, resource));
   // Checks and the container of a custom executor's task are for that executor to interpret.
@@ -54,7 +55,14 @@ export function unsupportedFeatures(
   if (task.executor !== undefined) return [...common, ...unsupportedExecutor(task.executor, task, runtime)];
   return [
     ...common,
-    ...unsupportedContainer(task.command ?? {}, task.container, task.resources ?? [], runtime, parentSandbox),
+    ...unsupportedContainer(
+      task.command ?? {},
+      task.container,
+      task.resources ?? [],
+      runtime,
+      parentSandbox,
+      mayShareNetwork,
+    ),
   ];
 }
 
@@ -103,12 +111,13 @@ function unsupportedContainer(
   resources: readonly Resource[],
   runtime: RuntimeName,
   parentSandbox?: Omit<SandboxPaths, "own">,
+  mayShareNetwork = false,
 ): readonly string[] {
   const hasImage = imageOf(container) !== undefined;
   const commandError = validateCommandInfo(command, hasImage);
   return [
     ...(container === undefined ? [] : requestedFeatures(containerRules, container)),
-    ...parseNetworkSpec(container, resources).unsupported,
+    ...parseNetworkSpec(container, resources, mayShareNetwork).unsupported,
     ...(commandError === null ? [] : [commandError]),
     ...parseContainerOptions(command, container, hasImage, { ...NO_PARENT, ...parentSandbox }).unsupported,
     ...(hasImage && runtime === "process" ? ["an image (this agent runs plain processes)"] : []),

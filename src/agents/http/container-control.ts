@@ -9,6 +9,7 @@ import { type ContainerRecord, kindOf } from "../checkpoints/records.ts";
 import { checkLimitChange, withinNamespace } from "../policy/namespace-limits.ts";
 import type { ContainerControls, ContainerLimits } from "../runtime.ts";
 import { listProcesses, readCounters } from "../runtimes/cgroups/inspection.ts";
+import { isAlive, readStat } from "../runtimes/proc.ts";
 import type { AgentApi } from "./api.ts";
 import { containerSubject } from "./subjects.ts";
 
@@ -29,9 +30,7 @@ class Refusal extends Error {
 
 export const CONTROL_HANDLERS = {
   [CONTROL_PATHS.signal]: handler("kill_nested_containers", signal),
-  [CONTROL_PATHS.pause]: handler("kill_nested_containers", (api, container) =>
-    controlsOf(api, container).pause(),
-  ),
+  [CONTROL_PATHS.pause]: handler("kill_nested_containers", pause),
   [CONTROL_PATHS.resume]: handler("kill_nested_containers", (api, container) =>
     controlsOf(api, container).resume(),
   ),
@@ -89,6 +88,16 @@ function integerIn(query: URLSearchParams, name: string): number | undefined {
   if (text === undefined) return undefined;
   if (!/^\d{1,15}$/.test(text)) throw new Refusal(400, `Expecting '${name}' to be a non-negative integer`);
   return Number(text);
+}
+
+/** The container may have exited before the agent has learned of it. */
+async function pause(api: AgentApi, container: ContainerRecord): Promise<void> {
+  try {
+    await controlsOf(api, container).pause();
+  } catch (error) {
+    const stat = await readStat(container.pid);
+    throw stat !== undefined && (await isAlive(stat)) ? error : notRunning(container.containerId);
+  }
 }
 
 async function signal(api: AgentApi, container: ContainerRecord, query: URLSearchParams): Promise<void> {

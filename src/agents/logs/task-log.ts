@@ -226,7 +226,7 @@ export class TaskLog {
   #newStart(stream: LogStream, fd: number): number {
     const { maxBytes, maxFiles } = this.#rotation;
     const size = Math.min(fstatSync(fd).size, this.#last[stream]);
-    const wanted = size - Math.ceil(maxBytes * Math.max(maxFiles - 1, 0.5));
+    const wanted = size - Math.floor(maxBytes * Math.max(maxFiles - 1, 0.5));
     const held = this.#activeHolds().reduce(
       (min, { offsets }) => Math.min(min, offsets[stream] ?? min),
       wanted,

@@ -8,6 +8,14 @@ import type { Dns } from "./results.ts";
 const HOST_RESOLVER = "/etc/resolv.conf";
 /** Lists systemd-resolved's upstream servers. With systemd-resolved, /etc/resolv.conf lists only the local stub. */
 const RESOLVED_RESOLVER = "/run/systemd/resolve/resolv.conf";
+const STANDARD_HOSTS = [
+  "127.0.0.1\tlocalhost",
+  "::1\tlocalhost ip6-localhost ip6-loopback",
+  "fe00::0\tip6-localnet",
+  "ff00::0\tip6-mcastprefix",
+  "ff02::1\tip6-allnodes",
+  "ff02::2\tip6-allrouters",
+];
 
 /**
  * @param dns overrides the host's settings field by field
@@ -21,11 +29,7 @@ export async function writeEtcFiles(
   search: readonly string[] = [],
 ): Promise<JoinedNetwork["files"]> {
   const [first] = addresses;
-  const hosts = [
-    "127.0.0.1 localhost",
-    "::1 localhost ip6-localhost ip6-loopback",
-    ...(first === undefined ? [] : [`${first} ${hostname}`]),
-  ];
+  const hosts = [...STANDARD_HOSTS, ...(first === undefined ? [] : [`${first}\t${hostname}`])];
   const texts = {
     hosts: hosts.join("\n"),
     hostname,

@@ -374,10 +374,11 @@ class CniNetworks implements HostNetworks {
     };
     await writeRecord(dir, record);
     const target = this.#targetOf(owner);
-    await createNamespace(target.namespace, target.environment);
-    // The loopback interface is destroyed with the namespace, so it is not recorded.
-    const loopback = await planAttachment(0, { name: "lo", info: {} }, LOOPBACK, this.#pluginSearchPath());
-    await attach({ ...loopback, interface: "lo" }, target, async () => undefined);
+    if (!(await createNamespace(target.namespace, target.environment))) {
+      // The loopback interface is destroyed with the namespace, so it is not recorded.
+      const loopback = await planAttachment(0, { name: "lo", info: {} }, LOOPBACK, this.#pluginSearchPath());
+      await attach({ ...loopback, interface: "lo" }, target, async () => undefined);
+    }
     for (const attachment of record.attachments) {
       const bridge = bridgeOf(attachment);
       if (bridge !== null) await this.#ensureBridgeRules(bridge);
@@ -491,7 +492,11 @@ class CniNetworks implements HostNetworks {
     const shared = planned.filter(({ attachment }) => attachment.network === CNI_NETWORK);
     const isMember = shared.length > 0;
     const servers = (needsServers ? await this.#nameServers?.serve(gateways, isMember) : undefined) ?? [];
-    const { scope, namespace } = localMember(
+    const {
+      scope,
+      namespace,
+      networks: memberships,
+    } = localMember(
       shared.map(({ request }) => request.info),
       record.scope,
     );
@@ -501,7 +506,8 @@ class CniNetworks implements HostNetworks {
     const search = isMember ? this.#nameServers?.searchDomains?.(scope) : [];
     if (nameservers.length > 0) record.nameServers = nameservers;
     const settings = needsServers ? { ...dns, nameservers } : dns;
-    const files = await writeEtcFiles(this.#dirOf(owner), hostname, addresses, settings, search);
+    const own = memberships[0]?.address?.split("/", 1) ?? addresses;
+    const files = await writeEtcFiles(this.#dirOf(owner), hostname, own, settings, search);
     return { namespace: this.#targetOf(owner).namespace, hostname, files, networks };
   }
 

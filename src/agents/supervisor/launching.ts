@@ -49,6 +49,7 @@ import {
   urisToFetch,
 } from "./new-records.ts";
 import { resizeExecutor } from "./resizing.ts";
+import { withSharedNetwork } from "./shared-network.ts";
 import { enqueueStatus } from "./status-streams.ts";
 import { agentStatus } from "./statuses.ts";
 
@@ -76,7 +77,7 @@ export function runTask(core: Core, frame: RunTask): void {
     failForSecret(core, frameworkId, frame.task, frame.secretError);
     return;
   }
-  const unsupported = unsupportedFeatures(frame.task, core.settings.runtime);
+  const unsupported = unsupportedFeatures(frame.task, core.settings.runtime, undefined, true);
   if (unsupported.length > 0) {
     rejectTask(core, frameworkId, frame.task, `This agent does not support: ${unsupported.join("; ")}`);
     return;
@@ -110,9 +111,10 @@ function runCommand(
 ): void {
   const placement = createPlacement(core, frameworkId, info.task_id.value);
   const graceMs = durationMs(info.kill_policy?.grace_period, KILL_GRACE_MS);
-  const spec = withVolumes(commandSpec({ ...placement, scope, images }, info), volumes);
-  const error = validateCommand(spec) ?? validateChecks(info, spec);
-  if (error !== null) {
+  const own = withVolumes(commandSpec({ ...placement, scope, images }, info), volumes);
+  const spec = withSharedNetwork(core, frameworkId, info, scope, own);
+  const error = typeof spec === "string" ? spec : (validateCommand(spec) ?? validateChecks(info, spec));
+  if (typeof spec === "string" || error !== null) {
     rejectTask(core, frameworkId, info, `The task cannot be started: ${error}`);
     return;
   }

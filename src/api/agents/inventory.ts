@@ -234,16 +234,22 @@ function toTask(item: InventoryTask): ReportedTask {
 }
 
 function toMember({ namespace, networks, isChanged }: InventoryMember): NonNullable<ReportedTask["member"]> {
-  const texts = networks.flatMap(({ name, aliases, links = [] }) => [name, ...aliases, ...links]);
+  const texts = networks.flatMap(({ name, aliases, links = [], address = "" }) => [
+    name,
+    ...aliases,
+    ...links,
+    address,
+  ]);
   check(isStrings([namespace ?? "", ...texts]), "membership");
   return {
     namespace: namespace ?? undefined,
     isChanged: isChanged === true,
-    networks: networks.map(({ name, aliases, links, isInternal }) => ({
+    networks: networks.map(({ name, aliases, links, isInternal, address }) => ({
       name,
       aliases: [...aliases],
       ...(links === undefined ? {} : { links: [...links] }),
       ...(isInternal === true ? { isInternal } : {}),
+      ...(address === undefined ? {} : { address }),
     })),
   };
 }

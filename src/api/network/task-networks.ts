@@ -1,5 +1,5 @@
 // PUT /tepui/v1/task-networks: replaces the networks and aliases of a running task, and waits for the agents.
-import { isDnsName, isLink } from "../../contract/cluster-network.ts";
+import { isDnsName, isLink, isStaticAddress } from "../../contract/cluster-network.ts";
 import { asId, type FrameworkId, type TaskId } from "../../kernel/ids.ts";
 import { isMessageObject } from "../../kernel/is-object.ts";
 import { findTask } from "../../state/lookups.ts";
@@ -13,7 +13,7 @@ import { ID_CHARACTERS_MAX } from "../limits.ts";
 import { BUILT_IN_NETWORKS } from "./task-request.ts";
 
 const EXPECTED =
-  'Expecting a body such as {"frameworkId": "…", "taskId": "…", "networks": [{"name": "backend", "aliases": ["db"]}]}, with distinct networks other than host, none and bridge, and DNS names as aliases';
+  'Expecting a body such as {"frameworkId": "…", "taskId": "…", "networks": [{"name": "backend", "aliases": ["db"]}]}, with distinct networks other than host, none and bridge, DNS names as aliases, and an optional address such as 172.20.0.5/24';
 
 export async function setTaskNetworks(context: ApiContext, request: PathRequest): Promise<Reply> {
   const fields = parseJsonFields(request.body);
@@ -49,13 +49,15 @@ function parseMembership(value: unknown): Membership | null {
     parseNames(value.aliases ?? [], isDnsName),
     parseNames(value.links ?? [], isLink),
   ];
-  const { isInternal = false } = value;
+  const { isInternal = false, address } = value;
+  if (address !== undefined && !(isString(address) && isStaticAddress(address.trim()))) return null;
   if (aliases === null || links === null || typeof isInternal !== "boolean") return null;
   return {
     name: value.name.trim(),
     aliases,
     ...(links.length > 0 ? { links } : {}),
     ...(isInternal ? { isInternal } : {}),
+    ...(isString(address) ? { address: address.trim() } : {}),
   };
 }
 

@@ -1,10 +1,12 @@
 // Reads the networks, labels and VIPs of a TaskInfo. `decide` checks them against the state.
 
 import {
+  ADDRESS_LABEL,
   ALIAS_LABEL,
   CLUSTER_NETWORK,
   isDnsName,
   isLink,
+  isStaticAddress,
   LINK_LABEL,
   SCOPE_LABEL,
   SERVICE_LABEL,
@@ -12,6 +14,7 @@ import {
   VIP_LABEL_PREFIX,
 } from "../../contract/cluster-network.ts";
 import { requestedAddresses } from "../../contract/container-options/delegated-network.ts";
+import { SHARED_PREFIX } from "../../contract/container-options/network-spec.ts";
 import { HANDOVER_LABEL } from "../../contract/handover-label.ts";
 import type {
   ContainerInfo,
@@ -88,6 +91,8 @@ function networkInfosOf(container: ContainerInfo | undefined): readonly NetworkI
   const parameter = parameters.find(({ key }) => /^\s*net(work)?\s*$/.test(key))?.value.trim();
   const [first, ...others] = infos;
   const name = parameter || (network === "USER" ? (first?.name ?? "") : network.toLowerCase());
+  // The task whose network it shares is the member.
+  if (name.startsWith(SHARED_PREFIX)) return [];
   const primary = { ...first, name, ...(port_mappings.length > 0 ? { port_mappings } : {}) };
   return (BUILT_IN_NETWORKS.has(name) ? [primary] : [primary, ...others]).filter(isOwn);
 }
@@ -100,11 +105,20 @@ function requestedNetwork({ name = "", labels }: NetworkInfo): RequestedNetwork 
   const invalid = all.find(({ value = "" }) => !isDnsName(value.trim()));
   const link = labels?.labels?.find(({ key, value = "" }) => key === LINK_LABEL && !isLink(value.trim()));
   const invalidLink = link === undefined ? null : labelError(link, "two DNS names such as db=postgres");
+  const label = labels?.labels?.find(({ key }) => key === ADDRESS_LABEL);
+  const address = label?.value?.trim() ?? "";
+  const isValid = isStaticAddress(address);
+  const invalidAddress =
+    label === undefined || isValid ? null : labelError(label, "an address such as 172.20.0.5/24");
   return {
     name,
+    ...(isValid ? { address } : {}),
     aliases: valuesOf(ALIAS_LABEL),
     services: valuesOf(SERVICE_LABEL).map((service) => `${service}.${SERVICE_SUBDOMAIN}`),
-    invalid: invalid === undefined ? invalidLink : labelError(invalid, "a DNS name such as db.shop"),
+    invalid:
+      invalid === undefined
+        ? (invalidLink ?? invalidAddress)
+        : labelError(invalid, "a DNS name such as db.shop"),
   };
 }
 

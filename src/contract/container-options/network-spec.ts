@@ -14,6 +14,15 @@ export const NONE = "none";
 /** The default bridge, unless a CNI network of this name is configured. */
 export const BRIDGE = "bridge";
 
+/** `container:TASK` in Docker's parameter `net` shares the network of that task. */
+export const SHARED_PREFIX = "container:";
+
+/** The id of the task whose network the container requests, if any. */
+export function networkTaskOf(container: ContainerInfo | undefined): string | undefined {
+  const name = container?.type === "DOCKER" ? dockerName(container.docker, undefined) : null;
+  return name?.startsWith(SHARED_PREFIX) ? name.slice(SHARED_PREFIX.length) : undefined;
+}
+
 export interface ParsedNetworkSpec {
   /** Absent for the host network. */
   readonly network?: NetworkSpec;
@@ -21,12 +30,21 @@ export interface ParsedNetworkSpec {
   readonly unsupported: readonly string[];
 }
 
-/** @param resources of the task and its executor; null to skip the check that they include the host ports */
+/**
+ * @param resources of the task and its executor; null to skip the check that they include the host ports
+ * @param mayShare the container is that of a task without an executor, which may share another task's network
+ */
 export function parseNetworkSpec(
   container: ContainerInfo | undefined,
   resources: readonly Resource[] | null,
+  mayShare = false,
 ): ParsedNetworkSpec {
   if (container === undefined) return { unsupported: [] };
+  if (mayShare && networkTaskOf(container) !== undefined)
+    return {
+      network: { networks: [] },
+      unsupported: container.docker?.port_mappings?.length ? [NO_PORTS] : [],
+    };
   const { networks, unsupported } =
     container.type === "DOCKER" ? dockerNetworks(container, resources) : mesosNetworks(container);
   const { hostname = "" } = container;
@@ -67,7 +85,7 @@ function dockerNetworks(container: ContainerInfo, resources: readonly Resource[]
   const ports = docker?.port_mappings ?? [];
   if (name === null)
     return { networks: null, unsupported: ["DockerInfo.network USER without a name in network_infos"] };
-  if (name.startsWith("container:"))
+  if (name.startsWith(SHARED_PREFIX))
     return { networks: null, unsupported: [`DockerInfo.parameters "net" with "${name}"`] };
   if (name === HOST || name === NONE) {
     return { networks: name === HOST ? null : [], unsupported: ports.length > 0 ? [NO_PORTS] : [] };

@@ -44,6 +44,8 @@ export interface ContainerDefinition {
   readonly hasNoNewPrivileges?: true;
   /** The container runs only on one of these agents, because it mounts a path of the client's machine. */
   readonly agentIds?: readonly string[];
+  /** The id of the container whose network namespace it shares. It then has no endpoints. */
+  readonly networkContainerId?: string;
   /** Set for the builder, which clients neither see nor get events for. */
   readonly isInternal?: true;
 }
@@ -59,6 +61,20 @@ export interface Endpoint {
   /** `ALIAS=NAME` for each link, where NAME is an alias of the linked container. */
   readonly links?: readonly string[];
   readonly isInternal?: true;
+  /** The network's. */
+  readonly subnet?: Subnet;
+  /** In that subnet. It is assigned at a start, and held while the container is active. */
+  readonly address?: string;
+}
+
+/** The addresses of a network that was created with a subnet. */
+export interface Subnet {
+  readonly cidr: string;
+  readonly gateway: string;
+  /** The part for containers that request no address. */
+  readonly range?: string;
+  /** By name, addresses that no container gets. */
+  readonly auxiliary?: Readonly<Record<string, string>>;
 }
 
 /** A port that the API's hosts forward to a running container. */

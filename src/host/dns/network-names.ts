@@ -3,7 +3,7 @@
 
 import type { NetworkTable } from "../../agents/cluster-network/table.ts";
 import {
-  CLUSTER_NETWORK,
+  isDefaultNetwork,
   type NetworkMembership,
   SERVICE_SUBDOMAIN,
   searchDomains,
@@ -97,13 +97,10 @@ function aliasOf(table: NetworkTable, alias: string, client: string): NameLookup
   if (network === undefined) return null;
   const all = [...addressesIn(network)];
   const ready = all.filter((address) => table.members.get(address)?.isReady === true);
-  const addresses = ready.length > 0 ? ready : all;
+  const addresses = (ready.length > 0 ? ready : all).map(
+    (each) => table.staticAddressOf(each, network) ?? each,
+  );
   return isDefaultNetwork(network.name) && alias.includes(".")
     ? { addresses, isFallback: true }
     : { addresses };
-}
-
-/** `cluster`, or a namespace's own, such as `shop/cluster`. */
-function isDefaultNetwork(name: string): boolean {
-  return name.split("/").at(-1) === CLUSTER_NETWORK;
 }

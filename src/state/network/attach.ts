@@ -24,6 +24,7 @@ import {
   type TaskVirtualPort,
   virtualAddressNames,
 } from "./model.ts";
+import { validateStaticAddresses } from "./static-addresses.ts";
 import { checkNamespaceSupport, namespaceOfTask } from "./task-namespace.ts";
 
 type Assigned = EventOf<"VirtualAddressAssigned">;
@@ -95,7 +96,11 @@ export function networkOf(
   const serviceName = (name: string) =>
     namespace === undefined ? name : qualifiedServiceName(namespace, name);
   return {
-    networks: joined.map(({ name, aliases }) => ({ name: resolveNetwork(context, name), aliases })),
+    networks: joined.map(({ name, aliases, address }) => ({
+      name: resolveNetwork(context, name),
+      aliases,
+      ...(address === undefined ? {} : { address }),
+    })),
     services: [...new Set(joined.flatMap(({ services }) => services.map(serviceName)))],
     ports: virtualPorts(context, allocation, request, joined.length > 0),
     sharesExecutorNetwork: request.sharesExecutorNetwork,
@@ -118,6 +123,7 @@ function attach(
     return "The cluster has a master of an older version: upgrade all masters to delegate addresses to an executor";
   const error =
     validateSize(network) ??
+    validateStaticAddresses(context.state, context.agentId, network.networks) ??
     validateInNamespace(context, request, joined) ??
     (joined.length === 0 ? null : validateMember(context, allocation, request, joined)) ??
     firstError(virtualAddressNames(network), (name) => claimAddress(context, allocation, name));

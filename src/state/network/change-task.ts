@@ -7,6 +7,7 @@ import { type Requester, resolveNetwork, validateNetworkAccess } from "./access.
 import { validateSize } from "./attach.ts";
 import type { ChangeTaskNetworks } from "./commands.ts";
 import type { Membership } from "./model.ts";
+import { validateStaticAddresses } from "./static-addresses.ts";
 import { namespaceOfTask } from "./task-namespace.ts";
 
 export function changeTaskNetworks(state: ClusterState, command: ChangeTaskNetworks): Decision {
@@ -26,13 +27,16 @@ export function changeTaskNetworks(state: ClusterState, command: ChangeTaskNetwo
     command.networks
       .map(({ name }) => validateNetwork(requester, task, name))
       .find((each) => each !== null) ??
+    validateStaticAddresses(state, task.agentId, networks) ??
     validateSize({ ...network, networks });
   if (error !== null) return rejected("network-conflict", error);
   return accepted([{ kind: "TaskNetworksChanged", frameworkId, taskId, networks }]);
 }
 
 function textOf(networks: readonly Membership[]): string {
-  return JSON.stringify(networks.map((each) => [each.name, each.aliases, each.links, each.isInternal]));
+  return JSON.stringify(
+    networks.map((each) => [each.name, each.aliases, each.links, each.isInternal, each.address]),
+  );
 }
 
 function validateTask(

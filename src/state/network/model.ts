@@ -113,6 +113,8 @@ export interface Membership {
   /** Like `isInternal`, recorded only by a change. At the launch, the agent reads them from the task. */
   readonly links?: readonly string[];
   readonly isInternal?: true;
+  /** Since format 11. */
+  readonly address?: string;
 }
 
 export interface TaskVirtualPort {

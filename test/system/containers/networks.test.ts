@@ -142,7 +142,7 @@ test("a named network's plugins get Mesos' arguments, and the same config on DEL
   const { stdout } = await tepuiRun("--image", image, "--network", "lab", "--", "ip -o addr; cat /etc/hosts")
     .ended;
   expect(stdout).toContain("eth0    inet 10.211.0.2/24");
-  expect(stdout).toMatch(/10\.211\.0\.2 [\w-]+\n/);
+  expect(stdout).toMatch(/10\.211\.0\.2\t[\w-]+\n/);
   const pluginInputs = await eventually("the DEL call", async () => {
     const lines = (await readFile(join(directory, "heard"), "utf8")).trim().split("\n");
     return lines.length === 2 && lines.map((line) => JSON.parse(line) as Record<string, unknown>);

@@ -100,6 +100,23 @@ it.each(Object.keys(SUITES))("works with the nft of %s, and loads its own listin
   expect(await host.agent.call("status", null)).toMatchObject({ problem: null, warnings: [] });
 });
 
+it("translates static addresses with every version", async () => {
+  const members: Endpoint[] = [];
+  for (const [i, host] of [...hosts.values()].entries()) {
+    const address = `172.20.0.${i + 2}/24`;
+    const labels = { labels: [{ key: "tepui.address", value: address }] };
+    const member = await lab.launch(host, `static-${i}`, [{ name: "lan", labels }]);
+    const value = { networks: [{ name: "lan", aliases: [], address }], isReady: true };
+    await lab.send([{ kind: "member", address: member.address, value }]);
+    members.push(member);
+  }
+  for (const [i, { peer }] of members.entries()) {
+    const next = (i + 1) % members.length;
+    const response = await peer.call("tcp", { host: `172.20.0.${next + 2}`, port: 80, timeoutMs: 20_000 });
+    expect(response).toBe(`static-${next} 172.20.0.${i + 2}`);
+  }
+});
+
 it("refuses an older version by name", async () => {
   const host = lab.hosts[0] as Host;
   const old = await withNft("old", "echo 'nftables v0.9.3 (Topsy)'");

@@ -1,6 +1,6 @@
 // The lifecycle of one container in containerd: snapshot, container object, task and cleanup.
 
-import { access, appendFile, readdir } from "node:fs/promises";
+import { access, appendFile, readdir, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { status } from "@grpc/grpc-js";
 import { asId, type ContainerId } from "../../../kernel/ids.ts";
@@ -110,6 +110,7 @@ export async function startContainer(
   await session.cgroups.prepare(group);
   await writeImageRecord(session, spec, image);
   await limitLayer(session, spec, mounts);
+  await markAsContainer(mounts);
   const {
     options,
     spec: mounted,
@@ -138,10 +139,24 @@ export async function startContainer(
   }
 }
 
+function upperDirOf([root]: readonly Mount[]): string | undefined {
+  return root?.options.find((option) => option.startsWith(UPPER_DIR))?.slice(UPPER_DIR.length);
+}
+
+/**
+ * Programs look for /.dockerenv to learn that they run in a container. `wx` follows no symlink that an earlier run has
+ * left there, and a full disk must not fail the launch here.
+ */
+async function markAsContainer(mounts: readonly Mount[]): Promise<void> {
+  const dir = upperDirOf(mounts) ?? mounts.find(({ type }) => type === "bind")?.source;
+  if (dir === undefined) return;
+  await writeFile(join(dir, ".dockerenv"), "", { flag: "wx", mode: 0o755 }).catch(() => undefined);
+}
+
 /** The overlay's upper and work directories must be in one project, so their parent gets the quota. */
 async function limitLayer({ quotas }: Session, spec: ContainerSpec, mounts: readonly Mount[]): Promise<void> {
   const { layerLimitMb = 0, layer } = spec;
-  const upper = mounts[0]?.options.find((option) => option.startsWith(UPPER_DIR))?.slice(UPPER_DIR.length);
+  const upper = upperDirOf(mounts);
   // A layer that outlives its container may have the limit of an earlier one.
   if (upper === undefined || (layerLimitMb === 0 && layer === undefined)) return;
   if (layerLimitMb > 0 && (await readdir(upper)).length === 0) await quotas.assignProject(dirname(upper));

@@ -128,4 +128,5 @@ export interface MountPoint {
 export interface EndpointSettings {
   readonly Aliases?: readonly string[] | null;
   readonly Links?: readonly string[] | null;
+  readonly IPAMConfig?: { readonly IPv4Address?: string };
 }

@@ -7,6 +7,8 @@ import type { Engine, ResolvedImage } from "../engine.ts";
 import type { Caller } from "../http/caller.ts";
 import { EngineError } from "../http/errors.ts";
 import type { Container, ContainerDefinition, ContainerMount } from "../model.ts";
+import { isBuiltIn } from "../networks/model.ts";
+import { findReferenced, withSharedNetwork } from "../networks/shared.ts";
 import { portsOf } from "../ports/requests.ts";
 import { socketTestOf } from "../socket/mounts.ts";
 import type { UploadedMount } from "../uploads/api.ts";
@@ -78,6 +80,10 @@ export async function createContainer(
     links: Links,
     warn,
   });
+  if (definition.hostConfig.Dns !== undefined && !endpoints.every(isBuiltIn))
+    warn(
+      "HostConfig.Dns replaces the cluster's name server, so the names of other containers do not resolve",
+    );
   for (const { name } of volumeRequestsOf({ namespace, definition })) checkClusterName(name);
   await authorizeLaunch(engine, caller, {
     id,
@@ -134,7 +140,7 @@ async function define(context: Context, id: string, request: CreateRequest, opti
   };
   validateParameters(definition);
   portsOf(definition);
-  return { definition, volumes };
+  return { definition: withSharedNetwork(engine.containers, caller.namespace, definition, given), volumes };
 }
 
 /** The 404 makes clients pull the image for that platform. */
@@ -164,7 +170,7 @@ async function storageOf(
     isLocal: local.length > 0,
     isApiSocket,
     findContainer(reference) {
-      const source = findVolumeSource(engine, caller, reference);
+      const source = findReferenced(engine.containers, caller.namespace, reference);
       if (source.definition.agentIds !== undefined) pins.push(source.definition.agentIds);
       return source;
     },
@@ -195,15 +201,6 @@ function hostPathOf({ Type, Source, options }: ContainerMount): readonly string[
   const storage = parseStorage(options?.driverOptions ?? {});
   if (storage.ok && storage.value.type === "bind") return [storage.value.device];
   return Type === "bind" && !options?.isApiSocket ? [Source] : [];
-}
-
-function findVolumeSource(engine: Engine, { namespace }: Caller, reference: string): Container {
-  try {
-    return engine.containers.find(namespace, reference);
-  } catch (error) {
-    // Clients take a 404 for a missing image.
-    throw error instanceof EngineError ? invalid(error.message) : error;
-  }
 }
 
 async function gatewayOf({ engine, warn }: Context, { ExtraHosts = [] }: HostConfig) {

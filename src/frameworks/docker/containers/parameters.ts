@@ -36,7 +36,7 @@ export function parametersByField(
     SecurityOpt: parameters("security-opt", securityOptions(definition)),
     ShmSize: parameters("shm-size", [host.ShmSize]),
     Sysctls: parameters("sysctl", pairs(host.Sysctls, "=")),
-    LogConfig: parameters("log-opt", pairs(host.LogConfig?.Config, "=")),
+    LogConfig: parameters("log-opt", logOptions(host.LogConfig?.Type, host.LogConfig?.Config)),
     Ulimits: parameters("ulimit", ulimits(host)),
     Devices: parameters("device", devices(host)),
     DeviceRequests: DeviceRequests.flatMap(({ DeviceIDs }) => parameters("device", DeviceIDs)),
@@ -51,6 +51,14 @@ function parameters(key: string, values: Values = []): readonly Parameter[] {
 
 function pairs(map: Readonly<Record<string, string>> | undefined, separator: string): Values {
   return Object.entries(map ?? {}).map((pair) => pair.join(separator));
+}
+
+/** With the driver `none`, rotation discards all output that no attached client is waiting for. */
+function logOptions(
+  driver: string | undefined,
+  options: Readonly<Record<string, string>> | undefined,
+): Values {
+  return pairs(driver === "none" ? { "max-size": "1", "max-file": "1" } : options, "=");
 }
 
 function mountParameters(mount: ContainerMount): readonly Parameter[] {

@@ -1,6 +1,7 @@
 // Builds the task that runs a container once, and checks that the user may launch it.
 
 import { taskUser } from "../../../contract/auth/service-rules.ts";
+import { SHARED_PREFIX } from "../../../contract/container-options/network-spec.ts";
 import { layerParameters } from "../../../contract/layers/request.ts";
 import { isOnAgent, namedVolume, type VolumeRequest } from "../../../contract/named-volumes.ts";
 import type { CommandInfo, ContainerInfo, Labels, TaskInfo } from "../../../contract/types.ts";
@@ -37,6 +38,7 @@ export interface TaskOptions {
   readonly isLayerOnly: boolean;
   /** The launch fails if the agent does not have the writable layer. */
   readonly hasLayer: boolean;
+  readonly networkTaskId?: string | undefined;
 }
 
 export function taskOf(
@@ -149,7 +151,10 @@ function environmentOf({ Env, Hostname }: ContainerConfig): ReadonlyMap<string, 
   return variables;
 }
 
-function containerInfoOf(container: Launchable, { isLayerOnly, hasLayer }: TaskOptions): ContainerInfo {
+function containerInfoOf(
+  container: Launchable,
+  { isLayerOnly, hasLayer, networkTaskId }: TaskOptions,
+): ContainerInfo {
   const { id, namespace, definition } = container;
   const { config, imageReference } = definition;
   const mounts = isLayerOnly ? beforeUpload(definition.mounts) : definition.mounts;
@@ -162,6 +167,7 @@ function containerInfoOf(container: Launchable, { isLayerOnly, hasLayer }: TaskO
       parameters: [
         { key: "bare", value: "true" },
         ...Object.values(parametersByField(definition)).flat(),
+        ...(networkTaskId === undefined ? [] : [{ key: "net", value: SHARED_PREFIX + networkTaskId }]),
         ...layerParameters({ id, mustExist: hasLayer, isLayerOnly }),
       ],
     },

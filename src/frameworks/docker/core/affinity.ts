@@ -1,5 +1,5 @@
 // Finds the agents that a container is drawn to. Compose creates all containers before it starts any, so the first
-// launch also has to suit the containers that share volumes with this one, directly or through others.
+// launch also has to suit the containers that share volumes or a network namespace with this one, directly or through others.
 import type { VolumeInfo } from "../../../contract/named-volumes.ts";
 import type { Tracked } from "./model.ts";
 import type { Step } from "./step.ts";
@@ -21,6 +21,11 @@ export function eligibleAgents(
     if (agentId !== undefined)
       return (container.definition.agentIds ?? [agentId]).filter((id) => id === agentId);
     allowed ??= each.definition.agentIds;
+    for (const id of [
+      each.definition.networkContainerId ?? each.id,
+      ...(state.networkSharers.get(each.id) ?? []),
+    ])
+      related.add(state.containers.get(id) ?? each);
     for (const name of names.filter((name) => !visitedVolumes.has(name))) {
       visitedVolumes.add(name);
       for (const id of state.volumeUsers.get(name) ?? []) related.add(state.containers.get(id) ?? each);

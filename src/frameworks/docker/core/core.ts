@@ -196,6 +196,7 @@ function newState({ frameworkId, containers }: Stored): CoreState {
     lostLaunches: new Map(),
     checks: new Map(),
     volumeUsers: new Map(),
+    networkSharers: new Map(),
     replicaSets: new Map(),
     tasksPerAgent: new Map(),
     offerControl: new OfferControl(["*", ...containers.map(roleOf)], { repeatMs: WAIT_CHECK_MS_MAX }),

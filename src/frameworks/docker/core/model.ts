@@ -83,6 +83,8 @@ export interface CoreState {
   readonly checks: Map<string, number>;
   /** The ids of the containers that mount each volume. */
   readonly volumeUsers: Map<string, Set<string>>;
+  /** By container id, the ids of the containers that share its network. */
+  readonly networkSharers: Map<string, Set<string>>;
   /** The ids of the containers of each Compose service. */
   readonly replicaSets: Map<string, Set<string>>;
   readonly tasksPerAgent: Map<string, number>;
@@ -129,6 +131,8 @@ export interface PlacementRequest {
   readonly resources: readonly Resource[];
   readonly taskId: string;
   readonly isLayerOnly: boolean;
+  /** The task whose network the container shares. */
+  readonly networkTaskId?: string | undefined;
 }
 
 export type Placement =

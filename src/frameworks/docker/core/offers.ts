@@ -10,7 +10,7 @@ import { assert } from "../../../kernel/assert.ts";
 import { TOO_OLD_FOR_VOLUME_OPTIONS } from "../../../kernel/volumes/older-agents.ts";
 import { ineligibilityOf } from "../../runtime/eligibility.ts";
 import type { Demand } from "../../sdk/pure.ts";
-import { usesVolumeOptions } from "../model.ts";
+import { type Run, usesVolumeOptions } from "../model.ts";
 import { eligibleAgents } from "./affinity.ts";
 import {
   DECLINE_RESTART_SECONDS,
@@ -119,13 +119,23 @@ function launchOnBestOffer(step: Step, container: Tracked, wait: Wait, batch: Ba
     eligible?.length === 0
       ? "its volumes are on another machine than its bind mounts"
       : requests.map(({ name }) => batch.volumes.get(name)?.reason).find((reason) => reason !== undefined);
+  const shared = needsLayer(container) ? undefined : sharedTaskOf(state, container);
   candidates.sort((a, b) => load(a) - load(b));
   return launchSpread(state, container, candidates, (plan) => {
     const { offer, resources } = plan;
-    const reason = batch.volumePlacement.check(requests, offer) ?? ineligibleReason(container, offer, wallMs);
+    const reason =
+      sharingReason(shared, offer) ??
+      batch.volumePlacement.check(requests, offer) ??
+      ineligibleReason(container, offer, wallMs);
     const placement =
       reason === null
-        ? builder.place(container, { offer, resources, taskId, isLayerOnly: needsLayer(container) })
+        ? builder.place(container, {
+            offer,
+            resources,
+            taskId,
+            isLayerOnly: needsLayer(container),
+            networkTaskId: shared?.taskId,
+          })
         : ({ kind: "rejected", reason } as const);
     if (placement.kind === "rejected") {
       wait.reason ??= placement.reason;
@@ -138,6 +148,18 @@ function launchOnBestOffer(step: Step, container: Tracked, wait: Wait, batch: Ba
     recordLaunch(step, container, offer, taskId);
     return true;
   });
+}
+
+/** The running task whose network the container shares. Null if there is none, and undefined if it needs none. */
+function sharedTaskOf({ containers }: CoreState, { definition }: Tracked): Run | null | undefined {
+  if (definition.networkContainerId === undefined) return undefined;
+  const other = containers.get(definition.networkContainerId);
+  return (other?.task?.phase === "running" && other.runs.at(-1)) || null;
+}
+
+function sharingReason(shared: Run | null | undefined, { agent_id }: Offer): string | null {
+  if (shared === undefined || shared?.agentId === agent_id.value) return null;
+  return `cannot join network of ${shared === null ? "a non running container" : "a container on another agent than its files or volumes"}`;
 }
 
 function needsLayer({ goal, formerHome }: Tracked): boolean {
@@ -180,7 +202,9 @@ export function homeOf({ agent_id, hostname, url }: Offer): Home {
 }
 
 export function needsVolumes(state: CoreState, builder: TaskBuilder): boolean {
-  return waitingContainers(state).some((container) => builder.volumesOf(container).length > 0);
+  return waitingContainers(state).some(
+    (container) => builder.volumesOf(container).length > 0 || state.networkSharers.has(container.id),
+  );
 }
 
 /** One demand for each waiting container, so that `tepui why NAME` explains it. */

@@ -1,5 +1,6 @@
 // The requests of users. Each one changes the state, or returns Docker's refusal.
-import type { Container, Health, PublishedPort } from "../model.ts";
+import type { Container, Endpoint, Health, PublishedPort } from "../model.ts";
+import { assignAddresses } from "./addresses.ts";
 import { DOCKER_CONTAINERS_MAX } from "./limits.ts";
 import type { Refusal, Stop, Tracked } from "./model.ts";
 import { removeContainer } from "./removal.ts";
@@ -51,7 +52,10 @@ export function updateContainer(step: Step, container: Tracked, update: Update):
   const { name = container.name } = update;
   const conflict = name === container.name ? undefined : nameConflict(step, container.namespace, name);
   if (conflict !== undefined) return { status: 409, message: `Error when allocating new name: ${conflict}` };
-  const updated = save(step, container, update);
+  const endpoints =
+    update.endpoints && isActive(container) ? withAddresses(step, container, update.endpoints) : undefined;
+  if (endpoints !== undefined && "message" in endpoints) return endpoints;
+  const updated = save(step, container, { ...update, ...(endpoints && { endpoints }) });
   if (name !== container.name) emit(step, updated, "rename", { oldName: `/${container.name}` });
   if (updated.goal === "restart" && updated.definition.hostConfig.RestartPolicy.Name === "no")
     cancelGoal(step, updated);
@@ -79,8 +83,25 @@ export function startContainer(step: Step, container: Tracked, ports: readonly P
   if (isActive(container)) return "unchanged";
   if (container.task?.stop !== undefined)
     return { status: 409, message: "the container's previous start is still being canceled" };
-  save(step, container, { ...newStart(), ports });
+  const released = container.endpoints.map(({ address: _, ...endpoint }) => endpoint);
+  const endpoints = checkSharedNetwork(step, container) ?? withAddresses(step, container, released);
+  if ("message" in endpoints) return rejectStart(step, container, endpoints);
+  save(step, container, { ...newStart(), ports, endpoints });
   return "pending";
+}
+
+function withAddresses({ state }: Step, { id, namespace }: Tracked, endpoints: readonly Endpoint[]) {
+  return assignAddresses(id, endpoints, () => state.containers.list(namespace), isActive);
+}
+
+function checkSharedNetwork({ state }: Step, { definition }: Tracked): Refusal | undefined {
+  const { networkContainerId: id } = definition;
+  if (id === undefined) return undefined;
+  const other = state.containers.get(id);
+  if (other === undefined) return { status: 404, message: `No such container: ${id}` };
+  return isActive(other)
+    ? undefined
+    : { status: 409, message: `cannot join network of a non running container: ${id}` };
 }
 
 /** Records a start that failed before it reached the core, as when a port is taken. */

@@ -133,6 +133,8 @@ function updateIndexes(
     else if (index.get(key)?.delete(container.id) && index.get(key)?.size === 0) index.delete(key);
   };
   for (const { name } of builder.volumesOf(container)) update(volumeUsers, name);
+  const { networkContainerId } = container.definition;
+  if (networkContainerId !== undefined) update(state.networkSharers, networkContainerId);
   const replicaSet = replicaSetOf(container);
   if (replicaSet !== undefined) update(state.replicaSets, replicaSet);
 }

@@ -55,8 +55,8 @@ export async function commitContainer(call: Call): Promise<Reply> {
     createdBy: definition.config.Cmd?.join(" "),
   };
   const agent = await engine.containers.ensureLayer(caller, id);
-  const pauses = status === "running" && booleanParam(query, "pause", true);
-  if (pauses) await engine.containers.setPaused(caller, id, true);
+  const pauses =
+    status === "running" && booleanParam(query, "pause", true) && (await setPaused(call, id, true));
   try {
     const added = await addImage(
       call,
@@ -71,8 +71,18 @@ export async function commitContainer(call: Call): Promise<Reply> {
     engine.events.emit(containerEvent(container, "commit", attributes));
     return { status: 201, body: { Id: added.id } };
   } finally {
-    if (pauses && engine.containers.get(id)?.status === "paused")
-      await engine.containers.setPaused(caller, id, false);
+    if (pauses && engine.containers.get(id)?.status === "paused") await setPaused(call, id, false);
+  }
+}
+
+/** @returns false if the container has exited, or another request has paused it */
+async function setPaused({ engine, caller }: Call, id: string, isPaused: boolean): Promise<boolean> {
+  try {
+    await engine.containers.setPaused(caller, id, isPaused);
+    return true;
+  } catch (error) {
+    if (error instanceof EngineError && error.status === 409) return false;
+    throw error;
   }
 }
 

@@ -118,6 +118,8 @@ export class DockerContainers implements Containers {
     } catch (error) {
       if (!(error instanceof EngineError) || requested.length === 0) throw error;
       await this.#syncPorts(container);
+      // The core's own refusal has removed it automatically.
+      if (this.#core.state.containers.get(id) === undefined) throw error;
       const { status, message } = error;
       return await this.#request(id, (step, current) =>
         operations.rejectStart(step, current, { status, message }),

@@ -11,11 +11,16 @@ export const taskBuilder: TaskBuilder = {
     resources: { ...requestsOf(container) },
     constraints: constraintsOf(container),
   }),
-  place(container, { offer, resources, taskId, isLayerOnly }) {
+  place(container, { offer, resources, taskId, isLayerOnly, networkTaskId }) {
     const pool = new ResourcePool(resources, preferPlainResources);
     const taken = takeScalars(pool, [requestsOf(container)]);
     if (typeof taken === "string") return { kind: "rejected" };
-    const task = taskOf(container, { taskId, isLayerOnly, hasLayer: container.layerAgentId !== undefined });
+    const task = taskOf(container, {
+      taskId,
+      isLayerOnly,
+      networkTaskId,
+      hasLayer: container.layerAgentId !== undefined,
+    });
     return {
       kind: "placed",
       task: { ...task, agent_id: offer.agent_id, resources: taken.flat() },

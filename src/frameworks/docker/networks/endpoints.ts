@@ -15,9 +15,11 @@ import type { Containers } from "../engine.ts";
 import { EngineError } from "../http/errors.ts";
 import type { Endpoint } from "../model.ts";
 import { givesAddress, isBuiltIn, type Network } from "./model.ts";
+import { SHARED_NETWORK_CONFLICT } from "./shared.ts";
+import { checkStaticAddress } from "./subnets.ts";
 import { linkTargetOf } from "./task-networks.ts";
 
-const ADDRESS = "a container's address depends on its agent. Use its name or an alias";
+const ADDRESS = "a container has one IPv4 address on each network";
 /** Clients send back what they have inspected. As in Docker, these fields are not input. */
 const OPERATIONAL =
   "NetworkID EndpointID Gateway IPAddress IPPrefixLen IPv6Gateway GlobalIPv6Address GlobalIPv6PrefixLen DNSNames";
@@ -27,7 +29,7 @@ const ENDPOINT = objectOf({
   Links: honored(texts),
   IPAMConfig: honored(
     objectOf({
-      IPv4Address: refused(text, ADDRESS),
+      IPv4Address: honored(text),
       IPv6Address: refused(text, ADDRESS),
       LinkLocalIPs: refused(texts, ADDRESS),
     }),
@@ -57,6 +59,8 @@ export function parseEndpoint(network: Network, settings: unknown, context: Endp
     if (!isDnsName(alias)) context.warn(`The alias ${alias} does not resolve, because it is not a DNS name`);
   const all = network.name === "bridge" ? [...requested, ...(context.links ?? [])] : requested;
   const links = [...new Set([...new Set(all)].flatMap((link) => parseLink(network, link, context)))];
+  const address = decoded.IPAMConfig?.IPv4Address?.trim();
+  if (address !== undefined) checkStaticAddress(network.subnet, address);
   return {
     networkId: network.id,
     name: network.name,
@@ -64,7 +68,9 @@ export function parseEndpoint(network: Network, settings: unknown, context: Endp
     settings: {
       Aliases: aliases.length > 0 ? aliases : null,
       Links: requested.length > 0 ? requested : null,
+      ...(address === undefined ? {} : { IPAMConfig: { IPv4Address: address } }),
     },
+    ...(network.subnet && { subnet: network.subnet }),
     ...(links.length > 0 ? { links } : {}),
     ...(network.isInternal ? { isInternal: true } : {}),
   };
@@ -97,11 +103,7 @@ function parseLink(network: Network, link: string, { containers, warn }: Endpoin
 /** `host` and `none` exclude all other networks. */
 export function checkCombination(endpoints: readonly Pick<Endpoint, "name">[]): void {
   if (endpoints.length < 2) return;
-  if (endpoints.some(({ name }) => name === "host"))
-    throw new EngineError(
-      400,
-      "container sharing network namespace with another container or host cannot be connected to any other network",
-    );
+  if (endpoints.some(({ name }) => name === "host")) throw new EngineError(400, SHARED_NETWORK_CONFLICT);
   if (!endpoints.every(givesAddress))
     throw new EngineError(
       400,

@@ -1,7 +1,7 @@
 // Docker's networks. Each is a named network of the cluster network, except for the built-in ones.
 import { createHash } from "node:crypto";
 import { CLUSTER_NETWORK } from "../../../contract/cluster-network.ts";
-import type { Container, Endpoint } from "../model.ts";
+import type { Container, Endpoint, Subnet } from "../model.ts";
 
 /** What a create request defines. */
 export interface NetworkRequest {
@@ -12,6 +12,7 @@ export interface NetworkRequest {
   readonly isAttachable: boolean;
   readonly options: Readonly<Record<string, string>>;
   readonly labels: Readonly<Record<string, string>>;
+  readonly subnet?: Subnet;
 }
 
 export interface Network extends NetworkRequest {

@@ -1,7 +1,9 @@
 // Keeps Docker's networks and the masters' named networks in step, and applies memberships to running tasks.
 
+import { SHARED_PREFIX } from "../../../contract/container-options/network-spec.ts";
 import type { NetworkListing } from "../../../contract/network-listing.ts";
 import { noAgentCanJoin } from "../../../contract/offered-networks.ts";
+import { overlaps } from "../../../kernel/cidr.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { namespacesOfOwner } from "../../../kernel/namespaced-names.ts";
 import { FrameworkError, Networks as NamedNetworks } from "../../sdk/index.ts";
@@ -32,6 +34,7 @@ import {
   taskNetworkOf,
 } from "./model.ts";
 import { checkEncryption } from "./request.ts";
+import { SHARED_NETWORK_CONFLICT } from "./shared.ts";
 import { membershipsOf, taskNetworkFields } from "./task-networks.ts";
 
 export class DockerNetworks implements Networks {
@@ -108,7 +111,16 @@ export class DockerNetworks implements Networks {
       const id = digestOf(Array.from({ length: 8 }, () => random.uint32()).join());
       const listing = await this.#named.list();
       checkEncryption(request, listing);
-      const network: Network = { ...request, id, namespace, taskNetwork, createdAt: clock.wallMs() };
+      const { subnet, ...rest } = request;
+      const warnings = lacksClusterNetwork(listing) ? [noAgentCanJoin(request.name)] : [];
+      const usable = subnet !== undefined && this.#isUsable(namespace, subnet.cidr, listing, warnings);
+      const network: Network = {
+        ...(usable ? request : rest),
+        id,
+        namespace,
+        taskNetwork,
+        createdAt: clock.wallMs(),
+      };
       const isShared = listing.networks.some(
         ({ name, owner }) => name === taskNetwork && namespacesOfOwner(owner).includes(namespace),
       );
@@ -122,8 +134,23 @@ export class DockerNetworks implements Networks {
         this.#table.put(namespace, id, isAdopted ? { ...network, isAdopted } : network, audit),
       ]);
       emitNetworkEvent(this.#engine, network, "create");
-      return { id, warnings: lacksClusterNetwork(listing) ? [noAgentCanJoin(request.name)] : [] };
+      return { id, warnings };
     });
+  }
+
+  /** Other namespaces may use the same subnet. */
+  #isUsable(
+    namespace: string,
+    cidr: string,
+    { range, virtualRange }: NetworkListing,
+    warnings: string[],
+  ): boolean {
+    if (this.#table.list(namespace).some(({ subnet }) => subnet !== undefined && overlaps(subnet.cidr, cidr)))
+      throw new EngineError(403, "invalid pool request: Pool overlaps with other one on this address space");
+    const taken = [range, virtualRange].find((each) => each !== null && overlaps(each, cidr));
+    if (taken)
+      warnings.push(`The subnet ${cidr} is ignored: it overlaps with the cluster network's range ${taken}`);
+    return !taken;
   }
 
   remove(caller: Caller, network: Network): Promise<void> {
@@ -181,12 +208,16 @@ export class DockerNetworks implements Networks {
   async endpointsFor(
     ...[namespace, mode, requested, options = {}]: Parameters<Networks["endpointsFor"]>
   ): Promise<readonly Endpoint[]> {
-    if (mode.startsWith("container:"))
-      throw new EngineError(400, `NetworkMode ${mode} is not supported: put both containers on one network`);
     const { warn = () => undefined, links } = options;
     const entries = Object.entries(
       mapOf(opaque).decode(requested ?? {}, "NetworkingConfig.EndpointsConfig", warn) as object,
     );
+    if (mode.startsWith(SHARED_PREFIX)) {
+      // The CLI repeats the mode as an endpoint.
+      if (entries.some(([name]) => !name.startsWith(SHARED_PREFIX)))
+        throw new EngineError(400, SHARED_NETWORK_CONFLICT);
+      return [];
+    }
     const isDefault = (name: string) => name === "" || name === "default";
     // As in Docker, the endpoints replace the default bridge, but not a network that the mode names.
     const primary = isDefault(mode) && entries.length > 0 ? [] : [[mode, null] as const];
@@ -215,7 +246,7 @@ export class DockerNetworks implements Networks {
     return this.#change(containerId, async () => {
       const container = this.#engine.containers.get(containerId);
       const taskId = container !== undefined && isAttached(container) && container.runs.at(-1)?.taskId;
-      if (container === undefined || !taskId) return;
+      if (container === undefined || !taskId || container.definition.networkContainerId !== undefined) return;
       if (container.endpoints.length > 0 && taskNetworkFields(container).network !== "USER") return;
       try {
         await this.#named.setTaskNetworks(this.#engine.frameworkId() ?? "", taskId, membershipsOf(container));

@@ -6,17 +6,16 @@ import {
   keepingZero,
   listOf,
   objectOf,
-  opaque,
   refused,
   text,
   textMap,
   type Warn,
-  warning,
 } from "../containers/request/decode.ts";
 import { EngineError } from "../http/errors.ts";
 import { isBuiltIn, type NetworkRequest } from "./model.ts";
+import { type IpamConfig, parseSubnet } from "./subnets.ts";
 
-const ADDRESSES = "containers get their addresses from the range of the cluster network";
+const ADDRESSES = "Tepui assigns the addresses itself";
 const ONE_CONFIGURATION = "all networks have the same configuration";
 
 const NETWORK = objectOf({
@@ -37,7 +36,16 @@ const NETWORK = objectOf({
     objectOf({
       Driver: refused(text, ADDRESSES, "default"),
       Options: refused(textMap, ADDRESSES),
-      Config: warning(listOf(opaque), ADDRESSES),
+      Config: honored(
+        listOf(
+          objectOf({
+            Subnet: honored(text),
+            IPRange: honored(text),
+            Gateway: honored(text),
+            AuxiliaryAddresses: honored(textMap),
+          }),
+        ),
+      ),
     }),
   ),
   Options: honored(textMap),
@@ -50,6 +58,7 @@ interface Body {
   readonly Scope?: string;
   readonly Internal?: boolean;
   readonly Attachable?: boolean;
+  readonly IPAM?: { readonly Config?: readonly IpamConfig[] };
   readonly Options?: Readonly<Record<string, string>>;
   readonly Labels?: Readonly<Record<string, string>>;
 }
@@ -76,7 +85,12 @@ export function parseNetworkRequest(json: unknown, warn: Warn): NetworkRequest {
   if (scope !== "local" && scope !== "swarm") throw new EngineError(400, "Scope must be local or swarm");
   for (const [key, value] of Object.entries(options)) checkOption(key, value, warn);
   const [isInternal, isAttachable] = [body.Internal === true, body.Attachable === true];
-  return { name, driver, scope, isInternal, isAttachable, options, labels };
+  const subnet = parseSubnet(body.IPAM?.Config ?? [], warn);
+  if (subnet !== undefined && scope === "swarm")
+    warn(
+      `The subnet ${subnet.cidr} applies only to containers: the tasks of services have addresses of the cluster network`,
+    );
+  return { name, driver, scope, isInternal, isAttachable, options, labels, ...(subnet && { subnet }) };
 }
 
 /** Like dockerd, it ignores the option's value. */

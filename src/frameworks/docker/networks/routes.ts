@@ -11,6 +11,7 @@ import { checkCombination, parseEndpoint } from "./endpoints.ts";
 import { emitNetworkEvent } from "./events.ts";
 import { isAttached, isBuiltIn, type Network } from "./model.ts";
 import { parseNetworkRequest } from "./request.ts";
+import { SHARED_NETWORK_CONFLICT } from "./shared.ts";
 import { networkView } from "./views.ts";
 
 export const networkRoutes: readonly Route[] = [
@@ -112,6 +113,8 @@ async function connect(call: Call): Promise<Reply> {
   const body = ATTACHMENT.decode(await call.json(), "", refuse) as Attachment;
   const network = await findNetwork(call);
   const container = engine.containers.find(caller.namespace, body.Container ?? "");
+  if (container.definition.networkContainerId !== undefined)
+    throw new EngineError(400, SHARED_NETWORK_CONFLICT);
   const endpoint = parseEndpoint(network, body.EndpointConfig, {
     containers: engine.containers,
     warn: refuse,
@@ -164,10 +167,11 @@ async function setEndpoints({ engine, caller }: Call, container: Container, endp
     { endpoints },
     userRequestOf(caller, "changed networks of container", container.name),
   );
+  const stored = engine.containers.get(container.id)?.endpoints;
   try {
     await engine.networks.apply(container.id);
   } catch (error) {
-    if (engine.containers.get(container.id)?.endpoints === endpoints)
+    if (engine.containers.get(container.id)?.endpoints === stored)
       await engine.containers.update(container.id, { endpoints: container.endpoints });
     throw error;
   }

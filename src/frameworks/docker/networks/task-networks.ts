@@ -1,5 +1,6 @@
 // Turns a container's endpoints into the networks of its task.
 import {
+  ADDRESS_LABEL,
   ALIAS_LABEL,
   CLUSTER_NETWORK,
   INTERNAL_LABEL,
@@ -10,6 +11,7 @@ import {
 import type { NetworkInfo } from "../../../contract/types.ts";
 import type { Container, Endpoint } from "../model.ts";
 import { isBuiltIn } from "./model.ts";
+import { prefixLengthOf } from "./subnets.ts";
 
 type Member = Pick<Container, "id" | "name" | "definition" | "endpoints">;
 
@@ -26,13 +28,14 @@ export function dnsNamesOf({ id, name, definition }: Member, { settings }: Endpo
 
 export function membershipsOf(container: Member): readonly NetworkMembership[] {
   return container.endpoints.map((endpoint) => {
-    const { taskNetwork, links, isInternal } = endpoint;
+    const { taskNetwork, links, isInternal, subnet, address } = endpoint;
     const names = isBuiltIn(endpoint) ? [linkTargetOf(container.id)] : dnsNamesOf(container, endpoint);
     return {
       name: taskNetwork === "bridge" ? CLUSTER_NETWORK : taskNetwork,
       aliases: [...new Set(names.filter(isDnsName).map((name) => name.toLowerCase()))],
       ...(links === undefined ? {} : { links }),
       ...(isInternal === undefined ? {} : { isInternal }),
+      ...(subnet && address ? { address: `${address}/${prefixLengthOf(subnet)}` } : {}),
     };
   });
 }
@@ -50,11 +53,12 @@ export function taskNetworkFields(container: Member): {
   return { network: "USER", network_infos: membershipsOf(container).map(networkInfoOf) };
 }
 
-function networkInfoOf({ name, aliases, links = [], isInternal }: NetworkMembership): NetworkInfo {
+function networkInfoOf({ name, aliases, links = [], isInternal, address }: NetworkMembership): NetworkInfo {
   const labels = [
     ...aliases.map((value) => ({ key: ALIAS_LABEL, value })),
     ...links.map((value) => ({ key: LINK_LABEL, value })),
     ...(isInternal ? [{ key: INTERNAL_LABEL, value: "true" }] : []),
+    ...(address === undefined ? [] : [{ key: ADDRESS_LABEL, value: address }]),
   ];
   return { name, labels: { labels } };
 }

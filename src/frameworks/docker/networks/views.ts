@@ -2,6 +2,7 @@
 import type { Container, Endpoint } from "../model.ts";
 import { portMapOf } from "../ports/views.ts";
 import { digestOf, givesAddress, isAttached, isBuiltIn, type Network } from "./model.ts";
+import { ipamConfigOf, prefixLengthOf } from "./subnets.ts";
 import { dnsNamesOf } from "./task-networks.ts";
 
 /** Each agent has a /24, whose first address is its own. */
@@ -11,11 +12,17 @@ export const PREFIX_LENGTH = 24;
 function operationalFields(container: Container, endpoint: Endpoint | undefined) {
   const run = endpoint !== undefined && isAttached(container) ? container.runs.at(-1) : undefined;
   const address = (endpoint !== undefined && givesAddress(endpoint) && run?.ipAddress) || "";
+  const subnet = address !== "" && endpoint?.address !== undefined ? endpoint.subnet : undefined;
   return {
     EndpointID: run === undefined ? "" : digestOf(run.taskId, endpoint?.networkId ?? ""),
     Gateway: address.replace(/\d+$/, "1"),
     IPAddress: address,
     IPPrefixLen: address === "" ? 0 : PREFIX_LENGTH,
+    ...(subnet && {
+      Gateway: subnet.gateway,
+      IPAddress: endpoint?.address,
+      IPPrefixLen: prefixLengthOf(subnet),
+    }),
     IPv6Gateway: "",
     GlobalIPv6Address: "",
     GlobalIPv6PrefixLen: 0,
@@ -28,7 +35,7 @@ export function endpointViews(container: Container, { withNames }: { readonly wi
   const views = container.endpoints.map((endpoint) => {
     const { Aliases = null, Links = null } = withNames ? endpoint.settings : {};
     const view = {
-      IPAMConfig: null,
+      IPAMConfig: endpoint.settings.IPAMConfig ?? null,
       Links,
       Aliases,
       NetworkID: endpoint.networkId,
@@ -64,11 +71,12 @@ export function networkView(network: Network, range: string | null, containers: 
   const members = containers.filter(isAttached).flatMap((container) => {
     const endpoint = container.endpoints.find(({ networkId }) => networkId === network.id);
     if (endpoint === undefined || container.definition.isInternal) return [];
-    const { EndpointID, MacAddress, IPAddress } = operationalFields(container, endpoint);
-    const IPv4Address = IPAddress && `${IPAddress}/${PREFIX_LENGTH}`;
+    const { EndpointID, MacAddress, IPAddress, IPPrefixLen } = operationalFields(container, endpoint);
+    const IPv4Address = IPAddress && `${IPAddress}/${IPPrefixLen}`;
     return [[container.id, { Name: container.name, EndpointID, MacAddress, IPv4Address, IPv6Address: "" }]];
   });
-  const Config = range !== null && givesAddress(network) ? [{ Subnet: range }] : null;
+  const shared = range !== null && givesAddress(network) ? [{ Subnet: range }] : null;
+  const Config = network.subnet === undefined ? shared : [ipamConfigOf(network.subnet)];
   return {
     Name: network.name,
     Id: network.id,

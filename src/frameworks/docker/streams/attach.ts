@@ -32,7 +32,8 @@ export async function attachContainer(call: Call): Promise<undefined> {
   const container = await findPlainContainer(call);
   assertAttachable(container);
   const { Tty, OpenStdin } = container.definition.config;
-  const [replays, follows] = [booleanParam(query, "logs"), booleanParam(query, "stream")];
+  const replays = booleanParam(query, "logs") && container.definition.hostConfig.LogConfig?.Type !== "none";
+  const follows = booleanParam(query, "stream");
   const hasInput = follows && OpenStdin && booleanParam(query, "stdin");
   const current = follows ? liveRun(container) : undefined;
   // Before the response, because the client then acts on the container and expects the resulting output.

@@ -44,6 +44,9 @@ export function containerdConfiguration({ spec, network, oomScoreAdj }: NodeSett
         // For device plugins. containerd 1.6 ignores it.
         enable_cdi: true,
         netns_mounts_under_state_dir: true,
+        // As in the agent's own containers, and by default since containerd 2.
+        enable_unprivileged_ports: true,
+        enable_unprivileged_icmp: true,
         // On cgroup v2, the agent does not delegate this controller.
         disable_hugetlb_controller: true,
         containerd: { discard_unpacked_layers: true },

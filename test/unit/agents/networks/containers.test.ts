@@ -1,6 +1,6 @@
 // How the agent handles containers with their own network namespace.
 import { expect, test } from "vitest";
-import type { ContainerInfo } from "../../../../src/contract/types.ts";
+import type { ContainerInfo, TaskInfo } from "../../../../src/contract/types.ts";
 import { asId, type ContainerId } from "../../../../src/kernel/ids.ts";
 import { commandTask, FRAMEWORK, framework, Rig, runCommand } from "../rig/rig.ts";
 
@@ -72,4 +72,33 @@ test("does not recreate a shared network that was already removed, because it wo
   await rig.clock.advance(100);
   expect(rig.master.statuses("b").at(-1)?.message).toContain("whose network it shares has terminated");
   expect(rig.networks.joined.size).toBe(0);
+});
+
+test("a task shares the network of a running task only within its framework, role and namespace", async () => {
+  const rig = new Rig({ runtime: "containerd" });
+  await rig.startAgent();
+  const parameters = [{ key: "net", value: "container:owner" }];
+  const sharing: ContainerInfo = { type: "DOCKER", docker: { image: "busybox", parameters } };
+  const share = (id: string, more: Partial<TaskInfo> = {}) =>
+    runCommand(id, "run", { container: sharing, ...more });
+  await rig.run(share("early"));
+  await rig.run(runCommand("owner", "run", { container }));
+  await rig.run(share("sidecar"));
+  const resources = (share("").task.resources ?? []).map((each) => ({
+    ...each,
+    allocation_info: { role: "ops" },
+  }));
+  await rig.run(share("role", { resources }));
+  await rig.run({ ...share("framework"), framework: { ...framework, id: { value: "other" } } });
+  await rig.run({
+    ...share("namespace"),
+    scope: { namespace: "bank", sharedNetworks: [], isConfined: true },
+  });
+  for (const id of ["early", "role", "framework", "namespace"])
+    expect(rig.master.statuses(id)[0]?.message).toContain("no task 'owner'");
+  const [owner, sidecar, ...others] = rig.machine.launched;
+  expect([sidecar?.joined, others]).toEqual([owner?.joined, []]);
+  rig.master.send({ kind: "kill", frameworkId: FRAMEWORK, taskId: "sidecar" });
+  await rig.clock.advance(10_000);
+  expect([rig.master.states("sidecar").at(-1), rig.networks.joined.size]).toEqual(["TASK_KILLED", 1]);
 });

@@ -17,6 +17,8 @@ function warningsOf(body: object, settings: unknown = {}): readonly string[] {
   return warnings;
 }
 
+const ipam = (...Config: object[]) => ({ IPAM: { Config } });
+
 test.each([
   [{ EnableIPv6: true }, {}, "EnableIPv6"],
   [{ Ingress: true }, {}, "Ingress"],
@@ -27,7 +29,12 @@ test.each([
   [{ Options: { [`${BRIDGE}.enable_icc`]: "false" } }, {}, "enable_icc"],
   [{ Options: { [`${BRIDGE}.host_binding_ipv4`]: "127.0.0.1" } }, {}, "host_binding_ipv4"],
   [{ Labels: ["a"] }, {}, "Labels"],
-  [{}, { IPAMConfig: { IPv4Address: "10.0.0.2" } }, "IPv4Address"],
+  [{}, { IPAMConfig: { IPv4Address: "10.0.0.2" } }, "user configured subnets"],
+  [ipam({ Subnet: "10.0.0.0/24" }), { IPAMConfig: { IPv4Address: "10.0.0.255" } }, "no configured subnet"],
+  [ipam({ Subnet: "10.0.0.0" }), {}, "invalid subnet"],
+  [ipam({ Subnet: "127.0.0.0/24" }), {}, "invalid subnet"],
+  [ipam({ Subnet: "10.0.0.0/24", IPRange: "10.0.0.0/16" }), {}, "invalid ip-range"],
+  [ipam({ Subnet: "10.0.0.0/24", Gateway: "10.0.1.1" }), {}, "10.0.1.1"],
   [{}, { MacAddress: "02:00:00:00:00:01" }, "MacAddress"],
   [{}, { DriverOpts: { a: "b" } }, "DriverOpts"],
   [{}, { Aliases: "db" }, "Aliases"],
@@ -38,9 +45,12 @@ test.each([
 test("settings that a network works without are warnings, and Go's zero values are not", () => {
   const zeros = { IPAM: { Driver: "default", Options: {}, Config: [] }, ConfigFrom: { Network: "" } };
   expect(warningsOf(zeros, { IPAMConfig: {}, MacAddress: "", IPAddress: "10.0.0.2" })).toEqual([]);
-  const body = { IPAM: { Config: [{ Subnet: "10.0.0.0/24" }] }, Options: { [`${BRIDGE}.name`]: "br0" } };
+  const body = {
+    ...ipam({ Subnet: "fd00::/64" }, { Subnet: " 10.0.0.1/24" }),
+    Options: { [`${BRIDGE}.name`]: "br0" },
+  };
   expect(warningsOf(body, { Aliases: ["a b"] })).toEqual(
-    ["IPAM.Config", `${BRIDGE}.name`, "alias a b"].map((name) => expect.stringContaining(name)),
+    [`${BRIDGE}.name`, "IPAM.Config", "alias a b"].map((name) => expect.stringContaining(name)),
   );
 });
 

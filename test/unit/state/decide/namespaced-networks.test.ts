@@ -17,7 +17,14 @@ import {
 import { localNetworkNames, scopeOfTask } from "../../../../src/state/network/task-namespace.ts";
 import { Cluster, scalars, statusFields, taskSpec } from "../support/cluster.ts";
 import { createNamespace } from "../support/namespaces.ts";
-import { createServicesVolume, joinNetwork, networkReport, networkRequest, vip } from "../support/network.ts";
+import {
+  createServicesVolume,
+  encryptionReport,
+  joinNetwork,
+  networkReport,
+  networkRequest,
+  vip,
+} from "../support/network.ts";
 
 function setUp() {
   const cluster = new Cluster();
@@ -186,4 +193,24 @@ test("the list of local networks omits a name that is also an isolated network's
   cluster.do({ kind: "create-network", name: "shop/db", owner: "namespace:shop" });
   joinNetwork(cluster, agentId, { ...networkReport("10.0.0.1"), localNetworks });
   expect(localNetworkNames(cluster.state)).toEqual(["bridge", "calico"]);
+});
+
+test("namespaces can use the same static address, on a named network of an upgraded agent", () => {
+  const { cluster, agentId, framework, launch } = setUp();
+  const [shop, bank] = [framework("shop"), framework("bank")];
+  for (const name of ["shop", "bank"])
+    cluster.do({ kind: "create-network", name: `${name}/lan`, owner: `namespace:${name}` });
+  const at = (name: string, address: string) => ({
+    network: networkRequest(null, [], {
+      networks: [{ name, address, aliases: [], services: [], invalid: null }],
+    }),
+  });
+  expect(launch(shop, at("lan", "172.20.0.5/24"))).toContain("does not support static addresses");
+  joinNetwork(cluster, agentId, networkReport("10.0.0.1", { encryption: encryptionReport("key") }));
+  for (const frameworkId of [shop, bank])
+    expect(launch(frameworkId, at("lan", "172.20.0.5/24"))).toMatchObject({
+      network: { networks: [{ address: "172.20.0.5/24" }] },
+    });
+  expect(launch(shop, at("cluster", "172.20.0.5/24"))).toContain("needs a named network");
+  expect(launch(shop, at("lan", "10.0.0.5/8"))).toContain("overlaps with the cluster network's range");
 });

@@ -11,7 +11,15 @@ import { pathInContainer } from "../spec/mounts.ts";
 import type { OciOptions } from "../spec/oci-spec.ts";
 import type { LayerMount, LayerView } from "./layer-records.ts";
 
-const SYSTEM_PATHS = ["/dev", "/proc", "/sys", "/etc/hosts", "/etc/hostname", "/etc/resolv.conf"];
+const SYSTEM_PATHS = [
+  "/.dockerenv",
+  "/dev",
+  "/proc",
+  "/sys",
+  "/etc/hosts",
+  "/etc/hostname",
+  "/etc/resolv.conf",
+];
 
 export function fileSettingsOf(spec: ContainerSpec, image: ReadyImage): FileSettings {
   const { user = image.settings.user, policy, mounts = [] } = spec;

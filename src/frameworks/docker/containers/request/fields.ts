@@ -154,7 +154,7 @@ const RESTART_POLICY = honored(objectOf({ Name: honored(text), MaximumRetryCount
 const PORT_BINDING: Fields = { HostIp: honored(text), HostPort: honored(text) };
 
 const LOG_CONFIG: Fields = {
-  Type: warning(text, "agents keep the output in files, for docker logs", "json-file", "local"),
+  Type: warning(text, "agents keep the output in files, for docker logs", "json-file", "local", "none"),
   // validate.ts warns about options other than max-size and max-file.
   Config: honored(textMap),
 };

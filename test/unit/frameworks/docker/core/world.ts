@@ -14,7 +14,7 @@ import * as operations from "../../../../../src/frameworks/docker/core/operation
 import { forgetLeftover } from "../../../../../src/frameworks/docker/core/removal.ts";
 import { containerIdOf } from "../../../../../src/frameworks/docker/core/step.ts";
 import { type Entry, parseStore } from "../../../../../src/frameworks/docker/core/store-entries.ts";
-import type { ContainerDefinition } from "../../../../../src/frameworks/docker/model.ts";
+import type { ContainerDefinition, Endpoint } from "../../../../../src/frameworks/docker/model.ts";
 import type { SchedulerAction } from "../../../../../src/frameworks/runtime/core.ts";
 import { steadyClock } from "../../../../../src/frameworks/runtime/steady-time.ts";
 import type { Restore } from "../../../../../src/frameworks/runtime/survivors.ts";
@@ -40,6 +40,8 @@ export interface Spec {
   readonly exitCode?: number;
   readonly slots?: number;
   readonly command?: string;
+  readonly endpoints?: readonly Endpoint[];
+  readonly networkContainerId?: string;
   /** The message of a launch that fails. */
   readonly failure?: string;
 }
@@ -119,8 +121,14 @@ export class DockerWorld {
     const { namespace = "", restart: Name = "no", retries: MaximumRetryCount = 0, autoRemove = false } = spec;
     const hostConfig = { AutoRemove: autoRemove, RestartPolicy: { Name, MaximumRetryCount } };
     const config = { Image: "busybox", Labels: spec.labels ?? {} };
-    const definition = { config, hostConfig, mounts: [] } as unknown as ContainerDefinition;
-    const record = { id, namespace, name: id, createdBy: null, definition, endpoints: [] };
+    const { networkContainerId, endpoints = [] } = spec;
+    const definition = {
+      config,
+      hostConfig,
+      mounts: [],
+      networkContainerId,
+    } as unknown as ContainerDefinition;
+    const record = { id, namespace, name: id, createdBy: null, definition, endpoints };
     const launches = spec.launches ?? 0;
     return ignorable(this.core.run((step) => operations.createContainer(step, { ...record, launches })));
   }
