@@ -67,8 +67,9 @@ export function shell(
 }
 
 export function startAgent({ inside, directory, address }: Omit<Host, "agent">): Remote<HostRequests> {
-  const path = `PATH=${isolateWireguard(`${directory}-wireguard`)}:${process.env.PATH}`;
-  return new Remote([...inside, "env", path], "./network-host.ts", [directory, address]);
+  // `inside` may have put programs on the PATH.
+  const extendPath = ["sh", "-c", 'PATH=$0:$PATH exec "$@"', isolateWireguard(`${directory}-wireguard`)];
+  return new Remote([...inside, ...extendPath], "./network-host.ts", [directory, address]);
 }
 
 /** The hosts share /run, where wireguard-go names its socket after the device. @returns a directory for the PATH */
