@@ -44,7 +44,7 @@ test("two namespaces use the same subnet, also after the agents restart", async 
   expect((await shop.shell("docker run --rm --network container:web busybox true")).stderr).toContain(
     "No such container: web",
   );
-});
+}, 400_000);
 
 test("a stack's task listens on port 80 without root, and finds a service through 127.0.0.11", async () => {
   const base = { image: "busybox", user: "1000", stop_grace_period: "0s" };
