@@ -1,7 +1,7 @@
 // Runs the tests that need root: `npm run test:system`, `test:docker`, `test:kubernetes`, `test:main` and `test:full`. The first
 // argument is the suite, and the others go to vitest: `npm run test:system -- web-ui`. As root on Debian it first installs the
 // programs that the suite needs, unless TEPUI_TEST_NO_INSTALL=1; elsewhere it lists the missing ones.
-import { ensureDocker } from "../test/docker/programs.ts";
+import { ensureBuildKit, ensureDocker } from "../test/docker/programs.ts";
 import { ensureKubernetes, ensurePrograms, ensureTraefik } from "../test/support/programs.ts";
 import { runVitest } from "./vitest.ts";
 
@@ -58,13 +58,13 @@ interface Suite {
 
 const SUITES: Readonly<Record<string, Suite>> = {
   system: { projects: ["system*"], install: installAll },
-  docker: { projects: ["docker"], install: ensureDocker },
+  docker: { projects: ["docker"], install: () => ensureDocker().then(ensureBuildKit) },
   kubernetes: {
     projects: ["kubernetes"],
     install: () => Promise.all([ensurePrograms(KUBERNETES_PROGRAMS), ensureKubernetes()]),
   },
   main: { projects: ["system*", "docker", "kubernetes"], install: installAll },
-  full: { projects: ["*"], install: installAll },
+  full: { projects: ["*"], install: () => installAll().then(ensureBuildKit) },
 };
 
 const [name = "", ...args] = process.argv.slice(2);

@@ -1,6 +1,7 @@
 // Compares the docker CLI's time on Tepui and on a real dockerd. Each engine has one machine without a route out, and
 // serves a Unix socket. Needs root. See docs/reference/performance.md.
 import { assertDefined } from "../../src/kernel/assert.ts";
+import { pushBuildKitImage, useBuildx } from "../../test/docker/buildkit.ts";
 import { createClient, type DockerClient, installDockerCli } from "../../test/docker/client.ts";
 import { startReference } from "../../test/docker/reference.ts";
 import { startUp, UP_SOCKET } from "../../test/docker/up.ts";
@@ -53,6 +54,10 @@ try {
   await installDockerCli(site);
   const up = await startUp(machine);
   const tepui = await createClient(machine, "user", "127.0.0.1", { DOCKER_HOST: UP_SOCKET });
+  if (parts.has("rebuild")) {
+    await pushBuildKitImage(site);
+    for (const client of [dockerd.client, tepui]) await useBuildx(client);
+  }
   for (const client of [dockerd.client, tepui]) await client.run("docker run --rm busybox true");
   for (const [name, workload] of Object.entries(WORKLOADS))
     if (parts.has(name)) await measure(workload, dockerd.client, tepui);

@@ -13,6 +13,14 @@ export interface Workload {
 
 const RUN = "docker run --rm busybox true";
 const SERVICES = ["a", "b", "c", "d", "e"].map((name) => [name, { image: "busybox", command: "sleep 999" }]);
+const BUILD = "docker build --quiet --tag app app";
+/** The first step stands for the installation of dependencies. */
+const DOCKERFILE = [
+  "FROM busybox",
+  "RUN head -c 100000000 /dev/urandom > /packages",
+  "COPY main.sh /",
+  "RUN sh main.sh > /out",
+];
 const CREATE = `curl --silent --fail --unix-socket "\${DOCKER_HOST#unix://}" --json '{"Image":"busybox"}'`;
 
 /** In this order, because the last one leaves its containers behind. */
@@ -31,6 +39,13 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
     setUp: `echo '${JSON.stringify({ services: Object.fromEntries(SERVICES) })}' > compose.yaml`,
     script: "docker compose up --detach",
     after: "docker compose down --timeout 0;",
+  },
+  rebuild: {
+    title: "docker build after one changed line",
+    target: 1.5,
+    rounds: 5,
+    setUp: `mkdir app; echo > app/main.sh; printf '${DOCKERFILE.join("\\n")}' > app/Dockerfile; ${BUILD}`,
+    script: `echo "echo $EPOCHREALTIME" > app/main.sh; ${BUILD}`,
   },
   ps: {
     title: "docker ps --all with 1,000 created containers",

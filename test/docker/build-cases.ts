@@ -1,7 +1,10 @@
 // What builds do only on a cluster: the workload policy, lost clients, failovers, and images that services use.
+import { join } from "node:path";
 import { expect, test } from "vitest";
 import { eventually } from "../support/cluster.ts";
+import { LOGIN } from "../support/registry.ts";
 import type { DockerCluster } from "./cluster.ts";
+import { LOOPBACK_REGISTRY, serveLoopbackRegistry } from "./images.ts";
 
 const TIMEOUT_MS = 90_000;
 /** Returns when the build's command runs. The client stays connected in the background. */
@@ -44,6 +47,36 @@ export function buildCases(current: () => DockerCluster): void {
     await eventually("the Engine API", () => run("docker ps"), TIMEOUT_MS);
     await expectNoBuilder();
     expect(await build()).toBe(id);
+  });
+
+  test("buildah resolves platform arguments, and needs no image for an unused stage", async () => {
+    const stages = "FROM busybox:missing AS unused\\nFROM busybox AS base-amd64\\nFROM busybox AS base-arm64";
+    const build = (flags: string) =>
+      current().client.shell(
+        `printf '${stages}\\nFROM base-\${TARGETARCH}\\nRUN true' | docker build ${flags} -`,
+      );
+    expect(await build("")).toMatchObject({ code: 0 });
+    expect((await build("--target unused")).stderr).toContain('has no tag "missing"');
+  });
+
+  test("docker push needs the user's credentials, and the image can be pulled again", async () => {
+    const { servers, directory } = current();
+    for (const server of servers) await serveLoopbackRegistry(server, join(directory, "pushed"));
+    const name = `${LOOPBACK_REGISTRY}/shop/pushed`;
+    const id = await run(
+      `docker tag busybox ${name}:1; docker tag busybox ${name}:2; docker inspect -f '{{.Id}}' busybox`,
+    );
+    expect((await current().client.shell(`docker push ${name}:1`)).stderr).toContain(
+      "sign in with docker login",
+    );
+    const signIn = (password: string) =>
+      `echo ${password} | docker login --username ${LOGIN.user} --password-stdin ${LOOPBACK_REGISTRY} > /dev/null 2>&1`;
+    const denied = await current().client.shell(`${signIn("wrong")}; docker push ${name}:1`);
+    expect(denied).toMatchObject({ code: 1, stderr: expect.stringContaining("denied access") });
+    const output = await run(`${signIn(LOGIN.password)}; docker push --all-tags ${name}`);
+    expect(output).toMatch(/Pushed\n1: digest: sha256:.*Layer already exists\n2: digest: sha256:/s);
+    await run(`docker rmi ${name}:1 ${name}:2; docker pull ${name}:2`);
+    expect(await run(`docker inspect -f '{{.Id}}' ${name}:2; docker rmi ${name}:2 > /dev/null`)).toBe(id);
   });
 
   test("an image that a service runs cannot be removed", async () => {

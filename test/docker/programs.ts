@@ -5,11 +5,12 @@ import { mkdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { unpackDebianPackages } from "../support/debian-packages.ts";
-import { ensureDockerClients, ensurePrograms } from "../support/programs.ts";
+import { ensureBuildx, ensureDockerClients, ensurePrograms } from "../support/programs.ts";
 
 const run = promisify(execFile);
 const CACHE = process.env.TEPUI_TEST_DOCKER_CACHE ?? join(import.meta.dirname, "../../node_modules/.cache");
 const PYTHON_PACKAGES = ["docker==7.2.*", "testcontainers==4.15.*"];
+const BUILDKIT = "github.com/moby/buildkit@v0.33.1";
 const NODE_PACKAGES = ["dockerode@5.0", "testcontainers@10.28"];
 
 export interface DockerPrograms {
@@ -56,6 +57,30 @@ export async function ensureDocker(): Promise<DockerPrograms> {
     python: join(python, "bin/python"),
     nodeModules: join(node, "node_modules"),
   };
+}
+
+/**
+ * Compiling BuildKit takes minutes, so only the files of test/suites/full-only.ts and benchmarks may call this.
+ * @returns the directory of buildkitd and dockerfile-frontend, and the path of buildx
+ */
+export async function ensureBuildKit(): Promise<{ readonly directory: string; readonly buildx: string }> {
+  const directory = await installOnce("buildkit", async (to) => {
+    // `go install` refuses the module's exclude directives.
+    const { Dir } = JSON.parse((await run("go", ["mod", "download", "-json", BUILDKIT], { cwd: to })).stdout);
+    const build = [
+      "build",
+      "-C",
+      Dir,
+      "-o",
+      to,
+      "-ldflags",
+      "-s -w",
+      "./cmd/buildkitd",
+      "./frontend/dockerfile/cmd/dockerfile-frontend",
+    ];
+    await run("go", build, { env: { ...process.env, CGO_ENABLED: "0" } });
+  });
+  return { directory, buildx: await ensureBuildx() };
 }
 
 async function installOnce(name: string, install: (directory: string) => Promise<unknown>): Promise<string> {

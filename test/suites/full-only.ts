@@ -15,7 +15,7 @@ export const FULL_ONLY: readonly string[] = [
   "test/unit/state/decide/entry-limits.test.ts",
   "test/unit/state/{no-starvation,preemption/failures,wall-clock}.property.test.ts",
 
-  "test/docker/{bind-mounts,differential,networks,project,restore,socket,storage}.test.ts",
+  "test/docker/{bind-mounts,buildkit,differential,networks,project,restore,socket,storage}.test.ts",
   "test/kubernetes/{backed-up-claims,failures,moved-claims,restore,up,workloads}.test.ts",
   "test/system/{application,cloud,java,limits,load,network}/**",
   "test/system/agents/{draining,full-disk,hosted-runtime,kills,layers,misconfiguration,recovery}.test.ts",

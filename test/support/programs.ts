@@ -142,6 +142,13 @@ export function ensureDockerClients(env = process.env): Promise<readonly string[
   );
 }
 
+/** Returns the path of buildx. */
+export async function ensureBuildx(env = process.env): Promise<string> {
+  const advice = "put docker-buildx on the PATH";
+  const [path = ""] = await ensureFromConda("buildx", ["docker-buildx"], ["docker-buildx"], advice, env);
+  return path;
+}
+
 /**
  * Returns the programs' paths. If one is not on the PATH, installs the packages from conda-forge into node_modules.
  * @throws Error that says how to install them by hand

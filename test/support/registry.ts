@@ -13,7 +13,7 @@ import { openArchive } from "../../src/agents/runtimes/containerd/images/oci-arc
 /** The credential that every test registry accepts. */
 export const LOGIN = { user: "tester", password: "secret" };
 /** bcrypt, the only form that docker-registry reads. */
-const HTPASSWD = "tester:$2y$05$gh8YuwMv3qBIAViVEUzzOelMPdmg.zU2yGEFseK2EzeNkkjbutpli\n";
+export const HTPASSWD = "tester:$2y$05$gh8YuwMv3qBIAViVEUzzOelMPdmg.zU2yGEFseK2EzeNkkjbutpli\n";
 
 const MANIFEST = "application/vnd.oci.image.manifest.v1+json";
 const INDEX = "application/vnd.oci.image.index.v1+json";

@@ -77,7 +77,9 @@ function transfer(context: Transfer, ticket: ImageTicket): Promise<void> {
     case "import":
       return receiveArchive(context, ticket);
     case "save":
-      return save(context, ticket);
+      return ticket.pushTo === undefined
+        ? save(context, ticket)
+        : push(context, ticket.digests, ticket.pushTo);
     case "fetch":
       return context.local
         .readBlob(ticket.digest, String(context.options.blob))
@@ -102,6 +104,20 @@ async function askRegistry(
   }
 }
 
+async function push(
+  { images, local, options: { dockerConfig }, response }: Transfer,
+  [digest = ""]: readonly string[],
+  reference: string,
+): Promise<void> {
+  const aborter = new AbortController();
+  response.once("close", () => aborter.abort());
+  const request = { reference, dockerConfig: parseDockerConfig(dockerConfig), signal: aborter.signal };
+  await obtain(images, [digest]);
+  writeResponseHead(response, 200, { "Content-Type": "application/x-ndjson" });
+  const found = await local.push(digest, request, (progress) => response.write(lineOf({ progress })));
+  response.end(lineOf({ found }));
+}
+
 /** Keeps only `auths`. A path or a credential helper would give the client the agent's own credentials. */
 function parseDockerConfig(given: unknown): string | undefined {
   if (given === undefined) return undefined;
@@ -115,13 +131,14 @@ function parseDockerConfig(given: unknown): string | undefined {
 
 async function receiveArchive(
   { images, local, uploads, options: { config = {} }, rest, response }: Transfer,
-  { action, owner, tags }: TicketFor<"load" | "import">,
+  { action, owner, tags, bases = [] }: TicketFor<"load" | "import">,
 ): Promise<void> {
   if (!isMessageObject(config)) throw new ImageRefusal(400, '"config" must be an object');
   const intake = intakeOf(images, owner);
+  await obtain(images, bases);
   const added = await withUpload(uploads, rest, async (path) =>
     action === "load"
-      ? await local.load(path, tags, intake)
+      ? await local.load(path, tags, intake, bases)
       : [await local.import(path, config, tags ?? [], intake)],
   );
   writeResponseHead(response, 200, { "Content-Type": "application/x-ndjson" });
@@ -140,12 +157,16 @@ async function save(
   const saved: unknown = options.images;
   if (!Array.isArray(saved) || !saved.every(isSaved))
     throw new ImageRefusal(400, '"images" does not match the ticket');
+  await obtain(images, digests);
+  await sendBytes(response, local.save(saved));
+}
+
+async function obtain(images: ClusterImages, digests: readonly string[]): Promise<void> {
   for (const digest of digests.filter((each) => !images.has(each))) {
     await images.fetch(digest, true).catch((error: unknown) => {
-      throw new ImageRefusal(409, `Cannot save ${digest}: ${errorMessage(error)}`);
+      throw new ImageRefusal(409, `Cannot read ${digest}: ${errorMessage(error)}`);
     });
   }
-  await sendBytes(response, local.save(saved));
 }
 
 async function sendBytes(response: ServerResponse, chunks: AsyncIterable<Uint8Array>): Promise<void> {

@@ -14,8 +14,22 @@ export interface LocalImages {
     onProgress: (progress: ImageProgress) => void,
   ): Promise<NewImage>;
   lookUp(request: RegistryRequest): Promise<RegistryImage>;
-  /** @param tags replace those of the archive */
-  load(path: string, tags: readonly string[] | undefined, intake: Intake): Promise<readonly NewImage[]>;
+  /** Never uses the agent's credentials. @returns what the registry now has */
+  push(
+    digest: string,
+    request: RegistryRequest,
+    onProgress: (progress: ImageProgress) => void,
+  ): Promise<RegistryImage>;
+  /**
+   * @param tags replace those of the archive
+   * @param bases the images whose layers the archive may omit
+   */
+  load(
+    path: string,
+    tags: readonly string[] | undefined,
+    intake: Intake,
+    bases: readonly string[],
+  ): Promise<readonly NewImage[]>;
   /** @param path a tar archive of a file system */
   import(path: string, config: object, tags: readonly string[], intake: Intake): Promise<NewImage>;
   save(images: readonly SavedImage[]): AsyncIterable<Uint8Array>;

@@ -2,7 +2,7 @@
 // a master.
 import { normalizeReference } from "../../contract/container-options/image-reference.ts";
 import type { AddedImage, SavedImage } from "../../contract/images/api.ts";
-import { ARCHIVE_IMAGES_MAX, TICKET_TAGS_MAX } from "../../contract/images/limits.ts";
+import { ARCHIVE_IMAGES_MAX, TICKET_BASES_MAX, TICKET_TAGS_MAX } from "../../contract/images/limits.ts";
 import { parseImageName, parseImageTag } from "../../contract/images/references.ts";
 import { type ImageTicket, verify } from "../../contract/images/tickets.ts";
 import { checkImage } from "../../contract/workload-policy/images.ts";
@@ -27,11 +27,13 @@ export function issueImageTicket(context: ApiContext, request: PathRequest): Rep
   if ("status" in scope) return scope;
   if (context.master.state().format < IMAGES_SINCE)
     return text(409, "Cluster images need all masters to be upgraded");
-  const { action, reference, references, tags } = parseJsonFields(request.body);
+  const { action, reference, references, tags, bases = [] } = parseJsonFields(request.body);
   if (action === "pull" || action === "look-up") return ticketToPull(context, scope.owner, action, reference);
-  if (action === "load" || action === "import") return ticketToLoad(context, scope.owner, action, tags);
+  if (action === "load" || action === "import")
+    return ticketToLoad(context, scope.owner, action, tags, bases);
+  if (action === "push" || action === "fetch") return ticketToRead(context, scope.owner, action, reference);
   if (action === "save") return ticketToSave(context, scope.owner, references);
-  return badRequest('"action" must be pull, look-up, load, import or save');
+  return badRequest('"action" must be pull, look-up, push, fetch, load, import or save');
 }
 
 function ticketToPull(context: ApiContext, owner: string, action: "pull" | "look-up", given: unknown): Reply {
@@ -47,9 +49,34 @@ function ticketToPull(context: ApiContext, owner: string, action: "pull" | "look
   );
 }
 
-function ticketToLoad(context: ApiContext, owner: string, action: "load" | "import", given: unknown): Reply {
+function ticketToRead(context: ApiContext, owner: string, action: "push" | "fetch", given: unknown): Reply {
+  if (!isString(given)) return badRequest('"reference" must be a string');
+  const image = requestedImage(context, owner, given);
+  if ("status" in image) return image;
+  const { digest } = image;
+  if (action === "fetch") return grant(context, { action, digest }, [digest]);
+  const pushTo = normalizeReference(given.trim());
+  if (!hasTag(image, pushTo)) return badRequest("An image is pushed by one of its tags");
+  return (
+    denySource(context, owner, pushTo) ??
+    grant(context, { action: "save", digests: [digest], pushTo }, [digest])
+  );
+}
+
+function ticketToLoad(
+  context: ApiContext,
+  owner: string,
+  action: "load" | "import",
+  given: unknown,
+  baseNames: unknown,
+): Reply {
   const denial = denySource(context, owner, undefined);
-  if (denial !== null || given === undefined) return denial ?? grant(context, { action, owner }, []);
+  if (denial !== null) return denial;
+  if (!isStrings(baseNames) || baseNames.length > TICKET_BASES_MAX)
+    return badRequest(`"bases" must list at most ${TICKET_BASES_MAX} images (TICKET_BASES_MAX)`);
+  const own = imagesOf(context.master.state(), owner);
+  const bases = baseNames.flatMap((name) => findImage(own, name)?.digest ?? []);
+  if (given === undefined) return grant(context, { action, owner, bases }, bases);
   if (!isStrings(given)) return badRequest('"tags" must be a list of strings');
   if (given.length > TICKET_TAGS_MAX)
     return badRequest(`An image can be loaded with at most ${TICKET_TAGS_MAX} tags (TICKET_TAGS_MAX)`);
@@ -58,10 +85,8 @@ function ticketToLoad(context: ApiContext, owner: string, action: "load" | "impo
     if (!tag.ok) return badRequest(tag.error);
     tags.push(tag.value);
   }
-  const earlier = tags.flatMap(
-    (tag) => findImage(imagesOf(context.master.state(), owner), tag)?.digest ?? [],
-  );
-  return grant(context, { action, owner, tags }, earlier);
+  const earlier = tags.flatMap((tag) => findImage(own, tag)?.digest ?? []);
+  return grant(context, { action, owner, tags, bases }, [...earlier, ...bases]);
 }
 
 function ticketToSave(context: ApiContext, owner: string, references: unknown): Reply {

@@ -37,15 +37,15 @@ export interface ImageDetails extends ImageInfo {
   readonly layerBytes: readonly number[];
 }
 
-/** One step of a pull. */
+/** One step of a pull or a push. */
 export interface ImageProgress {
-  /** `message` is a line of text. The others concern one layer. */
-  readonly status: "message" | "exists" | "downloading" | "complete";
+  /** `message` is a line of text. The others concern one layer. Only a push reports `uploading`. */
+  readonly status: "message" | "exists" | "downloading" | "uploading" | "complete";
   /** The text of a `message`. */
   readonly message?: string;
   /** The layer's digest. */
   readonly layer?: string;
-  /** The bytes downloaded so far. */
+  /** The bytes transferred so far. */
   readonly current?: number;
   /** The layer's size in bytes. */
   readonly total?: number;
@@ -61,9 +61,13 @@ export interface RegistryImage {
 
 /** The body of `POST /tepui/v1/images/tickets`. */
 export type TicketRequest =
-  | { readonly action: "pull" | "look-up"; readonly reference: string }
-  /** `tags` replace those in the archive. */
-  | { readonly action: "load" | "import"; readonly tags?: readonly string[] }
+  | { readonly action: "pull" | "look-up" | "push" | "fetch"; readonly reference: string }
+  /** `tags` replace those in the archive, which may omit the layers of the images `bases`. */
+  | {
+      readonly action: "load" | "import";
+      readonly tags?: readonly string[];
+      readonly bases?: readonly string[];
+    }
   | { readonly action: "save"; readonly references: readonly string[] };
 
 export interface TicketResponse {
@@ -81,14 +85,16 @@ export interface SavedImage {
 
 /** The first line of a request's body on an agent. An archive may follow it. */
 export interface TransferOptions {
-  /** For `pull` and `look-up`: the contents of a Docker config.json. */
+  /** For `pull`, `look-up` and `push`: the contents of a Docker config.json. */
   readonly dockerConfig?: string | undefined;
   /** For `import`: the image's configuration without `rootfs`. */
   readonly config?: Readonly<Record<string, unknown>> | undefined;
   readonly images?: readonly SavedImage[] | undefined;
+  /** For `fetch`: the digest of a blob. */
+  readonly blob?: string | undefined;
 }
 
-/** A line of an agent's response to `pull`, `look-up`, `load` or `import`. */
+/** A line of an agent's response to `pull`, `look-up`, `push`, `load` or `import`. */
 export interface TransferLine {
   readonly progress?: ImageProgress;
   readonly receipt?: string;

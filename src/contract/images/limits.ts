@@ -26,3 +26,5 @@ export const IMAGE_SOURCES_MAX = 5;
 export const IMAGE_SOURCES_WAIT_MS = 10_000;
 /** A holder that sends nothing for this long is given up for the next one. */
 export const IMAGE_PEER_TIMEOUT_MS = 10_000;
+/** The images whose layers one archive may omit. */
+export const TICKET_BASES_MAX = 8;

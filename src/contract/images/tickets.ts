@@ -6,9 +6,16 @@ import { IMAGE_TICKET_MS } from "./limits.ts";
 /** What the bearer may do on one agent. */
 export type ImageTicket =
   | { readonly action: "pull" | "look-up"; readonly owner: string; readonly reference: string }
-  | { readonly action: "load" | "import"; readonly owner: string; readonly tags?: readonly string[] }
-  | { readonly action: "save"; readonly digests: readonly string[] }
-  /** Another agent reads the image's blobs. */
+  | {
+      readonly action: "load" | "import";
+      readonly owner: string;
+      readonly tags?: readonly string[];
+      /** The digests of the owner's images whose layers the archive may omit. */
+      readonly bases?: readonly string[];
+    }
+  /** With `pushTo`, the image goes to a registry. An older agent refuses that, but would not respond to a new action. */
+  | { readonly action: "save"; readonly digests: readonly string[]; readonly pushTo?: string }
+  /** Another agent or a builder reads the image's blobs. */
   | { readonly action: "fetch"; readonly digest: string };
 
 /** Keeps a ticket from passing as a receipt. */

@@ -40,9 +40,9 @@ export interface ImageScope {
 
 /** Options of a call that contacts a registry. */
 export interface ImagePullOptions extends ImageScope {
-  /** The contents of a Docker config.json with the registry's credentials. Default: the agent's own. */
+  /** The contents of a Docker config.json with the registry's credentials. Default: the agent's own, except for a push. */
   readonly dockerConfig?: string;
-  /** Receives the progress of a pull. */
+  /** Receives the progress of a pull or a push. */
   readonly onProgress?: (progress: ImageProgress) => void;
 }
 
@@ -50,6 +50,8 @@ export interface ImagePullOptions extends ImageScope {
 export interface ImageLoadOptions extends ImageScope {
   /** Replaces the archive's tags. The archive must then contain one image. */
   readonly tags?: readonly string[];
+  /** The owner's images whose layers an OCI layout omits. A master or agent of an earlier release responds with 400. */
+  readonly bases?: readonly string[];
 }
 
 /**
@@ -87,6 +89,21 @@ export class Images {
   async lookUp(reference: string, options: ImagePullOptions = {}): Promise<RegistryImage> {
     const { found } = await this.#askRegistry({ action: "look-up", reference }, options);
     return only(found === undefined ? [] : [found]);
+  }
+
+  /** Pushes the image with this tag to the tag's registry, from an agent. */
+  async push(tag: string, options: ImagePullOptions = {}): Promise<RegistryImage> {
+    const { found } = await this.#askRegistry({ action: "push", reference: tag }, options);
+    return only(found === undefined ? [] : [found]);
+  }
+
+  /**
+   * Reads the manifest, the configuration or a layer of an image.
+   * @param digest of the blob; `ImageInfo.digest` for the manifest
+   */
+  async readBlob(reference: string, digest: string, scope: ImageScope = {}): Promise<Readable> {
+    const grant = await this.#ticket({ action: "fetch", reference }, scope);
+    return await startTransfer(grant, { blob: digest }, this.#trust, scope.signal);
   }
 
   /**
@@ -159,8 +176,8 @@ export class Images {
     config: Readonly<Record<string, unknown>> | undefined,
     options: ImageLoadOptions,
   ): Promise<readonly AddedImage[]> {
-    const { tags, signal } = options;
-    const grant = await this.#ticket({ action, ...(tags === undefined ? {} : { tags }) }, options);
+    const { tags, bases, signal } = options;
+    const grant = await this.#ticket({ action, ...(tags && { tags }), ...(bases && { bases }) }, options);
     const { receipt } = await readResult(
       await startTransfer(grant, { config }, this.#trust, signal, archive),
     );

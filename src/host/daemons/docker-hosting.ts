@@ -2,7 +2,7 @@
 // that API.
 import { X509Certificate } from "node:crypto";
 import { hostname, networkInterfaces } from "node:os";
-import { buildRoutes } from "../../frameworks/docker/build/routes.ts";
+import { type BuilderImages, buildRoutes } from "../../frameworks/docker/build/routes.ts";
 import type { Engine } from "../../frameworks/docker/engine.ts";
 import {
   DOCKER_FRAMEWORK,
@@ -32,7 +32,7 @@ export interface DockerHostingOptions
   readonly listeners: DockerListeners;
   /** The host ports that containers may publish. */
   readonly publishedPorts: readonly PortRange[];
-  readonly builderImage: string;
+  readonly builderImages: BuilderImages;
   readonly listenHost: string;
   readonly advertisedHost: string;
   /** The certificate of the services API. */
@@ -63,7 +63,7 @@ export function hostDocker(options: DockerHostingOptions): DockerHosting {
   const api = new DockerApi({
     routes: [
       ...systemRoutes({ version: packageVersion(), hostname: hostname() }),
-      ...buildRoutes(options.builderImage),
+      ...buildRoutes(options.builderImages),
       ...engineRoutes,
     ],
     store,

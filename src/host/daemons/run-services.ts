@@ -3,6 +3,7 @@
 
 import { randomUUID } from "node:crypto";
 import { namespaceNameOf } from "../../access/namespaces.ts";
+import type { BuilderImages } from "../../frameworks/docker/build/routes.ts";
 import { mountDockerRoutes } from "../../frameworks/docker/hosting/certificate-route.ts";
 import type { DockerListeners } from "../../frameworks/docker/hosting/docker-api.ts";
 import type { PortRange } from "../../frameworks/docker/ports/ranges.ts";
@@ -60,7 +61,7 @@ export interface ServicesConfig {
   /** Docker's Engine API is not served if omitted. */
   readonly docker?: DockerListeners & {
     readonly publishedPorts: readonly PortRange[];
-    readonly builderImage: string;
+    readonly builderImages: BuilderImages;
   };
   readonly apiTls: ApiTls;
   readonly allowedHosts: readonly AllowedHost[];
@@ -115,7 +116,7 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
       advertisedHost,
       servicesApi: { services: () => api.services(), request: (request) => api.request(request) },
       listeners: config.docker,
-      builderImage: config.docker.builderImage,
+      builderImages: config.docker.builderImages,
       publishedPorts: config.docker.publishedPorts,
       listenHost: config.listenHost,
       tlsFiles: tls?.files,

@@ -4,6 +4,7 @@ import { lookup } from "node:dns";
 import type { ClientRequest, IncomingMessage, OutgoingHttpHeaders } from "node:http";
 import { type Agent as HttpsAgent, request as requestHttps } from "node:https";
 import { isIP, type LookupFunction } from "node:net";
+import { pipeline, type Readable } from "node:stream";
 import { checkServerIdentity, type SecureContext } from "node:tls";
 import { type Agent, request as requestHttp } from "../node-http.ts";
 import { proxyRefusal } from "./errors.ts";
@@ -26,7 +27,8 @@ export interface Route {
 export interface Message {
   readonly method: string;
   readonly headers: OutgoingHttpHeaders;
-  readonly body?: string | undefined;
+  /** A stream cannot follow a redirect. */
+  readonly body?: string | Readable | undefined;
   /** Also aborts the response body. */
   readonly signal?: AbortSignal | undefined;
   /** Time limit for the response headers. */
@@ -62,7 +64,7 @@ export async function send(url: URL, message: Message, route: Route): Promise<In
 
 function responseTo(
   request: ClientRequest,
-  body: string | undefined,
+  body: Message["body"],
   proxy: ProxyServer | null,
 ): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
@@ -76,7 +78,8 @@ function responseTo(
       if (proxy !== null && response.statusCode === 407) reject(proxyRefusal(proxy, 407));
       else resolve(response);
     });
-    request.end(body);
+    if (typeof body === "object") pipeline(body, request, () => undefined);
+    else request.end(body);
   });
 }
 

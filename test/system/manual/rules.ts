@@ -39,7 +39,7 @@ export const RULES: readonly Rule[] = [
     skip: "needs Kubernetes; `npm run test:kubernetes` runs it",
   },
   {
-    command: /^tepui docker |^docker |^export DOCKER_BUILDKIT|--allow (user-namespaces|docker-socket)/,
+    command: /^tepui docker |^docker |--allow (user-namespaces|docker-socket)/,
     skip: "needs Docker's clients; `npm run test:docker` runs it",
   },
   { command: /^tepui service run web .*--cpus 0\.1 -p 80$/, skip: "part of the Kubernetes example" },

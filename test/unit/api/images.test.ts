@@ -7,6 +7,7 @@ import {
   ARCHIVE_IMAGES_MAX,
   IMAGE_COPY_ATTEMPTS_MAX,
   IMAGE_COPY_DELAY_MS,
+  TICKET_BASES_MAX,
   TICKET_TAGS_MAX,
 } from "../../../src/contract/images/limits.ts";
 import type { AgentId } from "../../../src/kernel/ids.ts";
@@ -114,7 +115,11 @@ test("a ticket request is validated before an agent is chosen", async () => {
     [{ action: "save", references: names(ARCHIVE_IMAGES_MAX + 1) }, "ARCHIVE_IMAGES_MAX"],
     [{ action: "load", tags: [image.id] }, "contains a digest"],
     [{ action: "pull", reference: "/etc/image.tar" }, "invalid reference format"],
-    [{ action: "fetch", digest }, '"action" must be'],
+    [{ action: "load", bases: names(TICKET_BASES_MAX) }, "No connected agent"],
+    [{ action: "load", bases: names(TICKET_BASES_MAX + 1) }, "TICKET_BASES_MAX"],
+    [{ action: "fetch", reference: `other@sha256:${"f".repeat(64)}` }, "No such image"],
+    [{ action: "push", reference: image.id }, "by one of its tags"],
+    [{ action: "copy", digest }, '"action" must be'],
   ];
   for (const [body, text] of cases) expect(await request(body)).toContain(text);
 });

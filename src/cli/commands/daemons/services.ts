@@ -22,6 +22,7 @@ import { print } from "../../output/terminal.ts";
 import { watchShutdown } from "./shutdown.ts";
 import { type TlsSettings, tlsSettings, toApiTls } from "./tls-settings.ts";
 
+const BUILDKIT_IMAGE_DEFAULT = "docker.io/moby/buildkit:v0.33.1";
 const BUILDER_IMAGE_DEFAULT = "quay.io/buildah/stable:latest";
 
 export const settings: readonly Setting[] = [
@@ -45,8 +46,13 @@ export const settings: readonly Setting[] = [
     parse: parseHostFlag,
   },
   {
+    flags: "--docker-buildkit-image <image>",
+    description: "the image with BuildKit that carries out `docker build`",
+    defaultText: BUILDKIT_IMAGE_DEFAULT,
+  },
+  {
     flags: "--docker-builder-image <image>",
-    description: "the image with buildah that carries out `docker build`",
+    description: "the image with buildah; if set, it carries out all builds of clients without buildx",
     defaultText: BUILDER_IMAGE_DEFAULT,
   },
   {
@@ -92,6 +98,7 @@ export interface ServicesFlags extends TlsSettings {
   readonly port: number;
   readonly hostname?: string;
   readonly dockerBuilderImage?: string;
+  readonly dockerBuildkitImage?: string;
   readonly dockerPort?: number;
   readonly dockerSocket?: string;
   readonly dockerPublishedPorts?: readonly PortRange[];
@@ -154,7 +161,11 @@ async function run(flags: ServicesFlags): Promise<void> {
       : {
           docker: {
             port: flags.dockerPort,
-            builderImage: flags.dockerBuilderImage ?? BUILDER_IMAGE_DEFAULT,
+            builderImages: {
+              buildKit: flags.dockerBuildkitImage ?? BUILDKIT_IMAGE_DEFAULT,
+              buildah: flags.dockerBuilderImage ?? BUILDER_IMAGE_DEFAULT,
+              prefersBuildah: flags.dockerBuilderImage !== undefined,
+            },
             socketPath: flags.dockerSocket,
             publishedPorts: flags.dockerPublishedPorts ?? parsePublishedPorts(PUBLISHED_PORTS_DEFAULT),
           },

@@ -1,5 +1,6 @@
-// Finds the images that a Dockerfile uses, and replaces their names with ids. The builder gets exactly these images
+// Finds the images that a Dockerfile uses, and replaces their names with ids. buildah gets exactly these images
 // from the cluster, and never contacts a registry.
+import { arch } from "node:os";
 import { EngineError } from "../http/errors.ts";
 import { type Dockerfile, type Instruction, parseError } from "./dockerfile.ts";
 import { expandWords, splitAssignment, type Variables } from "./words.ts";
@@ -8,6 +9,14 @@ import { expandWords, splitAssignment, type Variables } from "./words.ts";
 const FLAGS = /^(?:--\S+\s+)*/;
 /** `--from=NAME`, or the field `from=NAME` of `--mount`. */
 const SOURCE = /(?<=(?:--|--mount=|,)from=)[^\s,]+/g;
+
+const ARCHITECTURE = arch() === "x64" ? "amd64" : arch();
+/** They need no ARG before the first stage. */
+const PLATFORM_ARGUMENTS = ["BUILD", "TARGET"].flatMap((side) =>
+  [`PLATFORM=linux/${ARCHITECTURE}`, "OS=linux", `ARCH=${ARCHITECTURE}`, "VARIANT="].map(
+    (rest) => side + rest,
+  ),
+);
 
 /** Removes the stages after the target. Throws 400 if there is no such stage. */
 export function upToTarget(dockerfile: Dockerfile, target: string | undefined): Dockerfile {
@@ -28,6 +37,7 @@ export function replaceImages(
   replace: (image: string) => string,
 ): Dockerfile {
   const variables = new Map<string, string>();
+  declare(PLATFORM_ARGUMENTS, buildArgs, variables);
   const stages = new Set<string | undefined>();
   const wordsOf = (text: string) => expandWords(text, variables, dockerfile.escape);
   function sourceOf(word: string, line: number, isIndexAllowed: boolean): string {

@@ -1,11 +1,10 @@
-// POST /build. The engine puts the context and the base images into a builder, runs it, and loads the resulting image.
+// POST /build with buildah. The engine puts the context and the base images into a builder, runs it, and loads the resulting image.
 import { Readable } from "node:stream";
 import type { ImageDetails, ImageInfo } from "../../../contract/images/api.ts";
 import { EngineError } from "../http/errors.ts";
 import type { Call } from "../http/route.ts";
 import { emitImageEvent, hasStatus, scopeOf } from "../images/catalog.ts";
 import { familiarName, qualifiedName, shortId } from "../images/names.ts";
-import { streamProgress } from "../images/progress.ts";
 import { pullImage, requirePlatform } from "../images/pull.ts";
 import { buildCredentials } from "../images/registry-auth.ts";
 import { hasPartialHistory } from "../images/views.ts";
@@ -14,8 +13,8 @@ import { type Builder, withBuilder } from "./builder.ts";
 import { cacheKeyOf, findCachedImage, rememberImage } from "./cache.ts";
 import { readDockerfile, summarizeContext } from "./context.ts";
 import { type Dockerfile, formatDockerfile, parseDockerfile } from "./dockerfile.ts";
-import { type BuildOptions, parseBuildOptions } from "./options.ts";
-import { BuildOutput } from "./output.ts";
+import type { BuildOptions } from "./options.ts";
+import type { BuildOutput } from "./output.ts";
 import { BASES_DIRECTORY, builderFiles, CONTEXT_DIRECTORY, RESULT_PATH } from "./script.ts";
 
 interface Build {
@@ -25,23 +24,16 @@ interface Build {
   readonly builder: Builder;
 }
 
-export function buildImage(call: Call, builderImage: string): Promise<undefined> {
-  const options = parseBuildOptions(call.query);
-  return streamProgress(call.response, async (report) => {
-    const output = new BuildOutput(call, report, options.isQuiet);
-    const work = (builder: Builder) => produceImage({ call, options, output, builder });
-    const image = await withBuilder(call, builderImage, options.hostConfig, work).catch((error: unknown) => {
-      output.revealOutput();
-      throw error;
-    });
-    output.report({ aux: { ID: image.id } });
-    output.print(`Successfully built ${shortId(image.id)}\n`);
-    for (const name of options.tags.map(familiarName)) {
-      emitImageEvent(call, "tag", image, name);
-      output.print(`Successfully tagged ${name}\n`);
-    }
-    if (options.isQuiet) report({ stream: `${image.id}\n` });
-  });
+export async function buildWithBuildah(
+  call: Call,
+  builderImage: string,
+  options: BuildOptions,
+  output: BuildOutput,
+): Promise<ImageInfo> {
+  const work = (builder: Builder) => produceImage({ call, options, output, builder });
+  const image = await withBuilder(call, builderImage, options.hostConfig, work);
+  for (const tag of options.tags) emitImageEvent(call, "tag", image, familiarName(tag));
+  return image;
 }
 
 async function produceImage(build: Build): Promise<ImageInfo> {
@@ -51,7 +43,7 @@ async function produceImage(build: Build): Promise<ImageInfo> {
     parseDockerfile(await readDockerfile(builder, options.dockerfile)),
     options.target,
   );
-  const { dockerfile, bases } = await resolveBases(build, source);
+  const { dockerfile, bases, failures } = await resolveBases(build, source);
   for (const warning of [...options.warnings, ...builder.warnings]) output.print(`[Warning] ${warning}\n`);
   const context = await summarizeContext(builder);
   const key = cacheKeyOf(dockerfile, context.digest, options);
@@ -70,13 +62,19 @@ async function produceImage(build: Build): Promise<ImageInfo> {
       await call.engine.images.client.save([id], scopeOf(call)),
     );
   const exited = await builder.run((line) => output.addBuilderLine(line));
-  if (exited.exitCode !== 0) throw output.failureOf(exited);
+  if (exited.exitCode !== 0) {
+    const failure = output.failureOf(exited);
+    throw [...failures].find(([standIn]) => failure.message.includes(standIn))?.[1] ?? failure;
+  }
   const image = await loadResult(build);
   if (key !== undefined) await rememberImage(call, key, image.id);
   return image;
 }
 
-/** @returns the Dockerfile with ids in place of the names of its images, and those images */
+/**
+ * An unavailable image matters only if buildah needs its stage.
+ * @returns the Dockerfile with ids in place of the names of its images, those images, and the errors by stand-in name
+ */
 async function resolveBases(build: Build, source: Dockerfile) {
   const { options, output } = build;
   const ids = new Map<string, string>();
@@ -87,16 +85,23 @@ async function resolveBases(build: Build, source: Dockerfile) {
   // From here on, errors are messages in the stream, where clients expect those of a pull.
   output.report({ stream: "" });
   const bases: ImageDetails[] = [];
+  const failures = new Map<string, unknown>();
   for (const name of ids.keys()) {
-    const image = await findOrPull(build, name);
-    if (options.platform !== undefined) requirePlatform(image, options.platform);
-    const id = image.id.replace("sha256:", "");
-    ids.set(name, id);
-    bases.push(image);
-    output.nameImage(id, name);
+    try {
+      const image = await findOrPull(build, name);
+      if (options.platform !== undefined) requirePlatform(image, options.platform);
+      const id = image.id.replace("sha256:", "");
+      ids.set(name, id);
+      bases.push(image);
+      output.nameImage(id, name);
+    } catch (error) {
+      const standIn = `unavailable-${failures.size}-image`;
+      ids.set(name, standIn);
+      failures.set(standIn, error);
+    }
   }
   const dockerfile = replaceImages(source, options.buildArgs, (name) => ids.get(name) ?? name);
-  return { dockerfile, bases };
+  return { dockerfile, bases, failures };
 }
 
 async function findOrPull({ call, options, output }: Build, name: string): Promise<ImageDetails> {

@@ -41,26 +41,27 @@ export async function withBuilder<Result>(
   work: (builder: Builder) => Promise<Result>,
 ): Promise<Result> {
   const { engine, caller } = call;
-  const body = {
-    Image: image,
-    User: "0",
-    Entrypoint: ["/bin/sh"],
-    Cmd: [SCRIPT_PATH],
-    StopTimeout: 0,
-    Volumes: { [BUILD_DIRECTORY]: {} },
-    HostConfig: { ...hostConfig, SecurityOpt: [`seccomp=${USER_NAMESPACES_PROFILE}`] },
-  };
-  // The agent pulls the image, so it does not appear among the user's.
-  const options = {
-    isInternal: true,
-    image: { id: "", reference: image, config: {}, platform: "linux" },
-  } as const;
-  const { container, warnings } = await createContainer(engine, caller, body, options);
+  const body = { Cmd: [SCRIPT_PATH], Volumes: { [BUILD_DIRECTORY]: {} }, HostConfig: hostConfig };
+  const { container, warnings } = await createBuilderContainer(engine, caller, image, body);
   try {
     return await work({ ...(await connect(call, container.id)), warnings });
   } finally {
     await removeBuilder(engine, caller, container.id);
   }
+}
+
+/** Creates a container that runs a shell as root, may create user namespaces, and is hidden from Docker's clients. */
+export function createBuilderContainer(
+  engine: Engine,
+  caller: Caller,
+  image: string,
+  request: { readonly HostConfig: object; readonly [field: string]: unknown },
+) {
+  const HostConfig = { ...request.HostConfig, SecurityOpt: [`seccomp=${USER_NAMESPACES_PROFILE}`] };
+  const body = { ...request, Image: image, User: "0", Entrypoint: ["/bin/sh"], StopTimeout: 0, HostConfig };
+  // The agent pulls the image, so it does not appear among the user's.
+  const resolved = { id: "", reference: image, config: {}, platform: "linux" };
+  return createContainer(engine, caller, body, { isInternal: true, image: resolved });
 }
 
 /** A build ends with its connection, so the builders of an earlier term have no client. */
@@ -71,7 +72,7 @@ export function removeAbandonedBuilders(engine: Engine): void {
   }
 }
 
-async function removeBuilder(engine: Engine, caller: Caller, id: string): Promise<void> {
+export async function removeBuilder(engine: Engine, caller: Caller, id: string): Promise<void> {
   try {
     await engine.containers.remove(caller, id, { force: true, volumes: true });
   } catch (error) {

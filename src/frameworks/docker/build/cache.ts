@@ -2,8 +2,7 @@
 // in the store and the images in the cluster's catalog, so no build depends on a particular agent.
 import { createHash } from "node:crypto";
 import type { ImageInfo } from "../../../contract/images/api.ts";
-import { filtersParam } from "../http/query.ts";
-import type { Call, Reply } from "../http/route.ts";
+import type { Call } from "../http/route.ts";
 import { scopeOf } from "../images/catalog.ts";
 import type { Dockerfile, Instruction } from "./dockerfile.ts";
 import type { BuildOptions } from "./options.ts";
@@ -68,13 +67,11 @@ export async function rememberImage(call: Call, key: string, imageId: string): P
   ]);
 }
 
-/** The entries take no disk space, so `keep-storage` is always satisfied. */
-export async function pruneCache(call: Call): Promise<Reply> {
-  const { engine, caller, query } = call;
-  const until =
-    filtersParam(query, ["until"]).time("until", engine.clock.wallMs()) ?? Number.POSITIVE_INFINITY;
+/** @returns the keys of the deleted entries */
+export async function forgetBuilds(call: Call, until: number): Promise<readonly string[]> {
+  const { namespace } = call.caller;
   const table = tableOf(call);
-  const keys = table.list(caller.namespace).flatMap(({ key, builtAt }) => (builtAt < until ? key : []));
-  await Promise.all(keys.map((key) => table.delete(caller.namespace, key)));
-  return { status: 200, body: { CachesDeleted: keys.length === 0 ? null : keys, SpaceReclaimed: 0 } };
+  const keys = table.list(namespace).flatMap(({ key, builtAt }) => (builtAt < until ? key : []));
+  await Promise.all(keys.map((key) => table.delete(namespace, key)));
+  return keys;
 }

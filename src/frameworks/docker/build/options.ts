@@ -40,7 +40,7 @@ const TEXT_FIELDS = {
 };
 const REFUSED = {
   remote: "download the context and send it as an archive",
-  outputs: "it needs BuildKit; set DOCKER_BUILDKIT=0",
+  outputs: "it needs buildx",
   securityopt: "the builder has a fixed security profile",
 };
 /** A build always removes its builder and adds one layer, which satisfies `forcerm` and `squash`. */
@@ -74,7 +74,7 @@ function isSet(query: URLSearchParams, name: string): boolean {
 
 function refuseUnsupported(query: URLSearchParams): void {
   if ((textParam(query, "version") ?? "1") !== "1")
-    throw new EngineError(400, "BuildKit (version=2) is not supported: set DOCKER_BUILDKIT=0");
+    throw new EngineError(400, "version=2 is not supported: use buildx, or set DOCKER_BUILDKIT=0");
   for (const [name, advice] of Object.entries(REFUSED))
     if (isSet(query, name))
       throw new EngineError(400, `the build option ${name} is not supported: ${advice}`);
@@ -83,9 +83,7 @@ function refuseUnsupported(query: URLSearchParams): void {
 function warningsOf(query: URLSearchParams): readonly string[] {
   const unknown = [...new Set(query.keys())].filter((name) => !KNOWN.has(name) && isSet(query, name));
   return [
-    ...(isSet(query, "cachefrom")
-      ? ["cachefrom is ignored: only the results of whole builds are cached"]
-      : []),
+    ...(isSet(query, "cachefrom") ? ["cachefrom is ignored: it needs buildx"] : []),
     ...(booleanParam(query, "rm", true)
       ? []
       : ["rm=false is ignored: a build has no intermediate containers"]),
@@ -106,9 +104,9 @@ function hostConfigOf(query: URLSearchParams): Readonly<Record<string, unknown>>
     ...Object.entries(NUMBER_FIELDS).map(([name, field]) => [field, integerParam(query, name)]),
     ...Object.entries(TEXT_FIELDS).map(([name, field]) => [field, textParam(query, name)]),
     ["ExtraHosts", isSet(query, "extrahosts") && query.getAll("extrahosts")],
-    ["Ulimits", jsonParam(query, "ulimits")],
+    ["Ulimits", isSet(query, "ulimits") && jsonParam(query, "ulimits")],
   ];
-  return Object.fromEntries(fields.filter(([, value]) => value));
+  return Object.fromEntries(fields.filter(([, value]) => value && value !== "default"));
 }
 
 function jsonParam(query: URLSearchParams, name: string): unknown {

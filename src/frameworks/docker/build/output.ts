@@ -45,12 +45,16 @@ export class BuildOutput {
 
   /** Resolves when the client can take more. */
   async addBuilderLine(line: string): Promise<void> {
-    const { response, signal } = this.#call;
     const isOwn = STEP.test(line) || ERROR.test(line);
     const text = isOwn ? line.replace(/\b[0-9a-f]{64}\b/g, (id) => this.#names.get(id) ?? id) : line;
     if (ERROR.test(text)) this.#error = text;
     this.#isCommitting = COMMIT.test(text) || (this.#isCommitting && COMMIT_PROGRESS.test(text));
     if (!this.#isCommitting && !FAILED_STEP.test(text)) this.print(text.replace(STEP, "$1Step $2 : "));
+    await this.drained();
+  }
+
+  async drained(): Promise<void> {
+    const { response, signal } = this.#call;
     if (response.writableNeedDrain) await once(response, "drain", { signal });
   }
 

@@ -1,5 +1,5 @@
-// Attach and exec start take over their connection, with or without an Upgrade header. Node's HTTP parser releases a
-// connection only for an upgrade, so this module reports exactly those requests as upgrades and reads their bodies.
+// Attach, exec start and BuildKit's endpoints take over their connection, even without an Upgrade header. Node's HTTP parser
+// releases a connection only for an upgrade, so this module reports exactly those requests as upgrades and reads their bodies.
 import type { Socket } from "node:net";
 import { IncomingMessage, ServerResponse } from "../../../http/node-http.ts";
 import { EngineError } from "./errors.ts";
@@ -7,7 +7,7 @@ import { bodyIncomplete, bodyTooLarge } from "./json-body.ts";
 import { DOCKER_JSON_BYTES_MAX } from "./limits.ts";
 import { readBytes, readLine } from "./stream-reader.ts";
 
-const HIJACKING_PATH = /^(\/v[\d.]+)?\/(containers\/[^?]+\/attach|exec\/[^?]+\/start)\/?(\?|$)/;
+const HIJACKING_PATH = /^(\/v[\d.]+)?\/(containers\/[^?]+\/attach|exec\/[^?]+\/start|grpc|session)\/?(\?|$)/;
 const LINGER_MS = 1_000;
 const CHUNK_HEADER_BYTES_MAX = 64;
 
@@ -64,10 +64,11 @@ async function readExactly(socket: Socket, length: number, readSoFar: number): P
 /** Writes the response's head. Raw bytes follow it. */
 export function hijack({ headers, socket }: IncomingMessage, response: ServerResponse, type: string): Socket {
   response.detachSocket(socket);
+  const protocol = headers.upgrade === "h2c" ? "h2c" : "tcp";
   const head =
     headers.upgrade === undefined
       ? ["HTTP/1.1 200 OK", `Content-Type: ${type}`]
-      : ["HTTP/1.1 101 UPGRADED", `Content-Type: ${type}`, "Connection: Upgrade", "Upgrade: tcp"];
+      : ["HTTP/1.1 101 UPGRADED", `Content-Type: ${type}`, "Connection: Upgrade", `Upgrade: ${protocol}`];
   socket.write(`${head.join("\r\n")}\r\n\r\n`);
   return socket;
 }

@@ -25,7 +25,7 @@ export async function pullImage(
   const status = `Pulling from ${repository.slice(repository.indexOf("/") + 1)}`;
   const pending: object[] = [{ status, id: name.slice(repository.length + 1) }];
   function onProgress({ status, layer = "", current, total }: ImageProgress): void {
-    if (status === "message") return;
+    if (status === "message" || status === "uploading") return;
     const progressDetail = status === "downloading" ? { current, total } : {};
     pending.push({ status: STATUSES[status], progressDetail, id: shortId(layer) });
     if (status !== "exists") for (const message of pending.splice(0)) report(message);

@@ -9,6 +9,7 @@ import { listImages } from "./list.ts";
 import { familiarName, joinName, qualifiedName, qualifiedTag, repositoryOf } from "./names.ts";
 import { streamProgress } from "./progress.ts";
 import { pullImage, requirePlatform } from "./pull.ts";
+import { pushImages } from "./push.ts";
 import { pullCredentials } from "./registry-auth.ts";
 import { pruneImages, removeImage } from "./remove.ts";
 import { imageHistory, imageInspection } from "./views.ts";
@@ -39,21 +40,13 @@ const routes: readonly Route[] = [
     handle: (call) => save(call, [nameOf(call)]),
   },
   { method: "POST", path: "/images/:name+/tag", access: "change", handle: tag },
-  {
-    method: "POST",
-    path: "/images/:name+/push",
-    access: "change",
-    handle: () => refuse("push", PUSH_ADVICE),
-  },
+  { method: "POST", path: "/images/:name+/push", access: "change", handle: pushImages },
   { method: "POST", path: "/commit", access: "change", handle: commitContainer },
   { method: "DELETE", path: "/images/:name+", access: "change", handle: removeImage },
   { method: "GET", path: "/distribution/:name+/json", access: "change", handle: lookUp },
 ];
 
 export const imageRoutes: readonly Route[] = routes.map(withImageErrors);
-
-const PUSH_ADVICE =
-  "every agent can use the image without a registry; to publish it, export it with docker save";
 
 export function withImageErrors(route: Route): Route {
   return {

@@ -5,7 +5,6 @@ import { diskUsage } from "./disk-usage.ts";
 import { info, type ServerFacts, version } from "./info.ts";
 import { login } from "./login.ts";
 
-const NO_BUILDKIT = "BuildKit is not supported: set DOCKER_BUILDKIT=0 to build with the classic endpoint";
 const NO_PLUGINS = "plugins are not supported";
 
 export function systemRoutes(facts: ServerFacts): readonly Route[] {
@@ -21,8 +20,6 @@ export function systemRoutes(facts: ServerFacts): readonly Route[] {
     unsupported("GET", "/plugins/privileges", 501, NO_PLUGINS),
     unsupported("POST", "/plugins/:name+", 501, NO_PLUGINS),
     unsupported("DELETE", "/plugins/:name+", 501, NO_PLUGINS),
-    unsupported("POST", "/grpc", 404, NO_BUILDKIT),
-    unsupported("POST", "/session", 404, NO_BUILDKIT),
   ];
 }
 

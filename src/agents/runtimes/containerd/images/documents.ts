@@ -48,6 +48,7 @@ const INDEX_TYPES = new Set([
   "application/vnd.oci.image.index.v1+json",
   "application/vnd.docker.distribution.manifest.list.v2+json",
 ]);
+const IMAGE_CONFIG_TYPE = /^application\/vnd\.(?:oci\.image\.config|docker\.container\.image)\./;
 const DIGEST = /^sha256:[0-9a-f]{64}$/;
 
 /** Resolves an image's target to the manifest and config for the platform. Rejects if the image is invalid. */
@@ -89,13 +90,30 @@ export function chainIds(diffIds: readonly string[]): readonly string[] {
 /** The descriptors of an index. */
 export function indexEntries(document: Record<string, unknown>): readonly IndexEntry[] {
   return list(document.manifests).map((item) => {
-    const { platform } = record(item);
-    return { ...descriptor(item), platform: platform === undefined ? undefined : record(platform) };
+    const { platform, annotations = {}, artifactType } = record(item);
+    return {
+      ...descriptor(item),
+      platform: platform === undefined ? undefined : record(platform),
+      annotations: record(annotations ?? {}),
+      artifactType,
+    };
   });
+}
+
+/** Provenance, an SBOM or a signature. Docker 29 saves them beside the images, without a platform. */
+export function isAttestation({ annotations, artifactType, platform }: IndexEntry): boolean {
+  return (
+    "io.containerd.manifest.subject" in annotations ||
+    annotations["vnd.docker.reference.type"] === "attestation-manifest" ||
+    (platform === undefined && artifactType !== undefined && !IMAGE_CONFIG_TYPE.test(String(artifactType))) ||
+    platform?.os === "unknown"
+  );
 }
 
 interface IndexEntry extends Descriptor {
   readonly platform: Record<string, unknown> | undefined;
+  readonly annotations: Record<string, unknown>;
+  readonly artifactType: unknown;
 }
 
 async function findManifest(
@@ -115,7 +133,8 @@ async function findManifest(
 export function selectPlatformEntry(entries: readonly IndexEntry[], platform: Platform): Descriptor {
   const matches = (entry: IndexEntry) =>
     entry.platform?.os === platform.os && entry.platform.architecture === platform.architecture;
-  const found = entries.find(matches) ?? entries.find((entry) => entry.platform === undefined);
+  const found =
+    entries.find(matches) ?? entries.find((entry) => entry.platform === undefined && !isAttestation(entry));
   if (found === undefined)
     throw new Error(`the image has no manifest for ${platform.os}/${platform.architecture}`);
   return { mediaType: found.mediaType, digest: found.digest, size: found.size };

@@ -85,12 +85,12 @@ test.each([
   },
 );
 
-test("a request to hijack that fails gets an ordinary response, and h2c is not upgraded", async () => {
+test("a request to hijack that fails gets an ordinary response, and another path is not upgraded", async () => {
   const { local } = (await createCluster()).leader;
   expect(await call(local(), "POST /exec/missing/start", "{}", UPGRADE)).toEqual(
     failure(404, "No such container"),
   );
-  expect(await call(local(), "POST /grpc", "", ["Connection: Upgrade", "Upgrade: h2c"])).toEqual(
+  expect(await call(local(), "POST /other", "", ["Connection: Upgrade", "Upgrade: h2c"])).toEqual(
     failure(404, "not found"),
   );
 });

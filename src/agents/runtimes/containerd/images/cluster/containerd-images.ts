@@ -22,6 +22,7 @@ import { type BlobAccess, digestOfStream, verifyDiffIds } from "../possession.ts
 import { clusterName, digestOfClusterName } from "../private-names.ts";
 import { inMemory, nameImage, pullImage } from "../pull.ts";
 import { RegistryFailure } from "../registry/failure.ts";
+import { pushImage } from "../registry/push.ts";
 import { openRepository, type RegistrySettings } from "../registry/repository.ts";
 import { type OpenBlob, storeImage } from "../store-image.ts";
 import { labelSnapshotRef, unpackLayers, withLease } from "../unpack.ts";
@@ -115,8 +116,28 @@ export class ContainerdImages implements LocalImages {
     return { descriptor: target, platforms: [{ architecture, os }] };
   }
 
-  load(path: string, tags: readonly string[] | undefined, intake: Intake): Promise<readonly NewImage[]> {
+  async push(
+    digest: string,
+    { reference, dockerConfig, signal }: RegistryRequest,
+    onProgress: (progress: ImageProgress) => void,
+  ): Promise<RegistryImage> {
+    const { connection, http, platform, registries } = this.#options;
+    const content = await this.#read(digest);
+    const read = (blob: Descriptor) => streamBlob(connection, blob);
+    const target = { http, signal, reference: parseReference(reference), dockerConfig: dockerConfig ?? "{}" };
+    await pushImage(target, registries.hostsDir, content, read, onProgress);
+    const { mediaType, size } = content.manifest;
+    return { descriptor: { mediaType, digest, size }, platforms: [{ ...platform }] };
+  }
+
+  load(
+    path: string,
+    tags: readonly string[] | undefined,
+    intake: Intake,
+    bases: readonly string[],
+  ): Promise<readonly NewImage[]> {
     return this.#storeArchive(path, intake, async (archive) => {
+      for (const base of bases) archive.addStoredLayers((await this.#read(base)).layers);
       const images = mergeById(await archive.readImages());
       if (tags === undefined) return images;
       if (images.length > 1)

@@ -7,7 +7,14 @@ import { compressionOf, decompress, MAGIC_BYTES } from "../../../../images/compr
 import { MAX_IMAGE_DOCUMENT_BYTES, MAX_LAYERS } from "../../../limits.ts";
 import type { Descriptor } from "../../client/methods.ts";
 import type { BlobSource } from "../content-store.ts";
-import { type ImageContent, indexEntries, type Platform, parseDocument, readImage } from "../documents.ts";
+import {
+  type ImageContent,
+  indexEntries,
+  isAttestation,
+  type Platform,
+  parseDocument,
+  readImage,
+} from "../documents.ts";
 import { chunksOf, digestOfStream } from "../possession.ts";
 import { indexTar, readExactly, type TarEntry } from "../tar-index.ts";
 
@@ -49,6 +56,15 @@ export class UploadedArchive {
     return await this.#assemble(Buffer.from(JSON.stringify(full)), [layer]);
   }
 
+  /** Lets an OCI layout omit these layers, which containerd has and the sender may use. */
+  addStoredLayers(layers: readonly Descriptor[]): void {
+    for (const { digest, size } of layers)
+      this.#blobs.set(digest, {
+        size,
+        read: () => Promise.reject(new Error(`the layer ${digest} was removed`)),
+      });
+  }
+
   source({ digest, size }: Descriptor): BlobSource {
     const blob = this.#blobs.get(digest);
     if (blob?.size !== size) throw new Error(`the blob ${digest} is missing or has the wrong content`);
@@ -57,18 +73,18 @@ export class UploadedArchive {
 
   async #readLayout(): Promise<readonly ArchivedImage[]> {
     const index = parseDocument(await this.#readDocument("index.json"));
-    const entries = limited(indexEntries(index));
+    const entries = limited(indexEntries(index).filter((entry) => !isAttestation(entry)));
     const isNative = ({ platform }: (typeof entries)[number]) =>
       platform === undefined || platform.architecture === this.#platform.architecture;
     const images: ArchivedImage[] = [];
-    for (const [at, entry] of entries.entries()) {
+    for (const entry of entries) {
       if (!isNative(entry) && entries.some(isNative)) continue;
       const content = await readImage(entry, this.#platform, async (blob) => {
         await this.#verify(blob);
         return Buffer.concat(await collect(this.#chunks(blob)));
       });
       for (const layer of content.layers) await this.#verify(layer);
-      images.push({ content, tags: tagsOfEntry((index.manifests as readonly object[])[at]) });
+      images.push({ content, tags: tagsOfEntry(entry) });
     }
     return images;
   }
@@ -114,7 +130,8 @@ export class UploadedArchive {
   }
 
   async #verify(blob: Descriptor): Promise<void> {
-    await this.#addEntry(this.#entry(`blobs/${blob.digest.replace(":", "/")}`));
+    if (!this.#blobs.has(blob.digest))
+      await this.#addEntry(this.#entry(`blobs/${blob.digest.replace(":", "/")}`));
     this.source(blob);
   }
 
@@ -153,7 +170,7 @@ function limited<Item>(images: readonly Item[]): readonly Item[] {
 }
 
 /** The standard annotation may be a whole name or only a tag, which is useless without its repository. */
-function tagsOfEntry({ annotations }: { readonly annotations?: unknown } = {}): readonly string[] {
+function tagsOfEntry({ annotations }: { readonly annotations: unknown }): readonly string[] {
   if (!isMessageObject(annotations)) return [];
   const { "io.containerd.image.name": name, "org.opencontainers.image.ref.name": reference } = annotations;
   const tag = name ?? (/[/:]/.test(String(reference)) ? reference : undefined);

@@ -1,9 +1,8 @@
 // Writes images as a tar archive that is both an OCI layout and in the format of `docker save`, as Docker 25 does.
 import { familiarName } from "../../../../../contract/images/references.ts";
+import { TAR_END, tarEntry } from "../../../../../contract/images/tar-entry.ts";
 import type { Descriptor } from "../../client/methods.ts";
 import type { ArchivedImage } from "./read-archive.ts";
-
-const BLOCK_BYTES = 512;
 
 export async function* writeArchive(
   images: readonly ArchivedImage[],
@@ -25,7 +24,7 @@ export async function* writeArchive(
     const bytes = Buffer.from(JSON.stringify(document));
     yield* tarEntry(path, bytes.length, [bytes]);
   }
-  yield Buffer.alloc(2 * BLOCK_BYTES);
+  yield TAR_END;
 }
 
 function indexEntriesOf({ content: { manifest }, tags }: ArchivedImage): readonly object[] {
@@ -41,17 +40,4 @@ function indexEntriesOf({ content: { manifest }, tags }: ArchivedImage): readonl
 
 function pathOf({ digest }: Descriptor): string {
   return `blobs/${digest.replace(":", "/")}`;
-}
-
-async function* tarEntry(
-  path: string,
-  size: number,
-  chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
-): AsyncGenerator<Uint8Array> {
-  const { Header } = await import("tar");
-  const header = Buffer.alloc(BLOCK_BYTES);
-  new Header({ path, size, type: "File", mode: 0o644, uid: 0, gid: 0, mtime: new Date(0) }).encode(header);
-  yield header;
-  yield* chunks;
-  yield Buffer.alloc((BLOCK_BYTES - (size % BLOCK_BYTES)) % BLOCK_BYTES);
 }

@@ -33,6 +33,7 @@ export interface AuthContext {
   readonly credentials: Credentials | null;
   readonly tls: TlsSettings;
   readonly signal: AbortSignal;
+  readonly isPush?: true | undefined;
 }
 
 /** Returns the Authorization header value, or null if no suitable credentials exist. Rejects with a RegistryFailure. */
@@ -48,7 +49,10 @@ function basic({ user, password }: Credentials & { readonly kind: "password" }):
 }
 
 async function fetchToken(parameters: Challenge["parameters"], context: AuthContext): Promise<string> {
-  const { realm = "", service, scope = `repository:${context.repository}:pull` } = parameters;
+  const { realm = "", service } = parameters;
+  const pull = `repository:${context.repository}:pull`;
+  // A push starts with reads, whose challenges ask for too little.
+  const scope = context.isPush ? `${pull},push` : (parameters.scope ?? pull);
   const { http, credentials, tls, signal } = context;
   if (!URL.canParse(realm))
     throw new RegistryFailure(`${hostOf(context.url)} sent no valid token server URL (realm)`, false);

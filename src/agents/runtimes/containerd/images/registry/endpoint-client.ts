@@ -7,7 +7,7 @@ import { authorize, parseChallenge } from "./authorization.ts";
 import { type Credentials, credentialsFor } from "./docker-config.ts";
 import type { Endpoint } from "./endpoints.ts";
 import { RegistryFailure } from "./failure.ts";
-import { type RegistryResponse, sendRequest } from "./request.ts";
+import { hostOf, type RegistryRequest, type RegistryResponse, sendRequest } from "./request.ts";
 import { statusFailure } from "./retry.ts";
 
 export interface EndpointClientOptions {
@@ -17,7 +17,11 @@ export interface EndpointClientOptions {
   /** See `credentialsFor`. */
   readonly dockerConfig: string | null;
   readonly signal: AbortSignal;
+  readonly isPush?: true;
 }
+
+/** Opens the body of an upload, which is sent again after a challenge. */
+type OpenUpload = () => RegistryRequest["upload"];
 
 export class EndpointClient {
   readonly endpoint: Endpoint;
@@ -31,45 +35,52 @@ export class EndpointClient {
 
   /**
    * Rejects with a RegistryFailure unless the request succeeds.
-   * @param path relative to the repository
+   * @param path relative to the repository, or the URL of an upload
    * @param subject describes the resource in error messages
    */
   async request(
-    method: "GET" | "HEAD",
-    path: string,
+    method: RegistryRequest["method"],
+    path: string | URL,
     subject: string,
     headers: Readonly<Record<string, string>>,
+    upload?: OpenUpload,
   ): Promise<RegistryResponse> {
-    const first = await this.#send(method, path, headers);
+    const first = await this.#send(method, path, headers, upload);
     if (first.status !== 401) return await this.#checkStatus(first, subject);
     first.body.drop();
     const credentials = await this.#credentials();
     const challenge = parseChallenge(first.headers["www-authenticate"] ?? "");
-    const { http, reference, signal } = this.#options;
+    const { http, reference, signal, isPush } = this.#options;
     const { url, tls } = this.endpoint;
-    const context = { http, url, repository: reference.repository, credentials, tls, signal };
+    const context = { http, url, repository: reference.repository, credentials, tls, signal, isPush };
     this.#authorization = challenge === null ? null : await authorize(challenge, context);
     if (this.#authorization === null) throw this.#forbidden(credentials);
-    const second = await this.#send(method, path, headers);
+    const second = await this.#send(method, path, headers, upload);
     if (second.status !== 401 && second.status !== 403) return await this.#checkStatus(second, subject);
     second.body.drop();
     throw this.#forbidden(credentials);
   }
 
   #send(
-    method: "GET" | "HEAD",
-    path: string,
+    method: RegistryRequest["method"],
+    path: string | URL,
     headers: Readonly<Record<string, string>>,
+    upload: OpenUpload | undefined,
   ): Promise<RegistryResponse> {
     const { http, endpoint, reference, signal } = this.#options;
     const { registry, repository } = reference;
     // As in containerd, `ns` identifies the upstream registry to a mirror that serves several.
     const namespace = endpoint.host === registry ? "" : `?ns=${encodeURIComponent(registry)}`;
-    const authorization = this.#authorization === null ? {} : { authorization: this.#authorization };
+    const url = path instanceof URL ? path.href : `${endpoint.url}/${repository}/${path}${namespace}`;
+    const authorization =
+      this.#authorization === null || hostOf(url) !== endpoint.host
+        ? {}
+        : { authorization: this.#authorization };
     return sendRequest({
       http,
       method,
-      url: `${endpoint.url}/${repository}/${path}${namespace}`,
+      url,
+      upload: upload?.(),
       headers: { ...endpoint.headers, ...headers, ...authorization },
       tls: endpoint.tls,
       signal,
@@ -89,6 +100,8 @@ export class EndpointClient {
 
   #forbidden(credentials: Credentials | null): RegistryFailure {
     const { host } = this.endpoint;
+    if (credentials === null && this.#options.isPush)
+      return new RegistryFailure(`${host} requires authentication: sign in with docker login`, false);
     if (credentials === null) {
       return new RegistryFailure(
         `${host} requires authentication, but the agent's Docker configuration has no credentials for it`,
@@ -101,11 +114,11 @@ export class EndpointClient {
 
   async #checkStatus(response: RegistryResponse, subject: string): Promise<RegistryResponse> {
     const { status, body } = response;
-    if (status === 200 || status === 206) return response;
+    if ([200, 201, 202, 206].includes(status)) return response;
     const { host } = this.endpoint;
     const detail = errorDetail(await body.readAll(REGISTRY_TEXT_BYTES_MAX));
     if (status === 403) throw new RegistryFailure(`${host} denied access${detail}`, false, { status });
-    if (status === 404) throw new RegistryFailure(`${host} has no ${subject}`, false);
+    if (status === 404) throw new RegistryFailure(`${host} has no ${subject}`, false, { status });
     throw statusFailure(`${host} responded with status ${status}${detail}`, response);
   }
 }

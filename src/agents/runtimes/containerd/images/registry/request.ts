@@ -1,5 +1,6 @@
 // Sends a request to a registry or token server, and streams the response body with an idle timeout.
 import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
+import { Readable } from "node:stream";
 import type { OutgoingClient, TlsSettings } from "../../../../../http/outgoing/client.ts";
 import { OutgoingError } from "../../../../../http/outgoing/errors.ts";
 import { REGISTRY_REDIRECTS_MAX, REGISTRY_STALL_MS } from "../../../limits.ts";
@@ -7,11 +8,13 @@ import { RegistryFailure } from "./failure.ts";
 
 export interface RegistryRequest {
   readonly http: OutgoingClient;
-  readonly method: "GET" | "HEAD" | "POST";
+  readonly method: "GET" | "HEAD" | "POST" | "PUT";
   readonly url: string;
   readonly headers: Readonly<Record<string, string | readonly string[]>>;
   /** The body of a POST. */
   readonly form?: URLSearchParams;
+  /** The body of an upload. It follows no redirect, and may take as long as it makes progress. */
+  readonly upload?: AsyncIterable<Uint8Array> | Iterable<Uint8Array> | undefined;
   readonly tls: TlsSettings;
   readonly signal: AbortSignal;
 }
@@ -24,25 +27,34 @@ export interface RegistryResponse {
 
 /** Resolves for any HTTP status. Rejects with a RegistryFailure if there is no response. */
 export async function sendRequest(request: RegistryRequest): Promise<RegistryResponse> {
-  const { http, method, url, form, tls, signal } = request;
+  const { http, method, url, form, upload, tls, signal } = request;
   const headers = {
     ...Object.fromEntries(Object.entries(request.headers).map(([name, value]) => [name, mutable(value)])),
     ...(form === undefined ? {} : { "content-type": "application/x-www-form-urlencoded" }),
   };
-  const limits = { redirectsMax: REGISTRY_REDIRECTS_MAX, timeoutMs: REGISTRY_STALL_MS };
   const host = hostOf(url);
+  const stall = new AbortController();
+  const timer = upload === undefined ? undefined : setTimeout(() => stall.abort(), REGISTRY_STALL_MS);
+  async function* watched(): AsyncGenerator<Uint8Array> {
+    for await (const chunk of upload ?? []) {
+      timer?.refresh();
+      yield chunk;
+    }
+  }
+  const message =
+    upload === undefined
+      ? { body: form?.toString(), signal, redirectsMax: REGISTRY_REDIRECTS_MAX, timeoutMs: REGISTRY_STALL_MS }
+      : {
+          body: Readable.from(watched(), { objectMode: false }),
+          signal: AbortSignal.any([signal, stall.signal]),
+        };
   try {
-    const response = await http.request(new URL(url), {
-      method,
-      headers,
-      body: form?.toString(),
-      tls,
-      signal,
-      ...limits,
-    });
+    const response = await http.request(new URL(url), { method, headers, tls, ...message });
     return { status: response.statusCode ?? 0, headers: response.headers, body: new Body(response, host) };
   } catch (error) {
-    throw asFailure(error as Error, host);
+    throw stall.signal.aborted ? stalled(host) : asFailure(error as Error, host);
+  } finally {
+    clearTimeout(timer);
   }
 }
 
