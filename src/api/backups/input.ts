@@ -50,7 +50,9 @@ export function parseAccess(fields: Fields): Result<RepositoryAccess, string> {
     );
   if (location.startsWith("/")) return ok({ location: posix.normalize(location), password });
   if (!isText(accessKeyId) || !isText(secretAccessKey))
-    return err("An S3 repository needs an access key ID and a secret access key");
+    return err(
+      "An S3 repository needs an access key ID and a secret access key; the CLI reads AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY",
+    );
   return ok({ location, password, s3: { accessKeyId, secretAccessKey, ...(isText(region) && { region }) } });
 }
 

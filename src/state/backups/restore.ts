@@ -78,7 +78,7 @@ function checkUnused(state: ClusterState, volume: NamedVolume): string | null {
   const [user] = liveUsers(state, volume);
   return user === undefined
     ? null
-    : `Volume "${volume.name}" is in use by ${user.taskId} on agent ${volume.hostname}: stop its tasks first`;
+    : `Volume "${volume.name}" is in use by ${user.taskId} on agent ${volume.hostname}: stop its tasks first, for example with tepui service scale NAME 0`;
 }
 
 function isReachable(state: ClusterState, place: VolumePlace): boolean {

@@ -61,6 +61,7 @@ test("at its limit a namespace gets no further backup, until a developer deletes
       cluster.workstation.run(`tepui volume backups shop/large --rm ${id}`, { env }),
     ).rejects.toThrow(/not authorized|permission|may not/i);
   await expect(run(`tepui volume backups notes --rm all ${id}`)).rejects.toThrow(`has no backup ${id}`);
+  await expect(run("tepui volume backups larg")).rejects.toThrow('"shop/larg" does not exist');
   expect(await run(`tepui volume backups large --rm ${id}`)).toBe(`Deleted backup ${id}.\n`);
   await expect(run("tepui volume restore copy --from large")).rejects.toThrow("has no backup");
   await run("tepui volume backup notes");

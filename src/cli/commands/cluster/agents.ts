@@ -222,6 +222,9 @@ async function drain(agentName: string, flags: DrainFlags): Promise<void> {
   await list(flags);
 }
 
+const DRAIN_EFFECT =
+  "The tasks of a volume restart when it moves. The agent's other tasks would be stopped, and services replace them.";
+
 function printPlan(plan: DataPlan, agent: AgentRow | undefined, agentName: string, flags: DrainFlags): void {
   if (agent === undefined)
     throw new Error(`agent "${agentName}" not found or unreachable; see ${LIST_COMMAND}`);
@@ -230,7 +233,7 @@ function printPlan(plan: DataPlan, agent: AgentRow | undefined, agentName: strin
     ...plan.stays,
   ];
   if (flags.json === true) printJson(plan);
-  else print(lines.length === 0 ? "The agent has no volumes." : lines);
+  else print([...(lines.length === 0 ? ["The agent has no volumes."] : lines), DRAIN_EFFECT]);
 }
 
 /** The agent is deactivated first, so that it gets no new volumes. If a move fails, its tasks must start there again. */

@@ -54,6 +54,7 @@ async function rebalance(names: readonly string[], flags: RebalanceFlags): Promi
   if (moves.length === 0 || flags.dryRun === true || flags.detach === true) return;
   printNotice("waiting for the replacements; the moves continue if you interrupt this command");
   await waitForMoves(client, moves);
+  printNotice("all instances have moved");
 }
 
 /** Undefined if the active process runs an older release. */

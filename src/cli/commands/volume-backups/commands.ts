@@ -163,18 +163,20 @@ async function list(
   const listing = await readRepository<VolumeBackupListing>(flags, `${BACKUP_PATHS.backups}?${query}`);
   const backups = listing.backups.filter((each) => name !== undefined || isInScope(each.name, flags));
   if (flags.json === true) return printJson(backups);
-  print(
-    backups.length === 0
-      ? "No backups."
-      : table(["ID", "TIME", "VOLUME", "OWNER", "CONSISTENCY"], backups.map(toRow)),
-  );
-  if (name === undefined) return;
+  if (name === undefined) return printBackups(backups);
   const status = await awaitStatus(flags, query, () => true).catch((error: unknown) => {
-    if (!(error instanceof RejectedError)) throw error;
+    // A removed volume may have backups. A name with neither is a typo, which must not look like lost backups.
+    if (!(error instanceof RejectedError) || (backups.length === 0 && flags.foreign !== true)) throw error;
   });
+  printBackups(backups);
   if (status !== undefined) printPolicy(status);
   if (status?.failure)
     printNotice(`The last backup failed at ${formatTime(status.failure.at)}: ${status.failure.error}`);
+}
+
+function printBackups(backups: VolumeBackupListing["backups"]): void {
+  const columns = ["ID", "TIME", "VOLUME", "OWNER", "CONSISTENCY"];
+  print(backups.length === 0 ? "No backups." : table(columns, backups.map(toRow)));
 }
 
 async function remove(name: string | undefined, ids: readonly string[], flags: VolumeFlags): Promise<void> {

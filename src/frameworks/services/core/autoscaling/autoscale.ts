@@ -65,7 +65,10 @@ function grow(
   const obstacle = core.launchQueue.has(specId) ? "earlier ones are still waiting to be launched" : refusal;
   if (obstacle !== undefined) return { lower: [], status: `cannot add instances: ${obstacle}` };
   const step = Math.max(current, SCALE_UP_INSTANCES_MIN);
-  return { lower: [], scale: { count: Math.min(count, current + step, policy.maxInstances), reason } };
+  const allowed = Math.min(count, current + step, policy.maxInstances);
+  const bound = allowed === policy.maxInstances ? "the maximum" : "the largest step";
+  const suffix = allowed < count ? `; that needs ${count} instances, and ${allowed} is ${bound}` : "";
+  return { lower: [], scale: { count: allowed, reason: reason + suffix } };
 }
 
 function shrink(core: Core, record: Autoscaler, current: number, wanted: Recommendation): Verdict {
