@@ -61,6 +61,8 @@ const RAW_WRITERS = [
   new URL("../../../src/cli/commands/task/log-printer.ts", import.meta.url),
   new URL("../../../src/cli/output/sanitize.ts", import.meta.url),
   new URL("../../../src/cli/commands/cluster/store.ts", import.meta.url),
+  // It writes to a socket.
+  new URL("../../../src/cli/commands/docker/proxy/forward.ts", import.meta.url),
 ];
 
 it("no other file writes to the terminal directly", () => {

@@ -161,7 +161,13 @@ describe.each([10, FORMAT_VERSION])("in format %i", (format) => {
   test("a container is visible in its own namespace, whatever the order of its fields", () => {
     const cluster = clusterOf(format);
     const other = { namespace: "workshop", name: "decoy" };
-    const container = { other, name: "db", id: "1", namespace: "shop", definition: { imageId: digest("1") } };
+    const container = {
+      other,
+      name: "db",
+      id: "1",
+      namespace: "shop",
+      definition: { imageId: digest("1"), mounts: [] },
+    };
     const [key = "", state, , declares] = containerEntries(undefined, container as never).at(-1) ?? [];
     put(cluster, "docker", { key, value: JSON.stringify(state), ...(declares && { declares }) });
     expect([keysVisibleIn(cluster, "shop", "docker"), keysVisibleIn(cluster, "workshop", "docker")]).toEqual([

@@ -26,6 +26,8 @@ export interface Plan {
   readonly volumes: VolumeUpload[];
   readonly secrets: Omit<SecretUpload, "container">[];
   readonly warnings: string[];
+  /** The volumes that were created for this request. */
+  readonly created: readonly string[];
 }
 
 const TIMEZONE = "/etc/timezone";
@@ -46,10 +48,9 @@ export async function planUploads(
   const kinds = kindsOf(binds, hasSecretFiles);
   const Paths = binds.map((bind) => ({ Source: bind.source, Kind: kinds.get(bind) ?? "missing" }));
   const resolutions = await resolve(upstream, { Project, ProjectDirectory, Paths });
-  const plan: Plan = { mounts: [], volumes: [], secrets: [], warnings: [] };
-  for (const [at, bind] of binds.entries()) {
-    const resolution = resolutions[at] ?? { IsOnAgent: true };
-    if (resolution.IsOnAgent) continue;
+  const created = resolutions.flatMap(({ IsNew, Volume }) => (IsNew && Volume !== undefined ? [Volume] : []));
+  const plan: Plan = { mounts: [], volumes: [], secrets: [], warnings: [], created };
+  const add = async (bind: LocalBind, resolution: Resolution) => {
     const isSecret = kinds.get(bind) === "secret";
     if (bind.stats === undefined && bind.mustExist && !isSecret)
       throw new EngineError(
@@ -63,8 +64,22 @@ export async function planUploads(
       plan.warnings.push(`${bind.source} is too large to be stored encrypted, so it is in a volume`);
     if (await leavesProject(bind, ProjectDirectory))
       plan.warnings.push(`${bind.source} is a symbolic link: uploading ${bind.real}`);
+  };
+  try {
+    for (const [at, bind] of binds.entries()) {
+      const resolution = resolutions[at] ?? { IsOnAgent: true };
+      if (!resolution.IsOnAgent) await add(bind, resolution);
+    }
+  } catch (error) {
+    await discardPlan(upstream, plan);
+    throw error;
   }
   return plan;
+}
+
+/** A refused request leaves no volume behind. The cluster keeps one that another container has begun to use. */
+export async function discardPlan(upstream: Upstream, { created }: Plan): Promise<void> {
+  for (const name of created) await upstream.json("DELETE", `/volumes/${name}`).catch(() => undefined);
 }
 
 async function leavesProject({ source, real }: LocalBind, directory: string | undefined): Promise<boolean> {

@@ -4,7 +4,7 @@ import { finished } from "node:stream/promises";
 import { EngineError } from "../../../../frameworks/docker/http/errors.ts";
 import { fieldsOf, listOf, localBindsOf } from "./binds.ts";
 import { type Call, readObject, relay, respond, send } from "./forward.ts";
-import { type Plan, planUploads, TIME_FILES } from "./plan.ts";
+import { discardPlan, type Plan, planUploads, TIME_FILES } from "./plan.ts";
 import { serviceKey } from "./tracker.ts";
 import { compare, sendChanges } from "./upload.ts";
 import { readJson } from "./upstream.ts";
@@ -50,7 +50,10 @@ export async function deployService(call: Call): Promise<void> {
   const ContainerSpec = { ...containerOf(spec), Mounts: mounts.map((mount) => asVolume(mount, plan)) };
   const rewritten = { ...spec, TaskTemplate: { ...fieldsOf(spec.TaskTemplate), ContainerSpec } };
   const received = await send(call, Buffer.from(JSON.stringify(rewritten)));
-  if (received.statusCode !== 200 && received.statusCode !== 201) return await relay(call, received);
+  if (received.statusCode !== 200 && received.statusCode !== 201) {
+    await discardPlan(upstream, plan);
+    return await relay(call, received);
+  }
   const reply = await readJson<Fields>(received);
   tracker.add(serviceKey(String(spec.Name)), plan.volumes, true);
   const Warnings = [...listOf(reply.Warnings), ...plan.warnings];
