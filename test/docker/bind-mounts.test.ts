@@ -69,7 +69,7 @@ test("the project comes up unchanged, and a second up recreates nothing", async 
     docker inspect wiki-db-1 -f '{{range .Mounts}}{{.Type}} {{.Source}} {{.RW}}{{println}}{{end}}' | sed "/^$/d; s|$PWD|.|" | sort
     before=$(docker compose ps -aq); docker compose up --detach >&2; [ "$before" = "$(docker compose ps -aq)" ] && echo same`,
     [
-      ...["one", "Wiki Home|1 as nobody", "first style"],
+      ...["one", "Wiki Home|1 as nobody", "/* first style */"],
       ...["app running 0", "db running 0", "migrate exited 0", "proxy running 0"],
       ...["bind ./data true", "bind ./init.sql true", "bind ./secrets/db_password.txt false", "same"],
     ],
