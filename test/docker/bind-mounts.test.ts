@@ -176,6 +176,16 @@ test("Compose does not upload a path that another user's container names", async
   expect(await run(script)).toBe("0\n");
 });
 
+test("a refused container or service leaves no volume", async () => {
+  const volumes = () => run("docker volume ls --quiet");
+  const before = await volumes();
+  await run("mkdir -p refused; echo a > refused/file");
+  await expect(run("docker create --memory 100 -v $PWD/refused:/r busybox")).rejects.toThrow("memory");
+  const mount = "--mount type=bind,src=$PWD/refused,dst=/r";
+  await expect(run(`docker service create -d ${mount} localhost:1/missing`)).rejects.toThrow();
+  expect(await volumes()).toBe(before);
+});
+
 test("what cannot work gets one message that names the remedy", async () => {
   const errorOf = async (script: string) => (await cluster.client.shell(script)).stderr;
   expect(await errorOf("truncate -s 2G big; docker create -v $PWD:/w busybox")).toContain("UPLOAD_BYTES_MAX");

@@ -1,5 +1,7 @@
 // Watches one mounted path, and uploads its edits.
+
 import { type FSWatcher, watch } from "node:fs";
+import { Semaphore } from "../../../../frameworks/sdk/semaphore.ts";
 import { PROXY_RESCAN_MS, PROXY_RETRY_MS, PROXY_UNWATCHED_RESCAN_MS } from "./limits.ts";
 import { type LocalFile, lstatIfPresent, scan, stampOf } from "./scan.ts";
 import {
@@ -21,7 +23,7 @@ export class Follower {
   readonly #upstream: Upstream;
   /** By inode, since a directory that was replaced needs a new one. Undefined if it cannot be watched. */
   readonly #watchers = new Map<string, FSWatcher | undefined>();
-  #queue: Promise<unknown> = Promise.resolve();
+  readonly #syncs = new Semaphore(1);
   #pending = 0;
   #isClosed = false;
   #rootStamp = "";
@@ -45,9 +47,7 @@ export class Follower {
   /** @param container is about to start, so the cluster's copy is checked even if nothing has changed here */
   sync(container?: string): Promise<void> {
     this.#pending++;
-    const done = this.#queue.then(() => this.#sync(container)).finally(() => this.#pending--);
-    this.#queue = done.catch(() => undefined);
-    return done;
+    return this.#syncs.run(() => this.#sync(container)).finally(() => this.#pending--);
   }
 
   close(): void {

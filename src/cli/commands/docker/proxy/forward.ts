@@ -1,10 +1,12 @@
 // Passes a client's request to the cluster, and the response back, without buffering either.
+
 import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import { pipeline } from "node:stream/promises";
 import { EngineError } from "../../../../frameworks/docker/http/errors.ts";
 import { bodyTooLarge } from "../../../../frameworks/docker/http/json-body.ts";
 import { DOCKER_JSON_BYTES_MAX } from "../../../../frameworks/docker/http/limits.ts";
+import type { Semaphore } from "../../../../frameworks/sdk/semaphore.ts";
 import { readBody } from "../../../../http/request-body.ts";
 import { splice, withoutHalfClose } from "../../../../http/tcp-proxy.ts";
 import { errorMessage } from "../../../../kernel/errors.ts";
@@ -22,8 +24,8 @@ export interface Call extends Exchange {
   readonly tracker: Tracker;
   /** The sources of bind mounts that the cluster has reported for services. They are never uploaded for one. */
   readonly agentPaths: Set<string>;
-  /** Runs the work after earlier work has ended. */
-  inTurn<T>(work: () => Promise<T>): Promise<T>;
+  /** Admits one request with bind mounts at a time. */
+  readonly planning: Semaphore;
 }
 
 /** The cluster reports a malformed body, which is an empty object here. */

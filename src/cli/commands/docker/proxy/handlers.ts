@@ -3,7 +3,7 @@ import { posix } from "node:path";
 import { isSystemPath } from "../../../../frameworks/docker/uploads/system-paths.ts";
 import { fieldsOf, localBindsOf } from "./binds.ts";
 import { type Call, readObject, relay, respond, send } from "./forward.ts";
-import { discardPlan, planUploads } from "./plan.ts";
+import { isSuccess, sendWithUploads } from "./plan.ts";
 import { deployService, readServices } from "./services.ts";
 import { readJson } from "./upstream.ts";
 
@@ -23,7 +23,7 @@ export async function handle(call: Call): Promise<void> {
 }
 
 async function create(call: Call): Promise<void> {
-  const { upstream, response, tracker } = call;
+  const { response, tracker } = call;
   const { bytes, body } = await readObject(call);
   const binds = await localBindsOf(body);
   if (binds.length === 0) return await relay(call, await send(call, bytes));
@@ -31,15 +31,10 @@ async function create(call: Call): Promise<void> {
     .map((name) => fieldsOf(body.Labels)[`com.docker.compose.${name}`])
     .map((label) => (typeof label === "string" ? label : undefined));
   const scope = { Project, ProjectDirectory, hasSecretFiles: true };
-  // Compose creates containers concurrently, and one's directory may lie in that of another.
-  const { plan, received } = await call.inTurn(async () => {
-    const plan = await planUploads(upstream, binds, scope);
-    const uploads = Buffer.from(JSON.stringify({ ...body, TepuiUploads: plan.mounts }));
-    const received = await send(call, plan.mounts.length === 0 ? bytes : uploads);
-    if (received.statusCode !== 201) await discardPlan(upstream, plan);
-    return { plan, received };
-  });
-  if (plan.mounts.length === 0 || received.statusCode !== 201) return await relay(call, received);
+  const { plan, received } = await sendWithUploads(call, binds, scope, ({ mounts }) =>
+    mounts.length === 0 ? bytes : Buffer.from(JSON.stringify({ ...body, TepuiUploads: mounts })),
+  );
+  if (plan.mounts.length === 0 || !isSuccess(received)) return await relay(call, received);
   const { Id, Warnings } = await readJson<{ Id: string; Warnings: readonly string[] }>(received);
   tracker.add(Id, [...plan.volumes, ...plan.secrets.map((secret) => ({ ...secret, container: Id }))]);
   respond(response, 201, { Id, Warnings: [...Warnings, ...plan.warnings] }, received.headers);

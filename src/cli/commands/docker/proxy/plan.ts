@@ -1,4 +1,5 @@
 // Decides how each bind mount of a create request reaches the cluster.
+import type { IncomingMessage } from "node:http";
 import { posix } from "node:path";
 import { isAtOrBelow, isUploadPath } from "../../../../contract/uploads/api.ts";
 import { SECRET_FILE_BYTES_MAX, SECRET_FILES_BYTES_MAX } from "../../../../contract/uploads/limits.ts";
@@ -11,6 +12,7 @@ import {
   type UploadedMount,
 } from "../../../../frameworks/docker/uploads/api.ts";
 import { type LocalBind, resolveLinks } from "./binds.ts";
+import { type Call, send } from "./forward.ts";
 import {
   compare,
   describeKept,
@@ -26,8 +28,6 @@ export interface Plan {
   readonly volumes: VolumeUpload[];
   readonly secrets: Omit<SecretUpload, "container">[];
   readonly warnings: string[];
-  /** The volumes that were created for this request. */
-  readonly created: readonly string[];
 }
 
 const TIMEZONE = "/etc/timezone";
@@ -39,47 +39,69 @@ export interface Scope extends Pick<ResolveRequest, "Project" | "ProjectDirector
   readonly hasSecretFiles: boolean;
 }
 
-export async function planUploads(
-  upstream: Upstream,
+/**
+ * Plans the uploads, and sends the request with the body that `bodyOf` returns. A request that is refused leaves no new
+ * volume behind. Compose creates containers concurrently, and one's directory may lie in that of another, so requests queue.
+ */
+export function sendWithUploads(
+  call: Call,
   binds: readonly LocalBind[],
   scope: Scope,
-): Promise<Plan> {
+  bodyOf: (plan: Plan) => Uint8Array | Promise<Uint8Array>,
+): Promise<{ readonly plan: Plan; readonly received: IncomingMessage }> {
+  const { upstream, planning } = call;
   const { Project, ProjectDirectory, hasSecretFiles } = scope;
-  const kinds = kindsOf(binds, hasSecretFiles);
-  const Paths = binds.map((bind) => ({ Source: bind.source, Kind: kinds.get(bind) ?? "missing" }));
-  const resolutions = await resolve(upstream, { Project, ProjectDirectory, Paths });
-  const created = resolutions.flatMap(({ IsNew, Volume }) => (IsNew && Volume !== undefined ? [Volume] : []));
-  const plan: Plan = { mounts: [], volumes: [], secrets: [], warnings: [], created };
-  const add = async (bind: LocalBind, resolution: Resolution) => {
-    const isSecret = kinds.get(bind) === "secret";
-    if (bind.stats === undefined && bind.mustExist && !isSecret)
-      throw new EngineError(
-        400,
-        `invalid mount config for type "bind": bind source path does not exist: ${bind.source}`,
-      );
-    await (isSecret ? addSecret(plan, bind) : addVolume(upstream, plan, bind, resolution)).catch(
-      (error: unknown) => Promise.reject(uploadError(bind.source, error)),
-    );
-    if (hasSecretFiles && bind.isReadOnly && bind.mustExist && kinds.get(bind) === "file")
-      plan.warnings.push(`${bind.source} is too large to be stored encrypted, so it is in a volume`);
-    if (await leavesProject(bind, ProjectDirectory))
-      plan.warnings.push(`${bind.source} is a symbolic link: uploading ${bind.real}`);
-  };
-  try {
-    for (const [at, bind] of binds.entries()) {
-      const resolution = resolutions[at] ?? { IsOnAgent: true };
-      if (!resolution.IsOnAgent) await add(bind, resolution);
+  return planning.run(async () => {
+    const kinds = kindsOf(binds, hasSecretFiles);
+    const Paths = binds.map((bind) => ({ Source: bind.source, Kind: kinds.get(bind) ?? "missing" }));
+    const resolutions = await resolve(upstream, { Project, ProjectDirectory, Paths });
+    const plan: Plan = { mounts: [], volumes: [], secrets: [], warnings: [] };
+    let body: Uint8Array;
+    try {
+      for (const [at, bind] of binds.entries())
+        await addBind(upstream, plan, scope, { ...bind, kind: kinds.get(bind) }, resolutions[at]);
+      body = await bodyOf(plan);
+    } catch (error) {
+      await removeNewVolumes(upstream, resolutions);
+      throw error;
     }
-  } catch (error) {
-    await discardPlan(upstream, plan);
-    throw error;
-  }
-  return plan;
+    const received = await send(call, body);
+    if (!isSuccess(received)) await removeNewVolumes(upstream, resolutions);
+    return { plan, received };
+  });
 }
 
-/** A refused request leaves no volume behind. The cluster keeps one that another container has begun to use. */
-export async function discardPlan(upstream: Upstream, { created }: Plan): Promise<void> {
-  for (const name of created) await upstream.json("DELETE", `/volumes/${name}`).catch(() => undefined);
+export function isSuccess({ statusCode }: IncomingMessage): boolean {
+  return statusCode === 200 || statusCode === 201;
+}
+
+async function addBind(
+  upstream: Upstream,
+  plan: Plan,
+  { hasSecretFiles, ProjectDirectory }: Scope,
+  bind: LocalBind & { readonly kind: ClientPath["Kind"] | undefined },
+  resolution: Resolution | undefined,
+): Promise<void> {
+  if (resolution === undefined || resolution.IsOnAgent) return;
+  const isSecret = bind.kind === "secret";
+  if (bind.stats === undefined && bind.mustExist && !isSecret)
+    throw new EngineError(
+      400,
+      `invalid mount config for type "bind": bind source path does not exist: ${bind.source}`,
+    );
+  await (isSecret ? addSecret(plan, bind) : addVolume(upstream, plan, bind, resolution)).catch(
+    (error: unknown) => Promise.reject(uploadError(bind.source, error)),
+  );
+  if (hasSecretFiles && bind.isReadOnly && bind.mustExist && bind.kind === "file")
+    plan.warnings.push(`${bind.source} is too large to be stored encrypted, so it is in a volume`);
+  if (await leavesProject(bind, ProjectDirectory))
+    plan.warnings.push(`${bind.source} is a symbolic link: uploading ${bind.real}`);
+}
+
+/** The cluster keeps a volume that another container has begun to use. */
+async function removeNewVolumes(upstream: Upstream, resolutions: readonly Resolution[]): Promise<void> {
+  for (const { IsNew, Volume } of resolutions)
+    if (IsNew) await upstream.json("DELETE", `/volumes/${Volume}`).catch(() => undefined);
 }
 
 async function leavesProject({ source, real }: LocalBind, directory: string | undefined): Promise<boolean> {

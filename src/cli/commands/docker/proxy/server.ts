@@ -1,9 +1,11 @@
 // The proxy's process: an HTTP server on a socket that only its user can open.
+
 import { once } from "node:events";
 import { chmod, rm } from "node:fs/promises";
 import type { IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
 import { EngineRequest, responseOnReleased } from "../../../../frameworks/docker/http/hijack.ts";
+import { Semaphore } from "../../../../frameworks/sdk/semaphore.ts";
 import { packageVersion } from "../../../../host/version.ts";
 import { Server } from "../../../../http/node-http.ts";
 import { CONTROL_PATH, type ProxyPaths, type ProxyStatus } from "./control.ts";
@@ -36,12 +38,7 @@ export async function startProxy(paths: ProxyPaths): Promise<RunningProxy> {
   const tracker = new Tracker(upstream, paths.containers);
   const version = packageVersion();
   const agentPaths = new Set<string>();
-  let queue: Promise<unknown> = Promise.resolve();
-  const inTurn: Call["inTurn"] = (work) => {
-    const result = queue.then(work);
-    queue = result.catch(() => undefined);
-    return result;
-  };
+  const planning = new Semaphore(1);
   async function control({ request, response }: Call): Promise<void> {
     if (request.method === "POST") await upstream.reload();
     const status: ProxyStatus = {
@@ -55,7 +52,7 @@ export async function startProxy(paths: ProxyPaths): Promise<RunningProxy> {
   const server = new Server(
     { IncomingMessage: ProxyRequest, requestTimeout: 0, keepAliveTimeout: 0 },
     (request, response) => {
-      const call = { upstream, tracker, agentPaths, inTurn, request, response };
+      const call = { upstream, tracker, agentPaths, planning, request, response };
       (request.url === CONTROL_PATH ? control : handle)(call).catch((error: unknown) =>
         respondError(response, error),
       );

@@ -4,7 +4,7 @@ import { finished } from "node:stream/promises";
 import { EngineError } from "../../../../frameworks/docker/http/errors.ts";
 import { fieldsOf, listOf, localBindsOf } from "./binds.ts";
 import { type Call, readObject, relay, respond, send } from "./forward.ts";
-import { discardPlan, type Plan, planUploads, TIME_FILES } from "./plan.ts";
+import { isSuccess, type Plan, sendWithUploads, TIME_FILES } from "./plan.ts";
 import { serviceKey } from "./tracker.ts";
 import { compare, sendChanges } from "./upload.ts";
 import { readJson } from "./upstream.ts";
@@ -35,7 +35,7 @@ export async function readServices(call: Call): Promise<void> {
 }
 
 export async function deployService(call: Call): Promise<void> {
-  const { upstream, tracker, agentPaths, response } = call;
+  const { tracker, agentPaths, response } = call;
   const { bytes, body: spec } = await readObject(call);
   const mounts = mountsOf(spec);
   // A volume for the time zone would draw all services to one agent.
@@ -44,20 +44,20 @@ export async function deployService(call: Call): Promise<void> {
     .map((bind) => ({ ...bind, mustExist: false }));
   const Project = fieldsOf(spec.Labels)["com.docker.stack.namespace"];
   const scope = { Project: typeof Project === "string" ? Project : undefined, hasSecretFiles: false };
-  const plan = binds.length === 0 ? undefined : await call.inTurn(() => planUploads(upstream, binds, scope));
-  if (plan === undefined || plan.mounts.length === 0) return await relay(call, await send(call, bytes));
-  await fillVolumes(call, spec, plan);
-  const ContainerSpec = { ...containerOf(spec), Mounts: mounts.map((mount) => asVolume(mount, plan)) };
-  const rewritten = { ...spec, TaskTemplate: { ...fieldsOf(spec.TaskTemplate), ContainerSpec } };
-  const received = await send(call, Buffer.from(JSON.stringify(rewritten)));
-  if (received.statusCode !== 200 && received.statusCode !== 201) {
-    await discardPlan(upstream, plan);
-    return await relay(call, received);
-  }
+  if (binds.length === 0) return await relay(call, await send(call, bytes));
+  const { plan, received } = await sendWithUploads(call, binds, scope, async (planned) => {
+    if (planned.mounts.length === 0) return bytes;
+    await fillVolumes(call, spec, planned);
+    const ContainerSpec = { ...containerOf(spec), Mounts: mounts.map((mount) => asVolume(mount, planned)) };
+    return Buffer.from(
+      JSON.stringify({ ...spec, TaskTemplate: { ...fieldsOf(spec.TaskTemplate), ContainerSpec } }),
+    );
+  });
+  if (plan.mounts.length === 0 || !isSuccess(received)) return await relay(call, received);
   const reply = await readJson<Fields>(received);
   tracker.add(serviceKey(String(spec.Name)), plan.volumes, true);
   const Warnings = [...listOf(reply.Warnings), ...plan.warnings];
-  respond(response, received.statusCode, { ...reply, Warnings }, received.headers);
+  respond(response, received.statusCode ?? 200, { ...reply, Warnings }, received.headers);
 }
 
 function uploadOf(mount: Fields, { mounts }: Plan) {
