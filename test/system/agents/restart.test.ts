@@ -11,7 +11,7 @@ import { ManualScheduler } from "../../support/manual-scheduler.ts";
 import { readInAllRuns, sandboxFile, sandboxOf } from "../../support/sandboxes.ts";
 
 /** Runs until the test writes an exit code to the file `go`. */
-const WAIT_FOR_EXIT_CODE = "touch ready; while [ ! -e go ]; do sleep 0.05; done; touch going; exit $(cat go)";
+const WAIT_FOR_EXIT_CODE = "touch ready; while [ ! -s go ]; do sleep 0.05; done; touch going; exit $(cat go)";
 
 describe.each(["process", "containerd"] as const)(
   "an agent with the %s runtime that is killed with SIGKILL",
