@@ -2,12 +2,13 @@
 import { createReadStream } from "node:fs";
 import { readdir, readlink } from "node:fs/promises";
 import { posix } from "node:path";
-import { Header, type HeaderData, Pax } from "tar";
+import type { HeaderData } from "tar";
+import { TAR_BLOCK_BYTES, TAR_END } from "../../contract/images/tar-entry.ts";
+import { tarHeader } from "../../contract/images/tar-header.ts";
 import type { PathStat } from "../../contract/layers/api.ts";
 import { FileError } from "./file-error.ts";
 import { type FileTree, hostPath, ignoreMissing, type TreeNode } from "./file-tree.ts";
 
-const BLOCK_BYTES = 512;
 const READ_BYTES = 1024 * 1024;
 
 /** A path that ends with `/` or `/.` refers to a symlink's target, and must be a directory. */
@@ -52,7 +53,7 @@ export function packRoot(tree: FileTree, send: SendArchive): Promise<void> {
 
 async function* withTrailer(entries: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   yield* entries;
-  yield Buffer.alloc(2 * BLOCK_BYTES);
+  yield TAR_END;
 }
 
 class Packer {
@@ -109,7 +110,7 @@ class Packer {
     const size = Number(node.stats.size);
     yield header(node, { path, type: "File", size });
     if (size === 0) return;
-    let remaining = Math.ceil(size / BLOCK_BYTES) * BLOCK_BYTES;
+    let remaining = Math.ceil(size / TAR_BLOCK_BYTES) * TAR_BLOCK_BYTES;
     const options = { end: size - 1, highWaterMark: READ_BYTES };
     for await (const chunk of createReadStream(hostPath(node), options) as AsyncIterable<Buffer>) {
       remaining -= chunk.length;
@@ -138,7 +139,5 @@ function header({ stats }: TreeNode, fields: HeaderData): Buffer {
     size: 0,
     ...fields,
   };
-  const block = Buffer.alloc(BLOCK_BYTES);
-  const needsPax = new Header(data).encode(block);
-  return needsPax ? Buffer.concat([new Pax(data).encode(), block]) : block;
+  return tarHeader(data);
 }

@@ -2,7 +2,9 @@
 import { constants } from "node:fs";
 import { type FileHandle, open, readlink } from "node:fs/promises";
 import { posix } from "node:path";
-import { Header, type HeaderData, Pax } from "tar";
+import type { HeaderData } from "tar";
+import { TAR_END, tarPadding } from "../../../../contract/images/tar-entry.ts";
+import { tarHeader } from "../../../../contract/images/tar-header.ts";
 import {
   UPLOAD_CHANGES_ENTRY,
   type UploadChanges,
@@ -11,7 +13,6 @@ import {
 import { hasCode } from "../../../../kernel/errors.ts";
 import type { Listing, LocalFile } from "./scan.ts";
 
-const BLOCK_BYTES = 512;
 const READ_BYTES = 1024 * 1024;
 
 /** @returns undefined if there is nothing to upload */
@@ -37,13 +38,13 @@ export async function* archiveOf(files: Listing, changes: UploadChanges): AsyncG
   yield Buffer.concat([
     header({ path: UPLOAD_CHANGES_ENTRY, type: "File", size: list.length }),
     list,
-    padding(list.length),
+    tarPadding(list.length),
   ]);
   for (const key of Object.keys(changes.stamps)) {
     const file = files.get(key);
     if (file !== undefined) yield* entryOf(key, file);
   }
-  yield Buffer.alloc(2 * BLOCK_BYTES);
+  yield TAR_END;
 }
 
 /** Omits a file that was replaced after the scan. The next scan finds the new one. */
@@ -67,7 +68,8 @@ async function* entryOf(key: string, file: LocalFile): AsyncGenerator<Uint8Array
       left -= bytesRead;
       yield buffer.subarray(0, bytesRead);
     }
-    if (size % BLOCK_BYTES !== 0) yield padding(size);
+    const padding = tarPadding(size);
+    if (padding.length > 0) yield padding;
   } finally {
     await handle.close();
   }
@@ -90,11 +92,5 @@ export async function openScanned({
 }
 
 function header(fields: HeaderData): Buffer {
-  const data = { mode: 0o644, size: 0, mtime: new Date(0), ...fields };
-  const block = Buffer.alloc(BLOCK_BYTES);
-  return new Header(data).encode(block) ? Buffer.concat([new Pax(data).encode(), block]) : block;
-}
-
-function padding(size: number): Buffer {
-  return Buffer.alloc((BLOCK_BYTES - (size % BLOCK_BYTES)) % BLOCK_BYTES);
+  return tarHeader({ mode: 0o644, size: 0, mtime: new Date(0), ...fields });
 }
