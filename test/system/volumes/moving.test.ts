@@ -71,6 +71,7 @@ test("Postgres under writes loses no committed row in a drain of its machine, an
   const drain = await cluster.workstation.shell(`set -e\n${DRAIN.replaceAll("host-2", source)}`, operator);
   const target = await hostOf("pgdata");
   expect(drain).toMatchObject({ code: 0, stderr: expect.stringContaining(`moved shop/pgdata to ${target}`) });
+  expect(drain.stdout).toContain("The tasks of a volume restart when it moves.");
   expect(drain.stdout).toMatch(/^Would move shop\/pgdata to .*\bdrained\b/s);
   await expectMoreCommits();
   await expect.poll(() => copiesOf("pgdata"), POLL).toEqual([target]);

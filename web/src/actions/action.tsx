@@ -11,7 +11,7 @@ interface ActionProps {
   readonly heading: string;
   /** Describes the effect of the action. */
   readonly children: ReactNode;
-  /** Follows the description, and is mounted anew whenever the dialog opens, so that it can load what the action affects. */
+  /** Follows the description, and is mounted again whenever the dialog opens, so that it can load what the action affects. */
   readonly preview?: ReactNode;
   readonly permissions: Permissions;
   readonly isDangerous?: boolean;

@@ -79,7 +79,10 @@ test("a service grows in bounded steps up to its maximum, without new versions o
   expect(world.services.state().versions.get("/web")?.size).toBe(1);
   expect(recordOf(world)).toMatchObject({
     status: expect.stringContaining("maximum"),
-    decisions: [{ to: 5 }, { to: 10 }],
+    decisions: [
+      { to: 5, reason: expect.stringMatching(/needs \d+ instances, and 5 is the largest step$/) },
+      { to: 10, reason: expect.stringMatching(/and 10 is the maximum$/) },
+    ],
   });
 });
 
