@@ -46,7 +46,14 @@ export interface ClusterSpec {
   readonly pauseImage: string;
   /** A node without pods, apart from DaemonSets', is removed after this long. */
   readonly nodeIdleTimeoutMs: number;
+  /** This many nodes run even without pods. Absent for 0. */
+  readonly minNodes?: number;
+  /** The images of the add-ons that the cluster runs. */
+  readonly addOns?: { readonly [Name in AddOnName]?: { readonly image: string } };
 }
+
+export const ADD_ONS = ["metrics-server", "traefik"] as const;
+export type AddOnName = (typeof ADD_ONS)[number];
 
 export function frameworkNameOf(cluster: string): string {
   return `kubernetes-${cluster}`;
