@@ -1,6 +1,7 @@
 // Requests to /v2/kubernetes.
-import type { ClusterView } from "../../../frameworks/kubernetes/api/types.ts";
+import type { ClusterView, UpgradeRequest } from "../../../frameworks/kubernetes/api/types.ts";
 import type { IssuedKubeconfig } from "../../../frameworks/kubernetes/pki/kubeconfig.ts";
+import { errorMessage } from "../../../kernel/errors.ts";
 import { NotFoundError, type ServicesClient } from "../../client/services.ts";
 import { isInScope, type NamespaceFlags } from "../../flags/namespace-scope.ts";
 import { type Kubeconfig, parseKubeconfig } from "./kubeconfig-file.ts";
@@ -35,6 +36,21 @@ export async function fetchCluster(
   );
   if (cluster !== undefined) return cluster;
   throw new NotFoundError(`Kubernetes ${name} not found; see tepui kubernetes ls`);
+}
+
+/** Creates or upgrades a cluster. */
+export async function sendDefinition(
+  client: ServicesClient,
+  method: "POST" | "PUT",
+  path: string,
+  request: UpgradeRequest,
+): Promise<ClusterView> {
+  return await client.send<ClusterView>(method, path, request).catch((error: unknown) => {
+    if (!/^The body has the unknown field '(minNodes|addOns)'/.test(errorMessage(error))) throw error;
+    throw new Error(
+      "the services run a release without --min-nodes and add-ons, so nothing was changed; upgrade them first",
+    );
+  });
 }
 
 /** @param server replaces the address of the services API */

@@ -77,7 +77,9 @@ function toRow(cluster: ClusterView): readonly string[] {
 async function show(name: string, flags: ServiceFlags): Promise<void> {
   const cluster = await fetchCluster(await createServicesClient(flags), name, flags);
   if (flags.json === true) return printJson(cluster);
-  const { status, programs } = cluster;
+  const { status, programs, minNodes = 0 } = cluster;
+  const readyNodes = status.nodes.filter(({ state }) => state === "ready").length;
+  const addOns = Object.entries(cluster.addOns ?? {}).map(([addOn, { image }]) => `${addOn} from ${image}`);
   const downloads = Object.entries(programs.downloads).map(([program, { uri }]) => `${program} from ${uri}`);
   const facts = {
     Name: cluster.name,
@@ -90,6 +92,8 @@ async function show(name: string, flags: ServiceFlags): Promise<void> {
     "Service range": cluster.serviceRange,
     "Node ports": cluster.nodePortRange,
     "Idle timeout": `${cluster.nodeIdleTimeoutMs / 1_000} s`,
+    "Minimum nodes": `${minNodes}${readyNodes < minNodes ? ` (${readyNodes} ready)` : ""}`,
+    "Add-ons": addOns.join(", ") || "none",
   };
   print(Object.entries(facts).map(([label, value]) => `${label.padEnd(15)}${value}`));
   const stateOf = ({ state, generation }: MemberStatus) =>

@@ -5,7 +5,7 @@ import { errorMessage } from "../../../kernel/errors.ts";
 import { createServicesClient, NotFoundError, type ServicesClient } from "../../client/services.ts";
 import type { ServiceFlags } from "../../flags/client-settings.ts";
 import { print, printJson, printNotice } from "../../output/terminal.ts";
-import { clusterPath, fetchCluster, fetchKubeconfig, KUBERNETES_PATH } from "./client.ts";
+import { clusterPath, fetchCluster, fetchKubeconfig, KUBERNETES_PATH, sendDefinition } from "./client.ts";
 import { contextNameOf, kubeconfigPath, mergeKubeconfig, removeContext } from "./kubeconfig-file.ts";
 import { type CreateFlags, toCreateRequest, toUpgradeRequest, type UpgradeFlags } from "./settings.ts";
 
@@ -18,7 +18,7 @@ interface WaitFlags extends ServiceFlags {
 export async function create(name: string, flags: CreateFlags): Promise<void> {
   const request = await toCreateRequest(name, flags);
   const client = await createServicesClient(flags);
-  const created = await client.send<ClusterView>("POST", KUBERNETES_PATH, request);
+  const created = await sendDefinition(client, "POST", KUBERNETES_PATH, request);
   await connect(client, created.name, flags);
 }
 
@@ -31,10 +31,11 @@ export async function connect(client: ServicesClient, name: string, flags: Creat
       `Kubernetes ${cluster.name} is ready, but ${errorMessage(error)}. Get a kubeconfig with: tepui kubernetes kubeconfig ${cluster.name}`,
     );
   });
+  const minimum = cluster.minNodes === undefined ? "" : `, and at least ${cluster.minNodes} always run`;
   if (flags.json === true) printJson(cluster);
   else
     print([
-      `Kubernetes ${cluster.name} is ready (${cluster.status.version}). Nodes start when pods need them.`,
+      `Kubernetes ${cluster.name} is ready (${cluster.status.version}). Nodes start when pods need them${minimum}.`,
       `kubectl's current context is now ${contextNameOf(cluster.name)}, in ${path}.`,
       ...warningsOf(cluster),
     ]);
@@ -44,7 +45,7 @@ export async function upgrade(name: string, flags: UpgradeFlags): Promise<void> 
   const request = toUpgradeRequest(flags);
   const client = await createServicesClient(flags);
   const current = await fetchCluster(client, name, flags);
-  const changed = await client.send<ClusterView>("PUT", clusterPath(current.name), request);
+  const changed = await sendDefinition(client, "PUT", clusterPath(current.name), request);
   const cluster = await untilReady(client, changed.name, flags);
   if (flags.json === true) printJson(cluster);
   else print([`Kubernetes ${cluster.name} is upgraded (${cluster.status.version}).`, ...warningsOf(cluster)]);

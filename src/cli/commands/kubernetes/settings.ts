@@ -1,7 +1,8 @@
 // The flags of `tepui kubernetes create` and `upgrade`, and the requests that they stand for.
 import { readFile } from "node:fs/promises";
+import { KUBERNETES_MIN_NODES_MAX } from "../../../frameworks/kubernetes/api/limits.ts";
 import type { CreateRequest, UpgradeRequest } from "../../../frameworks/kubernetes/api/types.ts";
-import type { ExternalEtcd, ProgramSources } from "../../../frameworks/kubernetes/model.ts";
+import { ADD_ONS, type ExternalEtcd, type ProgramSources } from "../../../frameworks/kubernetes/model.ts";
 import type { ServiceFlags } from "../../flags/client-settings.ts";
 import { parseApiAddress } from "../../flags/common-settings.ts";
 import { isScoped, requireNamespace } from "../../flags/namespace-scope.ts";
@@ -14,6 +15,9 @@ export interface UpgradeFlags extends ServiceFlags {
   readonly sha256?: readonly string[];
   readonly pauseImage?: string;
   readonly nodeIdleTimeout?: number;
+  readonly minNodes?: number;
+  readonly addOn?: readonly string[];
+  readonly removeAddOn?: readonly string[];
   readonly timeout: number;
 }
 
@@ -45,7 +49,7 @@ export const serverSetting: Setting = {
   parse: parseApiAddress,
 };
 
-export const upgradeSettings: readonly Setting[] = [
+const changeableSettings: readonly Setting[] = [
   {
     flags: "--replicas <n>",
     description: "number of control plane replicas; a new cluster has 1",
@@ -71,11 +75,33 @@ export const upgradeSettings: readonly Setting[] = [
       "remove a node that has had no pods, apart from DaemonSets', for this long; a new cluster uses 300",
     parse: wholeNumber(1, 604_800),
   },
+  {
+    flags: "--min-nodes <n>",
+    description: "keep this many nodes even without pods, so that DaemonSets run; a new cluster keeps 0",
+    variable: "TEPUI_KUBERNETES_MIN_NODES",
+    parse: wholeNumber(0, KUBERNETES_MIN_NODES_MAX),
+  },
+  {
+    flags: "--add-on <name[=image]>",
+    description: `run an add-on, optionally from another image: ${ADD_ONS.join(" or ")}; repeatable`,
+    variable: "TEPUI_KUBERNETES_ADD_ON",
+    separator: ",",
+  },
   timeoutSetting,
 ];
 
+export const upgradeSettings: readonly Setting[] = [
+  ...changeableSettings,
+  {
+    flags: "--remove-add-on <name>",
+    description: "remove an add-on; repeatable",
+    variable: "TEPUI_KUBERNETES_REMOVE_ADD_ON",
+    separator: ",",
+  },
+];
+
 export const createSettings: readonly Setting[] = [
-  ...upgradeSettings,
+  ...changeableSettings,
   {
     flags: "--service-range <range>",
     description: "IPv4 range of the Services' cluster IPs",
@@ -98,13 +124,15 @@ export const createSettings: readonly Setting[] = [
 ];
 
 export function toUpgradeRequest(flags: UpgradeFlags): UpgradeRequest {
-  const { replicas, pauseImage, nodeIdleTimeout } = flags;
-  const programs = toPrograms(flags);
+  const { replicas, pauseImage, nodeIdleTimeout, minNodes } = flags;
+  const [programs, addOns] = [toPrograms(flags), toAddOns(flags)];
   return {
     ...(replicas === undefined ? {} : { replicas: replicas === "1" ? 1 : 3 }),
     ...(programs === undefined ? {} : { programs }),
     ...(pauseImage === undefined ? {} : { pauseImage }),
     ...(nodeIdleTimeout === undefined ? {} : { nodeIdleTimeoutMs: nodeIdleTimeout * 1_000 }),
+    ...(minNodes === undefined ? {} : { minNodes }),
+    ...(addOns === undefined ? {} : { addOns }),
   };
 }
 
@@ -119,6 +147,23 @@ export async function toCreateRequest(name: string, flags: CreateFlags): Promise
     ...(serviceRange === undefined ? {} : { serviceRange }),
     ...(nodePortRange === undefined ? {} : { nodePortRange }),
   };
+}
+
+function toAddOns({ addOn = [], removeAddOn = [] }: UpgradeFlags): UpgradeRequest["addOns"] {
+  const added = addOn.map((text) => {
+    const [name = "", ...image] = text.split("=");
+    return [toAddOnName(name), image.length === 0 ? {} : { image: image.join("=") }] as const;
+  });
+  const removed = removeAddOn.map((name) => [toAddOnName(name), null] as const);
+  for (const [name] of removed)
+    if (added.some(([other]) => other === name)) throw new Error(`${name} cannot be both added and removed`);
+  return added.length + removed.length === 0 ? undefined : Object.fromEntries([...added, ...removed]);
+}
+
+function toAddOnName(text: string): string {
+  const name = ADD_ONS.find((each) => each === text.trim().toLowerCase());
+  if (name === undefined) throw new Error(`there is no add-on '${text}'; expecting ${ADD_ONS.join(" or ")}`);
+  return name;
 }
 
 function toPrograms({ binDir, download = [], sha256 = [] }: UpgradeFlags): ProgramSources | undefined {

@@ -1,7 +1,7 @@
 // The bodies of /v2/kubernetes, and the interface behind its handlers.
 import type { Result } from "../../../kernel/result.ts";
 import type { UserRequest } from "../../../kernel/user-request.ts";
-import type { ClusterSpec, ExternalEtcd, ProgramSources } from "../model.ts";
+import type { AddOnName, ClusterSpec, ExternalEtcd, ProgramSources } from "../model.ts";
 import type { IssuedKubeconfig } from "../pki/kubeconfig.ts";
 
 export interface KubeconfigUser {
@@ -16,6 +16,10 @@ export interface UpgradeRequest {
   readonly programs?: Partial<ProgramSources>;
   readonly pauseImage?: string;
   readonly nodeIdleTimeoutMs?: number;
+  /** This many nodes run even without pods. */
+  readonly minNodes?: number;
+  /** Null removes an add-on, and omitted ones stay. Without `image`, an add-on keeps its image or gets the default. */
+  readonly addOns?: { readonly [Name in AddOnName]?: { readonly image?: string } | null };
 }
 
 export interface CreateRequest extends UpgradeRequest {

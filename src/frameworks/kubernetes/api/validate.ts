@@ -3,19 +3,27 @@ import { createPrivateKey, X509Certificate } from "node:crypto";
 import { isSpecialUse, overlaps, parseCidr } from "../../../kernel/cidr.ts";
 import { isObject } from "../../../kernel/is-object.ts";
 import {
+  ADD_ON_IMAGES_DEFAULT,
+  ADD_ONS,
   type ClusterSpec,
   CONTROL_PLANE_PROGRAMS,
   type ExternalEtcd,
   NODE_PROGRAMS,
   type ProgramSources,
 } from "../model.ts";
-import { KUBERNETES_CLUSTERS_MAX, KUBERNETES_NAME_CHARACTERS_MAX } from "./limits.ts";
+import {
+  KUBERNETES_CLUSTERS_MAX,
+  KUBERNETES_MIN_NODES_MAX,
+  KUBERNETES_NAME_CHARACTERS_MAX,
+} from "./limits.ts";
 
 export class InvalidField extends Error {}
 
 type Fields = Readonly<Record<string, unknown>>;
 
-const UPGRADE_FIELDS = ["replicas", "programs", "pauseImage", "nodeIdleTimeoutMs"];
+/** Changing only these replaces no replica or node. */
+const SCALING_FIELDS = ["replicas", "nodeIdleTimeoutMs", "minNodes", "addOns"];
+const UPGRADE_FIELDS = [...SCALING_FIELDS, "programs", "pauseImage"];
 const CREATE_FIELDS = [...UPGRADE_FIELDS, "name", "namespace", "etcd", "serviceRange", "nodePortRange"];
 const DEFAULTS = {
   replicas: 1,
@@ -25,7 +33,6 @@ const DEFAULTS = {
 } as const;
 /** Ends below the ports that agents offer by default. */
 const NODE_PORT_RANGE_DEFAULT = "30000-30999";
-const SCALING_FIELDS = ["replicas", "nodeIdleTimeoutMs"];
 const DAY_MS = 86_400_000;
 
 /** @throws InvalidField */
@@ -42,6 +49,7 @@ export function parseCreateRequest(
     createdAt: nowMs,
     generation: 1,
     ...parseChangeable({ ...DEFAULTS, ...fields }),
+    ...parseAddOns(fields.addOns, {}),
     ...(etcd === undefined ? {} : { etcd: parseEtcd(etcd) }),
     serviceRange: serviceRange === undefined ? freeServiceRange(others) : parseServiceRange(serviceRange),
     nodePortRange: parseNodePortRange(nodePortRange),
@@ -58,10 +66,16 @@ export function parseUpgradeRequest(body: unknown, spec: ClusterSpec): ClusterSp
   const names = Object.keys(fields);
   const isScaling = names.length > 0 && names.every((name) => SCALING_FIELDS.includes(name));
   const generation = isScaling ? spec.generation : spec.generation + 1;
-  return { ...spec, ...parseChangeable({ ...spec, ...fields }), generation };
+  const { minNodes: _, addOns = {}, ...rest } = spec;
+  return {
+    ...rest,
+    ...parseChangeable({ ...spec, ...fields }),
+    ...parseAddOns(fields.addOns, addOns),
+    generation,
+  };
 }
 
-function parseChangeable({ replicas, programs, pauseImage, nodeIdleTimeoutMs }: Fields) {
+function parseChangeable({ replicas, programs, pauseImage, nodeIdleTimeoutMs, minNodes = 0 }: Fields) {
   const [count, timeoutMs] = [toNumber(replicas), toNumber(nodeIdleTimeoutMs)];
   if (count !== 1 && count !== 3) throw new InvalidField("replicas must be 1 or 3");
   if (!(Number.isInteger(timeoutMs) && timeoutMs >= 1_000 && timeoutMs <= 7 * DAY_MS))
@@ -69,9 +83,38 @@ function parseChangeable({ replicas, programs, pauseImage, nodeIdleTimeoutMs }: 
   return {
     replicas: count,
     programs: parsePrograms(programs),
-    pauseImage: parseText(pauseImage, "pauseImage", /^\w[\w./:@-]*$/, "an image name"),
+    pauseImage: parseImage(pauseImage, "pauseImage"),
     nodeIdleTimeoutMs: timeoutMs,
+    ...parseMinNodes(minNodes),
   } as const;
+}
+
+function parseMinNodes(value: unknown): Pick<ClusterSpec, "minNodes"> {
+  const minNodes = toNumber(value);
+  if (Number.isInteger(minNodes) && minNodes >= 0 && minNodes <= KUBERNETES_MIN_NODES_MAX)
+    return minNodes === 0 ? {} : { minNodes };
+  throw new InvalidField(
+    `minNodes must be a whole number from 0 to ${KUBERNETES_MIN_NODES_MAX} (KUBERNETES_MIN_NODES_MAX)`,
+  );
+}
+
+function parseAddOns(
+  value: unknown,
+  current: NonNullable<ClusterSpec["addOns"]>,
+): Pick<ClusterSpec, "addOns"> {
+  const changes = fieldsOf(value === undefined ? {} : value, "addOns", ADD_ONS);
+  const addOns = ADD_ONS.flatMap((name) => {
+    const wanted = name in changes ? changes[name] : (current[name] ?? null);
+    if (wanted === null) return [];
+    const fallback = current[name]?.image ?? ADD_ON_IMAGES_DEFAULT[name];
+    const { image = fallback } = fieldsOf(wanted, `addOns.${name}`, ["image"]);
+    return [[name, { image: parseImage(image, `The image of ${name}`) }]];
+  });
+  return addOns.length === 0 ? {} : { addOns: Object.fromEntries(addOns) };
+}
+
+function parseImage(value: unknown, field: string): string {
+  return parseText(value, field, /^\w[\w./:@-]{0,1023}$/, "an image name");
 }
 
 function parseName(value: unknown): string {

@@ -5,13 +5,14 @@ import { checkAdministration, mayView } from "../../../../../src/frameworks/kube
 import { findConflict } from "../../../../../src/frameworks/kubernetes/api/conflicts.ts";
 import {
   KUBERNETES_CLUSTERS_MAX,
+  KUBERNETES_MIN_NODES_MAX,
   KUBERNETES_NAME_CHARACTERS_MAX,
 } from "../../../../../src/frameworks/kubernetes/api/limits.ts";
 import {
   parseCreateRequest,
   parseUpgradeRequest,
 } from "../../../../../src/frameworks/kubernetes/api/validate.ts";
-import type { ClusterSpec } from "../../../../../src/frameworks/kubernetes/model.ts";
+import { ADD_ON_IMAGES_DEFAULT, type ClusterSpec } from "../../../../../src/frameworks/kubernetes/model.ts";
 import { Rights } from "../../../../../src/frameworks/shared/auth/rights.ts";
 
 const NETWORKS = { range: "10.240.0.0/12", virtualRange: "198.18.0.0/15" };
@@ -36,6 +37,11 @@ it.each<[object, string]>([
   [{ serviceRange: "10.96.0.1/16" }, "serviceRange must be"],
   [{ nodePortRange: "31000-30000" }, "nodePortRange must be"],
   [{ nodeIdleTimeoutMs: 0 }, "nodeIdleTimeoutMs must be"],
+  [{ minNodes: -1 }, "minNodes must be"],
+  [{ minNodes: KUBERNETES_MIN_NODES_MAX + 1 }, "KUBERNETES_MIN_NODES_MAX"],
+  [{ addOns: { nginx: {} } }, "unknown field 'nginx'"],
+  [{ addOns: { traefik: true } }, "addOns.traefik must be a JSON object"],
+  [{ addOns: { traefik: { image: "" } } }, "The image of traefik"],
 ])("rejects %j", (fields, message) => {
   expect(() => parse(fields)).toThrow(message);
 });
@@ -77,6 +83,18 @@ it("keeps what an upgrade omits, and refuses what it cannot change", () => {
   for (const body of [{}, { replicas: 3, pauseImage: "pause" }])
     expect(parseUpgradeRequest(body, spec)).toEqual({ ...spec, ...body, generation: 2 });
   expect(() => parseUpgradeRequest({ serviceRange: "10.1.0.0/16" }, spec)).toThrow("serviceRange");
+});
+
+it("changes the minimum of nodes and the add-ons without a new generation", () => {
+  const traefik = { image: "mirror.example/traefik:v3" };
+  const spec = parse({ minNodes: 2, addOns: { traefik } });
+  expect(parseUpgradeRequest({ addOns: { traefik: {}, "metrics-server": {} } }, spec)).toEqual({
+    ...spec,
+    minNodes: 2,
+    addOns: { traefik, "metrics-server": { image: ADD_ON_IMAGES_DEFAULT["metrics-server"] } },
+  });
+  expect(parseUpgradeRequest({ minNodes: 3 }, spec)).toEqual({ ...spec, minNodes: 3 });
+  expect(parseUpgradeRequest({ minNodes: 0, addOns: { traefik: null } }, spec)).toStrictEqual(parse({}));
 });
 
 it("lets a member administer only in its own namespace, and only if the policy allows it", async () => {
