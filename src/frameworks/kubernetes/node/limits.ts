@@ -14,8 +14,6 @@ export const NODE_READY_TIMEOUT_MS = 240_000;
 export const HOST_LOCK_TIMEOUT_MS = 5000;
 /** The interval of polls on the host, such as for a cgroup to become empty. */
 export const HOST_POLL_MS = 50;
-/** A node that stops waits this long for the API server to delete its Node. */
-export const DEREGISTER_TIMEOUT_MS = 2000;
 export const UNUSED_IMAGE_HOURS_MAX = 24;
 /** A node that is not ready yet fails after this many exits of one program in quick succession. */
 export const START_FAILURES_MAX = 5;

@@ -1,10 +1,9 @@
 // A node on a prepared host: registers its Node, reports its readiness, and passes pods and their tasks to `PodTasks`.
-import { setTimeout as sleep } from "node:timers/promises";
 import { durationMs } from "../../../contract/durations.ts";
 import type { TaskInfo } from "../../../contract/types.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import type { Timer } from "../../../kernel/ports.ts";
-import { hasStatus, KubernetesClient, withQuery } from "../client/client.ts";
+import { KubernetesClient, withQuery } from "../client/client.ts";
 import { Informer } from "../client/informer.ts";
 import type { Node, Pod } from "../client/types.ts";
 import type { Forwarder } from "../executors/forward.ts";
@@ -12,7 +11,7 @@ import { type ExecutorHandlers, parseData } from "../executors/run-executor.ts";
 import type { Configure, PodReport, PodTaskData } from "../protocol.ts";
 import { killPodProcesses, type NodeCgroup } from "./cgroups.ts";
 import type { NodeSettings } from "./configuration.ts";
-import { DEREGISTER_TIMEOUT_MS, NODE_READY_TIMEOUT_MS, POD_RETRY_MS, START_FAILURES_MAX } from "./limits.ts";
+import { NODE_READY_TIMEOUT_MS, START_FAILURES_MAX } from "./limits.ts";
 import { createPodApi, podsOfNode } from "./pod-api.ts";
 import { PodTasks } from "./pod-tasks.ts";
 import { type NodeContext, startKubernetesPrograms } from "./programs.ts";
@@ -99,21 +98,22 @@ export class RunningNode implements ExecutorHandlers {
     this.#pods.stop();
     for (const informer of this.#informers) informer.stop();
     await this.#node.context.supervisor.stop("kubelet");
-    // If this fails, the framework deletes the Node.
-    await this.#deleteNode(AbortSignal.timeout(DEREGISTER_TIMEOUT_MS)).catch(() => undefined);
     this.#client.close();
     await this.#node.forwarder.close();
   }
 
-  /** The Node of an earlier executor may still look ready. Its pods have no tasks, so `PodTasks` deletes them. */
+  /**
+   * The framework may have retained the Node of an earlier executor, and has then marked it as not ready. Pods that are still
+   * bound to it have no tasks, so `PodTasks` deletes them.
+   */
   async #register(): Promise<void> {
     const { context, settings, labels } = this.#node;
-    const { signal } = this.#stopping;
-    while (!(await this.#tryToDeleteNode())) await sleep(POD_RETRY_MS, undefined, { signal });
-    signal.throwIfAborted();
     this.#obstacle = "the kubelet has not registered; see kubelet.log in the sandbox";
     const nodes = withQuery("/api/v1/nodes", { fieldSelector: `metadata.name=${settings.nodeName}` });
-    const failed = (error: unknown) => context.logger.warn("watch failed", { reason: errorMessage(error) });
+    const failed = (error: unknown) => {
+      if (this.#isReady === undefined) this.#obstacle = errorMessage(error);
+      context.logger.warn("watch failed", { reason: errorMessage(error) });
+    };
     this.#informers.push(
       new Informer<Pod>(this.#client, podsOfNode(settings.nodeName), {
         changed: (pod) => this.#pods.podChanged(pod),
@@ -126,24 +126,7 @@ export class RunningNode implements ExecutorHandlers {
         failed,
       }),
     );
-    await startKubernetesPrograms(context, settings, labels, signal);
-  }
-
-  async #tryToDeleteNode(): Promise<boolean> {
-    try {
-      await this.#deleteNode(this.#stopping.signal);
-      return true;
-    } catch (error) {
-      this.#obstacle = errorMessage(error);
-      return false;
-    }
-  }
-
-  async #deleteNode(signal: AbortSignal): Promise<void> {
-    const path = `/api/v1/nodes/${this.#node.settings.nodeName}`;
-    await this.#client.request("DELETE", path, { signal }).catch((error) => {
-      if (!hasStatus(error, 404)) throw error;
-    });
+    await startKubernetesPrograms(context, settings, labels, this.#stopping.signal);
   }
 
   #onNodeChanged({ status }: Node): void {
