@@ -1,10 +1,9 @@
 // The executor's side of the hello and configure exchange.
-import { mkdir, rename, writeFile } from "node:fs/promises";
-import { basename, join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { type Executor, type PlatformTimer, Semaphore } from "../../sdk/index.ts";
 import type { Addresses, Configure, Hello } from "../protocol.ts";
 import { HELLO_INTERVAL_MS, HELLO_RETRY_MS } from "./limits.ts";
+import { replaceFileSet } from "./private-files.ts";
 
 export interface ConfigurationOptions {
   readonly executor: Pick<Executor, "clock" | "message">;
@@ -49,7 +48,7 @@ export class ConfigurationExchange {
       const changed = Object.entries(configuration.files).filter(
         ([name, text]) => this.#applied?.files[name] !== text,
       );
-      await writePrivateFiles(this.#options.directory, Object.fromEntries(changed));
+      if (changed.length > 0) await replaceFileSet(this.#options.directory, configuration.files);
       await this.#options.apply(configuration, new Set(changed.map(([name]) => name)));
       this.#applied = configuration;
     });
@@ -66,15 +65,4 @@ function withAddresses(
   { gateway, apiServers }: Addresses,
 ): Configure | undefined {
   return current && { ...current, gateway, apiServers };
-}
-
-/** Replaces each file atomically. All are written before the first is renamed, because certificates and keys pair up. */
-export async function writePrivateFiles(
-  directory: string,
-  files: Readonly<Record<string, string>>,
-): Promise<void> {
-  await mkdir(directory, { recursive: true, mode: 0o700 });
-  const paths = Object.entries(files).map(([name, text]) => [join(directory, basename(name)), text] as const);
-  for (const [path, text] of paths) await writeFile(`${path}.new`, text, { mode: 0o600 });
-  for (const [path] of paths) await rename(`${path}.new`, path);
 }

@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { writePrivateFiles } from "../executors/configuration.ts";
+import { writePrivateFiles } from "../executors/private-files.ts";
 import type { ExecutorContext } from "../executors/run-executor.ts";
 import type { NODE_PROGRAMS } from "../model.ts";
 import { corefile } from "../network/pod-network.ts";
