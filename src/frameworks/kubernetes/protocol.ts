@@ -45,6 +45,8 @@ export interface Hello {
   readonly addressForPods?: string | undefined;
   /** From a control plane replica: the programs that its agent lacks for a node. */
   readonly missingNodePrograms?: readonly string[];
+  /** About programs of unsupported versions. Each continues a sentence that starts with the agent. */
+  readonly warnings?: readonly string[];
   /** The Kubernetes version of its programs, such as `v1.34.3`. */
   readonly version: string;
   /** The revision of its configuration. Null if it has none. */

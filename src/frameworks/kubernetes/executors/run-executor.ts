@@ -36,7 +36,7 @@ export interface ExecutorContext<Name extends ProgramName> {
 }
 
 export interface ExecutorHandlers {
-  hello(): Pick<Hello, "version" | "addresses" | "addressForPods" | "missingNodePrograms">;
+  hello(): Pick<Hello, "version" | "addresses" | "addressForPods" | "missingNodePrograms" | "warnings">;
   /**
    * Called whenever files or addresses change, never concurrently, after the files are written. An error in the first call fails the
    * executor's task; later ones are retried.

@@ -4,7 +4,7 @@ import type { CoreStatus, ExecutorStatus } from "../core/status.ts";
 import type { ClusterSpec } from "../model.ts";
 import type { Configurator, Member } from "./configurator.ts";
 
-type Reported = Pick<Configurator, "version" | "missingNodePrograms">;
+type Reported = Pick<Configurator, "version" | "missingNodePrograms" | "warnings">;
 type Progress = Pick<ClusterStatus, "phase" | "reason">;
 
 /** The core prefers agents without failures, so a second failure on one agent means that no other is available. */
@@ -20,7 +20,7 @@ export function statusOf(
   const { phase, reason } = progressOf(spec, core, bootstrapWait);
   return {
     phase,
-    reason: reason ?? missingProgramsWarning(core, reported),
+    reason: reason ?? missingProgramsWarning(core, reported) ?? (reported.warnings.join("; ") || null),
     version: reported.version,
     controlPlane: core.replicas.map(toMemberStatus),
     nodes: core.nodes.map(toMemberStatus),
