@@ -104,6 +104,7 @@ async function startControlPlane(machine: Machine, members: readonly Machine[], 
   const { address } = machine;
   const replica: Replica = {
     spec: SPEC,
+    version: await machine.run("kube-apiserver --version | cut -d ' ' -f 2"),
     directory: CONTROL_PLANE,
     address,
     apiPort: API_PORT,

@@ -4,6 +4,7 @@ import { spawn } from "node:child_process";
 import { existsSync } from "node:fs";
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { readVersions } from "../../../src/frameworks/kubernetes/executors/versions.ts";
 import { prepareCgroup } from "../../../src/frameworks/kubernetes/node/cgroups.ts";
 import {
   containerdConfiguration,
@@ -39,6 +40,7 @@ for (const path of [cniConfigDir, ...MOUNT_POINTS]) await mkdir(path, { recursiv
 await prepareMounts(DIRECTORY, DIRECTORY);
 const settings: NodeSettings = {
   spec: { pauseImage: PAUSE_IMAGE },
+  versions: await readVersions({ kubelet: "kubelet", containerd: "containerd" }),
   nodeName: name,
   address,
   pkiDir,

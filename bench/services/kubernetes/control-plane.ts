@@ -36,6 +36,7 @@ const CONTROLLER_FLAGS = [
 ];
 const REPLICA: Replica = {
   spec: SPEC,
+  version: "v1.34.0",
   directory: tmpdir(),
   address: "127.0.0.1",
   apiPort: 6443,

@@ -1,9 +1,11 @@
 // Admission policies that send every pod through the extender, so that no pod runs without a task of its size.
 import type { Manifest } from "../client/types.ts";
+import { isAtLeast } from "../executors/versions.ts";
 import { FRAMEWORK_USER } from "../pki/identities.ts";
+import { MEMORY_LIMITS } from "./memory-limits.ts";
 
-export const MUTATING_POLICY_API = "admissionregistration.k8s.io/v1beta1";
-const VALIDATING_POLICY_API = "admissionregistration.k8s.io/v1";
+export const BETA_POLICY_API = "admissionregistration.k8s.io/v1beta1";
+const POLICY_API = "admissionregistration.k8s.io/v1";
 
 export const OTHER_SCHEDULER_MESSAGE =
   "spec.schedulerName must be default-scheduler: on Tepui, no other scheduler can obtain resources for a pod";
@@ -28,16 +30,8 @@ const NODE_NAME_PATCHES = [
   '[JSONPatch{op: "remove", path: "/spec/nodeName"}]',
 ];
 
-const nodeNamePolicy = policyWithBinding(MUTATING_POLICY_API, "MutatingAdmissionPolicy", "tepui-node-name", {
-  matchConstraints: { resourceRules: [rule("CREATE", "pods")] },
-  matchConditions: [{ name: "has-node-name", expression: 'object.spec.?nodeName.orValue("") != ""' }],
-  // A webhook may set the field after this policy has run.
-  reinvocationPolicy: "IfNeeded",
-  mutations: NODE_NAME_PATCHES.map((expression) => ({ patchType: "JSONPatch", jsonPatch: { expression } })),
-});
-
 const schedulingPolicy = policyWithBinding(
-  VALIDATING_POLICY_API,
+  POLICY_API,
   "ValidatingAdmissionPolicy",
   "tepui-scheduling",
   {
@@ -68,7 +62,30 @@ const schedulingPolicy = policyWithBinding(
   { validationActions: ["Deny"] },
 );
 
-export const ADMISSION_POLICIES: readonly Manifest[] = [...nodeNamePolicy, ...schedulingPolicy];
+/** Before that version, the API is beta, and it and its feature gate are off by default. */
+export function hasStableMutatingPolicies(version: string): boolean {
+  return isAtLeast(version, "1.36");
+}
+
+/** @param version of the API server */
+export function admissionPolicies(version: string): readonly Manifest[] {
+  const api = hasStableMutatingPolicies(version) ? POLICY_API : BETA_POLICY_API;
+  return [
+    ...podMutation(api, "node-name", 'object.spec.?nodeName.orValue("") != ""', NODE_NAME_PATCHES),
+    ...podMutation(api, "no-memory-limit", MEMORY_LIMITS.condition, [MEMORY_LIMITS.patch]),
+    ...schedulingPolicy,
+  ];
+}
+
+function podMutation(api: string, name: string, condition: string, patches: readonly string[]): Manifest[] {
+  return policyWithBinding(api, "MutatingAdmissionPolicy", `tepui-${name}`, {
+    matchConstraints: { resourceRules: [rule("CREATE", "pods")] },
+    matchConditions: [{ name: `has-${name}`, expression: condition }],
+    // A webhook may set a field or add a container after this policy has run.
+    reinvocationPolicy: "IfNeeded",
+    mutations: patches.map((expression) => ({ patchType: "JSONPatch", jsonPatch: { expression } })),
+  });
+}
 
 function addIfMissing(field: string, path: string, value: string): string {
   return `has(${field}) ? [] : [JSONPatch{op: "add", path: "${path}", value: ${value}}]`;

@@ -1,7 +1,7 @@
 // Creates the objects that a cluster needs before users and nodes may use it.
 import { hasStatus, type KubernetesClient } from "../client/client.ts";
 import type { Pod } from "../client/types.ts";
-import { ADMISSION_POLICIES, OTHER_SCHEDULER_MESSAGE } from "./admission.ts";
+import { admissionPolicies, OTHER_SCHEDULER_MESSAGE } from "./admission.ts";
 import { COMPONENT_RBAC, USERS_BINDING } from "./rbac.ts";
 
 const USERS_BINDING_PATH = `/apis/${USERS_BINDING.apiVersion}/clusterrolebindings/${USERS_BINDING.metadata.name}`;
@@ -11,7 +11,10 @@ const USERS_BINDING_PATH = `/apis/${USERS_BINDING.apiVersion}/clusterrolebinding
  * @throws Error if the cluster is not ready yet; call it again after `BOOTSTRAP_RETRY_MS`
  */
 export async function bootstrap(client: KubernetesClient): Promise<void> {
-  await Promise.all([...COMPONENT_RBAC, ...ADMISSION_POLICIES].map((manifest) => client.apply(manifest)));
+  const { gitVersion } = await client.request<{ gitVersion: string }>("GET", "/version");
+  await Promise.all(
+    [...COMPONENT_RBAC, ...admissionPolicies(gitVersion)].map((manifest) => client.apply(manifest)),
+  );
   // Later, users' own quotas and webhooks might reject the test pods.
   if ((await client.get(USERS_BINDING_PATH)) === undefined) await requireActivePolicies(client);
   await client.apply(USERS_BINDING);
@@ -24,7 +27,8 @@ async function requireActivePolicies(client: KubernetesClient): Promise<void> {
     () => false,
     (error: unknown) => hasStatus(error, 422) && String(error).includes(OTHER_SCHEDULER_MESSAGE),
   );
-  if (pinned.spec.nodeName !== undefined || !isDenied)
+  const isLimited = pinned.spec.containers[0]?.resources?.limits?.memory !== undefined;
+  if (pinned.spec.nodeName !== undefined || !isLimited || !isDenied)
     throw new Error("the admission policies are not active yet");
 }
 

@@ -5,15 +5,15 @@ import type { PlatformTimer } from "../../sdk/index.ts";
 import { KubernetesClient } from "../client/client.ts";
 import { type Forwarder, forward } from "../executors/forward.ts";
 import { writePrivateFiles } from "../executors/private-files.ts";
-import { kubernetesVersion, missingNodePrograms } from "../executors/programs.ts";
+import { installedNodePrograms, missingNodePrograms } from "../executors/programs.ts";
 import type { ExecutorContext, ExecutorDefinition, ExecutorHandlers } from "../executors/run-executor.ts";
 import type { ProgramExit } from "../executors/supervisor.ts";
+import { readVersions, requireVersions, versionProblems } from "../executors/versions.ts";
 import { CONTROL_PLANE_PROGRAMS } from "../model.ts";
 import { delegatedNetwork } from "../network/pod-network.ts";
 import type { Configure } from "../protocol.ts";
 import {
   ETCD_CONNECT_MS_MAX,
-  KUBERNETES_MINOR_VERSION_MIN,
   READINESS_POLL_MS,
   READINESS_TIMEOUT_MS,
   START_FAILURES_MAX,
@@ -36,13 +36,13 @@ export const controlPlaneExecutor: ExecutorDefinition<Name> = { programs: CONTRO
 
 async function start(context: Context): Promise<ExecutorHandlers> {
   const { spec, address, pkiDir } = context;
-  const version = await kubernetesVersion(context.programs["kube-apiserver"]);
-  requireSupported(version, context.agent.hostname);
+  const versions = await requireVersions(context.programs, context.agent.hostname);
+  const version = versions["kube-apiserver"];
   const apiPort = apiPortOf(context.task);
   // TLS passes through both forwarders, so they give other processes on the host no access.
   const etcd = await forward({ path: etcdSocketOf(spec.name) }, [], ETCD_CONNECT_MS_MAX);
   const extender = await forward({ host: "127.0.0.1", port: 0 });
-  const replica = { spec, address, apiPort, directory: pkiDir, extenderPort: extender.port };
+  const replica = { spec, version, address, apiPort, directory: pkiDir, extenderPort: extender.port };
   const forwarders: Forwarder[] = [etcd, extender];
   // Pods cannot reach a loopback address.
   const hostAddress = isLoopback(address) ? delegatedNetwork(process.env).hostAddress : undefined;
@@ -51,13 +51,30 @@ async function start(context: Context): Promise<ExecutorHandlers> {
   await writePrivateFiles(pkiDir, configurationFiles(replica));
   const programs = new ControlPlanePrograms(context, replica);
   let missing = await missingNodePrograms(spec.programs, process.env);
+  const problemsOfNode = async () =>
+    versionProblems(await readVersions(await installedNodePrograms(spec.programs, process.env)));
+  let nodeProblems = await problemsOfNode();
   return {
     hello() {
       // The next hello then reports a program that has been installed since.
       void missingNodePrograms(spec.programs, process.env).then((names) => {
         missing = names;
       });
-      return { version, addresses: [address], addressForPods: hostAddress, missingNodePrograms: missing };
+      // Running the programs costs more than finding them, so only one that was too old is checked again.
+      if (nodeProblems.some(({ isFatal }) => isFatal))
+        void problemsOfNode().then((problems) => {
+          nodeProblems = problems;
+        });
+      const warnings = [...versionProblems(versions), ...nodeProblems].map(({ isFatal, message }) =>
+        isFatal ? `cannot run pods, because it ${message}` : message,
+      );
+      return {
+        version,
+        addresses: [address],
+        addressForPods: hostAddress,
+        missingNodePrograms: missing,
+        warnings,
+      };
     },
     async configure(configuration) {
       for (const forwarder of [etcd, extender]) forwarder.setTargets([configuration.gateway]);
@@ -147,14 +164,6 @@ class ControlPlanePrograms {
       return false;
     }
   }
-}
-
-function requireSupported(version: string, hostname: string): void {
-  const minor = Number(/^v1\.(\d+)\./.exec(version)?.[1]);
-  if (minor >= KUBERNETES_MINOR_VERSION_MIN) return;
-  throw new Error(
-    `Agent ${hostname} has kube-apiserver ${version}, but Tepui needs v1.${KUBERNETES_MINOR_VERSION_MIN} or newer.`,
-  );
 }
 
 function apiPortOf(task: TaskInfo): number {

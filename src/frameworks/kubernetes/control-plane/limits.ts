@@ -1,7 +1,5 @@
 // Timeouts and rates of the control plane.
 
-/** Mutating admission policies are beta, and usable, from this minor version of Kubernetes 1. */
-export const KUBERNETES_MINOR_VERSION_MIN = 34;
 export const BOOTSTRAP_RETRY_MS = 250;
 export const READINESS_POLL_MS = 200;
 export const READINESS_TIMEOUT_MS = 3_000;

@@ -6,7 +6,7 @@ import { serverNameOf } from "../model.ts";
 import { CLUSTER_DOMAIN } from "../network/pod-network.ts";
 import { FRONT_PROXY_USER } from "../pki/identities.ts";
 import type { Configure, ExecutorData } from "../protocol.ts";
-import { MUTATING_POLICY_API } from "./admission.ts";
+import { BETA_POLICY_API, hasStableMutatingPolicies } from "./admission.ts";
 import {
   CLIENT_BURST,
   CLIENT_QPS,
@@ -24,10 +24,17 @@ const LEADER_ELECTION = {
   retryPeriod: `${ELECTION_RETRY_SECONDS}s`,
 };
 
+const BETA_POLICY_FLAGS = {
+  "feature-gates": "MutatingAdmissionPolicy=true",
+  "runtime-config": `${BETA_POLICY_API}=true`,
+};
+
 const ISSUER = `https://kubernetes.default.svc.${CLUSTER_DOMAIN}`;
 
 export interface Replica {
   readonly spec: ExecutorData["spec"];
+  /** Of kube-apiserver. */
+  readonly version: string;
   /** Holds `Configure.files` and `configurationFiles`. */
   readonly directory: string;
   /** The address that the agent advertises. */
@@ -71,8 +78,7 @@ export function apiServerArgs(replica: Replica, configuration: Configure): strin
     "anonymous-auth": false,
     "authorization-mode": "Node,RBAC",
     "enable-admission-plugins": "NodeRestriction",
-    "feature-gates": "MutatingAdmissionPolicy=true",
-    "runtime-config": `${MUTATING_POLICY_API}=true`,
+    ...(hasStableMutatingPolicies(replica.version) ? {} : BETA_POLICY_FLAGS),
     "allow-privileged": true,
     "service-cluster-ip-range": spec.serviceRange,
     "service-node-port-range": spec.nodePortRange,

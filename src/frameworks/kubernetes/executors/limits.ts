@@ -16,6 +16,8 @@ export const PROGRAM_OUTPUT_BYTES_MAX = 10 * 1024 * 1024;
 export const PROGRAM_TAIL_CHARACTERS_MAX = 1_000;
 /** Timeout of a program's download. Milliseconds. */
 export const PROGRAM_DOWNLOAD_TIMEOUT_MS = 600_000;
+/** Timeout of `PROGRAM --version`. On a slow disk, loading the program takes long. Milliseconds. */
+export const PROGRAM_VERSION_TIMEOUT_MS = 120_000;
 /** Redirects that a download follows. */
 export const PROGRAM_REDIRECTS_MAX = 10;
 /** Time after which a forwarder tries the next target. Milliseconds. */

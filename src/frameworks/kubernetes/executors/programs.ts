@@ -1,12 +1,10 @@
 // Finds Kubernetes' programs on an agent, or downloads them.
-import { execFile } from "node:child_process";
 import { createHash } from "node:crypto";
 import { constants, createReadStream, createWriteStream } from "node:fs";
 import { access, mkdir, rename, rm, stat } from "node:fs/promises";
 import { delimiter, join, resolve } from "node:path";
 import type { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
-import { promisify } from "node:util";
 import { AGENT_PATH_VARIABLE } from "../../../contract/executor-labels.ts";
 import { redactUri } from "../../../contract/redact-uri.ts";
 import { OutgoingClient } from "../../../http/outgoing/client.ts";
@@ -61,6 +59,17 @@ export async function missingNodePrograms(
   return names.filter((_, index) => paths[index] === null);
 }
 
+/** The paths of the node's programs that are installed here and not replaced by a download. */
+export async function installedNodePrograms(
+  sources: ProgramSources,
+  environment: NodeJS.ProcessEnv,
+): Promise<Readonly<Record<string, string>>> {
+  const directories = searchPath(sources, environment);
+  const names = NODE_PROGRAMS.filter((name) => sources.downloads[name] === undefined);
+  const paths = await Promise.all(names.map((name) => findProgram(name, directories)));
+  return Object.fromEntries(names.flatMap((name, index) => (paths[index] ? [[name, paths[index]]] : [])));
+}
+
 /** The directories in which programs are looked up, in order. */
 export function searchPath({ directory }: ProgramSources, environment: NodeJS.ProcessEnv): readonly string[] {
   const listed = [directory, environment[AGENT_PATH_VARIABLE], environment.PATH];
@@ -78,12 +87,6 @@ export async function findProgram(name: string, directories: readonly string[]):
     }
   }
   return null;
-}
-
-/** Returns the version of a Kubernetes program, such as `v1.34.3`. */
-export async function kubernetesVersion(path: string): Promise<string> {
-  const { stdout } = await promisify(execFile)(path, ["--version"]);
-  return /v\d+\.\d+\.\d+/.exec(stdout)?.[0] ?? stdout.trim();
 }
 
 async function download(

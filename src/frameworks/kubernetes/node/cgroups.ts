@@ -8,14 +8,18 @@ import { HOST_POLL_MS } from "./limits.ts";
 import { run } from "./run.ts";
 
 const MOUNT = "/sys/fs/cgroup";
+/** On cgroup v2, the sibling of the cgroup of the node's programs. */
+const PODS_CGROUP = "/pods";
 /** Guaranteed pods are directly below `kubepods`. */
 const QOS_CGROUPS = ["", "burstable", "besteffort"];
 
 export interface NodeCgroup {
-  /** The kubelet's `cgroupRoot`. */
+  readonly version: 1 | 2;
+  /** The kubelet's `cgroupRoot`. It has only pods, and unlike with `kubepods`, the kubelet leaves its limits alone. */
   readonly root: string;
-  /** Its directory in the hierarchy of the pids controller. */
+  /** Its directories in the hierarchies of the pids and the memory controller. */
   readonly pidsDirectory: string;
+  readonly memoryDirectory: string;
 }
 
 /**
@@ -23,16 +27,26 @@ export interface NodeCgroup {
  * the executor has started in a cgroup namespace, and here mounts the delegated cgroup as the root.
  */
 export async function prepareCgroup(delegated: string): Promise<NodeCgroup> {
-  if (!existsSync(join(MOUNT, "cgroup.controllers")))
-    return { root: delegated, pidsDirectory: join(MOUNT, "pids", delegated) };
+  if (!existsSync(join(MOUNT, "cgroup.controllers"))) {
+    const directoryIn = (hierarchy: string) => join(MOUNT, hierarchy, delegated);
+    return {
+      version: 1,
+      root: delegated,
+      pidsDirectory: directoryIn("pids"),
+      memoryDirectory: directoryIn("memory"),
+    };
+  }
   await run("umount", "--no-mtab", "--lazy", MOUNT);
   await run("mount", "--no-mtab", "--types", "cgroup2", "cgroup2", MOUNT);
   // A cgroup that enables controllers for its children cannot contain processes.
   await mkdir(join(MOUNT, "system"));
   for (const pid of await pidsIn(MOUNT)) await writeFile(join(MOUNT, "system/cgroup.procs"), String(pid));
   const controllers = await readFile(join(MOUNT, "cgroup.controllers"), "utf8");
-  await writeFile(join(MOUNT, "cgroup.subtree_control"), controllers.replaceAll(/\S+/g, "+$&"));
-  return { root: "/", pidsDirectory: MOUNT };
+  const pods = join(MOUNT, PODS_CGROUP);
+  await mkdir(pods);
+  for (const directory of [MOUNT, pods])
+    await writeFile(join(directory, "cgroup.subtree_control"), controllers.replaceAll(/\S+/g, "+$&"));
+  return { version: 2, root: PODS_CGROUP, pidsDirectory: pods, memoryDirectory: pods };
 }
 
 /** Needs neither the API server nor the kubelet. With `pids.max` at 0, the kubelet cannot restart the containers. */

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { parseEnv } from "node:util";
 import { stringify } from "smol-toml";
 import type { DelegatedNetwork } from "../../../contract/container-options/delegated-network.ts";
+import { isAtLeast, type Versions } from "../executors/versions.ts";
 import type { ClusterSpec } from "../model.ts";
 import { PODS_PER_NODE_MAX } from "../network/labels.ts";
 import { CLUSTER_DOMAIN } from "../network/pod-network.ts";
@@ -11,6 +12,7 @@ import { CONTAINERD_ROOT, CONTAINERD_SOCKET, CONTAINERD_STATE, KUBELET_PORT, KUB
 
 export interface NodeSettings {
   readonly spec: Pick<ClusterSpec, "pauseImage">;
+  readonly versions: Versions<"kubelet" | "containerd">;
   readonly nodeName: string;
   /** The Node's InternalIP. */
   readonly address: string;
@@ -26,7 +28,9 @@ export interface NodeSettings {
 }
 
 /** Version 2 of the format, which containerd 1.6 and 1.7 read and containerd 2 migrates. */
-export function containerdConfiguration({ spec, network, oomScoreAdj }: NodeSettings): string {
+export function containerdConfiguration({ spec, versions, network, oomScoreAdj }: NodeSettings): string {
+  const since = (version: string) => isAtLeast(versions.containerd, version);
+  const plugins = since("2.1") ? { bin_dirs: [network.cniPluginDir] } : { bin_dir: network.cniPluginDir };
   return stringify({
     version: 2,
     root: CONTAINERD_ROOT,
@@ -41,8 +45,8 @@ export function containerdConfiguration({ spec, network, oomScoreAdj }: NodeSett
         stream_server_address: "127.0.0.1",
         // No pod gets a lower OOM score than the node.
         restrict_oom_score_adj: true,
-        // For device plugins. containerd 1.6 ignores it.
-        enable_cdi: true,
+        // For device plugins. containerd 1.6 lacks CDI, and containerd 2 enables it by default.
+        ...(since("1.7") && !since("2.0") ? { enable_cdi: true } : {}),
         netns_mounts_under_state_dir: true,
         // As in the agent's own containers, and by default since containerd 2.
         enable_unprivileged_ports: true,
@@ -50,7 +54,7 @@ export function containerdConfiguration({ spec, network, oomScoreAdj }: NodeSett
         // On cgroup v2, the agent does not delegate this controller.
         disable_hugetlb_controller: true,
         containerd: { discard_unpacked_layers: true },
-        cni: { conf_dir: network.cniConfigDir, bin_dir: network.cniPluginDir },
+        cni: { conf_dir: network.cniConfigDir, ...plugins },
         registry: { config_path: "/etc/containerd/certs.d" },
       },
     },

@@ -5,8 +5,9 @@ import { readFile } from "node:fs/promises";
 import { delimiter } from "node:path";
 import { CGROUP_VARIABLE } from "../../../contract/executor-labels.ts";
 import { forward } from "../executors/forward.ts";
-import { kubernetesVersion, missingNodePrograms, searchPath } from "../executors/programs.ts";
+import { missingNodePrograms, searchPath } from "../executors/programs.ts";
 import { type ExecutorDefinition, type ExecutorHandlers, parseData } from "../executors/run-executor.ts";
+import { requireVersions } from "../executors/versions.ts";
 import { NODE_PROGRAMS } from "../model.ts";
 import { delegatedNetwork, setUpServiceRange } from "../network/pod-network.ts";
 import type { NodeTaskData } from "../protocol.ts";
@@ -30,6 +31,7 @@ async function start(context: NodeContext): Promise<ExecutorHandlers> {
     );
   const network = delegatedNetwork(process.env);
   await requireTools(context);
+  const versions = await requireVersions(context.programs, agent.hostname);
   await claimHost({ cluster: spec.name, hostname: agent.hostname, privateDir });
   await prepareMounts(sandbox, privateDir, network.cniCacheDir);
   const cgroup = await prepareCgroup(delegated);
@@ -39,6 +41,7 @@ async function start(context: NodeContext): Promise<ExecutorHandlers> {
   const { nodeName, labels = {} } = parseData<NodeTaskData>(context.task.data);
   const settings = {
     spec,
+    versions,
     nodeName,
     network,
     pkiDir,
@@ -50,8 +53,7 @@ async function start(context: NodeContext): Promise<ExecutorHandlers> {
     apiPort: forwarder.port,
   };
   await startContainerd(context, settings);
-  const version = await kubernetesVersion(context.programs.kubelet);
-  return new RunningNode({ context, settings, labels, cgroup, forwarder, version });
+  return new RunningNode({ context, settings, labels, cgroup, forwarder });
 }
 
 /** Also sets the PATH that all programs inherit. */

@@ -19,3 +19,7 @@ export const UNUSED_IMAGE_HOURS_MAX = 24;
 export const START_FAILURES_MAX = 5;
 /** Processes and threads of one pod, so that a fork bomb spares the node's programs. */
 export const POD_PIDS_MAX = 8192;
+/** All pods together may use this much more than their limits, so that a pod reaches its own limit first. */
+export const PODS_HEADROOM_MB = 32;
+/** How often the executor tries again to lower the memory limit of all pods. */
+export const PODS_LIMIT_RETRY_MS = 1000;

@@ -8,12 +8,14 @@ import { Informer } from "../client/informer.ts";
 import type { Node, Pod } from "../client/types.ts";
 import type { Forwarder } from "../executors/forward.ts";
 import { type ExecutorHandlers, parseData } from "../executors/run-executor.ts";
+import { versionProblems } from "../executors/versions.ts";
 import type { Configure, PodReport, PodTaskData } from "../protocol.ts";
 import { killPodProcesses, type NodeCgroup } from "./cgroups.ts";
 import type { NodeSettings } from "./configuration.ts";
 import { NODE_READY_TIMEOUT_MS, START_FAILURES_MAX } from "./limits.ts";
 import { createPodApi, podsOfNode } from "./pod-api.ts";
 import { PodTasks } from "./pod-tasks.ts";
+import { PodsMemory } from "./pods-memory.ts";
 import { type NodeContext, startKubernetesPrograms } from "./programs.ts";
 
 export interface PreparedNode {
@@ -22,13 +24,13 @@ export interface PreparedNode {
   readonly labels: Readonly<Record<string, string>>;
   readonly cgroup: NodeCgroup;
   readonly forwarder: Forwarder;
-  readonly version: string;
 }
 
 export class RunningNode implements ExecutorHandlers {
   readonly #node: PreparedNode;
   readonly #client: KubernetesClient;
   readonly #pods: PodTasks;
+  readonly #memory: PodsMemory;
   readonly #informers: { stop(): void }[] = [];
   readonly #stopping = new AbortController();
   readonly #startTimeout: Timer;
@@ -46,12 +48,16 @@ export class RunningNode implements ExecutorHandlers {
       servers: () => this.#configuration?.apiServers ?? [],
       credentials: () => ({ ca: file("ca.crt"), cert: file("executor.crt"), key: file("executor.key") }),
     });
+    this.#memory = new PodsMemory(node.cgroup, executor.clock, logger);
     this.#pods = new PodTasks({
       api: createPodApi(this.#client, node.settings.nodeName, executor.clock),
       clock: executor.clock,
       logger,
       killProcesses: (uid) => killPodProcesses(node.cgroup, uid),
-      report: (taskId, { state, message }) => void executor.update(taskId, state, { message }),
+      report: (taskId, { state, message }) => {
+        this.#memory.remove(taskId);
+        void executor.update(taskId, state, { message });
+      },
     });
     this.#startTimeout = executor.clock.after(NODE_READY_TIMEOUT_MS, () =>
       fail(`The node was not ready after ${NODE_READY_TIMEOUT_MS / 1000} seconds: ${this.#obstacle}`),
@@ -62,7 +68,9 @@ export class RunningNode implements ExecutorHandlers {
   }
 
   hello() {
-    return { version: this.#node.version, addresses: [this.#node.settings.address] };
+    const { versions, address } = this.#node.settings;
+    const warnings = versionProblems(versions).map(({ message }) => message);
+    return { version: versions.kubelet, addresses: [address], warnings };
   }
 
   async configure(configuration: Configure): Promise<void> {
@@ -75,6 +83,7 @@ export class RunningNode implements ExecutorHandlers {
   launch(task: TaskInfo): void {
     const id = task.task_id.value;
     const period = task.kill_policy?.grace_period;
+    this.#memory.add(id, task.limits?.mem?.value ?? 0);
     void this.#node.context.executor.update(id, "TASK_RUNNING");
     this.#pods.launch(id, parseData<PodTaskData>(task.data), period && durationMs(period, 0));
   }
@@ -96,6 +105,7 @@ export class RunningNode implements ExecutorHandlers {
     this.#stopping.abort();
     await this.#pods.killAll(graceMs);
     this.#pods.stop();
+    this.#memory.stop();
     for (const informer of this.#informers) informer.stop();
     await this.#node.context.supervisor.stop("kubelet");
     this.#client.close();

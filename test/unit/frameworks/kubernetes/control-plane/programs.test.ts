@@ -1,5 +1,6 @@
 // The control plane's flags and files. test/kubernetes runs the programs with them.
 import { describe, expect, it } from "vitest";
+import { admissionPolicies } from "../../../../../src/frameworks/kubernetes/control-plane/admission.ts";
 import { endpointsForPods } from "../../../../../src/frameworks/kubernetes/control-plane/api-endpoints.ts";
 import {
   apiServerArgs,
@@ -15,6 +16,7 @@ import { configure, SPEC } from "../pki/fixtures.ts";
 const pki = await loadOrCreatePki(new MemoryStore(), "dev", Date.now());
 const REPLICA = {
   spec: SPEC,
+  version: "v1.34.3",
   directory: "/keys",
   address: "192.0.2.1",
   apiPort: 31_000,
@@ -43,6 +45,20 @@ describe("the control plane's programs", () => {
   it("keep their arguments, and so keep running, through a renewal and a failover", async () => {
     const next = await configure(pki, "control-plane", { gateway: "192.0.2.8:8080" });
     expect(apiServerArgs(REPLICA, next)).toEqual(apiServerArgs(REPLICA, configuration));
+  });
+
+  it.each([
+    ["v1.35.12", true],
+    ["v1.36.0", false],
+  ])("of %s use the beta API of mutating policies: %s", (version, isBeta) => {
+    const args = apiServerArgs({ ...REPLICA, version }, configuration).join(" ");
+    const apis = admissionPolicies(version).map(({ apiVersion }) => apiVersion);
+    const uses = [
+      args.includes("MutatingAdmissionPolicy"),
+      args.includes("v1beta1"),
+      apis.join().includes("beta"),
+    ];
+    expect(uses).toEqual([isBeta, isBeta, isBeta]);
   });
 
   it("stay on loopback if the agent does", () => {

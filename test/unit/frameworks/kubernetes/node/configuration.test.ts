@@ -11,6 +11,7 @@ import {
 
 const SETTINGS: NodeSettings = {
   spec: { pauseImage: 'example.com/pause"\n[x]' },
+  versions: { kubelet: "v1.34.3", containerd: "v1.6.20" },
   nodeName: "host-1",
   address: "10.0.0.1",
   network: {
@@ -63,4 +64,18 @@ test("containerd's socket does not depend on the work directory, and an image na
 test("only proxy and CA variables of the agent's environment file reach containerd", () => {
   const file = '# Proxy\r\nHTTPS_PROXY="http://a:b@proxy:3128"\r\nno_proxy=.corp\r\nTEPUI_TOKEN=secret\r\n';
   expect(pullVariables(file)).toEqual({ HTTPS_PROXY: "http://a:b@proxy:3128", no_proxy: ".corp" });
+});
+
+test.each([
+  ["v1.6.20", undefined, { bin_dir: "/usr/lib/cni" }],
+  ["v1.7.24", true, { bin_dir: "/usr/lib/cni" }],
+  ["v2.0.6", undefined, { bin_dir: "/usr/lib/cni" }],
+  ["v2.1.0", undefined, { bin_dirs: ["/usr/lib/cni"] }],
+])("containerd %s gets only the settings that it knows", (containerd, hasCdi, directories) => {
+  const text = containerdConfiguration({ ...SETTINGS, versions: { ...SETTINGS.versions, containerd } });
+  const cri = JSON.parse(JSON.stringify(parse(text))).plugins["io.containerd.grpc.v1.cri"];
+  expect([cri.enable_cdi, cri.cni]).toEqual([
+    hasCdi,
+    { conf_dir: SETTINGS.network.cniConfigDir, ...directories },
+  ]);
 });
