@@ -92,6 +92,7 @@ const KUBERNETES: Checks = {
   "tepui kubernetes create starts a control plane": kubernetes.checkCreate,
   "a pod runs below its executor's cgroup, with its limit and weight": kubernetes.checkPodCgroup,
   "a pod is OOM-killed, the node keeps running, and its limits shrink": kubernetes.checkOomKill,
+  "a pod without a limit fills a memory volume, and only it is killed": kubernetes.checkMemoryVolume,
   "a pod reaches a Service by its DNS name": kubernetes.checkServiceName,
   "pods survive a restart of the agent": kubernetes.checkAgentRestart,
   "tepui kubernetes delete leaves the host as it was": kubernetes.checkDelete,

@@ -18,8 +18,9 @@ const POLL_MS = 5_000;
 export async function waitFor<Value>(
   description: string,
   probe: () => Promise<Value | undefined | false>,
+  timeoutMs = TIMEOUT_MS,
 ): Promise<Value> {
-  const deadline = Date.now() + TIMEOUT_MS;
+  const deadline = Date.now() + timeoutMs;
   for (let cause: unknown; ; await sleep(POLL_MS)) {
     const value = await probe().catch((error: unknown) => {
       cause = error;

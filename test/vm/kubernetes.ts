@@ -1,6 +1,9 @@
 // Checks a Kubernetes node on cgroup v2, with Debian 13's containerd, under the packaged units.
 import assert from "node:assert/strict";
 import { dirname } from "node:path";
+import { POD_MEM_LIMIT_MB_MIN } from "../../src/frameworks/kubernetes/core/limits.ts";
+import { NODE_RESOURCES } from "../../src/frameworks/kubernetes/node/definition.ts";
+import { PODS_HEADROOM_MB } from "../../src/frameworks/kubernetes/node/limits.ts";
 import { AGENT, activeAgent, cgroupOf, request, sleeperPid, TEPUI, waitFor } from "./cluster.ts";
 import { servicesReady } from "./first-boot.ts";
 import type { Guest } from "./guest.ts";
@@ -14,7 +17,9 @@ const REGISTRY = "127.0.0.1:5000";
 const KUBECONFIG = "KUBECONFIG=/root/kubeconfig";
 const KUBECTL = `${KUBECONFIG} HOME=/root ${DISK}/bin/kubectl`;
 const HOST_BEFORE = "/root/host-before.json";
-const SLEEPERS = { web: 400_001, hungry: 400_002, client: 400_003 };
+const SLEEPERS = { web: 400_001, hungry: 400_002, client: 400_003, hog: 400_004 };
+/** The tasks have ended by then, so a longer wait only delays the list of what remains. */
+const CLEANUP_TIMEOUT_MS = 3 * 60_000;
 const WEB_MEMORY_MB = 64;
 const HUNGRY_MEMORY_MB = 96;
 
@@ -64,14 +69,37 @@ export async function checkOomKill(guest: Guest): Promise<string> {
   assert.ok(during.weight > before.weight, `the executor's weight stayed at ${during.weight}`);
 
   await guest.run(`kill ${sleeper}`);
-  const reason = "{.status.containerStatuses[0].state.terminated.reason}";
-  const readReason = async () =>
-    (await guest.run(`${KUBECTL} get pod hungry -o 'jsonpath=${reason}'`)) || false;
-  assert.equal(await waitFor("the pod to end", readReason), "OOMKilled");
+  assert.equal(await terminationReason(guest, "hungry"), "OOMKilled");
   await waitFor("the executor's limit to shrink", async () => (await limits()).memoryMb < during.memoryMb);
   assert.deepEqual(await limits(), before);
   assert.deepEqual(await nodeProcesses(guest), processes);
   return `${before.memoryMb} MB, ${during.memoryMb} MB with the pod, then ${before.memoryMb} MB`;
+}
+
+export async function checkMemoryVolume(guest: Guest): Promise<void> {
+  const pods = `${await executorCgroup(guest)}/delegated/pods`;
+  const limitMb = async (cgroup: string) => (await readNumber(guest, `${cgroup}/memory.max`)) / MB;
+  const processes = await nodeProcesses(guest);
+  assert.doesNotMatch(await cgroupOf(guest, await guest.run("pgrep --exact kubelet")), /\/pods(\/|$)/);
+  // The volume is as large as the limit, so dd's buffer makes the pod reach the limit first.
+  const script = `sleep ${SLEEPERS.hog}; exec dd if=/dev/zero of=/memory/file bs=32M count=64`;
+  await createPod(guest, "hog", script, { cpu: "500m" });
+  const sleeper = await sleeperPid(guest, SLEEPERS.hog);
+  assert.equal(await limitMb(dirname(await cgroupOf(guest, sleeper))), POD_MEM_LIMIT_MB_MIN);
+  assert.equal(await limitMb(pods), POD_MEM_LIMIT_MB_MIN + WEB_MEMORY_MB + PODS_HEADROOM_MB);
+
+  await guest.run(`kill ${sleeper}`);
+  assert.equal(await terminationReason(guest, "hog"), "OOMKilled");
+  await waitFor(
+    "the pods' limit to shrink",
+    async () => (await limitMb(pods)) === WEB_MEMORY_MB + PODS_HEADROOM_MB,
+  );
+  const executor = await executorCgroup(guest);
+  await waitFor(
+    "the executor's limit to shrink",
+    async () => (await limitMb(executor)) === NODE_RESOURCES.mem + WEB_MEMORY_MB,
+  );
+  assert.deepEqual(await nodeProcesses(guest), processes);
 }
 
 export async function checkServiceName(guest: Guest): Promise<void> {
@@ -98,10 +126,11 @@ export async function checkAgentRestart(guest: Guest): Promise<void> {
 export async function checkDelete(guest: Guest): Promise<void> {
   const before = JSON.parse(await guest.run(`cat ${HOST_BEFORE}`));
   await guest.run(`${KUBECONFIG} ${TEPUI} kubernetes delete dev`);
-  await waitFor("the host to be as before", async () => {
+  const isUnchanged = async () => {
     assert.deepEqual(hostChanges(before, await describeHost(guest)), []);
     return true;
-  });
+  };
+  await waitFor("the host to be as before", isUnchanged, CLEANUP_TIMEOUT_MS);
 }
 
 /** Runs a pod until it has reached the Service `web` by its name, and deletes the pod. */
@@ -117,17 +146,27 @@ async function createPod(
   guest: Guest,
   name: string,
   script: string,
-  { cpu, memoryMb }: { readonly cpu: string; readonly memoryMb: number },
+  { cpu, memoryMb }: { readonly cpu: string; readonly memoryMb?: number },
 ): Promise<void> {
   const container = {
     name,
     image: `${REGISTRY}/library/busybox`,
     command: ["sh", "-c", script],
-    resources: { requests: { cpu }, limits: { memory: `${memoryMb}Mi` } },
+    resources: { requests: { cpu }, limits: memoryMb === undefined ? {} : { memory: `${memoryMb}Mi` } },
+    volumeMounts: [{ name: "memory", mountPath: "/memory" }],
   };
-  const spec = { containers: [container], restartPolicy: "Never", terminationGracePeriodSeconds: 1 };
+  const volumes = [{ name: "memory", emptyDir: { medium: "Memory" } }];
+  const spec = { containers: [container], volumes, restartPolicy: "Never", terminationGracePeriodSeconds: 1 };
   const pod = { apiVersion: "v1", kind: "Pod", metadata: { name, labels: { name } }, spec };
   await guest.run(`${KUBECTL} create --validate=false --filename -`, json(pod));
+}
+
+function terminationReason(guest: Guest, pod: string): Promise<string> {
+  const reason = "{.status.containerStatuses[0].state.terminated.reason}";
+  return waitFor(
+    `the pod ${pod} to end`,
+    async () => (await guest.run(`${KUBECTL} get pod ${pod} -o 'jsonpath=${reason}'`)) || false,
+  );
 }
 
 /** The cgroup that the agent created for the node's executor. It contains the delegated cgroup, where the kubelet runs. */
