@@ -46,6 +46,11 @@ export class Volumes {
     return JSON.parse(await this.#request("POST", {}, JSON.stringify({ name, ...options }))) as VolumeInfo;
   }
 
+  /** Changes the size, also while tasks use the volume, and deletes no data. @param size in MB, or with a unit */
+  async resize(name: string, size: number | string): Promise<VolumeInfo> {
+    return JSON.parse(await this.#request("PUT", { name }, JSON.stringify({ size }))) as VolumeInfo;
+  }
+
   /**
    * Starts to move the volume to another agent, with those that a task mounts together with it. `list` shows the move.
    * @param agent an id or a hostname, by default an agent with room for the volume's tasks
@@ -98,7 +103,7 @@ export class Volumes {
   }
 
   #request(
-    method: "GET" | "POST" | "DELETE",
+    method: "GET" | "POST" | "PUT" | "DELETE",
     query: Record<string, string>,
     body?: string,
     resource = "volumes",

@@ -95,7 +95,7 @@ function rule(operation: string, ...resources: readonly string[]): object {
   return { apiGroups: [""], apiVersions: ["v1"], operations: [operation], resources };
 }
 
-function policyWithBinding(
+export function policyWithBinding(
   apiVersion: string,
   kind: string,
   name: string,

@@ -1,6 +1,7 @@
 // Creates the objects that a cluster needs before users and nodes may use it.
 import { hasStatus, type KubernetesClient } from "../client/client.ts";
 import type { Pod } from "../client/types.ts";
+import { STORAGE_POLICIES } from "../storage/admission.ts";
 import { admissionPolicies, OTHER_SCHEDULER_MESSAGE } from "./admission.ts";
 import { COMPONENT_RBAC, USERS_BINDING } from "./rbac.ts";
 
@@ -13,7 +14,9 @@ const USERS_BINDING_PATH = `/apis/${USERS_BINDING.apiVersion}/clusterrolebinding
 export async function bootstrap(client: KubernetesClient): Promise<void> {
   const { gitVersion } = await client.request<{ gitVersion: string }>("GET", "/version");
   await Promise.all(
-    [...COMPONENT_RBAC, ...admissionPolicies(gitVersion)].map((manifest) => client.apply(manifest)),
+    [...COMPONENT_RBAC, ...admissionPolicies(gitVersion), ...STORAGE_POLICIES].map((manifest) =>
+      client.apply(manifest),
+    ),
   );
   // Later, users' own quotas and webhooks might reject the test pods.
   if ((await client.get(USERS_BINDING_PATH)) === undefined) await requireActivePolicies(client);

@@ -27,8 +27,9 @@ export interface Claim extends KubernetesObject {
     readonly volumeMode?: string;
     readonly selector?: object;
     readonly dataSourceRef?: object;
+    readonly volumeAttributesClassName?: string;
   };
-  readonly status?: { readonly phase?: string };
+  readonly status?: { readonly phase?: string; readonly capacity?: { readonly storage?: string } };
 }
 
 export interface ProvisionedVolume extends KubernetesObject {
@@ -47,6 +48,7 @@ export const DEFAULT_STORAGE_CLASS: Manifest = {
   provisioner: PROVISIONER,
   volumeBindingMode: "WaitForFirstConsumer",
   reclaimPolicy: "Delete",
+  allowVolumeExpansion: true,
 };
 
 export type VolumeOwner = Pick<ClusterSpec, "name" | "role" | "createdAt">;
@@ -83,17 +85,59 @@ export function sizeMbOf({ spec }: Claim): number {
   return Math.ceil((parseQuantity(spec.resources.requests.storage) ?? 0) / 2 ** 20);
 }
 
+/** Whether a bound claim requests more than it has. */
+export function needsExpansion({ spec, status }: Claim): boolean {
+  const [requested = 0, capacity = requested] = [spec.resources.requests, status?.capacity].map(
+    (each) => parseQuantity(each?.storage) ?? undefined,
+  );
+  return status?.phase === "Bound" && requested > capacity;
+}
+
 export function persistentVolumeNameOf({ metadata }: Claim): string {
   return `pvc-${metadata.uid}`;
 }
 
+/** Each rule is there twice: in CEL for the admission of claims of the default class, and as a function for all others. */
+export const UNSUPPORTED_CLAIMS: readonly {
+  readonly expression: string;
+  readonly applies: (spec: Claim["spec"]) => boolean;
+  readonly message: string;
+}[] = [
+  {
+    expression: 'object.spec.accessModes.exists(mode, mode.endsWith("Many"))',
+    applies: ({ accessModes }) => accessModes.some((mode) => mode.endsWith("Many")),
+    message:
+      "Tepui's named volumes are on one agent: ReadWriteMany and ReadOnlyMany are not supported. " +
+      "Use ReadWriteOnce, which the pods of one node can share. For shared storage, create a PersistentVolume of the " +
+      'type nfs and claim it with storageClassName: "", or use the class of a CSI driver',
+  },
+  {
+    expression: 'object.spec.?volumeMode.orValue("") == "Block"',
+    applies: ({ volumeMode }) => volumeMode === "Block",
+    message: "Tepui's named volumes are directories: volumeMode Block is not supported. Use Filesystem",
+  },
+  {
+    expression: "has(object.spec.dataSourceRef)",
+    applies: ({ dataSourceRef }) => dataSourceRef !== undefined,
+    message: "Tepui's named volumes start empty: dataSource is not supported. Copy the data with a Job",
+  },
+  {
+    expression: "has(object.spec.selector)",
+    applies: ({ selector }) => selector !== undefined,
+    message:
+      'A claim with a selector cannot be provisioned. To select an existing PersistentVolume, set storageClassName: ""',
+  },
+  {
+    expression: 'object.spec.?volumeAttributesClassName.orValue("") != ""',
+    applies: ({ volumeAttributesClassName }) => Boolean(volumeAttributesClassName),
+    message: "Tepui's named volumes have no attributes: remove volumeAttributesClassName",
+  },
+];
+
 /** Returns why a named volume cannot satisfy the claim, or null. */
 export function whyUnsupported({ metadata, spec }: Claim): string | null {
-  if (spec.volumeMode === "Block")
-    return "Tepui's named volumes are directories: volumeMode Block is not supported";
-  if (spec.dataSourceRef !== undefined)
-    return "Tepui's named volumes start empty: dataSource is not supported";
-  if (spec.selector !== undefined) return "A claim with a selector cannot be provisioned";
+  const rule = UNSUPPORTED_CLAIMS.find(({ applies }) => applies(spec));
+  if (rule !== undefined) return rule.message;
   return metadata.annotations?.[SELECTED_NODE_ANNOTATION] === undefined
     ? "Waiting for a node: the StorageClass must have volumeBindingMode WaitForFirstConsumer"
     : null;

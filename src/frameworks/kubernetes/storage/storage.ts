@@ -1,5 +1,5 @@
 // The provisioner of the StorageClass `tepui`: creates a named volume on the agent that kube-scheduler has selected for a
-// claim, and removes it when its PersistentVolume is released with the reclaim policy Delete.
+// claim, expands it with the claim, and removes it when its PersistentVolume is released with the reclaim policy Delete.
 
 import { errorMessage } from "../../../kernel/errors.ts";
 import type { Logger } from "../../../kernel/ports.ts";
@@ -18,6 +18,7 @@ import {
   DEFAULT_STORAGE_CLASS,
   isVolumeOf,
   isVolumeOfNamesake,
+  needsExpansion,
   PERSISTENT_VOLUMES,
   PROVISIONER,
   PROVISIONER_ANNOTATION,
@@ -42,7 +43,7 @@ const VOLUME_ADOPTION_MS_MAX = 3_600_000;
 export interface StorageOptions {
   readonly spec: VolumeOwner;
   readonly client: KubernetesClient;
-  readonly volumes: Pick<Volumes, "create" | "gather" | "list" | "remove">;
+  readonly volumes: Pick<Volumes, "create" | "gather" | "list" | "remove" | "resize">;
   readonly logger: Logger;
   readonly restore?: Restore | undefined;
   agentOf(nodeName: string): string | undefined;
@@ -171,15 +172,38 @@ export class Storage {
     else if (key === MOVES) await this.#followMoves();
     else if (claim?.status?.phase === "Lost" && claim.spec.volumeName === persistentVolumeNameOf(claim))
       await this.#replaceLostVolume(claim);
+    else if (claim !== undefined && needsExpansion(claim)) await this.#expand(claim);
     else if (claim !== undefined) await this.#provision(claim);
     else if (volume !== undefined) await this.#reclaim(volume);
   }
 
-  /** An existing class is left alone, because users may have chosen another default. */
+  /** An existing class keeps its settings, because users may have chosen another default. */
   async #createClass(): Promise<void> {
     const { client } = this.#options;
-    if ((await client.get(`${CLASSES}/${STORAGE_CLASS}`)) === undefined)
-      await client.create(CLASSES, DEFAULT_STORAGE_CLASS);
+    const path = `${CLASSES}/${STORAGE_CLASS}`;
+    const found = await client.get<{ allowVolumeExpansion?: boolean }>(path);
+    if (found === undefined) await client.create(CLASSES, DEFAULT_STORAGE_CLASS);
+    else if (found.allowVolumeExpansion === undefined)
+      await client.patch(path, { allowVolumeExpansion: true });
+  }
+
+  /** The claim's status changes last, so that the next term repeats an interrupted expansion. */
+  async #expand(claim: Claim): Promise<void> {
+    const { client, volumes, spec } = this.#options;
+    const path = `${PERSISTENT_VOLUMES}/${claim.spec.volumeName}`;
+    const name = (await client.get<ProvisionedVolume>(path))?.metadata.annotations?.[VOLUME_ANNOTATION];
+    // Users can write the annotation, and the framework may resize the volumes of all namespaces.
+    if (name === undefined || !isVolumeOf(spec, name)) return;
+    try {
+      const volume = (await volumes.list()).volumes.find((each) => each.name === name);
+      if ((volume?.sizeMb ?? 0) < sizeMbOf(claim)) await volumes.resize(name, sizeMbOf(claim));
+    } catch (error) {
+      await this.#warn(claim, errorMessage(error), "VolumeResizeFailed");
+      throw error;
+    }
+    const capacity = { storage: claim.spec.resources.requests.storage };
+    await client.patch(path, { spec: { capacity } });
+    await client.patch(`${claimPath(claim)}/status`, { status: { capacity } });
   }
 
   async #provision(claim: Claim): Promise<void> {
@@ -248,12 +272,19 @@ export class Storage {
     await client.delete(`${PERSISTENT_VOLUMES}/${metadata.name}`, { preconditions: { uid: metadata.uid } });
   }
 
-  async #warn({ metadata: { namespace, name, uid } }: Claim, message: string): Promise<void> {
-    await this.#options.client.create(`/api/v1/namespaces/${namespace}/events`, {
-      metadata: { generateName: `${name}.` },
+  async #warn(
+    { metadata: { namespace, name, uid } }: Claim,
+    message: string,
+    reason = "ProvisioningFailed",
+  ): Promise<void> {
+    // One event for each reason, because a failure is retried for as long as it lasts.
+    await this.#options.client.apply({
+      apiVersion: "v1",
+      kind: "Event",
+      metadata: { namespace, name: `tepui.${uid}.${reason.toLowerCase()}` },
       involvedObject: { apiVersion: "v1", kind: "PersistentVolumeClaim", namespace, name, uid },
       type: "Warning",
-      reason: "ProvisioningFailed",
+      reason,
       source: { component: PROVISIONER },
       message,
     });

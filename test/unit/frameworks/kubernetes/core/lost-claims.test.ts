@@ -49,6 +49,7 @@ test("it gets the volume that the restore has adopted, but not one that was reta
     volumes: {
       list: async () => ({ volumes: listed, unsupportedAgents: [] }),
       create: async (name) => ({ name }) as VolumeInfo,
+      resize: async (name) => ({ name }) as VolumeInfo,
       gather: async () => false,
       remove: async () => undefined,
     },
