@@ -11,20 +11,15 @@ import { Keyspace, nameOf, sizeOf } from "./keyspace.ts";
 import {
   ETCD_QUOTA_BYTES_MAX,
   EXPIRIES_PER_TICK_MAX,
-  FULL_STORE_GROWTH_BYTES_MAX,
-  QUOTA_HEADROOM_BYTES,
   REVISIONS_RESERVED,
   UNCOMMITTED_BYTES_MAX,
 } from "./limits.ts";
 import type { KeyValue, PutRequest } from "./messages.ts";
+import { PRIORITY, priorityOf, quotaOf } from "./quota.ts";
 import { RESERVED_KEY, Records, type WriteGroups } from "./records.ts";
 
 /** A secret value that is written at each start, so that masters without a store key fail here and not at the first Secret. */
 const ENCRYPTION_CHECK_KEY = "encryption-check";
-
-/** What Kubernetes creates by itself to keep existing workloads running. Their quota still applies. */
-const BOOKKEEPING =
-  /^(compact_rev_key$|\/registry\/(pods|minions|csinodes|leases|masterleases|endpointslices)\/)/;
 
 export interface DatabaseOptions {
   readonly store: KeyStore;
@@ -114,10 +109,7 @@ export class Database {
     const createRevision = before?.createRevision ?? modRevision;
     const kv = { key, value, lease, createRevision, modRevision, version: (before?.version ?? 0) + 1 };
     const isStored = before === undefined || !isHeartbeat(name, before, kv);
-    if (isStored) this.#checkQuota(before, kv);
-    const refusal = isStored ? this.#writer.refusalFor([]) : undefined;
-    if (refusal !== undefined && addsData(name, before, kv))
-      throw new GrpcError(STATUS.resourceExhausted, refusal.message);
+    if (isStored) this.#checkSpace(name, before, kv);
     this.#apply(name, kv, isStored);
   }
 
@@ -142,10 +134,14 @@ export class Database {
     this.#isClosed = true;
   }
 
-  #checkQuota(before: KeyValue | undefined, after: KeyValue): void {
+  #checkSpace(name: string, before: KeyValue | undefined, after: KeyValue): void {
     const growth = sizeOf(after) - sizeOf(before);
-    const quota = ETCD_QUOTA_BYTES_MAX + (before === undefined ? 0 : QUOTA_HEADROOM_BYTES);
-    if (growth > 0 && this.keyspace.bytes + growth > quota) throw etcdError("noSpace");
+    const [bytes, refusal] = [this.keyspace.bytes + growth, this.#writer.refusalFor([])];
+    if (growth <= 0 || (bytes <= ETCD_QUOTA_BYTES_MAX && refusal === undefined)) return;
+    const priority = priorityOf(name, before, after);
+    if (bytes > quotaOf(priority)) throw etcdError("noSpace");
+    if (refusal !== undefined && priority === PRIORITY.user)
+      throw new GrpcError(STATUS.resourceExhausted, refusal.message);
   }
 
   /** An exception may leave the change in memory but not in the batch, so it ends the term. */
@@ -192,10 +188,4 @@ export class Database {
     if (!this.#isClosed) this.#options.onFailure(error);
     this.close();
   }
-}
-
-function addsData(name: string, before: KeyValue | undefined, after: KeyValue): boolean {
-  return before === undefined
-    ? !BOOKKEEPING.test(name)
-    : sizeOf(after) - sizeOf(before) > FULL_STORE_GROWTH_BYTES_MAX;
 }

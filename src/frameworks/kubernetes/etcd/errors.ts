@@ -1,4 +1,5 @@
 // gRPC errors. etcd's client recognizes an error by its exact code and message.
+import { ETCD_QUOTA_BYTES_MAX } from "./limits.ts";
 
 export const STATUS = {
   invalidArgument: 3,
@@ -24,7 +25,11 @@ const ETCD_ERRORS = {
   tooLarge: [STATUS.invalidArgument, "request is too large"],
   compacted: [STATUS.outOfRange, "mvcc: required revision has been compacted"],
   futureRevision: [STATUS.outOfRange, "mvcc: required revision is a future revision"],
-  noSpace: [STATUS.resourceExhausted, "mvcc: database space exceeded"],
+  noSpace: [
+    STATUS.resourceExhausted,
+    // The API server does not treat this error specially, and shows the text to its client.
+    `mvcc: database space exceeded: the objects of this Kubernetes have reached ${ETCD_QUOTA_BYTES_MAX / 2 ** 20} MiB (ETCD_QUOTA_BYTES_MAX); delete some of them`,
+  ],
   tooManyRequests: [STATUS.resourceExhausted, "too many requests"],
   leaseNotFound: [STATUS.notFound, "requested lease not found"],
   ttlTooLarge: [STATUS.outOfRange, "too large lease TTL"],

@@ -9,7 +9,7 @@ export const ETCD_KEY_BYTES_MAX = 1_000;
  * they take less than half of STORE_OWNER_CHARACTERS_MAX.
  */
 export const ETCD_QUOTA_BYTES_MAX = 64 * 1024 * 1024;
-/** Updates may exceed the quota by this much, because Kubernetes updates most objects in order to delete them. */
+/** How far a write may exceed the quota, for each step of its priority. See quota.ts. */
 export const QUOTA_HEADROOM_BYTES = 2 * 1024 * 1024;
 /** While the store is full, an update may still grow by this much: enough for a status or a deletion timestamp. */
 export const FULL_STORE_GROWTH_BYTES_MAX = 16 * 1024;

@@ -10,6 +10,7 @@ import {
   ETCD_KEY_BYTES_MAX,
   ETCD_QUOTA_BYTES_MAX,
   ETCD_REQUEST_BYTES_MAX,
+  FULL_STORE_GROWTH_BYTES_MAX,
   HISTORY_BYTES_MAX,
   MASTER_LEASE_GRACE_MS,
   OBJECT_OVERHEAD_BYTES,
@@ -249,10 +250,52 @@ test("at ETCD_QUOTA_BYTES_MAX new objects are refused, but objects can be update
   for (let i = 0; i < ETCD_QUOTA_BYTES_MAX / MEBIBYTE; i++) put(database, String(100 + i), value);
   await database.commit();
   expect(() => put(database, "new", Buffer.alloc(0))).toThrow("etcdserver: mvcc: database space exceeded");
+  expect(() => put(database, "100", Buffer.alloc(MEBIBYTE + FULL_STORE_GROWTH_BYTES_MAX))).toThrow(
+    "delete some",
+  );
   put(database, "100", Buffer.alloc(MEBIBYTE));
   database.delete("100");
   put(database, "new", value);
   expect(database.keyspace.bytes).toBe(ETCD_QUOTA_BYTES_MAX);
+});
+
+test("no kind of write takes the space of a more important one", async () => {
+  const database = await setUp().open();
+  const object = (metadata: object, bytes = 0) =>
+    Buffer.from(JSON.stringify({ metadata, data: "x".repeat(bytes) }));
+  const write = (key: string, metadata: object, bytes = 0) =>
+    put(database, `/registry/${key}`, object(metadata, bytes));
+  /** Fills the space to the last small object, and returns the number of writes that succeeded. */
+  const exhaust = (
+    next: (index: number, bytes: number) => void,
+    sizes = [FULL_STORE_GROWTH_BYTES_MAX, 100],
+  ) => {
+    let count = 0;
+    for (const bytes of sizes)
+      expect(() => {
+        for (; ; count++) next(count, bytes);
+      }).toThrow("database space exceeded");
+    return count;
+  };
+  const owned = { ownerReferences: [{}] };
+  const deleting = { deletionTimestamp: "x".repeat(1_000) };
+  for (let i = 0; i < 200; i++) write(`pods/default/old-${i}`, {});
+  exhaust((i, bytes) => write(`configmaps/default/${i}`, {}, bytes), [MEBIBYTE, 10_000, 0]);
+  await database.commit();
+  expect(() => write("pods/default/bare", {}, 100)).toThrow("database space exceeded");
+  expect(exhaust((i, bytes) => write(`pods/default/replica-${i}`, owned, bytes))).toBeGreaterThan(100);
+  expect(
+    exhaust((i, bytes) => write(`pods/default/old-${i}`, {}, bytes), [FULL_STORE_GROWTH_BYTES_MAX]),
+  ).toBeGreaterThan(100);
+  for (const key of [
+    "endpointslices/default/kubernetes-10-0-0-1-31000",
+    "leases/kube-node-lease/host-1",
+    "clusterrolebindings/tepui:kubeconfigs",
+    "validatingadmissionpolicies/tepui-claims",
+  ])
+    write(key, {}, 2 * FULL_STORE_GROWTH_BYTES_MAX);
+  expect(exhaust((i, bytes) => write(`minions/${i}`, {}, bytes))).toBeGreaterThan(100);
+  write("pods/default/old-199", deleting);
 });
 
 test("the history is compacted when it exceeds its size", async () => {
