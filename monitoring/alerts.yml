@@ -89,6 +89,22 @@ groups:
           summary: "The built-in framework {{ $labels.name }} is disconnected"
           description: Nothing starts or restarts its tasks. The log of the leading `tepui services` has the cause.
 
+      - alert: TepuiKubernetesStoreFull
+        expr: max by (name) (tepui_kubernetes_store_used_ratio and on (instance) tepui_master_leading == 1) >= 0.97
+        for: 2m
+        labels: { severity: page }
+        annotations:
+          summary: "The store of Kubernetes {{ $labels.name }} is full"
+          description: Kubernetes refuses new objects, and existing workloads keep running. Delete objects with kubectl.
+
+      - alert: TepuiKubernetesStoreNearlyFull
+        expr: max by (name) (tepui_kubernetes_store_used_ratio and on (instance) tepui_master_leading == 1) >= 0.8
+        for: 15m
+        labels: { severity: ticket }
+        annotations:
+          summary: "The store of Kubernetes {{ $labels.name }} is {{ $value | humanizePercentage }} full"
+          description: Delete unused objects, such as old Helm releases. `tepui kubernetes show` has the usage.
+
       - alert: TepuiBackupStale
         expr: tepui_backup_stale == 1
         for: 5m

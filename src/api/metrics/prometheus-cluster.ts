@@ -4,7 +4,7 @@
 import { counter, gauge, type Labels, type MetricFamily } from "../../contract/metrics/metric.ts";
 import { shortStateName } from "../../kernel/task-states.ts";
 import type { CountsByState } from "../../master/metrics/task-counts.ts";
-import { builtInFrameworks } from "../../state/health/built-in-frameworks.ts";
+import { builtInFrameworks, kubernetesSummaries } from "../../state/health/built-in-frameworks.ts";
 import type { Framework, TaskStateName } from "../../state/model.ts";
 import type { Store } from "../../state/stores.ts";
 import type { MetricsSample } from "./sample.ts";
@@ -87,6 +87,13 @@ function storeMetrics({ state }: MetricsSample): readonly MetricFamily[] {
       "tepui_store_characters",
       "Size of a store; the stores of one owner share a limit.",
       perStore(({ characters }) => characters),
+    ),
+    gauge(
+      "tepui_kubernetes_store_used_ratio",
+      "Size of a Kubernetes cluster's objects, as a fraction of their quota.",
+      [...kubernetesSummaries(state)].flatMap(([name, { store }]) =>
+        store === null ? [] : [[{ name }, store.usedMb / store.quotaMb] as const],
+      ),
     ),
   ];
 }

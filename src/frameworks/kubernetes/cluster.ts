@@ -123,7 +123,7 @@ async function recover(context: TermContext): Promise<Recovered<ActiveCluster>> 
     core: {
       accept: (endpoint, socket) => endpoints.accept(endpoint, socket),
       update: (next) => driver.update(next),
-      status: () => statusOf(spec(), driver.status(), configurator, apiServers.waitsFor),
+      status: () => statusOf(spec(), driver.status(), configurator, apiServers.waitsFor, etcd?.usage()),
       nodeAgents: () => driver.status().nodes.map(({ agentId }) => agentId),
       async kubeconfig({ principal, holder }, gateway) {
         const group = holder && (await grants.add(holder, clock.wallMs()));

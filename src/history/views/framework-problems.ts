@@ -2,6 +2,8 @@
 import { FAULTS_KEY, type Fault, type FaultRecord } from "../../frameworks/runtime/faults.ts";
 import { FAULT_CHARACTERS_MAX, SET_ASIDE_MAX } from "../../frameworks/runtime/limits.ts";
 import { isObject } from "../../kernel/is-object.ts";
+import { isStoreFull, storeWarningOf } from "../../kernel/legacy/kubernetes-summary.ts";
+import { kubernetesSummaries } from "../../state/health/built-in-frameworks.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { isFull } from "../../state/stores.ts";
 
@@ -34,6 +36,16 @@ export function fullStoreProblems({ stores }: ClusterState) {
       const text = `The stores of ${owner === "" ? "anonymous clients" : owner} are full: new work is refused until something is deleted.`;
       return { kind: "store-full", severity: "critical", text, view: "frameworks" } as const;
     });
+}
+
+export function kubernetesStoreProblems(state: ClusterState) {
+  return [...kubernetesSummaries(state)].flatMap(([id, { store }]) => {
+    const warning = store && storeWarningOf(store);
+    if (store === null || warning === null) return [];
+    const text = `The store of Kubernetes ${id} ${warning}.`;
+    const severity = isStoreFull(store) ? "critical" : "warning";
+    return { kind: "kubernetes-store-full", severity, text, view: "kubernetes", id } as const;
+  });
 }
 
 /** Any client of a store can write the key. */

@@ -25,7 +25,7 @@ import {
 } from "../limits.ts";
 import { backupProblems } from "./backup-problems.ts";
 import { diagnoseByName, jobDiagnosis, unspreadServices } from "./diagnoses.ts";
-import { faultProblems, fullStoreProblems } from "./framework-problems.ts";
+import { faultProblems, fullStoreProblems, kubernetesStoreProblems } from "./framework-problems.ts";
 import { jobRows } from "./jobs.ts";
 import { expiriesAt } from "./masters.ts";
 import { findOrphans } from "./orphans.ts";
@@ -37,6 +37,7 @@ const KINDS = {
   "framework-failed": ["frameworks", "frameworks have failed recently"],
   "set-aside": ["frameworks", "inputs are set aside"],
   "store-full": ["frameworks", "owners have a full store"],
+  "kubernetes-store-full": ["kubernetes", "Kubernetes clusters are short of space for objects"],
   "store-key-missing": ["masters", "masters lack a store key"],
   "agent-unreachable": ["agents", "agents are unreachable"],
   "disk-full": ["agents", "agents have a full disk"],
@@ -100,6 +101,7 @@ export function problemsView(
     ),
     ...faultProblems(state, wallMs),
     ...fullStoreProblems(state),
+    ...kubernetesStoreProblems(state),
     ...absentAgentProblems(state),
     ...diskProblems(state),
     ...dnsProblems(state),

@@ -27,7 +27,7 @@ export type Inflate = (packed: string) => string;
 export const SECRET_KEY_PREFIX = "secret/";
 
 /** The list of Kubernetes clusters. */
-const KUBERNETES_STORE = "kubernetes";
+export const KUBERNETES_STORE = "kubernetes";
 
 export function isBuiltInStore(storeName: string): boolean {
   return isBuiltInName(storeName) || storeName === KUBERNETES_STORE;

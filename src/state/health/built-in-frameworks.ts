@@ -1,12 +1,18 @@
 // Whether the frameworks of `tepui services` are connected, for the problem list and the metrics. No decision uses it.
-import { isStoredWork } from "../../kernel/legacy/entries.ts";
+import { isStoredWork, KUBERNETES_STORE } from "../../kernel/legacy/entries.ts";
 import {
   BUILT_IN_PRINCIPAL,
   DOCKER_FRAMEWORK,
   isBuiltInName,
+  isKubernetes,
   JOBS_FRAMEWORK,
   SERVICES_FRAMEWORK,
 } from "../../kernel/legacy/frameworks.ts";
+import {
+  type KubernetesSummary,
+  parseSummary,
+  SUMMARY_KEY_PREFIX,
+} from "../../kernel/legacy/kubernetes-summary.ts";
 import type { ClusterState, Framework } from "../model.ts";
 import { findStore, type Store } from "../stores.ts";
 
@@ -44,6 +50,20 @@ export function builtInFrameworks(state: ClusterState): readonly BuiltInFramewor
     const isNeeded = !isOptional || hasWork(state, framework);
     return [{ framework, downSince: isNeeded ? connection.since : null }];
   });
+}
+
+/** By the cluster's name. Only the store of the services counts, because any principal can have one of that name. */
+export function kubernetesSummaries(state: ClusterState): ReadonlyMap<string, KubernetesSummary> {
+  const owner = findStoreByName(state, SERVICES_FRAMEWORK)?.owner;
+  const store = owner === undefined ? undefined : findStore(state.stores, { owner, name: KUBERNETES_STORE });
+  const summaries = new Map<string, KubernetesSummary>();
+  for (const { spec } of store === undefined ? [] : state.frameworks.values()) {
+    const name = spec.name.slice(spec.name.indexOf("-") + 1);
+    const entry = isKubernetes(spec.name) ? store?.entries.get(SUMMARY_KEY_PREFIX + name) : undefined;
+    const summary = entry && parseSummary(entry.value);
+    if (summary !== undefined) summaries.set(name, summary);
+  }
+  return summaries;
 }
 
 function hasWork(state: ClusterState, { spec, tasks, unreachableTasks }: Framework): boolean {

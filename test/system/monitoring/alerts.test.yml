@@ -129,6 +129,23 @@ tests:
           - { labels: '{alertname="TepuiVolumeBackupFailed"}', value: 1 }
           - { labels: '{alertname="TepuiVolumeBackupStale"}', value: 1 }
 
+  - name: the store of one Kubernetes fills up
+    interval: 1m
+    input_series:
+      - { series: 'tepui_master_leading{instance="m1"}', values: "1x30" }
+      - { series: 'tepui_kubernetes_store_used_ratio{instance="m1", name="dev"}', values: "0.85x20 1x10" }
+      - { series: 'tepui_kubernetes_store_used_ratio{instance="m1", name="lab"}', values: "0.5x30" }
+    promql_expr_test:
+      - expr: count by (alertname, name) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - { labels: '{alertname="TepuiKubernetesStoreNearlyFull", name="dev"}', value: 1 }
+      - expr: count by (alertname, name) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - { labels: '{alertname="TepuiKubernetesStoreNearlyFull", name="dev"}', value: 1 }
+          - { labels: '{alertname="TepuiKubernetesStoreFull", name="dev"}', value: 1 }
+
   - name: no master reports metrics
     interval: 1m
     input_series: []

@@ -83,6 +83,7 @@ async function withEtcd<Value>(use: (etcd: EtcdClient) => Promise<Value>): Promi
     ALPNProtocols: ["h2"],
   };
   const etcd = await connectTo({
+    usage: () => undefined,
     accept: (socket) => pipeline(socket, connect(port, "127.0.0.1", tls), socket, () => undefined),
     stop: () => undefined,
   });

@@ -84,6 +84,20 @@ function doctorFailures({ state }: Cluster, laterMs = FRAMEWORK_DOWN_MS) {
     .map(({ status, message }) => `${status} ${message.split(":")[0]}`);
 }
 
+test("a Kubernetes whose store fills up is a warning, and then critical", () => {
+  const { cluster } = withServices();
+  const problemsAt = (usedMb: unknown, owner = "services") => {
+    const summary = { minNodes: 0, addOns: [], store: { usedMb, quotaMb: 64 } };
+    store(cluster, "kubernetes", "summary/dev", owner, JSON.stringify(summary));
+    return problemsOf(cluster);
+  };
+  expect(problemsAt(64, "kim")).toEqual([]);
+  expect(problemsAt(51)).toEqual([]);
+  expect(problemsAt(52)).toEqual(["warning kubernetes-store-full 1"]);
+  expect(problemsAt(63)).toEqual(["critical kubernetes-store-full 1"]);
+  expect(problemsAt("many")).toEqual([]);
+});
+
 test("the services are down only after a failover would have ended, and are one problem", () => {
   const { cluster, subscribe } = withServices();
   cluster.do({ kind: "lead", memberId: asId("m2"), term: asTerm(2) });

@@ -132,7 +132,7 @@ const DEPENDENCIES: Readonly<Record<string, readonly string[]>> = {
   problems: ["cluster", "agents", "frameworks", "stores"],
   "docker-projects": ["stores", "tasks"],
   "docker-containers": ["stores", "tasks"],
-  "kubernetes-clusters": ["frameworks", "tasks"],
+  "kubernetes-clusters": ["frameworks", "tasks", "stores"],
   "kubernetes-pods": ["frameworks", "tasks"],
   "spark-applications": ["frameworks", "tasks"],
   volumes: ["volumes", "tasks", "agents"],

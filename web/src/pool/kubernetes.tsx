@@ -1,4 +1,5 @@
 // The pages of Kubernetes clusters and pods.
+import type { KubernetesSummary } from "../../../src/kernel/legacy/kubernetes-summary.ts";
 import { Link } from "../components/link.tsx";
 import { PropertyList } from "../components/property-list.tsx";
 import { ErrorMessage, Loading, StateLabel } from "../components/status.tsx";
@@ -28,6 +29,8 @@ interface Cluster {
   readonly pending: number;
   readonly cpus: number;
   readonly mem: number;
+  /** Absent if the masters run an earlier release. */
+  readonly summary?: KubernetesSummary | null;
 }
 
 interface Pod {
@@ -108,10 +111,18 @@ export function PodsPage() {
   return <Table {...POD_TABLE} columns={POD_COLUMNS} />;
 }
 
+function summaryItems({ minNodes, addOns, store }: KubernetesSummary): readonly [string, string][] {
+  return [
+    ["Minimum nodes", formatNumber(minNodes)],
+    ["Add-ons", addOns.join(", ") || "none"],
+    ["Store", store === null ? "external etcd" : `${store.usedMb} of ${store.quotaMb} MiB used`],
+  ];
+}
+
 export function ClusterPage({ name }: { readonly name: string }) {
   const { row: cluster, error } = useRow<Cluster>("kubernetes-clusters", { name });
   if (cluster === null) return <Loading error={error} />;
-  const { frameworkId, namespace, state, controlPlane, nodes, pods, pending, cpus, mem } = cluster;
+  const { frameworkId, namespace, state, controlPlane, nodes, pods, pending, cpus, mem, summary } = cluster;
   const tasks = (search: string, text: string) => (
     <Link page={`frameworks/${encodeURIComponent(frameworkId)}`} query={{ title: search }}>
       {text}
@@ -133,6 +144,7 @@ export function ClusterPage({ name }: { readonly name: string }) {
                 ["Namespace", namespace ?? "none"],
                 ["Control plane", tasks("control-plane", formatCount(controlPlane, "replica"))],
                 ["Nodes", tasks("node", formatCount(nodes, "node"))],
+                ...(summary ? summaryItems(summary) : []),
               ]}
             />
           </article>

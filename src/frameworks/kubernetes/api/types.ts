@@ -1,4 +1,5 @@
 // The bodies of /v2/kubernetes, and the interface behind its handlers.
+import type { StoreUsage } from "../../../kernel/legacy/kubernetes-summary.ts";
 import type { Result } from "../../../kernel/result.ts";
 import type { UserRequest } from "../../../kernel/user-request.ts";
 import type { AddOnName, ClusterSpec, ExternalEtcd, ProgramSources } from "../model.ts";
@@ -40,13 +41,15 @@ export interface MemberStatus {
 export interface ClusterStatus {
   /** A `failed` cluster keeps retrying. */
   readonly phase: "starting" | "ready" | "upgrading" | "failed" | "deleting";
-  /** What the cluster waits for, or why it has failed. For a `ready` cluster, why nodes may not start. */
+  /** What the cluster waits for, or why it has failed. For a `ready` cluster, a warning, such as why nodes may not start. */
   readonly reason: string | null;
   /** The control plane's Kubernetes version. */
   readonly version: string | null;
   readonly controlPlane: readonly MemberStatus[];
   readonly nodes: readonly MemberStatus[];
   readonly pods: { readonly running: number; readonly waiting: number };
+  /** Absent with an external etcd, and until the objects are loaded. */
+  readonly store?: StoreUsage;
 }
 
 export interface ClusterView extends Omit<ClusterSpec, "etcd"> {

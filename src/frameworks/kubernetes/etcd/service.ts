@@ -1,12 +1,18 @@
 // The methods of etcd's API that kube-apiserver uses, on a store of the masters. The transport is in adapter.ts.
 
+import type { StoreUsage } from "../../../kernel/legacy/kubernetes-summary.ts";
 import type { Timer } from "../../../kernel/ports.ts";
 import type { SteadyClock } from "../../runtime/steady-time.ts";
 import type { KeyStore } from "../../sdk/index.ts";
 import { unaryMethods } from "./calls.ts";
 import { Database } from "./database.ts";
 import type { ResponseStream, StreamHandler, StreamMethod, UnaryMethod } from "./grpc.ts";
-import { CONFIRMATION_TIMEOUT_MS, TICK_INTERVAL_MS, WATCH_PROGRESS_INTERVAL_MS } from "./limits.ts";
+import {
+  CONFIRMATION_TIMEOUT_MS,
+  ETCD_QUOTA_BYTES_MAX,
+  TICK_INTERVAL_MS,
+  WATCH_PROGRESS_INTERVAL_MS,
+} from "./limits.ts";
 import { WatchStream } from "./watch-stream.ts";
 
 export interface EtcdAdapterOptions {
@@ -25,6 +31,7 @@ export interface EtcdService {
   readonly streaming: ReadonlyMap<string, StreamMethod>;
   /** The transport must then refuse connections. */
   isStopped(): boolean;
+  usage(): StoreUsage;
   stop(): void;
 }
 
@@ -86,6 +93,10 @@ export async function startEtcdService(
     unary: unaryMethods(database, clock),
     streaming: new Map([["/etcdserverpb.Watch/Watch", watch]]),
     isStopped: () => stopping.signal.aborted,
+    usage: () => ({
+      usedMb: Math.ceil(database.keyspace.bytes / 2 ** 20),
+      quotaMb: ETCD_QUOTA_BYTES_MAX / 2 ** 20,
+    }),
     stop,
   };
 }

@@ -15,6 +15,7 @@ import { findConflict } from "../api/conflicts.ts";
 import type { ApiFailure, ClusterStatus, KubeconfigUser, KubernetesClusters } from "../api/types.ts";
 import type { ClusterSpec } from "../model.ts";
 import type { GatewayRoutes, InternalEndpoint } from "./gateway.ts";
+import { GatewayList } from "./gateway-list.ts";
 import type { HostedCluster } from "./hosted-cluster.ts";
 import type { HostingOptions } from "./options.ts";
 import { type ClusterRecord, REGISTRY_STORE, Registry } from "./registry.ts";
@@ -25,6 +26,7 @@ export class Clusters implements KubernetesClusters, GatewayRoutes, LeaderTask {
   readonly #options: HostingOptions;
   readonly #store: Store;
   readonly #registry: Registry;
+  readonly #gatewayList: GatewayList;
   /** The clusters' NodePort ranges, while this process is the leader. */
   #claims: Promise<Claims> | undefined;
   readonly #hosted = new Map<string, HostedCluster>();
@@ -47,15 +49,18 @@ export class Clusters implements KubernetesClusters, GatewayRoutes, LeaderTask {
       },
       onError: (error) => logger.debug("cannot list the Kubernetes clusters", { error: errorMessage(error) }),
     });
+    this.#gatewayList = new GatewayList(this.#registry, options);
   }
 
   /** Watches the registry until `close`. A standby needs it for the gateway. */
   open(): void {
     void this.#registry.run();
+    this.#gatewayList.start();
   }
 
   close(): void {
     this.#registry.stop();
+    this.#gatewayList.stop();
   }
 
   get isStarted(): boolean {
@@ -163,7 +168,7 @@ export class Clusters implements KubernetesClusters, GatewayRoutes, LeaderTask {
   async kubeconfig(name: string, user: KubeconfigUser, gateway: string, audit: Audit) {
     const active = this.#hosted.get(name)?.active;
     if (active !== undefined && (await this.#registry.recordKubeconfig(name, user.principal, audit)))
-      return ok(await active.kubeconfig(user, gateway));
+      return ok({ ...(await active.kubeconfig(user, gateway)), gateways: this.#registry.gatewaysOf(name) });
     const { phase, reason } = this.statusOf(name);
     return err({
       status: 409,

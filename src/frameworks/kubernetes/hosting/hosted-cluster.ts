@@ -1,6 +1,7 @@
 // One Kubernetes cluster while this process is the leader: runs its framework, or deletes it.
 import { isDeepStrictEqual } from "node:util";
 import { errorMessage } from "../../../kernel/errors.ts";
+import type { Timer } from "../../../kernel/ports.ts";
 import { removeStore } from "../../runtime/master-queries.ts";
 import { FrameworkRunner, tearDown } from "../../runtime/runner.ts";
 import type { KeyWrite } from "../../runtime/store-writer.ts";
@@ -9,7 +10,7 @@ import { type ActiveCluster, dataStoreOf, kubernetesFramework } from "../cluster
 import { frameworkNameOf } from "../model.ts";
 import { releaseServiceNames } from "../network/service-names.ts";
 import { removeClusterVolumes } from "../storage/storage.ts";
-import { CLUSTER_RETRY_MS } from "./limits.ts";
+import { CLUSTER_RETRY_MS, SUMMARY_CHECK_MS } from "./limits.ts";
 import type { ClusterOptions } from "./options.ts";
 import type { ClusterRecord } from "./registry.ts";
 
@@ -20,6 +21,7 @@ export class HostedCluster {
   readonly #framework: ReturnType<typeof kubernetesFramework>;
   readonly #runner: FrameworkRunner<KeyWrite, ActiveCluster>;
   #record: ClusterRecord;
+  #summaryTimer: Timer | undefined;
   #isStopped = false;
 
   constructor(record: ClusterRecord, options: ClusterOptions) {
@@ -29,6 +31,7 @@ export class HostedCluster {
     this.#runner = new FrameworkRunner(this.#framework, options);
     if (record.deletion === undefined) void this.#runner.start(options.leaseVersion);
     else void this.#delete();
+    void this.#publishSummary();
   }
 
   get active(): ActiveCluster | undefined {
@@ -53,7 +56,21 @@ export class HostedCluster {
   /** The cluster's tasks keep running. */
   stop(): Promise<void> {
     this.#isStopped = true;
+    this.#summaryTimer?.cancel();
     return this.#runner.stop();
+  }
+
+  /** Repeats until the cluster is stopped, so a write that fails needs no retry. */
+  async #publishSummary(): Promise<void> {
+    const { registry, clock } = this.#options;
+    const { spec } = this.#record;
+    const store = spec.etcd === undefined ? this.active?.status().store : null;
+    if (store !== undefined) {
+      const summary = { minNodes: spec.minNodes ?? 0, addOns: Object.keys(spec.addOns ?? {}), store };
+      await registry.publishSummary(spec, summary).catch(() => undefined);
+    }
+    if (!this.#isStopped)
+      this.#summaryTimer = clock.after(SUMMARY_CHECK_MS, () => void this.#publishSummary());
   }
 
   /** Each step is idempotent, and the registry entry goes last, so a new leader starts over. */

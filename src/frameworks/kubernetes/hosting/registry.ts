@@ -1,15 +1,18 @@
 // The list of Kubernetes clusters and the addresses of their API servers. Every services process watches it.
 
+import { type KubernetesSummary, SUMMARY_KEY_PREFIX } from "../../../kernel/legacy/kubernetes-summary.ts";
 import type { Clock } from "../../../kernel/ports.ts";
 import type { UserRequest } from "../../../kernel/user-request.ts";
 import { RequestError } from "../../runtime/errors.ts";
 import { STORE_RETRY_MS } from "../../runtime/limits.ts";
 import type { KeyStore, StoreChange, StoreEntry, StoreWatchEvent } from "../../sdk/index.ts";
+import { pathOfCluster } from "../api/authorization.ts";
 import type { ClusterSpec } from "../model.ts";
 
 export const REGISTRY_STORE = "kubernetes";
 const CLUSTER_PREFIX = "cluster/";
 const API_SERVERS_PREFIX = "api-servers/";
+const GATEWAYS_PREFIX = "gateways/";
 const KUBECONFIG_PREFIX = "kubeconfig/";
 const GRANTS_PREFIX = "grants/";
 
@@ -68,6 +71,18 @@ export class Registry {
     return this.#get(API_SERVERS_PREFIX + name) ?? [];
   }
 
+  /** `host:port` of the services processes that have served the cluster. */
+  gatewaysOf(name: string): readonly string[] {
+    return this.#get(GATEWAYS_PREFIX + name) ?? [];
+  }
+
+  /** @returns false if another process has changed the list */
+  setGateways(name: string, gateways: readonly string[]): Promise<boolean> {
+    const key = GATEWAYS_PREFIX + name;
+    const expect = { [key]: this.#entries.get(key)?.version ?? 0 };
+    return this.#change(name, { put: { [key]: JSON.stringify(gateways) }, expect });
+  }
+
   grantsOf(name: string): Grants {
     return this.#get(GRANTS_PREFIX + name) ?? { valid: [], revocations: 0 };
   }
@@ -108,15 +123,27 @@ export class Registry {
     return this.#change(name, { put: { [API_SERVERS_PREFIX + name]: JSON.stringify(servers) } });
   }
 
+  /** Writes only a change. The declaration lets the namespace's members see the summary. */
+  async publishSummary(spec: ClusterSpec, summary: KubernetesSummary): Promise<void> {
+    const [key, value] = [SUMMARY_KEY_PREFIX + spec.name, JSON.stringify(summary)];
+    if (this.find(spec.name) === undefined || this.#entries.get(key)?.value === value) return;
+    await this.#change(spec.name, { put: { [key]: { value, declares: { paths: [pathOfCluster(spec)] } } } });
+  }
+
   /** An audit entry needs a change of the store. */
   recordKubeconfig(name: string, user: string, onBehalfOf: readonly UserRequest[]): Promise<boolean> {
     return this.#change(name, { put: { [KUBECONFIG_PREFIX + name]: JSON.stringify(user) }, onBehalfOf });
   }
 
   remove(name: string): Promise<boolean> {
-    const keys = [CLUSTER_PREFIX, API_SERVERS_PREFIX, KUBECONFIG_PREFIX, GRANTS_PREFIX].map(
-      (prefix) => prefix + name,
-    );
+    const keys = [
+      CLUSTER_PREFIX,
+      API_SERVERS_PREFIX,
+      GATEWAYS_PREFIX,
+      KUBECONFIG_PREFIX,
+      GRANTS_PREFIX,
+      SUMMARY_KEY_PREFIX,
+    ].map((prefix) => prefix + name);
     return this.#change(name, { delete: keys });
   }
 
@@ -124,7 +151,7 @@ export class Registry {
   async #change(name: string, change: StoreChange): Promise<boolean> {
     const { store } = this.#options;
     const key = CLUSTER_PREFIX + name;
-    const expect = { [key]: this.#entries.get(key)?.version ?? 0 };
+    const expect = { ...change.expect, [key]: this.#entries.get(key)?.version ?? 0 };
     const result = await store.change({ useReserve: true, ...change, expect });
     if (!result.ok && result.error.kind === "too-large") throw new RequestError(507, result.error.message);
     await this.#read();

@@ -1,4 +1,5 @@
 // Derives from the core's state what a cluster waits for, and which API servers to use.
+import { type StoreUsage, storeWarningOf } from "../../../kernel/legacy/kubernetes-summary.ts";
 import type { ClusterStatus, MemberStatus } from "../api/types.ts";
 import type { CoreStatus, ExecutorStatus } from "../core/status.ts";
 import type { ClusterSpec } from "../model.ts";
@@ -16,15 +17,22 @@ export function statusOf(
   core: CoreStatus,
   reported: Reported,
   bootstrapWait: string | null,
+  store?: StoreUsage,
 ): ClusterStatus {
   const { phase, reason } = progressOf(spec, core, bootstrapWait);
+  const storeWarning = store && storeWarningOf(store);
+  const reasons = [
+    reason ?? missingProgramsWarning(core, reported) ?? reported.warnings.join("; "),
+    storeWarning && `the store ${storeWarning}`,
+  ];
   return {
     phase,
-    reason: reason ?? missingProgramsWarning(core, reported) ?? (reported.warnings.join("; ") || null),
+    reason: reasons.filter(Boolean).join("; ") || null,
     version: reported.version,
     controlPlane: core.replicas.map(toMemberStatus),
     nodes: core.nodes.map(toMemberStatus),
     pods: core.pods,
+    ...(store && { store }),
   };
 }
 

@@ -20,6 +20,8 @@ export interface IssuedKubeconfig {
   /** YAML. */
   readonly kubeconfig: string;
   readonly expiresAtMs: number;
+  /** `host:port` of the services processes, each of which can be the kubeconfig's server. Some may have stopped. */
+  readonly gateways?: readonly string[];
 }
 
 /** The holder is `cluster-admin`, and so is root on the nodes: authorize the request like the cluster's creation. */

@@ -30,6 +30,7 @@ export async function startEtcd({ restore, ...options }: EtcdOptions): Promise<E
     // The control plane's forwarder connects again.
     accept: (connection: Duplex) =>
       adapter === undefined ? connection.destroy() : adapter.accept(connection),
+    usage: () => adapter?.usage(),
     onSubscribed: () => adoption.onSubscribed(),
     onMessage: (from, data) => (adapter === undefined ? adoption.onMessage(from, data) : undefined),
     stop() {

@@ -1,6 +1,7 @@
 // The lists of Kubernetes clusters and pods. They come from tasks and stated demand, because the history omits
 // Kubernetes' objects.
 import { isKubernetes } from "../../../kernel/legacy/frameworks.ts";
+import { kubernetesSummaries } from "../../../state/health/built-in-frameworks.ts";
 import type { ClusterState, Framework, Task } from "../../../state/model.ts";
 import { visibleDemands } from "../../../state/preemption/report.ts";
 import { amountsOf } from "../amounts.ts";
@@ -12,14 +13,16 @@ import { frameworkWorkload, namespaceOf, taskLink } from "./workloads.ts";
 const POD_DEMAND = /^(?:node for )?([^\s/]+\/[^\s/]+)$/;
 
 export function clusterRows(state: ClusterState) {
+  const summaries = kubernetesSummaries(state);
   return clustersOf(state).map((framework) => {
+    const { name } = frameworkWorkload(framework);
     const running = [...framework.tasks.values()].filter((task) => task.state === "TASK_RUNNING");
     const count = (kind: TaskKind): number => running.filter((task) => isKind(task, kind)).length;
     const { cpus, mem } = frameworkUsage(state, framework);
     const { kind: connection } = framework.connection;
     const controlPlane = count("control-plane");
     return {
-      name: frameworkWorkload(framework).name,
+      name,
       frameworkId: framework.id,
       namespace: namespaceOf(state, framework.spec.roles[0]),
       state: connection !== "connected" ? connection : controlPlane > 0 ? "running" : "waiting",
@@ -29,6 +32,7 @@ export function clusterRows(state: ClusterState) {
       cpus,
       mem,
       pending: pendingPods(state, framework).size,
+      summary: summaries.get(name) ?? null,
     };
   });
 }

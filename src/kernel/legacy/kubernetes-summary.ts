@@ -1,0 +1,48 @@
+// What a Kubernetes cluster publishes in the list of clusters, for the web UI, the problem list and the metrics.
+
+/** Followed by the cluster's name. */
+export const SUMMARY_KEY_PREFIX = "summary/";
+
+const NEARLY_FULL_RATIO = 0.8;
+/** The space that remains is then too small for the largest objects. The alerts have the same two ratios. */
+const FULL_RATIO = 0.97;
+
+/** The size of a cluster's objects, in MiB. */
+export interface StoreUsage {
+  /** Rounded up. Kubernetes' own bookkeeping may exceed the quota. */
+  readonly usedMb: number;
+  readonly quotaMb: number;
+}
+
+export interface KubernetesSummary {
+  readonly minNodes: number;
+  readonly addOns: readonly string[];
+  /** Null with an external etcd. */
+  readonly store: StoreUsage | null;
+}
+
+export function isStoreFull({ usedMb, quotaMb }: StoreUsage): boolean {
+  return usedMb >= FULL_RATIO * quotaMb;
+}
+
+/** The predicate for the subject "the store", or null if there is enough space. */
+export function storeWarningOf(usage: StoreUsage): string | null {
+  const size = `${usage.usedMb} of ${usage.quotaMb} MiB`;
+  if (isStoreFull(usage)) return `is full (${size}): new objects are refused until some are deleted`;
+  return usage.usedMb < NEARLY_FULL_RATIO * usage.quotaMb
+    ? null
+    : `is nearly full (${size}): delete unused objects, such as old Helm releases`;
+}
+
+/** The value is untrusted: any client with write access to the store can set it. */
+export function parseSummary(json: string): KubernetesSummary | undefined {
+  try {
+    const { minNodes, addOns, store } = JSON.parse(json);
+    const numbers = store === null ? [minNodes] : [minNodes, store.usedMb, store.quotaMb];
+    const isValid =
+      numbers.every(Number.isFinite) && addOns.every((name: unknown) => typeof name === "string");
+    return isValid ? { minNodes, addOns, store } : undefined;
+  } catch {
+    return undefined;
+  }
+}
