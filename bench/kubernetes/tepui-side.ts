@@ -11,7 +11,7 @@ export async function startTepuiSide(site: KubernetesSite): Promise<Side> {
   const { workstation, servers, admin } = site;
   const start = performance.now();
   await site.run(`tepui kubernetes create dev --pause-image ${PAUSE_IMAGE}`);
-  const endpoint = endpointOf(await site.run("cat ~/.kube/config"));
+  const endpoint = endpointOf(await site.run("tepui kubernetes kubeconfig dev"));
   await runClient(site, endpoint, { kind: "occupy-node" });
   const firstPodSeconds = (performance.now() - start) / 1_000;
   return {

@@ -22,6 +22,11 @@ async function main(args: readonly string[]): Promise<void> {
     const { runKubernetesExecutor } = await import("./commands/daemons/kubernetes-executor.ts");
     return await runKubernetesExecutor(args[1]);
   }
+  // These are internal too: kubectl runs the first, which starts the second.
+  if (args[0] === "kubernetes-credential" || args[0] === "kubernetes-forwarder") {
+    const { runForwarderCommand } = await import("./commands/kubernetes/forwarder.ts");
+    return await runForwarderCommand(args);
+  }
   const { runProgram } = await import("./program.ts");
   await runProgram(args);
 }

@@ -2,7 +2,7 @@
 // start.
 import { join } from "node:path";
 
-const LAUNCHER = join(import.meta.dirname, "..", "..", "bin", "tepui.mjs");
+export const LAUNCHER = join(import.meta.dirname, "..", "..", "bin", "tepui.mjs");
 /** A flag that only the launcher sets, and only for masters. */
 const MASTER_MARKER_FLAG = "--no-allocation-site-pretenuring";
 /**

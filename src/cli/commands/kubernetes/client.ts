@@ -53,15 +53,33 @@ export async function sendDefinition(
   });
 }
 
+/** A kubeconfig as the API issues it. */
+export interface PlainKubeconfig extends Kubeconfig {
+  readonly clusters: readonly { readonly name: string; readonly cluster: { server: string } }[];
+  readonly users: readonly {
+    readonly name: string;
+    readonly user: Readonly<Record<"client-certificate-data" | "client-key-data", string>>;
+  }[];
+  readonly "current-context": string;
+}
+
+export interface IssuedConfig {
+  readonly config: PlainKubeconfig;
+  /** Empty if the services run an earlier release. */
+  readonly gateways: readonly string[];
+}
+
 /** @param server replaces the address of the services API */
 export async function fetchKubeconfig(
   client: ServicesClient,
   name: string,
   server?: string,
-): Promise<Kubeconfig> {
-  type Issued = Kubeconfig & { readonly clusters: readonly { readonly cluster: { server: string } }[] };
-  const { kubeconfig } = await client.send<IssuedKubeconfig>("POST", `${clusterPath(name)}/kubeconfig`);
-  const config = parseKubeconfig(kubeconfig) as Issued;
+): Promise<IssuedConfig> {
+  const { kubeconfig, gateways = [] } = await client.send<IssuedKubeconfig>(
+    "POST",
+    `${clusterPath(name)}/kubeconfig`,
+  );
+  const config = parseKubeconfig(kubeconfig) as PlainKubeconfig;
   if (server !== undefined) for (const { cluster } of config.clusters) cluster.server = `https://${server}`;
-  return config;
+  return { config, gateways };
 }

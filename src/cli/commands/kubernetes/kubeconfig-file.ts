@@ -1,8 +1,8 @@
 // Adds a cluster's context to the user's kubeconfig, and removes it. Other entries stay as they are.
 import { existsSync } from "node:fs";
-import { mkdir, readFile, realpath, rename, writeFile } from "node:fs/promises";
+import { mkdir, readFile, realpath, rename, rm, writeFile } from "node:fs/promises";
 import { homedir } from "node:os";
-import { delimiter, dirname, join } from "node:path";
+import { delimiter, dirname, join, resolve } from "node:path";
 import { parse, stringify } from "yaml";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { isObject } from "../../../kernel/is-object.ts";
@@ -24,6 +24,11 @@ export function contextNameOf(cluster: string): string {
 export function kubeconfigPath({ KUBECONFIG = "" }: NodeJS.ProcessEnv = process.env): string {
   const paths = KUBECONFIG.split(delimiter).filter((path) => path !== "");
   return paths.find((path) => existsSync(path)) ?? paths.at(-1) ?? join(homedir(), ".kube", "config");
+}
+
+/** The file of a context's forwarder. See forwarder.ts. */
+export function forwarderPathOf(path: string, context: string): string {
+  return resolve(`${path}.tepui`, `${context}.json`);
 }
 
 export function formatKubeconfig(config: Kubeconfig): string {
@@ -49,9 +54,10 @@ export async function mergeKubeconfig(path: string, added: Kubeconfig): Promise<
   await write(path, { ...added, ...existing, ...Object.fromEntries(lists), ...current });
 }
 
-/** @returns whether the file had the context */
+/** Also stops the context's forwarder. @returns whether the file had the context */
 export async function removeContext(path: string, name: string): Promise<boolean> {
   const existing = await read(path);
+  await rm(forwarderPathOf(path, name), { force: true });
   if (existing.contexts?.some((context) => context.name === name) !== true) return false;
   const isKept = (entry: { readonly name: string }) => entry.name.split("@").at(-1) !== name;
   const lists = LISTS.map((list) => [list, (existing[list] ?? []).filter(isKept)]);
@@ -70,11 +76,15 @@ async function read(path: string): Promise<Kubeconfig> {
   }
 }
 
+function write(path: string, config: Kubeconfig): Promise<void> {
+  return writePrivately(path, formatKubeconfig(config));
+}
+
 /** Atomic, and keeps a symlink. */
-async function write(path: string, config: Kubeconfig): Promise<void> {
+export async function writePrivately(path: string, text: string): Promise<void> {
   const target = await realpath(path).catch(() => path);
   const temporary = `${target}.${process.pid}.tmp`;
   await mkdir(dirname(target), { recursive: true, mode: 0o700 });
-  await writeFile(temporary, formatKubeconfig(config), { mode: 0o600 });
+  await writeFile(temporary, text, { mode: 0o600 });
   await rename(temporary, target);
 }

@@ -8,9 +8,10 @@ import { type Setting, withSettings } from "../../flags/settings.ts";
 import { table } from "../../output/table.ts";
 import { print, printJson } from "../../output/terminal.ts";
 import { fetchCluster, fetchClusters, fetchKubeconfig } from "./client.ts";
-import { contextNameOf, formatKubeconfig, kubeconfigPath, mergeKubeconfig } from "./kubeconfig-file.ts";
+import { addContext, type ContextFlags } from "./context.ts";
+import { formatKubeconfig, kubeconfigPath } from "./kubeconfig-file.ts";
 import { create, remove, upgrade } from "./lifecycle.ts";
-import { createSettings, serverSetting, timeoutSetting, upgradeSettings } from "./settings.ts";
+import { createSettings, directSetting, serverSetting, timeoutSetting, upgradeSettings } from "./settings.ts";
 
 export function kubernetesCommand(): Command {
   const command = new Command("kubernetes").description(
@@ -30,6 +31,7 @@ export function kubernetesCommand(): Command {
   add("kubeconfig", "print an administrator's kubeconfig", [
     serverSetting,
     { flags: "--merge", description: "add it to your kubeconfig instead, and select its context" },
+    directSetting,
   ]).action(kubeconfig);
   add("upgrade", "replace the control plane and then the nodes, one at a time", upgradeSettings).action(
     upgrade,
@@ -78,6 +80,8 @@ async function show(name: string, flags: ServiceFlags): Promise<void> {
   const cluster = await fetchCluster(await createServicesClient(flags), name, flags);
   if (flags.json === true) return printJson(cluster);
   const { status, programs, minNodes = 0 } = cluster;
+  const usage =
+    status.store === undefined ? "" : `, ${status.store.usedMb} of ${status.store.quotaMb} MiB used`;
   const readyNodes = status.nodes.filter(({ state }) => state === "ready").length;
   const addOns = Object.entries(cluster.addOns ?? {}).map(([addOn, { image }]) => `${addOn} from ${image}`);
   const downloads = Object.entries(programs.downloads).map(([program, { uri }]) => `${program} from ${uri}`);
@@ -87,7 +91,7 @@ async function show(name: string, flags: ServiceFlags): Promise<void> {
     Status: describeStatus(cluster),
     Version: status.version ?? "-",
     Pods: `${status.pods.running} running, ${status.pods.waiting} waiting`,
-    Storage: cluster.etcdServers.join(", ") || "Tepui's store",
+    Storage: cluster.etcdServers.join(", ") || `Tepui's store${usage}`,
     Programs: [...downloads, programs.directory ?? [], "the agents' PATH"].flat().join(", "),
     "Service range": cluster.serviceRange,
     "Node ports": cluster.nodePortRange,
@@ -112,16 +116,17 @@ async function show(name: string, flags: ServiceFlags): Promise<void> {
 
 async function kubeconfig(
   given: string,
-  flags: ServiceFlags & { readonly server?: string; readonly merge?: boolean },
+  flags: ServiceFlags & ContextFlags & { readonly merge?: boolean },
 ): Promise<void> {
   const client = await createServicesClient(flags);
   const { name } = await fetchCluster(client, given, flags);
-  const config = await fetchKubeconfig(client, name, flags.server);
-  if (flags.merge === true) await mergeKubeconfig(kubeconfigPath(), config);
-  if (flags.json === true) printJson(config);
-  else if (flags.merge === true)
-    print(`kubectl's current context is now ${contextNameOf(name)}, in ${kubeconfigPath()}.`);
-  else print(formatKubeconfig(config).trimEnd().split("\n"));
+  const issued = await fetchKubeconfig(client, name, flags.server);
+  const lines =
+    flags.merge === true
+      ? await addContext(kubeconfigPath(), issued, flags)
+      : formatKubeconfig(issued.config).trimEnd().split("\n");
+  if (flags.json === true) printJson(issued.config);
+  else print(lines);
 }
 
 function describeStatus({ status: { phase, reason } }: ClusterView): string {

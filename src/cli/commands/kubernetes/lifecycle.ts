@@ -6,7 +6,8 @@ import { createServicesClient, NotFoundError, type ServicesClient } from "../../
 import type { ServiceFlags } from "../../flags/client-settings.ts";
 import { print, printJson, printNotice } from "../../output/terminal.ts";
 import { clusterPath, fetchCluster, fetchKubeconfig, KUBERNETES_PATH, sendDefinition } from "./client.ts";
-import { contextNameOf, kubeconfigPath, mergeKubeconfig, removeContext } from "./kubeconfig-file.ts";
+import { addContext } from "./context.ts";
+import { contextNameOf, kubeconfigPath, removeContext } from "./kubeconfig-file.ts";
 import { type CreateFlags, toCreateRequest, toUpgradeRequest, type UpgradeFlags } from "./settings.ts";
 
 const POLL_MS = 250;
@@ -25,8 +26,8 @@ export async function create(name: string, flags: CreateFlags): Promise<void> {
 /** Waits for the cluster's API, and adds its context to the user's kubeconfig. */
 export async function connect(client: ServicesClient, name: string, flags: CreateFlags): Promise<void> {
   const cluster = await untilReady(client, name, flags);
-  const path = kubeconfigPath();
-  await mergeKubeconfig(path, await fetchKubeconfig(client, cluster.name, flags.server)).catch((error) => {
+  const issued = await fetchKubeconfig(client, cluster.name, flags.server);
+  const context = await addContext(kubeconfigPath(), issued, flags).catch((error) => {
     throw new Error(
       `Kubernetes ${cluster.name} is ready, but ${errorMessage(error)}. Get a kubeconfig with: tepui kubernetes kubeconfig ${cluster.name}`,
     );
@@ -36,7 +37,7 @@ export async function connect(client: ServicesClient, name: string, flags: Creat
   else
     print([
       `Kubernetes ${cluster.name} is ready (${cluster.status.version}). Nodes start when pods need them${minimum}.`,
-      `kubectl's current context is now ${contextNameOf(cluster.name)}, in ${path}.`,
+      ...context,
       ...warningsOf(cluster),
     ]);
 }

@@ -29,6 +29,7 @@ export interface CreateFlags extends UpgradeFlags {
   readonly serviceRange?: string;
   readonly nodePortRange?: string;
   readonly server?: string;
+  readonly direct?: boolean;
 }
 
 export const TIMEOUT_SECONDS_DEFAULT = 600;
@@ -47,6 +48,13 @@ export const serverSetting: Setting = {
   variable: "TEPUI_KUBERNETES_SERVER",
   defaultText: "the services API's address",
   parse: parseApiAddress,
+};
+
+export const directSetting: Setting = {
+  flags: "--direct",
+  description:
+    "let the context connect to one services process, without the local forwarder that reaches any of them",
+  variable: "TEPUI_KUBERNETES_DIRECT",
 };
 
 const changeableSettings: readonly Setting[] = [
@@ -121,6 +129,7 @@ export const createSettings: readonly Setting[] = [
   { flags: "--etcd-cert <path>", description: "client certificate for etcd" },
   { flags: "--etcd-key <path>", description: "key of the client certificate for etcd" },
   serverSetting,
+  directSetting,
 ];
 
 export function toUpgradeRequest(flags: UpgradeFlags): UpgradeRequest {

@@ -15,6 +15,8 @@ export interface Forwarder {
   readonly port: number;
   /** Replaces the `host:port` targets, and closes the connections to those that are no longer listed. */
   setTargets(targets: readonly string[]): void;
+  /** The time since the last client disconnected, or 0 while one is connected. */
+  idleMs(): number;
   close(): Promise<void>;
 }
 
@@ -22,20 +24,26 @@ export interface Forwarder {
  * Each connection goes to the first target that accepts it, starting with the one that accepted the last.
  * @param retryForMs how long to hold a connection that no target responds to, and to resend its first message. For TLS
  *   clients whose own backoff would prolong an outage: gRPC's grows to two minutes.
+ * @param responseTimeoutMs with `retryForMs`, the time after which the target that follows a silent one is tried
  */
 export async function forward(
   listen: ListenAddress,
   initial: readonly string[] = [],
   retryForMs = 0,
+  responseTimeoutMs = 0,
 ): Promise<Forwarder> {
   let targets = initial;
   let preferred: string | undefined;
+  let usedAtMs = performance.now();
   /** The target of each client; undefined while it connects. */
   const clients = new Map<Socket, string | undefined>();
 
   async function connectFor(client: Socket): Promise<Socket | undefined> {
     clients.set(client, undefined);
-    client.once("close", () => clients.delete(client));
+    client.once("close", () => {
+      clients.delete(client);
+      usedAtMs = performance.now();
+    });
     const deadlineMs = performance.now() + retryForMs;
     const greeting = retryForMs === 0 ? undefined : await firstMessage(client);
     while (greeting !== null && !client.destroyed) {
@@ -53,7 +61,7 @@ export async function forward(
     const upstream = await dial(address.value, DIAL_OPTIONS);
     if (!client.destroyed && targets.includes(target)) {
       clients.set(client, target);
-      if (greeting === undefined || (await exchange(client, upstream, greeting))) {
+      if (greeting === undefined || (await exchange(client, upstream, greeting, responseTimeoutMs))) {
         preferred = target;
         return upstream;
       }
@@ -72,6 +80,7 @@ export async function forward(
       for (const [client, target] of clients)
         if (target !== undefined && !next.includes(target)) client.destroy();
     },
+    idleMs: () => (clients.size > 0 ? 0 : performance.now() - usedAtMs),
     close() {
       for (const client of clients.keys()) client.destroy();
       return new Promise((resolve) => server.close(() => resolve()));
@@ -87,12 +96,18 @@ function firstMessage(socket: Socket): Promise<Buffer | null> {
 }
 
 /** Sends the client's first message upstream, and the response to the client. False if there is no response. */
-async function exchange(client: Socket, upstream: Socket, greeting: Buffer): Promise<boolean> {
+async function exchange(
+  client: Socket,
+  upstream: Socket,
+  greeting: Buffer,
+  timeoutMs: number,
+): Promise<boolean> {
   const abort = () => upstream.destroy();
   client.once("close", abort);
-  upstream.write(greeting);
+  upstream.setTimeout(timeoutMs, abort).write(greeting);
   const response = await firstMessage(upstream);
   client.off("close", abort);
+  upstream.setTimeout(0);
   if (response !== null) client.write(response);
   return response !== null;
 }

@@ -14,8 +14,8 @@ async function listen(onConnection: (socket: Socket) => void) {
   return { server, address: `${host}:${(server.address() as AddressInfo).port}` };
 }
 
-async function greet(targets: readonly string[], retryForMs: number) {
-  const forwarder = await forward({ host, port: 0 }, targets, retryForMs);
+async function greet(targets: readonly string[], retryForMs: number, responseTimeoutMs = 0) {
+  const forwarder = await forward({ host, port: 0 }, targets, retryForMs, responseTimeoutMs);
   onTestFinished(() => forwarder.close());
   const client = connect({ host, port: forwarder.port });
   client.write("hello");
@@ -30,6 +30,18 @@ describe("a forwarder that retries", () => {
     await once(client, "readable");
     expect(await text(client.end(" again"))).toBe("hello again");
     expect(connections).toBe(3);
+  });
+
+  it("skips a gateway that accepts the connection and stays silent", async () => {
+    const [silent, echo] = [
+      await listen((socket) => socket.resume()),
+      await listen((socket) => socket.pipe(socket)),
+    ];
+    const { forwarder, client } = await greet([silent.address, echo.address], 60_000, 200);
+    await once(client, "readable");
+    expect(forwarder.idleMs()).toBe(0);
+    expect(await text(client.end())).toBe("hello");
+    await expect.poll(() => forwarder.idleMs()).toBeGreaterThan(0);
   });
 
   it("closes the connection after its timeout", async () => {
