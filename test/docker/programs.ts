@@ -1,14 +1,17 @@
 // Installs Docker's clients and the reference dockerd into node_modules/.cache.
 import { execFile } from "node:child_process";
-import { existsSync } from "node:fs";
-import { mkdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { unpackDebianPackages } from "../support/debian-packages.ts";
-import { ensureBuildx, ensureDockerClients, ensurePrograms } from "../support/programs.ts";
+import {
+  ensureBuildx,
+  ensureDockerClients,
+  ensureFromGo,
+  ensurePrograms,
+  installOnce,
+} from "../support/programs.ts";
 
 const run = promisify(execFile);
-const CACHE = process.env.TEPUI_TEST_DOCKER_CACHE ?? join(import.meta.dirname, "../../node_modules/.cache");
 const PYTHON_PACKAGES = ["docker==7.2.*", "testcontainers==4.15.*"];
 const BUILDKIT = "github.com/moby/buildkit@v0.33.1";
 const NODE_PACKAGES = ["dockerode@5.0", "testcontainers@10.28"];
@@ -64,32 +67,9 @@ export async function ensureDocker(): Promise<DockerPrograms> {
  * @returns the directory of buildkitd and dockerfile-frontend, and the path of buildx
  */
 export async function ensureBuildKit(): Promise<{ readonly directory: string; readonly buildx: string }> {
-  const directory = await installOnce("buildkit", async (to) => {
-    // `go install` refuses the module's exclude directives.
-    const { Dir } = JSON.parse((await run("go", ["mod", "download", "-json", BUILDKIT], { cwd: to })).stdout);
-    const build = [
-      "build",
-      "-C",
-      Dir,
-      "-o",
-      to,
-      "-ldflags",
-      "-s -w",
-      "./cmd/buildkitd",
-      "./frontend/dockerfile/cmd/dockerfile-frontend",
-    ];
-    await run("go", build, { env: { ...process.env, CGO_ENABLED: "0" } });
-  });
+  const directory = await ensureFromGo("buildkit", BUILDKIT, [
+    "./cmd/buildkitd",
+    "./frontend/dockerfile/cmd/dockerfile-frontend",
+  ]);
   return { directory, buildx: await ensureBuildx() };
-}
-
-async function installOnce(name: string, install: (directory: string) => Promise<unknown>): Promise<string> {
-  const directory = join(CACHE, name);
-  const marker = join(directory, ".installed");
-  if (existsSync(marker)) return directory;
-  await rm(directory, { recursive: true, force: true });
-  await mkdir(directory, { recursive: true });
-  await install(directory);
-  await writeFile(marker, "");
-  return directory;
 }

@@ -1,10 +1,15 @@
 // Installs the programs that tests and benchmarks need. A program counts wherever it came from: Docker's `containerd.io` package
 // provides containerd and runc, and installing Debian's packages of those names would remove Docker.
-import { spawn } from "node:child_process";
+import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
+import { mkdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { promisify } from "node:util";
 import { DEFAULT_PATH, findProgram } from "../../src/agents/runtimes/programs.ts";
+
+const run = promisify(execFile);
+const CACHE = process.env.TEPUI_TEST_DOCKER_CACHE ?? join(import.meta.dirname, "../../node_modules/.cache");
 
 /** A program's name, or the absolute path of a file, and the Debian package that provides it. */
 const PACKAGES = {
@@ -147,6 +152,37 @@ export async function ensureBuildx(env = process.env): Promise<string> {
   const advice = "put docker-buildx on the PATH";
   const [path = ""] = await ensureFromConda("buildx", ["docker-buildx"], ["docker-buildx"], advice, env);
   return path;
+}
+
+/** Returns the path of metrics-server. Compiling it takes minutes, so only the files of test/suites/full-only.ts may call this. */
+export async function ensureMetricsServer(): Promise<string> {
+  const module = "sigs.k8s.io/metrics-server@v0.8.1";
+  return join(await ensureFromGo("metrics-server", module, ["./cmd/metrics-server"]), "metrics-server");
+}
+
+/** Compiles packages of a Go module into static programs, and returns their directory. */
+export function ensureFromGo(name: string, module: string, packages: readonly string[]): Promise<string> {
+  return installOnce(name, async (to) => {
+    // `go install` refuses a module with exclude or replace directives.
+    const { Dir } = JSON.parse((await run("go", ["mod", "download", "-json", module], { cwd: to })).stdout);
+    const build = ["build", "-C", Dir, "-o", to, "-ldflags", "-s -w", ...packages];
+    await run("go", build, { env: { ...process.env, CGO_ENABLED: "0" } });
+  });
+}
+
+/** Returns a directory in node_modules/.cache that `install` has filled. */
+export async function installOnce(
+  name: string,
+  install: (directory: string) => Promise<unknown>,
+): Promise<string> {
+  const directory = join(CACHE, name);
+  const marker = join(directory, ".installed");
+  if (existsSync(marker)) return directory;
+  await rm(directory, { recursive: true, force: true });
+  await mkdir(directory, { recursive: true });
+  await install(directory);
+  await writeFile(marker, "");
+  return directory;
 }
 
 /**
