@@ -19,6 +19,7 @@ export const FULL_ONLY: readonly string[] = [
   "test/kubernetes/{backed-up-claims,failures,moved-claims,restore,up,workloads}.test.ts",
   "test/kubernetes/node.test.ts",
   "test/kubernetes/store-and-access.test.ts",
+  "test/kubernetes/add-ons.test.ts",
   "test/system/{application,cloud,java,limits,load,network}/**",
   "test/system/agents/{draining,full-disk,hosted-runtime,kills,layers,misconfiguration,recovery}.test.ts",
   "test/system/backups/**",

@@ -5,6 +5,8 @@ import type { RuntimePorts } from "../runtime/core.ts";
 import type { BuiltInFramework, Recovered, Term } from "../runtime/runner.ts";
 import type { KeyWrite } from "../runtime/store-writer.ts";
 import { Networks, Store, type StoreEntry, Volumes } from "../sdk/index.ts";
+import { metricsTlsOf } from "./add-ons/certificate.ts";
+import { AddOns } from "./add-ons/controller.ts";
 import { pathOfCluster } from "./api/authorization.ts";
 import type { ClusterStatus, KubeconfigUser } from "./api/types.ts";
 import { type ClientCredentials, KubernetesClient } from "./client/client.ts";
@@ -18,6 +20,7 @@ import { InternalEndpoints } from "./hosting/internal-endpoints.ts";
 import { KubeconfigGrants } from "./hosting/kubeconfig-grants.ts";
 import type { ClusterOptions } from "./hosting/options.ts";
 import { apiServersOf, membersOf, statusOf } from "./hosting/status.ts";
+import { startLoadBalancers } from "./load-balancers/start.ts";
 import { type ClusterSpec, frameworkNameOf, nodeNameOf } from "./model.ts";
 import { ServiceNames } from "./network/service-names.ts";
 import { type IssuedKubeconfig, issueKubeconfig } from "./pki/kubeconfig.ts";
@@ -72,6 +75,7 @@ async function recover(context: TermContext): Promise<Recovered<ActiveCluster>> 
   const pki = await loadOrCreatePki(store, name, clock.wallMs());
   const credentials = await frameworkCredentials(pki, clock.wallMs());
   const tls = await gatewayTlsOptions(pki, name, clock.wallMs());
+  const metricsTls = await metricsTlsOf(pki, clock.wallMs());
   const etcd = await etcdOf(context, credentials, () => driver.status());
   let servers: readonly string[] = [];
   const client = new KubernetesClient({ servers: () => servers, credentials: () => credentials });
@@ -115,6 +119,8 @@ async function recover(context: TermContext): Promise<Recovered<ActiveCluster>> 
   });
   apiServers.start();
   const grants = startGrants(context, client, apiServers);
+  const loadBalancers = startLoadBalancers(context, client, agentOf);
+  const addOns = new AddOns({ ...context, client, metricsTls, bootstrapped: apiServers.bootstrapped });
   return {
     adopter: driver.adopter,
     demand: () => driver.demand(),
@@ -122,8 +128,14 @@ async function recover(context: TermContext): Promise<Recovered<ActiveCluster>> 
     roles: [role],
     core: {
       accept: (endpoint, socket) => endpoints.accept(endpoint, socket),
-      update: (next) => driver.update(next),
-      status: () => statusOf(spec(), driver.status(), configurator, apiServers.waitsFor, etcd?.usage()),
+      update(next) {
+        driver.update(next);
+        addOns.update();
+      },
+      status() {
+        const status = statusOf(spec(), driver.status(), configurator, apiServers.waitsFor, etcd?.usage());
+        return { ...status, reason: status.reason ?? addOns.problem ?? loadBalancers.problem };
+      },
       nodeAgents: () => driver.status().nodes.map(({ agentId }) => agentId),
       async kubeconfig({ principal, holder }, gateway) {
         const group = holder && (await grants.add(holder, clock.wallMs()));
@@ -145,7 +157,7 @@ async function recover(context: TermContext): Promise<Recovered<ActiveCluster>> 
     },
     stop(cause) {
       driver.stop(cause);
-      for (const part of [apiServers, grants, storage, names, etcd]) part?.stop();
+      for (const part of [apiServers, grants, loadBalancers, addOns, storage, names, etcd]) part?.stop();
       for (const part of [endpoints, client, volumes, networks]) part.close();
     },
   };

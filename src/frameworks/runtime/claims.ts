@@ -42,6 +42,11 @@ export class Claims implements ClaimRegistry {
     this.#fence = { [TERM_KEY]: stored.find(({ key }) => key === TERM_KEY)?.version ?? 0 };
   }
 
+  /** The ports that the store has for a workload, for a framework that learns of its work only later. */
+  storedPorts(path: string): readonly string[] {
+    return JSON.parse(this.#stored.get(KEY_PREFIX + path) ?? "{}").ports ?? [];
+  }
+
   stop(): void {
     this.#isStopped = true;
     this.#timer?.cancel();

@@ -71,7 +71,7 @@ export interface ListedAgent {
   readonly pid: string;
   readonly active: boolean;
   readonly resources: { readonly cpus?: number; readonly mem?: number; readonly gpus?: number };
-  readonly used_resources?: ListedAgent["resources"];
+  readonly used_resources?: ListedAgent["resources"] & { readonly ports?: string };
   readonly domain?: Offer["domain"];
   readonly attributes: Readonly<Record<string, string | number>>;
 }

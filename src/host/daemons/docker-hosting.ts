@@ -14,7 +14,6 @@ import { DockerApi, type DockerListeners } from "../../frameworks/docker/hosting
 import type { DemandDiagnosis } from "../../frameworks/docker/lifecycle/overdue-starts.ts";
 import { createDialer } from "../../frameworks/docker/ports/dialer.ts";
 import { PortForwarder } from "../../frameworks/docker/ports/forwarder.ts";
-import type { PortRange } from "../../frameworks/docker/ports/ranges.ts";
 import { engineRoutes } from "../../frameworks/docker/routes.ts";
 import { systemRoutes } from "../../frameworks/docker/system/routes.ts";
 import { fetchWhy } from "../../frameworks/runtime/master-queries.ts";
@@ -22,6 +21,7 @@ import type { FrameworkRuntime } from "../../frameworks/runtime/runtime.ts";
 import { connectToAgents } from "../../frameworks/sdk/agent/connect.ts";
 import { Store } from "../../frameworks/sdk/index.ts";
 import { type Authorizer, Gate } from "../../frameworks/shared/auth/gate.ts";
+import type { PortRange } from "../../frameworks/shared/placement/port-ranges.ts";
 import type { Readable, WhyReport } from "../../state/why.ts";
 import { nodeClock } from "../node/clock.ts";
 import type { LiveTlsFiles } from "../tls/live-files.ts";

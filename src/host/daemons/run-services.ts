@@ -6,7 +6,6 @@ import { namespaceNameOf } from "../../access/namespaces.ts";
 import type { BuilderImages } from "../../frameworks/docker/build/routes.ts";
 import { mountDockerRoutes } from "../../frameworks/docker/hosting/certificate-route.ts";
 import type { DockerListeners } from "../../frameworks/docker/hosting/docker-api.ts";
-import type { PortRange } from "../../frameworks/docker/ports/ranges.ts";
 import { mountJobRoutes } from "../../frameworks/jobs/api/routes.ts";
 import type { RunningJobs } from "../../frameworks/jobs/core/ports.ts";
 import { jobsFramework } from "../../frameworks/jobs/framework.ts";
@@ -36,6 +35,8 @@ import { Gate } from "../../frameworks/shared/auth/gate.ts";
 import { createMasterAuthorizer } from "../../frameworks/shared/auth/master-authorizer.ts";
 import { NamespaceCache } from "../../frameworks/shared/caches/namespace-cache.ts";
 import { SecretCache } from "../../frameworks/shared/caches/secret-cache.ts";
+import { PUBLISHED_PORTS_DEFAULT } from "../../frameworks/shared/definitions/published-ports.ts";
+import type { PortRange } from "../../frameworks/shared/placement/port-ranges.ts";
 import { SERVICES_STORE } from "../../frameworks/shared/tasks/secrets.ts";
 import { trustFromEnvironment, withoutCertificate } from "../../http/client.ts";
 import type { AllowedHost } from "../../http/origin-guard.ts";
@@ -59,10 +60,9 @@ export interface ServicesConfig {
   /** The host name advertised to other processes and in the web UI. Derived from `listenHost` if omitted. */
   readonly advertisedHost?: string;
   /** Docker's Engine API is not served if omitted. */
-  readonly docker?: DockerListeners & {
-    readonly publishedPorts: readonly PortRange[];
-    readonly builderImages: BuilderImages;
-  };
+  readonly docker?: DockerListeners & { readonly builderImages: BuilderImages };
+  /** The host ports that Docker's containers and Kubernetes' load balancers may publish. */
+  readonly publishedPorts?: readonly PortRange[] | undefined;
   readonly apiTls: ApiTls;
   readonly allowedHosts: readonly AllowedHost[];
   readonly verbosity: Verbosity;
@@ -78,7 +78,7 @@ export interface RunningServices {
 
 /** @throws Error if the port is in use */
 export async function runServices(config: ServicesConfig): Promise<RunningServices> {
-  const { masters, logger, definitions } = config;
+  const { masters, logger, definitions, publishedPorts = PUBLISHED_PORTS_DEFAULT } = config;
   const trust = trustFromEnvironment();
   const tls = await openApiTls(config.apiTls, logger);
   let leadership: Leadership = { now: () => ({}), abdicate: () => undefined };
@@ -100,6 +100,11 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
     random,
     logger,
     gateway: () => address,
+    publishedPorts,
+    ownPorts: () => [
+      config.docker?.port ?? 0,
+      ...[address, ...masters].map((each) => Number(each.split(":").at(-1))),
+    ],
     isRevoked: (holder, path) => gate.isRevoked(holder, path),
     explainDemand: async (framework, demand, role) =>
       explainDemand(await fetchWhy(masters, platform, demand, namespaceNameOf(role)), framework),
@@ -117,7 +122,7 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
       servicesApi: { services: () => api.services(), request: (request) => api.request(request) },
       listeners: config.docker,
       builderImages: config.docker.builderImages,
-      publishedPorts: config.docker.publishedPorts,
+      publishedPorts,
       listenHost: config.listenHost,
       tlsFiles: tls?.files,
     });

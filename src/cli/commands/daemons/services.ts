@@ -1,8 +1,12 @@
 // `tepui services`: runs the scheduler for services and jobs, which serves Marathon's REST API.
 import { Command, InvalidArgumentError } from "commander";
-import { PUBLISHED_PORTS_DEFAULT } from "../../../frameworks/docker/ports/limits.ts";
-import { type PortRange, parsePortRanges } from "../../../frameworks/docker/ports/ranges.ts";
+import { parsePortRanges } from "../../../frameworks/docker/ports/ranges.ts";
 import { defaultSettings, type Feature } from "../../../frameworks/services/definitions/index.ts";
+import {
+  formatPortRanges,
+  PUBLISHED_PORTS_DEFAULT,
+} from "../../../frameworks/shared/definitions/published-ports.ts";
+import type { PortRange } from "../../../frameworks/shared/placement/port-ranges.ts";
 import { runServices } from "../../../host/daemons/run-services.ts";
 import type { LogLevel } from "../../../host/logging/levels.ts";
 import { createLogger } from "../../../host/logging/pino-logger.ts";
@@ -62,9 +66,9 @@ export const settings: readonly Setting[] = [
   },
   {
     flags: "--docker-published-ports <ranges>",
-    description: "the host ports that Docker's clients may publish, or `none`",
+    description: "the host ports that Docker's clients and Kubernetes' load balancers may publish, or `none`",
     parse: parsePublishedPorts,
-    defaultText: PUBLISHED_PORTS_DEFAULT,
+    defaultText: formatPortRanges(PUBLISHED_PORTS_DEFAULT),
   },
   {
     flags: "--docker-socket <path>",
@@ -167,9 +171,9 @@ async function run(flags: ServicesFlags): Promise<void> {
               prefersBuildah: flags.dockerBuilderImage !== undefined,
             },
             socketPath: flags.dockerSocket,
-            publishedPorts: flags.dockerPublishedPorts ?? parsePublishedPorts(PUBLISHED_PORTS_DEFAULT),
           },
         }),
+    publishedPorts: flags.dockerPublishedPorts,
     apiTls: toApiTls(flags),
     allowedHosts,
     verbosity: createVerbosity(logger.setLevel, flags.logLevel, nodeClock),
@@ -184,5 +188,7 @@ async function run(flags: ServicesFlags): Promise<void> {
 function parsePublishedPorts(text: string): readonly PortRange[] {
   const ranges = parsePortRanges(text);
   if (ranges !== undefined) return ranges;
-  throw new InvalidArgumentError(`It must be ports and ranges such as ${PUBLISHED_PORTS_DEFAULT}, or none.`);
+  throw new InvalidArgumentError(
+    `It must be ports and ranges such as ${formatPortRanges(PUBLISHED_PORTS_DEFAULT)}, or none.`,
+  );
 }

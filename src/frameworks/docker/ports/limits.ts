@@ -1,7 +1,5 @@
 // Limits and timeouts of published ports.
 
-/** The host ports that may be published unless `--docker-published-ports` says otherwise. */
-export const PUBLISHED_PORTS_DEFAULT = "80,443,1024-65535";
 /** Published ports of one namespace. Each is an open socket on every host of the API. */
 export const NAMESPACE_PUBLISHED_PORTS_MAX = 2_000;
 /** The range from which Docker chooses host ports. */

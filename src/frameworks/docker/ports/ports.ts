@@ -3,14 +3,15 @@ import { isDeepStrictEqual } from "node:util";
 import { errorMessage, hasCode } from "../../../kernel/errors.ts";
 import type { WorkloadClaims } from "../../runtime/claim-registry.ts";
 import type { Claims } from "../../runtime/claims.ts";
+import { refusalOf } from "../../shared/definitions/published-ports.ts";
+import type { PortRange } from "../../shared/placement/port-ranges.ts";
 import type { EngineBase, PortBackend, Ports, Table } from "../engine.ts";
 import { EngineError } from "../http/errors.ts";
 import type { PublishedPort } from "../model.ts";
 import type { PortForwarder } from "./forwarder.ts";
 import { DYNAMIC_PORT_ATTEMPTS_MAX, NAMESPACE_PUBLISHED_PORTS_MAX } from "./limits.ts";
 import { addressOf, type HostPort, overlap, PORTS_TABLE, type PortRecord, recordKeyOf } from "./model.ts";
-import { dynamicRanges, type PortPolicy, refusalOf } from "./policy.ts";
-import type { PortRange } from "./ranges.ts";
+import { dynamicRanges, type PortPolicy } from "./policy.ts";
 
 export interface Publishing extends PortPolicy {
   readonly forwarder: PortForwarder;

@@ -1,9 +1,5 @@
 // Ranges of port numbers.
-
-export interface PortRange {
-  readonly begin: number;
-  readonly end: number;
-}
+import type { PortRange } from "../../shared/placement/port-ranges.ts";
 
 /** Parses `80` or `8000-8010`. */
 export function parsePortRange(text: string): PortRange | undefined {

@@ -1,6 +1,7 @@
 // What the services process gives to the Kubernetes clusters that it hosts.
 import type { Clock, Logger, Random } from "../../../kernel/ports.ts";
 import type { Platform } from "../../sdk/index.ts";
+import type { PortRange } from "../../shared/placement/port-ranges.ts";
 import type { Registry } from "./registry.ts";
 
 export interface HostingOptions {
@@ -11,6 +12,10 @@ export interface HostingOptions {
   readonly logger: Logger;
   /** `host:port` of this process's API, which is known once it listens. */
   gateway(): string;
+  /** The host ports that load balancers may publish. */
+  readonly publishedPorts: readonly PortRange[];
+  /** The configured ports of this process and the masters. */
+  ownPorts(): readonly number[];
   /** See `Gate.isRevoked`. */
   isRevoked(holder: object, path: string): Promise<boolean>;
   /** The reason that `tepui why` gives for a framework's demand, if it knows one. */

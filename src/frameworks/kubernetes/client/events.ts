@@ -1,0 +1,31 @@
+// The events that Tepui's controllers post.
+import type { KubernetesObject, Manifest } from "./types.ts";
+
+export interface EventText {
+  readonly type: "Normal" | "Warning";
+  readonly reason: string;
+  readonly message: string;
+}
+
+/** An object of the core API group has one event, which the next replaces. */
+export function eventOf(
+  kind: string,
+  { metadata: { namespace = "default", name, uid } }: KubernetesObject,
+  { type, reason, message }: EventText,
+  wallMs: number,
+): Manifest {
+  const time = new Date(wallMs).toISOString();
+  return {
+    apiVersion: "v1",
+    kind: "Event",
+    metadata: { namespace, name: `tepui.${uid}` },
+    involvedObject: { apiVersion: "v1", kind, namespace, name, uid },
+    type,
+    reason,
+    message,
+    source: { component: "tepui" },
+    firstTimestamp: time,
+    lastTimestamp: time,
+    count: 1,
+  };
+}

@@ -1,0 +1,32 @@
+// Connects the load balancer controller to the masters.
+import { fetchAgents } from "../../runtime/master-queries.ts";
+import type { Store, StoreEntry } from "../../sdk/index.ts";
+import { pathOfCluster } from "../api/authorization.ts";
+import type { KubernetesClient } from "../client/client.ts";
+import type { HostingOptions } from "../hosting/options.ts";
+import type { ClusterSpec } from "../model.ts";
+import { LoadBalancers } from "./controller.ts";
+import { PortClaims } from "./port-claims.ts";
+
+interface Context extends HostingOptions {
+  /** The cluster's own store. */
+  readonly store: Store;
+  readonly stored: readonly StoreEntry[];
+  spec(): ClusterSpec;
+}
+
+export function startLoadBalancers(
+  context: Context,
+  client: KubernetesClient,
+  agentOf: (node: string) => string | undefined,
+): LoadBalancers {
+  const spec = context.spec();
+  return new LoadBalancers({
+    ...context,
+    client,
+    agentOf,
+    nodePortRange: spec.nodePortRange,
+    claims: new PortClaims(pathOfCluster(spec), context),
+    fetchAgents: () => fetchAgents(context.masters, context.platform),
+  });
+}
