@@ -1,5 +1,9 @@
 // Generates the OpenStack Heat template of a cluster. It refers to the user data files in its directory.
 import { WEB_PORTS } from "../../contract/host-ports.ts";
+import {
+  PUBLISHED_PORTS_DEFAULT,
+  publishablePorts,
+} from "../../frameworks/shared/definitions/published-ports.ts";
 import { DEFAULT_PORTS, ipVersionOf } from "../../kernel/address.ts";
 import { VOLUME_PLACEHOLDER } from "./boot-script.ts";
 import type { ClusterPlan, Machine } from "./machines.ts";
@@ -11,6 +15,8 @@ export function masterUserDataFile({ name }: Machine): string {
   return `master-${name}.yaml`;
 }
 
+const PROTOCOLS = ["tcp", "udp"];
+
 const param = (name: string) => ({ get_param: name });
 const resource = (name: string) => ({ get_resource: name });
 const serverName = (suffix: string) => ({ list_join: ["-", [param("OS::stack_name"), suffix]] });
@@ -20,7 +26,10 @@ const PARAMETERS = {
   master_flavor: { type: "string", description: "Flavor of the masters" },
   agent_flavor: { type: "string", description: "Flavor of the agents" },
   network: { type: "string", description: "Network with a subnet that contains the masters' addresses" },
-  client_cidr: { type: "string", description: "Addresses that may connect to SSH, the APIs and tasks" },
+  client_cidr: {
+    type: "string",
+    description: "Addresses that may connect to SSH, the APIs and published ports",
+  },
   key_name: { type: "string", description: "SSH key pair", default: "" },
   agent_count: {
     type: "number",
@@ -28,6 +37,8 @@ const PARAMETERS = {
     default: 3,
     constraints: [{ range: { min: 0 } }],
   },
+  node_port_min: { type: "number", description: "First NodePort of Kubernetes clusters", default: 30_000 },
+  node_port_max: { type: "number", description: "Last NodePort of Kubernetes clusters", default: 30_999 },
   volume_size: { type: "number", description: "Size of each master's volume in GB", default: 20 },
   master_policy: {
     type: "string",
@@ -131,31 +142,40 @@ function agentGroup({ masters }: ClusterPlan): object {
   };
 }
 
-/** Clients reach the APIs and tasks. Only masters reach the Raft port. */
+/** Clients reach the APIs, tasks and published ports. Only masters reach the Raft port. */
 function securityGroups({ masters, agents, servicesPort = DEFAULT_PORTS.services }: ClusterPlan): object {
   const ethertype = masters.some(({ address }) => ipVersionOf(address.host) === 6) ? "IPv6" : "IPv4";
   const clients = { ethertype, remote_ip_prefix: param("client_cidr") };
   // Without a group ID, the rule refers to its own group.
   const sameGroup = { ethertype, remote_mode: "remote_group_id" };
   const cluster = { ...sameGroup, remote_group_id: resource("cluster_group") };
-  const allow = (from: object, protocol: string, min: number, max = min) => ({
+  const allow = (from: object, protocol: string, min: number | object, max = min) => ({
     ...from,
     protocol,
     port_range_min: min,
     port_range_max: max,
   });
   const apiPorts = [...new Set(masters.map(({ address }) => address.port))];
-  // Unless the API has 8080, that is the port that Compose projects publish most often.
-  const servicesPorts = new Set([servicesPort, DEFAULT_PORTS.services]);
+  const raftPorts = apiPorts.map((port) => port + DEFAULT_PORTS.raft - DEFAULT_PORTS.api);
   const agentPorts = [...new Set([DEFAULT_PORTS.agent, ...agents.map(({ address }) => address.port)])];
+  // The machines that serve Docker's API open its published ports.
+  const published = publishablePorts(PUBLISHED_PORTS_DEFAULT, [
+    ...apiPorts,
+    ...raftPorts,
+    ...agentPorts,
+    servicesPort,
+  ]);
   const group = (rules: readonly object[]) => ({ type: "OS::Neutron::SecurityGroup", properties: { rules } });
   return {
     cluster_group: group([allow(clients, "tcp", 22)]),
     master_group: group([
-      ...apiPorts.map((port) => allow(sameGroup, "tcp", port + DEFAULT_PORTS.raft - DEFAULT_PORTS.api)),
+      ...raftPorts.map((port) => allow(sameGroup, "tcp", port)),
       ...[clients, cluster].flatMap((from) => [
-        ...[...apiPorts, ...servicesPorts, DEFAULT_PORTS.docker, 53].map((port) => allow(from, "tcp", port)),
+        ...[...apiPorts, servicesPort, DEFAULT_PORTS.docker, 53].map((port) => allow(from, "tcp", port)),
         allow(from, "udp", 53),
+        ...published.flatMap(({ begin, end }) =>
+          PROTOCOLS.map((protocol) => allow(from, protocol, begin, end)),
+        ),
       ]),
       allow(cluster, "tcp", 8123),
     ]),
@@ -163,7 +183,10 @@ function securityGroups({ masters, agents, servicesPort = DEFAULT_PORTS.services
       // All protocols and ports, which includes the cluster network's VXLAN port.
       cluster,
       ...[...agentPorts, ...WEB_PORTS].map((port) => allow(clients, "tcp", port)),
-      ...["tcp", "udp"].map((protocol) => allow(clients, protocol, 31_000, 32_000)),
+      ...PROTOCOLS.flatMap((protocol) => [
+        allow(clients, protocol, 31_000, 32_000),
+        allow(clients, protocol, param("node_port_min"), param("node_port_max")),
+      ]),
     ]),
   };
 }

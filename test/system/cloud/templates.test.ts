@@ -70,6 +70,26 @@ test("Heat accepts the template, and keeps servers whose user data changes", asy
   );
 });
 
+test("clients reach NodePorts and Docker's published ports, and no internal port", async () => {
+  const resources = await validateTemplate(file("heat.yaml"), PARAMETERS);
+  const open = (group: string, protocol: string) => {
+    const rules = resources[group]?.properties.rules as readonly Readonly<Record<string, unknown>>[];
+    return [80, 4789, 5052, 5432, 7453, 8080, 8123, 10_250, 30_000, 30_999, 60_999].filter((port) =>
+      rules.some(
+        (rule) =>
+          rule.remote_ip_prefix === PARAMETERS.client_cidr &&
+          rule.protocol === protocol &&
+          Number(rule.port_range_min) <= port &&
+          port <= Number(rule.port_range_max),
+      ),
+    );
+  };
+  for (const protocol of ["tcp", "udp"])
+    expect(open("master_group", protocol)).toEqual([80, 5432, 8080, 30_000, 30_999, 60_999]);
+  expect(open("agent_group", "tcp")).toEqual([80, 30_000, 30_999]);
+  expect(open("agent_group", "udp")).toEqual([30_000, 30_999]);
+});
+
 test("Heat would reject a misspelled property of the agents", async () => {
   const template = await readFile(file("heat.yaml"), "utf8");
   await writeFile(file("broken.yaml"), template.replace(/(resource_def:.*)config_drive/s, "$1configdrive"));
