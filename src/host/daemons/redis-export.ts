@@ -38,11 +38,9 @@ export function streamKey(clusterName: string): string {
 
 /** Runs until it is closed. Only the leader writes. */
 export function startRedisExport(options: RedisExportOptions): RedisExport {
-  const redis = new Redis(options.url, {
-    lazyConnect: true,
-    maxRetriesPerRequest: 1,
-    enableOfflineQueue: true,
-  });
+  // A Redis that restarts can lose its newest events, so `position` holds for one connection. The client must not
+  // reconnect by itself and send a batch that follows the lost ones.
+  const redis = new Redis(options.url, { lazyConnect: true, retryStrategy: null, enableOfflineQueue: false });
   let failing = false;
   const onFailure = (error: unknown): void => {
     if (!failing && !closed) options.logger.warn("redis export is behind", { reason: String(error) });
@@ -56,6 +54,10 @@ export function startRedisExport(options: RedisExportOptions): RedisExport {
     if (!options.master.status().ready) {
       position = null;
       return false;
+    }
+    if (redis.status !== "ready") {
+      position = null;
+      await redis.connect();
     }
     position ??= await lastExported(redis, options);
     const next = await exportBatch(redis, options, position);
