@@ -1,4 +1,11 @@
-// Host ports that tasks receive only when they request them by number.
+// The host ports that agents offer.
+
+/** What an agent offers unless `--resources` says otherwise. */
+export const DEFAULT_AGENT_PORTS = { begin: 31_000, end: 32_000 } as const;
+
+export function isDefaultAgentPort(port: number): boolean {
+  return port >= DEFAULT_AGENT_PORTS.begin && port <= DEFAULT_AGENT_PORTS.end;
+}
 
 /** HTTP and HTTPS. A task that requests any free port must not receive a machine's web traffic. */
 export const WEB_PORTS: readonly number[] = [80, 443];
@@ -13,6 +20,6 @@ export function noAgentOffersPort(port: number): string {
 
 /** The given ports and an agent's default range. */
 function portsResourceText(ports: readonly number[]): string {
-  const others = ports.filter((port) => port < 31_000 || port > 32_000);
+  const others = ports.filter((port) => !isDefaultAgentPort(port));
   return `ports:[${[...others.map((port) => `${port}-${port}`), "31000-32000"].join(",")}]`;
 }

@@ -26,6 +26,10 @@ export const KUBERNETES_MUTANTS: readonly Mutant[] = [
     "35a",
     2,
     "A DaemonSet's pod keeps its node from becoming idle.",
-    edit("core/nodes", "if (isDaemon(pod) || hasEnded(pod)) continue;", "if (hasEnded(pod)) continue;"),
+    edit(
+      "core/nodes",
+      "if (hasEnded(pod) || !needsNode(state, pod)) continue;",
+      "if (hasEnded(pod)) continue;",
+    ),
   ),
 ];

@@ -148,6 +148,7 @@ export class SimDriver implements Extender {
       act: (action) => this.#act(action),
       foreignAgents: () => [],
       volumesOf: () => ({ volumes: [], agentId: null }),
+      ownsPort: () => false,
     });
     api.watch(life, (event) => this.input(event));
   }

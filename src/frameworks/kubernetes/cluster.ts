@@ -22,6 +22,7 @@ import type { ClusterOptions } from "./hosting/options.ts";
 import { apiServersOf, membersOf, statusOf } from "./hosting/status.ts";
 import { startLoadBalancers } from "./load-balancers/start.ts";
 import { type ClusterSpec, frameworkNameOf, nodeNameOf } from "./model.ts";
+import { PortClaims } from "./network/port-claims.ts";
 import { ServiceNames } from "./network/service-names.ts";
 import { type IssuedKubeconfig, issueKubeconfig } from "./pki/kubeconfig.ts";
 import { frameworkCredentials, gatewayTlsOptions, loadOrCreatePki } from "./pki/pki.ts";
@@ -105,10 +106,12 @@ async function recover(context: TermContext): Promise<Recovered<ActiveCluster>> 
       if (!(await registry.setApiServers(name, current))) throw new Error("the cluster's entry has changed");
     },
   });
+  const claims = new PortClaims(pathOfCluster(spec()), context);
   const driver: Driver = startDriver({
     ...context,
     spec: spec(),
     client,
+    claims,
     ready: Promise.all([apiServers.bootstrapped, storage.synced]),
     volumesOf: (pod) => storage.volumesOf(pod),
     explain: (demand) => context.explainDemand(frameworkNameOf(name), demand, spec().role),
@@ -119,7 +122,7 @@ async function recover(context: TermContext): Promise<Recovered<ActiveCluster>> 
   });
   apiServers.start();
   const grants = startGrants(context, client, apiServers);
-  const loadBalancers = startLoadBalancers(context, client, agentOf);
+  const loadBalancers = startLoadBalancers(context, client, claims, agentOf);
   const addOns = new AddOns({ ...context, client, metricsTls, bootstrapped: apiServers.bootstrapped });
   return {
     adopter: driver.adopter,
@@ -157,7 +160,7 @@ async function recover(context: TermContext): Promise<Recovered<ActiveCluster>> 
     },
     stop(cause) {
       driver.stop(cause);
-      for (const part of [apiServers, grants, loadBalancers, addOns, storage, names, etcd]) part?.stop();
+      for (const part of [apiServers, grants, loadBalancers, claims, addOns, storage, names, etcd]) part?.stop();
       for (const part of [endpoints, client, volumes, networks]) part.close();
     },
   };

@@ -7,18 +7,19 @@ export interface EventText {
   readonly message: string;
 }
 
-/** An object of the core API group has one event, which the next replaces. */
+/** An object of the core API group has one event for each suffix, which the next replaces. */
 export function eventOf(
   kind: string,
   { metadata: { namespace = "default", name, uid } }: KubernetesObject,
   { type, reason, message }: EventText,
   wallMs: number,
+  suffix = "",
 ): Manifest {
   const time = new Date(wallMs).toISOString();
   return {
     apiVersion: "v1",
     kind: "Event",
-    metadata: { namespace, name: `tepui.${uid}` },
+    metadata: { namespace, name: `tepui.${uid}${suffix}` },
     involvedObject: { apiVersion: "v1", kind, namespace, name, uid },
     type,
     reason,

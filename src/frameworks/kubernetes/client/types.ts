@@ -42,7 +42,11 @@ export interface ResourceRequirements {
 export interface Container {
   readonly name: string;
   readonly resources?: ResourceRequirements;
-  readonly ports?: readonly { readonly containerPort: number; readonly hostPort?: number }[];
+  readonly ports?: readonly {
+    readonly containerPort: number;
+    readonly hostPort?: number;
+    readonly protocol?: string;
+  }[];
   /** `Always` makes an init container a sidecar. */
   readonly restartPolicy?: string;
 }
@@ -53,12 +57,42 @@ export interface NodeSelectorRequirement {
   readonly values?: readonly string[];
 }
 
+export interface NodeSelectorTerm {
+  readonly matchExpressions?: readonly NodeSelectorRequirement[];
+  readonly matchFields?: readonly NodeSelectorRequirement[];
+}
+
 /** A node matches if it matches any term. */
 export interface NodeSelector {
-  readonly nodeSelectorTerms: readonly {
-    readonly matchExpressions?: readonly NodeSelectorRequirement[];
-    readonly matchFields?: readonly NodeSelectorRequirement[];
-  }[];
+  readonly nodeSelectorTerms: readonly NodeSelectorTerm[];
+}
+
+export interface LabelSelector {
+  readonly matchLabels?: Readonly<Record<string, string>>;
+  readonly matchExpressions?: readonly NodeSelectorRequirement[];
+}
+
+/** A topology spread constraint has these fields too. */
+export interface PodAffinityTerm {
+  readonly topologyKey: string;
+  readonly labelSelector?: LabelSelector;
+  readonly namespaces?: readonly string[];
+  readonly namespaceSelector?: LabelSelector;
+}
+
+interface Affinity<Required, Preferred> {
+  readonly requiredDuringSchedulingIgnoredDuringExecution?: Required;
+  readonly preferredDuringSchedulingIgnoredDuringExecution?: readonly (Preferred & {
+    readonly weight: number;
+  })[];
+}
+
+type PodAffinity = Affinity<readonly PodAffinityTerm[], { readonly podAffinityTerm: PodAffinityTerm }>;
+
+export interface Taint {
+  readonly key: string;
+  readonly value?: string;
+  readonly effect: string;
 }
 
 export interface Condition {
@@ -83,11 +117,12 @@ export interface Pod extends KubernetesObject {
     readonly nodeName?: string;
     readonly nodeSelector?: Readonly<Record<string, string>>;
     readonly affinity?: {
-      readonly nodeAffinity?: { readonly requiredDuringSchedulingIgnoredDuringExecution?: NodeSelector };
-      readonly podAntiAffinity?: {
-        readonly requiredDuringSchedulingIgnoredDuringExecution?: readonly unknown[];
-      };
+      readonly nodeAffinity?: Affinity<NodeSelector, { readonly preference: NodeSelectorTerm }>;
+      readonly podAffinity?: PodAffinity;
+      readonly podAntiAffinity?: PodAffinity;
     };
+    readonly topologySpreadConstraints?: readonly PodAffinityTerm[];
+    readonly tolerations?: readonly (Partial<Taint> & { readonly operator?: string })[];
     readonly priority?: number;
     readonly schedulerName?: string;
     readonly schedulingGates?: readonly unknown[];
@@ -112,7 +147,7 @@ export interface Pod extends KubernetesObject {
 export interface Node extends KubernetesObject {
   readonly spec?: {
     readonly unschedulable?: boolean;
-    readonly taints?: readonly { readonly key: string; readonly effect: string }[];
+    readonly taints?: readonly Taint[];
   };
   readonly status?: { readonly conditions?: readonly Condition[] };
 }

@@ -1,13 +1,16 @@
 // States waiting pods and replicas as demand. Each pod is stated by its name, so that `tepui why` finds it.
 import { CLUSTER_NETWORK, NETWORK_ATTRIBUTE } from "../../../contract/cluster-network.ts";
-import { DEMANDS_MAX, type Demand, type DisruptionBudgets } from "../../sdk/pure.ts";
+import { DEMANDS_MAX, type Demand, type DisruptionBudgets, type OfferConstraint } from "../../sdk/pure.ts";
+import type { Node } from "../client/types.ts";
 import { frameworkNameOf } from "../model.ts";
 import { POD_NEW_NODE_DEMAND_MS } from "./limits.ts";
-import { executorsOf, isActive, nameOf, podNameOf, suitsNode, waitingPods } from "./lookups.ts";
+import { executorsOf, isActive, missingNodes, nameOf, podNameOf, waitingPods } from "./lookups.ts";
 import type { Executor, PendingPod, Step } from "./model.ts";
+import { admits, isCordoned, userLabelsOf } from "./node-objects.ts";
 import { sumOf } from "./pod-size.ts";
 import { missingReplicas } from "./replicas.ts";
-import { constraintsOf } from "./selectors.ts";
+import { AGENT_ID, allowsNode, constraintsOf } from "./selectors.ts";
+import { suitsNode } from "./sites.ts";
 import { EXECUTOR_SIZES, POD_TASK_PREFIX } from "./task-info.ts";
 import { mayStartNode } from "./waiting-pods.ts";
 
@@ -32,11 +35,19 @@ export function demandOf(context: Context): readonly Demand[] {
       constraints: [[ON_CLUSTER_NETWORK]],
     },
   ];
+  if (missingNodes(state) > 0)
+    demands.push({
+      name: `${frameworkNameOf(state.spec.name)} nodes`,
+      count: missingNodes(state),
+      resources: EXECUTOR_SIZES.node.scalars,
+      constraints: [[ON_CLUSTER_NETWORK]],
+      excludedAgentIds: closedAgents(context, nodes, isCordoned),
+    });
   let longWaiting: PendingPod | undefined;
   for (const pending of waitingPods(state).slice(0, DEMANDS_MAX)) {
     const candidates = nodes.filter((node) => isCandidate(context, pending, node));
-    if (candidates.length > 0) demands.push(demandOnNodes(pending, candidates));
-    if (!mayStartNode(now, pending) || nodes.some((node) => isUnusedBy(context, pending, node))) continue;
+    if (candidates.length > 0) demands.push(demandOnNodes(context, pending, candidates));
+    if (!mayStartNode(context, pending) || nodes.some((node) => isUnusedBy(context, pending, node))) continue;
     if (candidates.length === 0) demands.push(demandWithNode(context, pending, nodes));
     else if (now >= pending.since + POD_NEW_NODE_DEMAND_MS) longWaiting ??= pending;
   }
@@ -59,26 +70,55 @@ function isUnusedBy(context: Context, pending: PendingPod, node: Executor): bool
   return isEmpty && !isCandidate(context, pending, node) && suitsNode(context, pending.pod, node);
 }
 
-function demandOnNodes(pending: PendingPod, nodes: readonly Executor[]): Demand {
-  const matches = nodes.map(({ record }) => record.hostname.replaceAll(/[^\w-]/g, "\\$&")).join("|");
+function demandOnNodes(context: Context, pending: PendingPod, nodes: readonly Executor[]): Demand {
   return {
-    ...common(pending),
+    ...common(context, pending),
     resources: pending.size.scalars,
-    constraints: [[{ agent: "hostname", matches }]],
+    constraints: [[oneOf(nodes.map(({ record }) => record.hostname))]],
   };
 }
 
-function demandWithNode({ ports }: Context, pending: PendingPod, nodes: readonly Executor[]): Demand {
-  const { agentId } = ports.volumesOf(pending.pod);
+function demandWithNode(context: Context, pending: PendingPod, nodes: readonly Executor[]): Demand {
+  const { pod, size } = pending;
+  const { agentId } = context.ports.volumesOf(pod);
+  // The masters know only the agents' attributes.
+  const labelled = [...context.state.nodeObjects].flatMap(([name, node]) =>
+    Object.keys(userLabelsOf(node)).length > 0 && allowsNode(pod, name, node.metadata.labels ?? {})
+      ? name
+      : [],
+  );
+  const groups = [...constraintsOf(pod), ...(labelled.length === 0 ? [] : [[oneOf(labelled, "(?i)")]])];
   return {
-    ...common(pending),
+    ...common(context, pending),
     ...(agentId === null ? {} : { agentId }),
-    resources: sumOf(pending.size, EXECUTOR_SIZES.node).scalars,
-    constraints: constraintsOf(pending.pod).map((group) => [...group, ON_CLUSTER_NETWORK]),
-    excludedAgentIds: [...nodes.map(({ record }) => record.agentId), ...ports.foreignAgents()],
+    resources: sumOf(size, EXECUTOR_SIZES.node).scalars,
+    constraints: groups.map((group) => [...group, ON_CLUSTER_NETWORK]),
+    excludedAgentIds: closedAgents(context, nodes, (node) => !admits(node, pod)),
   };
 }
 
-function common({ pod, size }: PendingPod): Omit<Demand, "resources"> {
-  return { name: podNameOf(pod), ports: size.ports, priority: pod.spec.priority ?? 0, preemptible: true };
+/** The agents that have a node, or on which one would be of no use. */
+function closedAgents(
+  { state, ports }: Context,
+  nodes: readonly Executor[],
+  isClosed: (node: Node) => boolean,
+): readonly string[] {
+  const closed = [...state.nodeObjects.values()].filter(isClosed);
+  return [
+    ...new Set([
+      ...nodes.map(({ record }) => record.agentId),
+      ...closed.flatMap(({ metadata }) => metadata.labels?.[AGENT_ID] ?? []),
+      ...ports.foreignAgents(),
+    ]),
+  ];
+}
+
+function oneOf(hostnames: readonly string[], flags = ""): OfferConstraint {
+  const escaped = hostnames.map((name) => name.replaceAll(/[^\w-]/g, "\\$&"));
+  return { agent: "hostname", matches: flags + escaped.join("|") };
+}
+
+function common(context: Context, { pod, size }: PendingPod): Omit<Demand, "resources"> {
+  const ports = size.ports.filter((port) => !context.ports.ownsPort(port));
+  return { name: podNameOf(pod), ports, priority: pod.spec.priority ?? 0, preemptible: true };
 }

@@ -12,7 +12,7 @@ import {
   NODE_UNREACHABLE_MS,
   REPEAT_MS,
 } from "./limits.ts";
-import { heldOffers, isMaintenanceNear, requestOffers } from "./lookups.ts";
+import { failureKey, heldOffers, isMaintenanceNear, requestOffers } from "./lookups.ts";
 import type { AgentOffers, Executor, ExecutorRecord, State, Step } from "./model.ts";
 import { forgetPodTask, isTerminal } from "./pod-tasks.ts";
 import { cpusOf, take } from "./resources.ts";
@@ -29,11 +29,15 @@ export function addExecutor(state: State, record: ExecutorRecord, now: number): 
   return executor;
 }
 
-/** The held offers on which an executor of this kind can start. Agents without failures and with free CPUs come first. */
-export function offersForExecutor(step: Step, kind: ExecutorKind): readonly AgentOffers[] {
+/** The offers on which an executor of this kind can start. Agents without failures and with free CPUs come first. */
+export function offersForExecutor(
+  step: Step,
+  kind: ExecutorKind,
+  candidates = heldOffers(step.state),
+): readonly AgentOffers[] {
   const failureOn = ({ place }: AgentOffers) => step.state.failures.get(failureKey(kind, place.agentId));
   const failuresOn = (offers: AgentOffers) => failureOn(offers)?.count ?? 0;
-  return heldOffers(step.state)
+  return candidates
     .filter(({ place }) => isOnClusterNetwork(CLUSTER_NETWORK, place.attributes))
     .filter((offers) => step.now >= (failureOn(offers)?.retryAt ?? step.now))
     .filter(({ place, free }) => !isMaintenanceNear(step, place.agentId) && take(free, EXECUTOR_SIZES[kind]))
@@ -138,10 +142,6 @@ export function clearFailures(state: State, { kind, agentId }: ExecutorRecord): 
   for (const failure of state.failures.values()) if (failure.kind === kind) failure.isSuperseded = true;
 }
 
-function failureKey(kind: ExecutorKind, agentId: string): string {
-  return `${kind}/${agentId}`;
-}
-
 function releaseVacatedAgents({ state, calls }: Step): void {
   for (const [agentId, { inverseOfferIds }] of state.maintenance) {
     if (inverseOfferIds.length === 0) continue;
@@ -169,6 +169,7 @@ function forgetExecutor(
     state.replicaEndedAt = now;
     return;
   }
+  state.nodeEndedAt = now;
   if (isConfirmed && !hasTerminated)
     state.terminating.set(agentId, { executorId, until: now + NODE_CLEANUP_TIMEOUT_MS });
   for (const task of state.podTasks.values())

@@ -1,6 +1,6 @@
 // Responds to kube-scheduler's filter and bind requests. Binds that arrive while an ACCEPT is in flight are launched
 // together with the next offer, and meanwhile the filter counts on what the last offer had left.
-import type { Resource } from "../../../contract/types.ts";
+import { takeForPod } from "./host-ports.ts";
 import {
   BIND_LAUNCH_TIMEOUT_MS,
   OFFER_FRESH_MS,
@@ -8,11 +8,11 @@ import {
   POD_RETRY_MS_MIN,
   REVIVE_INTERVAL_MS_MIN,
 } from "./limits.ts";
-import { isActive, nodesByName, requestOffers } from "./lookups.ts";
-import type { Bind, Executor, PodTask, State, Step } from "./model.ts";
+import { freeOn, isActive, nodesByName, requestOffers } from "./lookups.ts";
+import type { Bind, Executor, PendingPod, PodTask, State, Step } from "./model.ts";
 import { addPodTask } from "./pod-tasks.ts";
-import { take } from "./resources.ts";
 import { newId, POD_TASK_PREFIX, podTaskOf } from "./task-info.ts";
+import { hasWishes, Wishes } from "./wishes.ts";
 
 type Filter = State["filters"][number];
 type Nodes = ReadonlyMap<string, Executor>;
@@ -34,35 +34,29 @@ export function filterDeadline(state: State, { since }: Filter): number {
   return Math.min(awaitedSince + OFFER_WAIT_MS, since + OFFER_FRESH_MS);
 }
 
-/** What the node's agent offered within `maxAgeMs`, less what waiting binds will take. */
-export function freeOn(
-  { state, now }: Step,
-  node: Executor,
-  name: string,
-  maxAgeMs: number,
-): readonly Resource[] {
-  const offers = state.offers.get(node.record.agentId);
-  if (offers === undefined || now > offers.offeredAt + maxAgeMs) return [];
-  let { free } = offers;
-  for (const { nodeName, task, uid } of state.binds) {
-    const size = nodeName === name && task === undefined ? state.pending.get(uid)?.size : undefined;
-    if (size !== undefined) free = take(free, size)?.remaining ?? free;
-  }
-  return free;
-}
-
 /** @returns whether it has responded */
 function serveFilter(step: Step, filter: Filter, nodes: Nodes): boolean {
   const { state, now } = step;
-  const nodeNames = fittingNodes(step, filter, nodes);
+  const pending = state.pending.get(filter.pod.metadata.uid);
+  let nodeNames = fittingNodes(step, filter, nodes);
   if (nodeNames.length === 0) {
     const { offerControl, spec } = state;
     const areOffersStale =
       offerControl.isSuppressed(spec.role) || filter.since > offerControl.revivedAt + OFFER_FRESH_MS;
     if (areOffersStale) requestOffers(state);
     if (now < filterDeadline(state, filter)) return false;
-    refuse(step, filter, nodes);
-  } else delete state.pending.get(filter.pod.metadata.uid)?.refusedOn;
+    forgetStaleOffers(step, filter, nodes);
+  } else if (hasWishes(filter.pod) && !state.latestTasks.has(filter.pod.metadata.uid)) {
+    // The offers of the agents without a node may be yet to come, and so may the pod's watch event.
+    const offersDueAt = pending === undefined ? Infinity : state.offerControl.revivedAt + OFFER_WAIT_MS;
+    if (now < Math.min(offersDueAt, filterDeadline(state, filter))) return false;
+    if (pending !== undefined && new Wishes(step).shouldWait(pending)) {
+      nodeNames = [];
+      requestOffers(state);
+    }
+  }
+  if (nodeNames.length > 0) delete pending?.refusedOn;
+  else if (pending !== undefined) refuse(pending, filter);
   step.actions.push({ kind: "filtered", requestId: filter.requestId, nodeNames });
   return true;
 }
@@ -77,18 +71,21 @@ function fittingNodes(step: Step, { pod, size, nodeNames }: Filter, nodes: Nodes
   const launched = active.find(({ node }) => node.record.agentId === task?.agentId);
   if (launched !== undefined) return [launched.name];
   return active
-    .filter(({ name, node }) => take(freeOn(step, node, name, OFFER_FRESH_MS), size))
+    .filter(({ node }) =>
+      takeForPod(step, node.record.agentId, freeOn(step, node, OFFER_FRESH_MS), pod, size),
+    )
     .map(({ name }) => name);
 }
 
-function refuse({ state, now }: Step, { pod, nodeNames }: Filter, nodes: Nodes): void {
-  // These agents were not offered again, so their earlier offers must not cause a retry.
+/** These agents were not offered again, so their earlier offers must not cause a retry. */
+function forgetStaleOffers({ state, now }: Step, { nodeNames }: Filter, nodes: Nodes): void {
   for (const name of nodeNames) {
     const offers = state.offers.get(nodes.get(name)?.record.agentId ?? "");
     if (offers?.heldIds.length === 0 && now > offers.offeredAt + OFFER_FRESH_MS) offers.free = [];
   }
-  const pending = state.pending.get(pod.metadata.uid);
-  if (pending === undefined) return;
+}
+
+function refuse(pending: PendingPod, { nodeNames }: Filter): void {
   pending.refusedOn = nodeNames;
   pending.retryAt = pending.retriedAt + POD_RETRY_MS_MIN;
   pending.retries = 0;
@@ -127,7 +124,8 @@ function taskFor(step: Step, { uid }: Bind, { record }: Executor): PodTask | und
   if (pending === undefined || offers === undefined) return undefined;
   if (offers.isFiltered) requestOffers(state);
   const { pod, size } = pending;
-  const taken = offers.heldIds.length === 0 ? undefined : take(offers.free, size);
+  const taken =
+    offers.heldIds.length === 0 ? undefined : takeForPod(step, record.agentId, offers.free, pod, size);
   if (taken === undefined) return undefined;
   const id = newId(POD_TASK_PREFIX + uid, ports.random);
   const { volumes } = ports.volumesOf(pod);

@@ -1,11 +1,14 @@
 // Questions about the core's state.
+
+import type { Resource } from "../../../contract/types.ts";
 import { isInMaintenance } from "../../runtime/eligibility.ts";
-import type { Pod } from "../client/types.ts";
+import type { Node, Pod } from "../client/types.ts";
 import { nodeNameOf } from "../model.ts";
 import type { ExecutorKind } from "../protocol.ts";
 import { MAINTENANCE_LEAD_MS } from "./limits.ts";
 import type { AgentOffers, Executor, PendingPod, State, Step } from "./model.ts";
-import { allowsNode, type Labels } from "./selectors.ts";
+import { isCordoned, isCustomized, toleratesStop } from "./node-objects.ts";
+import { take } from "./resources.ts";
 
 export function executorsOf(state: State, kind: ExecutorKind): readonly Executor[] {
   return [...state.executors.values()].filter(({ record }) => record.kind === kind);
@@ -72,21 +75,44 @@ export function waitingPods(state: State): readonly PendingPod[] {
     .sort((a, b) => (b.pod.spec.priority ?? 0) - (a.pod.spec.priority ?? 0));
 }
 
-type Context = Pick<Step, "state" | "ports">;
-
-export function suitsAgent(
-  { ports }: Context,
-  pod: Pod,
-  {
-    agentId,
-    hostname,
-    labels,
-  }: { readonly agentId: string; readonly hostname: string; readonly labels: Labels },
-): boolean {
-  return (ports.volumesOf(pod).agentId ?? agentId) === agentId && allowsNode(pod, hostname, labels);
+/** The Node for which a DaemonSet has created the pod. */
+export function daemonNodeOf(state: State, pod: Pod): Node | undefined {
+  if (!isDaemon(pod)) return undefined;
+  const required = pod.spec.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution;
+  const [name = pod.spec.nodeName] = required?.nodeSelectorTerms[0]?.matchFields?.[0]?.values ?? [];
+  return state.nodeObjects.get(name ?? "");
 }
 
-export function suitsNode(context: Context, pod: Pod, node: Executor): boolean {
-  const labels = context.state.nodeObjects.get(nameOf(node))?.metadata.labels ?? node.record.labels;
-  return suitsAgent(context, pod, { ...node.record, labels });
+/** Whether the pod starts and keeps a node. A DaemonSet's does only if it would otherwise wait for a Node that stays. */
+export function needsNode(state: State, pod: Pod): boolean {
+  if (!isDaemon(pod)) return true;
+  const node = daemonNodeOf(state, pod);
+  return node !== undefined && toleratesStop(pod) && isCustomized(node);
+}
+
+/** Negative if more nodes run than the cluster's minimum. Cordoned ones do not count. */
+export function missingNodes(state: State): number {
+  const isUsable = (node: Executor) => isActive(node) && !isCordoned(state.nodeObjects.get(nameOf(node)));
+  return (state.spec.minNodes ?? 0) - executorsOf(state, "node").filter(isUsable).length;
+}
+
+export function failureKey(kind: ExecutorKind, agentId: string): string {
+  return `${kind}/${agentId}`;
+}
+
+export function hasFailedOn(state: State, kind: ExecutorKind, agentId: string): boolean {
+  return state.failures.has(failureKey(kind, agentId));
+}
+
+/** What the node's agent offered within `maxAgeMs`, less what waiting binds will take. */
+export function freeOn({ state, now }: Step, node: Executor, maxAgeMs: number): readonly Resource[] {
+  const offers = state.offers.get(node.record.agentId);
+  if (offers === undefined || now > offers.offeredAt + maxAgeMs) return [];
+  let { free } = offers;
+  const name = nameOf(node);
+  for (const { nodeName, task, uid } of state.binds) {
+    const size = nodeName === name && task === undefined ? state.pending.get(uid)?.size : undefined;
+    if (size !== undefined) free = take(free, size)?.remaining ?? free;
+  }
+  return free;
 }

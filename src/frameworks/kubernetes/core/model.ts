@@ -31,6 +31,8 @@ export interface CorePorts extends RuntimePorts<Entry> {
   foreignAgents(): readonly string[];
   /** The pod's named volumes, and their agent. */
   volumesOf(pod: Pod): { readonly volumes: readonly PodVolume[]; readonly agentId: string | null };
+  /** Whether the cluster has claimed this host port in the port registry. */
+  ownsPort(port: number): boolean;
 }
 
 export type KubernetesInput =
@@ -53,6 +55,8 @@ export type KubernetesAction =
   /** The pod's node no longer exists. */
   | { readonly kind: "remove-pod"; readonly pod: Pod }
   | { readonly kind: "remove-node"; readonly node: Node }
+  | { readonly kind: "mark-node-stopped"; readonly node: Node }
+  | { readonly kind: "label-node"; readonly node: Node; readonly metadata: object }
   /** A kubelet registers only once, and a restore has lost its Node. */
   | { readonly kind: "create-node"; readonly name: string; readonly labels: Labels };
 
@@ -179,6 +183,8 @@ export interface State {
   replicaWantedSince: number | undefined;
   /** When a replica last ended, or the start of this term. */
   replicaEndedAt: number;
+  /** The same for a node. */
+  nodeEndedAt: number;
   readonly executors: Map<string, Executor>;
   /** By `failureKey`. An entry is removed when an executor of that kind works on that agent. */
   readonly failures: Map<string, Failure>;
@@ -194,8 +200,8 @@ export interface State {
   readonly pods: Map<string, Pod>;
   readonly pending: Map<string, PendingPod>;
   readonly latestTasks: Map<string, PodTask>;
-  /** When the deletion of a pod or a Node was last requested. */
-  readonly removedAt: Map<string, number>;
+  /** When the deletion of a pod, or a change of a Node, was last requested. */
+  readonly requestedAt: Map<string, number>;
   /** By task id. */
   readonly podTasks: Map<string, PodTask>;
   filters: (FilterRequest & { readonly size: PodSize; readonly since: number })[];
@@ -205,7 +211,7 @@ export interface State {
 /** The handling of one input. */
 export interface Step {
   readonly state: State;
-  readonly ports: Pick<CorePorts, "random" | "volumesOf" | "foreignAgents">;
+  readonly ports: Pick<CorePorts, "random" | "volumesOf" | "foreignAgents" | "ownsPort">;
   readonly now: number;
   readonly wallMs: number;
   readonly guard: Guard;

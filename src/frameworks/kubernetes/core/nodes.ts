@@ -1,15 +1,15 @@
-// Removes nodes that are idle, outdated or leaving, and the Kubernetes objects of nodes that no longer exist.
+// Keeps the cluster's minimum of nodes, and removes nodes that are idle, outdated or leaving.
 import { parseTimestamp } from "../../../kernel/timestamps.ts";
-import type { Node, Pod } from "../client/types.ts";
-import { clearFailures, recordFailure, stopExecutor } from "./executors.ts";
+import type { Pod } from "../client/types.ts";
+import { clearFailures, launchExecutor, recordFailure, stopExecutor } from "./executors.ts";
 import {
   backoffMs,
   CONTROLLERS_TAKEOVER_MS,
   NODE_BACKOFF_MS_MAX,
   NODE_BACKOFF_MS_MIN,
+  NODE_CLEANUP_TIMEOUT_MS,
   NODE_START_TIMEOUT_MS,
   NODE_UNUSED_MS_MIN,
-  REPEAT_MS,
   UPGRADE_POD_READY_MS,
 } from "./limits.ts";
 import {
@@ -17,13 +17,17 @@ import {
   hasEnded,
   isActive,
   isDaemon,
+  missingNodes,
   nameOf,
+  needsNode,
   nodesByName,
-  suitsNode,
   waitingPods,
 } from "./lookups.ts";
 import type { Executor, State, Step } from "./model.ts";
+import { isCordoned, isSchedulable } from "./node-objects.ts";
+import { superviseObjects } from "./orphans.ts";
 import { isControlPlaneUpToDate } from "./replicas.ts";
+import { suitsNode, vacantSites } from "./sites.ts";
 
 export function superviseNodes(step: Step): void {
   const { state } = step;
@@ -37,24 +41,25 @@ export function superviseNodes(step: Step): void {
     else stopIfIdle(step, node);
   }
   upgradeNextNode(step, nodes);
-  removeOrphans(step);
+  superviseObjects(step);
 }
 
-/** The names that a new node cannot have yet, because its kubelet would start the previous node's pods. */
-export function nodeNamesInUse(state: State): ReadonlySet<string> {
-  const names = new Set([...nodesByName(state).keys(), ...state.nodeObjects.keys()]);
-  for (const pod of state.pods.values()) if (!hasEnded(pod)) names.add(pod.spec.nodeName ?? "");
-  return names;
+export function startMissingNodes(step: Step): void {
+  const { state } = step;
+  if (state.listed.size < 2 || missingNodes(state) <= 0) return;
+  for (const { name, object, offers } of vacantSites(step))
+    if (missingNodes(state) > 0 && !isCordoned(object) && !nodesByName(state).has(name))
+      launchExecutor(step, "node", offers);
 }
 
 function observeReadiness(step: Step, node: Executor): void {
   const { state, now } = step;
   if (node.readySince !== undefined) return;
-  if (node.isAdopted && !state.nodeObjects.has(nameOf(node)))
+  const object = state.nodeObjects.get(nameOf(node));
+  if (node.isAdopted && object === undefined)
     step.actions.push({ kind: "create-node", name: nameOf(node), labels: node.record.labels });
-  const conditions = state.nodeObjects.get(nameOf(node))?.status?.conditions ?? [];
-  const ready = conditions.find(({ type }) => type === "Ready");
-  if (ready?.status === "True") {
+  const ready = object?.status?.conditions?.find(({ type }) => type === "Ready");
+  if (object !== undefined && isSchedulable(object)) {
     node.readySince = now;
     clearFailures(state, node.record);
   } else if (now >= node.knownSince + NODE_START_TIMEOUT_MS) {
@@ -67,14 +72,14 @@ function observeReadiness(step: Step, node: Executor): void {
   }
 }
 
-/** The agents with a pod that is not a DaemonSet's. */
+/** The agents with a pod that keeps its node. */
 function busyAgents(state: State): ReadonlySet<string> {
   const nodes = nodesByName(state);
   const agentIds = new Set<string | undefined>(
     state.binds.map(({ nodeName }) => nodes.get(nodeName)?.record.agentId),
   );
   for (const pod of state.pods.values()) {
-    if (isDaemon(pod) || hasEnded(pod)) continue;
+    if (hasEnded(pod) || !needsNode(state, pod)) continue;
     agentIds.add(
       nodes.get(pod.spec.nodeName ?? "")?.record.agentId ?? state.latestTasks.get(pod.metadata.uid)?.agentId,
     );
@@ -87,6 +92,7 @@ function stopIfIdle(step: Step, node: Executor): void {
   if (node.readySince === undefined) return;
   node.idleSince ??= now;
   if (now < node.idleSince + state.spec.nodeIdleTimeoutMs) return;
+  if (missingNodes(state) >= 0 && !isCordoned(state.nodeObjects.get(nameOf(node)))) return;
   const unplaced = waitingPods(state).filter(({ pod }) => !isDaemon(pod) && suitsNode(step, pod, node));
   if (unplaced.length > 0 && now < node.idleSince + NODE_UNUSED_MS_MIN) return;
   for (const pending of unplaced) {
@@ -104,6 +110,8 @@ function upgradeNextNode(step: Step, nodes: readonly Executor[]): void {
   if (outdated === undefined || !isControlPlaneUpToDate(state)) return;
   if (!areControllersRunning(step)) return;
   if (!nodes.every((node) => isActive(node) && node.readySince !== undefined)) return;
+  const isBelowMinimum = missingNodes(state) > 0;
+  if (isBelowMinimum && now < state.nodeEndedAt + NODE_CLEANUP_TIMEOUT_MS) return;
   // The time that a new node takes to start does not count against its pods.
   const nodeAgeMs = nodes.reduce(
     (least, { readySince = now }) => Math.min(least, now - readySince),
@@ -114,7 +122,7 @@ function upgradeNextNode(step: Step, nodes: readonly Executor[]): void {
     ({ since }) => Math.min(now - since, nodeAgeMs) < NODE_UNUSED_MS_MIN,
   );
   const areNodesFailing =
-    state.pending.size > 0 &&
+    (state.pending.size > 0 || isBelowMinimum) &&
     [...state.failures.values()].some(({ kind }) => kind === "node") &&
     nodes.every(({ record }) => record.generation !== state.spec.generation);
   if (!hasUnplacedPods && !areNodesFailing) stopExecutor(step, outdated);
@@ -132,22 +140,4 @@ function isStarting({ wallMs }: Step, pod: Pod, nodeAgeMs: number): boolean {
   const createdAt = parseTimestamp(pod.metadata.creationTimestamp?.replace(/Z$/, ".000Z") ?? "");
   const isRecent = nodeAgeMs < UPGRADE_POD_READY_MS || wallMs < createdAt + UPGRADE_POD_READY_MS;
   return pod.spec.nodeName !== undefined && isUnready && isRecent && !hasEnded(pod);
-}
-
-function removeOrphans({ state, now, actions }: Step): void {
-  if (now < state.keepsOrphansUntil) return;
-  const nodes = nodesByName(state);
-  const isDue = ({ metadata: { uid } }: Pod | Node): boolean => {
-    if (now < (state.removedAt.get(uid) ?? Number.NEGATIVE_INFINITY) + REPEAT_MS) return false;
-    state.removedAt.set(uid, now);
-    return true;
-  };
-  for (const [name, node] of state.nodeObjects)
-    if (!nodes.has(name) && isDue(node)) actions.push({ kind: "remove-node", node });
-  for (const pod of state.pods.values()) {
-    const { nodeName = "" } = pod.spec;
-    const awaitsKubelet = !hasEnded(pod) || (pod.metadata.deletionGracePeriodSeconds ?? 0) > 0;
-    if (nodeName !== "" && !nodes.has(nodeName) && awaitsKubelet && isDue(pod))
-      actions.push({ kind: "remove-pod", pod });
-  }
 }

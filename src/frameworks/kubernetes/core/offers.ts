@@ -9,7 +9,7 @@ import {
   POD_RETRY_CLAIM_MS,
   REPLICA_SPREAD_WAIT_MS,
 } from "./limits.ts";
-import { executorsOf, heldOffers, isActive, isWaiting } from "./lookups.ts";
+import { executorsOf, heldOffers, isActive, isWaiting, missingNodes } from "./lookups.ts";
 import type { AgentOffers, PendingPod, State, Step } from "./model.ts";
 
 export function onOffers({ state, now }: Step, offers: readonly Offer[]): void {
@@ -85,6 +85,7 @@ function reviveOrSuppress({ state, now, calls }: Step): void {
   const wantsOffers =
     state.replicaWantedSince !== undefined ||
     state.filters.length > 0 ||
+    (state.spec.minNodes !== undefined && missingNodes(state) > 0) ||
     somePodWithoutTask(state, () => true);
   for (const call of state.offerControl.flush(new Set(wantsOffers ? [state.spec.role] : []), now)) {
     if (call.kind === "revive") for (const offers of state.offers.values()) offers.isFiltered = false;

@@ -21,7 +21,7 @@ export function isTerminal({ state }: TaskStatus): boolean {
 export function onPod({ state, now }: Step, pod: Pod): void {
   const { uid } = pod.metadata;
   state.pods.set(uid, pod);
-  if (!needsNode(pod)) {
+  if (!awaitsBinding(pod)) {
     state.pending.delete(uid);
     return;
   }
@@ -44,7 +44,7 @@ export function onPod({ state, now }: Step, pod: Pod): void {
 export function onPodDeleted({ state }: Step, { metadata: { uid } }: Pod): void {
   state.pods.delete(uid);
   state.pending.delete(uid);
-  state.removedAt.delete(uid);
+  state.requestedAt.delete(uid);
 }
 
 export function addPodTask({ state, now }: Step, ids: Pick<PodTask, "id" | "uid" | "agentId">): PodTask {
@@ -109,7 +109,7 @@ function adopt(step: Step, uid: string, status: TaskStatus): PodTask | undefined
   return undefined;
 }
 
-function needsNode(pod: Pod): boolean {
+function awaitsBinding(pod: Pod): boolean {
   const { nodeName = "", schedulerName = "default-scheduler", schedulingGates = [] } = pod.spec;
   const isWanted = pod.metadata.deletionTimestamp === undefined && !hasEnded(pod);
   return isWanted && nodeName === "" && schedulerName === "default-scheduler" && schedulingGates.length === 0;

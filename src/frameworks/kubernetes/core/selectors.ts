@@ -1,16 +1,16 @@
 // The labels of an agent's node, and whether a pod's node selector and required node affinity allow that node.
 import type { OfferConstraint } from "../../sdk/pure.ts";
 import type { Place } from "../../shared/placement/place.ts";
-import type { NodeSelectorRequirement, Pod } from "../client/types.ts";
+import type { LabelSelector, NodeSelectorRequirement, Pod } from "../client/types.ts";
 import { nodeNameOf } from "../model.ts";
 
 export type Labels = Readonly<Record<string, string>>;
 
 const NAME = "metadata.name";
-const HOSTNAME = "kubernetes.io/hostname";
+export const HOSTNAME = "kubernetes.io/hostname";
 const ZONE = "topology.kubernetes.io/zone";
 const REGION = "topology.kubernetes.io/region";
-const AGENT_ID = "tepui/agent-id";
+export const AGENT_ID = "tepui/agent-id";
 const AGENT_FIELDS = new Map<string, "hostname" | "zone" | "region">([
   [NAME, "hostname"],
   [HOSTNAME, "hostname"],
@@ -35,13 +35,31 @@ export function nodeLabelsOf({ agentId, attributes, zone, region }: Place): Labe
 }
 
 export function allowsNode(pod: Pod, hostname: string, labels: Labels): boolean {
-  const name = nodeNameOf(hostname);
-  const labelOf = (key: string) => (key === NAME || key === HOSTNAME ? name : labels[key]);
-  const isMet = (requirement: NodeSelectorRequirement): boolean => {
-    const value = labelOf(requirement.key);
-    return (value === undefined && PLATFORM_LABEL.test(requirement.key)) || accepts(requirement, value);
-  };
-  return termsOf(pod).some((term) => term.every(isMet));
+  const own = { ...labels, [HOSTNAME]: nodeNameOf(hostname) };
+  return termsOf(pod).some((term) => term.every((requirement) => isMet(requirement, own)));
+}
+
+/** The sum of the weights of the pod's preferred node affinities that the labels meet. */
+export function preferenceFor({ spec }: Pod, labels: Labels): number {
+  const preferred = spec.affinity?.nodeAffinity?.preferredDuringSchedulingIgnoredDuringExecution ?? [];
+  return preferred.reduce((sum, { weight, preference: { matchExpressions = [], matchFields = [] } }) => {
+    return [...matchExpressions, ...matchFields].every((each) => isMet(each, labels)) ? sum + weight : sum;
+  }, 0);
+}
+
+export function matchesLabels(
+  { matchLabels = {}, matchExpressions = [] }: LabelSelector,
+  labels: Labels,
+): boolean {
+  return (
+    Object.entries(matchLabels).every(([key, value]) => labels[key] === value) &&
+    matchExpressions.every((requirement) => accepts(requirement, labels[requirement.key]))
+  );
+}
+
+function isMet(requirement: NodeSelectorRequirement, labels: Labels): boolean {
+  const value = labels[requirement.key === NAME ? HOSTNAME : requirement.key];
+  return (value === undefined && PLATFORM_LABEL.test(requirement.key)) || accepts(requirement, value);
 }
 
 /** For the master's choice of an agent to preempt on, or to move a volume to. `Gt` and `Lt` only require the label. */

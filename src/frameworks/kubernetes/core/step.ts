@@ -8,7 +8,8 @@ import { filterDeadline, serveExtender } from "./extender.ts";
 import { BIND_OFFER_TIMEOUT_MS, OFFER_HOLD_MS, REPEAT_MS, TICK_MS } from "./limits.ts";
 import { heldOffers, requestOffers } from "./lookups.ts";
 import type { Input, State, Step } from "./model.ts";
-import { superviseNodes } from "./nodes.ts";
+import { looksReady } from "./node-objects.ts";
+import { startMissingNodes, superviseNodes } from "./nodes.ts";
 import { forgetOldOffers, onInverseOffers, onOffers, onRescinded, returnOffers } from "./offers.ts";
 import { sizeOf } from "./pod-size.ts";
 import {
@@ -42,6 +43,7 @@ export function runStep(step: Step, input: Input): void {
   if (isTick || input.kind === "offers") {
     convergeReplicas(step);
     placeWaitingPods(step);
+    startMissingNodes(step);
   }
   returnOffers(step);
   for (const call of state.reconciler.flush(() => liveTasks(state), now)) step.calls.push(call);
@@ -84,10 +86,13 @@ function apply(step: Step, input: Input): unknown {
     case "pod-deleted":
       return onPodDeleted(step, input.pod);
     case "node":
+      state.requestedAt.delete(input.node.metadata.uid);
+      // A waiting pod may now start a node on its agent.
+      if (!looksReady(input.node)) requestOffers(state);
       return state.nodeObjects.set(input.node.metadata.name, input.node);
     case "node-deleted":
       requestOffers(state);
-      state.removedAt.delete(input.node.metadata.uid);
+      state.requestedAt.delete(input.node.metadata.uid);
       return state.nodeObjects.delete(input.node.metadata.name);
     case "listed":
       state.listed.add(input.collection);

@@ -1,9 +1,8 @@
 // Finds room for the pods that kube-scheduler could not place: retries them on existing nodes, or starts nodes.
 import type { Resource } from "../../../contract/types.ts";
-import { nodeNameOf } from "../model.ts";
 import { PODS_PER_NODE_MAX } from "../network/labels.ts";
-import { launchExecutor, offersForExecutor } from "./executors.ts";
-import { freeOn } from "./extender.ts";
+import { launchExecutor } from "./executors.ts";
+import { takeForPod } from "./host-ports.ts";
 import {
   backoffMs,
   NODE_SETTLE_MS,
@@ -12,30 +11,16 @@ import {
   POD_RETRY_MS_MAX,
   POD_RETRY_MS_MIN,
 } from "./limits.ts";
-import {
-  executorsOf,
-  isActive,
-  isDaemon,
-  nameOf,
-  nameOfPod,
-  suitsAgent,
-  suitsNode,
-  waitingPods,
-} from "./lookups.ts";
-import type { AgentOffers, Executor, PendingPod, Step } from "./model.ts";
-import { nodeNamesInUse } from "./nodes.ts";
-import { sumOf } from "./pod-size.ts";
-import { take } from "./resources.ts";
-import { nodeLabelsOf } from "./selectors.ts";
-import { EXECUTOR_SIZES } from "./task-info.ts";
+import { executorsOf, freeOn, isActive, nameOfPod, needsNode, waitingPods } from "./lookups.ts";
+import type { Executor, PendingPod, State, Step } from "./model.ts";
+import { type Site, siteOfNode, suits, type VacantSite, vacantSites } from "./sites.ts";
+import { Wishes } from "./wishes.ts";
 
 /** What a node has left after the waiting pods that are expected on it. */
-interface Room {
+interface Room extends Site {
   readonly node: Executor;
-  readonly name: string;
   free: readonly Resource[];
   pods: number;
-  hasAntiAffinity: boolean;
 }
 
 export function placeWaitingPods(step: Step): void {
@@ -45,17 +30,25 @@ export function placeWaitingPods(step: Step): void {
   const rooms = executorsOf(state, "node")
     .filter(isActive)
     .map((node) => roomOf(step, node));
-  let vacant = vacantAgents(step);
+  const wishes = new Wishes(step);
+  let vacant = vacantSites(step);
+  function startNode(pending: PendingPod, site: VacantSite | undefined): boolean {
+    const node = site && launchExecutor(step, "node", site.offers);
+    if (node === undefined) return false;
+    vacant = vacant.filter(({ name }) => name !== site?.name);
+    rooms.push(claim(step, roomOf(step, node), pending));
+    return true;
+  }
   function findRoom(pending: PendingPod): void {
-    const fitting = rooms.filter((room) => fits(step, pending, room));
+    const mayStart = mayStartNode(step, pending);
+    if (mayStart && startNode(pending, wishes.betterAgent(pending, vacant))) return;
+    if (wishes.shouldWait(pending)) return;
+    const fitting = rooms.filter(
+      (room) => fits(step, pending, room) && wishes.meetsPodAffinity(pending.pod, room),
+    );
     const room = retryOn(step, pending, fitting) ?? fitting.find(({ node }) => isUntried(step, node));
-    if (room !== undefined) claim(room, pending);
-    else if (mayStartNode(step.now, pending)) {
-      const node = startNode(step, pending, vacant);
-      if (node === undefined) return;
-      vacant = vacant.filter(({ place }) => nodeNameOf(place.host) !== nameOf(node));
-      rooms.push(claim(roomOf(step, node), pending));
-    }
+    if (room !== undefined) claim(step, room, pending);
+    else if (mayStart) startNode(pending, wishes.fitting(pending, vacant)[0]);
   }
   for (const pending of waiting)
     step.guard(
@@ -64,8 +57,8 @@ export function placeWaitingPods(step: Step): void {
     );
 }
 
-export function mayStartNode(now: number, { pod, nextNodeAt }: PendingPod): boolean {
-  return !isDaemon(pod) && now >= nextNodeAt;
+export function mayStartNode({ state, now }: { state: State; now: number }, pending: PendingPod): boolean {
+  return needsNode(state, pending.pod) && now >= pending.nextNodeAt;
 }
 
 /** Whether the node is starting, new or empty. Another node would be no better for a pod that fits on it. */
@@ -88,47 +81,17 @@ function retryOn({ now, actions }: Step, pending: PendingPod, fitting: readonly 
   return pending.retries <= 1 && now < pending.retriedAt + POD_RETRY_CLAIM_MS ? room : undefined;
 }
 
-function startNode(
-  step: Step,
-  { pod, size }: PendingPod,
-  vacant: readonly AgentOffers[],
-): Executor | undefined {
-  const needed = sumOf(size, EXECUTOR_SIZES.node);
-  const offers = vacant.find(
-    ({ place, free }) =>
-      take(free, needed) &&
-      suitsAgent(step, pod, { ...place, hostname: place.host, labels: nodeLabelsOf(place) }),
-  );
-  return offers && launchExecutor(step, "node", offers);
-}
-
-function vacantAgents(step: Step): readonly AgentOffers[] {
-  const offers = offersForExecutor(step, "node");
-  if (offers.length === 0) return [];
-  const names = nodeNamesInUse(step.state);
-  const occupied = new Set([...step.state.terminating.keys(), ...step.ports.foreignAgents()]);
-  return offers.filter(({ place }) => !names.has(nodeNameOf(place.host)) && !occupied.has(place.agentId));
-}
-
 function roomOf(step: Step, node: Executor): Room {
-  const name = nameOf(node);
-  return { node, name, free: freeOn(step, node, name, OFFER_RECENT_MS), pods: 0, hasAntiAffinity: false };
+  return { ...siteOfNode(step.state, node), node, free: freeOn(step, node, OFFER_RECENT_MS), pods: 0 };
 }
 
-function fits(step: Step, pending: PendingPod, room: Room): boolean {
-  if (room.pods >= PODS_PER_NODE_MAX || (room.hasAntiAffinity && hasAntiAffinity(pending))) return false;
-  return take(room.free, pending.size) !== undefined && suitsNode(step, pending.pod, room.node);
+function fits(step: Step, { pod, size }: PendingPod, room: Room): boolean {
+  if (room.pods >= PODS_PER_NODE_MAX || !suits(step, pod, room)) return false;
+  return takeForPod(step, room.agentId, room.free, pod, size) !== undefined;
 }
 
-function claim(room: Room, pending: PendingPod): Room {
-  room.free = take(room.free, pending.size)?.remaining ?? room.free;
+function claim(step: Step, room: Room, { pod, size }: PendingPod): Room {
+  room.free = takeForPod(step, room.agentId, room.free, pod, size)?.remaining ?? room.free;
   room.pods++;
-  room.hasAntiAffinity ||= hasAntiAffinity(pending);
   return room;
-}
-
-function hasAntiAffinity({ pod }: PendingPod): boolean {
-  return (
-    (pod.spec.affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? []).length > 0
-  );
 }

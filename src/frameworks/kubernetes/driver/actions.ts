@@ -1,6 +1,7 @@
 // The API calls for the core's actions.
 
 import { type KubernetesClient, podPath } from "../client/client.ts";
+import { eventOf } from "../client/events.ts";
 import type { Node, Pod } from "../client/types.ts";
 import type { Labels } from "../core/selectors.ts";
 import { ORPHAN_LABEL } from "../restore/merge.ts";
@@ -44,8 +45,35 @@ export async function createNode(client: KubernetesClient, name: string, labels:
   await client.create("/api/v1/nodes", { apiVersion: "v1", kind: "Node", metadata });
 }
 
-export function removeNode(client: KubernetesClient, { metadata: { name, uid } }: Node): Promise<void> {
-  return client.delete(`/api/v1/nodes/${name}`, { preconditions: { uid } });
+/** The version spares a Node that a user has just changed. */
+export function removeNode(client: KubernetesClient, { metadata }: Node): Promise<void> {
+  const { name, uid, resourceVersion } = metadata;
+  return client.delete(`/api/v1/nodes/${name}`, { preconditions: { uid, resourceVersion } });
+}
+
+export async function labelNode(client: KubernetesClient, node: Node, metadata: object): Promise<void> {
+  const { name, resourceVersion } = node.metadata;
+  await client.patch(`/api/v1/nodes/${name}`, { metadata: { ...metadata, resourceVersion } });
+}
+
+/** Kubernetes would take most of a minute to notice. */
+export async function markNodeStopped(client: KubernetesClient, { metadata }: Node): Promise<void> {
+  const message = "Tepui starts this node when a pod needs it";
+  const conditions = [{ type: "Ready", status: "False", reason: "NodeStopped", message }];
+  await client.request("PATCH", `/api/v1/nodes/${metadata.name}/status`, {
+    body: { metadata: { resourceVersion: metadata.resourceVersion }, status: { conditions } },
+    contentType: "application/strategic-merge-patch+json",
+  });
+}
+
+/** Replaces the pod's earlier warning of that reason. */
+export async function warnPod(
+  client: KubernetesClient,
+  pod: Pod,
+  warning: { readonly reason: string; readonly message: string },
+  wallMs: number,
+): Promise<void> {
+  await client.apply(eventOf("Pod", pod, { type: "Warning", ...warning }, wallMs, `.${warning.reason.toLowerCase()}`));
 }
 
 export async function bindPod(

@@ -22,16 +22,20 @@ import {
   bindPod,
   createNode,
   isAdoptedOrphan,
+  labelNode,
+  markNodeStopped,
   removeNode,
   removeOrphanLabel,
   removePod,
   retryPod,
+  warnPod,
 } from "./actions.ts";
 import { createExtenderServer } from "./extender-server.ts";
+import { HostPortClaims, type HostPortClaimsOptions } from "./host-port-claims.ts";
 import { ACTIONS_IN_FLIGHT_MAX, EXPLAIN_INTERVAL_MS } from "./limits.ts";
 import { type Explain, WaitingEvents } from "./waiting-events.ts";
 
-export interface DriverOptions {
+export interface DriverOptions extends Pick<HostPortClaimsOptions, "claims" | "ownPorts"> {
   readonly spec: ClusterSpec;
   readonly stored: readonly { readonly key: string; readonly value: string }[];
   readonly ports: RuntimePorts<Entry>;
@@ -56,6 +60,7 @@ export class Driver implements RunningCore {
   };
   readonly #options: DriverOptions;
   readonly #core: KubernetesCore;
+  readonly #hostPorts: HostPortClaims;
   #informers: readonly { stop(): void }[] = [];
   readonly #calls = new Semaphore(ACTIONS_IN_FLIGHT_MAX);
   readonly #sockets = new Set<Duplex>();
@@ -74,11 +79,17 @@ export class Driver implements RunningCore {
   });
 
   constructor(options: DriverOptions) {
-    const { spec, stored, ports, volumesOf, ready } = options;
+    const { spec, stored, ports, volumesOf, ready, client } = options;
     this.#options = options;
+    this.#hostPorts = new HostPortClaims({
+      ...options,
+      warn: (pod, message) =>
+        warnPod(client, pod, { reason: "HostPortRefused", message }, ports.clock.wallMs()),
+    });
     this.#core = new KubernetesCore(spec, stored, {
       ...ports,
       volumesOf,
+      ownsPort: (port) => options.claims.has("pod", port),
       foreignAgents: () => [...(options.foreignNodes?.().keys() ?? [])],
       act: (action) => this.#act(action),
     });
@@ -92,10 +103,17 @@ export class Driver implements RunningCore {
       new Informer<Pod>(client, "/api/v1/pods", {
         changed: (pod) => {
           this.#input({ kind: "pod", pod });
+          this.#hostPorts.update(pod);
           if (isAdoptedOrphan(pod)) this.#call("remove-orphan-label", () => removeOrphanLabel(client, pod));
         },
-        deleted: (pod) => this.#input({ kind: "pod-deleted", pod }),
-        synced: () => this.#input({ kind: "listed", collection: "pods" }),
+        deleted: (pod) => {
+          this.#input({ kind: "pod-deleted", pod });
+          this.#hostPorts.update(pod, true);
+        },
+        synced: () => {
+          this.#input({ kind: "listed", collection: "pods" });
+          this.#hostPorts.synced();
+        },
         failed: (error) => logger.debug("cannot watch pods", { error: errorMessage(error) }),
       }),
       new Informer<Node>(client, "/api/v1/nodes", {
@@ -149,6 +167,7 @@ export class Driver implements RunningCore {
     this.#isStopped = true;
     this.#core.stop(cause);
     this.#explainTimer?.cancel();
+    this.#hostPorts.stop();
     for (const informer of this.#informers) informer.stop();
     for (const socket of this.#sockets) socket.destroy();
   }
@@ -177,6 +196,10 @@ export class Driver implements RunningCore {
     else if (action.kind === "remove-pod") this.#call(action.kind, () => removePod(client, action.pod));
     else if (action.kind === "create-node")
       this.#call(action.kind, () => createNode(client, action.name, action.labels));
+    else if (action.kind === "label-node")
+      this.#call(action.kind, () => labelNode(client, action.node, action.metadata));
+    else if (action.kind === "mark-node-stopped")
+      this.#call(action.kind, () => markNodeStopped(client, action.node));
     else this.#call(action.kind, () => removeNode(client, action.node));
   }
 

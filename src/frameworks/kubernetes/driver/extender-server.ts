@@ -40,7 +40,7 @@ async function filter(
   { Pod: pod, NodeNames: candidates }: FilterArguments,
 ): Promise<object> {
   const fitting = new Set(await extender.filter(pod, candidates));
-  const reason = `node(s) had no fitting offer from Tepui (see tepui why ${pod.metadata.namespace}/${pod.metadata.name})`;
+  const reason = `node(s) had no fitting offer from Tepui, or a better node is starting (see tepui why ${pod.metadata.namespace}/${pod.metadata.name})`;
   const refused = candidates.filter((name) => !fitting.has(name)).map((name) => [name, reason]);
   // "Unresolvable" keeps kube-scheduler from preempting pods. The masters decide what is preempted.
   return { NodeNames: [...fitting], FailedAndUnresolvableNodes: Object.fromEntries(refused) };

@@ -2,6 +2,7 @@
 import type { Clock } from "../../../kernel/ports.ts";
 import type { KubernetesClient } from "../client/client.ts";
 import type { Pod } from "../client/types.ts";
+import { warnPod } from "./actions.ts";
 import { EXPLAIN_AGAIN_MS, EXPLAINED_PER_INTERVAL_MAX } from "./limits.ts";
 
 /** Resolves with undefined if the masters know no waiting task of that name. */
@@ -32,27 +33,11 @@ export class WaitingEvents {
     for (const { pod, name } of due.slice(0, EXPLAINED_PER_INTERVAL_MAX)) {
       const previous = this.#explained.get(pod.metadata.uid);
       const message = await this.#explain(name);
-      if (message !== undefined && message !== previous?.message) await this.#post(pod, message);
+      if (message !== undefined && message !== previous?.message)
+        await warnPod(this.#client, pod, { reason: "WaitingForResources", message }, this.#clock.wallMs());
       // The demand of a pod that has just been refused may not have reached the masters yet.
       const isTooEarly = message === undefined && previous === undefined;
       this.#explained.set(pod.metadata.uid, { at: isTooEarly ? now - EXPLAIN_AGAIN_MS : now, message });
     }
-  }
-
-  async #post({ metadata: { namespace, name, uid } }: Pod, message: string): Promise<void> {
-    const time = new Date(this.#clock.wallMs()).toISOString();
-    await this.#client.apply({
-      apiVersion: "v1",
-      kind: "Event",
-      metadata: { namespace, name: `tepui.${uid}` },
-      involvedObject: { apiVersion: "v1", kind: "Pod", namespace, name, uid },
-      type: "Warning",
-      reason: "WaitingForResources",
-      message,
-      source: { component: "tepui" },
-      firstTimestamp: time,
-      lastTimestamp: time,
-      count: 1,
-    });
   }
 }

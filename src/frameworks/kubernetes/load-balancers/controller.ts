@@ -25,7 +25,7 @@ import {
   statusPatch,
 } from "./objects.ts";
 import { forbiddenPortOf, type Host, PortOwners, type PortRules, place, refused } from "./plan.ts";
-import type { PortClaims } from "./port-claims.ts";
+import type { PortClaims } from "../network/port-claims.ts";
 
 export interface LoadBalancersOptions {
   readonly client: KubernetesClient;
@@ -91,7 +91,6 @@ export class LoadBalancers {
 
   stop(): void {
     for (const part of [this.#services, this.#nodes, this.#slices, this.#reconciler]) part.stop();
-    this.#options.claims.stop();
     this.#timer?.cancel();
   }
 
@@ -114,7 +113,7 @@ export class LoadBalancers {
     for (const service of [...this.#services.items.values()])
       if (!isManaged(service) && conditionOf(service) !== undefined) await this.#report(service, undefined);
     const services = this.#managed();
-    await claims.retain(services.flatMap(portsOf).map(({ port }) => port));
+    await claims.retain("load balancer", services.flatMap(portsOf).map(({ port }) => port));
     this.#problem = services.length === 0 ? null : await this.#serve(services);
   }
 
@@ -138,7 +137,7 @@ export class LoadBalancers {
     const forbidden = forbiddenPortOf(service, rules);
     if (forbidden !== undefined) return refused("PortNotAllowed", forbidden);
     const ports = portsOf(service).map(({ port }) => port);
-    const conflict = owners.conflictOf(service) ?? (await this.#options.claims.take(ports));
+    const conflict = owners.conflictOf(service) ?? (await this.#options.claims.take("load balancer", ports));
     if (conflict !== undefined) return refused("PortUnavailable", conflict);
     owners.grant(service);
     await this.#applyPolicy(rules);

@@ -1,12 +1,11 @@
 // Connects the load balancer controller to the masters.
 import { fetchAgents } from "../../runtime/master-queries.ts";
 import type { Store, StoreEntry } from "../../sdk/index.ts";
-import { pathOfCluster } from "../api/authorization.ts";
 import type { KubernetesClient } from "../client/client.ts";
 import type { HostingOptions } from "../hosting/options.ts";
 import type { ClusterSpec } from "../model.ts";
 import { LoadBalancers } from "./controller.ts";
-import { PortClaims } from "./port-claims.ts";
+import type { PortClaims } from "../network/port-claims.ts";
 
 interface Context extends HostingOptions {
   /** The cluster's own store. */
@@ -18,6 +17,7 @@ interface Context extends HostingOptions {
 export function startLoadBalancers(
   context: Context,
   client: KubernetesClient,
+  claims: PortClaims,
   agentOf: (node: string) => string | undefined,
 ): LoadBalancers {
   const spec = context.spec();
@@ -26,7 +26,7 @@ export function startLoadBalancers(
     client,
     agentOf,
     nodePortRange: spec.nodePortRange,
-    claims: new PortClaims(pathOfCluster(spec), context),
+    claims,
     fetchAgents: () => fetchAgents(context.masters, context.platform),
   });
 }

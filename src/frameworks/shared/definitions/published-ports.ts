@@ -1,4 +1,5 @@
 // Which host ports users may publish without an offer, as Docker's containers and Kubernetes' load balancers do.
+import { DEFAULT_AGENT_PORTS } from "../../../contract/host-ports.ts";
 import { DEFAULT_PORTS } from "../../../kernel/address.ts";
 import { containsPort, type PortRange } from "../placement/port-ranges.ts";
 
@@ -11,8 +12,6 @@ export const PUBLISHED_PORTS_DEFAULT: readonly PortRange[] = [
 
 /** Tepui's default ports, which another host may need: VXLAN, WireGuard, Docker's API, the DNS API and the kubelet. */
 const RESERVED = [DEFAULT_PORTS.api, DEFAULT_PORTS.agent, DEFAULT_PORTS.raft, 4789, 7453, 2376, 8123, 10_250];
-/** The ports that agents give to tasks by default. */
-const TASK_PORTS: PortRange = { begin: 31_000, end: 32_000 };
 
 export function formatPortRanges(ranges: readonly PortRange[]): string {
   return ranges.map(({ begin, end }) => (begin === end ? begin : `${begin}-${end}`)).join();
@@ -25,8 +24,8 @@ export function refusalOf(
   own: readonly number[],
 ): string | null {
   if (RESERVED.includes(port) || own.includes(port)) return "Tepui itself uses this port";
-  if (containsPort([TASK_PORTS], port))
-    return `agents give the ports ${formatPortRanges([TASK_PORTS])} to their tasks`;
+  if (containsPort([DEFAULT_AGENT_PORTS], port))
+    return `agents give the ports ${formatPortRanges([DEFAULT_AGENT_PORTS])} to their tasks`;
   if (containsPort(allowed, port)) return null;
   const ranges = allowed.length === 0 ? "no ports" : `only ${formatPortRanges(allowed)}`;
   return `the services' setting --docker-published-ports allows ${ranges}`;
@@ -38,7 +37,7 @@ export function publishablePorts(
   own: readonly number[],
 ): readonly PortRange[] {
   const holes = [...RESERVED, ...own].map((port) => ({ begin: port, end: port }));
-  return [...holes, TASK_PORTS].reduce(without, allowed);
+  return [...holes, DEFAULT_AGENT_PORTS].reduce(without, allowed);
 }
 
 function without(ranges: readonly PortRange[], hole: PortRange): readonly PortRange[] {

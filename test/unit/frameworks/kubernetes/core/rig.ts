@@ -8,6 +8,7 @@ import type {
   Input,
   KubernetesAction,
 } from "../../../../../src/frameworks/kubernetes/core/model.ts";
+import { admits, looksReady } from "../../../../../src/frameworks/kubernetes/core/node-objects.ts";
 import { allowsNode } from "../../../../../src/frameworks/kubernetes/core/selectors.ts";
 import { statusOf } from "../../../../../src/frameworks/kubernetes/core/status.ts";
 import type { ClusterSpec } from "../../../../../src/frameworks/kubernetes/model.ts";
@@ -46,6 +47,7 @@ export class Rig {
   /** kube-scheduler's own verdict. */
   isFeasible: (pod: Pod, node: string) => boolean = () => true;
   volumeAgent: string | null = null;
+  readonly ownedPorts = new Set<number>();
   losesAccepts = false;
   executorStartMs = 1000;
   /** How long kube-scheduler takes to try its pods on a Node that has become ready. */
@@ -110,11 +112,16 @@ export class Rig {
     this.#connect();
   }
 
+  /** The pod's label `app` is its name up to the first dash. */
   createPod(name: string, cpu: string, spec: Partial<Pod["spec"]> = {}, owner = "ReplicaSet"): void {
     const metadata = { name, namespace: "default", uid: name, resourceVersion: "1" };
     const containers = [{ name: "main", resources: { requests: { cpu } } }];
     this.#putPod({
-      metadata: { ...metadata, ownerReferences: [{ kind: owner, name }] },
+      metadata: {
+        ...metadata,
+        labels: { app: name.split("-")[0] ?? "" },
+        ownerReferences: [{ kind: owner, name }],
+      },
       spec: { containers, ...spec },
     });
     this.#queue.add(name);
@@ -149,6 +156,7 @@ export class Rig {
       clock: steadyClock(this.clock),
       random: this.#random,
       foreignAgents: () => [],
+      ownsPort: (port) => this.ownedPorts.has(port),
       ...(this.restore && { restore: this.restore }),
       volumesOf: () => ({ volumes: [], agentId: this.volumeAgent }),
       persist: async (groups) => {
@@ -178,6 +186,23 @@ export class Rig {
       if (pod.status === undefined) this.#queue.add(pod.metadata.uid);
     }
     for (const collection of ["pods", "nodes"] as const) this.input({ kind: "listed", collection });
+  }
+
+  /** A merge patch, without the removal of keys. */
+  patchNode(name: string, { labels, annotations, ...rest }: Partial<Node & Node["metadata"]>): void {
+    const node = this.nodes.get(name);
+    if (node === undefined) return;
+    const metadata = {
+      ...node.metadata,
+      labels: { ...node.metadata.labels, ...labels },
+      annotations: { ...node.metadata.annotations, ...annotations },
+    };
+    this.#putNode({ ...node, ...rest, metadata });
+  }
+
+  #putNode(node: Node): void {
+    this.nodes.set(node.metadata.name, node);
+    this.input({ kind: "node", node });
   }
 
   #putPod(pod: Pod): void {
@@ -211,10 +236,10 @@ export class Rig {
     if (task.state !== "TASK_STAGING") return;
     this.#report(task, "TASK_RUNNING");
     if (task.info.name !== "node") return;
-    const metadata = { name: task.agentId, uid: task.id, resourceVersion: "1" };
-    const node = { metadata, status: { conditions: [{ type: "Ready", status: "True" }] } };
-    this.nodes.set(task.agentId, node);
-    this.input({ kind: "node", node });
+    const { labels } = JSON.parse(Buffer.from(task.info.data ?? []).toString());
+    const metadata = { name: task.agentId, uid: task.id, resourceVersion: "1", labels };
+    const status = { conditions: [{ type: "Ready", status: "True" }] };
+    this.#putNode({ metadata, ...this.nodes.get(task.agentId), status });
     this.clock.after(this.nodeNoticeMs, () => {
       for (const uid of this.pods.keys()) this.#queue.add(uid);
     });
@@ -237,9 +262,9 @@ export class Rig {
       if ([...this.#requests.values()].some((request) => request.uid === uid)) continue;
       this.#queue.delete(uid);
       if (pod === undefined || pod.spec.nodeName !== undefined) continue;
-      const nodeNames = [...this.nodes.keys()].filter(
-        (node) => allowsNode(pod, node, {}) && this.isFeasible(pod, node),
-      );
+      const nodeNames = [...this.nodes]
+        .filter(([name, node]) => allowsNode(pod, name, node.metadata.labels ?? {}) && admits(node, pod))
+        .flatMap(([name, node]) => (looksReady(node) && this.isFeasible(pod, name) ? name : []));
       if (nodeNames.length === 0) this.#putPod({ ...pod, status: UNSCHEDULABLE });
       else this.input({ kind: "filter", requestId: this.#request({ uid }), pod, nodeNames });
     }
@@ -261,7 +286,9 @@ export class Rig {
       const node = { metadata, status: { conditions: [{ type: "Ready", status: "True" }] } } as Node;
       this.nodes.set(action.name, node);
       this.input({ kind: "node", node });
-    } else this.#onResponse(action);
+    } else if (action.kind === "label-node") this.patchNode(action.node.metadata.name, action.metadata);
+    else if (action.kind === "mark-node-stopped") this.patchNode(action.node.metadata.name, { status: {} });
+    else this.#onResponse(action);
   }
 
   #onResponse(action: Extract<KubernetesAction, { requestId: number }>): void {
