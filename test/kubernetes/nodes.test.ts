@@ -1,5 +1,5 @@
 // Nodes exist only while they are needed. These tests check that users of kubectl are not misled by that.
-import { afterAll, beforeAll, expect, onTestFailed, test, vi } from "vitest";
+import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { CREATE, type KubernetesSite, startKubernetesSite } from "./cluster.ts";
 
 const POLL = { timeout: 90_000, interval: 1_000 };
@@ -32,12 +32,6 @@ function workload(kind: string, app: string, pod: object = {}, container: object
   };
 }
 
-function reportFailure(): void {
-  onTestFailed(async () =>
-    console.log(await run("kubectl get nodes,pods -o wide; kubectl get events; tepui ps")),
-  );
-}
-
 async function removeAll(): Promise<void> {
   await run("kubectl delete deployments,statefulsets,daemonsets,pvc --all --cascade=foreground");
   await expect.poll(readyNodes, POLL).toEqual([]);
@@ -53,13 +47,12 @@ async function restartServices(): Promise<void> {
 
 beforeAll(async () => {
   site = await startKubernetesSite();
-  await run(`${CREATE} --node-idle-timeout 10s`);
+  await run(`${CREATE} --node-idle-timeout 10`);
 });
 
 afterAll(() => site?.destroy());
 
 test("a drain starts another node, and a cordon, a label and a taint outlast their node", async () => {
-  reportFailure();
   await apply(workload("Deployment", "web"));
   await apply(workload("DaemonSet", "agent"));
   await run(`kubectl rollout status deployment/web ${WAIT}`);
@@ -76,8 +69,7 @@ test("a drain starts another node, and a cordon, a label and a taint outlast the
   await apply(workload("Deployment", "db", { nodeSelector: { disk: "ssd" }, tolerations }));
   const why =
     "tepui why default/$(kubectl get pods -l app=db -o jsonpath='{.items[0].metadata.name}') || true";
-  await expect.poll(() => run(why), POLL).toContain(first);
-  console.log(await run(why));
+  await expect.poll(() => run(why), POLL).toContain(`${first} has a Node that is cordoned`);
   expect(await readyNodes()).toEqual(second);
   await run(`kubectl uncordon ${first}; kubectl rollout status deployment/db ${WAIT}`);
   expect(await nodesOf("db")).toEqual([first]);
@@ -89,7 +81,6 @@ test("a drain starts another node, and a cordon, a label and a taint outlast the
 });
 
 test("a required spread gives each replica and its volume an agent", async () => {
-  reportFailure();
   const term = { topologyKey: HOSTNAME, labelSelector: { matchLabels: { app: "db" } } };
   const topologySpreadConstraints = [{ ...term, maxSkew: 1, whenUnsatisfiable: "DoNotSchedule" }];
   const claim = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "10Mi" } } };
@@ -102,7 +93,6 @@ test("a required spread gives each replica and its volume an agent", async () =>
 });
 
 test("so does a preferred anti-affinity", async () => {
-  reportFailure();
   const podAffinityTerm = { topologyKey: HOSTNAME, labelSelector: { matchLabels: { app: "web" } } };
   const podAntiAffinity = {
     preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, podAffinityTerm }],
@@ -114,7 +104,6 @@ test("so does a preferred anti-affinity", async () => {
 });
 
 test("--min-nodes runs a DaemonSet, on a host port that no agent offers and that the cluster then owns", async () => {
-  reportFailure();
   await run("tepui kubernetes upgrade dev --min-nodes 2");
   await apply(workload("DaemonSet", "exporter", { hostNetwork: true }, { ports: [{ containerPort: 9100 }] }));
   await expect.poll(() => run("kubectl get ds exporter -o jsonpath={.status.numberReady}"), POLL).toBe("2");
@@ -131,7 +120,6 @@ test("--min-nodes runs a DaemonSet, on a host port that no agent offers and that
 });
 
 test("TCP and UDP share a host port, and Tepui's own ports are refused with an event", async () => {
-  reportFailure();
   const [node = ""] = await readyNodes();
   const onPort = (app: string, hostPort: number, protocol: string) =>
     apply(

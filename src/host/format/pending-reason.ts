@@ -25,7 +25,8 @@ const UNITS: Readonly<Record<string, (amount: number) => string>> = {
 /** Maximum number of frameworks listed as using the resources that the task needs. */
 const NAMES_LISTED_MAX = 3;
 
-const OCCUPIED_BY_NODE = "already runs a Kubernetes node, and an agent can be a node of only one cluster";
+const CLOSED_TO_NODE =
+  "has a Node that is cordoned or tainted, or already runs a Kubernetes node (an agent can be a node of only one cluster)";
 
 /** The verdicts on stated demand that add nothing to the placement reason. */
 const UNINFORMATIVE_VERDICTS: ReadonlySet<string> = new Set([
@@ -136,7 +137,7 @@ function causeAt(
 ): PendingReason | "offer-due" | null {
   if (isForDemand && demands?.[0]?.excludedAgentIds?.includes(agentId) === true) {
     // Kubernetes excludes only such agents, from the demand of a pod that needs a new node.
-    const text = isKubernetes(framework.name) ? OCCUPIED_BY_NODE : "is excluded by the framework";
+    const text = isKubernetes(framework.name) ? CLOSED_TO_NODE : "is excluded by the framework";
     return { key: "excluded", text };
   }
   const others = holders.filter(({ frameworkId }) => isForDemand || frameworkId !== framework.id);

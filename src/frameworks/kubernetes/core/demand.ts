@@ -88,12 +88,15 @@ function demandWithNode(context: Context, pending: PendingPod, nodes: readonly E
       : [],
   );
   const groups = [...constraintsOf(pod), ...(labelled.length === 0 ? [] : [[oneOf(labelled, "(?i)")]])];
+  // `tepui why` names the excluded agents, so those that the constraints rule out are left to them.
+  const isSelected = (node: Executor) =>
+    labelled.includes(nameOf(node)) || allowsNode(pod, node.record.hostname, node.record.labels);
   return {
     ...common(context, pending),
     ...(agentId === null ? {} : { agentId }),
     resources: sumOf(size, EXECUTOR_SIZES.node).scalars,
     constraints: groups.map((group) => [...group, ON_CLUSTER_NETWORK]),
-    excludedAgentIds: closedAgents(context, nodes, (node) => !admits(node, pod)),
+    excludedAgentIds: closedAgents(context, nodes.filter(isSelected), (node) => !admits(node, pod)),
   };
 }
 
