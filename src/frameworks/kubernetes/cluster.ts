@@ -160,7 +160,8 @@ async function recover(context: TermContext): Promise<Recovered<ActiveCluster>> 
     },
     stop(cause) {
       driver.stop(cause);
-      for (const part of [apiServers, grants, loadBalancers, claims, addOns, storage, names, etcd]) part?.stop();
+      for (const part of [apiServers, grants, loadBalancers, claims, addOns, storage, names, etcd])
+        part?.stop();
       for (const part of [endpoints, client, volumes, networks]) part.close();
     },
   };

@@ -73,7 +73,9 @@ export async function warnPod(
   warning: { readonly reason: string; readonly message: string },
   wallMs: number,
 ): Promise<void> {
-  await client.apply(eventOf("Pod", pod, { type: "Warning", ...warning }, wallMs, `.${warning.reason.toLowerCase()}`));
+  await client.apply(
+    eventOf("Pod", pod, { type: "Warning", ...warning }, wallMs, `.${warning.reason.toLowerCase()}`),
+  );
 }
 
 export async function bindPod(

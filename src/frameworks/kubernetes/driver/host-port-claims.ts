@@ -62,7 +62,8 @@ export class HostPortClaims {
       const refusal = refusalOf(port, ALL_PORTS, ownPorts()) ?? (await claims.take("pod", [port]));
       if (refusal === undefined) continue;
       refused = `The pod cannot have the host port ${port}: ${refusal}`;
-      for (const pod of pods) if (pod.spec.nodeName === undefined && portsOf(pod).includes(port)) await warn(pod, refused);
+      for (const pod of pods)
+        if (pod.spec.nodeName === undefined && portsOf(pod).includes(port)) await warn(pod, refused);
     }
     if (refused !== undefined) throw new Error(refused);
   }

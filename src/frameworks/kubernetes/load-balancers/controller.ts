@@ -9,6 +9,7 @@ import { hasStatus, type KubernetesClient } from "../client/client.ts";
 import { eventOf } from "../client/events.ts";
 import { Informer } from "../client/informer.ts";
 import { Reconciler } from "../client/reconciler.ts";
+import type { PortClaims } from "../network/port-claims.ts";
 import { LOAD_BALANCERS_RESYNC_MS, WARNING_REPEAT_MS } from "./limits.ts";
 import {
   addressOf,
@@ -25,7 +26,6 @@ import {
   statusPatch,
 } from "./objects.ts";
 import { forbiddenPortOf, type Host, PortOwners, type PortRules, place, refused } from "./plan.ts";
-import type { PortClaims } from "../network/port-claims.ts";
 
 export interface LoadBalancersOptions {
   readonly client: KubernetesClient;
@@ -113,7 +113,10 @@ export class LoadBalancers {
     for (const service of [...this.#services.items.values()])
       if (!isManaged(service) && conditionOf(service) !== undefined) await this.#report(service, undefined);
     const services = this.#managed();
-    await claims.retain("load balancer", services.flatMap(portsOf).map(({ port }) => port));
+    await claims.retain(
+      "load balancer",
+      services.flatMap(portsOf).map(({ port }) => port),
+    );
     this.#problem = services.length === 0 ? null : await this.#serve(services);
   }
 

@@ -1,16 +1,12 @@
 // Connects the load balancer controller to the masters.
 import { fetchAgents } from "../../runtime/master-queries.ts";
-import type { Store, StoreEntry } from "../../sdk/index.ts";
 import type { KubernetesClient } from "../client/client.ts";
 import type { HostingOptions } from "../hosting/options.ts";
 import type { ClusterSpec } from "../model.ts";
-import { LoadBalancers } from "./controller.ts";
 import type { PortClaims } from "../network/port-claims.ts";
+import { LoadBalancers } from "./controller.ts";
 
 interface Context extends HostingOptions {
-  /** The cluster's own store. */
-  readonly store: Store;
-  readonly stored: readonly StoreEntry[];
   spec(): ClusterSpec;
 }
 

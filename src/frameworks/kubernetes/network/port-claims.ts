@@ -29,7 +29,8 @@ export class PortClaims {
     if (added.length === 0) return undefined;
     for (const port of added) {
       const rival = HOLDERS.find((each) => this.has(each, port));
-      if (rival !== undefined) return `port ${port} is already in use by a ${rival} of this cluster; choose another`;
+      if (rival !== undefined)
+        return `port ${port} is already in use by a ${rival} of this cluster; choose another`;
     }
     if (this.#all().length + added.length > DECLARATION_ITEMS_MAX)
       return `a cluster's load balancers and pods can have ${DECLARATION_ITEMS_MAX} ports (DECLARATION_ITEMS_MAX)`;
@@ -45,7 +46,10 @@ export class PortClaims {
   /** Releases the holder's other ports. */
   retain(holder: Holder, ports: Iterable<number>): Promise<void> {
     const wanted = new Set([...ports].map(String));
-    this.#ports.set(holder, this.#of(holder).filter((port) => wanted.has(port)));
+    this.#ports.set(
+      holder,
+      this.#of(holder).filter((port) => wanted.has(port)),
+    );
     return this.#claims.sync();
   }
 
