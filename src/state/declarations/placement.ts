@@ -6,6 +6,8 @@ import { PLACEMENT_LABEL_CHARACTERS_MAX } from "../named-volumes/limits.ts";
 export interface DeclaredPlacement {
   readonly constraints: RoleConstraints;
   readonly agentIds: readonly unknown[] | undefined;
+  readonly spreadGroup: string | undefined;
+  readonly onePerAgent: boolean;
 }
 
 /** Returns null if the label is invalid. */
@@ -17,7 +19,12 @@ export function parsePlacement(text: string): DeclaredPlacement | null {
   if (agentIds !== undefined && !Array.isArray(agentIds)) return null;
   const constraints = groups.map((group) => group.flatMap((each) => constraintOf(each) ?? []));
   if (constraints.flat().length < groups.flat().length) return null;
-  return { constraints: constraints.length === 0 ? [[]] : constraints, agentIds };
+  return {
+    constraints: constraints.length === 0 ? [[]] : constraints,
+    agentIds,
+    spreadGroup: typeof json.spreadGroup === "string" ? json.spreadGroup : undefined,
+    onePerAgent: json.onePerAgent === true,
+  };
 }
 
 function tryParse(text: string): unknown {

@@ -14,6 +14,7 @@ import type { Agent, ClusterState, Task } from "../model.ts";
 import { networkAttributesOf } from "../network/offer-attributes.ts";
 import { agentPropertiesOf } from "../requirements.ts";
 import { VOLUME_PLACEMENT_WORK_MAX } from "./limits.ts";
+import { findNamedVolume } from "./model.ts";
 import type { VolumeUser } from "./types.ts";
 
 interface User {
@@ -53,10 +54,28 @@ export class UserPlacement {
     return null;
   }
 
+  /** The number of volumes on the agent whose tasks are in a spread group with these. */
+  peersOn({ volumes = [] }: Agent): number {
+    const groups = this.#spreadGroups();
+    if (groups.length === 0) return 0;
+    return volumes.filter(({ named }) => {
+      const users = (named && findNamedVolume(this.#state, named)?.users) ?? [];
+      return new UserPlacement(this.#state, users).#spreadGroups().some((group) => groups.includes(group));
+    }).length;
+  }
+
+  #spreadGroups(): readonly string[] {
+    return [...this.#users.values()].flatMap(({ task, declared }) =>
+      declared?.spreadGroup === undefined ? [] : `${task.frameworkId} ${declared.spreadGroup}`,
+    );
+  }
+
   #checkUser({ task, declared, ofRole }: User, agent: Agent): string | null {
     if (declared === null) return `its label ${PLACEMENT_LABEL} is invalid`;
     if (declared.agentIds?.includes(agent.id) === false)
       return "it is tied to another machine, for example by a bind mount";
+    if (declared.onePerAgent && this.peersOn(agent) > 0)
+      return "another replica has its volume there, and they must be apart";
     const { frameworks, agents } = this.#state.allocator;
     const [framework, entry] = [frameworks.get(task.frameworkId), agents.get(agent.id)];
     if (framework !== undefined && entry !== undefined && !isEligible(framework, entry))

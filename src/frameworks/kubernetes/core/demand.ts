@@ -1,15 +1,15 @@
 // States waiting pods and replicas as demand. Each pod is stated by its name, so that `tepui why` finds it.
-import { CLUSTER_NETWORK, NETWORK_ATTRIBUTE } from "../../../contract/cluster-network.ts";
-import { DEMANDS_MAX, type Demand, type DisruptionBudgets, type OfferConstraint } from "../../sdk/pure.ts";
+import { DEMANDS_MAX, type Demand, type DisruptionBudgets } from "../../sdk/pure.ts";
 import type { Node } from "../client/types.ts";
 import { frameworkNameOf } from "../model.ts";
+import { agentConstraintsOf, labelledNodesFor, ON_CLUSTER_NETWORK, oneOf } from "./constraints.ts";
 import { POD_NEW_NODE_DEMAND_MS } from "./limits.ts";
 import { executorsOf, isActive, missingNodes, nameOf, podNameOf, waitingPods } from "./lookups.ts";
 import type { Executor, PendingPod, Step } from "./model.ts";
-import { admits, isCordoned, userLabelsOf } from "./node-objects.ts";
+import { admits, isCordoned } from "./node-objects.ts";
 import { sumOf } from "./pod-size.ts";
 import { missingReplicas } from "./replicas.ts";
-import { AGENT_ID, allowsNode, constraintsOf } from "./selectors.ts";
+import { AGENT_ID, allowsNode } from "./selectors.ts";
 import { suitsNode } from "./sites.ts";
 import { EXECUTOR_SIZES, POD_TASK_PREFIX } from "./task-info.ts";
 import { mayStartNode } from "./waiting-pods.ts";
@@ -21,8 +21,6 @@ export const BUDGETS: DisruptionBudgets = {
   budgets: [{ name: "pods", taskIdPrefixes: [POD_TASK_PREFIX], minHealthy: 0 }],
   protectOtherTasks: true,
 };
-
-const ON_CLUSTER_NETWORK = { attribute: NETWORK_ATTRIBUTE, equals: CLUSTER_NETWORK };
 
 export function demandOf(context: Context): readonly Demand[] {
   const { state, now } = context;
@@ -81,13 +79,7 @@ function demandOnNodes(context: Context, pending: PendingPod, nodes: readonly Ex
 function demandWithNode(context: Context, pending: PendingPod, nodes: readonly Executor[]): Demand {
   const { pod, size } = pending;
   const { agentId } = context.ports.volumesOf(pod);
-  // The masters know only the agents' attributes.
-  const labelled = [...context.state.nodeObjects].flatMap(([name, node]) =>
-    Object.keys(userLabelsOf(node)).length > 0 && allowsNode(pod, name, node.metadata.labels ?? {})
-      ? name
-      : [],
-  );
-  const groups = [...constraintsOf(pod), ...(labelled.length === 0 ? [] : [[oneOf(labelled, "(?i)")]])];
+  const labelled = labelledNodesFor(context.state, pod);
   // `tepui why` names the excluded agents, so those that the constraints rule out are left to them.
   const isSelected = (node: Executor) =>
     labelled.includes(nameOf(node)) || allowsNode(pod, node.record.hostname, node.record.labels);
@@ -95,7 +87,7 @@ function demandWithNode(context: Context, pending: PendingPod, nodes: readonly E
     ...common(context, pending),
     ...(agentId === null ? {} : { agentId }),
     resources: sumOf(size, EXECUTOR_SIZES.node).scalars,
-    constraints: groups.map((group) => [...group, ON_CLUSTER_NETWORK]),
+    constraints: agentConstraintsOf(context.state, pod),
     excludedAgentIds: closedAgents(context, nodes.filter(isSelected), (node) => !admits(node, pod)),
   };
 }
@@ -114,11 +106,6 @@ function closedAgents(
       ...ports.foreignAgents(),
     ]),
   ];
-}
-
-function oneOf(hostnames: readonly string[], flags = ""): OfferConstraint {
-  const escaped = hostnames.map((name) => name.replaceAll(/[^\w-]/g, "\\$&"));
-  return { agent: "hostname", matches: flags + escaped.join("|") };
 }
 
 function common(context: Context, { pod, size }: PendingPod): Omit<Demand, "resources"> {

@@ -129,7 +129,7 @@ function taskFor(step: Step, { uid }: Bind, { record }: Executor): PodTask | und
   if (taken === undefined) return undefined;
   const id = newId(POD_TASK_PREFIX + uid, ports.random);
   const { volumes } = ports.volumesOf(pod);
-  const task = podTaskOf(step.state.spec, record, {
+  const task = podTaskOf(state, record, {
     id,
     pod,
     limits: size.limits,

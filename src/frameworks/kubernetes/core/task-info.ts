@@ -1,12 +1,11 @@
 // Builds the tasks of control plane replicas, nodes and pods.
 
-import { CLUSTER_NETWORK } from "../../../contract/cluster-network.ts";
 import { TASK_CGROUP_LABEL } from "../../../contract/executor-labels.ts";
 import { HANDOVER_LABEL } from "../../../contract/handover-label.ts";
 import { PRIORITY_LABEL } from "../../../contract/priority-label.ts";
 import type { ExecutorInfo, KillPolicy, Resource, TaskInfo } from "../../../contract/types.ts";
 import type { Random } from "../../../kernel/ports.ts";
-import { clusterNetworkConstraints, placementLabel, workloadLabel } from "../../sdk/pure.ts";
+import { placementLabel, workloadLabel } from "../../sdk/pure.ts";
 import type { Pod } from "../client/types.ts";
 import {
   CONTROL_PLANE_COMMAND,
@@ -18,11 +17,11 @@ import { networkLabel } from "../network/labels.ts";
 import { NODE_RESOURCES, nodeExecutorDefinition } from "../node/definition.ts";
 import type { ExecutorData, ExecutorKind, TaskData } from "../protocol.ts";
 import { type PodVolume, volumesContainer } from "../storage/claims.ts";
+import { placementOf } from "./constraints.ts";
 import { EVICTION_SECONDS } from "./limits.ts";
 import { podNameOf } from "./lookups.ts";
-import type { ExecutorRecord } from "./model.ts";
+import type { ExecutorRecord, State } from "./model.ts";
 import type { PodSize, Size } from "./pod-size.ts";
-import { constraintsOf } from "./selectors.ts";
 
 export const POD_TASK_PREFIX = "pod.";
 
@@ -91,28 +90,29 @@ export interface PodLaunch {
 }
 
 export function podTaskOf(
-  spec: ClusterSpec,
+  state: State,
   node: ExecutorRecord,
   { id, pod, limits, resources, volumes }: PodLaunch,
 ): TaskInfo {
   const { namespace, name, uid } = pod.metadata;
   const { priority = 0, terminationGracePeriodSeconds = POD_GRACE_SECONDS_DEFAULT } = pod.spec;
-  const labels = [HANDOVER, { key: PRIORITY_LABEL, value: String(priority) }, clusterLabel(spec)];
+  const labels = [HANDOVER, { key: PRIORITY_LABEL, value: String(priority) }, clusterLabel(state.spec)];
   return {
     ...taskOn(node, id, { kind: "pod", namespace, name, uid }, resources),
     ...volumesContainer(volumes),
     name: podNameOf(pod),
     limits: { cpus: { value: limits.cpus }, mem: { value: limits.mem } },
-    labels: { labels: volumes.length === 0 ? labels : [...labels, ...volumeLabelsOf(pod)] },
+    labels: { labels: volumes.length === 0 ? labels : [...labels, ...volumeLabelsOf(state, pod)] },
     kill_policy: killPolicyOf(Math.min(Math.max(terminationGracePeriodSeconds, 0), EVICTION_SECONDS)),
   };
 }
 
 /** What the masters and the agent need to know to move and back up the pod's volumes. */
-function volumeLabelsOf(pod: Pod) {
-  const network = clusterNetworkConstraints([CLUSTER_NETWORK]);
-  const constraints = constraintsOf(pod).map((group) => [...group, ...network]);
-  return [placementLabel({ constraints }), { key: TASK_CGROUP_LABEL, value: `pod${pod.metadata.uid}` }];
+function volumeLabelsOf(state: State, pod: Pod) {
+  return [
+    placementLabel(placementOf(state, pod)),
+    { key: TASK_CGROUP_LABEL, value: `pod${pod.metadata.uid}` },
+  ];
 }
 
 function clusterLabel({ name, role }: ClusterSpec) {

@@ -8,6 +8,10 @@ export interface TaskPlacement {
   readonly constraints?: readonly (readonly OfferConstraint[])[];
   /** An agent must be one of these. Default: all agents. */
   readonly agentIds?: readonly string[];
+  /** The volumes of a framework's tasks with the same `spreadGroup` move to the agent that has the fewest of them. */
+  readonly spreadGroup?: string;
+  /** An agent must have no other volume of the `spreadGroup`. Default: false. */
+  readonly onePerAgent?: boolean;
 }
 
 /** Returns the label for a task with named volumes. The masters move the volumes only to agents that it allows. */

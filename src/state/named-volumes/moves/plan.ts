@@ -109,14 +109,15 @@ function selectTargetFor(
 ): MovePlan | string {
   const needed = resourcesOfUsers(state, volumes);
   const placement = new UserPlacement(state, users);
-  let best: { readonly target: Agent; readonly freeMb: number } | undefined;
+  let best: { readonly target: Agent; readonly peers: number; readonly freeMb: number } | undefined;
   let [obstacle, unsuitable]: (string | null)[] = [null, null];
   for (const target of state.agents.values()) {
-    const freeMb = freeDiskMb(state, target);
-    if (target.id === agentId || (best !== undefined && freeMb <= best.freeMb)) continue;
+    if (target.id === agentId) continue;
+    const [peers, freeMb] = [placement.peersOn(target), freeDiskMb(state, target)];
+    if (best !== undefined && (peers - best.peers || best.freeMb - freeMb) >= 0) continue;
     const mismatch = placement.check(target);
     const error = mismatch ?? checkTarget(state, target, owner, volumes) ?? checkRoom(state, target, needed);
-    if (error === null) best = { target, freeMb };
+    if (error === null) best = { target, peers, freeMb };
     else if (mismatch === null) obstacle = error;
     else unsuitable ??= mismatch;
   }

@@ -190,3 +190,21 @@ test("a volume on a drained agent is a problem until it moves, which the list of
   expect(problems()).toEqual([]);
   expect(volumeRows(cluster.state, String)).toMatchObject([{ movingTo: "host", backedUpAt: null }]);
 });
+
+test.each([false, true])(
+  "a volume avoids the agents of its spread group (one per agent: %s)",
+  (onePerAgent) => {
+    const placement = { spreadGroup: "db", onePerAgent };
+    const { cluster, frameworkId, target, move, volume, refusal } = setUp(FORMAT_VERSION, placement);
+    cluster.allocate();
+    const offers = [...cluster.state.offers.values()].filter((each) => each.agentId === target);
+    const peer = taskSpec("peer", target, { volumes: [{ name: "peer", sizeMb: 1 }] });
+    const labels = { labels: [placementLabel(placement)] };
+    cluster.accept(offers, [{ ...peer, wire: { ...(peer.wire as object), labels } }]);
+    expect(cluster.framework(frameworkId).tasks.size).toBe(2);
+    if (onePerAgent) expect(refusal(null)).toContain("they must be apart");
+    const smaller = cluster.agent(scalars({ cpus: 2, disk: 50, mem: 1024 }));
+    cluster.do(move(null));
+    expect(volume()?.move?.other.agentId).toBe(smaller);
+  },
+);

@@ -1,0 +1,42 @@
+// Where a pod may run, in the masters' terms. They use it to preempt for the pod and to move its volumes.
+import { CLUSTER_NETWORK, NETWORK_ATTRIBUTE } from "../../../contract/cluster-network.ts";
+import type { OfferConstraint, TaskPlacement } from "../../sdk/pure.ts";
+import type { Pod } from "../client/types.ts";
+import type { State } from "./model.ts";
+import { userLabelsOf } from "./node-objects.ts";
+import { allowsNode, constraintsOf, HOSTNAME, matchesLabels } from "./selectors.ts";
+
+export const ON_CLUSTER_NETWORK = { attribute: NETWORK_ATTRIBUTE, equals: CLUSTER_NETWORK };
+
+export function agentConstraintsOf(state: State, pod: Pod): readonly (readonly OfferConstraint[])[] {
+  const labelled = labelledNodesFor(state, pod);
+  const groups = [...constraintsOf(pod), ...(labelled.length === 0 ? [] : [[oneOf(labelled, "(?i)")]])];
+  return groups.map((group) => [...group, ON_CLUSTER_NETWORK]);
+}
+
+/** The Nodes that the pod may select by a user's label. The masters know only the agents' attributes. */
+export function labelledNodesFor(state: State, pod: Pod): readonly string[] {
+  if (constraintsOf(pod).some(({ length }) => length === 0)) return [];
+  return [...state.nodeObjects].flatMap(([name, node]) =>
+    Object.keys(userLabelsOf(node)).length > 0 && allowsNode(pod, name, node.metadata.labels ?? {})
+      ? name
+      : [],
+  );
+}
+
+export function oneOf(hostnames: readonly string[], flags = ""): OfferConstraint {
+  const escaped = hostnames.map((name) => name.replaceAll(/[^\w-]/g, "\\$&"));
+  return { agent: "hostname", matches: flags + escaped.join("|") };
+}
+
+/** A volume that moves next to another replica's could leave its pod without a node that kube-scheduler accepts. */
+export function placementOf(state: State, pod: Pod): TaskPlacement {
+  const { namespace, ownerReferences: [owner] = [], labels = {} } = pod.metadata;
+  const apart = pod.spec.affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? [];
+  const onePerAgent = apart.some(
+    ({ topologyKey, labelSelector }) =>
+      topologyKey === HOSTNAME && labelSelector && matchesLabels(labelSelector, labels),
+  );
+  const constraints = agentConstraintsOf(state, pod);
+  return { constraints, ...(owner && { spreadGroup: `${namespace}/${owner.name}`, onePerAgent }) };
+}
