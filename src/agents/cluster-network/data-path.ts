@@ -11,7 +11,7 @@ import { Elements } from "./elements.ts";
 import { Flows } from "./flows.ts";
 import { admitMark, nextMark, readGuard, removeGuard, revokeMark } from "./guard.ts";
 import { hasTable, inspectHost } from "./inspection.ts";
-import { gatewayOf, type Layout } from "./layout.ts";
+import type { Layout } from "./layout.ts";
 import { VXLAN_DEVICE, VXLAN_PORT, WIREGUARD_DEVICE } from "./limits.ts";
 import { routingMonitor, tableMonitors } from "./monitors.ts";
 import { clampSegments, DELETE_TABLE, requireMark, ruleset, setMark, signed } from "./ruleset.ts";
@@ -186,15 +186,21 @@ export class DataPath {
 }
 
 /** An accept in the nftables table does not override a DROP policy of iptables. That table does the filtering. */
-function iptablesChains({ range, subnet, encryption }: Layout): readonly Chain[] {
+function iptablesChains({ range, virtualRange, subnet, encryption }: Layout): readonly Chain[] {
   const bothWays = (target: string) => [`-s ${range} -j ${target}`, `-d ${range} -j ${target}`];
-  const dns = (protocol: string) =>
-    `-s ${subnet} -d ${gatewayOf(subnet)} -p ${protocol} --dport 53 -j ACCEPT`;
+  // The host's addresses in the subnet are the gateway and those on which executors serve their containers.
+  const dns = (protocol: string) => `-s ${subnet} -d ${subnet} -p ${protocol} --dport 53 -j ACCEPT`;
+  // An executor's own NAT rules, such as kube-proxy's, can lead its containers to this host. Virtual addresses are
+  // excluded, because any developer can declare any port of an agent as a backend.
+  const translated = [
+    `-m conntrack --ctorigdst ${virtualRange} -j RETURN`,
+    `-s ${subnet} -m conntrack --ctstate DNAT -j ACCEPT`,
+  ];
   const decrypted = isAtLeast(encryption, "accepting")
     ? [`-i ${WIREGUARD_DEVICE} -p udp --dport ${VXLAN_PORT} -j ACCEPT`]
     : [];
   return [
     { ...FORWARD, rules: [...bothWays(ADMIN_CHAIN), ...bothWays("ACCEPT")] },
-    { ...INPUT, rules: [dns("udp"), dns("tcp"), ...decrypted] },
+    { ...INPUT, rules: [dns("udp"), dns("tcp"), ...decrypted, ...translated] },
   ];
 }

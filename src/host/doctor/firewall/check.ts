@@ -12,7 +12,7 @@ import type { Daemon } from "../daemon.ts";
 import { type Finding, finding, needsRoot, orOk } from "../finding.ts";
 import { isRoot } from "../programs.ts";
 import { managerOf, type Opening, openPort } from "./fixes.ts";
-import { checkClusterForwarding, checkForwarding, findBridge } from "./forwarding.ts";
+import { checkClusterForwarding, checkContainerDns, checkForwarding, findBridge } from "./forwarding.ts";
 import { readBaseChains } from "./read.ts";
 import { type BaseChain, evaluate, type Packet } from "./rules.ts";
 
@@ -30,7 +30,8 @@ export async function checkFirewall(daemons: readonly Daemon[]): Promise<readonl
   if (!isRoot()) return [needsRoot("firewall", "reading the firewall rules")];
   const chains = await readBaseChains();
   if (!chains.ok) return [chains.error];
-  const foreign = chains.value.filter(({ table }) => table !== NFT_TABLE);
+  // The tables of Kubernetes nodes have the same prefix.
+  const foreign = chains.value.filter(({ table }) => !table.startsWith(NFT_TABLE));
   const findings = traffic.flatMap((each) => checkTraffic(foreign, each));
   const bridges = await Promise.all(
     daemons.flatMap((daemon) => [checkBridge(foreign, daemon), checkCluster(foreign, daemon)]),
@@ -76,12 +77,16 @@ async function checkBridge(chains: readonly BaseChain[], { runtime }: Daemon): P
   // The CNI check reports a subnet conflict.
   const bridge = await findBridge(runtime.networks.bridgeSubnet).catch(() => null);
   const conf = await readFile("/etc/firewalld/firewalld.conf", "utf8").catch(() => "");
-  return bridge === null ? [] : checkForwarding(chains, bridge, conf);
+  return bridge === null
+    ? []
+    : [...checkForwarding(chains, bridge, conf), ...checkContainerDns(chains, bridge.subnet, bridge.device)];
 }
 
 async function checkCluster(chains: readonly BaseChain[], daemon: Daemon): Promise<readonly Finding[]> {
   const config = whyNotJoining(daemon) === null ? await clusterNetworkOf(daemon) : null;
-  return config === null ? [] : checkClusterForwarding(chains, config.range);
+  return config === null
+    ? []
+    : [...checkClusterForwarding(chains, config.range), ...checkContainerDns(chains, config.range, "veth0")];
 }
 
 async function expectedTraffic(daemon: Daemon): Promise<readonly Traffic[]> {

@@ -3,7 +3,7 @@
 import { VXLAN_DEVICE } from "../../../agents/cluster-network/limits.ts";
 import { defaultBridge, type Subnet } from "../../../agents/networks/default-bridge.ts";
 import { type Finding, finding } from "../finding.ts";
-import { managerOf } from "./fixes.ts";
+import { managerOf, openPort } from "./fixes.ts";
 import { type BaseChain, evaluate, type Packet } from "./rules.ts";
 
 export interface Bridge {
@@ -112,4 +112,30 @@ export function checkClusterForwarding(chains: readonly BaseChain[], range: stri
       },
     );
   });
+}
+
+/** Containers send their DNS queries to their own host. The agent opens that port only in iptables, and firewalld has its own check. */
+export function checkContainerDns(
+  chains: readonly BaseChain[],
+  subnet: string,
+  device: string,
+): readonly Finding[] {
+  const address = subnet.replace(/\/.*/, "");
+  const query = { family: 4, port: 53, source: address, destination: address, device } as const;
+  return chains
+    .filter(
+      (chain) => chain.hook === "input" && chain.table !== "iptables" && managerOf(chain) !== "firewalld",
+    )
+    .flatMap((chain) =>
+      (["udp", "tcp"] as const)
+        .filter((protocol) => evaluate(chain, { ...query, protocol }).kind === "blocked")
+        .map((protocol) =>
+          finding(
+            "firewall",
+            "warning",
+            `the chain ${chain.name} of ${chain.table} drops the DNS queries (53/${protocol}) of containers in ${subnet}`,
+            openPort(chain, [], { ...query, protocol, sources: [subnet] }),
+          ),
+        ),
+    );
 }

@@ -3,7 +3,7 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import { checkTraffic, type Traffic } from "../../../../src/host/doctor/firewall/check.ts";
-import { checkForwarding } from "../../../../src/host/doctor/firewall/forwarding.ts";
+import { checkContainerDns, checkForwarding } from "../../../../src/host/doctor/firewall/forwarding.ts";
 import { parseBaseChains } from "../../../../src/host/doctor/firewall/read.ts";
 
 const read = (name: string) => readFileSync(new URL(`rulesets/${name}.txt`, import.meta.url), "utf8");
@@ -86,6 +86,18 @@ test("rules and zones apply to the interface of the advertised address", () => {
   expect(check("nftables", 8080, { arrivesOn: "eth10" })).toEqual([]);
   expect(check("firewalld", 5050, { arrivesOn: "eth1" })[0]?.commands?.[0]).toContain("--zone internal");
   expect(check("firewalld", 5051, { peers: ["192.168.7.9"] })).toEqual([]);
+});
+
+test("containers need DNS on their host, which the agent opens only in iptables", () => {
+  const commands = (rulesets: Parameters<typeof parseBaseChains>[0]) =>
+    checkContainerDns(parseBaseChains(rulesets), "10.240.0.0/12", "veth0").flatMap((each) => each.commands);
+  const closed = (name: string) => read(name).replaceAll(/\b53\b/g, "54");
+  expect(commands({ nft: read("nftables.nft") })).toEqual([]);
+  expect(commands({ iptables: closed("iptables.iptables-save") })).toEqual([]);
+  expect(commands({ nft: closed("nftables.nft") })).toEqual([
+    "sudo nft insert rule inet filter input ip saddr 10.240.0.0/12 udp dport 53 accept",
+    "sudo nft insert rule inet filter input ip saddr 10.240.0.0/12 tcp dport 53 accept",
+  ]);
 });
 
 describe("the bridge network", () => {
