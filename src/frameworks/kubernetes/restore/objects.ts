@@ -17,8 +17,12 @@ export interface Kind {
   readonly role: "workload" | "binding" | "input" | "derived";
 }
 
+function pluralOf(kind: string): string {
+  return `${kind.toLowerCase().replace(/y$/, "ie")}s`;
+}
+
 function kindsOf(apiVersion: string, role: Kind["role"], names: readonly string[]): readonly Kind[] {
-  return names.map((kind) => ({ apiVersion, kind, resource: `${kind.toLowerCase()}s`, role }));
+  return names.map((kind) => ({ apiVersion, kind, resource: pluralOf(kind), role }));
 }
 
 export const KINDS: readonly Kind[] = [
@@ -31,6 +35,8 @@ export const KINDS: readonly Kind[] = [
     "ControllerRevision",
   ]),
   ...kindsOf("batch/v1", "workload", ["Job", "CronJob"]),
+  // A pod that is newer than the backup would otherwise run on without its isolation.
+  ...kindsOf("networking.k8s.io/v1", "workload", ["NetworkPolicy"]),
   ...kindsOf("v1", "binding", ["Node", "PersistentVolume", "PersistentVolumeClaim"]),
   ...kindsOf("v1", "input", ["Namespace", "ServiceAccount", "ConfigMap", "Secret"]),
   ...kindsOf("discovery.k8s.io/v1", "derived", ["EndpointSlice"]),
@@ -47,7 +53,7 @@ const DIRECTORIES: Readonly<Record<string, string>> = {
 };
 
 export function prefixOf(kind: string): string {
-  return `/registry/${DIRECTORIES[kind] ?? `${kind.toLowerCase()}s`}/`;
+  return `/registry/${DIRECTORIES[kind] ?? pluralOf(kind)}/`;
 }
 
 export function keyOf({ kind, metadata: { namespace, name } }: Manifest): string {
