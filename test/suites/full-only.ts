@@ -21,6 +21,7 @@ export const FULL_ONLY: readonly string[] = [
   "test/kubernetes/store-and-access.test.ts",
   "test/kubernetes/add-ons.test.ts",
   "test/kubernetes/nodes.test.ts",
+  "test/kubernetes/network-policy.test.ts",
   "test/system/{application,cloud,java,limits,load,network}/**",
   "test/system/agents/{draining,full-disk,hosted-runtime,kills,layers,misconfiguration,recovery}.test.ts",
   "test/system/backups/**",

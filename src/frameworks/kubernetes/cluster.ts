@@ -22,6 +22,7 @@ import type { ClusterOptions } from "./hosting/options.ts";
 import { apiServersOf, membersOf, statusOf } from "./hosting/status.ts";
 import { startLoadBalancers } from "./load-balancers/start.ts";
 import { type ClusterSpec, frameworkNameOf, nodeNameOf } from "./model.ts";
+import { followNodeNetworks } from "./network/node-networks.ts";
 import { PortClaims } from "./network/port-claims.ts";
 import { ServiceNames } from "./network/service-names.ts";
 import { type IssuedKubeconfig, issueKubeconfig } from "./pki/kubeconfig.ts";
@@ -121,6 +122,13 @@ async function recover(context: TermContext): Promise<Recovered<ActiveCluster>> 
     extender: (socket) => driver.acceptExtender(socket),
   });
   apiServers.start();
+  const nodeNetworks = followNodeNetworks({
+    spec: spec(),
+    client,
+    clock,
+    logger,
+    nodes: () => driver.status().nodes,
+  });
   const grants = startGrants(context, client, apiServers);
   const loadBalancers = startLoadBalancers(context, client, claims, agentOf);
   const addOns = new AddOns({ ...context, client, metricsTls, bootstrapped: apiServers.bootstrapped });
@@ -137,7 +145,8 @@ async function recover(context: TermContext): Promise<Recovered<ActiveCluster>> 
       },
       status() {
         const status = statusOf(spec(), driver.status(), configurator, apiServers.waitsFor, etcd?.usage());
-        return { ...status, reason: status.reason ?? addOns.problem ?? loadBalancers.problem };
+        const reasons = [status.reason ?? addOns.problem ?? loadBalancers.problem, nodeNetworks.warning()];
+        return { ...status, reason: reasons.filter(Boolean).join("; ") || null };
       },
       nodeAgents: () => driver.status().nodes.map(({ agentId }) => agentId),
       async kubeconfig({ principal, holder }, gateway) {
@@ -160,7 +169,17 @@ async function recover(context: TermContext): Promise<Recovered<ActiveCluster>> 
     },
     stop(cause) {
       driver.stop(cause);
-      for (const part of [apiServers, grants, loadBalancers, claims, addOns, storage, names, etcd])
+      for (const part of [
+        apiServers,
+        grants,
+        loadBalancers,
+        claims,
+        addOns,
+        storage,
+        names,
+        nodeNetworks,
+        etcd,
+      ])
         part?.stop();
       for (const part of [endpoints, client, volumes, networks]) part.close();
     },

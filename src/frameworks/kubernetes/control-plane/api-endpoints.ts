@@ -36,6 +36,26 @@ export async function publishApiServers(
   }
 }
 
+/** Idempotent. For the clients that do not read EndpointSlices yet, such as Prometheus with the role `endpoints`. */
+export async function publishEndpoints(
+  client: KubernetesClient,
+  apiServers: readonly string[],
+): Promise<void> {
+  await client.apply({
+    apiVersion: "v1",
+    kind: "Endpoints",
+    metadata: {
+      namespace: "default",
+      name: "kubernetes",
+      labels: { "endpointslice.kubernetes.io/skip-mirror": "true" },
+    },
+    subsets: apiServers.map(split).map(({ host, port }) => ({
+      addresses: [{ ip: host }],
+      ports: [{ name: "https", protocol: "TCP", port }],
+    })),
+  });
+}
+
 function sliceOf(server: string) {
   const { host, port } = split(server);
   return {

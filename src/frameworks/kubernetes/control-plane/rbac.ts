@@ -13,9 +13,11 @@ interface Subject {
 
 export const COMPONENT_RBAC: readonly Manifest[] = [
   binding("tepui:kubelet-api", "system:kubelet-api-admin", { kind: "User", name: KUBELET_CLIENT_USER }),
+  // A node's executor reads what NetworkPolicies refer to with this identity too, so that kubelets gain no rights.
   ...boundRole("tepui:coredns", { kind: "User", name: COREDNS_USER }, [
     { apiGroups: [""], resources: ["endpoints", "services", "pods", "namespaces"], verbs: READ },
     { apiGroups: ["discovery.k8s.io"], resources: ["endpointslices"], verbs: READ },
+    { apiGroups: ["networking.k8s.io"], resources: ["networkpolicies"], verbs: READ },
   ]),
   // The NodeRestriction admission plugin limits this to the executor's own Node.
   ...boundRole("tepui:node-executor", { kind: "Group", name: "system:nodes" }, [

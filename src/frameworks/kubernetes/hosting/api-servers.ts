@@ -4,9 +4,10 @@ import { deferred } from "../../../kernel/deferred.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import type { Clock, Timer } from "../../../kernel/ports.ts";
 import type { KubernetesClient } from "../client/client.ts";
-import { publishApiServers } from "../control-plane/api-endpoints.ts";
+import { publishApiServers, publishEndpoints } from "../control-plane/api-endpoints.ts";
 import { bootstrap } from "../control-plane/bootstrap.ts";
 import { BOOTSTRAP_RETRY_MS } from "../control-plane/limits.ts";
+import { API_ENDPOINTS_REPAIR_INTERVAL_MS } from "../network/limits.ts";
 import { BOOTSTRAP_QUIET_MS } from "./limits.ts";
 
 export interface ApiServersOptions {
@@ -29,6 +30,7 @@ export class ApiServers {
   readonly #timers = new Map<() => Promise<void>, Timer>();
   #announced: string | undefined;
   #published: string | undefined;
+  #repairAt = 0;
   #failingSince: number | undefined;
   #isStopped = false;
   readonly #bootstrapped = deferred();
@@ -77,14 +79,18 @@ export class ApiServers {
   }
 
   async #publish(): Promise<void> {
-    const { client, current, forPods } = this.#options;
+    const { client, clock, current, forPods } = this.#options;
     const servers = forPods();
-    if (current().length === 0 || servers.join() === this.#published) return;
+    const areNew = servers.join() !== this.#published;
+    if (current().length === 0 || (!areNew && clock.monotonicMs() < this.#repairAt)) return;
+    this.#repairAt = clock.monotonicMs() + API_ENDPOINTS_REPAIR_INTERVAL_MS;
     // Repeated for new servers, which may run a newer version or have an empty external etcd.
-    await bootstrap(client);
+    if (areNew) await bootstrap(client);
     if (servers.length > 0) await publishApiServers(client, servers);
     this.#published = servers.join();
     this.waitsFor = null;
     this.#bootstrapped.resolve();
+    // Last, because the cluster works without them.
+    if (servers.length > 0) await publishEndpoints(client, servers);
   }
 }

@@ -1,25 +1,21 @@
 // A node's part of the cluster network. The agent reserves the pods' addresses and writes the CNI configuration; the node
 // adds what Kubernetes' Services need.
-import { execFile, spawn } from "node:child_process";
+import { execFile } from "node:child_process";
 import { getServers } from "node:dns";
-import type { Socket } from "node:net";
-import { createInterface } from "node:readline";
 import { promisify } from "node:util";
 import {
   DELEGATED_NETWORK_VARIABLE,
   type DelegatedNetwork,
 } from "../../../contract/container-options/delegated-network.ts";
+import { keepRepaired, SERVICE_TABLE } from "./commands.ts";
+import { removeGuard } from "./policy/guard.ts";
+import { POLICY_TABLE } from "./policy/ruleset.ts";
 
 export const CLUSTER_DOMAIN = "cluster.local";
 
-const TABLE = "ip tepui-kubernetes";
 const PROXY_TABLE = "ip kube-proxy";
-/** Adding the table first lets the deletion succeed if it does not exist. */
-const DELETE_TABLE = `add table ${TABLE}; delete table ${TABLE};`;
 /** Marks the route, so that the cleanup removes no other. */
 const ROUTE_METRIC = "7453";
-/** For the changes that `onFirewallReload` does not report, such as the loss of the route. */
-const REPAIR_INTERVAL_MS = 10_000;
 
 const run = promisify(execFile);
 
@@ -44,22 +40,9 @@ export async function setUpServiceRange(
   restartProxy: () => void,
 ): Promise<void> {
   await applyServiceRange(network, serviceRange);
-  const repair = () => void applyServiceRange(network, serviceRange).catch(() => undefined);
-  setInterval(repair, REPAIR_INTERVAL_MS).unref();
-  onFirewallReload((table) => {
-    repair();
-    if (table === PROXY_TABLE) restartProxy();
-  });
-}
-
-/** A reload deletes the agent's table too. The deletion of the node's own table is a part of each repair. */
-function onFirewallReload(listener: (deletedTable: string) => void): void {
-  const argv = ["--pdeathsig", "KILL", "nft", "monitor", "destroy", "tables"];
-  const monitor = spawn("setpriv", argv, { stdio: ["ignore", "pipe", "ignore"] });
-  monitor.on("error", () => undefined).unref();
-  createInterface({ input: (monitor.stdout as Socket).unref() }).on("line", (line) => {
-    const table = /^delete table (\S+ \S+)/.exec(line)?.[1];
-    if (table !== undefined && table !== TABLE) listener(table);
+  keepRepaired((deletedTable) => {
+    void applyServiceRange(network, serviceRange).catch(() => undefined);
+    if (deletedTable === PROXY_TABLE) restartProxy();
   });
 }
 
@@ -67,14 +50,20 @@ async function applyServiceRange(network: DelegatedNetwork, serviceRange: string
   const { hostAddress, addresses, device } = network;
   const rule = `ip daddr { ${serviceRange}, ${hostAddress} } iifname != "lo" ip saddr != { ${addresses.join(", ")} } drop`;
   const chain = `chain isolate { type filter hook prerouting priority -150; ${rule}; }`;
-  await run("nft", [`${DELETE_TABLE} table ${TABLE} { ${chain}; }`]);
+  await run("nft", [`${deleteTable(SERVICE_TABLE)} table ${SERVICE_TABLE} { ${chain}; }`]);
   await run("ip", ["route", "replace", serviceRange, "dev", device, "metric", ROUTE_METRIC]);
 }
 
-/** For the cleanup step. Idempotent. The agent removes the pods' leases and port mappings. */
+/** For the cleanup step, which also removes the rules of NetworkPolicies. Idempotent. The agent removes the pods' leases and port mappings. */
 export async function removeServiceRange(): Promise<void> {
-  await run("nft", [DELETE_TABLE]);
+  await run("nft", [SERVICE_TABLE, POLICY_TABLE].map(deleteTable));
   await run("ip", ["route", "flush", "metric", ROUTE_METRIC]);
+  await removeGuard();
+}
+
+/** Adding the table first lets the deletion succeed if it does not exist. */
+function deleteTable(table: string): string {
+  return `add table ${table}; delete table ${table};`;
 }
 
 /**

@@ -9,10 +9,12 @@ import type { Node, Pod } from "../client/types.ts";
 import type { Forwarder } from "../executors/forward.ts";
 import { type ExecutorHandlers, parseData } from "../executors/run-executor.ts";
 import { versionProblems } from "../executors/versions.ts";
+import { enforcePolicies } from "../network/policy/enforcer.ts";
 import type { Configure, PodReport, PodTaskData } from "../protocol.ts";
 import { killPodProcesses, type NodeCgroup } from "./cgroups.ts";
 import type { NodeSettings } from "./configuration.ts";
 import { NODE_READY_TIMEOUT_MS, START_FAILURES_MAX } from "./limits.ts";
+import { CNI_CACHE } from "./paths.ts";
 import { createPodApi, podsOfNode } from "./pod-api.ts";
 import { PodTasks } from "./pod-tasks.ts";
 import { PodsMemory } from "./pods-memory.ts";
@@ -42,12 +44,8 @@ export class RunningNode implements ExecutorHandlers {
 
   constructor(node: PreparedNode) {
     const { executor, supervisor, logger, fail } = node.context;
-    const file = (name: string) => this.#configuration?.files[name] ?? "";
     this.#node = node;
-    this.#client = new KubernetesClient({
-      servers: () => this.#configuration?.apiServers ?? [],
-      credentials: () => ({ ca: file("ca.crt"), cert: file("executor.crt"), key: file("executor.key") }),
-    });
+    this.#client = this.#clientOf("executor");
     this.#memory = new PodsMemory(node.cgroup, executor.clock, logger);
     this.#pods = new PodTasks({
       api: createPodApi(this.#client, node.settings.nodeName, executor.clock),
@@ -136,7 +134,23 @@ export class RunningNode implements ExecutorHandlers {
         failed,
       }),
     );
+    const clients = { client: this.#client, reader: this.#clientOf("coredns") };
+    this.#informers.push(
+      await enforcePolicies({ ...settings, ...clients, cniCacheDir: CNI_CACHE, logger: context.logger }),
+    );
     await startKubernetesPrograms(context, settings, labels, this.#stopping.signal);
+  }
+
+  #clientOf(identity: string): KubernetesClient {
+    const file = (name: string) => this.#configuration?.files[name] ?? "";
+    return new KubernetesClient({
+      servers: () => this.#configuration?.apiServers ?? [],
+      credentials: () => ({
+        ca: file("ca.crt"),
+        cert: file(`${identity}.crt`),
+        key: file(`${identity}.key`),
+      }),
+    });
   }
 
   #onNodeChanged({ status }: Node): void {
