@@ -14,6 +14,7 @@ import type { Call } from "../http/route.ts";
 import type { Container } from "../model.ts";
 import { readLines } from "../streams/log-lines.ts";
 import { sourceOf } from "../streams/output.ts";
+import { randomId } from "../volumes/request.ts";
 import { BUILD_DIRECTORY, SCRIPT_PATH } from "./script.ts";
 import { archiveOf, entriesOf } from "./tar.ts";
 
@@ -61,7 +62,8 @@ export function createBuilderContainer(
   const body = { ...request, Image: image, User: "0", Entrypoint: ["/bin/sh"], StopTimeout: 0, HostConfig };
   // The agent pulls the image, so it does not appear among the user's.
   const resolved = { id: "", reference: image, config: {}, platform: "linux" };
-  return createContainer(engine, caller, body, { isInternal: true, image: resolved });
+  const name = `tepui-builder-${randomId(engine.random).slice(0, 12)}`;
+  return createContainer(engine, caller, body, { name, isInternal: true, image: resolved });
 }
 
 /** A build ends with its connection, so the builders of an earlier term have no client. */
