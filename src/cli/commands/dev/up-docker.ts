@@ -14,7 +14,7 @@ export async function announceDocker(socketPath: string): Promise<void> {
     if (performance.now() > deadline) throw new Error(`the Docker API at ${socketPath} did not become ready`);
     await sleep(POLL_MS);
   }
-  const variables = { DOCKER_HOST: `unix://${socketPath}`, DOCKER_BUILDKIT: "0" };
+  const variables = { DOCKER_HOST: `unix://${socketPath}` };
   print(["", "To use Docker's tools with this cluster:", ...exportLines(variables)]);
 }
 

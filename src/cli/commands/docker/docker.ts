@@ -20,6 +20,7 @@ import {
 } from "./context-files.ts";
 import { CONTEXT_NAME } from "./context-name.ts";
 import { addDownloadCommand } from "./download.ts";
+import { findAutostart, hasSystemd, installAutostart, removeAutostart } from "./proxy/autostart.ts";
 import { addProxyCommand } from "./proxy/command.ts";
 import { ensureProxy, type ProxyPaths, proxyObstacle, proxyPaths } from "./proxy/control.ts";
 import { exportLines } from "./shell-exports.ts";
@@ -30,6 +31,7 @@ interface ContextFlags extends ServiceFlags {
   readonly env?: boolean;
   readonly proxy?: boolean;
   readonly direct?: boolean;
+  readonly autostart?: boolean;
   readonly remove?: boolean;
 }
 
@@ -61,7 +63,16 @@ const settings: readonly Setting[] = [
     description: "connect without the proxy: bind mounts are paths on the agents",
     variable: "TEPUI_DOCKER_DIRECT",
   },
-  { flags: "--remove", description: "remove the context and its key", variable: "TEPUI_DOCKER_REMOVE" },
+  {
+    flags: "--autostart",
+    description: "install a systemd user unit that starts the proxy when you log in",
+    variable: "TEPUI_DOCKER_AUTOSTART",
+  },
+  {
+    flags: "--remove",
+    description: "remove the context, its key and its systemd unit",
+    variable: "TEPUI_DOCKER_REMOVE",
+  },
 ];
 
 export function dockerCommand(): Command {
@@ -77,6 +88,8 @@ export function dockerCommand(): Command {
       context.error("error: --remove cannot be used with --env");
     if (flags.proxy === true && flags.direct === true)
       context.error("error: --proxy cannot be used with --direct");
+    if (flags.autostart === true && (flags.direct === true || flags.remove === true))
+      context.error("error: --autostart cannot be used with --direct or --remove");
     return flags.remove === true ? remove(flags) : create(flags);
   });
   addProxyCommand(command);
@@ -95,6 +108,8 @@ function defaultName(namespace = ""): string {
 }
 
 async function create(flags: ContextFlags): Promise<void> {
+  if (flags.autostart === true && !hasSystemd())
+    throw new Error("--autostart needs systemd. On this machine, run tepui docker proxy after each reboot");
   const { request, key } = await requestCertificate("docker");
   const issued = await fetchCertificate(flags, request);
   const config = dockerConfigDirectory();
@@ -104,6 +119,8 @@ async function create(flags: ContextFlags): Promise<void> {
   const host = `tcp://${flags.server ?? issued.address}`;
   const description = describe(issued);
   const proxy = await chooseProxy(config, name, flags);
+  if (flags.autostart === true && proxy === undefined)
+    throw new Error(`docker context ${name} has no proxy to start: add --proxy`);
   await writeContext(config, {
     name,
     description,
@@ -111,7 +128,9 @@ async function create(flags: ContextFlags): Promise<void> {
     files: { ca: issued.ca, cert: issued.certificate, key },
     proxy,
   });
-  if (proxy !== undefined) await ensureProxy(config, name);
+  if (proxy === undefined) await removeAutostart(config, name);
+  else await ensureProxy(config, name);
+  if (flags.autostart === true) await installAutostart(config, name);
   if (flags.env === true)
     return printVariables(
       host,
@@ -126,10 +145,15 @@ async function create(flags: ContextFlags): Promise<void> {
     `Its certificate works for as long as your credential does, until ${issued.expiresAt.slice(0, 10)} at the latest.`,
     proxy === undefined
       ? "Bind mounts are paths on the agents. To upload those of this machine: tepui docker context --proxy"
-      : "A local proxy uploads the files of bind mounts. After a reboot, start it with: tepui docker proxy",
+      : `A local proxy uploads the files of bind mounts. ${describeStart(findAutostart(config, name))}`,
     ...overriding.map((variable) => `${variable} overrides the selection in this shell: unset ${variable}`),
-    "To build images: export DOCKER_BUILDKIT=0",
   ]);
+}
+
+function describeStart(unit: string | undefined): string {
+  if (unit !== undefined) return `The systemd user unit ${unit} starts it when you log in.`;
+  const advice = hasSystemd() ? "\nTo start it when you log in, repeat this command with --autostart." : "";
+  return `After a reboot, Docker's CLI cannot connect until you run: tepui docker proxy${advice}`;
 }
 
 /** An existing context keeps its kind, because its bind mounts would change their meaning. */
@@ -177,13 +201,7 @@ function printVariables(
           DOCKER_CERT_PATH: "",
           TESTCONTAINERS_HOST_OVERRIDE: new URL(host).hostname,
         };
-  print(
-    exportLines({
-      ...connection,
-      DOCKER_BUILDKIT: "0",
-      ...reaperVariables(hasSocket === true),
-    }),
-  );
+  print(exportLines({ ...connection, ...reaperVariables(hasSocket === true) }));
 }
 
 /** Testcontainers' reaper mounts Docker's socket. In Java, it is privileged by default. */
@@ -202,6 +220,7 @@ async function remove({ name, namespace }: ContextFlags): Promise<void> {
   const fallback = (name ?? namespace) === undefined ? await selectedContext(config) : undefined;
   for (const each of [wanted, fallback]) {
     if (each === undefined || (await ownerOfContext(config, each)) !== "tepui") continue;
+    await removeAutostart(config, each);
     await removeContext(config, each);
     return print(`Removed docker context ${each}.`);
   }
