@@ -155,6 +155,44 @@ test("a stack's bind mounts are uploaded before its tasks start, and follow edit
     echo second > www/index.html; soon second get /; docker stack rm site`);
 });
 
+test("a download warns, and edits follow after it or docker cp has ended a conflict", async () => {
+  const output = await run(`mkdir -p ~/"My Projects/src"; cd ~/"My Projects"; echo one > src/main
+    docker run -d --name editor -v "$PWD/src:/src" busybox sleep 600 2>&1
+    append() { docker exec editor sh -c 'echo theirs >> /src/main'; echo "$1" > src/main; soon "download --overwrite '$PWD/src/main'" tepui docker proxy; }
+    append two; docker cp src/main editor:/src/main; echo three > src/main; soon three docker exec editor cat /src/main
+    append four; tepui docker proxy --stop; touch src/stale.pid; tepui docker download --overwrite src 2>&1
+    echo five >> src/main; tepui docker proxy; soon five docker exec editor cat /src/main; docker rm -f editor`);
+  expect(output).toMatch(/tepui docker download '.*My Projects\/src'/);
+  expect(output).toContain("running containers: editor.");
+  expect(output).toMatch(/remain: [^,]*src\/stale.pid\./);
+});
+
+test("a directory with a container's files keeps its mode when the source is replaced", async () => {
+  const output = await run(`cd ~/work; mkdir -m 700 seeded empty; echo 1 > seeded/table
+    in_both() { docker run --rm -v $PWD/seeded:/a -v $PWD/empty:/b busybox sh -c "$1"; }
+    in_both 'chmod 700 /a /b; echo 2 | tee /a/table > /b/table'
+    rm -r seeded empty; mkdir -m 755 seeded empty; in_both 'stat -c %a /a /b; cat /a/table /b/table'`);
+  expect(output).toBe("700\n700\n2\n2\n");
+});
+
+test("Compose reports old data and a missing file", async () => {
+  const service = `{ image: busybox, command: "touch /data/db", volumes: ["./data:/data", "./group.conf:/etc/group"] }`;
+  const up = async (before: string, flags = "") =>
+    await run(
+      `mkdir -p ~/fresh; cd ~/fresh; ${before}; COMPOSE_PROGRESS=plain docker compose up ${flags} 2>&1 || true`,
+    );
+  const missing = await up(`echo 'services: { a: ${service} }' > compose.yaml`);
+  expect(missing).toContain("fresh/group.conf does not exist, so it is mounted as an empty directory");
+  expect(missing).toMatch(/image's file \/etc\/group: \S*fresh\/group.conf is a directory/);
+  expect(await up("echo root:x:0: > group.conf")).toContain("--force-recreate");
+  expect(await up("true", "--force-recreate")).toContain("exited with code 0");
+  expect(await up("docker compose down --volumes")).toMatch(
+    /data does not exist.*docker volume rm upload_fresh_data_/,
+  );
+  expect(await up("docker compose down; mkdir data")).toMatch(/data is empty.*docker volume rm/);
+  await run("cd ~/fresh; docker compose down");
+});
+
 test("another user and another project get their own data", async () => {
   const lee = await cluster.connect("lee", await cluster.member("lee", "shop", "developer"));
   const count = (flags = "") =>

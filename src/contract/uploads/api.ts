@@ -16,6 +16,8 @@ export interface UploadChanges {
   /** For each entry of the archive, a text by which the client recognizes that version of its file. */
   readonly stamps: Readonly<Record<string, string>>;
   readonly removed: readonly string[];
+  /** The digests of the files that the client has copied from the volume. Its edits may replace that content. */
+  readonly downloaded?: Readonly<Record<string, string>>;
 }
 
 export interface UploadState {
@@ -24,6 +26,13 @@ export interface UploadState {
   readonly taskDirectories: readonly string[];
   /** The paths whose latest upload had no effect, because a task has written them. */
   readonly kept: readonly string[];
+  /** Whether the path is a directory with entries other than mount points and keep files. */
+  readonly hasFiles: boolean;
+}
+
+/** Whether it is a file that people put into an otherwise empty data directory. */
+export function isKeepFile(path: string): boolean {
+  return /(^|\/)\.(gitkeep|keep|gitignore|DS_Store)$/.test(path);
 }
 
 export function isAtOrBelow(path: string, ancestor: string): boolean {

@@ -4,6 +4,7 @@ import { posix } from "node:path";
 import { promisify } from "node:util";
 import {
   isAtOrBelow,
+  isKeepFile,
   isUploadPath,
   UPLOAD_CHANGES_ENTRY,
   type UploadChanges,
@@ -13,13 +14,11 @@ import { isObject } from "../../../kernel/is-object.ts";
 import { atPath, FileError } from "../../files/file-error.ts";
 import { type FileTree, hostPath, type TreeNode } from "../../files/file-tree.ts";
 import type { ArchiveEntry, ReadArchive } from "../../files/upload.ts";
-import { ABSENT, DIRECTORY, digestAt, FOREIGN, type Slot, withSlot } from "./digests.ts";
+import { ABSENT, DIRECTORY, digestAt, digestOfPath, FOREIGN, type Slot, withSlot } from "./digests.ts";
 import { readRecord, type Uploaded, type UploadRecord, writeRecord } from "./record.ts";
-import { findTaskDirectories } from "./state.ts";
+import { findTaskDirectories, holdsTaskFiles } from "./state.ts";
 import { changeMode, discardStaged, install, modeOf, remove, stage } from "./write.ts";
 
-/** Files that people put into an otherwise empty data directory. */
-const KEEP_FILE = /\/\.(gitkeep|keep|gitignore|DS_Store)$/;
 /** For more files, one sync of the file system is faster than one of each file. */
 const SYNCED_FILES_MAX = 100;
 
@@ -64,13 +63,12 @@ async function parseChanges(entry: ArchiveEntry, path: string): Promise<UploadCh
   }
   const isInside = (each: unknown) =>
     typeof each === "string" && isUploadPath(each) && isAtOrBelow(each, path);
+  const isTextByPath = (map: unknown): map is Record<string, string> =>
+    isObject(map) && Object.entries(map).every(([key, text]) => isInside(key) && typeof text === "string");
   try {
-    const { stamps, removed } = JSON.parse(Buffer.concat(chunks).toString());
-    const hasStamps =
-      isObject(stamps) &&
-      Object.entries(stamps).every(([key, stamp]) => isInside(key) && typeof stamp === "string");
-    if (entry.name === UPLOAD_CHANGES_ENTRY && hasStamps && removed.every(isInside))
-      return { stamps: stamps as UploadChanges["stamps"], removed };
+    const { stamps, removed, downloaded = {} } = JSON.parse(Buffer.concat(chunks).toString());
+    const isValid = isTextByPath(stamps) && isTextByPath(downloaded) && removed.every(isInside);
+    if (entry.name === UPLOAD_CHANGES_ENTRY && isValid) return { stamps, removed, downloaded };
   } catch {
     // Reported below.
   }
@@ -88,10 +86,12 @@ async function begin(tree: FileTree, root: TreeNode, path: string, changes: Uplo
   const upload = { tree, root, record, changes, foreign, isSmall: paths.length <= SYNCED_FILES_MAX };
   await (await tree.ensureDirectory(posix.dirname(`/${path}`))).handle.close();
   await removeAll(upload);
+  for (const [each, clientDigest] of Object.entries(changes.downloaded ?? {}))
+    record.paths.set(each, { stamp: "", digest: FOREIGN, ...record.paths.get(each), clientDigest });
   for (const each of paths) {
     if (isForeign(upload, each)) continue;
-    if (each !== path && !KEEP_FILE.test(each)) record.directories.add(posix.dirname(each));
-    if (!record.paths.has(each) && (await digestOf(upload, each, [])) === ABSENT)
+    if (each !== path && !isKeepFile(each)) record.directories.add(posix.dirname(each));
+    if (!record.paths.has(each) && (await digestOfPath(tree, each, [])) === ABSENT)
       record.paths.set(each, { stamp: "", digest: ABSENT });
   }
   await writeRecord(root, record);
@@ -103,10 +103,6 @@ function isForeign({ foreign }: Upload, path: string): boolean {
   return false;
 }
 
-function digestOf({ tree }: Upload, path: string, expected: readonly string[]): Promise<string> {
-  return withSlot(tree, path, async (slot) => (slot ? await digestAt(tree, slot, expected) : ABSENT));
-}
-
 /** If a task has changed one of the files, all stay: they may be a database that was uploaded once. */
 async function removeAll(upload: Upload): Promise<void> {
   const { tree, record, changes } = upload;
@@ -114,7 +110,7 @@ async function removeAll(upload: Upload): Promise<void> {
   let isChanged = false;
   for (const path of changes.removed.toSorted().reverse()) {
     const { digest = FOREIGN } = record.paths.get(path) ?? {};
-    const current = digest === FOREIGN ? ABSENT : await digestOf(upload, path, [digest]);
+    const current = digest === FOREIGN ? ABSENT : await digestOfPath(tree, path, [digest]);
     if (current === ABSENT) record.paths.delete(path);
     else record.paths.set(path, { stamp: "", digest });
     if (current === digest && current !== ABSENT) removable.push([path, digest]);
@@ -135,28 +131,48 @@ async function add(upload: Upload, entry: ArchiveEntry): Promise<void> {
   if (stamp === undefined || kind === "hardlink" || kind === "fifo")
     throw new FileError(400, `"${path}" is not a file, directory or symlink of ${UPLOAD_CHANGES_ENTRY}`);
   const before = record.paths.get(path);
-  const digest = isForeign(upload, path)
+  const merged = isForeign(upload, path)
     ? undefined
     : await withSlot(tree, path, async (slot) => slot && (await merge(upload, slot, entry, before)));
-  if (digest !== undefined) return void record.paths.set(path, { stamp, digest, mode: modeOf(entry) });
-  const base = before === undefined || before.digest === ABSENT ? FOREIGN : before.digest;
-  record.paths.set(path, { stamp, digest: base, isKept: true });
-  foreign.add(path);
+  const result = merged ?? kept(before, undefined);
+  record.paths.set(path, { ...result, stamp });
+  if (result.isKept) foreign.add(path);
 }
 
-/** @returns the entry's digest, or undefined if a task's version stays */
-async function merge(upload: Upload, slot: Slot, entry: ArchiveEntry, before: Uploaded | undefined) {
+type Merged = Omit<Uploaded, "stamp">;
+
+/** A task's version stays. */
+function kept(before: Uploaded | undefined, clientDigest: string | undefined): Merged {
+  const digest = before === undefined || before.digest === ABSENT ? FOREIGN : before.digest;
+  return { digest, clientDigest, isKept: true };
+}
+
+async function merge(
+  upload: Upload,
+  slot: Slot,
+  entry: ArchiveEntry,
+  before: Uploaded | undefined,
+): Promise<Merged> {
   const { tree, root, isSmall } = upload;
-  const { digest: base = FOREIGN, mode } = before ?? {};
+  const { digest: base = FOREIGN, clientDigest = base, mode, stamp, isKept } = before ?? {};
   const incoming = await stage(root, slot.parent, entry, isSmall);
-  const current = await digestAt(tree, slot, [base, incoming]);
-  if (current === incoming && (base !== FOREIGN || incoming === DIRECTORY)) {
-    if (mode !== undefined && mode !== modeOf(entry)) await changeMode(tree, slot, entry);
-    return incoming;
+  const current = await digestAt(tree, slot, [base, clientDigest, incoming]);
+  const accepted = { digest: incoming, mode: modeOf(entry) };
+  if (current === incoming) {
+    // A file that a task has created now takes edits, but is not removed with the client's copy.
+    if (base === FOREIGN && incoming !== DIRECTORY) return { digest: FOREIGN, clientDigest: incoming };
+    if (mode !== undefined && mode !== accepted.mode) await followMode(upload, slot, entry);
+    return accepted;
   }
-  if (base === FOREIGN) return undefined;
   // The client's file has only a new time, so a task's change or removal of it stands.
-  if (incoming === base && before?.stamp !== "" && !before?.isKept && incoming !== DIRECTORY) return incoming;
-  const isReplaceable = current === base || current === ABSENT;
-  return isReplaceable && (await install(tree, root, slot, entry)) ? incoming : undefined;
+  const isUnchanged = incoming === clientDigest && incoming !== DIRECTORY;
+  if (isUnchanged && clientDigest !== base) return kept(before, incoming);
+  if (isUnchanged && stamp !== "" && !isKept) return accepted;
+  const isReplaceable = current !== FOREIGN && [base, clientDigest, ABSENT].includes(current);
+  return isReplaceable && (await install(tree, root, slot, entry)) ? accepted : kept(before, incoming);
+}
+
+/** A database refuses to start if its directory has another mode. */
+async function followMode({ tree, record }: Upload, slot: Slot, entry: ArchiveEntry): Promise<void> {
+  if (!(await holdsTaskFiles(tree, record, slot))) await changeMode(tree, slot, entry);
 }

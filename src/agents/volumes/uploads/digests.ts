@@ -53,6 +53,10 @@ export async function withSlot<T>(
   }
 }
 
+export function digestOfPath(tree: FileTree, path: string, expected: readonly string[]): Promise<string> {
+  return withSlot(tree, path, async (slot) => (slot ? await digestAt(tree, slot, expected) : ABSENT));
+}
+
 /**
  * An unused mount point counts as absent.
  * @param expected a file is read only if it has the size of one of these

@@ -12,6 +12,8 @@ export interface Uploaded {
   readonly stamp: string;
   /** The content that an upload may replace; see digests.ts. */
   readonly digest: string;
+  /** The client's version, if the volume did not get it from an upload. An upload may replace that content too. */
+  readonly clientDigest?: string | undefined;
   readonly mode?: number;
   readonly isKept?: true;
 }

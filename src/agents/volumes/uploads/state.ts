@@ -1,20 +1,52 @@
 // Tells a client what it has uploaded, and which directories belong to tasks. Such a directory, like that of a database, has
 // entries that tasks made and has never received a file. Even a new file could damage its data.
 import { readdir } from "node:fs/promises";
-import { isAtOrBelow, type UploadState } from "../../../contract/uploads/api.ts";
+import { isAtOrBelow, isKeepFile, type UploadState } from "../../../contract/uploads/api.ts";
 import { type FileTree, hostPath, type TreeNode } from "../../files/file-tree.ts";
 import { isPlaceholderAt } from "../contents/placeholders.ts";
-import { FOREIGN, withSlot } from "./digests.ts";
+import { ABSENT, DIRECTORY, digestAt, digestOfPath, FOREIGN, type Slot, withSlot } from "./digests.ts";
 import { readRecord, type UploadRecord } from "./record.ts";
 
 export async function uploadState(tree: FileTree, path: string): Promise<UploadState> {
   const record = await tree.withPath("/", (root) => readRecord(tree, root));
   const own = [...record.paths].filter(([each, { stamp }]) => stamp !== "" && isAtOrBelow(each, path));
+  const kept: string[] = [];
+  for (const [each, { isKept, clientDigest = "" }] of own)
+    if (isKept && (await digestOfPath(tree, each, [clientDigest])) !== clientDigest) kept.push(each);
   return {
     stamps: Object.fromEntries(own.map(([each, { stamp }]) => [each, stamp])),
     taskDirectories: await findTaskDirectories(tree, record, path),
-    kept: own.flatMap(([each, { isKept }]) => (isKept ? each : [])),
+    kept,
+    hasFiles: await withSlot(tree, path, async (slot) => slot !== undefined && (await hasFiles(tree, slot))),
   };
+}
+
+function hasFiles(tree: FileTree, slot: Slot): Promise<boolean> {
+  return someEntry(
+    tree,
+    slot,
+    async (entry) => !isKeepFile(entry.name) && (await digestAt(tree, entry, [])) !== ABSENT,
+  );
+}
+
+/** Whether a task has created or changed anything below the directory. It may read all uploaded files there. */
+export function holdsTaskFiles(tree: FileTree, record: UploadRecord, slot: Slot): Promise<boolean> {
+  return someEntry(tree, slot, async (entry) => {
+    const { digest = FOREIGN } = record.paths.get(`${entry.parent.path.slice(1)}/${entry.name}`) ?? {};
+    const current = await digestAt(tree, entry, [digest]);
+    if (current === ABSENT) return false;
+    if (current === FOREIGN || current !== digest) return true;
+    return current === DIRECTORY && (await holdsTaskFiles(tree, record, entry));
+  });
+}
+
+/** False unless the slot has a directory. */
+function someEntry(tree: FileTree, slot: Slot, test: (entry: Slot) => Promise<boolean>): Promise<boolean> {
+  return tree.withChild(slot.parent, slot.name, async (parent) => {
+    if (parent?.stats.isDirectory() !== true) return false;
+    for (const name of await readdir(hostPath(parent))) if (await test({ parent, name })) return true;
+    return false;
+  });
 }
 
 /** Returns the outermost ones at or below the path. */

@@ -1,6 +1,7 @@
 // What to tell a user whose bind mount cannot work on a cluster.
 import type { PolicyViolation } from "../../../contract/workload-policy/violation.ts";
 import type { Container, ContainerDefinition } from "../model.ts";
+import { RECREATE_ADVICE } from "../uploads/api.ts";
 import { isSystemPath } from "../uploads/system-paths.ts";
 
 const PROXY_ADVICE =
@@ -31,11 +32,19 @@ export function explainViolation({ message }: PolicyViolation, { mounts }: Conta
   return `${denial}. ${advice}. Only a path that the agents have needs that rule`;
 }
 
-/** Returns Docker's message and the alternatives if a launch failed because the agent lacks a bind mount's source. */
+/** Returns a message with the user's path and the remedy if a launch failed because a bind mount's source is missing. */
 export function explainMissingBind(
   { definition }: Pick<Container, "definition">,
   failure: string,
 ): string | undefined {
+  const overFile = definition.mounts.find(
+    ({ Destination, options }) =>
+      options?.upload === "directory" &&
+      failure.includes("not a directory") &&
+      failure.includes(`"${Destination}"`),
+  );
+  if (overFile !== undefined)
+    return `cannot mount a directory over the image's file ${overFile.Destination}: ${overFile.Source} is a directory, or does not exist and is therefore mounted as an empty one. Make it a file. ${RECREATE_ADVICE}`;
   const missing = definition.mounts.find(
     ({ Type, Source }) => Type === "bind" && failure.includes("ENOENT") && failure.includes(`'${Source}'`),
   );

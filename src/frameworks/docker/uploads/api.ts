@@ -18,6 +18,9 @@ export const UPLOAD_LABELS = {
   user: "tepui.upload.user",
 } as const;
 
+/** Compose keeps a container whose definition has not changed. */
+export const RECREATE_ADVICE = "Create the container again, as with docker compose up --force-recreate";
+
 export interface ClientPath {
   readonly Source: string;
   /** A `secret` needs no volume. A `missing` path becomes a directory. */

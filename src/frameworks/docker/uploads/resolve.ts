@@ -61,7 +61,9 @@ async function resolvePath(call: Call, scope: Scope, path: ClientPath): Promise<
   call.engine.checkRoom(call.caller.namespace);
   scope.volumes.set(name, await call.engine.volumes.ensure(call.caller, { name, labels, options: {} }));
   const Warning =
-    inner && `${Source} does not show what containers write to ${pathOf(inner)}, the volume ${inner.name}`;
+    !isFile &&
+    inner &&
+    `${pathOf(inner)} was mounted earlier and has its own volume, ${inner.name}. Containers that mount ${root} do not see the files that were written there`;
   return { ...locationOf(name, root, Source), IsNew: true, ...(Warning && { Warning }) };
 }
 

@@ -12,7 +12,7 @@ import { type SecretFile, UPLOAD_ROUTES } from "./api.ts";
 import { contentOf, SECRET_FILE } from "./mounts.ts";
 import { resolvePaths } from "./resolve.ts";
 
-const NOTHING_UPLOADED: UploadState = { stamps: {}, taskDirectories: [], kept: [] };
+const NOTHING_UPLOADED: UploadState = { stamps: {}, taskDirectories: [], kept: [], hasFiles: false };
 
 export const uploadRoutes: readonly Route[] = [
   { method: "POST", path: UPLOAD_ROUTES.resolve, access: "change", handle: resolvePaths },

@@ -7,7 +7,6 @@ import { type LocalFile, lstatIfPresent, scan, stampOf } from "./scan.ts";
 import {
   type Comparison,
   compare,
-  describeKept,
   sendChanges,
   sendSecretFile,
   type Upload,
@@ -15,6 +14,7 @@ import {
   type VolumeUpload,
 } from "./upload.ts";
 import type { Upstream } from "./upstream.ts";
+import { describeKept } from "./warnings.ts";
 
 export class Follower {
   readonly upload: Upload;
@@ -85,9 +85,10 @@ export class Follower {
     );
   }
 
-  /** Spares the cluster a request. A directory of the container may have become empty, which only the cluster knows. */
+  /** Spares the cluster a request. Only the cluster knows if a container's directory has become empty, or a conflict has ended. */
   async #hasChanged({ real, subpath }: VolumeUpload): Promise<boolean> {
-    if (this.#last === undefined || this.#last.skipped.has(subpath)) return true;
+    if (this.#last === undefined || this.#last.skipped.has(subpath) || this.#last.state.kept.length > 0)
+      return true;
     const { files: before, skipped } = this.#last;
     const files = await scan(real, subpath, skipped);
     const isSame = ([key, { stamp, stats }]: [string, LocalFile]) =>

@@ -13,15 +13,9 @@ import {
 } from "../../../../frameworks/docker/uploads/api.ts";
 import { type LocalBind, resolveLinks } from "./binds.ts";
 import { type Call, send } from "./forward.ts";
-import {
-  compare,
-  describeKept,
-  readSecretFile,
-  type SecretUpload,
-  uploadError,
-  type VolumeUpload,
-} from "./upload.ts";
+import { compare, readSecretFile, type SecretUpload, uploadError, type VolumeUpload } from "./upload.ts";
 import type { Upstream } from "./upstream.ts";
+import { describeAbsent, describeKept, describeNewVolume, looksLikeFile } from "./warnings.ts";
 
 export interface Plan {
   readonly mounts: UploadedMount[];
@@ -89,9 +83,10 @@ async function addBind(
       400,
       `invalid mount config for type "bind": bind source path does not exist: ${bind.source}`,
     );
-  await (isSecret ? addSecret(plan, bind) : addVolume(upstream, plan, bind, resolution)).catch(
-    (error: unknown) => Promise.reject(uploadError(bind.source, error)),
-  );
+  await (isSecret
+    ? addSecret(plan, bind)
+    : addVolume(upstream, plan, bind, resolution, !hasSecretFiles)
+  ).catch((error: unknown) => Promise.reject(uploadError(bind.source, error)));
   if (hasSecretFiles && bind.isReadOnly && bind.mustExist && bind.kind === "file")
     plan.warnings.push(`${bind.source} is too large to be stored encrypted, so it is in a volume`);
   if (await leavesProject(bind, ProjectDirectory))
@@ -167,16 +162,21 @@ async function addVolume(
   plan: Plan,
   bind: LocalBind,
   resolution: Resolution,
+  isService: boolean,
 ): Promise<void> {
   const { source, real, target, stats, hidden, isReadOnly } = bind;
   const { Volume = "", Subpath = "", IsNew, Warning } = resolution;
   if (!isUploadPath(Subpath)) throw new Error("the cluster's response names no volume");
   const isFile = stats?.isFile() === true;
   const upload = { source, real, volume: Volume, subpath: Subpath, isFile, hidden };
-  const kept = describeKept(upload, (await compare(upstream, upload)).state);
+  const { state } = await compare(upstream, upload);
+  // The CLI prints no warnings for a new service. Swarm would reject the tasks, also for a directory.
+  if (isService && stats === undefined && !state.hasFiles && looksLikeFile(source))
+    throw new Error("it does not exist, and would be mounted as an empty directory. Create it first");
   plan.mounts.push({ Source: source, Target: target, Volume, Subpath, IsFile: isFile });
   plan.volumes.push(upload);
-  const notice = `What containers write to ${source} stays in the volume ${Volume}. To copy it back: tepui docker download ${source}`;
-  for (const warning of [IsNew && !isReadOnly ? notice : undefined, Warning, kept])
+  const absent = await describeAbsent(upstream, bind, upload, state);
+  const notice = absent ?? (IsNew && !isReadOnly ? describeNewVolume(upload) : undefined);
+  for (const warning of [notice, Warning, describeKept(upload, state)])
     if (warning !== undefined) plan.warnings.push(warning);
 }

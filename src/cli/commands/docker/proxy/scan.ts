@@ -2,6 +2,7 @@
 import { lstatSync, readdirSync, type Stats } from "node:fs";
 import { setImmediate } from "node:timers/promises";
 import { UPLOAD_BYTES_MAX, UPLOAD_ENTRIES_MAX } from "../../../../contract/uploads/limits.ts";
+import { RECREATE_ADVICE } from "../../../../frameworks/docker/uploads/api.ts";
 import { ifMissing, resolveLinks } from "./binds.ts";
 
 export interface LocalFile {
@@ -33,7 +34,7 @@ export function lstatIfPresent(path: string): Stats | undefined {
 /** A symlink that appeared later, for example in a checkout, could lead to any file of the user. */
 export async function assertSamePath(real: string): Promise<void> {
   if ((await resolveLinks(real)) !== real)
-    throw new Error(`${real} now leads through a symbolic link. To follow it, create the container again`);
+    throw new Error(`${real} now leads through a symbolic link. ${RECREATE_ADVICE}`);
 }
 
 /**

@@ -3,10 +3,14 @@
 import type { UploadState } from "../../../../contract/uploads/api.ts";
 import { SECRET_FILE_BYTES_MAX } from "../../../../contract/uploads/limits.ts";
 import { EngineError } from "../../../../frameworks/docker/http/errors.ts";
-import { type SecretFile, UPLOAD_ROUTES } from "../../../../frameworks/docker/uploads/api.ts";
+import {
+  RECREATE_ADVICE,
+  type SecretFile,
+  UPLOAD_ROUTES,
+} from "../../../../frameworks/docker/uploads/api.ts";
 import { errorMessage } from "../../../../kernel/errors.ts";
 import { archiveOf, changesOf, openScanned } from "./archive.ts";
-import { assertSamePath, type Listing, lstatIfPresent, namesIn, scan } from "./scan.ts";
+import { assertSamePath, type Listing, lstatIfPresent, scan } from "./scan.ts";
 import type { Upstream } from "./upstream.ts";
 
 export interface VolumeUpload {
@@ -33,8 +37,6 @@ export interface Comparison {
   readonly files: Listing;
 }
 
-const NAMED_PATHS_MAX = 5;
-
 /** @throws Error if the path cannot be read or exceeds a limit */
 export async function compare(upstream: Upstream, upload: VolumeUpload): Promise<Comparison> {
   const { real, volume, subpath, hidden, isFile } = upload;
@@ -44,7 +46,9 @@ export async function compare(upstream: Upstream, upload: VolumeUpload): Promise
   const skipped = new Set([...state.taskDirectories, ...hidden.map((path) => `${subpath}/${path}`)]);
   const files = await scan(real, subpath, skipped);
   if (files.get(subpath)?.stats.isFile() === !isFile)
-    throw new Error(`it is no longer a ${isFile ? "file" : "directory"}. Create the container again`);
+    throw new Error(
+      `it is a ${isFile ? "directory" : "file"} now, but the container mounts a ${isFile ? "file" : "directory"}. ${RECREATE_ADVICE}`,
+    );
   return { state, skipped, files };
 }
 
@@ -60,27 +64,6 @@ export async function sendChanges(
   const query = { volume: upload.volume, path: upload.subpath, ...(container && { container }) };
   await upstream.json("PUT", UPLOAD_ROUTES.uploads, { query, body: archiveOf(found.files, changes) });
   return true;
-}
-
-/** Names the local files that the containers do not get. */
-export function describeKept(
-  { source, real, subpath }: VolumeUpload,
-  { kept, taskDirectories }: UploadState,
-) {
-  const present = taskDirectories.filter((key) => hasFiles(real + key.slice(subpath.length)));
-  const paths = [...present, ...kept].map((key) => source + key.slice(subpath.length));
-  if (paths.length === 0) return undefined;
-  const more = paths.length > NAMED_PATHS_MAX ? ` and ${paths.length - NAMED_PATHS_MAX} more` : "";
-  return `A container has written ${paths.slice(0, NAMED_PATHS_MAX).join(", ")}${more}, so your copy is not uploaded`;
-}
-
-function hasFiles(directory: string): boolean {
-  try {
-    return namesIn(directory).some((name) => !name.startsWith("."));
-  } catch {
-    // A local Docker may have given the directory to another user.
-    return true;
-  }
 }
 
 /** @returns undefined if the file is missing, as for a moment while an editor saves it */

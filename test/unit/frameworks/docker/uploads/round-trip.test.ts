@@ -13,6 +13,7 @@ import { applyUpload } from "../../../../../src/agents/volumes/uploads/apply.ts"
 import { uploadState } from "../../../../../src/agents/volumes/uploads/state.ts";
 import { extractAs } from "../../../../../src/cli/commands/docker/download.ts";
 import { archiveOf, changesOf } from "../../../../../src/cli/commands/docker/proxy/archive.ts";
+import { changesOfDownload } from "../../../../../src/cli/commands/docker/proxy/downloaded.ts";
 import { scan } from "../../../../../src/cli/commands/docker/proxy/scan.ts";
 
 let base: string;
@@ -53,6 +54,22 @@ async function sync({ source = "local", hidden = [], meanwhile }: Options = {}) 
   }
 }
 
+async function download(): Promise<void> {
+  const archive = Readable.from([execSync("tar -c files", { cwd: join(base, "volume") })]);
+  const { entries } = await extractAs(archive, join(base, "local"));
+  const root = await open(join(base, "volume"));
+  const tree = new FileTree(root, new Map());
+  const changes = await changesOfDownload(
+    join(base, "local"),
+    "files",
+    entries,
+    await uploadState(tree, "files"),
+  );
+  if (changes !== undefined)
+    await withUpload(archiveOf(new Map(), changes), base, (read) => applyUpload(tree, "files", read));
+  await root.close();
+}
+
 test("edits, renames, removals, modes and changes of kind follow, and nothing is sent twice", async () => {
   const long = "ü".repeat(120);
   local(`mkdir -p a/b; echo 1 > a/b/c; echo 2 > d; echo 3 > e; echo 4 > ${long}; : > empty; mkfifo fifo`);
@@ -84,7 +101,7 @@ test("what a container has changed or created is neither replaced nor removed", 
   await sync();
   container("echo 2 > lock; echo theirs > made; rm consumed");
   local("echo 3 > code; echo 3 > lock; echo theirs > made; touch -d 2020-01-01 consumed");
-  expect((await sync()).kept.toSorted()).toEqual(["files/lock", "files/made"]);
+  expect((await sync()).kept.toSorted()).toEqual(["files/lock"]);
   expect(contents()).toEqual(["./code:3", "./lock:2", "./made:theirs"]);
   local("rm made");
   await sync();
@@ -103,6 +120,44 @@ test("edits follow again once the local file equals the container's", async () =
   }
   expect(contents()).toEqual(["./lock:4"]);
 });
+
+test("a conflict ends when the container gets the local version", async () => {
+  local("echo 1 > main");
+  await sync();
+  container("echo 2 >> main; echo theirs > made");
+  local("echo 3 > main; echo mine > made");
+  expect((await sync()).kept).toHaveLength(2);
+  container("echo 3 > main; echo mine > made");
+  expect((await sync()).kept).toEqual([]);
+  local("echo 4 > main; echo 5 > made");
+  await sync();
+  expect(contents()).toEqual(["./made:5", "./main:4"]);
+});
+
+test("an edit right after a download follows, unless the container has written the file again", async () => {
+  local("echo 1 > main; echo 1 > busy");
+  await sync();
+  container("echo 2 > main; echo 2 > busy; echo 2 > made; echo 2 > pid; mkdir data; echo db > data/table");
+  await download();
+  container("echo 3 > busy; rm pid");
+  local("for file in main busy made data/table; do echo 4 > $file; done");
+  await sync();
+  expect(contents()).toEqual(["./busy:3", "./data/table:db", "./made:4", "./main:4"]);
+});
+
+test.each(["echo 2 > base/table", "touch base/new"])(
+  "a directory keeps its mode once a container has run %s",
+  async (script) => {
+    local("mkdir base; echo 1 > base/table");
+    await sync();
+    local("chmod 700 .");
+    await sync();
+    container(script);
+    local("rm -r base; chmod 755 .");
+    expect((await sync()).hasFiles).toBe(true);
+    expect(container("stat -c %a .")).toBe("700\n");
+  },
+);
 
 test("a data directory takes no upload and does not count toward the limits", async () => {
   local("mkdir data; touch data/.gitkeep; echo 1 > code");
@@ -180,7 +235,7 @@ test("a download gets the destination's name, and no link that leaves it", async
     "ln d/a hard; ln -s ../hard d/in; ln -s .. d/top; ln -s /etc abs; ln -s .. up; ln -s d/top/.. tricky; mkfifo fifo",
   );
   const tar = (script: string) => Readable.from([execSync(script, { cwd: join(base, "volume") })]);
-  const skipped = await extractAs(tar("tar -c files"), join(base, "local/copy"));
+  const { skipped } = await extractAs(tar("tar -c files"), join(base, "local/copy"));
   expect(skipped.toSorted()).toEqual(['"copy/abs"', '"copy/fifo"', '"copy/tricky"', '"copy/up"']);
   expect(local("cat copy/d/a copy/hard copy/d/in")).toBe("1\n1\n1\n");
   await extractAs(tar("tar -c -C files/d a"), join(base, "local/one"));

@@ -40,6 +40,8 @@ test("a volume belongs to a user and a project, and holds the paths inside its d
   await expect(resolve("/p/data", { MustExist: true })).rejects.toThrow("blog, wiki");
   await expect(resolve("/q", { MustExist: true })).rejects.toMatchObject({ status: 404 });
   expect((await resolve("/p", BLOG)).Warning).toContain(Volume);
+  await resolve("/r/app.conf", { Kind: "missing" });
+  expect(await resolve("/r/app.conf", { Kind: "file" })).not.toHaveProperty("Warning");
   await expect(resolve("/p/../etc")).rejects.toMatchObject({ status: 400 });
 });
 
