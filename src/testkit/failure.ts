@@ -1,7 +1,9 @@
 // Reports a failed simulation: the test's error, how to reproduce it, and where the master's log was written.
+
 import { mkdir, mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
+import { shellWord } from "../kernel/text/shell-word.ts";
 import { HARD_STATE_FILE_NAME } from "../log/index.ts";
 import type { Attempt } from "./attempt.ts";
 import { formatFault } from "./faults/plan.ts";
@@ -90,7 +92,7 @@ function formatReport({
     ...lists.flat(),
     ...(isMinimal || faults.length < 2 ? [] : [SHRINK_HINT]),
     ...(isNondeterministic ? [formatNondeterminism(used)] : []),
-    `master log: npx tepui log cat ${logDir}`,
+    `master log: npx tepui log cat ${shellWord(logDir)}`,
   ].join("\n");
 }
 

@@ -1,4 +1,5 @@
 // Loads the credentials, JWT key, ACL and rate limit files, and reloads them when they change.
+
 import { createHash } from "node:crypto";
 import { stat } from "node:fs/promises";
 import { type Acls, parseAcls } from "../../access/acls.ts";
@@ -6,6 +7,7 @@ import { type Credentials, parseCredentialLines, parseCredentialsJson } from "..
 import { parseRateLimits, type RateLimits } from "../../access/rate-limits.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import type { Result } from "../../kernel/result.ts";
+import { shellWord } from "../../kernel/text/shell-word.ts";
 import { parseLenientJson } from "../config/lenient-json.ts";
 import { contentLines, toFilePath } from "../config/text-files.ts";
 import { type WatchedFile, watchFile } from "../config/watched-file.ts";
@@ -118,5 +120,5 @@ async function warnIfWorldReadable(path: string, logger: Logger): Promise<void> 
     () => 0,
   );
   if ((mode & 0o007) !== 0)
-    logger.warn("secret file is world-readable", { path: file, fix: `chmod o= ${file}` });
+    logger.warn("secret file is world-readable", { path: file, fix: `chmod o= ${shellWord(file)}` });
 }

@@ -1,7 +1,9 @@
 // Reads the input of `tepui whatif` from a master's log: the encoded state at an index, and the entries after it.
+
 import { stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { errorMessage } from "../../kernel/errors.ts";
+import { shellWord } from "../../kernel/text/shell-word.ts";
 import type { Entry } from "../../state/codec.ts";
 import { encodeSnapshot } from "../../state/snapshot.ts";
 import { decodeLogEntry, effectiveEntries, LOG_DIR, stateBefore } from "./log-dir.ts";
@@ -42,7 +44,7 @@ async function stateAfter(dataDirectory: string, index: number) {
   } catch (error) {
     const reason = errorMessage(error);
     throw new Error(
-      `the state at entry ${index} cannot be rebuilt: ${reason}; "tepui log ls ${dataDirectory}" shows what is retained`,
+      `the state at entry ${index} cannot be rebuilt: ${reason}; "tepui log ls ${shellWord(dataDirectory)}" shows what is retained`,
     );
   }
 }

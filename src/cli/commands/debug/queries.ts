@@ -1,4 +1,5 @@
 // The debugger's commands that query the current position or a range of the log.
+
 import {
   bisect,
   diffSummaries,
@@ -9,6 +10,7 @@ import {
 } from "../../../debugger/index.ts";
 import { exportSlice } from "../../../host/log-tools/export-slice.ts";
 import { pushAll } from "../../../kernel/lists.ts";
+import { shellWord } from "../../../kernel/text/shell-word.ts";
 import { encodeSnapshot } from "../../../state/snapshot.ts";
 import { type EventView, toEventViews } from "./format-entry.ts";
 import { moveToEntry } from "./navigate.ts";
@@ -125,7 +127,7 @@ export async function exportEntries(session: DebugSession, rest: string): Promis
   return {
     json: { file, first, last, bytes },
     lines: [
-      `Exported entries ${first} to ${last} and the preceding state. Open them with: tepui debug ${file}`,
+      `Exported entries ${first} to ${last} and the preceding state. Open them with: tepui debug ${shellWord(file)}`,
       "The file contains the full cluster state, which may be sensitive. Share it with care.",
     ],
   };

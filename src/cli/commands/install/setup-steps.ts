@@ -1,4 +1,5 @@
 // The instructions that `tepui setup` prints.
+
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import {
@@ -10,6 +11,7 @@ import {
 } from "../../../host/setup/machines.ts";
 import { SERVICES_VARIABLES } from "../../../host/setup/units.ts";
 import { type Address, formatAddress } from "../../../kernel/address.ts";
+import { shellWord } from "../../../kernel/text/shell-word.ts";
 
 export interface ChangedFiles {
   /** The beginning of a sentence. */
@@ -29,7 +31,7 @@ export async function copySteps(
     // Uses the original install directory. The default may have changed if another process was added to the machine.
     const unit = await readFile(join(dir, machine.name, `tepui-${daemon}.service`), "utf8").catch(() => "");
     const remoteDir = /^WorkingDirectory=(.+)$/m.exec(unit)?.[1] ?? configDir(plan, machine, daemon);
-    return `  scp ${name}/${machine.name}/${files} root@${scpHost(machine.address)}:${remoteDir}/`;
+    return `  scp ${shellWord(name)}/${machine.name}/${files} root@${scpHost(machine.address)}:${remoteDir}/`;
   };
   if (isLocalCluster(plan)) return [`${done} in ${name}. The files are reloaded without a restart.`];
   return [
@@ -53,7 +55,7 @@ export function nextSteps(
     // npm, unlike the packages, does not create the users.
     const remote =
       daemon === "master" ? `'systemd-sysusers ${remoteDir}/sysusers.conf && ${enable}'` : enable;
-    return `  scp -r ${dir}/${name} root@${scpHost(address)}:${remoteDir} && ssh root@${address.host} ${remote}`;
+    return `  scp -r ${shellWord(dir)}/${name} root@${scpHost(address)}:${remoteDir} && ssh root@${address.host} ${remote}`;
   };
   if (masters.length + agents.length === 0) return [`Updated ${dir}. No machine was added.`];
   if (isLocalCluster(plan)) return localSteps(dir, masters, agents);
@@ -68,7 +70,7 @@ export function nextSteps(
     ...agents.map(start("agent")),
     ...(plan.initialMembers === null ? join : []),
     "",
-    `To use the cluster from this shell:  . ${dir}/admin/env`,
+    `To use the cluster from this shell:  . ${shellWord(dir)}/admin/env`,
     `Keep ${dir}/authority safe: its CA keys can be used to impersonate any machine.`,
     ...(masters.length === 0
       ? []
@@ -83,17 +85,19 @@ function isLocalCluster({ masters, agents }: ClusterPlan): boolean {
 /** Instructions for a cluster that runs entirely on this machine. */
 function localSteps(dir: string, masters: readonly Machine[], agents: readonly Machine[]): readonly string[] {
   const start = (daemon: "master" | "agent") => (machine: Machine) =>
-    `  (cd ${dir}/${machine.name}; tepui ${daemon} --config ${daemon}.json 2> log & echo $! > pid)`;
+    `  (cd ${shellWord(dir)}/${machine.name}; tepui ${daemon} --config ${daemon}.json 2> log & echo $! > pid)`;
   const services = `${SERVICES_VARIABLES} tepui services --config services.json 2> services.log`;
   return [
     `Created ${dir} for a cluster on this machine. To start it and use it from this shell:`,
     "",
     ...masters.map(start("master")),
     ...agents.map(start("agent")),
-    ...masters.slice(0, 1).map(({ name }) => `  (cd ${dir}/${name}; ${services} & echo $! >> pid)`),
-    `  . ${dir}/admin/env`,
+    ...masters
+      .slice(0, 1)
+      .map(({ name }) => `  (cd ${shellWord(dir)}/${name}; ${services} & echo $! >> pid)`),
+    `  . ${shellWord(dir)}/admin/env`,
     "",
-    `To stop it:  kill $(cat ${dir}/*/pid)`,
+    `To stop it:  kill $(cat ${shellWord(dir)}/*/pid)`,
   ];
 }
 
