@@ -11,7 +11,7 @@ import { setConnectTimeout } from "./connect-timeout.ts";
 const PROXY_CONNECTIONS_MAX = 10_000;
 /** After this time, the next target is tried. */
 export const DIAL_TIMEOUT_MS = 3_000;
-/** After one side has aborted, the other has this long to read what was already received for it. */
+/** After one side has closed, the other has this long to read what was already received for it. */
 const ABORT_FLUSH_MS_MAX = 5_000;
 
 /** Without keepalive, a peer that vanished would occupy a connection forever. */
@@ -94,10 +94,12 @@ function closeAfter(from: Duplex, to: Duplex): void {
   from.on("error", () => from.destroy());
   from.once("close", () => {
     if (to.destroyed) return;
-    // Closing a socket with unread input resets the connection, which discards its unsent output.
-    to.resume().end(() => to.destroy());
-    if (from.readableEnded) return;
-    const timer = setTimeout(() => to.destroy(), ABORT_FLUSH_MS_MAX).unref();
-    to.once("close", () => clearTimeout(timer));
+    const destroyLater = (): void => {
+      const timer = setTimeout(() => to.destroy(), ABORT_FLUSH_MS_MAX).unref();
+      to.once("close", () => clearTimeout(timer));
+    };
+    if (!from.readableEnded) destroyLater();
+    // Closing a socket whose peer still writes resets the connection, so that the peer reads an error instead of the end.
+    to.resume().end(() => (to.readableEnded ? to.destroy() : destroyLater()));
   });
 }

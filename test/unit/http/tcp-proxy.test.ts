@@ -54,6 +54,7 @@ test.each<[string, (upstream: Duplex) => unknown]>([
   await readNext();
   await readNext();
   expect(received).toEqual(["first", "last"]);
+  await setImmediate(client.push(null));
   expect(client.destroyed).toBe(true);
 });
 
@@ -70,9 +71,14 @@ test("disconnects a client that does not read after the server has aborted", asy
 test.each([true, false])("after the server's end, the client may go on sending: %s", async (halfCloses) => {
   const { client, upstream, readNext } = await slowClient(halfCloses ? undefined : withoutHalfClose);
   upstream.push(null);
+  vi.useFakeTimers({ toFake: ["setTimeout"] });
+  onTestFinished(() => void vi.useRealTimers());
   await readNext();
   await readNext();
-  expect([client.writableFinished, client.destroyed]).toEqual([true, !halfCloses]);
+  // Closing at once would reset a client that still writes, such as `yes | docker run -i busybox head`.
+  expect([client.writableFinished, client.destroyed]).toEqual([true, false]);
+  vi.runAllTimers();
+  expect(client.destroyed).toBe(!halfCloses);
 });
 
 test("skips a dead target, passes on a half-close and survives a failed accept", async () => {
