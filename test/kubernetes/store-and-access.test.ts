@@ -144,9 +144,9 @@ test("a full cluster replaces its control plane, its nodes and its pods", async 
   const before = await port();
   // The larger volume has let this pod run on.
   expect(await run("kubectl exec second -- ls /data")).toBe("a\nb\n");
-  await run("kubectl delete pod second; tepui kubernetes upgrade dev");
-  // The deleted pods have made room.
-  await fill("again", 30, 1_000);
+  await run("kubectl delete pod second");
+  expect(await fill("again", 60, 0)).toContain("have reached 64 MiB");
+  await run("tepui kubernetes upgrade dev");
   await run("kubectl delete pods --selector app=web; kubectl rollout status deployment web --timeout=90s");
   expect(await port()).toMatch(/^\d+$/);
   expect(await port()).not.toBe(before);
@@ -178,4 +178,10 @@ test("deleting objects ends the refusals and the problem", async () => {
   await expect
     .poll(async () => JSON.stringify(await view("problems")), POLL)
     .not.toContain("kubernetes-store-full");
+});
+
+test("--direct replaces the forwarded context, and removes the forwarder's key", async () => {
+  expect(await run("ls ~/.kube/config.tepui")).toBe("tepui-dev.json\n");
+  await run("tepui kubernetes kubeconfig dev --merge --direct; kubectl get configmap new");
+  expect(await run("ls ~/.kube/config.tepui")).toBe("");
 });

@@ -1,5 +1,6 @@
 // Adds a cluster to the user's kubeconfig: through a local forwarder if several services processes can serve it.
 import { randomInt } from "node:crypto";
+import { rm } from "node:fs/promises";
 import { LAUNCHER } from "../../../host/launcher.ts";
 import { listenAndProxy } from "../../../http/tcp-proxy.ts";
 import { assertDefined } from "../../../kernel/assert.ts";
@@ -22,7 +23,10 @@ export async function addContext(
   const isForwarded = gateways.length > 1 && server === undefined && direct !== true;
   await mergeKubeconfig(path, isForwarded ? await toForwarded(path, config, gateways) : config);
   const selected = `kubectl's current context is now ${config["current-context"]}, in ${path}.`;
-  if (!isForwarded) return [selected];
+  if (!isForwarded) {
+    await rm(forwarderPathOf(path, config["current-context"]), { force: true });
+    return [selected];
+  }
   return [
     selected,
     "It reaches any services process through a local forwarder. For other machines, print a kubeconfig with: tepui kubernetes kubeconfig NAME",

@@ -31,7 +31,7 @@ export class HostedCluster {
     this.#runner = new FrameworkRunner(this.#framework, options);
     if (record.deletion === undefined) void this.#runner.start(options.leaseVersion);
     else void this.#delete();
-    void this.#publishSummary();
+    void this.#keepSummary();
   }
 
   get active(): ActiveCluster | undefined {
@@ -60,17 +60,19 @@ export class HostedCluster {
     return this.#runner.stop();
   }
 
-  /** Repeats until the cluster is stopped, so a write that fails needs no retry. */
+  /** A write that fails is repeated by the next check. */
+  async #keepSummary(): Promise<void> {
+    await this.#publishSummary().catch(() => undefined);
+    if (!this.#isStopped)
+      this.#summaryTimer = this.#options.clock.after(SUMMARY_CHECK_MS, () => void this.#keepSummary());
+  }
+
   async #publishSummary(): Promise<void> {
-    const { registry, clock } = this.#options;
     const { spec } = this.#record;
     const store = spec.etcd === undefined ? this.active?.status().store : null;
-    if (store !== undefined) {
-      const summary = { minNodes: spec.minNodes ?? 0, addOns: Object.keys(spec.addOns ?? {}), store };
-      await registry.publishSummary(spec, summary).catch(() => undefined);
-    }
-    if (!this.#isStopped)
-      this.#summaryTimer = clock.after(SUMMARY_CHECK_MS, () => void this.#publishSummary());
+    if (store === undefined) return;
+    const summary = { minNodes: spec.minNodes ?? 0, addOns: Object.keys(spec.addOns ?? {}), store };
+    await this.#options.registry.publishSummary(spec, summary);
   }
 
   /** Each step is idempotent, and the registry entry goes last, so a new leader starts over. */
