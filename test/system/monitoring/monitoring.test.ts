@@ -70,8 +70,8 @@ test("Prometheus has data for every panel and alert", async () => {
       ...panelQueries(dashboard),
       ...alerts.flatMap(({ name, query }) => seriesOf(query).map((series) => [name, series] as const)),
     ];
-    // This cluster has no certificates or tokens, so it has no expiry metrics.
-    let empty = queried.filter(([, query]) => !query.includes("tepui_expires_in_seconds"));
+    // This cluster has no certificates, tokens or Kubernetes, so it lacks their metrics.
+    let empty = queried.filter(([, query]) => !/tepui_expires_in_seconds|tepui_kubernetes_/.test(query));
     await eventually(
       "a result for each query",
       async () => {

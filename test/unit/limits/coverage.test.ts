@@ -38,6 +38,7 @@ const TESTED_ELSEWHERE: Readonly<Record<string, string>> = {
   ARCHIVE_IMAGES_MAX: "api/images.test.ts",
   KUBECONFIG_HOLDERS_MAX: "frameworks/kubernetes/hosting/kubeconfig-grants.test.ts",
   KUBERNETES_CLUSTERS_MAX: "frameworks/kubernetes/hosting/api.test.ts",
+  KUBERNETES_MIN_NODES_MAX: "frameworks/kubernetes/hosting/api.test.ts",
   KUBERNETES_NAME_CHARACTERS_MAX: "frameworks/kubernetes/hosting/api.test.ts",
   MANAGED_JSON_CHARACTERS_MAX: "frameworks/custom/runtime.test.ts",
   MANAGED_PATH_CHARACTERS_MAX: "frameworks/custom/runtime.test.ts",

@@ -93,7 +93,8 @@ it("changes the minimum of nodes and the add-ons without a new generation", () =
     minNodes: 2,
     addOns: { traefik, "metrics-server": { image: ADD_ON_IMAGES_DEFAULT["metrics-server"] } },
   });
-  expect(parseUpgradeRequest({ minNodes: 3 }, spec)).toEqual({ ...spec, minNodes: 3 });
+  const most = { minNodes: KUBERNETES_MIN_NODES_MAX };
+  expect(parseUpgradeRequest(most, spec)).toEqual({ ...spec, ...most });
   expect(parseUpgradeRequest({ minNodes: 0, addOns: { traefik: null } }, spec)).toStrictEqual(parse({}));
 });
 
