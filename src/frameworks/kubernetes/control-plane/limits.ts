@@ -1,7 +1,10 @@
 // Timeouts and rates of the control plane.
 
+/** Between two attempts to bootstrap a cluster or to publish its API servers. */
 export const BOOTSTRAP_RETRY_MS = 250;
+/** Between two readiness checks of an API server. */
 export const READINESS_POLL_MS = 200;
+/** For one readiness check. */
 export const READINESS_TIMEOUT_MS = 3_000;
 /** Covers a bind, which waits for an offer and for the pod's task to run. */
 export const EXTENDER_TIMEOUT_SECONDS = 30;
