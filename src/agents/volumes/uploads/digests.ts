@@ -1,8 +1,8 @@
 // Describes the content at a path in one string. Owners and times are no part of it, because entrypoints often change them.
-import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
 import { readlink } from "node:fs/promises";
 import { posix } from "node:path";
+import { fileDigest } from "../../../contract/uploads/file-digest.ts";
 import { type FileTree, hostPath, type TreeNode } from "../../files/file-tree.ts";
 import { isPlaceholderAt } from "../contents/placeholders.ts";
 
@@ -13,20 +13,6 @@ export const FOREIGN = "foreign";
 
 export function linkDigest(target: string): string {
   return `link ${target}`;
-}
-
-export async function fileDigest(
-  chunks: AsyncIterable<Uint8Array>,
-  onChunk?: (chunk: Uint8Array) => Promise<void>,
-): Promise<string> {
-  const hash = createHash("sha256");
-  let size = 0;
-  for await (const chunk of chunks) {
-    hash.update(chunk);
-    size += chunk.length;
-    await onChunk?.(chunk);
-  }
-  return `${size} ${hash.digest("base64url").slice(0, 22)}`;
 }
 
 /** An open directory, and a name in it. */

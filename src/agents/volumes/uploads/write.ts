@@ -1,10 +1,11 @@
 // Puts one uploaded entry into a volume. None of these calls follows a symlink that a task has made.
 import { createReadStream } from "node:fs";
 import { chmod, chown, lchown, mkdir, open, rename, rm, rmdir, symlink, unlink } from "node:fs/promises";
+import { fileDigest } from "../../../contract/uploads/file-digest.ts";
 import { type FileTree, hostPath, type Owner, type TreeNode } from "../../files/file-tree.ts";
 import type { ArchiveEntry } from "../../files/upload.ts";
 import { orElse } from "../contents/handles.ts";
-import { DIRECTORY, fileDigest, linkDigest, type Slot } from "./digests.ts";
+import { DIRECTORY, linkDigest, type Slot } from "./digests.ts";
 
 /** In the volume's root, where the tasks that mount the uploaded files do not see it. */
 const STAGED = "upload.new";

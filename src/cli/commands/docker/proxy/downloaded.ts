@@ -1,8 +1,8 @@
 // Tells the agent which versions a download has put in place, so that edits of them follow. The proxy would not see
 // them if the user edits at once, or while no container mounts the path.
 import { createReadStream } from "node:fs";
-import { fileDigest } from "../../../../agents/volumes/uploads/digests.ts";
 import { isAtOrBelow, type UploadChanges, type UploadState } from "../../../../contract/uploads/api.ts";
+import { fileDigest } from "../../../../contract/uploads/file-digest.ts";
 import { UPLOAD_ROUTES } from "../../../../frameworks/docker/uploads/api.ts";
 import { archiveOf } from "./archive.ts";
 import type { Upstream } from "./upstream.ts";
