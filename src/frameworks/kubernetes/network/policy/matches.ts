@@ -32,12 +32,16 @@ export function matchesOf(
   selected: readonly Endpoint[],
   peers: Peers,
 ): readonly string[] {
-  const [rules = [], field, destinations] =
-    direction === "Ingress" ? [spec.ingress, "saddr", selected] : [spec.egress, "daddr", peers.endpoints];
+  const [rules = [], field] = direction === "Ingress" ? [spec.ingress, "saddr"] : [spec.egress, "daddr"];
   return rules.flatMap(({ from, to, ports = [] }) => {
     const listed = from ?? to ?? [];
     const addresses = listed.flatMap((peer) => addressesOf(peer, metadata.namespace, peers));
     const byPeer = listed.length === 0 ? MATCH_ALL : inSet(`ip ${field}`, format(addresses, numberToIpv4));
+    // Resolving a port's name for all pods of the cluster would make the rules large, and change them with each pod.
+    const destinations = () => {
+      if (direction === "Ingress") return selected;
+      return listed.length === 0 ? peers.endpoints : within(addresses, peers.endpoints);
+    };
     const byPort = ports.length === 0 ? MATCH_ALL : portMatches(ports, destinations);
     return byPeer.flatMap((peer) => byPort.map((port) => `${peer} ${port}`.trim()));
   });
@@ -67,7 +71,15 @@ function addressesOf(peer: PolicyPeer, ownNamespace: string | undefined, peers: 
     .map(({ address }) => [ipv4ToNumber(address), ipv4ToNumber(address)]);
 }
 
-function portMatches(all: readonly PolicyPort[], destinations: readonly Endpoint[]): readonly string[] {
+function within(ranges: readonly Range[], endpoints: readonly Endpoint[]): readonly Endpoint[] {
+  const merged = merge(ranges);
+  return endpoints.filter(({ address }) => {
+    const value = ipv4ToNumber(address);
+    return merged.some(([first, last]) => first <= value && value <= last);
+  });
+}
+
+function portMatches(all: readonly PolicyPort[], destinations: () => readonly Endpoint[]): readonly string[] {
   return PROTOCOLS.flatMap((protocol) => {
     const ports = all.filter((each) => each.protocol === protocol);
     const numbers = ports.flatMap(({ port, endPort }): readonly Range[] => {
@@ -75,7 +87,7 @@ function portMatches(all: readonly PolicyPort[], destinations: readonly Endpoint
       return [port === undefined ? ALL_PORTS : [port, endPort ?? port]];
     });
     const names = new Set(ports.flatMap(({ port }) => (typeof port === "string" ? port : [])));
-    const named = (names.size === 0 ? [] : destinations).flatMap(({ address, ports: declared }) =>
+    const named = (names.size === 0 ? [] : destinations()).flatMap(({ address, ports: declared }) =>
       declared
         .filter((each) => each.protocol === protocol && names.has(each.name ?? ""))
         .map(({ containerPort }) => `${address} . ${containerPort}`),

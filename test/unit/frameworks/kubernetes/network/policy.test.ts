@@ -92,6 +92,9 @@ test("ports are merged by protocol, and a name is resolved for each destination"
     "ip daddr . tcp dport { 10.0.0.1 . 80, 10.0.0.3 . 81, 10.0.0.5 . 82, 10.0.0.7 . 83 }",
     "sctp dport { 0-65535 }",
   ]);
+  expect(egress({ to: [{ ipBlock: { cidr: "10.0.0.2/31" } }], ports: [ports[2]] })).toEqual([
+    "ip daddr { 10.0.0.2-10.0.0.3 } ip daddr . tcp dport { 10.0.0.3 . 81 }",
+  ]);
 });
 
 test("a pod that has ended or uses the host's network is no peer", () => {
