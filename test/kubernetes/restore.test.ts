@@ -7,6 +7,7 @@ import { CREATE, startKubernetesSite } from "./cluster.ts";
 const POLL = { timeout: 120_000, interval: 1_000 };
 const SLEEP = `--image busybox -- sh -c 'trap exit TERM; sleep 1d & wait'`;
 const CREATE_API = `kubectl -n later create deployment api ${SLEEP}`;
+const POLICY = { apiVersion: "networking.k8s.io/v1", kind: "NetworkPolicy", metadata: { name: "deny" } };
 const COLUMNS = ".metadata.name,uid:.metadata.uid,container:.status.containerStatuses[0].containerID";
 const PODS = `kubectl --request-timeout=5s get pods -A --no-headers -o 'custom-columns=name:${COLUMNS},phase:.status.phase'`;
 
@@ -27,6 +28,7 @@ test("a restore stops no pod and starts none, with or without a surviving API se
     kubectl run bare ${SLEEP}
     kubectl create namespace later
     ${CREATE_API}
+    echo '${JSON.stringify(POLICY)}' | kubectl -n later create -f -
     kubectl rollout status deployment web --timeout=60s`);
   await expect.poll(pods, POLL).toEqual(Array(3).fill(expect.stringMatching(/Running$/)));
   await expect.poll(processes, POLL).toMatch(/^(\d+\n){3}$/);
@@ -58,6 +60,7 @@ test("a restore stops no pod and starts none, with or without a surviving API se
   await restore();
   expect(await slices()).toBe(slicesBefore);
   expect(await run("kubectl -n later get deployment api")).toContain("1/1");
+  expect(await run("kubectl -n later get networkpolicies")).toContain("deny");
 
   // The supervisor restarts the API server, with an empty cache.
   const apiServer = await agent.run("pgrep -f '^[^ ]*/kube-apiserver '");
