@@ -141,7 +141,7 @@ afterAll(() => site?.destroy());
 
 test("another services process takes over from a killed leader", async () => {
   const executors = await tasks();
-  const askServices = (address?: string) => leaderAt(`${address}:8080/v2/kubernetes`, "x-marathon-leader");
+  const askServices = (address?: string) => leaderAt(`${address}:5059/v2/kubernetes`, "x-marathon-leader");
   const leader = await askServices("10.0.0.1");
   const follower = site.servers.find((server) => server !== leader);
   await crash(leader, "services", () =>

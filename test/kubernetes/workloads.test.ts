@@ -91,7 +91,7 @@ testNetworkAndVolumes(() => site);
 
 test("every services process is a gateway", async () => {
   for (const { address } of site.servers) {
-    await run(`tepui kubernetes kubeconfig dev --server ${address}:8080 > other.yaml`);
+    await run(`tepui kubernetes kubeconfig dev --server ${address}:5059 > other.yaml`);
     expect(await run("kubectl --kubeconfig other.yaml get --raw /readyz")).toBe("ok");
   }
 });
@@ -181,7 +181,7 @@ test("the namespace cannot be removed, and other namespaces do not see the clust
   await expect(asAdmin("tepui namespace rm platform")).rejects.toThrow("Kubernetes clusters: dev");
   await asAdmin("tepui namespace create shop");
   const env = await site.member("lee", "shop", "developer");
-  const url = `https://${site.servers[0]?.address}:8080/v2/kubernetes`;
+  const url = `https://${site.servers[0]?.address}:5059/v2/kubernetes`;
   expect(await workstation.run(`${CURL} ${url}`, { env })).toBe('{"clusters":[]}');
   expect(await workstation.run(`${CURL} -X POST ${url}/dev/kubeconfig`, { env })).toContain("does not exist");
   await expect(workstation.run("tepui kubernetes create mine", { env })).rejects.toThrow(
