@@ -77,6 +77,38 @@ test("a Service that cannot have its port gets an event, and no address", async 
   await run(`kubectl delete service ${refusals.map(([name]) => name).join(" ")}`);
 });
 
+test("a load balancer respects the namespace's limit, a pod's host port, its source ranges and a change of its type", async () => {
+  const limit = (count: number) =>
+    site.workstation.run(`tepui namespace update platform --max published-ports=${count}`, {
+      env: site.admin,
+    });
+  const patch = (spec: object) => run(`kubectl patch service extra -p '${JSON.stringify({ spec })}'`);
+  const address = await addressOf("service/web");
+  await limit(2);
+  await expose("extra", 80);
+  await expect.poll(() => eventsOf("extra"), POLL).toContain("limit published-ports (2)");
+  await run("kubectl delete service extra");
+  await limit(10);
+  const container = { name: "direct", image: "nginx:alpine", ports: [{ containerPort: 80, hostPort: 80 }] };
+  const nodeName = await run("kubectl get pods -l app=web -o jsonpath={.items[0].spec.nodeName}");
+  await run(
+    `kubectl run direct --image nginx --overrides '${JSON.stringify({ spec: { nodeName, containers: [container] } })}'`,
+  );
+  await expect.poll(() => curl(address), POLL).toContain("nginx on Alpine");
+  await expose("extra", 80);
+  await expect.poll(() => eventsOf("extra"), POLL).toContain(`host port 80 on ${nodeName}`);
+  expect(await curl(address)).toContain("nginx on Alpine");
+
+  await patch({ externalTrafficPolicy: "Local" });
+  await run("kubectl delete pod direct");
+  await expect.poll(() => curl(address), POLL).toBe(NGINX);
+  await patch({ loadBalancerSourceRanges: ["192.0.2.0/24"] });
+  await expect.poll(() => curl(address), POLL).toContain("curl: (28)");
+  await patch({ type: "ClusterIP", loadBalancerSourceRanges: null });
+  await expect.poll(() => isFree(80), POLL).toBe(true);
+  expect(await run("kubectl get service extra -o jsonpath={.status.conditions}")).toBe("");
+});
+
 test("an Ingress and an autoscaler that nothing serves get warnings with the flag", async () => {
   const output = await run(APPLY);
   expect(output).toContain("tepui kubernetes upgrade dev --add-on traefik");
