@@ -1,4 +1,4 @@
-// Runs the README's framework on a real cluster. It must replace terminated tasks, including after a leader failover.
+// Runs the guide's framework on a real cluster. It must replace terminated tasks, including after a leader failover.
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { keepRunning } from "../../src/frameworks/examples/keep-running.ts";
@@ -16,7 +16,7 @@ beforeAll(async () => {
 
 afterAll(() => cluster.destroy());
 
-test("the README's framework keeps its tasks running across its own restart and a failover", async () => {
+test("the guide's framework keeps its tasks running across its own restart and a failover", async () => {
   const start = () =>
     keepRunning(cluster.apis.join(), COPIES, "exec sleep 600", join(cluster.dataDirectory, "framework-id"));
   const before = await start();

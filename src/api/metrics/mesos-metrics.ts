@@ -1,6 +1,6 @@
 // A master's metrics under Mesos' names, for `/metrics/snapshot` and GET_METRICS, so that existing monitoring keeps
-// working. Metrics without an equivalent are omitted unless a known exporter requires them. docs/guides/monitoring.md lists
-// both groups.
+// working. Metrics without an equivalent are omitted unless a known exporter requires them.
+// docs/reference/mesos-compatibility.md lists both groups.
 import { dominantShare } from "../../allocator/index.ts";
 import { machineMetrics } from "../../contract/metrics/machine.ts";
 import type { HistogramSnapshot } from "../../kernel/histogram.ts";

@@ -1,5 +1,5 @@
 // Parses DockerInfo.parameters, the options of `docker run`, into the same container options as Mesos' own messages.
-// docs/guides/containers.md lists them.
+// docs/reference/frameworks.md lists them.
 
 import { pushAll } from "../../kernel/lists.ts";
 import {

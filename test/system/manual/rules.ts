@@ -31,9 +31,9 @@ export const RULES: readonly Rule[] = [
   { command: /^npm ci /, skip: "installs from a registry, and `npm test` would run this test again" },
   {
     command: /^npm run build |^node scripts\/node24/,
-    skip: "needs the README's files; see tutorial.test.ts",
+    skip: "needs the README's file; see tutorial.test.ts",
   },
-  { command: /build:java|pyspark|spark-submit/, skip: "downloads Spark; `npm run test:spark` runs it" },
+  { command: /^spark-submit /, skip: "downloads Spark; `npm run test:spark` runs it" },
   {
     command: /^tepui kubernetes |^helm |^kubectl /,
     skip: "needs Kubernetes; `npm run test:kubernetes` runs it",

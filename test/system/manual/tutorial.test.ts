@@ -1,4 +1,4 @@
-// Runs the tutorial and the README's scheduler example on an isolated machine. The tutorial kills a master, so it cannot
+// Runs the tutorial and the example schedulers on an isolated machine. The tutorial kills a master, so it cannot
 // share a cluster with the other examples.
 import { mkdir, readFile, symlink, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
@@ -10,6 +10,7 @@ import { eventually } from "../../support/cluster.ts";
 import { examplesIn, ROOT } from "./examples.ts";
 
 const TUTORIAL = "docs/start/tutorial.md";
+const NODE = [process.execPath, join(ROOT, "scripts/node24.mjs")];
 const START_TIMEOUT_MS = 100_000;
 /** A TypeScript block, and the file name at the end of the sentence before it. */
 const NAMED_BLOCK = /`([\w.-]+\.ts)`:\n\n(?:<!--[^\n]*-->\n)?```ts\n(.*?)^```$/gms;
@@ -25,6 +26,7 @@ let up: Daemon;
 beforeAll(async () => {
   site = await createSite("tutorial", 1);
   machine = assertDefined(site.servers[0], "a server");
+  await linkBuiltPackage(machine.home);
   up = machine.start("up", start.replace("npm start --", "tepui up").split(" "));
   const isReady = () => up.log().includes("The cluster is running");
   await eventually("the cluster to start", isReady, START_TIMEOUT_MS, up.log);
@@ -59,15 +61,17 @@ test("the tutorial's service survives a killed leader, and the log replays the f
   await eventually("the killed master to respond", answers, START_TIMEOUT_MS, up.log);
 });
 
-test("the README's scheduler files pass their simulation test and launch three tasks", async () => {
-  const readme = await readFile(join(ROOT, "README.md"), "utf8");
-  for (const [, name = "", code = ""] of readme.matchAll(NAMED_BLOCK))
-    await writeFile(join(machine.home, name), code);
-  await linkBuiltPackage(machine.home);
-  const node = [process.execPath, join(ROOT, "scripts/node24.mjs")];
-  expect(await machine.run(`${node.join(" ")} keep-running.test.ts`)).toContain("passed");
+test("the README's scheduler runs its five tasks and exits", async () => {
+  await saveFilesOf("README.md");
+  const output = await machine.run(`${NODE.join(" ")} squares.ts`);
+  expect(output.match(/^square-\d.* TASK_FINISHED$/gm)).toHaveLength(5);
+});
 
-  const scheduler = machine.start("scheduler", [...node, "main.ts"]);
+test("the guide's scheduler files pass their simulation test and launch three tasks", async () => {
+  await saveFilesOf("docs/guides/writing-a-framework.md");
+  expect(await machine.run(`${NODE.join(" ")} keep-running.test.ts`)).toContain("passed");
+
+  const scheduler = machine.start("scheduler", [...NODE, "main.ts"]);
   const hasThreeCopies = async () => {
     const tasks = await machine.run("tepui ps --master 127.0.0.1:5050,127.0.0.1:5060");
     return tasks.match(/^copy-.* running /gm)?.length === 3;
@@ -75,6 +79,11 @@ test("the README's scheduler files pass their simulation test and launch three t
   await eventually("three copies to run", hasThreeCopies, START_TIMEOUT_MS, scheduler.log);
   await scheduler.stop();
 });
+
+async function saveFilesOf(page: string): Promise<void> {
+  for (const [, name = "", code = ""] of (await readFile(join(ROOT, page), "utf8")).matchAll(NAMED_BLOCK))
+    await writeFile(join(machine.home, name), code);
+}
 
 /** Stands in for `npm run build`: makes `tepui/sdk` and `tepui/simulation` resolve to the tests' bundle. */
 async function linkBuiltPackage(dir: string): Promise<void> {

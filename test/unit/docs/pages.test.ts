@@ -14,8 +14,9 @@ const root = join(import.meta.dirname, "..", "..", "..");
 const read = (path: string): string => readFileSync(join(root, path), "utf8");
 const pages = ["README.md", "CONTRIBUTING.md", "CHANGELOG.md", ...globSync("docs/**/*.md", { cwd: root })];
 
-test("the README's example framework matches its source file", () => {
-  const [, path = "", code] = /<!-- (src\/\S+\.ts) -->\n```ts\n([\s\S]*?)\n```/.exec(read("README.md")) ?? [];
+test("the guide's example framework matches its source file", () => {
+  const [, path = "", code] =
+    /<!-- (src\/\S+\.ts) -->\n```ts\n([\s\S]*?)\n```/.exec(read("docs/guides/writing-a-framework.md")) ?? [];
   expect(code).toBe(read(path).trimEnd().replace('"../sdk/index.ts"', '"tepui/sdk"'));
   expect(code?.split("\n").length).toBeLessThanOrEqual(30);
 });

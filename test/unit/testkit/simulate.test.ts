@@ -43,7 +43,7 @@ test.each([
   await expect(simulate({ masters: 1, roles }, () => undefined)).rejects.toThrow(message);
 });
 
-test("the README's unmodified scheduler keeps its instances running through faults", async () => {
+test("the guide's unmodified scheduler keeps its instances running through faults", async () => {
   const report = await simulate({ seed: 1, agents: 5 }, async (cluster) => {
     await keepThree(cluster);
     await cluster.run("3 minutes", { faults: FAULTS });

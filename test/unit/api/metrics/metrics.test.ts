@@ -191,7 +191,7 @@ it("returns the same values for GET_METRICS", async () => {
   expect(metrics.map(({ name }: Json) => name)).toEqual(Object.keys(await snapshot(fixture)));
 });
 
-/** The metrics that docs/guides/monitoring.md lists as omitted. */
+/** The metrics that docs/reference/mesos-compatibility.md lists as omitted. */
 const OMITTED = [
   /^master\/operations\/|^master\/\w+_operation_status_updates?$|\/F\/operations/,
   /^frameworks\/|\/consumed$/,
