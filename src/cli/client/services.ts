@@ -106,7 +106,7 @@ export async function hasServicesFramework(target: ClusterTarget): Promise<boole
 /** Masters that do not respond at all still fail the command at once. */
 const ELECTION_WAIT_MS = 8_000;
 
-async function discoverAddress(masters: readonly string[]): Promise<string> {
+export async function discoverAddress(masters: readonly string[]): Promise<string> {
   for (;;) {
     const target = { masters, deadlineMs: performance.now() + ELECTION_WAIT_MS };
     const { frameworks } = (await queryLeader("/frameworks", target)) as FrameworksResponse;

@@ -333,6 +333,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   doctor: [
     ["Check this machine; some checks need root", "tepui doctor host"],
     ["Check a cluster", "tepui doctor cluster --master 10.0.0.1:5050"],
+    ["Verify the production checklist", "tepui doctor --production"],
   ],
   rebalance: [
     ["Show which instances would move", "tepui rebalance --dry-run"],

@@ -25,17 +25,16 @@ export interface OperatorFlags {
   readonly timeout: number;
 }
 
-export const serviceSettings: readonly Setting[] = [
-  {
-    flags: "--services <host:port>",
-    description:
-      "address of the services API (default port 8080; tepui setup uses 5059); separate several with commas",
-    defaultText: "discovered through the masters",
-    separator: ",",
-    parse: parseServicesAddress,
-  },
-  mastersSetting,
-];
+export const servicesSetting: Setting = {
+  flags: "--services <host:port>",
+  description:
+    "address of the services API (default port 8080; tepui setup uses 5059); separate several with commas",
+  defaultText: "discovered through the masters",
+  separator: ",",
+  parse: parseServicesAddress,
+};
+
+export const serviceSettings: readonly Setting[] = [servicesSetting, mastersSetting];
 
 export interface ServiceFlags extends NamespaceFlags {
   readonly services?: readonly string[];

@@ -4,6 +4,8 @@
 export const CONNECT_TIMEOUT_MS = 4_000;
 /** For a response on an open connection. Generous, so that a busy process is not reported as down. */
 export const REQUEST_TIMEOUT_MS = 15_000;
+/** For a check that sends one request for each volume. */
+export const PARALLEL_REQUESTS_MAX = 16;
 export const PROGRAM_TIMEOUT_MS = 15_000;
 export const PROGRAM_OUTPUT_BYTES_MAX = 64 * 1024 * 1024;
 

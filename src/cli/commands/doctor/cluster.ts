@@ -6,7 +6,6 @@ import type { NamespaceInfo } from "../../../contract/namespace-listing.ts";
 import { checkValidity } from "../../../host/doctor/certificates.ts";
 import { checkProcesses, type ProcessReport } from "../../../host/doctor/cluster.ts";
 import { type Finding, finding, listNames, orOk } from "../../../host/doctor/finding.ts";
-import { REQUEST_TIMEOUT_MS } from "../../../host/doctor/limits.ts";
 import { probeApi, tlsFinding, unreachableFinding } from "../../../host/doctor/probe.ts";
 import { readProblemList } from "../../../host/doctor/problem-list.ts";
 import {
@@ -18,15 +17,18 @@ import {
 import { trustFromEnvironment } from "../../../http/client.ts";
 import { PROBED_AGENTS_MAX, type ReachabilityReport } from "../../../http/reachability.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
-import { err, ok, type Result } from "../../../kernel/result.ts";
+import { err, ok } from "../../../kernel/result.ts";
 import { credentialsFor } from "../../client/agents.ts";
-import { AccessDeniedError, type HttpHeaders, isAccessDenied, request } from "../../client/http.ts";
+import { AccessDeniedError } from "../../client/http.ts";
 import type { MasterStatus } from "../../client/master-status.ts";
 import { fetchAnyStatus, fetchMemberStatus } from "../../client/masters.ts";
 import type { AgentRow } from "../cluster/agents.ts";
 import { delayedRemovalsNotice } from "../cluster/delayed-removals.ts";
 import { checkNamespaceLimits } from "./namespaces.ts";
+import { checkProduction } from "./production.ts";
+import { collectProduction } from "./production-report.ts";
 import { checkQuorum } from "./quorum.ts";
+import { read } from "./read.ts";
 import { checkStoreKeys } from "./store-keys.ts";
 
 /** Long enough for an election that is in progress. */
@@ -45,7 +47,11 @@ export interface ClusterReport {
   readonly problems?: readonly ListedProblem[];
 }
 
-export async function checkCluster(masters: readonly string[]): Promise<ClusterReport> {
+/** @param production also check the production checklist */
+export async function checkCluster(
+  masters: readonly string[],
+  production?: { readonly standbys: readonly string[] },
+): Promise<ClusterReport> {
   const { cert } = trustFromEnvironment() ?? {};
   const own =
     cert === undefined ? [] : checkValidity("your client certificate", new X509Certificate(cert), Date.now());
@@ -94,20 +100,35 @@ export async function checkCluster(masters: readonly string[]): Promise<ClusterR
     ...checkStoreKeys(
       await (leaderApi === undefined ? err("no leader responds") : read(leaderApi, "/tepui/v1/store-keys")),
     ),
-    ...(leaderApi === undefined ? [] : await adviseOnLimits(leaderApi, agents.probed)),
+    ...(leaderApi === undefined
+      ? []
+      : await adviseOnLimits(leaderApi, agents.probed, production !== undefined)),
     ...checkProcesses(reports, Date.now()),
     ...own,
+    // Without a leader, the quorum check has already failed.
+    ...(production === undefined || leaderApi === undefined
+      ? []
+      : checkProduction({
+          members,
+          statuses,
+          ...(await collectProduction(leaderApi, reports, production.standbys)),
+        })),
   ];
   return listed.ok ? { findings, problems: [...listed.value, ...backupProblems(statuses)] } : { findings };
 }
 
-/** A cluster without namespaces has no teams to keep apart. */
-async function adviseOnLimits(leader: string, agents: readonly Agent[]): Promise<readonly Finding[]> {
+/** Only the production checklist requires namespaces. */
+async function adviseOnLimits(
+  leader: string,
+  agents: readonly Agent[],
+  isProduction: boolean,
+): Promise<readonly Finding[]> {
   const body = await read(leader, "/tepui/v1/namespaces");
   const { namespaces = [] } = (body.ok ? JSON.parse(body.value) : {}) as {
     readonly namespaces?: readonly NamespaceInfo[];
   };
-  if (namespaces.length === 0) return [];
+  if (namespaces.length === 0 && !isProduction) return [];
+  if (!body.ok) return [finding("limits", "skipped", `cannot list the namespaces: ${body.error}`)];
   const credentials = await credentialsFor(null).catch(() => undefined);
   const flags = agents.map(async ({ hostname, pid }) => {
     const response = await read(pid.replace(/^.*@/, ""), "/flags", credentials);
@@ -212,26 +233,5 @@ async function collect(target: Target, reachabilityPath: string): Promise<Proces
     return { ...target, probe, metrics, connections };
   } catch (error) {
     return unavailable(errorMessage(error));
-  }
-}
-
-async function read(
-  address: string,
-  path: string,
-  credentials?: HttpHeaders,
-): Promise<Result<string, string>> {
-  try {
-    const options = {
-      timeoutMs: REQUEST_TIMEOUT_MS,
-      ...(credentials === undefined ? {} : { credentials }),
-    };
-    const { status, text } = await request(`http://${address}${path}`, options);
-    if (status === 200) return ok(text);
-    if (status === 404) return err("this needs a newer release of Tepui there");
-    return err(
-      isAccessDenied(status) ? `permission denied (${text.trim()})` : `HTTP ${status} ${text}`.trim(),
-    );
-  } catch (error) {
-    return err(errorMessage(error));
   }
 }

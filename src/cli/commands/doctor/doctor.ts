@@ -1,12 +1,14 @@
 // `tepui doctor`: checks this machine or a cluster, and says how to fix each finding.
-import { Argument, Command } from "commander";
+import { Argument, Command, InvalidArgumentError } from "commander";
 import type { Finding, Status } from "../../../host/doctor/finding.ts";
 import { EXIT } from "../../../host/exit-codes.ts";
 import { groupBy } from "../../../kernel/lists.ts";
-import { jsonSetting } from "../../flags/client-settings.ts";
+import { jsonSetting, servicesSetting } from "../../flags/client-settings.ts";
 import { mastersSetting } from "../../flags/common-settings.ts";
-import { withSettings } from "../../flags/settings.ts";
+import { type Setting, withSettings } from "../../flags/settings.ts";
 import { print, printJson } from "../../output/terminal.ts";
+import { CHECKLIST, enforceChecklist } from "./checklist.ts";
+import type { ClusterReport } from "./cluster.ts";
 
 const SCOPES = ["host", "cluster"] as const;
 type Scope = (typeof SCOPES)[number];
@@ -14,6 +16,9 @@ type Scope = (typeof SCOPES)[number];
 interface DoctorFlags {
   readonly master: readonly string[];
   readonly json?: boolean;
+  readonly production?: boolean;
+  readonly ignore?: readonly string[];
+  readonly services?: readonly string[];
   /** The value of --config. */
   readonly daemonSettings?: string;
 }
@@ -26,6 +31,31 @@ const LABELS: Readonly<Record<Status, string>> = {
 };
 const CHECK_WIDTH = 14;
 const INDENT = " ".repeat(6 + CHECK_WIDTH);
+
+const productionSettings: readonly Setting[] = [
+  {
+    flags: "--production",
+    description:
+      "also check the cluster against the production checklist; an item fails unless it is verified",
+  },
+  {
+    flags: "--ignore <checks>",
+    description: "with --production: comma-separated items whose warnings are not failures",
+    separator: ",",
+    parse: parseItem,
+  },
+  {
+    ...servicesSetting,
+    description: "with --production: services processes to probe; separate several with commas",
+    defaultText: "those on the masters' machines",
+  },
+];
+
+function parseItem(text: string): string {
+  const item = CHECKLIST.find((each) => each === text.trim());
+  if (item === undefined) throw new InvalidArgumentError(`The items are ${CHECKLIST.join(", ")}.`);
+  return item;
+}
 
 export function doctorCommand(): Command {
   const command = new Command("doctor")
@@ -44,7 +74,7 @@ export function doctorCommand(): Command {
       command.setOptionValue("daemonSettings", command.getOptionValue("config"));
       command.setOptionValue("config", undefined);
     });
-  withSettings(command, [mastersSetting, jsonSetting]);
+  withSettings(command, [mastersSetting, jsonSetting, ...productionSettings]);
   for (const option of command.options.filter(({ long }) => long === "--config")) {
     option.flags = "--config <path>";
     option.description =
@@ -54,11 +84,13 @@ export function doctorCommand(): Command {
 }
 
 async function run(scope: Scope | undefined, flags: DoctorFlags, command: Command): Promise<void> {
-  const hasMaster = command.getOptionValueSource("master") !== "default";
+  if (flags.production === true && scope === "host")
+    throw new Error("--production checks a cluster, so it cannot be used with the scope host");
+  const hasMaster = flags.production === true || command.getOptionValueSource("master") !== "default";
   const host =
     scope === "cluster" ? [] : await hostFindings(flags.daemonSettings, scope === "host" || !hasMaster);
   const checksCluster = scope === undefined ? hasMaster : scope === "cluster";
-  const cluster = checksCluster ? await (await import("./cluster.ts")).checkCluster(flags.master) : null;
+  const cluster = checksCluster ? await clusterReport(flags) : null;
   const findings = [...inScope("host", host), ...inScope("cluster", cluster?.findings ?? [])];
   const count = (status: Status) => findings.filter((each) => each.status === status).length;
   const counts = {
@@ -76,6 +108,18 @@ async function run(scope: Scope | undefined, flags: DoctorFlags, command: Comman
   print(
     `Failures: ${counts.failure}, warnings: ${counts.warning}, skipped: ${counts.skipped}, passed: ${counts.ok}`,
   );
+}
+
+async function clusterReport({
+  master,
+  production,
+  ignore = [],
+  services = [],
+}: DoctorFlags): Promise<ClusterReport> {
+  const { checkCluster } = await import("./cluster.ts");
+  if (production !== true) return await checkCluster(master);
+  const report = await checkCluster(master, { standbys: services });
+  return { ...report, findings: enforceChecklist(report.findings, ignore) };
 }
 
 /** @param isRequired also check a machine that has no settings files */

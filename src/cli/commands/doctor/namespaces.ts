@@ -7,6 +7,10 @@ import { storeOvercommitment } from "../namespace/limit-notes.ts";
 type Limited = Pick<NamespaceInfo, "name" | "policy">;
 
 const DISK_FLAG = "enforce-container-disk-quota";
+const NO_NAMESPACES = finding("limits", "warning", "the cluster has no namespaces", {
+  fix: "Create one for each team, so that a team's mistake cannot affect the others.",
+  commands: ["tepui namespace create NAME"],
+});
 
 /** @param agentFlags the body of each agent's `/flags`, by hostname */
 export function checkNamespaceLimits(
@@ -15,7 +19,7 @@ export function checkNamespaceLimits(
 ): readonly Finding[] {
   const overcommitment = storeOvercommitment(namespaces);
   const findings = [
-    ...checkMissingLimits(namespaces),
+    ...(namespaces.length === 0 ? [NO_NAMESPACES] : checkMissingLimits(namespaces)),
     ...(overcommitment === undefined ? [] : [finding("limits", "warning", overcommitment)]),
     ...checkDiskEnforcement(agentFlags),
   ];

@@ -1,0 +1,27 @@
+// The checks of `tepui doctor --production`. docs/guides/production.md has one item for each.
+import type { Check, Finding } from "../../../host/doctor/finding.ts";
+
+export const CHECKLIST = [
+  "masters",
+  "quorum",
+  "services",
+  "tls",
+  "auth",
+  "certificates",
+  "store-keys",
+  "backups",
+  "volumes",
+  "containerd",
+  "limits",
+] as const satisfies readonly Check[];
+
+/** An item of the checklist fails unless its check has run and passed. An ignored item keeps its findings' status. */
+export function enforceChecklist(
+  findings: readonly Finding[],
+  ignored: readonly string[],
+): readonly Finding[] {
+  const required = new Set<Check>(CHECKLIST.filter((check) => !ignored.includes(check)));
+  return findings.map((each) =>
+    required.has(each.check) && each.status !== "ok" ? { ...each, status: "failure" } : each,
+  );
+}
