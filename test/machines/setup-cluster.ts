@@ -100,7 +100,9 @@ export async function startSetupCluster(options: SetupClusterOptions = {}): Prom
 function agentSettings(site: Site, server: Machine, options: SetupClusterOptions): object {
   const { ports, resources: scalars = "cpus:4;mem:4096" } = options;
   const resources = `${scalars}${ports === undefined ? "" : `;ports:${ports}`}`;
-  return { runtime: "containerd", resources, "work-dir": workDirectory(site, server) };
+  // The setup of earlier releases writes "process".
+  const runtime = options.command === undefined ? {} : { runtime: "containerd" };
+  return { ...runtime, resources, "work-dir": workDirectory(site, server) };
 }
 
 /** An agent names its cgroups after this path, and all machines share one cgroup tree. */

@@ -21,7 +21,11 @@ export async function checkContainerd(
 ): Promise<readonly Finding[]> {
   if (address === null)
     return [
-      finding("containerd", "ok", 'containerd is not needed, because the agent has "runtime": "process"'),
+      finding(
+        "containerd",
+        "ok",
+        "the agent does not use containerd, so it runs only tasks without an image",
+      ),
     ];
   const missing = await missingPrograms(["containerd", "runc"]);
   const daemon = await checkDaemon(address, severity);

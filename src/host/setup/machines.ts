@@ -173,7 +173,8 @@ export async function agentFiles(
     port: address.port,
     ip: address.host,
     "work-dir": isLocalMachine(machine) ? "data" : "/var/lib/tepui/agent",
-    runtime: "process",
+    // Setup cannot see whether another machine has containerd. A trial must start without a running one.
+    runtime: isLocalMachine(machine) ? "process" : "auto",
     resources: INSTALLED_AGENT_PORTS,
     "enforce-container-disk-quota": true,
     region: plan.region,

@@ -145,6 +145,8 @@ describe("the .deb", { timeout: TIMEOUT_MS }, () => {
   });
 
   test("an upgrade restarts the units and leaves tasks running", async () => {
+    // This machine has containerd's binary, but does not run it.
+    await machine.run(`sed -i 's/"auto"/"process"/' cluster/a1/agent.json`);
     await machine.run(
       "cp -r cluster/a1 /etc/tepui-agent && systemctl enable --now /etc/tepui-agent/tepui-agent.service",
     );

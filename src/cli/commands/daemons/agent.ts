@@ -37,6 +37,7 @@ import { type FetcherFlags, fetcherSettings, toFetcherCache } from "./fetcher-se
 import { type IsolationFlags, isolationSettings, toIsolation } from "./isolation-settings.ts";
 import { type NetworkFlags, networkSettings, toNetworkSettings } from "./network-settings.ts";
 import { reportedAgentFlags } from "./reported-flags.ts";
+import { type RuntimeName, resolveRuntime, runtimeSetting } from "./runtime-setting.ts";
 import { type Shutdown, watchShutdown } from "./shutdown.ts";
 import { preferStateDirectory } from "./state-directory.ts";
 import { type TaskLogFlags, taskLogSettings, toLogRotation } from "./task-log-flags.ts";
@@ -79,12 +80,7 @@ export const settings: readonly Setting[] = [
     default: 0,
     parse: wholeNumber(0, 255),
   },
-  {
-    flags: "--runtime <runtime>",
-    description: "runtime for tasks",
-    default: "process",
-    choices: ["process", "containerd"],
-  },
+  runtimeSetting,
   {
     flags: "--no-switch-user",
     description: "run tasks without an image as the agent's user, whichever user they request",
@@ -203,7 +199,7 @@ export interface AgentFlags
   readonly hostname?: string;
   readonly workDir: string;
   readonly leaveExitCode: number;
-  readonly runtime: "process" | "containerd";
+  readonly runtime: RuntimeName | "auto";
   readonly switchUser: boolean;
   readonly containerdAddress: string;
   readonly containerdNamespace: string;
@@ -242,6 +238,9 @@ async function run(flags: AgentFlags): Promise<void> {
     name: `agent ${flags.port}`,
     pretty: flags.logFormat === "text",
   });
+  const runtime = await resolveRuntime(flags.runtime);
+  if (flags.runtime === "auto" && runtime === "process")
+    logger.warn("this agent cannot run images", { reason: "that needs containerd and root" });
   const fetcherCache = toFetcherCache(flags);
   const joined = flags.join === undefined ? null : await joinWithRetries(flags.join, flags, logger, shutdown);
   const masters = joined?.masters ?? flags.master;
@@ -254,7 +253,7 @@ async function run(flags: AgentFlags): Promise<void> {
     ip,
     hostname: flags.hostname ?? null,
     workDirectory: flags.workDir,
-    runtime: toRuntimeConfig(flags),
+    runtime: toRuntimeConfig({ ...flags, runtime }),
     switchUser: flags.switchUser,
     networks: toNetworkSettings(flags),
     fetcherCache,
@@ -279,6 +278,7 @@ async function run(flags: AgentFlags): Promise<void> {
       // The former name of --image-dir, for clients that read it from /flags.
       imageFolder: flags.imageDir,
       ...flags,
+      runtime,
       fetcherCacheDir: fetcherCache.dir,
       ...(joined === null ? {} : { join: "***" }),
     }),

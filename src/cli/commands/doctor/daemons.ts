@@ -4,6 +4,7 @@ import { existsSync, readFileSync, statSync } from "node:fs";
 import { access, constants, readdir, stat } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import { configuredResources } from "../../../host/config/agent-resources.ts";
+import { isContainerdInstalled } from "../../../host/containers/installed.ts";
 import type { CertificateFiles, Daemon, DaemonKind, Listener } from "../../../host/doctor/daemon.ts";
 import { type Finding, finding, needsRoot } from "../../../host/doctor/finding.ts";
 import { parseAddressOrThrow } from "../../../host/net/tcp-network.ts";
@@ -93,7 +94,11 @@ async function readDaemon(file: string): Promise<Daemon> {
       const values = await readSettingsFile(file, SETTINGS[kind]).catch(
         (error: unknown) => void errors.push(error),
       );
-      if (values !== undefined) return toDaemon(kind, file, Object.fromEntries(values));
+      if (values === undefined) continue;
+      const flags = Object.fromEntries(values);
+      // The agent's unit runs as root, whichever user runs this check.
+      if (flags.runtime === "auto" && (await isContainerdInstalled())) flags.runtime = "containerd";
+      return toDaemon(kind, file, flags);
     }
     throw errors[0];
   } finally {

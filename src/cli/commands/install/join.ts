@@ -147,12 +147,14 @@ async function settingsText(invitation: string, flags: AgentSettings): Promise<s
     return existing.replace(INVITATION_PATTERN, invitation);
   }
   const hasContainerd = await isContainerdInstalled();
+  if (!hasContainerd)
+    print(`containerd is not installed, so this agent cannot run images. Install it, then restart ${UNIT}.`);
   const agent = {
     listen: ip?.includes(":") === true ? "::" : "0.0.0.0",
     ...overrides,
     resources: withInstalledPorts(resources),
     "work-dir": WORK_DIR,
-    runtime: hasContainerd ? "containerd" : "process",
+    runtime: hasContainerd ? "containerd" : "auto",
     "enforce-container-disk-quota": true,
     "authenticate-http-readonly": true,
     "authenticate-http-readwrite": true,

@@ -70,7 +70,11 @@ export function nextSteps(
     ...agents.map(start("agent")),
     ...(plan.initialMembers === null ? join : []),
     "",
+    ...(agents.length === 0
+      ? []
+      : ["Agents run images if containerd is installed when they start. The .deb installs it."]),
     `To use the cluster from this shell:  . ${shellWord(dir)}/admin/env`,
+    "To check it before production use:  tepui doctor --production",
     `Keep ${dir}/authority safe: its CA keys can be used to impersonate any machine.`,
     ...(masters.length === 0
       ? []
@@ -97,6 +101,11 @@ function localSteps(dir: string, masters: readonly Machine[], agents: readonly M
       .map(({ name }) => `  (cd ${shellWord(dir)}/${name}; ${services} & echo $! >> pid)`),
     `  . ${shellWord(dir)}/admin/env`,
     "",
+    ...(agents.length === 0
+      ? []
+      : [
+          'The agents run only plain processes. For images, which namespaces require by default, set "runtime": "containerd" in agent.json and run them as root.',
+        ]),
     `To stop it:  kill $(cat ${shellWord(dir)}/*/pid)`,
   ];
 }

@@ -123,3 +123,16 @@ test("a new cluster leaves port 8080 free, and an earlier one keeps it for its s
   await expect(setup("new", "10.0.0.4", "--services-port", "9000")).rejects.toThrow("only to a new cluster");
   await expect(setup("raft", "10.0.0.1", "--services-port", "5052")).rejects.toThrow("cannot use port 5052");
 });
+
+test.each([
+  ["10.0.0.1", "auto", "if containerd is installed"],
+  ["127.0.0.1", "process", "only plain processes"],
+])("an agent at %s gets the runtime %s, and the steps explain it", async (host, runtime, explanation) => {
+  const parent = await mkdtemp(join(tmpdir(), "tepui-setup-runtime-"));
+  onTestFinished(() => rm(parent, { recursive: true }));
+  const printed = vi.spyOn(process.stdout, "write").mockReturnValue(true);
+  onTestFinished(() => printed.mockRestore());
+  await setupCommand().parseAsync([join(parent, "c"), "--masters", host, "--agents", host], { from: "user" });
+  expect(JSON.parse(await readFile(join(parent, "c/a1/agent.json"), "utf8"))).toMatchObject({ runtime });
+  expect(printed.mock.calls.join("")).toContain(explanation);
+});
