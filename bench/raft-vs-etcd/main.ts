@@ -12,7 +12,7 @@ import { measureWrites } from "./writes.ts";
 const options = parseOptions("Compares Tepui's 1 KB writes and its failover with etcd's.", {
   only: ["", "parts to run, separated by commas: writes, failover"],
   rounds: [3, "new clusters of each system for the writes"],
-  seconds: [2.1, "duration of a measurement with 1,000 writers; a third of it with fewer"],
+  seconds: [4, "duration of each measurement"],
   kills: [7, "leaders of Tepui to kill"],
   etcdKills: [3, "leaders of etcd to kill"],
 });

@@ -1,6 +1,6 @@
 // The manual's tables of writes and failover, with their ratios to etcd.
 import { median } from "../suite/statistics.ts";
-import { cost, rate, reference, type Table } from "../suite/table.ts";
+import { cost, formatCell, rate, reference, type Table } from "../suite/table.ts";
 import type { Level } from "./level.ts";
 import { type Measurement, WRITE_PATHS, WRITERS, WRITERS_MAX, type WritePath } from "./writes.ts";
 
@@ -22,6 +22,7 @@ export function writesTable(measurements: readonly Measurement[], peer: string):
     figure(path, writers, name) / figure("etcd", writers, name);
   const row = (path: WritePath, writers: number) => {
     const [high, low] = path === "etcd" ? [reference, reference] : [rate, cost];
+    const rates = select(path, writers).map(({ level }) => level.writesPerSecond);
     return [
       writers.toLocaleString("en"),
       LABELS[path],
@@ -30,19 +31,28 @@ export function writesTable(measurements: readonly Measurement[], peer: string):
       low(figure(path, writers, "p99"), "ms"),
       low(figure(path, writers, "memberMicros"), "µs"),
       reference(figure(path, writers, "clientMicros"), "µs"),
+      [Math.min(...rates), Math.max(...rates)].map((each) => formatCell(reference(each))).join(" to "),
     ];
   };
   const throughput = (path: WritePath) => rate(ratio(path, WRITERS_MAX, "writesPerSecond"), RATIO);
   const latency = (path: WritePath) => cost(ratio(path, 1, "p50"), RATIO);
   return {
     id: "writes",
-    columns: ["Writers", "System", "Writes/s", "p50", "p99", "Members' CPU per write", "Client's"],
+    columns: [
+      "Writers",
+      "System",
+      "Writes/s",
+      "p50",
+      "p99",
+      "Members' CPU per write",
+      "Client's",
+      "Range of writes/s",
+    ],
     rows: WRITERS.flatMap((writers) =>
       WRITE_PATHS.filter((path) => select(path, writers).length > 0).map((path) => row(path, writers)),
     ),
     targets: [
       { name: "Writes per second from agents, 1,000 writers", figure: throughput("agents"), bound: 5 },
-      { name: "Writes per second over HTTP, 1,000 writers", figure: throughput("http"), bound: 3 },
       { name: "Median write latency from agents, one writer", figure: latency("agents"), bound: 1 },
       { name: "Median write latency over HTTP, one writer", figure: latency("http"), bound: 1 },
     ],

@@ -20,7 +20,7 @@ const KEY_BYTES = 32;
 const WRITERS_PER_CONNECTION = 16;
 /** Lets V8 compile the write path before the first measurement. */
 const FIRST_WARM_UP_SECONDS = 2.5;
-const WARM_UP_SECONDS = 0.3;
+const WARM_UP_SECONDS = 1;
 
 export interface Measurement {
   readonly path: WritePath;
@@ -86,10 +86,10 @@ async function measureWorkload(workload: Workload, seconds: number): Promise<rea
   const { path, pids, start } = workload;
   const measurements: Measurement[] = [];
   for (const writers of workload.writers.toReversed()) {
-    const timing =
-      writers === WRITERS_MAX
-        ? { seconds, warmUpSeconds: FIRST_WARM_UP_SECONDS }
-        : { seconds: seconds / 3, warmUpSeconds: WARM_UP_SECONDS };
+    const timing = {
+      seconds,
+      warmUpSeconds: writers === WRITERS_MAX ? FIRST_WARM_UP_SECONDS : WARM_UP_SECONDS,
+    };
     const level = await measureLevel({ pids, ...timing }, (tally) => start(writers, tally));
     measurements.push({ path, writers, level });
   }

@@ -17,14 +17,14 @@ export const BENCHMARKS: readonly Benchmark[] = [
   {
     name: "etcd",
     about: "writes and failover, against etcd",
-    seconds: 120,
+    seconds: 230,
     tables: ["writes", "failover"],
     runsOtherSources: true,
   },
   {
     name: "pipeline",
     about: "task launches, and memory under churn",
-    seconds: 150,
+    seconds: 100,
     tables: ["events", "memory"],
     runsOtherSources: true,
   },

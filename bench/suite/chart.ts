@@ -1,4 +1,4 @@
-// Draws how much better or worse each figure is than its peer or its target, as bars on a logarithmic axis.
+// Draws how much better or worse each figure is than its peer, as bars on a logarithmic axis.
 import { type Figure, formatCell, reference, type Table } from "./table.ts";
 
 interface Bar {
@@ -27,29 +27,29 @@ const STYLE = `.back { fill: #ffffff } text { fill: #1f2328 } path { stroke: #d8
 export function renderChart(tables: readonly Table[]): string {
   const peers = tables
     .flatMap((table) => table.headlines ?? [])
-    .flatMap(({ name, figure, peer }) => {
-      if (peer === undefined) return [];
-      const factor = advantage(figure, peer.value);
-      return { label: name, factor, detail: `${formatCell(reference(factor, "×"))}, ${peer.name}` };
-    });
-  const targets = tables
+    .flatMap(({ name, figure, peer }) => (peer ? barOf(name, advantage(figure, peer.value), peer.name) : []));
+  // The headlines alone would leave out the figures in which a peer is faster.
+  const ratios = tables
     .flatMap((table) => table.targets ?? [])
-    .map(({ name, figure, bound }) => ({
-      label: name,
-      factor: advantage(figure, bound),
-      detail: formatCell(figure),
-    }));
-  const height = heightOf(peers) + heightOf(targets);
+    .flatMap(({ name, figure }) => {
+      const [, peer] = /^× (etcd|dockerd)$/.exec(figure.unit) ?? [];
+      return peer === undefined ? [] : barOf(name, advantage(figure, 1), peer);
+    });
+  const bars = [...peers, ...ratios];
+  const height = heightOf(bars);
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${WIDTH} ${height}" role="img" font-family="sans-serif" font-size="12">`,
-    "<title>Tepui's figures as ratios to its peers and its targets</title>",
+    "<title>Tepui's figures as ratios to its peers</title>",
     `<style>${STYLE}</style>`,
     `<rect class="back" width="${WIDTH}" height="${height}"/>`,
-    ...panel("Times better than the peer", peers, 0),
-    ...panel("Times better than the target (left of 1: missed)", targets, heightOf(peers)),
+    ...panel("Times better than the peer", bars),
     "</svg>",
     "",
   ].join("\n");
+}
+
+function barOf(label: string, factor: number, peer: string): Bar {
+  return { label, factor, detail: `${formatCell(reference(factor, "×"))}, ${peer}` };
 }
 
 /** A cost of zero or less, such as an added delay that is lost in the noise, is infinitely better. */
@@ -66,8 +66,8 @@ function xOf(doublings: number): number {
   return Math.round(LABELS_END + 24 + (clamped - DOUBLINGS.min) * PIXELS_PER_DOUBLING);
 }
 
-function panel(title: string, bars: readonly Bar[], top: number): readonly string[] {
-  const first = top + 2 * ROW;
+function panel(title: string, bars: readonly Bar[]): readonly string[] {
+  const first = 2 * ROW;
   const ticks = TICKS.flatMap((label, i) => {
     const x = xOf(DOUBLINGS.min + i);
     const line = `<path${label === "1" ? ' class="equal"' : ""} d="M${x} ${first}v${bars.length * ROW}"/>`;

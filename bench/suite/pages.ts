@@ -4,11 +4,11 @@ import { join } from "node:path";
 import type { Benchmark } from "./catalog.ts";
 import { renderChart } from "./chart.ts";
 import type { Origin, Results } from "./results.ts";
-import { formatCell, type Headline, type Table, targetsTable, toMarkdown } from "./table.ts";
+import { formatCell, type Headline, type Table, toMarkdown } from "./table.ts";
 
 export const PAGES = ["docs/reference/performance.md", "README.md"];
 const CHART = "docs/images/performance.svg";
-const CHART_LINK = "![Tepui's figures as ratios to its peers and its targets](../images/performance.svg)";
+const CHART_LINK = "![Tepui's figures as ratios to its peers](../images/performance.svg)";
 const BLOCK = /<!-- bench:(\S+) -->\n.*?<!-- \/bench -->/gs;
 
 export function markersOf(page: string): readonly string[] {
@@ -35,12 +35,11 @@ export function renderBlocks(
   const gaps =
     missing.length === 0 ? [] : [`These benchmarks have no complete results: ${missing.join(", ")}.`];
   const origin = describeOrigin([...results.values()].map((result) => result.origin));
-  const targets = targetsTable(tables.flatMap((table) => table.targets ?? []));
   const headlines = headlinesTable(tables.flatMap((table) => table.headlines ?? []));
   return new Map([
     ...tables.map((table) => [table.id, toMarkdown(table)] as const),
     ["machine", origin],
-    ["targets", [toMarkdown(targets), ...gaps, CHART_LINK].join("\n\n")],
+    ["chart", [...gaps, CHART_LINK].join("\n\n")],
     ["headlines", [toMarkdown(headlines), origin, ...gaps].join("\n\n")],
   ]);
 }

@@ -14,6 +14,7 @@ export interface Table {
   readonly columns: readonly string[];
   /** The strings at the start of a row identify it across runs. */
   readonly rows: readonly (readonly Cell[])[];
+  /** For developers: a benchmark prints them, and the manual does not. */
   readonly targets?: readonly Target[];
   readonly headlines?: readonly Headline[];
 }

@@ -53,14 +53,15 @@ describe("the chart", () => {
         { name: "without a peer", figure: cost(1) },
       ],
       targets: [
-        { name: "twice the rate", figure: rate(20), bound: 10 },
-        { name: "<twice> & the cost", figure: cost(20), bound: 10 },
-        { name: "no cost", figure: cost(-5), bound: 10 },
+        { name: "twice the rate", figure: rate(2, "× etcd"), bound: 10 },
+        { name: "no ratio", figure: rate(2), bound: 10 },
+        { name: "<twice> & the cost", figure: cost(2, "× dockerd"), bound: 10 },
+        { name: "no cost", figure: cost(-5, "× etcd"), bound: 10 },
       ],
     },
   ]);
 
-  test("has a bar for each peer and target, whose length is the logarithm of the ratio", () => {
+  test("has a bar for each comparison with a peer, whose length is the logarithm of the ratio", () => {
     const bars = [...chart.matchAll(/class="(better|worse)" x="(\d+)" y="\d+" width="(\d+)"/g)];
     const [, , origin, doubling] = (bars[1] ?? []).map(Number);
     const inDoublings = (pixels: number) => pixels / Number(doubling);

@@ -75,11 +75,9 @@ describe("rewriting a page", () => {
     );
   });
 
-  test("the summaries have the targets, the headlines and the failed benchmarks", () => {
-    expect(blocks.get("targets")).toContain("| latency | 1.5 × etcd | ≤ 1 × etcd | missed |");
+  test("the summaries have the headlines and the failed benchmarks", () => {
     expect(blocks.get("headlines")).toContain("| Failover | 75 ms | etcd: 1,200 ms |");
-    for (const id of ["targets", "headlines"])
-      expect(blocks.get(id)).toContain("no complete results: `dns`.");
+    for (const id of ["chart", "headlines"]) expect(blocks.get(id)).toContain("no complete results: `dns`.");
   });
 
   test("names every commit, and marks uncommitted changes", () => {
