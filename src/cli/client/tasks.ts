@@ -1,5 +1,6 @@
 // Lists the cluster's tasks from the leader's `/state`, and finds a task by ID or name.
 import { namespaceNameOf } from "../../contract/auth/namespaces.ts";
+import { absolutePath, hostNameOf } from "../../frameworks/shared/definitions/paths.ts";
 import { formatAddress } from "../../kernel/address.ts";
 import { isTerminal } from "../../kernel/task-states.ts";
 import { type ClusterTarget, queryLeader } from "./masters.ts";
@@ -173,11 +174,25 @@ function portsOf({ resources, container, statuses = [] }: LegacyTask): readonly 
       });
 }
 
+/** The path of the service that a task belongs to. A task's id starts with it, with underscores for slashes. */
+function servicePathOf(id: string, framework: string): string | undefined {
+  const prefix = framework === "marathon" ? /^(.+)\.instance-/.exec(id)?.[1] : undefined;
+  return prefix === undefined ? undefined : `/${prefix.replaceAll("_", "/")}`;
+}
+
+/** `/shop/db` for a task that Mesos names `db.shop`, and `/shop/pod (sidecar)` for a container of a service's pod. */
+export function displayName({ id, name }: Pick<ClusterTask, "id" | "name">, framework: string): string {
+  const path = servicePathOf(id, framework);
+  if (path === undefined) return name;
+  return name === hostNameOf(path) ? path : `${path} (${name})`;
+}
+
 /** Every search term must occur in at least one of the task's fields. */
 export function matchesAll(terms: readonly string[], task: ClusterTask): boolean {
   const text = [
     task.id,
     task.name,
+    displayName(task, task.framework.name),
     task.framework.id,
     task.framework.name,
     task.agent.id,
@@ -200,6 +215,7 @@ export function findTask(query: string, tasks: readonly ClusterTask[]): ClusterT
   const matchers: readonly ((task: ClusterTask) => boolean)[] = [
     ({ id }) => id === query,
     ({ name }) => name === query,
+    (task) => isOfService(task, query),
     // The tasks of the service /shop/db are named db.shop.
     ({ name }) => name === segments.toReversed().join("."),
     ({ name, namespace }) =>
@@ -207,6 +223,8 @@ export function findTask(query: string, tasks: readonly ClusterTask[]): ClusterT
       [[namespace, ...segments].reverse(), [namespace, ...segments], segments].some(
         (each) => name === each.join("."),
       ),
+    // The tasks of the job /shop/report are named shop.report.
+    ({ name, framework }) => framework.name === "jobs" && name === segments.join("."),
     ({ id, name }) => id.includes(query) || name.includes(query),
   ];
   const matches = matchers.map((matcher) => tasks.filter(matcher)).find((found) => found.length > 0) ?? [];
@@ -219,6 +237,14 @@ export function findTask(query: string, tasks: readonly ClusterTask[]): ClusterT
   const more = candidates.length - names.length;
   const all = `${names.join(", ")}${more > 0 ? ` and ${more} more` : ""}`;
   throw new Error(`"${query}" matches ${candidates.length} tasks; use an ID or a unique part of one: ${all}`);
+}
+
+/** Accepts `/shop/db`, `shop_db` and `db.shop`, and `db` in the namespace. */
+function isOfService({ id, framework, namespace }: ClusterTask, query: string): boolean {
+  const path = servicePathOf(id, framework.name);
+  const given = query.replaceAll("_", "/");
+  const paths = [absolutePath(given), absolutePath(given, `/${namespace ?? ""}`)];
+  return path !== undefined && (paths.includes(path) || query === hostNameOf(path));
 }
 
 /** Returns `hostname:port`, or the agent ID if the hostname is unknown. */

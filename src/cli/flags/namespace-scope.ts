@@ -13,7 +13,10 @@ export interface NamespaceFlags {
   readonly memberOf?: readonly string[];
 }
 
-export type Qualify = (name: string, flags: NamespaceFlags) => string;
+export type Qualify = (
+  name: string,
+  flags: NamespaceFlags & { readonly master: readonly string[] },
+) => string | Promise<string>;
 
 /**
  * Adds `--namespace` to a command that already has its settings, because the default depends on the saved login.
@@ -32,7 +35,7 @@ export function withNamespace(
   });
   return command.addOption(option).hook("preAction", async () => {
     await (command.getOptionValue("namespace") ? assertExists(command) : setDefault(command));
-    if (qualify !== undefined) qualifyNames(command, (name) => qualify(name, command.opts()));
+    if (qualify !== undefined) await qualifyNames(command, (name) => qualify(name, command.opts()));
   });
 }
 
@@ -89,15 +92,19 @@ async function fetchOwnNamespaces(command: Command): Promise<readonly string[]> 
   return role === "member" ? memberships.map(({ namespace }) => namespace) : [];
 }
 
-function qualifyNames(command: Command, qualify: (name: string) => string): void {
+async function qualifyNames(command: Command, qualify: (name: string) => ReturnType<Qualify>): Promise<void> {
   const qualified = (value: unknown): unknown =>
-    Array.isArray(value) ? value.map(qualified) : typeof value === "string" ? qualify(value) : value;
+    Array.isArray(value)
+      ? Promise.all(value.map(qualified))
+      : typeof value === "string"
+        ? qualify(value)
+        : value;
   const at = command.registeredArguments.findIndex((argument) => argument.name() === "name");
-  if (at >= 0) command.processedArgs[at] = qualified(command.processedArgs[at]);
+  if (at >= 0) command.processedArgs[at] = await qualified(command.processedArgs[at]);
   for (const key of ["name", "after"]) {
     const source = command.getOptionValueSource(key);
     if (source !== undefined)
-      command.setOptionValueWithSource(key, qualified(command.getOptionValue(key)), source);
+      command.setOptionValueWithSource(key, await qualified(command.getOptionValue(key)), source);
   }
 }
 
@@ -115,8 +122,8 @@ export function qualifyScopedName(name: string, flags: NamespaceFlags): string {
 
 /** `report`, `shop/report` and `/shop/report` are all `shop.report`. */
 export function qualifyJob(name: string, flags: NamespaceFlags): string {
-  if (!isScoped(flags) || startsWithNamespace(name, ".", flags)) return name;
-  return qualifyPath(name, flags).split("/").filter(Boolean).join(".");
+  if (startsWithNamespace(name, ".", flags)) return name;
+  return qualifyPath(name, flags).split("/").filter(Boolean).join(".") || name;
 }
 
 /** @throws Error that lists the namespaces of a member of several */

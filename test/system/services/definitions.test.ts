@@ -79,13 +79,6 @@ test("a Chronos command that is a URL is downloaded, and runs with Chronos' vari
   );
 });
 
-test("suggests a valid job name for a service-style path", async () => {
-  expect(await cli("job", "run", "--name", "shop/once", "--", "true")).toMatchObject({
-    code: 1,
-    stderr: expect.stringContaining("shop.once"),
-  });
-});
-
 test("--cron follows crontab and prints the next runs; the API follows Metronome", async () => {
   const { stdout } = await cli("job", "run", "--name", "c", "--cron", "0 4 1-7 * MON", "--", "true");
   expect(stdout).toMatch(/next runs: (\w{3} [\d-]+ 04:00(, )?){3} \(UTC\)/);

@@ -80,7 +80,7 @@ export function whyCommand(): Command {
 async function explain(name: string, flags: WhyFlags): Promise<void> {
   if (name.trim() === "") throw new Error("specify a framework, task or role; tepui state lists them");
   const source = flags.dataDir === undefined ? leaderSource(flags) : await logSource(flags.dataDir, flags.at);
-  const subject = await subjectInNamespace(name, flags, source);
+  const subject = await resolveSubject(name, flags, source);
   let diagnoses = await source.diagnoses(subject);
   const reports = await fetchReports(subject, flags.needs, source, diagnoses[0]).catch(
     async (error: unknown) => {
@@ -135,12 +135,24 @@ function podLines(subject: string, { task }: Report): readonly string[] {
   ];
 }
 
-/** A relative name is a service or a job of the namespace if there is one, and otherwise a task, framework or role. */
-async function subjectInNamespace(name: string, { namespace }: WhyFlags, source: Source): Promise<string> {
-  if (namespace === undefined || name.startsWith("/")) return name;
-  for (const candidate of [`/${namespace}/${name}`, `${namespace}.${name}`])
-    if ((await source.diagnoses(candidate)).length > 0) return candidate;
-  return name;
+/** A name is a service or a job if there is one, first within the namespace, and otherwise a task, framework or role. */
+async function resolveSubject(name: string, { namespace }: WhyFlags, source: Source): Promise<string> {
+  const exists = async (candidate: string) => (await source.diagnoses(candidate)).length > 0;
+  if (namespace !== undefined && !name.startsWith("/"))
+    for (const candidate of [`/${namespace}/${name}`, `${namespace}.${name}`])
+      if (await exists(candidate)) return candidate;
+  const alias = aliasedWorkload(name);
+  if (alias === undefined || !(await exists(alias))) return name;
+  // A workload or a group that has exactly this name takes precedence.
+  return (await exists(name)) || (await exists(`${name}/`)) ? name : alias;
+}
+
+/** `db.shop` and `shop_db` may be the service `/shop/db`, and `/shop/report` may be the job `shop.report`. */
+function aliasedWorkload(name: string): string | undefined {
+  if (name.endsWith("/")) return undefined;
+  if (name.includes("/")) return name.split("/").filter(Boolean).join(".");
+  if (name.includes("_")) return `/${name.replaceAll("_", "/")}`;
+  return name.includes(".") ? `/${name.split(".").reverse().join("/")}` : undefined;
 }
 
 /** Instances on a disconnected agent are not replaced until the leader marks the agent unreachable. */

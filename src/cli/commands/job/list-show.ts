@@ -55,7 +55,9 @@ async function list(filter: string | undefined, flags: ServiceFlags): Promise<vo
   // Chronos job names may contain uppercase letters.
   const term = filter?.toLowerCase() ?? "";
   const matching = jobs.filter(
-    ({ id }) => isInScope(pathOfJob(id), flags) && id.toLowerCase().includes(term),
+    ({ id }) =>
+      isInScope(pathOfJob(id), flags) &&
+      [id, pathOfJob(id)].some((name) => name.toLowerCase().includes(term)),
   );
   if (flags.json === true) printJson(matching);
   else if (matching.length > 0) print(jobsTable(matching));

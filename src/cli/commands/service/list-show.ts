@@ -17,6 +17,7 @@ import { type Line, print, printJson } from "../../output/terminal.ts";
 import { watchSetting, withWatch } from "../../output/watch.ts";
 import { fetchDiagnoses, linesWithStderr } from "../explain/diagnosis.ts";
 import { configLines } from "./config-summary.ts";
+import { aliasesOf } from "./names.ts";
 import { fetchVirtualAddresses, virtualAddressLines } from "./network.ts";
 import { serviceNotFound } from "./not-found.ts";
 import { isHealthy, undefinedIfNotFound } from "./progress.ts";
@@ -48,7 +49,8 @@ async function list(filter: string | undefined, flags: ServiceFlags): Promise<vo
     fetchDiagnoses(flags.master),
   ]);
   const matches = ({ id }: { readonly id: string }) =>
-    isInScope(id, flags) && (filter === undefined || id.includes(filter.toLowerCase()));
+    isInScope(id, flags) &&
+    (filter === undefined || [id, ...aliasesOf(id)].some((name) => name.includes(filter.toLowerCase())));
   const matching = { apps: apps.filter(matches), pods: pods.filter(matches) };
   const diagnoses = all.filter(({ name }) => matches({ id: name }));
   if (flags.json === true) printJson({ ...matching, diagnoses });

@@ -6,13 +6,15 @@ import { absolutePath } from "../../../frameworks/shared/definitions/paths.ts";
 import { RejectedError } from "../../client/http.ts";
 import { createServicesClient, type ServicesClient } from "../../client/services.ts";
 import { jsonSetting, type ServiceFlags, serviceSettings } from "../../flags/client-settings.ts";
-import { qualifyPath, withNamespace } from "../../flags/namespace-scope.ts";
+import { withNamespace } from "../../flags/namespace-scope.ts";
 import { withSettings } from "../../flags/settings.ts";
 import { table } from "../../output/table.ts";
 import { print, printJson, printNotice } from "../../output/terminal.ts";
 import { undefinedIfNotFound } from "./progress.ts";
 
 const POLL_MS = 1_000;
+
+import { resolveServiceName } from "./names.ts";
 
 interface RebalanceFlags extends ServiceFlags {
   readonly dryRun?: boolean;
@@ -33,7 +35,7 @@ export function rebalanceCommand(): Command {
     ...serviceSettings,
     jsonSetting,
   ]);
-  return withNamespace(command, qualifyPath).action(rebalance);
+  return withNamespace(command, resolveServiceName).action(rebalance);
 }
 
 async function rebalance(names: readonly string[], flags: RebalanceFlags): Promise<void> {

@@ -6,6 +6,7 @@ import { addApply } from "./apply.ts";
 import { addLifecycleCommands } from "./lifecycle.ts";
 import { addListAndShow } from "./list-show.ts";
 import { addLogs } from "./logs.ts";
+import { resolveServiceName } from "./names.ts";
 import { addRun } from "./run.ts";
 import { addUpdate } from "./update.ts";
 import { addVolumes } from "./volumes.ts";
@@ -21,6 +22,8 @@ export function serviceCommand(): Command {
   addLifecycleCommands(command);
   addVolumes(command);
   addLogs(command);
-  for (const subcommand of command.commands) withNamespace(subcommand, qualifyPath);
+  // `run` names a new service, which must not replace the one that has that name as an alias.
+  for (const subcommand of command.commands)
+    withNamespace(subcommand, subcommand.name() === "run" ? qualifyPath : resolveServiceName);
   return command;
 }

@@ -13,7 +13,7 @@ import { print, printJson, printNotice } from "../../output/terminal.ts";
 import { fetchCurrentDefinitions } from "./preview.ts";
 import { undefinedIfNotFound } from "./progress.ts";
 
-interface VolumeList {
+export interface VolumeList {
   readonly volumes: readonly VolumeView[];
 }
 

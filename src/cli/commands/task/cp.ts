@@ -47,7 +47,11 @@ function parseTaskPath(text: string): TaskPath | null {
 }
 
 async function copy(from: string, to: string, flags: OperatorFlags): Promise<void> {
-  const [source, target] = [parseTaskPath(from), parseTaskPath(to)];
+  const parsed = [from, to].map(parseTaskPath);
+  // `/shop/db:logs` is a local path, unless the other path is local too.
+  const [source = null, target = null] = parsed.some(Boolean)
+    ? parsed
+    : [from, to].map((text) => parseTaskPath(text.replace(/^\//, "")));
   const taskPath = source ?? target;
   if (taskPath === null || (source !== null && target !== null)) {
     throw new Error("exactly one of the two paths must be in a task, such as web:logs");

@@ -10,7 +10,7 @@ import { AccessDeniedError } from "../../client/http.ts";
 import { clusterTarget } from "../../client/masters.ts";
 import { assertNotPod } from "../../client/pod-tasks.ts";
 import { AgentTooOldError, TaskLogReader } from "../../client/task-log.ts";
-import { type ClusterTask, fetchTasks, findTask } from "../../client/tasks.ts";
+import { type ClusterTask, displayName, fetchTasks, findTask } from "../../client/tasks.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
 import { type LogFlags, timeSettings } from "../../flags/log-flags.ts";
 import { withNamespace } from "../../flags/namespace-scope.ts";
@@ -80,7 +80,10 @@ export function findPreviousTask(query: string, tasks: readonly ClusterTask[]): 
   const task = findNamesake(query, tasks);
   const terminated = tasks.filter((other) => other.isOver && nameOf(other) === nameOf(task));
   const previous = terminated[task.id === query ? terminated.indexOf(task) + 1 : 0];
-  if (previous === undefined) throw new Error(`no previous task named "${task.name}" found; see tepui ps -a`);
+  if (previous === undefined)
+    throw new Error(
+      `no previous task named "${displayName(task, task.framework.name)}" found; see tepui ps -a`,
+    );
   return previous;
 }
 

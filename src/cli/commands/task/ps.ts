@@ -2,7 +2,13 @@
 
 import { Command } from "commander";
 import { clusterTarget } from "../../client/masters.ts";
-import { type ClusterTask, fetchTasks, formatAgentAddress, matchesAll } from "../../client/tasks.ts";
+import {
+  type ClusterTask,
+  displayName,
+  fetchTasks,
+  formatAgentAddress,
+  matchesAll,
+} from "../../client/tasks.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
 import { withNamespace } from "../../flags/namespace-scope.ts";
 import { withSettings } from "../../flags/settings.ts";
@@ -44,7 +50,7 @@ async function ps(terms: readonly string[], flags: PsFlags): Promise<void> {
 export function tasksTable(tasks: readonly ClusterTask[]): readonly Line[] {
   const rows = tasks.map((task) => [
     task.id,
-    task.name,
+    displayName(task, task.framework.name),
     task.framework.name,
     formatAgentAddress(task),
     task.state.replace(/^TASK_/, "").toLowerCase(),

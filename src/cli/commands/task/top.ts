@@ -5,7 +5,13 @@ import { errorMessage } from "../../../kernel/errors.ts";
 import { queryAgent } from "../../client/agents.ts";
 import { clusterTarget } from "../../client/masters.ts";
 import { isPodTask } from "../../client/pod-tasks.ts";
-import { type ClusterTask, fetchTasks, formatAgentAddress, matchesAll } from "../../client/tasks.ts";
+import {
+  type ClusterTask,
+  displayName,
+  fetchTasks,
+  formatAgentAddress,
+  matchesAll,
+} from "../../client/tasks.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
 import { withSettings } from "../../flags/settings.ts";
 import { table } from "../../output/table.ts";
@@ -163,7 +169,7 @@ function cpuSeconds({ cpus_user_time_secs = 0, cpus_system_time_secs = 0 }: Reso
 export function usageTable(usage: readonly TaskUsage[]): readonly Line[] {
   const rows = usage.map((task) => [
     task.id,
-    task.name,
+    displayName(task, task.framework),
     task.framework,
     task.agent,
     task.cpus === null ? "" : `${(task.cpus * 100).toFixed(1)}%`,

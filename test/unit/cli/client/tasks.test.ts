@@ -123,3 +123,13 @@ test("computes CPU usage between two samples and sorts by it, highest first", ()
   ]);
   expect(usageTable(usage)[1]).toMatch(/150\.0% +3\.0 \/ 32\.0/);
 });
+
+test("the containers of a service's pod are listed and found under its path", () => {
+  const id = "shop_pod.instance-1.sidecar.1";
+  const tasks = [task(id, "TASK_RUNNING", { name: "sidecar" })];
+  const framework = { id: "F", name: "marathon", tasks, unreachable_tasks: [], completed_tasks: [] };
+  const listed = tasksFromState({ slaves, frameworks: [framework], completed_frameworks: [] });
+  expect(tasksTable(listed)[1]).toContain("  /shop/pod (sidecar)  ");
+  for (const name of ["/shop/pod", "pod.shop", "shop_pod", "sidecar"])
+    expect(findTask(name, listed).id).toBe(id);
+});

@@ -48,5 +48,5 @@ test("--previous finds the latest terminated task of a name, or the one before a
   const tasks = history(["TASK_FAILED", 10], ["TASK_FAILED", 20]);
   expect(findPreviousTask("web", tasks).id).toBe("web.instance-1");
   expect(findPreviousTask("web.instance-1", tasks).id).toBe("web.instance-0");
-  expect(() => findPreviousTask("web.instance-0", tasks)).toThrow('no previous task named "web"');
+  expect(() => findPreviousTask("web.instance-0", tasks)).toThrow('no previous task named "/web"');
 });

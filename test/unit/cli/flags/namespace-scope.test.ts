@@ -15,7 +15,7 @@ test.each([
   ["/bank/api", "/bank/api", "bank.api"],
 ])("%s is the service %s and the job %s", (name, service, job) => {
   expect([qualifyPath(name, SHOP), qualifyJob(name, SHOP)]).toEqual([service, job]);
-  expect([qualifyPath(name, {}), qualifyJob(name, {})]).toEqual([name, name]);
+  expect([qualifyPath(name, {}), qualifyJob(name, {})]).toEqual([name, name.includes("/") ? job : name]);
 });
 
 test("a member of several namespaces must name one", () => {
