@@ -21,7 +21,7 @@ export const FULL_ONLY: readonly string[] = [
   "test/system/{application,cloud,java,limits,load,network}/**",
   "test/system/agents/{draining,full-disk,hosted-runtime,kills,layers,misconfiguration,recovery}.test.ts",
   "test/system/backups/**",
-  "test/system/cli/{addresses,operator-commands,shutdown,simulate,slow-servers,up-signals}.test.ts",
+  "test/system/cli/{addresses,operator-commands,shutdown,simulate,slow-servers,up-signals,workload-names}.test.ts",
   "test/system/containers/{cluster-network,firewall,nft-versions,pods,proxy,termination}.test.ts",
   "test/system/continuity/all-events.test.ts",
   "test/system/doctor/**",
