@@ -9,6 +9,7 @@ import { forward } from "../../../frameworks/kubernetes/executors/forward.ts";
 import { launcherCommand } from "../../../host/launcher.ts";
 import { dial } from "../../../http/tcp-proxy.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
+import { printJson, printNotice } from "../../output/terminal.ts";
 import {
   CREDENTIAL_CACHE_MS,
   FORWARDER_CHECK_MS,
@@ -38,8 +39,8 @@ export async function runForwarderCommand([command, path = "", port]: readonly s
   try {
     await (command === PLUGIN_COMMAND ? printCredential : runForwarder)(path, Number(port));
   } catch (error) {
-    process.stderr.write(
-      `tepui: ${errorMessage(error)}. Get a new kubeconfig with: tepui kubernetes kubeconfig NAME --merge\n`,
+    printNotice(
+      `${errorMessage(error)}. Get a new kubeconfig with: tepui kubernetes kubeconfig NAME --merge`,
     );
     process.exitCode = 1;
   }
@@ -50,7 +51,7 @@ async function printCredential(path: string, port: number): Promise<void> {
   if (!(await isListening(port))) await startForwarder(path, port);
   const expirationTimestamp = new Date(Date.now() + CREDENTIAL_CACHE_MS).toISOString();
   const status = { clientCertificateData: cert, clientKeyData: key, expirationTimestamp };
-  process.stdout.write(JSON.stringify({ apiVersion: EXEC_API, kind: "ExecCredential", status }));
+  printJson({ apiVersion: EXEC_API, kind: "ExecCredential", status });
 }
 
 /** Of two forwarders that start at once, one fails to listen and exits. */
