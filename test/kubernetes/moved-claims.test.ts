@@ -38,13 +38,43 @@ test("the pod starts on the volume's new agent, with its data and its claim", as
   const claim = () => site.run("kubectl get pvc data-db-0 -o jsonpath='{.metadata.uid} {.status.phase}'");
   await expect.poll(log, POLL).toBe("started\n");
   const [source, before] = [await node(), await claim()];
+  await site.run(`kubectl cordon ${source}; kubectl delete pod db-0`);
+  const why = (pod: string) => site.run(`tepui why default/${pod} || true`);
+  await expect
+    .poll(() => why("db-0"), POLL)
+    .toContain(`where its volume is, but ${source} has a Node that is cordoned`);
+  // Of the other two agents, the one with the taint would be the masters' first choice.
+  const agents: { hostname: string }[] = JSON.parse(
+    await site.workstation.run("tepui agents list --json", { env: site.admin }),
+  );
+  const [tainted, target] = agents.map(({ hostname }) => hostname).filter((name) => name !== source);
+  await site.run(`kubectl run pinned --image pause --overrides '{"spec": {"nodeName": "${tainted}"}}'
+    kubectl wait --for=condition=Ready pod/pinned --timeout=90s
+    kubectl taint node ${tainted} gpu=yes:NoSchedule; kubectl uncordon ${source}`);
+  await expect.poll(log, POLL).toBe("started\n".repeat(2));
   await site.workstation.run(`tepui agents drain ${source}`, { env: site.admin });
-  await expect.poll(log, POLL).toBe("started\nstarted\n");
-  expect(await node()).not.toBe(source);
+  await expect.poll(log, POLL).toBe("started\n".repeat(3));
+  expect(await node()).toBe(target);
+  expect(await site.run("kubectl events --for pvc/data-db-0")).toContain(`The volume has moved to ${target}`);
   expect(await claim()).toBe(before);
 
   // As if the framework had failed between deleting the PersistentVolume and creating it again.
   await site.run(`volume=$(kubectl get pv -o name); kubectl delete $volume --wait=false
     kubectl patch $volume -p '{"metadata": {"finalizers": null}}'`);
   await expect.poll(() => site.run("kubectl get pv"), POLL).toMatch(/Retain +Bound/);
+});
+
+test("a claim that is too large and a selector that nothing matches get their real reasons", async () => {
+  const spec = { ...CLAIM, resources: { requests: { storage: "50Ti" } } };
+  const claim = { apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: { name: "huge" }, spec };
+  const volumes = [{ name: "data", persistentVolumeClaim: { claimName: "huge" } }];
+  await site.run(`echo '${JSON.stringify(claim)}' | kubectl create -f -
+    kubectl run huge --image busybox --overrides '${JSON.stringify({ spec: { containers: [CONTAINER], volumes } })}'
+    kubectl run picky --image pause --overrides '{"spec": {"nodeSelector": {"disk": "ssd"}}}'`);
+  await expect
+    .poll(() => site.run("tepui why default/picky || true"), POLL)
+    .toMatch(/^default.picky is waiting: .*node selector/);
+  const events = () => site.run("kubectl events --for pvc/huge");
+  await expect.poll(events, POLL).toMatch(/ProvisioningFailed.* MB/);
+  expect(await events()).not.toMatch(/<unknown>|volumeBindingMode/);
 });

@@ -84,7 +84,15 @@ async function recover(context: TermContext): Promise<Recovered<ActiveCluster>> 
   const [volumes, networks] = [new Volumes({ masters }), new Networks({ masters })];
   const agentOf = (node: string): string | undefined =>
     driver.status().nodes.find((each) => nodeNameOf(each.hostname) === node)?.agentId;
-  const storage = new Storage({ spec: spec(), client, volumes, logger, agentOf, restore: ports.restore });
+  const storage = new Storage({
+    spec: spec(),
+    client,
+    volumes,
+    clock,
+    logger,
+    agentOf,
+    restore: ports.restore,
+  });
   const names = new ServiceNames({ spec: spec(), client, networks, logger });
   const configurator = new Configurator({
     pki,

@@ -26,7 +26,11 @@ const UNITS: Readonly<Record<string, (amount: number) => string>> = {
 const NAMES_LISTED_MAX = 3;
 
 const CLOSED_TO_NODE =
-  "has a Node that is cordoned or tainted, or already runs a Kubernetes node (an agent can be a node of only one cluster)";
+  "has a Node that is cordoned, tainted or otherwise rejects the pod (see its event FailedScheduling), or belongs to another cluster (an agent can be a node of only one cluster)";
+const NO_NODE_MATCHES = {
+  key: "constraints",
+  text: "no available agent on the cluster network matches its node selector or affinity",
+};
 
 /** The verdicts on stated demand that add nothing to the placement reason. */
 const UNINFORMATIVE_VERDICTS: ReadonlySet<string> = new Set([
@@ -56,26 +60,44 @@ function placementReason(report: Report, isForDemand: boolean): PendingReason | 
   if (agents.length === 0) return { key: "no-agents", text: "no agent is registered" };
   const largeEnough = agents.filter(({ lacksTotal }) => lacksTotal === "");
   if (largeEnough.length === 0) return missingPort(agents) ?? tooLarge(agents, parseScalars(wanted));
-  const causes = new Map<string, { readonly text: string; more: number }>();
-  for (const agent of largeEnough) {
-    const cause = causeAt(agent, report, isForDemand);
-    // A demand's constraints may rule out the agent whose offer is due.
-    if (cause === "offer-due" && !isForDemand) return null;
-    if (cause === "offer-due" || cause === null) continue;
-    const known = causes.get(cause.key);
+  const causes = largeEnough.map((agent) => ({ agent, cause: causeAt(agent, report, isForDemand) }));
+  // A demand's constraints may rule out the agent whose offer is due.
+  if (!isForDemand && causes.some(({ cause }) => cause === "offer-due")) return null;
+  const known = causes.flatMap(({ agent, cause }) =>
+    cause === null || cause === "offer-due" ? [] : { agent, cause },
+  );
+  const fitting = `${wanted} would fit on ${largeEnough.length === 1 ? "one agent" : `${largeEnough.length} agents`}`;
+  const demand = isForDemand && isKubernetes(report.framework.name) ? report.demands?.[0] : undefined;
+  if (demand?.agentId !== undefined) {
+    const there = known.filter(({ agent }) => agent.agentId === demand.agentId);
+    return summarize("it must run where its volume is", there, agents);
+  }
+  if (demand?.verdict.kind !== "fits-no-agent") return summarize(fitting, known, agents);
+  // Free resources would not help.
+  const lasting = known.filter(({ cause }) => cause.key !== "in-use");
+  const isUnselected =
+    lasting.length < largeEnough.length && lasting.every(({ cause }) => cause.key !== "excluded");
+  return isUnselected ? NO_NODE_MATCHES : summarize(fitting, lasting, agents);
+}
+
+/** Names one agent for each cause. */
+function summarize(
+  opening: string,
+  causes: readonly { readonly agent: Agent; readonly cause: PendingReason }[],
+  agents: readonly Agent[],
+): PendingReason | null {
+  const byKey = new Map<string, { readonly text: string; more: number }>();
+  for (const { agent, cause } of causes) {
+    const known = byKey.get(cause.key);
     if (known === undefined)
-      causes.set(cause.key, { text: `${agentName(agent, agents)} ${cause.text}`, more: 0 });
+      byKey.set(cause.key, { text: `${agentName(agent, agents)} ${cause.text}`, more: 0 });
     else known.more++;
   }
-  if (causes.size === 0) return null;
-  const parts = [...causes.values()].map(({ text, more }) =>
+  if (byKey.size === 0) return null;
+  const parts = [...byKey.values()].map(({ text, more }) =>
     more === 0 ? text : `${text} (and ${more} more for the same reason)`,
   );
-  const fitting = largeEnough.length === 1 ? "one agent" : `${largeEnough.length} agents`;
-  return {
-    key: [...causes.keys()].sort().join(),
-    text: `${wanted} would fit on ${fitting}, but ${parts.join(", and ")}`,
-  };
+  return { key: [...byKey.keys()].sort().join(), text: `${opening}, but ${parts.join(", and ")}` };
 }
 
 /** Returns null unless a requested port is missing from every agent's resources. */

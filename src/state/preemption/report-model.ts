@@ -5,6 +5,7 @@ import type { Demand, DemandVerdict, Preemption, Reason } from "./model.ts";
 
 export interface DemandReport extends Pick<Demand, "name" | "role" | "resources" | "count" | "priority"> {
   /** The agents on which the framework does not place the task. Absent if there are none. */
+  readonly agentId?: AgentId;
   readonly excludedAgentIds?: readonly AgentId[];
   /** The first of the preemptions that are in progress for the demand, and their number. */
   readonly preemptions: readonly ProgressReport[];

@@ -50,6 +50,7 @@ export function reportDemand(
     preemptions,
     preemptionCount: active.length,
     verdict,
+    ...(demand.agentId === null ? {} : { agentId: demand.agentId }),
     ...(demand.excludedAgentIds.length === 0 ? {} : { excludedAgentIds: demand.excludedAgentIds }),
   };
   return { ...report, text: demandText(report) };

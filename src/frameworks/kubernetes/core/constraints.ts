@@ -3,7 +3,7 @@ import { CLUSTER_NETWORK, NETWORK_ATTRIBUTE } from "../../../contract/cluster-ne
 import type { OfferConstraint, TaskPlacement } from "../../sdk/pure.ts";
 import type { Pod } from "../client/types.ts";
 import type { State } from "./model.ts";
-import { userLabelsOf } from "./node-objects.ts";
+import { admits, userLabelsOf } from "./node-objects.ts";
 import { allowsNode, constraintsOf, HOSTNAME, matchesLabels } from "./selectors.ts";
 
 export const ON_CLUSTER_NETWORK = { attribute: NETWORK_ATTRIBUTE, equals: CLUSTER_NETWORK };
@@ -25,8 +25,11 @@ export function labelledNodesFor(state: State, pod: Pod): readonly string[] {
 }
 
 export function oneOf(hostnames: readonly string[], flags = ""): OfferConstraint {
-  const escaped = hostnames.map((name) => name.replaceAll(/[^\w-]/g, "\\$&"));
-  return { agent: "hostname", matches: flags + escaped.join("|") };
+  return { agent: "hostname", matches: flags + patternOf(hostnames) };
+}
+
+function patternOf(hostnames: readonly string[]): string {
+  return hostnames.map((name) => name.replaceAll(/[^\w-]/g, "\\$&")).join("|");
 }
 
 /** A volume that moves next to another replica's could leave its pod without a node that kube-scheduler accepts. */
@@ -37,6 +40,12 @@ export function placementOf(state: State, pod: Pod): TaskPlacement {
     ({ topologyKey, labelSelector }) =>
       topologyKey === HOSTNAME && labelSelector && matchesLabels(labelSelector, labels),
   );
-  const constraints = agentConstraintsOf(state, pod);
+  // A cordon is likely to have ended by the time of a move, and a taint is not.
+  const tainted = [...state.nodeObjects].flatMap(([name, node]) =>
+    admits({ ...node, spec: { ...node.spec, unschedulable: false } }, pod) ? [] : name,
+  );
+  const avoided =
+    tainted.length === 0 ? [] : [{ agent: "hostname", notMatches: `(?i)${patternOf(tainted)}` } as const];
+  const constraints = agentConstraintsOf(state, pod).map((group) => [...group, ...avoided]);
   return { constraints, ...(owner && { spreadGroup: `${namespace}/${owner.name}`, onePerAgent }) };
 }

@@ -88,7 +88,11 @@ function demandWithNode(context: Context, pending: PendingPod, nodes: readonly E
     ...(agentId === null ? {} : { agentId }),
     resources: sumOf(size, EXECUTOR_SIZES.node).scalars,
     constraints: agentConstraintsOf(context.state, pod),
-    excludedAgentIds: closedAgents(context, nodes.filter(isSelected), (node) => !admits(node, pod)),
+    excludedAgentIds: closedAgents(
+      context,
+      nodes.filter(isSelected),
+      (node) => !admits(node, pod) && allowsNode(pod, node.metadata.name, node.metadata.labels ?? {}),
+    ),
   };
 }
 

@@ -135,12 +135,8 @@ export const UNSUPPORTED_CLAIMS: readonly {
 ];
 
 /** Returns why a named volume cannot satisfy the claim, or null. */
-export function whyUnsupported({ metadata, spec }: Claim): string | null {
-  const rule = UNSUPPORTED_CLAIMS.find(({ applies }) => applies(spec));
-  if (rule !== undefined) return rule.message;
-  return metadata.annotations?.[SELECTED_NODE_ANNOTATION] === undefined
-    ? "Waiting for a node: the StorageClass must have volumeBindingMode WaitForFirstConsumer"
-    : null;
+export function whyUnsupported({ spec }: Claim): string | null {
+  return UNSUPPORTED_CLAIMS.find(({ applies }) => applies(spec))?.message ?? null;
 }
 
 interface Provisioned {

@@ -6,6 +6,7 @@ import type { Logger } from "../../../kernel/ports.ts";
 import type { Restore } from "../../runtime/survivors.ts";
 import { FrameworkError, type Volumes } from "../../sdk/index.ts";
 import type { KubernetesClient } from "../client/client.ts";
+import { type EventText, eventOf } from "../client/events.ts";
 import { Informer } from "../client/informer.ts";
 import { Reconciler } from "../client/reconciler.ts";
 import type { Pod } from "../client/types.ts";
@@ -44,6 +45,7 @@ export interface StorageOptions {
   readonly spec: VolumeOwner;
   readonly client: KubernetesClient;
   readonly volumes: Pick<Volumes, "create" | "gather" | "list" | "remove" | "resize">;
+  readonly clock: { wallMs(): number };
   readonly logger: Logger;
   readonly restore?: Restore | undefined;
   agentOf(nodeName: string): string | undefined;
@@ -134,10 +136,11 @@ export class Storage {
       const named = persistent.map(({ metadata }) =>
         byName.get(metadata.annotations?.[VOLUME_ANNOTATION] ?? ""),
       );
-      for (const [i, { metadata }] of persistent.entries()) {
-        const volume = named[i];
-        if (volume?.status === "available" && volume.agentId !== metadata.annotations?.[AGENT_ANNOTATION])
-          await followVolume(client, metadata.name, volume);
+      for (const [i, each] of persistent.entries()) {
+        const [volume, { name, annotations }] = [named[i], each.metadata];
+        if (volume?.status !== "available" || volume.agentId === annotations?.[AGENT_ANNOTATION]) continue;
+        await followVolume(client, name, volume);
+        await this.#reportMove(each, volume.hostname);
       }
       this.#awaited.delete(pod);
       const found = named.filter((volume) => volume !== undefined);
@@ -214,12 +217,24 @@ export class Storage {
     const unsupported = whyUnsupported(claim);
     if (unsupported !== null) return await this.#warn(claim, unsupported);
     if ((await client.get(`${PERSISTENT_VOLUMES}/${persistentVolumeNameOf(claim)}`)) !== undefined) return;
-    const nodeName = annotations[SELECTED_NODE_ANNOTATION] ?? "";
+    const nodeName = annotations[SELECTED_NODE_ANNOTATION];
+    if (nodeName === undefined) return await this.#checkBindingMode(claim);
     const refusal = await this.#createVolume(claim, nodeName);
     if (refusal === null) return;
     await this.#warn(claim, refusal);
     // kube-scheduler then selects a node again.
     await client.patch(claimPath(claim), { metadata: { annotations: { [SELECTED_NODE_ANNOTATION]: null } } });
+  }
+
+  /** A claim also lacks a node after a refusal, whose event must stay. */
+  async #checkBindingMode(claim: Claim): Promise<void> {
+    const path = `${CLASSES}/${claim.spec.storageClassName}`;
+    const found = await this.#options.client.get<{ volumeBindingMode?: string }>(path);
+    if (found?.volumeBindingMode !== "WaitForFirstConsumer")
+      await this.#warn(
+        claim,
+        "Waiting for a node: the StorageClass must have volumeBindingMode WaitForFirstConsumer",
+      );
   }
 
   /** Returns why the node's agent cannot have the volume, or null. */
@@ -272,22 +287,23 @@ export class Storage {
     await client.delete(`${PERSISTENT_VOLUMES}/${metadata.name}`, { preconditions: { uid: metadata.uid } });
   }
 
-  async #warn(
-    { metadata: { namespace, name, uid } }: Claim,
-    message: string,
-    reason = "ProvisioningFailed",
-  ): Promise<void> {
-    // One event for each reason, because a failure is retried for as long as it lasts.
-    await this.#options.client.apply({
-      apiVersion: "v1",
-      kind: "Event",
-      metadata: { namespace, name: `tepui.${uid}.${reason.toLowerCase()}` },
-      involvedObject: { apiVersion: "v1", kind: "PersistentVolumeClaim", namespace, name, uid },
-      type: "Warning",
-      reason,
-      source: { component: PROVISIONER },
-      message,
-    });
+  #warn(claim: Claim, message: string, reason = "ProvisioningFailed"): Promise<void> {
+    return this.#post(claim, { type: "Warning", reason, message });
+  }
+
+  /** One event for each reason, because a failure is retried for as long as it lasts. */
+  async #post(claim: Claim, text: EventText): Promise<void> {
+    const { client, clock } = this.#options;
+    await client.apply(
+      eventOf("PersistentVolumeClaim", claim, text, clock.wallMs(), `.${text.reason.toLowerCase()}`),
+    );
+  }
+
+  /** Kubernetes reports the claim as lost while its PersistentVolume is replaced. */
+  async #reportMove({ spec }: ProvisionedVolume, hostname: string): Promise<void> {
+    const claim = this.#claims.items.get(spec.claimRef?.uid ?? "");
+    const message = `The volume has moved to ${hostname} with all its data. Ignore the event ClaimLost`;
+    if (claim !== undefined) await this.#post(claim, { type: "Normal", reason: "VolumeMoved", message });
   }
 }
 

@@ -43,6 +43,7 @@ test("it gets the volume that the restore has adopted, but not one that was reta
   const storage = new Storage({
     spec: SPEC,
     client,
+    clock: { wallMs: () => RESTORE.at },
     restore: RESTORE,
     agentOf: () => "A",
     logger: { debug: ignore, info: ignore, warn: ignore, error: ignore },
