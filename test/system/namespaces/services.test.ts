@@ -171,6 +171,7 @@ test("a new namespace warns about the existing services and jobs that its policy
     0,
     expect.stringMatching(/^Warning: service \/bank\/api cannot launch.*rule plain-processes/),
     expect.stringMatching(/^Warning: job bank.audit cannot launch.*rule plain-processes/),
+    expect.stringMatching(/^Note: 'bank' has no quota limit/),
   ]);
 }, 60_000);
 
