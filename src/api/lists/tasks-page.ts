@@ -13,7 +13,9 @@ export function* tasksPage(readView: ReadView, query: TasksQuery): Steps<Chunks>
   readView.skipAgents();
   const { offset, limit, isAscending } = query;
   const found = yield* findTasks(readView, query);
-  found.sort((a, b) => (isAscending ? a.launchedAt - b.launchedAt : b.launchedAt - a.launchedAt));
+  found.sort((a, b) => a.launchedAt - b.launchedAt);
+  // Tasks of the same millisecond must be reversed too.
+  if (!isAscending) found.reverse();
   yield;
   const tasks: Uint8Array[] = [];
   for (const task of found.slice(offset, offset + limit)) {
