@@ -204,7 +204,8 @@ test("a full store refuses new work in each API, and allows deletions and the re
   await call("DELETE", `/v2/apps/web/tasks/${first}`);
   await eventually("a replacement", async () => (await runningTasks("web")).some((id) => id !== first));
   await call("PUT", "/v2/apps/web?force=true", { instances: 0 });
-  await withEtcd((etcd) => etcd.put("/registry/pods/default/replacement", "x"));
+  const replica = JSON.stringify({ metadata: { ownerReferences: [{ kind: "ReplicaSet" }] } });
+  await withEtcd((etcd) => etcd.put("/registry/pods/default/replacement", replica));
   expect(logLines("framework stopped")).toHaveLength(stops);
   await expect(call("POST", "/v2/kubernetes", { name: "b", pauseImage: "x".repeat(50_000) })).rejects.toThrow(
     /^507/,

@@ -86,7 +86,7 @@ test("sizes are rounded up to megabytes, and what a directory cannot do is refus
   ]);
   expect(whyUnsupported(claim("1Gi", { volumeMode: "Block" }))).toContain("volumeMode Block");
   expect(whyUnsupported(claim("1Gi", { dataSourceRef: {} }))).toContain("dataSource");
-  expect(whyUnsupported(claim("1Gi"))).toContain("WaitForFirstConsumer");
+  expect(whyUnsupported(claim("1Gi"))).toBeNull();
 });
 
 test("deleting a cluster's volumes spares those of an earlier cluster of the same name", async () => {
