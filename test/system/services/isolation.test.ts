@@ -207,9 +207,9 @@ test("a full store refuses new work in each API, and allows deletions and the re
   const replica = JSON.stringify({ metadata: { ownerReferences: [{ kind: "ReplicaSet" }] } });
   await withEtcd((etcd) => etcd.put("/registry/pods/default/replacement", replica));
   expect(logLines("framework stopped")).toHaveLength(stops);
-  await expect(call("POST", "/v2/kubernetes", { name: "b", pauseImage: "x".repeat(50_000) })).rejects.toThrow(
-    /^507/,
-  );
+  await expect(
+    call("POST", "/v2/kubernetes", { name: "b", programs: { directory: "/x".repeat(25_000) } }),
+  ).rejects.toThrow(/^507/);
   await filler.change({ delete: keys });
   for (const name of FRAMEWORKS) await untilServing(name);
 }, 180_000);
