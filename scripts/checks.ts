@@ -9,6 +9,10 @@ export const staticChecks: readonly Step[] = [
   { name: "types", command: [TSC, "-p", "tsconfig.json"] },
   { name: "types of the pure core, without Node APIs", command: [TSC, "-p", "tsconfig.pure.json"] },
   { name: "types of the web UI", command: [TSC, "-p", "web/tsconfig.json"] },
+  {
+    name: "declarations of the package",
+    command: [TSC, "-p", "tsconfig.build.json", "--outDir", "node_modules/.cache/declarations"],
+  },
   { name: "module dependencies", command: ["depcruise", "src", "simulations"] },
   { name: "generated reference", command: ["scripts/docs/check.ts"] },
   { name: "dead code", command: ["knip"] },

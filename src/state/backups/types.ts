@@ -27,7 +27,7 @@ export interface BackupRepository extends RepositorySettings {
 
 export type BackupOutcome = { readonly backupId: string } | { readonly error: string };
 
-interface PruneOutcome {
+export interface PruneOutcome {
   readonly error: string | null;
   /** How many of `deletedIds` the prune has removed. */
   readonly removed?: number;
