@@ -12,6 +12,8 @@ for (const seed of [1, 2, 3]) {
       const queue = new Queue({ ...cluster.connection(), name: "queue" }, items);
       await queue.start();
       await cluster.run("10 minutes", { faults: ["leader dies", "partition", "agent lost"] });
+      // The last fault may restart the longest item.
+      await cluster.run("6 minutes");
       assert.equal(queue.done.length, items.length);
       assert.equal(cluster.tasks({ state: "TASK_FINISHED" }).length, items.length);
     });
