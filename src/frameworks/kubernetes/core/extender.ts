@@ -11,8 +11,8 @@ import {
 import { freeOn, isActive, nodesByName, requestOffers } from "./lookups.ts";
 import type { Bind, Executor, PendingPod, PodTask, State, Step } from "./model.ts";
 import { addPodTask } from "./pod-tasks.ts";
+import { hasPreferences, Preferences } from "./preferences.ts";
 import { newId, POD_TASK_PREFIX, podTaskOf } from "./task-info.ts";
-import { hasWishes, Wishes } from "./wishes.ts";
 
 type Filter = State["filters"][number];
 type Nodes = ReadonlyMap<string, Executor>;
@@ -46,11 +46,11 @@ function serveFilter(step: Step, filter: Filter, nodes: Nodes): boolean {
     if (areOffersStale) requestOffers(state);
     if (now < filterDeadline(state, filter)) return false;
     forgetStaleOffers(step, filter, nodes);
-  } else if (hasWishes(filter.pod) && !state.latestTasks.has(filter.pod.metadata.uid)) {
+  } else if (hasPreferences(filter.pod) && !state.latestTasks.has(filter.pod.metadata.uid)) {
     // The offers of the agents without a node may be yet to come, and so may the pod's watch event.
     const offersDueAt = pending === undefined ? Infinity : state.offerControl.revivedAt + OFFER_WAIT_MS;
     if (now < Math.min(offersDueAt, filterDeadline(state, filter))) return false;
-    if (pending !== undefined && new Wishes(step).shouldWait(pending)) {
+    if (pending !== undefined && new Preferences(step).shouldWait(pending)) {
       nodeNames = [];
       requestOffers(state);
     }

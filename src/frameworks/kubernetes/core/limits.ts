@@ -32,7 +32,7 @@ export const POD_RETRY_CLAIM_MS = 2000;
 /** A pod that has waited this long for its nodes' agents also states demand for a new node. */
 export const POD_NEW_NODE_DEMAND_MS = 10_000;
 /** How long a pod that fits on a node waits for one that serves its spread constraints or affinities better. */
-export const WISH_WAIT_MS = 120_000;
+export const PREFERENCE_WAIT_MS = 120_000;
 /** Calls can be lost. Kills, reconciliation and deletions are repeated at this interval until they take effect. */
 export const REPEAT_MS = 10_000;
 

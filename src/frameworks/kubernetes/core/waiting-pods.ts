@@ -13,8 +13,8 @@ import {
 } from "./limits.ts";
 import { executorsOf, freeOn, isActive, nameOfPod, needsNode, waitingPods } from "./lookups.ts";
 import type { Executor, PendingPod, State, Step } from "./model.ts";
+import { Preferences } from "./preferences.ts";
 import { type Site, siteOfNode, suits, type VacantSite, vacantSites } from "./sites.ts";
-import { Wishes } from "./wishes.ts";
 
 /** What a node has left after the waiting pods that are expected on it. */
 interface Room extends Site {
@@ -30,7 +30,7 @@ export function placeWaitingPods(step: Step): void {
   const rooms = executorsOf(state, "node")
     .filter(isActive)
     .map((node) => roomOf(step, node));
-  const wishes = new Wishes(step);
+  const preferences = new Preferences(step);
   let vacant = vacantSites(step);
   function startNode(pending: PendingPod, site: VacantSite | undefined): boolean {
     const node = site && launchExecutor(step, "node", site.offers);
@@ -41,14 +41,14 @@ export function placeWaitingPods(step: Step): void {
   }
   function findRoom(pending: PendingPod): void {
     const mayStart = mayStartNode(step, pending);
-    if (mayStart && startNode(pending, wishes.betterAgent(pending, vacant))) return;
-    if (wishes.shouldWait(pending)) return;
+    if (mayStart && startNode(pending, preferences.betterAgent(pending, vacant))) return;
+    if (preferences.shouldWait(pending)) return;
     const fitting = rooms.filter(
-      (room) => fits(step, pending, room) && wishes.meetsPodAffinity(pending.pod, room),
+      (room) => fits(step, pending, room) && preferences.meetsPodAffinity(pending.pod, room),
     );
     const room = retryOn(step, pending, fitting) ?? fitting.find(({ node }) => isUntried(step, node));
     if (room !== undefined) claim(step, room, pending);
-    else if (mayStart) startNode(pending, wishes.fitting(pending, vacant)[0]);
+    else if (mayStart) startNode(pending, preferences.fitting(pending, vacant)[0]);
   }
   for (const pending of waiting)
     step.guard(

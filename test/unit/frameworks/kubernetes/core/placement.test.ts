@@ -94,7 +94,7 @@ describe("a Node that a user has changed", () => {
   });
 });
 
-describe("a pod's wishes", () => {
+describe("a pod's preferences", () => {
   const preferred = {
     preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 1, podAffinityTerm: TERM }],
   };

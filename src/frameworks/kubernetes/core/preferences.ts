@@ -2,7 +2,7 @@
 // agent would serve them better, so that the pod waits for a node there. kube-scheduler still makes the choice.
 import type { Pod, PodAffinityTerm } from "../client/types.ts";
 import { takeForPod } from "./host-ports.ts";
-import { OFFER_RECENT_MS, WISH_WAIT_MS } from "./limits.ts";
+import { OFFER_RECENT_MS, PREFERENCE_WAIT_MS } from "./limits.ts";
 import { executorsOf, freeOn, hasEnded, hasFailedOn, isActive } from "./lookups.ts";
 import type { Executor, PendingPod, Step } from "./model.ts";
 import { sumOf } from "./pod-size.ts";
@@ -18,13 +18,13 @@ interface Census {
   readonly unplaced: number;
 }
 
-export function hasWishes(pod: Pod): boolean {
+export function hasPreferences(pod: Pod): boolean {
   const preferred = pod.spec.affinity?.nodeAffinity?.preferredDuringSchedulingIgnoredDuringExecution ?? [];
   return preferred.length > 0 || avoidedBy(pod).length > 0;
 }
 
 /** Valid for one step, in which it counts the pods of each term once. */
-export class Wishes {
+export class Preferences {
   readonly #step: Step;
   readonly #censuses = new Map<string, Census>();
   #vacant: readonly VacantSite[] | undefined;
@@ -36,7 +36,7 @@ export class Wishes {
   /** Whether a node that is starting, or could start, would be better for the pod than the ready ones. */
   shouldWait(pending: PendingPod): boolean {
     const { state, now } = this.#step;
-    if (!hasWishes(pending.pod) || now >= pending.since + WISH_WAIT_MS) return false;
+    if (!hasPreferences(pending.pod) || now >= pending.since + PREFERENCE_WAIT_MS) return false;
     this.#vacant ??= vacantSites(this.#step, [...state.offers.values()]);
     const vacant = now < pending.nextNodeAt ? [] : this.fitting(pending, this.#vacant);
     const starting = this.#nodes(pending, ({ readySince }) => readySince === undefined);
@@ -48,7 +48,7 @@ export class Wishes {
 
   /** The agent that would be better for the pod than all nodes, including those that are starting. */
   betterAgent(pending: PendingPod, vacant: readonly VacantSite[]): VacantSite | undefined {
-    if (vacant.length === 0 || !hasWishes(pending.pod)) return undefined;
+    if (vacant.length === 0 || !hasPreferences(pending.pod)) return undefined;
     const nodes = this.#nodes(pending, () => true);
     return this.fitting(pending, vacant).find(this.#improvesOn(pending.pod, nodes));
   }
