@@ -5,7 +5,7 @@ import { isDefaultAgentPort, WEB_PORTS } from "../../../contract/host-ports.ts";
 import type { Resource } from "../../../contract/types.ts";
 import type { Pod } from "../client/types.ts";
 import type { Step } from "./model.ts";
-import type { Size } from "./pod-size.ts";
+import { type Binding, bindingsOf, type Size } from "./pod-size.ts";
 import { type Taken, take } from "./resources.ts";
 
 type Context = Pick<Step, "state" | "ports">;
@@ -27,7 +27,7 @@ export function takeForPod(
   const used = bindingsOn(context, agentId, pod);
   const clashes = (own: Binding) =>
     used.some(({ port, protocol }) => port === own.port && protocol === own.protocol);
-  if (bindingsOf(pod).some(clashes)) return undefined;
+  if (bindingsOf(pod.spec).some(clashes)) return undefined;
   const isOurs = (port: number) => context.ports.ownsPort(port) || used.some((each) => each.port === port);
   return take(free, {
     ...size,
@@ -35,20 +35,9 @@ export function takeForPod(
   });
 }
 
-interface Binding {
-  readonly port: number;
-  readonly protocol: string;
-}
-
 function bindingsOn({ state }: Context, agentId: string, except: Pod): readonly Binding[] {
   return [...state.latestTasks.values()].flatMap((task) => {
     const pod = task.agentId === agentId ? state.pods.get(task.uid) : undefined;
-    return pod === undefined || task.uid === except.metadata.uid ? [] : bindingsOf(pod);
+    return pod === undefined || task.uid === except.metadata.uid ? [] : bindingsOf(pod.spec);
   });
-}
-
-export function bindingsOf({ spec: { containers, initContainers = [] } }: Pod): readonly Binding[] {
-  return [...containers, ...initContainers.filter(({ restartPolicy }) => restartPolicy === "Always")]
-    .flatMap(({ ports = [] }) => ports)
-    .flatMap(({ hostPort: port = 0, protocol = "TCP" }) => (port === 0 ? [] : { port, protocol }));
 }

@@ -27,7 +27,11 @@ export function sizeOf(spec: Spec): PodSize {
     cpus: Math.max(cpus, roundUp(effective(spec, "cpu", limitOf, Number.POSITIVE_INFINITY))),
     mem: Math.max(mem, memoryLimitOf(spec, mem)),
   };
-  return { scalars: { cpus, mem, disk, gpus }, ports: hostPortsOf(spec), limits };
+  return {
+    scalars: { cpus, mem, disk, gpus },
+    ports: [...new Set(bindingsOf(spec).map(({ port }) => port))],
+    limits,
+  };
 }
 
 export function sumOf(a: Size, b: Size): Size {
@@ -67,11 +71,16 @@ function effective(spec: Spec, name: string, read: Read, missing = 0): number {
   );
 }
 
-function hostPortsOf({ containers, initContainers = [] }: Spec): readonly number[] {
-  const ports = [...containers, ...initContainers.filter(isSidecar)].flatMap(
-    (container) => container.ports ?? [],
-  );
-  return [...new Set(ports.flatMap(({ hostPort = 0 }) => (hostPort === 0 ? [] : [hostPort])))];
+export interface Binding {
+  readonly port: number;
+  readonly protocol: string;
+}
+
+/** The pod's host ports. */
+export function bindingsOf({ containers, initContainers = [] }: Spec): readonly Binding[] {
+  return [...containers, ...initContainers.filter(isSidecar)]
+    .flatMap(({ ports = [] }) => ports)
+    .flatMap(({ hostPort: port = 0, protocol = "TCP" }) => (port === 0 ? [] : { port, protocol }));
 }
 
 function isSidecar({ restartPolicy }: Container): boolean {

@@ -4,8 +4,9 @@ import type { Logger } from "../../../kernel/ports.ts";
 import { refusalOf } from "../../shared/definitions/published-ports.ts";
 import { Reconciler } from "../client/reconciler.ts";
 import type { Pod } from "../client/types.ts";
-import { bindingsOf, isClaimable } from "../core/host-ports.ts";
+import { isClaimable } from "../core/host-ports.ts";
 import { hasEnded } from "../core/lookups.ts";
+import { bindingsOf } from "../core/pod-size.ts";
 import type { PortClaims } from "../network/port-claims.ts";
 
 /** The namespace's policy allows the host's network, so only Tepui's own ports are refused. */
@@ -70,5 +71,5 @@ export class HostPortClaims {
 }
 
 function portsOf(pod: Pod): readonly number[] {
-  return bindingsOf(pod).flatMap(({ port }) => (isClaimable(port) ? port : []));
+  return bindingsOf(pod.spec).flatMap(({ port }) => (isClaimable(port) ? port : []));
 }
