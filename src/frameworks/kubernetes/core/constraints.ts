@@ -1,10 +1,11 @@
 // Where a pod may run, in the masters' terms. They use it to preempt for the pod and to move its volumes.
 import { CLUSTER_NETWORK, NETWORK_ATTRIBUTE } from "../../../contract/cluster-network.ts";
 import type { OfferConstraint, TaskPlacement } from "../../sdk/pure.ts";
+import { matchesLabels } from "../client/label-selectors.ts";
 import type { Pod } from "../client/types.ts";
 import type { State } from "./model.ts";
 import { admits, userLabelsOf } from "./node-objects.ts";
-import { allowsNode, constraintsOf, HOSTNAME, matchesLabels } from "./selectors.ts";
+import { allowsNode, constraintsOf, HOSTNAME } from "./selectors.ts";
 
 export const ON_CLUSTER_NETWORK = { attribute: NETWORK_ATTRIBUTE, equals: CLUSTER_NETWORK };
 

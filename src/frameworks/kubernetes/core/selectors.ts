@@ -1,7 +1,7 @@
 // The labels of an agent's node, and whether a pod's node selector and required node affinity allow that node.
 import type { OfferConstraint } from "../../sdk/pure.ts";
 import type { Place } from "../../shared/placement/place.ts";
-import type { LabelSelector, NodeSelectorRequirement, Pod } from "../client/types.ts";
+import type { NodeSelectorRequirement, Pod } from "../client/types.ts";
 import { nodeNameOf } from "../model.ts";
 
 export type Labels = Readonly<Record<string, string>>;
@@ -45,16 +45,6 @@ export function preferenceFor({ spec }: Pod, labels: Labels): number {
   return preferred.reduce((sum, { weight, preference: { matchExpressions = [], matchFields = [] } }) => {
     return [...matchExpressions, ...matchFields].every((each) => isMet(each, labels)) ? sum + weight : sum;
   }, 0);
-}
-
-export function matchesLabels(
-  { matchLabels = {}, matchExpressions = [] }: LabelSelector,
-  labels: Labels,
-): boolean {
-  return (
-    Object.entries(matchLabels).every(([key, value]) => labels[key] === value) &&
-    matchExpressions.every((requirement) => accepts(requirement, labels[requirement.key]))
-  );
 }
 
 function isMet(requirement: NodeSelectorRequirement, labels: Labels): boolean {

@@ -1,14 +1,7 @@
 // Translates the rules of a NetworkPolicy into nftables matches. Only numbers reach the result, and no text of a user.
 import { ipv4ToNumber, numberToIpv4 } from "../../../../kernel/cidr.ts";
-import {
-  type Direction,
-  type Endpoint,
-  type Labels,
-  type NetworkPolicy,
-  type PolicyPeer,
-  type PolicyPort,
-  selects,
-} from "./objects.ts";
+import { matchesLabels } from "../../client/label-selectors.ts";
+import type { Direction, Endpoint, Labels, NetworkPolicy, PolicyPeer, PolicyPort } from "./objects.ts";
 import { merge, type Range, rangeOfCidr, subtract } from "./ranges.ts";
 
 /** What a policy can refer to. */
@@ -64,10 +57,10 @@ function addressesOf(peer: PolicyPeer, ownNamespace: string | undefined, peers: 
   const isInNamespace = (namespace = "") => {
     if (namespaceSelector === undefined) return namespace === ownNamespace;
     const labels = peers.namespaces.get(namespace);
-    return labels !== undefined && selects(namespaceSelector, labels);
+    return labels !== undefined && matchesLabels(namespaceSelector, labels);
   };
   return peers.endpoints
-    .filter(({ namespace, labels }) => isInNamespace(namespace) && selects(podSelector, labels))
+    .filter(({ namespace, labels }) => isInNamespace(namespace) && matchesLabels(podSelector, labels))
     .map(({ address }) => [ipv4ToNumber(address), ipv4ToNumber(address)]);
 }
 

@@ -1,19 +1,10 @@
-// The fields of NetworkPolicies and pods that enforcement reads, and Kubernetes' label selectors.
+// The fields of NetworkPolicies and pods that enforcement reads.
 import { ipVersionOf } from "../../../../kernel/address.ts";
-import type { KubernetesObject } from "../../client/types.ts";
+import type { KubernetesObject, LabelSelector } from "../../client/types.ts";
 
 export type Labels = Readonly<Record<string, string>>;
 export type Protocol = "TCP" | "UDP" | "SCTP";
 export type Direction = "Ingress" | "Egress";
-
-export interface LabelSelector {
-  readonly matchLabels?: Labels;
-  readonly matchExpressions?: readonly {
-    readonly key: string;
-    readonly operator: string;
-    readonly values?: readonly string[];
-  }[];
-}
 
 export interface PolicyPeer {
   readonly podSelector?: LabelSelector;
@@ -84,15 +75,4 @@ export function endpointOf({ metadata, spec }: NetworkedPod, address: string): E
 export function addressOf({ spec, status }: NetworkedPod): string | undefined {
   const hasEnded = status?.phase === "Succeeded" || status?.phase === "Failed";
   return spec.hostNetwork || hasEnded || ipVersionOf(status?.podIP ?? "") !== 4 ? undefined : status?.podIP;
-}
-
-export function selects(selector: LabelSelector | undefined, labels: Labels): boolean {
-  const { matchLabels = {}, matchExpressions = [] } = selector ?? {};
-  return (
-    Object.entries(matchLabels).every(([key, value]) => labels[key] === value) &&
-    matchExpressions.every(({ key, operator, values }) => {
-      const isPresent = Object.hasOwn(labels, key) && (values?.includes(labels[key] ?? "") ?? true);
-      return isPresent === (operator === "In" || operator === "Exists");
-    })
-  );
 }

@@ -3,9 +3,10 @@
 // Pods are identified by their link, whose name is random. A pod therefore never inherits the rules of an earlier one
 // with its address, and a saved copy of the table drops no packet of a later container.
 import type { DelegatedNetwork } from "../../../../contract/container-options/delegated-network.ts";
+import { matchesLabels } from "../../client/label-selectors.ts";
 import { POLICY_MARK } from "./guard.ts";
 import { inSet, matchesOf, type Peers } from "./matches.ts";
-import { type Direction, type Endpoint, type NetworkPolicy, selects } from "./objects.ts";
+import type { Direction, Endpoint, NetworkPolicy } from "./objects.ts";
 
 export const POLICY_TABLE = "ip tepui-kubernetes-policy";
 
@@ -82,7 +83,7 @@ function directionChains(direction: Direction, state: PolicyState): readonly str
 }
 
 function appliesTo({ metadata, spec }: NetworkPolicy, { namespace, labels }: Endpoint): boolean {
-  return metadata.namespace === namespace && selects(spec.podSelector, labels);
+  return metadata.namespace === namespace && matchesLabels(spec.podSelector, labels);
 }
 
 function chain(name: string, rules: readonly string[], hook?: string): string {

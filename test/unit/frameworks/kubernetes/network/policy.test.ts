@@ -1,12 +1,12 @@
 // How NetworkPolicies translate to nftables rules. test/kubernetes/network-policy.test.ts sends real packets through them.
 
 import { expect, test } from "vitest";
+import { matchesLabels } from "../../../../../src/frameworks/kubernetes/client/label-selectors.ts";
 import { matchesOf } from "../../../../../src/frameworks/kubernetes/network/policy/matches.ts";
 import {
   addressOf,
   type Endpoint,
   type PolicyRule,
-  selects,
 } from "../../../../../src/frameworks/kubernetes/network/policy/objects.ts";
 import {
   cidrsOf,
@@ -48,7 +48,7 @@ test.each([
   // The key is also a property of every object.
   const selector = { matchExpressions: [{ key: "valueOf", operator, ...(values && { values }) }] };
   const labels: Record<string, string>[] = [{ valueOf: "a" }, { valueOf: "" }, Object.fromEntries([])];
-  expect(labels.map((each) => selects(selector, each))).toEqual(expected);
+  expect(labels.map((each) => matchesLabels(selector, each))).toEqual(expected);
 });
 
 test("the selectors of one peer must all match, and one of several peers suffices", () => {
