@@ -1,4 +1,4 @@
-// A claim that is created again after a restore.
+// Claims that are created again after a restore, or that have no node.
 import { expect, onTestFinished, test } from "vitest";
 import type { VolumeInfo } from "../../../../../src/contract/named-volumes.ts";
 import type { KubernetesClient } from "../../../../../src/frameworks/kubernetes/client/client.ts";
@@ -58,4 +58,27 @@ test("it gets the volume that the restore has adopted, but not one that was reta
   onTestFinished(() => storage.stop());
   const fresh = claims.slice(1).map((claim) => [volumeNameOf(SPEC, claim), "A"]);
   await expect.poll(() => bound).toEqual([[lost, "B"], ...fresh]);
+});
+
+test("a claim without a node gets a warning only if its class does not wait for a pod", async () => {
+  const claims = ["WaitForFirstConsumer", "Immediate"].map((mode) => {
+    const { metadata, spec } = claimOf(mode, mode);
+    const annotations = { [PROVISIONER_ANNOTATION]: PROVISIONER };
+    return { metadata: { ...metadata, annotations }, spec: { ...spec, storageClassName: mode } };
+  });
+  const warnings: string[] = [];
+  const client = {
+    list: async (path: string) => ({ items: path.endsWith("claims") ? claims : [], resourceVersion: "1" }),
+    open: () => new Promise(() => undefined),
+    get: async (path: string) =>
+      path.includes("storageclasses")
+        ? { volumeBindingMode: path.split("/").at(-1), allowVolumeExpansion: true }
+        : undefined,
+    apply: async (event: { involvedObject: { name: string }; message: string }) =>
+      warnings.push(`${event.involvedObject.name}: ${event.message}`),
+  };
+  const options = { spec: SPEC, client, clock: { wallMs: () => 0 }, logger: { warn: () => undefined } };
+  const storage = new Storage(options as unknown as ConstructorParameters<typeof Storage>[0]);
+  onTestFinished(() => storage.stop());
+  await expect.poll(() => warnings).toEqual([expect.stringMatching(/^Immediate: .*WaitForFirstConsumer/)]);
 });
