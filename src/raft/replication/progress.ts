@@ -22,6 +22,8 @@ export type ProgressMode =
       offset: number;
       sentTo: number;
       lastContact: number;
+      /** The tick at which the follower last made the transfer start over. */
+      restartedAt?: number;
     };
 
 export interface Progress {

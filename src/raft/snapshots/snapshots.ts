@@ -30,7 +30,10 @@ export function onSnapshotProgress(state: RaftState, message: SnapshotProgress, 
     return;
   }
   // A duplicate offset. The next chunks are already in flight, and the retry timer covers their loss.
-  if (message.offset === mode.offset && message.offset > 0) return;
+  // Each chunk after a lost first one gets offset 0, and a restart for each would resend the window without a pause.
+  const mayRestart = message.offset === 0 && mode.restartedAt !== state.now;
+  if (message.offset === mode.offset && !mayRestart) return;
+  if (message.offset === 0) mode.restartedAt = state.now;
   // The offset is outside the window, for example because the follower restarted. Resume from there.
   const restart = message.offset === 0 || message.offset < mode.offset || message.offset > mode.sentTo;
   if (restart) mode.sentTo = message.offset;

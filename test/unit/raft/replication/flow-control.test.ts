@@ -296,6 +296,15 @@ describe("catching up by snapshot", () => {
     expect(core.receive(response).chunkRequests).toEqual([]);
   });
 
+  it("starts over at most once per tick while the first chunk keeps getting lost", () => {
+    const core = sendingSnapshot();
+    const response = { kind: "snapshot-progress", ...from(2, 2), index: asIndex(5), offset: 0 } as const;
+    const resent = () => core.receive(response).chunkRequests.length;
+    expect([resent(), resent(), resent()]).toEqual([2, 0, 0]);
+    core.tick(1);
+    expect([resent(), resent()]).toEqual([2, 0]);
+  });
+
   it("is aborted when the receiver becomes the leader", () => {
     const core = new SingleCore({ term: 1 });
     const meta = { index: asIndex(5), term: asTerm(1), membership: core.state.membership };
