@@ -161,12 +161,16 @@ class EmulatedAgent {
   }
 
   #registration(): RegisterAgent {
+    const tasks = Array.from(this.#tasks, ([taskId, { frameworkId, state }]) => ({
+      frameworkId,
+      taskId,
+      state,
+    }));
     const ip = numberToIpv4(FIRST_IP + this.#number);
-    return {
+    const frame: RegisterAgent = {
       kind: "register",
       takesVolumeOptions: true,
       protocolVersion: PROTOCOL_VERSION,
-      ...(this.#id === undefined ? {} : { agentId: this.#id }),
       instance: this.#instance,
       info: { hostname: `bench-${this.#number}`, port: 5051, resources: RESOURCES },
       ip,
@@ -180,10 +184,12 @@ class EmulatedAgent {
       takesScopes: true,
       takesRevoked: true,
       takesPolicies: true,
+      takesPingIntervals: true,
       clusterNetwork: { problem: "the agent is emulated", address: ip, localNetworks: [] },
-      tasks: [...this.#tasks].map(([taskId, { frameworkId, state }]) => ({ frameworkId, taskId, state })),
+      tasks,
       executors: [],
     };
+    return this.#id === undefined ? frame : Object.assign(frame, { agentId: this.#id });
   }
 }
 

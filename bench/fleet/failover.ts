@@ -4,6 +4,7 @@ import { once } from "node:events";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { pingPauseMs } from "../../src/api/agents/pinger.ts";
 import { AGENT_PING_INTERVAL_MS } from "../../src/api/limits.ts";
 import type { Framework } from "../../src/frameworks/sdk/index.ts";
 import type { LocalProcess } from "../../src/host/daemons/local-cluster.ts";
@@ -16,8 +17,8 @@ import { now, progress } from "./progress.ts";
 
 const POLL_MS = 100;
 const TIMEOUT_MS = 600_000;
-/** The wait for the leader to finish a snapshot or a collection before its idle CPU is measured. */
-const SETTLE_MS = 2_000;
+/** Idle CPU usage is measured once the leader has finished its snapshot, which takes at least a third of a core. */
+const SETTLED = { windowMs: 2_000, cpuShareMax: 0.25, timeoutMs: 60_000 };
 
 export interface Workload extends Omit<FleetPlan, "masters"> {
   readonly tasksPerAgent: number;
@@ -61,7 +62,7 @@ export async function measureFailover(
   const fillMs = await timed(`launching ${tasks} tasks`, async () => {
     frameworks.push(...(await fill(masters, fleet, workload)));
   });
-  const idle = await measureIdle(cluster.leader);
+  const idle = await measureIdle(cluster.leader, agents);
   const framework = launchAfterFailover(assertDefined(frameworks.pop(), "a framework"));
   const failover = await killLeader(cluster, fleet, { agents, tasks, startedAt });
   const slowestCallMs = await framework.stop();
@@ -120,12 +121,21 @@ async function timed(phase: string, run: () => Promise<unknown>): Promise<number
   return now() - startedAt;
 }
 
-async function measureIdle(leader: LocalProcess): Promise<Pick<Measurement, "idleCpu" | "leaderMegabytes">> {
-  await sleep(SETTLE_MS);
-  const before = await cpuMicros(leader);
-  const idleMs = await timed("idling", () => sleep(AGENT_PING_INTERVAL_MS));
-  const idleCpu = ((await cpuMicros(leader)) - before) / 1_000 / idleMs;
+async function measureIdle(
+  leader: LocalProcess,
+  agents: number,
+): Promise<Pick<Measurement, "idleCpu" | "leaderMegabytes">> {
+  const deadline = now() + SETTLED.timeoutMs;
+  while ((await cpuShare(leader, SETTLED.windowMs)) > SETTLED.cpuShareMax && now() < deadline);
+  progress("idling");
+  const idleCpu = await cpuShare(leader, AGENT_PING_INTERVAL_MS + pingPauseMs(agents));
   return { idleCpu, leaderMegabytes: await megabytesOf(leader) };
+}
+
+async function cpuShare(master: LocalProcess, ms: number): Promise<number> {
+  const [before, startedAt] = [await cpuMicros(master), now()];
+  await sleep(ms);
+  return ((await cpuMicros(master)) - before) / 1_000 / (now() - startedAt);
 }
 
 async function killLeader(cluster: BenchCluster, fleet: ChildProcess, expected: Expected) {

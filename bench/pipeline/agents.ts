@@ -7,7 +7,7 @@ import { PROTOCOL_VERSION, TASKS_PER_RUN_MAX } from "../../src/contract/agent-pr
 import { createUpgradeDialer } from "../../src/host/net/upgrade-dialer.ts";
 import type { Connection } from "../../src/kernel/ports.ts";
 
-/** Pings and registration responses are shorter than this. Longer frames concern tasks and can be skipped. */
+/** Pings and redirects are shorter than this. After the registration, longer frames concern tasks and can be skipped. */
 const CONTROL_FRAME_BYTES_MAX = 160;
 const CPUS = 1_000;
 const MEM = 10_000_000;
@@ -39,7 +39,7 @@ export function registerAgent(
     const connection: Connection = createUpgradeDialer().dial(api, {
       onOpen: () => connection.send(packFrame(registration(hostname))),
       onFrame(bytes) {
-        if (bytes.length > CONTROL_FRAME_BYTES_MAX && onRun === undefined) return;
+        if (id !== "" && bytes.length > CONTROL_FRAME_BYTES_MAX && onRun === undefined) return;
         const frame = unpackr.unpack(bytes) as ToAgent;
         if (frame.kind === "ping") connection.send(packFrame({ kind: "pong" }));
         if (frame.kind === "redirect") reject(new Error("the leader has changed"));

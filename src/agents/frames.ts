@@ -116,6 +116,7 @@ const toAgentFields: Readonly<Record<string, Readonly<Record<string, Check>>>> =
     agentId: isString,
     silenceMsMax: isNumber,
     statusesMax: isOptionalNumber,
+    registration: isOptionalNumber,
     reconnectDelayMs: isOptionalNumber,
     drain: (value) => value === undefined || isDrainConfig(value),
     names: (value) =>
@@ -168,7 +169,8 @@ const toAgentFields: Readonly<Record<string, Readonly<Record<string, Check>>>> =
   "copy-volumes": { moveId: isString, source: isString, ticket: isString, isFinal: isOptionalBoolean },
   "backup-job": { id: isString, repository: isObject, job: isObject },
   "inventory-request": { knownImages: isStrings },
-  ping: {},
+  "register-request": {},
+  ping: { silenceMsMax: isOptionalNumber },
 };
 
 function isOptionalScope(value: unknown): boolean {

@@ -24,6 +24,7 @@ import {
   REGISTRATION_MS_MIN,
   UNREGISTER_MS_MAX,
 } from "./limits.ts";
+import { type Resumable, toResumeFrame } from "./resumption.ts";
 import type { MasterFrame } from "./supervisor/effects.ts";
 
 /**
@@ -48,7 +49,7 @@ export interface MasterLinkOptions {
   /** Reported with every pong. */
   readonly namespaceUsage?: () => readonly NamespaceAgentUsage[];
   /**
-   * Called for every new connection. Call `register` with this attempt once all frames from older connections are
+   * Called for every new connection, and again if the master wants the full registration. Call `register` with this attempt once all frames from older connections are
    * handled.
    */
   readonly onDialed: (attempt: number) => void;
@@ -80,6 +81,9 @@ export class MasterLink {
   #address: string | null = null;
   #registered = false;
   #wasRegistered = false;
+  #resumable: Resumable | null = null;
+  /** The connection is open, and the master has not responded yet. */
+  #awaitsResponse = false;
   #stopped = true;
   #nextMaster = 0;
   #redirects = 0;
@@ -120,7 +124,11 @@ export class MasterLink {
 
   /** Sends a connection's first frame, unless the connection has been closed since. */
   register(attempt: number, frame: RegisterAgent): void {
-    if (attempt === this.#attempt) this.#write(frame);
+    if (attempt !== this.#attempt) return;
+    const resumable = this.#resumable;
+    this.#write(
+      resumable !== null && resumable.agentId === frame.agentId ? toResumeFrame(frame, resumable) : frame,
+    );
   }
 
   /** Drops the frame unless registered. Important frames are resent after the next registration. */
@@ -162,11 +170,17 @@ export class MasterLink {
     this.#lastFrameMs = this.#options.clock.monotonicMs();
     const attempt = ++this.#attempt;
     const connection = this.#options.network.dial(address, {
+      onOpen: () => {
+        if (attempt === this.#attempt) this.#awaitsResponse = true;
+      },
       onFrame: (bytes) => {
         if (attempt === this.#attempt) this.#receive(bytes);
       },
       onClose: (reason) => {
-        if (attempt === this.#attempt) this.#onConnectionLost(reason);
+        if (attempt !== this.#attempt) return;
+        // An older master, as after the restore of an older backup, closes the connection on a `resume` frame.
+        if (this.#awaitsResponse) this.#resumable = null;
+        this.#onConnectionLost(reason);
       },
     });
     // The connection closed before `dial` returned.
@@ -213,6 +227,7 @@ export class MasterLink {
 
   #receive(bytes: Uint8Array): void {
     this.#lastFrameMs = this.#options.clock.monotonicMs();
+    this.#awaitsResponse = false;
     const frame = unpackToAgent(bytes);
     if (frame.ok) this.#handleFrame(frame.value);
     else this.#onConnectionLost(frame.error);
@@ -220,15 +235,12 @@ export class MasterLink {
 
   #handleFrame(frame: FromMaster): void {
     if (frame.kind === "ping") {
-      const disk = this.#options.diskStatus?.()?.pressure ?? "none";
-      const dns = this.#options.isDnsBlocked?.() === true ? ({ isDnsBlocked: true } as const) : {};
-      const namespaceUsage = this.#options.namespaceUsage?.() ?? [];
-      this.#write({
-        kind: "pong",
-        ...(disk === "none" ? {} : { disk }),
-        ...dns,
-        ...(namespaceUsage.length > 0 && { namespaceUsage }),
-      });
+      this.#onPing(frame.silenceMsMax);
+      return;
+    }
+    if (frame.kind === "register-request") {
+      this.#resumable = null;
+      this.#options.onDialed(this.#attempt);
       return;
     }
     if (frame.kind === "redirect") {
@@ -255,6 +267,22 @@ export class MasterLink {
     this.#options.onFrame(frame);
   }
 
+  #onPing(silenceMsMax: number | undefined): void {
+    if (silenceMsMax !== undefined) {
+      this.#silenceMsMax = silenceMsMax;
+      this.#watchSilence();
+    }
+    const disk = this.#options.diskStatus?.()?.pressure ?? "none";
+    const dns = this.#options.isDnsBlocked?.() === true ? ({ isDnsBlocked: true } as const) : {};
+    const namespaceUsage = this.#options.namespaceUsage?.() ?? [];
+    this.#write({
+      kind: "pong",
+      ...(disk === "none" ? {} : { disk }),
+      ...dns,
+      ...(namespaceUsage.length > 0 && { namespaceUsage }),
+    });
+  }
+
   async #sendInventory(request: InventoryRequestFrame): Promise<void> {
     const attempt = this.#attempt;
     const items = (await this.#options.listInventory?.(request)) ?? [];
@@ -263,7 +291,8 @@ export class MasterLink {
   }
 
   #onRegistered(frame: Extract<FromMaster, { readonly kind: "registered" }>): void {
-    const { silenceMsMax, statusesMax = 1, reconnectDelayMs = 0 } = frame;
+    const { agentId, registration, silenceMsMax, statusesMax = 1, reconnectDelayMs = 0 } = frame;
+    this.#resumable = registration === undefined ? null : { agentId, registration };
     this.#reconnectDelayMs = reconnectDelayMs;
     this.#registered = true;
     this.#wasRegistered = true;
@@ -351,6 +380,7 @@ export class MasterLink {
     this.#attempt++;
     this.#connection = null;
     this.#address = null;
+    this.#awaitsResponse = false;
     this.#registered = false;
     this.#reconnectDelayMs = 0;
     this.#statuses = [];

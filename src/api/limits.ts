@@ -75,6 +75,8 @@ export const PAGE_CACHE_TTL_MS = 60_000;
 
 /** The interval between pings to an agent. */
 export const AGENT_PING_INTERVAL_MS = 5_000;
+/** A cluster that would exceed this rate has a longer interval. An unanswered ping is still repeated as above. */
+export const AGENT_PINGS_PER_SECOND_MAX = 2_000;
 /** Missed pings after which the master closes the connection. No task is killed: the agent has time to reconnect. */
 export const AGENT_PINGS_MISSED_MAX = 4;
 /**
@@ -102,6 +104,8 @@ export const AGENTS_RECONNECTING_FIRST = 200;
 export const AGENT_RECONNECT_DELAY_MS_MIN = 800;
 /** The rate at which they then reconnect. */
 export const AGENT_RECONNECTS_PER_SECOND = 8_000;
+/** Registrations that are submitted but not committed. Others wait, and the calls of frameworks overtake them. */
+export const AGENT_REGISTRATIONS_IN_FLIGHT_MAX = 256;
 /** The time allowed between connecting and the register frame. */
 export const AGENT_REGISTER_TIMEOUT_MS = 30_000;
 /** What one agent reports after a restore. The rest is not adopted. */

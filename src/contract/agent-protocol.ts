@@ -50,6 +50,7 @@ export const STATUSES_FRAME_BYTES_MAX = 1024 * 1024;
 
 export type FromAgent =
   | RegisterAgent
+  | ResumeAgent
   /** The next unacknowledged update of a task's stream. Resent until acknowledged. */
   | ({ readonly kind: "status" } & StatusReport)
   /** A batch of `status` frames, each for a different task, committed together. */
@@ -102,7 +103,7 @@ export interface StatusReport {
 }
 
 /**
- * The first frame of every connection. It carries the agent's full state, so that master and agent agree after any
+ * The first frame of a connection, unless the agent resumes. It carries the agent's full state, so that master and agent agree after any
  * failure. The master responds with a ping and processes the registration only after the pong, because a registration
  * on a connection that the agent has abandoned may be stale.
  */
@@ -149,6 +150,8 @@ export interface RegisterAgent {
   readonly takesBackups?: boolean;
   /** The agent supports `inventory-request` frames. */
   readonly takesInventory?: boolean;
+  /** The agent applies the `silenceMsMax` of a `ping` frame. */
+  readonly takesPingIntervals?: boolean;
   /** Present if the agent supports `network-config` and `network-changes` frames, even if it cannot join. */
   readonly clusterNetwork?: AgentNetworkStatus;
   /** Tasks without an acknowledged terminal update, each with the latest state that was sent or is queued. */
@@ -161,6 +164,29 @@ export interface RegisterAgent {
   readonly executors: readonly { readonly frameworkId: string; readonly executor: ExecutorInfo }[];
 }
 
+/**
+ * Replaces `register` if this process has registered before. The master responds with `registered` if nothing has
+ * changed since, and otherwise with `register-request`. A stale one is harmless, so the master does not ping first.
+ */
+export interface ResumeAgent extends Pick<RegisterAgent, "instance" | "takesBackups" | "clusterNetwork"> {
+  readonly kind: "resume";
+  readonly agentId: string;
+  /** From the latest `registered`. */
+  readonly registration: number;
+  /** The `WorkloadDigest` of what `register` would list. */
+  readonly digest: number;
+}
+
+/** What every agent that resumes supports. Add a later feature to `ResumeAgent` instead. */
+export const RESUMING_AGENT_FEATURES = {
+  tasksPerRunMax: 500,
+  takesVolumes: true,
+  takesNetworkChanges: true,
+  takesRevoked: true,
+  takesPolicies: true,
+  takesPingIntervals: true,
+} as const satisfies Partial<RegisterAgent>;
+
 export type ToAgent =
   /**
    * The connection is dead if no frame arrives within `silenceMsMax`. `statusesMax` limits the updates per `statuses`
@@ -171,6 +197,8 @@ export type ToAgent =
       readonly agentId: string;
       readonly silenceMsMax: number;
       readonly statusesMax?: number;
+      /** For the next `resume` frame. Absent unless all masters support that frame. */
+      readonly registration?: number;
       /** How long to wait before dialing when this connection ends. Only in large clusters. Older agents ignore it. */
       readonly reconnectDelayMs?: number;
       /** As in the `drain` frame. If absent, the agent stops draining. */
@@ -243,7 +271,10 @@ export type ToAgent =
       readonly policy: WorkloadPolicy | null;
       readonly since?: number;
     }
-  | { readonly kind: "ping" };
+  /** The agent cannot resume, and must send `register` on this connection. */
+  | { readonly kind: "register-request" }
+  /** `silenceMsMax` replaces the one of `registered`. Requires `takesPingIntervals`. */
+  | { readonly kind: "ping"; readonly silenceMsMax?: number };
 
 /**
  * All persistent volumes that the agent should have. Sent on every registration and whenever a volume or a

@@ -162,6 +162,7 @@ const PART_BY_EVENT: { readonly [Kind in Event["kind"]]: StatePart | null } = {
   FrameworkRevived: "frameworks",
   AgentRegistered: "agents",
   AgentReregistered: "agents",
+  AgentResumed: "agents",
   AgentDisconnected: "agents",
   AgentUnreachable: "agents",
   AgentCorrected: "agents",

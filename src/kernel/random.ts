@@ -51,7 +51,14 @@ export function randomUuid(random: Random): string {
   const word = (): string => random.uint32().toString(16).padStart(8, "0");
   const hex = word() + word() + word() + word();
   const variant = ((Number.parseInt(hex.charAt(16), 16) & 0x3) | 0x8).toString(16);
-  return `${hex.slice(0, 8)}-${hex.slice(8, 12)}-4${hex.slice(13, 16)}-${variant}${hex.slice(17, 20)}-${hex.slice(20, 32)}`;
+  // `join` makes one flat string. A concatenation would keep all its parts for as long as the id lives.
+  return [
+    hex.slice(0, 8),
+    hex.slice(8, 12),
+    `4${hex.slice(13, 16)}`,
+    variant + hex.slice(17, 20),
+    hex.slice(20),
+  ].join("-");
 }
 
 /** Hashes a string to the generator's initial state (FNV-1a with a different offset per word). */

@@ -194,6 +194,7 @@ type CommandBody =
       readonly executorId: ExecutorId;
     }
   | RegisterAgent
+  | ResumeAgent
   | CorrectAgent
   | { readonly kind: "disconnect-agent"; readonly agentId: AgentId; readonly connectionId: string }
   | { readonly kind: "unregister-agent"; readonly agentId: AgentId }
@@ -434,6 +435,15 @@ export interface RegisterAgent {
   readonly adoption?: readonly [step: number, index: number] | "done";
   /** The agent's status before earlier log entries of this registration started to recover its tasks. */
   readonly begun?: { readonly wasUnreachable: boolean; readonly replacedConnectionId: string | null };
+}
+
+export interface ResumeAgent extends Pick<RegisterAgent, "holder" | "connectionId" | "network"> {
+  readonly kind: "resume-agent";
+  readonly agentId: AgentId;
+  /** The `latestRegistration` that the agent's process was told. */
+  readonly registration: number;
+  /** The `WorkloadDigest` of the agent's tasks and executors. */
+  readonly digest: number;
 }
 
 /** Sends the remaining corrections of a registration. Only the leader issues it, directly after the previous entry. */

@@ -22,6 +22,7 @@ import {
   decideStopMaintenance,
 } from "./decide/agents/maintenance.ts";
 import { decideDisconnectAgent, decideRegister, decideUnregister } from "./decide/agents/registration.ts";
+import { decideResume } from "./decide/agents/resumption.ts";
 import { decideNoteCertificate, decideReleaseAgent, decideRevokeCertificate } from "./decide/certificates.ts";
 import { decideExpire } from "./decide/deadlines.ts";
 import { accepted, type Decision } from "./decide/decision.ts";
@@ -78,6 +79,7 @@ type AgentCommand = Extract<
   {
     kind:
       | "register-agent"
+      | "resume-agent"
       | "correct-agent"
       | "disconnect-agent"
       | "unregister-agent"
@@ -231,6 +233,8 @@ function decideForAgent(
   switch (command.kind) {
     case "register-agent":
       return withNetworkReport(state, command, context.settings, decideRegister(state, command, context));
+    case "resume-agent":
+      return withNetworkReport(state, command, context.settings, decideResume(state, command, context));
     case "correct-agent":
       return decideCorrect(state, command);
     case "disconnect-agent":

@@ -240,6 +240,8 @@ export type AgentLifecycleEvent =
       readonly corrections: Corrections;
     }
   | AgentReregistered
+  /** An AgentReregistered of a disconnected agent that has not changed and needs no corrections. */
+  | { readonly kind: "AgentResumed"; readonly agentId: AgentId; readonly connectionId: string }
   | {
       readonly kind: "AgentDisconnected";
       readonly agentId: AgentId;

@@ -70,3 +70,6 @@ export const MAXIMA_SINCE = 11;
 
 /** The first format that records deleted namespaces, and tells a namespace from an earlier one of its name. */
 export const NAMESPACE_IDENTITY_SINCE = 11;
+
+/** The first format with the event AgentResumed. */
+export const RESUMPTION_SINCE = 11;

@@ -61,7 +61,7 @@ export function visibleState(
 
 /** Event kinds that name no framework, task, store or credential. */
 const CLUSTER_EVENT_KINDS =
-  /^(ClusterFounded|ClusterRestored|CountersAdvanced|RestoreCompleted|FormatRaised|LeaderElected|PolicyChanged|WeightsUpdated|QuotasUpdated|Maintenance.*|Condition.*|Agent(Registered|Disconnected|Unreachable|Removed|Deactivated|Reactivated|DrainStarted|Drained))$/;
+  /^(ClusterFounded|ClusterRestored|CountersAdvanced|RestoreCompleted|FormatRaised|LeaderElected|PolicyChanged|WeightsUpdated|QuotasUpdated|Maintenance.*|Condition.*|Agent(Registered|Resumed|Disconnected|Unreachable|Removed|Deactivated|Reactivated|DrainStarted|Drained))$/;
 /** Event kinds whose subjects are roles. */
 const ROLE_EVENT_KINDS = /^(WeightsUpdated|QuotasUpdated)$/;
 /** Event kinds whose first subject is a namespace. */

@@ -24,7 +24,7 @@ import type { ContainerCall } from "./container-call-types.ts";
 /** Excludes the frames that MasterLink handles itself. */
 export type MasterFrame = Exclude<
   FromMaster,
-  { readonly kind: "ping" | "redirect" | "revoked" | "inventory-request" }
+  { readonly kind: "ping" | "redirect" | "revoked" | "inventory-request" | "register-request" }
 >;
 
 export type Input =

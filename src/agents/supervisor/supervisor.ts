@@ -339,6 +339,7 @@ export function buildRegistration(core: Core, version: string): RegisterAgent {
     takesRevoked: true,
     takesPolicies: true,
     takesInventory: true,
+    takesPingIntervals: true,
     tasks: [...core.tasks.values()].map(({ frameworkId, taskId, state }) => ({ frameworkId, taskId, state })),
     executors: liveExecutors(core),
   };

@@ -41,6 +41,8 @@ export function decodeAgentFrame(frame: Uint8Array): AgentReport | null {
   const value = tryUnpack(frame);
   if (!isMessageObject(value) || !isFromAgent(value)) return null;
   if (value.kind === "network-status") return { kind: value.kind, status: normalizeStatus(value.status) };
+  if (value.kind === "resume" && value.clusterNetwork !== undefined)
+    return { ...value, clusterNetwork: normalizeStatus(value.clusterNetwork) };
   return value.kind === "register" ? normalizeRegister(value) : value;
 }
 
@@ -148,6 +150,8 @@ function isFromAgent(
   switch (value.kind) {
     case "register":
       return isRegister(value);
+    case "resume":
+      return isResume(value);
     case "executor-message":
       return (
         isNonEmptyString(value.frameworkId) &&
@@ -215,6 +219,16 @@ function isRegister(value: PlainObject): boolean {
     (value.clusterNetwork === undefined || isNetworkStatus(value.clusterNetwork)) &&
     isListOf(value.tasks, isTaskRow) &&
     isListOf(value.executors, isExecutorRow)
+  );
+}
+
+function isResume({ agentId, instance, registration, digest, clusterNetwork }: PlainObject): boolean {
+  return (
+    isNonEmptyString(agentId) &&
+    (instance === undefined || isNonEmptyString(instance)) &&
+    Number.isFinite(registration) &&
+    Number.isFinite(digest) &&
+    (clusterNetwork === undefined || isNetworkStatus(clusterNetwork))
   );
 }
 

@@ -5,7 +5,9 @@ import { Packr } from "msgpackr";
 import { sinceField } from "../../access/namespaces.ts";
 import {
   PROTOCOL_VERSION,
+  RESUMING_AGENT_FEATURES,
   type RegisterAgent,
+  type ResumeAgent,
   STATUSES_PER_FRAME_MAX,
   TASKS_PER_RUN_MAX,
   type ToAgent,
@@ -16,12 +18,19 @@ import {
   type NetworkConfig,
 } from "../../contract/cluster-network.ts";
 import type { InventoryItem } from "../../contract/inventory.ts";
-import type { AgentId, MemberId } from "../../kernel/ids.ts";
+import { type AgentId, asId, type MemberId } from "../../kernel/ids.ts";
 import type { Connection, ConnectionHandler, Timer } from "../../kernel/ports.ts";
 import { randomUuid } from "../../kernel/random.ts";
 import type { Outcome } from "../../master/types.ts";
-import type { Command, RegisterAgent as RegisterCommand, Rejection } from "../../state/commands.ts";
+import type {
+  Command,
+  RegisterAgent as RegisterCommand,
+  Rejection,
+  ResumeAgent as ResumeCommand,
+} from "../../state/commands.ts";
+import { latestRegistration } from "../../state/decide/agents/resumption.ts";
 import type { AgentMessage, ConnectionMessage } from "../../state/effects.ts";
+import { RESUMPTION_SINCE } from "../../state/format.ts";
 import { needsInventory } from "../../state/restore/model.ts";
 import type { BackupAgents } from "../backups/agents.ts";
 import type { BaseContext } from "../base-context.ts";
@@ -31,11 +40,9 @@ import type { ImageHolders } from "../images/holders.ts";
 import { withImages } from "../images/lookup.ts";
 import {
   AGENT_COMMANDS_IN_FLIGHT_MAX,
-  AGENT_PING_INTERVAL_MS,
   AGENT_PINGS_MISSED_MAX,
   AGENT_REGISTER_TIMEOUT_MS,
   AGENT_REGISTERING_PING_MS,
-  AGENT_SILENCE_MS_MAX,
   AGENT_TIMEOUT_GRACE_MS,
   AGENT_UNSENT_BYTES_MAX,
   INVENTORY_KNOWN_IMAGES_MAX,
@@ -50,7 +57,9 @@ import { InventoryCollector } from "./inventory.ts";
 import { LaunchBatcher } from "./launch-batcher.ts";
 import { LivenessProbe } from "./liveness-probe.ts";
 import { type AgentReport, decodeAgentFrame, toAgentMessage, toDrainRequest } from "./messages.ts";
+import { Pinger, type PingerPorts } from "./pinger.ts";
 import { ReconnectDelays } from "./reconnect-delays.ts";
+import { RegistrationQueue } from "./registration-queue.ts";
 
 interface Session {
   readonly id: string;
@@ -68,7 +77,9 @@ interface Session {
   inventory: { readonly command: RegisterCommand; readonly items: InventoryCollector } | null;
   agentId: AgentId | null;
   timer: Timer | null;
-  pingsUnanswered: number;
+  /** Set in the `registered` phase. */
+  pinger: Pinger<Session> | null;
+  takesPingIntervals: boolean;
   readonly liveness: LivenessProbe;
   /** Identifies the agent's process. Null for older agents. */
   instance: string | null;
@@ -94,9 +105,11 @@ export class AgentSessions {
   private readonly health: HealthMonitor | undefined;
   private readonly usage: UsageAgents | undefined;
   private readonly backups: BackupAgents | undefined;
+  private readonly pingerPorts: PingerPorts<Session>;
   private readonly packr = new Packr({ useRecords: false });
   private readonly pingFrame = Uint8Array.from(this.packr.pack({ kind: "ping" } satisfies ToAgent));
   private readonly reconnectDelays = new ReconnectDelays();
+  private readonly registrations = new RegistrationQueue();
   private readonly byConnection = new Map<string, Session>();
   private readonly byAgent = new Map<AgentId, Session>();
   /** Sessions whose reregistration is not committed yet, by the id that they claim. */
@@ -119,6 +132,12 @@ export class AgentSessions {
     this.backups = context.volumeBackups?.agents;
     this.context = context;
     this.secrets = context.secrets ?? null;
+    this.pingerPorts = {
+      clock: context.clock,
+      countAgents: () => context.master.state().agents.size,
+      ping: (session, silenceMsMax) => this.sendPing(session, silenceMsMax),
+      onTimeout: (session) => this.closeWithReason(session, `${AGENT_PINGS_MISSED_MAX} pings without a pong`),
+    };
   }
 
   /**
@@ -135,7 +154,8 @@ export class AgentSessions {
       inventory: null,
       agentId: null,
       timer: null,
-      pingsUnanswered: 0,
+      pinger: null,
+      takesPingIntervals: false,
       liveness: new LivenessProbe(),
       instance: null,
       claimedId: null,
@@ -148,15 +168,23 @@ export class AgentSessions {
       network: null,
     };
     this.byConnection.set(session.id, session);
-    session.timer = this.context.clock.after(AGENT_REGISTER_TIMEOUT_MS, () =>
-      this.afterPendingReads(session, () =>
-        this.closeWithReason(session, "timed out waiting for the register frame"),
-      ),
-    );
+    this.awaitRegistration(session);
     return {
       onFrame: (frame) => this.receive(session, frame),
       onClose: (reason) => this.onClosed(session, reason),
     };
+  }
+
+  private awaitRegistration(session: Session): void {
+    session.phase = "connected";
+    session.timer?.cancel();
+    const { clock } = this.context;
+    session.timer = clock.after(AGENT_REGISTER_TIMEOUT_MS, () => {
+      // Frames that arrived while this master was busy are read first.
+      session.timer = clock.after(AGENT_TIMEOUT_GRACE_MS, () =>
+        this.closeWithReason(session, "timed out waiting for the register frame"),
+      );
+    });
   }
 
   deliverToAgent(agentId: AgentId, message: AgentMessage): void {
@@ -243,13 +271,13 @@ export class AgentSessions {
       this.redirectTo(session, this.context.master.status().leader);
       return;
     }
-    // Any frame proves liveness, because a pong may be queued behind many other frames.
-    session.pingsUnanswered = 0;
+    session.pinger?.onFrame();
     const message = this.tryDecode(session, () => decodeAgentFrame(frame));
     if (message === undefined) return;
     if (message === null)
       this.closeWithReason(session, "received a frame that is not an agent protocol message");
     else if (message.kind === "register") this.register(session, message);
+    else if (message.kind === "resume") this.resume(session, message);
     else if (message.kind === "pong") this.onPong(session, message);
     else if (message.kind === "inventory") this.onInventory(session, message.item, frame.length);
     else if (message.kind === "network-applied") session.network?.barriers?.confirm(message.barrier);
@@ -282,24 +310,55 @@ export class AgentSessions {
     } else {
       const command = this.tryDecode(session, () => registerCommand(frame, session.id));
       if (command === undefined) return;
-      session.instance = frame.instance ?? null;
-      session.takesVolumes = frame.takesVolumes === true;
-      session.takesRevoked = frame.takesRevoked === true;
-      session.takesPolicies = frame.takesPolicies === true;
-      session.takesBackups = frame.takesBackups === true;
-      session.network =
-        frame.clusterNetwork === undefined
-          ? null
-          : this.linkOf(session, frame.clusterNetwork, frame.takesNetworkChanges === true);
-      session.launches = new LaunchBatcher(Math.min(frame.tasksPerRunMax ?? 0, TASKS_PER_RUN_MAX), (runs) =>
-        this.write(session, runs),
-      );
+      this.setFeatures(session, frame);
       const { holder } = session;
       if (command.ok)
         this.begin(session, { ...command.value, ...(holder === null ? {} : { holder }) }, frame);
       else
         this.sendRejection(session, `the agent's resources are invalid: ${command.error}`, { refused: true });
     }
+  }
+
+  private setFeatures(session: Session, frame: Partial<Omit<RegisterAgent, "kind">>): void {
+    session.instance = frame.instance ?? null;
+    session.takesVolumes = frame.takesVolumes === true;
+    session.takesRevoked = frame.takesRevoked === true;
+    session.takesPolicies = frame.takesPolicies === true;
+    session.takesBackups = frame.takesBackups === true;
+    session.takesPingIntervals = frame.takesPingIntervals === true;
+    session.network =
+      frame.clusterNetwork === undefined
+        ? null
+        : this.linkOf(session, frame.clusterNetwork, frame.takesNetworkChanges === true);
+    session.launches = new LaunchBatcher(Math.min(frame.tasksPerRunMax ?? 0, TASKS_PER_RUN_MAX), (runs) =>
+      this.write(session, runs),
+    );
+  }
+
+  private resume(session: Session, frame: ResumeAgent): void {
+    const agentId = asId<AgentId>(frame.agentId);
+    if (session.phase !== "connected") this.closeWithReason(session, "received a second register frame");
+    else if (this.byAgent.has(agentId) || this.registering.has(agentId)) this.requestRegistration(session);
+    else {
+      this.setFeatures(session, Object.assign(frame, RESUMING_AGENT_FEATURES));
+      const { registration, digest, clusterNetwork: network } = frame;
+      const { id: connectionId, holder } = session;
+      this.submitRegister(session, {
+        kind: "resume-agent",
+        agentId,
+        connectionId,
+        registration,
+        digest,
+        ...(holder !== null && { holder }),
+        ...(network !== undefined && { network }),
+      });
+    }
+  }
+
+  private requestRegistration(session: Session): void {
+    this.releaseClaim(session);
+    this.awaitRegistration(session);
+    this.sendTo(session, { kind: "register-request" });
   }
 
   private begin(session: Session, command: RegisterCommand, { takesInventory }: RegisterAgent): void {
@@ -341,10 +400,11 @@ export class AgentSessions {
     this.sendPing(session);
   }
 
-  private sendPing(session: Session): void {
+  private sendPing(session: Session, silenceMsMax: number | null = null): void {
     session.liveness.recordPing();
     session.launches?.flush();
-    this.writeFrame(session, this.pingFrame);
+    if (silenceMsMax === null) this.writeFrame(session, this.pingFrame);
+    else this.write(session, { kind: "ping", silenceMsMax });
   }
 
   private onPong(
@@ -392,13 +452,20 @@ export class AgentSessions {
     return true;
   }
 
-  private submitRegister(session: Session, command: RegisterCommand): void {
+  private submitRegister(session: Session, command: RegisterCommand | ResumeCommand): void {
     session.phase = "registering";
     session.claimedId = command.agentId;
     if (command.agentId !== null) this.registering.set(command.agentId, session);
     session.timer?.cancel();
     this.pingWhileRegistering(session);
-    void this.context.master.submit(command).then((outcome) => this.afterRegister(session, outcome));
+    this.registrations.add((done) => {
+      if (session.phase === "closed") done();
+      else
+        this.context.master.submitWithCallback(command, (outcome) => {
+          this.afterRegister(session, command, outcome);
+          done();
+        });
+    });
   }
 
   private pingWhileRegistering(session: Session): void {
@@ -409,10 +476,14 @@ export class AgentSessions {
     });
   }
 
-  /** Handles failures only: a successful registration binds the session through its effect. */
-  private afterRegister(session: Session, outcome: Outcome): void {
+  /** A successful registration binds the session through its effect. */
+  private afterRegister(session: Session, command: Command, outcome: Outcome): void {
+    // A resumption is not logged, because a new leader would write a line for every agent.
+    if (outcome.kind === "done" && command.kind === "register-agent")
+      this.context.logger.info("agent connected", { agentId: session.agentId, connectionId: session.id });
     if (outcome.kind === "done" || session.phase === "closed") return;
-    if (outcome.kind === "rejected") this.handleRejection(session, outcome.rejection);
+    if (outcome.kind === "rejected" && command.kind === "resume-agent") this.requestRegistration(session);
+    else if (outcome.kind === "rejected") this.handleRejection(session, outcome.rejection);
     else if (outcome.kind === "not-leader") this.redirectTo(session, outcome.leader);
     else this.closeWithReason(session, `the registration failed: ${outcome.kind}`);
   }
@@ -448,6 +519,9 @@ export class AgentSessions {
     const { dns: names } = this.context.advertised();
     const { agents, namespaces } = this.context.master.state();
     const reconnectDelayMs = this.reconnectDelays.next(agents.size);
+    session.timer?.cancel();
+    session.pinger = new Pinger(this.pingerPorts, session, session.takesPingIntervals);
+    const registration = this.registrationOf(session, agentId);
     const policies = [...namespaces.values()].map(({ name, policy, since }) => ({
       name,
       policy,
@@ -456,8 +530,9 @@ export class AgentSessions {
     this.sendTo(session, {
       kind: "registered",
       agentId,
-      silenceMsMax: AGENT_SILENCE_MS_MAX,
+      silenceMsMax: session.pinger.silenceMsMax,
       statusesMax: STATUSES_PER_FRAME_MAX,
+      ...(registration !== null && { registration }),
       ...(reconnectDelayMs === 0 ? {} : { reconnectDelayMs }),
       ...(drain === undefined ? {} : { drain: toDrainRequest(drain) }),
       ...(names === undefined ? {} : { names: names() }),
@@ -467,35 +542,19 @@ export class AgentSessions {
     });
     this.sendRevoked(session, [...this.context.master.state().revokedCertificates.keys()]);
     this.backups?.connect(agentId, session.takesBackups ? (frame) => this.sendTo(session, frame) : null);
-    this.context.logger.info("agent connected", { agentId, connectionId: session.id });
-    session.timer?.cancel();
-    session.timer = this.context.clock.after(AGENT_PING_INTERVAL_MS, () => this.ping(session));
+  }
+
+  /** The state includes uncommitted events, so it may already have a later registration from another process. */
+  private registrationOf(session: Session, agentId: AgentId): number | null {
+    const { agents, format } = this.context.master.state();
+    const agent = agents.get(agentId);
+    const isOwn = agent?.connection.kind === "connected" && agent.connection.connectionId === session.id;
+    return isOwn && format >= RESUMPTION_SINCE ? latestRegistration(agent) : null;
   }
 
   private sendRevoked(session: Session, certificates: readonly string[]): void {
     if (session.takesRevoked && certificates.length > 0)
       this.sendTo(session, { kind: "revoked", certificates });
-  }
-
-  private ping(session: Session): void {
-    if (session.phase !== "registered") return;
-    if (session.pingsUnanswered >= AGENT_PINGS_MISSED_MAX) {
-      this.afterPendingReads(session, () => this.checkMissedPings(session));
-      return;
-    }
-    session.pingsUnanswered += 1;
-    this.sendPing(session);
-    session.timer = this.context.clock.after(AGENT_PING_INTERVAL_MS, () => this.ping(session));
-  }
-
-  private checkMissedPings(session: Session): void {
-    if (session.pingsUnanswered === 0) this.ping(session);
-    else this.closeWithReason(session, `${AGENT_PINGS_MISSED_MAX} pings without a pong`);
-  }
-
-  /** Delays a timeout briefly, so that frames that arrived while this master was busy are read first. */
-  private afterPendingReads(session: Session, check: () => void): void {
-    session.timer = this.context.clock.after(AGENT_TIMEOUT_GRACE_MS, check);
   }
 
   /**
@@ -591,10 +650,9 @@ export class AgentSessions {
   private removeSession(session: Session): void {
     session.phase = "closed";
     session.timer?.cancel();
+    session.pinger?.stop();
     this.byConnection.delete(session.id);
-    if (session.claimedId !== null && this.registering.get(session.claimedId) === session) {
-      this.registering.delete(session.claimedId);
-    }
+    this.releaseClaim(session);
     if (session.agentId !== null && this.byAgent.get(session.agentId) === session) {
       this.byAgent.delete(session.agentId);
       this.links.remove(session.agentId);
@@ -602,6 +660,11 @@ export class AgentSessions {
       this.backups?.disconnect(session.agentId);
       this.usage?.disconnect(session.agentId, this.context.master.state().agents.has(session.agentId));
     }
+  }
+
+  private releaseClaim(session: Session): void {
+    if (session.claimedId !== null && this.registering.get(session.claimedId) === session)
+      this.registering.delete(session.claimedId);
   }
 
   private reportDisconnected(agentId: AgentId, connectionId: string): void {

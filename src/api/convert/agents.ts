@@ -72,6 +72,7 @@ export function reportCommand(frame: AgentReport, agentId: AgentId, now: Millis)
     case "backup-result":
     case "inventory":
     case "register":
+    case "resume":
     case "network-applied":
     case "pong":
       return null;

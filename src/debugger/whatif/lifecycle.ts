@@ -129,6 +129,7 @@ export class Lifecycle {
       case "AgentDrainStarted":
       case "AgentDisconnected":
       case "AgentReregistered":
+      case "AgentResumed":
       case "AgentResourcesConverted":
         this.rescind(({ agentId }) => agentId === event.agentId, now);
         return;

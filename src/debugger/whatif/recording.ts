@@ -70,6 +70,7 @@ const LIFECYCLE_EVENTS: ReadonlySet<Event["kind"]> = new Set<Event["kind"]>([
   "FrameworkRevived",
   "AgentRegistered",
   "AgentReregistered",
+  "AgentResumed",
   "AgentCorrected",
   "AgentDisconnected",
   "AgentUnreachable",

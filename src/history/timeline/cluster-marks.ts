@@ -87,9 +87,11 @@ function agentContent(event: Event, state: ClusterState): Content | null {
       return mark("joined the cluster");
     case "AgentDisconnected":
       return mark("disconnected", "warning");
+    case "AgentResumed":
     case "AgentReregistered": {
+      const wasUnreachable = event.kind === "AgentReregistered" && event.wasUnreachable;
       const access = { kind: "AgentDisconnected", about: [] };
-      return { ...mark(event.wasUnreachable ? "is reachable again" : "reconnected", "success"), access };
+      return { ...mark(wasUnreachable ? "is reachable again" : "reconnected", "success"), access };
     }
     case "AgentUnreachable":
       return { ...mark("unreachable", "critical"), outage: { agentId, effect: "unreachable" } };

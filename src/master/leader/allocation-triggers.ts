@@ -9,6 +9,7 @@ const ALLOCATION_TRIGGERS: ReadonlySet<Event["kind"]> = new Set([
   "FrameworkRevived",
   "AgentRegistered",
   "AgentReregistered",
+  "AgentResumed",
   "AgentNetworkChanged",
   "ExecutorExited",
   "DemandStated",

@@ -68,6 +68,7 @@ export class AgentCounts {
         this.registered += 1;
         break;
       case "AgentReregistered":
+      case "AgentResumed":
         this.reregistered += 1;
         if (this.#scheduled.has(event.agentId)) this.lost.canceled += 1;
         break;
@@ -116,6 +117,7 @@ function changesAgent(event: Event): event is Extract<Event, { readonly agentId:
   switch (event.kind) {
     case "AgentRegistered":
     case "AgentReregistered":
+    case "AgentResumed":
     case "AgentDisconnected":
     case "AgentUnreachable":
     case "AgentRemoved":

@@ -80,6 +80,7 @@ function increment<Key>(counts: Map<Key, number>, key: Key): void {
 function kindOf(command: Command): CommandKind {
   if (command.kind === "subscribe" && command.frameworkId !== null) return "resubscribe";
   if (command.kind === "register-agent" && command.agentId !== null) return "reregister-agent";
+  if (command.kind === "resume-agent") return "reregister-agent";
   if (command.kind === "answer-inverse-offers" && command.status === "DECLINE")
     return "decline-inverse-offers";
   return command.kind;

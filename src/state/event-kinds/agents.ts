@@ -20,6 +20,7 @@ import {
   agentRegistered,
   agentRemoved,
   agentReregistered,
+  agentResumed,
   agentUnreachable,
 } from "../evolve/agents.ts";
 import {
@@ -29,6 +30,7 @@ import {
   agentReactivated,
 } from "../evolve/availability.ts";
 import { executorExited, executorsOn } from "../evolve/executors.ts";
+import { RESUMPTION_SINCE } from "../format.ts";
 import { agentOf, findExecutor, findTask, frameworkOf } from "../lookups.ts";
 import type { AgentSpec, ClusterState, DrainConfig } from "../model.ts";
 import { firstPairs } from "../pairs.ts";
@@ -66,6 +68,16 @@ export const AGENT_EVENTS = {
     },
     effects: reregisteredEffects,
     text: (e) => `${e.agentId} ${agentAddress(e.spec)}${correctionsText(e)}`,
+  },
+  AgentResumed: {
+    since: RESUMPTION_SINCE,
+    evolve: agentResumed,
+    preserve: (cow, { agentId }) => {
+      preserveAgent(cow, agentId);
+      preserveExecutors(cow, agentId);
+    },
+    effects: (event, state) => [registeredMessage(event, state), ...volumesEffects(state, event.agentId)],
+    text: (e) => e.agentId,
   },
   AgentDisconnected: {
     since: 1,
@@ -160,7 +172,7 @@ function registeredEffects(event: EventOf<"AgentRegistered">, state: ClusterStat
 
 /** Includes the drain on every registration, because the agent may have missed it. */
 function registeredMessage(
-  { connectionId, agentId }: EventOf<"AgentRegistered"> | AgentReregistered,
+  { connectionId, agentId }: Omit<EventOf<"AgentResumed">, "kind">,
   state: ClusterState,
 ): Effect {
   const drain = agentOf(state, agentId).deactivation?.drain ?? null;

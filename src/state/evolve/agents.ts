@@ -54,15 +54,24 @@ export function agentReregistered(state: ClusterState, event: AgentReregistered,
   removeLostExecutors(state, agent, event.lostExecutors);
   const before = agentTotal(agent);
   agent.spec = event.spec;
-  agent.connection = { kind: "connected", connectionId: event.connectionId };
-  agent.reregisteredAt = wall;
-  state.absentAgents.delete(agent.id);
   if (!equal(before, agentTotal(agent))) updateAgent(state.allocator, agent.id, agentTotal(agent));
   if (event.attributesChanged === true) clearFiltersOfAgent(state.allocator, agent.id);
-  reallocateExecutors(state, agent);
-  setAgentActive(state.allocator, agent.id, isOfferable(agent));
+  agentResumed(state, event, wall);
   setAgentRemote(state.allocator, agent.id, isRemote(state, event.spec));
   syncAgentMaintenance(state, agent, findMaintenance(state, agent.spec));
+}
+
+export function agentResumed(
+  state: ClusterState,
+  { agentId, connectionId }: Omit<EventOf<"AgentResumed">, "kind">,
+  wall: WallMillis,
+): void {
+  const agent = agentOf(state, agentId);
+  agent.connection = { kind: "connected", connectionId };
+  agent.reregisteredAt = wall;
+  state.absentAgents.delete(agentId);
+  reallocateExecutors(state, agent);
+  setAgentActive(state.allocator, agentId, isOfferable(agent));
 }
 
 /** An agent is remote if its region differs from the leader's. An agent without a domain is local. */

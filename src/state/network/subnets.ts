@@ -58,13 +58,14 @@ export function rangeEvents(state: ClusterState, settings: Settings): readonly E
 /** Adds the agent's subnet to its registration, so that its first offer already shows the network. */
 export function withNetworkReport(
   state: ClusterState,
-  { network: report }: RegisterAgent,
+  { network: report }: Pick<RegisterAgent, "network">,
   settings: Settings,
   decision: Decision,
 ): Decision {
   if (decision.kind === "rejected" || state.format < NETWORK_SINCE) return decision;
   const registered = decision.events.find(
-    (event) => event.kind === "AgentRegistered" || event.kind === "AgentReregistered",
+    (event) =>
+      event.kind === "AgentRegistered" || event.kind === "AgentReregistered" || event.kind === "AgentResumed",
   );
   // An agent that a restored cluster has just added first claims the subnet that it has.
   if (registered === undefined || decision.events.at(-1)?.kind === "AgentInventoryChanged") return decision;

@@ -7,6 +7,7 @@ import {
   TASKS_PER_RUN_MAX,
 } from "../../../src/contract/agent-protocol.ts";
 import { encodedTaskInfo } from "../../../src/contract/codec/encoded.ts";
+import { WorkloadDigest } from "../../../src/kernel/agents/workload-digest.ts";
 import type { EncodedMessage } from "../../../src/kernel/encoded-message.ts";
 import { commandTask, FRAMEWORK, framework, Rig, runCommand } from "./rig/rig.ts";
 
@@ -47,6 +48,58 @@ test("tries unavailable masters in turn, after 100 to 200 ms at first, then with
   }
   expect(Math.max(...gaps)).toBeLessThanOrEqual(4_001);
   expect(gaps.at(-1)).toBeGreaterThanOrEqual(2_000);
+});
+
+async function resumable() {
+  const rig = new Rig({ masters });
+  const registered = {
+    kind: "registered",
+    agentId: "cluster-S0",
+    silenceMsMax: 60_000,
+    registration: 7,
+  } as const;
+  rig.master.onRegister = (_frame, reply) => reply(registered);
+  const agent = await rig.startAgent();
+  const firstFrames = () =>
+    rig.master.frames.flatMap(({ kind }) => (/^(register|resume)$/.test(kind) ? kind : []));
+  return { rig, agent, registered, firstFrames };
+}
+
+test("resumes with a digest of its tasks, however long the election takes", async () => {
+  const { rig, agent, registered, firstFrames } = await resumable();
+  rig.master.send(runCommand("t1", "sleep 1000"));
+  await rig.clock.advance(100);
+  rig.master.onResume = (reply) => reply(registered);
+  rig.master.down = true;
+  rig.master.breakConnection();
+  await rig.clock.advance(10_000);
+  rig.master.down = false;
+  await rig.clock.advance(5_000);
+  const digest = new WorkloadDigest();
+  digest.add("task", FRAMEWORK, "t1");
+  expect(rig.master.frames.find(({ kind }) => kind === "resume")).toMatchObject({
+    registration: 7,
+    digest: digest.value(),
+  });
+  expect([firstFrames(), agent.status().link.registered]).toEqual([["register", "resume"], true]);
+});
+
+test.each(["asks for it", "is too old to resume"])("registers in full if the master %s", async (how) => {
+  const { rig, agent, firstFrames } = await resumable();
+  if (how !== "asks for it") rig.master.onResume = () => rig.master.breakConnection();
+  rig.master.breakConnection();
+  await rig.clock.advance(1_000);
+  expect([firstFrames(), agent.status().link.registered]).toEqual([["register", "resume", "register"], true]);
+  expect(rig.master.dials).toHaveLength(how === "asks for it" ? 2 : 3);
+});
+
+test("takes a shorter limit of silence from a ping", async () => {
+  const { rig } = await resumable();
+  rig.master.send({ kind: "ping", silenceMsMax: 20_000 });
+  await rig.clock.advance(19_000);
+  expect(rig.master.dials).toHaveLength(1);
+  await rig.clock.advance(2_000);
+  expect(rig.master.dials).toHaveLength(2);
 });
 
 test("follows a redirect immediately", async () => {

@@ -76,9 +76,9 @@ export function decideRegister(state: ClusterState, command: RegisterAgent, cont
 }
 
 /** A leader without a fault domain cannot tell whether an agent with one is in a remote region. */
-function validateDomain(
+export function validateDomain(
   { leader }: ClusterState,
-  { spec: { hostname, facts: properties } }: RegisterAgent,
+  { spec: { hostname, facts: properties } }: Pick<Agent, "spec">,
   { settings }: Context,
 ): string | null {
   const region = properties?.region ?? null;

@@ -37,6 +37,7 @@ export class ScriptedMaster {
   /** Handles a register frame. By default, the registration is accepted. */
   onRegister: (frame: RegisterAgent, reply: (frame: ToAgent) => void) => void = (_frame, reply) =>
     reply({ kind: "registered", agentId: this.agentId, silenceMsMax: this.silenceMsMax });
+  onResume: (reply: (frame: ToAgent) => void) => void = (reply) => reply({ kind: "register-request" });
   /** Whether updates are acknowledged automatically. */
   acknowledges = true;
   /** If set, connection attempts fail. */
@@ -97,6 +98,7 @@ export class ScriptedMaster {
     else {
       this.#send = reply;
       this.#break = close;
+      later(() => handler.onOpen?.());
     }
     return {
       send: (bytes: Uint8Array) => {
@@ -113,6 +115,7 @@ export class ScriptedMaster {
   #receive(frame: FromAgent, reply: (frame: ToAgent) => void): void {
     this.frames.push(frame);
     if (frame.kind === "register") this.onRegister(frame, reply);
+    if (frame.kind === "resume") this.onResume(reply);
     if (frame.kind === "unregister") this.breakConnection();
     if (frame.kind !== "status") return;
     this.onStatus(frame);

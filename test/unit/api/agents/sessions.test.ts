@@ -37,6 +37,7 @@ describe("an agent", () => {
       agentId: `${CLUSTER}-S0`,
       silenceMsMax: 20_000,
       statusesMax: 100,
+      registration: expect.any(Number),
       takesImages: true,
       takesUsage: true,
     });

@@ -51,6 +51,7 @@ const ALLOCATION_TRIGGERS: ReadonlySet<Command["kind"]> = new Set<Command["kind"
   "subscribe",
   "revive",
   "register-agent",
+  "resume-agent",
   "update-status",
   "update-statuses",
   "decline",

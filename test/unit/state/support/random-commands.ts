@@ -19,9 +19,10 @@ import {
 } from "../../../../src/kernel/ids.ts";
 import { agentTotal } from "../../../../src/state/agent-resources.ts";
 import type { Conversion, Operation, TaskSpec } from "../../../../src/state/commands.ts";
+import { digestOf, latestRegistration } from "../../../../src/state/decide/agents/resumption.ts";
 import { FORMAT_VERSION } from "../../../../src/state/format.ts";
 import { isDown } from "../../../../src/state/machines.ts";
-import type { FaultDomain, TaskStateName } from "../../../../src/state/model.ts";
+import type { Agent, FaultDomain, TaskStateName } from "../../../../src/state/model.ts";
 import { NAMED_VOLUMES_ROLE } from "../../../../src/state/named-volumes/model.ts";
 import { uuidOf } from "../../../../src/state/operation-uuids.ts";
 import { pairsOf } from "../../../../src/state/pairs.ts";
@@ -360,6 +361,7 @@ function reregisterAgent(cluster: Cluster, a: number, b: number, c: number): voi
   );
   const agent = nth(disconnected.length === 0 ? cluster.state.agents.values() : disconnected, a);
   if (agent === undefined || isDown(cluster.state, agent.spec)) return;
+  if (b % 6 === 1 && tryResume(cluster, agent)) return;
   const tasks: [FrameworkId, string, TaskStateName][] = [];
   for (const [frameworkId, ids] of agent.tasks) {
     for (const taskId of ids.keys()) {
@@ -378,6 +380,18 @@ function reregisterAgent(cluster: Cluster, a: number, b: number, c: number): voi
   // The registration may be rejected, because its reports about terminated tasks are made up.
   const holder = c % 13 === 0 ? "agent:other" : (agent.holder ?? (b % 4 === 0 ? "agent:own" : null));
   cluster.tryRegister(resources, tasks, agent.id, executors, regionFor(cluster, b), rack, holder);
+}
+
+function tryResume(cluster: Cluster, agent: Agent): boolean {
+  const { decision } = cluster.try({
+    kind: "resume-agent",
+    agentId: agent.id,
+    connectionId: `resumed-${cluster.state.eventCount}`,
+    registration: latestRegistration(agent),
+    digest: digestOf(cluster.state, agent) ?? 0,
+    ...(agent.holder !== undefined && { holder: agent.holder }),
+  });
+  return decision.kind === "accepted";
 }
 
 function disconnectFramework(cluster: Cluster, a: number): void {

@@ -1,0 +1,23 @@
+// Shortens a registration to a `resume` frame.
+import type { RegisterAgent, ResumeAgent } from "../contract/agent-protocol.ts";
+import { WorkloadDigest } from "../kernel/agents/workload-digest.ts";
+
+/** From the latest `registered` frame. */
+export type Resumable = Pick<ResumeAgent, "agentId" | "registration">;
+
+export function toResumeFrame(frame: RegisterAgent, { agentId, registration }: Resumable): ResumeAgent {
+  const digest = new WorkloadDigest();
+  for (const { frameworkId, taskId } of frame.tasks) digest.add("task", frameworkId, taskId);
+  for (const { frameworkId, executor } of frame.executors)
+    digest.add("executor", frameworkId, executor.executor_id.value);
+  const { instance, takesBackups, clusterNetwork } = frame;
+  return {
+    kind: "resume",
+    agentId,
+    registration,
+    digest: digest.value(),
+    ...(instance !== undefined && { instance }),
+    ...(takesBackups !== undefined && { takesBackups }),
+    ...(clusterNetwork !== undefined && { clusterNetwork }),
+  };
+}
