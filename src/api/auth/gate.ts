@@ -1,6 +1,6 @@
 // The check that every request passes before its handler. Authentication and authorization are delegated to the
 // injected gate. Without a gate, every request is allowed.
-import type { IncomingMessage, ServerResponse } from "node:http";
+import type { IncomingMessage } from "node:http";
 import type { Acls } from "../../access/acls.ts";
 import type { Holder } from "../../access/holder.ts";
 import type {
@@ -43,11 +43,12 @@ export interface Gate {
  * Called when a call reaches its handler.
  * @param name such as `ACCEPT` or `GET /weights`
  */
-export type CallObserver = (
-  api: "scheduler" | "operator" | "path",
-  name: string,
-  response: ServerResponse,
-) => void;
+export type CallObserver = (api: "scheduler" | "operator" | "path", name: string, response: CallEnd) => void;
+
+/** A response, or a call's share of the response to a batch. */
+export interface CallEnd {
+  on(event: "close", listener: () => void): unknown;
+}
 
 const ANONYMOUS: Identity = ok(null);
 

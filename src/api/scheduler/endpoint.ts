@@ -4,13 +4,15 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { isMember } from "../../access/workloads.ts";
 import type { Principal } from "../../contract/auth/permissions.ts";
+import { CALL_BATCHES_HEADER } from "../../contract/calls/call-batch.ts";
 import { SCHEDULER_CALLS } from "../../contract/calls/master-calls.ts";
-import type { EncodedBytesCollector } from "../../contract/codec/codec.ts";
+import { decodeProtobuf, type EncodedBytesCollector } from "../../contract/codec/codec.ts";
 import { messageTypes } from "../../contract/message-types.ts";
 import type { FrameworkInfo, SchedulerCall } from "../../contract/types.ts";
 import { type Body, collectBody } from "../../http/request-body.ts";
 import { asId, type FrameworkId } from "../../kernel/ids.ts";
 import { workloadsOf } from "../../kernel/legacy/frameworks.ts";
+import { err } from "../../kernel/result.ts";
 import type { Outcome } from "../../master/types.ts";
 import { maxPackedBytes } from "../../state/codec/packed-size.ts";
 import { packValue } from "../../state/codec/packing.ts";
@@ -18,6 +20,7 @@ import type { Command } from "../../state/commands.ts";
 import type { Framework } from "../../state/model.ts";
 import { frameworkAclObject } from "../../state/visibility/acl-objects.ts";
 import type { AgentSessions } from "../agents/sessions.ts";
+import type { CallEnd } from "../auth/gate.ts";
 import {
   type ApiContext,
   confirmReply,
@@ -35,6 +38,7 @@ import { COMMAND_BYTES_MAX, UNMEASURED_BODY_BYTES_MAX } from "../limits.ts";
 import { authorizeSecrets } from "../task-secrets/authorization.ts";
 import { withSealedSecrets } from "../task-secrets/seal.ts";
 import { type Authorize, authorizeAccept } from "./authorization.ts";
+import { collectReplies, isCallBatch, splitCallBatch } from "./call-batch.ts";
 import { type EncodedTasks, toCommand } from "./commands.ts";
 import { requestCommand } from "./request.ts";
 import type { FrameworkSessions, Subscription } from "./sessions.ts";
@@ -43,6 +47,7 @@ import { validateSchedulerCall } from "./validate.ts";
 import { policyCheckFor } from "./workload-policy.ts";
 
 const STREAM_ID_HEADER = "mesos-stream-id";
+const BATCHES_HEADER = CALL_BATCHES_HEADER.toLowerCase();
 
 interface Exchange {
   readonly request: IncomingMessage;
@@ -51,6 +56,8 @@ interface Exchange {
   readonly target: string;
   readonly principal: Principal | null;
   readonly onError: (error: unknown) => void;
+  /** Set for a call of a batch. */
+  readonly part?: CallEnd & { reply(reply: Reply): void };
 }
 
 const ACCEPTED = empty(202);
@@ -68,8 +75,7 @@ export class SchedulerEndpoint {
   }
 
   /**
-   * Handles tens of thousands of calls per second, so a successful call uses callbacks and awaits only one promise,
-   * that of its commit.
+   * Handles tens of thousands of calls per second, so a successful call uses callbacks and no promise.
    * @param onError called at most once, with an internal error
    */
   handle(
@@ -86,6 +92,10 @@ export class SchedulerEndpoint {
 
   private onBody(exchange: Exchange, body: Body): void {
     try {
+      if (body.kind === "whole" && isCallBatch(exchange.request)) {
+        this.onBatch(exchange, body.bytes);
+        return;
+      }
       const forms: EncodedBytesCollector = { messageType: messageTypes.TaskInfo, bytesByMessage: null };
       const { limits } = this.context;
       const decoded = decodeCallBody(messageTypes.SchedulerCall, exchange.request, body, limits, forms);
@@ -99,6 +109,35 @@ export class SchedulerEndpoint {
     }
   }
 
+  /** A member's limit of requests counts calls, so it cannot send batches. */
+  private onBatch(exchange: Exchange, body: Uint8Array): void {
+    const records = isMember(exchange.principal)
+      ? err("Members cannot send batches of calls")
+      : splitCallBatch(body);
+    const notLeader = rejectUnlessLeader(this.context, exchange.target);
+    if (!records.ok) this.reply(exchange, badRequest(records.error));
+    else if (notLeader !== null) this.reply(exchange, notLeader);
+    else this.dispatchAll(exchange, records.value);
+  }
+
+  private dispatchAll(batch: Exchange, records: readonly Uint8Array[]): void {
+    const collect = collectReplies(records.length, (reply) => this.reply(batch, reply));
+    const listeners: (() => void)[] = [];
+    const on = (_event: "close", listener: () => void) => listeners.push(listener);
+    batch.response.on("close", () => {
+      for (const listener of listeners) listener();
+    });
+    for (const [index, record] of records.entries()) {
+      const exchange = { ...batch, part: { on, reply: (reply: Reply) => collect(index, reply) } };
+      const forms: EncodedBytesCollector = { messageType: messageTypes.TaskInfo, bytesByMessage: null };
+      const call = decodeProtobuf(messageTypes.SchedulerCall, record, forms);
+      if (!call.ok) this.reply(exchange, badRequest(call.error));
+      else if (call.value.type === "SUBSCRIBE")
+        this.reply(exchange, badRequest("A batch cannot contain SUBSCRIBE"));
+      else this.dispatch(exchange, { call: call.value, bodyBytes: record.length }, forms.bytesByMessage);
+    }
+  }
+
   private dispatch(exchange: Exchange, received: DecodedCall<SchedulerCall>, tasks: EncodedTasks): void {
     const { call } = received;
     const error = validateSchedulerCall(call);
@@ -106,7 +145,7 @@ export class SchedulerEndpoint {
       this.reply(exchange, badRequest(`Failed to validate scheduler::Call: ${error}`));
       return;
     }
-    this.context.observeCall?.("scheduler", call.type ?? "", exchange.response);
+    this.context.observeCall?.("scheduler", call.type ?? "", exchange.part ?? exchange.response);
     if (call.type === "SUBSCRIBE") this.subscribe(exchange, call).catch(exchange.onError);
     else this.execute(exchange, received, tasks);
   }
@@ -184,11 +223,10 @@ export class SchedulerEndpoint {
 
   private submit(exchange: Exchange, command: Command, bodyBytes: number, done: Reply): void {
     if (isTooLarge(command, bodyBytes)) this.reply(exchange, tooLargeForLog("call"));
-    else {
-      void this.context.master
-        .submit(command)
-        .then((outcome) => this.replyWithOutcome(exchange, outcome, done));
-    }
+    else
+      this.context.master.submitWithCallback(command, (outcome) =>
+        this.replyWithOutcome(exchange, outcome, done),
+      );
   }
 
   private replyWithOutcome(exchange: Exchange, outcome: Outcome, done: Reply): void {
@@ -315,11 +353,15 @@ export class SchedulerEndpoint {
       unsentBytesMax: this.context.limits.streamUnsentBytesMax,
       onClosed: (reason) => this.sessions.onClosed(streamId, reason),
     });
-    return { streamId, stream, format, refined };
+    // Mesos' clients get Mesos' headers.
+    const takesBatches =
+      exchange.request.headers[BATCHES_HEADER] !== undefined && !isMember(exchange.principal);
+    return { streamId, stream, format, refined, takesBatches };
   }
 
   private reply(exchange: Exchange, reply: Reply): void {
-    send(exchange.response, reply, this.context.date());
+    if (exchange.part === undefined) send(exchange.response, reply, this.context.date());
+    else exchange.part.reply(reply);
   }
 }
 

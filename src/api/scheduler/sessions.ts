@@ -1,5 +1,6 @@
 // The event streams of frameworks. A subscription waits under its stream id until the effect of its commit binds it to
 // the framework. A broken stream is reported to the cluster; a stream that the cluster itself ends is not.
+import { CALL_BATCHES_HEADER } from "../../contract/calls/call-batch.ts";
 import { messageTypes } from "../../contract/message-types.ts";
 import type { SchedulerEvent } from "../../contract/types.ts";
 import type { FrameworkId, StreamId } from "../../kernel/ids.ts";
@@ -19,6 +20,7 @@ export interface Subscription {
   readonly format: Format;
   /** Whether the framework has RESERVATION_REFINEMENT. */
   readonly refined: boolean;
+  readonly takesBatches: boolean;
 }
 
 interface BoundSubscription extends Subscription {
@@ -121,8 +123,9 @@ export class FrameworkSessions {
     this.sendHeartbeat(bound);
   }
 
-  private open({ stream, streamId, format }: Subscription, first: SchedulerEvent): void {
+  private open({ stream, streamId, format, takesBatches }: Subscription, first: SchedulerEvent): void {
     const headers = ["Mesos-Stream-Id", streamId, "Content-Type", CONTENT_TYPES[format]];
+    if (takesBatches) headers.push(CALL_BATCHES_HEADER, "1");
     stream.open(headers, this.context.date(), [encodeAsRecord(messageTypes.SchedulerEvent, format, first)]);
   }
 

@@ -3,6 +3,7 @@
 import { InvariantError } from "../../kernel/assert.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
 import type { MessageInit } from "../message-init.ts";
+import { completeAsJson } from "./as-json.ts";
 import { messageFromJson } from "./json-decode.ts";
 import { writeJson } from "./json-encode.ts";
 import { parseJson } from "./json-parse.ts";
@@ -17,6 +18,24 @@ export type { EncodedBytesCollector };
 /** Protobuf bytes, fields in ascending order of their numbers. */
 export function encodeProtobuf<Message>(type: MessageType<Message>, message: Message): Uint8Array {
   return writeProtobuf(type, message as UntypedMessage);
+}
+
+/** Protobuf that decodes to the same message as the result of `encodeJson`, which has the defaults of unset fields. */
+export function encodeProtobufWithDefaults<Message>(
+  type: MessageType<Message>,
+  message: Message | MessageInit<Message>,
+): Uint8Array {
+  return writeProtobuf(type, message as UntypedMessage, true);
+}
+
+/** Gives the same message as `decodeJson` would for the result of `encodeJson`. */
+export function decodeProtobufWithDefaults<Message>(
+  type: MessageType<Message>,
+  bytes: Uint8Array,
+): Result<Message, string> {
+  const decoded = decodeProtobuf(type, bytes);
+  if (decoded.ok) completeAsJson(type, decoded.value as UntypedMessage);
+  return decoded;
 }
 
 /**

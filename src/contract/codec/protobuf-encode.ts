@@ -6,8 +6,12 @@ import { checkScalar, throwInvalidEnum, throwMissingField } from "./scalar-check
 import type { FieldDescriptor, FieldType, MessageDescriptor, ScalarKind, UntypedMessage } from "./schema.ts";
 
 /** @throws InvariantError if the message does not match the type */
-export function writeProtobuf(type: MessageDescriptor, message: UntypedMessage): Uint8Array {
-  const writer = new ProtobufWriter();
+export function writeProtobuf(
+  type: MessageDescriptor,
+  message: UntypedMessage,
+  writesDefaults = false,
+): Uint8Array {
+  const writer = new ProtobufWriter(writesDefaults);
   writeFields(writer, type, message);
   return writer.finish();
 }
@@ -29,7 +33,7 @@ export function protobufFieldHead(field: FieldDescriptor, byteLength: number): U
 
 function writeFields(writer: ProtobufWriter, type: MessageDescriptor, message: UntypedMessage): void {
   for (const field of type.fields) {
-    const value = message[field.name];
+    const value = writer.writesDefaults ? (message[field.name] ?? field.jsonDefault) : message[field.name];
     if (value !== undefined) writeField(writer, field, value);
     else if (field.label === "required") throwMissingField(type, field);
   }

@@ -12,6 +12,12 @@ const UINT32_SPAN = 2 ** 32;
 export class ProtobufWriter {
   #bytes: Buffer = Buffer.allocUnsafe(INITIAL_CAPACITY);
   #at = 0;
+  /** Unset fields are written with their explicit defaults, as in JSON. */
+  readonly writesDefaults: boolean;
+
+  constructor(writesDefaults = false) {
+    this.writesDefaults = writesDefaults;
+  }
 
   /** Returns the written bytes. The writer must not be used afterwards. */
   finish(): Uint8Array {

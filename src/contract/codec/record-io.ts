@@ -18,6 +18,23 @@ export function encodeRecord(record: Uint8Array): Uint8Array {
   return framed;
 }
 
+/** Splits a complete body. The records share its memory. */
+export function splitRecords(body: Uint8Array, countMax: number): Result<readonly Uint8Array[], string> {
+  const records: Uint8Array[] = [];
+  for (let at = 0; at < body.length; ) {
+    if (records.length === countMax) return err(`there are more than ${countMax} records`);
+    const start = at + body.subarray(at, at + RECORD_LENGTH_DIGITS_MAX + 1).indexOf(NEWLINE) + 1;
+    const digits = body.subarray(at, Math.max(at, start - 1));
+    const length = digits.reduce((sum, byte) => sum * 10 + byte - DIGIT_ZERO, 0);
+    if (length === 0 || digits.some((byte) => byte < DIGIT_ZERO || byte > DIGIT_NINE))
+      return err("a record length is not a positive number");
+    at = start + length;
+    if (at > body.length) return err("the last record is incomplete");
+    records.push(body.subarray(start, at));
+  }
+  return ok(records);
+}
+
 /** Splits a stream that arrives in arbitrary chunks into records. Buffers the incomplete record. */
 export class RecordDecoder {
   readonly #recordBytesMax: number;

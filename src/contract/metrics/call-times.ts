@@ -1,6 +1,5 @@
 // Measures the latency of each API call, from the start of its handler to the end of the response. Streaming calls are
 // excluded, because they last until the client disconnects.
-import type { ServerResponse } from "node:http";
 import { DurationHistogram } from "../../kernel/histogram.ts";
 import { histogram, type MetricFamily } from "./metric.ts";
 
@@ -21,7 +20,7 @@ export class CallTimes {
   }
 
   /** @param name a name from the API tables, which bounds the label's cardinality */
-  watch(api: string, name: string, response: ServerResponse): void {
+  watch(api: string, name: string, response: { on(event: "close", listener: () => void): unknown }): void {
     if (name === "SUBSCRIBE") return;
     const { durations } = this.#histogramFor(api, name);
     const startMs = performance.now();

@@ -47,6 +47,8 @@ export interface PlatformTimer {
 
 /** An HTTP client for requests to the masters. It manages its own connections. */
 export interface Transport {
+  /** The transport sends `TransportRequest.bytes`. The SDK then uses protobuf, and sends scheduler calls in batches. */
+  readonly sendsBytes?: boolean;
   /**
    * Resolves when the response headers arrive, for any status code.
    * @throws FrameworkError with code "connection-lost" if there is no response
@@ -68,6 +70,8 @@ export interface TransportRequest {
   readonly headers: Readonly<Record<string, string>>;
   /** The request body. */
   readonly body?: string;
+  /** A binary request body. Set only for a transport with `sendsBytes`. */
+  readonly bytes?: Uint8Array;
   /** The response is a long-lived stream and needs a dedicated connection. */
   readonly isStream?: boolean;
   /** The request is idempotent, so it may be pipelined and resent. */

@@ -1,7 +1,13 @@
 // Maintains one subscription: finds the leader, subscribes, decodes events, detects missed heartbeats and broken
 // streams, and resubscribes with backoff under the same framework id.
 
-import { decodeJson, encodeJson } from "../../../contract/codec/codec.ts";
+import { CALL_BATCH_CONTENT_TYPE, CALL_BATCHES_HEADER } from "../../../contract/calls/call-batch.ts";
+import {
+  decodeJson,
+  decodeProtobufWithDefaults,
+  encodeJson,
+  encodeProtobufWithDefaults,
+} from "../../../contract/codec/codec.ts";
 import { RecordDecoder } from "../../../contract/codec/record-io.ts";
 import { THROTTLED_RETRY_MS_MAX } from "../../../contract/limits.ts";
 import type { MessageInit } from "../../../contract/message-init.ts";
@@ -24,12 +30,14 @@ import {
   type Platform,
   type PlatformTimer,
   type Transport,
+  type TransportRequest,
   type TransportResponse,
   timeoutFields,
 } from "../platform.ts";
 import { Semaphore } from "../semaphore.ts";
 import { LeaderClient, type Route } from "../transport/leader-client.ts";
 import { readResponseText } from "../transport/responses.ts";
+import { CallBatcher, type CallResponse } from "./call-batcher.ts";
 
 /** The contents of a SUBSCRIBE call. */
 export interface SubscribeParams {
@@ -61,10 +69,16 @@ interface Stream {
   /** Of every call on this stream. */
   readonly headers: Readonly<Record<string, string>>;
   readonly response: TransportResponse;
+  readonly isProtobuf: boolean;
+  /** Null if the master or the transport does not support batches. */
+  readonly batcher: CallBatcher | null;
 }
+
+type Call = MessageInit<Omit<SchedulerCall, "framework_id">>;
 
 const SCHEDULER_PATH = "/api/v1/scheduler";
 const JSON_HEADERS = { "Content-Type": "application/json", Accept: "application/json" };
+const PROTOBUF = "application/x-protobuf";
 
 export class Subscription {
   private readonly options: SubscriptionOptions;
@@ -84,7 +98,8 @@ export class Subscription {
 
   constructor(options: SubscriptionOptions) {
     this.options = options;
-    const headers = { ...JSON_HEADERS, ...options.headers };
+    const binary = options.transport.sendsBytes === true && { Accept: PROTOBUF, [CALL_BATCHES_HEADER]: "1" };
+    const headers = { ...JSON_HEADERS, ...binary, ...options.headers };
     this.client = new LeaderClient({ ...options, headers, route: this.route });
   }
 
@@ -109,8 +124,9 @@ export class Subscription {
   }
 
   /** @throws FrameworkError; after "connection-lost" the call may have taken effect */
-  async call(call: MessageInit<Omit<SchedulerCall, "framework_id">>): Promise<void> {
+  async call(call: Call): Promise<void> {
     const stream = this.requireStream();
+    if (stream.batcher !== null) return await this.send(stream, call);
     const permits = call.type === "ACKNOWLEDGE" ? this.acknowledgePermits : this.callPermits;
     await permits.run(() => this.send(stream, call));
   }
@@ -123,26 +139,13 @@ export class Subscription {
     return this.stream;
   }
 
-  private async send(stream: Stream, call: MessageInit<Omit<SchedulerCall, "framework_id">>): Promise<void> {
-    // A call that was queued under an earlier subscription is dropped, because its offers are invalid now.
-    if (this.requireStream() !== stream || this.frameworkId === undefined) {
-      throw new FrameworkError("not-connected", "the subscription ended before the call was sent");
-    }
-    const body = encodeJson(messageTypes.SchedulerCall, {
-      ...call,
-      framework_id: { value: this.frameworkId },
-    });
+  private async send(stream: Stream, call: Call): Promise<void> {
+    const type = messageTypes.SchedulerCall;
+    const message = { ...call, framework_id: { value: this.frameworkId ?? "" } };
     try {
-      const response = await this.requestWithinRate({
-        master: stream.master,
-        method: "POST",
-        path: SCHEDULER_PATH,
-        headers: stream.headers,
-        body,
-        isRepeatable: call.type === "ACKNOWLEDGE",
-        ...timeoutFields(CALL_TIMEOUT_MS),
-      });
-      checkCallResponse(response.status, await readResponseText(response, this.options.platform.clock));
+      const { status, text } = await (stream.batcher?.send(encodeProtobufWithDefaults(type, message)) ??
+        this.post(stream, { body: encodeJson(type, message), isRepeatable: call.type === "ACKNOWLEDGE" }));
+      checkCallResponse(status, text);
     } catch (error) {
       // Resubscribing makes the master reject the call if it is still in flight, so that a later reconciliation is
       // conclusive.
@@ -150,6 +153,21 @@ export class Subscription {
         this.onStreamBroken(stream, error.message);
       throw error;
     }
+  }
+
+  private async post(
+    stream: Stream,
+    content: Pick<TransportRequest, "body" | "bytes" | "isRepeatable">,
+  ): Promise<CallResponse> {
+    // A call that was queued under an earlier subscription is dropped, because its offers are invalid now.
+    if (this.requireStream() !== stream)
+      throw new FrameworkError("not-connected", "the subscription ended before the call was sent");
+    const { master, headers, batcher } = stream;
+    const request = { master, method: "POST", path: SCHEDULER_PATH, headers, ...content } as const;
+    const response = await this.requestWithinRate({ ...request, ...timeoutFields(CALL_TIMEOUT_MS) });
+    const bytesMax = batcher === null ? undefined : EVENT_BYTES_MAX;
+    const text = await readResponseText(response, this.options.platform.clock, bytesMax);
+    return { status: response.status, text };
   }
 
   private async attempt(): Promise<void> {
@@ -176,12 +194,26 @@ export class Subscription {
         "the response has no Mesos-Stream-Id header; is this address a master?",
       );
     }
-    const headers = { ...JSON_HEADERS, ...this.options.headers, "Mesos-Stream-Id": streamId };
-    this.readStream({ master, headers, response });
+    this.readStream(this.newStream(master, streamId, response));
+  }
+
+  private newStream(master: string, streamId: string, response: TransportResponse): Stream {
+    const { transport, headers } = this.options;
+    const isBatched =
+      transport.sendsBytes === true && response.header(CALL_BATCHES_HEADER.toLowerCase()) !== undefined;
+    const contentType = isBatched && { "Content-Type": CALL_BATCH_CONTENT_TYPE };
+    const stream: Stream = {
+      master,
+      headers: { ...JSON_HEADERS, ...contentType, ...headers, "Mesos-Stream-Id": streamId },
+      response,
+      isProtobuf: response.header("content-type") === PROTOBUF,
+      batcher: isBatched ? new CallBatcher((bytes) => this.post(stream, { bytes })) : null,
+    };
+    return stream;
   }
 
   /** The master has not processed a call that gets a 429. */
-  private async requestWithinRate(request: Parameters<Transport["request"]>[0]): Promise<TransportResponse> {
+  private async requestWithinRate(request: TransportRequest): Promise<TransportResponse> {
     const { transport, platform } = this.options;
     const deadline = platform.clock.monotonicMs() + THROTTLED_RETRY_MS_MAX;
     for (let failures = 0; ; failures++) {
@@ -245,8 +277,11 @@ export class Subscription {
 
   private onRecord(stream: Stream, record: Uint8Array): void {
     if (this.stream !== stream) return;
-    const text = Buffer.from(record.buffer, record.byteOffset, record.byteLength).toString("utf8");
-    const event = decodeJson(messageTypes.SchedulerEvent, text);
+    const bytes = Buffer.from(record.buffer, record.byteOffset, record.byteLength);
+    const type = messageTypes.SchedulerEvent;
+    const event = stream.isProtobuf
+      ? decodeProtobufWithDefaults(type, bytes)
+      : decodeJson(type, bytes.toString());
     if (!event.ok) {
       this.onStreamBroken(stream, `invalid event: ${event.error}`);
       return;

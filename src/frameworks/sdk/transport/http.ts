@@ -29,6 +29,7 @@ export function openTransport(trust: Trust | null, streamOptions: RequestOptions
     return pipeline.send(request).catch(() => send(request, { agent }, trust));
   };
   return {
+    sendsBytes: true,
     request(request) {
       if (request.isRepeatable === true) return sendPipelined(request);
       return send(request, request.isStream === true ? { ...streamOptions, agent: false } : { agent }, trust);
@@ -46,7 +47,7 @@ function send(
   trust: Trust | null,
 ): Promise<TransportResponse> {
   return new Promise((resolve, reject) => {
-    const { master, path, body } = request;
+    const { master, path, body, bytes } = request;
     const address = parseAddress(master, DEFAULT_PORTS.api);
     if (!address.ok) {
       reject(new FrameworkError("connection-lost", address.error));
@@ -79,7 +80,7 @@ function send(
       clearTimeout(timer);
       reject(new FrameworkError("connection-lost", `${master}: ${error.message}`));
     });
-    outgoing.end(body);
+    outgoing.end(bytes ?? body);
   });
 }
 

@@ -2,8 +2,12 @@
 import { RESPONSE_BODY_TIMEOUT_MS, RESPONSE_BYTES_MAX } from "../limits.ts";
 import type { PlatformClock, PlatformTimer, TransportResponse } from "../platform.ts";
 
-/** Returns the body, truncated at RESPONSE_BYTES_MAX or after RESPONSE_BODY_TIMEOUT_MS. Never rejects. */
-export function readResponseText(response: TransportResponse, clock: PlatformClock): Promise<string> {
+/** Returns the body, truncated at `bytesMax` or after RESPONSE_BODY_TIMEOUT_MS. Never rejects. */
+export function readResponseText(
+  response: TransportResponse,
+  clock: PlatformClock,
+  bytesMax: number = RESPONSE_BYTES_MAX,
+): Promise<string> {
   return new Promise((resolve) => {
     const chunks: Uint8Array[] = [];
     let size = 0;
@@ -12,7 +16,7 @@ export function readResponseText(response: TransportResponse, clock: PlatformClo
     response.read({
       onBytes(bytes) {
         size += bytes.length;
-        if (size <= RESPONSE_BYTES_MAX) chunks.push(bytes);
+        if (size <= bytesMax) chunks.push(bytes);
       },
       // A partial body is good enough: it only explains the status code.
       onEnd() {

@@ -4,8 +4,10 @@ import { describe, expect, it } from "vitest";
 import {
   decodeJson,
   decodeProtobuf,
+  decodeProtobufWithDefaults,
   encodeJson,
   encodeProtobuf,
+  encodeProtobufWithDefaults,
 } from "../../../../src/contract/codec/codec.ts";
 import type {
   MessageDescriptor,
@@ -51,6 +53,17 @@ describe("arbitrary messages", () => {
         expect(decodeJson(type, encodeJson(type, message))).toEqual({ ok: true, value });
       }),
       { numRuns: 250 },
+    );
+  });
+
+  it("get the same defaults from the SDK's protobuf as from JSON", () => {
+    fc.assert(
+      fc.property(typed, ({ type, message }) => {
+        const viaJson = decodeJson(type, encodeJson(type, message));
+        expect(decodeProtobuf(type, encodeProtobufWithDefaults(type, message))).toEqual(viaJson);
+        expect(decodeProtobufWithDefaults(type, encodeProtobuf(type, message))).toEqual(viaJson);
+      }),
+      { numRuns: 150 },
     );
   });
 
