@@ -36,7 +36,7 @@ const options = parseOptions("Runs Kubernetes on Tepui, and beside it on three e
   only: ["create,start,writes,burst", `some of ${Object.keys(MEASUREMENTS).join(", ")}, separated by commas`],
   rounds: [1, "rounds per side, alternating"],
   idleSeconds: [300, "length of the sample of an idle cluster's log growth"],
-  pods: [4, "pods per round of 'start'"],
+  pods: [10, "pods per round of 'start'"],
   seconds: [2, "length of a round of 'writes'"],
   burst: [200, "pods per round of 'burst'"],
 });

@@ -60,7 +60,9 @@ export async function measureStart(
     runClient<readonly PodStart[]>(site, endpoint, { kind: "start", pods }),
   );
   return (["bound", "running"] as const).map((state) => {
-    const [a = 0, b = 0] = [plain, ours].map((starts) => median(starts.flat().map((start) => start[state])));
+    // The kubelet's period puts the times until Running a second apart, so their median would jump by that much.
+    const typical = state === "bound" ? median : (times: readonly number[]) => sum(times) / times.length;
+    const [a = 0, b = 0] = [plain, ours].map((starts) => typical(starts.flat().map((start) => start[state])));
     const name = `Kubernetes: time added until a pod is ${state}`;
     const target = { name, figure: cost(b - a, "ms"), bound: 200 };
     return { row: [`one pod, until ${state}`, reference(a, "ms"), cost(b, "ms")], target };

@@ -38,7 +38,10 @@ export class KubernetesCore {
           const sends = calls.map((call) => () => ports.send(call));
           return [{ entries, actions: [...sends, ...actions.map((action) => () => ports.act(action))] }];
         },
-        wakeInMs: () => Math.max(1, Math.ceil(nextTimerAt(state) - ports.clock.monotonicMs())),
+        wakeInMs() {
+          const now = ports.clock.monotonicMs();
+          return Math.max(1, Math.ceil(nextTimerAt(state, now) - now));
+        },
         perform(effects) {
           for (const effect of effects) effect();
         },
@@ -101,6 +104,7 @@ function restore(spec: ClusterSpec, stored: Stored, ports: CorePorts): State {
     latestTasks: new Map(),
     podTasks: new Map(),
     filters: [],
+    filteredAt: never,
     binds: [],
   };
   for (const { key, value } of stored) {

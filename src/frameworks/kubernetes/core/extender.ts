@@ -1,14 +1,16 @@
-// Responds to kube-scheduler's filter and bind requests. Binds that arrive while an ACCEPT is in flight are launched
-// together with the next offer, and meanwhile the filter counts on what the last offer had left.
+// Responds to kube-scheduler's filter and bind requests. While kube-scheduler works through a queue, binds are collected and
+// launched with one ACCEPT per node, so that their pods share each commit. The filter counts on what the last offer had left.
 import { takeForPod } from "./host-ports.ts";
 import {
   BIND_LAUNCH_TIMEOUT_MS,
+  BIND_LINGER_MS,
   OFFER_FRESH_MS,
+  OFFER_HOLD_MS,
   OFFER_WAIT_MS,
   POD_RETRY_MS_MIN,
   REVIVE_INTERVAL_MS_MIN,
 } from "./limits.ts";
-import { freeOn, isActive, nodesByName, requestOffers } from "./lookups.ts";
+import { freeOn, isActive, isWaiting, nodesByName, requestOffers } from "./lookups.ts";
 import type { Bind, Executor, PendingPod, PodTask, State, Step } from "./model.ts";
 import { addPodTask } from "./pod-tasks.ts";
 import { hasPreferences, Preferences } from "./preferences.ts";
@@ -21,8 +23,29 @@ export function serveExtender(step: Step): void {
   const { state } = step;
   if (state.binds.length + state.filters.length === 0) return;
   const nodes = nodesByName(state);
-  state.binds = state.binds.filter((bind) => !serveBind(step, bind, nodes.get(bind.nodeName)));
+  const lingers = step.now < lingersUntil(state) && hasQueuedPod(state);
+  state.binds = state.binds.filter((bind) => {
+    const node = nodes.get(bind.nodeName);
+    return (lingers && bind.task === undefined && holdsOffer(step, node)) || !serveBind(step, bind, node);
+  });
   state.filters = state.filters.filter((filter) => !serveFilter(step, filter, nodes));
+}
+
+export function lingersUntil({ filteredAt }: State): number {
+  return filteredAt + BIND_LINGER_MS;
+}
+
+/** Whether kube-scheduler has yet to place a pod. */
+function hasQueuedPod(state: State): boolean {
+  const binding = new Set(state.binds.map(({ uid }) => uid));
+  for (const [uid, pending] of state.pending)
+    if (!binding.has(uid) && !state.latestTasks.has(uid) && !isWaiting(state, pending)) return true;
+  return false;
+}
+
+function holdsOffer({ state, now }: Step, node: Executor | undefined): boolean {
+  const offers = state.offers.get(node?.record.agentId ?? "");
+  return offers !== undefined && offers.heldIds.length > 0 && now < offers.heldSince + OFFER_HOLD_MS;
 }
 
 /** Until then, offers may still follow the last REVIVE or ACCEPT. */

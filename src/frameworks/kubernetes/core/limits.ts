@@ -9,7 +9,9 @@ export const POD_MEM_LIMIT_MB_MIN = 512;
 /** How often the core checks its deadlines. */
 export const TICK_MS = 1000;
 /** How long an offer is held for a pod that kube-scheduler is about to place. */
-export const OFFER_HOLD_MS = 250;
+export const OFFER_HOLD_MS = 500;
+/** Binds wait for those of the pods that are still queued, until kube-scheduler has sent no filter request for this long. */
+export const BIND_LINGER_MS = 100;
 /** How long the extender's filter waits for the offers that follow a REVIVE or an ACCEPT. */
 export const OFFER_WAIT_MS = 300;
 /** For this long after an offer, the filter assumes that its unused resources are still free. */

@@ -205,6 +205,8 @@ export interface State {
   /** By task id. */
   readonly podTasks: Map<string, PodTask>;
   filters: (FilterRequest & { readonly size: PodSize; readonly since: number })[];
+  /** When kube-scheduler last sent a filter request. */
+  filteredAt: number;
   binds: Bind[];
 }
 

@@ -4,7 +4,7 @@ import type { TaskStatus } from "../../../contract/types.ts";
 import type { TaskRef } from "../../runtime/core.ts";
 import { adopt } from "./adoption.ts";
 import { onExecutorStatus, onExecutorTerminated, superviseExecutors } from "./executors.ts";
-import { filterDeadline, serveExtender } from "./extender.ts";
+import { filterDeadline, lingersUntil, serveExtender } from "./extender.ts";
 import { BIND_OFFER_TIMEOUT_MS, OFFER_HOLD_MS, REPEAT_MS, TICK_MS } from "./limits.ts";
 import { heldOffers, requestOffers } from "./lookups.ts";
 import type { Input, State, Step } from "./model.ts";
@@ -49,10 +49,11 @@ export function runStep(step: Step, input: Input): void {
   for (const call of state.reconciler.flush(() => liveTasks(state), now)) step.calls.push(call);
 }
 
-export function nextTimerAt(state: State): number {
+export function nextTimerAt(state: State, now: number): number {
   return [
     ...(state.isSubscribed ? [state.offerControl.dueAt, state.reconciler.dueAt] : []),
     ...heldOffers(state).map(({ heldSince }) => heldSince + OFFER_HOLD_MS),
+    ...(state.binds.length > 0 && now < lingersUntil(state) ? [lingersUntil(state)] : []),
     ...state.filters.map((filter) => filterDeadline(state, filter)),
   ].reduce((earliest, at) => Math.min(earliest, at), state.tickAt);
 }
@@ -99,6 +100,7 @@ function apply(step: Step, input: Input): unknown {
       requestOffers(state);
       return tickNow(step);
     case "filter":
+      state.filteredAt = now;
       return state.filters.push({ ...input, size: sizeOf(input.pod.spec), since: now });
     case "bind":
       return state.binds.push({ ...input, deadline: now + BIND_OFFER_TIMEOUT_MS });

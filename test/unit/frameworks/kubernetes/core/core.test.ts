@@ -211,6 +211,21 @@ describe("nodes", () => {
 });
 
 describe("pods", () => {
+  test("share an ACCEPT while kube-scheduler works through its queue, but one alone does not wait", async () => {
+    const rig = await started({ a: 16 });
+    rig.createPod("first", "100m");
+    await rig.run(10_000);
+    const before = rig.count("accept");
+    rig.filtersPerRound = 1;
+    for (let i = 0; i < 40; i++) rig.createPod(`pod-${i}`, "100m");
+    await rig.run(4000);
+    expectOneTaskPerPod(rig);
+    expect(rig.count("accept") - before).toBeLessThanOrEqual(5);
+    rig.createPod("alone", "100m");
+    await rig.run(450);
+    expect(nodeOf(rig, "alone")).toBe("a");
+  });
+
   test("are bound after one offer round, with a task of their name, size and priority", async () => {
     const rig = await withPod({ a: 4 });
     rig.createPod("web", "250m", { priority: 7 });

@@ -57,6 +57,8 @@ export class Rig {
   writes = 0;
   spec: ClusterSpec;
   core: KubernetesCore;
+  /** The real kube-scheduler filters one pod at a time. */
+  filtersPerRound = Number.POSITIVE_INFINITY;
   readonly #random = seededRandom(1);
   readonly #requests = new Map<number, { readonly uid: string; readonly node?: string }>();
   readonly #queue = new Set<string>();
@@ -257,7 +259,7 @@ export class Rig {
   }
 
   #schedule(): void {
-    for (const uid of this.#queue) {
+    for (const uid of [...this.#queue].slice(0, this.filtersPerRound)) {
       const pod = this.pods.get(uid);
       if ([...this.#requests.values()].some((request) => request.uid === uid)) continue;
       this.#queue.delete(uid);
