@@ -1,5 +1,6 @@
 // The global search: finds objects of every kind by a substring of their name or ID.
 
+import { aliasesOf } from "../../frameworks/shared/definitions/paths.ts";
 import { isBuiltInName } from "../../kernel/legacy/frameworks.ts";
 import { workloadOf } from "../../state/declarations/workloads.ts";
 import type { ClusterState } from "../../state/model.ts";
@@ -43,7 +44,10 @@ export interface SearchHit {
 const HITS_PER_KIND_MAX = 5;
 
 export function searchObjects(state: ClusterState, text: string, inflate: Inflate): readonly SearchHit[] {
-  const term = text.trim().toLowerCase();
+  const term = text
+    .trim()
+    .toLowerCase()
+    .replace(/^\/(?=.)/, "");
   if (term === "") return [];
   const kinds = [
     hits("service", serviceRows(state, inflate)),
@@ -76,13 +80,19 @@ function bestMatches(all: Iterable<SearchHit>, term: string): readonly SearchHit
   const prefixMatches: SearchHit[] = [];
   const otherMatches: SearchHit[] = [];
   for (const candidate of all) {
-    const names = [candidate.name.toLowerCase().replace(/^\//, ""), candidate.id.toLowerCase()];
+    const names = namesOf(candidate);
     if (names.some((name) => name.startsWith(term))) prefixMatches.push(candidate);
     else if (otherMatches.length < HITS_PER_KIND_MAX && names.some((name) => name.includes(term)))
       otherMatches.push(candidate);
     if (prefixMatches.length === HITS_PER_KIND_MAX) break;
   }
   return [...prefixMatches, ...otherMatches].slice(0, HITS_PER_KIND_MAX);
+}
+
+function namesOf({ kind, id, name }: SearchHit): readonly string[] {
+  const names = [name.toLowerCase().replace(/^\//, ""), id.toLowerCase()];
+  if (kind === "service") return [...names, ...aliasesOf(id)];
+  return kind === "job" ? [...names, id.replaceAll(".", "/")] : names;
 }
 
 /** A row has an id, a name or both. */

@@ -206,6 +206,24 @@ test("reads services and jobs from their stores, compressed or not", async () =>
   expect(await request("find", { search: "WE" })).toMatchObject({ found: [{ kind: "service", id: "/web" }] });
 });
 
+test("finds a service and a job by each of their names", async () => {
+  const cluster = new Cluster();
+  cluster.do({ kind: "raise-format", format: FORMAT_VERSION });
+  const run = { cmd: "true", cpus: 1, mem: 32, instances: 1 };
+  putRecords(cluster, "marathon", {
+    "spec//shop/db@v1": { kind: "app", definition: { id: "/shop/db", version: "v1", role: "*", ...run } },
+    "wanted//shop/db": "v1",
+  });
+  putRecords(cluster, "jobs", {
+    "job/shop.report": { id: "shop.report", dependencies: [], schedules: [], run },
+  });
+  const { request } = await followCluster(cluster);
+  for (const search of ["/shop/db", "shop/db", "db.shop", "shop_db"])
+    expect(await request("find", { search })).toMatchObject({ found: [{ id: "/shop/db" }] });
+  for (const search of ["/shop/report", "shop.report"])
+    expect(await request("find", { search })).toMatchObject({ found: [{ id: "shop.report" }] });
+});
+
 test("lists the failing instances of a very large service first", async () => {
   const cluster = new Cluster();
   cluster.do({ kind: "raise-format", format: FORMAT_VERSION });

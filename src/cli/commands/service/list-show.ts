@@ -5,7 +5,7 @@ import { type DiagnosisReport, displayLabel } from "../../../frameworks/diagnosi
 import { hasEveryAgentLabel } from "../../../frameworks/services/core/run-spec.ts";
 import type { App, Pod } from "../../../frameworks/services/definitions/types.ts";
 import type { LabelError } from "../../../frameworks/services/discovery/ports.ts";
-import { absolutePath } from "../../../frameworks/shared/definitions/paths.ts";
+import { absolutePath, aliasesOf } from "../../../frameworks/shared/definitions/paths.ts";
 import { formatAddress } from "../../../kernel/address.ts";
 import type { AppView, PodStatusView, PodView, TaskView } from "../../client/service-types.ts";
 import { createServicesClient, type ServicesClient } from "../../client/services.ts";
@@ -17,7 +17,6 @@ import { type Line, print, printJson } from "../../output/terminal.ts";
 import { watchSetting, withWatch } from "../../output/watch.ts";
 import { fetchDiagnoses, linesWithStderr } from "../explain/diagnosis.ts";
 import { configLines } from "./config-summary.ts";
-import { aliasesOf } from "./names.ts";
 import { fetchVirtualAddresses, virtualAddressLines } from "./network.ts";
 import { serviceNotFound } from "./not-found.ts";
 import { isHealthy, undefinedIfNotFound } from "./progress.ts";

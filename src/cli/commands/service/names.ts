@@ -1,16 +1,11 @@
 // Resolves the names of a service: its path `/shop/db`, its tasks' name `db.shop`, and their ids' prefix `shop_db`.
-import { absolutePath, hostNameOf } from "../../../frameworks/shared/definitions/paths.ts";
+import { absolutePath, aliasesOf } from "../../../frameworks/shared/definitions/paths.ts";
 import { createServicesClient, type ServicesClient } from "../../client/services.ts";
 import type { ServiceFlags } from "../../flags/client-settings.ts";
 import { isInScope, qualifyPath } from "../../flags/namespace-scope.ts";
 import { fetchServiceIds } from "./not-found.ts";
 import { undefinedIfNotFound } from "./progress.ts";
 import { covers, type VolumeList } from "./volumes.ts";
-
-/** The names of a service other than its path. */
-export function aliasesOf(id: string): readonly string[] {
-  return [hostNameOf(id), id.slice(1).replaceAll("/", "_")];
-}
 
 /** Returns the path of the one service that has this alias, unless the name is itself a path in use. */
 export async function resolveServiceName(name: string, flags: ServiceFlags): Promise<string> {

@@ -72,3 +72,8 @@ export function hostNameOf(id: PathId): string {
     .reverse()
     .join(".");
 }
+
+/** The names of a service other than its path: its tasks' name `db.shop`, and their ids' prefix `shop_db`. */
+export function aliasesOf(id: PathId): readonly string[] {
+  return [hostNameOf(id), id.slice(1).replaceAll("/", "_")];
+}
