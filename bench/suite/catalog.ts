@@ -68,7 +68,7 @@ export const BENCHMARKS: readonly Benchmark[] = [
     tables: ["readers"],
     runsOtherSources: true,
   },
-  { name: "ui", about: "the web UI in Chromium", seconds: 140, tables: ["ui", "ui-commits"] },
+  { name: "ui", about: "the web UI in Chromium", seconds: 220, tables: ["ui", "ui-commits"] },
   { name: "volumes", about: "the move of a volume, against rsync", seconds: 70, tables: ["volumes"] },
   { name: "history", about: "past states", seconds: 25, tables: ["history"] },
   {
@@ -104,7 +104,7 @@ export const BENCHMARKS: readonly Benchmark[] = [
   {
     name: "kubernetes",
     about: "Kubernetes on Tepui, against etcd",
-    seconds: 120,
+    seconds: 150,
     tables: ["kubernetes"],
     needsRoot: true,
   },

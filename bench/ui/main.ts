@@ -3,7 +3,9 @@
 import { execFileSync, fork } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
-import type { BenchCluster } from "../pipeline/cluster.ts";
+import { setTimeout as sleep } from "node:timers/promises";
+import { QUIET_MS } from "../../src/host/read-replica/index-schedule.ts";
+import { type BenchCluster, cpuMicros } from "../pipeline/cluster.ts";
 import { measureCommits } from "../pipeline/commit-latency.ts";
 import { runProgram } from "../pipeline/program.ts";
 import { quantile } from "../pipeline/results.ts";
@@ -21,6 +23,9 @@ import {
 import { measureUpdateLatency } from "./update-latency.ts";
 
 const CHANGES = 5;
+/** A master checks every five seconds whether it is quiet. */
+const INDEX_START_MS = 11_000;
+const IDLE_MICROS_PER_SECOND = 400_000;
 const BROWSER_PARTS = {
   "cold-start": measureColdStart,
   "first-view": measureFirstView,
@@ -41,6 +46,7 @@ const parts = selectParts(options.only, PARTS);
 async function measureAll(cluster: BenchCluster): Promise<void> {
   const { api } = cluster.leader;
   const fixture = await createFixture(api, { agents: options.agents, tasksPerAgent: options.tasks });
+  if (parts.has("cold-start")) await untilIndexed(cluster);
   const measurements = await measureInBrowser(api);
   if (parts.has("updates"))
     measurements.push({
@@ -53,6 +59,18 @@ async function measureAll(cluster: BenchCluster): Promise<void> {
     report({ id: "ui-commits", columns: ["Open pages", "Commits per second", "p99 latency"], rows });
   }
   fixture.close();
+}
+
+/** An idle master indexes its history after a quiet minute, and then stops its read replica. */
+async function untilIndexed({ leader, followers }: BenchCluster): Promise<void> {
+  await sleep(QUIET_MS + INDEX_START_MS);
+  const cpuOfAll = async () =>
+    (await Promise.all([leader, ...followers].map(cpuMicros))).reduce((a, b) => a + b);
+  for (let used = Number.POSITIVE_INFINITY; used > IDLE_MICROS_PER_SECOND; ) {
+    const before = await cpuOfAll();
+    await sleep(1_000);
+    used = (await cpuOfAll()) - before;
+  }
 }
 
 async function measureInBrowser(api: string): Promise<Measurement[]> {

@@ -111,10 +111,10 @@ export class LogFollower {
     return Math.max(SEGMENT_EVENTS_MIN, objects * SEGMENT_EVENTS_PER_OBJECT);
   }
 
-  /** Closes the current segment and starts the next one. */
-  cut(): MemorySegment {
+  /** Closes the current segment. @param continues starts the next one, which encodes the whole state */
+  cut(continues = true): MemorySegment {
     const open = this.currentSegment();
-    this.#currentSegment = this.#newSegment();
+    this.#currentSegment = continues ? this.#newSegment() : null;
     return { ...open, marks: limitMarks(open.marks, MARKS_PER_SEGMENT_MAX) };
   }
 

@@ -11,8 +11,9 @@ export {
 } from "./handler.ts";
 export { HistoryReader } from "./history-reader.ts";
 export type { LoggedEntry } from "./segment.ts";
-export { type CachedSegment, SegmentCache } from "./segment-cache.ts";
+export { type CachedSegment, oldestSegment, SegmentCache } from "./segment-cache.ts";
 export { diagnoseByName } from "./views/diagnoses.ts";
+export { overviewFrom, type Totals } from "./views/overview.ts";
 export {
   BUILT_IN_FRAMEWORKS,
   findPendingWorkload,

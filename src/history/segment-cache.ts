@@ -124,6 +124,11 @@ export class SegmentCache {
   }
 }
 
+/** @param names of the files in the cache's directory */
+export function oldestSegment(names: readonly string[]): CachedSegment | null {
+  return names.flatMap((name) => parseFileName(name) ?? []).sort((a, b) => a.first - b.first)[0] ?? null;
+}
+
 async function readMarks(disk: Disk, name: string): Promise<readonly Mark[]> {
   const bytes = await disk.read(`${name}${MARKS_SUFFIX}`);
   try {

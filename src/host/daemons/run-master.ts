@@ -55,6 +55,7 @@ import { PRIVATE_DIR_MODE } from "../node/disk.ts";
 import { type LagMonitor, startLagMonitor } from "../node/event-loop-lag.ts";
 import { nodeHash } from "../node/hash.ts";
 import { nodeRandom } from "../node/random.ts";
+import { createRoomCheck, scheduleIndexing } from "../read-replica/index-schedule.ts";
 import { createReadReplica, type HostReadReplica } from "../read-replica/read-replica.ts";
 import { type ApiTls, type OpenTls, openApiTls } from "../tls/api-tls.ts";
 import { requireAllTlsPaths, type TlsPaths } from "../tls/files.ts";
@@ -188,6 +189,12 @@ export async function runMaster(config: MasterConfig): Promise<RunningMaster> {
     throw error;
   }
   const stopWarmUp = warmUpLargeCluster(() => master.state().agents.size);
+  const stopIndexing = scheduleIndexing({
+    clock: nodeClock,
+    eventCount: () => master.state().eventCount,
+    hasRoom: createRoomCheck(dataDirectory),
+    index: () => void history.index(),
+  });
   const stopNetworkFeed = startNetworkFeed({
     master,
     links,
@@ -201,6 +208,7 @@ export async function runMaster(config: MasterConfig): Promise<RunningMaster> {
   return {
     async stop() {
       stopWarmUp();
+      stopIndexing();
       backups?.stop();
       stopRevocationChecks();
       stopNetworkFeed();

@@ -65,8 +65,12 @@ export async function readIntoCache(
 }
 
 /** Moves the follower's current segment to the cache. */
-export async function flushSegment(cache: SegmentCache, follower: LogFollower): Promise<void> {
-  const { segment, marks, ...location } = follower.cut();
+export async function flushSegment(
+  cache: SegmentCache,
+  follower: LogFollower,
+  continues = true,
+): Promise<void> {
+  const { segment, marks, ...location } = follower.cut(continues);
   if (segment.entries.length > 0) await cache.add(segment, location, marks);
 }
 

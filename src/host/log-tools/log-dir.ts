@@ -20,6 +20,7 @@ import { createReadOnlyNodeDisk } from "../node/disk.ts";
 export { decodeLogEntry };
 
 export const LOG_DIR = "log";
+export const HISTORY_DIR = "history";
 
 /**
  * Yields the records in disk order, skipping segments that end before entry `from`.

@@ -21,7 +21,7 @@ import { createNodeDisk } from "../node/disk.ts";
 import { historyQueryHelpers } from "../read-replica/query-helpers.ts";
 import { importLog } from "./export-import.ts";
 import { readIntoCache } from "./history-cache.ts";
-import { LOG_DIR } from "./log-dir.ts";
+import { HISTORY_DIR, LOG_DIR } from "./log-dir.ts";
 
 export interface OfflineHistory {
   readonly log: DebugLog;
@@ -60,7 +60,7 @@ export async function openOfflineHistory(
   const cacheDir = await openCacheDir(JSON.stringify([realPath, ...version]));
   try {
     const dataDirectory = found.isFile() ? await importOnce(realPath, join(cacheDir.dir, "data")) : realPath;
-    const disk = createNodeDisk(join(cacheDir.dir, "history"));
+    const disk = createNodeDisk(join(cacheDir.dir, HISTORY_DIR));
     await disk.makeDirectory("");
     const cache = await SegmentCache.open(disk, compressors());
     const follower = await readIntoCache(cache, {

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { HistoryReader, type LogFollower, SegmentCache } from "../../history/index.ts";
 import { flushSegment, readIntoCache } from "../log-tools/history-cache.ts";
+import { HISTORY_DIR } from "../log-tools/log-dir.ts";
 import { compressors } from "../node/compression.ts";
 import { createNodeDisk } from "../node/disk.ts";
 
@@ -25,7 +26,7 @@ export class LogHistory {
 
   /** @param follower keeps following the log; its segments must be flushed to the cache when they grow long */
   static async open(dataDirectory: string, follower: LogFollower): Promise<LogHistory> {
-    const dir = join(dataDirectory, "history");
+    const dir = join(dataDirectory, HISTORY_DIR);
     await mkdir(dir, { recursive: true, mode: 0o700 });
     const cache = await SegmentCache.open(createNodeDisk(dir), compressors());
     return new LogHistory(dataDirectory, cache, follower);
@@ -43,7 +44,8 @@ export class LogHistory {
 
   async #readUpTo(last: number): Promise<true> {
     const dataDirectory = this.#dataDirectory;
-    await this.flushSegment(await readIntoCache(this.#cache, { dataDirectory, last, pause: () => pause(0) }));
+    const follower = await readIntoCache(this.#cache, { dataDirectory, last, pause: () => pause(0) });
+    await flushSegment(this.#cache, follower, false);
     return true;
   }
 }

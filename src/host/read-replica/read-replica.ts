@@ -11,6 +11,7 @@ import { asIndex } from "../../kernel/ids.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import type { Master } from "../../master/types.ts";
 import type { LoggingOptions } from "../logging/pino-logger.ts";
+import { earlyView } from "./early-views.ts";
 
 /** Plain data, because it is cloned into the thread. */
 export interface ReplicaThreadData {
@@ -65,12 +66,16 @@ const RESTART_BACKOFF_MS = 60_000;
  */
 const POLL_INTERVAL_MS_MAX = 90_000;
 
+const STOPPED: HistoryResponse = { status: 503, body: "The history reader has stopped; try again" };
+
 export interface HostReadReplica extends ReadReplica, HistoryService {
   /**
    * Calls `listener` at most ten times a second, until the returned function is called.
    * @param onEnd called if the thread exits unexpectedly
    */
   follow(listener: (notification: ChangeNotification) => void, onExit: () => void): () => void;
+  /** Brings the history cache up to date. A thread that this starts stops afterwards, unless a client has used it. */
+  index(): Promise<void>;
   stop(): Promise<void>;
 }
 
@@ -81,6 +86,7 @@ export function createReadReplica(data: ReplicaThreadData, master: Master, logge
   let thread: ReplicaThread | null = null;
   let exitedAt = Number.NEGATIVE_INFINITY;
   let listedAt = Number.NEGATIVE_INFINITY;
+  let uses = 0;
   const listeners: Listeners = new Map();
   const isBackingOff = (): boolean => thread === null && performance.now() - exitedAt < RESTART_BACKOFF_MS;
   const idle = setTimeout(() => {
@@ -93,6 +99,7 @@ export function createReadReplica(data: ReplicaThreadData, master: Master, logge
   }, IDLE_MS).unref();
   const ensureThread = (): ReplicaThread => {
     idle.refresh();
+    uses++;
     if (thread !== null) return thread;
     thread = new ReplicaThread(data, master, listeners, (reason) => {
       thread = null;
@@ -104,7 +111,21 @@ export function createReadReplica(data: ReplicaThreadData, master: Master, logge
     return thread;
   };
   return {
-    query: (query, signal) => ensureThread().query(query, signal),
+    async query(query, signal) {
+      const used = ensureThread();
+      const early = used.isReady ? null : await earlyView(master, data.dataDirectory, query);
+      if (early !== null) used.refreshWhenReady();
+      return early ?? (thread === used ? await used.query(query, signal) : STOPPED);
+    },
+    async index() {
+      const wasRunning = thread !== null;
+      const [used, usesBefore] = [ensureThread(), uses];
+      // A query about the past gets a 503 while the log is being read.
+      while (thread === used && (await used.query({ path: "span", query: {} })).status === 503);
+      if (wasRunning || uses > usesBefore || thread !== used) return;
+      thread = null;
+      await used.stop();
+    },
     // The replica may learn of a commit before the main thread does.
     asOf: () => Math.max(master.status().commitIndex, thread?.notifiedIndex ?? 0),
     follow(listener, onExit) {
@@ -125,7 +146,9 @@ export function createReadReplica(data: ReplicaThreadData, master: Master, logge
     },
     async stop() {
       clearTimeout(idle);
-      await thread?.stop();
+      const stopping = thread?.stop();
+      thread = null;
+      await stopping;
     },
   };
 }
@@ -149,6 +172,7 @@ class ReplicaThread {
   notifiedIndex = 0;
   #lastId = 0;
   #isReady = false;
+  #needsRefresh = false;
   #isStopped = false;
 
   constructor(
@@ -165,12 +189,20 @@ class ReplicaThread {
       reason = errorStack(error);
     });
     this.#worker.once("exit", (code) => {
-      for (const id of [...this.#waiting.keys()])
-        this.#resolveQuery(id, { status: 503, body: "The history reader has stopped; try again" });
+      for (const id of [...this.#waiting.keys()]) this.#resolveQuery(id, STOPPED);
       this.#resolveLists([...this.#listsWaiting.keys()], null);
       for (const feed of [...this.#feeds.values()]) feed.end();
       if (!this.#isStopped) onExit(reason || `code ${code}`);
     });
+  }
+
+  get isReady(): boolean {
+    return this.#isReady;
+  }
+
+  /** The thread reports no change from before it loaded its state, and an early view may lack one. */
+  refreshWhenReady(): void {
+    this.#needsRefresh = true;
   }
 
   get isInUse(): boolean {
@@ -183,6 +215,7 @@ class ReplicaThread {
     return new Promise((resolve) => {
       this.#waiting.set(id, resolve);
       this.#post({ kind: "query", id, query });
+      if (signal?.aborted === true) this.#post({ kind: "cancel", id });
     });
   }
 
@@ -224,6 +257,14 @@ class ReplicaThread {
         break;
       case "ready":
         this.#isReady = true;
+        if (this.#needsRefresh) {
+          const changes = {
+            index: master.status().commitIndex,
+            time: master.state().wall,
+            touched: ["cluster"],
+          } as const;
+          this.#onMessage(master, { kind: "changes", changes });
+        }
         break;
       case "list": {
         const { ids, series, response } = message;

@@ -2,6 +2,8 @@
 
 import { expect, it } from "vitest";
 import { scalarOf } from "../../../src/allocator/index.ts";
+import { countTotals } from "../../../src/history/views/overview.ts";
+import { totalsOf } from "../../../src/host/read-replica/early-views.ts";
 import { asIndex } from "../../../src/kernel/ids.ts";
 import { ClusterCounts } from "../../../src/master/metrics/cluster-counts.ts";
 import { SCALARS } from "../../../src/master/metrics/scalar-sums.ts";
@@ -27,6 +29,10 @@ it("matches a full scan after each entry and after the state is replaced", () =>
         }
         expect(fromCounts(counts)).toEqual(fromScan(state));
       }
+      // The leader's early overview must equal the read replica's.
+      const { total: resources, ...rest } = countTotals(state);
+      const close = Object.entries(resources).map(([name, amount]) => [name, expect.closeTo(amount)]);
+      expect(totalsOf(state, counts)).toEqual({ ...rest, total: Object.fromEntries(close) });
       const recounted = new ClusterCounts(asIndex(0));
       recounted.reset(state);
       expect(fromCounts(recounted)).toEqual(fromScan(state));

@@ -10,6 +10,7 @@ import { entriesBefore } from "../../../../src/host/log-tools/log-dir.ts";
 import { createReadReplica } from "../../../../src/host/read-replica/read-replica.ts";
 import { asIndex } from "../../../../src/kernel/ids.ts";
 import { silentLogger } from "../../../../src/kernel/ports.ts";
+import { ClusterCounts } from "../../../../src/master/metrics/cluster-counts.ts";
 import type { Master } from "../../../../src/master/types.ts";
 import { Cluster } from "../../state/support/cluster.ts";
 import { logEntriesOf, writeLog } from "./write-log.ts";
@@ -28,14 +29,19 @@ const OVERVIEW = { path: "overview", query: {} };
 const LARGE_STATE = { agents: { size: 50_000 }, frameworks: new Map(), completedFrameworks: new Map() };
 
 /** @param loadedAt the commit index when the replica starts; the master retains only the last entry in memory */
-async function start(loadedAt?: number) {
+async function start(loadedAt?: number, isLeading = false) {
   const dataDirectory = await mkdtemp(join(tmpdir(), "tepui-replica-"));
   const cluster = new Cluster();
   for (const name of ["a", "b", "c", "d"]) cluster.subscribe({ name });
   const last = await writeLog(dataDirectory, cluster);
   const entries = logEntriesOf(cluster);
+  const counts = new ClusterCounts(asIndex(0));
+  counts.reset(cluster.state);
   const master = {
-    state: () => LARGE_STATE,
+    state: () => (isLeading ? cluster.state : LARGE_STATE),
+    status: () => ({ ready: isLeading, commitIndex: last }),
+    counts: () => counts,
+    confirmRead: async () => true,
     committedFrom: async (from: number) => ({
       entries: entries.slice(-1).filter(({ index }) => index >= from),
       commit: from === Number.MAX_SAFE_INTEGER ? (loadedAt ?? last) : last,
@@ -129,4 +135,31 @@ test("entries on disk are rejected unless they lead to the master's next entry",
   const payload = Uint8Array.of(1);
   for (const index of [last, last + 2])
     await expect(entriesBefore(dataDirectory, 2, { index, payload })).rejects.toThrow("no longer available");
+});
+
+test("indexing fills the cache and stops its thread, unless a client has used that meanwhile", async () => {
+  const { replica, threads, dataDirectory } = await start();
+  await replica.index();
+  expect(await readdir(join(dataDirectory, "history"))).not.toEqual([]);
+  expect(threads.map(({ threadId }) => threadId)).toEqual([-1]);
+  await Promise.all([replica.index(), replica.query(OVERVIEW)]);
+  expect(threads[1]?.threadId).toBeGreaterThan(0);
+});
+
+test("while the replica loads, the leader serves the same overview and span, but not to a restricted reader", async () => {
+  const { replica } = await start(undefined, true);
+  await replica.index();
+  const changed = vi.fn();
+  replica.follow(changed, vi.fn());
+  const asReader = { ...OVERVIEW, reader: { principal: null, acls: null } };
+  const restricted = replica.query(asReader);
+  const read = async () =>
+    (await Promise.all(["overview", "span"].map((path) => replica.query({ path, query: {} })))).map(
+      ({ body }) => JSON.parse(body),
+    );
+  const early = await Promise.race([read(), restricted]);
+  expect(changed).not.toHaveBeenCalled();
+  await restricted;
+  expect(changed).toHaveBeenCalledOnce();
+  expect(early).toEqual(await read());
 });
