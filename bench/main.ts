@@ -19,8 +19,8 @@ ${BENCHMARKS.map(describe).join("\n")}`,
       false,
       "write the documentation from the newest saved results; erases the tables that have none",
     ],
-    against: ["", "alternate with this commit and report what became worse; writes no documentation"],
-    rounds: [3, "rounds per commit for --against, at least 2"],
+    against: ["", "alternate with this commit and report what became worse; saves this checkout's results"],
+    rounds: [3, "rounds per commit for --against; one round cannot tell a change from noise"],
     tolerance: [10, "the smallest change that --against reports, in percent"],
     timeout: [8, "minutes after which a benchmark fails"],
   },
@@ -79,7 +79,7 @@ async function main(): Promise<boolean> {
     return publish();
   }
   if (render) throw new Error("--against and --render exclude each other");
-  if (rounds < 2) throw new Error("--rounds must be at least 2, to estimate the noise");
+  if (rounds < 1) throw new Error("--rounds must be at least 1");
   return await runAgainst(selected, { ...run, revision, rounds, tolerance: options.tolerance / 100 });
 }
 

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { SOURCES_VARIABLE } from "../pipeline/cluster.ts";
 import type { Benchmark } from "./catalog.ts";
 import { type Comparison, compareRounds } from "./compare.ts";
-import { git } from "./results.ts";
+import { currentOrigin, git, saveResult } from "./results.ts";
 import { type RunOptions, runBenchmark, scriptOf } from "./run.ts";
 import { reference, type Table, toMarkdown } from "./table.ts";
 
@@ -76,7 +76,10 @@ async function alternate(
   for (let round = 1; round <= options.rounds; round++)
     for (const side of round % 2 === 1 ? [before, after] : [after, before]) {
       console.error(`\n== ${benchmark.name}, round ${round} of ${options.rounds}, ${side.name}`);
+      const origin = currentOrigin(options.directory);
       const outcome = await runBenchmark(benchmark, side.options);
+      if (side === after && origin.key === currentOrigin(options.directory).key)
+        saveResult(options.directory, benchmark.name, { origin, outcome });
       if (outcome.kind === "failed") return `${outcome.reason} on ${side.name}`;
       side.rounds.push(outcome.tables);
     }
