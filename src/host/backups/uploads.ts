@@ -56,8 +56,10 @@ export class BackupUploads {
 
   async #upload(): Promise<void> {
     const { schedule, master, secrets, clock } = this.#options;
-    const { file } = schedule.status().newest ?? {};
-    if (file === undefined) return;
+    const { newest } = schedule.status();
+    if (newest === null) return;
+    const { file } = newest;
+    const writtenAt = clock.wallMs() - newest.ageMs;
     const state = master.state();
     const upload = `${state.backupRepository?.location} ${file}`;
     if (state.backupRepository?.hasMasters !== true || upload === this.#uploaded) return;
@@ -66,7 +68,13 @@ export class BackupUploads {
     const directory = join(dirname(file), ".restic");
     await prepareResticDirectory(directory);
     const restic = new Restic({ repository: access.value, directory, clock, signal: this.#stopped.signal });
-    const flags = [`--host=${master.status().self}`, `--tag=${MASTER_BACKUP_TAG},cluster=${state.clusterId}`];
+    // With the upload's time, an old backup of a restarted master would become restic's `latest`.
+    const time = new Date(writtenAt).toISOString().slice(0, 19).replace("T", " ");
+    const flags = [
+      `--host=${master.status().self}`,
+      `--tag=${MASTER_BACKUP_TAG},cluster=${state.clusterId}`,
+      `--time=${time}`,
+    ];
     const options = { cwd: dirname(file), timeoutMs: BACKUP_UPLOAD_MS_MAX };
     await restic.withRetries(() => restic.run(["backup", ...flags, basename(file)], options));
     this.#uploaded = upload;

@@ -14,6 +14,8 @@ export interface NewGroup {
   /** The index of the new cluster's first entry. */
   readonly index: LogIndex;
   readonly term: Term;
+  /** The time of the log's last change. */
+  readonly wall: Entry["wall"];
 }
 
 export interface NewGroupOptions extends Pick<Membership, "voters" | "contacts"> {
@@ -43,7 +45,7 @@ export async function bootstrapGroup(
   await log.append({ hardState: { term, votedFor: voters[0] ?? null, healing: false }, entries });
   await log.writeGroup(groupId);
   await log.close();
-  return { index, term };
+  return { index, term, wall };
 }
 
 async function lastTimes(

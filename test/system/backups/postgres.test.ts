@@ -16,10 +16,11 @@ import { examplesIn, ROOT } from "../manual/examples.ts";
 const POLL = { timeout: 150_000, interval: 1_000 };
 const SECRET_KEY = "your-secret-key";
 const PAGE = "docs/guides/volume-backups.md";
-const [REPOSITORY = "", BACK_UP = "", RESTORE = ""] = examplesIn(
-  PAGE,
-  readFileSync(join(ROOT, PAGE), "utf8"),
-).map(({ commands }) => commands.join("\n"));
+const EXAMPLES = examplesIn(PAGE, readFileSync(join(ROOT, PAGE), "utf8")).map(({ commands }) =>
+  commands.join("\n"),
+);
+const [REPOSITORY = "", BACK_UP = "", RESTORE = ""] = EXAMPLES;
+const FETCH = EXAMPLES.at(-1) ?? "";
 
 let cluster: SetupCluster;
 let shop: Environment;
@@ -72,6 +73,14 @@ test("only an admin sets the repository, and the masters upload their backups to
   await expect
     .poll(() => run(`${restic} ls latest --tag tepui-master || true`), POLL)
     .toMatch(/^\/tepui-.*\.backup$/m);
+  // A snapshot has the time in its file's name, not that of the upload.
+  const snapshots = JSON.parse(await run(`${restic} snapshots --json --tag tepui-master`));
+  for (const { time, paths } of snapshots) {
+    const written = paths[0].replace(/.*tepui-(....)(..)(..)T(..)(..)(..)Z.*/, "$1-$2-$3T$4:$5:$6Z");
+    expect(Math.abs(Date.parse(time) - Date.parse(written))).toBeLessThanOrEqual(2_000);
+  }
+  const env = { ...shop, AWS_ACCESS_KEY_ID: "backup", AWS_SECRET_ACCESS_KEY: SECRET_KEY };
+  expect(await run(FETCH.replace(/s3:\S+/, location), env)).toContain("last change was made at 20");
 });
 
 test("a volume on Btrfs is backed up from a snapshot, and one without a size is restored beyond its reservation", async () => {

@@ -33,13 +33,14 @@ async function restore(file: string, flags: NewClusterFlags, command: Command): 
     );
   await withDataDirLock(flags.dataDir, async (signal) => {
     const revokesTokens = flags.revokeTokens === true;
-    const { index, term, groupId } = await restoreLog(file, flags.dataDir, members, {
+    const { index, term, groupId, wall } = await restoreLog(file, flags.dataDir, members, {
       signal,
       revokesTokens,
     });
     const names = members.map(({ id }) => id).join(", ");
     print([
       `The new cluster starts at entry ${index} of term ${term}. Its masters are ${names} and its id is ${groupId}.`,
+      `The backup's last change was made at ${new Date(wall).toISOString()}.`,
       ...consequences(flags, "the backup"),
       ...(members.length === 1
         ? []
