@@ -9,20 +9,27 @@ import { CERTIFICATES_SINCE } from "../../state/format.ts";
 import { nodeClock } from "../node/clock.ts";
 import type { RevocableTlsPort } from "../tls/port.ts";
 
-/** How often open connections are checked. Milliseconds. */
+/** How often open connections and unrecorded certificates are checked. Milliseconds. */
 const CHECK_INTERVAL_MS = 1_000;
 
 /** @returns a function that checks that a certificate is neither revoked nor expired */
 export function createCertificateCheck(master: Master): (certificate: CertificateCredential) => boolean {
   const submitted = new Set<string>();
+  const postponed = new Set<string>();
   const hasExpired = createExpiryGuard(nodeClock);
-  return ({ kind: _kind, ...info }) => {
+  return function isValid(credential) {
+    const { kind: _kind, ...info } = credential;
     const { certificates, revokedCertificates, format } = master.state();
     const { id } = info;
     if (revokedCertificates.has(id) || hasExpired(id, info.expiresAt)) return false;
-    if (certificates.has(id) || submitted.has(id)) return true;
-    // Only the leader records certificates, and only if all masters support that.
-    if (format < CERTIFICATES_SINCE || !master.status().ready) return true;
+    if (certificates.has(id) || submitted.has(id) || postponed.has(id)) return true;
+    // Only the leader records certificates, and only if all masters support that. An agent presents its certificate
+    // once per connection, and can do so before a new cluster's leader has raised the format.
+    if (format < CERTIFICATES_SINCE || !master.status().ready) {
+      postponed.add(id);
+      setTimeout(() => postponed.delete(id) && isValid(credential), CHECK_INTERVAL_MS).unref();
+      return true;
+    }
     submitted.add(id);
     const certificate = { ...info, expiresAt: asWallMillis(info.expiresAt) };
     // If this master has lost leadership, the next leader records it on the client's next request.
