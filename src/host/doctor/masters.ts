@@ -16,9 +16,12 @@ export async function checkMasters(daemons: readonly Daemon[]): Promise<readonly
   const clocks: MachineClock[] = [];
   const report = (target: string, address: string, error: string) => {
     const failed = unreachableFinding({ sources: ["this machine"], target, address, error }, "failure");
+    const files = daemons
+      .filter(({ masterApis, raftPeers }) => [...masterApis, ...raftPeers].includes(address))
+      .map(({ kind, file }) => `"${kind === "master" ? "member" : "master"}" in ${file}`);
     problems.push({
       ...failed,
-      fix: `${failed.fix} If that master was removed, update this machine's settings.`,
+      fix: `${failed.fix} If that master was removed, update ${files.join(" and ")}.`,
     });
   };
   const [raft, probes] = await Promise.all([

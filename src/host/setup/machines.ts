@@ -229,10 +229,10 @@ export function raftAddressOf({ address }: Machine): string {
   return formatAddress({ ...address, port: address.port + DEFAULT_PORTS.raft - DEFAULT_PORTS.api });
 }
 
-function memberText(machine: Machine): string {
+export function memberText(machine: Machine): string {
   return `${machine.name}=${raftAddressOf(machine)},${formatAddress(machine.address)}`;
 }
 
-function formatJson(settings: object): string {
+export function formatJson(settings: object): string {
   return `${JSON.stringify(settings, null, 2)}\n`;
 }

@@ -12,6 +12,7 @@ import {
 import { SERVICES_VARIABLES } from "../../../host/setup/units.ts";
 import { type Address, formatAddress } from "../../../kernel/address.ts";
 import { shellWord } from "../../../kernel/text/shell-word.ts";
+import type { Machines } from "./remove-machines.ts";
 
 export interface ChangedFiles {
   /** The beginning of a sentence. */
@@ -27,26 +28,63 @@ export async function copySteps(
   plan: ClusterPlan,
   { done, masterFiles, agentFiles }: ChangedFiles,
 ): Promise<readonly string[]> {
+  if (isLocalCluster(plan)) return [`${done} in ${name}. The files are reloaded without a restart.`];
+  return [
+    `${done} in ${name}. Copy the files to the machines, where they are reloaded without a restart:`,
+    "",
+    ...(await copyCommands(name, dir, plan, { masterFiles, agentFiles })),
+  ];
+}
+
+async function copyCommands(
+  name: string,
+  dir: string,
+  plan: ClusterPlan,
+  { masterFiles, agentFiles }: Omit<ChangedFiles, "done">,
+): Promise<readonly string[]> {
   const copy = (daemon: "master" | "agent", files: string) => async (machine: Machine) => {
     // Uses the original install directory. The default may have changed if another process was added to the machine.
     const unit = await readFile(join(dir, machine.name, `tepui-${daemon}.service`), "utf8").catch(() => "");
     const remoteDir = /^WorkingDirectory=(.+)$/m.exec(unit)?.[1] ?? configDir(plan, machine, daemon);
     return `  scp ${shellWord(name)}/${machine.name}/${files} root@${scpHost(machine.address)}:${remoteDir}/`;
   };
-  if (isLocalCluster(plan)) return [`${done} in ${name}. The files are reloaded without a restart.`];
-  return [
-    `${done} in ${name}. Copy the files to the machines, where they are reloaded without a restart:`,
+  return await Promise.all([
+    ...plan.masters.map(copy("master", masterFiles)),
+    ...(agentFiles === undefined ? [] : plan.agents.map(copy("agent", agentFiles))),
+  ]);
+}
+
+export async function removalSteps(
+  name: string,
+  dir: string,
+  plan: ClusterPlan,
+  { kept, removed }: Record<"kept" | "removed", Machines>,
+): Promise<readonly string[]> {
+  const machines = [...removed.masters, ...removed.agents];
+  const certificates = [
+    ...machines.map((machine) => `${machine.name}/tls.pem`),
+    ...removed.masters.map((machine) => `${machine.name}/services.pem`),
+  ];
+  const steps = [
+    `Removed ${machines.map((machine) => machine.name).join(", ")} from ${name}. Stop their daemons, then revoke their certificates:`,
     "",
-    ...(await Promise.all(plan.masters.map(copy("master", masterFiles)))),
-    ...(agentFiles === undefined ? [] : await Promise.all(plan.agents.map(copy("agent", agentFiles)))),
+    `  tepui certificates revoke ${certificates.map((file) => `${shellWord(name)}/${file}`).join(" ")}`,
+    "",
+  ];
+  if (removed.masters.length === 0 || isLocalCluster(plan)) return steps;
+  const files = { masterFiles: "{master,services}.json", agentFiles: "agent.json" };
+  return [
+    ...steps,
+    "The other machines' settings now list the current masters. Copy them; no restart is needed. If you have",
+    'edited a file on its machine, change its "master" or "member" there instead:',
+    "",
+    ...(await copyCommands(name, dir, { ...plan, ...kept }, files)),
+    "",
+    `To update this shell's list of masters:  . ${shellWord(name)}/admin/env`,
   ];
 }
 
-export function nextSteps(
-  dir: string,
-  plan: ClusterPlan,
-  { masters, agents }: Pick<ClusterPlan, "masters" | "agents">,
-): readonly string[] {
+export function nextSteps(dir: string, plan: ClusterPlan, { masters, agents }: Machines): readonly string[] {
   const start = (daemon: "master" | "agent") => (machine: Machine) => {
     const { name, address } = machine;
     const remoteDir = configDir(plan, machine, daemon);
@@ -64,7 +102,7 @@ export function nextSteps(
       `  tepui members add ${machine.name} ${raftAddressOf(machine)} ${formatAddress(machine.address)} --promote`,
   );
   return [
-    `Created ${dir}. Install Tepui on each machine, then start it:`,
+    `${plan.initialMembers === null ? "Updated" : "Created"} ${dir}. Install Tepui on each new machine, then start it:`,
     "",
     ...masters.map(start("master")),
     ...agents.map(start("agent")),

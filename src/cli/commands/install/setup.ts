@@ -29,13 +29,15 @@ import { parsePort } from "../../flags/common-settings.ts";
 import { withSettings } from "../../flags/settings.ts";
 import { print, printNotice } from "../../output/terminal.ts";
 import { hoursSetting, type InstallFlags, installSettings, toInstallOptions } from "./cloud-settings.ts";
-import { copySteps, nextSteps } from "./setup-steps.ts";
+import { forgetMasters, selectMachines } from "./remove-machines.ts";
+import { copySteps, nextSteps, removalSteps } from "./setup-steps.ts";
 
 interface SetupFlags extends InstallFlags {
   readonly hours: number;
   readonly region?: string;
   readonly masters?: readonly string[];
   readonly agents?: readonly string[];
+  readonly remove?: readonly string[];
   readonly renew?: boolean;
   readonly encryptNetwork?: boolean;
   readonly servicesPort?: number;
@@ -73,7 +75,7 @@ export function setupCommand(): Command {
     )
     .argument(
       "<dir>",
-      "output directory, whose name becomes the cluster name; use an existing one to add machines",
+      "output directory, whose name becomes the cluster name; use an existing one to add or remove machines",
     );
   return withSettings(command, [
     {
@@ -87,6 +89,13 @@ export function setupCommand(): Command {
       description: "agent machines, in the same format; more can join later (tepui agents invite)",
       separator: ",",
       variable: "TEPUI_SETUP_AGENTS",
+    },
+    {
+      flags: "--remove <name>",
+      description:
+        "comma-separated names of retired machines, such as m2,a2; does not change the running cluster",
+      separator: ",",
+      variable: "TEPUI_SETUP_REMOVE",
     },
     {
       flags: "--renew",
@@ -134,9 +143,9 @@ async function setup(name: string, flags: SetupFlags): Promise<void> {
     throw new Error('--services-port applies only to a new cluster; set "port" in each services.json');
   if (flags.renew === true) {
     if (isNew) throw new Error(`there is nothing to renew in ${dir}`);
-    if (flags.masters !== undefined || flags.agents !== undefined)
+    if ((flags.masters ?? flags.agents ?? flags.remove) !== undefined)
       throw new Error(
-        "--renew cannot be combined with --masters or --agents; add machines in a separate run",
+        "--renew cannot be combined with --masters, --agents or --remove; change machines in a separate run",
       );
     const plan: ClusterPlan = { cluster, ...existing, initialMembers: null };
     await renew(dir, plan);
@@ -145,19 +154,20 @@ async function setup(name: string, flags: SetupFlags): Promise<void> {
     print(await writeCloudFiles(name, plan, install, flags.hours));
     return;
   }
+  const { kept, removed } = selectMachines(existing, flags.remove?.map((each) => each.trim()) ?? []);
+  const usedNames = isNew ? [] : await readdir(dir);
   const added = {
-    masters: (flags.masters ?? []).map((text, i) =>
-      parseMachine(text, `m${existing.masters.length + i + 1}`, DEFAULT_PORTS.api),
-    ),
-    agents: (flags.agents ?? []).map((text, i) =>
-      parseMachine(text, `a${existing.agents.length + i + 1}`, DEFAULT_PORTS.agent),
-    ),
+    masters: parseMachines(flags.masters ?? [], "m", existing.masters, usedNames, DEFAULT_PORTS.api),
+    agents: parseMachines(flags.agents ?? [], "a", existing.agents, usedNames, DEFAULT_PORTS.agent),
   };
   if (isNew && added.masters.length === 0)
     throw new Error("a cluster needs at least one master: specify it with --masters");
-  const masters = [...existing.masters, ...added.masters];
-  const agents = [...existing.agents, ...added.agents];
+  const masters = [...kept.masters, ...added.masters];
+  const agents = [...kept.agents, ...added.agents];
   rejectDuplicates([...masters, ...agents]);
+  const reused = [...added.masters, ...added.agents].find((machine) => usedNames.includes(machine.name));
+  if (reused !== undefined)
+    throw new Error(`${name}/${reused.name} exists: a machine cannot have the name of a removed one`);
   const region = isNew ? newRegion(flags, cluster, masters) : existing.region;
   const preemption = isNew || existing.preemption;
   const plan: ClusterPlan = {
@@ -173,7 +183,7 @@ async function setup(name: string, flags: SetupFlags): Promise<void> {
   };
   if (added.masters.length > 0 && masters.length % 2 === 0)
     printNotice(
-      `${masters.length} masters tolerate no more failures than ${masters.length - 1}: use an odd number`,
+      `${masters.length} masters tolerate no more failures than ${masters.length - 1}: use an odd number${isNew ? "" : ", or pass a replaced master to --remove"}`,
     );
   if (isNew) await writeAdminPassword(dir);
   const secrets = await loadOrCreateSecrets(join(dir, "authority"), cluster);
@@ -183,8 +193,11 @@ async function setup(name: string, flags: SetupFlags): Promise<void> {
   for (const machine of added.agents)
     await write(join(dir, machine.name), await agentFiles(plan, machine, secrets, now));
   await write(join(dir, "admin"), await adminFiles(plan, secrets, join(dir, "admin"), now));
+  if (removed.masters.length > 0) await forgetMasters(dir, join(dir, CLOUD_DIR), plan, removed.masters);
   await savePlan(dir, plan, install);
-  print(nextSteps(name, plan, added));
+  if (flags.remove === undefined || added.masters.length + added.agents.length > 0)
+    print(nextSteps(name, plan, added));
+  if (flags.remove !== undefined) print(await removalSteps(name, dir, plan, { kept, removed }));
   print(await writeCloudFiles(name, plan, install, flags.hours));
   for (const { address } of isNew ? masters.slice(0, 1) : [])
     print(
@@ -307,6 +320,22 @@ export async function readPlan(dir: string): Promise<SavedPlan> {
   if (exists)
     throw new Error(`${dir} already exists and was not created by tepui setup: choose another directory`);
   return { masters: [], agents: [] };
+}
+
+/** Default names are the prefix and a number, and skip the names of removed machines. */
+function parseMachines(
+  texts: readonly string[],
+  prefix: string,
+  existing: readonly Machine[],
+  usedNames: readonly string[],
+  port: number,
+): readonly Machine[] {
+  let number = existing.length;
+  return texts.map((text) => {
+    do number++;
+    while (usedNames.includes(`${prefix}${number}`));
+    return parseMachine(text, `${prefix}${number}`, port);
+  });
 }
 
 /** `host`, `host:port` or `name=host:port`. */

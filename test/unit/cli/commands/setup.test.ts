@@ -136,3 +136,44 @@ test.each([
   expect(JSON.parse(await readFile(join(parent, "c/a1/agent.json"), "utf8"))).toMatchObject({ runtime });
   expect(printed.mock.calls.join("")).toContain(explanation);
 });
+
+test("--remove replaces a master in the other machines' settings, and its name is never used again", async () => {
+  const parent = await mkdtemp(join(tmpdir(), "tepui-setup-remove-"));
+  onTestFinished(() => rm(parent, { recursive: true }));
+  const printed = vi.spyOn(process.stdout, "write").mockReturnValue(true);
+  onTestFinished(() => printed.mockRestore());
+  const dir = join(parent, "c");
+  const setup = (...args: string[]) => setupCommand().parseAsync([dir, ...args], { from: "user" });
+  const text = (file: string) => readFile(join(dir, file), "utf8");
+  const read = async (file: string) => JSON.parse(await text(file));
+  await setup("--masters", "10.0.0.1,10.0.0.2,10.0.0.3", "--agents", "10.0.0.2,10.0.0.11");
+  await writeFile(
+    join(dir, "a2/agent.json"),
+    JSON.stringify({ ...(await read("a2/agent.json")), zone: "z" }),
+  );
+  await expect(setup("--remove", "m9")).rejects.toThrow("has m1, m2, m3, a1, a2");
+  await expect(setup("--remove", "m1,m2,m3")).rejects.toThrow("all masters");
+  printed.mockClear();
+  await setup("--remove", "m3, a1", "--masters", "10.0.0.4");
+  const output = printed.mock.calls.join("");
+  expect(output).toContain(`revoke ${dir}/m3/tls.pem ${dir}/a1/tls.pem ${dir}/m3/services.pem\n`);
+  expect(output).toContain(`${dir}/m2/{master,services}.json root@10.0.0.2:/etc/tepui-master/`);
+  const master = ["10.0.0.1:5050", "10.0.0.2:5050", "10.0.0.4:5050"];
+  expect(await read("a2/agent.json")).toMatchObject({ master, zone: "z" });
+  expect(await read("m1/services.json")).toMatchObject({ master });
+  expect(await read("m4/master.json")).toMatchObject({
+    join: true,
+    member: (await read("m1/master.json")).member,
+  });
+  expect(await text("m1/master.json")).toMatch(/"m2=.*\n.*"m4=/);
+  expect(await text("admin/env")).toContain(master.join(","));
+  expect((await readdir(join(dir, "cloud-init"))).join()).not.toContain("m3");
+
+  const revoked = await text("m3/tls.pem");
+  await setup("--renew");
+  expect(await text("m3/tls.pem")).toBe(revoked);
+  await setup("--remove", "m4");
+  await expect(setup("--masters", "m4=10.0.0.5")).rejects.toThrow("the name of a removed one");
+  await setup("--masters", "10.0.0.5");
+  expect(await read("m5/master.json")).toMatchObject({ id: "m5" });
+});
