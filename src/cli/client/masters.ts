@@ -77,7 +77,12 @@ export async function fetchAnyStatus(masters: readonly string[]): Promise<Master
     done.abort();
   }
   const reasons = [...mastersByFailure].map(([reason, failed]) => `${failed.join(", ")}: ${reason}`);
-  throw new Error(`cannot reach a master (${reasons.join("; ")}); set its address with --master host:port`);
+  const hint = reasons.some((reason) => reason.includes("ECONNREFUSED"))
+    ? "check that one has started, or "
+    : "";
+  throw new Error(
+    `cannot reach a master (${reasons.join("; ")}); ${hint}set its address with --master host:port`,
+  );
 }
 
 /** Null if the master does not respond. */

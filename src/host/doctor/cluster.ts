@@ -100,7 +100,12 @@ function connectionFinding(
 ): Finding {
   const owner = reports.find(({ address, raftAddress }) => [address, raftAddress].includes(failed.address));
   // An agent's settings may name a master differently, or still list one that was removed.
-  if (owner === undefined) return unreachableFinding({ ...failed, target: "a configured master" }, "warning");
+  if (owner === undefined) {
+    const { fix, ...found } = unreachableFinding({ ...failed, target: "a configured master" }, "warning");
+    const ifRemoved =
+      'If that master was removed, delete it from "master" in agent.json and restart the agent.';
+    return { ...found, fix: `No member of the cluster has that address. ${ifRemoved} Otherwise: ${fix}` };
+  }
   const target = `the ${owner.address === failed.address ? "API" : "Raft port"} of ${owner.name}`;
   // A client needs agents only for logs, exec and top, and may be outside their network on purpose.
   const isOptional = owner.kind === "agent" && failed.sources.every((source) => source === "this machine");

@@ -5,6 +5,7 @@ export const CHECKLIST = [
   "masters",
   "quorum",
   "services",
+  "agents",
   "tls",
   "auth",
   "certificates",
@@ -21,7 +22,10 @@ export function enforceChecklist(
   ignored: readonly string[],
 ): readonly Finding[] {
   const required = new Set<Check>(CHECKLIST.filter((check) => !ignored.includes(check)));
+  // A large cluster must be able to pass, although only some of its agents are probed.
+  const passes = ({ check, status }: Finding) =>
+    status === "ok" || (check === "agents" && status === "skipped");
   return findings.map((each) =>
-    required.has(each.check) && each.status !== "ok" ? { ...each, status: "failure" } : each,
+    required.has(each.check) && !passes(each) ? { ...each, status: "failure" } : each,
   );
 }

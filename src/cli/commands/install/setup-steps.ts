@@ -66,7 +66,7 @@ export async function removalSteps(
     ...removed.masters.map((machine) => `${machine.name}/services.pem`),
   ];
   const steps = [
-    `Removed ${machines.map((machine) => machine.name).join(", ")} from ${name}. Stop their daemons, then revoke their certificates:`,
+    `Removed ${machines.map((machine) => machine.name).join(", ")} from ${name}. Once the daemons have stopped, revoke the certificates:`,
     "",
     `  tepui certificates revoke ${certificates.map((file) => `${shellWord(name)}/${file}`).join(" ")}`,
     "",
@@ -75,10 +75,11 @@ export async function removalSteps(
   const files = { masterFiles: "{master,services}.json", agentFiles: "agent.json" };
   return [
     ...steps,
-    "The other machines' settings now list the current masters. Copy them; no restart is needed. If you have",
-    'edited a file on its machine, change its "master" or "member" there instead:',
+    "The other machines' settings now list the current masters. Copy them, and restart the agents, whose tasks",
+    'keep running. If you have edited a file on its machine, change its "master" or "member" there instead:',
     "",
     ...(await copyCommands(name, dir, { ...plan, ...kept }, files)),
+    ...kept.agents.map(({ address }) => `  ssh root@${address.host} systemctl restart tepui-agent`),
     "",
     `To update this shell's list of masters:  . ${shellWord(name)}/admin/env`,
   ];

@@ -96,7 +96,12 @@ async function scale(name: string, instances: number, flags: FollowFlags): Promi
     found !== undefined
       ? await client.send<DeploymentResult>("PUT", `/v2/apps${id}?${query}`, { instances })
       : await scalePod(client, id, instances, query);
-  await finish(client, deployed, flags, `${id} is scaled to ${instances} instances`);
+  await finish(
+    client,
+    deployed,
+    flags,
+    `${id} is scaled to ${instances} instance${instances === 1 ? "" : "s"}`,
+  );
 }
 
 async function scalePod(

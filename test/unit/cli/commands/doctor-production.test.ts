@@ -86,3 +86,12 @@ test("production.md lists exactly the items that doctor checks", () => {
   expect([...page.matchAll(/^\| `([\w-]+)` \|/gm)].map(([, check]) => check)).toEqual(CHECKLIST);
   expect(CHECKLIST).toEqual(expect.arrayContaining(checkProduction(READY).map(({ check }) => check)));
 });
+
+test("an unreachable agent fails the checklist, and the limit on probed agents does not", () => {
+  const findings = (["warning", "skipped"] as const).map((status) => ({
+    check: "agents" as const,
+    status,
+    message: "",
+  }));
+  expect(enforceChecklist(findings, []).map(({ status }) => status)).toEqual(["failure", "skipped"]);
+});
