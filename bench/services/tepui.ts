@@ -69,6 +69,18 @@ export async function startServicesCluster(
   await startFleet([cluster.leader.api], Math.ceil(instances / INSTANCES_PER_AGENT), counts);
   const active = await startProcess();
 
+  /** Tells an instance that was not placed from an update that was not acknowledged. */
+  async function reportStall(cause: unknown): Promise<never> {
+    const metrics = await (await fetch(`http://${cluster.leader.api}/metrics`)).text();
+    const lines = metrics
+      .split("\n")
+      .filter((line) => /^tepui_(tasks|raft_term|agents|offers).* [1-9]/.test(line));
+    const queue = (await active.call("GET", "/v2/queue")).slice(0, 1_000);
+    throw new Error([`the deployment stalled at ${JSON.stringify(counts)}`, ...lines, queue].join("\n"), {
+      cause,
+    });
+  }
+
   async function deploy(): Promise<TepuiRollout> {
     const cpuOfAll = () => Promise.all([active, ...masters].map(cpuMicros));
     await untilIdle(cluster.leader);
@@ -78,7 +90,7 @@ export async function startServicesCluster(
       await active.call("PUT", "/v2/groups/bench", { apps: appsOf(instances) });
       for (let step = 1; step <= PROGRESS_STEPS; step++) {
         const count = (instances * step) / PROGRESS_STEPS;
-        await until(`${count} instances to run`, () => counts.running >= count);
+        await until(`${count} instances to run`, () => counts.running >= count).catch(reportStall);
         console.error(
           `${counts.running} running after ${((performance.now() - start) / 1_000).toFixed(1)} s`,
         );

@@ -101,13 +101,14 @@ export function handleOffers(core: Core, offers: readonly Offer[], listing?: Vol
   for (const { place, room, remaining } of plans)
     core.agents.onOffer({ place, room, hasGpus: offersGpus(remaining.offer) });
   for (const offer of plans) if (!offer.budget.isFull) releaseOrphans(core, offer);
-  const wanted = isComplete ? new Set<OfferPlan>() : stillWanted(core, plans);
-  for (const plan of plans) if (spreader.waitingRoles.has(plan.role)) wanted.add(plan);
+  const awaiting = plans.filter(({ role }) => spreader.waitingRoles.has(role));
+  const wanted = stillWanted(core, isComplete ? awaiting : plans);
   acceptOrDecline(core, plans, volumes.refuseSecondsMax, wanted);
 }
 
 /** The offers whose unused resources the next batch needs. */
 function stillWanted(core: Core, plans: readonly OfferPlan[]): Set<OfferPlan> {
+  if (plans.length === 0) return new Set();
   const specIds = [...core.launchQueue.keys(), ...core.everyAgentSpecs.keys()];
   const needs = leastNeedsOf(specIds.flatMap((id) => [...(core.state.versions.get(id)?.values() ?? [])]));
   // Only an ACCEPT without a filter makes the master allocate at once. A DECLINE does not.
@@ -215,9 +216,9 @@ function placeQueued(core: Core, spec: RunSpec, queued: readonly Instance[], bat
     // Constraints depend on the other placements.
     return result === "placed" ? result : result === "UnfulfilledConstraint" ? "later" : "never";
   };
-  spreader.spread({ spec, count: unpinned.length, offers: large, peers, place });
-  // Only an instance that stays queued needs the reasons why the other offers do not match.
-  for (const plan of placed < unpinned.length ? small : []) place(plan);
+  const isAwaiting = spreader.spread({ spec, count: unpinned.length, offers: large, peers, place });
+  // Only an instance that has no agent needs the reasons why the other offers do not match.
+  for (const plan of placed < unpinned.length && !isAwaiting ? small : []) place(plan);
   return placed;
 }
 

@@ -44,9 +44,10 @@ export class SpreadOffers {
     this.#offers = offers;
   }
 
-  spread<Offer extends Offered>(request: SpreadRequest<Offer>): void {
+  /** @returns whether an instance was left for an agent that is missing from the batch */
+  spread<Offer extends Offered>(request: SpreadRequest<Offer>): boolean {
     const { spec, count, offers, peers } = request;
-    if (count === 0 || offers.length === 0) return;
+    if (count === 0 || offers.length === 0) return false;
     const replicas = replicasOf(this.#core, spec).map(({ place }) => place);
     const needs = needsOf(spec);
     const sources = sourcesToAvoid(this.#core, spec, replicas.length);
@@ -65,6 +66,7 @@ export class SpreadOffers {
       return "placed";
     });
     if (awaited.size > 0) this.#wait(spec, awaited);
+    return awaited.size > 0;
   }
 
   /** The cost follows the size of the service, and not that of the cluster. */
