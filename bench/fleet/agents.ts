@@ -44,22 +44,31 @@ export interface FleetOptions {
   readonly onLaunch?: () => void;
 }
 
-/** Resolves when all agents have registered. Each agent starts at a different position in the list of masters. */
+/**
+ * Resolves when all agents have registered. Each agent starts at a different position in the list of masters.
+ * @returns a function that stops the agents, which would otherwise join a later cluster that gets the same port
+ */
 export async function startFleet(
   masters: readonly string[],
   agents: number,
   counts: FleetCounts,
   options: FleetOptions = {},
-): Promise<void> {
+): Promise<() => void> {
+  const fleet: EmulatedAgent[] = [];
   let next = 0;
   const registerNext = async (): Promise<void> => {
     while (next < agents) {
       const first = next % masters.length;
       const rotated = [...masters.slice(first), ...masters.slice(0, first)];
-      await new EmulatedAgent(next++, rotated, counts, options).start();
+      const agent = new EmulatedAgent(next++, rotated, counts, options);
+      fleet.push(agent);
+      await agent.start();
     }
   };
   await Promise.all(Array.from({ length: REGISTERING_MAX }, registerNext));
+  return () => {
+    for (const agent of fleet) agent.stop();
+  };
 }
 
 interface Task {
@@ -102,6 +111,10 @@ class EmulatedAgent {
       this.#onStarted = resolve;
       this.#link.start();
     });
+  }
+
+  stop(): void {
+    this.#link.stop();
   }
 
   #onFrame(frame: MasterFrame): void {

@@ -52,7 +52,9 @@ export async function startServicesCluster(
   const processes: ServicesProcess[] = [];
   // A process writes its profile only on a graceful shutdown.
   const signal = profiles === undefined ? "SIGKILL" : "SIGTERM";
+  let stopFleet = (): void => undefined;
   const remove = cleanup.add(async () => {
+    stopFleet();
     for (const each of processes) await each.kill(signal);
     await cluster.stopProcesses();
     if (profiles !== undefined) await cp(cluster.profiles, profiles, { recursive: true });
@@ -66,7 +68,7 @@ export async function startServicesCluster(
     return started;
   };
   const counts: FleetCounts = { launched: 0, running: 0 };
-  await startFleet([cluster.leader.api], Math.ceil(instances / INSTANCES_PER_AGENT), counts);
+  stopFleet = await startFleet([cluster.leader.api], Math.ceil(instances / INSTANCES_PER_AGENT), counts);
   const active = await startProcess();
 
   /** Tells an instance that was not placed from an update that was not acknowledged. */
