@@ -135,25 +135,9 @@ async function setup(name: string, flags: SetupFlags): Promise<void> {
   const existing = await readPlan(dir);
   const isNew = existing.masters.length === 0;
   const install = { ...existing.install, ...toInstallOptions(flags) };
-  if (!isNew && flags.region !== undefined && flags.region.trim() !== existing.region)
-    throw new Error("--region applies only to a new cluster, because all masters must have the same region");
-  if (!isNew && flags.encryptNetwork === true && existing.encryptNetwork !== true)
-    throw new Error("--encrypt-network applies only to a new cluster; run: tepui network encryption on");
-  if (!isNew && flags.servicesPort !== undefined && flags.servicesPort !== existing.servicesPort)
-    throw new Error('--services-port applies only to a new cluster; set "port" in each services.json');
-  if (flags.renew === true) {
-    if (isNew) throw new Error(`there is nothing to renew in ${dir}`);
-    if ((flags.masters ?? flags.agents ?? flags.remove) !== undefined)
-      throw new Error(
-        "--renew cannot be combined with --masters, --agents or --remove; change machines in a separate run",
-      );
-    const plan: ClusterPlan = { cluster, ...existing, initialMembers: null };
-    await renew(dir, plan);
-    await savePlan(dir, plan, install);
-    print(await copySteps(name, dir, plan, RENEWAL));
-    print(await writeCloudFiles(name, plan, install, flags.hours));
-    return;
-  }
+  if (!isNew) rejectChangedSettings(flags, existing);
+  if (flags.renew === true)
+    return await runRenewal(name, flags, { cluster, ...existing, initialMembers: null }, install);
   const { kept, removed } = selectMachines(existing, flags.remove?.map((each) => each.trim()) ?? []);
   const usedNames = isNew ? [] : await readdir(dir);
   const added = {
@@ -203,6 +187,33 @@ async function setup(name: string, flags: SetupFlags): Promise<void> {
     print(
       `Web UI: https://${formatAddress(address)}/ui/ as admin, with the password in ${name}/admin/password`,
     );
+}
+
+function rejectChangedSettings(flags: SetupFlags, existing: SavedPlan): void {
+  if (flags.region !== undefined && flags.region.trim() !== existing.region)
+    throw new Error("--region applies only to a new cluster, because all masters must have the same region");
+  if (flags.encryptNetwork === true && existing.encryptNetwork !== true)
+    throw new Error("--encrypt-network applies only to a new cluster; run: tepui network encryption on");
+  if (flags.servicesPort !== undefined && flags.servicesPort !== existing.servicesPort)
+    throw new Error('--services-port applies only to a new cluster; set "port" in each services.json');
+}
+
+async function runRenewal(
+  name: string,
+  flags: SetupFlags,
+  plan: ClusterPlan,
+  install: InstallOptions,
+): Promise<void> {
+  const dir = resolve(name);
+  if (plan.masters.length === 0) throw new Error(`there is nothing to renew in ${dir}`);
+  if ((flags.masters ?? flags.agents ?? flags.remove) !== undefined)
+    throw new Error(
+      "--renew cannot be combined with --masters, --agents or --remove; change machines in a separate run",
+    );
+  await renew(dir, plan);
+  await savePlan(dir, plan, install);
+  print(await copySteps(name, dir, plan, RENEWAL));
+  print(await writeCloudFiles(name, plan, install, flags.hours));
 }
 
 function newRegion({ region }: SetupFlags, cluster: string, masters: readonly Machine[]): string | undefined {
