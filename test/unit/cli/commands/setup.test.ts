@@ -6,6 +6,15 @@ import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { setupCommand } from "../../../../src/cli/commands/install/setup.ts";
 
+/** A temporary directory, and the output of the commands. */
+async function prepare() {
+  const parent = await mkdtemp(join(tmpdir(), "tepui-setup-"));
+  onTestFinished(() => rm(parent, { recursive: true }));
+  const printed = vi.spyOn(process.stdout, "write").mockReturnValue(true);
+  onTestFinished(() => printed.mockRestore());
+  return { parent, printed };
+}
+
 test("rejects a host with the same name as the directory that holds the cluster's keys", async () => {
   const dir = await mkdtemp(join(tmpdir(), "tepui-setup-names-"));
   onTestFinished(() => rm(dir, { recursive: true }));
@@ -46,10 +55,7 @@ test("renews the certificates of all hosts and leaves their other files unchange
 });
 
 test("a master that is added later gets the same credentials as the others, if they have any", async () => {
-  const parent = await mkdtemp(join(tmpdir(), "tepui-setup-password-"));
-  onTestFinished(() => rm(parent, { recursive: true }));
-  const printed = vi.spyOn(process.stdout, "write").mockReturnValue(true);
-  onTestFinished(() => printed.mockRestore());
+  const { parent, printed } = await prepare();
   const add = (host: string) =>
     setupCommand().parseAsync([join(parent, "c"), "--masters", host], { from: "user" });
   const read = (file: string) => readFile(join(parent, "c", file), "utf8");
@@ -66,10 +72,7 @@ test("a master that is added later gets the same credentials as the others, if t
 });
 
 test("gives a new cluster preemption and a short agent timeout, and a later master the settings of the others", async () => {
-  const parent = await mkdtemp(join(tmpdir(), "tepui-setup-preemption-"));
-  onTestFinished(() => rm(parent, { recursive: true }));
-  const printed = vi.spyOn(process.stdout, "write").mockReturnValue(true);
-  onTestFinished(() => printed.mockRestore());
+  const { parent } = await prepare();
   const dir = join(parent, "trial");
   const read = async (file: string) => JSON.parse(await readFile(join(dir, file), "utf8"));
   const addMaster = async (number: number) => {
@@ -84,10 +87,7 @@ test("gives a new cluster preemption and a short agent timeout, and a later mast
 });
 
 test("--encrypt-network reaches every master of a new cluster, and is refused for an existing one", async () => {
-  const parent = await mkdtemp(join(tmpdir(), "tepui-setup-encryption-"));
-  onTestFinished(() => rm(parent, { recursive: true }));
-  const printed = vi.spyOn(process.stdout, "write").mockReturnValue(true);
-  onTestFinished(() => printed.mockRestore());
+  const { parent } = await prepare();
   const setup = (name: string, ...args: string[]) =>
     setupCommand().parseAsync([join(parent, name), "--masters", ...args], { from: "user" });
   const setting = async (master: string) =>
@@ -104,10 +104,7 @@ test("--encrypt-network reaches every master of a new cluster, and is refused fo
 });
 
 test("a new cluster leaves port 8080 free, and an earlier one keeps it for its services API", async () => {
-  const parent = await mkdtemp(join(tmpdir(), "tepui-setup-port-"));
-  onTestFinished(() => rm(parent, { recursive: true }));
-  const printed = vi.spyOn(process.stdout, "write").mockReturnValue(true);
-  onTestFinished(() => printed.mockRestore());
+  const { parent } = await prepare();
   const setup = (name: string, ...args: string[]) =>
     setupCommand().parseAsync([join(parent, name), "--masters", ...args], { from: "user" });
   const read = async (file: string) => JSON.parse(await readFile(join(parent, file), "utf8"));
@@ -128,20 +125,14 @@ test.each([
   ["10.0.0.1", "auto", "if containerd is installed"],
   ["127.0.0.1", "process", "only plain processes"],
 ])("an agent at %s gets the runtime %s, and the steps explain it", async (host, runtime, explanation) => {
-  const parent = await mkdtemp(join(tmpdir(), "tepui-setup-runtime-"));
-  onTestFinished(() => rm(parent, { recursive: true }));
-  const printed = vi.spyOn(process.stdout, "write").mockReturnValue(true);
-  onTestFinished(() => printed.mockRestore());
+  const { parent, printed } = await prepare();
   await setupCommand().parseAsync([join(parent, "c"), "--masters", host, "--agents", host], { from: "user" });
   expect(JSON.parse(await readFile(join(parent, "c/a1/agent.json"), "utf8"))).toMatchObject({ runtime });
   expect(printed.mock.calls.join("")).toContain(explanation);
 });
 
 test("--remove replaces a master in the other machines' settings, and its name is never used again", async () => {
-  const parent = await mkdtemp(join(tmpdir(), "tepui-setup-remove-"));
-  onTestFinished(() => rm(parent, { recursive: true }));
-  const printed = vi.spyOn(process.stdout, "write").mockReturnValue(true);
-  onTestFinished(() => printed.mockRestore());
+  const { parent, printed } = await prepare();
   const dir = join(parent, "c");
   const setup = (...args: string[]) => setupCommand().parseAsync([dir, ...args], { from: "user" });
   const text = (file: string) => readFile(join(dir, file), "utf8");
