@@ -1,8 +1,11 @@
 // Times the changes of backends, from the leader's frame until the kernel has them.
+import { setTimeout as sleep } from "node:timers/promises";
 import type { NetworkChange } from "../../src/contract/cluster-network.ts";
 import { type Host, memberRow, type NetworkLab, serviceRow } from "../../test/netns/cluster-network.ts";
 
 const BACKENDS_PER_SERVICE = 3;
+/** The agents' `nft monitor` processes read each loaded element afterwards, on the cores that all hosts share. */
+const SETTLE_MS_PER_SERVICE = 0.5;
 
 function virtualAddress(service: number): string {
   return `198.18.${service >> 8}.${service & 255}`;
@@ -41,6 +44,7 @@ export async function measureChanges(
     serviceRow(virtualAddress(service), addresses),
   ]);
   const loadMs = await timed(() => lab.send(rows, agents));
+  await sleep(SETTLE_MS_PER_SERVICE * services);
   const changeMs: number[] = [];
   for (let i = 0; i < changes; i++) {
     const [old = "", ...kept] = backends[i % services] ?? [];

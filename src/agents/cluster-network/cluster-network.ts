@@ -20,6 +20,7 @@ import { isAtLeast } from "../../kernel/network/encryption-stages.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import { readConfigurations } from "../networks/configurations.ts";
 import { HostWatcher } from "../networks/host-watcher.ts";
+import { RepairLoop } from "../networks/repair-loop.ts";
 import type { ClusterNetworkLink } from "../ports.ts";
 import { Semaphore } from "../runtimes/semaphore.ts";
 import { ContainerRules } from "./container-rules.ts";
@@ -75,6 +76,8 @@ export class ClusterNetwork implements ClusterNetworkLink {
   #hostLock: Server | null = null;
   #watcher: FSWatcher | null = null;
   #hostWatcher: HostWatcher | null = null;
+  /** They run outside the lock, so that a launch does not delay the changes of the table. */
+  readonly #linkRepairs = new RepairLoop(() => this.#repairLinks());
   /** The host has, or should have, the device and the rules. */
   #isInUse = false;
   #isClosed = false;
@@ -212,6 +215,7 @@ export class ClusterNetwork implements ClusterNetworkLink {
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#watcher?.close();
+    this.#linkRepairs.close();
     clearTimeout(this.#handshakeTimer);
     await this.#lock.run(async () => {
       this.#hostWatcher?.close();
@@ -257,6 +261,12 @@ export class ClusterNetwork implements ClusterNetworkLink {
     this.#report();
   }
 
+  async #repairLinks(): Promise<void> {
+    const layout = this.#layout();
+    // The full repair reports a failure as the agent's problem.
+    if (layout !== null && this.ownsHost) await this.#dataPath.repairLinks(layout).catch(() => this.repair());
+  }
+
   async #readHandshakes(): Promise<void> {
     const layout = this.#layout();
     if (layout === null || !this.ownsHost) return;
@@ -287,7 +297,10 @@ export class ClusterNetwork implements ClusterNetworkLink {
       isAtLeast(layout.encryption, "accepting") ||
       members.size + localMembers.size + virtualAddresses.size > 0;
     if (!this.#isInUse) return;
-    this.#hostWatcher ??= new HostWatcher(this.#dataPath.monitors(), () => this.repair());
+    this.#hostWatcher ??= new HostWatcher(
+      this.#dataPath.monitors(() => this.#linkRepairs.request()),
+      () => this.repair(),
+    );
     this.#containersUpdated = this.#containerRules.updateAll(layout);
     this.#mtu = await this.#dataPath.sync(layout, this.#encryption.key);
   }

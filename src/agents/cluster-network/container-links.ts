@@ -9,7 +9,6 @@ import {
   repairWith,
 } from "../networks/host-repairs.ts";
 import { contains, gatewayOf } from "./layout.ts";
-import { VXLAN_DEVICE } from "./limits.ts";
 
 const ALIAS_PREFIX = "tepui:";
 
@@ -53,11 +52,11 @@ export function aliasRepairs(links: readonly ContainerLink[]): readonly Repair[]
   );
 }
 
-/** @param underlay the device on which the responses to containers' outgoing connections arrive */
+/** @param otherDevices those on which packets for the containers arrive, and which must therefore forward */
 export async function containerLinkRepairs(
   subnet: string,
   all: readonly ContainerLink[],
-  underlay: string,
+  otherDevices: readonly string[],
 ): Promise<readonly Repair[]> {
   const gateway = gatewayOf(subnet);
   // A container from before the agent's subnet changed stays cut off.
@@ -70,6 +69,6 @@ export async function containerLinkRepairs(
   ]);
   return [
     ...repairWith("container", "a container's link is down, or has lost its address or route", commands),
-    ...(await forwardingRepairs([VXLAN_DEVICE, underlay, ...links.map(({ device }) => device)])),
+    ...(await forwardingRepairs([...otherDevices, ...links.map(({ device }) => device)])),
   ];
 }

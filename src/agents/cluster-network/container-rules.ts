@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { isDefaultNetwork } from "../../contract/cluster-network.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import { NETWORK_CHANGES_IN_FLIGHT_MAX } from "../networks/limits.ts";
-import { runOrThrow } from "../networks/programs.ts";
+import { NFT_FROM_INPUT, runOrThrow } from "../networks/programs.ts";
 import { Semaphore } from "../runtimes/semaphore.ts";
 import { type ContainerRuleset, containerRuleset, DOCKER_DNS } from "./container-ruleset.ts";
 import { contains, type Layout } from "./layout.ts";
@@ -83,8 +83,7 @@ function commandsOf(
   const { own = [], peers = [] } = applied ?? {};
   const moved = [...peers].filter(([from, to]) => wanted.peers.get(from) !== to);
   return [
-    // As in `runNft`.
-    "cat | nft --file -",
+    NFT_FROM_INPUT,
     // With a loopback address as its source, a query could not leave the namespace.
     ...(applied === null ? [`ip route replace local ${DOCKER_DNS} dev lo table local src ${address}`] : []),
     ...own

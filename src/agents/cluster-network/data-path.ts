@@ -6,10 +6,10 @@ import { ADMIN_CHAIN, type Chain, ensureChains, removeChains } from "../networks
 import { applyRepairs, type Repair } from "../networks/host-repairs.ts";
 import type { Monitor } from "../networks/host-watcher.ts";
 import { runNft } from "../networks/programs.ts";
-import { aliasRepairs, readContainerLinks } from "./container-links.ts";
+import { aliasRepairs, containerLinkRepairs, readContainerLinks } from "./container-links.ts";
 import { Elements } from "./elements.ts";
 import { Flows } from "./flows.ts";
-import { admitMark, nextMark, readGuard, removeGuard, revokeMark } from "./guard.ts";
+import { commitWithMark, nextMark, readGuard, removeGuard } from "./guard.ts";
 import { hasTable, inspectHost } from "./inspection.ts";
 import type { Layout } from "./layout.ts";
 import { VXLAN_DEVICE, VXLAN_PORT, WIREGUARD_DEVICE } from "./limits.ts";
@@ -59,12 +59,15 @@ export class DataPath {
     this.flows = new Flows(table, logger);
   }
 
-  /** They report the changes after which `verify` and `sync` are needed. */
-  monitors(): readonly Monitor[] {
+  /**
+   * They report the changes after which `verify` and `sync` are needed.
+   * @param onContainerLink called instead for those after which `repairLinks` suffices
+   */
+  monitors(onContainerLink: () => void): readonly Monitor[] {
     const onChange = () => {
       this.#isTableChanged = true;
     };
-    return [...tableMonitors(onChange), routingMonitor(() => this.#mark)];
+    return [...tableMonitors(onChange), routingMonitor(() => this.#mark, onContainerLink)];
   }
 
   /** Applies the table's changes, or rebuilds everything if that is not possible. @returns the containers' MTU */
@@ -85,6 +88,15 @@ export class DataPath {
   async verify(): Promise<void> {
     this.#mtu = null;
     if (!this.#isTableChanged && !(await hasTable(this.#mark))) this.#installed = null;
+  }
+
+  /** Repairs only the containers' links. It may overlap with other calls, because it tolerates links that change. */
+  async repairLinks({ subnet }: Layout): Promise<void> {
+    // The host must forward nothing before the table and the routing rules are in place.
+    if (this.#installed === null) return;
+    const links = await readContainerLinks(subnet);
+    await this.#apply(await containerLinkRepairs(subnet, links, []));
+    await applyRepairs(aliasRepairs(links));
   }
 
   /**
@@ -148,17 +160,19 @@ export class DataPath {
   async #change(layout: Layout, script: string): Promise<void> {
     const old = this.#mark;
     const mark = nextMark([old]);
-    await this.#commit(mark, `${requireMark(old)}\n${setMark(layout, mark)}${script}`);
-    await revokeMark(old);
+    await this.#commit(mark, `${requireMark(old)}\n${setMark(layout, mark)}${script}`, old);
   }
 
-  async #commit(mark: number, script: string): Promise<void> {
-    await admitMark(mark);
-    await runNft(signed(script)).catch(async (error: unknown) => {
-      await revokeMark(mark);
-      throw error;
-    });
-    this.#mark = mark;
+  async #commit(mark: number, script: string, revoked?: number): Promise<void> {
+    let current = this.#mark;
+    // Meanwhile, the routing monitor must not take the deletion of either mark for damage.
+    this.#mark = 0;
+    try {
+      await commitWithMark(signed(script), mark, revoked);
+      current = mark;
+    } finally {
+      this.#mark = current;
+    }
   }
 
   /** The nftables table comes first, because the device accepts packets from anyone once it is up. */

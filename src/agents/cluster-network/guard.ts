@@ -3,6 +3,7 @@
 // copy of the table, whose members may be out of date, lets nothing through either.
 import { randomInt } from "node:crypto";
 import { queryIp, type Repair, repairWith, runBatch, sysctlRepairs } from "../networks/host-repairs.ts";
+import { NFT_FROM_INPUT, runOrThrow } from "../networks/programs.ts";
 import { GUARD_PRIORITY, MARK_MASK, MARK_STEP } from "./limits.ts";
 
 /** From `ip -json rule`. */
@@ -102,12 +103,17 @@ export async function guardRepairs(
   ];
 }
 
-export function admitMark(mark: number): Promise<void> {
-  return runBatch("ip", [add(markRule(mark))]);
-}
-
-export function revokeMark(mark: number): Promise<void> {
-  return runBatch("ip", [remove(markRule(mark))]);
+/**
+ * Runs an nftables transaction that makes the table set `mark`. The mark is admitted before, and `oldMark` is revoked
+ * afterwards. One shell runs all three steps, because Node needs longer to start a process than `ip` needs to run.
+ */
+export async function commitWithMark(script: string, mark: number, oldMark?: number): Promise<void> {
+  const commands = [
+    `ip ${add(markRule(mark))}`,
+    `${NFT_FROM_INPUT} || { ip ${remove(markRule(mark))}; exit 1; }`,
+    ...(oldMark === undefined ? [] : [`ip ${remove(markRule(oldMark))}`]),
+  ];
+  await runOrThrow(["sh", "-ec", commands.join("\n")], {}, `${script}\n`);
 }
 
 export function removeGuard({ rules }: Guard): Promise<void> {

@@ -40,7 +40,7 @@ export async function inspectHost(
     guardRepairs(guard, range, mark),
     blackholeRepairs(isAtLeast(layout.encryption, "sending") ? range : undefined),
     underlay === null ? [] : tunnelRepairs(layout, peers, { alias, tunnel, underlay }),
-    containerLinkRepairs(subnet, links, underlay?.device ?? "lo"),
+    containerLinkRepairs(subnet, links, [VXLAN_DEVICE, underlay?.device ?? "lo"]),
   ]);
   const isBound = tunnel?.alias === alias && tunnel.isBound;
   const problem =

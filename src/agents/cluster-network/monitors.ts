@@ -8,6 +8,8 @@ import { SIGNATURE_BEGIN } from "./ruleset.ts";
 const IN_TABLE = new RegExp(`^\\w+ \\w+ ${NFT_TABLE} `);
 const SIGNATURE = new RegExp(`^(\\w+) \\w+ ${NFT_TABLE} signature (?:.*(0x\\w+))?`);
 const IN_IPTABLES = /^\w+ rule ip filter (FORWARD|INPUT|TEPUI-CLUSTER-)/;
+/** As the CNI plugins name them. */
+const CONTAINER_LINK = /\bveth[0-9a-f]{8}\b/;
 
 /**
  * One monitor for all kinds of objects would crash: with a recent kernel, nft up to at least 1.1.3 cannot print the deletion of a
@@ -30,15 +32,20 @@ export function tableMonitors(onChange: () => void): readonly Monitor[] {
   });
 }
 
-export function routingMonitor(currentMark: () => number): Monitor {
+/** @param onContainerLink called for a container's link, which changes with every launch and needs no check of the whole host */
+export function routingMonitor(currentMark: () => number, onContainerLink: () => void): Monitor {
   const isRelevant = (line: string) => {
     // The kernel reports a deleted permanent neighbor as FAILED.
     if (line.startsWith("[NEIGH]")) return line.includes(VXLAN_DEVICE) && /permanent|failed/i.test(line);
-    if (line.startsWith("[ROUTE]"))
-      return / dev (veth|tepui-)|default|blackhole/.test(line) && !line.includes("::");
+    if (line.includes("inet6") || (line.startsWith("[ROUTE]") && line.includes("::"))) return false;
+    if (CONTAINER_LINK.test(line)) {
+      onContainerLink();
+      return false;
+    }
+    if (line.startsWith("[ROUTE]")) return / dev (veth|tepui-)|default|blackhole/.test(line);
     if (line.startsWith(`[RULE]${GUARD_PRIORITY}:`)) return false;
     if (line.startsWith(`[RULE]Deleted ${GUARD_PRIORITY}:`)) return line.includes(`${hex(currentMark())}/`);
-    return !line.includes("inet6");
+    return true;
   };
   const objects = ["link", "address", "route", "neigh", "rule", "netconf"];
   return { argv: ["ip", "-oneline", "monitor", "label", ...objects], isRelevant };

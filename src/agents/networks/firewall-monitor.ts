@@ -2,11 +2,17 @@
 // iptables-legacy reports no changes.
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Logger } from "../../kernel/ports.ts";
-import { FIREWALL_RULES, HostWatcher } from "./host-watcher.ts";
+import { NFT_TABLE } from "../cluster-network/limits.ts";
+import { HostWatcher, type Monitor } from "./host-watcher.ts";
 import { FIREWALL_CHECK_MS } from "./limits.ts";
 import type { HostNetworks } from "./networks.ts";
 
-const LINKS = { argv: ["ip", "-4", "monitor", "link", "address", "route", "netconf"] };
+/** Includes the rules of iptables-nft. The cluster network watches its own table, which changes with every backend. */
+const FIREWALL_RULES: Monitor = {
+  argv: ["nft", "monitor", "rules"],
+  isRelevant: (line) => !line.includes(` rule ${NFT_TABLE} `),
+};
+const LINKS: Monitor = { argv: ["ip", "-4", "monitor", "link", "address", "route", "netconf"] };
 
 /** Does not keep the process alive. @returns a function that stops the repairs */
 export function monitorFirewall(networks: HostNetworks, logger: Logger): () => void {

@@ -2,10 +2,12 @@
 // notifications come from `nft monitor` and `ip monitor`. Some changes have none, such as those of iptables-legacy and of
 // most sysctls, so callers also repair periodically.
 import { type ChildProcess, spawn } from "node:child_process";
+import { readFile } from "node:fs/promises";
 import type { Socket } from "node:net";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 import { DEFAULT_PATH } from "../runtimes/programs.ts";
+import { RepairLoop } from "./repair-loop.ts";
 
 export interface Monitor {
   /** A program that prints a line for each change. */
@@ -14,34 +16,32 @@ export interface Monitor {
   readonly isRelevant?: (line: string) => boolean;
 }
 
-/** Includes the rules of iptables-nft. */
-export const FIREWALL_RULES: Monitor = { argv: ["nft", "monitor", "rules"] };
-
-/** The pause after a repair is this multiple of its duration, so that constant changes do not occupy a core. */
-const PAUSE_FACTOR = 4;
-const PAUSE_MS_MAX = 1_000;
 /** A monitor does not say when it has subscribed, which takes longer on a busy host. */
 const CATCH_UP_MS = [100, 2_000];
 /** The delay before a monitor that has exited is started again. It doubles while the monitor exits early. */
 const RESTART_MS_MIN = 100;
 const RESTART_MS_MAX = 60_000;
+const MEMORY_CHECK_MS = 30_000;
+/** A monitor is replaced when its memory has doubled, and grown by at least this much. */
+const GROWTH_KIB_MIN = 16 * 1_024;
 
 /** Does not keep the process alive. */
 export class HostWatcher {
-  readonly #repair: () => Promise<void>;
+  readonly #repairs: RepairLoop;
+  readonly #memoryCheckMs: number;
   readonly #children = new Set<ChildProcess>();
-  #isDue = false;
-  #isRepairing = false;
   #isClosed = false;
 
   /** @param repair reports its own failures. Calls do not overlap, and a change during a call causes another. */
-  constructor(monitors: readonly Monitor[], repair: () => Promise<void>) {
-    this.#repair = repair;
+  constructor(monitors: readonly Monitor[], repair: () => Promise<void>, memoryCheckMs = MEMORY_CHECK_MS) {
+    this.#repairs = new RepairLoop(repair);
+    this.#memoryCheckMs = memoryCheckMs;
     for (const monitor of monitors) void this.#keepRunning(monitor);
   }
 
   close(): void {
     this.#isClosed = true;
+    this.#repairs.close();
     for (const child of this.#children) child.kill("SIGKILL");
   }
 
@@ -51,7 +51,7 @@ export class HostWatcher {
       const start = performance.now();
       const exited = this.#run(monitor);
       // Finds the changes from before the monitor has subscribed.
-      for (const ms of CATCH_UP_MS) setTimeout(() => void this.#request(), ms).unref();
+      for (const ms of CATCH_UP_MS) setTimeout(() => this.#repairs.request(), ms).unref();
       await exited;
       delayMs = performance.now() - start > delayMs ? RESTART_MS_MIN : Math.min(2 * delayMs, RESTART_MS_MAX);
       await sleep(delayMs, undefined, { ref: false });
@@ -71,31 +71,30 @@ export class HostWatcher {
     if (child.stdout) {
       (child.stdout as Socket).unref();
       createInterface({ input: child.stdout }).on("line", (line) => {
-        if (isRelevant(line)) void this.#request();
+        if (isRelevant(line)) this.#repairs.request();
       });
     }
+    const memoryCheck = killWhenGrown(child, this.#memoryCheckMs);
     return new Promise((resolve) => {
       const finish = () => {
+        clearInterval(memoryCheck);
         this.#children.delete(child);
         resolve();
       };
       child.on("error", finish).on("close", finish);
     });
   }
+}
 
-  async #request(): Promise<void> {
-    this.#isDue = true;
-    if (this.#isRepairing) return;
-    this.#isRepairing = true;
-    while (this.#isDue && !this.#isClosed) {
-      // The other lines of this chunk belong to the same repair.
-      await sleep(0, undefined, { ref: false });
-      this.#isDue = false;
-      const start = performance.now();
-      await this.#repair().catch(() => undefined);
-      const pauseMs = Math.min(PAUSE_FACTOR * (performance.now() - start), PAUSE_MS_MAX);
-      await sleep(pauseMs, undefined, { ref: false });
-    }
-    this.#isRepairing = false;
-  }
+/** `nft monitor` keeps every set element that was ever added, about 350 bytes each. A new process loads only the current ones. */
+function killWhenGrown(child: ChildProcess, checkMs: number): NodeJS.Timeout {
+  let firstKib: number | undefined;
+  const check = async () => {
+    const status = await readFile(`/proc/${child.pid}/status`, "latin1").catch(() => "");
+    const [, text] = /^RssAnon:\s*(\d+)/m.exec(status) ?? [];
+    if (text === undefined) return;
+    firstKib ??= Number(text);
+    if (Number(text) - firstKib > Math.max(firstKib, GROWTH_KIB_MIN)) child.kill("SIGKILL");
+  };
+  return setInterval(() => void check(), checkMs).unref();
 }

@@ -63,9 +63,12 @@ export async function runOrThrow(
   return stdout;
 }
 
-/** Runs the commands as one transaction. nft 0.9.8 can read them from a pipe, but not from the socket that Node passes. */
+/** A shell command. nft 0.9.8 can read a script from a pipe, but not from the socket that Node passes. */
+export const NFT_FROM_INPUT = 'cat | nft "$@" --file -';
+
+/** Runs the commands as one transaction. */
 export async function runNft(script: string, options: readonly string[] = []): Promise<void> {
-  await runOrThrow(["sh", "-c", 'cat | nft "$@" --file -', "nft", ...options], {}, `${script}\n`);
+  await runOrThrow(["sh", "-c", NFT_FROM_INPUT, "nft", ...options], {}, `${script}\n`);
 }
 
 /** Returns the absolute path of a plugin's executable. Rejects with an error that lists the paths tried. */
