@@ -62,7 +62,8 @@ def send(address):
 
 def capture():
     counts = {"clear": 0, "encrypted": 0}
-    packets = socket.socket(socket.AF_PACKET, socket.SOCK_DGRAM, socket.htons(3))
+    # With a protocol, the socket would receive the packets of all interfaces until it is bound.
+    packets = socket.socket(socket.AF_PACKET, socket.SOCK_DGRAM, 0)
     packets.bind(("eth0", 3))
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(print(json.dumps(counts))))
     print("ready", flush=True)
