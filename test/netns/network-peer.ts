@@ -1,7 +1,7 @@
 // A server and client inside one network namespace, driven by requests from the parent process.
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
-import { createConnection, createServer } from "node:net";
+import { createConnection, createServer, type Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 
 interface Target {
@@ -18,7 +18,25 @@ const floodFlow = createSocket("udp4");
 const flooders = new Set<string>();
 let flooding: NodeJS.Timeout | undefined;
 
+let connection: Socket;
+
 const requests = {
+  /** Responds to every `bytes` bytes of a connection with one byte. */
+  async acknowledge({ port, bytes }: { readonly port: number; readonly bytes: number }) {
+    const server = createServer((socket) =>
+      socket.on("data", () => socket.bytesRead % bytes === 0 && socket.write(".")),
+    );
+    await once(server.listen(port, "0.0.0.0"), "listening");
+  },
+  /** Sends bytes to `acknowledge`, always on the same connection. @returns whether it has responded in time */
+  async upload({ host, port, timeoutMs, bytes }: Target & { readonly bytes: number }): Promise<boolean> {
+    connection ??= createConnection({ host, port });
+    connection.write(Buffer.alloc(bytes));
+    return await once(connection, "data", { signal: AbortSignal.timeout(timeoutMs) }).then(
+      () => true,
+      () => false,
+    );
+  },
   /** Responds on TCP and UDP with the name and the client's address. */
   async listen({ name, port }: { readonly name: string; readonly port: number }) {
     const tcp = createServer((socket) =>

@@ -20,6 +20,7 @@ const EXPECTED_CHANGES = [
   /^\+ route .* dev tepui-vxlan .* src /,
   /^\+ link tepui-vxlan$/,
   /^- sysctl net\.ipv4\.(ip_forward|conf\.\w+\.forwarding|conf\.all\.(accept_redirects|src_valid_mark)) /,
+  /^- sysctl net\.netfilter\.nf_conntrack_tcp_be_liberal /,
   // The agent starts its helper shell and its monitors of the network with its first task, and keeps them.
   /^\+ process \S+\/tepui-agent\.service\/agent (sh|nft|ip)$/,
   // The CNI plugins leave these tables behind, and they must be empty.

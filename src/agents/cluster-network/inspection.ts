@@ -1,6 +1,6 @@
 // Compares the host's nftables table, routing rules, links and sysctls with what the cluster network needs. It changes nothing.
 import { isAtLeast } from "../../kernel/network/encryption-stages.ts";
-import type { Repair } from "../networks/host-repairs.ts";
+import { type Repair, sysctlRepairs } from "../networks/host-repairs.ts";
 import { runProgram } from "../networks/programs.ts";
 import { type ContainerLink, containerLinkRepairs, readContainerLinks } from "./container-links.ts";
 import { guardRepairs, readGuard } from "./guard.ts";
@@ -38,6 +38,9 @@ export async function inspectHost(
   ]);
   const repairs = await Promise.all([
     guardRepairs(guard, range, mark),
+    // After a firewall reload, conntrack guesses each connection's window from its next packet. If that is a retransmission,
+    // strict tracking takes all acknowledgements for invalid, and the connection hangs.
+    sysctlRepairs("../netfilter/nf_conntrack_tcp_be_liberal"),
     blackholeRepairs(isAtLeast(layout.encryption, "sending") ? range : undefined),
     underlay === null ? [] : tunnelRepairs(layout, peers, { alias, tunnel, underlay }),
     containerLinkRepairs(subnet, links, [VXLAN_DEVICE, underlay?.device ?? "lo"]),

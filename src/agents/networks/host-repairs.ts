@@ -1,6 +1,7 @@
 // Reads the host's links, routes and sysctls, and describes and makes the changes that they need. Finding a repair
 // changes nothing, so `tepui doctor` reports what the agent would repair.
 import { readFile, writeFile } from "node:fs/promises";
+import { join, relative } from "node:path";
 import { runOrThrow, runProgram } from "./programs.ts";
 
 export type Repair = {
@@ -61,13 +62,13 @@ export function repairWith(
 }
 
 /**
- * @param name below /proc/sys/net/ipv4. That of a device that is gone needs no repair.
+ * @param name relative to /proc/sys/net/ipv4. That of a device that is gone needs no repair.
  * @param isNew an earlier repair creates the device
  */
 export async function sysctlRepairs(name: string, value = "1", isNew = false): Promise<readonly Repair[]> {
-  const path = `/proc/sys/net/ipv4/${name}`;
+  const path = join("/proc/sys/net/ipv4", name);
   const current = (await readFile(path, "latin1").catch(() => value)).trim();
-  const problem = `the sysctl net.ipv4.${name.replaceAll("/", ".")} is ${isNew ? "not set" : current}`;
+  const problem = `the sysctl ${relative("/proc/sys", path).replaceAll("/", ".")} is ${isNew ? "not set" : current}`;
   return isNew || current !== value ? [{ kind: "sysctl", problem, path, value }] : [];
 }
 

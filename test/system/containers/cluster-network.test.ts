@@ -300,6 +300,22 @@ describe("the host's state", () => {
     "for link in $(ip -brief link | grep -o '^veth[^@]*'); do ip link set $link down; done",
   ])("is repaired after %s", (script) => expectRepair(one, script));
 
+  it("keeps a TCP connection that has unacknowledged data during a firewall reload", async () => {
+    const target = { host: c.address, port: 7081, bytes: 10_000, timeoutMs: 20_000 };
+    await c.peer.call("acknowledge", target);
+    expect(await a.peer.call("upload", target)).toBe(true);
+    const dropResponses = `chain forward { type filter hook forward priority 0; tcp sport 7081 drop; }`;
+    await shell(two, `nft 'table ip lossy { ${dropResponses}; }'`);
+    const uploaded = a.peer.call("upload", target);
+    await sleep(300);
+    await shell(one, "nft flush ruleset");
+    await one.agent.call("repair", null);
+    // Conntrack starts again, and sees only the retransmission of the first segment.
+    await sleep(3_000);
+    await shell(two, "nft delete table ip lossy");
+    expect(await uploaded).toBe(true);
+  });
+
   it("is not rebuilt because of the agent's own changes", async () => {
     const handle = () => shell(one, "nft --handle --terse list table ip tepui | grep ^table");
     let backend = a;
