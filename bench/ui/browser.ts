@@ -42,7 +42,7 @@ export async function measureColdStart(browser: Browser, api: string): Promise<r
   return [
     { label: "cold start: first view", values: [ms] },
     { label: "cold start: slider enabled", values: [sliderMs] },
-    { label: "cold start: first drag", values: [dragMs] },
+    { label: "cold start: result of the first drag", values: [sliderMs + dragMs] },
   ];
 }
 

@@ -38,7 +38,7 @@ const options = parseOptions("Measures the web UI of a large cluster in Chromium
   agents: [10_000, "simulated agents"],
   tasks: [20, "tasks on each agent"],
   pages: [50, "open pages while commits are measured"],
-  seconds: [2, "the length of each measurement of commits"],
+  seconds: [5, "the length of each measurement of commits"],
   only: ["", `the parts to run: ${PARTS.join(", ")}`],
 });
 const parts = selectParts(options.only, PARTS);

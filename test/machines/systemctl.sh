@@ -52,7 +52,12 @@ for name; do
     stop
     rm -f "/etc/systemd/system/$unit.service"
     ;;
+  start) start ;;
   stop) stop ;;
+  restart)
+    stop
+    start
+    ;;
   try-restart)
     is_active || continue
     stop

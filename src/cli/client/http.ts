@@ -100,12 +100,22 @@ function requestOnce(url: string, options: RequestOptions): Promise<IncomingMess
 
 /** Reads the whole response, whatever the status. @throws Error with the URL if the request fails or times out */
 export async function request(url: string, options: RequestOptions = {}): Promise<HttpResponse> {
+  const shown = options.isPlain === true ? url : displayUrl(url);
   try {
     const response = await requestStream(url, options);
-    return { url, status: response.statusCode ?? 0, text: (await readBody(response)).toString("utf8") };
+    return {
+      url: shown,
+      status: response.statusCode ?? 0,
+      text: (await readBody(response)).toString("utf8"),
+    };
   } catch (error) {
-    throw new Error(`${url}: ${(error as Error).message || "connection failed"}`, { cause: error });
+    throw new Error(`${shown}: ${(error as Error).message || "connection failed"}`, { cause: error });
   }
+}
+
+/** Callers always write `http:`. A message names the scheme that the cluster uses. */
+export function displayUrl(url: string): string {
+  return trustFromEnvironment() === null ? url : url.replace(/^http:/, "https:");
 }
 
 /** @param error thrown by `request` */

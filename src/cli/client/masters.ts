@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import {
   AccessDeniedError,
+  displayUrl,
   expectOk,
   type HttpResponse,
   isAccessDenied,
@@ -55,7 +56,7 @@ export async function fetchAnyStatus(masters: readonly string[]): Promise<Master
         if (error instanceof AccessDeniedError) throw error;
         // Without the address, masters that fail in the same way share one entry.
         const reason = error.message
-          .replace(`http://${master}${STATUS_PATH}: `, "")
+          .replace(`${displayUrl(`http://${master}${STATUS_PATH}`)}: `, "")
           .replace(` ${master}`, "")
           .trim();
         mastersByFailure.set(reason, [...(mastersByFailure.get(reason) ?? []), master]);

@@ -38,7 +38,7 @@ export function namesOf({ volumes }: VolumeMovePlan): string {
  */
 export async function followMove(plan: VolumeMovePlan, flags: Flags, deadlineMs = Infinity): Promise<void> {
   const [first] = plan.volumes;
-  let shown = { step: "", atMs: 0 };
+  let shown = { step: "", text: "", atMs: 0 };
   for (; performance.now() < deadlineMs; await sleep(POLL_MS)) {
     const volume = (await listVolumes(flags)).find(
       ({ name, owner }) => name === first?.name && owner === first.owner,
@@ -48,9 +48,11 @@ export async function followMove(plan: VolumeMovePlan, flags: Flags, deadlineMs 
     if (move === undefined && agentId === plan.agentId) return;
     if (move === undefined) throw new Error(`${namesOf(plan)} stays on ${hostname}. ${moveFailure}`);
     const step = `${move.phase} ${move.progress?.pass ?? 1}`;
-    if (step === shown.step && performance.now() < shown.atMs + PROGRESS_MS) continue;
-    shown = { step, atMs: performance.now() };
-    printNotice(`${namesOf(plan)}: ${describeMove(volume)}`);
+    const text = describeMove(volume);
+    if (text === shown.text || (step === shown.step && performance.now() < shown.atMs + PROGRESS_MS))
+      continue;
+    shown = { step, text, atMs: performance.now() };
+    printNotice(`${namesOf(plan)}: ${text}`);
   }
   throw new Error(`timed out waiting for ${namesOf(plan)} to move; run the command again to keep waiting`);
 }
@@ -65,5 +67,6 @@ export function describeMove({ move, users, reason }: VolumeInfo): string {
   const detail = reason?.includes(" is moving ") === false ? `. ${reason}` : "";
   const what =
     phase === "copying" ? `copying to ${hostname}, pass ${pass}` : `copying the difference to ${hostname}`;
-  return `${what}, ${Math.round(bytes / BYTES_PER_MB)} MB${detail}`;
+  const megabytes = Math.round(bytes / BYTES_PER_MB);
+  return `${what}${megabytes === 0 ? "" : `, ${megabytes} MB`}${detail}`;
 }

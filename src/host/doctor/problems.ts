@@ -62,7 +62,7 @@ export function checkBackups(masters: readonly MasterBackups[]): readonly Findin
     finding("backups", severity === "critical" ? "failure" : "warning", asMessage(text), { fix }),
   );
   const names = listNames(scheduled.map(({ self }) => self));
-  return orOk(problems, "backups", `backups are on schedule on ${names}; copy them to another machine`);
+  return orOk(problems, "backups", `backups are on schedule on ${names}`);
 }
 
 const UNSCHEDULED = finding("backups", "warning", "no master has scheduled backups", {

@@ -19,6 +19,7 @@ const ACTION_TEXTS: Readonly<Record<string, string>> = {
   AgentRemoved: "removed agent",
   AgentResourcesConverted: "changed reservations or volumes on agent",
   VolumeCreated: "created volume",
+  VolumeMoveStarted: "started moving volume",
   VolumeRemoved: "removed volume",
   BackupRepositoryChanged: "changed the backup repository",
   BackupPruneRequested: "pruned the backup repository",
@@ -51,5 +52,11 @@ const ACTION_TEXTS: Readonly<Record<string, string>> = {
 
 export function formatOperatorAction({ at, by, kind, about, action, via }: OperatorActionView): string {
   const viaText = via === undefined ? "" : ` (via ${via})`;
-  return `${new Date(at).toISOString()} ${by} ${action ?? ACTION_TEXTS[kind] ?? kind} ${about.join(", ")}${viaText}`.trimEnd();
+  return `${new Date(at).toISOString()} ${by} ${action ?? ACTION_TEXTS[kind] ?? inWords(kind)} ${about.join(", ")}${viaText}`.trimEnd();
+}
+
+/** Turns `VolumeResized` into "resized volume". */
+function inWords(kind: string): string {
+  const words = kind.split(/(?=[A-Z])/).map((word) => word.toLowerCase());
+  return [words.at(-1), ...words.slice(0, -1)].join(" ");
 }

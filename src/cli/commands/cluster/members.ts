@@ -110,11 +110,13 @@ async function list(flags: Flags): Promise<void> {
 async function add(id: string, raft: string, api: string, flags: AddFlags): Promise<void> {
   const { raftAddress, apiAddress } = parseMemberAddresses(raft, api);
   await applyChange({ kind: "add-learner", id, raftAddress, apiAddress }, flags);
-  printUnlessJson(
-    flags,
-    `Added ${id} as a learner. If it is not running yet, start it with an empty data directory:`,
-  );
-  printUnlessJson(flags, `  tepui master --join --id ${id} --member ${id}=${raftAddress},${apiAddress} …`);
+  printUnlessJson(flags, `Added ${id} as a learner.`);
+  if (!(await isResponding({ id, apiAddress })))
+    printUnlessJson(
+      flags,
+      "It is not running yet. Start its systemd unit, or start it with an empty data directory:",
+      `  tepui master --join --id ${id} --member ${id}=${raftAddress},${apiAddress} …`,
+    );
   if (flags.promote === true) await promote(id, flags);
   else {
     printUnlessJson(flags, `Then promote it to a voter: tepui members promote ${id}`, "");
@@ -225,7 +227,7 @@ function formatApiAddress(address: string): string {
 }
 
 /** Checks the id too, because another master may have taken over the address. */
-async function isResponding({ id, apiAddress }: Member): Promise<boolean> {
+async function isResponding({ id, apiAddress }: Pick<Member, "id" | "apiAddress">): Promise<boolean> {
   return (await fetchMemberStatus(apiAddress))?.self === id;
 }
 

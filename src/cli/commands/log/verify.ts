@@ -1,5 +1,6 @@
 // `tepui log verify`: checks a master's log for corruption.
 import { Command } from "commander";
+import { formatCount } from "../../../history/timeline/model.ts";
 import { EXIT } from "../../../host/exit-codes.ts";
 import { verifyLog } from "../../../host/log-tools/verify.ts";
 import { createProgressBar } from "../../output/progress-bar.ts";
@@ -22,8 +23,8 @@ async function verify(dataDirectory: string, { json }: { readonly json?: boolean
   for (const { place, why } of result.problems) print(`${place}: ${why}`);
   const { segments, entries, firstIndex, lastIndex, lastTerm, snapshots } = result;
   print(
-    `${segments} segments, ${entries} entries (${firstIndex} to ${lastIndex}, term ${lastTerm}), ` +
-      `${snapshots} snapshots; compared ${result.statesCompared} states and ${result.digestsCompared} digests: ` +
-      `${result.problems.length === 0 ? "no problems found" : `${result.problems.length} problems`}`,
+    `${formatCount(segments, "segment")}, ${entries} entries (${firstIndex} to ${lastIndex}, term ${lastTerm}), ` +
+      `${formatCount(snapshots, "snapshot")}; compared ${formatCount(result.statesCompared, "state")} and ${formatCount(result.digestsCompared, "digest")}: ` +
+      `${result.problems.length === 0 ? "no problems found" : formatCount(result.problems.length, "problem")}`,
   );
 }

@@ -50,6 +50,13 @@ test("a disk is slow if most appends are, and nearly full below a tenth", () => 
   ]);
 });
 
+test("an address that no member has is a warning that names the setting", () => {
+  const stale = { ...master("m1"), connections: ok([{ address: "m0:5050", error: "ECONNREFUSED" }]) };
+  expect(checkProcesses([stale], 0).filter(({ status }) => status !== "ok")).toMatchObject([
+    { status: "warning", fix: expect.stringContaining('delete it from "master" in agent.json') },
+  ]);
+});
+
 const clock = (name: string, minMs: number, widthMs = 1_000) => ({ name, minMs, maxMs: minMs + widthMs });
 
 test("a slow response is not clock skew", () => {

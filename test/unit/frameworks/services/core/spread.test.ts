@@ -49,6 +49,7 @@ function scripted(agents: Input) {
   });
   return {
     core,
+    offerOf,
     deploy(overrides: Partial<AppDefinition>): void {
       const specs = new Map([["/web", app({ id: "/web", cpus: 0.1, ...overrides })]]);
       changeDesiredState(core, (desired) => ({ ...desired, specs }), { force: true });
@@ -94,6 +95,18 @@ describe("offers that arrive one at a time", () => {
     expect(offer(["a"])).toBe("a a");
     deploy({ instances: 3 });
     expect(offer(["a"])).toBe("a a a");
+  });
+
+  test("come again while an instance waits for another agent, unless they are too small", () => {
+    const { core, deploy, offer, offerOf } = scripted(listing(["a", "b"]));
+    deploy({ instances: 2 });
+    expect(offer(["a"])).toBe("a");
+    const full = { ...offerOf("full", "*"), resources: [scalar("mem", 9_000)] };
+    handleInput(core, { kind: "offers", offers: [offerOf("a", "*"), full] });
+    const unfiltered = finishStep(core)
+      .flatMap(({ actions }) => actions)
+      .flatMap((action) => (action.kind === "decline" && action.refuseSeconds === 0 ? action.offerIds : []));
+    expect(unfiltered).toEqual(["a"]);
   });
 
   test.each<[string, number, Partial<AppDefinition>]>([
