@@ -46,7 +46,8 @@ const parts = selectParts(options.only, PARTS);
 async function measureAll(cluster: BenchCluster): Promise<void> {
   const { api } = cluster.leader;
   const fixture = await createFixture(api, { agents: options.agents, tasksPerAgent: options.tasks });
-  if (parts.has("cold-start")) await untilIndexed(cluster);
+  // Otherwise the three masters would start to index in the middle of a later measurement.
+  if (Object.keys(BROWSER_PARTS).some((part) => parts.has(part))) await untilIndexed(cluster);
   const measurements = await measureInBrowser(api);
   if (parts.has("updates"))
     measurements.push({
