@@ -8,9 +8,10 @@ rule_files:
 scrape_configs:
   - job_name: tepui-masters
     # For a secured cluster, add these lines to both jobs. Create the token with `tepui tokens create prometheus --role viewer`.
+    # The CA certificate is admin/ca.pem in the directory that `tepui setup` created.
     # authorization: { credentials_file: /etc/prometheus/tepui-token }
     # scheme: https
-    # tls_config: { ca_file: /etc/tepui/ca.crt }
+    # tls_config: { ca_file: /etc/prometheus/tepui-ca.pem }
     static_configs:
       - targets: ["10.0.0.1:5050", "10.0.0.2:5050", "10.0.0.3:5050"]
   - job_name: tepui-agents

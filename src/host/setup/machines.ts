@@ -202,7 +202,7 @@ export async function adminFiles(
   { cluster }: ClusterSecrets,
   dir: string,
   nowMs: number,
-): Promise<Files> {
+): Promise<Files & { readonly env: string }> {
   const variables = {
     TEPUI_MASTER: masters.map(({ address }) => formatAddress(address)).join(","),
     TEPUI_CA: `${dir}/ca.pem`,

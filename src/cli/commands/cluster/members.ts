@@ -114,7 +114,7 @@ async function add(id: string, raft: string, api: string, flags: AddFlags): Prom
   if (!(await isResponding({ id, apiAddress })))
     printUnlessJson(
       flags,
-      "It is not running yet. Start its systemd unit, or start it with an empty data directory:",
+      "It does not respond yet. If you have not started it, start its systemd unit, or with an empty data directory:",
       `  tepui master --join --id ${id} --member ${id}=${raftAddress},${apiAddress} …`,
     );
   if (flags.promote === true) await promote(id, flags);

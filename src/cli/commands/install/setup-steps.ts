@@ -113,11 +113,15 @@ export function nextSteps(dir: string, plan: ClusterPlan, { masters, agents }: M
       ? []
       : ["Agents run images if containerd is installed when they start. The .deb installs it."]),
     `To use the cluster from this shell:  . ${shellWord(dir)}/admin/env`,
+    ...(plan.initialMembers === null ? [] : adviceForNewCluster(dir)),
+  ];
+}
+
+function adviceForNewCluster(dir: string): readonly string[] {
+  return [
     "To check it before production use:  tepui doctor --production",
     `Keep ${dir}/authority safe: its CA keys can be used to impersonate any machine.`,
-    ...(masters.length === 0
-      ? []
-      : ["Masters write hourly backups to /var/lib/tepui/backups. Copy them to another machine regularly."]),
+    "Masters write hourly backups to /var/lib/tepui/backups. Upload them, or copy them to another machine regularly.",
   ];
 }
 

@@ -1,4 +1,5 @@
 // `tepui setup`: generates a ready-to-copy directory for each machine of a secured cluster.
+import { existsSync } from "node:fs";
 import { access, mkdir, readdir, readFile, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { Command } from "commander";
@@ -176,13 +177,18 @@ async function setup(name: string, flags: SetupFlags): Promise<void> {
     await write(join(dir, machine.name), await masterFiles(plan, machine, secrets, now));
   for (const machine of added.agents)
     await write(join(dir, machine.name), await agentFiles(plan, machine, secrets, now));
-  await write(join(dir, "admin"), await adminFiles(plan, secrets, join(dir, "admin"), now));
+  const changesMachines = !isNew && (flags.masters ?? flags.agents ?? flags.remove) !== undefined;
+  const admin = await adminFiles(plan, secrets, join(dir, "admin"), now);
+  // A new certificate would leave the previous one valid, and forgotten.
+  const keepsCertificate = changesMachines && existsSync(join(dir, "admin/tls.pem"));
+  await write(join(dir, "admin"), keepsCertificate ? { env: admin.env } : admin);
   if (removed.masters.length > 0) await forgetMasters(dir, join(dir, CLOUD_DIR), plan, removed.masters);
   await savePlan(dir, plan, install);
-  if (flags.remove === undefined || added.masters.length + added.agents.length > 0)
-    print(nextSteps(name, plan, added));
+  const onlyRemoves = flags.remove !== undefined && added.masters.length + added.agents.length === 0;
+  if (!onlyRemoves) print(nextSteps(name, plan, added));
   if (flags.remove !== undefined) print(await removalSteps(name, dir, plan, { kept, removed }));
-  print(await writeCloudFiles(name, plan, install, flags.hours));
+  const cloudLines = await writeCloudFiles(name, plan, install, flags.hours);
+  if (!onlyRemoves) print(cloudLines);
   for (const { address } of isNew ? masters.slice(0, 1) : [])
     print(
       `Web UI: https://${formatAddress(address)}/ui/ as admin, with the password in ${name}/admin/password`,

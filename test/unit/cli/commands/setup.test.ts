@@ -145,7 +145,10 @@ test("--remove replaces a master in the other machines' settings, and its name i
   await expect(setup("--remove", "m9")).rejects.toThrow("has m1, m2, m3, a1, a2");
   await expect(setup("--remove", "m1,m2,m3")).rejects.toThrow("all masters");
   printed.mockClear();
+
+  const before = await text("admin/tls.pem");
   await setup("--remove", "m3, a1", "--masters", "10.0.0.4");
+  expect(await text("admin/tls.pem")).toBe(before);
   const output = printed.mock.calls.join("");
   expect(output).toContain(`revoke ${dir}/m3/tls.pem ${dir}/a1/tls.pem ${dir}/m3/services.pem\n`);
   expect(output).toContain(`${dir}/m2/{master,services}.json root@10.0.0.2:/etc/tepui-master/`);
