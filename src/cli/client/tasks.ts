@@ -17,7 +17,7 @@ export interface ClusterTask {
   };
   /** For example `TASK_RUNNING`. */
   readonly state: string;
-  /** When the task entered that state; null if unknown. */
+  /** The time of the latest status update, which may repeat the state; null if unknown. */
   readonly since: string | null;
   /** Such as `31000-31001` and `31080->80/tcp`. */
   readonly ports: readonly string[];

@@ -3,6 +3,7 @@
 import { redacted } from "../../frameworks/shared/auth/redaction.ts";
 import { isDeepEqual } from "../../kernel/deep-equal.ts";
 import { isTerminal } from "../../kernel/task-states.ts";
+import { formatCount } from "../../kernel/text/format-count.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { canViewRole } from "../../state/visibility/hidden-roles.ts";
 import { COMPARED_ROWS_MAX } from "../limits.ts";
@@ -10,7 +11,7 @@ import { amountsOf } from "../views/amounts.ts";
 import { BUILT_IN_FRAMEWORKS } from "../views/pending.ts";
 import { type Inflate, readRecords } from "../views/store-records.ts";
 import { quotaText } from "./cluster-marks.ts";
-import { formatCount, type Subject } from "./model.ts";
+import type { Subject } from "./model.ts";
 import { changedFields } from "./service-marks.ts";
 import { atPath, ownedFramework, ownedJob, ownerOfTask } from "./subjects.ts";
 

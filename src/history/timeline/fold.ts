@@ -1,7 +1,8 @@
 // Folds repeated and related marks into one. All lists are newest first.
 import { groupBy } from "../../kernel/lists.ts";
+import { formatCount } from "../../kernel/text/format-count.ts";
 import { MARK_NAMES_MAX } from "../limits.ts";
-import { countOf, formatCount, type Mark } from "./model.ts";
+import { countOf, type Mark } from "./model.ts";
 
 /** Longer than the longest default backoff of a crashing service. */
 export const REPEAT_GAP_MS = 15 * 60_000;

@@ -74,8 +74,3 @@ export function markText({ subject, action, by }: MarkContent): string {
 export function countOf({ repeats }: Mark): number {
   return repeats?.count ?? 1;
 }
-
-/** "1 task", "2 tasks". */
-export function formatCount(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? "" : "s"}`;
-}

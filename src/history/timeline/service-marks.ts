@@ -4,7 +4,8 @@ import { VERSIONS_MAX } from "../../frameworks/services/core/limits.ts";
 import type { Autoscaler, Deployment, Instance, TaskFailure } from "../../frameworks/services/model.ts";
 import { isDeepEqual } from "../../kernel/deep-equal.ts";
 import { asId } from "../../kernel/ids.ts";
-import { formatCount, type MarkContent } from "./model.ts";
+import { formatCount } from "../../kernel/text/format-count.ts";
+import type { MarkContent } from "./model.ts";
 import type { KeyChange, StoreChange } from "./store-change.ts";
 import { atPath, parseRecord } from "./subjects.ts";
 

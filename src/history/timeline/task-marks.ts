@@ -1,12 +1,13 @@
 // The marks of tasks that fail, are lost or are preempted.
 import { inRole } from "../../access/workloads.ts";
 import { isTerminal } from "../../kernel/task-states.ts";
+import { formatCount } from "../../kernel/text/format-count.ts";
 import type { Event, EventOf, TaskRef } from "../../state/events.ts";
 import type { ClusterState, Task } from "../../state/model.ts";
 import { preemptionMessage } from "../../state/preemption/status.ts";
 import { frameworkAclObject } from "../../state/visibility/acl-objects.ts";
 import type { NamedWork } from "../../state/visibility/unfiltered.ts";
-import { formatCount, type MarkContent } from "./model.ts";
+import type { MarkContent } from "./model.ts";
 import { atPath, hostOf, type Owned, ownedFramework, ownedJob, ownerOfTask } from "./subjects.ts";
 
 export function taskMark(event: Event, state: ClusterState): MarkContent | null {

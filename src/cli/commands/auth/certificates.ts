@@ -58,13 +58,18 @@ function toRow({ id, name, role, agentId, expiresAt, revokedAt }: CertificateVie
 
 async function revoke(certificates: readonly string[], flags: OperatorFlags): Promise<void> {
   const revoked: CertificateView[] = [];
+  const lines: string[] = [];
   for (const certificate of certificates) {
     const body = { certificate: await readIfFile(certificate) };
     const response = await sendToLeader(clusterTarget(flags), "POST", "/tepui/v1/revoked-certificates", body);
-    pushAll(revoked, (JSON.parse(response) as { readonly revoked: readonly CertificateView[] }).revoked);
+    const views = (JSON.parse(response) as { readonly revoked: readonly CertificateView[] }).revoked;
+    pushAll(revoked, views);
+    // Several machines have certificates with the same name.
+    const file = body.certificate === certificate ? "" : ` (${certificate})`;
+    for (const { id, name } of views) lines.push(`Revoked certificate ${id} of ${name}${file}.`);
   }
   if (flags.json === true) printJson(revoked);
-  else print(revoked.map(({ id, name }) => `Revoked certificate ${id} of ${name}.`));
+  else print(lines);
 }
 
 /** Reads the certificate if the argument is a file. An ID or name is returned unchanged. */

@@ -1,8 +1,8 @@
 // `tepui log verify`: checks a master's log for corruption.
 import { Command } from "commander";
-import { formatCount } from "../../../history/timeline/model.ts";
 import { EXIT } from "../../../host/exit-codes.ts";
 import { verifyLog } from "../../../host/log-tools/verify.ts";
+import { formatCount } from "../../../kernel/text/format-count.ts";
 import { createProgressBar } from "../../output/progress-bar.ts";
 import { print, printJson } from "../../output/terminal.ts";
 

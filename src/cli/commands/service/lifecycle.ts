@@ -1,7 +1,9 @@
 // `tepui service scale`, `restart`, `rollback` and `rm`.
+
 import type { Command } from "commander";
 import type { App } from "../../../frameworks/services/definitions/types.ts";
 import { absolutePath } from "../../../frameworks/shared/definitions/paths.ts";
+import { formatCount } from "../../../kernel/text/format-count.ts";
 import { RejectedError } from "../../client/http.ts";
 import type { AppView, DeploymentResult, PodView } from "../../client/service-types.ts";
 import { createServicesClient, type ServicesClient } from "../../client/services.ts";
@@ -96,12 +98,7 @@ async function scale(name: string, instances: number, flags: FollowFlags): Promi
     found !== undefined
       ? await client.send<DeploymentResult>("PUT", `/v2/apps${id}?${query}`, { instances })
       : await scalePod(client, id, instances, query);
-  await finish(
-    client,
-    deployed,
-    flags,
-    `${id} is scaled to ${instances} instance${instances === 1 ? "" : "s"}`,
-  );
+  await finish(client, deployed, flags, `${id} is scaled to ${formatCount(instances, "instance")}`);
 }
 
 async function scalePod(

@@ -23,7 +23,7 @@ interface PsFlags extends OperatorFlags {
 
 export function psCommand(): Command {
   const command = new Command("ps")
-    .description("list the tasks in the cluster")
+    .description("list the tasks in the cluster, with the time of their latest status update")
     .argument(
       "[filter...]",
       "show only tasks that match all of these terms in their id, name, framework, agent, state or ports",

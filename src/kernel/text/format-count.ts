@@ -1,0 +1,6 @@
+// Counts in messages.
+
+/** "1 task", "2 tasks". */
+export function formatCount(count: number, noun: string): string {
+  return `${count} ${noun}${count === 1 ? "" : "s"}`;
+}
