@@ -73,7 +73,7 @@ function targetsOf(small?: Rollout, large?: Rollout): readonly Target[] {
 
 function headlineOf(small: Rollout, peer?: Rollout): Headline {
   const headline = {
-    name: "service instances running a second",
+    name: "Service instances started per second",
     figure: rate(options.small / small.seconds),
   };
   if (peer === undefined) return headline;

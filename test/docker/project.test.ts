@@ -107,7 +107,7 @@ test("the same file, as a stack, survives the loss of a machine that holds no vo
   await run("docker stack deploy --detach=false --compose-file compose.yaml shop");
   const before = visitsIn(await visitSoon());
   expect(before).toBeGreaterThan(cluster.servers.length);
-  const database = assertDefined((await machinesWith(" db\\.shop"))[0], "the database's machine");
+  const database = assertDefined((await machinesWith(" /shop/db "))[0], "the database's machine");
   const others = [...(await machinesWith("proxy")), ...(await machinesWith("cache|web"))];
   const victim = assertDefined(
     others.find((machine) => machine !== database),

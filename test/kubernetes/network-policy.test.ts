@@ -95,6 +95,8 @@ beforeAll(async () => {
         unit,
         (await workstation.read(unit)).replace(/^ExecStart=.*? agent /m, `ExecStart=${older} agent `),
       );
+      // That release has no runtime "auto".
+      await workstation.run(`sed -i 's/"auto"/"containerd"/' ${production}/a3/agent.json`);
     },
   });
   // The API server is then on a host that has pods.

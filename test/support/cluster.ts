@@ -155,6 +155,7 @@ export async function eventually<Value>(
     try {
       const value = await probe();
       if (value !== undefined && value !== false) return value;
+      lastError = undefined;
     } catch (error) {
       lastError = error;
     }

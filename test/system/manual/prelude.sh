@@ -4,8 +4,6 @@ set -eo pipefail
 # npx would find the same command, half a second later.
 npx() { "$@"; }
 
-npm() { [ "$*" = "root -g" ] && echo "$HOME/global"; }
-
 # Fails on an HTTP error and on a redirect that is not followed. On a secured cluster it adds what docs/guides/installation.md says to add.
 curl() {
   local options=(--silent --show-error --fail-with-body --location --max-redirs 0) args=() arg

@@ -1,5 +1,4 @@
 // Turns each example of the manual into a test. The examples share one cluster and run in the order of the pages.
-import { cp } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import type { Environment, Machine } from "../../machines/machine.ts";
@@ -47,8 +46,9 @@ export function testExamples(kind: ClusterKind, reader: () => Reader): void {
 }
 
 /** Installs the files and programs that the manual assumes on the reader's machine and the agents. */
-export async function installPrograms({ home }: Machine, agents: readonly Machine[]): Promise<void> {
-  await cp(join(ROOT, "monitoring"), join(home, "global/tepui/monitoring"), { recursive: true });
+export async function installPrograms(reader: Machine, agents: readonly Machine[]): Promise<void> {
+  await reader.run(`mount -t tmpfs tmpfs /usr/share/doc; mkdir /usr/share/doc/tepui
+    cp -r ${join(ROOT, "monitoring")} /usr/share/doc/tepui`);
   for (const agent of agents)
     await agent.write("/usr/local/bin/cut-video", '#!/bin/sh\necho "cut $1"\n', 0o755);
 }
