@@ -29,8 +29,11 @@ const healthLog = () =>
   run("docker inspect --format '{{json .State.Health.Log}}' $(docker compose ps -q db)");
 
 async function machinesWith(pattern: string): Promise<Machine[]> {
-  const lines = (await run("tepui ps")).split("\n").filter((line) => line.match(pattern));
-  return cluster.servers.filter(({ hostname }) => lines.some((line) => line.includes(hostname)));
+  const tasks: { id: string; name: string; agent: { hostname: string } }[] = JSON.parse(
+    await run("tepui ps --json"),
+  );
+  const found = tasks.filter(({ id, name }) => `${id} ${name}`.match(pattern));
+  return cluster.servers.filter(({ hostname }) => found.some(({ agent }) => agent.hostname === hostname));
 }
 
 async function leaderOf(daemon: "master" | "services"): Promise<Machine> {
@@ -107,7 +110,7 @@ test("the same file, as a stack, survives the loss of a machine that holds no vo
   await run("docker stack deploy --detach=false --compose-file compose.yaml shop");
   const before = visitsIn(await visitSoon());
   expect(before).toBeGreaterThan(cluster.servers.length);
-  const database = assertDefined((await machinesWith(" /shop/db "))[0], "the database's machine");
+  const database = assertDefined((await machinesWith(" db\\.shop"))[0], "the database's machine");
   const others = [...(await machinesWith("proxy")), ...(await machinesWith("cache|web"))];
   const victim = assertDefined(
     others.find((machine) => machine !== database),
