@@ -40,9 +40,15 @@ export function collectStatuses(framework: Framework): ReadonlyMap<string, reado
   return statuses;
 }
 
-/** The distinct terminal states among a task's status updates. A task must have exactly one. */
+/**
+ * The distinct terminal states among a task's status updates. A task must have exactly one. The master forgets a task
+ * whose end is acknowledged, so a reconciliation that was under way then reports it as unknown. That is not another end.
+ */
 export function terminalStates(statuses: readonly TaskStatus[]): readonly string[] {
-  return [...new Set(statuses.filter(hasEnded).map(({ state }) => state))];
+  const isForgotten = ({ state, reason }: TaskStatus, index: number) =>
+    index > 0 && state === "TASK_UNKNOWN" && reason === "REASON_RECONCILIATION";
+  const ends = statuses.filter(hasEnded).filter((status, index) => !isForgotten(status, index));
+  return [...new Set(ends.map(({ state }) => state))];
 }
 
 /** Whether a non-terminal status follows a terminal one. */
