@@ -9,6 +9,7 @@ import {
   repairWith,
 } from "../networks/host-repairs.ts";
 import { contains, gatewayOf } from "./layout.ts";
+import { VXLAN_DEVICE } from "./limits.ts";
 
 const ALIAS_PREFIX = "tepui:";
 
@@ -52,23 +53,32 @@ export function aliasRepairs(links: readonly ContainerLink[]): readonly Repair[]
   );
 }
 
-/** @param otherDevices those on which packets for the containers arrive, and which must therefore forward */
-export async function containerLinkRepairs(
-  subnet: string,
-  all: readonly ContainerLink[],
-  otherDevices: readonly string[],
-): Promise<readonly Repair[]> {
+/** Brings the links up, with their addresses and routes. */
+export function linkStateRepairs(subnet: string, links: readonly ContainerLink[]): readonly Repair[] {
   const gateway = gatewayOf(subnet);
-  // A container from before the agent's subnet changed stays cut off.
-  const links = all.filter(({ address }) => contains(subnet, address));
-  if (links.length === 0) return [];
-  const commands = links.flatMap(({ device, address, isUp, hasGateway, hasRoute }) => [
+  const commands = inSubnet(subnet, links).flatMap(({ device, address, isUp, hasGateway, hasRoute }) => [
     ...(isUp ? [] : [`link set ${device} up`]),
     ...(hasGateway ? [] : [`address replace ${gateway}/32 dev ${device}`]),
     ...(hasRoute ? [] : [`route replace ${address} dev ${device} scope host`]),
   ]);
+  return repairWith("container", "a container's link is down, or has lost its address or route", commands);
+}
+
+/** @param underlay the device on which the responses to containers' outgoing connections arrive */
+export async function containerLinkRepairs(
+  subnet: string,
+  links: readonly ContainerLink[],
+  underlay: string,
+): Promise<readonly Repair[]> {
+  const devices = inSubnet(subnet, links).map(({ device }) => device);
+  if (devices.length === 0) return [];
   return [
-    ...repairWith("container", "a container's link is down, or has lost its address or route", commands),
-    ...(await forwardingRepairs([...otherDevices, ...links.map(({ device }) => device)])),
+    ...linkStateRepairs(subnet, links),
+    ...(await forwardingRepairs([VXLAN_DEVICE, underlay, ...devices])),
   ];
+}
+
+/** A container from before the agent's subnet changed stays cut off. */
+function inSubnet(subnet: string, links: readonly ContainerLink[]): readonly ContainerLink[] {
+  return links.filter(({ address }) => contains(subnet, address));
 }

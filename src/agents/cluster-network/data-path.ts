@@ -6,7 +6,7 @@ import { ADMIN_CHAIN, type Chain, ensureChains, removeChains } from "../networks
 import { applyRepairs, type Repair } from "../networks/host-repairs.ts";
 import type { Monitor } from "../networks/host-watcher.ts";
 import { runNft } from "../networks/programs.ts";
-import { aliasRepairs, containerLinkRepairs, readContainerLinks } from "./container-links.ts";
+import { aliasRepairs, linkStateRepairs, readContainerLinks } from "./container-links.ts";
 import { Elements } from "./elements.ts";
 import { Flows } from "./flows.ts";
 import { commitWithMark, nextMark, readGuard, removeGuard } from "./guard.ts";
@@ -90,12 +90,10 @@ export class DataPath {
     if (!this.#isTableChanged && !(await hasTable(this.#mark))) this.#installed = null;
   }
 
-  /** Repairs only the containers' links. It may overlap with other calls, because it tolerates links that change. */
+  /** May overlap with other calls. It never turns forwarding on, which must wait for the routing rules. */
   async repairLinks({ subnet }: Layout): Promise<void> {
-    // The host must forward nothing before the table and the routing rules are in place.
-    if (this.#installed === null) return;
     const links = await readContainerLinks(subnet);
-    await this.#apply(await containerLinkRepairs(subnet, links, []));
+    await this.#apply(linkStateRepairs(subnet, links));
     await applyRepairs(aliasRepairs(links));
   }
 

@@ -43,7 +43,7 @@ export async function inspectHost(
     sysctlRepairs("../netfilter/nf_conntrack_tcp_be_liberal"),
     blackholeRepairs(isAtLeast(layout.encryption, "sending") ? range : undefined),
     underlay === null ? [] : tunnelRepairs(layout, peers, { alias, tunnel, underlay }),
-    containerLinkRepairs(subnet, links, [VXLAN_DEVICE, underlay?.device ?? "lo"]),
+    containerLinkRepairs(subnet, links, underlay?.device ?? "lo"),
   ]);
   const isBound = tunnel?.alias === alias && tunnel.isBound;
   const problem =

@@ -38,7 +38,7 @@ export function routingMonitor(currentMark: () => number, onContainerLink: () =>
     // The kernel reports a deleted permanent neighbor as FAILED.
     if (line.startsWith("[NEIGH]")) return line.includes(VXLAN_DEVICE) && /permanent|failed/i.test(line);
     if (line.includes("inet6") || (line.startsWith("[ROUTE]") && line.includes("::"))) return false;
-    if (CONTAINER_LINK.test(line)) {
+    if (CONTAINER_LINK.test(line) && !line.includes(" forwarding off")) {
       onContainerLink();
       return false;
     }

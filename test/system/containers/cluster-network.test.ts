@@ -298,6 +298,8 @@ describe("the host's state", () => {
     "ip rule delete priority 74",
     "ip rule delete priority 76",
     "for link in $(ip -brief link | grep -o '^veth[^@]*'); do ip link set $link down; done",
+    `for file in /proc/sys/net/ipv4/conf/veth*/forwarding; do echo 0 > $file; done
+    until ! grep -q 0 /proc/sys/net/ipv4/conf/veth*/forwarding; do [ $((i += 1)) -lt 100 ] || exit 1; sleep 0.1; done`,
   ])("is repaired after %s", (script) => expectRepair(one, script));
 
   it("keeps a TCP connection that has unacknowledged data during a firewall reload", async () => {

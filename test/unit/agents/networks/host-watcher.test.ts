@@ -33,12 +33,13 @@ test("a change of a container's link does not cause a repair of the whole host",
     "[LINK]7: vethc67bbd41@if2: <BROADCAST,MULTICAST> mtu 1450 qdisc noop state DOWN group default",
     "[ADDR]Deleted 7: vethc67bbd41    inet 10.240.1.1/32 scope global vethc67bbd41",
     "[ROUTE]10.240.1.2 dev vethc67bbd41 scope host",
-    "[NETCONF]inet vethc67bbd41 forwarding off",
+    "[NETCONF]inet vethc67bbd41 forwarding on",
   ];
   const ofHost = [
     "[LINK]5: tepui-vxlan: <BROADCAST,MULTICAST> mtu 1450 qdisc noqueue state DOWN group default",
     "[ROUTE]Deleted default via 10.99.0.254 dev eth0",
     "[NETCONF]inet all forwarding off",
+    "[NETCONF]inet vethc67bbd41 forwarding off",
   ];
   expect([...ofContainers, ...ofHost].filter((line) => isRelevant?.(line))).toEqual(ofHost);
   expect(onContainerLink).toHaveBeenCalledTimes(ofContainers.length);
