@@ -9,7 +9,7 @@ import { namespacesOfOwner } from "../../kernel/namespaced-names.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
 import { formatTimestamp } from "../../kernel/timestamps.ts";
 import type { ClusterState } from "../../state/model.ts";
-import { findNamedVolume } from "../../state/named-volumes/model.ts";
+import { dataPathOf, findNamedVolume, replacesAbsentCopy } from "../../state/named-volumes/model.ts";
 import { servicesOwnersOf } from "../../state/named-volumes/namespaces.ts";
 import type { VolumeName } from "../../state/named-volumes/types.ts";
 import { type ApiContext, confirmReply } from "../context.ts";
@@ -237,6 +237,7 @@ function statusReply(state: ClusterState, { owner, name }: VolumeName): Reply {
             hostname: restore.place.hostname,
             error: restore.error ?? null,
             keptAs: restore.keptAs ?? null,
+            ...(replacesAbsentCopy(state, volume) && { absentCopy: { hostname, path: dataPathOf(volume) } }),
           },
   };
   return legacyJson(JSON.stringify(status), null);

@@ -62,5 +62,7 @@ export interface VolumeBackupStatus {
     readonly error: string | null;
     /** The volume that has the former data. */
     readonly keptAs: string | null;
+    /** While the restore runs: the former data, if its agent is absent. `path` is relative to the work directory. */
+    readonly absentCopy?: { readonly hostname: string; readonly path: string };
   } | null;
 }

@@ -145,7 +145,7 @@ export function decideFinishRestore(state: ClusterState, command: FinishRestore,
       : destroyEvents(state, restore.place);
     return accepted([...disposal, { kind: "VolumeRestoreFailed", owner, name, error }]);
   }
-  const mayDelete = restore.replaces && !isInDoubt && liveUsers(state, volume).length === 0;
+  const mayDelete = restore.replaces && !isInDoubt && isReachable(state, volume);
   if (mayDelete || persistentVolumeOf(state, volume) === undefined)
     return accepted([...destroyEvents(state, volume), { kind: "VolumeRestored", owner, name, keptAs: null }]);
   // The absent agent's data is newer than the backup, and the agent may return.

@@ -74,13 +74,19 @@ export function isPlaceholder({ persistenceId }: VolumePlace): boolean {
   return persistenceId === "";
 }
 
+/** Whether a restore is running while the volume's agent is absent or was removed. Its tasks may still run there. */
+export function replacesAbsentCopy(state: ClusterState, volume: NamedVolume): boolean {
+  const isConnected = state.agents.get(volume.agentId)?.connection.kind === "connected";
+  return isBeingRestored(volume) && !isPlaceholder(volume) && !isConnected;
+}
+
 export function volumeStatus(state: ClusterState, volume: NamedVolume): VolumeStatus {
   const { name, agentId, hostname } = volume;
   const where = `Volume "${name}" is on agent ${hostname} (${agentId})`;
   const restore =
     volume.backups?.newest === undefined
       ? ""
-      : `To restore its last backup, run \`tepui volume restore ${name}\`. `;
+      : `To restore its last backup, without the later writes, run \`tepui volume restore ${name}\`. `;
   const startOver = `${restore}To start again with an empty volume, run \`tepui volume rm ${name}\``;
   if (isBeingRestored(volume)) return { status: "unavailable", reason: beingRestoredText(volume) };
   if (isPlaceholder(volume)) {
@@ -90,7 +96,11 @@ export function volumeStatus(state: ClusterState, volume: NamedVolume): VolumeSt
   const agent = state.agents.get(agentId);
   if (agent === undefined || persistentVolumeOf(state, volume) === undefined) {
     const data = `Its data may still be in ${dataPathOf(volume)} in that agent's work directory`;
-    return { status: "lost", reason: `${where}, which was removed from the cluster. ${data}. ${startOver}` };
+    const tasks = agent === undefined ? ", and its tasks may still run there" : "";
+    return {
+      status: "lost",
+      reason: `${where}, which was removed from the cluster. ${data}${tasks}. ${startOver}`,
+    };
   }
   const { kind } = agent.connection;
   if (successorOf(state, agent) !== undefined) {
@@ -99,7 +109,7 @@ export function volumeStatus(state: ClusterState, volume: NamedVolume): VolumeSt
     return { status: "unavailable", reason: `${where}, ${cause}. ${remedy}` };
   }
   if (kind !== "connected") {
-    const reason = `${where}, which is ${kind}. Bring the agent back, or mark it gone if it will not return. ${startOver}`;
+    const reason = `${where}, which is ${kind}. Its tasks may still run there. Bring the agent back. If it will not return, make sure that they have stopped, and mark it gone. ${startOver}`;
     return { status: "unavailable", reason };
   }
   const { move } = volume;

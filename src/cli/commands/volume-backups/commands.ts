@@ -15,6 +15,7 @@ import { table } from "../../output/table.ts";
 import { print, printJson, printNotice } from "../../output/terminal.ts";
 import { NAME_HELP, normalize, OWNER_HELP, type VolumeFlags, volumeQuery } from "../cluster/volume-names.ts";
 import { describePolicy, parseDuration, parseInterval, parseRetention } from "./policy.ts";
+import { warnOfOldTask } from "./restore-notices.ts";
 
 interface BackupFlags extends VolumeFlags {
   readonly every?: number;
@@ -215,6 +216,7 @@ async function restoreVolume(name: string, flags: RestoreFlags): Promise<void> {
         ? "Canceled the restore."
         : `Restoring volume ${started.name} from backup ${backupId} on ${hostname}.`,
     );
+  warnOfOldTask(started);
   const status =
     cancel || detach ? started : await awaitStatus(flags, query, (each) => each.restore?.phase !== "running");
   const { phase, error, keptAs = null } = status.restore ?? {};

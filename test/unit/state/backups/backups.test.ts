@@ -11,7 +11,7 @@ import type { BackupOutcome } from "../../../../src/state/backups/types.ts";
 import type { Command } from "../../../../src/state/commands.ts";
 import { FORMAT_VERSION } from "../../../../src/state/format.ts";
 import { agentOf } from "../../../../src/state/lookups.ts";
-import { findNamedVolume } from "../../../../src/state/named-volumes/model.ts";
+import { findNamedVolume, replacesAbsentCopy } from "../../../../src/state/named-volumes/model.ts";
 import { decodeSnapshot, encodeSnapshot } from "../../../../src/state/snapshot.ts";
 import { agentMessages, Cluster, scalars, statusFields, taskSpec } from "../support/cluster.ts";
 import { finishRestore, restoreCommand, SET_REPOSITORY } from "../support/volume-backups.ts";
@@ -80,6 +80,18 @@ test("an absent agent's data is kept under another name, and its task ends and i
   expect(agentMessages(effects)).toMatchObject([
     { kind: "volumes", volumes: [{ named: { name: volume().restore?.keptAs, initialized: true } }] },
     { kind: "kill", taskId: "old" },
+  ]);
+});
+
+test("--replace keeps the data of an absent agent, even if no task uses it", () => {
+  const { cluster, a, volume } = setUp();
+  const { persistenceId } = volume();
+  cluster.disconnectAgent(a);
+  cluster.do(restoreCommand(cluster, DATA, { replaces: true }));
+  expect(replacesAbsentCopy(cluster.state, volume())).toBe(true);
+  finishRestore(cluster, DATA);
+  expect(agentMessages(cluster.register(RESOURCES, [], a).effects)).toMatchObject([
+    { kind: "volumes", volumes: [{ id: persistenceId, named: { name: volume().restore?.keptAs } }] },
   ]);
 });
 
