@@ -4,9 +4,20 @@ import { join } from "node:path";
 import { defineConfig } from "vitest/config";
 import { DurationRecorder, LongestFirst } from "./test/suites/durations.ts";
 import { FULL_ONLY } from "./test/suites/full-only.ts";
+import { ProgressReporter } from "./test/suites/progress.ts";
+import { passedFiles } from "./test/suites/results.ts";
 import { CONCURRENT_FILES } from "./test/suites/workers.ts";
 
-const SKIPPED = process.env.TEPUI_SKIP_SLOW_FILES === "1" ? [...FULL_ONLY] : [];
+const RESULTS = process.env.TEPUI_TEST_RESULTS;
+const RESUMES = process.env.TEPUI_TEST_RESUME === "1";
+const SKIPPED = [
+  ...(process.env.TEPUI_SKIP_SLOW_FILES === "1" ? FULL_ONLY : []),
+  ...(RESUMES && RESULTS !== undefined ? passedFiles(RESULTS) : []),
+];
+const RECORDERS = [
+  ...(RESULTS === undefined ? [] : [new ProgressReporter(RESULTS)]),
+  ...(process.env.TEPUI_RECORD_DURATIONS === "1" ? [new DurationRecorder()] : []),
+];
 const UNIT_TESTS = ["test/{unit,scripts}/**/*.test.ts", "simulations/**/*.test.ts"];
 /** These tests saturate the machine, so nothing else runs at the same time. */
 const LOAD_TESTS = ["test/system/load/**/*.test.ts"];
@@ -19,14 +30,11 @@ function unitTestsMatching(pattern: RegExp): string[] {
 /** Module mocks and the web UI's sources need Vite's transforms. */
 const TRANSFORMED_TESTS = unitTestsMatching(/\bvi\.(mock|doMock)\(|\/web\/src\//);
 
-/** `npm test` runs only a part of these tests' random inputs. */
-const THOROUGH_TESTS = unitTestsMatching(/\/support\/thorough\.ts"/);
-const THOROUGH = { env: { TEPUI_THOROUGH: "1" }, testTimeout: 120_000 };
-
 /** Node loads the sources itself. Vite's module runner turns every use of an import into a getter call, which slows hot code. */
 const NATIVE_MODULES = { experimental: { viteModuleRunner: false, nodeLoader: false } };
 const REAL_PROCESSES = {
   ...NATIVE_MODULES,
+  exclude: SKIPPED,
   globalSetup: "test/support/build-bundle.ts",
   testTimeout: 180_000,
   hookTimeout: 120_000,
@@ -34,7 +42,6 @@ const REAL_PROCESSES = {
 /** These suites share one pool of workers. */
 const AS_ROOT = {
   ...REAL_PROCESSES,
-  exclude: SKIPPED,
   hookTimeout: 300_000,
   sequence: { groupOrder: 2 },
 };
@@ -42,7 +49,8 @@ const AS_ROOT = {
 export default defineConfig({
   test: {
     sequence: { sequencer: LongestFirst },
-    ...(process.env.TEPUI_RECORD_DURATIONS === "1" ? { reporters: ["default", new DurationRecorder()] } : {}),
+    ...(RECORDERS.length > 0 ? { reporters: ["default", ...RECORDERS] } : {}),
+    passWithNoTests: RESUMES,
     // Many tests wait for processes or timers, so two cores need more than two workers.
     maxWorkers: CONCURRENT_FILES,
     projects: [
@@ -60,23 +68,7 @@ export default defineConfig({
           ...NATIVE_MODULES,
         },
       },
-      {
-        test: {
-          name: "thorough",
-          include: THOROUGH_TESTS,
-          exclude: TRANSFORMED_TESTS,
-          ...THOROUGH,
-          ...NATIVE_MODULES,
-        },
-      },
-      {
-        test: {
-          name: "thorough-vite",
-          include: THOROUGH_TESTS.filter((file) => TRANSFORMED_TESTS.includes(file)),
-          ...THOROUGH,
-        },
-      },
-      { test: { name: "unit-vite", include: TRANSFORMED_TESTS, testTimeout: 120_000 } },
+      { test: { name: "unit-vite", include: TRANSFORMED_TESTS, exclude: SKIPPED, testTimeout: 120_000 } },
       { test: { name: "e2e", include: ["test/e2e/**/*.test.ts"], ...REAL_PROCESSES } },
       {
         test: {

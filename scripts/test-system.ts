@@ -1,9 +1,17 @@
 // Runs the tests that need root: `npm run test:system`, `test:docker`, `test:kubernetes`, `test:main` and `test:full`. The first
 // argument is the suite, and the others go to vitest: `npm run test:system -- web-ui`. As root on Debian it first installs the
 // programs that the suite needs, unless TEPUI_TEST_NO_INSTALL=1; elsewhere it lists the missing ones.
+// With `--resume` it skips the files that have passed on the same sources.
+import { existsSync } from "node:fs";
+import { join } from "node:path";
 import { ensureBuildKit, ensureDocker } from "../test/docker/programs.ts";
+import { passedFiles, resultsFile } from "../test/suites/results.ts";
+import { CHECKOUT } from "../test/support/old-version.ts";
 import { ensureKubernetes, ensurePrograms, ensureTraefik } from "../test/support/programs.ts";
+import { SEED } from "../test/support/seeded.ts";
 import { runVitest } from "./vitest.ts";
+
+const RESUME = "--resume";
 
 const CONTAINER_PROGRAMS = [
   "containerd",
@@ -80,4 +88,19 @@ if (process.env.TEPUI_TEST_NO_INSTALL !== "1")
   });
 if (process.getuid?.() !== 0)
   process.stderr.write("Warning: not running as root. Tests that need root will fail.\n");
-runVitest(suite.projects, args, name === "main");
+
+// A copy of the sources without git has no tree to record results for.
+const results = existsSync(join(CHECKOUT, ".git")) ? resultsFile(CHECKOUT, name, SEED) : undefined;
+if (results !== undefined) process.env.TEPUI_TEST_RESULTS = results;
+if (results !== undefined && args.includes(RESUME)) {
+  const passed = passedFiles(results);
+  for (const path of passed) process.stdout.write(`skipped ${path}\n`);
+  process.stdout.write(`Skipping ${passed.length} files that passed on these sources.\n`);
+  process.env.TEPUI_TEST_RESUME = "1";
+}
+if (name === "full") process.env.TEPUI_THOROUGH = "1";
+runVitest(
+  suite.projects,
+  args.filter((arg) => arg !== RESUME),
+  name === "main",
+);

@@ -2,21 +2,24 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import { BaseSequencer, type Reporter, type TestModule, type TestSpecification } from "vitest/node";
+import { secondsOf } from "./progress.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
 const DURATIONS_FILE = join(import.meta.dirname, "durations.json");
+const NEW_FILE_SECONDS = 120;
 
-/** Seconds by path. Files that took less than a second are omitted, as are deleted files. */
+/** Seconds by path. Deleted files are omitted. */
 export function recordedDurations(): Readonly<Record<string, number>> {
   const all: Record<string, number> = JSON.parse(readFileSync(DURATIONS_FILE, "utf8"));
   return Object.fromEntries(Object.entries(all).filter(([path]) => existsSync(join(ROOT, path))));
 }
 
-/** A long file that started last would leave the other workers idle. */
+/** A long file that started last would leave the other workers idle. A new file may be long. */
 export class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const durations = recordedDurations();
-    const seconds = ({ moduleId }: TestSpecification) => durations[relative(ROOT, moduleId)] ?? 0;
+    const seconds = ({ moduleId }: TestSpecification) =>
+      durations[relative(ROOT, moduleId)] ?? NEW_FILE_SECONDS;
     // Files that share a process stay together, because a file of another project replaces that process.
     const isShared = ({ project }: TestSpecification) => Number(!project.config.isolate);
     return (await super.sort(files)).toSorted((a, b) => isShared(a) - isShared(b) || seconds(b) - seconds(a));
@@ -26,11 +29,10 @@ export class LongestFirst extends BaseSequencer {
 /** Updates the file for each test file that passes. */
 export class DurationRecorder implements Reporter {
   onTestModuleEnd(module: TestModule): void {
-    if (module.state() !== "passed" || module.project.name.startsWith("thorough")) return;
-    const { duration, collectDuration } = module.diagnostic();
-    const seconds = Math.floor((duration + collectDuration) / 1_000);
+    if (!module.ok()) return;
+    const seconds = secondsOf(module);
     const entries = Object.entries({ ...recordedDurations(), [relative(ROOT, module.moduleId)]: seconds });
-    const sorted = entries.filter(([, value]) => value > 0).sort(([a], [b]) => (a < b ? -1 : 1));
+    const sorted = entries.sort(([a], [b]) => (a < b ? -1 : 1));
     writeFileSync(DURATIONS_FILE, `${JSON.stringify(Object.fromEntries(sorted), null, 2)}\n`);
   }
 }

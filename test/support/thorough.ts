@@ -1,5 +1,4 @@
-// The slowest randomized tests run a part of their inputs in `npm test`. `npm run test:full` runs every file
-// that imports this module again, with all inputs.
+// The slowest randomized tests run a part of their inputs in `npm test`. `npm run test:full` runs all inputs.
 
 export const IS_THOROUGH = process.env.TEPUI_THOROUGH === "1";
 
