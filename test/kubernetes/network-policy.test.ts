@@ -1,13 +1,12 @@
 // NetworkPolicies, the Service `kube-dns` and the API server's endpoints, on hosts whose firewall drops what the manual does not
-// list. host-3 runs the agent of the previous release. The tests share the cluster and run in order.
+// list. host-3 runs the agent of an older release. The tests share the cluster and run in order.
 import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from "vitest";
 import { assertDefined } from "../../src/kernel/assert.ts";
 import type { Machine } from "../machines/machine.ts";
-import { commandOf, unpackVersion } from "../support/old-version.ts";
+import { commandOf, FORMAT_10_RELEASE, unpackVersion } from "../support/old-version.ts";
 import { CREATE, HOST_STATE, type KubernetesSite, startKubernetesSite } from "./cluster.ts";
 
-const PREVIOUS_RELEASE = "15205896";
 const POLL = { timeout: 45_000, interval: 500 };
 const FIREWALL = `iptables -A INPUT -i lo -j ACCEPT
 iptables -A INPUT -m conntrack --ctstate ESTABLISHED,RELATED -j ACCEPT
@@ -89,7 +88,7 @@ beforeAll(async () => {
   site = await startKubernetesSite({
     async prepare({ directory, servers, workstation }, production) {
       for (const server of servers) await server.run(FIREWALL);
-      const older = commandOf(await unpackVersion(PREVIOUS_RELEASE, join(directory, "older"))).join(" ");
+      const older = commandOf(await unpackVersion(FORMAT_10_RELEASE, join(directory, "older"))).join(" ");
       const unit = join(production, "a3/tepui-agent.service");
       await workstation.write(
         unit,
@@ -295,7 +294,7 @@ test("the rules hold while the agents and the services are down, and follow chan
   await expectReachability({ c: { "a:8080": false }, d: { "a:8080": true } });
 });
 
-test("users are warned while a node of the previous release runs, and nodes remove their rules", async () => {
+test("users are warned while a node of an older release runs, and nodes remove their rules", async () => {
   const warning = "the node host-3 does not enforce NetworkPolicies: an older release";
   const show = () => site.run("tepui kubernetes show dev");
   const write = () =>

@@ -1,6 +1,7 @@
-// Every event. Odd values of TEPUI_SEED start on the previous release.
+// Every event. Odd values of TEPUI_SEED start on an older release.
+import { FORMAT_10_RELEASE } from "../../support/old-version.ts";
 import { SEED } from "../../support/seeded.ts";
 import { EVENTS, type EventName } from "./events/index.ts";
 import { defineScenario } from "./scenario.ts";
 
-defineScenario(Object.keys(EVENTS) as EventName[], SEED % 2 !== 0);
+defineScenario(Object.keys(EVENTS) as EventName[], SEED % 2 === 0 ? undefined : FORMAT_10_RELEASE);

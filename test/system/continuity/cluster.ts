@@ -13,14 +13,12 @@ import { TEPUI_COMMAND } from "../../support/cluster.ts";
 import { installVersion } from "../../support/old-version.ts";
 import { ensureKubernetes } from "../../support/programs.ts";
 
-export const PREVIOUS_RELEASE = "15205896";
-
 const JUMPING_CLOCK = pathToFileURL(join(import.meta.dirname, "../../support/jumping-clock.mjs"));
 const DISK_IMAGE = "/var/lib/agent-disk.img";
 
 export interface Cluster extends SetupCluster {
-  /** Whether the previous release ran `tepui setup` and created the workloads. */
-  readonly isUpgraded: boolean;
+  /** The earlier release that ran `tepui setup` and created the workloads, if any. */
+  readonly release: string | undefined;
   /** Developers of the two namespaces. */
   readonly shop: DockerClient;
   readonly bank: DockerClient;
@@ -34,14 +32,14 @@ export interface Cluster extends SetupCluster {
   setClockOffset(aheadMs: number): Promise<void>;
 }
 
-export async function startCluster(isUpgraded: boolean): Promise<Cluster> {
+export async function startCluster(release?: string): Promise<Cluster> {
   const scratch = await mkdtemp(join(tmpdir(), "tepui-continuity-"));
   const [launcher, offset] = [join(scratch, "tepui"), join(scratch, "clock-offset")];
   const setClockOffset = (aheadMs: number) => writeFile(offset, String(aheadMs));
   const install = (command: readonly string[]) =>
     writeFile(launcher, launcherWithClock(command, offset), { mode: 0o755 });
   await setClockOffset(0);
-  await install(isUpgraded ? await installVersion(PREVIOUS_RELEASE) : TEPUI_COMMAND);
+  await install(release === undefined ? TEPUI_COMMAND : await installVersion(release));
   const base = await startSetupCluster({
     command: [launcher],
     resources: "cpus:4;mem:8192;disk:1000",
@@ -64,7 +62,7 @@ export async function startCluster(isUpgraded: boolean): Promise<Cluster> {
     ]);
     return {
       ...base,
-      isUpgraded,
+      release,
       shop,
       bank,
       asAdmin,

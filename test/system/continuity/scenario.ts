@@ -1,8 +1,9 @@
 // Runs one of everything on one cluster, applies events in a seeded order, and runs the same probe after each.
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from "vitest";
 import { seededRandom, shuffle } from "../../../src/kernel/random.ts";
+import { FORMAT_10_RELEASE } from "../../support/old-version.ts";
 import { SEED } from "../../support/seeded.ts";
-import { type Cluster, PREVIOUS_RELEASE, startCluster } from "./cluster.ts";
+import { type Cluster, startCluster } from "./cluster.ts";
 import type { Event, World } from "./events/event.ts";
 import { EVENTS, type EventName } from "./events/index.ts";
 import { upgrade } from "./events/restarts.ts";
@@ -15,11 +16,12 @@ import { limits } from "./workloads/limits.ts";
 import { services } from "./workloads/services.ts";
 
 const STEP_TIMEOUT_MS = 600_000;
-/** The previous release cannot run these. */
+/** FORMAT_10_RELEASE cannot run these. */
 const NEW_WORKLOADS = [gang, limits];
 
-/** @param isUpgraded whether the previous release creates the cluster, so that the first event is its upgrade */
-export function defineScenario(names: readonly EventName[], isUpgraded: boolean): void {
+/** @param release the earlier release that creates the cluster, so that the first event is its upgrade */
+export function defineScenario(names: readonly EventName[], release?: string): void {
+  const isFormat10 = release === FORMAT_10_RELEASE;
   const random = seededRandom(`continuity ${SEED}`);
   let cluster: Cluster | undefined;
   let world: World;
@@ -28,9 +30,9 @@ export function defineScenario(names: readonly EventName[], isUpgraded: boolean)
   vi.setConfig({ testTimeout: STEP_TIMEOUT_MS, hookTimeout: STEP_TIMEOUT_MS });
 
   beforeAll(async () => {
-    cluster = await startCluster(isUpgraded);
+    cluster = await startCluster(release);
     world = { cluster, random, probe: createProbe(cluster) };
-    const workloads = [services, cron, docker, kubernetes, ...(isUpgraded ? [] : NEW_WORKLOADS)];
+    const workloads = [services, cron, docker, kubernetes, ...(isFormat10 ? [] : NEW_WORKLOADS)];
     await world.probe.deploy(...workloads.map((create) => create(world.cluster)));
     await world.probe.run();
   });
@@ -44,12 +46,11 @@ export function defineScenario(names: readonly EventName[], isUpgraded: boolean)
 
   const step = (name: string, event: Event) =>
     test(`seed ${SEED}: ${name}`, async () => await world.probe.run((await event(world)) ?? undefined));
-  if (isUpgraded) {
-    step(`upgrade from ${PREVIOUS_RELEASE}`, upgrade);
-    step("deploy what the previous release lacks", ({ cluster, probe }: World) =>
+  if (release !== undefined) step(`upgrade from ${release}`, upgrade);
+  if (isFormat10)
+    step("deploy what that release lacks", ({ cluster, probe }: World) =>
       probe.deploy(...NEW_WORKLOADS.map((create) => create(cluster))),
     );
-  }
   for (const name of shuffle(random, names)) step(name, EVENTS[name]);
 
   test(`seed ${SEED}: the cron job runs again, and nothing restarts late`, async () => {

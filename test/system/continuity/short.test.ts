@@ -1,7 +1,8 @@
-// The events that CI can afford.
+// The upgrade from the previous release, and the events that CI can afford.
+import { PREVIOUS_RELEASE } from "../../support/old-version.ts";
 import { defineScenario } from "./scenario.ts";
 
 defineScenario(
   ["kill everything", "restore a backup", "flush the firewall", "restore saved iptables rules"],
-  false,
+  PREVIOUS_RELEASE,
 );

@@ -1,13 +1,12 @@
-// The daemons of the previous release, which has no shared storage and no subpaths, under upgraded masters.
+// The daemons of an older release, which has no shared storage and no subpaths, under upgraded masters.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtemp, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { startTestCluster, type TestCluster } from "../../support/cluster.ts";
-import { commandOf, unpackVersion } from "../../support/old-version.ts";
+import { commandOf, FORMAT_10_RELEASE, unpackVersion } from "../../support/old-version.ts";
 import { tepui } from "../../support/tepui.ts";
-import { PREVIOUS_RELEASE } from "../continuity/cluster.ts";
 
 const POLL = { timeout: 120_000, interval: 1_000 };
 const VOLUMES = [{ name: "site", containerPath: "site", subpath: "public" }];
@@ -54,7 +53,7 @@ beforeAll(async () => {
   cluster = await startTestCluster({ masters: 1, agents: 0, hasServices: true });
   await cluster.ready();
   const sources = await mkdtemp(join(cluster.dataDirectory, "older-"));
-  older = commandOf(await unpackVersion(PREVIOUS_RELEASE, sources));
+  older = commandOf(await unpackVersion(FORMAT_10_RELEASE, sources));
 });
 
 afterAll(() => cluster?.destroy());
