@@ -11,11 +11,21 @@ import { populate, runStep, steps } from "./support/random-commands.ts";
 /** Display timestamps in statuses, tokens and inverse offer responses. */
 const DISPLAY_FIELDS: ReadonlySet<string> = new Set(["at", "createdAt", "timestamp", "unreachable_time"]);
 
+/** The one exception: a new leader deducts a forward jump from the tokens' lifetimes, because it may be downtime. */
+class ClusterWithoutAgedTokens extends Cluster {
+  override runEntry(...args: Parameters<Cluster["runEntry"]>) {
+    if (args[0].kind === "lead")
+      for (const { id, expiry } of [...this.state.tokens.values()])
+        if (expiry !== null) this.try({ kind: "revoke-token", tokenId: id, askedBy: "ops" });
+    return super.runEntry(...args);
+  }
+}
+
 function runHistory(
   walk: readonly Parameters<typeof runStep>[1][],
   jumps: readonly number[],
 ): readonly string[] {
-  const cluster = new Cluster();
+  const cluster = new ClusterWithoutAgedTokens();
   populate(cluster);
   cluster.do({ kind: "raise-format", format: FORMAT_VERSION });
   walk.forEach((step, i) => {
@@ -28,6 +38,8 @@ function runHistory(
 
 function withoutWallTimes(name: string, value: unknown): unknown {
   if (DISPLAY_FIELDS.has(name)) return undefined;
+  // A namespace that reuses a name records the wall time from which the history is its own.
+  if (name === "namespace" && value instanceof Object && "since" in value) return { ...value, since: "set" };
   return typeof value === "bigint" ? String(value) : value;
 }
 
