@@ -7,7 +7,13 @@ import { join } from "node:path";
 import { ensureBuildKit, ensureDocker } from "../test/docker/programs.ts";
 import { passedFiles, resultsFile } from "../test/suites/results.ts";
 import { CHECKOUT } from "../test/support/old-version.ts";
-import { ensureKubernetes, ensurePrograms, ensureTraefik } from "../test/support/programs.ts";
+import {
+  ensureKubernetes,
+  ensureMetricsServer,
+  ensurePrograms,
+  ensureRclone,
+  ensureTraefik,
+} from "../test/support/programs.ts";
 import { SEED } from "../test/support/seeded.ts";
 import { runVitest } from "./vitest.ts";
 
@@ -55,9 +61,16 @@ const PROGRAMS = [
   "javac",
 ] as const;
 
+async function installFromConda(): Promise<void> {
+  await ensureKubernetes();
+  await ensureTraefik();
+  await ensureRclone();
+}
+
+/** Files that run at the same time would install a missing program into the same directory. */
 async function installAll(): Promise<void> {
   // apt and micromamba each allow one installation at a time.
-  await Promise.all([ensurePrograms(PROGRAMS), ensureKubernetes().then(() => ensureTraefik())]);
+  await Promise.all([ensurePrograms(PROGRAMS), installFromConda()]);
   await ensureDocker();
 }
 
@@ -71,10 +84,11 @@ const SUITES: Readonly<Record<string, Suite>> = {
   docker: { projects: ["docker"], install: () => ensureDocker().then(ensureBuildKit) },
   kubernetes: {
     projects: ["kubernetes"],
-    install: () => Promise.all([ensurePrograms(KUBERNETES_PROGRAMS), ensureKubernetes()]),
+    install: () =>
+      Promise.all([ensurePrograms(KUBERNETES_PROGRAMS), installFromConda(), ensureMetricsServer()]),
   },
   main: { projects: ["system*", "docker", "kubernetes"], install: installAll },
-  full: { projects: ["*"], install: () => installAll().then(ensureBuildKit) },
+  full: { projects: ["*"], install: () => installAll().then(ensureBuildKit).then(ensureMetricsServer) },
 };
 
 const [name = "", ...args] = process.argv.slice(2);

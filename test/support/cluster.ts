@@ -4,6 +4,7 @@ import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { authorizationHeaders } from "../../src/contract/auth/authorization-header.ts";
 import {
   type DnsPorts,
@@ -18,6 +19,8 @@ const FIRST_PORT = 20_000;
 const LAST_PORT = 30_000;
 const PORTS_PER_CLUSTER = 100;
 const TIMEOUT_MS = 30_000;
+const POLL_MS_MIN = 25;
+const POLL_MS_MAX = 1_000;
 /** Number of log lines quoted in the error when a cluster fails to start. */
 const LOG_TAIL_LINES = 8;
 /** Frameworks request the user root by default, which only an agent that runs as root can switch to. */
@@ -152,6 +155,7 @@ export async function eventually<Value>(
   const deadline = Date.now() + timeoutMs;
   let lastError: unknown;
   for (;;) {
+    const probedAt = Date.now();
     try {
       const value = await probe();
       if (value !== undefined && value !== false) return value;
@@ -161,7 +165,8 @@ export async function eventually<Value>(
     }
     if (Date.now() > deadline)
       throw new Error(`waited ${timeoutMs} ms for ${description} ${details()}`, { cause: lastError });
-    await new Promise((resolve) => setTimeout(resolve, 25));
+    // A probe that starts a process would otherwise take a whole core from the cluster that it waits for.
+    await sleep(Math.min(POLL_MS_MIN + 2 * (Date.now() - probedAt), POLL_MS_MAX));
   }
 }
 
