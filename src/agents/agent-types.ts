@@ -84,6 +84,8 @@ export interface AgentOptions {
   readonly findIncompatibility?: (workloads: readonly RunningWorkload[]) => Promise<string | null>;
   /** Called at each registration with the cluster's DNS domain and servers; null if the master sends none. */
   readonly onDnsConfig?: (contact: DnsContact | null) => void;
+  /** Rejects if the agent cannot launch a container. */
+  readonly probeLaunch?: () => Promise<void>;
   /** Whether another program holds the port of the containers' name server. */
   readonly isDnsBlocked?: () => boolean;
   /** Called with the ids of revoked certificates. */

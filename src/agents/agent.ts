@@ -21,6 +21,7 @@ import { type ContainerRecord, kindOf } from "./checkpoints/records.ts";
 import { Checker } from "./checks/checker.ts";
 import { FetchQueue } from "./fetcher/fetch-queue.ts";
 import type { ContainerFiles } from "./files/container-files.ts";
+import { LaunchHealth } from "./launch-health.ts";
 import { LaunchQueue } from "./launch-queue.ts";
 import {
   DISK_WATCH_MS_DEFAULT,
@@ -82,6 +83,7 @@ class AgentDriver implements Agent {
   readonly #replies = new Map<number, (reply: CallReply) => void>();
   readonly #streams = new Map<string, ExecutorStream>();
   readonly #launches: LaunchQueue;
+  readonly #launchHealth: LaunchHealth;
   readonly #fetches: FetchQueue;
   readonly #checker: Checker;
   readonly #mover: Mover | undefined;
@@ -105,13 +107,17 @@ class AgentDriver implements Agent {
       steadyMs: () => this.#readClocks().steadyMs,
       onInput: (input) => this.#enqueueInput(input),
     });
+    this.#launchHealth = new LaunchHealth(options);
     this.#launches = new LaunchQueue({
       ...options,
       joinNamespace: (container) =>
         joinNamespaceGroup(this.#core, options.runtime.namespaceGroups, container),
       withLayerLimit: (container, spec) => this.#diskWatch.withLayerLimit(container, spec),
       isRunning: () => this.#phase === "running",
-      onInput: (input) => this.#enqueueInput(input),
+      onInput: (input) => {
+        if (input.kind === "launch-failed") this.#launchHealth.onLaunchFailed(input.code);
+        this.#enqueueInput(input);
+      },
     });
     this.#fetches = new FetchQueue({ ...options, onInput: (input) => this.#enqueueInput(input) });
     this.#link = new MasterLink({
@@ -119,6 +125,7 @@ class AgentDriver implements Agent {
       ...(options.settings.masterBackoffMsMax === undefined
         ? {}
         : { backoffMsMax: options.settings.masterBackoffMsMax }),
+      launchProblem: () => this.#launchHealth.problem(),
       namespaceUsage: () => [
         ...this.#diskWatch.usage(),
         ...groupUsage(this.#core, options.runtime.namespaceGroups),
@@ -218,6 +225,7 @@ class AgentDriver implements Agent {
   async stop(): Promise<void> {
     this.#halt();
     await this.#pumping;
+    await this.#launchHealth.stop();
     await this.#fetches.stop();
     await this.#options.backups?.stop();
     await this.#options.usageHistory?.stop();
@@ -483,6 +491,7 @@ class AgentDriver implements Agent {
     const shutdown = this.#core.shutdown;
     if (shutdown === null || this.#phase !== "running" || !isIdle(this.#core)) return;
     // Let the container cleanup finish: no later agent process will do it.
+    await this.#launchHealth.stop();
     await Promise.all(this.#backgroundJobs);
     await this.#options.clusterNetwork
       ?.leave()

@@ -149,3 +149,8 @@ export const SECRETS_PURGE_MS = 10_000;
 export const NAMESPACE_GROUPS_INTERVAL_MS = 2_000;
 /** The processes that a namespace must have left for a launch. runc starts several threads. */
 export const LAUNCH_PROCESSES_MIN = 8;
+
+/** The delay of the probe that follows a failed launch, and the interval of further probes until one succeeds. */
+export const LAUNCH_PROBE_INTERVAL_MS = 2_000;
+/** A small disk is too full for launches only below this fraction of free space. */
+export const LAUNCH_DISK_FRACTION_MIN = 0.02;

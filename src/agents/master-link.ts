@@ -45,6 +45,8 @@ export interface MasterLinkOptions {
   /** Reported with every pong. */
   readonly isDnsBlocked?: (() => boolean) | undefined;
   /** Reported with every pong. */
+  readonly launchProblem?: () => string | undefined;
+  /** Reported with every pong. */
   readonly diskStatus?: () => DiskStatus | null;
   /** Reported with every pong. */
   readonly namespaceUsage?: () => readonly NamespaceAgentUsage[];
@@ -274,11 +276,13 @@ export class MasterLink {
     }
     const disk = this.#options.diskStatus?.()?.pressure ?? "none";
     const dns = this.#options.isDnsBlocked?.() === true ? ({ isDnsBlocked: true } as const) : {};
+    const launchProblem = this.#options.launchProblem?.();
     const namespaceUsage = this.#options.namespaceUsage?.() ?? [];
     this.#write({
       kind: "pong",
       ...(disk === "none" ? {} : { disk }),
       ...dns,
+      ...(launchProblem !== undefined && { launchProblem }),
       ...(namespaceUsage.length > 0 && { namespaceUsage }),
     });
   }

@@ -32,6 +32,11 @@ export interface Runtime {
    */
   launch(spec: ContainerSpec, withoutSlot?: WithoutSlot): Promise<ContainerStarted>;
   /**
+   * Goes through a launch on an empty root file system, up to the command, and cleans up. Rejects if a step fails.
+   * Absent if the runtime has no images.
+   */
+  probe?(spec: ContainerSpec): Promise<void>;
+  /**
    * Prepares the resources that a pod's containers share. Rejects with a RuntimeFailure that says what is missing.
    * Absent in a runtime that leaves this to another runtime.
    */

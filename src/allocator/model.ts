@@ -229,6 +229,8 @@ export interface AllocateOptions extends OfferRules {
    */
   readonly offersMax?: number;
   readonly holds?: readonly Hold[];
+  /** The agents of which only dynamically reserved resources are offered. */
+  readonly reservedOnly?: ReadonlySet<AgentId>;
   /** By default, unused guarantees are not lent. */
   readonly lending?: Lending;
 }

@@ -161,6 +161,10 @@ export const CONDITION_CHECK_MS = 1_000;
 export const CONDITION_RAISE_MS = 4_000;
 /** How long a recorded condition must be absent before it is cleared. A master in a crash loop stays down. */
 export const CONDITION_CLEAR_MS = 30_000;
+/** The same for an agent that can launch tasks again. It is shorter, because tasks may be waiting for that agent. */
+export const LAUNCH_CONDITION_CLEAR_MS = 6_000;
+/** The length of the reason that an agent gives for a condition. */
+export const CONDITION_REASON_CHARACTERS_MAX = 400;
 /** How often the leader asks the other masters about their disks, and the timeout of that request. */
 export const MASTER_DISK_POLL_MS = 5_000;
 /** How often all invited agents together ask the masters whether the CA has changed. */

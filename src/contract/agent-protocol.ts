@@ -77,6 +77,8 @@ export type FromAgent =
       readonly kind: "pong";
       readonly disk?: "low" | "full";
       readonly isDnsBlocked?: true;
+      /** Why the agent cannot launch any task. */
+      readonly launchProblem?: string;
       readonly namespaceUsage?: readonly NamespaceAgentUsage[];
     }
   | UsageReport

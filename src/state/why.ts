@@ -18,6 +18,7 @@ import { pushAll } from "../kernel/lists.ts";
 import { declaredReadiness } from "./declarations/readiness.ts";
 import { workloadOf } from "./declarations/workloads.ts";
 import { executorsOn } from "./evolve/executors.ts";
+import { launchProblemOf } from "./health/launches.ts";
 import { after, findExecutor } from "./lookups.ts";
 import { findMaintenance, machineText } from "./machines.ts";
 import type {
@@ -132,6 +133,8 @@ export interface AgentView extends AgentVerdict {
   readonly hostname: string;
   /** Set if an operator has deactivated or drained the agent. */
   readonly keptOut: AgentExclusion | null;
+  /** Such as "cannot launch tasks: its disk is full". Omitted if the agent can. */
+  readonly launchProblem?: string;
   /** The start of the machine's scheduled maintenance, or null. */
   readonly unavailableFrom: Millis | null;
   /** The frameworks that use or are offered resources of the agent. */
@@ -386,12 +389,14 @@ function agentView(state: ClusterState, verdict: AgentVerdict, holds: AgentView[
   const agent = state.agents.get(verdict.agentId);
   const holders = agent === undefined ? [] : holdersOf(state, agent);
   const exclusion = agent?.deactivation === undefined ? null : toExclusion(agent.deactivation);
+  const launchProblem = agent?.connection.kind === "connected" ? launchProblemOf(state, agent.id) : null;
   const planned = agent === undefined ? undefined : findMaintenance(state, agent.spec);
   const unavailableFrom = planned === undefined ? null : millisOf(planned.unavailability.start);
   return {
     ...verdict,
     hostname: hostnameOf(state, verdict.agentId),
     keptOut: exclusion,
+    ...(launchProblem === null ? {} : { launchProblem }),
     unavailableFrom,
     holders,
     ...(holds === undefined ? {} : { holds }),

@@ -35,6 +35,7 @@ export function createCompositeRuntime(images: Runtime, plain: Runtime): Runtime
       owners.set(spec.id, runtimeFor(spec));
       return runtimeFor(spec).launch(spec, withoutSlot);
     },
+    probe: async (spec) => await images.probe?.(spec),
     preparePod: async (spec) => await plain.preparePod?.(spec),
     updateGpus: async (spec, pid) => await images.updateGpus?.(spec, pid),
     attach: (spec, volumes) => attach(runtimeFor(spec), spec, volumes),

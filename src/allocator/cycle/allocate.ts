@@ -27,7 +27,7 @@ import type { AgentEntry, AllocateOptions, Allocation, AllocatorState, ClientNum
 import type { OptimisticCursor, SliceResult } from "../optimistic/cursor.ts";
 import { clientsIn, type OptimisticContext, OptimisticOffers } from "../optimistic/offers.ts";
 import { QuotaHeadroom } from "../quota/headroom.ts";
-import { isPlain, TraitsCache } from "../resources/metadata.ts";
+import { isDynamicallyReserved, isPlain, TraitsCache } from "../resources/metadata.ts";
 import { add, contains, NO_RESOURCES, type Resources, without } from "../resources/resources.ts";
 import { exclusiveOf, isAlreadyCharged, isOnlySharedInUse } from "../resources/shared.ts";
 import { type CandidateAgent, createSkipCheck, findCandidateAgents } from "./candidate-agents.ts";
@@ -324,8 +324,9 @@ export class AllocationCycle {
     this.#work.done++;
     if (!isEligible(client, agent)) return NO_RESOURCES;
     const held = this.#held.size === 0 ? undefined : this.#held.get(agentId);
+    const open = held === undefined ? resources : without(resources, held);
     const eligible = offerable(
-      held === undefined ? resources : without(resources, held),
+      this.#options.reservedOnly?.has(agentId) === true ? open.filter(isDynamicallyReserved) : open,
       client.role,
       client.takes,
       this.#traits,

@@ -8,6 +8,7 @@ import { nextFilterExpiry } from "../filters/expiries.ts";
 import { numericSuffix } from "../id-order.ts";
 import { agentOf } from "../lookups.ts";
 import type { AgentEntry, AllocateOptions, AllocatorState } from "../model.ts";
+import { isDynamicallyReserved } from "../resources/metadata.ts";
 
 export interface CandidateAgent {
   readonly agentId: AgentId;
@@ -64,6 +65,8 @@ export function createSkipCheck(
   const hasExpiredFilters = (nextFilterExpiry(s) ?? Number.POSITIVE_INFINITY) <= now;
   const hosts = options.whitelist ?? null;
   return (agentId, agent) => {
+    if (options.reservedOnly?.has(agentId) === true && !agent.total.some(isDynamicallyReserved))
+      return "inactive";
     const isListed = hosts === null || hosts.has(options.requirements?.propertiesOf(agentId).hostname ?? "");
     return skipKind(s, agentId, agent, hasExpiredFilters, checker, isListed);
   };

@@ -96,3 +96,7 @@ export function isInRoleSubtree(role: RoleName, ancestor: RoleName): boolean {
 export function countsAgainstQuota(traits: ResourceTraits): boolean {
   return traits.reservedTo === null && !traits.revocable;
 }
+
+export function isDynamicallyReserved({ meta }: { readonly meta: string }): boolean {
+  return parseMeta(meta).reservations?.at(-1)?.type === "DYNAMIC";
+}

@@ -412,13 +412,15 @@ export class AgentSessions {
     {
       disk,
       isDnsBlocked,
+      launchProblem,
       namespaceUsage,
-    }: { disk?: unknown; isDnsBlocked?: unknown; namespaceUsage?: unknown },
+    }: { disk?: unknown; isDnsBlocked?: unknown; launchProblem?: unknown; namespaceUsage?: unknown },
   ): void {
     session.liveness.recordPong();
     if (session.agentId !== null) {
       this.health?.reportDisk("agent", session.agentId, disk);
       this.health?.reportDns(session.agentId, isDnsBlocked === true);
+      this.health?.reportLaunches(session.agentId, launchProblem);
       this.context.namespaceReports?.report(session.agentId, namespaceUsage);
     }
     const { registration } = session;

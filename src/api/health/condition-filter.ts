@@ -2,7 +2,7 @@
 import { conditionKey, isRecorded } from "../../state/health/conditions.ts";
 import type { Condition, SetCondition } from "../../state/health/types.ts";
 import type { ClusterState } from "../../state/model.ts";
-import { CONDITION_CLEAR_MS, CONDITION_RAISE_MS } from "../limits.ts";
+import { CONDITION_CLEAR_MS, CONDITION_RAISE_MS, LAUNCH_CONDITION_CLEAR_MS } from "../limits.ts";
 
 export class ConditionFilter {
   /** Since when each observation has differed from the state, by change. */
@@ -24,7 +24,12 @@ export class ConditionFilter {
     });
     this.#differsSince = new Map(changes.map(({ key, since }) => [key, since]));
     return changes
-      .filter(({ isRaised, since }) => nowMs - since >= (isRaised ? CONDITION_RAISE_MS : CONDITION_CLEAR_MS))
+      .filter(({ condition, isRaised, since }) => nowMs - since >= delayMs(condition, isRaised))
       .map(({ condition, isRaised }) => ({ kind: "set-condition", condition, isRaised }));
   }
+}
+
+function delayMs({ type }: Condition, isRaised: boolean): number {
+  if (isRaised) return CONDITION_RAISE_MS;
+  return type === "cannot-launch" ? LAUNCH_CONDITION_CLEAR_MS : CONDITION_CLEAR_MS;
 }

@@ -7,10 +7,11 @@ import {
   CONDITIONS_SINCE,
   type Condition,
   DNS_CONDITION_SINCE,
+  LAUNCH_CONDITION_SINCE,
   STORE_KEY_CONDITION_SINCE,
 } from "../../state/health/types.ts";
 import type { BaseContext } from "../base-context.ts";
-import { CONDITION_CHECK_MS, MASTER_DISK_POLL_MS } from "../limits.ts";
+import { CONDITION_CHECK_MS, CONDITION_REASON_CHARACTERS_MAX, MASTER_DISK_POLL_MS } from "../limits.ts";
 import { ConditionFilter } from "./condition-filter.ts";
 
 type Subject = Condition["subject"];
@@ -30,6 +31,8 @@ export class HealthMonitor {
   readonly #disks = { master: new Map<string, DiskPressure>(), agent: new Map<string, DiskPressure>() };
   /** The agents that cannot bind the port of their containers' name server. */
   readonly #dnsBlocked = new Set<string>();
+  /** Why an agent cannot launch tasks, by its id. */
+  readonly #launchProblems = new Map<string, string>();
   #lackingKeys: readonly string[] = [];
   /** The commit index at the previous check. A follower that does not have it yet is lagging. */
   #previousCommit = 0;
@@ -42,10 +45,11 @@ export class HealthMonitor {
   start(): void {
     this.stop();
     // A disk counts as unchanged until its master or agent has reported to this leader.
-    for (const { subject, id, type } of this.#options.master.state().conditions.values())
+    for (const { subject, id, type, reason } of this.#options.master.state().conditions.values())
       if (type === "disk-full" || (type === "disk-low" && !this.#disks[subject].has(id)))
         this.reportDisk(subject, id, type === "disk-full" ? "full" : "low");
       else if (type === "dns-blocked") this.#dnsBlocked.add(id);
+      else if (type === "cannot-launch") this.reportLaunches(id, reason);
     this.#lackingKeys = [...this.#options.master.state().conditions.values()]
       .filter(({ type }) => type === "store-key-missing")
       .map(({ id }) => id);
@@ -59,6 +63,16 @@ export class HealthMonitor {
     this.#disks.master.clear();
     this.#disks.agent.clear();
     this.#dnsBlocked.clear();
+    this.#launchProblems.clear();
+  }
+
+  reportLaunches(agentId: string, problem: unknown): void {
+    if (typeof problem !== "string") this.#launchProblems.delete(agentId);
+    else
+      this.#launchProblems.set(
+        agentId,
+        problem.slice(0, CONDITION_REASON_CHARACTERS_MAX).replace(/\p{Surrogate}$/u, ""),
+      );
   }
 
   reportDns(agentId: string, isBlocked: boolean): void {
@@ -92,6 +106,7 @@ export class HealthMonitor {
       ...this.#diskConditions("master", (id) => members.some((member) => member.id === id)),
       ...this.#diskConditions("agent", (id) => state.agents.has(asId<AgentId>(id))),
       ...(state.format < DNS_CONDITION_SINCE ? [] : this.#dnsConditions(state.agents)),
+      ...(state.format < LAUNCH_CONDITION_SINCE ? [] : this.#launchConditions(state.agents)),
       ...(state.format < STORE_KEY_CONDITION_SINCE ? [] : this.#lackingKeys).map(
         (id) => ({ subject: "master", id, type: "store-key-missing" }) as const,
       ),
@@ -105,6 +120,12 @@ export class HealthMonitor {
   #dnsConditions(agents: ReadonlyMap<string, unknown>): readonly Condition[] {
     for (const id of this.#dnsBlocked) if (!agents.has(id)) this.#dnsBlocked.delete(id);
     return [...this.#dnsBlocked].map((id) => ({ subject: "agent", id, type: "dns-blocked" }));
+  }
+
+  #launchConditions(agents: ReadonlyMap<string, unknown>): readonly Condition[] {
+    const problems = this.#launchProblems;
+    for (const id of problems.keys()) if (!agents.has(id)) problems.delete(id);
+    return [...problems].map(([id, reason]) => ({ subject: "agent", id, type: "cannot-launch", reason }));
   }
 
   /** A full disk is also low, so that a change between the two levels never reads as a recovery. */

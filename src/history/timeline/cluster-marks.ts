@@ -48,7 +48,9 @@ function masterContent(event: Event, { leader }: ClusterState): Content | null {
 function conditionContent(event: Event, state: ClusterState): Content | null {
   if (event.kind !== "ConditionRaised" && event.kind !== "ConditionCleared") return null;
   const { subject, id, type } = event.condition;
-  const severity = ["down", "disk-full", "store-key-missing"].includes(type) ? "critical" : "warning";
+  const severity = ["down", "disk-full", "cannot-launch", "store-key-missing"].includes(type)
+    ? "critical"
+    : "warning";
   return {
     kind: subject === "master" ? "election" : "agent",
     severity: event.kind === "ConditionRaised" ? severity : "success",

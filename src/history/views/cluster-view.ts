@@ -11,6 +11,7 @@ import { asId } from "../../kernel/ids.ts";
 import { prefixOf } from "../../kernel/namespaced-names.ts";
 import { withVolumeAttribute } from "../../kernel/volumes/older-agents.ts";
 import { findStoreByName } from "../../state/health/built-in-frameworks.ts";
+import { launchConditionOf } from "../../state/health/launches.ts";
 import { isInMaintenanceWindow } from "../../state/machines.ts";
 import type { Agent, ClusterState, Offer } from "../../state/model.ts";
 import { findNamedVolume, volumeStatus } from "../../state/named-volumes/model.ts";
@@ -82,8 +83,10 @@ function toWireResources(state: ClusterState, resources: Resources): AgentView["
   })) as AgentView["free"];
 }
 
-function exclusionOf(state: ClusterState, { deactivation, spec }: Agent): string | null {
+function exclusionOf(state: ClusterState, { id, deactivation, spec }: Agent): string | null {
   if (deactivation !== undefined) return deactivation.drain?.state ?? "deactivated";
+  const reason = launchConditionOf(state, id)?.reason;
+  if (reason !== undefined) return `unable to launch tasks: ${reason}`;
   const { whitelist } = state.policy;
   if (whitelist !== null && !whitelist.has(spec.hostname)) return "not on the masters' whitelist";
   return isInMaintenanceWindow(state, spec) ? "in maintenance" : null;

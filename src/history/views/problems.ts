@@ -3,6 +3,7 @@
 
 import { causeLine, type DiagnosisReport } from "../../frameworks/diagnosis/format.ts";
 import type { Deployment } from "../../frameworks/services/model.ts";
+import { asId } from "../../kernel/ids.ts";
 import { SERVICES_FRAMEWORK } from "../../kernel/legacy/frameworks.ts";
 import { claimConflicts } from "../../state/claims/conflicts.ts";
 import { type BuiltInFramework, builtInFrameworks } from "../../state/health/built-in-frameworks.ts";
@@ -41,6 +42,7 @@ const KINDS = {
   "store-key-missing": ["masters", "masters lack a store key"],
   "agent-unreachable": ["agents", "agents are unreachable"],
   "disk-full": ["agents", "agents have a full disk"],
+  "cannot-launch": ["agents", "agents cannot launch tasks"],
   "volume-lost": ["volumes", "volumes are lost"],
   "volume-backup-stale": ["volumes", "volumes have no recent backup"],
   "network-broken": ["agents", "agents have left the cluster network"],
@@ -104,6 +106,7 @@ export function problemsView(
     ...kubernetesStoreProblems(state),
     ...absentAgentProblems(state),
     ...diskProblems(state),
+    ...launchProblems(state),
     ...dnsProblems(state),
     ...volumeProblems(state),
     ...drainedVolumeProblems(state),
@@ -214,6 +217,17 @@ function diskProblems(state: ClusterState): readonly Problem[] {
       id: condition.id,
       since: condition.since,
     }));
+}
+
+function launchProblems(state: ClusterState): readonly Problem[] {
+  return [...state.conditions.values()].flatMap(({ type, id, reason, since }): readonly Problem[] => {
+    const agent = type === "cannot-launch" ? state.agents.get(asId(id)) : undefined;
+    if (agent?.connection.kind !== "connected") return [];
+    const text = sentence(
+      `Agent ${agent.spec.hostname} cannot launch tasks, and gets no new ones until it recovers: ${reason}`,
+    );
+    return [{ kind: "cannot-launch", severity: "critical", text, view: "agents", id, since }];
+  });
 }
 
 function dnsProblems(state: ClusterState): readonly Problem[] {

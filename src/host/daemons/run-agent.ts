@@ -24,6 +24,7 @@ import { createUsageMeters } from "../../agents/runtimes/cgroups/usage-meter.ts"
 import { createCompositeRuntime } from "../../agents/runtimes/composite-runtime.ts";
 import { DEFAULT_CDI_DIRS } from "../../agents/runtimes/containerd/default-paths.ts";
 import type { Isolation } from "../../agents/runtimes/containerd/spec/isolation.ts";
+import { probeLaunch } from "../../agents/runtimes/launch-probe.ts";
 import { createProcessRuntime } from "../../agents/runtimes/process/process-runtime.ts";
 import { createHostSandboxes } from "../../agents/sandboxes/host-sandboxes.ts";
 import { UsageHistory } from "../../agents/usage/usage-history.ts";
@@ -303,6 +304,7 @@ function buildAgent(
     ...parts,
     disk: createNodeDisk(join(workDirectory, "meta")),
     diskStatus: createDiskGauge(workDirectory),
+    probeLaunch: () => probeLaunch(parts.runtime, workDirectory),
     sandboxes: createHostSandboxes(workDirectory, parts.logs),
     volumes: createHostVolumes(workDirectory, new Quotas(config.logger), config.diskWatchMs != null),
     fetcher: createFetcher({

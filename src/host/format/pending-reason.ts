@@ -153,7 +153,7 @@ function parseScalars(resources: string): ReadonlyMap<string, number> {
  * framework has just declined the resources.
  */
 function causeAt(
-  { agentId, verdict, lacksFree, holders, keptOut }: Agent,
+  { agentId, verdict, lacksFree, holders, keptOut, launchProblem }: Agent,
   { framework, at, demands }: Report,
   isForDemand: boolean,
 ): PendingReason | "offer-due" | null {
@@ -162,6 +162,7 @@ function causeAt(
     const text = isKubernetes(framework.name) ? CLOSED_TO_NODE : "is excluded by the framework";
     return { key: "excluded", text };
   }
+  if (launchProblem !== undefined && keptOut === null) return { key: "cannot-launch", text: launchProblem };
   const others = holders.filter(({ frameworkId }) => isForDemand || frameworkId !== framework.id);
   if (verdict.kind === "closed" && verdict.reason.kind === "inactive") {
     const state = keptOut === null ? "not connected" : keptOut.kind;

@@ -204,7 +204,7 @@ export function describeAgent(agent: Agent, { at }: Report): string {
         ? `; it ${free === "" ? "" : `has ${free} free and `}lacks ${lacksFree}`
         : "";
   const held = lacksFree !== "" || isFull(verdict) ? holders.map((holder) => holderText(holder, at)) : [];
-  return `${deactivationText(agent, at) ?? verdictText(verdict, at)}${randomOrderText(drawn)}${lacking}${held.length > 0 ? ` (${held.join(", ")})` : ""}${holds.map((hold) => `; ${holdText(hold)}`).join("")}`;
+  return `${deactivationText(agent, at) ?? agent.launchProblem ?? verdictText(verdict, at)}${randomOrderText(drawn)}${lacking}${held.length > 0 ? ` (${held.join(", ")})` : ""}${holds.map((hold) => `; ${holdText(hold)}`).join("")}`;
 }
 
 function holdText({ role, resources }: NonNullable<Agent["holds"]>[number]): string {

@@ -1,5 +1,7 @@
 // The command and the events that raise and clear conditions.
+import { type AgentId, asId } from "../../kernel/ids.ts";
 import type { CopyOnWrite } from "../checkpoint/copy-on-write.ts";
+import { rescissionEvents } from "../decide/agents/removal.ts";
 import { accepted, type Decision } from "../decide/decision.ts";
 import type { EventKinds } from "../event-kinds/event-kind.ts";
 import { noEffects } from "../event-kinds/receivers.ts";
@@ -16,8 +18,13 @@ export function isRecorded({ conditions }: Pick<ClusterState, "conditions">, con
 }
 
 export function decideSetCondition(state: ClusterState, { condition, isRaised }: SetCondition): Decision {
-  if (isRaised) return accepted(isRecorded(state, condition) ? [] : [{ kind: "ConditionRaised", condition }]);
   const { subject, id, type } = condition;
+  if (isRaised) {
+    if (isRecorded(state, condition)) return accepted([]);
+    const agent = type === "cannot-launch" ? state.agents.get(asId<AgentId>(id)) : undefined;
+    const rescinded = agent === undefined ? [] : rescissionEvents(state, agent, "agent-changed");
+    return accepted([...rescinded, { kind: "ConditionRaised", condition }]);
+  }
   const event = { kind: "ConditionCleared", condition: { subject, id, type } } as const;
   return accepted(state.conditions.has(conditionKey(condition)) ? [event] : []);
 }
@@ -60,6 +67,7 @@ export const CONDITION_PREDICATES: Readonly<
     ConditionRaised: "cannot serve DNS to its containers",
     ConditionCleared: "serves DNS to its containers again",
   },
+  "cannot-launch": { ConditionRaised: "cannot launch tasks", ConditionCleared: "can launch tasks again" },
   "store-key-missing": {
     ConditionRaised: "lacks a store key that secrets are encrypted with",
     ConditionCleared: "no longer lacks a store key",

@@ -5,12 +5,23 @@ export const CONDITIONS_SINCE = 10;
 export const DNS_CONDITION_SINCE = 11;
 /** The first format with the condition `store-key-missing`. */
 export const STORE_KEY_CONDITION_SINCE = 11;
+/** The first format with the condition `cannot-launch`. */
+export const LAUNCH_CONDITION_SINCE = 12;
 
 export interface Condition {
   readonly subject: "master" | "agent";
   /** The member id or the agent id. */
   readonly id: string;
-  readonly type: "down" | "lagging" | "disk-low" | "disk-full" | "dns-blocked" | "store-key-missing";
+  readonly type:
+    | "down"
+    | "lagging"
+    | "disk-low"
+    | "disk-full"
+    | "dns-blocked"
+    | "store-key-missing"
+    | "cannot-launch";
+  /** For `cannot-launch`: the cause that the agent reported first. */
+  readonly reason?: string;
   /** For a master that is down or lagging: the voters of the Raft group, which the state does not have otherwise. */
   readonly voters?: readonly string[];
 }

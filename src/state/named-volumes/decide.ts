@@ -10,6 +10,7 @@ import { accepted, type Decision, dropped, rejected } from "../decide/decision.t
 import { mastersTooOld } from "../decide/format.ts";
 import { convertOnAgent } from "../decide/resources/operator.ts";
 import type { Event } from "../events.ts";
+import { launchProblemOf } from "../health/launches.ts";
 import { agentOf } from "../lookups.ts";
 import type { Agent, ClusterState, Framework } from "../model.ts";
 import { AWAITS_AGENTS, isRestoring } from "../restore/model.ts";
@@ -172,7 +173,7 @@ function selectAgent(state: ClusterState, agentId: AgentId | null): Agent | stri
   let best: { readonly agent: Agent; readonly freeMb: number } | undefined;
   for (const agent of state.agents.values()) {
     const isActive = agent.connection.kind === "connected" && agent.deactivation === undefined;
-    if (!isActive || checkAgentSupport(agent) !== null) continue;
+    if (!isActive || checkAgentSupport(agent) !== null || launchProblemOf(state, agent.id) !== null) continue;
     const freeMb = freeDiskMb(state, agent);
     if (best === undefined || freeMb > best.freeMb) best = { agent, freeMb };
   }

@@ -17,6 +17,7 @@ import type { Effect } from "../effects.ts";
 import { toAgent } from "../event-kinds/receivers.ts";
 import type { Event } from "../events.ts";
 import { isOfferable } from "../evolve/availability.ts";
+import { launchConditionOf } from "../health/launches.ts";
 import { after, frameworkOf, isConnected } from "../lookups.ts";
 import type { ClusterState } from "../model.ts";
 import { Budgets } from "./budgets.ts";
@@ -132,6 +133,7 @@ class AdvancePass {
   #isAgentUsable({ agentId, phase }: Preemption): boolean {
     const agent = this.#state.agents.get(agentId);
     if (agent === undefined || !isWhitelisted(this.#state, agentId)) return false;
+    if (launchConditionOf(this.#state, agentId) !== undefined) return false;
     if (phase === "notice") return isOfferable(agent);
     return agent.connection.kind !== "unreachable" && agent.deactivation === undefined;
   }

@@ -1,4 +1,5 @@
 // Decides which agents and which of their resources a demand can use.
+
 import {
   type AgentEntry,
   type AttributeConstraint,
@@ -16,6 +17,7 @@ import {
 import { assertDefined } from "../../kernel/assert.ts";
 import type { AgentId } from "../../kernel/ids.ts";
 import { CLUSTER_NETWORK, NETWORK_ATTRIBUTE } from "../../kernel/network-names.ts";
+import { launchConditionOf } from "../health/launches.ts";
 import { isInMaintenanceWindow } from "../machines.ts";
 import type { ClusterState, Framework } from "../model.ts";
 import { hasJoined } from "../network/model.ts";
@@ -55,6 +57,7 @@ export class Placement {
     if (!agent.active || !isEligible(this.#entry, agent) || this.#excluded.has(agentId)) return false;
     if (this.#demand.agentId !== null && this.#demand.agentId !== agentId) return false;
     if (!isWhitelisted(this.#state, agentId) || this.#isInMaintenance(agentId)) return false;
+    if (launchConditionOf(this.#state, agentId) !== undefined) return false;
     if (this.#needsNetwork && !hasJoined(this.#state.network, agentId)) return false;
     if (this.#constraints.length === 0) return true;
     const slot = this.#cache.slotOf(agentId, agentPropertiesOf(this.#state, agentId));

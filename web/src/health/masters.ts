@@ -46,7 +46,14 @@ export interface MastersView {
   readonly leader: { readonly id: string; readonly term: number } | null;
   readonly conditions: readonly {
     readonly id: string;
-    readonly type: "down" | "lagging" | "disk-low" | "disk-full" | "dns-blocked" | "store-key-missing";
+    readonly type:
+      | "down"
+      | "lagging"
+      | "disk-low"
+      | "disk-full"
+      | "dns-blocked"
+      | "store-key-missing"
+      | "cannot-launch";
     readonly since: number;
     readonly voters?: readonly string[];
   }[];

@@ -64,6 +64,7 @@ import { type ExitRecorder, startExitRecorder } from "./exit-recorder.ts";
 import { readImageRecord } from "./image-record.ts";
 import type { RegistrySettings } from "./images/registry/repository.ts";
 import { LayerStore } from "./layers/layer-store.ts";
+import { startWithoutImage } from "./probe.ts";
 import type { LifecycleRecord } from "./records.ts";
 import { openSession, type Session, sharesMemoryLimit } from "./session.ts";
 import { killShims, queryShim, runningShims } from "./shim.ts";
@@ -278,6 +279,17 @@ class ContainerdRuntime implements Runtime {
         throw error;
       } finally {
         state.launching.delete(spec.id);
+      }
+    });
+  }
+
+  probe(spec: ContainerSpec): Promise<void> {
+    return this.#guarded(async (state) => {
+      await state.session.records.create(spec.id);
+      try {
+        await startWithoutImage(state.session, spec, this.#options.clock);
+      } finally {
+        await this.#removeAll(state, spec.id);
       }
     });
   }

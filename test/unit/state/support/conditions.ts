@@ -1,11 +1,22 @@
 // Raises and clears the conditions of masters and agents.
-import type { Condition } from "../../../../src/state/health/types.ts";
+import { type Condition, LAUNCH_CONDITION_SINCE } from "../../../../src/state/health/types.ts";
 import type { Cluster } from "./cluster.ts";
 
 const DOWN: Condition = { subject: "master", id: "m2", type: "down", voters: ["m1", "m2", "m3"] };
 
+function cannotLaunch({ state }: Cluster): readonly Condition[] {
+  const [id] = state.agents.keys();
+  if (id === undefined || state.format < LAUNCH_CONDITION_SINCE) return [];
+  return [{ subject: "agent", id, type: "cannot-launch", reason: "its disk is full" }];
+}
+
 export function changeConditions(cluster: Cluster, a: number, b: number): void {
-  const condition = a % 2 === 0 ? DOWN : ({ subject: "master", id: "m3", type: "disk-low" } as const);
+  const conditions = [
+    DOWN,
+    { subject: "master", id: "m3", type: "disk-low" } as const,
+    ...cannotLaunch(cluster),
+  ];
+  const condition = conditions[a % conditions.length] ?? DOWN;
   cluster.try({ kind: "set-condition", condition, isRaised: b % 2 === 0 });
 }
 
@@ -13,5 +24,7 @@ export function changeConditions(cluster: Cluster, a: number, b: number): void {
 export function useConditions(cluster: Cluster): boolean {
   for (const isRaised of [true, false, true])
     cluster.do({ kind: "set-condition", condition: DOWN, isRaised });
+  for (const condition of cannotLaunch(cluster))
+    for (const isRaised of [true, false]) cluster.do({ kind: "set-condition", condition, isRaised });
   return true;
 }

@@ -1,0 +1,24 @@
+// Agents that cannot launch tasks. Only their dynamic reservations are offered: a task that has one can run nowhere
+// else, and a framework needs the offer to destroy the volume that fills the disk.
+import { type AgentId, asId } from "../../kernel/ids.ts";
+import type { ClusterState } from "../model.ts";
+import { conditionKey } from "./conditions.ts";
+import type { RecordedCondition } from "./types.ts";
+
+type Conditions = Pick<ClusterState, "conditions">;
+
+export function launchConditionOf({ conditions }: Conditions, id: string): RecordedCondition | undefined {
+  if (conditions.size === 0) return undefined;
+  return conditions.get(conditionKey({ subject: "agent", id, type: "cannot-launch" }));
+}
+
+/** A phrase that follows the agent's name, such as "cannot launch tasks: its disk is full". Null if it can. */
+export function launchProblemOf(state: Conditions, id: string): string | null {
+  const condition = launchConditionOf(state, id);
+  return condition === undefined ? null : `cannot launch tasks: ${condition.reason}`;
+}
+
+export function agentsThatCannotLaunch({ conditions }: Conditions): ReadonlySet<AgentId> {
+  const found = [...conditions.values()].filter(({ type }) => type === "cannot-launch");
+  return new Set(found.map(({ id }) => asId<AgentId>(id)));
+}
