@@ -130,12 +130,28 @@ groups:
           description: No scheduled backup has succeeded for two intervals. `tepui doctor cluster` names the volumes.
 
       - alert: TepuiVolumeBackupFailed
-        expr: max(tepui_volume_backups_failing) > 0 or max(tepui_backup_prune_failing) > 0
+        expr: max(tepui_volume_backups_failing) > 0 or max(tepui_backup_prune_failing) > 0 or max(tepui_backup_check_failing) > 0
         for: 15m
         labels: { severity: ticket }
         annotations:
-          summary: The backups of a volume fail, or their repository is not pruned
+          summary: The backups of a volume fail, or their repository is not checked or pruned
           description: The leader retries. `tepui doctor cluster` shows the error.
+
+      - alert: TepuiBackupRepositoryDamaged
+        expr: max(tepui_backup_repository_damaged) > 0
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: The backup repository has damaged data
+          description: Some backups cannot be restored. `tepui volume repository` shows the error and the remedies.
+
+      - alert: TepuiVolumeBackupSuspect
+        expr: max(tepui_volume_backups_shrunk) > 0 or max(tepui_volume_backups_unverified) > 0
+        for: 1m
+        labels: { severity: ticket }
+        annotations:
+          summary: A volume has lost much of its data, or one of its backups failed a verification
+          description: The backup before a drop in size is kept. `tepui doctor cluster` names the volumes.
 
       - alert: TepuiTasksWait
         expr: max(tepui_task_start_wait_seconds and on (instance) tepui_master_leading == 1) > 600

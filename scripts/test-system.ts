@@ -10,6 +10,7 @@ import { CHECKOUT } from "../test/support/old-version.ts";
 import {
   ensureKubernetes,
   ensureMetricsServer,
+  ensureNewRestic,
   ensurePrograms,
   ensureRclone,
   ensureTraefik,
@@ -65,6 +66,7 @@ async function installFromConda(): Promise<void> {
   await ensureKubernetes();
   await ensureTraefik();
   await ensureRclone();
+  await ensureNewRestic();
 }
 
 /** Files that run at the same time would install a missing program into the same directory. */

@@ -567,7 +567,7 @@ class AgentDriver implements Agent {
     const clusterNetwork = this.#options.clusterNetwork?.register();
     const frame = {
       ...buildRegistration(this.#core, this.#options.version),
-      ...(this.#options.backups && { takesBackups: true }),
+      ...(this.#options.backups && { takesBackups: true, checksBackups: true }),
       ...(this.#mover && { movesVolumes: true }),
     };
     this.#link.register(attempt, clusterNetwork === undefined ? frame : { ...frame, clusterNetwork });

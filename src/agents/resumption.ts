@@ -10,7 +10,7 @@ export function toResumeFrame(frame: RegisterAgent, { agentId, registration }: R
   for (const { frameworkId, taskId } of frame.tasks) digest.add("task", frameworkId, taskId);
   for (const { frameworkId, executor } of frame.executors)
     digest.add("executor", frameworkId, executor.executor_id.value);
-  const { instance, takesBackups, clusterNetwork } = frame;
+  const { instance, takesBackups, checksBackups, clusterNetwork } = frame;
   return {
     kind: "resume",
     agentId,
@@ -18,6 +18,7 @@ export function toResumeFrame(frame: RegisterAgent, { agentId, registration }: R
     digest: digest.value(),
     ...(instance !== undefined && { instance }),
     ...(takesBackups !== undefined && { takesBackups }),
+    ...(checksBackups !== undefined && { checksBackups }),
     ...(clusterNetwork !== undefined && { clusterNetwork }),
   };
 }

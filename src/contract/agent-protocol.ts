@@ -150,6 +150,8 @@ export interface RegisterAgent {
   readonly takesPolicies?: boolean;
   /** The agent supports `backup-job` frames. */
   readonly takesBackups?: boolean;
+  /** It also supports the backup jobs of log format 12. */
+  readonly checksBackups?: boolean;
   /** The agent supports `inventory-request` frames. */
   readonly takesInventory?: boolean;
   /** The agent applies the `silenceMsMax` of a `ping` frame. */
@@ -170,7 +172,8 @@ export interface RegisterAgent {
  * Replaces `register` if this process has registered before. The master responds with `registered` if nothing has
  * changed since, and otherwise with `register-request`. A stale one is harmless, so the master does not ping first.
  */
-export interface ResumeAgent extends Pick<RegisterAgent, "instance" | "takesBackups" | "clusterNetwork"> {
+export interface ResumeAgent
+  extends Pick<RegisterAgent, "instance" | "takesBackups" | "checksBackups" | "clusterNetwork"> {
   readonly kind: "resume";
   readonly agentId: string;
   /** From the latest `registered`. */

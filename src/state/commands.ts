@@ -21,7 +21,7 @@ import type {
   WallMillis,
 } from "../kernel/ids.ts";
 import type { UserRequest } from "../kernel/user-request.ts";
-import type { VolumeBackupCommand } from "./backups/types.ts";
+import type { BackupCheckCommand, VolumeBackupCommand } from "./backups/types.ts";
 import type { AgentCorrections, QuotaAmounts, RoleWeight } from "./events.ts";
 import type { SetCondition } from "./health/types.ts";
 import type { ImageCommand } from "./images/types.ts";
@@ -244,6 +244,7 @@ type CommandBody =
   | MoveCommand
   | ImageCommand
   | VolumeBackupCommand
+  | BackupCheckCommand
   | SetCondition
   | ReencryptSecret
   | { readonly kind: "release-agent"; readonly agentId: AgentId }

@@ -6,6 +6,7 @@ import { allocate } from "../allocator/index.ts";
 import { assertNever } from "../kernel/assert.ts";
 import type { OfferId } from "../kernel/ids.ts";
 import { decideVolumeBackup } from "./backups/decide.ts";
+import { decideBackupCheck } from "./backups/decide-checks.ts";
 import { maxPackedBytes } from "./codec/packed-size.ts";
 import type { Command, Context } from "./commands.ts";
 import {
@@ -127,6 +128,15 @@ function dispatch(state: ClusterState, command: Command, context: Context): Deci
       return decideLead(state, command, context);
     case "set-condition":
       return decideSetCondition(state, command);
+    case "request-backup-check":
+    case "finish-backup-check":
+    case "report-backup-damage":
+    case "verify-volume-backup":
+    case "finish-volume-verification":
+    case "cancel-volume-verification":
+    case "accept-volume-size":
+      return decideBackupCheck(state, command);
+    case "start-backup-prune":
     case "set-backup-repository":
     case "request-backup-prune":
     case "finish-backup-prune":

@@ -125,6 +125,13 @@ export async function ensureRclone(env = process.env): Promise<string> {
   return path;
 }
 
+/** Returns the path of a restic that is newer than Debian 12's, to test both. */
+export async function ensureNewRestic(): Promise<string> {
+  const advice = "install micromamba, which provides restic 0.18";
+  const [path = ""] = await ensureFromConda("restic", ["restic"], ["restic>=0.18"], advice, process.env, "");
+  return path;
+}
+
 /** Returns the path of Nomad, which the benchmarks compare with. */
 export async function ensureNomad(env = process.env): Promise<string> {
   const [path = ""] = await ensureFromConda(
@@ -189,6 +196,7 @@ export async function installOnce(
 
 /**
  * Returns the programs' paths. If one is not on the PATH, installs the packages from conda-forge into node_modules.
+ * @param searched the directories in which an installed program counts
  * @throws Error that says how to install them by hand
  */
 async function ensureFromConda(
@@ -197,10 +205,12 @@ async function ensureFromConda(
   packages: readonly string[],
   advice: string,
   env: NodeJS.ProcessEnv,
+  searched = env.PATH,
 ): Promise<readonly string[]> {
   const prefix = join(import.meta.dirname, "../../node_modules/.cache", name);
-  const find = (program: string) => findProgram(program, `${env.PATH}:${prefix}/bin`, "/", undefined);
-  const findAll = () => Promise.all(programs.map(find));
+  const find = (program: string, path = env.PATH) =>
+    findProgram(program, `${path}:${prefix}/bin`, "/", undefined);
+  const findAll = () => Promise.all(programs.map((program) => find(program, searched)));
   if ((await findAll()).includes(undefined) && (await find("micromamba")) !== undefined) {
     process.stderr.write(`Installing ${packages.join(", ")} from conda-forge\n`);
     const create = ["create", "--yes", "--quiet", "--prefix", prefix, "--override-channels"];

@@ -167,7 +167,13 @@ export interface Bodies {
   };
   VolumeBackupList: VolumeBackupListing;
   VolumeBackupStatus: VolumeBackupStatus;
-  VolumeBackupRequest: { policy?: Partial<BackupPolicy>; now?: boolean };
+  VolumeBackupRequest: {
+    policy?: Partial<BackupPolicy>;
+    now?: boolean;
+    cancel?: boolean;
+    acceptSize?: boolean;
+  };
+  VolumeVerificationRequest: { id?: string };
   VolumeRestoreRequest: { at?: number; id?: string; from?: string; agent?: string; replace?: boolean };
   CertificateList: { certificates: ((KnownCertificate | RevokedCertificate) & { agentId: string | null })[] };
   RevocationRequest: { certificate: string };

@@ -336,6 +336,7 @@ export const VOLUME_DOCS: RouteDocs = {
   "GET /tepui/v1/backup-repository": ok(
     "Get the repository for the backups of volumes",
     typed("BackupRepository"),
+    { query: { masters: [STRING, "`true` also looks for the masters' backups in it."] } },
   ),
   "PUT /tepui/v1/backup-repository": ok(
     "Set the backup repository, and create it",
@@ -349,6 +350,25 @@ export const VOLUME_DOCS: RouteDocs = {
   "POST /tepui/v1/backup-prune": ok(
     "Start deleting the backups that no retention keeps",
     typed("BackupRepository"),
+  ),
+  "POST /tepui/v1/backup-check": ok(
+    "Start reading all data of the backup repository",
+    typed("BackupRepository"),
+  ),
+  "POST /tepui/v1/volume-verifications": ok(
+    "Start a trial restore of a backup",
+    typed("VolumeBackupStatus"),
+    {
+      query: { name: [STRING, "`NAME` or `SCOPE/NAME`."], owner: VOLUME_OWNER },
+      required: ["name"],
+      body: typed("VolumeVerificationRequest"),
+      responses: { 404: ["No such volume or backup.", TEXT] },
+    },
+  ),
+  "DELETE /tepui/v1/volume-verifications": ok(
+    "Cancel a trial restore, or dismiss its failure",
+    typed("VolumeBackupStatus"),
+    { query: { name: [STRING, "`NAME` or `SCOPE/NAME`."], owner: VOLUME_OWNER }, required: ["name"] },
   ),
   "GET /tepui/v1/volume-backups": [
     ok("List the backups that the client may view", typed("VolumeBackupList"), {
@@ -365,7 +385,7 @@ export const VOLUME_DOCS: RouteDocs = {
     }),
   ],
   "POST /tepui/v1/volume-backups": ok(
-    "Change a volume's backup policy, or request a backup",
+    "Change a volume's backup policy, request or cancel a backup, or accept a drop in size",
     typed("VolumeBackupStatus"),
     {
       query: { name: [STRING, "`NAME` or `SCOPE/NAME`."], owner: VOLUME_OWNER },

@@ -1,6 +1,4 @@
 // Runs the leader's backup jobs. A job outlives the connection, and a new leader gets its result by sending it again.
-import { readdir } from "node:fs/promises";
-import { join } from "node:path";
 import {
   BACKUP_ERROR_CHARACTERS_MAX,
   type BackupJob,
@@ -11,57 +9,59 @@ import {
 import { assertDefined } from "../../kernel/assert.ts";
 import { errorMessage } from "../../kernel/errors.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
-import type { Clock, Logger } from "../../kernel/ports.ts";
-import { findVolumes, NAMED_VOLUMES_ROLE } from "../volumes/volumes.ts";
-import { backUpVolume, JOURNAL_SUFFIX } from "./back-up.ts";
-import { type AgentAccess, type JobContext, waitUntil } from "./context.ts";
-import { thawJournal } from "./freezer.ts";
+import type { Clock, Logger, Random } from "../../kernel/ports.ts";
+import { checkRepository } from "./check.ts";
+import type { AgentAccess } from "./context.ts";
 import { BACKUP_RESULTS_MAX } from "./limits.ts";
-import { listSnapshots, measureSnapshots, openRepository, pruneRepository } from "./repository.ts";
-import { prepareResticDirectory, Restic } from "./restic.ts";
-import { restoreVolume } from "./restore.ts";
-import { removeSnapshot, SNAPSHOT_PREFIX } from "./source.ts";
+import { LockKeeper } from "./locks.ts";
+import type { BackupHost } from "./ports.ts";
+import { pruneRepository } from "./prune.ts";
+import { listSnapshots, measureSnapshots, openRepository } from "./repository.ts";
+import { Restic } from "./restic.ts";
+import { runOnVolume } from "./volume-jobs.ts";
 
 export interface BackupJobsOptions {
-  readonly workDirectory: string;
+  readonly host: BackupHost;
   readonly clock: Clock;
+  readonly random: Random;
   readonly logger: Logger;
 }
 
+interface Running {
+  /** Of the jobs with one subject, only the latest runs. */
+  readonly subject: string;
+  readonly ended: AbortController;
+  readonly result: Promise<BackupJobResult>;
+}
+
+/** The leader never sends these again. */
+const QUERIES: readonly BackupJob["do"][] = ["list", "open", "measure", "unlock", "cancel"];
+const LOCKING: readonly BackupJob["do"][] = ["backup", "prune"];
+
 export class BackupJobs {
   readonly #options: BackupJobsOptions;
-  readonly #directory: string;
-  readonly #running = new Map<string, Promise<BackupJobResult>>();
+  readonly #locks: LockKeeper;
+  readonly #running = new Map<string, Running>();
   readonly #results = new Map<string, BackupJobResult>();
   readonly #stopped = new AbortController();
   readonly #watchers = new Set<() => void>();
   readonly #pausedUntil = new Map<ContainerId, number>();
-  /** The last job on each volume. After a failover, the leader may send a second one. */
-  readonly #lastOnVolume = new Map<string, Promise<unknown>>();
   #agent: AgentAccess | undefined;
 
   constructor(options: BackupJobsOptions) {
     this.#options = options;
-    this.#directory = join(options.workDirectory, "backups");
+    this.#locks = new LockKeeper({ ...options, ...options.host });
   }
 
-  /** Undoes what a crash left. Call before the runtime recovers its containers, or it takes them for paused. */
+  /** Call before the runtime recovers its containers, or it takes those that a crash left frozen for paused. */
   async start(agent: AgentAccess): Promise<void> {
     this.#agent = agent;
-    const volumes = join(this.#options.workDirectory, "volumes/roles", NAMED_VOLUMES_ROLE);
-    const list = (dir: string) => readdir(dir).catch(() => []);
-    const warn = (error: unknown) =>
-      this.#options.logger.warn("cannot clean up after a backup", { error: errorMessage(error) });
-    for (const name of await list(this.#directory))
-      if (name.endsWith(JOURNAL_SUFFIX)) await thawJournal(join(this.#directory, name)).catch(warn);
-    for (const name of await list(volumes))
-      if (name.startsWith(SNAPSHOT_PREFIX)) await removeSnapshot(join(volumes, name)).catch(warn);
-    await prepareResticDirectory(this.#directory).catch(warn);
+    await this.#options.host.recover();
   }
 
   async stop(): Promise<void> {
     this.#stopped.abort(new Error("the agent stopped"));
-    await Promise.all(this.#running.values());
+    await Promise.all([...this.#running.values()].map(({ result }) => result));
   }
 
   /** Call after each change of the agent's records. */
@@ -76,62 +76,80 @@ export class BackupJobs {
 
   receive(frame: BackupJobFrame, send: (result: BackupResultFrame) => void): void {
     const { id } = frame;
-    const known = this.#results.get(id);
-    if (known === undefined && !this.#running.has(id)) this.#running.set(id, this.#runOnce(frame));
-    void Promise.resolve(known ?? this.#running.get(id)).then((result) => {
+    const known = this.#results.get(id) ?? this.#running.get(id)?.result;
+    void Promise.resolve(known ?? this.#start(frame)).then((result) => {
       if (!this.#stopped.signal.aborted) send({ kind: "backup-result", id, ...result });
     });
   }
 
-  /** Never rejects. */
-  async #runOnce(frame: BackupJobFrame): Promise<BackupJobResult> {
-    const { id, job } = frame;
+  /** After a failover, the leader may not know of an earlier job, and so cannot cancel it. */
+  #start(frame: BackupJobFrame): Promise<BackupJobResult> {
+    const subject = subjectOf(frame);
+    const earlier = [...this.#running.values()].filter((each) => each.subject === subject);
+    for (const { ended } of earlier) ended.abort(new Error("a later job replaced it"));
+    const ended = new AbortController();
+    const result = Promise.all(earlier.map((each) => each.result))
+      .then(() => this.#run(frame, ended))
+      .catch((error: unknown) => ({ error: errorMessage(error) }))
+      .then((outcome) => this.#finish(frame, outcome, ended.signal.aborted));
+    this.#running.set(frame.id, { subject, ended, result });
+    return result;
+  }
+
+  #finish({ id, job }: BackupJobFrame, outcome: BackupJobResult, wasEnded: boolean): BackupJobResult {
     const { logger, clock } = this.#options;
-    const key = "persistenceId" in job ? job.persistenceId : id;
-    const work = Promise.resolve(this.#lastOnVolume.get(key)).then(() => this.#run(frame));
-    const finished = work.catch(
-      (error: unknown): BackupJobResult => ({
-        error: errorMessage(error).slice(0, BACKUP_ERROR_CHARACTERS_MAX),
-      }),
-    );
-    this.#lastOnVolume.set(key, finished);
-    const result = await finished;
-    if (this.#lastOnVolume.get(key) === finished) this.#lastOnVolume.delete(key);
+    const error = outcome.error?.slice(0, BACKUP_ERROR_CHARACTERS_MAX);
+    const result = error === undefined ? outcome : { ...outcome, error };
     this.#running.delete(id);
-    if (result.error !== undefined) logger.warn("backup job failed", { id, error: result.error });
-    if (["list", "open", "measure"].includes(job.do)) return result;
-    this.#results.set(id, result);
+    if (error !== undefined) logger.warn("backup job failed", { id, error });
+    if (!QUERIES.includes(job.do) && !wasEnded) this.#results.set(id, result);
     for (const old of [...this.#results.keys()].slice(0, -BACKUP_RESULTS_MAX)) this.#results.delete(old);
     for (const [each, until] of this.#pausedUntil)
       if (until < clock.monotonicMs()) this.#pausedUntil.delete(each);
     return result;
   }
 
-  async #run({ repository, job }: BackupJobFrame): Promise<BackupJobResult> {
-    const removed = new AbortController();
-    const signal = AbortSignal.any([this.#stopped.signal, removed.signal]);
-    const shared = { clock: this.#options.clock, directory: this.#directory, signal };
-    const restic = new Restic({ ...shared, repository });
+  async #run({ repository, job }: BackupJobFrame, ended: AbortController): Promise<BackupJobResult> {
+    const { host, clock } = this.#options;
+    const resticWith = (signal: AbortSignal) =>
+      new Restic({ program: host.program, repository, clock, signal, locks: this.#locks });
+    const signal = AbortSignal.any([this.#stopped.signal, ended.signal]);
+    const perform = () => this.#perform(job, resticWith(signal), signal, ended);
+    if (!LOCKING.includes(job.do)) return await perform();
+    await this.#locks.releaseOwn(resticWith(signal));
+    return await perform().finally(() => this.#locks.releaseOwn(resticWith(this.#stopped.signal)));
+  }
+
+  async #perform(
+    job: BackupJob,
+    restic: Restic,
+    signal: AbortSignal,
+    ended: AbortController,
+  ): Promise<BackupJobResult> {
     switch (job.do) {
       case "open":
-        return await openRepository(restic).then(() => ({}));
+        return (await openRepository(restic)) ? { isNew: true } : {};
       case "list":
         return { snapshots: await listSnapshots(restic, job.tags) };
       case "measure":
         return { bytes: await measureSnapshots(restic, job) };
       case "prune":
         return await pruneRepository(restic, job).then(() => ({}));
+      case "check":
+        return await checkRepository(restic, job.part);
+      case "unlock":
+        return await this.#locks.release(restic).then(() => ({}));
+      case "cancel":
+        this.#running.get(job.id)?.ended.abort(new Error("it was canceled"));
+        return await Promise.resolve(this.#running.get(job.id)?.result).then(() => ({}));
+      case "command":
       case "backup":
-      case "restore": {
+      case "restore":
+      case "verify": {
+        const { host, clock } = this.#options;
         const agent = assertDefined(this.#agent, "started agent");
-        const context = {
-          ...agent,
-          ...shared,
-          restic,
-          watchers: this.#watchers,
-          pausedUntil: this.#pausedUntil,
-        };
-        return await runOnVolume(context, job, removed);
+        const shared = { clock, signal, restic, watchers: this.#watchers, pausedUntil: this.#pausedUntil };
+        return await runOnVolume(host, { ...agent, ...shared }, job, ended);
       }
       default:
         throw new Error("the agent's version does not support this job");
@@ -139,28 +157,7 @@ export class BackupJobs {
   }
 }
 
-async function runOnVolume(
-  context: JobContext,
-  job: Extract<BackupJob, { persistenceId: string }>,
-  removed: AbortController,
-): Promise<BackupJobResult> {
-  const { core, watchers, restic } = context;
-  const find = () => findVolumes(core, [{ role: NAMED_VOLUMES_ROLE, id: job.persistenceId }])?.[0];
-  await waitUntil(
-    context,
-    () => find()?.phase === "ready",
-    "the agent could not create the volume's directory",
-  );
-  const { path } = assertDefined(find(), "volume");
-  const watch = () => {
-    if (find() === undefined) removed.abort(new Error("the volume was removed from the agent"));
-  };
-  watchers.add(watch);
-  try {
-    if (job.do === "backup") return { backupId: await backUpVolume({ ...context, ...job, path }) };
-    await restoreVolume(restic, core.settings.absoluteVolume(path), job.backupId);
-    return {};
-  } finally {
-    watchers.delete(watch);
-  }
+function subjectOf({ id, job }: BackupJobFrame): string {
+  if ("persistenceId" in job) return job.do === "verify" ? `verify ${job.persistenceId}` : job.persistenceId;
+  return QUERIES.includes(job.do) ? id : job.do;
 }

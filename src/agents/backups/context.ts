@@ -1,4 +1,5 @@
 // What a job on one volume works with.
+import type { BackupJob } from "../../contract/backups/frames.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
 import type { Clock } from "../../kernel/ports.ts";
 import { pause } from "../runtimes/pause.ts";
@@ -16,15 +17,17 @@ export interface AgentAccess {
 export interface JobContext extends AgentAccess {
   readonly restic: Restic;
   readonly clock: Clock;
-  /** The agent's directory for backups. */
-  readonly directory: string;
-  /** Aborted when the agent stops or the volume is removed. */
+  /** Of the volume, relative to the work directory. */
+  readonly path: string;
+  /** Aborted when the agent stops, the job is canceled or the volume is removed. */
   readonly signal: AbortSignal;
   /** Called after each change of the agent's records, before a launch or a kill can take effect. */
   readonly watchers: Set<() => void>;
   /** Until when each container's checks do not count, on the monotonic clock. */
   readonly pausedUntil: Map<ContainerId, number>;
 }
+
+export type Backup = Extract<BackupJob, { do: "backup" }> & JobContext;
 
 /** @throws Error with the message if the condition does not hold in time */
 export async function waitUntil(

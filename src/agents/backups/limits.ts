@@ -24,3 +24,16 @@ export const BACKUP_RESULTS_MAX = 100;
 export const RESTIC_ARGUMENTS_MAX = 500;
 /** How far below an executor's cgroup the cgroup of one of its tasks may be. */
 export const TASK_CGROUP_DEPTH_MAX = 6;
+/** restic is stalled if it neither transfers nor computes this much within the time. */
+export const RESTIC_STALL_MS = 120_000;
+export const RESTIC_PROGRESS_BYTES_MIN = 256 * 1024;
+export const RESTIC_PROGRESS_CPU_MS_MIN = 3_000;
+/** The time for an interrupted restic to remove its lock. */
+export const RESTIC_INTERRUPT_MS_MAX = 5_000;
+/** restic replaces its lock every five minutes, and takes one of this age for abandoned. */
+export const LOCK_EXPIRY_MS = 30 * 60_000;
+/** Clocks may differ, so a lock that looks expired must also stay unchanged for longer than restic's refresh interval. */
+export const LOCK_UNCHANGED_MS_MIN = 6 * 60_000;
+/** A verification leaves this fraction of its disk free. */
+export const VERIFICATION_RESERVE_FRACTION = 0.05;
+export const VERIFICATION_RESERVE_BYTES_MAX = 2 * 1024 ** 3;

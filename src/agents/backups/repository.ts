@@ -1,40 +1,69 @@
-// The jobs that concern the whole repository: opening, listing and pruning it.
-import {
-  BACKUP_ID_CHARACTERS,
-  BACKUPS_LISTED_MAX,
-  type BackupJob,
-  type ResticSnapshot,
-} from "../../contract/backups/frames.ts";
+// Opens the repository, and lists and measures its backups.
+import { BACKUPS_LISTED_MAX, type BackupJob, type ResticSnapshot } from "../../contract/backups/frames.ts";
+import { backupIdOf, DATA_TAG, VOLUME_TAG } from "../../contract/backups/tags.ts";
 import { errorMessage } from "../../kernel/errors.ts";
-import { RESTIC_ARGUMENTS_MAX, RESTIC_QUERY_MS_MAX } from "./limits.ts";
-import type { Restic } from "./restic.ts";
+import { RESTIC_ARGUMENTS_MAX } from "./limits.ts";
+import { QUERY, type Restic, type RunOptions } from "./restic.ts";
 
-/** The only tag of the copy that precedes a pause. Such a snapshot is not consistent, so no list includes it. */
-export const PRECOPY_TAG = "tepui-precopy";
+export interface Snapshot extends ResticSnapshot {
+  readonly series: string;
+}
 
-const QUERY = { timeoutMs: RESTIC_QUERY_MS_MAX };
+interface StoredSnapshot {
+  readonly id: string;
+  readonly time: string;
+  readonly hostname: string;
+  readonly tags?: readonly string[];
+}
 
-/** No other job creates the repository, so an agent that has not mounted a shared directory fails instead. */
-export async function openRepository(restic: Restic): Promise<void> {
+/**
+ * No other job creates the repository, so an agent that has not mounted a shared directory fails instead.
+ * @returns whether it is new
+ */
+export async function openRepository(restic: Restic): Promise<boolean> {
   try {
     await restic.run(["cat", "config", "--no-lock"], QUERY);
+    return false;
   } catch (error) {
     if (!/does not exist|no such file/i.test(errorMessage(error))) throw error;
     await restic.run(["init"], QUERY);
+    return true;
   }
+}
+
+/** Oldest first. @param filters restic's flags */
+export async function readSnapshots(
+  restic: Restic,
+  filters: readonly string[],
+  options: RunOptions = {},
+): Promise<readonly Snapshot[]> {
+  const stored = await restic.json<readonly StoredSnapshot[]>(["snapshots", ...filters], options);
+  return (stored ?? [])
+    .map(({ id, time, hostname, tags = [] }) => ({ id, at: Date.parse(time), series: hostname, tags }))
+    .sort((a, b) => a.at - b.at);
+}
+
+/** The records whose data is among the snapshots, and the backups of earlier releases. */
+export function backupsAmong(snapshots: readonly Snapshot[]): readonly Snapshot[] {
+  const stored = new Set(snapshots.map(({ id }) => backupIdOf({ id, tags: [] })));
+  return snapshots.filter((each) => each.tags.includes(VOLUME_TAG) && stored.has(backupIdOf(each)));
 }
 
 export async function listSnapshots(
   restic: Restic,
   tags: readonly string[],
 ): Promise<readonly ResticSnapshot[]> {
-  const { stdout } = await restic.run(["snapshots", "--json", "--no-lock", `--tag=${tags.join()}`], QUERY);
-  const snapshots: readonly { id: string; time: string; tags: readonly string[] }[] =
-    JSON.parse(stdout) ?? [];
-  return snapshots
-    .map(({ id, time, tags }) => ({ id, at: Date.parse(time), tags }))
-    .sort((a, b) => a.at - b.at)
-    .slice(-BACKUPS_LISTED_MAX);
+  const isOfVolumes = tags.includes(VOLUME_TAG);
+  const tagLists = isOfVolumes ? [tags, dataTags(tags)] : [tags];
+  const filters = tagLists.map((each) => `--tag=${each.join()}`);
+  const snapshots = await readSnapshots(restic, filters, QUERY);
+  return (isOfVolumes ? backupsAmong(snapshots) : snapshots)
+    .slice(-BACKUPS_LISTED_MAX)
+    .map(({ id, at, tags }) => ({ id, at, tags }));
+}
+
+export function dataTags(recordTags: readonly string[]): readonly string[] {
+  return recordTags.map((tag) => (tag === VOLUME_TAG ? DATA_TAG : tag));
 }
 
 /** @returns the bytes of the snapshots' data, with equal data counted once */
@@ -43,39 +72,23 @@ export async function measureSnapshots(
   { tags, deletedIds }: Extract<BackupJob, { do: "measure" }>,
 ): Promise<number> {
   const deleted = new Set(deletedIds);
-  const all = deleted.size === 0 ? [] : await listSnapshots(restic, tags);
-  const kept = all.map(({ id }) => id).filter((id) => !deleted.has(id.slice(0, BACKUP_ID_CHARACTERS)));
+  const filter = [`--tag=${tags.join()}`];
+  const all = deleted.size === 0 ? [] : await readSnapshots(restic, filter);
+  const kept = all.filter((each) => !deleted.has(backupIdOf(each))).map(({ id }) => id);
   if (kept.length === 0 && all.length > 0) return 0;
-  const selection = kept.length === all.length ? [`--tag=${tags.join()}`] : kept;
-  const { stdout } = await restic.run(["stats", "--json", "--no-lock", "--mode=raw-data", ...selection]);
-  return JSON.parse(stdout).total_size;
+  return await sizeOf(restic, "raw-data", kept.length === all.length ? filter : kept);
 }
 
-export async function pruneRepository(
+export async function sizeOf(
   restic: Restic,
-  { groups, deletedIds }: Extract<BackupJob, { do: "prune" }>,
-): Promise<void> {
-  const run = (args: readonly string[]) => restic.withRetries(() => restic.run(args));
-  // First, so that the retention does not keep a deleted backup in place of another. restic skips an unknown ID.
-  for (const ids of batches(deletedIds)) await run(["forget", "--quiet", ...ids]);
-  for (const { tag, series, keep } of groups) {
-    const rules = Object.entries(keep).map(([rule, count]) => `--keep-${rule}=${count}`);
-    for (const hosts of series.length === 0 ? [[]] : batches(series))
-      await run([
-        "forget",
-        "--quiet",
-        "--group-by=host",
-        `--tag=${tag}`,
-        ...hosts.map((each) => `--host=${each}`),
-        ...rules,
-      ]);
-  }
-  const precopies = await listSnapshots(restic, [PRECOPY_TAG]);
-  for (const ids of batches(precopies.map(({ id }) => id))) await run(["forget", "--quiet", ...ids]);
-  await run(["prune", "--quiet"]);
+  mode: "raw-data" | "restore-size",
+  selection: readonly string[],
+): Promise<number> {
+  const stats = await restic.json<{ total_size: number }>(["stats", `--mode=${mode}`, ...selection]);
+  return stats?.total_size ?? 0;
 }
 
-function* batches(items: readonly string[]): Generator<readonly string[]> {
+export function* batches(items: readonly string[]): Generator<readonly string[]> {
   for (let at = 0; at < items.length; at += RESTIC_ARGUMENTS_MAX)
     yield items.slice(at, at + RESTIC_ARGUMENTS_MAX);
 }

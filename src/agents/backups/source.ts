@@ -4,6 +4,8 @@ import { existsSync } from "node:fs";
 import { mkdir, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
+import type { Clock } from "../../kernel/ports.ts";
+import { DEFAULT_PATH } from "../runtimes/programs.ts";
 import { isSubvolume } from "../volumes/quotas.ts";
 import type { RunOptions } from "./restic.ts";
 
@@ -63,4 +65,32 @@ export async function removeSnapshot(snapshot: string): Promise<void> {
 
 export async function hasData(volumeDir: string): Promise<boolean> {
   return (await stat(join(volumeDir, "data")).catch(() => undefined))?.isDirectory() === true;
+}
+
+/** A snapshot has an empty directory with this inode in place of each subvolume inside the volume. */
+const SUBVOLUME_STUB_INODE = "2";
+
+export async function refuseSubvolumes(snapshot: string): Promise<void> {
+  const stub = ["-type", "d", "-inum", SUBVOLUME_STUB_INODE, "-printf", "%P", "-quit"];
+  const { stdout: path } = await run("find", [join(snapshot, "data"), ...stub]);
+  if (path !== "")
+    throw new Error(`a snapshot would leave out the subvolume ${path}: use --consistency pause`);
+}
+
+/** File times come from a coarse clock. */
+const TIME_GRANULARITY_SECONDS = 1;
+
+/**
+ * restic skips a file whose times are as in its last snapshot, but a write through `mmap` changes them only if the page
+ * is clean. After a sync, all pages are, so only the files that have changed since can hide a write.
+ * @returns a function that gives those files a new change time, for restic to read them again
+ */
+export async function trackChanges(volumeDir: string, clock: Clock): Promise<() => Promise<void>> {
+  const since = `@${clock.wallMs() / 1_000 - TIME_GRANULARITY_SECONDS}`;
+  await run("sync", ["-f", volumeDir]);
+  // With -execdir, no symlink that a task creates meanwhile is followed. It refuses a PATH with relative entries.
+  const args = ["data", "-type", "f", "-newerct", since, "-execdir", "touch", "-hac", "{}", "+"];
+  // find fails if a file vanishes.
+  return async () =>
+    void (await run("find", args, { cwd: volumeDir, env: { PATH: DEFAULT_PATH } }).catch(() => null));
 }

@@ -61,6 +61,7 @@ export async function runCommand(
     throw new Error("the command cannot run in the task of a custom executor, such as a Kubernetes pod");
   const task = tasks.find(isSteady);
   if (task === undefined) throw new TransientError("the volume's tasks are starting or stopping");
+  signal.throwIfAborted();
   const own = [...containerPath(core, task), `backup-${randomUuid(core.random)}`];
   const request = { path: own, kind: "debug", command: { value }, isEphemeral: true, byMember } as const;
   // The command may exit, and its record be removed, before the response to the launch arrives.

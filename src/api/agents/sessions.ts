@@ -93,6 +93,7 @@ interface Session {
   takesRevoked: boolean;
   takesPolicies: boolean;
   takesBackups: boolean;
+  checksBackups: boolean;
   /** Null if the agent does not support the cluster network. */
   network: AgentLink | null;
 }
@@ -165,6 +166,7 @@ export class AgentSessions {
       takesRevoked: false,
       takesPolicies: false,
       takesBackups: false,
+      checksBackups: false,
       network: null,
     };
     this.byConnection.set(session.id, session);
@@ -325,6 +327,7 @@ export class AgentSessions {
     session.takesRevoked = frame.takesRevoked === true;
     session.takesPolicies = frame.takesPolicies === true;
     session.takesBackups = frame.takesBackups === true;
+    session.checksBackups = frame.checksBackups === true;
     session.takesPingIntervals = frame.takesPingIntervals === true;
     session.network =
       frame.clusterNetwork === undefined
@@ -543,7 +546,7 @@ export class AgentSessions {
       ...(session.takesPolicies && policies.length > 0 ? { policies } : {}),
     });
     this.sendRevoked(session, [...this.context.master.state().revokedCertificates.keys()]);
-    this.backups?.connect(agentId, session.takesBackups ? (frame) => this.sendTo(session, frame) : null);
+    this.backups?.connect(agentId, session, (frame) => this.sendTo(session, frame));
   }
 
   /** The state includes uncommitted events, so it may already have a later registration from another process. */

@@ -23,7 +23,7 @@ export class BackupCatalog {
     this.#random = random;
   }
 
-  open(repository: RepositoryAccess): Promise<Result<unknown, Reply>> {
+  open(repository: RepositoryAccess): Promise<Result<BackupJobResult, Reply>> {
     return this.#ask(repository, { do: "open" });
   }
 

@@ -21,3 +21,5 @@ export const BACKUP_PAUSE_MS_MAX = 3_600_000;
 export const BACKUP_TEXT_CHARACTERS_MAX = 2_048;
 /** Shorter passwords are refused. */
 export const BACKUP_PASSWORD_CHARACTERS_MIN = 12;
+/** An urgent prune holds back new backups only while those that run are younger than this. */
+export const PRUNE_HOLD_MS_MAX = 120_000;

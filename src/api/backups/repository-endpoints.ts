@@ -1,23 +1,31 @@
-// /tepui/v1/backup-repository and /tepui/v1/backup-prune. Only admins choose where agents write.
+// /tepui/v1/backup-repository, /tepui/v1/backup-check and /tepui/v1/backup-prune. Only admins choose where agents write.
 
-import type { BackupRepositoryInfo } from "../../contract/backups/views.ts";
+import { type BackupRepositoryInfo, MASTER_BACKUP_TAG } from "../../contract/backups/views.ts";
 import { BACKUPS_SINCE } from "../../state/backups/types.ts";
-import type { ClusterState } from "../../state/model.ts";
 import { type ApiContext, confirmReply } from "../context.ts";
 import { parseJsonFields } from "../endpoints/json-body.ts";
 import type { PathRequest } from "../endpoints/request.ts";
 import { badRequest, forbidden, legacyJson, type Reply, text } from "../http/reply.ts";
 import { parseAccess } from "./input.ts";
-import { sealAccess } from "./secrets.ts";
+import { openAccess, sealAccess } from "./secrets.ts";
 import { submit } from "./submit.ts";
 
 export async function getBackupRepository(
   context: ApiContext,
-  { target, principal }: PathRequest,
+  { target, principal, query }: PathRequest,
 ): Promise<Reply> {
   if (principal?.role === "member")
     return forbidden("A member of a namespace may not view the backup repository");
-  return await confirmReply(context, repositoryReply(context.master.state()), target);
+  const state = context.master.state();
+  const access = openAccess(state, context.secrets);
+  if (query.get("masters") !== "true" || state.backupRepository === undefined)
+    return await confirmReply(context, repositoryReply(context), target);
+  if (!access.ok) return text(409, access.error);
+  const tags = [MASTER_BACKUP_TAG, `cluster=${state.clusterId}`];
+  const uploads = await context.volumeBackups.catalog.list(access.value, tags, `masters:${principal?.name}`);
+  if (!uploads.ok) return uploads.error;
+  const info = { ...repositoryInfo(context), mastersBackedUpAt: uploads.value.at(-1)?.at ?? null };
+  return legacyJson(JSON.stringify(info), null);
 }
 
 /** Saves nothing unless an agent can open or create the repository. */
@@ -42,7 +50,7 @@ export async function setBackupRepository(context: ApiContext, request: PathRequ
   const reply = await submit(
     context,
     request,
-    { kind: "set-backup-repository", repository },
+    { kind: "set-backup-repository", repository, isNew: opened.value.isNew === true },
     repositoryReply,
   );
   void volumeBackups.sizes.measureAll();
@@ -57,12 +65,25 @@ export function pruneBackups(context: ApiContext, request: PathRequest): Promise
   return submit(context, request, { kind: "request-backup-prune" }, repositoryReply);
 }
 
-function repositoryReply({ backupRepository: repository }: ClusterState): Reply {
-  const info: BackupRepositoryInfo = {
+export function checkBackups(context: ApiContext, request: PathRequest): Promise<Reply> {
+  return submit(context, request, { kind: "request-backup-check" }, repositoryReply);
+}
+
+function repositoryReply(context: ApiContext): Reply {
+  return legacyJson(JSON.stringify(repositoryInfo(context)), null);
+}
+
+function repositoryInfo({ master, volumeBackups }: ApiContext): BackupRepositoryInfo {
+  const repository = master.state().backupRepository;
+  const { check, damage } = repository ?? {};
+  return {
     location: repository?.location ?? null,
     hasMasters: repository?.hasMasters === true,
     isPruneRequested: repository?.isPruneRequested === true,
     pruneError: repository?.pruneError ?? null,
+    isCheckRequested: repository?.isCheckRequested === true,
+    check: check === undefined ? null : { at: check.at, error: check.error ?? null },
+    damage: damage === undefined ? null : { at: damage.at, error: damage.error },
+    activity: volumeBackups.scheduler.repositoryActivity(),
   };
-  return legacyJson(JSON.stringify(info), null);
 }

@@ -5,7 +5,7 @@ import type { BaseContext } from "../base-context.ts";
 import type { SecretBox } from "../store/secrets.ts";
 import type { BackupAgents } from "./agents.ts";
 import { openAccess } from "./secrets.ts";
-import { ownerTags, VOLUME_TAG } from "./tags.ts";
+import { ownerTags } from "./tags.ts";
 
 const BYTES_PER_MB = 2 ** 20;
 
@@ -52,7 +52,7 @@ export class BackupSizes {
     const access = openAccess(state, secrets);
     if (!access.ok) return;
     const since = state.namespaces.get(namespace)?.since ?? 0;
-    const tags = [VOLUME_TAG, ...ownerTags(state, namespaceOwner(namespace))];
+    const tags = ownerTags(state, namespaceOwner(namespace));
     const job = { do: "measure", tags, deletedIds: state.backupRepository?.deletedIds ?? [] } as const;
     const result = await agents.runAnywhere({ id: randomUuid(random), repository: access.value, job });
     if (result?.bytes === undefined)

@@ -1,6 +1,7 @@
 // The tags that say whose volume a restic snapshot is of. They are the only record of a backup, so backups outlast the log.
 import { createHash } from "node:crypto";
-import { BACKUP_ID_CHARACTERS, type ResticSnapshot } from "../../contract/backups/frames.ts";
+import type { ResticSnapshot } from "../../contract/backups/frames.ts";
+import { backupIdOf, numberTag, tagValue, VOLUME_TAG } from "../../contract/backups/tags.ts";
 import type { VolumeBackupInfo } from "../../contract/backups/views.ts";
 import { VOLUME_SIZE_MB_DEFAULT } from "../../contract/named-volumes.ts";
 import { namespaceOwner, namespacesOfOwner, prefixOf } from "../../kernel/namespaced-names.ts";
@@ -8,8 +9,6 @@ import { tryDecodeUri } from "../../kernel/uri.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { namespaceOfVolume, servicesOwnersOf } from "../../state/named-volumes/namespaces.ts";
 import type { NamedVolume, VolumeName } from "../../state/named-volumes/types.ts";
-
-export const VOLUME_TAG = "tepui-volume";
 
 export function nameTag(name: string): string {
   return `name=${name}`;
@@ -44,8 +43,9 @@ export function seriesOf(state: ClusterState, volume: VolumeName): string {
   return createHash("sha256").update(identityTags(state, volume).join()).digest("hex").slice(0, 32);
 }
 
-export function backupOf(state: ClusterState, { id, at, tags }: ResticSnapshot): VolumeBackupInfo {
-  const value = (key: string) => tags.find((tag) => tag.startsWith(`${key}=`))?.slice(key.length + 1) ?? "";
+export function backupOf(state: ClusterState, snapshot: ResticSnapshot): VolumeBackupInfo {
+  const value = (key: string) => tagValue(snapshot, key) ?? "";
+  const [bytes, pausedMs] = [numberTag(snapshot, "bytes"), numberTag(snapshot, "paused")];
   const tagged = { owner: tryDecodeUri(value("owner")) ?? "", name: value("name") };
   const owner = effectiveOwner(state, tagged);
   const namespace = state.namespaces.get(prefixOf(tagged.name));
@@ -53,13 +53,15 @@ export function backupOf(state: ClusterState, { id, at, tags }: ResticSnapshot):
     namespacesOfOwner(owner).length > 0 &&
     (namespace === undefined || `${namespace.since ?? 0}` !== value("since"));
   return {
-    id: id.slice(0, BACKUP_ID_CHARACTERS),
-    at,
+    id: backupIdOf(snapshot),
+    at: numberTag(snapshot, "at") ?? snapshot.at,
     name: tagged.name,
     owner,
     sizeMb: /^[1-9]\d{0,9}$/.test(value("size")) ? Number(value("size")) : VOLUME_SIZE_MB_DEFAULT,
     isLimited: value("limited") === "true",
     consistency: value("consistency"),
+    ...(bytes !== undefined && { bytes }),
+    ...(pausedMs !== undefined && { pausedMs }),
     isForeign: value("cluster") !== state.clusterId || isOfOtherNamespace,
   };
 }

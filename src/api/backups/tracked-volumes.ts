@@ -1,4 +1,4 @@
-// The volumes that have a backup policy or a restore, so that the scheduler does not scan all volumes.
+// The volumes that have a backup policy, a restore or a verification, so that the scheduler does not scan all volumes.
 import type { Event } from "../../state/events.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { namedVolumeId } from "../../state/named-volumes/model.ts";
@@ -25,7 +25,8 @@ export class TrackedVolumes {
     const volumes: NamedVolume[] = [];
     for (const id of this.#ids) {
       const volume = state.namedVolumes.get(id);
-      if (volume !== undefined && (volume.backups ?? volume.restore)) volumes.push(volume);
+      if (volume !== undefined && (volume.backups ?? volume.restore ?? volume.verification))
+        volumes.push(volume);
       else this.#ids.delete(id);
     }
     return volumes;
@@ -37,8 +38,12 @@ export class TrackedVolumes {
   }
 
   #note(event: Event): void {
-    const { kind } = event;
-    if (kind === "VolumeBackupConfigured" || kind === "VolumeRestoreStarted" || kind === "VolumeAdopted")
-      this.#ids.add(namedVolumeId(event));
+    switch (event.kind) {
+      case "VolumeBackupConfigured":
+      case "VolumeRestoreStarted":
+      case "VolumeVerificationRequested":
+      case "VolumeAdopted":
+        this.#ids.add(namedVolumeId(event));
+    }
   }
 }

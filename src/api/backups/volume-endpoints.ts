@@ -1,15 +1,13 @@
-// /tepui/v1/volume-backups and /tepui/v1/volume-restores. A backup is authorized like its volume.
-import { BACKUP_ID_CHARACTERS } from "../../contract/backups/frames.ts";
-import type {
-  VolumeBackupInfo,
-  VolumeBackupListing,
-  VolumeBackupStatus,
-} from "../../contract/backups/views.ts";
+// /tepui/v1/volume-backups, /tepui/v1/volume-verifications and /tepui/v1/volume-restores. A backup is authorized like its volume.
+import { BACKUP_ID_CHARACTERS, VOLUME_TAG } from "../../contract/backups/tags.ts";
+import type { VolumeBackupInfo, VolumeBackupListing } from "../../contract/backups/views.ts";
+import { partition } from "../../kernel/lists.ts";
 import { namespacesOfOwner } from "../../kernel/namespaced-names.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
 import { formatTimestamp } from "../../kernel/timestamps.ts";
+import { backupDueAt } from "../../state/backups/model.ts";
 import type { ClusterState } from "../../state/model.ts";
-import { dataPathOf, findNamedVolume, replacesAbsentCopy } from "../../state/named-volumes/model.ts";
+import { findNamedVolume } from "../../state/named-volumes/model.ts";
 import { servicesOwnersOf } from "../../state/named-volumes/namespaces.ts";
 import type { VolumeName } from "../../state/named-volumes/types.ts";
 import { type ApiContext, confirmReply } from "../context.ts";
@@ -19,8 +17,9 @@ import { authorize, canViewVolume, findAgent, parseName } from "../endpoints/tep
 import { badRequest, forbidden, legacyJson, type Reply, text } from "../http/reply.ts";
 import { parsePolicyChanges } from "./input.ts";
 import { openAccess } from "./secrets.ts";
+import { statusReply } from "./status.ts";
 import { submit } from "./submit.ts";
-import { backupOf, effectiveOwner, nameTag, VOLUME_TAG } from "./tags.ts";
+import { backupOf, effectiveOwner, nameTag } from "./tags.ts";
 
 /** `…/status` responds from the state, and everything else from the repository. */
 export async function getVolumeBackups(context: ApiContext, request: PathRequest): Promise<Reply> {
@@ -31,16 +30,19 @@ export async function getVolumeBackups(context: ApiContext, request: PathRequest
   if (volume !== undefined && !canViewVolume(context, principal, volume))
     return forbidden(`You may not view volume "${volume.name}"`);
   if (volume !== undefined && rest === "/status")
-    return await confirmReply(context, statusReply(state, volume), target);
+    return await confirmReply(context, statusReply(context, volume), target);
   const backups = await listBackups(context, request, volume, query.get("foreign") === "true");
   return backups.ok ? listingReply(backups.value) : backups.error;
 }
 
-/** Changes the policy, and with `"now": true` requests a backup. */
+/** Changes the policy, and with `"now": true` requests a backup. `cancel` and `acceptSize` do only that. */
 export async function backUpVolume(context: ApiContext, request: PathRequest): Promise<Reply> {
   const volume = authorizedName(context, request, "back up");
   if ("status" in volume) return volume;
-  const { policy = {}, now } = parseJsonFields(request.body);
+  const { policy = {}, now, cancel, acceptSize } = parseJsonFields(request.body);
+  if (cancel === true) return await cancelBackup(context, request, volume);
+  if (acceptSize === true)
+    return await submit(context, request, { kind: "accept-volume-size", ...volume }, statusReply);
   const changes = parsePolicyChanges(policy);
   if (!changes.ok) return badRequest(changes.error);
   const denial = changes.value.command == null ? null : authorizeCommand(context, request, volume);
@@ -51,6 +53,47 @@ export async function backUpVolume(context: ApiContext, request: PathRequest): P
     isRequested: now === true,
   } as const;
   return denial ?? (await submit(context, request, command, statusReply));
+}
+
+async function cancelBackup(context: ApiContext, request: PathRequest, name: VolumeName): Promise<Reply> {
+  const volume = findNamedVolume(context.master.state(), name);
+  const wallMs = context.clock.wallMs();
+  if (volume?.backups === undefined || backupDueAt(volume, wallMs) > wallMs)
+    return text(409, `No backup of volume "${name.name}" is running or waiting`);
+  const { turn, request: served = null } = volume.backups;
+  const result = { turn, request: served, outcome: { error: "it was canceled" } };
+  return await submit(context, request, { kind: "finish-volume-backup", ...name, ...result }, statusReply);
+}
+
+/** Restores the newest backup, or the one with the `id`, into scratch space on the volume's agent. */
+export async function verifyVolumeBackup(context: ApiContext, request: PathRequest): Promise<Reply> {
+  const volume = authorizedName(context, request, "back up");
+  if ("status" in volume) return volume;
+  const { id = "" } = parseJsonFields(request.body);
+  if (!isString(id)) return badRequest('"id" must be a string');
+  if (findNamedVolume(context.master.state(), volume) === undefined)
+    return text(404, `Volume "${volume.name}" does not exist. A restore verifies a backup too`);
+  const listed = await listBackups(context, request, volume, false);
+  if (!listed.ok) return listed.error;
+  const wanted = id.trim().toLowerCase();
+  const { backups, damaged } = listed.value;
+  const backup =
+    wanted === "" ? backups.at(-1) : [...backups, ...damaged].find((each) => wanted.startsWith(each.id));
+  if (backup === undefined) return text(404, `Volume "${volume.name}" has no backup ${wanted}`.trim());
+  if (hasLostNamespace(context, request, volume))
+    return forbidden(`You may not back up volume "${volume.name}"`);
+  return await submit(
+    context,
+    request,
+    { kind: "verify-volume-backup", ...volume, backupId: backup.id },
+    statusReply,
+  );
+}
+
+export async function cancelVolumeVerification(context: ApiContext, request: PathRequest): Promise<Reply> {
+  const volume = authorizedName(context, request, "back up");
+  if ("status" in volume) return volume;
+  return await submit(context, request, { kind: "cancel-volume-verification", ...volume }, statusReply);
 }
 
 /** A user who may change a service can already run commands in its tasks. Another principal's need a permission. */
@@ -115,20 +158,21 @@ export async function deleteVolumeBackups(context: ApiContext, request: PathRequ
   if (!listed.ok) return listed.error;
   const ids = new Set(wanted.map((id) => id.slice(0, BACKUP_ID_CHARACTERS)));
   const isAll = ids.delete("all");
-  const backups = listed.value.filter(({ id }) => ids.delete(id) || isAll);
+  const backups = [...listed.value.backups, ...listed.value.damaged].filter(
+    ({ id }) => ids.delete(id) || isAll,
+  );
   if (ids.size > 0) return text(404, `Volume "${volume.name}" has no backup ${[...ids].join(", ")}`);
   if (hasLostNamespace(context, request, volume))
     return forbidden(`You may not delete the backups of volume "${volume.name}"`);
   const command = { kind: "delete-volume-backups", ...volume, ids: backups.map(({ id }) => id) } as const;
-  const reply = await submit(context, request, command, () => listingReply(backups));
+  const reply = await submit(context, request, command, () => listingReply({ backups }));
   // The client may request a backup next, which the former size would refuse.
   for (const namespace of namespacesOfOwner(effectiveOwner(context.master.state(), volume)))
     await context.volumeBackups.sizes.measure(namespace);
   return reply;
 }
 
-function listingReply(backups: readonly VolumeBackupInfo[]): Reply {
-  const listing: VolumeBackupListing = { backups };
+function listingReply(listing: VolumeBackupListing): Reply {
   return legacyJson(JSON.stringify(listing), null);
 }
 
@@ -155,21 +199,25 @@ async function chooseBackup(
     );
   const denial = authorize(context, request.principal, source, "restore");
   if (denial !== null) return err(denial);
-  const backups = await listBackups(context, request, source, isAny);
-  if (!backups.ok) return backups;
+  const listed = await listBackups(context, request, source, isAny);
+  if (!listed.ok) return listed;
+  const { damaged } = listed.value;
+  // A backup that counts as damaged may still restore, so the user may try it.
+  const backups = [...listed.value.backups, ...(id === undefined ? [] : damaged)];
   const wanted = id?.trim().toLowerCase();
-  const chosen = backups.value.findLast(
+  const chosen = backups.findLast(
     (each) => each.at <= Number(at ?? Infinity) && (wanted?.startsWith(each.id) ?? true),
   );
   if (chosen !== undefined) return ok(chosen);
-  const oldest = backups.value[0]?.at;
+  const oldest = backups[0]?.at;
   const which =
     wanted !== undefined
       ? ` ${wanted}`
       : oldest === undefined
         ? ""
         : ` that old: its oldest is from ${formatTimestamp(oldest)}`;
-  return err(text(404, `Volume "${source.name}" has no backup${which}`));
+  const others = damaged.length === 0 ? "" : `. ${damaged.length} are damaged: see \`tepui volume backups\``;
+  return err(text(404, `Volume "${source.name}" has no backup${which}${others}`));
 }
 
 async function listBackups(
@@ -177,7 +225,7 @@ async function listBackups(
   request: PathRequest,
   volume: VolumeName | undefined,
   includesForeign: boolean,
-): Promise<Result<readonly VolumeBackupInfo[], Reply>> {
+): Promise<Result<Required<VolumeBackupListing>, Reply>> {
   const { master, secrets, volumeBackups } = context;
   const { principal } = request;
   if (includesForeign && !isAdmin(context, request))
@@ -195,8 +243,11 @@ async function listBackups(
     (!backup.isForeign &&
       canViewVolume(context, principal, backup) &&
       (volume === undefined || backup.owner === effectiveOwner(state, volume)));
-  const backups = snapshots.value.map((each) => backupOf(state, each));
-  return ok(backups.filter((backup) => !deleted.has(backup.id) && isListed(backup)));
+  const damagedIds = new Set(master.state().backupRepository?.damage?.backupIds);
+  const all = snapshots.value.map((each) => backupOf(state, each));
+  const listed = all.filter((backup) => !deleted.has(backup.id) && isListed(backup));
+  const [damaged, backups] = partition(listed, ({ id }) => damagedIds.has(id));
+  return ok({ backups, damaged });
 }
 
 function isAdmin({ gate }: ApiContext, { principal }: PathRequest): boolean {
@@ -214,31 +265,4 @@ function authorizedName(
 ): VolumeName | Reply {
   const volume = nameIn(context.master.state(), request);
   return "status" in volume ? volume : (authorize(context, request.principal, volume, action) ?? volume);
-}
-
-function statusReply(state: ClusterState, { owner, name }: VolumeName): Reply {
-  const volume = findNamedVolume(state, { owner, name });
-  if (volume === undefined) return text(404, `Volume "${name}" does not exist`);
-  const { backups, restore, hostname } = volume;
-  const status: VolumeBackupStatus = {
-    name,
-    owner,
-    hostname,
-    policy: backups?.policy ?? null,
-    isRequested: backups?.request !== undefined,
-    newest: backups?.newest ?? null,
-    failure: backups?.failure ?? null,
-    restore:
-      restore === undefined
-        ? null
-        : {
-            phase: restore.phase,
-            backupId: restore.backupId,
-            hostname: restore.place.hostname,
-            error: restore.error ?? null,
-            keptAs: restore.keptAs ?? null,
-            ...(replacesAbsentCopy(state, volume) && { absentCopy: { hostname, path: dataPathOf(volume) } }),
-          },
-  };
-  return legacyJson(JSON.stringify(status), null);
 }

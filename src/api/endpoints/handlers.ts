@@ -6,6 +6,7 @@ import type { MASTER_PATHS, PathName } from "../../contract/calls/master-calls.t
 import type { Chunks } from "../../contract/codec/composer.ts";
 import { formatAddress } from "../../kernel/address.ts";
 import {
+  checkBackups,
   getBackupRepository,
   pruneBackups,
   removeBackupRepository,
@@ -14,9 +15,11 @@ import {
 import {
   backUpVolume,
   cancelVolumeRestore,
+  cancelVolumeVerification,
   deleteVolumeBackups,
   getVolumeBackups,
   restoreVolume,
+  verifyVolumeBackup,
 } from "../backups/volume-endpoints.ts";
 import { type ApiContext, redirectTo, replyIfConfirmed, unconfirmedReply } from "../context.ts";
 import { diskPressureReply } from "../health/master-disks.ts";
@@ -182,6 +185,9 @@ export const PATH_HANDLERS: Readonly<Record<Exclude<PathName, CallPath>, Endpoin
   "PUT /tepui/v1/backup-repository": setBackupRepository,
   "DELETE /tepui/v1/backup-repository": removeBackupRepository,
   "POST /tepui/v1/backup-prune": pruneBackups,
+  "POST /tepui/v1/backup-check": checkBackups,
+  "POST /tepui/v1/volume-verifications": verifyVolumeBackup,
+  "DELETE /tepui/v1/volume-verifications": cancelVolumeVerification,
   "GET /tepui/v1/volume-backups": getVolumeBackups,
   "POST /tepui/v1/volume-backups": backUpVolume,
   "DELETE /tepui/v1/volume-backups": deleteVolumeBackups,

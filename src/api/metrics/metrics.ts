@@ -1,7 +1,11 @@
 // A master's metrics in Prometheus' and Mesos' formats. Every master serves its own, even without a leader, so that
 // operators can see why there is none.
 
-import type { BackupCounts, BackupStatus } from "../../contract/metrics/backup-status.ts";
+import {
+  type BackupCounts,
+  type BackupStatus,
+  NO_BACKUP_PROBLEMS,
+} from "../../contract/metrics/backup-status.ts";
 import { CallTimes } from "../../contract/metrics/call-times.ts";
 import { type Exposition, PrometheusRenderer } from "../../contract/metrics/exposition.ts";
 import { diskSpace, machineLoad } from "../../contract/metrics/machine.ts";
@@ -89,7 +93,7 @@ export class MasterMetrics {
       failures,
       expiries: this.#sources.expiries?.() ?? [],
       backup: this.#sources.backup?.() ?? null,
-      volumeBackups: this.#sources.backupCounts?.() ?? { failing: 0, stale: 0 },
+      volumeBackups: this.#sources.backupCounts?.() ?? NO_BACKUP_PROBLEMS,
       threadMonitor,
     };
   }

@@ -23,7 +23,7 @@ export function masterMetrics(sample: MetricsSample): readonly MetricFamily[] {
 }
 
 function volumeBackupMetrics({ volumeBackups, state, isLeader }: MetricsSample): readonly MetricFamily[] {
-  const hasFailed = isLeader && state.backupRepository?.pruneError !== undefined;
+  const { pruneError, check, damage } = (isLeader ? state.backupRepository : undefined) ?? {};
   return [
     gauge(
       "tepui_volume_backups_failing",
@@ -38,7 +38,27 @@ function volumeBackupMetrics({ volumeBackups, state, isLeader }: MetricsSample):
     gauge(
       "tepui_backup_prune_failing",
       "1 if the last prune of the backup repository failed; reported by the leader.",
-      hasFailed ? 1 : 0,
+      pruneError === undefined ? 0 : 1,
+    ),
+    gauge(
+      "tepui_backup_check_failing",
+      "1 if the last check of the backup repository could not run; reported by the leader.",
+      check?.error === undefined ? 0 : 1,
+    ),
+    gauge(
+      "tepui_backup_repository_damaged",
+      "1 if the backup repository has damaged data; reported by the leader.",
+      damage === undefined ? 0 : 1,
+    ),
+    gauge(
+      "tepui_volume_backups_shrunk",
+      "Volumes whose backups show a sharp drop in size; reported by the leader.",
+      volumeBackups.shrunk,
+    ),
+    gauge(
+      "tepui_volume_backups_unverified",
+      "Volumes whose last verification of a backup failed; reported by the leader.",
+      volumeBackups.unverified,
     ),
   ];
 }

@@ -1,12 +1,13 @@
 // Requests to the backup endpoints, and waiting for what they start.
 import { setTimeout as sleep } from "node:timers/promises";
+import { printNotice } from "../output/terminal.ts";
 import { AccessDeniedError, expectOk, RejectedError, Retry, request, retryUntil } from "./http.ts";
 import { clusterTarget, findLeader, hasLostLeadership, queryLeader, retryOnLeader } from "./masters.ts";
 
 type ClusterFlags = Parameters<typeof clusterTarget>[0];
 
 /** The leader waits for an agent's restic, which waits for the repository. */
-const REPOSITORY_TIMEOUT_MS = 150_000;
+export const REPOSITORY_TIMEOUT_MS = 150_000;
 const POLL_MS = 250;
 /** A backup or a restore goes on while the masters restart, so waiting for it does too. */
 const MASTERS_WAIT_MS = 120_000;
@@ -34,19 +35,24 @@ export async function sendChange<Result>(
   return JSON.parse(expectOk(await request(url, { method, body, timeoutMs: REPOSITORY_TIMEOUT_MS })));
 }
 
+/** @param reasonOf is printed whenever it changes */
 export async function pollUntil<Status>(
   flags: ClusterFlags,
   path: string,
   isDone: (status: Status) => boolean,
+  reasonOf: (status: Status) => string | null | undefined = () => null,
 ): Promise<Status> {
   const read = () =>
     queryLeader(path, clusterTarget(flags)).catch((error: Error) => {
       if (error instanceof RejectedError || error instanceof AccessDeniedError) throw error;
       return new Retry(error.message);
     });
-  for (;;) {
+  for (let printed = ""; ; ) {
     const status = (await retryUntil(performance.now() + MASTERS_WAIT_MS, read)) as Status;
     if (isDone(status)) return status;
+    const reason = reasonOf(status) ?? printed;
+    if (reason !== printed) printNotice(reason);
+    printed = reason;
     await sleep(POLL_MS);
   }
 }

@@ -1,12 +1,14 @@
-// The frames in which the leader has an agent run restic. An agent needs `takesBackups`.
+// The frames in which the leader has an agent run restic. An agent needs `takesBackups`, and for the jobs and fields
+// of log format 12 also `checksBackups`.
 
 import { isMessageObject } from "../../kernel/is-object.ts";
-import type { BackupPolicy, Retention } from "../../kernel/volumes/backup-policy.ts";
+import type { BackupPolicy, BackupSize, Retention } from "../../kernel/volumes/backup-policy.ts";
+import { BACKUP_ID_CHARACTERS } from "./tags.ts";
 
 /** The newest backups that one list returns. With their tags, they fit into one frame. */
 export const BACKUPS_LISTED_MAX = 5_000;
-/** As restic shows the ID of a snapshot. */
-export const BACKUP_ID_CHARACTERS = 8;
+/** The damaged backups that a check names. */
+export const DAMAGED_BACKUPS_MAX = 20_000;
 export const BACKUP_ERROR_CHARACTERS_MAX = 600;
 
 export interface RepositoryAccess {
@@ -29,7 +31,24 @@ export type BackupJob =
       readonly policy: BackupPolicy;
       /** The volume belongs to a namespace, whose tasks must not reach the host through a backup. */
       readonly isConfined: boolean;
+      /** Since format 12. Without it, the data's snapshot gets the tags. */
+      readonly record?: RecordRequest;
     }
+  /** Since format 12. Runs the user's command before a backup, and does not use the repository. */
+  | {
+      readonly do: "command";
+      readonly persistenceId: string;
+      readonly command: string;
+      readonly isConfined: boolean;
+    }
+  /** Since format 12. Restores a backup into scratch space beside the volume. */
+  | { readonly do: "verify"; readonly persistenceId: string; readonly backupId: string }
+  /** Since format 12. Checks the repository's structure, and reads a part of its data, such as `3/28`, or all. */
+  | { readonly do: "check"; readonly part: string | null }
+  /** Since format 12. Removes the locks that the agent's own restic processes have left. */
+  | { readonly do: "unlock" }
+  /** Since format 12. Ends the job with that id. */
+  | { readonly do: "cancel"; readonly id: string }
   | { readonly do: "restore"; readonly persistenceId: string; readonly backupId: string }
   /** Measures the data of the snapshots that have all of the tags, apart from the deleted ones. */
   | { readonly do: "measure"; readonly tags: readonly string[]; readonly deletedIds: readonly string[] }
@@ -37,7 +56,17 @@ export type BackupJob =
       readonly do: "prune";
       readonly groups: readonly RetentionGroup[];
       readonly deletedIds: readonly string[];
+      /** Since format 12. No retention deletes these. */
+      readonly keptIds?: readonly string[];
     };
+
+export interface RecordRequest {
+  /** The backup to compare the size with. If null, it is the series' newest that is not ignored. */
+  readonly previous: BackupSize | null;
+  readonly ignoredIds: readonly string[];
+  /** The repository is damaged, and restic reuses stored data without reading it. */
+  readonly readsBack: boolean;
+}
 
 export interface RetentionGroup {
   /** Only the snapshots with this tag count. */
@@ -68,6 +97,14 @@ export interface BackupJobResult {
   readonly bytes?: number;
   /** Oldest first. */
   readonly snapshots?: readonly ResticSnapshot[];
+  /** The repository did not exist. */
+  readonly isNew?: boolean;
+  readonly pausedMs?: number;
+  readonly previous?: BackupSize;
+  /** With an error that shows damaged data in the repository: the backups that are known to need that data. */
+  readonly damagedIds?: readonly string[];
+  /** How the restored files differ from those that were backed up. */
+  readonly differences?: string;
 }
 
 export interface BackupResultFrame extends BackupJobResult {
@@ -81,6 +118,10 @@ export function isBackupResult({
   backupId,
   bytes = 0,
   snapshots = [],
+  pausedMs = 0,
+  previous = { backupId: "", bytes: 0 },
+  damagedIds = [],
+  differences = "",
 }: Readonly<Record<string, unknown>>): boolean {
   const isShort = (text: unknown) => typeof text === "string" && text.length <= BACKUP_ERROR_CHARACTERS_MAX;
   const isSnapshot = (each: unknown) =>
@@ -90,8 +131,12 @@ export function isBackupResult({
     Array.isArray(each.tags) &&
     each.tags.every((tag) => typeof tag === "string");
   return (
-    [id, error ?? "", backupId ?? ""].every(isShort) &&
-    Number.isSafeInteger(bytes) &&
+    isMessageObject(previous) &&
+    [id, error ?? "", backupId ?? "", previous.backupId, differences].every(isShort) &&
+    [bytes, pausedMs, previous.bytes].every(Number.isSafeInteger) &&
+    Array.isArray(damagedIds) &&
+    damagedIds.length <= DAMAGED_BACKUPS_MAX &&
+    damagedIds.every((each) => typeof each === "string" && each.length === BACKUP_ID_CHARACTERS) &&
     Array.isArray(snapshots) &&
     snapshots.every(isSnapshot)
   );

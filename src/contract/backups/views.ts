@@ -4,7 +4,9 @@ import type { BackupPolicy } from "../../kernel/volumes/backup-policy.ts";
 export const BACKUP_PATHS = {
   repository: "/tepui/v1/backup-repository",
   prune: "/tepui/v1/backup-prune",
+  check: "/tepui/v1/backup-check",
   backups: "/tepui/v1/volume-backups",
+  verifications: "/tepui/v1/volume-verifications",
   restores: "/tepui/v1/volume-restores",
 } as const;
 
@@ -20,6 +22,15 @@ export interface BackupRepositoryInfo {
   readonly isPruneRequested: boolean;
   /** Why the last prune failed, or null. */
   readonly pruneError: string | null;
+  /** A check of all data has not finished yet. */
+  readonly isCheckRequested?: boolean;
+  /** The last check. `error` says why it could not run. */
+  readonly check?: { readonly at: number; readonly error: string | null } | null;
+  readonly damage?: { readonly at: number; readonly error: string } | null;
+  /** The check or prune that runs, or what it waits for. */
+  readonly activity?: string | null;
+  /** With `?masters=true`: the time of the masters' newest backup in the repository, or null if it has none. */
+  readonly mastersBackedUpAt?: number | null;
 }
 
 /** One backup of a volume. */
@@ -34,6 +45,10 @@ export interface VolumeBackupInfo {
   readonly isLimited: boolean;
   /** `snapshot`, `pause`, `none`, or `idle` if no task used the volume. */
   readonly consistency: string;
+  /** The sum of the sizes of its files. Backups from before log format 12 have neither this nor `pausedMs`. */
+  readonly bytes?: number;
+  /** How long the volume's tasks were paused. */
+  readonly pausedMs?: number;
   /** Of another cluster, or of a deleted namespace. Only admins see such backups. */
   readonly isForeign: boolean;
 }
@@ -42,6 +57,22 @@ export interface VolumeBackupInfo {
 export interface VolumeBackupListing {
   /** Oldest first. */
   readonly backups: readonly VolumeBackupInfo[];
+  /** Those that need damaged data of the repository. They are not among `backups`. */
+  readonly damaged?: readonly VolumeBackupInfo[];
+}
+
+/** A job that is due. */
+export interface JobActivity {
+  readonly phase: "waiting" | "running";
+  /** Why it waits. */
+  readonly reason: string | null;
+}
+
+/** What the leader is doing for a volume. */
+export interface BackupActivity {
+  readonly backup: JobActivity | null;
+  readonly restore: JobActivity | null;
+  readonly verification: JobActivity | null;
 }
 
 /** The state of a volume's backups and of its latest restore. */
@@ -52,7 +83,28 @@ export interface VolumeBackupStatus {
   readonly policy: BackupPolicy | null;
   /** A requested backup has not finished yet. */
   readonly isRequested: boolean;
-  readonly newest: { readonly at: number; readonly backupId: string } | null;
+  readonly newest: {
+    readonly at: number;
+    readonly backupId: string;
+    readonly bytes?: number;
+    readonly pausedMs?: number;
+  } | null;
+  /** No task has used the volume yet, so it has nothing to back up. */
+  readonly isUnused?: boolean;
+  readonly isRepositoryDamaged?: boolean;
+  /** A sharp drop in size that no user has accepted. The backup before it is kept. */
+  readonly drop?: {
+    readonly at: number;
+    readonly backupId: string;
+    readonly bytes: number;
+    readonly bytesAfter: number;
+  } | null;
+  /** The latest trial restore. Its `result` is null until it has ended. */
+  readonly verification?: {
+    readonly backupId: string;
+    readonly result: { readonly at: number; readonly error: string | null } | null;
+  } | null;
+  readonly activity?: BackupActivity;
   /** Set if the last attempt failed. */
   readonly failure: { readonly at: number; readonly error: string } | null;
   readonly restore: {
@@ -62,6 +114,8 @@ export interface VolumeBackupStatus {
     readonly error: string | null;
     /** The volume that has the former data. */
     readonly keptAs: string | null;
+    /** How the restored files differ from those that were backed up. */
+    readonly differences?: string | null;
     /** While the restore runs: the former data, if its agent is absent. `path` is relative to the work directory. */
     readonly absentCopy?: { readonly hostname: string; readonly path: string };
   } | null;

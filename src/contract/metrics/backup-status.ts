@@ -17,7 +17,13 @@ export interface BackupStatus {
 export interface BackupCounts {
   readonly failing: number;
   readonly stale: number;
+  /** With a sharp drop in size. */
+  readonly shrunk: number;
+  /** The last verification failed. */
+  readonly unverified: number;
 }
+
+export const NO_BACKUP_PROBLEMS: BackupCounts = { failing: 0, stale: 0, shrunk: 0, unverified: 0 };
 
 /** @param status null if the master has no backup directory */
 export function backupMetrics(status: BackupStatus | null): readonly MetricFamily[] {

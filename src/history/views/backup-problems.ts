@@ -1,19 +1,49 @@
 // The problems of the backups of named volumes.
 import type { Namespace } from "../../access/namespaces.ts";
+import { sizeDropText } from "../../contract/backups/texts.ts";
 import { backupLimitText, isBackupFailing, isBackupStale } from "../../state/backups/model.ts";
+import type { BackupRepository } from "../../state/backups/types.ts";
 import type { ClusterState } from "../../state/model.ts";
 import type { NamedVolume } from "../../state/named-volumes/types.ts";
 
 const VIEW = { view: "volumes" } as const;
 
 export function backupProblems(state: ClusterState, wallMs: number) {
-  const { pruneError, prunedAt = 0 } = state.backupRepository ?? {};
-  const text = `Old backups of volumes were not deleted: ${pruneError}.`;
-  const prune = { kind: "backup-prune-failed", severity: "warning", text, since: prunedAt, ...VIEW } as const;
+  const volumes = [...state.namedVolumes.values()];
   return [
-    ...[...state.namedVolumes.values()].flatMap((volume) => problemOf(state, volume, wallMs) ?? []),
+    ...volumes.flatMap((volume) => problemOf(state, volume, wallMs) ?? []),
+    ...volumes.flatMap(contentProblemsOf),
     ...[...state.namespaces.values()].flatMap((namespace) => limitProblemOf(namespace) ?? []),
-    ...(pruneError === undefined ? [] : [prune]),
+    ...(state.backupRepository === undefined ? [] : repositoryProblems(state.backupRepository)),
+  ];
+}
+
+function problem<Kind extends string>(
+  kind: Kind,
+  severity: "critical" | "warning",
+  since: number,
+  text: string,
+) {
+  return [{ kind, severity, text, since, ...VIEW }];
+}
+
+function repositoryProblems({ pruneError, prunedAt, check, damage }: BackupRepository) {
+  const damaged = `The backup repository is damaged (see tepui volume repository): ${damage?.error}.`;
+  const unchecked = `The backup repository was not checked: ${check?.error}.`;
+  const unpruned = `Old backups of volumes were not deleted: ${pruneError}.`;
+  return [
+    ...(damage === undefined ? [] : problem("backup-damaged", "critical", damage.at, damaged)),
+    ...(check?.error === undefined ? [] : problem("backup-check-failed", "warning", check.at, unchecked)),
+    ...(pruneError === undefined ? [] : problem("backup-prune-failed", "warning", prunedAt, unpruned)),
+  ];
+}
+
+function contentProblemsOf({ name, backups, verification }: NamedVolume) {
+  const [drop, result] = [backups?.drop, verification?.result];
+  const failed = `Backup ${verification?.backupId} of volume ${name} failed its verification: ${result?.error}.`;
+  return [
+    ...(drop === undefined ? [] : problem("volume-shrunk", "warning", drop.at, sizeDropText(name, drop))),
+    ...(result?.error == null ? [] : problem("volume-backup-unverified", "warning", result.at, failed)),
   ];
 }
 

@@ -1,6 +1,8 @@
 // Runs a master's scheduled backups with the real clock and disk.
-import { resolve } from "node:path";
+import { join, resolve } from "node:path";
 import { Worker } from "node:worker_threads";
+import type { ResticProgram } from "../../agents/backups/ports.ts";
+import { ResticProcesses } from "../../agents/backups/restic-process.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import type { Master } from "../../master/types.ts";
 import { nodeClock } from "../node/clock.ts";
@@ -27,6 +29,12 @@ export function startBackups(
     clock: nodeClock,
     logger,
   });
+}
+
+export async function prepareUpload(directory: string): Promise<ResticProgram> {
+  const program = new ResticProcesses(join(directory, ".restic"), nodeClock);
+  await program.removeTemporaryFiles();
+  return program;
 }
 
 function currentSeries(master: Pick<Master, "status">): Series | null {

@@ -1,6 +1,7 @@
 // Uploads a master's newest scheduled backup to the repository of the volumes' backups, if the admin has asked for that.
-import { basename, dirname, join } from "node:path";
-import { prepareResticDirectory, Restic } from "../../agents/backups/restic.ts";
+import { basename, dirname } from "node:path";
+import type { ResticProgram } from "../../agents/backups/ports.ts";
+import { Restic } from "../../agents/backups/restic.ts";
 import { openAccess } from "../../api/backups/secrets.ts";
 import type { SecretBox } from "../../api/store/secrets.ts";
 import { MASTER_BACKUP_TAG } from "../../contract/backups/views.ts";
@@ -15,11 +16,13 @@ export interface BackupUploadsOptions {
   readonly schedule: Pick<BackupSchedule, "status" | "stop">;
   readonly master: Pick<Master, "state" | "status">;
   readonly secrets: SecretBox | null;
+  /** Prepares restic to upload from the directory. */
+  program(directory: string): Promise<ResticProgram>;
   readonly clock: Clock;
   readonly logger: Logger;
 }
 
-/** A failed upload delays no local backup. */
+/** A failed upload delays no local backup. An upload waits for a prune, and removes no lock. */
 export class BackupUploads {
   readonly #options: BackupUploadsOptions;
   readonly #stopped = new AbortController();
@@ -48,6 +51,9 @@ export class BackupUploads {
     this.#timer = this.#options.clock.after(delayMs, async () => {
       const error = await this.#upload().then(() => null, errorMessage);
       if (this.#stopped.signal.aborted) return;
+      // The prune may have begun just before the upload.
+      if (this.#options.master.state().backupRepository?.pruning !== undefined)
+        return this.#checkAfter(BACKUP_UPLOAD_CHECK_MS);
       this.#error = error && `cannot upload it: ${error}`;
       if (error !== null) this.#options.logger.error("backup upload failed", { error });
       this.#checkAfter(error === null ? BACKUP_UPLOAD_CHECK_MS : BACKUP_UPLOAD_RETRY_MS);
@@ -61,13 +67,13 @@ export class BackupUploads {
     const { file } = newest;
     const writtenAt = clock.wallMs() - newest.ageMs;
     const state = master.state();
-    const upload = `${state.backupRepository?.location} ${file}`;
-    if (state.backupRepository?.hasMasters !== true || upload === this.#uploaded) return;
+    const { location, since, hasMasters, pruning } = state.backupRepository ?? {};
+    const upload = `${location} ${since} ${file}`;
+    if (hasMasters !== true || pruning !== undefined || upload === this.#uploaded) return;
     const access = openAccess(state, secrets);
     if (!access.ok) throw new Error(access.error);
-    const directory = join(dirname(file), ".restic");
-    await prepareResticDirectory(directory);
-    const restic = new Restic({ repository: access.value, directory, clock, signal: this.#stopped.signal });
+    const program = await this.#options.program(dirname(file));
+    const restic = new Restic({ program, repository: access.value, clock, signal: this.#stopped.signal });
     // With the upload's time, an old backup of a restarted master would become restic's `latest`.
     const time = new Date(writtenAt).toISOString().slice(0, 19).replace("T", " ");
     const flags = [

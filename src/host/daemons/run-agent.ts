@@ -7,6 +7,7 @@ import { join, resolve } from "node:path";
 import { type Agent, createAgent } from "../../agents/agent.ts";
 import type { AgentOptions, AgentStatus } from "../../agents/agent-types.ts";
 import { BackupJobs } from "../../agents/backups/backup-jobs.ts";
+import { createBackupHost } from "../../agents/backups/host.ts";
 import type { MachineIdentity } from "../../agents/checkpoints/records.ts";
 import { networkProbes } from "../../agents/checks/network-probes.ts";
 import type { ClusterNetwork } from "../../agents/cluster-network/cluster-network.ts";
@@ -317,7 +318,12 @@ function buildAgent(
       logger: config.logger,
       openMeter: createUsageMeters(),
     }),
-    backups: new BackupJobs({ workDirectory, clock: nodeClock, logger: config.logger }),
+    backups: new BackupJobs({
+      host: createBackupHost(workDirectory, nodeClock, config.logger),
+      clock: nodeClock,
+      random: nodeRandom(),
+      logger: config.logger,
+    }),
     probes: networkProbes,
     logger: config.logger,
     masters: config.masters,

@@ -38,7 +38,7 @@ import {
   openMasterAccess,
 } from "../auth/master-access.ts";
 import { openStoreKey } from "../auth/store-key.ts";
-import { startBackups } from "../backups/backups.ts";
+import { prepareUpload, startBackups } from "../backups/backups.ts";
 import type { BackupSettings } from "../backups/schedule.ts";
 import { BackupUploads } from "../backups/uploads.ts";
 import { type Whitelist, watchWhitelist } from "../config/whitelist.ts";
@@ -158,7 +158,9 @@ export async function runMaster(config: MasterConfig): Promise<RunningMaster> {
   const history = createReadReplica({ dataDirectory, logging }, master, logger);
   const expiries = await startExpiryWatch(config, master);
   const schedule = config.backups && startBackups(config.backups, dataDirectory, master, logger);
-  const backups = schedule && new BackupUploads({ schedule, master, secrets, clock: nodeClock, logger });
+  const backups =
+    schedule &&
+    new BackupUploads({ schedule, master, secrets, program: prepareUpload, clock: nodeClock, logger });
   const links = new AgentLinks();
   const api = buildApi(config, {
     links,

@@ -60,3 +60,13 @@ export function listNames(names: readonly string[]): string {
 }
 
 const LISTED_NAMES_MAX = 6;
+
+/** Empty if there are no names. */
+export function warnOfNames(
+  check: Check,
+  problem: string,
+  names: readonly string[],
+  fix: string,
+): readonly Finding[] {
+  return names.length === 0 ? [] : [finding(check, "warning", `${problem}: ${listNames(names)}`, { fix })];
+}

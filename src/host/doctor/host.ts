@@ -11,7 +11,8 @@ import { checkFirewall } from "./firewall/check.ts";
 import { checkMasters } from "./masters.ts";
 import { checkNetworkState } from "./network-state.ts";
 import { checkPorts } from "./ports.ts";
-import { checkCni, checkContainerd, checkRestic, checkRsync } from "./runtime.ts";
+import { checkCni, checkContainerd } from "./runtime.ts";
+import { checkRestic, checkRsync } from "./volume-programs.ts";
 
 export async function checkHost(daemons: readonly Daemon[], nowMs: number): Promise<readonly Finding[]> {
   if (daemons.length === 0)

@@ -99,17 +99,3 @@ export async function checkCni(
     "the CNI plugins and iptables are installed, and the bridge has a free subnet",
   );
 }
-
-/** Moves are optional, so a missing rsync is no warning. */
-export async function checkRsync(): Promise<readonly Finding[]> {
-  if ((await missingPrograms(["rsync"])).length === 0) return [];
-  const message = "rsync is not installed, so a drain cannot move volumes from or to this agent";
-  return [finding("volumes", "skipped", message, { commands: [await installCommand(["rsync"])] })];
-}
-
-/** So are backups. */
-export async function checkRestic(): Promise<readonly Finding[]> {
-  if ((await missingPrograms(["restic"])).length === 0) return [];
-  const message = "restic is not installed, so this agent cannot back up or restore volumes";
-  return [finding("backups", "skipped", message, { commands: [await installCommand(["restic"])] })];
-}

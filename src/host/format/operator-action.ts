@@ -25,6 +25,8 @@ const ACTION_TEXTS: Readonly<Record<string, string>> = {
   BackupPruneRequested: "pruned the backup repository",
   VolumeBackupConfigured: "configured the backups of volume",
   VolumeBackupRequested: "requested a backup of volume",
+  VolumeVerificationRequested: "verified a backup of volume",
+  VolumeSizeAccepted: "accepted the drop in size of volume",
   VolumeRestoreStarted: "started restoring volume",
   ImageAdded: "added image",
   ImageTagged: "tagged image",

@@ -28,3 +28,17 @@ export const BACKUP_POLICY_DEFAULT: BackupPolicy = {
   command: null,
   pauseMsMax: 60_000,
 };
+
+export interface BackupSize {
+  readonly backupId: string;
+  /** The sum of the sizes of its files. */
+  readonly bytes: number;
+}
+
+/** Smaller volumes vary too much, so they count only when they become empty. */
+const DROP_BYTES_MIN = 2 ** 20;
+
+/** Whether a volume has lost so much between two backups that the earlier one may be the only copy of its data. */
+export function isSharpDrop(bytesBefore: number, bytesAfter: number): boolean {
+  return bytesAfter < bytesBefore / 2 && (bytesAfter === 0 || bytesBefore >= DROP_BYTES_MIN);
+}

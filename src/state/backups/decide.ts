@@ -16,7 +16,7 @@ import type { NamedVolume } from "../named-volumes/types.ts";
 import { DELETED_BACKUPS_MAX } from "./limits.ts";
 import { backupLimitText, isUnused, NO_REPOSITORY } from "./model.ts";
 import { decideFinishRestore, decideRestore } from "./restore.ts";
-import type { VolumeBackupCommand } from "./types.ts";
+import { BACKUP_CHECKS_SINCE, type VolumeBackupCommand } from "./types.ts";
 
 type CommandOf<Kind> = Extract<VolumeBackupCommand, { kind: Kind }>;
 
@@ -33,6 +33,10 @@ export function decideVolumeBackup(
   switch (command.kind) {
     case "request-backup-prune":
       return accepted([{ kind: "BackupPruneRequested" }]);
+    case "start-backup-prune":
+      return state.backupRepository.pruning === undefined
+        ? accepted([{ kind: "BackupPruneStarted", agentId: command.agentId }])
+        : dropped();
     case "finish-backup-prune": {
       const { error, removed = 0 } = command;
       return accepted([{ kind: "BackupPruneFinished", error, ...(removed > 0 && { removed }) }]);
@@ -46,9 +50,14 @@ export function decideVolumeBackup(
   }
 }
 
-function decideRepository(state: ClusterState, { repository }: CommandOf<"set-backup-repository">): Decision {
+function decideRepository(state: ClusterState, command: CommandOf<"set-backup-repository">): Decision {
+  const { repository, isNew = false } = command;
   if (repository === null && state.backupRepository === undefined) return dropped();
-  return accepted([{ kind: "BackupRepositoryChanged", repository }]);
+  const changed = { kind: "BackupRepositoryChanged", repository } as const;
+  const isAnother =
+    repository !== null && (isNew || repository.location !== state.backupRepository?.location);
+  const isReplaced = isAnother && state.format >= BACKUP_CHECKS_SINCE;
+  return accepted(isReplaced ? [changed, { kind: "BackupRepositoryReplaced" }] : [changed]);
 }
 
 function decideDelete(
@@ -58,8 +67,10 @@ function decideDelete(
   const pending = new Set(state.backupRepository?.deletedIds);
   const added = ids.filter((id) => !pending.has(id));
   if (added.length === 0) return dropped();
+  const endsDrop = added.includes(findNamedVolume(state, { owner, name })?.backups?.drop?.backupId ?? "");
+  const accepts = endsDrop ? [{ kind: "VolumeSizeAccepted", owner, name } as const] : [];
   return pending.size + added.length <= DELETED_BACKUPS_MAX
-    ? accepted([{ kind: "VolumeBackupsDeleted", owner, name, ids: added }])
+    ? accepted([{ kind: "VolumeBackupsDeleted", owner, name, ids: added }, ...accepts])
     : rejected(
         "operation-conflict",
         `${pending.size} deleted backups already wait for the next prune (DELETED_BACKUPS_MAX): ask an admin to run \`tepui volume repository --prune\``,

@@ -18,7 +18,9 @@ import {
 import { findNamedVolume, namedVolumeId } from "../named-volumes/model.ts";
 import type { NamedVolume, VolumeName } from "../named-volumes/types.ts";
 import { changeNamespace } from "../namespaces/evolve.ts";
-import { BACKUPS_SINCE } from "./types.ts";
+import { BACKUP_CHECK_EVENTS } from "./check-events.ts";
+import { forgetBackups, putRecord, repositoryOf } from "./records.ts";
+import { BACKUP_CHECKS_SINCE, BACKUPS_SINCE, type BackupOutcome, type BackupRepository } from "./types.ts";
 
 const OF_REPOSITORY = { since: BACKUPS_SINCE, preserve: preserveNothing, effects: noEffects };
 const OF_VOLUME = {
@@ -29,13 +31,16 @@ const OF_VOLUME = {
 const subjects = (event: VolumeName) => [label(event)];
 
 export const VOLUME_BACKUP_EVENTS = {
+  ...BACKUP_CHECK_EVENTS,
   BackupRepositoryChanged: {
     ...OF_REPOSITORY,
     evolve: (state, { repository }, wall) => {
-      const { location, deletedIds = [] } = state.backupRepository ?? {};
-      const pending = deletions(location === repository?.location ? deletedIds : []);
+      const before =
+        state.backupRepository?.location === repository?.location ? state.backupRepository : undefined;
+      const { pruning, deletedIds = [] } = before ?? {};
+      const kept = { ...deletions(deletedIds), ...healthOf(before), ...(pruning && { pruning }) };
       if (repository === null) delete state.backupRepository;
-      else state.backupRepository = { ...repository, prunedAt: wall, ...pending };
+      else state.backupRepository = { ...repository, prunedAt: wall, ...kept };
     },
     text: (e) => e.repository?.location ?? "removed",
     subjects: (e) => (e.repository === null ? [] : [e.repository.location]),
@@ -48,13 +53,23 @@ export const VOLUME_BACKUP_EVENTS = {
     text: () => "of the backup repository",
     subjects: () => [],
   },
+  BackupPruneStarted: {
+    ...OF_REPOSITORY,
+    since: BACKUP_CHECKS_SINCE,
+    evolve: (state, { agentId }) => {
+      const repository = repositoryOf(state);
+      const pruning = { agentId, turn: state.eventCount, deletions: repository.deletedIds?.length ?? 0 };
+      state.backupRepository = { ...repository, pruning };
+    },
+    text: (e) => `on ${e.agentId}`,
+  },
   BackupPruneFinished: {
     ...OF_REPOSITORY,
     evolve: (state, { error, removed = 0 }, wall) => {
       const { location, sealed, hasMasters, deletedIds = [] } = repositoryOf(state);
       const failure = error === null ? {} : { pruneError: error };
-      const pending = deletions(deletedIds.slice(removed));
-      state.backupRepository = { location, sealed, hasMasters, prunedAt: wall, ...failure, ...pending };
+      const kept = { ...deletions(deletedIds.slice(removed)), ...healthOf(state.backupRepository) };
+      state.backupRepository = { location, sealed, hasMasters, prunedAt: wall, ...failure, ...kept };
     },
     text: (e) => e.error ?? "succeeded",
   },
@@ -77,7 +92,7 @@ export const VOLUME_BACKUP_EVENTS = {
       const { policy } = event;
       const before = volume.backups;
       const since = before?.policy.intervalMs === policy.intervalMs ? before.since : wall;
-      put(state, { ...volume, backups: { turn: state.eventCount, ...before, policy, since } });
+      putRecord(state, { ...volume, backups: { turn: state.eventCount, ...before, policy, since } });
     },
     text: (e) =>
       `${label(e)}, ${e.policy.intervalMs === null ? "on request" : `every ${e.policy.intervalMs / 1_000} s`}`,
@@ -87,7 +102,7 @@ export const VOLUME_BACKUP_EVENTS = {
     ...OF_VOLUME,
     evolve: (state, event) => {
       const volume = volumeOf(state, event);
-      put(state, { ...volume, backups: { ...backupsOf(volume), request: state.eventCount } });
+      putRecord(state, { ...volume, backups: { ...backupsOf(volume), request: state.eventCount } });
     },
     text: label,
     subjects,
@@ -101,7 +116,10 @@ export const VOLUME_BACKUP_EVENTS = {
     ...OF_VOLUME,
     evolve: (state, event) => {
       const { backupId, place, replaces } = event;
-      put(state, { ...volumeOf(state, event), restore: { phase: "running", backupId, place, replaces } });
+      putRecord(state, {
+        ...volumeOf(state, event),
+        restore: { phase: "running", backupId, place, replaces },
+      });
     },
     text: (e) => `${label(e)} from ${e.backupId} on ${e.place.agentId}`,
     subjects,
@@ -110,7 +128,7 @@ export const VOLUME_BACKUP_EVENTS = {
     ...OF_VOLUME,
     evolve: (state, event) => {
       const volume = volumeOf(state, event);
-      put(state, { ...volume, restore: { ...restoreOf(volume), phase: "failed", error: event.error } });
+      putRecord(state, { ...volume, restore: { ...restoreOf(volume), phase: "failed", error: event.error } });
     },
     text: (e) => `${label(e)}: ${e.error}`,
   },
@@ -130,14 +148,25 @@ function deletions(deletedIds: readonly string[]) {
   return deletedIds.length === 0 ? {} : { deletedIds };
 }
 
-/** Without its newest backup, a volume with a schedule is due for another. */
+function healthOf(repository: BackupRepository | undefined) {
+  const { since, check, isCheckRequested, damage } = repository ?? {};
+  return {
+    ...(since !== undefined && { since }),
+    ...(check && { check }),
+    ...(isCheckRequested && { isCheckRequested }),
+    ...(damage && { damage }),
+  };
+}
+
 function backupsDeleted(state: ClusterState, event: EventOf<"VolumeBackupsDeleted">): void {
   const repository = repositoryOf(state);
   state.backupRepository = { ...repository, deletedIds: [...(repository.deletedIds ?? []), ...event.ids] };
   const volume = findNamedVolume(state, event);
-  if (volume?.backups?.newest === undefined) return;
-  const { newest, ...backups } = volume.backups;
-  if (event.ids.includes(newest.backupId)) put(state, { ...volume, backups });
+  if (volume === undefined) return;
+  const { verification, ...unverified } = volume;
+  const rest = event.ids.includes(verification?.backupId ?? "") ? unverified : volume;
+  if (rest !== volume) putRecord(state, rest);
+  forgetBackups(state, rest, new Set(event.ids));
 }
 
 function backupFinished(state: ClusterState, event: EventOf<"VolumeBackupFinished">, at: WallMillis): void {
@@ -149,27 +178,38 @@ function backupFinished(state: ClusterState, event: EventOf<"VolumeBackupFinishe
     turn: state.eventCount,
     // A request that arrived during this backup needs a backup of its own.
     ...(request === undefined || request === event.request ? {} : { request }),
-    ...("error" in outcome ? { failure: { at, ...outcome } } : { newest: { at, ...outcome } }),
+    ...("error" in outcome ? { failure: { at, ...outcome } } : succeeded(outcome, at)),
   };
-  put(state, { ...volume, backups });
+  putRecord(state, { ...volume, backups });
+}
+
+function succeeded({ drop, ...result }: Exclude<BackupOutcome, { error: string }>, at: WallMillis) {
+  return { newest: { at, ...result }, ...(drop && { drop: { at, ...drop } }) };
 }
 
 function volumeRestored(state: ClusterState, event: EventOf<"VolumeRestored">): void {
   const before = volumeOf(state, event);
-  const { keptAs } = event;
+  const { keptAs, differences } = event;
   if (keptAs !== null) {
-    const { backups: _backups, restore: _restore, ...former } = before;
+    const { backups: _backups, restore: _restore, verification: _verification, ...former } = before;
     const kept = { ...former, name: keptAs, id: namedVolumeId({ owner: before.owner, name: keptAs }) };
     putVolume(state, kept, isInitialized(state, kept));
   }
-  const restore = { ...restoreOf(before), phase: "done", ...(keptAs !== null && { keptAs }) } as const;
-  putVolume(state, { ...before, ...restore.place, users: [], restore }, true);
+  const restore = {
+    ...restoreOf(before),
+    phase: "done",
+    ...(keptAs !== null && { keptAs }),
+    ...(differences !== undefined && { differences }),
+  } as const;
+  putVolume(state, { ...withoutDrop(before, restore.backupId), ...restore.place, users: [], restore }, true);
 }
 
-function put({ namedVolumes }: ClusterState, volume: NamedVolume): void {
-  namedVolumes.set(volume.id, volume);
+/** Restoring the backup from before a drop in size answers that problem. */
+function withoutDrop(volume: NamedVolume, backupId: string): NamedVolume {
+  if (volume.backups?.drop?.backupId !== backupId) return volume;
+  const { drop: _drop, ...backups } = volume.backups;
+  return { ...volume, backups };
 }
 
-const repositoryOf = (state: ClusterState) => assertDefined(state.backupRepository, "backup repository");
 const backupsOf = (volume: NamedVolume) => assertDefined(volume.backups, "backup policy", { id: volume.id });
 const restoreOf = (volume: NamedVolume) => assertDefined(volume.restore, "volume restore", { id: volume.id });

@@ -4,7 +4,14 @@ import type { Namespace } from "../../access/namespaces.ts";
 import type { ClusterState } from "../model.ts";
 import { persistentVolumeOf } from "../named-volumes/model.ts";
 import type { NamedVolume } from "../named-volumes/types.ts";
-import { BACKUP_PRUNE_INTERVAL_MS, VOLUME_BACKUP_RETRY_MS, VOLUME_BACKUP_STALE_GRACE_MS } from "./limits.ts";
+import {
+  BACKUP_CHECK_PARTS,
+  BACKUP_MAINTENANCE_RETRY_MS,
+  BACKUP_PRUNE_INTERVAL_MS,
+  VOLUME_BACKUP_RETRY_MS,
+  VOLUME_BACKUP_STALE_GRACE_MS,
+} from "./limits.ts";
+import type { BackupRepository } from "./types.ts";
 
 export const NO_REPOSITORY =
   "The cluster has no backup repository: an admin sets one with `tepui volume repository LOCATION`";
@@ -46,15 +53,52 @@ export function backupLimitText({ name, policy, backupsMb = 0 }: Namespace): str
   return backupsMb < maximum ? null : limitMessage(name, "backups", maximum, remedy);
 }
 
+export interface MaintenanceSchedule {
+  /** Between two prunes, and between two checks. */
+  readonly intervalMs: number;
+  /** Each scheduled check reads one of this many parts of the data. */
+  readonly parts: number;
+}
+
+export const MAINTENANCE_SCHEDULE: MaintenanceSchedule = {
+  intervalMs: BACKUP_PRUNE_INTERVAL_MS,
+  parts: BACKUP_CHECK_PARTS,
+};
+
 /**
  * A prune that is `due` waits for an idle repository. An `urgent` one also keeps new backups from starting. A restore of
  * the masters may bring back a shorter retention, so it starts a new interval in which users can correct that.
  */
-export function pruneUrgency(state: ClusterState, wallMs: number): "none" | "due" | "urgent" {
-  const { backupRepository: repository, restore } = state;
+export function pruneUrgency(
+  { backupRepository: repository, restore }: ClusterState,
+  wallMs: number,
+  { intervalMs } = MAINTENANCE_SCHEDULE,
+): "none" | "due" | "urgent" {
   if (repository === undefined) return "none";
-  const ageOf = (at = Number.NEGATIVE_INFINITY) => Math.abs(wallMs - at) / BACKUP_PRUNE_INTERVAL_MS;
-  const intervals = Math.min(ageOf(repository.prunedAt), ageOf(restore?.at));
-  if (repository.isPruneRequested === true || intervals >= 4) return "urgent";
-  return intervals >= 1 ? "due" : "none";
+  const ageOf = (at = Number.NEGATIVE_INFINITY) => Math.abs(wallMs - at);
+  const [ageMs, sinceRestoreMs] = [ageOf(repository.prunedAt), ageOf(restore?.at)];
+  if (repository.isPruneRequested === true || Math.min(ageMs, sinceRestoreMs) >= 4 * intervalMs)
+    return "urgent";
+  return sinceRestoreMs >= intervalMs && ageMs >= delayAfter(repository.pruneError, intervalMs)
+    ? "due"
+    : "none";
+}
+
+/** The part of the data that the due check reads: null for all, or undefined if none is due. */
+export function dueCheck(
+  { check, isCheckRequested, damage }: BackupRepository,
+  wallMs: number,
+  { intervalMs, parts } = MAINTENANCE_SCHEDULE,
+): string | null | undefined {
+  if (isCheckRequested) return null;
+  const isDue = check === undefined || Math.abs(wallMs - check.at) >= delayAfter(check.error, intervalMs);
+  if (!isDue) return undefined;
+  // The check of all data that follows the discovery of damage must not be lost.
+  return damage !== undefined && check?.error !== undefined
+    ? null
+    : `${((check?.partsRead ?? 0) % parts) + 1}/${parts}`;
+}
+
+function delayAfter(error: string | undefined, intervalMs: number): number {
+  return error === undefined ? intervalMs : Math.min(intervalMs, BACKUP_MAINTENANCE_RETRY_MS);
 }

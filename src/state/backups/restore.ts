@@ -145,12 +145,19 @@ export function decideFinishRestore(state: ClusterState, command: FinishRestore,
       : destroyEvents(state, restore.place);
     return accepted([...disposal, { kind: "VolumeRestoreFailed", owner, name, error }]);
   }
-  const mayDelete = restore.replaces && !isInDoubt && isReachable(state, volume);
+  const { differences } = command;
+  const restored = {
+    kind: "VolumeRestored",
+    owner,
+    name,
+    ...(differences !== undefined && { differences }),
+  } as const;
+  const mayDelete = restore.replaces && !isInDoubt && differences === undefined && isReachable(state, volume);
   if (mayDelete || persistentVolumeOf(state, volume) === undefined)
-    return accepted([...destroyEvents(state, volume), { kind: "VolumeRestored", owner, name, keptAs: null }]);
+    return accepted([...destroyEvents(state, volume), { ...restored, keptAs: null }]);
   // The absent agent's data is newer than the backup, and the agent may return.
   const keptAs = freeName(state, volume, "replaced");
-  return accepted([...endUsers(state, volume, wall), { kind: "VolumeRestored", owner, name, keptAs }]);
+  return accepted([...endUsers(state, volume, wall), { ...restored, keptAs }]);
 }
 
 function keepTarget(state: ClusterState, volume: NamedVolume, place: VolumePlace): readonly Event[] {

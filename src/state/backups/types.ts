@@ -2,9 +2,11 @@
 
 import type { AgentId } from "../../kernel/ids.ts";
 import type { BackupPolicy } from "../../kernel/volumes/backup-policy.ts";
-import type { VolumeName, VolumePlace } from "../named-volumes/types.ts";
+import type { BackupResult, SizeDrop, VolumeName, VolumePlace } from "../named-volumes/types.ts";
 
 export const BACKUPS_SINCE = 11;
+/** The first format with the records of backups, checks, verifications, and the start of a prune. */
+export const BACKUP_CHECKS_SINCE = 12;
 
 export interface RepositorySettings {
   /** An absolute path, or restic's `s3:…`. */
@@ -23,9 +25,79 @@ export interface BackupRepository extends RepositorySettings {
   readonly isPruneRequested?: true;
   /** The backups that users have deleted, oldest deletion first. The next prune removes them from the repository. */
   readonly deletedIds?: readonly string[];
+  /** The event count at which this repository took the place of another. This and the rest are since format 12. */
+  readonly since?: number;
+  /** Meanwhile no master starts a job or an upload. */
+  readonly pruning?: Pruning;
+  readonly check?: RepositoryCheck;
+  /** A check of all data is due. */
+  readonly isCheckRequested?: true;
+  readonly damage?: RepositoryDamage;
 }
 
-export type BackupOutcome = { readonly backupId: string } | { readonly error: string };
+export interface Pruning {
+  readonly agentId: AgentId;
+  /** The event count at its start. */
+  readonly turn: number;
+  /** How many of `deletedIds` it removes. */
+  readonly deletions: number;
+}
+
+/** The last attempt. */
+export interface RepositoryCheck {
+  readonly at: number;
+  /** The event count at its end, which identifies the next. */
+  readonly turn: number;
+  /** The scheduled checks that have read their part so far. */
+  readonly partsRead: number;
+  /** Why it could not run. */
+  readonly error?: string;
+}
+
+export interface RepositoryDamage {
+  readonly at: number;
+  readonly error: string;
+  /** The backups that are known to need damaged data. */
+  readonly backupIds: readonly string[];
+}
+
+export type BackupOutcome = (BackupResult & { readonly drop?: SizeDrop }) | { readonly error: string };
+
+type Damage = Omit<RepositoryDamage, "at">;
+
+export type BackupCheckCommand =
+  | { readonly kind: "request-backup-check" }
+  | {
+      readonly kind: "finish-backup-check";
+      readonly isFull: boolean;
+      readonly error: string | null;
+      /** Null unless the error is damage. */
+      readonly damagedIds: readonly string[] | null;
+    }
+  /** From a restore or a verification. */
+  | ({ readonly kind: "report-backup-damage" } & Damage)
+  | ({ readonly kind: "verify-volume-backup"; readonly backupId: string } & VolumeName)
+  | ({
+      readonly kind: "finish-volume-verification";
+      readonly request: number;
+      readonly error: string | null;
+    } & VolumeName)
+  /** Also dismisses the failure of one that has ended. */
+  | ({ readonly kind: "cancel-volume-verification" } & VolumeName)
+  | ({ readonly kind: "accept-volume-size" } & VolumeName);
+
+export type BackupCheckEvent =
+  /** Follows the BackupRepositoryChanged to a repository that has none of the volumes' newest backups. */
+  | { readonly kind: "BackupRepositoryReplaced" }
+  | { readonly kind: "BackupCheckRequested" }
+  /** `error` says why it could not run. */
+  | { readonly kind: "BackupCheckFinished"; readonly isFull: boolean; readonly error: string | null }
+  /** Null if a check of all data found none. */
+  | { readonly kind: "BackupDamageChanged"; readonly damage: Damage | null }
+  | ({ readonly kind: "VolumeVerificationRequested"; readonly backupId: string } & VolumeName)
+  | ({ readonly kind: "VolumeVerificationFinished"; readonly error: string | null } & VolumeName)
+  | ({ readonly kind: "VolumeVerificationCanceled" } & VolumeName)
+  | ({ readonly kind: "VolumeSizeAccepted" } & VolumeName);
 
 export interface PruneOutcome {
   readonly error: string | null;
@@ -34,8 +106,14 @@ export interface PruneOutcome {
 }
 
 export type VolumeBackupCommand =
-  | { readonly kind: "set-backup-repository"; readonly repository: RepositorySettings | null }
+  | {
+      readonly kind: "set-backup-repository";
+      readonly repository: RepositorySettings | null;
+      /** The agent had to create it. */
+      readonly isNew?: boolean;
+    }
   | { readonly kind: "request-backup-prune" }
+  | { readonly kind: "start-backup-prune"; readonly agentId: AgentId }
   | ({ readonly kind: "finish-backup-prune" } & PruneOutcome)
   | ({ readonly kind: "delete-volume-backups"; readonly ids: readonly string[] } & VolumeName)
   /** `since` is that of the namespace that was measured. */
@@ -72,11 +150,14 @@ export type VolumeBackupCommand =
       readonly kind: "finish-volume-restore";
       readonly persistenceId: string;
       readonly error: string | null;
+      readonly differences?: string;
     } & VolumeName);
 
 export type VolumeBackupEvent =
   | { readonly kind: "BackupRepositoryChanged"; readonly repository: RepositorySettings | null }
+  | BackupCheckEvent
   | { readonly kind: "BackupPruneRequested" }
+  | { readonly kind: "BackupPruneStarted"; readonly agentId: AgentId }
   | ({ readonly kind: "BackupPruneFinished" } & PruneOutcome)
   | ({ readonly kind: "VolumeBackupsDeleted"; readonly ids: readonly string[] } & VolumeName)
   | { readonly kind: "BackupsMeasured"; readonly namespace: string; readonly sizeMb: number }
@@ -97,4 +178,9 @@ export type VolumeBackupEvent =
     } & VolumeName)
   | ({ readonly kind: "VolumeRestoreFailed"; readonly error: string } & VolumeName)
   /** The volume is now at the restore's place. With `keptAs`, its former data becomes a volume of that name. */
-  | ({ readonly kind: "VolumeRestored"; readonly keptAs: string | null } & VolumeName);
+  | ({
+      readonly kind: "VolumeRestored";
+      readonly keptAs: string | null;
+      /** Since format 12. */
+      readonly differences?: string;
+    } & VolumeName);

@@ -1,7 +1,7 @@
 // The state, commands and events of named volumes.
 
 import type { AgentId, ExecutorId, FrameworkId, TaskId, WallMillis } from "../../kernel/ids.ts";
-import type { BackupPolicy } from "../../kernel/volumes/backup-policy.ts";
+import type { BackupPolicy, BackupSize } from "../../kernel/volumes/backup-policy.ts";
 import type { MovePhase, MoveReport } from "../../kernel/volumes/moves.ts";
 
 export interface VolumeName {
@@ -45,6 +45,8 @@ export interface NamedVolume extends VolumeName, VolumePlace {
   readonly users: readonly VolumeUser[];
   /** Since format 11. */
   readonly backups?: VolumeBackups;
+  /** The latest trial restore of one of its backups. Since format 12. */
+  readonly verification?: VolumeVerification;
   /** The latest restore. Since format 11. */
   readonly restore?: VolumeRestore;
   /** Since format 11. */
@@ -91,9 +93,31 @@ export interface VolumeBackups {
   readonly turn: number;
   /** The event count of the request that awaits a backup. */
   readonly request?: number;
-  readonly newest?: { readonly at: number; readonly backupId: string };
+  readonly newest?: BackupResult & { readonly at: number };
+  /** The first sharp drop in size that no user has accepted. No retention deletes the backup before it. Since format 12. */
+  readonly drop?: SizeDrop & { readonly at: number };
   /** Set if the last attempt failed. */
   readonly failure?: { readonly at: number; readonly error: string };
+}
+
+/** The size and the pause are known since format 12. */
+export interface BackupResult {
+  readonly backupId: string;
+  readonly bytes?: number;
+  readonly pausedMs?: number;
+}
+
+/** Of the backup before the drop. */
+export interface SizeDrop extends BackupSize {
+  readonly bytesAfter: number;
+}
+
+export interface VolumeVerification {
+  readonly backupId: string;
+  /** The event count of the request. */
+  readonly request: number;
+  /** Absent while it waits or runs. */
+  readonly result?: { readonly at: number; readonly error: string | null };
 }
 
 export interface VolumeRestore {
@@ -106,6 +130,8 @@ export interface VolumeRestore {
   readonly error?: string;
   /** The volume that has the former data. */
   readonly keptAs?: string;
+  /** How the restored files differ from those that were backed up. Since format 12. */
+  readonly differences?: string;
 }
 
 export type VolumeCommand =

@@ -19,7 +19,8 @@ const COUNT =
 const RESTIC = (restic: string) => `#!/bin/sh
 cd=$(dirname "$0")
 [ ! -e data/soft/passwd ] || : > "$cd/escaped"
-case "$*" in *consistency=*|restore*target*) while [ -e "$cd/stall" ]; do : > "$cd/stalled"; sleep 0.05; done;; esac
+case "$*" in *tepui-data*consistency=*|restore*target*) while [ -e "$cd/stall" ]; do : > "$cd/stalled"; sleep 0.05; done;; esac
+[ ! -e "$cd/slow" ] || set -- --limit-upload=1 "$@"
 exec ${restic} "$@"`;
 
 let directory: string;
@@ -188,14 +189,20 @@ test("masters that are restored from an older backup list and restore the newer 
   for (const volume of ["old", "new"]) await cli(`volume backups ${volume} --rm all`);
 });
 
-test("a prune applies the retention despite a stale lock, and a damaged backup replaces nothing", async () => {
+test("a prune applies the retention after a killed agent has removed its lock, and a damaged backup replaces nothing", async () => {
   const restic = "restic -r repository -p password --no-cache";
-  await sh(`mkfifo input; sleep 60 > input & s=$!; ${restic} backup --stdin < input & r=$!
-    until [ -n "$(ls repository/locks)" ]; do sleep 0.1; done; kill -9 $r $s; wait || true`);
+  await sh(`head -c 3000000 /dev/urandom > ${await dataOf("live")}/noise; touch bin/slow`);
+  await cli("volume backup live --detach");
+  await expect.poll(() => sh("ls repository/locks"), POLL).not.toBe("");
+  await cluster.agents[0]?.stop("SIGKILL");
+  await cli("volume backup live --cancel");
+  await sh("rm bin/slow");
+  cluster.agents[0]?.start();
+  await expect.poll(() => sh("ls repository/locks"), POLL).toBe("");
   await cli("volume backup live --keep 1");
   await cli("volume repository --prune");
-  const names = JSON.parse(await sh(`${restic} snapshots --json`)).map(({ tags }: { tags: string[] }) =>
-    tags.find((tag) => tag.startsWith("name=")),
+  const names = JSON.parse(await sh(`${restic} snapshots --json --tag tepui-data`)).map(
+    ({ tags }: { tags: string[] }) => tags.find((tag) => tag.startsWith("name=")),
   );
   expect(names).toEqual(["name=files", "name=files", "name=live"]);
   const data = await dataOf("copy");

@@ -114,6 +114,8 @@ tests:
       - { series: 'tepui_backup_stale{instance="m2"}', values: "0x20 1x10" }
       - { series: 'tepui_volume_backups_failing{instance="m1"}', values: "0x10 2x20" }
       - { series: 'tepui_volume_backups_stale{instance="m1"}', values: "0x20 1x10" }
+      - { series: 'tepui_backup_repository_damaged{instance="m1"}', values: "0x20 1x10" }
+      - { series: 'tepui_volume_backups_shrunk{instance="m1"}', values: "0x20 1x10" }
     promql_expr_test:
       - expr: count by (alertname, name) (ALERTS{alertstate="firing"})
         eval_time: 20m
@@ -128,6 +130,8 @@ tests:
           - { labels: '{alertname="TepuiBackupStale"}', value: 1 }
           - { labels: '{alertname="TepuiVolumeBackupFailed"}', value: 1 }
           - { labels: '{alertname="TepuiVolumeBackupStale"}', value: 1 }
+          - { labels: '{alertname="TepuiBackupRepositoryDamaged"}', value: 1 }
+          - { labels: '{alertname="TepuiVolumeBackupSuspect"}', value: 1 }
 
   - name: the store of one Kubernetes fills up
     interval: 1m

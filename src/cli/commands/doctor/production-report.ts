@@ -1,12 +1,6 @@
 // Collects what the production checklist needs from a cluster.
-import {
-  BACKUP_PATHS,
-  type BackupRepositoryInfo,
-  type VolumeBackupStatus,
-} from "../../../contract/backups/views.ts";
-import type { VolumeListing } from "../../../contract/named-volumes.ts";
 import type { ProcessReport } from "../../../host/doctor/cluster.ts";
-import { CONNECT_TIMEOUT_MS, PARALLEL_REQUESTS_MAX } from "../../../host/doctor/limits.ts";
+import { CONNECT_TIMEOUT_MS } from "../../../host/doctor/limits.ts";
 import { parseAddressOrThrow } from "../../../host/net/tcp-network.ts";
 import { formatAddress } from "../../../kernel/address.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
@@ -16,6 +10,7 @@ import { type HttpHeaders, request } from "../../client/http.ts";
 import { discoverAddress } from "../../client/services.ts";
 import type { ProcessFlags, ProductionReport } from "./production.ts";
 import { read } from "./read.ts";
+import { collectRepository } from "./repository.ts";
 
 /** @param standbys addresses of services processes, in addition to those on the masters' machines */
 export async function collectProduction(
@@ -24,13 +19,12 @@ export async function collectProduction(
   standbys: readonly string[],
 ): Promise<Omit<ProductionReport, "members" | "statuses">> {
   const credentials = await credentialsFor(null).catch(() => undefined);
-  const [processes, services, repository, volumes] = await Promise.all([
+  const [processes, services, repository] = await Promise.all([
     Promise.all(reports.map((each) => readFlags(each, each.kind === "agent" ? credentials : undefined))),
     findServices(leader, reports, standbys).then(ok, (error) => err(errorMessage(error))),
-    readJson<BackupRepositoryInfo>(leader, BACKUP_PATHS.repository),
-    readVolumes(leader),
+    collectRepository(leader),
   ]);
-  return { processes, services, repository, volumes };
+  return { processes, services, ...repository };
 }
 
 async function readJson<T>(
@@ -68,21 +62,4 @@ async function findServices(
     return response?.text.includes("pong") === true ? [address] : [];
   });
   return (await Promise.all(probed)).flat();
-}
-
-async function readVolumes(leader: string): Promise<ProductionReport["volumes"]> {
-  const listing = await readJson<VolumeListing>(leader, "/tepui/v1/volumes");
-  if (!listing.ok) return listing;
-  const paths = listing.value.volumes.map(
-    ({ name, owner }) => `${BACKUP_PATHS.backups}/status?${new URLSearchParams({ name, owner })}`,
-  );
-  const statuses: VolumeBackupStatus[] = [];
-  for (let at = 0; at < paths.length; at += PARALLEL_REQUESTS_MAX) {
-    const batch = paths.slice(at, at + PARALLEL_REQUESTS_MAX);
-    for (const status of await Promise.all(batch.map((path) => readJson<VolumeBackupStatus>(leader, path)))) {
-      if (!status.ok) return status;
-      statuses.push(status.value);
-    }
-  }
-  return ok(statuses);
 }

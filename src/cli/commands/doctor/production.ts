@@ -1,13 +1,20 @@
 // Evaluates the items of the production checklist that an ordinary run of `tepui doctor` does not check.
-import type { BackupRepositoryInfo, VolumeBackupStatus } from "../../../contract/backups/views.ts";
 import { insecureWarning } from "../../../host/auth/insecure-warning.ts";
-import { type Check, type Finding, finding, listNames, orOk } from "../../../host/doctor/finding.ts";
+import {
+  type Check,
+  type Finding,
+  finding,
+  listNames,
+  orOk,
+  warnOfNames,
+} from "../../../host/doctor/finding.ts";
 import { parseAddressOrThrow } from "../../../host/net/tcp-network.ts";
 import { isLocalMachine } from "../../../host/setup/machines.ts";
 import { groupBy } from "../../../kernel/lists.ts";
 import type { Result } from "../../../kernel/result.ts";
 import type { MasterStatus } from "../../client/master-status.ts";
 import { toAgentAccessConfig } from "../daemons/auth-settings.ts";
+import { checkRepository, type RepositoryReport } from "./repository.ts";
 
 /** What a master or an agent responded to `/flags`. */
 export interface ProcessFlags {
@@ -19,14 +26,12 @@ export interface ProcessFlags {
 
 type Flags = Readonly<Record<string, string | undefined>>;
 
-export interface ProductionReport {
+export interface ProductionReport extends RepositoryReport {
   readonly members: MasterStatus["members"];
   readonly statuses: readonly Pick<MasterStatus, "self" | "openness" | "backup">[];
   readonly processes: readonly ProcessFlags[];
   /** The addresses of the services processes that respond. */
   readonly services: Result<readonly string[], string>;
-  readonly repository: Result<BackupRepositoryInfo, string>;
-  readonly volumes: Result<readonly Pick<VolumeBackupStatus, "name" | "policy" | "failure">[], string>;
 }
 
 export function checkProduction(report: ProductionReport): readonly Finding[] {
@@ -35,15 +40,9 @@ export function checkProduction(report: ProductionReport): readonly Finding[] {
     ...checkServices(report),
     ...checkTls(report),
     ...checkAuthentication(report),
-    ...checkUploads(report),
-    ...checkVolumes(report),
+    ...checkRepository(report),
     ...checkRuntimes(report),
   ];
-}
-
-/** Empty if there are no names. */
-function warn(check: Check, problem: string, names: readonly string[], fix: string): readonly Finding[] {
-  return names.length === 0 ? [] : [finding(check, "warning", `${problem}: ${listNames(names)}`, { fix })];
 }
 
 function namesWhere(processes: readonly ProcessFlags[], test: (flags: Flags) => boolean): readonly string[] {
@@ -70,7 +69,9 @@ function checkMasters({ members }: ProductionReport): readonly Finding[] {
   const machines = groupBy(voters, ({ apiAddress }) => machineOf(apiAddress));
   const sharing = [...machines.values()].filter((group) => group.length > 1).flat();
   const ids = sharing.map(({ id }) => id);
-  const findings = [...warn("masters", "masters that share a machine", ids, "Run one master per machine.")];
+  const findings = [
+    ...warnOfNames("masters", "masters that share a machine", ids, "Run one master per machine."),
+  ];
   if (voters.length < 3 || voters.length % 2 === 0)
     findings.push(
       finding("masters", "warning", `the number of voters is ${voters.length}`, {
@@ -96,13 +97,13 @@ function checkTls({ processes }: ProductionReport): readonly Finding[] {
   );
   const plainRaft = namesWhere(ofKind(processes, "master"), (flags) => !flags.raft_cert);
   const findings = [
-    ...warn(
+    ...warnOfNames(
       "tls",
       "plain HTTP is accepted by",
       plain,
       "Set tls-cert, tls-key and tls-ca, without tls-optional.",
     ),
-    ...warn("tls", "Raft runs without TLS on", plainRaft, "Set raft-cert, raft-key and raft-ca."),
+    ...warnOfNames("tls", "Raft runs without TLS on", plainRaft, "Set raft-cert, raft-key and raft-ca."),
     ...unread("tls", processes),
   ];
   return orOk(findings, "tls", "the masters and agents require TLS");
@@ -113,7 +114,7 @@ function checkAuthentication({ statuses, processes }: ProductionReport): readonl
   // Masters that do not report their openness are older than authentication.
   const masters = statuses.filter(({ openness }) => openness !== null).map(({ self }) => `master ${self}`);
   const findings = [
-    ...warn(
+    ...warnOfNames(
       "auth",
       "unauthenticated requests are accepted by",
       [...masters, ...namesWhere(agents, isUnauthenticated)],
@@ -134,40 +135,10 @@ function isUnauthenticated(flags: Flags): boolean {
   return insecureWarning({ daemon: "agent", ...exposure }) !== null;
 }
 
-function checkUploads({ repository, statuses }: ProductionReport): readonly Finding[] {
-  if (!repository.ok)
-    return [finding("backups", "skipped", `cannot read the backup repository: ${repository.error}`)];
-  const { hasMasters, location } = repository.value;
-  if (hasMasters && statuses.some(({ backup }) => backup != null))
-    return [finding("backups", "ok", `the masters upload their backups to ${location}`)];
-  return [
-    finding("backups", "warning", "the masters upload no backups, so losing their disks loses the cluster", {
-      fix: "Set an S3 repository. If you copy the backups yourself, pass --ignore backups.",
-      commands: ["tepui volume repository s3:URL --repository-password-file FILE --include-masters"],
-    }),
-  ];
-}
-
-function checkVolumes({ repository, volumes }: ProductionReport): readonly Finding[] {
-  if (!volumes.ok) return [finding("volumes", "skipped", `cannot read the volumes: ${volumes.error}`)];
-  // A schedule outlasts the removal of the repository.
-  const hasRepository = repository.ok && repository.value.location !== null;
-  const unscheduled = volumes.value.filter(({ policy }) => !hasRepository || policy?.intervalMs == null);
-  const failing = volumes.value.filter((each) => !unscheduled.includes(each) && each.failure !== null);
-  const names = (list: typeof failing) => list.map(({ name }) => name);
-  const first = hasRepository ? "Run" : "Set a repository with tepui volume repository, then run";
-  const fix = `${first} tepui volume backup NAME --every 1h for each.`;
-  const findings = [
-    ...warn("volumes", "volumes without scheduled backups", names(unscheduled), fix),
-    ...warn("volumes", "volumes whose last backup failed", names(failing), "See tepui volume backups NAME."),
-  ];
-  return orOk(findings, "volumes", `all named volumes have scheduled backups (${volumes.value.length})`);
-}
-
 function checkRuntimes({ processes }: ProductionReport): readonly Finding[] {
   const agents = ofKind(processes, "agent");
   const findings = [
-    ...warn(
+    ...warnOfNames(
       "containerd",
       "agents that cannot run images, which namespaces require by default",
       namesWhere(agents, ({ runtime }) => runtime !== "containerd"),

@@ -1,21 +1,16 @@
 // `tepui volume backup`, `backups` and `restore`.
 import { type Command, InvalidArgumentError, Option } from "commander";
-import {
-  BACKUP_PATHS,
-  type VolumeBackupInfo,
-  type VolumeBackupListing,
-  type VolumeBackupStatus,
-} from "../../../contract/backups/views.ts";
+import { BACKUP_PATHS, type VolumeBackupStatus } from "../../../contract/backups/views.ts";
 import { CONSISTENCIES, type Consistency, type Retention } from "../../../kernel/volumes/backup-policy.ts";
-import { RejectedError } from "../../client/http.ts";
-import { pollUntil, readRepository, sendChange } from "../../client/volume-backups.ts";
+import { sendChange } from "../../client/volume-backups.ts";
 import { parseLogPosition } from "../../flags/log-position.ts";
-import { isInScope, qualifyScopedName } from "../../flags/namespace-scope.ts";
-import { table } from "../../output/table.ts";
+import { qualifyScopedName } from "../../flags/namespace-scope.ts";
 import { print, printJson, printNotice } from "../../output/terminal.ts";
 import { NAME_HELP, normalize, OWNER_HELP, type VolumeFlags, volumeQuery } from "../cluster/volume-names.ts";
-import { describePolicy, parseDuration, parseInterval, parseRetention } from "./policy.ts";
+import { runBackups } from "./list.ts";
+import { parseDuration, parseInterval, parseRetention } from "./policy.ts";
 import { warnOfOldTask } from "./restore-notices.ts";
+import { awaitStatus, printPolicy, warnOfDrop, warnOfPause } from "./status.ts";
 
 interface BackupFlags extends VolumeFlags {
   readonly every?: number;
@@ -24,6 +19,8 @@ interface BackupFlags extends VolumeFlags {
   readonly command?: string;
   readonly maxPause?: number;
   readonly now?: true;
+  readonly cancel?: true;
+  readonly acceptSize?: true;
   readonly detach?: true;
 }
 
@@ -36,9 +33,16 @@ interface RestoreFlags extends VolumeFlags {
   readonly detach?: true;
 }
 
+const POLICY_FLAGS = ["every", "keep", "consistency", "command", "maxPause", "now"];
+
 /** Returns the commands, which still need their settings. */
 export function addBackupCommands(parent: Command): readonly Command[] {
-  const backup = parent
+  const commands = [addBackup(parent), addBackups(parent), addRestore(parent)];
+  return commands.map((command) => command.option("--owner <principal>", OWNER_HELP));
+}
+
+function addBackup(parent: Command): Command {
+  return parent
     .command("backup")
     .description(
       "back up a volume now, or with any of the first five options, change how and when it is backed up",
@@ -67,19 +71,39 @@ export function addBackupCommands(parent: Command): readonly Command[] {
     )
     .option("--now", "after changing the options, also back up now")
     .option("--detach", "do not wait for the backup")
-    .action(backUp);
-  const backups = parent
+    .addOption(new Option("--cancel", "cancel the backup that runs or waits").conflicts(POLICY_FLAGS))
+    .addOption(
+      new Option("--accept-size", "dismiss the problem of a sharp drop in size").conflicts([
+        ...POLICY_FLAGS,
+        "cancel",
+      ]),
+    )
+    .action((name: string, flags: BackupFlags) =>
+      ((flags.cancel ?? flags.acceptSize) ? dismiss : backUp)(name, flags),
+    );
+}
+
+function addBackups(parent: Command): Command {
+  return parent
     .command("backups")
-    .description("list or delete the backups in the repository, also those of removed volumes")
+    .description("list, verify or delete the backups in the repository, also those of removed volumes")
     .argument("[name]", NAME_HELP)
     .option("--foreign", "for admins: include the backups of other clusters and of deleted namespaces")
     .addOption(
       new Option("--rm <id...>", "delete these backups of the volume, or `all`").conflicts("foreign"),
     )
-    .action((name: string | undefined, flags: VolumeFlags & { readonly rm?: readonly string[] }) =>
-      flags.rm === undefined ? list(name, flags) : remove(name, flags.rm, flags),
-    );
-  const restore = parent
+    .addOption(
+      new Option("--verify [id]", "restore the newest backup, or this one, into scratch space").conflicts([
+        "foreign",
+        "rm",
+      ]),
+    )
+    .option("--cancel", "with --verify: cancel the verification, or dismiss its failure")
+    .action(runBackups);
+}
+
+function addRestore(parent: Command): Command {
+  return parent
     .command("restore")
     .description("restore a volume from a backup; if its agent is gone, on another agent")
     .argument("<name>", NAME_HELP)
@@ -98,7 +122,6 @@ export function addBackupCommands(parent: Command): readonly Command[] {
     .option("--cancel", "cancel the running restore")
     .option("--detach", "do not wait for the restore")
     .action(restoreVolume);
-  return [backup, backups, restore].map((command) => command.option("--owner <principal>", OWNER_HELP));
 }
 
 /** A time without milliseconds includes its whole second, so that a time from the list selects that backup. */
@@ -134,71 +157,27 @@ async function backUp(name: string, flags: BackupFlags): Promise<void> {
     now,
   });
   const waits = now && !flags.detach;
-  if (waits) status = await awaitStatus(flags, query, ({ isRequested }) => !isRequested);
+  if (flags.json !== true && (now || status.policy?.intervalMs != null)) warnOfPause(status);
+  if (waits) status = await awaitStatus(flags, query, "backup", ({ isRequested }) => !isRequested);
   if (waits && status.failure !== null)
     throw new Error(`the backup of ${status.name} failed: ${status.failure.error}`);
   if (flags.json === true) return printJson(status);
   if (changes) printPolicy(status);
   if (now)
     print(waits ? `Backed up volume ${status.name} as ${status.newest?.backupId}.` : "Requested a backup.");
+  warnOfDrop(status);
 }
 
-function awaitStatus(
-  flags: VolumeFlags,
-  query: URLSearchParams,
-  isDone: (status: VolumeBackupStatus) => boolean,
-) {
-  return pollUntil(flags, `${BACKUP_PATHS.backups}/status?${query}`, isDone);
-}
-
-function printPolicy({ name, policy }: VolumeBackupStatus): void {
-  if (policy !== null) print(`Volume ${name} is backed up ${describePolicy(policy)}.`);
-}
-
-async function list(
-  name: string | undefined,
-  flags: VolumeFlags & { readonly foreign?: true },
-): Promise<void> {
-  const query = name === undefined ? new URLSearchParams() : await volumeQuery(name, flags);
-  if (flags.foreign) query.set("foreign", "true");
-  const listing = await readRepository<VolumeBackupListing>(flags, `${BACKUP_PATHS.backups}?${query}`);
-  const backups = listing.backups.filter((each) => name !== undefined || isInScope(each.name, flags));
-  if (flags.json === true) return printJson(backups);
-  if (name === undefined) return printBackups(backups);
-  const status = await awaitStatus(flags, query, () => true).catch((error: unknown) => {
-    // A removed volume may have backups. A name with neither is a typo, which must not look like lost backups.
-    if (!(error instanceof RejectedError) || (backups.length === 0 && flags.foreign !== true)) throw error;
-  });
-  printBackups(backups);
-  if (status !== undefined) printPolicy(status);
-  if (status?.failure)
-    printNotice(`The last backup failed at ${formatTime(status.failure.at)}: ${status.failure.error}`);
-}
-
-function printBackups(backups: VolumeBackupListing["backups"]): void {
-  const columns = ["ID", "TIME", "VOLUME", "OWNER", "CONSISTENCY"];
-  print(backups.length === 0 ? "No backups." : table(columns, backups.map(toRow)));
-}
-
-async function remove(name: string | undefined, ids: readonly string[], flags: VolumeFlags): Promise<void> {
-  if (name === undefined) throw new Error("name the volume first: tepui volume backups NAME --rm ID");
-  const query = await volumeQuery(name, flags);
-  query.set("ids", ids.join());
-  const { backups } = await sendChange<VolumeBackupListing>(
-    flags,
-    "DELETE",
-    `${BACKUP_PATHS.backups}?${query}`,
-  );
-  if (flags.json === true) printJson(backups);
-  else print(backups.length === 0 ? "No backups." : backups.map(({ id }) => `Deleted backup ${id}.`));
-}
-
-function toRow({ id, at, name, owner, consistency, isForeign }: VolumeBackupInfo): readonly string[] {
-  return [id, formatTime(at), name, isForeign ? `${owner} (foreign)` : owner, consistency];
-}
-
-function formatTime(ms: number): string {
-  return new Date(ms).toISOString().replace(/\.\d+/, "");
+async function dismiss(name: string, flags: BackupFlags): Promise<void> {
+  const { cancel, acceptSize } = flags;
+  const path = `${BACKUP_PATHS.backups}?${await volumeQuery(name, flags)}`;
+  const status = await sendChange<VolumeBackupStatus>(flags, "POST", path, { cancel, acceptSize });
+  if (status.activity === undefined)
+    throw new Error("the leader is of an earlier release, and changed nothing");
+  if (flags.json === true) return printJson(status);
+  if (acceptSize) return print(`Accepted the size of volume ${status.name}.`);
+  const isScheduled = status.policy?.intervalMs != null;
+  print(`Canceled the backup.${isScheduled ? " The schedule tries again within five minutes." : ""}`);
 }
 
 async function restoreVolume(name: string, flags: RestoreFlags): Promise<void> {
@@ -217,14 +196,28 @@ async function restoreVolume(name: string, flags: RestoreFlags): Promise<void> {
         : `Restoring volume ${started.name} from backup ${backupId} on ${hostname}.`,
     );
   warnOfOldTask(started);
-  const status =
-    cancel || detach ? started : await awaitStatus(flags, query, (each) => each.restore?.phase !== "running");
-  const { phase, error, keptAs = null } = status.restore ?? {};
-  if (phase === "failed" && !cancel) throw new Error(`the restore failed, and changed no data: ${error}`);
-  if (json === true) return printJson(status);
-  if (phase === "done") print(`Restored volume ${status.name}.`);
-  if (keptAs !== null)
+  if (started.isRepositoryDamaged && id === undefined && !cancel)
     printNotice(
-      `Its former data is now the volume ${keptAs}. If that agent will not return, run: tepui volume rm ${keptAs}`,
+      "The repository is damaged, so a newer backup may have been skipped: see tepui volume backups",
     );
+  const status =
+    cancel || detach
+      ? started
+      : await awaitStatus(flags, query, "restore", (each) => each.restore?.phase !== "running");
+  const { phase, error } = status.restore ?? {};
+  if (phase === "failed" && !cancel) throw new Error(`the restore failed, and changed no data: ${error}`);
+  printRestored(status, json === true);
+}
+
+function printRestored(status: VolumeBackupStatus, json: boolean): void {
+  const { phase, keptAs = null, differences } = status.restore ?? {};
+  const kept = `Its former data is now the volume ${keptAs}.`;
+  if (differences != null)
+    throw new Error(
+      `volume ${status.name} was restored, but ${differences}.${keptAs === null ? "" : ` ${kept}`}`,
+    );
+  if (json) printJson(status);
+  else if (phase === "done") print(`Restored volume ${status.name}.`);
+  if (keptAs !== null && !json)
+    printNotice(`${kept} If that agent will not return, run: tepui volume rm ${keptAs}`);
 }

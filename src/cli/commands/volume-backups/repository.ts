@@ -1,4 +1,4 @@
-// `tepui volume repository`: shows, sets, prunes and removes the cluster's backup repository.
+// `tepui volume repository`: shows, sets, checks, prunes and removes the cluster's backup repository.
 import { readFile } from "node:fs/promises";
 import { text } from "node:stream/consumers";
 import { type Command, Option } from "commander";
@@ -7,11 +7,13 @@ import { pollUntil, readRepository, sendChange } from "../../client/volume-backu
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
 import { withSettings } from "../../flags/settings.ts";
 import { print, printJson, printNotice } from "../../output/terminal.ts";
+import { formatTime } from "./status.ts";
 
 interface RepositoryFlags extends OperatorFlags {
   readonly repositoryPasswordFile?: string;
   readonly includeMasters?: true;
   readonly prune?: true;
+  readonly check?: true;
   readonly remove?: true;
 }
 
@@ -30,22 +32,32 @@ export function addRepositoryCommand(parent: Command): void {
     )
     .option("--include-masters", "the masters upload their own scheduled backups too; S3 only")
     .addOption(new Option("--prune", "delete the backups that no retention keeps, now").conflicts(setting))
+    .addOption(new Option("--check", "read all data, to find damage").conflicts([...setting, "prune"]))
     .addOption(
-      new Option("--remove", "stop using the repository; deletes no backup").conflicts([...setting, "prune"]),
+      new Option("--remove", "stop using the repository; deletes no backup").conflicts([
+        ...setting,
+        "prune",
+        "check",
+      ]),
     )
     .action(run);
   withSettings(command, operatorSettings);
 }
 
 async function run(location: string | undefined, flags: RepositoryFlags): Promise<void> {
-  if (location !== undefined && (flags.prune ?? flags.remove))
-    throw new Error("--prune and --remove take no location");
+  if (location !== undefined && (flags.prune ?? flags.check ?? flags.remove))
+    throw new Error("--prune, --check and --remove take no location");
   if (location === undefined && (flags.repositoryPasswordFile ?? flags.includeMasters))
     throw new Error("name the repository's location too");
   const info = await (location === undefined ? act(flags) : set(location, flags));
   if (flags.json === true) return printJson(info);
   if (info.location === null) return print("No backup repository.");
   print(`Backups of volumes${info.hasMasters ? " and masters" : ""} go to ${info.location}.`);
+  if (info.activity != null) print(`Now ${info.activity}.`);
+  if (info.damage) printNotice(`Warning: ${damageText(info.damage.error)}`);
+  else if (info.check?.error === null)
+    print(`The last check, at ${formatTime(info.check.at)}, found no damage.`);
+  if (info.check?.error != null) printNotice(`The last check failed: ${info.check.error}`);
   if (info.pruneError !== null) printNotice(`The last prune failed: ${info.pruneError}`);
   if (location !== undefined)
     printNotice("Keep the password outside the cluster: without it, nobody can read the backups.");
@@ -53,15 +65,35 @@ async function run(location: string | undefined, flags: RepositoryFlags): Promis
 
 async function act(flags: RepositoryFlags): Promise<BackupRepositoryInfo> {
   if (flags.remove) return await sendChange(flags, "DELETE", BACKUP_PATHS.repository);
+  if (flags.check) return await check(flags);
   if (!flags.prune) return await readRepository(flags, BACKUP_PATHS.repository);
-  await sendChange(flags, "POST", BACKUP_PATHS.prune);
-  const info = await pollUntil<BackupRepositoryInfo>(
-    flags,
-    BACKUP_PATHS.repository,
-    (each) => !each.isPruneRequested,
-  );
+  const info = await perform(flags, BACKUP_PATHS.prune, (each) => !each.isPruneRequested);
   if (info.pruneError !== null) throw new Error(`the prune failed: ${info.pruneError}`);
   return info;
+}
+
+async function check(flags: RepositoryFlags): Promise<BackupRepositoryInfo> {
+  const info = await perform(flags, BACKUP_PATHS.check, (each) => each.isCheckRequested !== true);
+  if (info.check?.error != null) throw new Error(`the check failed: ${info.check.error}`);
+  if (info.damage) throw new Error(damageText(info.damage.error));
+  return info;
+}
+
+async function perform(
+  flags: RepositoryFlags,
+  path: string,
+  isDone: (info: BackupRepositoryInfo) => boolean,
+): Promise<BackupRepositoryInfo> {
+  await sendChange(flags, "POST", path);
+  return await pollUntil(flags, BACKUP_PATHS.repository, isDone, ({ activity }) => activity);
+}
+
+function damageText(error: string): string {
+  return [
+    `the repository is damaged: ${error}`,
+    "`tepui volume backups` names the affected backups, and no retention applies. Either set another location,",
+    "or delete those backups with --rm, and run `tepui volume repository` with --prune and then with --check.",
+  ].join("\n");
 }
 
 async function set(location: string, flags: RepositoryFlags): Promise<BackupRepositoryInfo> {

@@ -75,24 +75,19 @@ test("a repository that no agent can open is not saved", async () => {
   expect(master.state().backupRepository?.location).toBe(ACCESS.location);
 });
 
-test("a new leader asks for the same job, and a prune has the retention of each volume", async () => {
+test("an agent of the previous release gets its kind of job, a new leader asks for the same, and prunes wait", async () => {
   const { master, clock, call, connect, agent, status } = await start();
-  await call("POST", "volume-backups?name=data", { policy: { intervalMs: 60_000, keep: { last: 2 } } });
-  const { id } = await agent.next();
-  await call("POST", "backup-prune", {});
+  await call("POST", "volume-backups?name=data", { policy: { intervalMs: 60_000, command: "dump" } });
+  const { id, job } = await agent.next();
+  expect(job).toMatchObject({ do: "backup", policy: { command: "dump" } });
+  expect(job).not.toHaveProperty("record");
   master.loseLeadership(null);
   master.winLeadership();
   const again = await connect(agent.agentId);
   clock.advance(BACKUP_SCAN_MS);
-  const jobs = [await again.respond({ backupId: "4" }), await again.respond({ backupId: "4" })];
-  expect(jobs.map((each) => each.id)).toContain(id);
-  const series = [seriesOf(master.state(), { owner: "", name: "data" })];
-  expect(jobs.map(({ job }) => job)).toContainEqual({
-    do: "prune",
-    groups: [{ tag: "tepui-volume", series, keep: { last: 2 } }],
-    deletedIds: [],
-  });
+  expect(await again.respond({ backupId: "4" })).toMatchObject({ id });
   await expect.poll(status).toMatchObject({ newest: { backupId: "4" } });
+  expect((await call("POST", "backup-prune", {})).text).toContain("wait for an agent of this release");
 });
 
 test("a failed scheduled backup is in the metrics", async () => {

@@ -24,7 +24,12 @@ const repository = {
   isPruneRequested: false,
   pruneError: null,
 };
-const volume = { name: "shop/data", policy: { ...BACKUP_POLICY_DEFAULT, intervalMs: 1 }, failure: null };
+const volume = {
+  name: "shop/data",
+  policy: { ...BACKUP_POLICY_DEFAULT, intervalMs: 1 },
+  failure: null,
+  isInRepository: true,
+};
 
 const READY: ProductionReport = {
   members: voters("a:1", "b:1", "c:1"),
@@ -61,6 +66,25 @@ test.each<[string, Partial<ProductionReport>, string[]]>([
   ],
   ["no schedule", { volumes: ok([{ ...volume, policy: BACKUP_POLICY_DEFAULT }]) }, ["volumes"]],
   ["a failed backup", { volumes: ok([{ ...volume, failure: { at: 0, error: "full" } }]) }, ["volumes"]],
+  ["a schedule without a backup", { volumes: ok([{ ...volume, isInRepository: false }]) }, ["volumes"]],
+  ["an unused volume", { volumes: ok([{ ...volume, isInRepository: false, isUnused: true }]) }, []],
+  [
+    "a drop in size",
+    { volumes: ok([{ ...volume, drop: { at: 0, backupId: "1", bytes: 9, bytesAfter: 0 } }]) },
+    ["volumes"],
+  ],
+  [
+    "a failed verification",
+    { volumes: ok([{ ...volume, verification: { backupId: "1", result: { at: 0, error: "damaged" } } }]) },
+    ["volumes"],
+  ],
+  [
+    "no upload in the repository",
+    { repository: ok({ ...repository, mastersBackedUpAt: null }) },
+    ["backups"],
+  ],
+  ["damage", { repository: ok({ ...repository, damage: { at: 0, error: "pack 1" } }) }, ["backups"]],
+  ["a failed check", { repository: ok({ ...repository, check: { at: 0, error: "no route" } }) }, ["backups"]],
   ["plain processes", { processes: [agent({ runtime: "process" })] }, ["containerd"]],
   [
     "an unreachable agent",

@@ -1,5 +1,5 @@
 // Backs up and restores named volumes.
-import type { VolumeBackupCommand } from "../../../../src/state/backups/types.ts";
+import { BACKUP_CHECKS_SINCE, type VolumeBackupCommand } from "../../../../src/state/backups/types.ts";
 import { findNamedVolume } from "../../../../src/state/named-volumes/model.ts";
 import type { VolumeName } from "../../../../src/state/named-volumes/types.ts";
 import type { Cluster } from "./cluster.ts";
@@ -33,7 +33,9 @@ export function finishRestore(cluster: Cluster, volume: VolumeName, error: strin
 function backUp(cluster: Cluster, volume: VolumeName, error: string | null): void {
   cluster.try({ kind: "back-up-volume", ...volume, changes: { intervalMs: 60_000 }, isRequested: true });
   const { turn = 0, request = null } = findNamedVolume(cluster.state, volume)?.backups ?? {};
-  const outcome = error === null ? { backupId: "0123abcd" } : { error };
+  const drop = { backupId: "89abcdef", bytes: 9, bytesAfter: 0 };
+  const sizes = cluster.state.format >= BACKUP_CHECKS_SINCE ? { bytes: 0, pausedMs: 1, drop } : {};
+  const outcome = error === null ? { backupId: "0123abcd", ...sizes } : { error };
   cluster.try({ kind: "finish-volume-backup", ...volume, turn, request, outcome });
 }
 
@@ -47,7 +49,23 @@ export function changeVolumeBackups(cluster: Cluster, volume: VolumeName, a: num
   if (a % 5 === 0) cluster.try({ kind: "delete-volume-backups", ...volume, ids: ["0123abcd"] });
   for (const { name, since = 0 } of cluster.state.namespaces.values())
     cluster.try({ kind: "record-backups-size", namespace: name, since, sizeMb: a % 3 });
+  checkBackups(cluster, volume, a);
   cluster.try(a % 2 === 0 ? { kind: "request-backup-prune" } : { kind: "finish-backup-prune", error });
+}
+
+function checkBackups(cluster: Cluster, volume: VolumeName, a: number): void {
+  const [agentId] = cluster.state.agents.keys();
+  const damage = { error: "pack 1 contains 1 errors", backupIds: ["0123abcd"] };
+  cluster.try({ kind: "verify-volume-backup", ...volume, backupId: "0123abcd" });
+  const { request = 0 } = findNamedVolume(cluster.state, volume)?.verification ?? {};
+  if (a % 2 === 0) cluster.try({ kind: "finish-volume-verification", ...volume, request, error: null });
+  if (a % 3 === 0) cluster.try({ kind: "cancel-volume-verification", ...volume });
+  if (a % 3 === 0) cluster.try({ kind: "report-backup-damage", ...damage });
+  if (a % 2 === 0)
+    cluster.try({ kind: "finish-backup-check", isFull: a % 4 === 0, error: null, damagedIds: null });
+  if (a % 5 === 0) cluster.try({ kind: "accept-volume-size", ...volume });
+  if (a % 7 === 0) cluster.try({ ...SET_REPOSITORY, isNew: true });
+  if (agentId !== undefined) cluster.try({ kind: "start-backup-prune", agentId });
 }
 
 /** Produces every event. */
@@ -59,6 +77,7 @@ export function useVolumeBackups(cluster: Cluster): boolean {
     finishRestore(cluster, volume, error);
   }
   backUp(cluster, volume, null);
+  checkBackups(cluster, volume, 0);
   cluster.do({ kind: "delete-volume-backups", ...volume, ids: ["0123abcd", "4567cdef"] });
   cluster.do({ kind: "request-backup-prune" });
   cluster.do({ kind: "finish-backup-prune", error: null, removed: 1 });

@@ -1,35 +1,43 @@
-// Backs up one volume. restic commits a snapshot last, so killing it whenever consistency is in doubt leaves no backup.
+// Saves a volume's data as it is at one instant: from a Btrfs snapshot, or while its tasks are paused.
 import { join } from "node:path";
-import type { BackupJob } from "../../contract/backups/frames.ts";
 import type { ContainerRecord } from "../checkpoints/records.ts";
-import { type JobContext, waitUntil } from "./context.ts";
+import { type Backup as BackupContext, waitUntil } from "./context.ts";
+import { takeFingerprint } from "./fingerprint.ts";
 import { findFreezer, findNestedFreezer, isFrozen, whileFrozen } from "./freezer.ts";
 import { BACKUP_CHECK_GRACE_MS } from "./limits.ts";
-import { PRECOPY_TAG } from "./repository.ts";
+import type { Capture } from "./ports.ts";
 import { type RunOptions, TransientError } from "./restic.ts";
-import { canSnapshot, hasData, openSource, type Source, snapshotPathOf, withSnapshot } from "./source.ts";
-import { isSteady, runCommand, taskCgroupsOf, usersOf } from "./users.ts";
+import { saveData, savePrecopy } from "./save.ts";
+import {
+  canSnapshot,
+  hasData,
+  openSource,
+  refuseSubvolumes,
+  type Source,
+  snapshotPathOf,
+  trackChanges,
+  withSnapshot,
+} from "./source.ts";
+import { isSteady, taskCgroupsOf, usersOf } from "./users.ts";
 
 export const JOURNAL_SUFFIX = ".frozen";
-/** restic saved a snapshot, but could not read all files. */
-const INCOMPLETE = 3;
 
-type Backup = Extract<BackupJob, { do: "backup" }> & JobContext & { readonly path: string };
+/** With the agent's directory for backups. */
+type Backup = BackupContext & { readonly directory: string };
 
-/** @returns the snapshot's id */
-export async function backUpVolume(backup: Backup): Promise<string> {
+export async function captureVolume(backup: Backup): Promise<Capture> {
   const { core, restic, path, policy, persistenceId } = backup;
   const dir = core.settings.absoluteVolume(path);
   if (!(await hasData(dir))) throw new Error("the volume's data directory is missing");
-  const { command, consistency } = policy;
+  const { consistency } = policy;
   const usesSnapshot = ["auto", "snapshot"].includes(consistency) && (await canSnapshot(dir));
   if (consistency === "snapshot" && !usesSnapshot)
     throw new Error("the volume is not a Btrfs subvolume, so it has no snapshots: use --consistency pause");
-  if (command !== null) await restic.withRetries(() => runCommand(backup, path, command, backup.isConfined));
   const open = (from: string) => openSource(from, join(backup.directory, "source"));
   if (usesSnapshot) {
     const snapshot = snapshotPathOf(dir, persistenceId);
     return await withSnapshot(dir, snapshot, async () => {
+      await refuseSubvolumes(snapshot);
       const source = await open(snapshot);
       return await restic.withRetries(() => save(backup, "snapshot", source));
     });
@@ -38,7 +46,8 @@ export async function backUpVolume(backup: Backup): Promise<string> {
   if (consistency !== "none") return await restic.withRetries(() => saveAtRest(backup, source));
   if (!mayReadLive(backup, source))
     throw new Error("--consistency none in a namespace needs the mount option nosymfollow (util-linux 2.38)");
-  return await restic.withRetries(() => save(backup, "none", source));
+  const live = await restic.withRetries(() => save(backup, "none", source));
+  return { ...live, fingerprint: { ...live.fingerprint, digests: {} } };
 }
 
 function mayReadLive({ isConfined }: Backup, source: Source): boolean {
@@ -46,10 +55,25 @@ function mayReadLive({ isConfined }: Backup, source: Source): boolean {
 }
 
 /** Copies while the tasks run, so that they are paused only for the files that have changed since. */
-async function saveAtRest(backup: Backup, source: Source): Promise<string> {
-  const { core, path, restic, watchers } = backup;
-  if (usersOf(core, path).length > 0 && mayReadLive(backup, source))
-    await restic.run(backupArguments(backup, [PRECOPY_TAG]), { ...source, toleratedCode: INCOMPLETE });
+async function saveAtRest(backup: Backup, source: Source): Promise<Capture> {
+  const { core, path, clock } = backup;
+  if (usersOf(core, path).length === 0) return await saveUndisturbed(backup, source, async () => undefined);
+  const markChanged = await trackChanges(core.settings.absoluteVolume(path), clock);
+  try {
+    if (mayReadLive(backup, source)) await savePrecopy(backup, source);
+    return await saveUndisturbed(backup, source, markChanged);
+  } finally {
+    await markChanged();
+  }
+}
+
+/** @param prepare runs while nothing writes */
+async function saveUndisturbed(
+  backup: Backup,
+  source: Source,
+  prepare: () => Promise<void>,
+): Promise<Capture> {
+  const { core, path, watchers } = backup;
   const users = usersOf(core, path);
   const disturbed = new AbortController();
   const nested = () => users.flatMap((each) => taskCgroupsOf(core, each, path) ?? []).join();
@@ -65,7 +89,10 @@ async function saveAtRest(backup: Backup, source: Source): Promise<string> {
   try {
     watch();
     disturbed.signal.throwIfAborted();
-    const work = (method: string) => save(backup, method, { ...source, signal: disturbed.signal });
+    const work = async (method: string) => {
+      await prepare();
+      return await save(backup, method, { ...source, signal: disturbed.signal });
+    };
     return await (users.length === 0
       ? work("idle")
       : whilePaused(backup, users, disturbed, () => work("pause")));
@@ -78,8 +105,8 @@ async function whilePaused(
   backup: Backup,
   users: readonly ContainerRecord[],
   disturbed: AbortController,
-  work: () => Promise<string>,
-): Promise<string> {
+  work: () => Promise<Capture>,
+): Promise<Capture> {
   const { clock, pausedUntil, policy, directory, persistenceId } = backup;
   const found = Promise.all(users.map((user) => freezersOf(backup, user)));
   // A task that has ended meanwhile has no cgroup, which is a reason to try again.
@@ -90,11 +117,13 @@ async function whilePaused(
   const timer = clock.after(policy.pauseMsMax, () => disturbed.abort(new Error(tooLong)));
   const areFrozen = async () => (await Promise.all(freezers.map(isFrozen))).every(Boolean);
   for (const { containerId } of users) pausedUntil.set(containerId, Number.POSITIVE_INFINITY);
+  const startedMs = clock.monotonicMs();
   try {
-    return await whileFrozen(freezers, join(directory, persistenceId + JOURNAL_SUFFIX), async () => {
+    const capture = await whileFrozen(freezers, join(directory, persistenceId + JOURNAL_SUFFIX), async () => {
       await waitUntil({ clock, signal: disturbed.signal }, areFrozen, "a task did not freeze");
       return await work();
     });
+    return { ...capture, pausedMs: Math.round(clock.monotonicMs() - startedMs) };
   } finally {
     timer.cancel();
     for (const { containerId } of users)
@@ -124,22 +153,13 @@ async function freezersOf({ core, path }: Backup, user: ContainerRecord): Promis
   return files;
 }
 
-async function save(backup: Backup, method: string, options: RunOptions): Promise<string> {
-  const { restic, tags } = backup;
-  const args = backupArguments(backup, [...tags, `consistency=${method}`]);
-  const output = await restic.run(args, { ...options, toleratedCode: INCOMPLETE });
-  const [, id] = /^snapshot ([0-9a-f]+) saved$/m.exec(output.stdout) ?? [];
-  if (id === undefined) throw new Error(restic.describe(output));
-  const errors = output.stderr.split("\n").filter((line) => line.startsWith("error"));
-  const hasOnlyVanished = method === "none" && errors.every((line) => line.includes("no such file"));
-  if (output.code === 0 || hasOnlyVanished) return id;
-  const outcome = await restic.run(["forget", id]).then(
-    () => "",
-    () => `; do not restore backup ${id}`,
-  );
-  throw new Error(`some files could not be read${outcome}: ${restic.describe(output)}`);
-}
-
-function backupArguments({ series }: Backup, tags: readonly string[]): readonly string[] {
-  return ["backup", `--host=${series}`, `--tag=${tags.join()}`, "data"];
+async function save(backup: Backup, method: string, options: RunOptions): Promise<Capture> {
+  const at = Math.floor(backup.clock.wallMs());
+  const ended = new AbortController();
+  const signal = AbortSignal.any([ended.signal, backup.signal, ...(options.signal ? [options.signal] : [])]);
+  const [snapshotId, fingerprint] = await Promise.all([
+    saveData(backup, method, { ...options, signal }),
+    takeFingerprint({ ...options, signal }),
+  ]).finally(() => ended.abort());
+  return { snapshotId, method, at, fingerprint, pausedMs: 0 };
 }

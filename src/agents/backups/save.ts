@@ -1,0 +1,50 @@
+// Has restic save a snapshot of a volume's data, and decides whether it is complete.
+import { PRECOPY_TAG } from "../../contract/backups/tags.ts";
+import type { Backup } from "./context.ts";
+import type { ResticOutput } from "./ports.ts";
+import { dataTags } from "./repository.ts";
+import type { Restic, RunOptions } from "./restic.ts";
+
+/** restic saved a snapshot, but could not read all files. */
+const INCOMPLETE = 3;
+/** restic only warns about the second, and exits with 0. */
+const OMISSION = /^error|can not obtain extended attribute/;
+const VANISHED = /: no such file or directory$/;
+
+export async function savePrecopy({ restic, series }: Backup, options: RunOptions): Promise<void> {
+  const args = ["backup", `--host=${series}`, `--tag=${PRECOPY_TAG}`, "data"];
+  await restic.run(args, { ...options, toleratedCode: INCOMPLETE });
+}
+
+/** @returns the snapshot's ID */
+export async function saveData(backup: Backup, method: string, options: RunOptions): Promise<string> {
+  const { restic, series, record } = backup;
+  const tags = [...(record === undefined ? backup.tags : dataTags(backup.tags)), `consistency=${method}`];
+  let [omission, hasVanished] = ["", false];
+  const onError = (line: string) => {
+    // Files come and go while restic reads a live volume.
+    if (method === "none" && VANISHED.test(line)) hasVanished = true;
+    else if (OMISSION.test(line)) omission ||= line;
+  };
+  const args = ["backup", `--host=${series}`, `--tag=${tags.join()}`, "data"];
+  const output = await restic.run(args, { ...options, toleratedCode: INCOMPLETE, onError });
+  const id = savedId(restic, output);
+  if (omission === "" && (output.code === 0 || hasVanished)) return id;
+  const cause = restic.describe({ ...output, stderr: omission || output.stderr });
+  const warning = record === undefined ? await withdraw(restic, id) : "";
+  throw new Error(`some files could not be read${warning}: ${cause}`);
+}
+
+/** A leader from before log format 12 lists every snapshot. */
+function withdraw(restic: Restic, id: string): Promise<string> {
+  return restic.run(["forget", id]).then(
+    () => "",
+    () => `; do not restore backup ${id}`,
+  );
+}
+
+export function savedId(restic: Restic, output: ResticOutput): string {
+  const [, id] = /^snapshot ([0-9a-f]+) saved$/m.exec(output.stdout) ?? [];
+  if (id === undefined) throw new Error(restic.describe(output));
+  return id;
+}

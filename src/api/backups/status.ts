@@ -1,0 +1,44 @@
+// The response with the state of a volume's backups, verification and restore.
+import type { VolumeBackupStatus } from "../../contract/backups/views.ts";
+import { isUnused } from "../../state/backups/model.ts";
+import { dataPathOf, findNamedVolume, replacesAbsentCopy } from "../../state/named-volumes/model.ts";
+import type { VolumeName } from "../../state/named-volumes/types.ts";
+import type { ApiContext } from "../context.ts";
+import { legacyJson, type Reply, text } from "../http/reply.ts";
+
+export function statusReply({ master, volumeBackups }: ApiContext, { owner, name }: VolumeName): Reply {
+  const state = master.state();
+  const volume = findNamedVolume(state, { owner, name });
+  if (volume === undefined) return text(404, `Volume "${name}" does not exist`);
+  const { backups, restore, hostname, verification } = volume;
+  const status: VolumeBackupStatus = {
+    name,
+    owner,
+    hostname,
+    policy: backups?.policy ?? null,
+    isRequested: backups?.request !== undefined,
+    newest: backups?.newest ?? null,
+    failure: backups?.failure ?? null,
+    isUnused: isUnused(state, volume),
+    isRepositoryDamaged: state.backupRepository?.damage !== undefined,
+    drop: backups?.drop ?? null,
+    verification:
+      verification === undefined
+        ? null
+        : { backupId: verification.backupId, result: verification.result ?? null },
+    activity: volumeBackups.scheduler.activityOf(volume),
+    restore:
+      restore === undefined
+        ? null
+        : {
+            phase: restore.phase,
+            backupId: restore.backupId,
+            hostname: restore.place.hostname,
+            error: restore.error ?? null,
+            keptAs: restore.keptAs ?? null,
+            differences: restore.differences ?? null,
+            ...(replacesAbsentCopy(state, volume) && { absentCopy: { hostname, path: dataPathOf(volume) } }),
+          },
+  };
+  return legacyJson(JSON.stringify(status), null);
+}

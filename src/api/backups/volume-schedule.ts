@@ -1,0 +1,150 @@
+// Starts the restores, backups and verifications of volumes, and says why each of the others waits.
+import type { BackupJobResult } from "../../contract/backups/frames.ts";
+import type { BackupActivity } from "../../contract/backups/views.ts";
+import { backupObstacle, checkBackupLimit } from "../../state/backups/decide.ts";
+import { backupDueAt } from "../../state/backups/model.ts";
+import { BACKUP_CHECKS_SINCE } from "../../state/backups/types.ts";
+import type { ClusterState } from "../../state/model.ts";
+import { persistentVolumeOf } from "../../state/named-volumes/model.ts";
+import { servicesOwnersOf } from "../../state/named-volumes/namespaces.ts";
+import type { NamedVolume, VolumePlace } from "../../state/named-volumes/types.ts";
+import { AGENT_BACKUPS_RUNNING_MAX, BACKUPS_RUNNING_MAX, OWNER_BACKUPS_RUNNING_MAX } from "./limits.ts";
+import type { Maintenance } from "./maintenance.ts";
+import type { RunnerOptions, Running, WorkRunner } from "./runner.ts";
+import { effectiveOwner } from "./tags.ts";
+import { backupWork, commandWork, restoreWork, verificationWork } from "./work.ts";
+
+type Task = keyof BackupActivity;
+
+interface Scan {
+  readonly state: ClusterState;
+  readonly servicesOwners: readonly string[];
+}
+
+const keyOf = (task: Task, { id }: NamedVolume) => `${task} ${id}`;
+
+export class VolumeSchedule {
+  readonly #options: RunnerOptions;
+  readonly #runner: WorkRunner;
+  readonly #maintenance: Maintenance;
+  /** By volume, the id of the command that has succeeded for its next backup. */
+  readonly #prepared = new Map<string, string>();
+  /** By key. */
+  #waits = new Map<string, string | null>();
+
+  constructor(options: RunnerOptions, runner: WorkRunner, maintenance: Maintenance) {
+    this.#options = options;
+    this.#runner = runner;
+    this.#maintenance = maintenance;
+  }
+
+  noteEnd({ id, job, volume }: Running, { error }: BackupJobResult): void {
+    if (volume === undefined || job.do === "verify") return;
+    if (job.do === "command" && error === undefined) this.#prepared.set(volume.id, id);
+    else this.#prepared.delete(volume.id);
+  }
+
+  activity(volume: NamedVolume): BackupActivity {
+    const of = (task: Task) => {
+      const running = this.#runner.get(keyOf(task, volume));
+      const reason =
+        running?.job.do === "command" ? "its --command is running" : this.#waits.get(keyOf(task, volume));
+      if (reason != null) return { phase: "waiting", reason } as const;
+      return running === undefined ? null : ({ phase: "running", reason: null } as const);
+    };
+    return { backup: of("backup"), restore: of("restore"), verification: of("verification") };
+  }
+
+  /** Restores come first, then requests, and then the backups that have been due the longest. */
+  scan(state: ClusterState, volumes: readonly NamedVolume[], wallMs: number): void {
+    const scan = { state, servicesOwners: servicesOwnersOf(state) };
+    this.#waits = new Map();
+    const attempt = (task: Task, volume: NamedVolume, start: () => string | null) => {
+      if (this.#runner.get(keyOf(task, volume)) === undefined) this.#waits.set(keyOf(task, volume), start());
+    };
+    for (const volume of volumes)
+      if (volume.restore?.phase === "running") attempt("restore", volume, () => this.#restore(state, volume));
+    for (const volume of volumes)
+      if (volume.verification && !volume.verification.result)
+        attempt("verification", volume, () => this.#verify(scan, volume));
+    const due = volumes
+      .map((volume) => ({ volume, at: backupDueAt(volume, wallMs) }))
+      .filter(({ at }) => at <= wallMs)
+      .sort((a, b) => a.at - b.at);
+    for (const { volume } of due) attempt("backup", volume, () => this.#backUp(scan, volume));
+  }
+
+  /** Like the next two, returns why the job waits, or null. */
+  #restore(state: ClusterState, volume: NamedVolume): string | null {
+    const { restore } = volume;
+    if (restore === undefined) return null;
+    const refusal = lossOf(state, restore.place);
+    const wait =
+      refusal === null ? (this.#absence(restore.place) ?? this.#maintenance.exclusion(state)) : null;
+    if (wait === null)
+      this.#runner.start(keyOf("restore", volume), restoreWork(state, volume, restore), refusal);
+    return wait;
+  }
+
+  /** A schedule waits for its volume, and becomes stale. A request fails once the agent is lost. */
+  #backUp(scan: Scan, volume: NamedVolume): string | null {
+    const { state } = scan;
+    const { backups, agentId } = volume;
+    if (backups === undefined) return null;
+    const obstacle = backupObstacle(state, volume);
+    if (obstacle !== null && backups.request === undefined) return obstacle;
+    const absence = lossOf(state, volume) === null ? this.#absence(volume) : null;
+    const refusal = obstacle ?? checkBackupLimit(state, volume);
+    const wait = absence ?? (refusal === null ? this.#whyNoRoom(scan, volume) : null);
+    if (wait !== null) return wait;
+    const hasRecord = state.format >= BACKUP_CHECKS_SINCE && this.#options.agents.checksBackups(agentId);
+    const backup = backupWork(state, volume, backups, hasRecord);
+    const { command } = backups.policy;
+    const first = hasRecord && command !== null ? commandWork(backup, volume, command) : backup;
+    const work = this.#prepared.get(volume.id) === first.id ? backup : first;
+    this.#runner.start(keyOf("backup", volume), work, refusal);
+    return null;
+  }
+
+  #verify(scan: Scan, volume: NamedVolume): string | null {
+    const { state } = scan;
+    const { verification, agentId, hostname } = volume;
+    if (verification === undefined) return null;
+    const loss = lossOf(state, volume);
+    const wait = loss === null ? (this.#absence(volume) ?? this.#whyNoRoom(scan, volume)) : null;
+    if (wait !== null) return wait;
+    const refusal =
+      loss ?? (this.#options.agents.checksBackups(agentId) ? null : `upgrade agent ${hostname} first`);
+    this.#runner.start(keyOf("verification", volume), verificationWork(state, volume, verification), refusal);
+    return null;
+  }
+
+  #absence({ agentId, hostname }: VolumePlace): string | null {
+    return this.#options.agents.isConnected(agentId) ? null : `agent ${hostname} is not connected`;
+  }
+
+  /** An owner has one job per agent at a time, so that its slow ones delay no other owner's. No reason names another's. */
+  #whyNoRoom({ state, servicesOwners }: Scan, volume: NamedVolume): string | null {
+    const maintenance = this.#maintenance.exclusion(state) ?? this.#maintenance.hold(state, volume.id);
+    if (maintenance !== null) return maintenance;
+    const running = this.#runner.inRepository().filter(({ job }) => job.do !== "check");
+    if (running.length >= BACKUPS_RUNNING_MAX) return `the cluster already runs ${running.length} backups`;
+    const owner = effectiveOwner(state, volume, servicesOwners);
+    const own = running.filter((work) => work.volume?.owner === owner);
+    const isOnAgent = ({ agentId }: Running) => agentId === volume.agentId;
+    if (own.some(isOnAgent))
+      return `agent ${volume.hostname} runs another backup or verification of its owner`;
+    if (own.length >= OWNER_BACKUPS_RUNNING_MAX) return `its owner already runs ${own.length} backups`;
+    const count = running.filter(isOnAgent).length;
+    return count < AGENT_BACKUPS_RUNNING_MAX
+      ? null
+      : `agent ${volume.hostname} already runs ${count} backups`;
+  }
+}
+
+/** A disconnected agent is expected back. */
+function lossOf(state: ClusterState, place: VolumePlace): string | null {
+  const isUnreachable = state.agents.get(place.agentId)?.connection.kind === "unreachable";
+  const isLost = isUnreachable || persistentVolumeOf(state, place) === undefined;
+  return isLost ? `agent ${place.hostname} is unreachable or gone` : null;
+}
