@@ -1,6 +1,8 @@
 // `npm run sim`: runs consecutive seeds until one fails, and prints how to reproduce the failure.
 import { parseArgs } from "node:util";
 import type { CheckFailure } from "./checkers/check.ts";
+import { BACKUPS_TICKS, backupsSwarm } from "./worlds/backups/options.ts";
+import { BackupsWorld } from "./worlds/backups/world.ts";
 import { BENCH_TICKS, type BenchKind, benchOptions } from "./worlds/cluster/bench.ts";
 import { formatOptions, swarmOptions, TICK_MS } from "./worlds/cluster/options.ts";
 import { type Printer, type RunResult, World } from "./worlds/cluster/world.ts";
@@ -22,7 +24,8 @@ const HELP = `Usage: npm run sim -- [options]
   --world W     cluster: a whole cluster; raft: Raft members with register clients; services: a cluster
                 that runs the services framework; preemption: roles that compete for a full cluster;
                 kubernetes: the Kubernetes framework with a model of Kubernetes; mixed: all four
-                frameworks, with namespaces, volumes and a restore (default: cluster)
+                frameworks, with namespaces, volumes and a restore; backups: backups, moves and restores
+                of volumes, with a model of restic (default: cluster)
   --verbose     print every line of the trace
   --bench       run the fixed speed benchmark (default: ${BENCH_TICKS} ticks, one hour)
   --idle        with --bench: almost no load
@@ -38,9 +41,16 @@ interface Arguments {
   readonly world: WorldName;
 }
 
-const WORLDS = ["cluster", "raft", "services", "preemption", "kubernetes", "mixed"] as const;
+const WORLDS = ["cluster", "raft", "services", "preemption", "kubernetes", "mixed", "backups"] as const;
 type WorldName = (typeof WORLDS)[number];
-type AnyWorld = World | RaftWorld | ServicesWorld | PreemptionWorld | KubernetesWorld | MixedWorld;
+type AnyWorld =
+  | World
+  | RaftWorld
+  | ServicesWorld
+  | PreemptionWorld
+  | KubernetesWorld
+  | MixedWorld
+  | BackupsWorld;
 
 interface Totals {
   runs: number;
@@ -89,6 +99,7 @@ function createWorld(seed: string, { ticks, bench, world, verbose }: Arguments):
   if (world === "kubernetes")
     return new KubernetesWorld(kubernetesSwarm(seed, ticks ?? KUBERNETES_TICKS), printer);
   if (world === "mixed") return new MixedWorld(mixedSwarm(seed, ticks ?? MIXED_TICKS), printer);
+  if (world === "backups") return new BackupsWorld(backupsSwarm(seed, ticks ?? BACKUPS_TICKS), printer);
   const options = bench === null ? swarmOptions(seed, ticks) : benchOptions(ticks ?? BENCH_TICKS, bench);
   return new World(options, printer);
 }
@@ -167,6 +178,7 @@ function flagOf(world: AnyWorld): string {
   if (world instanceof World) return "";
   if (world instanceof PreemptionWorld) return " --world preemption";
   if (world instanceof KubernetesWorld) return " --world kubernetes";
+  if (world instanceof BackupsWorld) return " --world backups";
   if (world instanceof MixedWorld) return " --world mixed";
   return world instanceof RaftWorld ? " --world raft" : " --world services";
 }

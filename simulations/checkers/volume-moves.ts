@@ -12,12 +12,17 @@ export class VolumeWrites {
   /** The number of writes, by volume. */
   readonly written = new Map<string, number>();
 
-  write(agents: readonly AgentMachine[]): void {
+  /** @param restored volumes that may return to an earlier write */
+  write(agents: readonly AgentMachine[], restored: readonly string[] = []): void {
     const writers = new Map<string, string>();
     for (const { name: machine, runtime, volumes } of agents) {
       for (const { source, named } of runtime.running().flatMap(({ spec }) => spec.volumes ?? [])) {
         if (named === undefined) continue;
         const [{ name }, path] = [named, DATA_PATH.exec(source)?.[1] ?? ""];
+        if (restored.includes(name)) {
+          volumes.contents.set(path, (volumes.contents.get(path) ?? 0) + 1);
+          continue;
+        }
         const [expected, found] = [this.written.get(name) ?? 0, volumes.contents.get(path) ?? 0];
         const details = () => ({ name, machine, other: writers.get(name), expected, found });
         check((writers.get(name) ?? machine) === machine, "two copies of a volume are writable", details);

@@ -46,6 +46,11 @@ export const BUGS = {
   50: "the etcd adapter loses an acknowledged write, or serves a stale read",
   51: "the etcd adapter uses a revision again",
   52: "an etcd watch misses events",
+  60: "a move loses a volume",
+  61: "a retention deletes a backup that it must keep",
+  62: "a volume is no longer backed up",
+  63: "a listed backup cannot be restored",
+  64: "the lock of a live restic process is removed",
 } as const;
 
 export type BugNumber = keyof typeof BUGS;

@@ -1,4 +1,5 @@
 // All mutants, sorted by bug number, and the bug variants that this design rules out.
+import { BACKUP_MUTANTS } from "./catalogue/backups.ts";
 import { DISK_MUTANTS } from "./catalogue/disk.ts";
 import { ELECTION_MUTANTS } from "./catalogue/elections.ts";
 import { ETCD_MUTANTS } from "./catalogue/etcd.ts";
@@ -20,6 +21,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...KUBERNETES_MUTANTS,
   ...MIXED_MUTANTS,
   ...ETCD_MUTANTS,
+  ...BACKUP_MUTANTS,
 ].sort((a, b) => bugOf(a) - bugOf(b));
 
 export const IMPOSSIBLE: readonly ImpossibleBug[] = [

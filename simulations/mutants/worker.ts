@@ -80,6 +80,11 @@ async function loadWorld(world: string, likely: Mutant["likely"]): Promise<Run> 
     const { MixedWorld } = await import("../worlds/mixed/world.ts");
     return (seed, ticks) => new MixedWorld(mixedSwarm(seed, ticks)).run();
   }
+  if (world === "backups") {
+    const { backupsSwarm } = await import("../worlds/backups/options.ts");
+    const { BackupsWorld } = await import("../worlds/backups/world.ts");
+    return (seed, ticks) => new BackupsWorld(backupsSwarm(seed, ticks)).run();
+  }
   const { swarmOptions } = await import("../worlds/cluster/options.ts");
   const { World } = await import("../worlds/cluster/world.ts");
   return (seed, ticks) => new World(swarmOptions(seed, ticks)).run();

@@ -2,9 +2,10 @@
 import { randomUuid } from "../kernel/random.ts";
 import { expandAgentSpecs } from "./agent-specs.ts";
 import { type InjectedFault, SimulatedCluster, TEST } from "./cluster.ts";
+import type { SimulatedBackups } from "./machines/machine.ts";
 import { configureRoles, roleCommands } from "./roles.ts";
 import type { Cluster, SimulationOptions, SimulationReport } from "./types.ts";
-import { ClusterWorld } from "./world.ts";
+import { ClusterWorld, type WorldOptions } from "./world.ts";
 
 export type Test = (cluster: Cluster) => unknown;
 
@@ -14,6 +15,8 @@ export interface AttemptOptions {
   readonly test: (cluster: Cluster, world: ClusterWorld) => unknown;
   /** Selects the planned faults to inject. @param run counted from 1 @param number position in that run's plan */
   readonly shouldInject: (run: number, number: number) => boolean;
+  readonly backups?: SimulatedBackups;
+  readonly print?: WorldOptions["print"];
 }
 
 export interface Attempt {
@@ -30,7 +33,13 @@ const BOOTSTRAP_TIMEOUT_MS = 300_000;
 /** In virtual time. A test that runs longer is assumed to hang. */
 const TEST_TIMEOUT_MS = 30 * 86_400_000;
 
-export async function attempt({ seed, options, test, shouldInject }: AttemptOptions): Promise<Attempt> {
+export async function attempt({
+  seed,
+  options,
+  test,
+  shouldInject,
+  ...parts
+}: AttemptOptions): Promise<Attempt> {
   const { masters = 3, agents = 3, tasks = () => undefined, preemption = false, signal } = options;
   const commands = roleCommands(options.roles ?? {});
   let failure: Attempt["failure"];
@@ -39,7 +48,7 @@ export async function attempt({ seed, options, test, shouldInject }: AttemptOpti
     world.loop.stop();
   };
   const world = new ClusterWorld(
-    { seed, masters, agents: expandAgentSpecs(agents), taskBehavior: tasks, preemption },
+    { seed, masters, agents: expandAgentSpecs(agents), taskBehavior: tasks, preemption, ...parts },
     failed,
   );
   const onAbort = (): void => failed(signal?.reason);

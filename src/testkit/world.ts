@@ -6,7 +6,13 @@ import { DEFAULT_POLICY } from "../state/policy.ts";
 import type { Hardware } from "./agent-specs.ts";
 import { createAgentFakes } from "./machines/agent-fakes.ts";
 import { AgentMachine, type AgentMachineOptions } from "./machines/agent-machine.ts";
-import type { ClusterEnvironment, ClusterOptions, Machine, MasterListeners } from "./machines/machine.ts";
+import type {
+  ClusterEnvironment,
+  ClusterOptions,
+  Machine,
+  MasterListeners,
+  SimulatedBackups,
+} from "./machines/machine.ts";
 import { MasterMachine, membersOf } from "./machines/master-machine.ts";
 import { RealIoTracker } from "./process/real-io.ts";
 import { UserProcess } from "./process/user-process.ts";
@@ -25,6 +31,11 @@ export interface WorldOptions {
   readonly preemption?: boolean;
   /** Exposes the masters on real ports, for schedulers outside the simulation. */
   readonly listeners?: MasterListeners;
+  readonly backups?: SimulatedBackups;
+  /** Gets each line of the trace, with its virtual time in microseconds. */
+  readonly print?:
+    | ((us: number, source: string, message: string, details: () => unknown) => void)
+    | undefined;
 }
 
 const NETWORK = { latencyUs: { low: 100, high: 1_000 }, sendTimeoutMs: { low: 5_000, high: 15_000 } };
@@ -53,8 +64,8 @@ export class ClusterWorld {
   readonly #failed: (error: unknown) => void;
 
   constructor(options: WorldOptions, failed: (error: unknown) => void) {
-    const { seed, masters, agents, listeners } = options;
-    this.trace = new Trace();
+    const { seed, masters, agents, listeners, backups, print } = options;
+    this.trace = new Trace(print === undefined ? null : (...line) => print(this.loop.now, ...line));
     const { loop, trace } = this;
     this.#options = options;
     this.#failed = failed;
@@ -67,6 +78,7 @@ export class ClusterWorld {
       network: this.network,
       options: clusterOptions(options),
       ...(listeners === undefined ? {} : { listeners }),
+      ...(backups === undefined ? {} : { backups }),
       onUnexpectedExit: (machine, reason) => this.#restart(machine, reason),
     };
     this.masters = Array.from({ length: masters }, (_, i) => new MasterMachine(`m${i + 1}`, environment));

@@ -66,7 +66,9 @@ export class AgentMachine extends Machine {
   protected run(life: Incarnation, clock: Clock, random: Random): void {
     const { options, network } = this.world;
     const { fetcher, networks, clusterNetwork, probes } = this.#deps;
+    const backups = this.world.backups?.forAgent(this, { clock, random, logger: this.logger() });
     const agent = createAgent({
+      ...(backups && { backups }),
       clock,
       steadyMs: () => steadyMs(this.world.loop.now, this.oscillator),
       random,

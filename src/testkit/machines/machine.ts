@@ -1,5 +1,9 @@
 // Base class of simulated machines: the disk and clocks, which outlive a process, and the process lifecycle. The
 // process itself runs production code.
+import type { AgentOptions } from "../../agents/agent-types.ts";
+import type { BackupJobs } from "../../agents/backups/backup-jobs.ts";
+import type { VolumeBackupParts } from "../../api/backups/volume-backups.ts";
+import type { BaseContext } from "../../api/base-context.ts";
 import type { Api, ApiOptions } from "../../api/types.ts";
 import type { Clock, Logger, Random } from "../../kernel/ports.ts";
 import { below, seededRandom } from "../../kernel/random.ts";
@@ -42,6 +46,12 @@ export interface MasterListeners {
   open(name: string, deps: Pick<ApiOptions, "master" | "clock" | "random" | "logger">): Promise<Api>;
 }
 
+/** Gives each process that starts its part in the backups of volumes. */
+export interface SimulatedBackups {
+  forMaster(machine: Machine, context: BaseContext): VolumeBackupParts;
+  forAgent(machine: Machine, ports: Pick<AgentOptions, "clock" | "random" | "logger">): BackupJobs;
+}
+
 /** The environment of any machine. */
 export interface MachineEnvironment {
   readonly options: HardwareOptions;
@@ -59,6 +69,7 @@ export interface ClusterEnvironment extends MachineEnvironment {
   readonly options: ClusterOptions;
   /** Exposes the masters on real ports. Without it, they are reachable only inside the simulation. */
   readonly listeners?: MasterListeners;
+  readonly backups?: SimulatedBackups;
   onUnexpectedExit(machine: Machine, reason: string): void;
 }
 

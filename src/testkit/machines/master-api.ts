@@ -1,5 +1,7 @@
 // The API of a simulated master, without HTTP. Agent sessions use the production code; frameworks exchange frames.
 import { AgentSessions } from "../../api/agents/sessions.ts";
+import type { BackupScheduler } from "../../api/backups/scheduler.ts";
+import type { VolumeBackupParts } from "../../api/backups/volume-backups.ts";
 import type { BaseContext } from "../../api/base-context.ts";
 import type { MemberId } from "../../kernel/ids.ts";
 import type { EffectSink } from "../../master/types.ts";
@@ -12,9 +14,13 @@ export class SimMasterApi implements EffectSink {
   readonly agents: AgentSessions;
   readonly frameworks: SchedulerServer;
   readonly stores: StoreServer;
+  readonly #backupScheduler: BackupScheduler | undefined;
   #leading = false;
 
-  constructor(deps: Pick<BaseContext, "master" | "clock" | "random" | "logger"> & { readonly name: string }) {
+  constructor(
+    deps: Pick<BaseContext, "master" | "clock" | "random" | "logger"> & { readonly name: string },
+    backups: (context: BaseContext) => VolumeBackupParts | undefined,
+  ) {
     const { name, ...ports } = deps;
     const advertised = { id: name, host: name, port: AGENT_PORT, version: "0.0.0" };
     const context: BaseContext = {
@@ -27,7 +33,9 @@ export class SimMasterApi implements EffectSink {
       advertised: () => advertised,
       memberApiAddress: (id) => `${id}:${AGENT_PORT}`,
     };
-    this.agents = new AgentSessions(context);
+    const volumeBackups = backups(context);
+    this.#backupScheduler = volumeBackups?.scheduler;
+    this.agents = new AgentSessions({ ...context, ...(volumeBackups && { volumeBackups }) });
     this.frameworks = new SchedulerServer(context);
     this.stores = new StoreServer(context);
   }
@@ -43,10 +51,12 @@ export class SimMasterApi implements EffectSink {
 
   onLeading(): void {
     this.#leading = true;
+    this.#backupScheduler?.start();
   }
 
   onNotLeading(leader: MemberId | null): void {
     this.#leading = false;
+    this.#backupScheduler?.stop();
     this.frameworks.endAll();
     this.stores.endAll();
     this.agents.redirectAll(leader);

@@ -157,7 +157,9 @@ export class MasterMachine extends Machine {
   }
 
   async #listen(deps: ListenerDeps, port: Network): Promise<void> {
-    const api = new SimMasterApi({ ...deps, name: this.name });
+    const api = new SimMasterApi({ ...deps, name: this.name }, (context) =>
+      this.world.backups?.forMaster(this, context),
+    );
     deps.master.attach(api);
     void port.listen(`${this.name}:${SDK_PORT}`, (connection) => api.frameworks.accept(connection, true));
     void port.listen(`${this.name}:${STORE_PORT}`, (connection) => api.stores.accept(connection));
