@@ -7,14 +7,11 @@ import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import type { VolumeInfo } from "../../../src/contract/named-volumes.ts";
 import { assertDefined } from "../../../src/kernel/assert.ts";
 import type { Environment, Machine } from "../../machines/machine.ts";
-import { type SetupCluster, startSetupCluster, workDirectory } from "../../machines/setup-cluster.ts";
-import type { Site } from "../../machines/site.ts";
-import { ensureRclone } from "../../support/programs.ts";
-import { POSTGRES, pushImages } from "../application/images.ts";
+import type { SetupCluster } from "../../machines/setup-cluster.ts";
 import { examplesIn, ROOT } from "../manual/examples.ts";
+import { SECRET_KEY, startBackupCluster } from "./cluster.ts";
 
 const POLL = { timeout: 150_000, interval: 1_000 };
-const SECRET_KEY = "your-secret-key";
 const PAGE = "docs/guides/volume-backups.md";
 const EXAMPLES = examplesIn(PAGE, readFileSync(join(ROOT, PAGE), "utf8")).map(({ commands }) =>
   commands.join("\n"),
@@ -38,29 +35,10 @@ async function machineOfVolume(): Promise<Machine> {
   );
 }
 
-/** The volumes of host-1 are on Btrfs. */
-async function prepare(site: Site): Promise<void> {
-  await pushImages(join(site.directory, "registry"), [
-    { ...POSTGRES, build: `${POSTGRES.build}; add $pg/psql` },
-  ]);
-  const server = assertDefined(site.servers[0], "host-1");
-  await server.run(`set -e; truncate --size 1G /var/lib/btrfs.img; mkfs.btrfs -q /var/lib/btrfs.img
-    dir=${workDirectory(site, server)}/volumes; mkdir -p $dir; mount -o loop /var/lib/btrfs.img $dir; btrfs quota enable $dir`);
-}
-
 vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 });
 
 beforeAll(async () => {
-  cluster = await startSetupCluster({ prepare });
-  const { workstation } = cluster;
-  const address = `${workstation.address}:9000`;
-  await workstation.run("mkdir s3");
-  const serve = ["serve", "s3", "s3", "--addr", address, "--auth-key", `backup,${SECRET_KEY}`];
-  const s3 = workstation.start("s3", [await ensureRclone(), ...serve]);
-  await vi.waitFor(() => expect(s3.log()).toContain(address), POLL);
-  location = `s3:http://${address}/backups/production`;
-  await run("tepui namespace create shop; tepui namespace create bank", cluster.admin);
-  shop = await cluster.member("kim", "shop", "developer");
+  ({ cluster, shop, location } = await startBackupCluster());
 });
 
 afterAll(() => cluster?.destroy());
