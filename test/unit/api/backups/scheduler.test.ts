@@ -7,7 +7,10 @@ import type { BackupJobFrame, BackupJobResult } from "../../../../src/contract/b
 import { backupProblems } from "../../../../src/history/views/backup-problems.ts";
 import { assertDefined } from "../../../../src/kernel/assert.ts";
 import { seededRandom } from "../../../../src/kernel/random.ts";
-import { BACKUP_MAINTENANCE_RETRY_MS, BACKUP_PRUNE_INTERVAL_MS } from "../../../../src/state/backups/limits.ts";
+import {
+  BACKUP_MAINTENANCE_RETRY_MS,
+  BACKUP_PRUNE_INTERVAL_MS,
+} from "../../../../src/state/backups/limits.ts";
 import { MAINTENANCE_SCHEDULE } from "../../../../src/state/backups/model.ts";
 import { findNamedVolume } from "../../../../src/state/named-volumes/model.ts";
 import { AGENT_INFO, FakeAgent } from "../support/fake-agent.ts";
