@@ -61,6 +61,8 @@ export interface AgentOptions {
   readonly volumes: Volumes;
   /** If omitted, the agent moves no volumes. */
   readonly transfers?: VolumeTransfers | undefined;
+  /** The TCP and UDP ports that programs on the machine are bound to. If omitted, all count as free. */
+  readonly boundPorts?: () => Promise<readonly number[]>;
   readonly fetcher: Fetcher;
   readonly networks: Networks;
   /** If omitted, the agent gets no frames of the cluster network. */

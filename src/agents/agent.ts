@@ -7,6 +7,7 @@ import { errorMessage } from "../kernel/errors.ts";
 import type { ContainerId } from "../kernel/ids.ts";
 import { replaceAll } from "../kernel/lists.ts";
 import type { Timer } from "../kernel/ports.ts";
+import { AgentAdmission } from "./admission.ts";
 import {
   type Agent,
   type AgentOptions,
@@ -86,6 +87,7 @@ class AgentDriver implements Agent {
   readonly #launchHealth: LaunchHealth;
   readonly #fetches: FetchQueue;
   readonly #checker: Checker;
+  readonly #admission: AgentAdmission;
   readonly #mover: Mover | undefined;
   /** Background jobs in progress. */
   readonly #backgroundJobs = new Set<Promise<void>>();
@@ -140,6 +142,7 @@ class AgentDriver implements Agent {
       ],
       onRevoked: (certificates) => options.onRevoked?.(certificates),
     });
+    this.#admission = new AgentAdmission(this.#core, options);
     const { transfers } = options;
     this.#mover =
       transfers &&
@@ -359,6 +362,8 @@ class AgentDriver implements Agent {
       this.#options.backups?.receive(frame, (result) => this.#link.send(result));
     else if (frame.kind === "images-plan" || frame.kind === "image-sources")
       this.#options.images?.receive(frame);
+    else if (frame.kind === "admission-query")
+      void this.#admission.respond(frame).then((result) => this.#link.send(result));
     else if (frame.kind === "copy-volumes") this.#mover?.receive(frame);
     else if (frame.kind === "usage-query") this.#options.usageHistory?.receive(frame);
     else this.#enqueueInput({ kind: "frame", frame });
@@ -568,6 +573,7 @@ class AgentDriver implements Agent {
     const frame = {
       ...buildRegistration(this.#core, this.#options.version),
       ...(this.#options.backups && { takesBackups: true, checksBackups: true }),
+      takesAdmission: true,
       ...(this.#mover && { movesVolumes: true }),
     };
     this.#link.register(attempt, clusterNetwork === undefined ? frame : { ...frame, clusterNetwork });

@@ -167,6 +167,13 @@ const toAgentFields: Readonly<Record<string, Readonly<Record<string, Check>>>> =
     only: (value) => value === undefined || isStrings(value),
   },
   "copy-volumes": { moveId: isString, source: isString, ticket: isString, isFinal: isOptionalBoolean },
+  "admission-query": {
+    id: isNumber,
+    bytes: isNumber,
+    ports: Array.isArray,
+    images: Array.isArray,
+    measured: Array.isArray,
+  },
   "backup-job": { id: isString, repository: isObject, job: isObject },
   "inventory-request": { knownImages: isStrings },
   "register-request": {},

@@ -154,3 +154,10 @@ export const LAUNCH_PROCESSES_MIN = 8;
 export const LAUNCH_PROBE_INTERVAL_MS = 2_000;
 /** A small disk is too full for launches only below this fraction of free space. */
 export const LAUNCH_DISK_FRACTION_MIN = 0.02;
+
+/** How long the response to an admission query waits for a pull or a measurement. */
+export const ADMISSION_WAIT_MS = 2_000;
+/** How long the result of a slower one is kept for the next query. */
+export const ADMISSION_RESULT_KEPT_MS = 30_000;
+/** The pulls and measurements that admission queries run at once for one namespace. */
+export const ADMISSION_JOBS_MAX = 8;

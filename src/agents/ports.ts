@@ -67,6 +67,8 @@ export interface Volumes {
   remove(location: VolumeLocation): Promise<void>;
   /** In bytes. */
   usage?(path: string): Promise<number>;
+  /** The space that is free now on the disk that holds new volumes. */
+  freeBytes?(): Promise<number>;
 }
 
 export interface FetchRequest {

@@ -10,13 +10,14 @@ export function toResumeFrame(frame: RegisterAgent, { agentId, registration }: R
   for (const { frameworkId, taskId } of frame.tasks) digest.add("task", frameworkId, taskId);
   for (const { frameworkId, executor } of frame.executors)
     digest.add("executor", frameworkId, executor.executor_id.value);
-  const { instance, takesBackups, checksBackups, clusterNetwork } = frame;
+  const { instance, takesAdmission, takesBackups, checksBackups, clusterNetwork } = frame;
   return {
     kind: "resume",
     agentId,
     registration,
     digest: digest.value(),
     ...(instance !== undefined && { instance }),
+    ...(takesAdmission !== undefined && { takesAdmission }),
     ...(takesBackups !== undefined && { takesBackups }),
     ...(checksBackups !== undefined && { checksBackups }),
     ...(clusterNetwork !== undefined && { clusterNetwork }),

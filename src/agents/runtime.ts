@@ -110,6 +110,8 @@ export interface Runtime {
    * @returns the names of the removed images
    */
   pruneImages?(excluded: readonly string[]): Promise<readonly string[]>;
+  /** Makes an image available as a launch would. Rejects with a RuntimeFailure. Absent if the runtime has no images. */
+  pullImage?(image: WantedImage, launch: Pick<ContainerSpec, "clusterImages" | "policy">): Promise<void>;
   /** The cluster images on this agent. Absent if the runtime has no images. */
   readonly images?: LocalImages | undefined;
   /** Returns the layers and the containers' files, once started. Absent if the runtime has no images. */
@@ -123,6 +125,12 @@ export interface Runtime {
   killStrays?(isKnown: (id: ContainerId) => boolean): Promise<readonly ContainerId[]>;
   /** Closes connections and watchers. Containers keep running. */
   stop(): Promise<void>;
+}
+
+export interface WantedImage {
+  readonly name: string;
+  readonly logins?: string | undefined;
+  readonly pull: "if-missing" | "always";
 }
 
 export interface NamespaceGroups {

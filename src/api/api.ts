@@ -22,6 +22,8 @@ import { FIXED_VERBOSITY } from "../http/verbosity.ts";
 import type { MemberId, Term } from "../kernel/ids.ts";
 import type { Connection, ConnectionHandler } from "../kernel/ports.ts";
 import type { Effect } from "../state/effects.ts";
+import { Admission } from "./admission/admission.ts";
+import { RestoreAdmission } from "./admission/restores.ts";
 import { MoveProgressReports } from "./agents/move-progress.ts";
 import { AgentSessions } from "./agents/sessions.ts";
 import type { SocketConnection } from "./agents/socket-connection.ts";
@@ -254,8 +256,11 @@ class HttpApi implements Api {
     const volumeBackups = createVolumeBackups(base, storeKeys.box);
     const backupCounts = () => volumeBackups.scheduler.counts();
     const metrics = new MasterMetrics({ ...options, context: base, backlog, operatorStreams, backupCounts });
+    const admission = new Admission(base, storeKeys.box);
     return {
       ...base,
+      admission,
+      restoreAdmission: new RestoreAdmission(base, admission),
       volumeBackups,
       reads: new Reads(base, options.lists ?? null, new LeaderCommit({ ...base, trust })),
       imageHolders: new ImageHolders(base),

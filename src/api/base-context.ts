@@ -3,6 +3,7 @@
 import type { MemberId } from "../kernel/ids.ts";
 import type { Clock, Logger, Random } from "../kernel/ports.ts";
 import type { Master } from "../master/types.ts";
+import type { Admission } from "./admission/admission.ts";
 import type { MoveProgressReports } from "./agents/move-progress.ts";
 import type { NamespaceReports } from "./health/namespace-reports.ts";
 import type { Advertised, ApiLimits } from "./types.ts";
@@ -16,6 +17,8 @@ export interface BaseContext {
   /** Absent in simulations. */
   readonly namespaceReports?: NamespaceReports;
   readonly moveProgress?: MoveProgressReports;
+  /** If absent, agents are not asked before tasks are stopped. */
+  readonly admission?: Admission;
   readonly flags: Readonly<Record<string, string>>;
   /** The wall-clock time at which the API was created. */
   readonly startedAt: number;

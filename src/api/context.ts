@@ -12,6 +12,7 @@ import { randomUuid } from "../kernel/random.ts";
 import type { Outcome } from "../master/types.ts";
 import type { Rejection } from "../state/commands.ts";
 import type { Expiry } from "../state/health/expiries.ts";
+import type { RestoreAdmission } from "./admission/restores.ts";
 import type { CallObserver, Gate } from "./auth/gate.ts";
 import type { VolumeBackupParts } from "./backups/volume-backups.ts";
 import type { BaseContext } from "./base-context.ts";
@@ -39,6 +40,7 @@ export interface ApiContext extends BaseContext {
   readonly imageHolders: ImageHolders;
   readonly usageAgents: UsageAgents;
   readonly usageCache: UsageCache;
+  readonly restoreAdmission: RestoreAdmission;
   readonly volumeBackups: VolumeBackupParts;
   /** Serves cluster-wide list queries. */
   readonly reads: Reads;

@@ -7,6 +7,7 @@ import type { WorkloadPolicy } from "../access/workload-policy.ts";
 import type { EncodedMessage } from "../kernel/encoded-message.ts";
 import type { TaskScope } from "../kernel/namespaced-names.ts";
 import type { CopyVolumesFrame, MoveReportFrame } from "../kernel/volumes/moves.ts";
+import type { AdmissionQueryFrame, AdmissionResultFrame } from "./admission/frames.ts";
 import type { AgentVolume } from "./agent-volume.ts";
 import type { BackupJobFrame, BackupResultFrame } from "./backups/frames.ts";
 import type {
@@ -84,6 +85,7 @@ export type FromAgent =
   | UsageReport
   | BackupResultFrame
   | MoveReportFrame
+  | AdmissionResultFrame
   /** The agent is shutting down permanently (SIGUSR1) and has killed its tasks. */
   | { readonly kind: "unregister" };
 
@@ -152,6 +154,8 @@ export interface RegisterAgent {
   readonly takesBackups?: boolean;
   /** It also supports the backup jobs of log format 12. */
   readonly checksBackups?: boolean;
+  /** The agent supports `admission-query` frames. */
+  readonly takesAdmission?: boolean;
   /** The agent supports `inventory-request` frames. */
   readonly takesInventory?: boolean;
   /** The agent applies the `silenceMsMax` of a `ping` frame. */
@@ -173,7 +177,7 @@ export interface RegisterAgent {
  * changed since, and otherwise with `register-request`. A stale one is harmless, so the master does not ping first.
  */
 export interface ResumeAgent
-  extends Pick<RegisterAgent, "instance" | "takesBackups" | "checksBackups" | "clusterNetwork"> {
+  extends Pick<RegisterAgent, "instance" | "takesAdmission" | "takesBackups" | "checksBackups" | "clusterNetwork"> {
   readonly kind: "resume";
   readonly agentId: string;
   /** From the latest `registered`. */
@@ -267,6 +271,7 @@ export type ToAgent =
   | UsageQueryFrame
   | BackupJobFrame
   | CopyVolumesFrame
+  | AdmissionQueryFrame
   /** Ids of revoked certificates, in addition to those sent earlier. Requires `takesRevoked`. */
   | { readonly kind: "revoked"; readonly certificates: readonly string[] }
   /** A namespace's workload policy has changed; null if the namespace was deleted. Requires `takesPolicies`. */

@@ -58,7 +58,12 @@ export interface VolumeInfo {
     readonly agentId: string;
     readonly hostname: string;
     /** The pass over the files, from 1, and the bytes that it has compared or copied. */
-    readonly progress?: { readonly pass: number; readonly bytes: number };
+    readonly progress?: {
+      readonly pass: number;
+      readonly bytes: number;
+      /** Why the check of the target has not passed yet. */
+      readonly waitsFor?: string;
+    };
   };
   /** Why the latest move left the volume where it was. */
   readonly moveFailure?: string;
@@ -71,6 +76,8 @@ export interface VolumeMovePlan {
   /** The target. */
   readonly agentId: string;
   readonly hostname: string;
+  /** Set while the check of the target goes on. `size` means that the choice of the target may still change. */
+  readonly pending?: { readonly step: "size" | "target"; readonly reason: string };
 }
 
 /** The response of `GET /tepui/v1/volumes`. */

@@ -294,6 +294,11 @@ export const VOLUME_DOCS: RouteDocs = {
       "The built-in frameworks read it after a restore. Requires `use_stores` for their principal.",
     body: UNSPECIFIED,
   }),
+  "POST /tepui/v1/admission": ok("Check whether tasks could start, and pull their images", UNSPECIFIED, {
+    description:
+      "The body is the SDK's `AdmissionRequest`, and the response its `AdmissionVerdict`. Requires `use_stores` for the framework's principal, and the permissions of the launch.",
+    body: UNSPECIFIED,
+  }),
   "GET /tepui/v1/volumes": ok("List the named volumes that the client may view", typed("NamedVolumeList"), {
     query: {
       owner: [STRING, "Only the volumes of this principal."],
@@ -316,7 +321,8 @@ export const VOLUME_DOCS: RouteDocs = {
     "Start to move a named volume to another agent",
     typed("NamedVolumeMove"),
     {
-      description: "The volume's `move` in the listing shows the progress.",
+      description:
+        "Checks the target and pulls the images of the volume's tasks there, also with `dryRun`. The volume's `move` in the listing shows the progress.",
       query: { name: [STRING, "`NAME` or `SCOPE/NAME`."], owner: VOLUME_OWNER },
       required: ["name"],
       body: typed("NamedVolumeMoveRequest"),

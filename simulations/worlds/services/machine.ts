@@ -3,6 +3,7 @@
 
 import type { ProbeResult } from "../../../src/frameworks/runtime/lease.ts";
 import { FrameworkRuntime } from "../../../src/frameworks/runtime/runtime.ts";
+import { Admission } from "../../../src/frameworks/sdk/admission.ts";
 import { resolvePlatform } from "../../../src/frameworks/sdk/default-platform.ts";
 import { Store } from "../../../src/frameworks/sdk/index.ts";
 import type { Platform } from "../../../src/frameworks/sdk/platform.ts";
@@ -64,6 +65,7 @@ export class ServicesMachine extends Machine {
       secrets: NO_SECRETS,
       namespaces: this.openNamespaces(ports),
       probeTask: async () => ({ kind: "failed", error: "the simulation has no probes" }),
+      admission: new Admission({ masters, platform }),
       fetchAgents: async () => [],
       fetchUsage: async () => ({}),
       fetchPrincipal: async () => undefined,

@@ -68,6 +68,7 @@ export function createCompositeRuntime(images: Runtime, plain: Runtime): Runtime
     get images() {
       return images.images;
     },
+    pullImage: async (image, launch) => await images.pullImage?.(image, launch),
     pruneImages: async (excluded) => (await images.pruneImages?.(excluded)) ?? [],
     files: () => images.files?.(),
     async list() {

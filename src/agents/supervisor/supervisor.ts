@@ -239,6 +239,7 @@ function handleFrame(core: Core, frame: MasterFrame): void {
       core.clusterRanges = frame.config === null ? [] : [frame.config.range, frame.config.virtualRange];
       return;
     case "network-changes":
+    case "admission-query":
     case "backup-job":
     case "images-plan":
     case "image-sources":

@@ -1,6 +1,6 @@
 // Persistent volumes as host directories.
 import { constants } from "node:fs";
-import { lstat, mkdir, open, readdir, rmdir, stat, unlink } from "node:fs/promises";
+import { lstat, mkdir, open, readdir, rmdir, stat, statfs, unlink } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import { errorMessage, hasCode } from "../../kernel/errors.ts";
 import type { Volumes } from "../ports.ts";
@@ -19,6 +19,10 @@ export function createHostVolumes(workDir: string, quotas?: Quotas, isEnforcing 
   return {
     absolute,
     usage: (path) => diskUsage(absolute(path)),
+    freeBytes: async () => {
+      const { bavail, bsize } = await statfs(absolute("volumes")).catch(() => statfs(workDir));
+      return bavail * bsize;
+    },
     create: ({ path, mounted }, limitMb) => {
       const dir = absolute(path);
       const work = async () => {

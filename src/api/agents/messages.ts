@@ -2,6 +2,7 @@
 // protocol.
 
 import { Unpackr } from "msgpackr";
+import { isAdmissionResult } from "../../contract/admission/frames.ts";
 import type { DrainRequest, FromAgent, RegisterAgent, ToAgent } from "../../contract/agent-protocol.ts";
 import { STATUSES_FRAME_BYTES_MAX } from "../../contract/agent-protocol.ts";
 import { isBackupResult } from "../../contract/backups/frames.ts";
@@ -168,6 +169,8 @@ function isFromAgent(
       return isNetworkStatus(value.status);
     case "network-applied":
       return Number.isSafeInteger(value.barrier);
+    case "admission-result":
+      return isAdmissionResult(value);
     case "backup-result":
       return isBackupResult(value);
     case "images-held":

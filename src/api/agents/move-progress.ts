@@ -4,8 +4,10 @@ import type { MoveProgress, MoveReportFrame } from "../../kernel/volumes/moves.t
 import type { ClusterState } from "../../state/model.ts";
 import { volumesOfMove } from "../../state/named-volumes/moves/model.ts";
 
+type Progress = MoveProgress & { readonly waitsFor?: string };
+
 export class MoveProgressReports {
-  readonly #byMove = new Map<string, { readonly agentId: AgentId; readonly progress: MoveProgress }>();
+  readonly #byMove = new Map<string, { readonly agentId: AgentId; readonly progress: Progress }>();
 
   report(state: ClusterState, agentId: AgentId, { moveId, report }: MoveReportFrame): void {
     if (report.step !== "working" || report.progress === undefined) return;
@@ -15,7 +17,13 @@ export class MoveProgressReports {
     this.#byMove.set(moveId, { agentId, progress: { pass, bytes } });
   }
 
-  of(moveId: string): MoveProgress | undefined {
+  /** @param reason why the admission check is pending, if it is */
+  setWait(moveId: string, agentId: AgentId, reason: string | undefined): void {
+    const { pass = 1, bytes = 0 } = this.of(moveId) ?? {};
+    this.#byMove.set(moveId, { agentId, progress: { pass, bytes, ...(reason && { waitsFor: reason }) } });
+  }
+
+  of(moveId: string): Progress | undefined {
     return this.#byMove.get(moveId)?.progress;
   }
 

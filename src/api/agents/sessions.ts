@@ -32,6 +32,7 @@ import { latestRegistration } from "../../state/decide/agents/resumption.ts";
 import type { AgentMessage, ConnectionMessage } from "../../state/effects.ts";
 import { RESUMPTION_SINCE } from "../../state/format.ts";
 import { needsInventory } from "../../state/restore/model.ts";
+import { MoveGate } from "../admission/moves.ts";
 import type { BackupAgents } from "../backups/agents.ts";
 import type { BaseContext } from "../base-context.ts";
 import { registerCommand, reportCommand } from "../convert/agents.ts";
@@ -94,6 +95,7 @@ interface Session {
   takesPolicies: boolean;
   takesBackups: boolean;
   checksBackups: boolean;
+  takesAdmission: boolean;
   /** Null if the agent does not support the cluster network. */
   network: AgentLink | null;
 }
@@ -106,6 +108,7 @@ export class AgentSessions {
   private readonly health: HealthMonitor | undefined;
   private readonly usage: UsageAgents | undefined;
   private readonly backups: BackupAgents | undefined;
+  private readonly moveGate: MoveGate;
   private readonly pingerPorts: PingerPorts<Session>;
   private readonly packr = new Packr({ useRecords: false });
   private readonly pingFrame = Uint8Array.from(this.packr.pack({ kind: "ping" } satisfies ToAgent));
@@ -132,6 +135,7 @@ export class AgentSessions {
     this.usage = context.usageAgents;
     this.backups = context.volumeBackups?.agents;
     this.context = context;
+    this.moveGate = new MoveGate(context);
     this.secrets = context.secrets ?? null;
     this.pingerPorts = {
       clock: context.clock,
@@ -167,6 +171,7 @@ export class AgentSessions {
       takesPolicies: false,
       takesBackups: false,
       checksBackups: false,
+      takesAdmission: false,
       network: null,
     };
     this.byConnection.set(session.id, session);
@@ -328,6 +333,7 @@ export class AgentSessions {
     session.takesPolicies = frame.takesPolicies === true;
     session.takesBackups = frame.takesBackups === true;
     session.checksBackups = frame.checksBackups === true;
+    session.takesAdmission = frame.takesAdmission === true;
     session.takesPingIntervals = frame.takesPingIntervals === true;
     session.network =
       frame.clusterNetwork === undefined
@@ -547,6 +553,10 @@ export class AgentSessions {
     });
     this.sendRevoked(session, [...this.context.master.state().revokedCertificates.keys()]);
     this.backups?.connect(agentId, session, (frame) => this.sendTo(session, frame));
+    this.context.admission?.connect(
+      agentId,
+      session.takesAdmission ? (frame) => this.sendTo(session, frame) : null,
+    );
   }
 
   /** The state includes uncommitted events, so it may already have a later registration from another process. */
@@ -574,8 +584,17 @@ export class AgentSessions {
       this.images?.receive(agentId, message, (frame) => this.sendTo(session, frame));
     if (message.kind === "usage-index" || message.kind === "usage-result")
       this.usage?.receive(agentId, message, (frame) => this.sendTo(session, frame));
-    if (message.kind === "move-report")
+    if (message.kind === "admission-result") this.context.admission?.receive(agentId, message);
+    if (message.kind === "move-report") {
       this.context.moveProgress?.report(this.context.master.state(), agentId, message);
+      this.moveGate.pass(agentId, message.moveId, message.report, (report) =>
+        this.submitReport(session, agentId, { ...message, report }),
+      );
+    } else this.submitReport(session, agentId, message);
+  }
+
+  private submitReport(session: Session, agentId: AgentId, message: AgentReport): void {
+    if (session.phase === "closed") return;
     const now = this.context.clock.wallMs();
     const command = this.tryDecode(session, () => reportCommand(message, agentId, now));
     if (command === undefined || command === null) return;
@@ -662,6 +681,7 @@ export class AgentSessions {
       this.byAgent.delete(session.agentId);
       this.links.remove(session.agentId);
       this.images?.disconnect(session.agentId);
+      this.context.admission?.disconnect(session.agentId);
       this.backups?.disconnect(session.agentId);
       this.usage?.disconnect(session.agentId, this.context.master.state().agents.has(session.agentId));
     }

@@ -119,9 +119,12 @@ export async function restoreVolume(context: ApiContext, request: PathRequest): 
   const { id: backupId, sizeMb, isLimited } = backup.value;
   const agentIds = context.volumeBackups.agents.capable().filter((id) => id === (agentId ?? id));
   const restore = { backupId, sizeMb, isLimited, replaces: fields.replace === true, agentIds };
+  const wanted = { kind: "restore-volume", ...volume, ...restore, isAgentNamed: agentId !== null } as const;
+  const command = await context.restoreAdmission.admit(wanted, (backup.value as { bytes?: number }).bytes);
   if (hasLostNamespace(context, request, volume))
     return forbidden(`You may not restore volume "${volume.name}"`);
-  return await submit(context, request, { kind: "restore-volume", ...volume, ...restore }, statusReply);
+  if (typeof command === "string") return await confirmReply(context, text(409, command), request.target);
+  return await submit(context, request, command, statusReply);
 }
 
 /** Reading a list takes time, in which the namespace may have been deleted and created again. */

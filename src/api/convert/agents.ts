@@ -69,6 +69,7 @@ export function reportCommand(frame: AgentReport, agentId: AgentId, now: Millis)
     case "image-wanted":
     case "usage-index":
     case "usage-result":
+    case "admission-result":
     case "backup-result":
     case "inventory":
     case "register":

@@ -5,6 +5,7 @@ import { AGENT_CONNECTION_UPGRADE } from "../../contract/agent-protocol.ts";
 import type { MASTER_PATHS, PathName } from "../../contract/calls/master-calls.ts";
 import type { Chunks } from "../../contract/codec/composer.ts";
 import { formatAddress } from "../../kernel/address.ts";
+import { checkAdmission } from "../admission/endpoint.ts";
 import {
   checkBackups,
   getBackupRepository,
@@ -175,6 +176,7 @@ export const PATH_HANDLERS: Readonly<Record<Exclude<PathName, CallPath>, Endpoin
   "POST /tepui/v1/virtual-addresses": declareBackends,
   "DELETE /tepui/v1/virtual-addresses": releaseVirtualAddress,
   "POST /tepui/v1/inventory": getInventory,
+  "POST /tepui/v1/admission": checkAdmission,
   "GET /tepui/v1/volumes": listVolumes,
   "POST /tepui/v1/volumes": createVolume,
   "PUT /tepui/v1/volumes": resizeVolume,

@@ -113,7 +113,7 @@ function authorizeOperation(
   }
 }
 
-function runTaskRequest(
+export function runTaskRequest(
   task: TaskInfo | undefined,
   executor: ExecutorInfo | undefined,
   { user, principal }: FrameworkSpec,

@@ -18,6 +18,7 @@ export interface DeploymentView {
   }[];
   readonly currentStep: number;
   readonly totalSteps: number;
+  readonly held?: readonly { readonly id: string; readonly isRefused: boolean; readonly reason: string }[];
 }
 
 export interface AppView {

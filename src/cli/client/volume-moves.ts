@@ -27,6 +27,31 @@ export async function requestMove(
   return (await queryLeader(path, clusterTarget(flags), body)) as VolumeMovePlan;
 }
 
+/**
+ * Waits until the target has passed the masters' check, which pulls the images of the volume's tasks there.
+ * @param deadlineMs on the `performance.now()` clock
+ * @throws RejectedError with the cause if no target passes, Error after the deadline
+ */
+export async function checkMove(
+  volume: Parameters<typeof requestMove>[0],
+  to: string | undefined,
+  flags: Flags,
+  deadlineMs = Infinity,
+): Promise<VolumeMovePlan> {
+  let [agent, shown] = [to, ""];
+  for (; ; await sleep(POLL_MS)) {
+    const plan = await requestMove(volume, { agent, dryRun: true }, flags);
+    if (plan.pending === undefined) return plan;
+    const { step, reason } = plan.pending;
+    if (performance.now() > deadlineMs)
+      throw new Error(`timed out checking the move of ${namesOf(plan)}: ${reason}`);
+    // Otherwise each slow failure would start a pull on another agent, without end.
+    if (step === "target") agent = plan.agentId;
+    if (reason !== shown) printNotice(`${namesOf(plan)}: ${reason}`);
+    shown = reason;
+  }
+}
+
 export function namesOf({ volumes }: VolumeMovePlan): string {
   return volumes.map(({ name }) => name).join(", ");
 }
@@ -60,8 +85,9 @@ export async function followMove(plan: VolumeMovePlan, flags: Flags, deadlineMs 
 /** Empty if the volume is not moving. */
 export function describeMove({ move, users, reason }: VolumeInfo): string {
   if (move === undefined) return "";
-  const { phase, hostname, progress: { pass = 1, bytes = 0 } = {} } = move;
+  const { phase, hostname, progress: { pass = 1, bytes = 0, waitsFor } = {} } = move;
   if (phase === "switched") return `switching to ${hostname}`;
+  if (waitsFor !== undefined) return `checking ${hostname}. ${waitsFor}`;
   if (phase === "stopping" && users.length > 0)
     return `stopping ${users.map(({ taskId }) => taskId).join(", ")}`;
   const detail = reason?.includes(" is moving ") === false ? `. ${reason}` : "";

@@ -227,6 +227,7 @@ export const MASTER_PATHS = {
   "DELETE /tepui/v1/virtual-addresses": { servedBy: "leader", needs: [] },
   /** The handler authorizes by the framework's principal. */
   "POST /tepui/v1/inventory": { servedBy: "leader", needs: [] },
+  "POST /tepui/v1/admission": { servedBy: "leader", needs: [] },
   /** Named volumes. The handlers authorize each volume by its owner or its path. */
   "GET /tepui/v1/volumes": { servedBy: "leader", needs: [] },
   "POST /tepui/v1/volumes": { servedBy: "leader", needs: [] },

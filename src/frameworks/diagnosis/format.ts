@@ -25,6 +25,7 @@ const LABELS: Readonly<Record<Cause["kind"], string>> = {
   dependency: "waiting for a dependency",
   starting: "starting",
   "claim-conflict": "conflict",
+  "update-held": "update held back",
   quota: "quota",
   constraint: "constraint",
   port: "port unavailable",
@@ -99,6 +100,7 @@ function formatCause(cause: Cause): string {
     case "named-volume":
       return cause.reason;
     case "claim-conflict":
+    case "update-held":
     case "container-state":
       return cause.message;
     case "run-failed":

@@ -46,6 +46,8 @@ export type InstanceCause =
     }
   /** A published port or a host name also belongs to another workload. */
   | { readonly kind: "claim-conflict"; readonly message: string }
+  /** The old instances keep running, because the check of their replacements has not passed. */
+  | { readonly kind: "update-held"; readonly message: string }
   | { readonly kind: "container-state"; readonly message: string }
   | { readonly kind: "run-failed"; readonly runId: string; readonly message: string }
   /** The deployment has not reached this service, because it waits for the listed ones. */

@@ -27,7 +27,7 @@ export interface ServiceRecords {
   readonly spec: RunSpec;
   readonly specAt: (version: string) => RunSpec | undefined;
   readonly instances: readonly Instance[];
-  readonly deployment: Pick<Deployment, "steps" | "step"> | undefined;
+  readonly deployment: Pick<Deployment, "steps" | "step" | "held"> | undefined;
   readonly failure: RecordedFailure | undefined;
   readonly delay: Delay | undefined;
 }
@@ -50,7 +50,9 @@ export function diagnoseService(service: ServiceRecords, environment: Environmen
   const running = present.filter(({ condition }) => condition === "Running");
   const failures = instanceCountOf(spec) === 0 ? [] : failureCauses(service, live);
   const starting = present.filter(({ condition }) => STARTING.has(condition)).length;
+  const hold = service.deployment?.held?.[spec.definition.id];
   const causes = relevantCauses([
+    ...(hold === undefined ? [] : [{ kind: "update-held", message: hold.reason } as const]),
     ...dependencyCauses(service, environment),
     ...absenceCauses(spec, lost, environment),
     // A process that crashes also fails its checks.
@@ -172,7 +174,7 @@ function isUnplaced(service: ServiceRecords, live: readonly Instance[]): boolean
   const { spec, deployment, instances } = service;
   const { concurrency = Infinity } = restartPolicyOf(spec) ?? {};
   const count = Math.min(instanceCountOf(spec) - instances.filter(hasEnded).length, concurrency);
-  if (isInLaterStep(service)) return false;
+  if (isInLaterStep(service) || deployment?.held?.[spec.definition.id] !== undefined) return false;
   if (isOnEveryAgent(spec)) return count > 0 && live.length === 0;
   const action = deployment?.steps[deployment.step]?.find(({ specId }) => specId === spec.definition.id);
   const active = live.filter(({ condition }) => condition !== "UnreachableInactive");

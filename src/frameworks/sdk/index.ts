@@ -48,6 +48,7 @@ export type {
   TaskState,
   TaskStatus,
 } from "../../contract/types.ts";
+export { Admission } from "./admission.ts";
 export { FrameworkError, type FrameworkErrorCode, type FrameworkErrorReason } from "./errors.ts";
 export {
   Executor,

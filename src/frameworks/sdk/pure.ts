@@ -1,5 +1,6 @@
 // The part of `tepui/sdk` that needs nothing from Node, for the frameworks' cores. `index.ts` exports all of it.
 
+export type { AdmissionRequest, AdmissionVerdict } from "../../contract/admission/api.ts";
 export type { Declaration } from "../../kernel/declarations/entry.ts";
 export {
   isAtNamespaceLimit,

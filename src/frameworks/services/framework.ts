@@ -7,7 +7,7 @@ import { Claims } from "../runtime/claims.ts";
 import type { ListedAgent } from "../runtime/master-queries.ts";
 import type { BuiltInFramework } from "../runtime/runner.ts";
 import type { SchedulerSettings } from "../runtime/scheduler.ts";
-import type { KeyStore } from "../sdk/index.ts";
+import type { Admission, KeyStore } from "../sdk/index.ts";
 import type { NamespaceCache } from "../shared/caches/namespace-cache.ts";
 import type { SecretCache } from "../shared/caches/secret-cache.ts";
 import { Checker } from "./checks/checker.ts";
@@ -16,6 +16,7 @@ import { startServices } from "./core/start.ts";
 import type { StateEntry } from "./core/state/entries.ts";
 import { claimsInUse } from "./discovery/claims.ts";
 import type { PlaceInstance, Services } from "./interfaces.ts";
+import { replacementChecker } from "./placement/admission.ts";
 import { knownAgentsOf } from "./placement/listed-agents.ts";
 import { withPolicyCheck } from "./placement/policy.ts";
 import { decodeEntries, encodeEntry } from "./store/codec.ts";
@@ -35,6 +36,7 @@ export interface ServicesFrameworkOptions {
   readonly probeTask: Prober;
   /** Reservations must name the principal. Undefined if authentication is off. */
   readonly fetchPrincipal: () => Promise<string | undefined>;
+  readonly admission: Pick<Admission, "check">;
   readonly fetchAgents: () => Promise<readonly ListedAgent[]>;
   readonly fetchUsage: UsagePollerOptions["fetchUsage"];
 }
@@ -42,6 +44,7 @@ export interface ServicesFrameworkOptions {
 export function servicesFramework(options: ServicesFrameworkOptions): BuiltInFramework<StateEntry, Services> {
   const { store, logger, secrets, namespaces, probeTask } = options;
   const place = withPolicyCheck(options.place, () => namespaces.current);
+  const checkReplacement = replacementChecker(options.admission, secrets.find);
   return {
     store,
     scheduler: { ...options.scheduler, name: FRAMEWORK_NAME },
@@ -49,7 +52,13 @@ export function servicesFramework(options: ServicesFrameworkOptions): BuiltInFra
     async recover(stored, ports) {
       const [principal] = await Promise.all([options.fetchPrincipal(), secrets.ready, namespaces.ready]);
       const services = startServices(
-        { ...ports, place, secret: secrets.find, ...(principal === undefined ? {} : { principal }) },
+        {
+          ...ports,
+          place,
+          checkReplacement,
+          secret: secrets.find,
+          ...(principal === undefined ? {} : { principal }),
+        },
         decodeEntries(stored),
       );
       const checker = new Checker({

@@ -6,6 +6,7 @@ import type { Result } from "../../kernel/result.ts";
 import type { UserRequest } from "../../kernel/user-request.ts";
 import type { ClaimRegistry } from "../runtime/claim-registry.ts";
 import type { Now } from "../runtime/steady-time.ts";
+import type { AdmissionVerdict } from "../sdk/pure.ts";
 import type { PathId } from "../shared/definitions/types.ts";
 import type { Place, RemainingOffer } from "../shared/placement/place.ts";
 import type { FindSecret } from "../shared/tasks/secrets.ts";
@@ -15,6 +16,8 @@ import type { DesiredState, Instance, InstanceTask, RejectReason, RunSpec, Servi
 export interface Services {
   /** The registry of published ports and host names. Absent if the core runs without masters. */
   readonly claims?: ClaimRegistry | undefined;
+  /** Absent if the core runs without masters. */
+  readonly checkReplacement?: CheckReplacement | undefined;
   /** Returns an immutable snapshot. */
   state(): ServicesState;
   /** The time on the clocks that the state uses. */
@@ -64,7 +67,24 @@ export interface ChangeOptions {
   readonly pull?: boolean;
   /** Deletes the persistent volumes of the apps and pods that the change deletes. Otherwise they are retained. */
   readonly deleteVolumes?: boolean;
+  /** If the change would stop instances before their replacements start, it calls this and changes nothing. */
+  readonly onChecks?: (checks: readonly ReplacementCheck[]) => void;
 }
+
+/** Asks whether an instance of `spec` could start once `instances` have stopped. */
+export interface ReplacementCheck {
+  /** Unique among the checks of the run spec. */
+  readonly key: string;
+  readonly frameworkId: string;
+  readonly homeRegion: string | undefined;
+  readonly spec: RunSpec;
+  readonly instances: readonly Instance[];
+  /** Set if volumes tie the replacement to this agent. */
+  readonly agentId: string | undefined;
+}
+
+/** Never rejects. */
+export type CheckReplacement = (check: ReplacementCheck) => Promise<AdmissionVerdict>;
 
 export interface KillOptions {
   readonly scale?: boolean;

@@ -182,6 +182,8 @@ export interface Deployment extends Skewed {
   /** The affected run specs before and after the deployment. Undefined means that the run spec does not exist. */
   readonly before: ReadonlyMap<PathId, RunSpec | undefined>;
   readonly after: ReadonlyMap<PathId, RunSpec | undefined>;
+  /** The run specs whose old instances keep running, because the check of their replacements has not passed. */
+  readonly held?: Readonly<Record<PathId, { readonly isRefused: boolean; readonly reason: string }>>;
 }
 
 /** Why an offer was not used, in the order in which Marathon checks. */

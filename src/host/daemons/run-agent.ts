@@ -48,6 +48,7 @@ import { openClusterImages } from "../containers/cluster-images.ts";
 import { openClusterNetwork } from "../containers/cluster-network.ts";
 import { type ImageGcOptions, startImageCollector } from "../containers/image-collector.ts";
 import { openContainerDnsRelay } from "../dns/container-relay.ts";
+import { listeningSockets } from "../doctor/sockets.ts";
 import { EXIT } from "../exit-codes.ts";
 import { launcherCommand } from "../launcher.ts";
 import { lockDir, warnIfNoFlock } from "../lock/dir-lock.ts";
@@ -308,6 +309,7 @@ function buildAgent(
     probeLaunch: () => probeLaunch(parts.runtime, workDirectory),
     sandboxes: createHostSandboxes(workDirectory, parts.logs),
     volumes: createHostVolumes(workDirectory, new Quotas(config.logger), config.diskWatchMs != null),
+    boundPorts: async () => (await listeningSockets()).map(({ port }) => port),
     fetcher: createFetcher({
       cacheDir: config.fetcherCache?.dir ?? join(workDirectory, "fetched"),
       ...(config.fetcherCache === undefined ? {} : { cacheBytesMax: config.fetcherCache.bytesMax }),

@@ -23,6 +23,7 @@ import {
 } from "../../frameworks/runtime/master-queries.ts";
 import { createProbe } from "../../frameworks/runtime/probe.ts";
 import { FrameworkRuntime } from "../../frameworks/runtime/runtime.ts";
+import { Admission } from "../../frameworks/sdk/admission.ts";
 import { resolvePlatform } from "../../frameworks/sdk/default-platform.ts";
 import { Store } from "../../frameworks/sdk/index.ts";
 import { createServicesApi, type ServicesApi } from "../../frameworks/services/api/server.ts";
@@ -168,6 +169,7 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
     namespaces,
     place: newPlacement(),
     probeTask: createProber(),
+    admission: new Admission({ masters, platform }),
     fetchAgents: () => fetchAgents(masters, platform),
     fetchUsage: (service, agentIds) => fetchTaskUsage(masters, platform, service, agentIds),
     fetchPrincipal: () => fetchPrincipal(masters, platform),

@@ -1,8 +1,10 @@
 // Restores a named volume. The agent fills a new persistent volume, and one event then gives it the volume's name. Until
 // then the volume's former data is untouched, and no task launches with the volume.
 
-import type { Millis, WallMillis } from "../../kernel/ids.ts";
+import type { AgentId, Millis, WallMillis } from "../../kernel/ids.ts";
 import { namespacesOfOwner, prefixOf } from "../../kernel/namespaced-names.ts";
+import { checkActive, Fit } from "../admission/fit.ts";
+import { tasksOfUsers } from "../admission/tasks.ts";
 import { agentTotal } from "../agent-resources.ts";
 import { accepted, type Decision, dropped, rejected } from "../decide/decision.ts";
 import { convertOnAgent } from "../decide/resources/operator.ts";
@@ -26,14 +28,13 @@ import {
 } from "../named-volumes/model.ts";
 import { checkNamespaceVolumes, namespaceOfVolume, servicesOwnersOf } from "../named-volumes/namespaces.ts";
 import type { NamedVolume, VolumePlace } from "../named-volumes/types.ts";
-import { UserPlacement } from "../named-volumes/user-placement.ts";
 import { pairsOf } from "../pairs.ts";
 import { AWAITS_AGENTS, isRestoring } from "../restore/model.ts";
 import { isTerminal, orLost, sentState, statusOfTask, taskRef } from "../statuses.ts";
 import { KEPT_VOLUME_NAME_CHARACTERS_MAX } from "./limits.ts";
 import type { VolumeBackupCommand } from "./types.ts";
 
-type RestoreVolume = Extract<VolumeBackupCommand, { kind: "restore-volume" }>;
+export type RestoreVolume = Extract<VolumeBackupCommand, { kind: "restore-volume" }>;
 type FinishRestore = Extract<VolumeBackupCommand, { kind: "finish-volume-restore" }>;
 
 /** Succeeds without a change while the same backup is being restored, so that a client can retry. */
@@ -42,12 +43,9 @@ export function decideRestore(state: ClusterState, command: RestoreVolume, now: 
   const volume = findNamedVolume(state, command);
   if (volume !== undefined && isBeingRestored(volume) && volume.restore?.backupId === backupId)
     return dropped();
-  const sizeMb = Math.max(volume?.sizeMb ?? 0, command.sizeMb);
-  const agent =
-    (volume === undefined ? null : checkExisting(state, volume, replaces)) ??
-    checkRoom(state, command, sizeMb, volume) ??
-    selectAgent(state, command, sizeMb, volume);
-  if (typeof agent === "string") return rejected("operation-conflict", agent);
+  const chosen = checkRestore(state, command) ?? selectRestoreAgent(state, command);
+  if (typeof chosen === "string") return rejected("operation-conflict", chosen);
+  const [agent, sizeMb] = [chosen.target, sizeMbOf(command, volume)];
   const isLimited = volume === undefined ? command.isLimited : volume.isLimited === true;
   const place = newPlace(state, agent, { name, sizeMb, ...(isLimited && { isLimited }) }, 0);
   const disk = { source: unreservedDisk(sizeMb), resources: persistentDisk(place) };
@@ -61,6 +59,19 @@ export function decideRestore(state: ClusterState, command: RestoreVolume, now: 
     ...(volume === undefined ? [placeholder] : []),
     { kind: "VolumeRestoreStarted", owner, name, backupId, place, replaces },
   ]);
+}
+
+/** Returns why the volume cannot be restored on any agent, or null. */
+export function checkRestore(state: ClusterState, command: RestoreVolume): string | null {
+  const volume = findNamedVolume(state, command);
+  return (
+    (volume === undefined ? null : checkExisting(state, volume, command.replaces)) ??
+    checkRoom(state, command, sizeMbOf(command, volume), volume)
+  );
+}
+
+function sizeMbOf(command: RestoreVolume, volume: NamedVolume | undefined): number {
+  return Math.max(volume?.sizeMb ?? 0, command.sizeMb);
 }
 
 function checkExisting(state: ClusterState, volume: NamedVolume, replaces: boolean): string | null {
@@ -102,28 +113,46 @@ function checkRoom(
   return namespace !== undefined && grows ? checkNamespaceVolumes(state, namespace, [sizeMb], volume) : null;
 }
 
-/** Prefers the volume's agent, then those on which its tasks can run, and then the one with the most free disk space. */
-function selectAgent(
+/**
+ * Among the agents that can run the volume's last tasks, prefers the volume's own, and then the one with the most free
+ * disk space. On an agent that the user has named, only tasks that have not ended must be able to run.
+ * @param refusals the agents that have failed their own check
+ * @param freeBytes the free space that agents have measured, which counts before their unreserved disk
+ */
+export function selectRestoreAgent(
   state: ClusterState,
-  { name, agentIds }: RestoreVolume,
-  sizeMb: number,
-  volume: NamedVolume | undefined,
-): Agent | string {
-  const active = agentIds
-    .flatMap((id) => state.agents.get(id) ?? [])
-    .filter(({ connection, deactivation }) => connection.kind === "connected" && deactivation === undefined)
-    .map((agent) => ({ agent, freeMb: freeDiskMb(state, agent) }))
-    .sort((a, b) => b.freeMb - a.freeMb);
-  const placement = new UserPlacement(state, volume?.users ?? []);
-  const best =
-    active.find(({ agent, freeMb }) => agent.id === volume?.agentId && freeMb >= sizeMb) ??
-    active.find(({ agent, freeMb }) => freeMb >= sizeMb && placement.check(agent) === null) ??
-    active[0];
-  if (best === undefined)
+  command: RestoreVolume,
+  refusals: ReadonlyMap<AgentId, string> = new Map(),
+  freeBytes?: ReadonlyMap<AgentId, number>,
+): { readonly target: Agent; readonly tasks: readonly Task[] } | string {
+  const { name, agentIds, isAgentNamed = false } = command;
+  const volume = findNamedVolume(state, command);
+  const sizeMb = sizeMbOf(command, volume);
+  const tasks = tasksOfUsers(
+    state,
+    (volume && (isAgentNamed ? liveUsers(state, volume) : volume.users)) ?? [],
+  );
+  const fit = new Fit(state, { tasks, volumesMb: sizeMb });
+  const ranked = agentIds
+    .flatMap((id) => (refusals.has(id) ? [] : (state.agents.get(id) ?? [])))
+    .filter((agent) => checkActive(state, agent) === null)
+    .map((agent) => ({ agent, freeMb: freeDiskMb(state, agent), bytes: freeBytes?.get(agent.id) ?? 0 }))
+    .map((each) => ({ ...each, isOwn: Number(each.agent.id === volume?.agentId) }))
+    .sort((a, b) => b.isOwn - a.isOwn || b.bytes - a.bytes || b.freeMb - a.freeMb);
+  let obstacle = [...refusals.values()][0];
+  for (const { agent, freeMb } of ranked) {
+    const error =
+      freeMb < sizeMb
+        ? `Volume "${name}" needs ${sizeMb} MB of disk, but agent ${agent.spec.hostname} has ${freeMb} MB free`
+        : (checkVolumeLimits(state, agentTotal(agent), 1) ?? fit.check(agent));
+    if (error === null) return { target: agent, tasks };
+    obstacle ??= error;
+  }
+  if (obstacle === undefined)
     return `No agent can restore volume "${name}": it must be active and support backups`;
-  if (best.freeMb < sizeMb)
-    return `Volume "${name}" needs ${sizeMb} MB of disk, but agent ${best.agent.spec.hostname} has ${best.freeMb} MB free`;
-  return checkVolumeLimits(state, agentTotal(best.agent), 1) ?? best.agent;
+  return tasks.length === 0 || isAgentNamed
+    ? obstacle
+    : `No agent can take volume "${name}" and run its tasks. ${obstacle}. To restore it without tasks that have ended, name an agent with --agent`;
 }
 
 export function decideFinishRestore(state: ClusterState, command: FinishRestore, wall: WallMillis): Decision {

@@ -145,6 +145,7 @@ export type VolumeBackupCommand =
       readonly replaces: boolean;
       /** The agents that may get the volume. */
       readonly agentIds: readonly AgentId[];
+      readonly isAgentNamed?: boolean;
     } & VolumeName)
   | ({
       readonly kind: "finish-volume-restore";

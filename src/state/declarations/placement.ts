@@ -1,13 +1,14 @@
 // Reads the label in which a framework declares the agents that can run a task.
 import type { AttributeConstraint, RoleConstraints } from "../../allocator/index.ts";
 import { isObject } from "../../kernel/is-object.ts";
-import { PLACEMENT_LABEL_CHARACTERS_MAX } from "../named-volumes/limits.ts";
+import { PLACEMENT_LABEL_CHARACTERS_MAX, PLACEMENT_PORTS_MAX } from "../named-volumes/limits.ts";
 
 export interface DeclaredPlacement {
   readonly constraints: RoleConstraints;
   readonly agentIds: readonly unknown[] | undefined;
   readonly spreadGroup: string | undefined;
   readonly onePerAgent: boolean;
+  readonly ports: readonly number[] | undefined;
 }
 
 /** Returns null if the label is invalid. */
@@ -24,6 +25,9 @@ export function parsePlacement(text: string): DeclaredPlacement | null {
     agentIds,
     spreadGroup: typeof json.spreadGroup === "string" ? json.spreadGroup : undefined,
     onePerAgent: json.onePerAgent === true,
+    ports: Array.isArray(json.ports)
+      ? json.ports.filter(Number.isInteger).slice(0, PLACEMENT_PORTS_MAX)
+      : undefined,
   };
 }
 

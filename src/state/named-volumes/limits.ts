@@ -12,3 +12,5 @@ export const MOVE_TARGET_WAIT_MS = 30_000;
 export const PLACEMENT_LABEL_CHARACTERS_MAX = 16_384;
 /** The work of evaluating constraints to choose the agent of one volume, about 100 ms. */
 export const VOLUME_PLACEMENT_WORK_MAX = 1_000_000;
+/** The fixed host ports of one task that an admission check considers. */
+export const PLACEMENT_PORTS_MAX = 1_000;

@@ -1,5 +1,6 @@
 // The endpoints that a simulated master serves beside the scheduler API and the stores, with the handlers of src/api.
 
+import { checkAdmission } from "../../api/admission/endpoint.ts";
 import { confirmReply, type GatedContext } from "../../api/context.ts";
 import { agentJson } from "../../api/endpoints/legacy/views.ts";
 import type { PathRequest } from "../../api/endpoints/request.ts";
@@ -20,6 +21,7 @@ export const ENDPOINTS: Readonly<Record<string, Handler>> = {
   "GET /tepui/v1/networks": (context, request) =>
     listNetworks({ ...context, agentLinks: new AgentLinks() }, request),
   "POST /tepui/v1/inventory": getInventory,
+  "POST /tepui/v1/admission": checkAdmission,
   "GET /tepui/v1/volumes": listVolumes,
   "POST /tepui/v1/volumes": createVolume,
   "POST /tepui/v1/volumes/move": moveVolume,

@@ -1,4 +1,5 @@
 // The API of a simulated master, without HTTP. Agent sessions use the production code; frameworks exchange frames.
+import { Admission } from "../../api/admission/admission.ts";
 import { AgentSessions } from "../../api/agents/sessions.ts";
 import type { BackupScheduler } from "../../api/backups/scheduler.ts";
 import type { VolumeBackupParts } from "../../api/backups/volume-backups.ts";
@@ -26,6 +27,7 @@ export class SimMasterApi implements EffectSink {
     const context: BaseContext = {
       ...ports,
       limits: { streamUnsentBytesMax: 1 << 24, requestBodyBytesMax: 1 << 23, operatorStreamsMax: 1 },
+      admission: new Admission(ports, null),
       flags: {},
       startedAt: deps.clock.wallMs(),
       isLeading: () => this.#leading,

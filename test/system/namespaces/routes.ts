@@ -128,6 +128,7 @@ export function masterPaths(work: Work): Probes {
       suffixes: ["", `?namespace=${MARKER}`, `?agent=${work.agentId}`, `?framework=${work.frameworkId}`],
     },
     "POST /tepui/v1/inventory": cluster({ frameworkId: work.frameworkId, agents: [work.agentId] }),
+    "POST /tepui/v1/admission": cluster({ frameworkId: work.frameworkId, role: "*", tasks: [] }),
     "POST /tepui/v1/forwarded-usage": cluster({ name: "admin", role: "admin" }),
     "GET /tepui/v1/history": {
       access: "other",

@@ -8,6 +8,7 @@ import { asId, type ContainerId } from "../../../kernel/ids.ts";
 import type { Clock, Logger, Timer } from "../../../kernel/ports.ts";
 import type { ContainerFiles } from "../../files/container-files.ts";
 import type { ImagePeers, LocalImages } from "../../images/local-images.ts";
+import { assertHostPaths } from "../../policy/host-checks.ts";
 import {
   type ContainerControls,
   type ContainerExit,
@@ -20,6 +21,7 @@ import {
   type Runtime,
   RuntimeFailure,
   type TerminalInput,
+  type WantedImage,
   type WithoutSlot,
 } from "../../runtime.ts";
 import type { AgentCgroups } from "../cgroups/agent-cgroups.ts";
@@ -62,6 +64,7 @@ import { updateGpuNodes } from "./devices/gpus.ts";
 import { ExecProcesses } from "./exec-processes.ts";
 import { type ExitRecorder, startExitRecorder } from "./exit-recorder.ts";
 import { readImageRecord } from "./image-record.ts";
+import { ensureLaunchImage } from "./images/launch-image.ts";
 import type { RegistrySettings } from "./images/registry/repository.ts";
 import { LayerStore } from "./layers/layer-store.ts";
 import { startWithoutImage } from "./probe.ts";
@@ -450,6 +453,13 @@ class ContainerdRuntime implements Runtime {
 
   get images(): LocalImages | undefined {
     return this.#state?.session.images.cluster;
+  }
+
+  pullImage(image: WantedImage, launch: Pick<ContainerSpec, "clusterImages" | "policy">): Promise<void> {
+    return this.#guarded(async ({ session }) => {
+      await assertHostPaths(launch.policy);
+      await ensureLaunchImage(session.images, launch, image);
+    });
   }
 
   pruneImages(excluded: readonly string[]): Promise<readonly string[]> {

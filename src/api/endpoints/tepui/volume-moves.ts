@@ -1,11 +1,12 @@
 // /tepui/v1/volumes/move: starts and cancels the move of a named volume to another agent.
 import type { VolumeMovePlan } from "../../../contract/named-volumes.ts";
-import type { AgentId } from "../../../kernel/ids.ts";
+import { type AgentId, asId } from "../../../kernel/ids.ts";
 import type { ClusterState } from "../../../state/model.ts";
 import { findNamedVolume } from "../../../state/named-volumes/model.ts";
-import { isMoving, sidesOf } from "../../../state/named-volumes/moves/model.ts";
-import { planMove, withCompanions } from "../../../state/named-volumes/moves/plan.ts";
+import { isDestination, isMoving, sidesOf } from "../../../state/named-volumes/moves/model.ts";
+import { withCompanions } from "../../../state/named-volumes/moves/plan.ts";
 import type { NamedVolume, VolumeName } from "../../../state/named-volumes/types.ts";
+import { chooseMoveTarget } from "../../admission/moves.ts";
 import { confirmReply, type GatedContext, replyToOutcome } from "../../context.ts";
 import { badRequest, empty, legacyJson, type Reply, text } from "../../http/reply.ts";
 import { parseJsonFields } from "../json-body.ts";
@@ -19,11 +20,19 @@ export async function moveVolume(context: GatedContext, request: PathRequest): P
   if (typeof dryRun !== "boolean") return badRequest('"dryRun" must be true or false');
   const agentId = agent === undefined ? null : findAgent(context.master.state(), agent);
   if (agentId !== null && typeof agentId !== "string") return agentId;
-  if (dryRun)
-    return await confirmReply(context, planReply(context.master.state(), name, agentId), request.target);
-  const outcome = await context.master.submit({ kind: "move-volume", ...name, agentId });
+  const plan = await planOf(context, name, agentId);
+  if ("status" in plan || dryRun)
+    return await confirmReply(context, "status" in plan ? plan : toReply(plan), request.target);
+  // The check takes time, in which a task may have mounted a further volume.
+  const still = authorizedName(context, request);
+  if ("status" in still) return still;
+  const outcome = await context.master.submit({
+    kind: "move-volume",
+    ...name,
+    agentId: asId<AgentId>(plan.agentId),
+  });
   const volume = findNamedVolume(context.master.state(), name);
-  const done = volume === undefined ? unknown(name) : destinationReply(context.master.state(), volume);
+  const done = volume === undefined ? unknown(name) : toReply(destinationOf(context.master.state(), volume));
   return await replyToOutcome(context, outcome, done, request.target);
 }
 
@@ -47,29 +56,33 @@ function authorizedName(context: GatedContext, request: PathRequest): VolumeName
   return name;
 }
 
-function planReply(state: ClusterState, name: VolumeName, agentId: AgentId | null): Reply {
+async function planOf(
+  context: GatedContext,
+  name: VolumeName,
+  agentId: AgentId | null,
+): Promise<VolumeMovePlan | Reply> {
+  const state = context.master.state();
   const volume = findNamedVolume(state, name);
   if (volume === undefined) return unknown(name);
-  if ((isMoving(volume) && agentId === null) || volume.agentId === agentId)
-    return destinationReply(state, volume);
-  const plan = planMove(state, volume, agentId);
-  if (typeof plan === "string") return text(409, plan);
-  return toReply(plan.volumes, { agentId: plan.target.id, hostname: plan.target.spec.hostname });
+  if (isDestination(state, volume, agentId)) return destinationOf(state, volume);
+  const choice = await chooseMoveTarget(context, volume, agentId);
+  if (choice.status === "refused") return text(409, choice.reason);
+  const { status, reason, isMeasuring, chosen } = choice;
+  const pending = { step: isMeasuring ? "size" : "target", reason } as const;
+  const target = { agentId: chosen.target.id, hostname: chosen.target.spec.hostname };
+  return { volumes: namesOf(chosen.volumes), ...target, ...(status === "pending" && { pending }) };
 }
 
-function destinationReply(state: ClusterState, volume: NamedVolume): Reply {
-  return toReply(withCompanions(state, volume), isMoving(volume) ? sidesOf(volume).target : volume);
+function destinationOf(state: ClusterState, volume: NamedVolume): VolumeMovePlan {
+  const { agentId, hostname } = isMoving(volume) ? sidesOf(volume).target : volume;
+  return { volumes: namesOf(withCompanions(state, volume)), agentId, hostname };
 }
 
-function toReply(
-  volumes: readonly VolumeName[],
-  { agentId, hostname }: Omit<VolumeMovePlan, "volumes">,
-): Reply {
-  const plan: VolumeMovePlan = {
-    volumes: volumes.map(({ name, owner }) => ({ name, owner })),
-    agentId,
-    hostname,
-  };
+function namesOf(volumes: readonly VolumeName[]): readonly VolumeName[] {
+  return volumes.map(({ name, owner }) => ({ name, owner }));
+}
+
+function toReply(plan: VolumeMovePlan): Reply {
   return legacyJson(JSON.stringify(plan), null);
 }
 

@@ -18,7 +18,7 @@ import { fetchNetworks } from "./network.ts";
 
 const LIST_COMMAND = "tepui agents list";
 const POLL_MS = 250;
-const NO_DATA: DataPlan = { moves: [], stays: [] };
+const NO_DATA: DataPlan = { moves: [], stays: [], obstacles: [] };
 
 /** The fields of the `/state` response that this command reads. */
 export interface AgentsState {
@@ -67,8 +67,11 @@ const drainSettings: readonly Setting[] = [
     description: "wait up to this long for the drain to finish",
     parse: parseSeconds,
   },
-  { flags: "--keep-volumes", description: "leave the named volumes on the agent, as for a reboot" },
-  { flags: "--dry-run", description: "only list the volumes that would move, and the data that would stay" },
+  {
+    flags: "--keep-volumes",
+    description: "leave the volumes on the agent and stop their tasks, as for a reboot",
+  },
+  { flags: "--dry-run", description: "only check the moves, and list the data that would stay" },
 ];
 
 export function agentsCommand(): Command {
@@ -211,9 +214,11 @@ async function drain(agentName: string, flags: DrainFlags): Promise<void> {
   const deadlineMs = wait === undefined ? undefined : performance.now() + wait * 1_000;
   const state = await fetchAgentsState(flags);
   const agent = state.slaves.find(({ id }) => id === resolveAgentId(agentName, state));
-  const plan = agent === undefined ? NO_DATA : await planData(agent, flags.keepVolumes === true, flags);
-  if (flags.dryRun === true) return printPlan(plan, agent, agentName, flags);
-  for (const line of plan.stays) printNotice(line);
+  const plan = agent === undefined ? NO_DATA : await planData(agent, flags, deadlineMs);
+  if (flags.dryRun === true) printPlan(plan, agent, agentName, flags);
+  else for (const line of plan.stays) printNotice(line);
+  if (plan.obstacles.length > 0) throw new Error(NOWHERE_TO_GO);
+  if (flags.dryRun === true) return;
   if (agent !== undefined && plan.moves.length > 0) await moveVolumes(agent, plan, flags, deadlineMs);
   const grace = maxGrace === undefined ? {} : { max_grace_period: toDuration(maxGrace) };
   const fields = { ...grace, ...(markGone ? { mark_gone: true } : {}) };
@@ -221,6 +226,9 @@ async function drain(agentName: string, flags: DrainFlags): Promise<void> {
   if (deadlineMs !== undefined) await waitUntilDrained(agentId, flags, deadlineMs);
   await list(flags);
 }
+
+const NOWHERE_TO_GO =
+  "the agent has volumes that cannot move, so nothing was stopped; --keep-volumes drains it and leaves all volumes on it";
 
 const DRAIN_EFFECT =
   "The tasks of a volume restart when it moves. The agent's other tasks would be stopped, and services replace them.";

@@ -8,7 +8,7 @@ import { errorMessage } from "../../../kernel/errors.ts";
 import { credentialsFor } from "../../client/agents.ts";
 import { expectOk, RejectedError, request } from "../../client/http.ts";
 import { clusterTarget, queryLeader } from "../../client/masters.ts";
-import { followMove, listVolumes, namesOf, requestMove } from "../../client/volume-moves.ts";
+import { checkMove, followMove, listVolumes, namesOf, requestMove } from "../../client/volume-moves.ts";
 import type { OperatorFlags } from "../../flags/client-settings.ts";
 import { printNotice } from "../../output/terminal.ts";
 
@@ -27,39 +27,58 @@ export interface DrainedAgent {
   readonly reserved_resources_full?: Readonly<Record<string, readonly Resource[]>>;
 }
 
+interface Staying {
+  readonly text: string;
+  readonly isUsed: boolean;
+}
+
 export interface DataPlan {
   readonly moves: readonly VolumeMovePlan[];
   /** One sentence for each thing that stays on the agent. */
   readonly stays: readonly string[];
+  /** Those of `stays` that the operator has not chosen, and that cost a running task or, with --mark-gone, data. */
+  readonly obstacles: readonly string[];
 }
 
-/** Each move is planned as if it were the only one, so a later one may get another target. */
+interface DrainOptions extends OperatorFlags {
+  readonly keepVolumes?: boolean;
+  readonly markGone?: boolean;
+}
+
+/** Each move is checked as if it were the only one, so a later one may get another target. */
 export async function planData(
   agent: DrainedAgent,
-  keepsVolumes: boolean,
-  flags: OperatorFlags,
+  flags: DrainOptions,
+  deadlineMs?: number,
 ): Promise<DataPlan> {
-  const [moves, stays]: [VolumeMovePlan[], string[]] = [[], []];
+  const [moves, staying]: [VolumeMovePlan[], Staying[]] = [[], []];
   const volumes = await listVolumes(flags).catch((error: unknown) => {
     // Masters of older releases do not serve the route.
     if (error instanceof RejectedError) return [];
     throw error;
   });
-  for (const volume of volumes.filter(({ agentId }) => agentId === agent.id)) {
+  for (const volume of volumes.filter(({ agentId, status }) => agentId === agent.id && status !== "lost")) {
     const { name, owner } = volume;
     if (moves.some((move) => move.volumes.some((each) => each.name === name && each.owner === owner)))
       continue;
     try {
-      if (keepsVolumes) stays.push(staysText(volume, ""));
-      else moves.push(await requestMove({ name, owner }, { dryRun: true }, flags));
+      if (flags.keepVolumes === true) staying.push(namedVolume(volume, ""));
+      else moves.push(await checkMove({ name, owner }, undefined, flags, deadlineMs));
     } catch (error) {
-      stays.push(staysText(volume, ` ${errorMessage(error)}`));
+      if (!(error instanceof RejectedError)) throw error;
+      staying.push(namedVolume(volume, ` ${errorMessage(error)}`));
     }
   }
-  return { moves, stays: [...stays, ...persistentVolumes(agent), ...(await layers(agent))] };
+  const all = [...staying, ...(await persistentVolumes(agent, flags))];
+  const obstacles = all.filter(({ isUsed }) => flags.keepVolumes !== true && (isUsed || flags.markGone));
+  return {
+    moves,
+    stays: [...all.map(({ text }) => text), ...(await layers(agent))],
+    obstacles: obstacles.map(({ text }) => text),
+  };
 }
 
-/** One at a time, so that only the tasks of one move are stopped at once. @throws Error if a move fails */
+/** One at a time, so that only the tasks of one move are stopped at once. @throws Error if a move fails, or its tasks stay down */
 export async function moveData(
   { moves }: DataPlan,
   flags: OperatorFlags,
@@ -69,17 +88,18 @@ export async function moveData(
     const [first] = volumes;
     if (first === undefined) continue;
     const running = await countRunning(first, flags);
-    const plan = await requestMove(first, { dryRun: false }, flags);
+    const { agentId } = await checkMove(first, undefined, flags, deadlineMs);
+    const plan = await requestMove(first, { agent: agentId, dryRun: false }, flags);
     await followMove(plan, flags, deadlineMs);
     printNotice(`moved ${namesOf(plan)} to ${plan.hostname}`);
     // A Docker container still needs this agent for its files.
     const untilMs = Math.min(performance.now() + RESTART_WAIT_MS, deadlineMs ?? Infinity);
     while ((await countRunning(first, flags)) < running) {
-      if (performance.now() < untilMs) await sleep(POLL_MS);
-      else {
-        printNotice(`not all tasks of ${namesOf(plan)} are running again; see tepui why`);
-        break;
-      }
+      if (performance.now() >= untilMs)
+        throw new Error(
+          `not all tasks of ${namesOf(plan)} are running again; see tepui why, or run the command again to go on without them`,
+        );
+      await sleep(POLL_MS);
     }
   }
 }
@@ -101,20 +121,35 @@ async function countRunning(
   return running;
 }
 
-function staysText({ name, users }: VolumeInfo, reason: string): string {
+function namedVolume({ name, users }: VolumeInfo, reason: string): Staying {
   const tasks = users.map(({ taskId }) => taskId).join(", ");
   const stopped = tasks === "" ? "" : `, so the drain stops ${tasks} until the agent is reactivated`;
-  return `Volume ${name} stays on the agent${stopped}.${reason}`;
+  return { text: `Volume ${name} stays on the agent${stopped}.${reason}`, isUsed: tasks !== "" };
 }
 
-function persistentVolumes({ reserved_resources_full: reserved = {} }: DrainedAgent): readonly string[] {
-  return Object.entries(reserved).flatMap(([role, resources]) =>
+async function persistentVolumes(
+  { id, reserved_resources_full: reserved = {} }: DrainedAgent,
+  flags: OperatorFlags,
+): Promise<readonly Staying[]> {
+  const volumes = Object.entries(reserved).flatMap(([role, resources]) =>
     resources.flatMap(({ disk }) =>
-      disk?.persistence === undefined || role === NAMED_VOLUMES_ROLE
-        ? []
-        : `Persistent volume ${disk.persistence.id} of role ${role} stays on the agent, and its task waits for it.`,
+      disk?.persistence === undefined || role === NAMED_VOLUMES_ROLE ? [] : { role, id: disk.persistence.id },
     ),
   );
+  if (volumes.length === 0) return [];
+  const { slaves } = (await queryLeader(
+    `/slaves?${new URLSearchParams({ slave_id: id })}`,
+    clusterTarget(flags),
+  )) as {
+    slaves: { used_resources_full?: readonly Resource[] }[];
+  };
+  const used = slaves
+    .flatMap((each) => each.used_resources_full ?? [])
+    .map(({ disk }) => disk?.persistence?.id);
+  return volumes.map((volume) => ({
+    text: `Persistent volume ${volume.id} of role ${volume.role} stays on the agent, and its task waits for it.`,
+    isUsed: used.includes(volume.id),
+  }));
 }
 
 /** A drain must also work for an agent that the client cannot reach. */

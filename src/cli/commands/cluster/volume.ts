@@ -3,7 +3,14 @@
 import { Command } from "commander";
 import type { SharedStorageInfo, VolumeInfo } from "../../../contract/named-volumes.ts";
 import { clusterTarget, sendToLeader } from "../../client/masters.ts";
-import { describeMove, followMove, MOVE_PATH, namesOf, requestMove } from "../../client/volume-moves.ts";
+import {
+  checkMove,
+  describeMove,
+  followMove,
+  MOVE_PATH,
+  namesOf,
+  requestMove,
+} from "../../client/volume-moves.ts";
 import { operatorSettings } from "../../flags/client-settings.ts";
 import { isInScope, qualifyScopedName, withNamespace } from "../../flags/namespace-scope.ts";
 import { withSettings } from "../../flags/settings.ts";
@@ -125,7 +132,8 @@ async function move(name: string, flags: MoveFlags): Promise<void> {
     else print(`Volume ${volume.name} is not moving.`);
     return;
   }
-  const plan = await requestMove(volume, { agent: flags.to, dryRun: false }, flags);
+  const agent = flags.wait ? (await checkMove(volume, flags.to, flags)).agentId : flags.to;
+  const plan = await requestMove(volume, { agent, dryRun: false }, flags);
   if (flags.wait) await followMove(plan, flags);
   if (flags.json === true) printJson(plan);
   else print(`${flags.wait ? "Moved" : "Moving"} ${namesOf(plan)} to ${plan.hostname}.`);

@@ -52,18 +52,34 @@ export async function followDeployment(
   process.once("SIGINT", onInterrupt);
   try {
     const seconds = flags.rollbackAfter ?? Number.POSITIVE_INFINITY;
-    const isDone = await new DeploymentFollower(client, deployed, flags.master).waitUntilDone(seconds);
-    if (isDone) return;
-    printNotice("the deployment timed out; rolling back");
+    const follower = new DeploymentFollower(client, deployed, flags.master);
+    const isDone = await follower.waitUntilDone(seconds, (view) => refusalIn(view) === undefined);
+    const refusal = isDone ? refusalIn(follower.last) : undefined;
+    if (isDone && refusal === undefined) return;
+    // A rollback would stop what the deployment has started.
+    if (refusal !== undefined && follower.hasOtherWork && flags.rollbackAfter === undefined)
+      throw new Error(
+        `${refusal}. The deployment goes on once that is fixed; tepui service rollback ends it`,
+      );
+    printNotice(`${refusal ?? "the deployment timed out"}; rolling back`);
     const rollback = await client.send<DeploymentResult>(
       "DELETE",
       `/v2/deployments/${deployed.deploymentId}`,
     );
     await new DeploymentFollower(client, rollback, flags.master).waitUntilDone(Number.POSITIVE_INFINITY);
-    throw new Error("the deployment did not complete in time and was rolled back");
+    throw new Error(
+      `the deployment ${refusal === undefined ? "did not complete in time" : "was refused"} and was rolled back`,
+    );
   } finally {
     process.removeListener("SIGINT", onInterrupt);
   }
+}
+
+function refusalIn(deployment: DeploymentView | undefined): string | undefined {
+  const hold = deployment?.held?.find(({ isRefused }) => isRefused);
+  return (
+    hold && `the new version of ${hold.id} cannot start, so its old instances keep running. ${hold.reason}`
+  );
 }
 
 /**
@@ -89,6 +105,8 @@ class DeploymentFollower {
   readonly #masters: readonly string[];
   readonly #bar: ProgressBar = createProgressBar(process.stderr);
   #last: DeploymentView | undefined;
+  #unlisted = false;
+  #done = 0;
   #lastProgress = "";
   #reason = "";
   #reasonAtMs = performance.now() + REASON_POLL_MS;
@@ -100,6 +118,17 @@ class DeploymentFollower {
     this.#masters = masters;
   }
 
+  /** The deployment while it is listed. */
+  get last(): DeploymentView | undefined {
+    return this.#unlisted ? undefined : this.#last;
+  }
+
+  /** Whether the deployment has other services, or new instances that run. */
+  get hasOtherWork(): boolean {
+    const { affectedApps = [], affectedPods = [] } = this.#last ?? {};
+    return this.#done > 0 || affectedApps.length + affectedPods.length > 1;
+  }
+
   /** @param isAwaited returns false for a step that need not be waited for @returns false on timeout */
   async waitUntilDone(seconds: number, isAwaited = (_: DeploymentView) => true): Promise<boolean> {
     const deadlineMs = performance.now() + seconds * MS_PER_SECOND;
@@ -108,6 +137,7 @@ class DeploymentFollower {
         const current = await this.#current();
         if (current !== undefined && !isAwaited(current)) return true;
         const progress = await this.#show(current ?? this.#last);
+        this.#done = progress.done;
         if (current === undefined && (await this.#isComplete(progress))) return true;
         if (performance.now() > deadlineMs) return false;
         if (current !== undefined) await this.#explain(current, progress.done);
@@ -150,6 +180,7 @@ class DeploymentFollower {
   async #current(): Promise<DeploymentView | undefined> {
     const all = await this.#client.get<readonly DeploymentView[]>("/v2/deployments");
     const current = all.find(({ id }) => id === this.#deployed.deploymentId);
+    this.#unlisted = current === undefined;
     this.#last = current ?? this.#last;
     return current;
   }

@@ -1,10 +1,12 @@
 // Where a pod may run, in the masters' terms. They use it to preempt for the pod and to move its volumes.
+
 import { CLUSTER_NETWORK, NETWORK_ATTRIBUTE } from "../../../contract/cluster-network.ts";
 import type { OfferConstraint, TaskPlacement } from "../../sdk/pure.ts";
 import { matchesLabels } from "../client/label-selectors.ts";
 import type { Pod } from "../client/types.ts";
 import type { State } from "./model.ts";
 import { admits, userLabelsOf } from "./node-objects.ts";
+import { bindingsOf } from "./pod-size.ts";
 import { allowsNode, constraintsOf, HOSTNAME } from "./selectors.ts";
 
 export const ON_CLUSTER_NETWORK = { attribute: NETWORK_ATTRIBUTE, equals: CLUSTER_NETWORK };
@@ -48,5 +50,6 @@ export function placementOf(state: State, pod: Pod): TaskPlacement {
   const avoided =
     tainted.length === 0 ? [] : [{ agent: "hostname", notMatches: `(?i)${patternOf(tainted)}` } as const];
   const constraints = agentConstraintsOf(state, pod).map((group) => [...group, ...avoided]);
-  return { constraints, ...(owner && { spreadGroup: `${namespace}/${owner.name}`, onePerAgent }) };
+  const ports = bindingsOf(pod.spec).map(({ port }) => port);
+  return { constraints, ports, ...(owner && { spreadGroup: `${namespace}/${owner.name}`, onePerAgent }) };
 }

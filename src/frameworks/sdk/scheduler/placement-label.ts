@@ -12,6 +12,8 @@ export interface TaskPlacement {
   readonly spreadGroup?: string;
   /** An agent must have no other volume of the `spreadGroup`. Default: false. */
   readonly onePerAgent?: boolean;
+  /** The host ports that the task needs on any agent. Default: those of its ports that the agent offers. */
+  readonly ports?: readonly number[];
 }
 
 /** Returns the label for a task with named volumes. The masters move the volumes only to agents that it allows. */

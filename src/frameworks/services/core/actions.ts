@@ -1,6 +1,9 @@
 // Side effects that the core requests. They run in order, each only after the state changes that caused it are
 // persisted. A call can be lost with the connection; reconciliation after the next subscription repairs that.
 import type { SchedulerAction } from "../../runtime/core.ts";
-import type { MarathonEvent } from "../interfaces.ts";
+import type { MarathonEvent, ReplacementCheck } from "../interfaces.ts";
 
-export type Action = SchedulerAction | { readonly kind: "event"; readonly event: MarathonEvent };
+export type Action =
+  | SchedulerAction
+  | { readonly kind: "event"; readonly event: MarathonEvent }
+  | { readonly kind: "check-replacement"; readonly check: ReplacementCheck };

@@ -8,6 +8,7 @@ import { OfferControl } from "../../runtime/offer-control.ts";
 import { Reconciler } from "../../runtime/reconciler.ts";
 import { toSteady } from "../../runtime/steady-time.ts";
 import type { Restore } from "../../runtime/survivors.ts";
+import type { AdmissionVerdict } from "../../sdk/pure.ts";
 import type { PathId } from "../../shared/definitions/types.ts";
 import type { MarathonEvent } from "../interfaces.ts";
 import type { Autoscaler, Instance, RunSpec, ServicesState } from "../model.ts";
@@ -25,7 +26,7 @@ import { TimerQueue } from "./timer-queue.ts";
 export interface Core {
   readonly state: MutableState;
   readonly random: Random;
-  readonly placement: Pick<CorePorts, "place" | "secret" | "principal">;
+  readonly placement: Pick<CorePorts, "place" | "secret" | "principal" | "checkReplacement">;
   restore?: Restore | undefined;
   /** The time of the current core step: see `Now`. */
   nowMs: number;
@@ -61,6 +62,8 @@ export interface Core {
   readonly moves: Map<PathId, { readonly ids: Set<string>; readonly progressAt: number }>;
   /** The current versions of run specs that run one instance on every agent. */
   readonly everyAgentSpecs: Map<PathId, RunSpec>;
+  /** The checks of replacements that have not passed, by run spec and key. */
+  readonly checks: Map<PathId, Map<string, CheckState>>;
   readonly progress: Map<string, DeploymentProgress>;
   /** The deployment that affects each run spec. There is at most one. */
   readonly deploymentOf: Map<PathId, string>;
@@ -84,6 +87,14 @@ export interface Core {
   homeRegion: string | undefined;
   /** Timestamp of the newest version issued. */
   versionMs: number;
+}
+
+export interface CheckState {
+  verdict?: AdmissionVerdict;
+  /** Infinite while the request is in flight. */
+  askAtMs: number;
+  /** The current convergence has needed the check. */
+  isNeeded: boolean;
 }
 
 /** Entries to persist, and the actions to run afterwards. */
@@ -128,6 +139,7 @@ export function newCore(random: Random, placement: Core["placement"]): Core {
     spreadWaits: new Map(),
     moves: new Map(),
     everyAgentSpecs: new Map(),
+    checks: new Map(),
     progress: new Map(),
     deploymentOf: new Map(),
     servicePorts: new ServicePorts(),

@@ -1,7 +1,9 @@
 // Events that the core consumes. User requests arrive through `Services` instead.
 
 import type { SchedulerInput } from "../../runtime/core.ts";
+import type { AdmissionVerdict } from "../../sdk/pure.ts";
 import type { Namespaces } from "../../shared/definitions/namespaces.ts";
+import type { PathId } from "../../shared/definitions/types.ts";
 import type { KnownAgent } from "./spread/known-agents.ts";
 
 export type Input =
@@ -27,6 +29,13 @@ export type Input =
   | { readonly kind: "agent-addresses"; readonly addresses: ReadonlyMap<string, string> }
   /** The agents that the masters can offer. */
   | { readonly kind: "agents"; readonly agents: readonly KnownAgent[] }
+  /** The response to the action `check-replacement`. */
+  | {
+      readonly kind: "verdict";
+      readonly specId: PathId;
+      readonly key: string;
+      readonly verdict: AdmissionVerdict;
+    }
   /** The core's timer fired. */
   | { readonly kind: "time" };
 

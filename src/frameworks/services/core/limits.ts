@@ -91,3 +91,13 @@ export const STABILIZATION_SECONDS_DEFAULT = 300;
 export const STABILIZATION_SECONDS_MAX = 3_600;
 /** The decisions that `tepui why` shows. The timeline has all. */
 export const AUTOSCALING_DECISIONS_MAX = 5;
+
+/** How soon the check of a replacement is repeated while it is pending, and after a refusal. */
+export const CHECK_PENDING_RETRY_MS = 500;
+export const CHECK_REFUSED_RETRY_MS = 10_000;
+/** The checks of replacements that one role has in flight. */
+export const CHECKS_IN_FLIGHT_MAX = 16;
+/** How long a request waits for checks before its change is accepted. The deployment then waits for them. */
+export const CHECK_BEFORE_CHANGE_MS_MAX = 15_000;
+/** The run specs of one deployment for which the reason of a hold is recorded. */
+export const HELD_SPECS_RECORDED_MAX = 32;

@@ -6,7 +6,7 @@ import type { Adopter } from "../../runtime/survivors.ts";
 import type { Demand, DisruptionBudgets } from "../../sdk/pure.ts";
 import type { PathId } from "../../shared/definitions/types.ts";
 import type { FindSecret } from "../../shared/tasks/secrets.ts";
-import type { PlaceInstance, Services } from "../interfaces.ts";
+import type { CheckReplacement, PlaceInstance, Services } from "../interfaces.ts";
 import type { RunSpec, ServicesState } from "../model.ts";
 import type { Input } from "./inputs.ts";
 import type { StateEntry } from "./state/entries.ts";
@@ -15,6 +15,8 @@ export interface CorePorts extends RuntimePorts<StateEntry> {
   readonly place: PlaceInstance;
   readonly secret: FindSecret;
   readonly principal?: string;
+  /** If absent, instances are stopped without a check of their replacements. */
+  readonly checkReplacement?: CheckReplacement | undefined;
 }
 
 /** Lookups in the state, which the next core step changes. */

@@ -12,11 +12,13 @@ import type { PathId } from "../../shared/definitions/types.ts";
 import type {
   ChangeOptions,
   ChangeResult,
+  CheckReplacement,
   DeploymentConflict,
   KillOptions,
   KillResult,
   MarathonEvent,
   RebalancePlan,
+  ReplacementCheck,
 } from "../interfaces.ts";
 import type { DesiredState, ServicesState } from "../model.ts";
 import type { Action } from "./actions.ts";
@@ -59,6 +61,7 @@ class CoreServices implements RunningServices {
     classify: (task) => classify(this.core, task),
     adopt: (survivors) => this.driver.run(() => adopt(this.core, survivors)),
   };
+  readonly checkReplacement: CheckReplacement | undefined;
   private readonly ports: CorePorts;
   private readonly core: Core;
   private readonly listeners = new Set<(event: MarathonEvent) => void>();
@@ -68,6 +71,7 @@ class CoreServices implements RunningServices {
   constructor(ports: CorePorts, entries: Iterable<StateEntry>) {
     const core = newCore(ports.random, ports);
     this.ports = ports;
+    this.checkReplacement = ports.checkReplacement;
     this.core = Object.assign(core, ports.clock.now(), { restore: ports.restore });
     load(core, adjustToRestore(core, entries));
     this.driver = new StepDriver<Core, Input, StateEntry, Action>(
@@ -218,8 +222,16 @@ class CoreServices implements RunningServices {
   }
 
   private send(action: Action): void {
-    if (action.kind !== "event") this.ports.send(action);
+    if (action.kind === "check-replacement") void this.requestVerdict(action.check).catch(() => undefined);
+    else if (action.kind !== "event") this.ports.send(action);
     else for (const listener of this.listeners) listener(action.event);
+  }
+
+  /** Rejects if the term has ended meanwhile. */
+  private async requestVerdict(check: ReplacementCheck): Promise<void> {
+    const verdict = await this.checkReplacement?.(check);
+    if (verdict !== undefined)
+      await this.handle({ kind: "verdict", specId: check.spec.definition.id, key: check.key, verdict });
   }
 }
 

@@ -15,6 +15,7 @@ import {
   releaseVacatedAgents,
   restoreLeavingAgents,
 } from "./instances/leaving-agents.ts";
+import { handleVerdict } from "./instances/replacement-checks.ts";
 import { handleOffers } from "./offers/offers.ts";
 import { requestOffers, reviveOrSuppress } from "./offers/revive.ts";
 import { handlePreemptionNotice } from "./preemption/notice.ts";
@@ -79,6 +80,9 @@ export function handleInput(core: Core, input: Input): void {
       break;
     case "agents":
       core.agents.replace(input.agents, core.nowMs);
+      break;
+    case "verdict":
+      handleVerdict(core, input.specId, input.key, input.verdict);
       break;
     case "time":
       onTime(core);

@@ -1,5 +1,5 @@
 // Checks an app or a pod against its namespace's workload policy.
-import type { Offer } from "../../../contract/types.ts";
+import type { Offer, OfferOperation } from "../../../contract/types.ts";
 import { requestingMemory } from "../../../contract/workload-policy/maxima.ts";
 import { type Namespaces, namespaceOf } from "../../shared/definitions/namespaces.ts";
 import {
@@ -8,7 +8,7 @@ import {
   findViolation,
   type SampleLaunch,
 } from "../../shared/tasks/policy.ts";
-import { secretsOf } from "../../shared/tasks/secrets.ts";
+import { type FindSecret, secretsOf } from "../../shared/tasks/secrets.ts";
 import { roleOf } from "../core/run-spec.ts";
 import type { PlaceInstance } from "../interfaces.ts";
 import type { Instance, RunSpec } from "../model.ts";
@@ -60,10 +60,7 @@ function podField(rule: string, container: number): string {
 }
 
 function sampleLaunch(spec: RunSpec): SampleLaunch {
-  const grant = sampleGrant(spec);
-  const { launch, launch_group: group } = (
-    spec.kind === "app" ? launchApp(spec.definition, grant) : launchPod(spec.definition, grant)
-  ).operation;
+  const { launch, launch_group: group } = sampleOperation(spec, () => undefined);
   const memory =
     spec.kind === "app"
       ? [spec.definition.mem]
@@ -75,7 +72,14 @@ function sampleLaunch(spec: RunSpec): SampleLaunch {
   };
 }
 
-function sampleGrant(spec: RunSpec): Grant {
+/** The launch of one instance, without resources. */
+export function sampleOperation(spec: RunSpec, secret: FindSecret): OfferOperation {
+  const grant = sampleGrant(spec, secret);
+  return (spec.kind === "app" ? launchApp(spec.definition, grant) : launchPod(spec.definition, grant))
+    .operation;
+}
+
+function sampleGrant(spec: RunSpec, secret: FindSecret): Grant {
   const { id: specId, version: specVersion, secrets } = spec.definition;
   const instance: Instance = {
     id: "sample",
@@ -87,7 +91,6 @@ function sampleGrant(spec: RunSpec): Grant {
     since: 0,
     tasks: {},
   };
-  const secret = () => undefined;
   return {
     offer: SAMPLE_OFFER,
     place: { agentId: "sample", host: "sample", attributes: [], volumes: [] },

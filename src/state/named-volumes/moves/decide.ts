@@ -16,6 +16,7 @@ import { findNamedVolume, liveUsers, persistentVolumeOf } from "../model.ts";
 import type { MoveCommand, VolumeName } from "../types.ts";
 import {
   checkMoveSupport,
+  isDestination,
   isMoving,
   type MovingVolume,
   sidesOf,
@@ -36,9 +37,7 @@ function decideStart(state: ClusterState, command: CommandOf<"move-volume">, { n
   if (state.format < VOLUME_MOVES_SINCE) return mastersTooOld();
   const volume = findNamedVolume(state, command);
   if (volume === undefined) return rejected("volume-unknown", `Volume "${command.name}" does not exist`);
-  const destination = isMoving(volume) ? sidesOf(volume).target : volume;
-  const isDone = command.agentId === null ? isMoving(volume) : command.agentId === destination.agentId;
-  if (isDone && persistentVolumeOf(state, destination) !== undefined) return dropped();
+  if (isDestination(state, volume, command.agentId)) return dropped();
   const plan = planMove(state, volume, command.agentId);
   if (typeof plan === "string") return rejected("operation-conflict", plan);
   const { volumes, target } = plan;

@@ -2,7 +2,7 @@
 import type { AgentId } from "../../../kernel/ids.ts";
 import type { MoveLabel } from "../../../kernel/volumes/moves.ts";
 import type { Agent, ClusterState } from "../../model.ts";
-import { findNamedVolume } from "../model.ts";
+import { findNamedVolume, persistentVolumeOf } from "../model.ts";
 import type { NamedVolume, VolumeMove, VolumePlace } from "../types.ts";
 
 export const VOLUME_MOVES_SINCE = 11;
@@ -16,6 +16,13 @@ export function isMoving(volume: NamedVolume | undefined): volume is MovingVolum
 export function sidesOf(volume: MovingVolume): Record<MoveLabel["side"], VolumePlace> {
   const { phase, other } = volume.move;
   return phase === "switched" ? { source: other, target: volume } : { source: volume, target: other };
+}
+
+/** Whether the volume is on the agent or on its way there. @param agentId null stands for any other agent */
+export function isDestination(state: ClusterState, volume: NamedVolume, agentId: AgentId | null): boolean {
+  const destination = isMoving(volume) ? sidesOf(volume).target : volume;
+  const matches = agentId === null ? isMoving(volume) : agentId === destination.agentId;
+  return matches && persistentVolumeOf(state, destination) !== undefined;
 }
 
 /** @param agentId the source or the target */

@@ -1,30 +1,38 @@
 // Decides which volumes move together, and where to.
 
-import { add, availableOn, contains, type Resources, sum } from "../../../allocator/index.ts";
 import type { AgentId } from "../../../kernel/ids.ts";
+import { checkActive, Fit } from "../../admission/fit.ts";
+import { TaskPlacement } from "../../admission/placement.ts";
+import { tasksOfUsers } from "../../admission/tasks.ts";
 import { agentTotal } from "../../agent-resources.ts";
-import { agentOf, findTask } from "../../lookups.ts";
+import { agentOf } from "../../lookups.ts";
 import { findMaintenance } from "../../machines.ts";
-import type { Agent, ClusterState } from "../../model.ts";
-import { isWhitelisted } from "../../preemption/placement.ts";
+import type { Agent, ClusterState, Task } from "../../model.ts";
 import { AWAITS_AGENTS, isRestoring } from "../../restore/model.ts";
 import { checkVolumeLimits, freeDiskMb } from "../disk.ts";
 import { OWNER_MOVES_PER_AGENT_MAX } from "../limits.ts";
 import { beingRestoredText, findNamedVolume, isBeingRestored, liveUsers, volumeStatus } from "../model.ts";
 import type { NamedVolume, VolumeUser } from "../types.ts";
-import { UserPlacement } from "../user-placement.ts";
 import { checkMoveSupport } from "./model.ts";
 
 export interface MovePlan {
   readonly volumes: readonly NamedVolume[];
   readonly target: Agent;
+  /** The tasks that the move stops. */
+  readonly tasks: readonly Task[];
 }
 
-/** @param agentId null selects an agent that has room for the volumes, and on which their tasks can run */
+type Refusals = ReadonlyMap<AgentId, string>;
+
+/**
+ * @param agentId null selects an agent that has room for the volumes, and on which their tasks can run
+ * @param refusals the agents that have failed their own check
+ */
 export function planMove(
   state: ClusterState,
   volume: NamedVolume,
   agentId: AgentId | null,
+  refusals: Refusals = new Map(),
 ): MovePlan | string {
   if (isRestoring(state)) return `${AWAITS_AGENTS}: try again shortly`;
   const status = volumeStatus(state, volume);
@@ -39,12 +47,16 @@ export function planMove(
     return `Volume "${busy.name}" is already moving. Wait for that, or run \`tepui volume move ${busy.name} --cancel\``;
   const error = checkAgent(agentOf(state, volume.agentId), volume.owner);
   if (error !== null) return error;
-  if (agentId === null) return selectTarget(state, volume, volumes);
+  if (agentId === null) return selectTarget(state, volume, volumes, refusals);
   const target = state.agents.get(agentId);
   if (target === undefined) return `Agent ${agentId} is not connected`;
-  const unsuitable = new UserPlacement(state, allLiveUsers(state, volumes)).check(target);
-  if (unsuitable !== null) return `${unsuitable}. To move the volume anyway, stop the task first`;
-  return checkTarget(state, target, volume.owner, volumes) ?? { volumes, target };
+  const tasks = liveTasksOf(state, volumes);
+  const refusal = checkTarget(state, target, volume.owner, volumes) ?? refusals.get(agentId);
+  if (refusal !== undefined) return refusal;
+  const unsuitable = new Fit(state, { tasks, volumesMb: sizeMbOf(volumes) }).check(target);
+  return unsuitable === null
+    ? { volumes, target, tasks }
+    : `${unsuitable}. To move the volume anyway, stop the task first`;
 }
 
 /** A task runs only where all its volumes are, so those that it mounted last stay together. */
@@ -80,74 +92,72 @@ function checkTarget(
   volumes: readonly NamedVolume[],
 ): string | null {
   const { hostname } = agent.spec;
-  if (agent.connection.kind !== "connected") return `Agent ${hostname} is not connected`;
-  if (agent.deactivation !== undefined || !isWhitelisted(state, agent.id))
-    return `Agent ${hostname} is deactivated, drained or not on the whitelist`;
+  const inactive = checkActive(state, agent);
+  if (inactive !== null) return inactive;
   const [neededMb, freeMb] = [sizeMbOf(volumes), freeDiskMb(state, agent)];
   if (freeMb < neededMb)
     return `The move needs ${neededMb} MB of disk, but agent ${hostname} has ${freeMb} MB free`;
   return checkAgent(agent, owner) ?? checkVolumeLimits(state, agentTotal(agent), volumes.length);
 }
 
-/** Tasks that have ended may start again, so they count too, unless no agent suits both them and the running ones. */
+/** Tasks that have ended may start again, so their constraints count too, unless no agent suits all tasks. */
 function selectTarget(
   state: ClusterState,
   volume: NamedVolume,
   volumes: readonly NamedVolume[],
+  refusals: Refusals,
 ): MovePlan | string {
-  const [all, live] = [volumes.flatMap(({ users }) => users), allLiveUsers(state, volumes)];
-  const plan = selectTargetFor(state, volume, volumes, all);
+  const all = tasksOfUsers(
+    state,
+    volumes.flatMap(({ users }) => users),
+  );
+  const live = liveTasksOf(state, volumes);
+  const plan = selectTargetFor(state, volume, volumes, all, refusals);
   const mayRelax = typeof plan === "string" && live.length > 0 && live.length < all.length;
-  return mayRelax ? selectTargetFor(state, volume, volumes, live) : plan;
+  return mayRelax ? selectTargetFor(state, volume, volumes, live, refusals) : plan;
 }
 
 function selectTargetFor(
   state: ClusterState,
   { name, owner, agentId }: NamedVolume,
   volumes: readonly NamedVolume[],
-  users: readonly VolumeUser[],
+  constraining: readonly Task[],
+  refusals: Refusals,
 ): MovePlan | string {
-  const needed = resourcesOfUsers(state, volumes);
-  const placement = new UserPlacement(state, users);
+  const tasks = liveTasksOf(state, volumes);
+  const fit = new Fit(state, { tasks, volumesMb: sizeMbOf(volumes) });
+  const placement = new TaskPlacement(state, constraining);
   let best: { readonly target: Agent; readonly peers: number; readonly freeMb: number } | undefined;
   let [obstacle, unsuitable]: (string | null)[] = [null, null];
   for (const target of state.agents.values()) {
-    if (target.id === agentId) continue;
+    if (target.id === agentId || refusals.has(target.id)) continue;
     const [peers, freeMb] = [placement.peersOn(target), freeDiskMb(state, target)];
     if (best !== undefined && (peers - best.peers || best.freeMb - freeMb) >= 0) continue;
     const mismatch = placement.check(target);
-    const error = mismatch ?? checkTarget(state, target, owner, volumes) ?? checkRoom(state, target, needed);
+    const error =
+      mismatch ??
+      checkTarget(state, target, owner, volumes) ??
+      checkMaintenance(state, target) ??
+      fit.checkRoom(target);
     if (error === null) best = { target, peers, freeMb };
     else if (mismatch === null) obstacle = error;
     else unsuitable ??= mismatch;
   }
+  const reason = [...refusals.values()][0] ?? obstacle ?? unsuitable ?? "The cluster has no other agent";
   return best === undefined
-    ? `No agent can take volume "${name}". ${obstacle ?? unsuitable ?? "The cluster has no other agent"}`
-    : { volumes, target: best.target };
+    ? `No agent can take volume "${name}". ${reason}`
+    : { volumes, target: best.target, tasks };
 }
 
-function allLiveUsers(state: ClusterState, volumes: readonly NamedVolume[]): readonly VolumeUser[] {
-  return volumes.flatMap((volume) => liveUsers(state, volume));
-}
-
-/** Reserved resources and ports are left out, because a framework may choose others on the next agent. */
-function resourcesOfUsers(state: ClusterState, volumes: readonly NamedVolume[]): Resources {
-  const users = allLiveUsers(state, volumes);
-  const tasks = new Set(users.flatMap((user) => findTask(state, user.frameworkId, user.taskId) ?? []));
-  return sum([...tasks].map(({ resources }) => resources)).filter(
-    ({ meta, value }) => meta === "" && value.kind === "scalar",
+export function liveTasksOf(state: ClusterState, volumes: readonly NamedVolume[]): readonly Task[] {
+  return tasksOfUsers(
+    state,
+    volumes.flatMap((volume) => liveUsers(state, volume)),
   );
 }
 
-function checkRoom(state: ClusterState, agent: Agent, needed: Resources): string | null {
-  const { hostname } = agent.spec;
-  if (findMaintenance(state, agent.spec) !== undefined)
-    return `Agent ${hostname} is scheduled for maintenance`;
-  const offers = [...agent.offers.keys()].flatMap((id) => state.offers.get(id) ?? []);
-  const offered = sum(
-    offers.filter(({ optimistic }) => optimistic !== true).map(({ resources }) => resources),
-  );
-  return contains(add(availableOn(state.allocator, agent.id), offered), needed)
+function checkMaintenance(state: ClusterState, { spec }: Agent): string | null {
+  return findMaintenance(state, spec) === undefined
     ? null
-    : `Agent ${hostname} has no room for the tasks that use the volume`;
+    : `Agent ${spec.hostname} is scheduled for maintenance`;
 }

@@ -1,19 +1,13 @@
 // Makes the image behind one reference of a launch available: a cluster image if the master says so, and otherwise the
 // agent's own or the registry's.
 import type { NamespacePolicy } from "../../../../contract/workload-policy/violation.ts";
-import type { ContainerSpec, WithoutSlot } from "../../../runtime.ts";
+import type { ContainerSpec, WantedImage, WithoutSlot } from "../../../runtime.ts";
 import type { ImageStore, ReadyImage } from "./image-store.ts";
 import type { ProgressListener } from "./pull-progress.ts";
 
-export interface WantedImage {
-  readonly name: string;
-  readonly logins: string | undefined;
-  readonly pull: "if-missing" | "always";
-}
-
 export async function ensureLaunchImage(
   store: ImageStore,
-  { clusterImages, policy }: ContainerSpec,
+  { clusterImages, policy }: Pick<ContainerSpec, "clusterImages" | "policy">,
   { name, logins, pull }: WantedImage,
   withoutSlot: WithoutSlot = (work) => work(),
   report: ProgressListener = () => undefined,

@@ -29,7 +29,10 @@ import { visibleDesiredState, visibleState } from "./visible-state.ts";
 
 /** The part of `Services` that handlers use, with authorization failures added to the results. */
 export interface HandlerServices
-  extends Pick<Services, "state" | "now" | "resetDelay" | "claims" | "refreshAgents" | "rebalance"> {
+  extends Pick<
+    Services,
+    "state" | "now" | "resetDelay" | "claims" | "checkReplacement" | "refreshAgents" | "rebalance"
+  > {
   /** Includes what the client may not view, for conflict checks. A response must not reveal it. */
   unrestrictedState?(): ServicesState;
   change<ChangeError>(
@@ -63,6 +66,10 @@ export class RestrictedServices implements HandlerServices {
 
   get claims(): Services["claims"] {
     return this.#services.claims;
+  }
+
+  get checkReplacement(): Services["checkReplacement"] {
+    return this.#services.checkReplacement;
   }
 
   unrestrictedState(): ServicesState {

@@ -22,6 +22,7 @@ import {
   deploymentReply,
 } from "../deployment-replies.ts";
 import { checkNamespaceRules } from "../guards/namespaces.ts";
+import { changeIfReplaceable } from "../guards/replacements.ts";
 import { versionHistoryOf } from "../version-history.ts";
 import { applyEdit, appOf, deleteOptions } from "./apply-edit.ts";
 
@@ -86,7 +87,8 @@ function changeOptionsOf(request: ApiRequest): ChangeAppOptions {
 export async function restartApp(context: ApiContext, request: ApiRequest): Promise<Reply> {
   const id = idParam(request);
   const notFound = message(404, `App '${id}' does not exist`);
-  const changed = await context.services.change<Rejection | { readonly kind: "unknown" }>(
+  const changed = await changeIfReplaceable<Rejection | { readonly kind: "unknown" }>(
+    context,
     (desired) =>
       appOf(desired, id) === undefined
         ? err({ kind: "unknown" })

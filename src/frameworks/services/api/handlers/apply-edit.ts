@@ -17,6 +17,7 @@ import { changeErrorReply } from "../deployment-replies.ts";
 import { checkDefinitionSizes } from "../guards/definition-size.ts";
 import { withWarning } from "../guards/ignored-input.ts";
 import { checkNamespaceRules } from "../guards/namespaces.ts";
+import { changeIfReplaceable } from "../guards/replacements.ts";
 import { checkVolumesUnchanged } from "../guards/volumes.ts";
 
 export interface AppliedEdit extends ChangeResult {
@@ -71,13 +72,17 @@ async function changeWithClaims(
 ): Promise<Result<ChangeResult, Rejection | DeploymentConflict>> {
   const { claims } = context.services;
   if (claims === undefined || context.settings.namespaces.policies.size === 0)
-    return await context.services.change(change, options);
+    return await changeIfReplaceable(context, change, options);
   let needed: readonly WorkloadClaims[] = [];
-  const changed = await context.services.change((desired, version) => {
-    const next = change(desired, version);
-    needed = next.ok ? addedClaims(desired, next.value) : [];
-    return needed.length === 0 || isDeepEqual(needed, taken) ? next : err(UNCLAIMED);
-  }, options);
+  const changed = await changeIfReplaceable(
+    context,
+    (desired, version) => {
+      const next = change(desired, version);
+      needed = next.ok ? addedClaims(desired, next.value) : [];
+      return needed.length === 0 || isDeepEqual(needed, taken) ? next : err(UNCLAIMED);
+    },
+    options,
+  );
   if (changed.ok || changed.error !== UNCLAIMED) return changed;
   const rejection = await rejectionOfClaims(context, needed, () => claims.take(needed));
   if (rejection !== undefined) return err(rejection);

@@ -6,6 +6,9 @@ import { instancesOf } from "./specs.ts";
 export function renderDeployment(state: ServicesState, deployment: Deployment): object {
   const { id, version, steps, step } = deployment;
   const actions = steps.flat();
+  const held = Object.entries(deployment.held ?? {}).flatMap(([specId, hold]) =>
+    state.desired.specs.has(specId) ? { id: specId, ...hold } : [],
+  );
   return {
     id,
     steps: renderSteps(steps),
@@ -18,6 +21,7 @@ export function renderDeployment(state: ServicesState, deployment: Deployment): 
     })),
     currentStep: step + 1,
     totalSteps: steps.length,
+    ...(held.length > 0 && { held }),
   };
 }
 

@@ -13,11 +13,14 @@ import type {
   DeploymentConflict,
   KillOptions,
   KillResult,
+  ReplacementCheck,
 } from "../../interfaces.ts";
 import type { DesiredState, Group, Instance, RunSpec } from "../../model.ts";
 import { syncAutoscaler } from "../autoscaling/records.ts";
 import { type Core, emitEvent, instancesOf, newVersion, persist } from "../core.ts";
+import { firstChecksOf } from "../instances/converge.ts";
 import { hasVolumes, killInstance, retireInstance } from "../instances/instances.ts";
+import { CHECKS_IN_FLIGHT_MAX } from "../limits.ts";
 import {
   configVersionOf,
   instanceCountOf,
@@ -64,20 +67,45 @@ export function changeDesiredState(
       ),
     });
   }
-  for (const [id, spec] of specs) {
+  const finalize = (id: PathId, spec: RunSpec): RunSpec => {
     const old = desired.specs.get(id);
-    if (spec !== undefined) {
-      const withPorts = core.servicePorts.assign(spec, old);
-      const versioned = withVersion(withPorts, old, version, restarted.has(id));
-      const isPull = options.pull === true && options.restart?.includes(id) === true;
-      specs.set(id, withImagePolicy(core, versioned, { requested: spec, old, isPull }));
-    }
-    updateServicePorts(core, old, specs.get(id));
+    const versioned = withVersion(core.servicePorts.assign(spec, old), old, version, restarted.has(id));
+    const isPull = options.pull === true && options.restart?.includes(id) === true;
+    return withImagePolicy(core, versioned, { requested: spec, old, isPull });
+  };
+  const checks = options.onChecks === undefined ? [] : checksBefore(core, specs, finalize);
+  if (checks.length > 0) {
+    options.onChecks?.(checks);
+    return ok({ version, desired });
+  }
+  for (const [id, spec] of specs) {
+    if (spec !== undefined) specs.set(id, finalize(id, spec));
+    updateServicePorts(core, desired.specs.get(id), specs.get(id));
   }
   const deleted = [...specs].flatMap(([id, spec]) => (spec === undefined ? id : []));
   const changed = deploy(core, version, specs, requested.groups, CANCELLED_REASON);
   if (options.deleteVolumes === true) for (const id of deleted) deleteVolumes(core, id);
   return ok(changed);
+}
+
+/** The other run specs of the change may make room, so their instances count as stopped. The deployment checks again. */
+function checksBefore(
+  core: Core,
+  specs: Specs,
+  finalize: (id: PathId, spec: RunSpec) => RunSpec,
+): readonly ReplacementCheck[] {
+  const checks: ReplacementCheck[] = [];
+  for (const [id, spec] of specs) {
+    if (spec === undefined || !core.state.instancesOf.has(id) || checks.length >= CHECKS_IN_FLIGHT_MAX)
+      continue;
+    const [next, old] = [finalize(id, spec), core.state.specs.get(id)];
+    if (old !== undefined && configVersionOf(old) === configVersionOf(next)) continue;
+    for (const check of firstChecksOf(core, next).slice(0, CHECKS_IN_FLIGHT_MAX - checks.length)) {
+      const others = [...specs.keys()].flatMap((other) => (other === id ? [] : instancesOf(core, other)));
+      checks.push({ ...check, instances: [...check.instances, ...others] });
+    }
+  }
+  return checks;
 }
 
 /** False if the change only deletes or scales down, which a full store allows. */

@@ -2,6 +2,7 @@
 // the upgrade strategy. Decisions depend only on the current state, so they resume unchanged after a failover.
 import { partition } from "../../../../kernel/lists.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
+import type { ReplacementCheck } from "../../interfaces.ts";
 import type { Instance, RunSpec } from "../../model.ts";
 import { type Core, delayedUntil, emitEvent, guardSpec, instancesOf } from "../core.ts";
 import {
@@ -40,6 +41,7 @@ import { inKillOrder } from "./kill-order.ts";
 import { isLeaving } from "./leaving-agents.ts";
 import { settledInstances, stableInstances } from "./min-healthy-time.ts";
 import { withoutOutcome } from "./outcomes.ts";
+import { checksFor, finishChecks, heldInstances } from "./replacement-checks.ts";
 import { checkTimeouts } from "./timeouts.ts";
 
 export function convergeAll(core: Core): void {
@@ -65,7 +67,7 @@ function converge(core: Core, specId: PathId): void {
   else if (target.isReplacing) rollingUpdate(core, spec);
   else scale(core, spec);
   if (spec !== undefined) recordHealth(core, spec);
-  core.timers.add(wakeAt, specId);
+  core.timers.add(Math.min(wakeAt, finishChecks(core, specId)), specId);
   if (isAwaited(core, specId) && hasReachedTarget(core, specId, target)) {
     if (spec === undefined) emitEvent(core, "app_terminated_event", { appId: specId });
     completeAction(core, specId);
@@ -170,7 +172,13 @@ function replaceInstances(
   retireSurplus(core, spec, current, current.length - count);
   const readyCount =
     old.filter((each) => isReady(core, each)).length + settledInstances(core, spec, current).length;
-  const removed = killOld(core, spec, inKillOrder(core, spec, old, current), readyCount - healthyMin);
+  const removed = killOld(
+    core,
+    spec,
+    inKillOrder(core, spec, old, current),
+    readyCount - healthyMin,
+    readyCount - count,
+  );
   const pinned = isResident(spec) ? old.length : 0;
   const headroom = max - (live.length + terminating.length - removed);
   addInstances(core, spec, stopped, Math.min(count - current.length - pinned, headroom));
@@ -201,24 +209,46 @@ function boundsOf(spec: RunSpec, count: number): Bounds {
 /**
  * @param old in kill order
  * @param spare how many ready instances may be killed now
+ * @param replaced how many ready instances have a ready replacement already
  * @returns how many were removed immediately because they had no task
  */
-function killOld(core: Core, spec: RunSpec, old: readonly Instance[], spare: number): number {
-  let remaining = spare;
+function killOld(
+  core: Core,
+  spec: RunSpec,
+  old: readonly Instance[],
+  spare: number,
+  replaced: number,
+): number {
+  const stopping = withinSpare(core, old, spare);
+  const held = heldInstances(core, checksFor(core, spec, stopping, replaced));
   let removed = 0;
-  for (const instance of old) {
-    if (instance.condition === "Killing" && !isResident(spec)) {
-      retireInstance(core, instance);
-      continue;
-    }
-    if (isReady(core, instance) && remaining-- <= 0) continue;
+  for (const instance of stopping.filter((each) => !held.has(each))) {
     if (isResident(spec)) killInstance(core, instance, "Running", versionOf(spec));
     else {
       retireInstance(core, instance);
-      if (!core.state.instances.has(instance.id)) removed++;
+      if (instance.condition !== "Killing" && !core.state.instances.has(instance.id)) removed++;
     }
   }
   return removed;
+}
+
+function withinSpare(core: Core, old: readonly Instance[], spare: number): readonly Instance[] {
+  let remaining = spare;
+  return old.filter((each) => !isReady(core, each) || remaining-- > 0);
+}
+
+/** The checks that a rolling update to `spec` would begin with. */
+export function firstChecksOf(core: Core, spec: RunSpec): readonly ReplacementCheck[] {
+  const old = instancesByGoal(core, spec).live.filter((each) => !isCurrent(core, spec, each));
+  const count = isOnEveryAgent(spec) ? old.length : instanceCountOf(spec);
+  if (old.length === 0 || instanceCountOf(spec) === 0) return [];
+  const readyCount = old.filter((each) => isReady(core, each)).length;
+  const stopping = withinSpare(
+    core,
+    inKillOrder(core, spec, old),
+    readyCount - boundsOf(spec, count).healthyMin,
+  );
+  return checksFor(core, spec, stopping, readyCount - count);
 }
 
 function retireSurplus(core: Core, spec: RunSpec, live: readonly Instance[], surplus: number): void {
@@ -262,7 +292,7 @@ function convergeEveryAgent(core: Core, spec: RunSpec, isReplacing: boolean): vo
   for (const agentId of served) vacated.delete(agentId);
   const { healthyMin } = boundsOf(spec, new Set([...occupied, ...vacated]).size);
   const readyCount = others.filter((each) => isReady(core, each)).length + stable.size;
-  killOld(core, spec, inKillOrder(core, spec, others), readyCount - healthyMin);
+  killOld(core, spec, inKillOrder(core, spec, others), readyCount - healthyMin, 0);
   for (const { id, place } of others) {
     if (core.state.instances.get(id)?.goal === "Decommissioned") vacated.add(place?.agentId);
   }

@@ -8,10 +8,17 @@ import type { KVLabels } from "../../../shared/definitions/types.ts";
 import { labelsOf } from "../../../shared/tasks/labels.ts";
 import { isOnEveryAgent, isPinned, priorityOf, volumeRequestsOf } from "../../core/run-spec.ts";
 import type { PlacementRequest } from "../../interfaces.ts";
+import type { RunSpec } from "../../model.ts";
 import { fixedConstraintsOf } from "../demand.ts";
+import { portsOf } from "../spec-ports.ts";
 
 /** How long a task may stay on a draining agent. By then its replacement is ready or cannot be placed. */
 const HANDOVER_SECONDS = "600";
+
+export function placementLabelOf(spec: RunSpec, homeRegion: string | undefined) {
+  const ports = portsOf(spec).flatMap(({ hostPort = 0 }) => (hostPort === 0 ? [] : hostPort));
+  return placementLabel({ constraints: fixedConstraintsOf(spec, homeRegion), ports });
+}
 
 /** Instances that are pinned to their agent get no handover time, because they cannot be replaced elsewhere. */
 export function taskLabelsOf(
@@ -22,10 +29,7 @@ export function taskLabelsOf(
   // A task with a lower priority than its demand would be preempted by its own service.
   const isLabeled = priority !== 0 || own?.[PRIORITY_LABEL] !== undefined;
   const { key, value } = workloadLabel({ kind: "service", path: spec.definition.id });
-  const placement =
-    volumeRequestsOf(spec).length === 0
-      ? undefined
-      : placementLabel({ constraints: fixedConstraintsOf(spec, homeRegion) });
+  const placement = volumeRequestsOf(spec).length === 0 ? undefined : placementLabelOf(spec, homeRegion);
   const labels: KVLabels = {
     ...own,
     ...(isLabeled ? { [PRIORITY_LABEL]: String(priority) } : undefined),

@@ -1,44 +1,39 @@
-// Whether the tasks that use a volume could run on another agent.
+// Whether the constraints of tasks allow an agent.
 import {
   type AgentProperties,
   findConstraintFailures,
   isEligible,
+  parseMeta,
   RegexCache,
   type RoleConstraints,
 } from "../../allocator/index.ts";
 import { PLACEMENT_LABEL } from "../../kernel/declarations/placement.ts";
-import { readTaskLabel } from "../../kernel/declarations/task-labels.ts";
 import { type DeclaredPlacement, parsePlacement } from "../declarations/placement.ts";
-import { findTask } from "../lookups.ts";
-import type { Agent, ClusterState, Task } from "../model.ts";
+import type { Agent, ClusterState } from "../model.ts";
+import { VOLUME_PLACEMENT_WORK_MAX } from "../named-volumes/limits.ts";
+import { findNamedVolume } from "../named-volumes/model.ts";
 import { networkAttributesOf } from "../network/offer-attributes.ts";
 import { agentPropertiesOf } from "../requirements.ts";
-import { VOLUME_PLACEMENT_WORK_MAX } from "./limits.ts";
-import { findNamedVolume } from "./model.ts";
-import type { VolumeUser } from "./types.ts";
+import { type PlannedTask, placementLabelOf, tasksOfUsers } from "./tasks.ts";
 
 interface User {
-  readonly task: Task;
+  readonly task: PlannedTask;
   readonly declared: DeclaredPlacement | null;
   readonly ofRole: RoleConstraints | undefined;
 }
 
-export class UserPlacement {
+export class TaskPlacement {
   readonly #state: ClusterState;
   readonly #users = new Map<string, User>();
   readonly #regexes = new RegexCache();
   #evaluations = 0;
 
-  /** A task that has ended counts for as long as its framework's list of completed tasks has it. */
-  constructor(state: ClusterState, users: readonly VolumeUser[]) {
+  constructor(state: ClusterState, tasks: readonly PlannedTask[]) {
     this.#state = state;
-    for (const { frameworkId, taskId } of users) {
-      const { completedTasks, offerConstraints } = state.frameworks.get(frameworkId) ?? {};
-      const task =
-        findTask(state, frameworkId, taskId) ?? completedTasks?.findLast(({ id }) => id === taskId);
-      if (task === undefined) continue;
-      const label = readTaskLabel(task.wire, PLACEMENT_LABEL) ?? "{}";
-      const key = `${frameworkId} ${task.role} ${label}`;
+    for (const task of tasks) {
+      const { offerConstraints } = state.frameworks.get(task.frameworkId) ?? {};
+      const label = placementLabelOf(task);
+      const key = `${task.frameworkId} ${task.role} ${label}`;
       const ofRole = offerConstraints?.find(({ role }) => role === task.role)?.constraints;
       if (!this.#users.has(key)) this.#users.set(key, { task, declared: parsePlacement(label), ofRole });
     }
@@ -60,7 +55,8 @@ export class UserPlacement {
     if (groups.length === 0) return 0;
     return volumes.filter(({ named }) => {
       const users = (named && findNamedVolume(this.#state, named)?.users) ?? [];
-      return new UserPlacement(this.#state, users).#spreadGroups().some((group) => groups.includes(group));
+      const others = new TaskPlacement(this.#state, tasksOfUsers(this.#state, users));
+      return others.#spreadGroups().some((group) => groups.includes(group));
     }).length;
   }
 
@@ -74,7 +70,9 @@ export class UserPlacement {
     if (declared === null) return `its label ${PLACEMENT_LABEL} is invalid`;
     if (declared.agentIds?.includes(agent.id) === false)
       return "it is tied to another machine, for example by a bind mount";
-    if (declared.onePerAgent && this.peersOn(agent) > 0)
+    if (agent.id !== task.agentId && task.resources.some(({ meta }) => parseMeta(meta).disk?.persistence))
+      return "it has a persistent volume on another machine";
+    if (declared.onePerAgent && agent.id !== task.agentId && this.peersOn(agent) > 0)
       return "another replica has its volume there, and they must be apart";
     const { frameworks, agents } = this.#state.allocator;
     const [framework, entry] = [frameworks.get(task.frameworkId), agents.get(agent.id)];

@@ -1,0 +1,138 @@
+// The agent's part of the admission check: free host ports, real disk space, and images, which it pulls. A query gets
+// its response within ADMISSION_WAIT_MS. Slower work goes on, and a later query gets its result.
+import {
+  ADMISSION_REASON_CHARACTERS_MAX,
+  type AdmissionQuery,
+  type AdmissionQueryFrame,
+  type AdmissionResultFrame,
+  type AgentVerdict,
+  type ImagePull,
+} from "../contract/admission/frames.ts";
+import { isArchivePath } from "../contract/container-options/image-reference.ts";
+import { DISK_FULL_BYTES } from "../contract/limits.ts";
+import { errorMessage } from "../kernel/errors.ts";
+import { err, ok, type Result } from "../kernel/result.ts";
+import type { AgentOptions } from "./agent-types.ts";
+import { ADMISSION_JOBS_MAX, ADMISSION_RESULT_KEPT_MS, ADMISSION_WAIT_MS } from "./limits.ts";
+import { MEBIBYTE } from "./sandboxes/disk-consumers.ts";
+import type { Core } from "./supervisor/core.ts";
+import { findNamedVolume } from "./volumes/volumes.ts";
+
+type Options = Pick<AgentOptions, "clock" | "runtime" | "volumes" | "boundPorts">;
+
+interface Job {
+  readonly result: Promise<Result<number, string>>;
+  /** The namespace that the job counts against. */
+  readonly owner: string;
+  isSlow: boolean;
+  isDone: boolean;
+}
+
+export class AgentAdmission {
+  readonly #core: Core;
+  readonly #options: Options;
+  readonly #jobs = new Map<string, Job>();
+
+  constructor(core: Core, options: Options) {
+    this.#core = core;
+    this.#options = options;
+  }
+
+  /** Never rejects. */
+  async respond(query: AdmissionQueryFrame): Promise<AdmissionResultFrame> {
+    const verdict = await this.#check(query).catch((error: unknown) =>
+      refused(`failed the check: ${errorMessage(error)}`),
+    );
+    const reason = verdict.reason.slice(0, ADMISSION_REASON_CHARACTERS_MAX);
+    return { kind: "admission-result", id: query.id, ...verdict, reason };
+  }
+
+  async #check({ ports, bytes, images, measured }: AdmissionQuery): Promise<AgentVerdict> {
+    if (measured.length > 0) return await this.#measure(measured);
+    const bound = ports.length === 0 ? [] : ((await this.#options.boundPorts?.()) ?? []);
+    const taken = ports.find((port) => bound.includes(port));
+    if (taken !== undefined) return refused(`has host port ${taken} in use by another program`);
+    const space = await this.#checkSpace(bytes);
+    const [first] = images;
+    if (space.status === "refused" || first === undefined) return space;
+    const pulled = await this.#await(JSON.stringify(images), first.namespace, async () => {
+      for (const image of images) await this.#pull(image);
+      return 0;
+    });
+    if (pulled === null)
+      return { status: "pending", reason: `is pulling ${images.map(({ name }) => name).join(", ")}` };
+    // The images may have taken the space.
+    return pulled.ok ? await this.#checkSpace(bytes) : refused(`cannot get an image: ${pulled.error}`);
+  }
+
+  /** An agent with less than DISK_FULL_BYTES left evicts tasks. */
+  async #checkSpace(bytes: number): Promise<AgentVerdict> {
+    const freeBytes = await this.#options.volumes.freeBytes?.();
+    if (freeBytes === undefined) return { status: "passed", reason: "" };
+    if (freeBytes >= bytes + DISK_FULL_BYTES) return { status: "passed", reason: "", freeBytes };
+    const [free, data, spare] = [freeBytes, bytes, DISK_FULL_BYTES].map((each) =>
+      Math.round(each / MEBIBYTE),
+    );
+    const needs = bytes === 0 ? "" : `the data needs ${data} MB and `;
+    return {
+      ...refused(`has ${free} MB free on its disk, but ${needs}${spare} MB must stay free`),
+      freeBytes,
+    };
+  }
+
+  async #pull({ namespace: name, clusterImages, ...image }: ImagePull): Promise<void> {
+    const { runtime } = this.#options;
+    if (runtime.pullImage === undefined) throw new Error("it runs only plain processes");
+    const namespace = this.#core.policies.get(name);
+    const hostPaths = [image.name].filter(isArchivePath);
+    const policy = namespace && { namespace, violation: null, hostPaths, clusterRanges: [] };
+    await runtime.pullImage(image, { ...(clusterImages && { clusterImages }), ...(policy && { policy }) });
+  }
+
+  /** A size that cannot be measured counts as 0, because the copy checks the space again. */
+  async #measure(volumes: AdmissionQuery["measured"]): Promise<AgentVerdict> {
+    const paths = volumes.flatMap(({ owner, name }) => findNamedVolume(this.#core, owner, name)?.path ?? []);
+    const used = await this.#await(JSON.stringify(paths), volumes[0]?.owner ?? "", async () => {
+      let bytes = 0;
+      for (const path of paths) bytes += (await this.#options.volumes.usage?.(path)) ?? 0;
+      return bytes;
+    });
+    return used === null
+      ? { status: "pending", reason: "is measuring the volume" }
+      : { status: "passed", reason: "", usedBytes: used.ok ? used.value : 0 };
+  }
+
+  /** Resolves to null while the work goes on. A failure is reported once, so that the next query tries again. */
+  async #await(key: string, owner: string, work: () => Promise<number>) {
+    const job = this.#jobs.get(key) ?? this.#start(key, owner, work);
+    if (job === undefined) return null;
+    const result = await new Promise<Result<number, string> | null>((resolve) => {
+      const timer = this.#options.clock.after(ADMISSION_WAIT_MS, () => resolve(null));
+      void job.result.then(resolve).then(() => timer.cancel());
+    });
+    if (result === null) job.isSlow = true;
+    else if (!result.ok || !job.isSlow) this.#forget(key, job);
+    return result;
+  }
+
+  #start(key: string, owner: string, work: () => Promise<number>): Job | undefined {
+    const running = [...this.#jobs.values()].filter((job) => job.owner === owner && !job.isDone);
+    if (running.length >= ADMISSION_JOBS_MAX) return undefined;
+    const result = work().then(ok, (error: unknown) => err(errorMessage(error)));
+    const job: Job = { result, owner, isSlow: false, isDone: false };
+    this.#jobs.set(key, job);
+    void result.then(() => {
+      job.isDone = true;
+      if (job.isSlow) this.#options.clock.after(ADMISSION_RESULT_KEPT_MS, () => this.#forget(key, job));
+    });
+    return job;
+  }
+
+  #forget(key: string, job: Job): void {
+    if (this.#jobs.get(key) === job) this.#jobs.delete(key);
+  }
+}
+
+function refused(reason: string): AgentVerdict {
+  return { status: "refused", reason };
+}

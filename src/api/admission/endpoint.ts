@@ -1,0 +1,116 @@
+// /tepui/v1/admission: the admission check for frameworks. It pulls images, so it is authorized like a launch.
+import { namespaceNameOf } from "../../access/namespaces.ts";
+import { inRole } from "../../access/workloads.ts";
+import { ADMISSION_TASKS_MAX, type AdmissionVerdict } from "../../contract/admission/api.ts";
+import { decodeJson } from "../../contract/codec/codec.ts";
+import { encodedTaskInfo } from "../../contract/codec/encoded.ts";
+import { messageTypes } from "../../contract/message-types.ts";
+import type { TaskInfo } from "../../contract/types.ts";
+import { checkTaskPolicy } from "../../contract/workload-policy/check-task.ts";
+import { type AgentId, asId, type FrameworkId, type RoleName, type TaskId } from "../../kernel/ids.ts";
+import { workloadsOf } from "../../kernel/legacy/frameworks.ts";
+import { type Replacement, selectReplacementAgent } from "../../state/admission/replacement.ts";
+import type { PlannedTask } from "../../state/admission/tasks.ts";
+import type { ClusterState, Framework } from "../../state/model.ts";
+import { confirmReply, type GatedContext } from "../context.ts";
+import { resourcesFromWire } from "../convert/resources.ts";
+import { isString, parseJsonFields } from "../endpoints/json-body.ts";
+import type { PathRequest } from "../endpoints/request.ts";
+import { badRequest, forbidden, legacyJson, type Reply } from "../http/reply.ts";
+import { runTaskRequest } from "../scheduler/authorization.ts";
+import { authorizeSecrets } from "../task-secrets/authorization.ts";
+
+interface Query extends Replacement {
+  readonly role: RoleName;
+  readonly infos: readonly TaskInfo[];
+}
+
+export async function checkAdmission(context: GatedContext, request: PathRequest): Promise<Reply> {
+  const fields = parseJsonFields(request.body);
+  const state = context.master.state();
+  const framework = state.frameworks.get(asId<FrameworkId>(String(fields.frameworkId)));
+  const principal = framework === undefined ? request.principal?.name : framework.spec.principal;
+  const object = { principal: principal ?? "", ...workloadsOf(framework?.spec.name ?? "") };
+  const denial = context.gate.authorize(request.principal, [{ permission: "use_stores", object }]);
+  if (denial !== null) return denial;
+  if (framework === undefined) return badRequest("Framework cannot be found");
+  const query = parseQuery(fields, framework);
+  if (typeof query === "string") return badRequest(query);
+  const reason = authorizeTasks(context, request, framework, query);
+  if (reason !== null) return forbidden(reason);
+  const violation = findViolation(state, framework, query);
+  const verdict: AdmissionVerdict =
+    violation === undefined ? await decide(context, query) : { status: "refused", reason: violation };
+  return await confirmReply(context, legacyJson(JSON.stringify(verdict), null), request.target);
+}
+
+async function decide({ admission }: GatedContext, query: Query): Promise<AdmissionVerdict> {
+  const choice = await admission?.choose((state, refusals) => selectReplacementAgent(state, query, refusals));
+  if (choice === undefined) return { status: "passed", reason: "" };
+  const { status, reason } = choice;
+  return { status, reason, ...(choice.status !== "refused" && { agentId: choice.chosen.target.id }) };
+}
+
+function parseQuery(fields: Readonly<Record<string, unknown>>, framework: Framework): Query | string {
+  const { role, tasks: list, replaces = [], agentId, excludedAgentIds = [] } = fields;
+  if (!isString(role) || !(agentId === undefined || isString(agentId)))
+    return '"role" and "agentId" must be strings';
+  if (!isIds(replaces) || !isIds(excludedAgentIds))
+    return `"replaces" and "excludedAgentIds" must be lists of at most ${ADMISSION_TASKS_MAX} ids`;
+  if (!Array.isArray(list) || list.length === 0 || list.length > ADMISSION_TASKS_MAX)
+    return `"tasks" must be a list of 1 to ${ADMISSION_TASKS_MAX} tasks`;
+  const [infos, tasks]: [TaskInfo[], PlannedTask[]] = [[], []];
+  for (const json of list) {
+    const info = decodeJson(messageTypes.TaskInfo, JSON.stringify(json));
+    if (!info.ok) return `Invalid task: ${info.error}`;
+    const resources = resourcesFromWire([
+      ...(info.value.resources ?? []),
+      ...(info.value.executor?.resources ?? []),
+    ]);
+    if (!resources.ok) return resources.error;
+    if (resources.value.some(({ name, value }) => value.kind !== (name === "ports" ? "ranges" : "scalar")))
+      return "The resource 'ports' must have ranges, and all others must be scalars";
+    const ids = { id: asId<TaskId>(info.value.task_id.value), frameworkId: framework.id };
+    const wire = encodedTaskInfo(info.value);
+    infos.push(info.value);
+    tasks.push({ ...ids, role: asId<RoleName>(role), resources: resources.value, wire });
+  }
+  return {
+    role: asId<RoleName>(role),
+    infos,
+    tasks,
+    replaced: [...new Set(replaces)].flatMap((id) => framework.tasks.get(asId<TaskId>(id)) ?? []),
+    agentId: agentId === undefined ? null : asId<AgentId>(agentId),
+    excludedAgentIds: new Set(excludedAgentIds),
+  };
+}
+
+function isIds(value: unknown): value is readonly string[] {
+  return Array.isArray(value) && value.length <= ADMISSION_TASKS_MAX && value.every(isString);
+}
+
+function authorizeTasks(
+  { gate, master }: GatedContext,
+  { principal }: PathRequest,
+  { spec }: Framework,
+  { role, infos }: Query,
+): string | null {
+  const authorize = (requests: Parameters<typeof gate.authorize>[1]) => {
+    const rejection = gate.authorize(principal, requests);
+    return rejection === null ? null : String(rejection.body);
+  };
+  const launches = infos.map((info) => runTaskRequest(info, info.executor, spec));
+  return (
+    authorize([
+      { permission: "register_frameworks", object: { role } },
+      ...launches.map((each) => ({ ...each, object: inRole(each.object, role) })),
+    ]) ?? authorizeSecrets(infos, { principal, framework: spec, state: master.state() }, authorize)
+  );
+}
+
+function findViolation(state: ClusterState, { spec }: Framework, { role, infos }: Query): string | undefined {
+  const namespace = state.namespaces.get(namespaceNameOf(role));
+  if (namespace === undefined) return undefined;
+  return infos.flatMap((info) => checkTaskPolicy(namespace, info, info.executor, spec.user) ?? [])[0]
+    ?.message;
+}

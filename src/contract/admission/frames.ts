@@ -1,0 +1,54 @@
+// The frames in which the leader asks an agent whether tasks could start on it. An agent needs `takesAdmission`.
+import type { LaunchImages } from "../images/frames.ts";
+
+export const ADMISSION_REASON_CHARACTERS_MAX = 700;
+
+export interface ImagePull {
+  readonly name: string;
+  /** A Docker config with the task's registry credentials. */
+  readonly logins?: string | undefined;
+  readonly pull: "if-missing" | "always";
+  /** The namespace of the task's role, whose policy applies. */
+  readonly namespace: string;
+  readonly clusterImages?: LaunchImages | undefined;
+}
+
+export interface AdmissionQuery {
+  /** Host ports that no program may be bound to. */
+  readonly ports: readonly number[];
+  /** The data that the agent's disk must take. */
+  readonly bytes: number;
+  readonly images: readonly ImagePull[];
+  /** Named volumes on the agent whose size the leader needs. */
+  readonly measured: readonly { readonly owner: string; readonly name: string }[];
+}
+
+export interface AdmissionQueryFrame extends AdmissionQuery {
+  readonly kind: "admission-query";
+  readonly id: number;
+}
+
+/** `pending` means that the work goes on, and that a later query gets its result. */
+export interface AgentVerdict {
+  readonly status: "passed" | "pending" | "refused";
+  /** Follows the agent's name. Empty if the check has passed. */
+  readonly reason: string;
+  /** Of the `measured` volumes together. */
+  readonly usedBytes?: number;
+  readonly freeBytes?: number;
+}
+
+export interface AdmissionResultFrame extends AgentVerdict {
+  readonly kind: "admission-result";
+  readonly id: number;
+}
+
+export function isAdmissionResult(frame: Readonly<Record<string, unknown>>): boolean {
+  const { id, status, reason, usedBytes = 0, freeBytes = 0 } = frame;
+  return (
+    (status === "passed" || status === "pending" || status === "refused") &&
+    typeof reason === "string" &&
+    reason.length <= ADMISSION_REASON_CHARACTERS_MAX &&
+    [id, usedBytes, freeBytes].every(Number.isFinite)
+  );
+}

@@ -1,0 +1,41 @@
+// The client of the masters' admission check.
+import {
+  ADMISSION_PATH,
+  type AdmissionRequest,
+  type AdmissionVerdict,
+} from "../../contract/admission/api.ts";
+import { encodeJson } from "../../contract/codec/codec.ts";
+import { messageTypes } from "../../contract/message-types.ts";
+import { FrameworkError } from "./errors.ts";
+import { connectToLeader, type LeaderClient } from "./transport/leader-client.ts";
+import type { VolumesOptions } from "./volumes.ts";
+
+/** Asks the masters whether tasks could start, before a framework stops the tasks that they replace. */
+export class Admission {
+  readonly #client: LeaderClient;
+
+  /** @throws Error if `masters` is empty or contains an invalid address */
+  constructor(options: Omit<VolumesOptions, "owner">) {
+    this.#client = connectToLeader(options);
+  }
+
+  /**
+   * Checks constraints, quota, resources, host ports and disk space, and pulls the images on the chosen agent. Masters of
+   * a release without the check pass every request.
+   * @throws FrameworkError if the masters reject the request or no leader responds
+   */
+  async check(request: AdmissionRequest): Promise<AdmissionVerdict> {
+    const tasks = request.tasks.map((task): unknown => JSON.parse(encodeJson(messageTypes.TaskInfo, task)));
+    const body = JSON.stringify({ ...request, tasks });
+    const post = { method: "POST", path: ADMISSION_PATH, body, mayBeMissing: true } as const;
+    const { status, text } = await this.#client.requestText(post);
+    if (status === 404) return { status: "passed", reason: "" };
+    if (status !== 200) throw new FrameworkError("refused", text, status);
+    return JSON.parse(text) as AdmissionVerdict;
+  }
+
+  /** Aborts the requests in flight. Optional: an idle client does not keep the process alive. */
+  close(): void {
+    this.#client.close();
+  }
+}

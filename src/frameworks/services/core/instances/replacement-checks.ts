@@ -1,0 +1,103 @@
+// An instance that stops before its replacement starts keeps running until the masters' admission check has passed for
+// the replacement. Verdicts are not persisted, so the next leader asks again.
+import { groupBy, partition } from "../../../../kernel/lists.ts";
+import type { AdmissionVerdict } from "../../../sdk/pure.ts";
+import type { PathId } from "../../../shared/definitions/types.ts";
+import type { ReplacementCheck } from "../../interfaces.ts";
+import type { Instance, RunSpec } from "../../model.ts";
+import { type CheckState, type Core, persist, specOf } from "../core.ts";
+import { CHECK_PENDING_RETRY_MS, CHECK_REFUSED_RETRY_MS, HELD_SPECS_RECORDED_MAX } from "../limits.ts";
+import { configVersionOf, isResident, stopsFirst, volumeRequestsOf } from "../run-spec.ts";
+import { isReady } from "./instances.ts";
+
+/**
+ * Returns the checks that must pass before these instances stop.
+ * @param replaced how many ready instances have a ready replacement already
+ */
+export function checksFor(
+  core: Core,
+  spec: RunSpec,
+  stopping: readonly Instance[],
+  replaced: number,
+): readonly ReplacementCheck[] {
+  const { frameworkId } = core.state;
+  if (core.placement.checkReplacement === undefined || frameworkId === undefined) return [];
+  const [ready, others] = partition(stopping, (each) => isReady(core, each));
+  // A database that fails its checks may be recovering.
+  const isSoleWriter = isResident(spec) || stopsFirst(spec);
+  const running = isSoleWriter ? others.filter(({ condition }) => condition === "Running") : [];
+  const byAgent = groupBy([...running, ...ready.slice(Math.max(0, replaced))], (each) =>
+    keepsAgent(core, spec, each) ? each.place?.agentId : undefined,
+  );
+  return [...byAgent].map(([agentId, instances]) => ({
+    key: `${configVersionOf(spec)} ${agentId ?? ""}`,
+    frameworkId,
+    homeRegion: core.homeRegion,
+    spec,
+    instances,
+    agentId,
+  }));
+}
+
+function keepsAgent(core: Core, spec: RunSpec, instance: Instance): boolean {
+  const names = volumeRequestsOf(specOf(core, instance) ?? spec).map(({ name }) => name);
+  return isResident(spec) || volumeRequestsOf(spec).some(({ name }) => names.includes(name));
+}
+
+/** Requests the checks that are due, and returns the instances that must keep running for now. */
+export function heldInstances(core: Core, checks: readonly ReplacementCheck[]): ReadonlySet<Instance> {
+  const held = checks.filter((check) => {
+    const { id } = check.spec.definition;
+    const states = core.checks.get(id) ?? new Map<string, CheckState>();
+    const state = states.get(check.key) ?? { askAtMs: 0, isNeeded: false };
+    core.checks.set(id, states.set(check.key, state));
+    if (state.verdict?.status === "passed") return false;
+    state.isNeeded = true;
+    if (state.askAtMs <= core.nowMs) {
+      state.askAtMs = Number.POSITIVE_INFINITY;
+      core.actions.push({ kind: "check-replacement", check });
+    }
+    return true;
+  });
+  return new Set(held.flatMap(({ instances }) => instances));
+}
+
+export function handleVerdict(core: Core, specId: PathId, key: string, verdict: AdmissionVerdict): void {
+  const state = core.checks.get(specId)?.get(key);
+  if (state === undefined) return;
+  state.verdict = verdict;
+  state.askAtMs =
+    core.nowMs + (verdict.status === "refused" ? CHECK_REFUSED_RETRY_MS : CHECK_PENDING_RETRY_MS);
+  core.dirty.add(specId);
+}
+
+/**
+ * Call after each convergence. It drops the checks that have passed, so that each step of an update gets its own.
+ * @returns the time of the next request
+ */
+export function finishChecks(core: Core, specId: PathId): number {
+  const states = core.checks.get(specId) ?? new Map<string, CheckState>();
+  let askAtMs = Number.POSITIVE_INFINITY;
+  for (const [key, state] of states) {
+    if (state.isNeeded) askAtMs = Math.min(askAtMs, state.askAtMs);
+    else states.delete(key);
+    state.isNeeded = false;
+  }
+  if (states.size === 0) core.checks.delete(specId);
+  const verdicts = [...states.values()].flatMap(({ verdict }) => verdict ?? []);
+  recordHold(core, specId, verdicts.find(({ status }) => status === "refused") ?? verdicts[0]);
+  return askAtMs;
+}
+
+/** `tepui why` and the API read the reason from the deployment. */
+function recordHold(core: Core, specId: PathId, verdict: AdmissionVerdict | undefined): void {
+  const deployment = core.state.deployments.get(core.deploymentOf.get(specId) ?? "");
+  if (deployment === undefined || deployment.held?.[specId]?.reason === verdict?.reason) return;
+  const { held: { [specId]: _, ...others } = {}, ...rest } = deployment;
+  if (Object.keys(others).length >= HELD_SPECS_RECORDED_MAX) return;
+  const own = verdict && { [specId]: { isRefused: verdict.status === "refused", reason: verdict.reason } };
+  const held = { ...others, ...own };
+  const value = Object.keys(held).length === 0 ? rest : { ...rest, held };
+  core.state.deployments.set(value.id, value);
+  persist(core, { kind: "deployment", id: value.id, value });
+}

@@ -1,0 +1,74 @@
+// Translates the check of an instance's replacement into a request for the masters' admission check.
+import { ADMISSION_TASKS_MAX } from "../../../contract/admission/api.ts";
+import type { Resource } from "../../../contract/types.ts";
+import { errorMessage } from "../../../kernel/errors.ts";
+import { type Admission, FrameworkError } from "../../sdk/index.ts";
+import type { AdmissionRequest, AdmissionVerdict } from "../../sdk/pure.ts";
+import type { FindSecret } from "../../shared/tasks/secrets.ts";
+import { CHECKS_IN_FLIGHT_MAX } from "../core/limits.ts";
+import { roleOf } from "../core/run-spec.ts";
+import type { CheckReplacement, ReplacementCheck } from "../interfaces.ts";
+import type { RunSpec } from "../model.ts";
+import { sampleOperation } from "./policy.ts";
+import { resourceRequestsOf } from "./resources/requests.ts";
+import { portsOf } from "./spec-ports.ts";
+import { placementLabelOf } from "./task-info/labels.ts";
+
+/** Each role has its own bound, so that one namespace's slow registry delays no other's updates. */
+export function replacementChecker(
+  admission: Pick<Admission, "check">,
+  secret: FindSecret,
+): CheckReplacement {
+  const inFlight = new Map<string, number>();
+  const count = (role: string, change: number): void => {
+    const total = (inFlight.get(role) ?? 0) + change;
+    if (total === 0) inFlight.delete(role);
+    else inFlight.set(role, total);
+  };
+  return async (check): Promise<AdmissionVerdict> => {
+    const role = roleOf(check.spec);
+    if ((inFlight.get(role) ?? 0) >= CHECKS_IN_FLIGHT_MAX)
+      return { status: "pending", reason: `Other checks of role ${role} are in progress` };
+    count(role, 1);
+    try {
+      return await admission.check(requestOf(check, secret));
+    } catch (error) {
+      const isRefused = error instanceof FrameworkError && error.code === "refused";
+      return { status: isRefused ? "refused" : "pending", reason: errorMessage(error) };
+    } finally {
+      count(role, -1);
+    }
+  };
+}
+
+function requestOf(check: ReplacementCheck, secret: FindSecret): AdmissionRequest {
+  const { frameworkId, spec, instances, agentId, homeRegion } = check;
+  const { launch, launch_group: group } = sampleOperation(spec, secret);
+  const label = placementLabelOf(spec, homeRegion);
+  const tasks = (launch?.task_infos ?? group?.task_group.tasks ?? []).map((task, at) => ({
+    ...task,
+    task_id: { value: spec.definition.id },
+    resources: at === 0 ? resourcesOf(spec) : [],
+    labels: { labels: [...(task.labels?.labels ?? []), label] },
+  }));
+  const taskIds = instances.flatMap((instance) => Object.values(instance.tasks).map(({ id }) => id));
+  const left = instances.flatMap(({ isMoving, place }) => (isMoving && place ? place.agentId : []));
+  return {
+    frameworkId,
+    role: roleOf(spec),
+    tasks,
+    replaces: taskIds.slice(0, ADMISSION_TASKS_MAX),
+    ...(agentId === undefined ? { excludedAgentIds: left.slice(0, ADMISSION_TASKS_MAX) } : { agentId }),
+  };
+}
+
+/** Without persistent volumes, which the replacement takes over. */
+function resourcesOf(spec: RunSpec): readonly Resource[] {
+  const scalars = (["cpus", "mem", "disk", "gpus"] as const).flatMap((name): readonly Resource[] => {
+    const value = resourceRequestsOf(spec).reduce((sum, request) => sum + (request[name] ?? 0), 0);
+    return value === 0 ? [] : [{ name, type: "SCALAR", scalar: { value } }];
+  });
+  const end = portsOf(spec).filter(({ hostPort }) => hostPort !== undefined).length;
+  const ports: Resource = { name: "ports", type: "RANGES", ranges: { range: [{ begin: 1, end }] } };
+  return end === 0 ? scalars : [...scalars, ports];
+}
