@@ -8,12 +8,13 @@ import {
   type AgentVerdict,
   type ImagePull,
 } from "../contract/admission/frames.ts";
-import { isArchivePath } from "../contract/container-options/image-reference.ts";
+import { isArchivePath, normalizeReference } from "../contract/container-options/image-reference.ts";
 import { DISK_FULL_BYTES } from "../contract/limits.ts";
 import { errorMessage } from "../kernel/errors.ts";
 import { err, ok, type Result } from "../kernel/result.ts";
 import type { AgentOptions } from "./agent-types.ts";
-import { ADMISSION_JOBS_MAX, ADMISSION_RESULT_KEPT_MS, ADMISSION_WAIT_MS } from "./limits.ts";
+import { ADMISSION_JOBS_MAX, ADMISSION_LOOKUP_TIMEOUT_MS, ADMISSION_RESULT_KEPT_MS, ADMISSION_WAIT_MS } from "./limits.ts";
+import { ImageRefusal } from "./images/local-images.ts";
 import { MEBIBYTE } from "./sandboxes/disk-consumers.ts";
 import type { Core } from "./supervisor/core.ts";
 import { findNamedVolume } from "./volumes/volumes.ts";
@@ -80,13 +81,28 @@ export class AgentAdmission {
     };
   }
 
-  async #pull({ namespace: name, clusterImages, ...image }: ImagePull): Promise<void> {
+  async #pull({ namespace: name, clusterImages, pull, ...image }: ImagePull): Promise<void> {
     const { runtime } = this.#options;
+    if (pull === "find" || pull === "reach") return await this.#lookUp(image.name, pull);
     if (runtime.pullImage === undefined) throw new Error("it runs only plain processes");
     const namespace = this.#core.policies.get(name);
     const hostPaths = [image.name].filter(isArchivePath);
     const policy = namespace && { namespace, violation: null, hostPaths, clusterRanges: [] };
-    await runtime.pullImage(image, { ...(clusterImages && { clusterImages }), ...(policy && { policy }) });
+    await runtime.pullImage({ ...image, pull }, { ...(clusterImages && { clusterImages }), ...(policy && { policy }) });
+  }
+
+  async #lookUp(name: string, pull: "find" | "reach"): Promise<void> {
+    const { clock, runtime } = this.#options;
+    const aborter = new AbortController();
+    const timer = clock.after(ADMISSION_LOOKUP_TIMEOUT_MS, () => aborter.abort());
+    try {
+      const reference = normalizeReference(name);
+      await runtime.images?.lookUp({ reference, dockerConfig: undefined, signal: aborter.signal });
+    } catch (error) {
+      if (pull === "find" || !(error instanceof ImageRefusal)) throw new Error(`${name}: ${errorMessage(error)}`);
+    } finally {
+      timer.cancel();
+    }
   }
 
   /** A size that cannot be measured counts as 0, because the copy checks the space again. */

@@ -161,3 +161,5 @@ export const ADMISSION_WAIT_MS = 2_000;
 export const ADMISSION_RESULT_KEPT_MS = 30_000;
 /** The pulls and measurements that admission queries run at once for one namespace. */
 export const ADMISSION_JOBS_MAX = 8;
+/** How long an admission query may ask a registry about one image. */
+export const ADMISSION_LOOKUP_TIMEOUT_MS = 60_000;

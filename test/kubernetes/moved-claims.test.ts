@@ -1,5 +1,6 @@
 // A StatefulSet's claim follows its named volume through a drain.
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { assertDefined } from "../../src/kernel/assert.ts";
 import { CREATE, type KubernetesSite, startKubernetesSite } from "./cluster.ts";
 
 const CONTAINER = {
@@ -52,6 +53,15 @@ test("the pod starts on the volume's new agent, with its data and its claim", as
     kubectl wait --for=condition=Ready pod/pinned --timeout=90s
     kubectl taint node ${tainted} gpu=yes:NoSchedule; kubectl uncordon ${source}`);
   await expect.poll(log, POLL).toBe("started\n".repeat(2));
+  const machine = assertDefined(site.servers.find(({ hostname }) => hostname === target), "the target");
+  const hosts = "/etc/containerd/certs.d/docker.io/hosts.toml";
+  const mirror = await machine.read(hosts);
+  await machine.write(hosts, mirror.replaceAll(":5000", ":5001"));
+  expect(await site.workstation.shell(`tepui agents drain ${source}`, { env: site.admin })).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining(`Agent ${target} cannot get an image: busybox`),
+  });
+  await machine.write(hosts, mirror);
   await site.workstation.run(`tepui agents drain ${source}`, { env: site.admin });
   await expect.poll(log, POLL).toBe("started\n".repeat(3));
   expect(await node()).toBe(target);

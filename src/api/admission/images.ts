@@ -4,7 +4,9 @@ import type { ImagePull } from "../../contract/admission/frames.ts";
 import { taskInfoOf } from "../../contract/codec/encoded.ts";
 import { imageOf, parseContainerOptions } from "../../contract/container-options/container-options.ts";
 import type { ContainerInfo } from "../../contract/types.ts";
-import type { PlannedTask } from "../../state/admission/tasks.ts";
+import { checkImage } from "../../contract/workload-policy/images.ts";
+import { parsePlacement } from "../../state/declarations/placement.ts";
+import { type PlannedTask, placementLabelOf } from "../../state/admission/tasks.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { frameworkInfo } from "../agents/messages.ts";
 import { imageRequests, withImages } from "../images/lookup.ts";
@@ -19,7 +21,8 @@ export function imagePullsOf(
   tasks: readonly PlannedTask[],
 ): readonly ImagePull[] | string {
   const pulls = new Map<string, ImagePull>();
-  for (const { frameworkId, role, wire } of tasks) {
+  for (const planned of tasks) {
+    const { frameworkId, role, wire } = planned;
     const framework = state.frameworks.get(frameworkId)?.spec;
     if (framework === undefined) continue;
     const task = taskInfoOf(wire, role);
@@ -28,12 +31,20 @@ export function imagePullsOf(
     const launch = withResolvedSecrets(scoped, { frameworkId, framework, state, box });
     if (launch.secretError !== undefined) return launch.secretError;
     if (launch.kind !== "run") continue;
-    for (const image of [launch.task.container, launch.task.executor?.container].flatMap(imagesIn)) {
+    for (const image of [...[launch.task.container, launch.task.executor?.container].flatMap(imagesIn), ...declaredImages(state, planned)]) {
       const pull = { ...image, namespace: namespaceNameOf(role), clusterImages: launch.images };
       pulls.set(JSON.stringify(pull), pull);
     }
   }
   return [...pulls.values()];
+}
+
+/** No agent contacts a registry that the namespace may not use. */
+function declaredImages(state: ClusterState, task: PlannedTask): readonly Omit<ImagePull, "namespace">[] {
+  const { policy } = state.namespaces.get(namespaceNameOf(task.role)) ?? {};
+  return (parsePlacement(placementLabelOf(task))?.images ?? [])
+    .filter(({ name }) => policy === undefined || checkImage(policy, name) === null)
+    .map(({ name, needsLogin }) => ({ name, pull: needsLogin ? "reach" : "find" }));
 }
 
 function imagesIn(container: ContainerInfo | undefined): readonly Omit<ImagePull, "namespace">[] {

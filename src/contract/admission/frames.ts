@@ -7,7 +7,8 @@ export interface ImagePull {
   readonly name: string;
   /** A Docker config with the task's registry credentials. */
   readonly logins?: string | undefined;
-  readonly pull: "if-missing" | "always";
+  /** `find` and `reach` only ask the registry, for an image that an executor pulls itself. `reach` accepts a denial. */
+  readonly pull: "if-missing" | "always" | "find" | "reach";
   /** The namespace of the task's role, whose policy applies. */
   readonly namespace: string;
   readonly clusterImages?: LaunchImages | undefined;

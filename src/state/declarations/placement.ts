@@ -9,6 +9,7 @@ export interface DeclaredPlacement {
   readonly spreadGroup: string | undefined;
   readonly onePerAgent: boolean;
   readonly ports: readonly number[] | undefined;
+  readonly images: readonly { readonly name: string; readonly needsLogin: boolean }[];
 }
 
 /** Returns null if the label is invalid. */
@@ -25,6 +26,9 @@ export function parsePlacement(text: string): DeclaredPlacement | null {
     agentIds,
     spreadGroup: typeof json.spreadGroup === "string" ? json.spreadGroup : undefined,
     onePerAgent: json.onePerAgent === true,
+    images: (Array.isArray(json.images) ? json.images : []).flatMap((image: unknown) =>
+      isObject(image) && typeof image.name === "string" ? { name: image.name, needsLogin: image.needsLogin === true } : [],
+    ),
     ports: Array.isArray(json.ports)
       ? json.ports.filter(Number.isInteger).slice(0, PLACEMENT_PORTS_MAX)
       : undefined,

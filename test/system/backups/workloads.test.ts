@@ -93,9 +93,11 @@ test("a drain moves a volume only where its service may run, and names what stay
   await expect(run("tepui volume move db --to host-2")).rejects.toThrow(
     "its constraint on hostname is not met",
   );
-  expect(await asAdmin("tepui agents drain host-1 --wait 90 2>&1")).toMatch(
+  await expect(asAdmin("tepui agents drain host-1 --wait 90")).rejects.toThrow(
     /Volume shop.pinned stays .* may not run on/,
   );
+  await run("tepui volume move db");
+  await asAdmin("tepui agents drain host-1 --keep-volumes --wait 90");
   expect(await hostOf("db")).toBe("host-3");
   await run("tepui exec db -- true");
   await expect.poll(problems, POLL).toContain("shop/pinned is on the drained agent host-1");

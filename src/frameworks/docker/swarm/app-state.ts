@@ -55,6 +55,11 @@ export function isDeploying({ state, appId }: Service): boolean {
   return [...state.deployments.values()].some(({ after }) => after.has(appId));
 }
 
+/** Why the update stops no task: the check of their replacements has not passed. */
+export function holdOf({ state, appId }: Service) {
+  return [...state.deployments.values()].flatMap(({ held }) => held?.[appId] ?? [])[0];
+}
+
 /** A failure of a new task during the update, or within `UpdateConfig.Monitor` after it. */
 export function updateFailureOf(service: Service): TaskFailure | undefined {
   const { update, spec, state, appId } = service;
@@ -69,5 +74,6 @@ export function updateFailureOf(service: Service): TaskFailure | undefined {
 
 export function needsRollback(service: Service): boolean {
   const isRequested = service.spec.UpdateConfig?.FailureAction === "rollback";
-  return isRequested && service.update?.rollback === undefined && updateFailureOf(service) !== undefined;
+  if (!isRequested || service.update === undefined || service.update.rollback !== undefined) return false;
+  return updateFailureOf(service) !== undefined || holdOf(service)?.isRefused === true;
 }

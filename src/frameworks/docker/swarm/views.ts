@@ -4,7 +4,7 @@ import type { Caller } from "../http/caller.ts";
 import type { Network } from "../networks/model.ts";
 import { redactMount } from "../volumes/model.ts";
 import { type Addresses, attachmentsOf, virtualIpsOf } from "./addresses.ts";
-import { isDeploying, needsRollback, readyInstancesOf, updateFailureOf } from "./app-state.ts";
+import { holdOf, isDeploying, needsRollback, readyInstancesOf, updateFailureOf } from "./app-state.ts";
 import { timeOf } from "./find.ts";
 import type { Service, SwarmTask } from "./model.ts";
 import { LOG_OPTIONS } from "./spec/container.ts";
@@ -85,8 +85,11 @@ function updateStatusOf(service: Service): object | undefined {
   const failure = updateFailureOf(service);
   if (failure !== undefined)
     return status(`${prefix}paused`, `${kind} paused because a task failed: ${failure.message}`);
+  const hold = holdOf(service);
+  if (hold?.isRefused === true)
+    return status(`${prefix}paused`, `${kind} paused because a new task cannot start: ${hold.reason}`);
   return rollback === undefined
-    ? status("updating", "update in progress")
+    ? status("updating", hold?.reason ?? "update in progress")
     : status("rollback_started", rollback);
 }
 

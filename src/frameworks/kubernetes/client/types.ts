@@ -41,6 +41,8 @@ export interface ResourceRequirements {
 
 export interface Container {
   readonly name: string;
+  readonly image?: string;
+  readonly imagePullPolicy?: string;
   readonly resources?: ResourceRequirements;
   readonly ports?: readonly {
     readonly containerPort: number;
@@ -114,6 +116,7 @@ export interface Pod extends KubernetesObject {
     readonly initContainers?: readonly Container[];
     readonly resources?: ResourceRequirements;
     readonly overhead?: ResourceList;
+    readonly imagePullSecrets?: readonly unknown[];
     readonly nodeName?: string;
     readonly nodeSelector?: Readonly<Record<string, string>>;
     readonly affinity?: {

@@ -51,5 +51,13 @@ export function placementOf(state: State, pod: Pod): TaskPlacement {
     tainted.length === 0 ? [] : [{ agent: "hostname", notMatches: `(?i)${patternOf(tainted)}` } as const];
   const constraints = agentConstraintsOf(state, pod).map((group) => [...group, ...avoided]);
   const ports = bindingsOf(pod.spec).map(({ port }) => port);
-  return { constraints, ports, ...(owner && { spreadGroup: `${namespace}/${owner.name}`, onePerAgent }) };
+  return { constraints, ports, images: imagesOf(pod), ...(owner && { spreadGroup: `${namespace}/${owner.name}`, onePerAgent }) };
+}
+
+function imagesOf({ spec }: Pod): NonNullable<TaskPlacement["images"]> {
+  const needsLogin = (spec.imagePullSecrets ?? []).length > 0;
+  const names = [...spec.containers, ...(spec.initContainers ?? [])].flatMap(({ image, imagePullPolicy }) =>
+    image === undefined || imagePullPolicy === "Never" ? [] : image,
+  );
+  return [...new Set(names)].map((name) => ({ name, needsLogin }));
 }

@@ -14,6 +14,11 @@ export interface TaskPlacement {
   readonly onePerAgent?: boolean;
   /** The host ports that the task needs on any agent. Default: those of its ports that the agent offers. */
   readonly ports?: readonly number[];
+  /**
+   * The images that the task's executor pulls itself. An agent must find each in its registry, and for one that
+   * `needsLogin` must reach the registry. Default: none.
+   */
+  readonly images?: readonly { readonly name: string; readonly needsLogin?: boolean }[];
 }
 
 /** Returns the label for a task with named volumes. The masters move the volumes only to agents that it allows. */
