@@ -13,8 +13,13 @@ import { DISK_FULL_BYTES } from "../contract/limits.ts";
 import { errorMessage } from "../kernel/errors.ts";
 import { err, ok, type Result } from "../kernel/result.ts";
 import type { AgentOptions } from "./agent-types.ts";
-import { ADMISSION_JOBS_MAX, ADMISSION_LOOKUP_TIMEOUT_MS, ADMISSION_RESULT_KEPT_MS, ADMISSION_WAIT_MS } from "./limits.ts";
 import { ImageRefusal } from "./images/local-images.ts";
+import {
+  ADMISSION_JOBS_MAX,
+  ADMISSION_LOOKUP_TIMEOUT_MS,
+  ADMISSION_RESULT_KEPT_MS,
+  ADMISSION_WAIT_MS,
+} from "./limits.ts";
 import { MEBIBYTE } from "./sandboxes/disk-consumers.ts";
 import type { Core } from "./supervisor/core.ts";
 import { findNamedVolume } from "./volumes/volumes.ts";
@@ -88,7 +93,10 @@ export class AgentAdmission {
     const namespace = this.#core.policies.get(name);
     const hostPaths = [image.name].filter(isArchivePath);
     const policy = namespace && { namespace, violation: null, hostPaths, clusterRanges: [] };
-    await runtime.pullImage({ ...image, pull }, { ...(clusterImages && { clusterImages }), ...(policy && { policy }) });
+    await runtime.pullImage(
+      { ...image, pull },
+      { ...(clusterImages && { clusterImages }), ...(policy && { policy }) },
+    );
   }
 
   async #lookUp(name: string, pull: "find" | "reach"): Promise<void> {
@@ -99,7 +107,8 @@ export class AgentAdmission {
       const reference = normalizeReference(name);
       await runtime.images?.lookUp({ reference, dockerConfig: undefined, signal: aborter.signal });
     } catch (error) {
-      if (pull === "find" || !(error instanceof ImageRefusal)) throw new Error(`${name}: ${errorMessage(error)}`);
+      if (pull === "find" || !(error instanceof ImageRefusal))
+        throw new Error(`${name}: ${errorMessage(error)}`);
     } finally {
       timer.cancel();
     }

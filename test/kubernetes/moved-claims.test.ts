@@ -53,7 +53,10 @@ test("the pod starts on the volume's new agent, with its data and its claim", as
     kubectl wait --for=condition=Ready pod/pinned --timeout=90s
     kubectl taint node ${tainted} gpu=yes:NoSchedule; kubectl uncordon ${source}`);
   await expect.poll(log, POLL).toBe("started\n".repeat(2));
-  const machine = assertDefined(site.servers.find(({ hostname }) => hostname === target), "the target");
+  const machine = assertDefined(
+    site.servers.find(({ hostname }) => hostname === target),
+    "the target",
+  );
   const hosts = "/etc/containerd/certs.d/docker.io/hosts.toml";
   const mirror = await machine.read(hosts);
   await machine.write(hosts, mirror.replaceAll(":5000", ":5001"));

@@ -5,8 +5,8 @@ import { taskInfoOf } from "../../contract/codec/encoded.ts";
 import { imageOf, parseContainerOptions } from "../../contract/container-options/container-options.ts";
 import type { ContainerInfo } from "../../contract/types.ts";
 import { checkImage } from "../../contract/workload-policy/images.ts";
-import { parsePlacement } from "../../state/declarations/placement.ts";
 import { type PlannedTask, placementLabelOf } from "../../state/admission/tasks.ts";
+import { parsePlacement } from "../../state/declarations/placement.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { frameworkInfo } from "../agents/messages.ts";
 import { imageRequests, withImages } from "../images/lookup.ts";
@@ -31,7 +31,10 @@ export function imagePullsOf(
     const launch = withResolvedSecrets(scoped, { frameworkId, framework, state, box });
     if (launch.secretError !== undefined) return launch.secretError;
     if (launch.kind !== "run") continue;
-    for (const image of [...[launch.task.container, launch.task.executor?.container].flatMap(imagesIn), ...declaredImages(state, planned)]) {
+    for (const image of [
+      ...[launch.task.container, launch.task.executor?.container].flatMap(imagesIn),
+      ...declaredImages(state, planned),
+    ]) {
       const pull = { ...image, namespace: namespaceNameOf(role), clusterImages: launch.images };
       pulls.set(JSON.stringify(pull), pull);
     }

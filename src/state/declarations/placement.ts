@@ -27,7 +27,9 @@ export function parsePlacement(text: string): DeclaredPlacement | null {
     spreadGroup: typeof json.spreadGroup === "string" ? json.spreadGroup : undefined,
     onePerAgent: json.onePerAgent === true,
     images: (Array.isArray(json.images) ? json.images : []).flatMap((image: unknown) =>
-      isObject(image) && typeof image.name === "string" ? { name: image.name, needsLogin: image.needsLogin === true } : [],
+      isObject(image) && typeof image.name === "string"
+        ? { name: image.name, needsLogin: image.needsLogin === true }
+        : [],
     ),
     ports: Array.isArray(json.ports)
       ? json.ports.filter(Number.isInteger).slice(0, PLACEMENT_PORTS_MAX)

@@ -10,7 +10,11 @@ import { POSTGRES, pushImages } from "../application/images.ts";
 
 const POLL = { timeout: 60_000, interval: 300 };
 const PORT = 31_432;
-const SLEEP = "'trap exit TERM; sleep 1d & wait'";
+const SLEEP = "trap exit TERM; sleep 1d & wait";
+const PGDATA = "/var/lib/postgresql/data";
+const DB = {
+  container: { docker: { image: "postgres:17" }, volumes: [{ name: "pgdata", containerPath: PGDATA }] },
+};
 /** Forwards to the registry. The file `registry` in its directory says `up`, `stalled` or `down`. */
 const PROXY = `const http = require("http"), host = process.argv[1];
 http.createServer(function serve(request, response) {
@@ -33,11 +37,18 @@ const setRegistry = (mode: "up" | "stalled" | "down") =>
 const host = (number: number) => assertDefined(cluster.servers[number - 1], "server");
 const volumesDirectory = (number: number) => `${workDirectory(cluster, host(number))}/volumes`;
 const sql = (query: string) => shop.run(`tepui exec db -- psql -qtAc "${query}"`);
+const runDatabase = (port: number) =>
+  `tepui service run db --image postgres:17 --mem 256 -p ${port}:5432 -e POSTGRES_PASSWORD=x -v pgdata:${PGDATA}`;
+const applyOn = (hostname: string, app: object) =>
+  `echo '${JSON.stringify({ ...app, constraints: [["hostname", "IS", hostname]] })}' > app.json; tepui service apply app.json`;
 const refusal = (reason: RegExp) => ({ code: 1, stderr: expect.stringMatching(reason) });
 
 async function pgdata(): Promise<VolumeInfo> {
   const volumes: readonly VolumeInfo[] = JSON.parse(await shop.run("tepui volume ls --json"));
-  return assertDefined(volumes.find(({ name }) => name === "shop/pgdata"), "pgdata");
+  return assertDefined(
+    volumes.find(({ name }) => name === "shop/pgdata"),
+    "pgdata",
+  );
 }
 
 /** Returns a function that expects the same Postgres process to be running still. */
@@ -47,15 +58,18 @@ async function watchDatabase(): Promise<() => Promise<void>> {
   return async () => expect(await started()).toBe(before);
 }
 
-/** host-3 offers the most disk, but its volumes have a small file system. */
+/** host-3 has the most unreserved disk, but its volumes have a small file system. */
 async function prepare(site: Site): Promise<void> {
   const postgres = { ...POSTGRES, build: `${POSTGRES.build}; add $pg/psql` };
   await Promise.all([installDockerCli(site), pushImages(join(site.directory, "registry"), [postgres])]);
   await site.workstation.run("echo up > registry");
   site.workstation.start("proxy", [process.execPath, "-e", PROXY, site.workstation.address]);
-  for (const server of site.servers) await server.run("sed -i s/:5000/:5001/ /etc/containerd/certs.d/*/hosts.toml");
+  for (const server of site.servers)
+    await server.run("sed -i s/:5000/:5001/ /etc/containerd/certs.d/*/hosts.toml");
   const last = assertDefined(site.servers[2], "host-3");
-  await last.run(`dir=${workDirectory(site, last)}/volumes; mkdir -p $dir; mount -t tmpfs -o size=135m tmpfs $dir`);
+  await last.run(
+    `dir=${workDirectory(site, last)}/volumes; mkdir -p $dir; mount -t tmpfs -o size=135m tmpfs $dir`,
+  );
 }
 
 beforeAll(async () => {
@@ -63,7 +77,7 @@ beforeAll(async () => {
   await asAdmin("tepui namespace create shop");
   shop = await createClient(cluster.workstation, "kim", "", await cluster.member("kim", "shop", "developer"));
   await shop.run(`set -e; tepui volume create pgdata --agent host-1; tepui volume create filler --agent host-2 --size 500
-    tepui service run db --image postgres:17 --mem 256 -p ${PORT}:5432 -e POSTGRES_PASSWORD=x -v pgdata:/var/lib/postgresql/data`);
+    ${runDatabase(PORT)}`);
   await vi.waitFor(() => sql("create table orders as select 42 as n"), POLL);
 });
 
@@ -73,11 +87,17 @@ afterAll(() => cluster?.destroy());
 test("an update whose new version cannot start is refused, and changes nothing", async () => {
   const expectUntouched = await watchDatabase();
   const update = (flags: string) => shop.shell(`tepui service update db ${flags}`);
-  expect(await update("--image postgres:typo")).toMatchObject(refusal(/host-1 cannot get an image.*postgres:typo/));
+  expect(await update("--image postgres:typo")).toMatchObject(
+    refusal(/host-1 cannot get an image.*postgres:typo/),
+  );
   expect(await update("--mem 2000")).toMatchObject(refusal(/need 2000 MB of memory, and it has 1024 MB/));
-  expect(await update("-d --constraint hostname:IS:host-2")).toMatchObject(refusal(/constraint on hostname/));
+  expect(await shop.shell(applyOn("host-2", { ...DB, id: "/shop/db" }))).toMatchObject(
+    refusal(/constraint on hostname/),
+  );
   const holder = host(1).start("holder", ["busybox", "httpd", "-f", "-p", `${host(1).address}:31500`]);
-  expect(await update("-p 31500:5432")).toMatchObject(refusal(/host port 31500 in use by another program/));
+  expect(await shop.shell(runDatabase(31_500))).toMatchObject(
+    refusal(/host port 31500 in use by another program/),
+  );
   await holder.stop();
   expect(await shop.run("tepui service show db")).not.toMatch(/typo|2000|31500/);
   await expectUntouched();
@@ -85,7 +105,7 @@ test("an update whose new version cannot start is refused, and changes nothing",
 
 test("a Swarm update to a missing image stops no task", async () => {
   await shop.run(`set -e; tepui docker context
-    docker service create --quiet --no-resolve-image --name worker busybox sh -c ${SLEEP}`);
+    docker service create --quiet --no-resolve-image --name worker busybox sh -c '${SLEEP}'`);
   const tasks = () => shop.run("docker service ps worker --format '{{.ID}} {{.DesiredState}}'");
   const before = await tasks();
   const update = await shop.shell("docker service update --no-resolve-image --image busybox:typo worker");
@@ -98,7 +118,9 @@ test("an update waits for a slow registry with the old task running, and is roll
   const expectUntouched = await watchDatabase();
   await setRegistry("stalled");
   const update = shop.shell("tepui service update db --image postgres:18");
-  await expect.poll(() => shop.run("tepui why db || true"), POLL).toMatch(/held back: Agent host-1 is pulling/);
+  await expect
+    .poll(() => shop.run("tepui why db || true"), POLL)
+    .toMatch(/held back: Agent host-1 is pulling/);
   await setRegistry("up");
   expect(await update).toMatchObject(refusal(/old instances keep running.*postgres:18.*rolled back/s));
   await expectUntouched();
@@ -119,9 +141,13 @@ test("a drain with nowhere to go stops nothing, and each target names its cause"
   const expectUntouched = await watchDatabase();
   const holder = host(2).start("holder", ["busybox", "httpd", "-f", "-p", `${host(2).address}:${PORT}`]);
   const move = (to: string) => shop.shell(`tepui volume move pgdata --to ${to}`);
-  expect(await move("host-3")).toMatchObject(refusal(/host-3 has 135 MB free on its disk, but the data needs/));
+  expect(await move("host-3")).toMatchObject(
+    refusal(/host-3 has 135 MB free on its disk, but the data needs/),
+  );
   expect(await move("host-2")).toMatchObject(refusal(/host-2 has host port 31432 in use by another program/));
-  expect(await admin("tepui agents drain host-1")).toMatchObject(refusal(/nothing was stopped; --keep-volumes/));
+  expect(await admin("tepui agents drain host-1")).toMatchObject(
+    refusal(/nothing was stopped; --keep-volumes/),
+  );
   await holder.stop();
   expect(await asAdmin("tepui agents list")).not.toMatch(/deactivated|drain/);
   await expectUntouched();
@@ -140,9 +166,11 @@ test("a drain passes over the full disk, and needs no registry once the database
 
 test("a restore picks the agent that has memory for the task and space for the data", async () => {
   const repository = join(cluster.directory, "repository");
-  await asAdmin(`echo secret > password; tepui volume repository ${repository} --repository-password-file password`);
+  await asAdmin(
+    `echo secret > password; tepui volume repository ${repository} --repository-password-file password`,
+  );
   await shop.run(`set -e; tepui volume backup pgdata
-    tepui service run hog --image busybox --mem 512 --constraint hostname:IS:host-1 -- ${SLEEP}`);
+    ${applyOn("host-1", { id: "/shop/hog", cmd: SLEEP, mem: 512, container: { docker: { image: "busybox" } } })}`);
   const { agentId } = await pgdata();
   await host(2).powerOff();
   await asAdmin(`tepui agents mark-gone ${agentId}`);

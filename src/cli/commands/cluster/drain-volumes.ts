@@ -14,7 +14,7 @@ import { printNotice } from "../../output/terminal.ts";
 
 const NAMED_VOLUMES_ROLE = "-volumes";
 /** How long a drain waits for the tasks of a moved volume to run again. */
-const RESTART_WAIT_MS = 60_000;
+const RESTART_WAIT_MS = 120_000;
 const POLL_MS = 250;
 const AGENT_TIMEOUT_MS = 2_000;
 

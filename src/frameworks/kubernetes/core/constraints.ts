@@ -51,7 +51,12 @@ export function placementOf(state: State, pod: Pod): TaskPlacement {
     tainted.length === 0 ? [] : [{ agent: "hostname", notMatches: `(?i)${patternOf(tainted)}` } as const];
   const constraints = agentConstraintsOf(state, pod).map((group) => [...group, ...avoided]);
   const ports = bindingsOf(pod.spec).map(({ port }) => port);
-  return { constraints, ports, images: imagesOf(pod), ...(owner && { spreadGroup: `${namespace}/${owner.name}`, onePerAgent }) };
+  return {
+    constraints,
+    ports,
+    images: imagesOf(pod),
+    ...(owner && { spreadGroup: `${namespace}/${owner.name}`, onePerAgent }),
+  };
 }
 
 function imagesOf({ spec }: Pod): NonNullable<TaskPlacement["images"]> {

@@ -11,6 +11,7 @@ import { keyOf } from "../../../../../src/frameworks/services/core/state/entries
 import type {
   ChangeOptions,
   ChangeResult,
+  CheckReplacement,
   DeploymentConflict,
   MarathonEvent,
 } from "../../../../../src/frameworks/services/interfaces.ts";
@@ -27,6 +28,7 @@ import type { AgentTask } from "../../support/scripted-agent.ts";
 export interface WorldOptions {
   readonly agents?: number;
   readonly seed?: string | number;
+  readonly checkReplacement?: CheckReplacement;
 }
 
 export class World {
@@ -43,11 +45,13 @@ export class World {
   /** The result of the scheduler's health checks, which run once per second. Undefined disables them. */
   isHealthy: ((taskId: string) => boolean) | undefined;
   private readonly seed: string | number;
+  private readonly checkReplacement: CheckReplacement | undefined;
   private starts = 0;
   private running: RunningServices | undefined;
   private die: () => void = () => undefined;
 
-  constructor({ agents = 3, seed = 1 }: WorldOptions = {}) {
+  constructor({ agents = 3, seed = 1, checkReplacement }: WorldOptions = {}) {
+    this.checkReplacement = checkReplacement;
     this.cluster.onLaunch = ({ id, info }) => this.goThrough(id, this.behave(info));
     this.cluster.onKill = ({ id }) => this.goThrough(id, ["TASK_KILLED"]);
     for (let index = 0; index < agents; index++) this.addAgent(`a${index}`);
@@ -81,6 +85,7 @@ export class World {
         random: seededRandom(`${this.seed}/${this.starts++}`),
         ...(restore && { restore }),
         place: newPlacement(),
+        checkReplacement: this.checkReplacement,
         secret: () => undefined,
         persist: (groups) =>
           new Promise((resolve) => {

@@ -1,0 +1,174 @@
+// The admission check on the leader, with a real cluster state and agents whose responses the test sets.
+import { expect, test, vi } from "vitest";
+import { parseResources } from "../../../src/allocator/index.ts";
+import { Admission } from "../../../src/api/admission/admission.ts";
+import { MoveGate } from "../../../src/api/admission/moves.ts";
+import { RestoreAdmission } from "../../../src/api/admission/restores.ts";
+import type { BaseContext } from "../../../src/api/base-context.ts";
+import { placementLabel, type TaskPlacement } from "../../../src/frameworks/sdk/pure.ts";
+import { assertDefined } from "../../../src/kernel/assert.ts";
+import { type AgentId, asId } from "../../../src/kernel/ids.ts";
+import { selectReplacementAgent } from "../../../src/state/admission/replacement.ts";
+import type { RestoreVolume } from "../../../src/state/backups/restore.ts";
+import { FORMAT_VERSION } from "../../../src/state/format.ts";
+import { taskOf } from "../../../src/state/lookups.ts";
+import { findNamedVolume } from "../../../src/state/named-volumes/model.ts";
+import { VirtualClock } from "../raft/support/virtual-clock.ts";
+import { Cluster, taskSpec } from "../state/support/cluster.ts";
+import { restoreCommand, SET_REPOSITORY } from "../state/support/volume-backups.ts";
+
+const named = (name: string) => ({ owner: "", name });
+
+function resources(text: string) {
+  const parsed = parseResources(text);
+  if (!parsed.ok) throw new Error(parsed.error);
+  return parsed.value;
+}
+
+function setUp() {
+  const cluster = new Cluster();
+  cluster.do({ kind: "raise-format", format: FORMAT_VERSION });
+  cluster.do(SET_REPOSITORY);
+  const frameworkId = cluster.subscribe();
+  const ports = {
+    master: { state: () => cluster.state },
+    clock: new VirtualClock(),
+  } as unknown as BaseContext;
+  const admission = new Admission(ports, null);
+  const boundPorts = new Set<number>();
+  const addAgent = ({ mem = 1_000, disk = 100, freeBytes = 1_000, range = "80-81" } = {}) => {
+    const agentId = cluster.agent(resources(`cpus:4;mem:${mem};disk:${disk};ports:[${range}]`));
+    admission.connect(agentId, ({ id, bytes, ports }) => {
+      const reason =
+        bytes > freeBytes
+          ? "is full"
+          : ports.some((port) => boundPorts.has(port))
+            ? "has the port bound"
+            : "";
+      const status = reason === "" ? "passed" : "refused";
+      admission.receive(agentId, { kind: "admission-result", id, status, reason, freeBytes });
+    });
+    return agentId;
+  };
+  /** The task mounts a volume of its own name. */
+  const launch = (id: string, agentId: AgentId, needs: string, placement: TaskPlacement = {}) => {
+    for (const { id } of [...cluster.state.offers.values()]) cluster.decline(frameworkId, [id], 0);
+    cluster.do({ kind: "revive", frameworkId, roles: [] });
+    cluster.allocate();
+    const offers = [...cluster.state.offers.values()].filter((each) => each.agentId === agentId);
+    const task = taskSpec(id, agentId, {
+      resources: resources(`cpus:0.1;${needs}`),
+      volumes: [{ name: id, sizeMb: 4 }],
+    });
+    const labels = { labels: [placementLabel(placement)] };
+    cluster.accept(offers, [{ ...task, wire: { ...(task.wire as object), labels } }]);
+    return taskOf(cluster.state, frameworkId, asId(id));
+  };
+  const move = (name: string, agentId: AgentId) => {
+    const { decision } = cluster.try({ kind: "move-volume", ...named(name), agentId });
+    return decision.kind === "rejected" ? decision.rejection.message : null;
+  };
+  return { cluster, frameworkId, context: { ...ports, admission }, boundPorts, addAgent, launch, move };
+}
+
+test("a move to a named agent needs memory there, beside the tasks of other moves", () => {
+  const { addAgent, launch, move } = setUp();
+  const [source, target] = [addAgent({ mem: 2_000 }), addAgent()];
+  for (const id of ["one", "two"]) launch(id, source, "mem:600");
+  expect(move("one", addAgent({ mem: 500 }))).toContain("need 600 MB of memory, and it has 500 MB");
+  expect(move("one", target)).toBeNull();
+  expect(move("two", target)).toContain("need 600 MB of memory, and it has 400 MB");
+});
+
+test("a move needs the fixed host ports, and any free ones for the others", () => {
+  const { addAgent, launch, move } = setUp();
+  const [source, target] = [addAgent({ range: "80-82" }), addAgent({ range: "80-83" })];
+  launch("other", target, "mem:1;ports:[80-82]");
+  launch("fixed", source, "mem:1;ports:[80-80]", { ports: [80] });
+  launch("dynamic", source, "mem:1;ports:[81-81]", { ports: [] });
+  launch("undeclared", source, "mem:1;ports:[82-82]");
+  expect(move("fixed", target)).toContain("host port 80 belongs to another task");
+  expect(move("fixed", addAgent({ range: "90-91" }))).toContain("does not offer host port 80");
+  expect(move("undeclared", target)).toContain("host port 82 belongs to another task");
+  expect(move("dynamic", target)).toBeNull();
+});
+
+test.each([
+  ["copied", "memory"],
+  ["verified", "memory"],
+  ["verified", "port bound"],
+] as const)("a move is rolled back at the report %s if the target has lost its %s", async (step, what) => {
+  const { cluster, frameworkId, context, boundPorts, addAgent, launch, move } = setUp();
+  const [source, target] = [addAgent(), addAgent()];
+  launch("db", source, "mem:600;ports:[80-80]", { ports: [80] });
+  move("db", target);
+  const volume = () => assertDefined(findNamedVolume(cluster.state, named("db")), "volume");
+  const [gate, moveId] = [new MoveGate(context), volume().move?.id ?? ""];
+  const report = (step: "copied" | "verified") =>
+    gate.pass(target, moveId, { step }, (report) =>
+      cluster.do({ kind: "report-move", agentId: target, moveId, report }),
+    );
+  if (step === "verified") {
+    report("copied");
+    await vi.waitFor(() => expect(volume().move?.phase).toBe("stopping"));
+    cluster.status(frameworkId, "db", "TASK_KILLED");
+  }
+  if (what === "memory") launch("intruder", target, "mem:600");
+  else boundPorts.add(80);
+  report(step);
+  await vi.waitFor(() => expect(volume().moveFailure).toContain(what));
+  expect(volume().agentId).toBe(source);
+});
+
+test("restores after the loss of a machine go where their tasks and their data fit", async () => {
+  const { cluster, context, addAgent, launch } = setUp();
+  const lost = addAgent({ mem: 3_000 });
+  for (const id of ["one", "two", "three"]) launch(id, lost, "mem:600");
+  cluster.do({ kind: "mark-agent-gone", agentId: lost });
+  const small = addAgent({ mem: 500, disk: 900 });
+  addAgent({ disk: 800, freeBytes: 10 });
+  const [first, second] = [addAgent({ mem: 2_000, disk: 700 }), addAgent({ disk: 600, freeBytes: 900 })];
+  const restores = new RestoreAdmission(context, context.admission);
+  const restore = async (name: string, bytes?: number, more = {}) => {
+    const command = await restores.admit(restoreCommand(cluster, named(name), more) as RestoreVolume, bytes);
+    if (typeof command === "string") return command;
+    cluster.do(command);
+    return findNamedVolume(cluster.state, named(name))?.restore?.place.agentId;
+  };
+  expect(await restore("one", undefined, { agentIds: [...cluster.state.agents.keys()].slice(0, 3) })).toBe(
+    first,
+  );
+  cluster.do({
+    kind: "finish-volume-restore",
+    ...named("one"),
+    persistenceId: findNamedVolume(cluster.state, named("one"))?.restore?.place.persistenceId ?? "",
+    error: "canceled",
+  });
+  expect([await restore("one", 600), await restore("two", 600)]).toEqual([first, second]);
+  expect(await restore("three", 600)).toMatch(/No agent can take volume "three".* is full.*--agent/);
+  expect(await restore("three", 600, { agentIds: [small], isAgentNamed: true })).toBe(small);
+});
+
+test("a replacement may use what the old task frees, within its role's quota", () => {
+  const { cluster, addAgent, launch } = setUp();
+  const agentId = addAgent();
+  const old = launch("db", agentId, "mem:600;ports:[80-80]", { ports: [80] });
+  const select = (mem: number) => {
+    const tasks = [{ ...old, id: asId<typeof old.id>("new"), resources: resources(`mem:${mem}`) }];
+    const replacement = { tasks, replaced: [old], agentId, excludedAgentIds: new Set<string>() };
+    const chosen = selectReplacementAgent(cluster.state, replacement, new Map());
+    return typeof chosen === "string" ? chosen : chosen.target.id;
+  };
+  expect([select(1_000), select(1_001)]).toEqual([
+    agentId,
+    expect.stringContaining("has 1000 MB of memory free"),
+  ]);
+  const quota = { guarantees: [], limits: [["mem", 800_000] as const] };
+  cluster.do({ kind: "update-quotas", quotas: [{ role: old.role, quota }], force: true });
+  expect([select(800), select(801)]).toEqual([
+    agentId,
+    expect.stringContaining("quota of role dev leaves 800 MB"),
+  ]);
+  cluster.do({ kind: "move-volume", ...named("db"), agentId: addAgent() });
+  expect(select(800)).toContain('Volume "db" is moving');
+});
