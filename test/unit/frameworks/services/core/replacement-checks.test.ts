@@ -14,7 +14,7 @@ const withVolume = (volume: object) =>
   ({
     ...STOPS_FIRST, role: "db",
     container: { type: "MESOS", volumes: [{ containerPath: "data", mode: "RW", ...volume }] },
-  }) as Partial<AppDefinition>;
+  }) as unknown as Partial<AppDefinition>;
 
 function setUp(agents = 3) {
   const masters = { verdict: REFUSED as AdmissionVerdict, checks: [] as ReplacementCheck[] };
