@@ -19,6 +19,7 @@ import {
   ADMISSION_LOOKUP_TIMEOUT_MS,
   ADMISSION_RESULT_KEPT_MS,
   ADMISSION_WAIT_MS,
+  LAUNCH_DISK_FRACTION_MIN,
 } from "./limits.ts";
 import { MEBIBYTE } from "./sandboxes/disk-consumers.ts";
 import type { Core } from "./supervisor/core.ts";
@@ -71,14 +72,14 @@ export class AgentAdmission {
     return pulled.ok ? await this.#checkSpace(bytes) : refused(`cannot get an image: ${pulled.error}`);
   }
 
-  /** An agent with less than DISK_FULL_BYTES left evicts tasks. */
+  /** The data must not leave the disk too full for a launch. */
   async #checkSpace(bytes: number): Promise<AgentVerdict> {
-    const freeBytes = await this.#options.volumes.freeBytes?.();
-    if (freeBytes === undefined) return { status: "passed", reason: "" };
-    if (freeBytes >= bytes + DISK_FULL_BYTES) return { status: "passed", reason: "", freeBytes };
-    const [free, data, spare] = [freeBytes, bytes, DISK_FULL_BYTES].map((each) =>
-      Math.round(each / MEBIBYTE),
-    );
+    const space = await this.#options.volumes.space?.();
+    if (space === undefined) return { status: "passed", reason: "" };
+    const { freeBytes, sizeBytes } = space;
+    const spareBytes = Math.min(DISK_FULL_BYTES, sizeBytes * LAUNCH_DISK_FRACTION_MIN);
+    if (freeBytes >= bytes + spareBytes) return { status: "passed", reason: "", freeBytes };
+    const [free, data, spare] = [freeBytes, bytes, spareBytes].map((each) => Math.round(each / MEBIBYTE));
     const needs = bytes === 0 ? "" : `the data needs ${data} MB and `;
     return {
       ...refused(`has ${free} MB free on its disk, but ${needs}${spare} MB must stay free`),

@@ -14,6 +14,7 @@ import type {
   JoinedNetwork,
   NetworkSpec,
 } from "../contract/container-options/network-types.ts";
+import type { DiskSpace } from "../contract/metrics/machine.ts";
 import type { CommandInfoURI } from "../contract/types.ts";
 import type { ContainerId } from "../kernel/ids.ts";
 import type { CheckOutcome } from "./checks/outcome.ts";
@@ -67,8 +68,8 @@ export interface Volumes {
   remove(location: VolumeLocation): Promise<void>;
   /** In bytes. */
   usage?(path: string): Promise<number>;
-  /** The space that is free now on the disk that holds new volumes. */
-  freeBytes?(): Promise<number>;
+  /** Measures the file system that holds new volumes. */
+  space?(): Promise<DiskSpace>;
 }
 
 export interface FetchRequest {

@@ -36,6 +36,8 @@ export interface SetupClusterOptions {
   readonly command?: readonly string[];
   /** The port ranges that the agents offer, such as `[80-80,31000-32000]`. */
   readonly ports?: string;
+  /** How many of the servers run a master and the services; all by default. */
+  readonly masters?: number;
   /** How many of the servers run an agent; all by default. */
   readonly agents?: number;
   /** What each agent offers, apart from ports. */
@@ -50,7 +52,7 @@ export async function startSetupCluster(options: SetupClusterOptions = {}): Prom
   const agents = servers.slice(0, options.agents);
   const list = (machines: readonly Machine[]) => machines.map(({ address }) => address).join(",");
   const steps = await workstation.run(
-    `tepui setup production --masters ${list(servers)} --agents ${list(agents)}`,
+    `tepui setup production --masters ${list(servers.slice(0, options.masters))} --agents ${list(agents)}`,
   );
   const production = join(workstation.home, "production");
   for (const [i, server] of agents.entries()) {

@@ -19,9 +19,9 @@ export function createHostVolumes(workDir: string, quotas?: Quotas, isEnforcing 
   return {
     absolute,
     usage: (path) => diskUsage(absolute(path)),
-    freeBytes: async () => {
-      const { bavail, bsize } = await statfs(absolute("volumes")).catch(() => statfs(workDir));
-      return bavail * bsize;
+    space: async () => {
+      const { bavail, blocks, bsize } = await statfs(absolute("volumes")).catch(() => statfs(workDir));
+      return { sizeBytes: blocks * bsize, freeBytes: bavail * bsize };
     },
     create: ({ path, mounted }, limitMb) => {
       const dir = absolute(path);

@@ -11,6 +11,7 @@ import {
 } from "../../allocator/index.ts";
 import { traitsOf } from "../../allocator/resources/metadata.ts";
 import { agentTotal } from "../agent-resources.ts";
+import { launchProblemOf } from "../health/launches.ts";
 import type { Agent, ClusterState, Task } from "../model.ts";
 import { unreservedDisk } from "../named-volumes/disk.ts";
 import { findNamedVolume, isBeingRestored, liveUsers } from "../named-volumes/model.ts";
@@ -66,6 +67,8 @@ export class Fit {
 export function checkActive(state: ClusterState, agent: Agent): string | null {
   const { hostname } = agent.spec;
   if (agent.connection.kind !== "connected") return `Agent ${hostname} is not connected`;
+  const problem = launchProblemOf(state, agent.id);
+  if (problem !== null) return `Agent ${hostname} ${problem}`;
   return agent.deactivation !== undefined || !isWhitelisted(state, agent.id)
     ? `Agent ${hostname} is deactivated, drained or not on the whitelist`
     : null;

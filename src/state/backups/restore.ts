@@ -3,7 +3,7 @@
 
 import type { AgentId, Millis, WallMillis } from "../../kernel/ids.ts";
 import { namespacesOfOwner, prefixOf } from "../../kernel/namespaced-names.ts";
-import { checkActive, Fit } from "../admission/fit.ts";
+import { Fit } from "../admission/fit.ts";
 import { tasksOfUsers } from "../admission/tasks.ts";
 import { agentTotal } from "../agent-resources.ts";
 import { accepted, type Decision, dropped, rejected } from "../decide/decision.ts";
@@ -135,7 +135,7 @@ export function selectRestoreAgent(
   const fit = new Fit(state, { tasks, volumesMb: sizeMb });
   const ranked = agentIds
     .flatMap((id) => (refusals.has(id) ? [] : (state.agents.get(id) ?? [])))
-    .filter((agent) => checkActive(state, agent) === null)
+    .filter(({ connection, deactivation }) => connection.kind === "connected" && deactivation === undefined)
     .map((agent) => ({ agent, freeMb: freeDiskMb(state, agent), bytes: freeBytes?.get(agent.id) ?? 0 }))
     .map((each) => ({ ...each, isOwn: Number(each.agent.id === volume?.agentId) }))
     .sort((a, b) => b.isOwn - a.isOwn || b.bytes - a.bytes || b.freeMb - a.freeMb);

@@ -35,7 +35,6 @@ const asAdmin = (script: string) => cluster.workstation.run(`set -e\n${script}`,
 const setRegistry = (mode: "up" | "stalled" | "down") =>
   cluster.workstation.run(`echo ${mode} > registry.new; mv registry.new registry`);
 const host = (number: number) => assertDefined(cluster.servers[number - 1], "server");
-const volumesDirectory = (number: number) => `${workDirectory(cluster, host(number))}/volumes`;
 const sql = (query: string) => shop.run(`tepui exec db -- psql -qtAc "${query}"`);
 const runDatabase = (port: number) =>
   `tepui service run db --image postgres:17 --mem 256 -p ${port}:5432 -e POSTGRES_PASSWORD=x -v pgdata:${PGDATA}`;
@@ -68,12 +67,12 @@ async function prepare(site: Site): Promise<void> {
     await server.run("sed -i s/:5000/:5001/ /etc/containerd/certs.d/*/hosts.toml");
   const last = assertDefined(site.servers[2], "host-3");
   await last.run(
-    `dir=${workDirectory(site, last)}/volumes; mkdir -p $dir; mount -t tmpfs -o size=135m tmpfs $dir`,
+    `dir=${workDirectory(site, last)}/volumes; mkdir -p $dir; mount -t tmpfs -o size=10m tmpfs $dir`,
   );
 }
 
 beforeAll(async () => {
-  cluster = await startSetupCluster({ prepare, resources: "cpus:4;mem:1024;disk:10000" });
+  cluster = await startSetupCluster({ masters: 1, prepare, resources: "cpus:4;mem:1024;disk:10000" });
   await asAdmin("tepui namespace create shop");
   shop = await createClient(cluster.workstation, "kim", "", await cluster.member("kim", "shop", "developer"));
   await shop.run(`set -e; tepui volume create pgdata --agent host-1; tepui volume create filler --agent host-2 --size 500
@@ -142,7 +141,7 @@ test("a drain with nowhere to go stops nothing, and each target names its cause"
   const holder = host(2).start("holder", ["busybox", "httpd", "-f", "-p", `${host(2).address}:${PORT}`]);
   const move = (to: string) => shop.shell(`tepui volume move pgdata --to ${to}`);
   expect(await move("host-3")).toMatchObject(
-    refusal(/host-3 has 135 MB free on its disk, but the data needs/),
+    refusal(/host-3 has 10 MB free on its disk, but the data needs/),
   );
   expect(await move("host-2")).toMatchObject(refusal(/host-2 has host port 31432 in use by another program/));
   expect(await admin("tepui agents drain host-1")).toMatchObject(
@@ -174,7 +173,6 @@ test("a restore picks the agent that has memory for the task and space for the d
   const { agentId } = await pgdata();
   await host(2).powerOff();
   await asAdmin(`tepui agents mark-gone ${agentId}`);
-  await host(3).run(`mount -o remount,size=100m ${volumesDirectory(3)}`);
   expect(await shop.shell("tepui volume restore pgdata")).toMatchObject(refusal(/No agent can take volume/));
   await shop.run("set -e; tepui service rm hog; tepui volume create ballast --agent host-1 --size 500");
   expect(await shop.run("tepui volume restore pgdata")).toContain("on host-1");

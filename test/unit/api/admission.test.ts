@@ -172,3 +172,12 @@ test("a replacement may use what the old task frees, within its role's quota", (
   cluster.do({ kind: "move-volume", ...named("db"), agentId: addAgent() });
   expect(select(800)).toContain('Volume "db" is moving');
 });
+
+test("an agent that cannot launch tasks is no target", () => {
+  const { cluster, addAgent, launch, move } = setUp();
+  launch("db", addAgent(), "mem:1");
+  const id = addAgent();
+  const condition = { subject: "agent", id, type: "cannot-launch", reason: "its disk is full" } as const;
+  cluster.do({ kind: "set-condition", condition, isRaised: true });
+  expect(move("db", id)).toContain("cannot launch tasks: its disk is full");
+});

@@ -12,7 +12,8 @@ const REFUSED = { status: "refused", reason: "no image" } as const;
 const PASSED = { status: "passed", reason: "" } as const;
 const withVolume = (volume: object) =>
   ({
-    ...STOPS_FIRST, role: "db",
+    ...STOPS_FIRST,
+    role: "db",
     container: { type: "MESOS", volumes: [{ containerPath: "data", mode: "RW", ...volume }] },
   }) as unknown as Partial<AppDefinition>;
 
