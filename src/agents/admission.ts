@@ -79,7 +79,7 @@ export class AgentAdmission {
     const { freeBytes, sizeBytes } = space;
     const spareBytes = Math.min(DISK_FULL_BYTES, sizeBytes * LAUNCH_DISK_FRACTION_MIN);
     if (freeBytes >= bytes + spareBytes) return { status: "passed", reason: "", freeBytes };
-    const [free, data, spare] = [freeBytes, bytes, spareBytes].map((each) => Math.round(each / MEBIBYTE));
+    const [free, data, spare] = [freeBytes, bytes, spareBytes].map((each) => Math.ceil(each / MEBIBYTE));
     const needs = bytes === 0 ? "" : `the data needs ${data} MB and `;
     return {
       ...refused(`has ${free} MB free on its disk, but ${needs}${spare} MB must stay free`),

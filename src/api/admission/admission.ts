@@ -10,6 +10,7 @@ import type {
 import type { AgentId } from "../../kernel/ids.ts";
 import { type Launch, resourcesOf } from "../../state/admission/fit.ts";
 import { fixedPortsOf, hasPort } from "../../state/admission/ports.ts";
+import type { Refusals } from "../../state/admission/refusals.ts";
 import { findTask } from "../../state/lookups.ts";
 import type { Agent, ClusterState } from "../../state/model.ts";
 import type { BaseContext } from "../base-context.ts";
@@ -29,9 +30,6 @@ export interface Candidate extends Launch {
   /** An earlier check has pulled the images. */
   readonly hasImages?: boolean;
 }
-
-/** Why the agents that were asked have refused. */
-export type Refusals = ReadonlyMap<AgentId, string>;
 
 export type Choice<Chosen> =
   | { readonly status: "passed" | "pending"; readonly reason: string; readonly chosen: Chosen }

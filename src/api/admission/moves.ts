@@ -5,13 +5,12 @@ import type { AgentId } from "../../kernel/ids.ts";
 import { MOVE_FAILURE_CHARACTERS_MAX, type MoveReport } from "../../kernel/volumes/moves.ts";
 import { Fit } from "../../state/admission/fit.ts";
 import { isSameTask, type PlannedTask } from "../../state/admission/tasks.ts";
-import type { ClusterState } from "../../state/model.ts";
 import { findNamedVolume } from "../../state/named-volumes/model.ts";
 import { volumesOfMove } from "../../state/named-volumes/moves/model.ts";
 import { liveTasksOf, type MovePlan, planMove } from "../../state/named-volumes/moves/plan.ts";
 import type { NamedVolume, VolumeName } from "../../state/named-volumes/types.ts";
 import type { BaseContext } from "../base-context.ts";
-import type { Choice, Refusals } from "./admission.ts";
+import type { Choice } from "./admission.ts";
 
 /** `isMeasuring` means that the choice was made without the size of the data. */
 export async function chooseMoveTarget(
@@ -25,7 +24,7 @@ export async function chooseMoveTarget(
   if (admission === undefined || source === undefined) return { status: "passed", reason: "", chosen: plan };
   const measured = plan.volumes.map(({ owner, name }): VolumeName => ({ owner, name }));
   const size = await admission.ask(source, { measured });
-  const choice = await admission.choose((state: ClusterState, refusals: Refusals) => {
+  const choice = await admission.choose((state, refusals) => {
     const current = findNamedVolume(state, volume);
     if (current === undefined) return `Volume "${volume.name}" does not exist`;
     const next = planMove(state, current, agentId, refusals);

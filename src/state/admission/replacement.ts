@@ -4,6 +4,7 @@ import type { Agent, ClusterState, Task } from "../model.ts";
 import { findNamedVolume } from "../named-volumes/model.ts";
 import { checkActive, Fit, type Launch } from "./fit.ts";
 import { checkQuota } from "./quota.ts";
+import { listRefusals, type Refusals } from "./refusals.ts";
 
 export interface Replacement extends Launch {
   readonly replaced: readonly Task[];
@@ -19,7 +20,7 @@ export interface Replacement extends Launch {
 export function selectReplacementAgent(
   state: ClusterState,
   replacement: Replacement,
-  refusals: ReadonlyMap<AgentId, string>,
+  refusals: Refusals,
 ): (Launch & { readonly target: Agent }) | string {
   const { tasks, replaced, agentId, excludedAgentIds } = replacement;
   const error = checkQuota(state, replacement) ?? findMovingVolume(state, replaced);
@@ -37,7 +38,7 @@ export function selectReplacementAgent(
     if (mismatch === null) lack ??= reason;
     else unsuitable ??= mismatch;
   }
-  return [...refusals.values()][0] ?? lack ?? unsuitable ?? "The cluster has no agent for the tasks";
+  return listRefusals(refusals, lack ?? unsuitable) ?? "The cluster has no agent for the tasks";
 }
 
 /** The move has checked its target for the old task, and not for the new one. */

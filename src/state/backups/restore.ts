@@ -4,6 +4,7 @@
 import type { AgentId, Millis, WallMillis } from "../../kernel/ids.ts";
 import { namespacesOfOwner, prefixOf } from "../../kernel/namespaced-names.ts";
 import { Fit } from "../admission/fit.ts";
+import { listRefusals, type Refusals } from "../admission/refusals.ts";
 import { tasksOfUsers } from "../admission/tasks.ts";
 import { agentTotal } from "../agent-resources.ts";
 import { accepted, type Decision, dropped, rejected } from "../decide/decision.ts";
@@ -122,7 +123,7 @@ function checkRoom(
 export function selectRestoreAgent(
   state: ClusterState,
   command: RestoreVolume,
-  refusals: ReadonlyMap<AgentId, string> = new Map(),
+  refusals: Refusals = new Map(),
   freeBytes?: ReadonlyMap<AgentId, number>,
 ): { readonly target: Agent; readonly tasks: readonly Task[] } | string {
   const { name, agentIds, isAgentNamed = false } = command;
@@ -139,15 +140,16 @@ export function selectRestoreAgent(
     .map((agent) => ({ agent, freeMb: freeDiskMb(state, agent), bytes: freeBytes?.get(agent.id) ?? 0 }))
     .map((each) => ({ ...each, isOwn: Number(each.agent.id === volume?.agentId) }))
     .sort((a, b) => b.isOwn - a.isOwn || b.bytes - a.bytes || b.freeMb - a.freeMb);
-  let obstacle = [...refusals.values()][0];
+  let firstError: string | undefined;
   for (const { agent, freeMb } of ranked) {
     const error =
       freeMb < sizeMb
         ? `Volume "${name}" needs ${sizeMb} MB of disk, but agent ${agent.spec.hostname} has ${freeMb} MB free`
         : (checkVolumeLimits(state, agentTotal(agent), 1) ?? fit.check(agent));
     if (error === null) return { target: agent, tasks };
-    obstacle ??= error;
+    firstError ??= error;
   }
+  const obstacle = listRefusals(refusals, firstError);
   if (obstacle === undefined)
     return `No agent can restore volume "${name}": it must be active and support backups`;
   return tasks.length === 0 || isAgentNamed

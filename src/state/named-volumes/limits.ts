@@ -14,3 +14,5 @@ export const PLACEMENT_LABEL_CHARACTERS_MAX = 16_384;
 export const VOLUME_PLACEMENT_WORK_MAX = 1_000_000;
 /** The fixed host ports of one task that an admission check considers. */
 export const PLACEMENT_PORTS_MAX = 1_000;
+/** The agents whose reasons the refusal of an admission check lists. */
+export const REFUSALS_LISTED_MAX = 3;

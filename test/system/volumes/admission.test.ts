@@ -129,7 +129,9 @@ test("a move stops nothing while the target pulls, and is rolled back when the r
   const expectUntouched = await watchDatabase();
   await setRegistry("stalled");
   await shop.run("tepui volume move pgdata --to host-2 --no-wait");
-  await expect.poll(() => shop.run("tepui volume ls"), POLL).toContain("Agent host-2 is pulling postgres:17");
+  await expect
+    .poll(() => shop.run("tepui volume ls 2>&1"), POLL)
+    .toContain("Agent host-2 is pulling postgres:17");
   await setRegistry("down");
   await expect.poll(async () => (await pgdata()).moveFailure, POLL).toContain("host-2 cannot get an image");
   expect(await admin("tepui agents drain host-1")).toMatchObject(refusal(/cannot get an image/));
@@ -166,14 +168,16 @@ test("a drain passes over the full disk, and needs no registry once the database
 test("a restore picks the agent that has memory for the task and space for the data", async () => {
   const repository = join(cluster.directory, "repository");
   await asAdmin(
-    `echo secret > password; tepui volume repository ${repository} --repository-password-file password`,
+    `echo correct horse > password; tepui volume repository ${repository} --repository-password-file password`,
   );
   await shop.run(`set -e; tepui volume backup pgdata
     ${applyOn("host-1", { id: "/shop/hog", cmd: SLEEP, mem: 512, container: { docker: { image: "busybox" } } })}`);
   const { agentId } = await pgdata();
   await host(2).powerOff();
   await asAdmin(`tepui agents mark-gone ${agentId}`);
-  expect(await shop.shell("tepui volume restore pgdata")).toMatchObject(refusal(/No agent can take volume/));
+  expect(await shop.shell("tepui volume restore pgdata")).toMatchObject(
+    refusal(/host-3 has 10 MB free.*host-1 has no room/),
+  );
   await shop.run("set -e; tepui service rm hog; tepui volume create ballast --agent host-1 --size 500");
   expect(await shop.run("tepui volume restore pgdata")).toContain("on host-1");
   await expect.poll(() => sql("select n from orders"), POLL).toBe("42\n");

@@ -65,7 +65,6 @@ export async function planData(
       if (flags.keepVolumes === true) staying.push(namedVolume(volume, ""));
       else moves.push(await checkMove({ name, owner }, undefined, flags, deadlineMs));
     } catch (error) {
-      if (!(error instanceof RejectedError)) throw error;
       staying.push(namedVolume(volume, ` ${errorMessage(error)}`));
     }
   }

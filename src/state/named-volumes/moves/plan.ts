@@ -3,6 +3,7 @@
 import type { AgentId } from "../../../kernel/ids.ts";
 import { checkActive, Fit } from "../../admission/fit.ts";
 import { TaskPlacement } from "../../admission/placement.ts";
+import { listRefusals, type Refusals } from "../../admission/refusals.ts";
 import { tasksOfUsers } from "../../admission/tasks.ts";
 import { agentTotal } from "../../agent-resources.ts";
 import { agentOf } from "../../lookups.ts";
@@ -21,8 +22,6 @@ export interface MovePlan {
   /** The tasks that the move stops. */
   readonly tasks: readonly Task[];
 }
-
-type Refusals = ReadonlyMap<AgentId, string>;
 
 /**
  * @param agentId null selects an agent that has room for the volumes, and on which their tasks can run
@@ -143,7 +142,7 @@ function selectTargetFor(
     else if (mismatch === null) obstacle = error;
     else unsuitable ??= mismatch;
   }
-  const reason = [...refusals.values()][0] ?? obstacle ?? unsuitable ?? "The cluster has no other agent";
+  const reason = listRefusals(refusals, obstacle ?? unsuitable) ?? "The cluster has no other agent";
   return best === undefined
     ? `No agent can take volume "${name}". ${reason}`
     : { volumes, target: best.target, tasks };
