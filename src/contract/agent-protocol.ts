@@ -177,7 +177,10 @@ export interface RegisterAgent {
  * changed since, and otherwise with `register-request`. A stale one is harmless, so the master does not ping first.
  */
 export interface ResumeAgent
-  extends Pick<RegisterAgent, "instance" | "takesAdmission" | "takesBackups" | "checksBackups" | "clusterNetwork"> {
+  extends Pick<
+    RegisterAgent,
+    "instance" | "takesAdmission" | "takesBackups" | "checksBackups" | "clusterNetwork"
+  > {
   readonly kind: "resume";
   readonly agentId: string;
   /** From the latest `registered`. */

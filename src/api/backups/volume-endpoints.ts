@@ -120,7 +120,7 @@ export async function restoreVolume(context: ApiContext, request: PathRequest): 
   const agentIds = context.volumeBackups.agents.capable().filter((id) => id === (agentId ?? id));
   const restore = { backupId, sizeMb, isLimited, replaces: fields.replace === true, agentIds };
   const wanted = { kind: "restore-volume", ...volume, ...restore, isAgentNamed: agentId !== null } as const;
-  const command = await context.restoreAdmission.admit(wanted, (backup.value as { bytes?: number }).bytes);
+  const command = await context.restoreAdmission.admit(wanted, backup.value.bytes);
   if (hasLostNamespace(context, request, volume))
     return forbidden(`You may not restore volume "${volume.name}"`);
   if (typeof command === "string") return await confirmReply(context, text(409, command), request.target);
