@@ -116,6 +116,8 @@ export interface AgentSettings extends Pick<SupervisorSettings, "info" | "ip" | 
   readonly diskWatchMs?: number;
   /** The fraction of the disk to keep free by removing the sandboxes of terminated containers. None if omitted. */
   readonly gcDiskHeadroom?: number;
+  /** See `SupervisorSettings`. */
+  readonly knownIds?: readonly string[] | undefined;
   readonly executorRegistrationMsMax?: number;
   readonly executorReregistrationMsMax?: number;
   readonly masterBackoffMsMax?: number;
@@ -211,6 +213,7 @@ export function toSupervisorSettings(options: AgentOptions): SupervisorSettings 
     port: settings.port,
     sandboxMount: settings.sandboxMount,
     gpus: settings.gpus ?? [],
+    knownIds: settings.knownIds,
     ...(options.issueToken === undefined ? {} : { issuesTokens: true }),
     sandboxRetentionMs: settings.sandboxRetentionMs ?? SANDBOX_RETENTION_MS,
     executorRegistrationMsMax: settings.executorRegistrationMsMax ?? EXECUTOR_REGISTRATION_MS_MAX,

@@ -41,7 +41,7 @@ import { evictOnDiskPressure } from "./sandboxes/disk-eviction.ts";
 import { DiskWatch } from "./sandboxes/disk-watch.ts";
 import { collectOnLowDisk } from "./sandboxes/low-disk.ts";
 import { findContainer } from "./supervisor/container-calls.ts";
-import { type ClockReading, type Core, createCore, loadRecords } from "./supervisor/core.ts";
+import { type ClockReading, type Core, createCore, isPausing, loadRecords } from "./supervisor/core.ts";
 import type { CallReply, Effect, Input, MasterFrame } from "./supervisor/effects.ts";
 import {
   buildRegistration,
@@ -501,9 +501,11 @@ class AgentDriver implements Agent {
     await this.#options.clusterNetwork
       ?.leave()
       .catch((error: unknown) => this.#options.logger.warn("cluster-network.not-removed", { error }));
-    forgetAll(this.#core);
-    await this.#save(takeOutput(this.#core).changes);
-    if (!shutdown.byMaster) await this.#link.unregister();
+    if (!isPausing(this.#core)) {
+      forgetAll(this.#core);
+      await this.#save(takeOutput(this.#core).changes);
+      if (!shutdown.byMaster) await this.#link.unregister();
+    }
     this.#halt();
     await this.#options.runtime.stop();
     for (const resolve of this.#exitWaiters) resolve();

@@ -163,3 +163,7 @@ export const ADMISSION_RESULT_KEPT_MS = 30_000;
 export const ADMISSION_JOBS_MAX = 8;
 /** How long an admission query may ask a registry about one image. */
 export const ADMISSION_LOOKUP_TIMEOUT_MS = 60_000;
+
+/** The former ids that an agent declares. The latest ones are kept. */
+export const FORMER_IDS_MAX = 100;
+export const RETAINED_VOLUMES_PER_FRAME_MAX = 500;

@@ -7,6 +7,7 @@ import type { WorkloadPolicy } from "../access/workload-policy.ts";
 import type { EncodedMessage } from "../kernel/encoded-message.ts";
 import type { TaskScope } from "../kernel/namespaced-names.ts";
 import type { CopyVolumesFrame, MoveReportFrame } from "../kernel/volumes/moves.ts";
+import type { RetainedFrame } from "../kernel/volumes/retained.ts";
 import type { AdmissionQueryFrame, AdmissionResultFrame } from "./admission/frames.ts";
 import type { AgentVolume } from "./agent-volume.ts";
 import type { BackupJobFrame, BackupResultFrame } from "./backups/frames.ts";
@@ -86,6 +87,7 @@ export type FromAgent =
   | BackupResultFrame
   | MoveReportFrame
   | AdmissionResultFrame
+  | RetainedFrame
   /** The agent is shutting down permanently (SIGUSR1) and has killed its tasks. */
   | { readonly kind: "unregister" };
 
@@ -223,6 +225,8 @@ export type ToAgent =
       readonly takesImages?: boolean;
       /** The master supports `usage-index` and `usage-result` frames. */
       readonly takesUsage?: boolean;
+      /** The master supports `retained` frames. */
+      readonly takesRetained?: boolean;
     }
   /**
    * The master does not admit the agent and closes the connection. Either it is not the leader (`leader` is the

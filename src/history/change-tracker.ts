@@ -129,6 +129,7 @@ const PART_BY_EVENT: { readonly [Kind in Event["kind"]]: StatePart | null } = {
   VolumeFrozen: "volumes",
   VolumeMoved: "volumes",
   VolumeMoveEnded: "volumes",
+  VolumeReclaimed: "volumes",
   VolumeRemoved: "volumes",
   BackupRepositoryChanged: "volumes",
   BackupPruneRequested: "volumes",

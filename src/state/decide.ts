@@ -63,6 +63,7 @@ import { OFFERS_BYTES_MAX, OFFERS_PER_CYCLE_MAX } from "./limits.ts";
 import type { ClusterState, Offer } from "./model.ts";
 import { decideCreateVolume, decideRemoveVolume, decideResizeVolume } from "./named-volumes/decide.ts";
 import { decideMove } from "./named-volumes/moves/decide.ts";
+import { decideReclaim } from "./named-volumes/reclaim.ts";
 import { decideNamespace } from "./namespaces/decide.ts";
 import { decideNetwork } from "./network/decide.ts";
 import { withNetworkReport } from "./network/subnets.ts";
@@ -227,6 +228,8 @@ function dispatch(state: ClusterState, command: Command, context: Context): Deci
     case "cancel-move":
     case "report-move":
       return decideMove(state, command, context);
+    case "reclaim-volumes":
+      return decideReclaim(state, command, context);
     case "record-digest":
       return accepted([{ kind: "DigestRecorded", index: command.index, digest: command.digest }]);
     default:

@@ -7,11 +7,15 @@ import { BUILDER_IMAGE } from "./builder-image.ts";
 const START_TIMEOUT_MS = 120_000;
 export const UP_SOCKET = "unix:///run/tepui-docker.sock";
 
-export async function startUp(machine: Machine | undefined, flags: readonly string[] = []): Promise<Daemon> {
+export async function startUp(
+  machine: Machine | undefined,
+  flags: readonly string[] = [],
+  command: readonly string[] = ["tepui"],
+): Promise<Daemon> {
   const socket = ["--docker-socket", new URL(UP_SOCKET).pathname];
   const up = assertDefined(machine, "the machine").start(
     "up",
-    ["tepui", "up", "--docker", ...socket, ...flags],
+    [...command, "up", "--docker", ...socket, ...flags],
     { env: { TEPUI_DOCKER_BUILDER_IMAGE: BUILDER_IMAGE } },
   );
   const earlier = up.log().length;

@@ -49,7 +49,7 @@ import { populate, runStep } from "../unit/state/support/random-commands.ts";
 import { reencryptSecrets } from "../unit/state/support/reencryption.ts";
 import { restoreOnce } from "../unit/state/support/restore.ts";
 import { useVolumeBackups } from "../unit/state/support/volume-backups.ts";
-import { moveVolumeOnce } from "../unit/state/support/volume-moves.ts";
+import { moveVolumeOnce, reclaimVolumeOnce } from "../unit/state/support/volume-moves.ts";
 
 const [, , target = ""] = process.argv;
 const STEPS = 1_500;
@@ -117,6 +117,7 @@ function simulate(seed: string): History {
     useNetwork,
     useNamedVolume,
     moveVolumeOnce,
+    reclaimVolumeOnce,
     useImage,
     useVolumeBackups,
     useConditions,

@@ -1,8 +1,9 @@
 // Sandboxes as host directories, owned by the task's user, with a `latest` symlink beside them.
-import { chownSync, mkdirSync, readFileSync, renameSync, symlinkSync } from "node:fs";
-import { readFile, rm, statfs } from "node:fs/promises";
+import { chownSync, existsSync, mkdirSync, readFileSync, renameSync, symlinkSync } from "node:fs";
+import { readdir, readFile, rm, statfs } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import { assert } from "../../kernel/assert.ts";
+import { FORMER_IDS_MAX } from "../limits.ts";
 import type { ContainerLogs, Sandboxes } from "../ports.ts";
 import { RuntimeFailure } from "../runtime.ts";
 import { currentUserName, findAccount } from "../runtimes/accounts.ts";
@@ -93,4 +94,11 @@ function trySymlink(target: string, path: string): boolean {
     if ((error as NodeJS.ErrnoException).code === "EEXIST") return false;
     throw error;
   }
+}
+
+/** The ids under which the work directory has had sandboxes, latest first. Their directories are never collected. */
+export async function listAgentIds(workDir: string): Promise<readonly string[]> {
+  const root = join(workDir, "slaves");
+  const ids = (await readdir(root).catch(() => [])).filter((id) => existsSync(join(root, id, "frameworks")));
+  return ids.sort((a, b) => b.localeCompare(a, "en", { numeric: true })).slice(0, FORMER_IDS_MAX);
 }

@@ -50,6 +50,11 @@ export interface SupervisorSettings {
   readonly sandboxMount: string;
   /** Names of the GPUs available to containers; none if omitted. */
   readonly gpus?: readonly string[];
+  /**
+   * Set with --stay-registered: the ids under which the work directory has run tasks. The agent then takes over what
+   * they left, and keeps its own id after a shutdown.
+   */
+  readonly knownIds?: readonly string[] | undefined;
   /** Executors are issued authentication tokens. */
   readonly issuesTokens?: true;
   readonly sandboxRetentionMs: number;
@@ -441,4 +446,9 @@ export function setSteadyDeadline(core: Core, name: string, atSteadyMs: number):
 
 export function asContainerId(value: string): ContainerId {
   return asId<ContainerId>(value);
+}
+
+/** Whether the agent is shutting down, but will return under its id. */
+export function isPausing({ shutdown, settings }: Core): boolean {
+  return shutdown?.byMaster === false && settings.knownIds !== undefined;
 }

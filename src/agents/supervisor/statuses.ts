@@ -17,7 +17,7 @@ import { stoppedForMove } from "../../kernel/volumes/moves.ts";
 import type { ContainerRecord, TaskRecord } from "../checkpoints/records.ts";
 import { imageStatusLabels } from "../checks/image-check.ts";
 import { emptyCheckStatus } from "../checks/outcome.ts";
-import { type Core, hasCapability } from "./core.ts";
+import { type Core, hasCapability, isPausing } from "./core.ts";
 
 const MS_PER_SECOND = 1000;
 
@@ -76,15 +76,17 @@ export function executorStatus(core: Core, status: TaskStatus, container: Contai
 }
 
 /**
- * Sets the draining reason on kills during a drain. With `markGone`, partition-aware frameworks get
+ * Sets the draining reason on kills during a drain, or a shutdown from which the agent returns.
+ * With `markGone`, partition-aware frameworks get
  * TASK_GONE_BY_OPERATOR instead of TASK_KILLED. Mesos also converts TASK_KILLING, which results in two terminal
  * updates.
  */
 export function withDrainingReason(core: Core, task: TaskRecord, status: TaskStatus): TaskStatus {
   const { state } = status;
-  if (core.drain === null || (state !== "TASK_KILLING" && state !== "TASK_KILLED")) return status;
+  if ((core.drain === null && !isPausing(core)) || (state !== "TASK_KILLING" && state !== "TASK_KILLED"))
+    return status;
   const draining = { ...status, reason: "REASON_AGENT_DRAINING" } as const;
-  const isGone = state === "TASK_KILLED" && core.drain.markGone;
+  const isGone = state === "TASK_KILLED" && core.drain?.markGone === true;
   const reportsGone = isGone && hasCapability(core, task.frameworkId, "PARTITION_AWARE");
   return reportsGone ? { ...draining, state: "TASK_GONE_BY_OPERATOR" } : draining;
 }

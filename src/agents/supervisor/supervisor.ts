@@ -13,6 +13,7 @@ import { SANDBOX_SWEEP_MS, SANDBOXES_RETAINED_MAX } from "../limits.ts";
 import { networkJoined } from "../networks/recovery.ts";
 import { replacePolicies, setPolicy } from "../policy/policies.ts";
 import { checkMoves } from "../volumes/moves/local-moves.ts";
+import { infoWithFormerIds, reportRetained } from "../volumes/retained.ts";
 import {
   applyVolumeList,
   onVolumeCreated,
@@ -195,6 +196,7 @@ function handleFrame(core: Core, frame: MasterFrame): void {
       }
       saveMachineIdentity(core);
       replacePolicies(core, frame.policies ?? []);
+      if (frame.takesRetained === true) reportRetained(core);
       resendAll(core);
       setDrain(core, frame.drain ?? null);
       return;
@@ -326,7 +328,7 @@ export function buildRegistration(core: Core, version: string): RegisterAgent {
       ? {}
       : { agentId: core.agentId, ...(hasMovedMachine(core) ? { moved: true } : {}) }),
     instance: core.instance,
-    info: core.settings.info,
+    info: infoWithFormerIds(core),
     ip: core.settings.ip,
     version,
     tasksPerRunMax: TASKS_PER_RUN_MAX,

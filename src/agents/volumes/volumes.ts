@@ -194,6 +194,11 @@ function ensureVolume(core: Core, desired: DesiredVolume, asOf: number): void {
     advanceVolume(core, fresh);
     return;
   }
+  // A framework that follows the agent to its new id creates its volumes again.
+  if (record.phase === "kept" && core.settings.knownIds !== undefined && record.identity.id === identity.id) {
+    record.identity = identity;
+    reactivate(core, record);
+  }
   const expected =
     record.phase === "removing" ? record.next : record.phase === "kept" ? null : record.identity;
   if (expected !== null && isNewerThanCluster(expected, identity, asOf)) adopt(core, record, identity);

@@ -181,6 +181,8 @@ function isFromAgent(
       return isUsageReport(value);
     case "move-report":
       return isNonEmptyString(value.moveId) && isMessageObject(value.report) && isMoveReport(value.report);
+    case "retained":
+      return Array.isArray(value.volumes) && value.volumes.every(isRetainedVolume);
     case "inventory":
       return value.item === null || isMessageObject(value.item);
     case "pong":
@@ -189,6 +191,13 @@ function isFromAgent(
     default:
       return false;
   }
+}
+
+function isRetainedVolume(value: unknown): boolean {
+  if (!isMessageObject(value)) return false;
+  const { owner, name, persistenceId, since, initialized } = value;
+  const areTexts = [owner, name, persistenceId].every((each) => typeof each === "string");
+  return areTexts && Number.isSafeInteger(since) && typeof initialized === "boolean";
 }
 
 function isMoveReport({ step, ticket, isFinal, frozenMs, progress, reason }: PlainObject): boolean {

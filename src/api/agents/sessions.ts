@@ -549,6 +549,7 @@ export class AgentSessions {
       ...(names === undefined ? {} : { names: names() }),
       ...(this.images === undefined ? {} : { takesImages: true }),
       ...(this.usage === undefined ? {} : { takesUsage: true }),
+      takesRetained: true,
       ...(session.takesPolicies && policies.length > 0 ? { policies } : {}),
     });
     this.sendRevoked(session, [...this.context.master.state().revokedCertificates.keys()]);

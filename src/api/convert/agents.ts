@@ -65,6 +65,8 @@ export function reportCommand(frame: AgentReport, agentId: AgentId, now: Millis)
       return { kind: "report-network", agentId, report: frame.status };
     case "move-report":
       return { kind: "report-move", agentId, moveId: frame.moveId, report: frame.report };
+    case "retained":
+      return { kind: "reclaim-volumes", agentId, volumes: frame.volumes };
     case "images-held":
     case "image-wanted":
     case "usage-index":

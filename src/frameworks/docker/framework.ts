@@ -15,8 +15,8 @@ import type { LocalServicesApi } from "../services/public.ts";
 import type { NamespaceCache } from "../shared/caches/namespace-cache.ts";
 import { assemble } from "./assemble.ts";
 import { DockerCore } from "./core/core.ts";
-import type { Notification } from "./core/model.ts";
-import { updateAgentAddresses } from "./core/moved-agents.ts";
+import type { Home, Notification } from "./core/model.ts";
+import { followSuccessors, updateAgentAddresses } from "./core/moved-agents.ts";
 import { type Entry, parseStore } from "./core/store-entries.ts";
 import type { Engine, EngineBase } from "./engine.ts";
 import { createEventLog } from "./events/event-log.ts";
@@ -28,7 +28,7 @@ import { type DiagnoseDemand, overdueStartHandler } from "./lifecycle/overdue-st
 import { taskBuilder } from "./lifecycle/task-builder.ts";
 import type { OpenClaims, Publishing } from "./ports/ports.ts";
 import type { ServeConnection } from "./socket/sockets.ts";
-import { cachedAgents } from "./state/agents.ts";
+import { cachedAgents, successorsIn } from "./state/agents.ts";
 import { openTables } from "./state/tables.ts";
 import { withRestoredVersions } from "./swarm/restored-versions.ts";
 
@@ -62,7 +62,9 @@ export function dockerFramework(options: DockerFrameworkOptions): BuiltInFramewo
     },
     async recover(entries, ports, term) {
       await options.namespaces.ready;
-      return startTerm(options, agentClient, entries, ports, term);
+      // Before the core learns that a container's agent is gone, and gives up its layer.
+      const agents = entries.length === 0 ? [] : await fetchAgents(masters, platform).catch(() => []);
+      return startTerm(options, agentClient, entries, ports, term, successorsIn(agents));
     },
   };
 }
@@ -73,6 +75,7 @@ function startTerm(
   entries: readonly StoreEntry[],
   ports: RuntimePorts<Entry>,
   { orphans, adoptOrphans, fail }: Term,
+  successors: ReadonlyMap<string, Home>,
 ): Recovered<Engine> {
   const { masters, platform, logger, namespaces } = options;
   const { clock, random } = ports;
@@ -117,6 +120,8 @@ function startTerm(
     fetchAgents: () => fetchAgents(masters, platform),
     update: (addresses) => core.run((step) => updateAgentAddresses(step, addresses)),
   });
+  // A failed write ends the term.
+  if (successors.size > 0) core.run((step) => followSuccessors(step, successors)).catch(() => undefined);
   function notify(notification: Notification): void {
     if (notification.kind === "changed") view.apply(notification.before, notification.after);
     else if (notification.kind === "event") base.events.emit(notification.event);

@@ -1,6 +1,7 @@
 // Chooses and prepares the container runtime for `tepui up`. If containerd is installed, it uses the running daemon or
 // starts one, and builds a small image. Otherwise tasks run as plain processes.
-import { access, constants } from "node:fs/promises";
+import { existsSync } from "node:fs";
+import { access, constants, readdir } from "node:fs/promises";
 import { join } from "node:path";
 import type { ContainerdDaemon } from "../../agents/runtimes/containerd/daemon.ts";
 import { DEFAULT_CONTAINERD_ADDRESS } from "../../agents/runtimes/containerd/default-paths.ts";
@@ -24,6 +25,9 @@ const CONTAINERD_PACKAGES: Readonly<Record<string, string>> = {
   runc: "runc",
   busybox: "busybox-static",
 };
+
+/** Only the Docker API makes layers, and its cluster has one agent. */
+const LAYER_RECORDS = "a1/runtime/containerd/layers";
 
 const processes: PreparedRuntime = {
   // Frameworks request the user root by default, and only root can switch to it.
@@ -68,10 +72,18 @@ async function startContainerdIfNeeded(dataDirectory: string): Promise<Container
     () => true,
     () => false,
   );
-  if (running) return null;
+  const directory = join(dataDirectory, "containerd");
+  // The containers' layers are in the containerd that an earlier run used.
+  if (!existsSync(directory)) {
+    if (running) return null;
+    if ((await readdir(join(dataDirectory, LAYER_RECORDS)).catch(() => [])).length > 0)
+      throw new Error(
+        `the containers of ${dataDirectory} are in the containerd at ${DEFAULT_CONTAINERD_ADDRESS}: start it with "systemctl start containerd"`,
+      );
+  }
   const { startContainerd } = await import("../../agents/runtimes/containerd/daemon.ts");
   return startContainerd({
-    directory: join(dataDirectory, "containerd"),
+    directory,
     logger: silentLogger,
     clock: nodeClock,
   });

@@ -27,7 +27,7 @@ import { DEFAULT_CDI_DIRS } from "../../agents/runtimes/containerd/default-paths
 import type { Isolation } from "../../agents/runtimes/containerd/spec/isolation.ts";
 import { probeLaunch } from "../../agents/runtimes/launch-probe.ts";
 import { createProcessRuntime } from "../../agents/runtimes/process/process-runtime.ts";
-import { createHostSandboxes } from "../../agents/sandboxes/host-sandboxes.ts";
+import { createHostSandboxes, listAgentIds } from "../../agents/sandboxes/host-sandboxes.ts";
 import { UsageHistory } from "../../agents/usage/usage-history.ts";
 import { createHostVolumes } from "../../agents/volumes/host-volumes.ts";
 import { openRsyncTransfers } from "../../agents/volumes/moves/rsync-transfers.ts";
@@ -77,6 +77,8 @@ export interface AgentConfig {
   readonly ip: string | null;
   readonly hostname: string | null;
   readonly workDirectory: string;
+  /** See `--stay-registered`. */
+  readonly staysRegistered?: boolean;
   readonly runtime: RuntimeConfig;
   /** If false, tasks without an image run as the agent's user. */
   readonly switchUser: boolean;
@@ -126,7 +128,7 @@ export type RuntimeConfig =
 export interface RunningAgent {
   /** Tasks keep running. */
   stop(): Promise<void>;
-  /** Kills the tasks and leaves the cluster permanently. */
+  /** Kills the tasks and, unless the agent stays registered, leaves the cluster permanently. */
   shutdown(): Promise<void>;
 }
 
@@ -191,6 +193,7 @@ export async function runAgent(config: AgentConfig): Promise<RunningAgent> {
     workDirectory,
     runtime,
     machineIdentity: identity,
+    knownIds: config.staysRegistered === true ? await listAgentIds(workDirectory) : undefined,
     steadyMs,
     network,
     issueToken: tokenOf,
@@ -291,12 +294,13 @@ interface AgentParts
   readonly gpus: readonly string[];
   readonly workDirectory: string;
   readonly machineIdentity: MachineIdentity;
+  readonly knownIds: readonly string[] | undefined;
   readonly steadyMs: () => number;
 }
 
 function buildAgent(
   config: AgentConfig,
-  { machine, gpus, workDirectory, machineIdentity: identity, steadyMs, ...parts }: AgentParts,
+  { machine, gpus, workDirectory, machineIdentity: identity, knownIds, steadyMs, ...parts }: AgentParts,
 ): Agent {
   const resources = agentResources(machine, config.resources);
   return createAgent({
@@ -341,6 +345,7 @@ function buildAgent(
       ip: config.ip ?? machine.ip,
       port: config.port,
       machineIdentity: identity,
+      knownIds,
       sandboxMount: SANDBOX_MOUNT,
       gcDiskHeadroom: config.gcDiskHeadroom ?? 0,
       gpus,

@@ -19,6 +19,7 @@ const ALLOCATION_TRIGGERS: ReadonlySet<Event["kind"]> = new Set([
   "VolumeRestored",
   "VolumeRestoreFailed",
   "VolumeMoveEnded",
+  "VolumeReclaimed",
 ] satisfies Event["kind"][]);
 
 /**

@@ -5,10 +5,20 @@ import { preserveAgent, volumesEffects } from "../event-kinds/agents.ts";
 import type { EventKinds } from "../event-kinds/event-kind.ts";
 import { noEffects } from "../event-kinds/receivers.ts";
 import type { EventOf } from "../events.ts";
+import { agentResourcesConverted } from "../evolve/agents.ts";
+import { agentOf } from "../lookups.ts";
 import type { ClusterState } from "../model.ts";
 import { creationTime } from "../restore/model.ts";
+import { persistentDisk, unreservedDisk } from "./disk.ts";
 import { agentEffects, isInitialized, label, preserveVolume, putVolume, volumeOf } from "./labels.ts";
-import { liveUsers, NAMED_VOLUMES_SINCE, namedVolumeId, VOLUME_LIMITS_SINCE } from "./model.ts";
+import {
+  liveUsers,
+  NAMED_VOLUMES_SINCE,
+  namedVolumeId,
+  persistentVolumeOf,
+  RECLAIM_SINCE,
+  VOLUME_LIMITS_SINCE,
+} from "./model.ts";
 import { MOVE_EVENTS } from "./moves/events.ts";
 import type { NamedVolume } from "./types.ts";
 
@@ -53,6 +63,18 @@ export const VOLUME_EVENTS = {
     text: (e) => `${label(e)} to ${e.sizeMb} MB`,
     subjects: (e) => [label(e)],
   },
+  VolumeReclaimed: {
+    since: RECLAIM_SINCE,
+    evolve: volumeReclaimed,
+    preserve: (cow, event) => {
+      cow.namedVolumes();
+      preserveAgent(cow, event.agentId);
+      cow.allocator.agents();
+      cow.allocator.reserved(persistentDisk({ ...volumeOf(cow.state, event), sizeMb: event.sizeMb }));
+    },
+    effects: agentEffects,
+    text: (e) => `${label(e)} on ${e.agentId}`,
+  },
   VolumeRemoved: {
     since: NAMED_VOLUMES_SINCE,
     evolve: (state, event) => void state.namedVolumes.delete(namedVolumeId(event)),
@@ -81,6 +103,33 @@ function volumeCreated(state: ClusterState, event: EventOf<"VolumeCreated">, wal
     ...(isLimited && { isLimited }),
   };
   putVolume(state, volume, false);
+}
+
+/** One event does it all: an agent that got a list without the volume's own `since` would replace it with an empty one. */
+function volumeReclaimed(state: ClusterState, event: EventOf<"VolumeReclaimed">): void {
+  const { agentId, sizeMb, since } = event;
+  const { isLimited, ...before } = volumeOf(state, event);
+  // A reservation that had to shrink is no limit, because tasks would be killed for data that was within the size.
+  const volume = {
+    ...before,
+    agentId,
+    sizeMb,
+    users: [],
+    ...(isLimited && sizeMb === before.sizeMb && { isLimited }),
+  };
+  const disk = { consumed: unreservedDisk(sizeMb), converted: persistentDisk(volume) };
+  agentResourcesConverted(state, {
+    kind: "AgentResourcesConverted",
+    agentId,
+    operation: "CREATE",
+    ...disk,
+    by: null,
+  });
+  const [agent, created] = [agentOf(state, agentId), persistentVolumeOf(state, volume)];
+  agent.volumes = (agent.volumes ?? []).map((each) =>
+    each === created ? { ...each, since, isAdopted: true } : each,
+  );
+  putVolume(state, volume, event.initialized);
 }
 
 function volumeResized(state: ClusterState, event: EventOf<"VolumeResized">): void {

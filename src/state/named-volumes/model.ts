@@ -7,6 +7,8 @@ import type { NamedVolume, VolumeName, VolumePlace, VolumeUser } from "./types.t
 
 export const NAMED_VOLUMES_SINCE = 8;
 export const VOLUME_LIMITS_SINCE = 11;
+/** The first format with the event VolumeReclaimed. */
+export const RECLAIM_SINCE = 12;
 export const NAMED_VOLUMES_MAX = 100_000;
 
 /**
@@ -96,6 +98,10 @@ export function volumeStatus(state: ClusterState, volume: NamedVolume): VolumeSt
   const agent = state.agents.get(agentId);
   if (agent === undefined || persistentVolumeOf(state, volume) === undefined) {
     const data = `Its data may still be in ${dataPathOf(volume)} in that agent's work directory`;
+    if (state.goneAgents.get(agentId)?.cause === "unregistered") {
+      const remedy = `Start the agent again with that directory, and the volume returns. If the directory is gone: ${startOver}`;
+      return { status: "lost", reason: `${where}, which was removed from the cluster. ${data}. ${remedy}` };
+    }
     const tasks = agent === undefined ? ", and its tasks may still run there" : "";
     return {
       status: "lost",
@@ -109,8 +115,8 @@ export function volumeStatus(state: ClusterState, volume: NamedVolume): VolumeSt
     return { status: "unavailable", reason: `${where}, ${cause}. ${remedy}` };
   }
   if (kind !== "connected") {
-    const reason = `${where}, which is ${kind}. Its tasks may still run there. Bring the agent back. If it will not return, make sure that they have stopped, and mark it gone. ${startOver}`;
-    return { status: "unavailable", reason };
+    const reason = `${where}, which is ${kind}. Its tasks may still run there. Bring the agent back. If it will not return, make sure that they have stopped, and mark it gone. ${restore}`;
+    return { status: "unavailable", reason: reason.trimEnd() };
   }
   const { move } = volume;
   if (move !== undefined && (move.phase !== "copying" || agent.deactivation !== undefined)) {

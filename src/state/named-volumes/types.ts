@@ -3,6 +3,7 @@
 import type { AgentId, ExecutorId, FrameworkId, TaskId, WallMillis } from "../../kernel/ids.ts";
 import type { BackupPolicy, BackupSize } from "../../kernel/volumes/backup-policy.ts";
 import type { MovePhase, MoveReport } from "../../kernel/volumes/moves.ts";
+import type { RetainedVolume } from "../../kernel/volumes/retained.ts";
 
 export interface VolumeName {
   /** A principal, a namespace (see `namespaceOwner`), or empty for frameworks without one. */
@@ -145,6 +146,12 @@ export type VolumeCommand =
   | ({ readonly kind: "resize-volume"; readonly sizeMb: number } & VolumeName)
   | ({ readonly kind: "remove-volume" } & VolumeName);
 
+export interface ReclaimVolumes {
+  readonly kind: "reclaim-volumes";
+  readonly agentId: AgentId;
+  readonly volumes: readonly RetainedVolume[];
+}
+
 export type VolumeEvent =
   | MoveEvent
   /** Follows the AgentResourcesConverted that creates the persistent volume. */
@@ -160,4 +167,9 @@ export type VolumeEvent =
   | ({ readonly kind: "VolumeAdopted"; readonly from?: string } & VolumeName)
   /** Follows the AgentResourcesConverted that changes the reservation. From now on the volume is held to its size. */
   | ({ readonly kind: "VolumeResized"; readonly sizeMb: number } & VolumeName)
+  /** A lost volume is on this agent, which had left the cluster with it. The event also reserves its disk. */
+  | ({ readonly kind: "VolumeReclaimed"; readonly agentId: AgentId; readonly sizeMb: number } & Omit<
+      RetainedVolume,
+      "persistenceId"
+    >)
   | ({ readonly kind: "VolumeRemoved" } & VolumeName);

@@ -75,6 +75,11 @@ export const settings: readonly Setting[] = [
     default: "tepui-agent",
   },
   {
+    flags: "--stay-registered",
+    description:
+      "on SIGUSR1, kill the tasks but keep the agent's ID; also take over what the work directory has from earlier IDs",
+  },
+  {
     flags: "--leave-exit-code <code>",
     description: "exit code after SIGUSR1, so that a supervisor knows not to restart the agent",
     default: 0,
@@ -198,6 +203,7 @@ export interface AgentFlags
   readonly ip?: string;
   readonly hostname?: string;
   readonly workDir: string;
+  readonly stayRegistered?: boolean;
   readonly leaveExitCode: number;
   readonly runtime: RuntimeName | "auto";
   readonly switchUser: boolean;
@@ -253,6 +259,7 @@ async function run(flags: AgentFlags): Promise<void> {
     ip,
     hostname: flags.hostname ?? null,
     workDirectory: flags.workDir,
+    staysRegistered: flags.stayRegistered === true,
     runtime: toRuntimeConfig({ ...flags, runtime }),
     switchUser: flags.switchUser,
     networks: toNetworkSettings(flags),

@@ -1,9 +1,8 @@
 // `tepui up`: starts a local cluster of real processes and runs the example job.
-import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
+import { mkdtemp, rm } from "node:fs/promises";
 import { cpus, tmpdir, totalmem } from "node:os";
-import { dirname, join, resolve } from "node:path";
+import { join, resolve } from "node:path";
 import { Command } from "commander";
-import { newStoreKey } from "../../../host/auth/store-key.ts";
 import { chooseRuntime, type PreparedRuntime } from "../../../host/containers/prepare-runtime.ts";
 import {
   findDnsPorts,
@@ -23,6 +22,7 @@ import { type Setting, wholeNumber, withSettings } from "../../flags/settings.ts
 import { print } from "../../output/terminal.ts";
 import { untilStopped } from "../../stop-signal.ts";
 import { preemptionSettings } from "../daemons/offer-settings.ts";
+import { openDataDirectory, storeKeyPath, waitForAgents } from "./data-directory.ts";
 import { runPiJob, waitForLeader } from "./pi-job.ts";
 import { BLOCKED_PORTS, webUiUrl } from "./web-ui-address.ts";
 
@@ -52,7 +52,7 @@ const settings: readonly Setting[] = [
   {
     flags: "--data-dir <path>",
     description:
-      "directory for logs and sandboxes, kept after exit; by default a temporary directory is used",
+      "directory that keeps the cluster, with its volumes and containers, for the next run; by default a temporary directory is used",
   },
   {
     flags: "--runtime <runtime>",
@@ -128,10 +128,11 @@ async function up(given: UpFlags, command: Command): Promise<void> {
   const stopRequested = untilStopped();
   const dataDirectory =
     flags.dataDir === undefined ? await mkdtemp(join(tmpdir(), "tepui-")) : resolve(flags.dataDir);
+  const isResumed = await openDataDirectory(dataDirectory);
   const runtime = await chooseRuntime(flags.runtime, dataDirectory);
   let isClean = false;
   try {
-    isClean = await runCluster(runtime, { flags, dataDirectory, startedMs, stopRequested });
+    isClean = await runCluster(runtime, { flags, dataDirectory, isResumed, startedMs, stopRequested });
   } finally {
     await runtime.close();
     const failed = process.exitCode === EXIT.failed;
@@ -177,6 +178,8 @@ async function forClusterNetwork(flags: UpFlags, command: Command): Promise<UpFl
 interface UpRun {
   readonly flags: UpFlags;
   readonly dataDirectory: string;
+  /** An earlier run has used the data directory. */
+  readonly isResumed: boolean;
   readonly startedMs: number;
   readonly stopRequested: ReturnType<typeof untilStopped>;
 }
@@ -186,7 +189,6 @@ async function runCluster(
   runtime: PreparedRuntime,
   { flags, dataDirectory, ...run }: UpRun,
 ): Promise<boolean> {
-  await ensureStoreKey(storeKeyPath(dataDirectory));
   const servicesPort = await chooseServicesPort(flags);
   // With --once, the cluster stops before DNS could be used.
   const dnsPorts = flags.once === true ? [] : await findDnsPorts(flags.masters, flags.port);
@@ -213,7 +215,7 @@ async function runCluster(
   );
   try {
     const outcome = await Promise.race([
-      runExample(flags, cluster, runtime, run.startedMs).then(() => announce(flags, dataDirectory)),
+      runExample(flags, cluster, runtime, run).then(() => announce(flags, dataDirectory)),
       run.stopRequested,
     ]);
     if (outcome === "done" && flags.once !== true) {
@@ -249,8 +251,10 @@ async function runExample(
   flags: UpFlags,
   cluster: LocalCluster,
   runtime: PreparedRuntime,
-  startedMs: number,
+  { isResumed, startedMs }: Pick<UpRun, "isResumed" | "startedMs">,
 ): Promise<void> {
+  const masters = cluster.masters.map(({ api }) => api);
+  if (isResumed) await waitForAgents((await waitForLeader(masters)).api, flags.agents);
   if (flags.example === "pi" && flags.agents > 0)
     await runPiJob({
       cluster,
@@ -260,15 +264,12 @@ async function runExample(
       onFirstLaunch: () => cluster.services?.start(),
     });
   else {
-    const masters = cluster.masters.map(({ api }) => api);
     print(`Web UI: ${webUiUrl(masters, (await waitForLeader(masters)).api)}`);
     cluster.services?.start();
   }
   if (cluster.services !== undefined) await waitForResponse(`http://${cluster.services.api}/ping`);
-  if (cluster.services !== undefined && flags.kubernetes === true) {
-    const masters = cluster.masters.map(({ api }) => api);
+  if (cluster.services !== undefined && flags.kubernetes === true)
     await (await import("./up-kubernetes.ts")).startKubernetes(masters, cluster.services.api);
-  }
 }
 
 async function announce(flags: UpFlags, dataDirectory: string): Promise<"done"> {
@@ -335,6 +336,7 @@ function clusterOptions(
     agentFlags: [
       ...logFlags,
       ...runtime.agentFlags,
+      ...(flags.dataDir === undefined ? [] : ["--stay-registered"]),
       ...(clusterNetworkFlag(flags) === undefined ? [] : ["--cluster-network", "on"]),
     ],
     ...(servicesPort === undefined ? {} : { services: { port: servicesPort, flags: servicesFlags } }),
@@ -342,18 +344,6 @@ function clusterOptions(
     mem: Math.floor(totalmem() / 1024 / 1024 / 2 / Math.max(1, flags.agents)),
     logsToTerminal,
   };
-}
-
-function storeKeyPath(dataDirectory: string): string {
-  return join(dataDirectory, "store.key");
-}
-
-/** Creates the store key unless an earlier run did. */
-async function ensureStoreKey(path: string): Promise<void> {
-  await mkdir(dirname(path), { recursive: true });
-  await writeFile(path, newStoreKey(), { flag: "wx", mode: 0o600 }).catch((error: NodeJS.ErrnoException) => {
-    if (error.code !== "EEXIST") throw error;
-  });
 }
 
 function printMembers(

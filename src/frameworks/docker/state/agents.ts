@@ -1,6 +1,8 @@
 // A cache of the masters' list of agents.
+import { FORMER_IDS_ATTRIBUTE, parseFormerIds } from "../../../kernel/agents/former-ids.ts";
 import type { Clock } from "../../../kernel/ports.ts";
 import type { ListedAgent } from "../../runtime/master-queries.ts";
+import type { Home } from "../core/model.ts";
 import type { AgentSummary, Agents } from "../engine.ts";
 import { AGENTS_CACHE_MS } from "./limits.ts";
 
@@ -19,6 +21,19 @@ export function cachedAgents(fetch: () => Promise<readonly ListedAgent[]>, clock
       return (await list()).find(isWanted) ?? (await refresh()).find(isWanted);
     },
   };
+}
+
+/** By former id. */
+export function successorsIn(listed: readonly ListedAgent[]): ReadonlyMap<string, Home> {
+  return new Map(
+    listed
+      .map(summaryOf)
+      .flatMap(({ id: agentId, hostname, address, attributes }) =>
+        parseFormerIds(attributes[FORMER_IDS_ATTRIBUTE]).map(
+          (id) => [id, { agentId, hostname, address }] as const,
+        ),
+      ),
+  );
 }
 
 function summaryOf({ id, hostname, pid, active, resources, attributes }: ListedAgent): AgentSummary {

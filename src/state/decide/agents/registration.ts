@@ -1,6 +1,7 @@
 // Agent registration, disconnection, unregistration and timeouts.
 
 import { canAddToTotals, equal, formatResources } from "../../../allocator/index.ts";
+import { FORMER_IDS_ATTRIBUTE } from "../../../kernel/agents/former-ids.ts";
 import type { AgentId, FrameworkId, TaskId } from "../../../kernel/ids.ts";
 import { agentTotalWith } from "../../agent-resources.ts";
 import type { Command, Context, RegisterAgent } from "../../commands.ts";
@@ -9,6 +10,7 @@ import { AGENTS_MAX, ID_CHARACTERS_MAX, TASKS_AT_ONCE_MAX, UNREACHABLE_AGENT_MS_
 import { after, frameworkOf, taskOf } from "../../lookups.ts";
 import { isDown } from "../../machines.ts";
 import type { Agent, AgentSpec, ClusterState } from "../../model.ts";
+import { RECLAIM_SINCE } from "../../named-volumes/model.ts";
 import { pairsOf, setPair } from "../../pairs.ts";
 import { decideAdoption } from "../../restore/adopt.ts";
 import { needsInventory } from "../../restore/model.ts";
@@ -42,6 +44,12 @@ export function decideRegister(state: ClusterState, command: RegisterAgent, cont
   }
   const error = validateDomain(state, command, context);
   if (error !== null) return rejected("agent-not-admitted", error);
+  // Frameworks would follow the agent before its volumes can.
+  if (state.format < RECLAIM_SINCE && FORMER_IDS_ATTRIBUTE in command.spec.attributes)
+    return rejected(
+      "agent-not-admitted",
+      "An agent with former IDs can register once all masters are upgraded",
+    );
   const known = agentId === null ? undefined : state.agents.get(agentId);
   const holderError = known === undefined ? null : validateHolder(known, command);
   if (holderError !== null) return rejected("agent-not-admitted", holderError);

@@ -26,3 +26,15 @@ export function moveVolumeOnce(cluster: Cluster): boolean {
   for (const _ of Object.keys(NEXT_STEP)) reportMove(cluster, volume);
   return true;
 }
+
+/** An agent leaves the cluster with a volume, and returns under a new id. */
+export function reclaimVolumeOnce(cluster: Cluster): boolean {
+  const join = () => cluster.agent(scalars({ cpus: 1, mem: 64, disk: 10 }));
+  const [former, volume] = [join(), { owner: "", name: `reclaimed-${cluster.log.length}` }];
+  cluster.do({ kind: "create-volume", ...volume, sizeMb: 1, agentId: former });
+  const { id: persistenceId = "", since = 0 } = cluster.state.agents.get(former)?.volumes?.[0] ?? {};
+  cluster.do({ kind: "unregister-agent", agentId: former });
+  const volumes = [{ ...volume, persistenceId, since, initialized: true }];
+  cluster.do({ kind: "reclaim-volumes", agentId: join(), volumes });
+  return true;
+}

@@ -4,6 +4,7 @@
 import { AcceptBudget } from "../../../../contract/calls/accept.ts";
 import type { VolumeListing } from "../../../../contract/named-volumes.ts";
 import type { Offer, OfferOperation } from "../../../../contract/types.ts";
+import { FORMER_IDS_ATTRIBUTE, parseFormerIds } from "../../../../kernel/agents/former-ids.ts";
 import { assert } from "../../../../kernel/assert.ts";
 import { groupBy, partition, pushAll } from "../../../../kernel/lists.ts";
 import { refuseSecondsFor } from "../../../runtime/eligibility.ts";
@@ -230,8 +231,18 @@ function placeOnVolumes(
 ): void {
   for (const plan of plans) {
     const isSameAgent = plan.remaining.offer.agent_id.value === instance.place?.agentId;
-    if (isSameAgent && tryPlace(core, instance, peers, plan) === "placed") return;
+    const here = isSameAgent ? instance : onSuccessor(instance, plan.place);
+    if (here !== undefined && tryPlace(core, here, peers, plan) === "placed") return;
   }
+}
+
+/**
+ * An agent that has a new id has lost its reservations, but not the directories of its volumes. The instance's id
+ * determines their names, so creating the volumes again finds the data.
+ */
+function onSuccessor({ place, ...instance }: Instance, { attributes }: Place): Instance | undefined {
+  const formerIds = parseFormerIds(attributes.find(({ name }) => name === FORMER_IDS_ATTRIBUTE)?.text);
+  return place !== undefined && formerIds.includes(place.agentId) ? instance : undefined;
 }
 
 function placeOnEveryAgent(core: Core, spec: RunSpec, plans: readonly OfferPlan[]): void {

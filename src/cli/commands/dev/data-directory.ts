@@ -1,0 +1,53 @@
+// Prepares the data directory of `tepui up`, which an earlier run may have used.
+import { existsSync } from "node:fs";
+import { readdir, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { newStoreKey } from "../../../host/auth/store-key.ts";
+import { DirInUse } from "../../../host/lock/dir-in-use.ts";
+import { lockDir } from "../../../host/lock/dir-lock.ts";
+import { request } from "../../client/http.ts";
+
+/** The members of a run that was killed need this long at most to stop their tasks and exit. */
+const EXIT_TIMEOUT_MS = 30_000;
+const REGISTER_TIMEOUT_MS = 60_000;
+const POLL_MS = 50;
+
+export function storeKeyPath(dataDirectory: string): string {
+  return join(dataDirectory, "store.key");
+}
+
+/**
+ * Locks the directory until this process exits, and creates the store key unless an earlier run did.
+ * @returns whether an earlier run has used the directory
+ * @throws DirInUse
+ */
+export async function openDataDirectory(dataDirectory: string): Promise<boolean> {
+  await lockDir(dataDirectory);
+  const members = (await readdir(dataDirectory)).filter((name) => /^[am]\d+$/.test(name));
+  for (const name of members) await waitUntilUnlocked(join(dataDirectory, name));
+  const key = storeKeyPath(dataDirectory);
+  if (!existsSync(key)) await writeFile(key, newStoreKey(), { flag: "wx", mode: 0o600 });
+  return members.length > 0;
+}
+
+async function waitUntilUnlocked(directory: string): Promise<void> {
+  for (const deadline = performance.now() + EXIT_TIMEOUT_MS; ; await sleep(POLL_MS)) {
+    try {
+      return await (await lockDir(directory)).release();
+    } catch (error) {
+      if (!(error instanceof DirInUse) || performance.now() > deadline) throw error;
+    }
+  }
+}
+
+/** A framework that starts earlier may give up on what the agents have. @throws Error if they do not register */
+export async function waitForAgents(leader: string, count: number): Promise<void> {
+  for (const deadline = performance.now() + REGISTER_TIMEOUT_MS; ; await sleep(POLL_MS)) {
+    const response = await request(`http://${leader}/slaves`, { isPlain: true }).catch(() => undefined);
+    const agents: readonly { active: boolean; deactivated?: boolean }[] =
+      response?.status === 200 ? JSON.parse(response.text).slaves : [];
+    if (agents.filter(({ active, deactivated }) => active || deactivated).length >= count) return;
+    if (performance.now() > deadline) throw new Error("the agents did not register");
+  }
+}

@@ -1,0 +1,26 @@
+// A data directory that earlier releases have used several times, each time with a new agent id.
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { commandOf, unpackVersion } from "../support/old-version.ts";
+import { localCluster } from "./up-data.ts";
+
+test("the data of every run returns", async () => {
+  const cluster = await localCluster(1);
+  const release = async (revision: string) =>
+    cluster.up(commandOf(await unpackVersion(revision, join(cluster.site.directory, revision))));
+  const first = await release("15205896");
+  await cluster.create();
+  // A run without its agent would give up this container's layer and start it afresh.
+  await cluster.client.run("docker stop always");
+  await first.stop("SIGINT");
+
+  const second = await release("c7780866");
+  await cluster.client.run(
+    "docker run --name later -v later:/v busybox sh -c 'cat /a /v/b; echo a > /a; echo b > /v/b'",
+  );
+  await second.stop("SIGKILL");
+
+  await cluster.up();
+  expect(await cluster.client.run("docker start -a later; docker start always")).toBe("a\nb\nalways\n");
+  await cluster.expectWhole(2);
+}, 300_000);
