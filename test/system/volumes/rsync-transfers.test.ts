@@ -1,56 +1,11 @@
-// Copies a directory with the real rsync, as root, over an HTTP server on loopback.
-import { execFile } from "node:child_process";
-import { once } from "node:events";
-import { mkdtemp, readFile, rm } from "node:fs/promises";
-import { createServer } from "node:http";
-import type { AddressInfo, Socket } from "node:net";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+// The passes of a move, with the real rsync.
+import { readFile } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
-import { promisify } from "node:util";
-import { expect, onTestFinished, test } from "vitest";
-import { responseToUpgrade } from "../../../src/agents/http/tunnel-endpoint.ts";
-import { openRsyncTransfers } from "../../../src/agents/volumes/moves/rsync-transfers.ts";
-import { assertDefined } from "../../../src/kernel/assert.ts";
+import { expect, test } from "vitest";
+import { setUp } from "./transfers.ts";
 
-/** Everything about the files that a move must keep. */
-const DESCRIBE = String.raw`find . -printf '%p %y %m %U:%G %n %l %T@\n' | sort
-  find . -type f -exec sha256sum {} + | sort; find . | sort | xargs -d '\n' getfattr -h -d -m -`;
 /** Files that are younger than this are compared in every pass. */
 const SETTLE_MS = 1_300;
-
-async function setUp(script: string) {
-  const root = await mkdtemp(join(tmpdir(), "tepui move-"));
-  const sh = async (dir: string, text: string) =>
-    (await promisify(execFile)("sh", ["-ec", text], { cwd: join(root, dir), encoding: "latin1" })).stdout;
-  await sh(".", `mkdir -p source/data target; cd source/data; ${script}`);
-  const transfers = assertDefined(await openRsyncTransfers(root, () => null), "rsync is not installed");
-  const sockets: Socket[] = [];
-  const server = createServer().on("upgrade", (request, socket: Socket, head) => {
-    sockets.push(socket);
-    void transfers.serve(request, responseToUpgrade(request, socket, head));
-  });
-  await once(server.listen(0, "127.0.0.1"), "listening");
-  onTestFinished(async () => {
-    server.close();
-    await rm(root, { recursive: true });
-  });
-  const volume = { copyId: "copy", path: "source", hasData: true };
-  const copy = transfers.receive({ ...volume, path: "target" });
-  const source = `127.0.0.1:${(server.address() as AddressInfo).port}`;
-  /** Returns the bytes that the source has sent. */
-  const pass = async (
-    isFinal: boolean,
-    share = transfers.share([volume], isFinal),
-    onProgress = () => {},
-  ) => {
-    await copy({ source, ticket: share.ticket, isFinal, signal: new AbortController().signal, onProgress });
-    return sockets.splice(0).reduce((all, { bytesWritten }) => all + bytesWritten, 0);
-  };
-  const expectEqual = async () =>
-    expect(await sh("target/data", DESCRIBE)).toBe(await sh("source/data", DESCRIBE));
-  return { sh, pass, expectEqual, share: () => transfers.share([volume], true) };
-}
 
 test("owners, modes, links, extended attributes, odd names and holes survive", async () => {
   const { sh, pass, expectEqual } = await setUp(String.raw`

@@ -25,3 +25,6 @@ export const DIGESTED_BLOCKS_MAX = 2 ** 23;
 /** TCP keepalive finds a peer that has vanished. rsync itself may be silent for long while it reads a large file. */
 export const PEER_KEEPALIVE_MS = 10_000;
 export const PEER_CONNECT_TIMEOUT_MS = 10_000;
+
+/** The digests by which two listings are compared. The lines of one are sent to name a difference. */
+export const LISTING_BUCKETS = 1_024;

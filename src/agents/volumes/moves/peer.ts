@@ -10,9 +10,10 @@ import type { CopyRequest } from "./types.ts";
 export const VOLUME_COPY_PATH = "/tepui/v1/agent/volume-copy";
 export const MOVE_TICKET_HEADER = "tepui-move-ticket";
 
-/** What the source sends after the upgrade: the list of its files, rsync's protocol, or the changed blocks of a file. */
+/** What the source sends after the upgrade: the list of its files, rsync's protocol, a summary for the verification, or the changed blocks of a file. */
 export type PeerRead =
   | { readonly read: "manifest" | "rsync" }
+  | { readonly read: "summary"; readonly attributes: string; readonly bucket: string }
   | { readonly read: "blocks"; readonly file: string };
 
 export async function connectToSource(

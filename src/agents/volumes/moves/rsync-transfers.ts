@@ -17,6 +17,7 @@ import { type Manifest, markStale, readManifest, writeManifest } from "./manifes
 import { connectToSource, keepAlive, MOVE_TICKET_HEADER, type PeerRead } from "./peer.ts";
 import { daemonConfig, runRsync, serveRsync } from "./rsync.ts";
 import type { CopyPass, CopyRequest, MovedVolume, Share, VolumeTransfers } from "./types.ts";
+import { compareWithSource, writeSummary } from "./verification.ts";
 
 const run = promisify(execFile);
 
@@ -84,6 +85,8 @@ export class RsyncTransfers implements VolumeTransfers {
     if (query.get("read") === "rsync") serveRsync(socket, join(this.#workDirectory, CONFIG_FILE), dir);
     else if (query.get("read") === "blocks")
       await serveChangedBlocks(socket, dir, query.get("file") ?? "").catch(() => socket.destroy());
+    else if (query.get("read") === "summary")
+      await pipeline(writeSummary(dir, query, shared.signal), socket.resume()).catch(() => undefined);
     else await pipeline(listFiles(dir, shared), socket.resume()).catch(() => undefined);
   }
 
@@ -118,7 +121,9 @@ export class RsyncTransfers implements VolumeTransfers {
         onOutput,
       });
       copied = manifest.versions;
-      if (isFinal) await verify(await connect({ read: "rsync" }), dir);
+      // rsync has checked the checksum of each file that it wrote.
+      if (isFinal && !(await compareWithSource(dir, connect, signal)))
+        await compareWithRsync(await connect({ read: "rsync" }), dir);
       // A live pass syncs too, so that the final one has little left to write.
       await run("sync", ["-f", dir], { signal });
       if (!isFinal) await largeFiles.prepare(manifest.largeFiles, signal);
@@ -146,8 +151,8 @@ function reportProgress(text: string, { onProgress }: CopyRequest): void {
   if (bytes !== undefined) onProgress(Number(bytes.replaceAll(",", "")));
 }
 
-/** rsync has checked the checksum of each file that it wrote. This compares all names, sizes and attributes again. */
-async function verify(socket: Parameters<typeof runRsync>[0], dir: string): Promise<void> {
+/** The next best verification, which misses what rsync skips. */
+async function compareWithRsync(socket: Parameters<typeof runRsync>[0], dir: string): Promise<void> {
   let differences = "";
   const onOutput = (text: string) => {
     differences ||= text;

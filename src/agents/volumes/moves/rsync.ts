@@ -3,6 +3,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import type { Duplex } from "node:stream";
 import { splice } from "../../../http/tcp-proxy.ts";
+import { LOCAL_ATTRIBUTES } from "./listing.ts";
 
 const MODULE = "volume";
 /** rsync's exit codes if some files were not copied, and if that is because they vanished. */
@@ -13,7 +14,12 @@ const OUTPUT_CHARACTERS_MAX = 600;
 const environment = () => ({ PATH: process.env.PATH, LC_ALL: "C" });
 
 const OPTIONS = [
-  ...["--archive", "--hard-links", "--acls", "--xattrs", "--numeric-ids", "--delete", "--force"],
+  ...["--archive", "--hard-links", "--acls", "--numeric-ids", "--delete", "--force"],
+  // Given once, the option skips the attributes `user.rsync.%*`.
+  ...["--xattrs", "--xattrs"],
+  // Any such filter replaces rsync's own: `system.*` has the ACLs, and only root can set more than `user.*`.
+  ...["system.*", ...LOCAL_ATTRIBUTES].map((name) => `--filter=-x ${name}`),
+  ...(process.getuid?.() === 0 ? [] : ["--filter=-x! user.*"]),
   // Times are compared to the nanosecond, and only the blocks that differ are sent and written.
   ...["--modify-window=-1", "--inplace", "--block-size=32768"],
   // The remote shell is the connection on descriptor 3. rsync waits for it to exit, as it does when the source closes.
