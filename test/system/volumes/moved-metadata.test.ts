@@ -3,6 +3,7 @@ import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { findInstalled } from "../../../src/agents/runtimes/programs.ts";
+import { unpackVersion } from "../../support/old-version.ts";
 import { setUp } from "./transfers.ts";
 
 const FILE_SYSTEMS = ["ext4", "xfs", "btrfs"];
@@ -16,7 +17,7 @@ const FILES = String.raw`
   mkdir shared; echo d > shared/older; setfacl -d -m u:1234:rwx shared; echo e > shared/newer; chmod g+s,+t shared
   head -c 5M /dev/urandom > program; chown 7:8 program; chmod 4755 program; setcap cap_net_raw+ep program
   for name in user.a trusted.b security.c user.rsync.%stat; do setfattr -n $name -v 0x00ff acl; done
-  setfattr -n user.empty acl; setfattr -n user.long -v "$(seq 300)" masked
+  setfattr -n user.empty acl; setfattr -n user.long -v "$(seq 60)" masked
   ln -s /etc/passwd soft; setfattr -h -n trusted.d -v 1 soft; chown -h 5:6 soft
   mknod null c 1 3; mkfifo pipe; setfacl -m u:1234:r pipe null; ln pipe pipe2
   ${process.execPath} -e 'net.createServer().listen("socket", () => process.kill(process.pid, 9))' || true
@@ -63,4 +64,19 @@ test.each([
   await expect(pass(true)).rejects.toThrow(
     new RegExp(`the copy differs from the source: .*${difference}`, "s"),
   );
+});
+
+test("ACLs survive from an agent of the previous release", async () => {
+  const older = async (root: string) => {
+    const sources = await unpackVersion("c7780866", join(root, "older"));
+    return await import(join(sources, "src/agents/volumes/moves/rsync-transfers.ts"));
+  };
+  const { pass, expectEqual } = await setUp(
+    FILES,
+    `${mount("source", "ext4")}; ${mount("target", "xfs")}`,
+    older,
+  );
+  await pass(false);
+  await pass(true);
+  await expectEqual();
 });

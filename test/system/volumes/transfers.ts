@@ -18,17 +18,25 @@ const DESCRIBE = String.raw`find . -printf '%p %y %m %U:%G %l %T@\n' | sort; fin
   find . -print0 | sort -z | xargs -0 getfattr -h -d -m - -e hex | grep -av -e ^trusted.SGI_ACL -e ^btrfs -e '^$' |
     awk '/^# file/ { file = $0; next } { print file, $0 }'`;
 
-/** @param mount runs first, in the parent of the directories `source` and `target` */
-export async function setUp(script: string, mount = "") {
+/**
+ * @param mount runs first, in the parent of the directories `source` and `target`
+ * @param loadSource returns the module that the source runs
+ */
+export async function setUp(
+  script: string,
+  mount = "",
+  loadSource = async (_root: string) => ({ openRsyncTransfers }),
+) {
   const root = await mkdtemp(join(tmpdir(), "tepui move-"));
   const sh = async (dir: string, text: string) =>
     (await promisify(execFile)("sh", ["-ec", text], { cwd: join(root, dir), encoding: "latin1" })).stdout;
   await sh(".", `mkdir source target\n${mount}\nmkdir source/data; cd source/data; ${script}`);
   const transfers = assertDefined(await openRsyncTransfers(root, () => null), "rsync is not installed");
+  const served = assertDefined(await (await loadSource(root)).openRsyncTransfers(root, () => null), "rsync");
   const sockets: Socket[] = [];
   const server = createServer().on("upgrade", (request, socket: Socket, head) => {
     sockets.push(socket);
-    void transfers.serve(request, responseToUpgrade(request, socket, head));
+    void served.serve(request, responseToUpgrade(request, socket, head));
   });
   await once(server.listen(0, "127.0.0.1"), "listening");
   onTestFinished(async () => {
@@ -40,15 +48,11 @@ export async function setUp(script: string, mount = "") {
   const copy = transfers.receive({ ...volume, path: "target" });
   const source = `127.0.0.1:${(server.address() as AddressInfo).port}`;
   /** Returns the bytes that the source has sent. */
-  const pass = async (
-    isFinal: boolean,
-    share = transfers.share([volume], isFinal),
-    onProgress = () => {},
-  ) => {
+  const pass = async (isFinal: boolean, share = served.share([volume], isFinal), onProgress = () => {}) => {
     await copy({ source, ticket: share.ticket, isFinal, signal: new AbortController().signal, onProgress });
     return sockets.splice(0).reduce((all, { bytesWritten }) => all + bytesWritten, 0);
   };
   const expectEqual = async () =>
     expect(await sh("target/data", DESCRIBE)).toBe(await sh("source/data", DESCRIBE));
-  return { root, sh, pass, expectEqual, share: () => transfers.share([volume], true) };
+  return { root, sh, pass, expectEqual, share: () => served.share([volume], true) };
 }
