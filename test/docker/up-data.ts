@@ -10,7 +10,8 @@ const POLL = { timeout: 90_000, interval: 500 };
 const logStart = (file: string) => `echo start >> ${file}; trap exit TERM; sleep 9999 & wait`;
 
 const RESIDENT = {
-  id: "/resident",
+  id: "/app/resident",
+  role: "app",
   cmd: `(${logStart("data/log")})`,
   cpus: 0.1,
   mem: 32,
@@ -28,10 +29,10 @@ const CREATE = `set -e
 
 const COUNT_STARTS = `docker exec always cat /log | wc -l
   tepui exec db -- cat /db/log | wc -l
-  cat /var/lib/up/a1/volumes/roles/*/resident*/log | wc -l`;
+  cat /var/lib/up/a1/volumes/roles/app/*/log | wc -l`;
 
 export async function localCluster(masters: number) {
-  const site = await createSite("up", 1);
+  const site = await createSite(`up${masters}`, 1);
   onTestFinished(() => site.destroy());
   await installDockerCli(site);
   const machine = assertDefined(site.servers[0], "the machine");
