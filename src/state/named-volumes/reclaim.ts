@@ -1,4 +1,4 @@
-// Gives an agent that has left the cluster and returned under a new id the named volumes that it still has.
+// Gives an agent that has left the cluster, or was removed after a long absence, the named volumes that it still has.
 import { FORMER_IDS_ATTRIBUTE, parseFormerIds } from "../../kernel/agents/former-ids.ts";
 import { type AgentId, asId } from "../../kernel/ids.ts";
 import type { RetainedVolume } from "../../kernel/volumes/retained.ts";
@@ -11,7 +11,7 @@ import type { Event } from "../events.ts";
 import { AGENT_RESOURCES_MAX } from "../limits.ts";
 import type { Agent, ClusterState } from "../model.ts";
 import { freeDiskMb } from "./disk.ts";
-import { findNamedVolume, isBeingRestored, RECLAIM_SINCE, successorOf } from "./model.ts";
+import { findNamedVolume, isBeingRestored, persistentVolumeOf, RECLAIM_SINCE, successorOf } from "./model.ts";
 import type { NamedVolume, ReclaimVolumes } from "./types.ts";
 
 /** Decides one step in each log entry, so that the next one sees its result. */
@@ -44,14 +44,17 @@ export function decideReclaim(state: ClusterState, command: ReclaimVolumes, cont
   return dropped();
 }
 
-/** An operator who marks an agent gone gives up its volumes, so only an agent that has left by itself gets them back. */
+/** An operator who marks an agent gone gives up its volumes, so those stay lost. */
 function reclaimEvents(
   state: ClusterState,
   agent: Agent,
-  { owner, name, agentId, hostname, sizeMb: formerMb }: NamedVolume,
+  volume: NamedVolume,
   { since, initialized }: RetainedVolume,
 ): readonly Event[] {
-  if (state.goneAgents.get(agentId)?.cause !== "unregistered" || hostname !== agent.spec.hostname) return [];
+  const { owner, name, agentId, hostname, sizeMb: formerMb } = volume;
+  const hasLeft = state.goneAgents.get(agentId)?.cause === "unregistered" && hostname === agent.spec.hostname;
+  const hasExpired = agentId === agent.id && persistentVolumeOf(state, volume) === undefined;
+  if (!hasLeft && !hasExpired) return [];
   // A reservation that is too small is better than a volume that nobody can use.
   const sizeMb = Math.min(formerMb, Math.floor(freeDiskMb(state, agent)));
   if (sizeMb === 0 || agentTotal(agent).length >= AGENT_RESOURCES_MAX) return [];

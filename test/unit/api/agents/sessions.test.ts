@@ -40,6 +40,7 @@ describe("an agent", () => {
       registration: expect.any(Number),
       takesImages: true,
       takesUsage: true,
+      takesRetained: true,
     });
     const [known] = master.state().agents.values();
     expect(known?.spec).toMatchObject({

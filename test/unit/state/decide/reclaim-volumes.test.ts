@@ -2,6 +2,7 @@
 import { expect, test } from "vitest";
 import { assertDefined } from "../../../../src/kernel/assert.ts";
 import { FORMAT_VERSION } from "../../../../src/state/format.ts";
+import { UNREACHABLE_AGENT_MS_MAX } from "../../../../src/state/limits.ts";
 import { findNamedVolume, volumeStatus } from "../../../../src/state/named-volumes/model.ts";
 import { allAgentMessages, Cluster, scalars } from "../support/cluster.ts";
 
@@ -44,6 +45,19 @@ test.each(["unregistered", "was missed by the masters"])(
     expect(lists).toMatchObject([{ volumes: [{ since: copy.since, isAdopted: true, named }] }]);
   },
 );
+
+test("the volume returns with an agent that was removed after a long absence", () => {
+  const { cluster, former, copy, status } = withVolume();
+  cluster.disconnectAgent(former);
+  while (cluster.state.agents.has(former)) {
+    cluster.wait(UNREACHABLE_AGENT_MS_MAX);
+    cluster.do({ kind: "expire" });
+  }
+  cluster.register(scalars({ cpus: 1, disk: 100 }), { agentId: former });
+  expect(status().status).toBe("lost");
+  cluster.do({ kind: "reclaim-volumes", agentId: former, volumes: [copy] });
+  expect(status()).toEqual({ status: "available" });
+});
 
 test("a volume that no longer fits returns without its limit", () => {
   const { cluster, former, copy, volume, comeBack } = withVolume();
