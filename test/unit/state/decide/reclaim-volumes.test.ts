@@ -53,7 +53,7 @@ test("the volume returns with an agent that was removed after a long absence", (
     cluster.wait(UNREACHABLE_AGENT_MS_MAX);
     cluster.do({ kind: "expire" });
   }
-  cluster.register(scalars({ cpus: 1, disk: 100 }), { agentId: former });
+  cluster.register(scalars({ cpus: 1, disk: 100 }), [], former);
   expect(status().status).toBe("lost");
   cluster.do({ kind: "reclaim-volumes", agentId: former, volumes: [copy] });
   expect(status()).toEqual({ status: "available" });
