@@ -58,7 +58,7 @@ export async function localCluster(masters: number) {
       await expectStarts(starts);
       expect(await client.run("tepui job run nightly 2>&1; tepui job logs nightly")).toContain("volume\n");
       expect(await client.run("tepui volume ls 2>&1")).not.toMatch(/lost|unavailable|volume rm/);
-      expect(JSON.parse(await client.run("curl -s 127.0.0.1:5050/slaves")).slaves).toHaveLength(1);
+      expect(JSON.parse(await client.run("curl -sL 127.0.0.1:5050/slaves")).slaves).toHaveLength(1);
     },
   };
 }

@@ -19,7 +19,7 @@ export async function startUp(
     { env: { TEPUI_DOCKER_BUILDER_IMAGE: BUILDER_IMAGE } },
   );
   const earlier = up.log().length;
-  const hasStarted = () => /The cluster is running|Stopped|rror: /.test(up.log().slice(earlier));
+  const hasStarted = () => /The cluster is running|Stopped|rror: |^tepui: /m.test(up.log().slice(earlier));
   await eventually("tepui up to start", hasStarted, START_TIMEOUT_MS);
   if (!up.log().includes("The cluster is running", earlier)) throw new Error(up.log().slice(earlier));
   return up;

@@ -4,12 +4,14 @@ import { readdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { newStoreKey } from "../../../host/auth/store-key.ts";
+import { isPortFree } from "../../../host/daemons/local-cluster.ts";
 import { DirInUse } from "../../../host/lock/dir-in-use.ts";
 import { lockDir } from "../../../host/lock/dir-lock.ts";
 import { request } from "../../client/http.ts";
 
 /** The members of a run that was killed need this long at most to stop their tasks and exit. */
 const EXIT_TIMEOUT_MS = 30_000;
+const SERVICES_EXIT_TIMEOUT_MS = 15_000;
 const REGISTER_TIMEOUT_MS = 60_000;
 const POLL_MS = 50;
 
@@ -39,6 +41,12 @@ async function waitUntilUnlocked(directory: string): Promise<void> {
       if (!(error instanceof DirInUse) || performance.now() > deadline) throw error;
     }
   }
+}
+
+/** The services have no directory to lock. Those of a run that was killed try to reach its masters for some seconds. */
+export async function waitForFormerServices(port: number): Promise<void> {
+  const deadline = performance.now() + SERVICES_EXIT_TIMEOUT_MS;
+  while (!(await isPortFree("127.0.0.1", port)) && performance.now() < deadline) await sleep(POLL_MS);
 }
 
 /** A framework that starts earlier may give up on what the agents have. @throws Error if they do not register */

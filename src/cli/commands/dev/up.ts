@@ -22,7 +22,7 @@ import { type Setting, wholeNumber, withSettings } from "../../flags/settings.ts
 import { print } from "../../output/terminal.ts";
 import { untilStopped } from "../../stop-signal.ts";
 import { preemptionSettings } from "../daemons/offer-settings.ts";
-import { openDataDirectory, storeKeyPath, waitForAgents } from "./data-directory.ts";
+import { openDataDirectory, storeKeyPath, waitForAgents, waitForFormerServices } from "./data-directory.ts";
 import { runPiJob, waitForLeader } from "./pi-job.ts";
 import { BLOCKED_PORTS, webUiUrl } from "./web-ui-address.ts";
 
@@ -189,7 +189,7 @@ async function runCluster(
   runtime: PreparedRuntime,
   { flags, dataDirectory, ...run }: UpRun,
 ): Promise<boolean> {
-  const servicesPort = await chooseServicesPort(flags);
+  const servicesPort = await chooseServicesPort(flags, run.isResumed);
   // With --once, the cluster stops before DNS could be used.
   const dnsPorts = flags.once === true ? [] : await findDnsPorts(flags.masters, flags.port);
   const options = clusterOptions(flags, dataDirectory, runtime, servicesPort);
@@ -297,11 +297,12 @@ async function waitForResponse(url: string): Promise<void> {
 }
 
 /** Returns undefined if the services are disabled or the port is in use. The cluster works without them. */
-async function chooseServicesPort(flags: UpFlags): Promise<number | undefined> {
+async function chooseServicesPort(flags: UpFlags, isResumed: boolean): Promise<number | undefined> {
   // With --once, the cluster stops before the services could be used.
   if (!flags.services || flags.once === true) return undefined;
   const offset = flags.docker === true ? SERVICES_PORT_OFFSET_WITH_DOCKER : SERVICES_PORT_OFFSET;
   const port = flags.servicesPort ?? flags.port + offset;
+  if (isResumed) await waitForFormerServices(port);
   if (await isPortFree("127.0.0.1", port)) return port;
   if (clusterNetworkFlag(flags) !== undefined)
     throw new Error(`port ${port} for the services API is in use; choose another with --services-port`);
