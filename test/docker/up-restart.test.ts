@@ -25,6 +25,8 @@ test(
     await cluster.expectWhole(3);
     await cluster.machine.powerOff();
     await cluster.machine.powerOn();
+    await expect(cluster.up()).rejects.toThrow("systemctl start containerd");
+    await cluster.site.powerCycle();
 
     await cluster.up();
     await cluster.expectWhole(4);
