@@ -11,6 +11,9 @@ import { LOCK_EXPIRY_MS, LOCK_UNCHANGED_MS_MIN } from "./limits.ts";
 import type { BackupHost, Invocation, ResticOutput } from "./ports.ts";
 import { QUERY, type Restic } from "./restic.ts";
 
+/** No process that takes a lock has it. */
+const NO_HOSTNAME = "tepui-unlock";
+
 interface Lock {
   readonly id: string;
   readonly hostname: string;
@@ -75,18 +78,21 @@ export class LockKeeper {
       (lock) => own.includes(lock.hostname) || this.#isExpired(lock),
     );
     const remaining = new Set(live.map(({ hostname }) => hostname));
-    for (const lock of abandoned) if (!(await this.#remove(restic, lock, live))) remaining.add(lock.hostname);
+    for (const lock of abandoned)
+      if (!(await this.#remove(restic, lock, own.includes(lock.hostname), live)))
+        remaining.add(lock.hostname);
     for (const hostname of own) if (!remaining.has(hostname)) await this.#forget(hostname);
   }
 
   /** @returns false if that would endanger a live lock */
-  async #remove(restic: Restic, { id, hostname }: Lock, live: readonly Lock[]): Promise<boolean> {
+  async #remove(restic: Restic, lock: Lock, isOwn: boolean, live: readonly Lock[]): Promise<boolean> {
     const { program, removeFile } = this.#options;
     if (restic.location.startsWith("/"))
-      return await removeFile(`${restic.location}/locks/${id}`).then(() => true);
+      return await removeFile(`${restic.location}/locks/${lock.id}`).then(() => true);
     const canSetHostname = await program.canSetHostname();
-    if (live.some((lock) => !canSetHostname || lock.hostname === hostname || this.#looksOld(lock)))
-      return false;
+    if (live.some((each) => !canSetHostname || this.#looksOld(each))) return false;
+    // Under another's hostname, it would also remove the lock that this other machine takes next.
+    const hostname = isOwn ? lock.hostname : NO_HOSTNAME;
     return await restic.run(["unlock"], { ...QUERY, hostname }).then(() => true);
   }
 

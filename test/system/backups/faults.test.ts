@@ -7,7 +7,7 @@ import type { Environment, Machine } from "../../machines/machine.ts";
 import type { SetupCluster } from "../../machines/setup-cluster.ts";
 import { BTRFS_IMAGE, SECRET_KEY, startBackupCluster } from "./cluster.ts";
 
-const POLL = { timeout: 150_000, interval: 1_000 };
+const POLL = { timeout: 90_000, interval: 1_000 };
 const PGDATA = "/var/lib/postgresql/data";
 const S3 = {
   AWS_ACCESS_KEY_ID: "backup",
@@ -87,11 +87,11 @@ beforeAll(async () => {
     from (select count(*)::int c from orders) t, generate_series(c + 1, c + 100) n`;
   const writes = `while psql -qc "${insert}"; do sleep 0.3; done`;
   cluster.workstation.start("writes", ["tepui", "exec", "db", "--", "sh", "-c", writes], { env: shop });
-  await expect.poll(count, POLL).toBeGreaterThan(0);
   await run("tepui volume backup pgdata --keep last=2");
-  await expect
-    .poll(async () => JSON.parse(await restic("snapshots --json --tag tepui-master")).length, POLL)
-    .toBe(3);
+  await vi.waitFor(async () => {
+    expect(await count()).toBeGreaterThan(0);
+    expect(JSON.parse(await restic("snapshots --json --tag tepui-master"))).toHaveLength(3);
+  }, POLL);
 });
 
 afterAll(() => cluster?.destroy());
@@ -135,7 +135,7 @@ test("a slow command, a stalled store and a pause that is too long affect one vo
   expect(await run("tepui volume backups ledger", bank)).toContain(
     "The backup waits: its --command is running",
   );
-  await expect(run("tepui volume backup bank/ledger --cancel")).rejects.toThrow("may not");
+  await expect(run("tepui volume backup bank/ledger --cancel")).rejects.toThrow("not authorized");
   await run("tepui volume backup ledger --cancel", bank);
   await expect
     .poll(() => run("tepui exec clerk -- ps -o args | grep -c '^sleep 3000'", bank), POLL)
