@@ -174,7 +174,14 @@ export interface Bodies {
     acceptSize?: boolean;
   };
   VolumeVerificationRequest: { id?: string };
-  VolumeRestoreRequest: { at?: number; id?: string; from?: string; agent?: string; replace?: boolean };
+  VolumeRestoreRequest: {
+    at?: number;
+    id?: string;
+    from?: string;
+    agent?: string;
+    replace?: boolean;
+    skipCheck?: boolean;
+  };
   CertificateList: { certificates: ((KnownCertificate | RevokedCertificate) & { agentId: string | null })[] };
   RevocationRequest: { certificate: string };
   RevocationResult: { revoked: CertificateInfo[] };

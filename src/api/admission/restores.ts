@@ -23,6 +23,7 @@ export class RestoreAdmission {
    * @param bytes the size of the backup's data, which older backups lack
    */
   async admit(command: RestoreVolume, bytes: number | undefined): Promise<RestoreVolume | string> {
+    if (command.skipsCheck === true) return command;
     // `decide` responds to a repeated or invalid request.
     if (checkRestore(this.#context.master.state(), command) !== null) return command;
     const freeBytes = bytes === undefined ? await this.#measure(command) : undefined;

@@ -114,11 +114,13 @@ export async function restoreVolume(context: ApiContext, request: PathRequest): 
   const fields = parseJsonFields(request.body);
   const agentId = fields.agent === undefined ? null : findAgent(context.master.state(), fields.agent);
   if (agentId !== null && typeof agentId !== "string") return agentId;
+  const skipsCheck = fields.skipCheck === true;
+  if (skipsCheck && agentId === null) return badRequest('"skipCheck" needs an "agent"');
   const backup = await chooseBackup(context, request, volume, fields);
   if (!backup.ok) return backup.error;
   const { id: backupId, sizeMb, isLimited } = backup.value;
   const agentIds = context.volumeBackups.agents.capable().filter((id) => id === (agentId ?? id));
-  const restore = { backupId, sizeMb, isLimited, replaces: fields.replace === true, agentIds };
+  const restore = { backupId, sizeMb, isLimited, replaces: fields.replace === true, agentIds, skipsCheck };
   const wanted = { kind: "restore-volume", ...volume, ...restore, isAgentNamed: agentId !== null } as const;
   const command = await context.restoreAdmission.admit(wanted, backup.value.bytes);
   if (hasLostNamespace(context, request, volume))

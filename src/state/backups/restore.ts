@@ -133,7 +133,7 @@ export function selectRestoreAgent(
     state,
     (volume && (isAgentNamed ? liveUsers(state, volume) : volume.users)) ?? [],
   );
-  const fit = new Fit(state, { tasks, volumesMb: sizeMb });
+  const fit = new Fit(state, { tasks: command.skipsCheck === true ? [] : tasks, volumesMb: sizeMb });
   const ranked = agentIds
     .flatMap((id) => (refusals.has(id) ? [] : (state.agents.get(id) ?? [])))
     .filter(({ connection, deactivation }) => connection.kind === "connected" && deactivation === undefined)

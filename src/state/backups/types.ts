@@ -146,6 +146,8 @@ export type VolumeBackupCommand =
       /** The agents that may get the volume. */
       readonly agentIds: readonly AgentId[];
       readonly isAgentNamed?: boolean;
+      /** The user has waived the admission check, for example for sparse files, which count with their full size. */
+      readonly skipsCheck?: boolean;
     } & VolumeName)
   | ({
       readonly kind: "finish-volume-restore";

@@ -147,6 +147,9 @@ test("restores after the loss of a machine go where their tasks and their data f
   expect([await restore("one", 600), await restore("two", 600)]).toEqual([first, second]);
   expect(await restore("three", 600)).toMatch(/No agent can take volume "three".* is full.*--agent/);
   expect(await restore("three", 600, { agentIds: [small], isAgentNamed: true })).toBe(small);
+  const onSmall = { agentIds: [small], isAgentNamed: true };
+  expect(await restore("sparse", 10_000, onSmall)).toContain("is full");
+  expect(await restore("sparse", 10_000, { ...onSmall, skipsCheck: true })).toBe(small);
 });
 
 test("a replacement may use what the old task frees, within its role's quota", () => {
