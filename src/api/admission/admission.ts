@@ -8,12 +8,13 @@ import type {
   AgentVerdict,
 } from "../../contract/admission/frames.ts";
 import type { AgentId } from "../../kernel/ids.ts";
+import type { Clock } from "../../kernel/ports.ts";
+import type { Master } from "../../master/types.ts";
 import { type Launch, resourcesOf } from "../../state/admission/fit.ts";
 import { fixedPortsOf, hasPort } from "../../state/admission/ports.ts";
 import type { Refusals } from "../../state/admission/refusals.ts";
 import { findTask } from "../../state/lookups.ts";
 import type { Agent, ClusterState } from "../../state/model.ts";
-import type { BaseContext } from "../base-context.ts";
 import type { SecretBox } from "../store/secrets.ts";
 import { imagePullsOf } from "./images.ts";
 import {
@@ -35,6 +36,11 @@ export type Choice<Chosen> =
   | { readonly status: "passed" | "pending"; readonly reason: string; readonly chosen: Chosen }
   | { readonly status: "refused"; readonly reason: string };
 
+interface Ports {
+  readonly master: Master;
+  readonly clock: Clock;
+}
+
 interface Link {
   /** Null if the agent is too old. Only the masters' state decides about it. */
   readonly send: ((frame: AdmissionQueryFrame) => void) | null;
@@ -44,12 +50,12 @@ interface Link {
 const NO_RESPONSE: AgentVerdict = { status: "pending", reason: "has not responded to the check" };
 
 export class Admission {
-  readonly #context: Pick<BaseContext, "master" | "clock">;
+  readonly #context: Ports;
   readonly #secrets: SecretBox | null;
   readonly #links = new Map<AgentId, Link>();
   #queries = 0;
 
-  constructor(context: Pick<BaseContext, "master" | "clock">, secrets: SecretBox | null) {
+  constructor(context: Ports, secrets: SecretBox | null) {
     this.#context = context;
     this.#secrets = secrets;
   }
