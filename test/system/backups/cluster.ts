@@ -26,10 +26,11 @@ export async function startBackupCluster() {
   const address = `${workstation.address}:9000`;
   await workstation.run("mkdir s3; tepui namespace create shop; tepui namespace create bank", { env: admin });
   const serve = ["serve", "s3", "s3", "--addr", address, "--auth-key", `backup,${SECRET_KEY}`];
+  // nsenter would stop together with its child, so a shell stands between them.
   const s3 = workstation.start("s3", [
     "sh",
     "-c",
-    'echo $$ > s3.pid; exec "$@"',
+    '"$@" & echo $! > s3.pid; wait',
     "sh",
     await ensureRclone(),
     ...serve,
