@@ -21,7 +21,7 @@ function mutant(
 export const BACKUP_MUTANTS: readonly Mutant[] = [
   mutant(
     "60a",
-    1,
+    4,
     "The source of a move is deleted before the target has confirmed the switch.",
     "state/named-volumes/moves/decide",
     ['if (step === "confirmed") return each(', "if (true) return each("],
@@ -37,7 +37,7 @@ export const BACKUP_MUTANTS: readonly Mutant[] = [
     "byRules.get(JSON.stringify(keep)) ??",
     "[...byRules.values()][0] ??",
   ]),
-  mutant("61c", 1, "The backup before a sharp drop in size is not kept.", "kernel/volumes/backup-policy", [
+  mutant("61c", 5, "The backup before a sharp drop in size is not kept.", "kernel/volumes/backup-policy", [
     "return bytesAfter < bytesBefore / 2 &&",
     "return false &&",
   ]),
@@ -48,11 +48,11 @@ export const BACKUP_MUTANTS: readonly Mutant[] = [
     "state/restore/adopt-volumes",
     ["...(named.initialized ? [", "...(false ? ["],
   ),
-  mutant("63a", 1, "A snapshot that lacks files gets a record.", "agents/backups/save", [
+  mutant("63a", 3, "A snapshot that lacks files gets a record.", "agents/backups/save", [
     'if (omission === "" && (output.code === 0 || hasVanished)) return id;',
     "return id;",
   ]),
-  mutant("63b", 1, "A backup into a damaged repository is not read back.", "api/backups/work", [
+  mutant("63b", 15, "A backup into a damaged repository is not read back.", "api/backups/work", [
     "const readsBack = damage !== undefined;",
     "const readsBack = false;",
   ]),
