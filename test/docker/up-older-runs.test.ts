@@ -8,6 +8,8 @@ test("the data of every run returns", async () => {
   const cluster = await localCluster(1);
   const release = async (revision: string) =>
     cluster.up(commandOf(await unpackVersion(revision, join(cluster.site.directory, revision))));
+  // The cluster then runs a containerd of its own.
+  await cluster.machine.run("rm /run/containerd/containerd.sock");
   const first = await release("15205896");
   await cluster.create();
   // A run without its agent would give up this container's layer and start it afresh.
@@ -23,4 +25,9 @@ test("the data of every run returns", async () => {
   await cluster.up();
   expect(await cluster.client.run("docker start -a later; docker start always")).toBe("a\nb\nalways\n");
   await cluster.expectWhole(2);
+
+  // The machine's containerd, which lacks the layers, is running after this.
+  await cluster.site.powerCycle();
+  await cluster.up();
+  await cluster.expectWhole(3);
 }, 300_000);
