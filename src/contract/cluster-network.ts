@@ -157,7 +157,20 @@ export type NetworkChange =
   /** Keyed by name: `db.shop.svc`, `db.marathon.l4lb.thisdcos.directory` or `1.2.3.4`. See `dnsNameOf`. */
   | { readonly kind: "virtual-address"; readonly name: string; readonly value: VirtualAddress | null }
   /** Keyed by container address. */
-  | { readonly kind: "member"; readonly address: string; readonly value: Member | null };
+  | { readonly kind: "member"; readonly address: string; readonly value: Member | null }
+  /** Older agents ignore it. */
+  | { readonly kind: "fence"; readonly id: string; readonly value: FencedTargets | null };
+
+/** Where tasks that were declared gone may still run. Agents reset the connections to them. */
+export interface FencedTargets {
+  /** Container addresses. One that a member has is not fenced. */
+  readonly addresses: readonly string[];
+  /** Of a removed agent. It is not fenced while a peer has it. */
+  readonly subnet: string | null;
+  /** The agent's addresses, and the inclusive ranges of the host ports on them. */
+  readonly hosts: readonly string[];
+  readonly ports: readonly { readonly begin: number; readonly end: number }[];
+}
 
 export interface VirtualAddress {
   readonly address: string;

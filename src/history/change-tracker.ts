@@ -108,6 +108,8 @@ const PART_BY_EVENT: { readonly [Kind in Event["kind"]]: StatePart | null } = {
   BackendsDeclared: null,
   VirtualAddressesRenewed: null,
   VirtualAddressesReleased: null,
+  FenceRaised: null,
+  FencesLifted: null,
   TaskNetworkAttached: null,
   TaskNetworksChanged: "networks",
   DemandStated: "frameworks",

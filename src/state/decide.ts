@@ -66,6 +66,7 @@ import { decideMove } from "./named-volumes/moves/decide.ts";
 import { decideReclaim } from "./named-volumes/reclaim.ts";
 import { decideNamespace } from "./namespaces/decide.ts";
 import { decideNetwork } from "./network/decide.ts";
+import { withLiftedFences } from "./network/fences.ts";
 import { withNetworkReport } from "./network/subnets.ts";
 import { decideAdvancePreemptions } from "./preemption/advance.ts";
 import { decideRequest } from "./preemption/request.ts";
@@ -245,9 +246,17 @@ function decideForAgent(
 ): Decision {
   switch (command.kind) {
     case "register-agent":
-      return withNetworkReport(state, command, context.settings, decideRegister(state, command, context));
+      return withLiftedFences(
+        state,
+        command,
+        withNetworkReport(state, command, context.settings, decideRegister(state, command, context)),
+      );
     case "resume-agent":
-      return withNetworkReport(state, command, context.settings, decideResume(state, command, context));
+      return withLiftedFences(
+        state,
+        command,
+        withNetworkReport(state, command, context.settings, decideResume(state, command, context)),
+      );
     case "correct-agent":
       return decideCorrect(state, command);
     case "disconnect-agent":

@@ -27,7 +27,7 @@ import { EVENT_KINDS } from "../../src/state/event-kinds/index.ts";
 import type { Event } from "../../src/state/events.ts";
 import { evolve } from "../../src/state/evolve.ts";
 import { FORMAT_VERSION, OLDEST_FORMAT_WRITTEN } from "../../src/state/format.ts";
-import { VIRTUAL_ADDRESS_RENEWAL_MS } from "../../src/state/network/limits.ts";
+import { REMOVED_AGENT_FENCE_MS, VIRTUAL_ADDRESS_RENEWAL_MS } from "../../src/state/network/limits.ts";
 import { hasJoined } from "../../src/state/network/model.ts";
 import { pairsOf } from "../../src/state/pairs.ts";
 import { digest, digestOf, encodeSnapshot } from "../../src/state/snapshot.ts";
@@ -127,6 +127,7 @@ function simulate(seed: string): History {
     preemptOnce,
     failLaunch,
     electAfterOutage,
+    fenceAgent,
     encryptNetwork,
   ];
   for (let step = 0; step < STEPS; step++) {
@@ -220,6 +221,19 @@ function useNetwork(cluster: Cluster): boolean {
   const owner = cluster.state.network.addresses.get("member.svc")?.owner ?? "";
   cluster.do({ kind: "release-virtual-address", name: "member.svc", owner });
   cluster.do({ kind: "declare-backends", name: "declared.svc", owner, ports: declaredPorts(2) });
+  return true;
+}
+
+function fenceAgent(cluster: Cluster): boolean {
+  const agentId = cluster.agent();
+  joinNetwork(cluster, agentId, networkReport("10.0.3.1"));
+  const offer = cluster.allocate().find((each) => each.agentId === agentId);
+  if (offer !== undefined)
+    cluster.accept([offer], [taskSpec("fenced", agentId, { network: networkRequest("cluster") })]);
+  const { events } = cluster.try({ kind: "mark-agent-gone", agentId });
+  if (!events.some(({ kind }) => kind === "FenceRaised")) return false;
+  cluster.wait(REMOVED_AGENT_FENCE_MS);
+  cluster.do({ kind: "collect-virtual-addresses" });
   return true;
 }
 

@@ -1,6 +1,6 @@
 // The agent's membership in the cluster network: receives the leader's frames, reports whether the agent can join, and
 // keeps the kernel in step with the table. The host's network is not touched until the cluster has a container on the
-// network or a virtual address, or encrypts the network.
+// network, a virtual address or a fence, or encrypts the network.
 
 import { once } from "node:events";
 import { type FSWatcher, watch } from "node:fs";
@@ -285,7 +285,7 @@ export class ClusterNetwork implements ClusterNetworkLink {
   }
 
   async #updateHost(layout: Layout | null, isNeeded: boolean): Promise<void> {
-    const { config, members, localMembers, virtualAddresses } = this.table;
+    const { config, members, localMembers, virtualAddresses, fences } = this.table;
     if (layout === null && this.#isInUse && localMembers.size === 0)
       this.#isInUse = !(await this.#dataPath.remove());
     // A route that is added later does not take the network away from running containers.
@@ -295,7 +295,7 @@ export class ClusterNetwork implements ClusterNetworkLink {
     this.#isInUse ||=
       isNeeded ||
       isAtLeast(layout.encryption, "accepting") ||
-      members.size + localMembers.size + virtualAddresses.size > 0;
+      members.size + localMembers.size + virtualAddresses.size + fences.size > 0;
     if (!this.#isInUse) return;
     this.#hostWatcher ??= new HostWatcher(
       this.#dataPath.monitors(() => this.#linkRepairs.request()),

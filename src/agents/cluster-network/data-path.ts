@@ -8,6 +8,7 @@ import type { Monitor } from "../networks/host-watcher.ts";
 import { runNft } from "../networks/programs.ts";
 import { aliasRepairs, linkStateRepairs, readContainerLinks } from "./container-links.ts";
 import { Elements } from "./elements.ts";
+import { fencedIn } from "./fences.ts";
 import { Flows } from "./flows.ts";
 import { commitWithMark, nextMark, readGuard, removeGuard } from "./guard.ts";
 import { hasTable, inspectHost } from "./inspection.ts";
@@ -130,12 +131,13 @@ export class DataPath {
     await this.#commit(mark, script).finally(() => this.flows.follow(changed.members));
     this.#installed = { alias: aliasOf(this.#dir, layout), stage: layout.encryption?.stage, elements, peers };
     this.flows.sweep(layout);
+    this.flows.abort(fencedIn(this.#table));
     this.#logger.info("cluster-network.ready", { device: VXLAN_DEVICE, subnet: layout.subnet });
   }
 
   async #update(layout: Layout, { elements, peers }: Installed): Promise<void> {
     const changed = this.#table.takeChanges();
-    const { script, removedUdpBackends } = elements.update(changed);
+    const { script, removedUdpBackends, fenced } = elements.update(changed);
     // WireGuard's peers are compared as a whole.
     if (changed.subnets.size > 0 && isAtLeast(layout.encryption, "accepting")) this.#mtu = null;
     const changedPeers = [...changed.subnets]
@@ -152,6 +154,7 @@ export class DataPath {
       this.flows.follow(changed.members);
     }
     this.flows.leaveBackends(removedUdpBackends, layout.address);
+    if (fenced !== null) this.flows.abort(fenced);
   }
 
   /** Fails if a saved copy has replaced the table, which the new mark would otherwise put into effect. */

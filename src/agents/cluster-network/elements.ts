@@ -2,6 +2,7 @@
 // each row, so the commands for a change cover only that row.
 import { createHash } from "node:crypto";
 import { CLUSTER_NETWORK, type VirtualAddress } from "../../contract/cluster-network.ts";
+import { type Fenced, fencedIn } from "./fences.ts";
 import { BACKENDS_MAX, NFT_TABLE } from "./limits.ts";
 import { slotKey } from "./ruleset.ts";
 import type { ChangedKeys, NetworkTable } from "./table.ts";
@@ -25,6 +26,8 @@ export interface Update {
   /** One nft transaction; empty if nothing has changed. */
   readonly script: string;
   readonly removedUdpBackends: readonly RemovedBackend[];
+  /** Null unless it may have changed. */
+  readonly fenced: Fenced | null;
 }
 
 /** The elements that are in the kernel. Discard the object if a script fails. */
@@ -35,6 +38,8 @@ export class Elements {
   readonly #virtualAddresses = new Map<string, VirtualAddress>();
   /** The named networks that have a set: those with a member on this agent. */
   #networks: ReadonlySet<string> = new Set();
+  /** The container addresses of all fences, also those that a member has. */
+  #fenceAddresses: ReadonlySet<string> = new Set();
 
   constructor(table: NetworkTable) {
     this.#table = table;
@@ -42,15 +47,17 @@ export class Elements {
 
   /** Fills the empty table. */
   initial(): string {
-    const { peers, virtualAddresses, members, localMembers } = this.#table;
+    const { peers, virtualAddresses, members, localMembers, fences } = this.#table;
     return this.update({
       subnets: new Set(peers.keys()),
       virtualAddresses: new Set([...virtualAddresses.values()].map(({ address }) => address)),
       members: new Set([...members.keys(), ...localMembers.keys()]),
+      fences: new Set(fences.keys()),
     }).script;
   }
 
-  update({ subnets, virtualAddresses, members }: ChangedKeys): Update {
+  update(changed: ChangedKeys): Update {
+    const { subnets, virtualAddresses, members } = changed;
     const batch = new Batch();
     const networks = this.#updateNetworks();
     // One row, because two subnets have the same endpoint while an agent's old registration lingers.
@@ -70,8 +77,21 @@ export class Elements {
     const removedUdpBackends = [...virtualAddresses].flatMap((address) =>
       this.#updateVirtualAddress(batch, address),
     );
+    const fenced = this.#updateFences(batch, changed);
     const script = [...networks.before, ...batch.commands(), ...networks.after].join("\n");
-    return { script, removedUdpBackends };
+    return { script, removedUdpBackends, fenced };
+  }
+
+  #updateFences(batch: Batch, { fences, subnets, members }: ChangedKeys): Fenced | null {
+    if (fences.size + subnets.size === 0 && ![...members].some((each) => this.#fenceAddresses.has(each)))
+      return null;
+    this.#fenceAddresses = new Set([...this.#table.fences.values()].flatMap(({ addresses }) => addresses));
+    const fenced = fencedIn(this.#table);
+    const elements = (["addresses", "subnets", "ports"] as const).flatMap((name) =>
+      [...fenced[name]].map((key) => ({ set: `fenced_${name}`, key })),
+    );
+    this.#setRow(batch, "fences", elements);
+    return fenced;
   }
 
   #updateVirtualAddress(batch: Batch, address: string): readonly RemovedBackend[] {

@@ -4,6 +4,8 @@
 import type { Logger } from "../../kernel/ports.ts";
 import { runProgram } from "../networks/programs.ts";
 import type { RemovedBackend } from "./elements.ts";
+import { abortFencedSockets } from "./fenced-sockets.ts";
+import type { Fenced } from "./fences.ts";
 import { contains, type Layout } from "./layout.ts";
 import { REMOVED_MEMBERS_MAX } from "./limits.ts";
 import type { NetworkTable } from "./table.ts";
@@ -72,6 +74,12 @@ export class Flows {
       const filter = ["--orig-dst", address, ...(backend === ownAddress ? [] : source)];
       void this.#delete({ address, isUdpOnly: true, filter });
     }
+  }
+
+  /** Ends the TCP connections of this host and its containers with tasks that were declared gone. */
+  abort(fenced: Fenced): void {
+    if (fenced.addresses.size + fenced.subnets.size + fenced.ports.size > 0)
+      void this.#enqueue(() => abortFencedSockets(fenced));
   }
 
   /** Finds the UDP flows to virtual addresses that began while the nftables table was missing or out of date. */

@@ -50,3 +50,9 @@ export const REMOVAL_ATTEMPTS_MAX = 10;
 export const REMOVAL_RETRY_MS = 300;
 /** The journal is compacted when the appended changes exceed both this size and the size of its snapshot. */
 export const JOURNAL_APPENDED_BYTES_MIN = 1024 * 1024;
+/** The host ports of tasks that were declared gone. Those of the oldest fences are left out. */
+export const FENCED_PORTS_MAX = 65_536;
+/** Enough for about 400,000 connections. */
+export const FLOW_DUMP_BYTES_MAX = 64 * 1024 * 1024;
+/** The sockets in one filter of `ss`, whose size the kernel limits. */
+export const SOCKETS_PER_ABORT_MAX = 200;

@@ -47,7 +47,7 @@ export const DELETE_TABLE = `add table ${NFT_TABLE}\ndelete table ${NFT_TABLE}\n
 
 /** Replaces the table with one that has all rules and no elements. It forwards nothing before `setMark`. */
 export function ruleset(layout: Layout): string {
-  const parts = [sets(layout), translation(layout), failureDetection(layout), filter(layout)];
+  const parts = [sets(layout), translation(layout), failureDetection(layout), fences(), filter(layout)];
   return `${DELETE_TABLE}table ${NFT_TABLE} {\n${parts.flat().join("\n")}\n}\n`;
 }
 
@@ -113,6 +113,9 @@ function sets({ subnet }: Layout): readonly string[] {
     "set cluster { type ipv4_addr; }",
     "set namespaced { type ipv4_addr; }",
     "set internal { type ipv4_addr; }",
+    "set fenced_addresses { type ipv4_addr; }",
+    "set fenced_subnets { type ipv4_addr; flags interval; }",
+    "set fenced_ports { type ipv4_addr . inet_service; }",
     "set listings { type ipv4_addr . inet_service; }",
     "map backends { type ipv4_addr . classid : ipv4_addr; }",
     `set ports { type ${portKey}; }`,
@@ -212,6 +215,20 @@ function failureDetection({ virtualRange }: Layout): readonly string[] {
   ];
 }
 
+/** Applies after NAT, and to established connections too. */
+function fences(): readonly string[] {
+  const containers = ["@fenced_addresses", "@fenced_subnets"];
+  return [
+    chain("fence", [
+      ...containers.map((set) => `ip daddr ${set} goto refuse`),
+      // Its responses pass, because the client's acknowledgment then causes the client's reset.
+      ...containers.map((set) => `ip saddr ${set} ct direction original goto refuse`),
+      "meta l4proto { tcp, udp } ip daddr . th dport @fenced_ports goto refuse",
+    ]),
+    chain("refuse", ["tcp flags & rst == rst accept", "meta l4proto tcp reject with tcp reset", "reject"]),
+  ];
+}
+
 /** The agent of the container that opens a connection enforces isolation, in the chain `shared` (see elements.ts). */
 function filter({ range, virtualRange, subnet, encryption }: Layout): readonly string[] {
   // A virtual address that is still the destination has no backend.
@@ -244,7 +261,7 @@ function filter({ range, virtualRange, subnet, encryption }: Layout): readonly s
     chain("permit", [], "filter hook prerouting priority 100"),
     // The inner packet is tracked. Tracking the outer one too would cost throughput and a second table entry.
     chain("tunnel_output", [`${IS_VXLAN} notrack`], "filter hook output priority -300"),
-    chain("filter_output", reject, "filter hook output priority -10"),
+    chain("filter_output", ["jump fence", ...reject], "filter hook output priority -10"),
     chain(
       "filter_input",
       [REJECT_LISTINGS, `ip saddr @internal ip daddr != ${range} ct state new reject`],
@@ -253,6 +270,7 @@ function filter({ range, virtualRange, subnet, encryption }: Layout): readonly s
     chain(
       "filter_forward",
       [
+        "jump fence",
         "ct state established, related accept",
         ...reject,
         `ip daddr ${range} goto admit`,

@@ -4,6 +4,7 @@
 import {
   ADDRESS_LABEL,
   ALIAS_LABEL,
+  type FencedTargets,
   INTERNAL_LABEL,
   isStaticAddress,
   LINK_LABEL,
@@ -36,6 +37,7 @@ export interface ChangedKeys {
   readonly subnets: Set<string>;
   readonly virtualAddresses: Set<string>;
   readonly members: Set<string>;
+  readonly fences: Set<string>;
 }
 
 type Row = Exclude<NetworkChange, { readonly kind: "begin" | "complete" }>;
@@ -52,6 +54,7 @@ export class NetworkTable {
   readonly #byName = new Map<string, VirtualAddress>();
   readonly #byAddress = new Map<string, VirtualAddress>();
   readonly #members = new Map<string, Member>();
+  readonly #fences = new Map<string, FencedTargets>();
   readonly #local = new Map<string, LocalMember>();
   /** Member addresses by `NETWORK` and by `NETWORK ALIAS`. */
   readonly #index = new Map<string, Set<string>>();
@@ -81,6 +84,11 @@ export class NetworkTable {
   /** By address. */
   get localMembers(): ReadonlyMap<string, LocalMember> {
     return this.#local;
+  }
+
+  /** By id, oldest first. */
+  get fences(): ReadonlyMap<string, FencedTargets> {
+    return this.#fences;
   }
 
   get isReceivingSnapshot(): boolean {
@@ -145,6 +153,7 @@ export class NetworkTable {
       }),
       ...[...this.#members].map(([address, value]): Row => ({ kind: "member", address, value })),
       ...[...this.#byName].map(([name, value]): Row => ({ kind: "virtual-address", name, value })),
+      ...[...this.#fences].map(([id, value]): Row => ({ kind: "fence", id, value })),
     ];
   }
 
@@ -171,6 +180,10 @@ export class NetworkTable {
     } else if (row.kind === "member")
       this.#changeMember(row.address, () => setOrDelete(this.#members, row.address, row.value));
     else if (row.kind === "virtual-address") this.#setVirtualAddress(row.name, row.value);
+    else if (row.kind === "fence") {
+      setOrDelete(this.#fences, row.id, row.value);
+      this.#changed.fences.add(row.id);
+    }
   }
 
   #setVirtualAddress(name: string, value: VirtualAddress | null): void {
@@ -202,7 +215,7 @@ export class NetworkTable {
 }
 
 function noChanges(): ChangedKeys {
-  return { subnets: new Set(), virtualAddresses: new Set(), members: new Set() };
+  return { subnets: new Set(), virtualAddresses: new Set(), members: new Set(), fences: new Set() };
 }
 
 function setOrDelete<Value>(map: Map<string, Value>, key: string, value: Value | null): void {

@@ -59,7 +59,9 @@ export function readEndpoint(
   const isMember = network.networks.length > 0 || network.isChanged === true;
   const isShared = isMember && network.sharesExecutorNetwork;
   const container = isShared ? `${frameworkId}/${agentId}/${executorId}` : taskKey(frameworkId, taskId);
-  const reported = isMember ? containerAddresses(state, agentId, statuses) : [];
+  const reported = isMember
+    ? containerAddresses(state.network.agents.get(agentId)?.subnet ?? null, statuses)
+    : [];
   const members = network.isDelegated ? reported : reported.slice(0, 1);
   const address = isMember ? (members[0] ?? null) : agentAddress(state, agentId);
   const adoptedBy = network.namespace === undefined ? namespaceOfTask(state, spec.name, task) : undefined;
@@ -83,7 +85,11 @@ export function readEndpoint(
  * Newest first. Statuses that the master generated have neither an address nor a health check's result. A missing uuid
  * does not identify them: the status of a task that was adopted after a restore has none either.
  */
-function agentStatuses({ statuses }: Task): readonly TaskStatus[] {
+export function agentStatuses({
+  statuses,
+}: {
+  readonly statuses: Readonly<Task["statuses"]>;
+}): readonly TaskStatus[] {
   return statuses
     .flatMap((status) => decodeStored(messageTypes.TaskStatus, encodedStatus(status)) ?? [])
     .filter(({ source }) => source !== "SOURCE_MASTER")
@@ -91,17 +97,15 @@ function agentStatuses({ statuses }: Task): readonly TaskStatus[] {
 }
 
 /** An address outside the agent's subnet is ignored, so that no status can claim another agent's container. */
-function containerAddresses(
-  { network }: ClusterState,
-  agentId: AgentId,
+export function containerAddresses(
+  subnet: string | null,
   statuses: readonly TaskStatus[],
 ): readonly string[] {
-  const subnet = network.agents.get(agentId)?.subnet;
   const addresses = statuses
     .flatMap(({ container_status }) => container_status?.network_infos ?? [])
     .flatMap(({ ip_addresses = [] }) => ip_addresses.map(({ ip_address = "" }) => ip_address));
   return [...new Set(addresses)].filter(
-    (each) => subnet !== undefined && ipVersionOf(each) === 4 && overlaps(subnet, each),
+    (each) => subnet !== null && ipVersionOf(each) === 4 && overlaps(subnet, each),
   );
 }
 

@@ -18,6 +18,7 @@ import { rangesProblem } from "../../state/network/subnets.ts";
 import { namespacesKey } from "../../state/network/task-namespace.ts";
 import { DirtySet } from "../dns/feed.ts";
 import { HealthFeed } from "../dns/health-feed.ts";
+import { FenceRows } from "./fences.ts";
 import {
   ADDRESS_COLLECTION_MS,
   NETWORK_BATCH_MS,
@@ -101,6 +102,7 @@ class TermFeed {
   /** A new or deleted namespace can change any row, so it starts a new feed. */
   readonly #namespaces: string;
   readonly #rows: NetworkRows;
+  readonly #fences: FenceRows;
   readonly #publisher: Publisher;
   readonly #health = new HealthFeed();
   readonly #unwatch: () => void;
@@ -119,13 +121,14 @@ class TermFeed {
     this.#namespaces = namespacesKey(this.#state);
     this.#term = master.status().term;
     this.#rows = new NetworkRows(this.#state);
+    this.#fences = new FenceRows(this.#state.network);
     this.#publisher = new Publisher(links.subscribers);
     this.#unwatch = master.watch((event) => this.#record(event));
     const collect = () => void master.submit({ kind: "collect-virtual-addresses" });
     this.#collectionTimer = setInterval(collect, ADDRESS_COLLECTION_MS).unref();
     const problem = rangesProblem(this.#state.network, ranges);
     // The timer alone would never fire if leaders changed more often than it does.
-    if (this.#state.network.addresses.size > 0) collect();
+    if (this.#state.network.addresses.size > 0 || this.#fences.hasChanges()) collect();
     if (problem !== null) logger.error("cluster network settings refused", { problem });
     this.#start(this.#fullSync());
   }
@@ -168,7 +171,8 @@ class TermFeed {
     if (event.kind === "AgentRemoved" || event.kind === "AgentDisconnected") this.#hasFreedAgents = true;
     if (event.kind === "NetworkEncryptionChanged" && event.encryption.stage === "off")
       this.#hasFreedAgents = true;
-    if ("store" in event) {
+    if (event.kind === "FenceRaised" || event.kind === "FencesLifted") this.#schedule();
+    else if ("store" in event) {
       if (this.#health.apply(event, this.#state)) this.#schedule();
     } else if (!this.#isOtherTask(event) && this.#dirty.add(event)) this.#schedule();
   }
@@ -220,7 +224,8 @@ class TermFeed {
     const wasLoading = this.#phase === "loading";
     this.#phase = "idle";
     if (wasLoading) for (const link of this.#options.links.subscribers) this.subscribe(link);
-    if (!this.#dirty.isEmpty() || this.#health.hasChanges() || this.#waiting.length > 0) this.#schedule();
+    const hasChanges = !this.#dirty.isEmpty() || this.#health.hasChanges() || this.#fences.hasChanges();
+    if (hasChanges || this.#waiting.length > 0) this.#schedule();
   }
 
   /** Health comes last, so that it is at least as recent as the tasks that were read. */
@@ -228,6 +233,7 @@ class TermFeed {
     yield* steps;
     yield* this.#applyHealth(this.#health.takeChanges());
     for (const row of this.#rows.takeChanges()) yield rows.push(row);
+    for (const row of this.#fences.takeChanges()) yield rows.push(row);
   }
 
   *#applyHealth(changes: Iterable<ZoneChange | null>): Generator<void> {

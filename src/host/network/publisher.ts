@@ -50,7 +50,7 @@ export class Publisher {
 
   /** @returns whether the table changed */
   #store(row: Row): boolean {
-    const key = row.kind === "peer" ? row.subnet : row.kind === "member" ? row.address : `vip ${row.name}`;
+    const key = keyOf(row);
     if ((row.kind === "peer" ? row.address : row.value) === null) return this.#rows.delete(key);
     if (isDeepStrictEqual(this.#rows.get(key), row)) return false;
     this.#rows.set(key, row);
@@ -109,6 +109,12 @@ export class Publisher {
     link.send(next.value);
     return true;
   }
+}
+
+function keyOf(row: Row): string {
+  if (row.kind === "peer") return row.subnet;
+  if (row.kind === "member") return row.address;
+  return row.kind === "fence" ? `fence ${row.id}` : `vip ${row.name}`;
 }
 
 function pack(changes: readonly NetworkChange[]): Uint8Array {

@@ -29,6 +29,7 @@ import {
 } from "../named-volumes/model.ts";
 import { checkNamespaceVolumes, namespaceOfVolume, servicesOwnersOf } from "../named-volumes/namespaces.ts";
 import type { NamedVolume, VolumePlace } from "../named-volumes/types.ts";
+import { fenceTasks } from "../network/fences.ts";
 import { pairsOf } from "../pairs.ts";
 import { AWAITS_AGENTS, isRestoring } from "../restore/model.ts";
 import { isTerminal, orLost, sentState, statusOfTask, taskRef } from "../statuses.ts";
@@ -208,7 +209,7 @@ function freeName(state: ClusterState, { owner, name }: NamedVolume, word: strin
 
 /**
  * Frameworks wait for ever for an unreachable task that has a volume, so the tasks end here, with the rest of their
- * groups. If their agent returns, it kills them as unknown.
+ * groups and the tasks that share their addresses. If their agent returns, it kills them as unknown.
  */
 function endUsers(state: ClusterState, volume: NamedVolume, wall: WallMillis): readonly Event[] {
   const users = new Set(
@@ -217,19 +218,34 @@ function endUsers(state: ClusterState, volume: NamedVolume, wall: WallMillis): r
   const onAgent = [...pairsOf(agentOf(state, volume.agentId).tasks)].map(([frameworkId, taskId]) =>
     taskOf(state, frameworkId, taskId),
   );
-  const podOf = (task: Task) => task.group && `${task.frameworkId} ${task.executorId}`;
-  const pods = new Set(onAgent.flatMap((task) => (users.has(task) ? (podOf(task) ?? []) : [])));
+  const executorOf = (task: Task) => `${task.frameworkId} ${task.executorId}`;
+  const bound = new Set(onAgent.filter(isBoundToExecutor).map(executorOf));
+  const pods = new Set(
+    onAgent.filter((task) => users.has(task) && bound.has(executorOf(task))).map(executorOf),
+  );
+  const ended = onAgent.filter(
+    (task) => (users.has(task) || pods.has(executorOf(task))) && mayRun(state, task),
+  );
   const message = `Its agent is absent, and volume "${volume.name}" was restored on another`;
-  return onAgent
-    .filter((task) => (users.has(task) || pods.has(podOf(task) ?? "")) && !isTerminal(sentState(task)))
-    .map((task) => {
-      const framework = frameworkOf(state, task.frameworkId);
-      const latestState = orLost(framework, "TASK_GONE_BY_OPERATOR");
-      const status = statusOfTask(
-        task,
-        { state: latestState, reason: "AGENT_REMOVED_BY_OPERATOR", message },
-        wall,
-      );
-      return { kind: "TaskStatusUpdated", ...taskRef(framework, task), status, latestState };
-    });
+  const updates = ended.map((task): Event => {
+    const framework = frameworkOf(state, task.frameworkId);
+    const latestState = orLost(framework, "TASK_GONE_BY_OPERATOR");
+    const status = statusOfTask(
+      task,
+      { state: latestState, reason: "AGENT_REMOVED_BY_OPERATOR", message },
+      wall,
+    );
+    return { kind: "TaskStatusUpdated", ...taskRef(framework, task), status, latestState };
+  });
+  return [...fenceTasks(state, ended), ...updates];
+}
+
+/** An unreachable task of a framework that is not partition-aware is TASK_LOST. */
+function mayRun(state: ClusterState, task: Task): boolean {
+  return !isTerminal(sentState(task)) || frameworkOf(state, task.frameworkId).unreachableTasks.has(task.id);
+}
+
+/** The masters do not know which of an executor's addresses a task has, so a fence covers all of them. */
+function isBoundToExecutor({ group, network }: Task): boolean {
+  return group !== undefined || network?.sharesExecutorNetwork === true || network?.isDelegated === true;
 }

@@ -73,6 +73,7 @@ export const TAGS = {
   networkAgents: 61,
   virtualAddresses: 62,
   namedNetworks: 63,
+  fences: 68,
   networkEncryption: 69,
   /** A list of named volumes. */
   namedVolumes: 70,

@@ -20,7 +20,7 @@ import { TAGS, type Unit, unit, unitsOfList } from "./unit.ts";
 export function* unitsOf(state: ClusterState, images: BeforeImages): Generator<Unit, void> {
   const { policy, namespaces, confined, deletedNamespaces } = state;
   const { forgotten } = state.stores;
-  const { allocation, encryption } = state.network;
+  const { allocation, encryption, fences = [] } = state.network;
   yield unit(TAGS.head, headOf(state));
   yield* policyUnits(policy);
   yield* namespaceUnits({ namespaces, confined, deletedNamespaces });
@@ -37,7 +37,7 @@ export function* unitsOf(state: ClusterState, images: BeforeImages): Generator<U
   yield* unitsOfList(TAGS.namedVolumes, images.list(state.namedVolumes, valuesOf));
   yield* imageUnits(images.list(state.images, valuesOf));
   yield* unitsOfList(TAGS.conditions, images.list(state.conditions, valuesOf));
-  yield* networkUnits(allocation, encryption, state.network, images);
+  yield* networkUnits(allocation, encryption, fences, state.network, images);
   yield* preemptionUnits(state.preemption, images);
   images.enter(SECTIONS.allocator);
   yield* allocatorUnits(state.allocator, images);

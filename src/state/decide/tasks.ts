@@ -9,6 +9,7 @@ import { PREEMPTION_SINCE } from "../format.ts";
 import { findExecutor, findTask, isConnected } from "../lookups.ts";
 import type { ClusterState, Task } from "../model.ts";
 import { initializedVolumes } from "../named-volumes/launch.ts";
+import { liftTaskFence } from "../network/fences.ts";
 import { launchFailure } from "../preemption/failed-launches.ts";
 import { withPreemptionReason } from "../preemption/status.ts";
 import { isRestoring, mayBeLost } from "../restore/model.ts";
@@ -77,7 +78,8 @@ export function decideUpdateStatus(
   }
   const task = findTask(state, frameworkId, taskId);
   if (task === undefined || task.agentId !== agentId || isRepeated(task, status.uuid)) {
-    return responded(acknowledgement(command));
+    const lifted = isTerminal(latestState) ? liftTaskFence(state, agentId, command) : [];
+    return { ...accepted(lifted), effects: acknowledgement(command) };
   }
   const { unacknowledged } = task;
   const becomesTerminal = isTerminal(latestState) && !isTerminal(task.state);

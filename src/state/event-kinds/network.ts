@@ -18,6 +18,7 @@ import {
   virtualAddressesReleased,
   virtualAddressesRenewed,
 } from "../network/evolve.ts";
+import { FENCES_SINCE, fenceRaised, fencesLifted } from "../network/fences.ts";
 import { virtualAddressNames } from "../network/model.ts";
 import { preserveAgent } from "./agents.ts";
 import type { EventKinds } from "./event-kind.ts";
@@ -80,6 +81,14 @@ export const NETWORK_EVENTS = {
     text: (e) => e.names.join(", "),
     subjects: ({ names }) => names,
   },
+  FenceRaised: {
+    ...COMMON,
+    since: FENCES_SINCE,
+    evolve: fenceRaised,
+    text: ({ agentId, task }) =>
+      `${task === undefined ? "all tasks" : `${task.taskId} of ${task.frameworkId}`} on ${agentId}`,
+  },
+  FencesLifted: { ...COMMON, since: FENCES_SINCE, evolve: fencesLifted, text: (e) => e.ids.join(", ") },
   TaskNetworkAttached: {
     ...COMMON,
     evolve: taskNetworkAttached,

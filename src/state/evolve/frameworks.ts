@@ -1,4 +1,5 @@
 // Applies framework events: subscribed, suppressed, disconnected, removed.
+
 import {
   addFramework,
   clearFilters,
@@ -16,6 +17,7 @@ import type { EventOf, FrameworkRemoved, FrameworkSubscribed, FrameworkUpdated }
 import { COMPLETED_FRAMEWORKS_MAX } from "../limits.ts";
 import { frameworkOf } from "../lookups.ts";
 import type { ClusterState, Framework, OfferConstraints } from "../model.ts";
+import { forgetFencesOfFramework } from "../network/fences.ts";
 import { evictOldest, pairsOf } from "../pairs.ts";
 import { dropDemand, dropDemandOutside } from "../preemption/evolve.ts";
 import { isTerminal, statusOfTask } from "../statuses.ts";
@@ -96,6 +98,7 @@ export function frameworkRemoved(state: ClusterState, event: FrameworkRemoved, w
   for (const [agentId, executorId] of [...pairsOf(framework.executors)]) {
     removeExecutor(state, framework, agentId, executorId);
   }
+  forgetFencesOfFramework(state, framework.id);
   removeFramework(state.allocator, framework.id);
   removeInverseOfferResponses(state, framework.id);
   removeOperations(state, { frameworkId: framework.id });

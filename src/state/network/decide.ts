@@ -9,6 +9,7 @@ import { changeTaskNetworks } from "./change-task.ts";
 import type { NetworkCommand } from "./commands.ts";
 import { declareBackends } from "./declared-backends.ts";
 import { decideAdvanceEncryption, decideChangeEncryption } from "./encryption.ts";
+import { liftExpiredFences } from "./fences.ts";
 import {
   ADDRESSES_PER_EVENT_MAX,
   NAMED_NETWORKS_MAX,
@@ -112,6 +113,6 @@ function collectAddresses(state: ClusterState, { now }: Context): Decision {
     { kind: "VirtualAddressesReleased", names: due.filter((name) => !used.has(name)) } as const,
   ].filter(({ names }) => names.length > 0);
   return due.length < ADDRESSES_PER_EVENT_MAX
-    ? accepted(events)
+    ? accepted([...events, ...liftExpiredFences(state, now)])
     : partiallyAccepted(events, { kind: "collect-virtual-addresses" });
 }

@@ -1,5 +1,5 @@
 // The events of the cluster network. Since format 8.
-import type { FrameworkId, TaskId } from "../../kernel/ids.ts";
+import type { AgentId, FrameworkId, TaskId } from "../../kernel/ids.ts";
 import type {
   DeclaredPort,
   Encryption,
@@ -34,6 +34,14 @@ export type NetworkEvent =
   /** Tasks still name these addresses. */
   | { readonly kind: "VirtualAddressesRenewed"; readonly names: readonly string[] }
   | { readonly kind: "VirtualAddressesReleased"; readonly names: readonly string[] }
+  /** Since format 12. Without `task`, for all tasks of an agent that is being removed. */
+  | {
+      readonly kind: "FenceRaised";
+      readonly agentId: AgentId;
+      readonly task?: { readonly frameworkId: FrameworkId; readonly taskId: TaskId };
+    }
+  /** Since format 12. */
+  | { readonly kind: "FencesLifted"; readonly ids: readonly string[] }
   /** Follows the task's launch in the same entry. */
   | {
       readonly kind: "TaskNetworkAttached";

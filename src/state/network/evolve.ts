@@ -14,6 +14,7 @@ import type { NetworkAllocation, NetworkState, VirtualAddressRecord } from "./mo
 
 export function networkRangesSet({ network }: ClusterState, { ranges }: EventOf<"NetworkRangesSet">): void {
   network.allocation = ranges === null ? null : { ...ranges, lastSubnet: null, lastAddress: null };
+  delete network.fences;
   network.agents.clear();
   network.addresses.clear();
   network.namesByAddress.clear();

@@ -19,3 +19,7 @@ export const ADDRESSES_PER_EVENT_MAX = 1_000;
 export const OFFERED_NETWORK_NAMES_MAX = 200;
 /** The agents that one message names. */
 export const AGENTS_NAMED_MAX = 10;
+/** Further fences replace the oldest. */
+export const FENCES_MAX = 2_000;
+/** How long the fence of a removed agent lasts, unless an agent registers with its address: one day. */
+export const REMOVED_AGENT_FENCE_MS = 86_400_000;

@@ -1,8 +1,10 @@
 // The replicated state of the cluster network: its ranges, the agents' subnets, virtual addresses and named networks.
 // Records are immutable. Property names are part of the snapshot format.
 
-import type { AgentId, Millis, WallMillis } from "../../kernel/ids.ts";
+import type { Range } from "../../allocator/resources/ranges.ts";
+import type { AgentId, FrameworkId, Millis, TaskId, WallMillis } from "../../kernel/ids.ts";
 import type { EncryptionConfig, EncryptionReport } from "../../kernel/network/encryption-stages.ts";
+import type { TaskStatus } from "../model.ts";
 
 export interface NetworkState {
   /** Null until the first agent joins, and after the network is turned off. */
@@ -19,6 +21,27 @@ export interface NetworkState {
   networks: Map<string, NamedNetwork>;
   /** Since format 11. Absent until encryption is first turned on. */
   encryption?: Encryption;
+  /** Since format 12. Oldest first, at most FENCES_MAX, and absent while there is none. Replaced with every change. */
+  fences?: readonly Fence[];
+}
+
+/** What a task that was declared gone, or all tasks of a removed agent, may still listen on. */
+export interface Fence {
+  readonly id: string;
+  readonly agentId: AgentId;
+  /** Cluster time. */
+  readonly at: Millis;
+  /** The agent's. Without `task`, all its addresses are fenced. */
+  readonly subnet: string | null;
+  /** The agent's own addresses, and the host ports on them. */
+  readonly hosts: readonly string[];
+  readonly ports: readonly Range[];
+  /** Only the statuses have the task's addresses. */
+  readonly task?: {
+    readonly frameworkId: FrameworkId;
+    readonly taskId: TaskId;
+    readonly statuses: readonly TaskStatus[];
+  };
 }
 
 export interface Encryption extends EncryptionConfig {

@@ -6,6 +6,7 @@ import { TAGS, type Unit, unit, unitsOfList } from "../checkpoint/unit.ts";
 import { addVirtualAddress } from "./evolve.ts";
 import type {
   Encryption,
+  Fence,
   NamedNetwork,
   NetworkAgent,
   NetworkAllocation,
@@ -13,15 +14,17 @@ import type {
   VirtualAddressRecord,
 } from "./model.ts";
 
-/** `allocation` and `encryption` are as of the start of the snapshot, because they have no before-images. */
+/** `allocation`, `encryption` and `fences` are as of the start of the snapshot, because they have no before-images. */
 export function* networkUnits(
   allocation: NetworkAllocation | null,
   encryption: Encryption | undefined,
+  fences: readonly Fence[],
   network: NetworkState,
   images: BeforeImages,
 ): Generator<Unit, void> {
   if (allocation !== null) yield unit(TAGS.networkAllocation, allocation);
   if (encryption !== undefined) yield unit(TAGS.networkEncryption, encryption);
+  yield* unitsOfList(TAGS.fences, fences);
   yield* unitsOfList(TAGS.networkAgents, images.list(network.agents, valuesOf));
   yield* unitsOfList(TAGS.virtualAddresses, images.list(network.addresses, valuesOf));
   yield* unitsOfList(TAGS.namedNetworks, images.list(network.networks, valuesOf));
@@ -38,6 +41,12 @@ export const networkReaders: readonly (readonly [number, UnitReader])[] = [
     TAGS.networkEncryption,
     ({ state }, encryption: Encryption) => {
       state.network.encryption = encryption;
+    },
+  ],
+  [
+    TAGS.fences,
+    ({ state: { network } }, fences: readonly Fence[]) => {
+      network.fences = [...(network.fences ?? []), ...fences];
     },
   ],
   [

@@ -4,7 +4,12 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { Command } from "commander";
 import { Ingress } from "../../../frameworks/services/ingress/ingress.ts";
 import { INGRESS_CA_POLL_MS, INGRESS_POLL_MS } from "../../../frameworks/services/ingress/limits.ts";
-import { INGRESS_PATH, type IngressApp, targetsOf } from "../../../frameworks/services/ingress/targets.ts";
+import {
+  INGRESS_PATH,
+  type IngressApp,
+  liveTasksOf,
+  targetsOf,
+} from "../../../frameworks/services/ingress/targets.ts";
 import type { LogLevel } from "../../../host/logging/levels.ts";
 import { createLogger } from "../../../host/logging/pino-logger.ts";
 import { AUTHORITY_PATH, fetchText, tryEachMaster } from "../../../host/tls/certificate-requests.ts";
@@ -65,6 +70,7 @@ async function run(flags: IngressFlags): Promise<void> {
       for (;;) {
         const { apps } = await client.get<{ readonly apps: readonly IngressApp[] }>(INGRESS_PATH);
         ingress.setTargets(targetsOf(apps));
+        ingress.disconnectEndedTasks(liveTasksOf(apps));
         hasRoutes = true;
         await sleep(INGRESS_POLL_MS);
       }

@@ -6,9 +6,9 @@ import { formatAddress } from "../../../kernel/address.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import type { Logger } from "../../../kernel/ports.ts";
 import { throttledWarnings, type Warn } from "../throttled-warnings.ts";
-import { INGRESS_POLL_MS, INGRESS_ROUNDS } from "./limits.ts";
+import { ENDED_TASK_IDLE_MS, INGRESS_POLL_MS, INGRESS_ROUNDS } from "./limits.ts";
 import { TargetPool } from "./pool.ts";
-import type { Target, Targets } from "./targets.ts";
+import type { LiveTasks, Target, Targets } from "./targets.ts";
 
 interface Listener {
   /** Undefined if the port could not be opened. */
@@ -21,6 +21,7 @@ export class Ingress {
   readonly #logger: Logger;
   readonly #warn: Warn;
   readonly #listeners = new Map<number, Listener>();
+  readonly #upstreams = new Map<Socket, NonNullable<Target["task"]>>();
 
   constructor(host: string, logger: Logger) {
     this.#host = host;
@@ -41,6 +42,21 @@ export class Ingress {
       const existing = this.#listeners.get(port);
       if (existing === undefined) this.#listen(port, portTargets);
       else existing.pool.setTargets(portTargets);
+    }
+  }
+
+  /**
+   * A task that was declared gone may still run, and must get no more requests. The connection is only half-closed,
+   * because a slow client may still be reading the last response of a task that has exited.
+   */
+  disconnectEndedTasks(live: LiveTasks): void {
+    for (const [upstream, { appId, id }] of this.#upstreams) {
+      // An app that is no longer listed may still be running.
+      if (live.get(appId)?.has(id) !== false) continue;
+      this.#upstreams.delete(upstream);
+      // The timeout repeats after the next activity.
+      upstream.setTimeout(ENDED_TASK_IDLE_MS).on("timeout", () => upstream.isPaused() || upstream.destroy());
+      upstream.end();
     }
   }
 
@@ -68,14 +84,22 @@ export class Ingress {
     this.#listeners.set(port, { server, pool });
   }
 
+  #track(upstream: Socket, { task }: Target): Socket {
+    if (task !== undefined) this.#upstreams.set(upstream, task);
+    return upstream.once("close", () => this.#upstreams.delete(upstream));
+  }
+
   /** Tries all targets, starting with the next in turn. If all fail, retries after the next poll. */
   async #connect(client: Socket, port: number, pool: TargetPool): Promise<Socket | undefined> {
     const connectTo = (target: Target) =>
-      pool.connect(target).catch((error: unknown) => {
-        const address = formatAddress(target);
-        this.#warn(address, "ingress.connect-failed", { port, address, error: errorMessage(error) });
-        return undefined;
-      });
+      pool.connect(target).then(
+        (upstream) => this.#track(upstream, target),
+        (error: unknown) => {
+          const address = formatAddress(target);
+          this.#warn(address, "ingress.connect-failed", { port, address, error: errorMessage(error) });
+          return undefined;
+        },
+      );
     for (let round = 0; round < INGRESS_ROUNDS; round++) {
       if (round > 0) await sleep(INGRESS_POLL_MS);
       const upstream = await connectToFirst(client, pool.candidates(), connectTo);

@@ -8,3 +8,5 @@ export const INGRESS_ROUNDS = 4;
 export const INGRESS_PROBE_MS = 1_000;
 /** How often an ingress task asks the masters for their CAs. Less than their interval for reloading certificates. */
 export const INGRESS_CA_POLL_MS = 5_000;
+/** A connection to a task that has ended is closed once it has been idle for this long. */
+export const ENDED_TASK_IDLE_MS = 2_000;

@@ -1,15 +1,18 @@
 // Maps the service ports of apps to their instances that are healthy and ready.
+import { isTerminal } from "../../../kernel/task-states.ts";
 import type { Backend } from "../api/render/backends.ts";
 import { INGRESS_LABEL } from "../core/run-spec.ts";
 
 /** The fields of the response that the ingress reads. */
 export interface IngressApp {
+  readonly id?: string;
   readonly container?: { readonly portMappings?: readonly IngressPort[] };
   readonly portDefinitions?: readonly IngressPort[];
   /** Absent if the leader runs an older release. The remaining fields are used only then. */
   readonly backends?: readonly Backend[];
   readonly healthChecks?: readonly unknown[];
   readonly tasks?: readonly {
+    readonly id?: string;
     readonly host: string;
     readonly ports: readonly number[];
     readonly state: string;
@@ -26,10 +29,13 @@ interface IngressPort {
 export interface Target {
   readonly host: string;
   readonly port: number;
+  readonly task?: { readonly appId: string; readonly id: string };
 }
 
 /** By service port. A port without targets is still opened. */
 export type Targets = ReadonlyMap<number, readonly Target[]>;
+
+export type LiveTasks = ReadonlyMap<string | undefined, ReadonlySet<string | undefined>>;
 
 /** Lists the apps that have the ingress label. */
 export const INGRESS_PATH = `/v2/apps?label=${INGRESS_LABEL}==true&embed=apps.tasks&embed=apps.backends`;
@@ -45,11 +51,22 @@ export function targetsOf(apps: readonly IngressApp[]): Targets {
       const matching = backends.filter((backend) => backend.servicePort === servicePort);
       targets.set(servicePort, [
         ...(targets.get(servicePort) ?? []),
-        ...matching.map(({ host, port }) => ({ host, port })),
+        ...matching.map(({ host, port, taskId }) => ({
+          host,
+          port,
+          ...(taskId && app.id && { task: { appId: app.id, id: taskId } }),
+        })),
       ]);
     }
   }
   return targets;
+}
+
+/** The ids of the tasks that have not ended, by app. They include those that are unhealthy, unreachable or being killed. */
+export function liveTasksOf(apps: readonly IngressApp[]): LiveTasks {
+  const ids = ({ tasks = [] }: IngressApp) =>
+    tasks.filter(({ state }) => !isTerminal(state)).map(({ id }) => id);
+  return new Map(apps.map((app) => [app.id, new Set(ids(app))]));
 }
 
 function servicePortOf({ servicePort, port = 0 }: IngressPort): number {

@@ -11,6 +11,7 @@ import { after, frameworkOf, taskOf } from "../../lookups.ts";
 import { isDown } from "../../machines.ts";
 import type { Agent, AgentSpec, ClusterState } from "../../model.ts";
 import { RECLAIM_SINCE } from "../../named-volumes/model.ts";
+import { fenceAgent } from "../../network/fences.ts";
 import { pairsOf, setPair } from "../../pairs.ts";
 import { decideAdoption } from "../../restore/adopt.ts";
 import { needsInventory } from "../../restore/model.ts";
@@ -255,9 +256,11 @@ export function agentExpiryEvents(
   maxEvents: number,
 ): readonly Event[] {
   if (agent.connection.kind === "unreachable") {
-    return countTasksAndExecutors(agent) <= maxEvents
-      ? [{ kind: "AgentRemoved", agentId: agent.id, cause: "expired" }]
-      : [pruneHistoryEvent(agent, maxEvents)];
+    const removal: Event =
+      countTasksAndExecutors(agent) <= maxEvents
+        ? { kind: "AgentRemoved", agentId: agent.id, cause: "expired" }
+        : pruneHistoryEvent(agent, maxEvents);
+    return [...fenceAgent(state, agent), removal];
   }
   const events: Event[] = [];
   for (const [frameworkId, taskId] of pairsOf(agent.tasks)) {

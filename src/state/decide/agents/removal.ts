@@ -6,6 +6,7 @@ import type { AgentRemoved, Event, EventOf } from "../../events.ts";
 import { TASKS_AT_ONCE_MAX } from "../../limits.ts";
 import { after, frameworkOf } from "../../lookups.ts";
 import type { Agent, ClusterState, Framework, Task } from "../../model.ts";
+import { fenceAgent } from "../../network/fences.ts";
 import { countPairs, pairsOf } from "../../pairs.ts";
 import { isTerminal, type MasterStatus, orLost, sentState, statusOfTask, taskRef } from "../../statuses.ts";
 
@@ -36,12 +37,15 @@ export function planAgentRemoval(
   maxEvents: number,
   wall: WallMillis,
 ): AgentRemoval {
+  // An agent that is told to shut down for maintenance lets its tasks finish their requests.
+  const mayStillRun = notice.cause === "gone" || (notice.cause === "maintenance" && connectionId === null);
+  const fence = mayStillRun ? fenceAgent(state, agent) : [];
   const losses: Event[] = [];
   for (const [frameworkId, taskId] of pairsOf(agent.tasks)) {
     const framework = frameworkOf(state, frameworkId);
     const task = findTaskToTerminate(framework, taskId, notice);
     if (task === undefined) continue;
-    if (losses.length >= maxEvents) return { events: losses, isComplete: false };
+    if (losses.length >= maxEvents) return { events: [...fence, ...losses], isComplete: false };
     const status = statusOfTask(task, lostTaskStatus(framework, notice), wall);
     losses.push({
       kind: "TaskStatusUpdated",
@@ -52,12 +56,12 @@ export function planAgentRemoval(
   }
   if (countTasksAndExecutors(agent) - losses.length > TASKS_AT_ONCE_MAX) {
     const partial = losses.length > 0 ? losses : [pruneHistoryEvent(agent, TASKS_AT_ONCE_MAX)];
-    return { events: partial, isComplete: false };
+    return { events: [...fence, ...partial], isComplete: false };
   }
   const connection = connectionId === null ? {} : { connectionId };
   const removed: Event = { kind: "AgentRemoved", agentId: agent.id, cause: notice.cause, ...connection };
   return {
-    events: [...losses, ...rescissionEvents(state, agent, "agent-removed"), removed],
+    events: [...fence, ...losses, ...rescissionEvents(state, agent, "agent-removed"), removed],
     isComplete: true,
   };
 }

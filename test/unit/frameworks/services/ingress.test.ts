@@ -1,11 +1,13 @@
 // The ingress proxy, with real sockets.
+import { once } from "node:events";
 import { createServer, type Server } from "node:http";
-import { type AddressInfo, type Socket, Server as TcpServer } from "node:net";
+import { type AddressInfo, connect, type Socket, Server as TcpServer } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterEach, expect, test, vi } from "vitest";
 import { Ingress } from "../../../../src/frameworks/services/ingress/ingress.ts";
 import {
   type IngressApp,
+  liveTasksOf,
   type Target,
   targetsOf,
 } from "../../../../src/frameworks/services/ingress/targets.ts";
@@ -137,4 +139,36 @@ test("uses running, healthy tasks as targets if the leader reports no backends",
     [80, [{ host: "a", port: 31_000 }]],
     [81, [{ host: "e", port: 31_001 }]],
   ]);
+});
+
+test("closes the connections to a task that has ended, but not to one that only stopped serving", async () => {
+  // Like a task on an absent agent, it does not close its side.
+  const server = new TcpServer({ allowHalfOpen: true }, (socket) =>
+    socket.on("data", (bytes) => socket.write(bytes)),
+  );
+  await once(server.listen(0, HOST), "listening");
+  const ingress = new Ingress(HOST, silentLogger);
+  const port = await freePort();
+  const app = { id: "/db", portDefinitions: [{ port }] };
+  const backend = {
+    servicePort: port,
+    host: HOST,
+    port: (server.address() as AddressInfo).port,
+    taskId: "db.1",
+  };
+  ingress.setTargets(targetsOf([{ ...app, backends: [backend] }]));
+  const client = await vi.waitFor(async () => {
+    const socket = connect(port, HOST);
+    await once(socket, "connect");
+    return socket;
+  });
+  cleanups.push(() => [ingress.close(), server.close(), client.destroy()]);
+  const unreachable = { id: "db.1", host: HOST, ports: [], state: "TASK_UNREACHABLE" };
+  for (const apps of [[], [], [{ ...app, tasks: [unreachable] }]]) {
+    ingress.disconnectEndedTasks(liveTasksOf(apps));
+    client.write("row");
+    expect(String(await once(client, "data"))).toBe("row");
+  }
+  ingress.disconnectEndedTasks(liveTasksOf([{ ...app, tasks: [] }]));
+  await once(client, "end");
 });

@@ -12,6 +12,8 @@ export interface Backend {
   readonly servicePort: number;
   readonly host: string;
   readonly port: number;
+  /** Absent if the leader runs an older release. */
+  readonly taskId?: string;
 }
 
 export function backendsOf(state: ServicesState, app: AppDefinition): readonly Backend[] {
@@ -34,9 +36,9 @@ function backendsOfInstance(state: ServicesState, instance: Instance): readonly 
   const ports = portsOfApp(spec.definition);
   return servicePortsOf(spec.definition).flatMap((servicePort, at) => {
     const hostPort = task.hostPorts[at] ?? 0;
-    if (hostPort > 0) return { servicePort, host, port: hostPort };
+    if (hostPort > 0) return { servicePort, host, port: hostPort, taskId: task.id };
     // Every agent reaches an unpublished port at the container's address.
     const port = ports[at]?.containerPort ?? 0;
-    return address === undefined || port === 0 ? [] : { servicePort, host: address, port };
+    return address === undefined || port === 0 ? [] : { servicePort, host: address, port, taskId: task.id };
   });
 }
