@@ -2,6 +2,7 @@
 
 import type { Run, Task } from "../jobs/core/model.ts";
 import { jobUsesVolumeOptions, volumeRequestsOfJob } from "../jobs/definitions/volumes.ts";
+import { exclusiveVolumes, SHARING_HINT } from "../shared/definitions/one-writer.ts";
 import { networkNamesOf } from "../shared/placement/networks.ts";
 import { failureCause } from "./failure.ts";
 import { type Cause, type Diagnosis, relevantCauses } from "./model.ts";
@@ -25,11 +26,24 @@ export function diagnoseJob(
     .filter((task) => task.state === "TASK_RUNNING" && environment.absence(task) === null).length;
   const causes = runs.flatMap((activeRun) => [
     ...activeRun.tasks.flatMap((task) => taskCauses(activeRun.run, task, environment)),
-    ...(isPending(activeRun) ? environment.placement(requirementsOf(activeRun.run)) : []),
+    ...(isPending(activeRun)
+      ? (earlierWriter(activeRun.run, runs) ?? environment.placement(requirementsOf(activeRun.run)))
+      : []),
   ]);
   if (runs.length === 0 && last?.end?.outcome === "failed")
     causes.push({ kind: "run-failed", runId: last.id, message: last.end.message ?? "no details" });
   return { kind: "job", name, wanted: null, running, causes: relevantCauses(causes) };
+}
+
+function earlierWriter(
+  { id, jobId, work, replaces = [] }: Run,
+  runs: readonly ActiveRun[],
+): readonly Cause[] | undefined {
+  const earlier = runs.find(({ run }) => replaces.includes(run.id) && run.stopping === undefined);
+  const [volume] = exclusiveVolumes(volumeRequestsOfJob(jobId, work));
+  if (earlier === undefined || volume === undefined) return undefined;
+  const reason = `run ${id} waits for run ${earlier.run.id}, which writes to volume ${volume}. ${SHARING_HINT}`;
+  return [{ kind: "named-volume", reason }];
 }
 
 function taskCauses(run: Run, task: Task, { absence }: Environment): readonly Cause[] {

@@ -4,6 +4,7 @@
 import type { DiagnosisReport } from "../../frameworks/diagnosis/format.ts";
 import { isTransient } from "../../frameworks/diagnosis/model.ts";
 import { isServing } from "../../frameworks/services/core/instances/serving.ts";
+import { exclusiveVolumesOf } from "../../frameworks/services/definitions/mounted-volumes.ts";
 import type { RunSpec, Instance as StoredInstance } from "../../frameworks/services/model.ts";
 import { asId } from "../../kernel/ids.ts";
 import { groupBy } from "../../kernel/lists.ts";
@@ -26,7 +27,6 @@ interface Definition {
   readonly role: string;
   readonly labels?: Readonly<Record<string, string>>;
   readonly container?: { readonly docker?: { readonly image?: string } };
-  readonly networks?: readonly { readonly name?: string }[];
   readonly scaling?: { readonly instances: number };
   readonly containers?: readonly {
     readonly resources: { readonly cpus: number; readonly mem: number };
@@ -228,14 +228,14 @@ export function serviceDetail(state: ClusterState, id: string, inflate: Inflate)
   const [failure] = [...readRecords<object>(state, STORE, `failure/${id}`, inflate)].filter(
     ([rest]) => rest === "",
   );
-  const { networks = [] } =
-    readRecord<Spec>(state, STORE, `spec/${id}@${row.version}`, inflate)?.definition ?? {};
-  const hasNamedNetwork = networks.some(({ name }) => name !== undefined);
+  const { definition } = readRecord<RunSpec>(state, STORE, `spec/${id}@${row.version}`, inflate) ?? {};
+  const hasNamedNetwork = (definition?.networks ?? []).some(({ name }) => name !== undefined);
   const taskIds = instances.flatMap(({ tasks }) => Object.values(tasks).map((task) => task.id));
   return {
     ...row,
     frameworkId: frameworkId ?? null,
     hasNamedNetwork,
+    exclusiveVolumes: definition === undefined ? [] : exclusiveVolumesOf(definition),
     virtualAddresses: virtualAddressRows(
       state,
       { id, frameworkId: frameworkId ?? "", hasNamedNetwork },

@@ -12,6 +12,8 @@ interface Service {
   readonly id: string;
   readonly kind: "app" | "pod";
   readonly wanted: number;
+  /** Absent if the master runs an older release. */
+  readonly exclusiveVolumes?: readonly string[];
   readonly version: string;
   readonly versions: readonly { readonly version: string; readonly wasHealthy?: true }[];
   readonly deployments: readonly { readonly id: string }[];
@@ -94,7 +96,7 @@ export function DeploymentActions({
   );
 }
 
-function Scale({ service: { id, kind, wanted } }: { readonly service: Service }) {
+function Scale({ service: { id, kind, wanted, exclusiveVolumes = [] } }: { readonly service: Service }) {
   const [instances, setInstances] = useState(String(wanted));
   const name = id.slice(1);
   const permissions = usePermissions(id);
@@ -124,6 +126,12 @@ function Scale({ service: { id, kind, wanted } }: { readonly service: Service })
         />
       </label>
       <p>Current desired count: {formatNumber(wanted)}</p>
+      {exclusiveVolumes.length > 0 && Number(instances) > 1 && (
+        <p className="notice">
+          All instances will write to the same directory, volume {exclusiveVolumes.join(", ")}. A database
+          loses data that way.
+        </p>
+      )}
     </Action>
   );
 }

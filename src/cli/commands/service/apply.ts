@@ -15,6 +15,7 @@ import { type FollowFlags, followDeployment, followSettings } from "./follow-dep
 import { healthNotices } from "./health-notices.ts";
 import { requireNewFields } from "./new-fields.ts";
 import {
+  changedSpecs,
   checkClaims,
   fetchCurrentDefinitions,
   formatIgnored,
@@ -23,9 +24,10 @@ import {
   previewLines,
 } from "./preview.ts";
 import { qualifyDefinition } from "./relative-names.ts";
+import { confirmWriters, type WriterFlags, yesSetting } from "./second-writer.ts";
 import { covers, namedVolumeNotices, reportRetainedVolumes, requireVolumeRetention } from "./volumes.ts";
 
-interface ApplyFlags extends FollowFlags {
+interface ApplyFlags extends FollowFlags, WriterFlags {
   readonly dryRun?: boolean;
   /** Only for apps: restart them with the images that their tags point to now. */
   readonly pull?: boolean;
@@ -38,6 +40,7 @@ export function addApply(parent: Command): void {
     .argument("<file...>", "a file, or - for standard input");
   withSettings(command, [
     { flags: "--dry-run", description: "show the changes and the ignored fields without applying anything" },
+    yesSetting,
     ...followSettings,
     ...serviceSettings,
     jsonSetting,
@@ -55,6 +58,8 @@ export async function applyItems(items: readonly DefinitionItem[], flags: ApplyF
   const current = await fetchCurrentDefinitions(client);
   const resolved = items.map((item) => withInstances(item, current.desired));
   const preview = previewChanges(resolved, current);
+  for (const spec of changedSpecs(resolved, current))
+    await confirmWriters(current.desired.specs.get(spec.definition.id), spec, flags);
   if (flags.dryRun === true) {
     await checkClaims(client, resolved, current);
     if (flags.json === true) printJson(preview);

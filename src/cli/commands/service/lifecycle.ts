@@ -1,7 +1,9 @@
 // `tepui service scale`, `restart`, `rollback` and `rm`.
 
 import type { Command } from "commander";
-import type { App } from "../../../frameworks/services/definitions/types.ts";
+import { withInstanceCount } from "../../../frameworks/services/core/run-spec.ts";
+import type { AppDefinition, PodDefinition } from "../../../frameworks/services/definitions/types.ts";
+import type { RunSpec } from "../../../frameworks/services/model.ts";
 import { absolutePath } from "../../../frameworks/shared/definitions/paths.ts";
 import { formatCount } from "../../../kernel/text/format-count.ts";
 import { RejectedError } from "../../client/http.ts";
@@ -15,6 +17,7 @@ import { type FollowFlags, followDeployment, followSettings, waitUntilStopped } 
 import { serviceNotFound } from "./not-found.ts";
 import { fetchCurrentDefinitions } from "./preview.ts";
 import { undefinedIfNotFound } from "./progress.ts";
+import { confirmWriters, type WriterFlags, yesSetting } from "./second-writer.ts";
 import { namedVolumeNotices, reportRetainedVolumes, requireVolumeRetention } from "./volumes.ts";
 
 const INSTANCES_MAX = 1_000_000;
@@ -33,7 +36,7 @@ export function addLifecycleCommands(parent: Command): void {
       .argument("<name>", NAME_HELP)
       .argument("<instances>", "new instance count", parseInstances)
       .action(scale),
-    settings,
+    [yesSetting, ...settings],
   );
   withSettings(
     parent
@@ -87,17 +90,19 @@ function report(deployed: DeploymentResult, flags: FollowFlags, message: string)
   else print(flags.detach === true ? deployed.deploymentId : message);
 }
 
-async function scale(name: string, instances: number, flags: FollowFlags): Promise<void> {
+async function scale(name: string, instances: number, flags: FollowFlags & WriterFlags): Promise<void> {
   const client = await createServicesClient(flags);
   const id = absolutePath(name);
   const query = `force=${flags.force === true}`;
-  const found = await undefinedIfNotFound(client.get<{ readonly app: App }>(`/v2/apps${id}`));
+  const found = await undefinedIfNotFound(client.get<{ readonly app: AppDefinition }>(`/v2/apps${id}`));
   if (found?.app.autoscaling !== undefined && instances > 0)
     printNotice(`${id} is autoscaled, so the count will change again; see tepui service update --help`);
+  const confirm = (spec: RunSpec) => confirmWriters(spec, withInstanceCount(spec, instances), flags);
+  if (found !== undefined) await confirm({ kind: "app", definition: found.app });
   const deployed =
     found !== undefined
       ? await client.send<DeploymentResult>("PUT", `/v2/apps${id}?${query}`, { instances })
-      : await scalePod(client, id, instances, query);
+      : await scalePod(client, id, instances, query, confirm);
   await finish(client, deployed, flags, `${id} is scaled to ${formatCount(instances, "instance")}`);
 }
 
@@ -106,11 +111,13 @@ async function scalePod(
   id: string,
   instances: number,
   query: string,
+  confirm: (spec: RunSpec) => Promise<void>,
 ): Promise<DeploymentResult> {
-  const pod = await undefinedIfNotFound(client.get<PodView>(`/v2/pods${id}`));
+  const pod = await undefinedIfNotFound(client.get<PodView & PodDefinition>(`/v2/pods${id}`));
   if (pod === undefined) throw await serviceNotFound(client, id);
   if ("autoscaling" in pod)
     throw new RejectedError(`${id} is autoscaled; change its autoscaling with tepui service apply`);
+  await confirm({ kind: "pod", definition: pod });
   return await sendPod(client, { ...pod, scaling: { kind: "fixed", instances } }, query);
 }
 

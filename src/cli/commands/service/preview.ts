@@ -91,6 +91,15 @@ export function previewChanges(items: readonly DefinitionItem[], current: Curren
   return { changes: diffSpecs(current.desired, after), ignored };
 }
 
+/** The services that the items create or change, as they would be stored. */
+export function changedSpecs(
+  items: readonly DefinitionItem[],
+  current: CurrentDefinitions,
+): readonly RunSpec[] {
+  const { after } = applyLocally(items, current);
+  return diffSpecs(current.desired, after).flatMap(({ id }) => after.specs.get(id) ?? []);
+}
+
 /** Only the masters know the other namespaces' ports and host names. @throws Error if they would refuse the items */
 export async function checkClaims(
   client: ServicesClient,

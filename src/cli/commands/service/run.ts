@@ -7,6 +7,7 @@ import { INGRESS_LABEL } from "../../../frameworks/services/core/run-spec.ts";
 import { withMinHealthy } from "../../../frameworks/services/definitions/normalization/defaults.ts";
 import type { App } from "../../../frameworks/services/definitions/types.ts";
 import { isHostNetwork } from "../../../frameworks/services/placement/spec-ports.ts";
+import { SHARED_VOLUMES_LABEL } from "../../../frameworks/shared/definitions/one-writer.ts";
 import type { Container, Network } from "../../../frameworks/shared/definitions/types.ts";
 import { omitUndefined } from "../../../frameworks/shared/tasks/omit-undefined.ts";
 import { type AutoscalingFlags, autoscalingSettings, toAutoscaling } from "../../flags/autoscaling-flags.ts";
@@ -27,6 +28,7 @@ import { toDockerSpec, toMounts, toWorkloadFields, type WorkloadFlags } from "..
 import { applyItems } from "./apply.ts";
 import { type FollowFlags, followSettings } from "./follow-deployment.ts";
 import { networksOfRun } from "./network.ts";
+import { type WriterFlags, yesSetting } from "./second-writer.ts";
 
 const INSTANCES_MAX = 1_000_000;
 
@@ -93,6 +95,11 @@ const settings: readonly Setting[] = [
   },
   { ...prioritySetting, defaultText: "0" },
   { ...minHealthySetting, defaultText: "1, or 0.5 with a writable named volume" },
+  {
+    flags: "--shared-volumes",
+    description: "the instances can write to their named volumes at the same time",
+  },
+  yesSetting,
   { flags: "--dry-run", description: "show the changes without applying them" },
   ...followSettings,
   ...serviceSettings,
@@ -102,7 +109,8 @@ const settings: readonly Setting[] = [
 /** Short, because a deployment waits for the first successful check. */
 const FIRST_CHECK_SECONDS = 1;
 
-interface RunFlags extends FollowFlags, PortFlags, WorkloadFlags, HealthFlags, AutoscalingFlags {
+interface RunFlags extends FollowFlags, PortFlags, WorkloadFlags, HealthFlags, AutoscalingFlags, WriterFlags {
+  readonly sharedVolumes?: boolean;
   readonly name?: string;
   readonly instances?: number;
   readonly healthPath?: string;
@@ -173,9 +181,10 @@ export function toAppDefinition(
   return withMinHealthy(app, minHealthy);
 }
 
-function toLabels({ ingress, healthcheck }: RunFlags): Partial<App> {
+function toLabels({ ingress, healthcheck, sharedVolumes }: RunFlags): Partial<App> {
   const labels = {
     ...(ingress === true ? { [INGRESS_LABEL]: "true" } : {}),
+    ...(sharedVolumes === true ? { [SHARED_VOLUMES_LABEL]: "true" } : {}),
     ...(healthcheck === false ? { [IMAGE_HEALTHCHECK_LABEL]: "false" } : {}),
   };
   return Object.keys(labels).length === 0 ? {} : { labels };

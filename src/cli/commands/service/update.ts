@@ -2,10 +2,12 @@
 
 import { type Command, InvalidArgumentError } from "commander";
 import {
+  residentUpgradeStrategy,
   withMinHealthy,
   withoutOutdatedDefaults,
 } from "../../../frameworks/services/definitions/normalization/defaults.ts";
 import type { App, AppDefinition } from "../../../frameworks/services/definitions/types.ts";
+import type { RunSpec } from "../../../frameworks/services/model.ts";
 import { absolutePath } from "../../../frameworks/shared/definitions/paths.ts";
 import type { ConfigFile, DockerParameter } from "../../../frameworks/shared/definitions/types.ts";
 import { omitUndefined } from "../../../frameworks/shared/tasks/omit-undefined.ts";
@@ -24,10 +26,11 @@ import { type FollowFlags, followDeployment, followSettings } from "./follow-dep
 import { requireNewFields } from "./new-fields.ts";
 import { serviceNotFound } from "./not-found.ts";
 import { fetchCurrentDefinitions } from "./preview.ts";
+import { confirmWriters, type WriterFlags, yesSetting } from "./second-writer.ts";
 
 type Pair = readonly [string, string];
 
-interface UpdateFlags extends FollowFlags, AutoscalingFlags {
+interface UpdateFlags extends FollowFlags, AutoscalingFlags, WriterFlags {
   readonly autoscaling?: boolean;
   readonly image?: string;
   readonly pull?: boolean;
@@ -84,7 +87,7 @@ export function addUpdate(parent: Command): void {
     .option("--label-rm <name>", "remove a label; can be repeated", addName);
   for (const { flags, description, parse } of autoscalingSettings) command.option(flags, description, parse);
   command.option("--no-autoscaling", "turn autoscaling off and keep the current number of instances");
-  withSettings(command, [...followSettings, ...serviceSettings, jsonSetting]).action(update);
+  withSettings(command, [yesSetting, ...followSettings, ...serviceSettings, jsonSetting]).action(update);
 }
 
 function addPair(text: string, pairs: readonly Pair[] = []): readonly Pair[] {
@@ -134,11 +137,18 @@ async function update(
     ...changes,
   };
   await requireNewFields(client, [body]);
+  await confirmWriters(spec, updatedSpec(spec.definition, body), flags);
   const path = `/v2/apps${id}?partialUpdate=false&force=${flags.force === true}${flags.pull === true ? "&pull=true" : ""}`;
   const deployed = await client.send<DeploymentResult>("PUT", path, withMinHealthy(body, flags.minHealthy));
   await followDeployment(client, deployed, flags);
   if (flags.json === true) printJson(deployed);
   else print(flags.detach === true ? deployed.deploymentId : `${id} is updated`);
+}
+
+/** An app without a strategy gets one that stops first if it has a writable volume. */
+function updatedSpec({ autoscaling: _autoscaling, ...app }: AppDefinition, body: Partial<App>): RunSpec {
+  const definition = { ...app, upgradeStrategy: residentUpgradeStrategy, ...body } as AppDefinition;
+  return { kind: "app", definition };
 }
 
 function changedFields(app: AppDefinition, argv: readonly string[], flags: UpdateFlags): Partial<App> {

@@ -61,7 +61,7 @@ export interface Run extends Skewed {
   readonly launchBy: number;
   /** Set if the run was active across a restore: the `idBase` of its next attempts. */
   readonly idBase?: number;
-  /** The runs that this run replaces. It starts after they have finished. */
+  /** The runs that this run replaces, or that write to its volumes. It starts after they have finished. */
   readonly replaces?: readonly string[];
   /** Set when the run is being stopped. It finishes when its last task has terminated. */
   readonly stopping?: RunResult;

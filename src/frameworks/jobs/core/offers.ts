@@ -13,6 +13,7 @@ import type { RemainingOffer } from "../../shared/placement/place.ts";
 import { jobUsesVolumeOptions, volumeRequestsOfJob } from "../definitions/volumes.ts";
 import { DECLINE_SECONDS, DECLINE_VOLUME_SECONDS, LAUNCHES_PER_STEP_MAX } from "./limits.ts";
 import type { JobsState, Run, RunState, Task } from "./model.ts";
+import { hasAbandonedWriter } from "./one-writer.ts";
 import type { TaskToPlace } from "./ports.ts";
 import { canLaunch, compareByAge, refreshWaiting, refreshWantedRoles } from "./runs.ts";
 import { roleOf, type Step, saveTask, taskIdOf } from "./step.ts";
@@ -42,7 +43,7 @@ export function handleOffers(step: Step, offers: readonly Offer[], listing?: Vol
       budget: new AcceptBudget(),
     };
   });
-  const hitLaunchLimit = launchAll(step, available, new VolumePlacement(listing));
+  const hitLaunchLimit = launchAll(step, available, listing);
   const refuseSeconds = hitLaunchLimit
     ? 0
     : needsVolumes(step.state)
@@ -71,10 +72,12 @@ export function handleOffers(step: Step, offers: readonly Offer[], listing?: Vol
 }
 
 /** @returns true if the launch limit per step was reached, so the offers may still fit more tasks */
-function launchAll(step: Step, available: readonly OfferPlan[], volumes: VolumePlacement): boolean {
+function launchAll(step: Step, available: readonly OfferPlan[], listing: VolumeListing | undefined): boolean {
+  const volumes = new VolumePlacement(listing);
   let launches = 0;
   /** @returns true if the limit was reached */
   function launchRun(runState: RunState): boolean {
+    if (hasAbandonedWriter(step.state, runState.run, listing)) return false;
     let next = 0;
     followLaunches(runState, volumes);
     while (canLaunch(step.state, runState)) {

@@ -5,6 +5,7 @@ import { below } from "../../../kernel/random.ts";
 import { toSteady, withSkew } from "../../runtime/steady-time.ts";
 import { CLOCK_AHEAD_MS_MAX, FINISHED_RUNS_MAX } from "./limits.ts";
 import type { Job, JobsState, Run, RunCause, RunResult, RunState, Task } from "./model.ts";
+import { writersAmong } from "./one-writer.ts";
 import { retryAtOf, roleOf, type Step, saveProgress, saveRun, saveTask, setAlarm, taskIdOf } from "./step.ts";
 
 const SECOND_MS = 1_000;
@@ -21,13 +22,16 @@ export interface RunRequest {
 export function createRun(step: Step, { definition }: Job, request: RunRequest): Run {
   const { state, wallMs } = step;
   const { launchBy = Number.POSITIVE_INFINITY, ...cause } = request;
+  const next = { jobId: definition.id, work: definition.run };
+  const writers =
+    request.cause.kind === "request" ? [] : writersAmong(state, activeRuns(state, definition.id), next);
   const run: Run = withSkew(
     {
       id: newRunId(step),
-      jobId: definition.id,
-      work: definition.run,
+      ...next,
       createdAt: wallMs,
       launchBy: Math.min(wallMs + definition.run.maxLaunchDelay * SECOND_MS, launchBy),
+      ...(writers.length > 0 && { replaces: writers }),
       ...cause,
     },
     step,
@@ -206,7 +210,12 @@ export function deleteRun(step: Step, runId: string): void {
 export function handleLaunchTimeout(step: Step, runState: RunState): void {
   if (runState.run.end !== undefined || runState.tasks.size > 0) return;
   const seconds = Math.round((runState.run.launchBy - runState.run.createdAt) / SECOND_MS);
-  stopRun(step, runState, { outcome: "failed", message: `no task could be launched within ${seconds} s` });
+  const earlier = runState.run.replaces?.find((id) => isActive(step.state, id));
+  const reason = earlier === undefined ? "" : `, because run ${earlier} had not finished`;
+  stopRun(step, runState, {
+    outcome: "failed",
+    message: `no task could be launched within ${seconds} s${reason}`,
+  });
 }
 
 /** Records the end of an attempt, then schedules a retry or finishes the run if it is complete. */

@@ -5,7 +5,7 @@ import { PRIORITY_LABEL } from "../../../contract/priority-label.ts";
 import { isDeepEqual } from "../../../kernel/deep-equal.ts";
 import { maxOf } from "../../../kernel/lists.ts";
 import type { PathId } from "../../shared/definitions/types.ts";
-import { namedVolumesOf } from "../definitions/mounted-volumes.ts";
+import { exclusiveVolumesOf, namedVolumesOf } from "../definitions/mounted-volumes.ts";
 import type { AppHealthCheck, Autoscaling, UnreachableStrategy } from "../definitions/types.ts";
 import type { RunSpec } from "../model.ts";
 import { IMAGE_KILL_GRACE_SECONDS, KILL_GRACE_SECONDS_DEFAULT } from "./limits.ts";
@@ -61,6 +61,13 @@ export function withInstanceCount(spec: RunSpec, instances: number): RunSpec {
 
 export function withinBounds({ minInstances = 1, maxInstances }: Autoscaling, count: number): number {
   return Math.min(Math.max(count, minInstances), maxInstances);
+}
+
+/** Narrows the bounds, so that autoscaling adds no writer to a volume that the instances cannot share. */
+export function withoutMoreWriters(policy: Autoscaling, { definition }: RunSpec, count: number): Autoscaling {
+  if (exclusiveVolumesOf(definition).length === 0) return policy;
+  const maxInstances = Math.min(policy.maxInstances, Math.max(1, count));
+  return { ...policy, maxInstances, minInstances: Math.min(policy.minInstances ?? 1, maxInstances) };
 }
 
 export function isSameAutoscaling(a: RunSpec, b: RunSpec): boolean {

@@ -1,6 +1,7 @@
 // The named volumes that an app or a pod mounts.
 import { hasVolumeOptions, isOnAgent, type VolumeRequest } from "../../../contract/named-volumes.ts";
 import { scopedVolumes } from "../../shared/definitions/named-volumes.ts";
+import { exclusiveVolumes } from "../../shared/definitions/one-writer.ts";
 import type { Container } from "../../shared/definitions/types.ts";
 import type { App, Pod, PodContainer } from "./types.ts";
 
@@ -23,4 +24,8 @@ function mountsOf(definition: Definition): readonly VolumeRequest[] {
 
 export function hasWritableVolume(definition: Definition): boolean {
   return namedVolumesOf(definition).some(({ readOnly }) => readOnly !== true);
+}
+
+export function exclusiveVolumesOf(definition: Definition & Pick<App, "labels">): readonly string[] {
+  return exclusiveVolumes(mountsOf(definition), definition.labels);
 }

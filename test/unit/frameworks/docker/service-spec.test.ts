@@ -5,6 +5,7 @@ import { JOB_COMPLETIONS_MAX } from "../../../../src/frameworks/docker/swarm/lim
 import { parametersOf } from "../../../../src/frameworks/docker/swarm/spec/container.ts";
 import { parseSpec } from "../../../../src/frameworks/docker/swarm/spec/parse.ts";
 import { backoffOf, restartLabelsOf } from "../../../../src/frameworks/docker/swarm/spec/restarts.ts";
+import { warnOfSecondWriter } from "../../../../src/frameworks/docker/swarm/spec/second-writer.ts";
 
 async function parse(task: object, rest: object = {}) {
   const warnings: string[] = [];
@@ -59,4 +60,16 @@ test.each([
   [{ UpdateConfig: { MaxFailureRatio: "half" } }, "MaxFailureRatio"],
 ])("refuses %j", async (rest, message) => {
   await expect(parse({}, rest)).rejects.toThrow(message);
+});
+
+test.each([
+  [{ Mode: { Replicated: { Replicas: 2 } } }, {}, ["2 tasks"]],
+  [{ UpdateConfig: { Order: "start-first" } }, {}, ["with the order start-first, the old and the new task"]],
+  [{ Mode: { Replicated: { Replicas: 2 } } }, { TEPUI_SHARED_VOLUMES: "true" }, []],
+  [{}, {}, []],
+])("%j with the labels %j warns of these writers: %j", async (rest, labels, writers) => {
+  const { spec, warnings } = await parse({}, rest);
+  const volume = { name: "pgdata", containerPath: "/data", mode: "RW" } as const;
+  warnOfSecondWriter(spec, [volume], labels, (warning) => void warnings.push(warning));
+  expect(warnings.map((each) => each.split(" will write")[0])).toEqual(writers);
 });

@@ -1,6 +1,7 @@
 // A jobs core that can crash at any point, with a cluster and a store in virtual time. It records the persisted runs and
 // the tasks that actually ran.
 
+import { namedVolume } from "../../../../src/contract/named-volumes.ts";
 import type { Run } from "../../../../src/frameworks/jobs/core/model.ts";
 import type { PlaceTask, RunningJobs, TaskToPlace } from "../../../../src/frameworks/jobs/core/ports.ts";
 import { startJobs } from "../../../../src/frameworks/jobs/core/start.ts";
@@ -10,6 +11,7 @@ import {
   storeKeyOf,
 } from "../../../../src/frameworks/jobs/core/store-entries.ts";
 import type { JobDefinition, RunSpec, Schedule } from "../../../../src/frameworks/jobs/definitions/types.ts";
+import { volumeRequestsOfJob } from "../../../../src/frameworks/jobs/definitions/volumes.ts";
 import { constraintsOfJob } from "../../../../src/frameworks/jobs/place-task.ts";
 import { createCalendar } from "../../../../src/frameworks/jobs/schedule/calendar.ts";
 import type { SchedulerAction } from "../../../../src/frameworks/runtime/core.ts";
@@ -184,7 +186,9 @@ export class JobsWorld {
 const place: PlaceTask = ({ offer, resources = [] }, request) => {
   const free = resources.find(({ name }) => name === "cpus")?.scalar?.value ?? 0;
   if (free < request.work.cpus) return { kind: "rejected" };
+  const volumes = volumeRequestsOfJob(request.jobId, request.work).map(namedVolume);
   const info = {
+    ...(volumes.length > 0 && { container: { type: "MESOS", volumes } as const }),
     name: request.jobId,
     task_id: { value: request.taskId },
     agent_id: offer.agent_id,

@@ -21,6 +21,7 @@ import { isGlobal } from "./mode.ts";
 import { networksOf } from "./names.ts";
 import { backoffOf, restartLabelsOf } from "./restarts.ts";
 import { constraintsOf, resourcesOf } from "./scheduling.ts";
+import { warnOfSecondWriter } from "./second-writer.ts";
 import type { ContainerSpec, Labels, ServiceSpec } from "./types.ts";
 
 export interface AppContext {
@@ -52,6 +53,9 @@ export async function appConfigOf(context: AppContext, spec: ServiceSpec, image:
   if (sources.some(isApiSocket)) await authorizeSocket(caller);
   const parameters = parametersOf(task, mayGainPrivileges(context), isApiSocket);
   for (const parameter of parameters) validateFieldParameters(parameter.key, [parameter]);
+  const volumes = namedVolumesOf(container, (name) => engine.volumes.recorded(namespace, name), warn);
+  const labels = labelsOf(spec);
+  warnOfSecondWriter(spec, volumes, labels, warn);
   return {
     args: [...(container.Command?.slice(1) ?? []), ...(container.Args ?? [])],
     env: environmentOf(container),
@@ -60,10 +64,7 @@ export async function appConfigOf(context: AppContext, spec: ServiceSpec, image:
     container: {
       type: "DOCKER",
       docker: { image, parameters },
-      volumes: [
-        ...namedVolumesOf(container, (name) => engine.volumes.recorded(namespace, name), warn),
-        ...secrets.map(({ volume }) => volume),
-      ],
+      volumes: [...volumes, ...secrets.map(({ volume }) => volume)],
     },
     networks,
     // Otherwise an app gets a host port.
@@ -75,7 +76,7 @@ export async function appConfigOf(context: AppContext, spec: ServiceSpec, image:
     healthChecks: healthChecksOf(container.Healthcheck, warn),
     taskKillGracePeriodSeconds: secondsOf(container.StopGracePeriod),
     ...backoffOf(spec),
-    labels: labelsOf(spec),
+    labels,
   };
 }
 

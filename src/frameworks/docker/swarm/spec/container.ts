@@ -1,6 +1,9 @@
 // Converts a service's ContainerSpec to the Docker parameters, volumes and health check of its app.
+
 import { DOCKER_SOCKET_PARAMETER } from "../../../../contract/container-options/docker-parameters.ts";
 import { partition } from "../../../../kernel/lists.ts";
+import type { NamedVolume } from "../../../shared/definitions/types.ts";
+import { omitUndefined } from "../../../shared/tasks/omit-undefined.ts";
 import { invalid, type Warn } from "../../containers/request/decode.ts";
 import type { SocketTest } from "../../socket/mounts.ts";
 import type { VolumeSpec } from "../../volumes/model.ts";
@@ -96,37 +99,36 @@ export function namedVolumesOf(
   container: ContainerSpec,
   recorded: (name: string) => VolumeSpec | undefined,
   warn: Warn,
-): readonly object[] {
-  return volumeMountsOf(container).flatMap(({ Source, Target, ReadOnly, VolumeOptions }) => {
-    const containerPath = pathOf("target", Target);
-    const {
-      NoCopy: noCopy,
-      Subpath: subpath,
-      DriverConfig: { Options: options = {} } = {},
-    } = VolumeOptions ?? {};
-    const hasOptions = Object.keys(options).length > 0;
-    if (Source !== undefined) {
-      const given = parseVolumeOptions({ name: Source, options });
-      const { driverOptions } = hasOptions
-        ? given
-        : parseVolumeOptions(recorded(Source) ?? { name: Source, options });
-      return {
-        name: Source,
-        containerPath,
-        mode: ReadOnly ? "RO" : "RW",
-        noCopy,
-        subpath,
-        size: given.sizeMb,
-        driverOptions,
-      };
-    }
-    if (hasOptions || subpath !== undefined)
-      throw invalid(`the anonymous volume at ${Target} cannot have options or a subpath: name it`);
-    if (container.ReadOnly)
-      throw invalid(`the anonymous volume at ${Target} is not supported: name it, or use a tmpfs`);
-    warn(`the anonymous volume at ${Target} is ignored: each task writes to its own file system`);
-    return [];
-  });
+): readonly NamedVolume[] {
+  return volumeMountsOf(container).flatMap(
+    ({ Source, Target, ReadOnly, VolumeOptions }): NamedVolume | [] => {
+      const containerPath = pathOf("target", Target);
+      const {
+        NoCopy: noCopy,
+        Subpath: subpath,
+        DriverConfig: { Options: options = {} } = {},
+      } = VolumeOptions ?? {};
+      const hasOptions = Object.keys(options).length > 0;
+      if (Source !== undefined) {
+        const given = parseVolumeOptions({ name: Source, options });
+        const { driverOptions } = hasOptions
+          ? given
+          : parseVolumeOptions(recorded(Source) ?? { name: Source, options });
+        return {
+          name: Source,
+          containerPath,
+          mode: ReadOnly ? "RO" : "RW",
+          ...omitUndefined({ noCopy, subpath, size: given.sizeMb, driverOptions }),
+        };
+      }
+      if (hasOptions || subpath !== undefined)
+        throw invalid(`the anonymous volume at ${Target} cannot have options or a subpath: name it`);
+      if (container.ReadOnly)
+        throw invalid(`the anonymous volume at ${Target} is not supported: name it, or use a tmpfs`);
+      warn(`the anonymous volume at ${Target} is ignored: each task writes to its own file system`);
+      return [];
+    },
+  );
 }
 
 /** Without a Test, the image's check applies. */

@@ -1,6 +1,8 @@
 // Decides the instance count of an autoscaled run spec from the usage of its tasks. A decision is no deployment: it would
 // lock the service against its users for as long as the new instances wait for resources.
 
+import { SHARING_HINT } from "../../../shared/definitions/one-writer.ts";
+import { exclusiveVolumesOf } from "../../definitions/mounted-volumes.ts";
 import type { Autoscaler, Instance, RunSpec } from "../../model.ts";
 import { type Core, instancesOf } from "../core.ts";
 import { isReady } from "../instances/instances.ts";
@@ -10,7 +12,7 @@ import {
   STABILIZATION_SECONDS_DEFAULT,
 } from "../limits.ts";
 import type { UsageReport } from "../ports.ts";
-import { instanceCountOf, withInstanceCount, withinBounds } from "../run-spec.ts";
+import { instanceCountOf, withInstanceCount, withinBounds, withoutMoreWriters } from "../run-spec.ts";
 import { type Reading, type Recommendation, recommend } from "./recommend.ts";
 import { amendDefinition, putAutoscaler } from "./records.ts";
 import { stableCount, withRecommendation } from "./window.ts";
@@ -23,13 +25,24 @@ export function autoscale(core: Core, report: UsageReport): void {
   const { specId } = report;
   const [spec, record] = [core.state.specs.get(specId), core.autoscalers.get(specId)];
   if (spec === undefined || record === undefined) return;
-  const { scale, ...verdict } = decide(core, spec, record, report);
+  const { scale, ...verdict } = decideForOneWriter(core, spec, record, report);
   const { policy, version, decisions } = record;
   const from = instanceCountOf(spec);
   const made = scale === undefined ? [] : [{ at: core.wallMs, from, to: scale.count, reason: scale.reason }];
   if (scale !== undefined) amendDefinition(core, specId, (each) => withInstanceCount(each, scale.count));
   const latest = [...decisions, ...made].slice(-AUTOSCALING_DECISIONS_MAX);
   putAutoscaler(core, specId, { policy, version, ...verdict, decisions: latest });
+}
+
+function decideForOneWriter(core: Core, spec: RunSpec, record: Autoscaler, report: UsageReport): Verdict {
+  const policy = withoutMoreWriters(record.policy, spec, instanceCountOf(spec));
+  const verdict = decide(core, spec, { ...record, policy }, report);
+  if (policy.maxInstances === record.policy.maxInstances || instanceCountOf(spec) === 0) return verdict;
+  const [volume] = exclusiveVolumesOf(spec.definition);
+  return {
+    ...verdict,
+    status: `adds no instances, because they would all write to volume ${volume}. ${SHARING_HINT}`,
+  };
 }
 
 function decide(core: Core, spec: RunSpec, record: Autoscaler, report: UsageReport): Verdict {

@@ -4,7 +4,7 @@ import { isTopLevel, isWithin, parentOf, parentsOf, ROOT } from "../../../shared
 import type { Rejection } from "../../../shared/definitions/rejection.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
 import { toRejection, when } from "../../../shared/definitions/violations.ts";
-import { instanceCountOf, withInstanceCount, withinBounds } from "../../core/run-spec.ts";
+import { instanceCountOf, withInstanceCount, withinBounds, withoutMoreWriters } from "../../core/run-spec.ts";
 import type { DesiredState, Group, RunSpec } from "../../model.ts";
 import type { DefinitionSettings } from "../settings.ts";
 import { hasCycle } from "../validation/dependencies.ts";
@@ -50,7 +50,10 @@ function withAutoscaledCount(spec: RunSpec, { specs }: Pick<DesiredState, "specs
   const old = specs.get(id);
   const count = instanceCountOf(old ?? spec);
   const isPaused = count === 0 && old?.definition.autoscaling !== undefined;
-  return withInstanceCount(spec, isPaused ? 0 : withinBounds(autoscaling, count));
+  return withInstanceCount(
+    spec,
+    isPaused ? 0 : withinBounds(withoutMoreWriters(autoscaling, spec, count), count),
+  );
 }
 
 /** @param isScaling the request is about the count itself */

@@ -58,10 +58,11 @@ function withHostPorts(container: PodContainer): PodContainer {
 function withSchedulingDefaults(pod: Pod): PodSchedulingPolicy {
   const { backoff, killSelection, placement, unreachableStrategy, upgrade } = pod.scheduling ?? {};
   const isResident = hasPersistentVolume(pod);
+  const defaults = isResident || hasWritableVolume(pod) ? residentUpgradeStrategy : defaultUpgradeStrategy;
+  const maximumOverCapacity = upgrade?.maximumOverCapacity ?? defaults.maximumOverCapacity;
   return {
     backoff: backoff ?? { backoff: 1, backoffFactor: 1.15, maxLaunchDelay: 300 },
-    upgrade:
-      upgrade ?? (isResident || hasWritableVolume(pod) ? residentUpgradeStrategy : defaultUpgradeStrategy),
+    upgrade: upgrade === undefined ? defaults : { ...upgrade, maximumOverCapacity },
     placement: placement ?? {},
     killSelection: killSelection ?? "YOUNGEST_FIRST",
     unreachableStrategy:

@@ -190,7 +190,7 @@ const backoff = object<PodSchedulingBackoffStrategy>({
 });
 const upgrade = object<PodUpgradeStrategy>({
   minimumHealthCapacity: withDefault(fraction, 1),
-  maximumOverCapacity: withDefault(fraction, 1),
+  maximumOverCapacity: optional(fraction),
 });
 const placement = object<PodPlacementPolicy>({
   constraints: omitIfEmpty(list(constraint, { unique: true })),

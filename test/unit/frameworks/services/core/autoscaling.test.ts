@@ -188,3 +188,35 @@ describe("a definition", () => {
     });
   });
 });
+
+describe("a service with a writable volume", () => {
+  const container = (mode: "RW" | "RO") =>
+    ({
+      type: "DOCKER",
+      docker: { image: "postgres" },
+      volumes: [{ name: "data", containerPath: "/data", mode }],
+    }) as AppDefinition["container"];
+
+  // These definitions are stored without the API, as an earlier release stored them.
+  test.each([
+    [{}, "RW", 1],
+    [{ autoscaling: { ...POLICY, minInstances: 3 } }, "RW", 1],
+    [{ instances: 2 }, "RW", 2],
+    [{ labels: { TEPUI_SHARED_VOLUMES: "true" } }, "RW", 5],
+    [{}, "RO", 5],
+  ] as const)("with %j and the mode %s grows to %i", async (fields, mode, count) => {
+    const world = await autoscaled({
+      instances: 1,
+      container: container(mode),
+      ...fields,
+    } as Partial<AppDefinition>);
+    expect(await load(world, 2_000)).toBe(count);
+    expect(JSON.stringify(recordOf(world)).includes("would all write to volume data")).toBe(count < 5);
+  });
+
+  test("gets no second instance from minInstances", () => {
+    const requests = new Requests();
+    const app = { id: "/db", container: container("RW"), autoscaling: { ...POLICY, minInstances: 2 } };
+    expect(requests.post(app) ?? requests.app("/db")?.instances).toBe(1);
+  });
+});

@@ -1,6 +1,7 @@
 // Instances follow their named volumes, and a service never has more writers on a volume than it asked for.
 import { expect, test } from "vitest";
 import { volumeRequests } from "../../../../../src/contract/named-volumes.ts";
+import { upgradeStrategyOf } from "../../../../../src/frameworks/services/core/run-spec.ts";
 import { Requests } from "../definitions/samples.ts";
 import { deployed, instancesOf, SECOND, taskIdsOf } from "./scenario.ts";
 import { World } from "./world.ts";
@@ -124,4 +125,20 @@ test("a drain does not move the instance, which returns with its agent", async (
   world.cluster.reactivate(agent);
   await world.clock.advance(10 * SECOND);
   expect(agentsOf(world)).toEqual([agent]);
+});
+
+test("a pod that sets only minimumHealthCapacity gets no surge", () => {
+  const requests = new Requests();
+  const container = {
+    name: "db",
+    image: { kind: "DOCKER", id: "postgres" },
+    resources: { cpus: 0.1, mem: 64 },
+  };
+  const scheduling = { upgrade: { minimumHealthCapacity: 0 } };
+  const surgeWith = (id: string, volumes: readonly object[]) => {
+    expect(requests.postPod({ id, containers: [{ ...container, volumes }], scheduling })).toBeUndefined();
+    const spec = requests.desired.specs.get(id);
+    return spec && upgradeStrategyOf(spec).maximumOverCapacity;
+  };
+  expect([surgeWith("/a", [volume("pgdata")]), surgeWith("/b", [])]).toEqual([0, 1]);
 });
