@@ -9,7 +9,7 @@ import type { Environment, Machine } from "../../machines/machine.ts";
 import { type SetupCluster, startSetupCluster, workDirectory } from "../../machines/setup-cluster.ts";
 import { POSTGRES, pushImages } from "../application/images.ts";
 
-const POLL = { timeout: 120_000, interval: 500 };
+const POLL = { timeout: 90_000, interval: 1_000 };
 const HOST_PORT = 31_432;
 const INGRESS_PORT = 9_432;
 const PSQL = "env PGPASSWORD=secret PGCONNECT_TIMEOUT=20 psql -U postgres -qtA";
@@ -54,7 +54,7 @@ async function containerAddress(): Promise<string> {
 
 async function killAgentOf(machine: Machine): Promise<void> {
   await cluster.stop(machine, "agent", "SIGKILL");
-  await expect.poll(() => run("tepui volume ls"), POLL).toContain("Its tasks may still run there");
+  await expect.poll(() => run("tepui volume ls 2>&1"), POLL).toContain("Its tasks may still run there");
 }
 
 /** Only the clients on the database's own machine still reach it. */
