@@ -7,9 +7,10 @@ import type { DeclaredHealth } from "../../dns/zone/declared-health.ts";
 import { checkedHealth } from "../../dns/zone/read-task.ts";
 import { ipVersionOf } from "../../kernel/address.ts";
 import { overlaps } from "../../kernel/cidr.ts";
+import type { EncodedMessage } from "../../kernel/encoded-message.ts";
 import type { AgentId, FrameworkId, TaskId } from "../../kernel/ids.ts";
 import { findTask } from "../../state/lookups.ts";
-import type { ClusterState, Task } from "../../state/model.ts";
+import type { ClusterState } from "../../state/model.ts";
 import type { TaskNetwork } from "../../state/network/model.ts";
 import { namespaceOfTask } from "../../state/network/task-namespace.ts";
 import { isTerminal } from "../../state/statuses.ts";
@@ -49,7 +50,7 @@ export function readEndpoint(
   const spec = state.frameworks.get(frameworkId)?.spec;
   if (task?.network === undefined || spec === undefined || isTerminal(task.state)) return null;
   const { network, agentId, executorId } = task;
-  const statuses = agentStatuses(task);
+  const statuses = agentStatuses(task.statuses.map(encodedStatus));
   const isReady =
     hasDnsRecords(task) &&
     // A draining agent kills its other tasks at once, without a kill request in the log.
@@ -85,13 +86,9 @@ export function readEndpoint(
  * Newest first. Statuses that the master generated have neither an address nor a health check's result. A missing uuid
  * does not identify them: the status of a task that was adopted after a restore has none either.
  */
-export function agentStatuses({
-  statuses,
-}: {
-  readonly statuses: Readonly<Task["statuses"]>;
-}): readonly TaskStatus[] {
+export function agentStatuses(statuses: readonly (EncodedMessage | object)[]): readonly TaskStatus[] {
   return statuses
-    .flatMap((status) => decodeStored(messageTypes.TaskStatus, encodedStatus(status)) ?? [])
+    .flatMap((status) => decodeStored(messageTypes.TaskStatus, status) ?? [])
     .filter(({ source }) => source !== "SOURCE_MASTER")
     .reverse();
 }

@@ -2,6 +2,7 @@
 // a fence, the other agents reset the connections from and to it.
 
 import type { Range } from "../../allocator/resources/ranges.ts";
+import { type EncodedMessage, toEncodedMessage } from "../../kernel/encoded-message.ts";
 import type { AgentId } from "../../kernel/ids.ts";
 import type { RegisterAgent } from "../commands.ts";
 import type { Decision } from "../decide/decision.ts";
@@ -49,7 +50,7 @@ export function fenceRaised(state: ClusterState, { agentId, task: ref }: EventOf
       ...(task === undefined ? liveTasks(state, agent) : [task]).flatMap(hostPorts),
       ...fencesOf(state).flatMap((each) => (isReplaced(each) ? each.ports : [])),
     ],
-    ...(task && { task: { frameworkId: task.frameworkId, taskId: task.id, statuses: [...task.statuses] } }),
+    ...(task && { task: { frameworkId: task.frameworkId, taskId: task.id, statuses: storedStatuses(task) } }),
   };
   setFences(
     state.network,
@@ -150,6 +151,11 @@ function liveTasks(state: ClusterState, agent: Agent): readonly Task[] {
       (task) =>
         !isTerminal(task.state) || state.frameworks.get(task.frameworkId)?.unreachableTasks.has(task.id),
     );
+}
+
+/** Each master compacts a status at another time, so only this form is the same on all. */
+function storedStatuses({ statuses }: Task): readonly (EncodedMessage | object)[] {
+  return statuses.map(({ wire }) => (wire instanceof Uint8Array ? toEncodedMessage(wire) : wire));
 }
 
 function isAddressable(task: Task): boolean {

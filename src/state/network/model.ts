@@ -2,9 +2,9 @@
 // Records are immutable. Property names are part of the snapshot format.
 
 import type { Range } from "../../allocator/resources/ranges.ts";
+import type { EncodedMessage } from "../../kernel/encoded-message.ts";
 import type { AgentId, FrameworkId, Millis, TaskId, WallMillis } from "../../kernel/ids.ts";
 import type { EncryptionConfig, EncryptionReport } from "../../kernel/network/encryption-stages.ts";
-import type { TaskStatus } from "../model.ts";
 
 export interface NetworkState {
   /** Null until the first agent joins, and after the network is turned off. */
@@ -40,7 +40,7 @@ export interface Fence {
   readonly task?: {
     readonly frameworkId: FrameworkId;
     readonly taskId: TaskId;
-    readonly statuses: readonly TaskStatus[];
+    readonly statuses: readonly (EncodedMessage | object)[];
   };
 }
 
