@@ -119,13 +119,12 @@ export class Maintenance {
   #prune(state: ClusterState, pruning: Pruning): string {
     const agent = state.agents.get(pruning.agentId);
     const isLost = agent === undefined || agent.connection.kind === "unreachable";
+    // A restore of the masters may have brought back a shorter retention too.
+    const isFromBackup = pruning.turn < (state.restore?.revision ?? 0);
+    const refusal = isFromBackup ? "the masters were restored" : isLost ? "its agent is unreachable or gone" : null;
     const isConnected = this.#options.agents.isConnected(pruning.agentId);
-    if (this.#runner.get(PRUNE) === undefined && (isLost || isConnected))
-      this.#runner.start(
-        PRUNE,
-        pruneWork(state, pruning),
-        isLost ? "its agent is unreachable or gone" : null,
-      );
+    if (this.#runner.get(PRUNE) === undefined && (refusal !== null || isConnected))
+      this.#runner.start(PRUNE, pruneWork(state, pruning), refusal);
     return `agent ${agent?.spec.hostname} prunes the repository${isConnected ? "" : ", and is not connected"}`;
   }
 
