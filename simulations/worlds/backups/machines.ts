@@ -1,12 +1,13 @@
 // Runs the production code for backups on each simulated master and agent, against the model of restic.
 import { BackupJobs } from "../../../src/agents/backups/backup-jobs.ts";
-import type { Backup } from "../../../src/agents/backups/context.ts";
-import type { BackupHost, Capture } from "../../../src/agents/backups/ports.ts";
+import type { Backup, BackupHost } from "../../../src/agents/backups/context.ts";
+import type { Capture } from "../../../src/agents/backups/ports.ts";
+import { Restic } from "../../../src/agents/backups/restic.ts";
 import { saveData, savePrecopy } from "../../../src/agents/backups/save.ts";
+import { BackupUploads, type Upload } from "../../../src/api/backups/uploads.ts";
 import { createVolumeBackups } from "../../../src/api/backups/volume-backups.ts";
 import type { BaseContext } from "../../../src/api/base-context.ts";
 import type { SecretBox } from "../../../src/api/store/secrets.ts";
-import { BackupUploads } from "../../../src/host/backups/uploads.ts";
 import { assertDefined } from "../../../src/kernel/assert.ts";
 import type { Random } from "../../../src/kernel/ports.ts";
 import { chance } from "../../../src/kernel/random.ts";
@@ -77,7 +78,11 @@ export class BackupMachines implements SimulatedBackups, Storage {
       return { directory: "", intervalMs: 0, newest: { file, ageMs: 0 }, error: null, isStale: false };
     };
     const schedule = { status, stop: () => undefined };
-    new BackupUploads({ schedule, master, secrets: PLAIN_TEXT, program: async () => program, clock, logger });
+    const run = (upload: Upload) => {
+      const restic = new Restic({ ...upload, program, clock });
+      return restic.withRetries(() => restic.run(upload.args, upload));
+    };
+    new BackupUploads({ schedule, master, secrets: PLAIN_TEXT, run, clock, logger });
     return createVolumeBackups(context, PLAIN_TEXT, SCHEDULE);
   }
 

@@ -1,6 +1,7 @@
 // Checks the repository, and finds the backups that need its damaged data.
-import { type BackupJobResult, DAMAGED_BACKUPS_MAX } from "../../contract/backups/frames.ts";
+import type { BackupJobResult } from "../../contract/backups/frames.ts";
 import { BACKUP_ID_CHARACTERS } from "../../contract/backups/tags.ts";
+import { DAMAGED_BACKUPS_MAX } from "../../kernel/volumes/backup-policy.ts";
 import { batches } from "./repository.ts";
 import type { Restic } from "./restic.ts";
 

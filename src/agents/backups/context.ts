@@ -7,6 +7,7 @@ import type { ContainerCall } from "../supervisor/container-call-types.ts";
 import type { Core } from "../supervisor/core.ts";
 import type { CallReply } from "../supervisor/effects.ts";
 import { BACKUP_POLL_MS, BACKUP_SETTLE_MS_MAX } from "./limits.ts";
+import type { Capture, Fingerprint, LockPorts } from "./ports.ts";
 import type { Restic } from "./restic.ts";
 
 export interface AgentAccess {
@@ -28,6 +29,15 @@ export interface JobContext extends AgentAccess {
 }
 
 export type Backup = Extract<BackupJob, { do: "backup" }> & JobContext;
+
+export interface BackupHost extends LockPorts {
+  /** Undoes what a crash left. */
+  recover(): Promise<void>;
+  /** Saves the volume's data at one instant. */
+  capture(backup: Backup): Promise<Capture>;
+  /** Fills a new volume, or with `scratchBytes`, a temporary directory of that size beside it. */
+  restore(context: JobContext, backupId: string, scratchBytes?: number): Promise<Fingerprint>;
+}
 
 /** @throws Error with the message if the condition does not hold in time */
 export async function waitUntil(

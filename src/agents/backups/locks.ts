@@ -8,7 +8,7 @@ import { partition } from "../../kernel/lists.ts";
 import type { Clock, Random } from "../../kernel/ports.ts";
 import { randomUuid } from "../../kernel/random.ts";
 import { LOCK_EXPIRY_MS, LOCK_UNCHANGED_MS_MIN } from "./limits.ts";
-import type { BackupHost, Invocation, ResticOutput } from "./ports.ts";
+import type { Invocation, LockPorts, ResticOutput } from "./ports.ts";
 import { QUERY, type Restic } from "./restic.ts";
 
 /** No process that takes a lock has it. */
@@ -23,7 +23,7 @@ interface Lock {
   readonly firstSeenAt: number;
 }
 
-export interface LockKeeperOptions extends Pick<BackupHost, "program" | "journal" | "removeFile"> {
+export interface LockKeeperOptions extends LockPorts {
   readonly clock: Clock;
   readonly random: Random;
 }

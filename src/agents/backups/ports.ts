@@ -1,6 +1,5 @@
 // What backup jobs need from the machine. The simulator has its own implementations.
 import type { RepositoryAccess } from "../../contract/backups/frames.ts";
-import type { Backup, JobContext } from "./context.ts";
 
 export interface Invocation {
   readonly args: readonly string[];
@@ -53,15 +52,9 @@ export interface Capture {
   readonly pausedMs: number;
 }
 
-export interface BackupHost {
+export interface LockPorts {
   readonly program: ResticProgram;
   readonly journal: LockJournal;
   /** Succeeds if it is missing. */
   removeFile(path: string): Promise<void>;
-  /** Undoes what a crash left. */
-  recover(): Promise<void>;
-  /** Saves the volume's data at one instant. */
-  capture(backup: Backup): Promise<Capture>;
-  /** Fills a new volume, or with `scratchBytes`, a temporary directory of that size beside it. */
-  restore(context: JobContext, backupId: string, scratchBytes?: number): Promise<Fingerprint>;
 }

@@ -8,7 +8,6 @@ import {
   RESTIC_QUERY_MS_MAX,
   RESTIC_RUN_MS_MAX,
 } from "./limits.ts";
-import type { LockKeeper } from "./locks.ts";
 import type { Invocation, ResticOutput, ResticProgram } from "./ports.ts";
 
 const LOCKED = "repository is already locked";
@@ -28,7 +27,7 @@ export interface ResticOptions {
   /** Ends restic. Its reason becomes the error. */
   readonly signal: AbortSignal;
   /** Without it, no lock is ever removed. */
-  readonly locks?: LockKeeper;
+  readonly locks?: Pick<ResticProgram, "run"> & { release(restic: Restic): Promise<void> };
 }
 
 export interface RunOptions extends Partial<Omit<Invocation, "args" | "repository">> {

@@ -4,8 +4,7 @@ import { assertDefined } from "../../kernel/assert.ts";
 import { errorMessage } from "../../kernel/errors.ts";
 import { findVolumes, NAMED_VOLUMES_ROLE } from "../volumes/volumes.ts";
 import { showsDamage } from "./check.ts";
-import { type Backup, type JobContext, waitUntil } from "./context.ts";
-import type { BackupHost } from "./ports.ts";
+import { type Backup, type BackupHost, type JobContext, waitUntil } from "./context.ts";
 import { bytesOf, differencesFrom, findRecord, recordBackup } from "./record.ts";
 import { runCommand } from "./users.ts";
 

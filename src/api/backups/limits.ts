@@ -23,3 +23,7 @@ export const BACKUP_TEXT_CHARACTERS_MAX = 2_048;
 export const BACKUP_PASSWORD_CHARACTERS_MIN = 12;
 /** An urgent prune holds back new backups only while those that run are younger than this. */
 export const PRUNE_HOLD_MS_MAX = 120_000;
+/** How often a master checks for a backup to upload, the delay after a failed upload, and the time for one. */
+export const BACKUP_UPLOAD_CHECK_MS = 2_000;
+export const BACKUP_UPLOAD_RETRY_MS = 60_000;
+export const BACKUP_UPLOAD_MS_MAX = 1_800_000;

@@ -121,7 +121,11 @@ export class Maintenance {
     const isLost = agent === undefined || agent.connection.kind === "unreachable";
     // A restore of the masters may have brought back a shorter retention too.
     const isFromBackup = pruning.turn < (state.restore?.revision ?? 0);
-    const refusal = isFromBackup ? "the masters were restored" : isLost ? "its agent is unreachable or gone" : null;
+    const refusal = isFromBackup
+      ? "the masters were restored"
+      : isLost
+        ? "its agent is unreachable or gone"
+        : null;
     const isConnected = this.#options.agents.isConnected(pruning.agentId);
     if (this.#runner.get(PRUNE) === undefined && (refusal !== null || isConnected))
       this.#runner.start(PRUNE, pruneWork(state, pruning), refusal);

@@ -2,13 +2,16 @@
 // of log format 12 also `checksBackups`.
 
 import { isMessageObject } from "../../kernel/is-object.ts";
-import type { BackupPolicy, BackupSize, Retention } from "../../kernel/volumes/backup-policy.ts";
+import {
+  type BackupPolicy,
+  type BackupSize,
+  DAMAGED_BACKUPS_MAX,
+  type Retention,
+} from "../../kernel/volumes/backup-policy.ts";
 import { BACKUP_ID_CHARACTERS } from "./tags.ts";
 
 /** The newest backups that one list returns. With their tags, they fit into one frame. */
 export const BACKUPS_LISTED_MAX = 5_000;
-/** The damaged backups that a check names. */
-export const DAMAGED_BACKUPS_MAX = 20_000;
 export const BACKUP_ERROR_CHARACTERS_MAX = 600;
 
 export interface RepositoryAccess {

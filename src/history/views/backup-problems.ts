@@ -1,6 +1,6 @@
 // The problems of the backups of named volumes.
 import type { Namespace } from "../../access/namespaces.ts";
-import { sizeDropText } from "../../contract/backups/texts.ts";
+import { sizeDropText } from "../../kernel/volumes/backup-texts.ts";
 import { backupLimitText, isBackupFailing, isBackupStale } from "../../state/backups/model.ts";
 import type { BackupRepository } from "../../state/backups/types.ts";
 import type { ClusterState } from "../../state/model.ts";

@@ -1,8 +1,9 @@
 // Runs a master's scheduled backups with the real clock and disk.
 import { join, resolve } from "node:path";
 import { Worker } from "node:worker_threads";
-import type { ResticProgram } from "../../agents/backups/ports.ts";
+import { Restic } from "../../agents/backups/restic.ts";
 import { ResticProcesses } from "../../agents/backups/restic-process.ts";
+import type { Upload } from "../../api/backups/uploads.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import type { Master } from "../../master/types.ts";
 import { nodeClock } from "../node/clock.ts";
@@ -31,10 +32,11 @@ export function startBackups(
   });
 }
 
-export async function prepareUpload(directory: string): Promise<ResticProgram> {
-  const program = new ResticProcesses(join(directory, ".restic"), nodeClock);
+export async function runUpload(upload: Upload): Promise<void> {
+  const program = new ResticProcesses(join(upload.cwd, ".restic"), nodeClock);
   await program.removeTemporaryFiles();
-  return program;
+  const restic = new Restic({ ...upload, program, clock: nodeClock });
+  await restic.withRetries(() => restic.run(upload.args, upload));
 }
 
 function currentSeries(master: Pick<Master, "status">): Series | null {

@@ -15,7 +15,3 @@ export const BACKUP_RETRY_MS_MAX = 600_000;
 export const BACKUP_RESERVE_FRACTION = 0.05;
 export const BACKUP_RESERVE_BYTES_MIN = 256 * 1024 ** 2;
 export const BACKUP_RESERVE_BYTES_MAX = 2 * 1024 ** 3;
-/** How often a master checks for a backup to upload, the delay after a failed upload, and the time for one. */
-export const BACKUP_UPLOAD_CHECK_MS = 2_000;
-export const BACKUP_UPLOAD_RETRY_MS = 60_000;
-export const BACKUP_UPLOAD_MS_MAX = 1_800_000;

@@ -4,6 +4,7 @@ import { randomUUID } from "node:crypto";
 import { chmod } from "node:fs/promises";
 import { join } from "node:path";
 import { RateLimiter } from "../../access/rate-limits.ts";
+import { BackupUploads } from "../../api/backups/uploads.ts";
 import {
   type Advertised,
   AgentLinks,
@@ -38,9 +39,8 @@ import {
   openMasterAccess,
 } from "../auth/master-access.ts";
 import { openStoreKey } from "../auth/store-key.ts";
-import { prepareUpload, startBackups } from "../backups/backups.ts";
+import { runUpload, startBackups } from "../backups/backups.ts";
 import type { BackupSettings } from "../backups/schedule.ts";
-import { BackupUploads } from "../backups/uploads.ts";
 import { type Whitelist, watchWhitelist } from "../config/whitelist.ts";
 import { type DnsConfig, dnsContact, type RunningDns, startDns } from "../dns/dns.ts";
 import { addressesToListenOn } from "../dns/own-addresses.ts";
@@ -159,8 +159,7 @@ export async function runMaster(config: MasterConfig): Promise<RunningMaster> {
   const expiries = await startExpiryWatch(config, master);
   const schedule = config.backups && startBackups(config.backups, dataDirectory, master, logger);
   const backups =
-    schedule &&
-    new BackupUploads({ schedule, master, secrets, program: prepareUpload, clock: nodeClock, logger });
+    schedule && new BackupUploads({ schedule, master, secrets, run: runUpload, clock: nodeClock, logger });
   const links = new AgentLinks();
   const api = buildApi(config, {
     links,

@@ -29,6 +29,9 @@ export const BACKUP_POLICY_DEFAULT: BackupPolicy = {
   pauseMsMax: 60_000,
 };
 
+/** The backups that count as damaged at one time. */
+export const DAMAGED_BACKUPS_MAX = 20_000;
+
 export interface BackupSize {
   readonly backupId: string;
   /** The sum of the sizes of its files. */

@@ -1,5 +1,5 @@
 // Requests and records checks of the backup repository, and verifications of single backups.
-import { DAMAGED_BACKUPS_MAX } from "../../contract/backups/frames.ts";
+import { DAMAGED_BACKUPS_MAX } from "../../kernel/volumes/backup-policy.ts";
 import { accepted, type Decision, dropped, rejected } from "../decide/decision.ts";
 import type { Event } from "../events.ts";
 import type { ClusterState } from "../model.ts";

@@ -29,6 +29,7 @@ interface RestoreFlags extends VolumeFlags {
   readonly id?: string;
   readonly from?: string;
   readonly replace?: true;
+  readonly skipCheck?: true;
   readonly cancel?: true;
   readonly detach?: true;
 }
@@ -116,9 +117,10 @@ function addRestore(parent: Command): Command {
     .option("--from <name>", "restore a backup of this other volume")
     .option(
       "--agent <agent>",
-      "ID or hostname (default: the volume's agent, or the one with the most free disk space)",
+      "ID or hostname (default: the volume's agent, or another that can run its tasks)",
     )
     .option("--replace", "delete the volume's present data once the restore has succeeded")
+    .option("--skip-check", "with --agent: restore although the data or its tasks may not fit there")
     .option("--cancel", "cancel the running restore")
     .option("--detach", "do not wait for the restore")
     .action(restoreVolume);
@@ -181,13 +183,13 @@ async function dismiss(name: string, flags: BackupFlags): Promise<void> {
 }
 
 async function restoreVolume(name: string, flags: RestoreFlags): Promise<void> {
-  const { at, id, agent, replace, cancel, detach, json } = flags;
+  const { at, id, agent, replace, skipCheck, cancel, detach, json } = flags;
   const query = await volumeQuery(name, flags);
   const from = flags.from && normalize(qualifyScopedName(flags.from, flags));
   const path = `${BACKUP_PATHS.restores}?${query}`;
   const started = await (cancel
     ? sendChange<VolumeBackupStatus>(flags, "DELETE", path)
-    : sendChange<VolumeBackupStatus>(flags, "POST", path, { at, id, from, agent, replace }));
+    : sendChange<VolumeBackupStatus>(flags, "POST", path, { at, id, from, agent, replace, skipCheck }));
   const { backupId, hostname } = started.restore ?? {};
   if (json !== true)
     print(

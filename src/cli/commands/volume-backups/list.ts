@@ -1,11 +1,12 @@
 // `tepui volume backups`: lists, verifies and deletes the backups in the repository.
-import { formatSize } from "../../../contract/backups/texts.ts";
+
 import {
   BACKUP_PATHS,
   type VolumeBackupInfo,
   type VolumeBackupListing,
   type VolumeBackupStatus,
 } from "../../../contract/backups/views.ts";
+import { formatSize } from "../../../kernel/volumes/backup-texts.ts";
 import { RejectedError } from "../../client/http.ts";
 import { readRepository, sendChange } from "../../client/volume-backups.ts";
 import { isInScope } from "../../flags/namespace-scope.ts";

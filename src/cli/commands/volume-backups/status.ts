@@ -1,10 +1,11 @@
 // Waits for a job on a volume, and prints the state of its backups.
-import { sizeDropText } from "../../../contract/backups/texts.ts";
+
 import {
   BACKUP_PATHS,
   type BackupActivity,
   type VolumeBackupStatus,
 } from "../../../contract/backups/views.ts";
+import { sizeDropText } from "../../../kernel/volumes/backup-texts.ts";
 import { pollUntil } from "../../client/volume-backups.ts";
 import { print, printNotice } from "../../output/terminal.ts";
 import type { VolumeFlags } from "../cluster/volume-names.ts";

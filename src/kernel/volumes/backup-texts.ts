@@ -1,5 +1,5 @@
 // Sentences about backups that the problem list and the CLI share.
-import type { VolumeBackupStatus } from "./views.ts";
+import type { BackupSize } from "./backup-policy.ts";
 
 const BYTE_UNITS = ["B", "KB", "MB", "GB", "TB"];
 
@@ -8,7 +8,7 @@ export function formatSize(bytes: number): string {
   return `${Number((bytes / 1_024 ** unit).toFixed(1))} ${BYTE_UNITS[unit]}`;
 }
 
-export function sizeDropText(name: string, drop: NonNullable<VolumeBackupStatus["drop"]>): string {
+export function sizeDropText(name: string, drop: BackupSize & { readonly bytesAfter: number }): string {
   const sizes = `from ${formatSize(drop.bytes)} to ${formatSize(drop.bytesAfter)}`;
   return `Volume ${name} shrank ${sizes}, so backup ${drop.backupId} from before is kept. Restore it with --id, or run tepui volume backup ${name} --accept-size.`;
 }

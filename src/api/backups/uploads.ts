@@ -1,23 +1,29 @@
 // Uploads a master's newest scheduled backup to the repository of the volumes' backups, if the admin has asked for that.
 import { basename, dirname } from "node:path";
-import type { ResticProgram } from "../../agents/backups/ports.ts";
-import { Restic } from "../../agents/backups/restic.ts";
-import { openAccess } from "../../api/backups/secrets.ts";
-import type { SecretBox } from "../../api/store/secrets.ts";
+import type { RepositoryAccess } from "../../contract/backups/frames.ts";
 import { MASTER_BACKUP_TAG } from "../../contract/backups/views.ts";
 import type { BackupStatus } from "../../contract/metrics/backup-status.ts";
 import { errorMessage } from "../../kernel/errors.ts";
 import type { Clock, Logger, Timer } from "../../kernel/ports.ts";
 import type { Master } from "../../master/types.ts";
+import type { SecretBox } from "../store/secrets.ts";
 import { BACKUP_UPLOAD_CHECK_MS, BACKUP_UPLOAD_MS_MAX, BACKUP_UPLOAD_RETRY_MS } from "./limits.ts";
-import type { BackupSchedule } from "./schedule.ts";
+import { openAccess } from "./secrets.ts";
+
+export interface Upload {
+  readonly repository: RepositoryAccess;
+  readonly args: readonly string[];
+  readonly cwd: string;
+  readonly timeoutMs: number;
+  readonly signal: AbortSignal;
+}
 
 export interface BackupUploadsOptions {
-  readonly schedule: Pick<BackupSchedule, "status" | "stop">;
+  readonly schedule: { status(): BackupStatus; stop(): void };
   readonly master: Pick<Master, "state" | "status">;
   readonly secrets: SecretBox | null;
-  /** Prepares restic to upload from the directory. */
-  program(directory: string): Promise<ResticProgram>;
+  /** Runs restic, again while the repository is locked. */
+  run(upload: Upload): Promise<unknown>;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -72,8 +78,6 @@ export class BackupUploads {
     if (hasMasters !== true || pruning !== undefined || upload === this.#uploaded) return;
     const access = openAccess(state, secrets);
     if (!access.ok) throw new Error(access.error);
-    const program = await this.#options.program(dirname(file));
-    const restic = new Restic({ program, repository: access.value, clock, signal: this.#stopped.signal });
     // With the upload's time, an old backup of a restarted master would become restic's `latest`.
     const time = new Date(writtenAt).toISOString().slice(0, 19).replace("T", " ");
     const flags = [
@@ -81,8 +85,13 @@ export class BackupUploads {
       `--tag=${MASTER_BACKUP_TAG},cluster=${state.clusterId}`,
       `--time=${time}`,
     ];
-    const options = { cwd: dirname(file), timeoutMs: BACKUP_UPLOAD_MS_MAX };
-    await restic.withRetries(() => restic.run(["backup", ...flags, basename(file)], options));
+    await this.#options.run({
+      repository: access.value,
+      args: ["backup", ...flags, basename(file)],
+      cwd: dirname(file),
+      timeoutMs: BACKUP_UPLOAD_MS_MAX,
+      signal: this.#stopped.signal,
+    });
     this.#uploaded = upload;
   }
 }
