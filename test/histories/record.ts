@@ -225,7 +225,10 @@ function useNetwork(cluster: Cluster): boolean {
 }
 
 function fenceAgent(cluster: Cluster): boolean {
-  const agentId = cluster.agent();
+  // Its machine may be down for maintenance.
+  const { decision } = cluster.tryRegister();
+  if (decision.kind === "rejected" || decision.reply?.kind !== "registered") return false;
+  const { agentId } = decision.reply;
   joinNetwork(cluster, agentId, networkReport("10.0.3.1"));
   const offer = cluster.allocate().find((each) => each.agentId === agentId);
   if (offer !== undefined)
