@@ -3,6 +3,7 @@ import type { VolumeBackupStatus } from "../../contract/backups/views.ts";
 import { isUnused } from "../../state/backups/model.ts";
 import { dataPathOf, findNamedVolume, replacesAbsentCopy } from "../../state/named-volumes/model.ts";
 import type { VolumeName } from "../../state/named-volumes/types.ts";
+import { hasFences } from "../../state/network/fences.ts";
 import type { ApiContext } from "../context.ts";
 import { legacyJson, type Reply, text } from "../http/reply.ts";
 
@@ -37,7 +38,9 @@ export function statusReply({ master, volumeBackups }: ApiContext, { owner, name
             error: restore.error ?? null,
             keptAs: restore.keptAs ?? null,
             differences: restore.differences ?? null,
-            ...(replacesAbsentCopy(state, volume) && { absentCopy: { hostname, path: dataPathOf(volume) } }),
+            ...(replacesAbsentCopy(state, volume) && {
+              absentCopy: { hostname, path: dataPathOf(volume), isFenced: hasFences(state) },
+            }),
           },
   };
   return legacyJson(JSON.stringify(status), null);

@@ -117,6 +117,11 @@ export interface VolumeBackupStatus {
     /** How the restored files differ from those that were backed up. */
     readonly differences?: string | null;
     /** While the restore runs: the former data, if its agent is absent. `path` is relative to the work directory. */
-    readonly absentCopy?: { readonly hostname: string; readonly path: string };
+    readonly absentCopy?: {
+      readonly hostname: string;
+      readonly path: string;
+      /** Agents reset their connections to its tasks once the restore has succeeded. */
+      readonly isFenced: boolean;
+    };
   } | null;
 }

@@ -140,7 +140,7 @@ function fenceId(agentId: AgentId, task: TaskRef | undefined): string {
 }
 
 /** Only agents on the cluster network enforce fences. */
-function hasFences({ format, network }: ClusterState): boolean {
+export function hasFences({ format, network }: ClusterState): boolean {
   return format >= FENCES_SINCE && network.allocation !== null;
 }
 
