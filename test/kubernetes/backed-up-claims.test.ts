@@ -31,7 +31,7 @@ const DB = pod(
 
 /** Lists the frozen cgroups during a consistent pass. */
 const restic = (file: string) => `#!/bin/sh
-case "$*" in *consistency=*)
+case "$*" in *tepui-data*consistency=*)
   grep -rlxE 'FROZEN|frozen 1' /sys/fs/cgroup --include freezer.state --include cgroup.events > ${file} 2> /dev/null;; esac
 exec /usr/bin/restic "$@"`;
 
