@@ -13,7 +13,7 @@ import type { Clock, Logger, Random } from "../../kernel/ports.ts";
 import { checkRepository } from "./check.ts";
 import type { AgentAccess, BackupHost } from "./context.ts";
 import { BACKUP_RESULTS_MAX } from "./limits.ts";
-import { LockKeeper } from "./locks.ts";
+import { LockTracker } from "./locks.ts";
 import { pruneRepository } from "./prune.ts";
 import { listSnapshots, measureSnapshots, openRepository } from "./repository.ts";
 import { Restic } from "./restic.ts";
@@ -39,7 +39,7 @@ const LOCKING: readonly BackupJob["do"][] = ["backup", "prune"];
 
 export class BackupJobs {
   readonly #options: BackupJobsOptions;
-  readonly #locks: LockKeeper;
+  readonly #locks: LockTracker;
   readonly #running = new Map<string, Running>();
   readonly #results = new Map<string, BackupJobResult>();
   readonly #stopped = new AbortController();
@@ -49,7 +49,7 @@ export class BackupJobs {
 
   constructor(options: BackupJobsOptions) {
     this.#options = options;
-    this.#locks = new LockKeeper({ ...options, ...options.host });
+    this.#locks = new LockTracker({ ...options, ...options.host });
   }
 
   /** Call before the runtime recovers its containers, or it takes those that a crash left frozen for paused. */

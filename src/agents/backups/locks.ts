@@ -23,13 +23,13 @@ interface Lock {
   readonly firstSeenAt: number;
 }
 
-export interface LockKeeperOptions extends LockPorts {
+export interface LockTrackerOptions extends LockPorts {
   readonly clock: Clock;
   readonly random: Random;
 }
 
-export class LockKeeper {
-  readonly #options: LockKeeperOptions;
+export class LockTracker {
+  readonly #options: LockTrackerOptions;
   readonly #running = new Set<string>();
   /** A copy of the journal's entries of this process, because a full disk takes none. */
   readonly #ended = new Set<string>();
@@ -37,7 +37,7 @@ export class LockKeeper {
   #seen = new Map<string, Lock>();
   #last: Promise<unknown> = Promise.resolve();
 
-  constructor(options: LockKeeperOptions) {
+  constructor(options: LockTrackerOptions) {
     this.#options = options;
   }
 

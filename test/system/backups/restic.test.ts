@@ -13,7 +13,7 @@ import { checkRepository, showsDamage } from "../../../src/agents/backups/check.
 import type { Backup } from "../../../src/agents/backups/context.ts";
 import { createBackupHost } from "../../../src/agents/backups/host.ts";
 import { RESTIC_STALL_MS } from "../../../src/agents/backups/limits.ts";
-import { LockKeeper } from "../../../src/agents/backups/locks.ts";
+import { LockTracker } from "../../../src/agents/backups/locks.ts";
 import { pruneRepository } from "../../../src/agents/backups/prune.ts";
 import { differencesFrom, findRecord, recordBackup } from "../../../src/agents/backups/record.ts";
 import { listSnapshots, openRepository } from "../../../src/agents/backups/repository.ts";
@@ -46,7 +46,7 @@ const use = (restic: string) => vi.stubEnv("PATH", `${dirname(restic)}:${PATH}`)
 
 function agentOf(location: string, clock: Clock = nodeClock, signal = new AbortController().signal) {
   const host = createBackupHost(join(directory, "agent"), clock, {} as Logger);
-  const locks = new LockKeeper({ ...host, clock, random: nodeRandom() });
+  const locks = new LockTracker({ ...host, clock, random: nodeRandom() });
   const repository = { location, password: PASSWORD, ...(location.startsWith("s3:") && { s3: S3 }) };
   return { locks, restic: new Restic({ program: host.program, repository, clock, signal, locks }) };
 }
