@@ -126,6 +126,7 @@ export class SimRuntime {
       start: async (handler) => {
         mounted.handler = handler;
       },
+      pullImage: async () => undefined,
       launch: (spec) => this.#launch(mounted, spec),
       recover: (id) => this.#recover(mounted, id),
       inspect: async (id) => (this.containers.get(id)?.waitStatus === null ? "running" : "ended"),
