@@ -75,7 +75,8 @@ beforeAll(async () => {
   await writeFile(join(directory, "bin/restic"), RESTIC((await sh("command -v restic")).trim()), {
     mode: 0o755,
   });
-  await sh("umask 077; head -c 32 /dev/urandom | base64 > key; echo 'correct horse' > password");
+  // No other test has this password, because one test looks for it among all processes.
+  await sh("umask 077; head -c 32 /dev/urandom | base64 > key; echo 'battery staple' > password");
   vi.stubEnv("PATH", `${directory}/bin:${process.env.PATH}`);
   const masterFlags = ["--store-key", join(directory, "key")];
   cluster = await startTestCluster({
@@ -122,7 +123,7 @@ test("a pause stops the writes, and ends when the agent is killed; the backup th
   const file = join(await dataOf("live"), "a");
   const { result, resume } = await stalled(() => cli("volume backup live"));
   const frozen = await readFile(file, "utf8");
-  await expect(sh("grep -l 'correct [h]orse' /proc/[0-9]*/cmdline")).rejects.toMatchObject({ stdout: "" });
+  await expect(sh("grep -l 'battery [s]taple' /proc/[0-9]*/cmdline")).rejects.toMatchObject({ stdout: "" });
   await cli("volume ls");
   expect(await readFile(file, "utf8")).toBe(frozen);
   await cluster.agents[0]?.stop("SIGKILL");
