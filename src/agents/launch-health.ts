@@ -7,6 +7,9 @@ import type { Clock, Logger, Timer } from "../kernel/ports.ts";
 import { LAUNCH_DISK_FRACTION_MIN, LAUNCH_PROBE_INTERVAL_MS } from "./limits.ts";
 import type { RuntimeFailureCode } from "./runtime.ts";
 
+/** containerd and runc pass on only the text of ENOSPC. */
+const NO_SPACE = /no space left on device/i;
+
 export interface LaunchHealthOptions {
   readonly clock: Clock;
   readonly logger: Logger;
@@ -32,7 +35,8 @@ export class LaunchHealth {
     const disk = this.#options.diskStatus?.();
     const isFull =
       disk != null && disk.freeBytes < Math.min(DISK_FULL_BYTES, disk.sizeBytes * LAUNCH_DISK_FRACTION_MIN);
-    return isFull ? "its disk is full" : this.#probeError;
+    // A probe can fail before the next measurement of the disk.
+    return isFull || NO_SPACE.test(this.#probeError ?? "") ? "its disk is full" : this.#probeError;
   }
 
   onLaunchFailed(code: RuntimeFailureCode): void {
