@@ -68,7 +68,7 @@ test("a task that overfills a measured volume is stopped, and another can delete
     'Volume "shop/measured" holds 21 MB, more than its size of 10 MB',
   );
   await shop.run(job("measured", "sleep 5; rm /data/file"));
-  expect(await refusal("tepui volume resize measured 9G")).toContain("MB free");
+  expect(await refusal("tepui volume resize measured 1000")).toContain("MB free");
   expect((await bank.shell("tepui volume resize shop/measured 40")).code).not.toBe(0);
   await shop.run("tepui volume resize measured 40");
   await shop.run(job("measured", `${write("/data/file", 20)}; sleep 5`));
