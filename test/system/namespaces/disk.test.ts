@@ -64,8 +64,9 @@ test("Btrfs holds a volume to its size, until data is deleted or the volume is r
 
 test("a task that overfills a measured volume is stopped, and another can delete the data", async () => {
   await createVolume("measured", 1, "--size 10");
-  expect(await outputOfFailure(job("measured", `${write("/data/file", 20)}; sleep 200`))).toContain(
-    'Volume "shop/measured" holds 21 MB, more than its size of 10 MB',
+  expect(await outputOfFailure(job("measured", `${write("/data/file", 20)}; sleep 200`))).toMatch(
+    // The agent may measure the volume while the file is being written.
+    /Volume "shop\/measured" holds (1[1-9]|2[01]) MB, more than its size of 10 MB/,
   );
   await shop.run(job("measured", "sleep 5; rm /data/file"));
   expect(await refusal("tepui volume resize measured 1000")).toContain("MB free");
