@@ -43,7 +43,7 @@ let reference: ReferenceSite;
 let cluster: DockerCluster;
 
 beforeAll(async () => {
-  cluster = await startDockerCluster();
+  cluster = await startDockerCluster({ masters: 1 });
 });
 beforeAll(async () => {
   reference = await startReference();

@@ -16,19 +16,20 @@ export interface DockerCluster extends SetupCluster {
   connect(user: string, credentials: Environment, flags?: string): Promise<DockerClient>;
 }
 
-async function configure({ servers, workstation }: Site, production: string): Promise<void> {
+async function configure({ workstation }: Site, production: string, masters = 3): Promise<void> {
   async function change(file: string, settings: object): Promise<void> {
     const before = JSON.parse(await workstation.read(file));
     await workstation.write(file, JSON.stringify({ ...before, ...settings }));
   }
-  for (const number of servers.map((_, at) => at + 1)) {
+  for (let number = 1; number <= masters; number++) {
     await change(join(production, `m${number}`, "master.json"), MASTER_SETTINGS);
     await change(join(production, `m${number}`, "services.json"), { "docker-builder-image": BUILDER_IMAGE });
   }
 }
 
 export async function startDockerCluster(options: SetupClusterOptions = {}): Promise<DockerCluster> {
-  const cluster = await startSetupCluster({ prepare: configure, ...options });
+  const prepare = (site: Site, production: string) => configure(site, production, options.masters);
+  const cluster = await startSetupCluster({ prepare, ...options });
   await installDockerCli(cluster);
   async function connect(user: string, credentials: Environment, flags = ""): Promise<DockerClient> {
     const client = await createClient(cluster.workstation, user, "", credentials);

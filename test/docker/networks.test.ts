@@ -10,7 +10,7 @@ let shop: DockerClient;
 let bank: DockerClient;
 
 beforeAll(async () => {
-  cluster = await startDockerCluster();
+  cluster = await startDockerCluster({ masters: 1 });
   await cluster.workstation.run("tepui namespace create bank", { env: cluster.admin });
   shop = cluster.client;
   bank = await cluster.connect("lee", await cluster.member("lee", "bank", "developer"));

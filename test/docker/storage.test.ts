@@ -17,7 +17,7 @@ volumes: { media: { driver_opts: { type: none, o: bind, device: ${SHARE} } } }`;
 let cluster: DockerCluster;
 
 beforeAll(async () => {
-  cluster = await startDockerCluster();
+  cluster = await startDockerCluster({ masters: 1 });
   await cluster.client.run("docker pull busybox");
 });
 afterAll(() => cluster?.destroy());

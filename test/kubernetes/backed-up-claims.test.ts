@@ -38,7 +38,7 @@ exec /usr/bin/restic "$@"`;
 vi.setConfig({ testTimeout: 480_000 });
 
 beforeAll(async () => {
-  site = await startKubernetesSite();
+  site = await startKubernetesSite({ masters: 1 });
 });
 
 afterAll(() => site?.destroy());

@@ -27,7 +27,7 @@ let site: KubernetesSite;
 vi.setConfig({ testTimeout: 280_000 });
 
 beforeAll(async () => {
-  site = await startKubernetesSite();
+  site = await startKubernetesSite({ masters: 1 });
 });
 
 afterAll(() => site?.destroy());

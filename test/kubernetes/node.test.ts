@@ -60,7 +60,7 @@ async function directoryWith(program: string, version: string): Promise<string> 
 }
 
 beforeAll(async () => {
-  site = await startKubernetesSite({ agents: 1 });
+  site = await startKubernetesSite({ masters: 1, agents: 1 });
 }, 240_000);
 
 afterAll(() => site?.destroy());
@@ -140,9 +140,9 @@ test("only the pods that exceed their memory suffer, also after restarts of the 
   await expect.poll(() => host().run("pgrep -c -f '^sleep 1d$'"), POLL).toBe("3\n");
   const before = await host().run(survivors);
   await site.stop(host(), "agent", "SIGKILL");
-  for (const server of site.servers) await site.stop(server, "services", "SIGKILL");
+  for (const server of site.masters) await site.stop(server, "services", "SIGKILL");
   await site.start(host(), "agent");
-  for (const server of site.servers) await site.start(server, "services");
+  for (const server of site.masters) await site.start(server, "services");
   await vi.waitFor(() => startPod("volume", FILL_VOLUME), POLL);
   await startPod("heap", "exec dd if=/dev/zero of=/dev/null bs=2000M count=1");
   await startPod("shm", "exec dd if=/dev/zero of=/dev/shm/file bs=1M count=2000");

@@ -38,7 +38,7 @@ async function removeAll(): Promise<void> {
 }
 
 async function restartServices(): Promise<void> {
-  for (const server of site.servers) {
+  for (const server of site.masters) {
     await site.stop(server, "services");
     await site.start(server, "services");
   }
@@ -46,7 +46,7 @@ async function restartServices(): Promise<void> {
 }
 
 beforeAll(async () => {
-  site = await startKubernetesSite();
+  site = await startKubernetesSite({ masters: 1 });
   await run(`${CREATE} --node-idle-timeout 10`);
 });
 

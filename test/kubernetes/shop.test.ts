@@ -50,7 +50,7 @@ async function expectWorking(machines: KubernetesSite["servers"]): Promise<void>
 }
 
 beforeAll(async () => {
-  site = await startKubernetesSite();
+  site = await startKubernetesSite({ masters: 1 });
   await storeAddOnImages(site);
   await run(`${CREATE} --min-nodes 3 ${ADD_ON_FLAGS}`);
 }, 1_200_000);

@@ -15,6 +15,8 @@ const INSTALL_STEP =
   /^ *scp -r (\S+) root@(\S+?):(\S+) && ssh \S+ (?:'(.+) && )?systemctl enable --now (.+?)'?$/gm;
 
 export interface SetupCluster extends Site {
+  /** The servers that run a master and the services. */
+  readonly masters: readonly Machine[];
   /** The directory that `tepui setup` created. It is visible on all machines. */
   readonly production: string;
   /** The variables of `production/admin/env`. */
@@ -36,7 +38,10 @@ export interface SetupClusterOptions {
   readonly command?: readonly string[];
   /** The port ranges that the agents offer, such as `[80-80,31000-32000]`. */
   readonly ports?: string;
-  /** How many of the servers run a master and the services; all by default. */
+  /**
+   * How many of the servers run a master and the services; all by default. One needs less CPU time, and suits
+   * tests of what happens on the agents.
+   */
   readonly masters?: number;
   /** How many of the servers run an agent; all by default. */
   readonly agents?: number;
@@ -49,10 +54,11 @@ export interface SetupClusterOptions {
 export async function startSetupCluster(options: SetupClusterOptions = {}): Promise<SetupCluster> {
   const site = await createSite("setup", 3, options.command);
   const { servers, workstation } = site;
+  const masters = servers.slice(0, options.masters);
   const agents = servers.slice(0, options.agents);
   const list = (machines: readonly Machine[]) => machines.map(({ address }) => address).join(",");
   const steps = await workstation.run(
-    `tepui setup production --masters ${list(servers.slice(0, options.masters))} --agents ${list(agents)}`,
+    `tepui setup production --masters ${list(masters)} --agents ${list(agents)}`,
   );
   const production = join(workstation.home, "production");
   for (const [i, server] of agents.entries()) {
@@ -71,13 +77,15 @@ export async function startSetupCluster(options: SetupClusterOptions = {}): Prom
   };
   const cluster: SetupCluster = {
     ...site,
+    masters,
     production,
     admin,
     units,
     stop: ({ hostname }, daemon, signal) =>
       assertDefined(units.get(`${hostname}/tepui-${daemon}`), `${hostname}'s ${daemon}`).stop(signal),
     async start(machine, daemon) {
-      const dir = agents.includes(machine) ? `tepui-${daemon === "agent" ? "agent" : "master"}` : "tepui";
+      const hasBoth = agents.includes(machine) && masters.includes(machine);
+      const dir = hasBoth ? `tepui-${daemon === "agent" ? "agent" : "master"}` : "tepui";
       const file = `/etc/${dir}/tepui-${daemon}.service`;
       units.set(`${machine.hostname}/tepui-${daemon}`, await startUnit(machine, file));
     },
