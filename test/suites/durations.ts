@@ -3,10 +3,12 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import { BaseSequencer, type Reporter, type TestModule, type TestSpecification } from "vitest/node";
 import { secondsOf } from "./progress.ts";
+import { CONCURRENT_FILES } from "./workers.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
 const DURATIONS_FILE = join(import.meta.dirname, "durations.json");
 const NEW_FILE_SECONDS = 120;
+const LONG_FILE_SECONDS = 400;
 
 /** Seconds by path. Deleted files are omitted. */
 export function recordedDurations(): Readonly<Record<string, number>> {
@@ -21,9 +23,38 @@ export class LongestFirst extends BaseSequencer {
     const seconds = ({ moduleId }: TestSpecification) =>
       durations[relative(ROOT, moduleId)] ?? NEW_FILE_SECONDS;
     // Files that share a process stay together, because a file of another project replaces that process.
-    const isShared = ({ project }: TestSpecification) => Number(!project.config.isolate);
-    return (await super.sort(files)).toSorted((a, b) => isShared(a) - isShared(b) || seconds(b) - seconds(a));
+    const groupOf = ({ project: { config } }: TestSpecification) =>
+      2 * config.sequence.groupOrder + Number(!config.isolate);
+    const sorted = (await super.sort(files)).toSorted((a, b) => seconds(b) - seconds(a));
+    const inGroup = (group: number) => sorted.filter((file) => groupOf(file) === group);
+    const groups = [...new Set(sorted.map(groupOf))].sort((a, b) => a - b);
+    return groups.flatMap((group) => staggered(inGroup(group), seconds, CONCURRENT_FILES));
   }
+}
+
+/**
+ * Orders the files so that each long one starts about when the previous one ends. They have the largest clusters, and three of
+ * those use two cores while they are idle, so their tests time out.
+ * @param files longest first
+ */
+export function staggered<File>(
+  files: readonly File[],
+  seconds: (file: File) => number,
+  workers: number,
+): readonly File[] {
+  const short = files.filter((file) => seconds(file) < LONG_FILE_SECONDS);
+  const order: File[] = [];
+  let idleSeconds = 0;
+  for (const long of files.filter((file) => seconds(file) >= LONG_FILE_SECONDS)) {
+    order.push(long);
+    idleSeconds += seconds(long) * (workers - 1);
+    for (let next = short[0]; next !== undefined && idleSeconds > 0; next = short[0]) {
+      idleSeconds -= seconds(next);
+      order.push(next);
+      short.shift();
+    }
+  }
+  return [...order, ...short];
 }
 
 /** Updates the file for each test file that passes. */
