@@ -88,6 +88,13 @@ module.exports = {
       };
     }),
     {
+      name: "only-the-upgrade-reads-older-layouts",
+      severity: "error",
+      comment: "Let the framework declare what the kernel needs, and read it through src/kernel/upgrade.ts.",
+      from: { pathNot: "^src/kernel/(upgrade\\.ts$|legacy/)" },
+      to: { path: "^src/kernel/legacy/" },
+    },
+    {
       name: "frameworks-are-independent",
       severity: "error",
       comment: "Move what two frameworks need to src/frameworks/shared or src/frameworks/runtime.",

@@ -1,5 +1,5 @@
 // The actions that can be authorized, named as in Mesos' ACLs, and the objects that they apply to.
-import type { Workloads } from "../kernel/legacy/frameworks.ts";
+import type { Workloads } from "../kernel/built-in/frameworks.ts";
 
 /** Maps each action to the ACL field that lists its objects. */
 export const ACTIONS = {

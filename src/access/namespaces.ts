@@ -23,6 +23,8 @@ export interface Namespace {
   readonly since?: number;
   /** The size of its volumes' backups when they were last measured. Since format 11. */
   readonly backupsMb?: number;
+  /** The principals without its prefix that earlier releases gave only its tokens. Since format 12. */
+  readonly formerPrincipals?: readonly string[];
 }
 
 /** A principal's highest role in one namespace. */

@@ -33,6 +33,8 @@ export interface Principal {
   readonly hasDefaultRole?: true;
   /** Set if the token is valid only in this namespace. Other memberships of the principal's name do not apply. */
   readonly tokenNamespace?: string;
+  /** The name that an earlier release gave a namespace's token, if that is the built-in frameworks' principal. */
+  readonly formerName?: string;
   /** For a ticket: the token that requested it, whose memberships it has. */
   readonly parentTokenId?: string;
   /** The token or ticket stands in for a client certificate, which a master cannot forward. */

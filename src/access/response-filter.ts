@@ -1,8 +1,8 @@
 // Removes from a response the objects that the client may not view. Works on the protobuf messages of masters and
 // agents and on the JSON of the legacy endpoints, which use the same field names.
 
+import { pathOfReservations } from "../kernel/built-in/task-ids.ts";
 import { isMessageObject } from "../kernel/is-object.ts";
-import { pathOfReservations } from "../kernel/legacy/frameworks.ts";
 import type { AclObject, Permission } from "./actions.ts";
 import {
   anonymousResource,

@@ -1,5 +1,7 @@
 // The ACL objects of frameworks, tasks and executors.
-import { pathInId, withoutExecutorPrefix, workloadsOf } from "../kernel/legacy/frameworks.ts";
+import type { Named } from "../kernel/built-in/frameworks.ts";
+import { workloadsOf } from "../kernel/built-in/frameworks.ts";
+import { pathInId, withoutExecutorPrefix } from "../kernel/built-in/task-ids.ts";
 import type { AclObject } from "./actions.ts";
 import { namespaceNameOf } from "./namespaces.ts";
 import type { Principal } from "./principal.ts";
@@ -14,10 +16,10 @@ export function isMember(principal: Principal | null | undefined): boolean {
  * the work of only one.
  */
 export function frameworkScope(
-  name: string,
+  framework: Named,
   roles: readonly string[],
 ): Pick<AclObject, "workloads" | "namespace"> {
-  const builtIn = workloadsOf(name);
+  const builtIn = workloadsOf(framework);
   const [namespace, ...others] = new Set(roles.map(namespaceNameOf));
   return builtIn.workloads !== undefined || namespace === undefined || others.length > 0
     ? builtIn

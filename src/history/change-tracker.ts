@@ -95,6 +95,8 @@ const PART_BY_EVENT: { readonly [Kind in Event["kind"]]: StatePart | null } = {
   NamespaceDeleted: "cluster",
   NamespaceMemberSet: "cluster",
   NamespaceMemberRemoved: "cluster",
+  NamespacePrincipalsRecorded: null,
+  BuiltInPrincipalRecorded: "stores",
   PrincipalsConfined: null,
   PrincipalReleased: null,
   CertificateSeen: "cluster",

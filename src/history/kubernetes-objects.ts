@@ -1,6 +1,6 @@
 // The history omits Kubernetes' objects. No view reads them, and their writes would fill the event list and make
 // segments slow to load. The log itself has them all.
-import { holdsKubernetesObjects } from "../kernel/legacy/frameworks.ts";
+import { holdsKubernetesObjects } from "../kernel/built-in/frameworks.ts";
 import type { Entry } from "../state/codec.ts";
 import type { Event, EventOf } from "../state/events.ts";
 import type { ClusterState } from "../state/model.ts";

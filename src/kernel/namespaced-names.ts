@@ -17,6 +17,11 @@ export function namespaceOwner(namespaces: string): string {
   return `${OWNER_PREFIX}${namespaces}`;
 }
 
+/** The principal of a namespace's token. No other credential has a colon in its name. */
+export function namespacePrincipal(namespace: string, name: string): string {
+  return `${namespace}:${name}`;
+}
+
 /** Empty if the owner is a principal. */
 export function namespacesOfOwner(owner: string): readonly string[] {
   return owner.startsWith(OWNER_PREFIX) ? owner.slice(OWNER_PREFIX.length).split(",") : [];

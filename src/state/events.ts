@@ -177,6 +177,8 @@ export interface LeaderElected {
 }
 
 export type FrameworkLifecycleEvent =
+  /** The frameworks and stores of this principal that have a built-in name are the built-in ones. Since format 12. */
+  | { readonly kind: "BuiltInPrincipalRecorded"; readonly principal: string }
   | FrameworkSubscribed
   | FrameworkUpdated
   | {

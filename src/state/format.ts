@@ -73,3 +73,9 @@ export const NAMESPACE_IDENTITY_SINCE = 11;
 
 /** The first format with the event AgentResumed. */
 export const RESUMPTION_SINCE = 11;
+
+/** The first format that records the principal of the built-in frameworks, and those of the namespaces' older tokens. */
+export const BUILT_IN_PRINCIPAL_SINCE = 12;
+
+/** The first format in which store entries declare objects and gauges. */
+export const OBJECTS_SINCE = 12;

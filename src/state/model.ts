@@ -100,6 +100,8 @@ export interface ClusterState {
   deletedNamespaces: Map<string, DeletedNamespace>;
   /** By top-level role. Derived from the tasks and executors, so snapshots omit it. */
   held: Map<string, Held>;
+  /** The principal of `tepui services`; "" without authentication. Omitted if it never ran. Since format 12. */
+  builtInPrincipal?: string;
   preemption: PreemptionState;
   stores: Stores;
   network: NetworkState;
@@ -209,6 +211,8 @@ export interface FrameworkSpec {
   readonly capabilities: readonly FrameworkCapability[];
   /** Per-role minimum offer sizes, which override the cluster's. */
   readonly minimums?: readonly { readonly role: RoleName; readonly minimum: MinAllocatable }[];
+  /** See `Named`. Derived from `builtInPrincipal`, so events omit it. */
+  readonly isNamesake?: true;
   /** The FrameworkInfo as received, without `id`. */
   readonly wire: Opaque;
 }

@@ -9,14 +9,15 @@ import type { Membership } from "../access/namespaces.ts";
 import type { Principal } from "../access/principal.ts";
 import { inRole, isMember, taskAclObject } from "../access/workloads.ts";
 import { traitsOf } from "../allocator/resources/metadata.ts";
-import { legacyPaths } from "../kernel/legacy/entries.ts";
-import { isBuiltInName, isKubernetes, pathOfDemand, workloadsOf } from "../kernel/legacy/frameworks.ts";
+import { workloadsOf } from "../kernel/built-in/frameworks.ts";
+import { pathOfDemand } from "../kernel/built-in/task-ids.ts";
 import { namespacesOfOwner } from "../kernel/namespaced-names.ts";
+import { declaredPaths } from "../kernel/upgrade.ts";
+import { identifyStore, isBuiltInPrincipal } from "./built-in/principal.ts";
 import type { Event } from "./events.ts";
 import { auditSubjects } from "./evolve/audit-log.ts";
 import type { ClusterState, Framework, OperatorAction, Task } from "./model.ts";
-import { servicesOwnersOf } from "./named-volumes/namespaces.ts";
-import type { Store, StoredEntry } from "./stores.ts";
+import type { Store, StoredEntry, StoreName } from "./stores.ts";
 import { findAnyFramework, frameworkAclObject, roleOfTask } from "./visibility/acl-objects.ts";
 import type { MarkAccess } from "./visibility/mark-access.ts";
 import { toMemberState } from "./visibility/member-state.ts";
@@ -117,7 +118,9 @@ export class ReadFilter {
 
   #filter(state: ClusterState): ClusterState {
     const all = new Map(
-      [...state.stores.all].flatMap(([id, store]) => this.#store(store).map((each) => [id, each] as const)),
+      [...state.stores.all].flatMap(([id, store]) =>
+        this.#store(state, store).map((each) => [id, each] as const),
+      ),
     );
     const operatorActions = state.orders.filter((action) => this.at(action.at).canViewOperatorAction(action));
     const { backupRepository: _, ...withoutRepository } = state;
@@ -183,7 +186,7 @@ export class ReadFilter {
       readonly frameworkId?: Framework["id"];
       readonly taskId?: string;
     };
-    if (store !== undefined) return this.#canViewWholeStore(store);
+    if (store !== undefined) return this.#canViewWholeStore(state, store);
     if (this.#isMember && this.#namesHiddenReservation(event)) return false;
     if (this.canViewOperatorAction({ kind: event.kind, about: auditSubjects(event) ?? [] })) return true;
     const framework = findAnyFramework(state, frameworkId ?? "");
@@ -253,10 +256,9 @@ export class ReadFilter {
 
   /** Only the volumes of namespaces, services and jobs, which are visible by path. Their diagnoses need them. */
   #namedVolumes(state: ClusterState): ClusterState["namedVolumes"] {
-    const owners = new Set(servicesOwnersOf(state));
     const visible = [...state.namedVolumes].filter(
       ([, { owner, name }]) =>
-        (owners.has(owner) || namespacesOfOwner(owner).length > 0) &&
+        (isBuiltInPrincipal(state, owner) || namespacesOfOwner(owner).length > 0) &&
         this.#canView("view_services", { path: name.includes("/") ? `/${name}` : "/" }),
     );
     return new Map(visible.map(([id, volume]) => [id, { ...volume, users: [] }]));
@@ -265,28 +267,26 @@ export class ReadFilter {
   /** The images of a namespace and of the services are visible by path, and all others by their owner. */
   #canViewImages(state: ClusterState, owner: string): boolean {
     const [namespace] = namespacesOfOwner(owner);
-    return namespace !== undefined || servicesOwnersOf(state).includes(owner)
+    return namespace !== undefined || isBuiltInPrincipal(state, owner)
       ? this.#canView("view_services", { path: `/${namespace ?? ""}` })
       : !this.#isMember && this.#canView("view_frameworks", { principal: owner });
   }
 
-  #canViewWholeStore({ owner, name }: Pick<Store, "owner" | "name">): boolean {
-    return this.#canView("use_stores", { principal: owner, ...workloadsOf(name) });
+  #canViewWholeStore(state: ClusterState, store: StoreName): boolean {
+    return this.#canView("use_stores", {
+      principal: store.owner,
+      ...workloadsOf(identifyStore(state, store)),
+    });
   }
 
-  #store(store: Store): readonly Store[] {
-    if (this.#canViewWholeStore(store)) return [store];
-    if (this.#canViewAllWorkloads && workloadsOf(store.name).workloads !== undefined) return [store];
+  #store(state: ClusterState, store: Store): readonly Store[] {
+    if (this.#canViewWholeStore(state, store)) return [store];
+    const named = identifyStore(state, store);
+    if (this.#canViewAllWorkloads && workloadsOf(named).workloads !== undefined) return [store];
     const canViewPath = (path: string): boolean => this.#canView("view_services", { path });
-    const entries = [...store.entries].filter(
-      ([, entry]) => pathsOf(store, entry)?.every(canViewPath) === true,
-    );
-    // Even an empty store of a built-in framework keeps the views from reading another principal's store of that name.
-    const isListed = entries.length > 0 || (isBuiltInName(store.name) && !isKubernetes(store.name));
-    return isListed ? [{ ...store, entries: new Map(entries) }] : [];
+    const pathsOf = (entry: StoredEntry) =>
+      named.isNamesake ? entry.declares?.paths : declaredPaths(store.name, entry);
+    const entries = [...store.entries].filter(([, entry]) => pathsOf(entry)?.every(canViewPath) === true);
+    return entries.length > 0 ? [{ ...store, entries: new Map(entries) }] : [];
   }
-}
-
-function pathsOf(store: Store, entry: StoredEntry): readonly string[] | undefined {
-  return entry.declares === undefined ? legacyPaths(store.name, entry) : entry.declares.paths;
 }

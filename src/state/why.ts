@@ -11,9 +11,9 @@ import {
   type Resources,
   sum,
 } from "../allocator/index.ts";
+import { isBuiltIn } from "../kernel/built-in/frameworks.ts";
 import type { Workload } from "../kernel/declarations/workload.ts";
 import type { AgentId, FrameworkId, Millis, OfferId, RoleName, TaskId } from "../kernel/ids.ts";
-import { isBuiltInName } from "../kernel/legacy/frameworks.ts";
 import { pushAll } from "../kernel/lists.ts";
 import { declaredReadiness } from "./declarations/readiness.ts";
 import { workloadOf } from "./declarations/workloads.ts";
@@ -55,6 +55,8 @@ export interface WhyReport {
   readonly framework: {
     readonly id: FrameworkId;
     readonly name: string;
+    /** It has the name of a built-in framework, but another principal. */
+    readonly isNamesake?: true;
     readonly connection: ConnectionView;
     readonly offers: readonly OfferView[];
   };
@@ -189,7 +191,7 @@ export function findSubjects(
     if (task !== undefined) exact.push({ frameworkId: id, taskId: task.id });
     const isInWorkload = (each: Task) => workloadOf(state, framework, each)?.path === path;
     // The workloads of the built-in frameworks have diagnoses of their own.
-    const hasWorkloads = !isBuiltInName(spec.name);
+    const hasWorkloads = !isBuiltIn(spec);
     const matching = tasks.filter(
       (each) => each !== task && (hasName(each) || (hasWorkloads && isInWorkload(each))),
     );
@@ -215,7 +217,7 @@ function isLiveTask(
 
 function waitingFor(state: ClusterState, text: string, path: string): readonly WhySubject[] {
   return [...state.frameworks.values()].flatMap(({ id: frameworkId, spec }) => {
-    const names = isBuiltInName(spec.name) ? [text] : [text, path];
+    const names = isBuiltIn(spec) ? [text] : [text, path];
     const demand = visibleDemands(state, frameworkId).find(({ name }) => names.includes(name));
     return demand === undefined ? [] : { frameworkId, demandName: demand.name };
   });
@@ -270,6 +272,7 @@ export function why(
     framework: {
       id: framework.id,
       name: framework.spec.name,
+      ...(framework.spec.isNamesake && { isNamesake: true }),
       connection: connectionOf(state, framework),
       offers: offersOf(state, framework),
     },

@@ -68,10 +68,10 @@ test("an administrator creates a namespace, and a member's token works only ther
     run("can-i view service /bank/db", lee),
   ]);
   expect(JSON.parse(listed.stdout)).toMatchObject([{ name: "shop", yourRole: "developer" }]);
-  expect(own.stdout).toBe("yes, as lee: the role developer in namespace 'shop' has change_services\n");
+  expect(own.stdout).toBe("yes, as shop:lee: the role developer in namespace 'shop' has change_services\n");
   expect(foreign).toMatchObject({
     code: 1,
-    stdout: "no, as lee: 'lee' has rights only within namespace 'shop'\n",
+    stdout: "no, as shop:lee: 'shop:lee' has rights only within namespace 'shop'\n",
   });
 });
 

@@ -131,7 +131,7 @@ function simulate(seed: string): History {
     encryptNetwork,
   ];
   for (let step = 0; step < STEPS; step++) {
-    if (step === FORMAT_RAISED_AT) cluster.do({ kind: "raise-format", format: FORMAT_VERSION });
+    if (step === FORMAT_RAISED_AT) raiseFormat(cluster);
     // Masters' wall clocks differ and are corrected.
     if (step > FORMAT_RAISED_AT && step % 100 === 0) cluster.wallOffsetMs = (step % 700) * 20_000 - 5_000_000;
     const number = (): number => random.uint32() % 1_000_001;
@@ -146,6 +146,23 @@ function simulate(seed: string): History {
   }
   restoreOnce(cluster);
   return { entries: cluster.log, snapshotAfter, snapshot: snapshot ?? new Uint8Array(0) };
+}
+
+/** Stops at format 11 for what the next rise records. */
+function raiseFormat(cluster: Cluster): void {
+  cluster.do({ kind: "raise-format", format: 11 });
+  cluster.do(createNamespace("older"));
+  const token = {
+    id: "older",
+    principal: "ci",
+    role: "member",
+    hash: "00",
+    claims: { tokenNamespace: "older" },
+  };
+  cluster.do({ kind: "create-token", token, lifeMs: null });
+  const [store, put] = [{ owner: "services", name: "marathon" }, [{ key: "lease", value: "{}" }]];
+  cluster.do({ kind: "change-store", store, expect: [], put, deleted: [], usesReserve: true });
+  cluster.do({ kind: "raise-format", format: FORMAT_VERSION });
 }
 
 /** The following steps produce events that random commands rarely do. Each returns false if it cannot run yet. */
@@ -293,7 +310,14 @@ function toggleAgentActivation(cluster: Cluster): boolean {
 
 function adoptStore(cluster: Cluster): boolean {
   for (const owner of ["", "web"]) {
-    const declares = { paths: ["/shop/web"], pendingTasks: ["a"], unreadyTasks: ["b"], images: ["sha256:0"] };
+    const declares = {
+      paths: ["/shop/web"],
+      pendingTasks: ["a"],
+      unreadyTasks: ["b"],
+      images: ["sha256:0"],
+      objects: ["job:a"],
+      gauges: ["a=1"],
+    };
     const put = [{ key: "a", value: owner, declares }];
     const store = { owner, name: "adopted" };
     const onBehalfOf = [{ principal: "kim", action: "changed service", about: ["/shop/web"] }];

@@ -23,7 +23,7 @@ export function testAdmission(site: () => KubernetesSite): void {
   test("the kubeconfig's user is the Tepui principal, and anonymous requests are refused", async () => {
     const { username, groups } = JSON.parse(await run("kubectl auth whoami -o json")).status.userInfo;
     expect([username, groups]).toEqual([
-      "kim",
+      "platform:kim",
       [expect.stringMatching(/^tepui:kubeconfig:/), "system:authenticated"],
     ]);
     const slices = await run("kubectl get endpointslices -l kubernetes.io/service-name=kubernetes -o json");

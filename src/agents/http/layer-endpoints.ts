@@ -217,7 +217,7 @@ function layerId(query: URLSearchParams): string {
 
 function layerSubject({ frameworkName, principal, role, user }: Layer): AclObject {
   const owner = principal === "" ? {} : { principal };
-  return inRole({ user, ...owner, ...frameworkScope(frameworkName, [role]) }, role);
+  return inRole({ user, ...owner, ...frameworkScope({ name: frameworkName }, [role]) }, role);
 }
 
 export function rootSession(object: AclObject): readonly AuthorizationRequest[] {

@@ -17,7 +17,7 @@ export function frameworkSubject(agentState: AgentState, id: string): AclObject 
     id,
     user,
     ...(principal === undefined ? {} : { principal }),
-    ...frameworkScope(info.name, rolesOf(info)),
+    ...frameworkScope(info, rolesOf(info)),
   };
 }
 

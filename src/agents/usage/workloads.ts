@@ -3,7 +3,8 @@
 import { namespaceNameOf } from "../../access/namespaces.ts";
 import type { FrameworkInfo } from "../../contract/types.ts";
 import type { Workload } from "../../contract/usage/frames.ts";
-import { CREATED_BY_LABEL, DOCKER_FRAMEWORK, workloadInId } from "../../kernel/legacy/frameworks.ts";
+import { CREATED_BY_LABEL, DOCKER_FRAMEWORK } from "../../kernel/built-in/frameworks.ts";
+import { workloadInId } from "../../kernel/built-in/task-ids.ts";
 import type { TaskRecord } from "../checkpoints/records.ts";
 import { sumScalar } from "../views/resources.ts";
 import type { SampledTask } from "./sample-log.ts";
@@ -32,7 +33,7 @@ function nameWorkload(
   frameworkName: string,
   role: string,
 ): Pick<Workload, "kind" | "name" | "createdBy"> {
-  const workload = workloadInId(frameworkName, taskId);
+  const workload = workloadInId({ name: frameworkName }, taskId);
   if (workload !== undefined) return { kind: workload.kind, name: workload.path, createdBy: null };
   if (frameworkName !== DOCKER_FRAMEWORK)
     return { kind: "framework", name: frameworkName.slice(0, NAME_LENGTH), createdBy: null };

@@ -1,4 +1,5 @@
 // /tepui/v1/admission: the admission check for frameworks. It pulls images, so it is authorized like a launch.
+
 import { namespaceNameOf } from "../../access/namespaces.ts";
 import { inRole } from "../../access/workloads.ts";
 import { ADMISSION_TASKS_MAX, type AdmissionVerdict } from "../../contract/admission/api.ts";
@@ -8,10 +9,10 @@ import { messageTypes } from "../../contract/message-types.ts";
 import type { TaskInfo } from "../../contract/types.ts";
 import { checkTaskPolicy } from "../../contract/workload-policy/check-task.ts";
 import { type AgentId, asId, type FrameworkId, type RoleName, type TaskId } from "../../kernel/ids.ts";
-import { workloadsOf } from "../../kernel/legacy/frameworks.ts";
 import { type Replacement, selectReplacementAgent } from "../../state/admission/replacement.ts";
 import type { PlannedTask } from "../../state/admission/tasks.ts";
 import type { ClusterState, Framework } from "../../state/model.ts";
+import { authorizeOwnFramework } from "../auth/own-framework.ts";
 import { confirmReply, type GatedContext } from "../context.ts";
 import { resourcesFromWire } from "../convert/resources.ts";
 import { isString, parseJsonFields } from "../endpoints/json-body.ts";
@@ -29,9 +30,7 @@ export async function checkAdmission(context: GatedContext, request: PathRequest
   const fields = parseJsonFields(request.body);
   const state = context.master.state();
   const framework = state.frameworks.get(asId<FrameworkId>(String(fields.frameworkId)));
-  const principal = framework === undefined ? request.principal?.name : framework.spec.principal;
-  const object = { principal: principal ?? "", ...workloadsOf(framework?.spec.name ?? "") };
-  const denial = context.gate.authorize(request.principal, [{ permission: "use_stores", object }]);
+  const denial = authorizeOwnFramework(context.gate, request.principal, framework);
   if (denial !== null) return denial;
   if (framework === undefined) return badRequest("Framework cannot be found");
   const query = parseQuery(fields, framework);

@@ -61,6 +61,7 @@ export function createAccessGate({ authenticator, acls, requiresAuthentication }
       return isUnrestricted || isAllowedForAll(rules, principal, permission);
     },
     acls,
+    hasCredential: (name) => authenticator.credentials().has(name),
     decide: (principal, { permission, object }) => authorize(acls(), principal, permission, object),
   };
 }

@@ -37,6 +37,8 @@ export interface Gate {
   decide(principal: Principal | null, request: RequiredPermission): Decision;
   /** The ACLs that `canView` applies, for use by another thread. Null if none are configured. */
   acls(): Acls | null;
+  /** Whether the credentials file has the principal. */
+  hasCredential?(name: string): boolean;
 }
 
 /**

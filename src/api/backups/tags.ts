@@ -7,7 +7,7 @@ import { VOLUME_SIZE_MB_DEFAULT } from "../../contract/named-volumes.ts";
 import { namespaceOwner, namespacesOfOwner, prefixOf } from "../../kernel/namespaced-names.ts";
 import { tryDecodeUri } from "../../kernel/uri.ts";
 import type { ClusterState } from "../../state/model.ts";
-import { namespaceOfVolume, servicesOwnersOf } from "../../state/named-volumes/namespaces.ts";
+import { namespaceOfVolume } from "../../state/named-volumes/namespaces.ts";
 import type { NamedVolume, VolumeName } from "../../state/named-volumes/types.ts";
 
 export function nameTag(name: string): string {
@@ -15,12 +15,8 @@ export function nameTag(name: string): string {
 }
 
 /** A volume that a namespace has yet to adopt counts as the namespace's. */
-export function effectiveOwner(
-  state: ClusterState,
-  volume: VolumeName,
-  servicesOwners = servicesOwnersOf(state),
-): string {
-  const namespace = namespaceOfVolume(state, volume, servicesOwners);
+export function effectiveOwner(state: ClusterState, volume: VolumeName): string {
+  const namespace = namespaceOfVolume(state, volume);
   return namespace === undefined ? volume.owner : namespaceOwner(namespace);
 }
 

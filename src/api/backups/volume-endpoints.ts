@@ -1,4 +1,5 @@
 // /tepui/v1/volume-backups, /tepui/v1/volume-verifications and /tepui/v1/volume-restores. A backup is authorized like its volume.
+
 import { BACKUP_ID_CHARACTERS, VOLUME_TAG } from "../../contract/backups/tags.ts";
 import type { VolumeBackupInfo, VolumeBackupListing } from "../../contract/backups/views.ts";
 import { partition } from "../../kernel/lists.ts";
@@ -6,9 +7,9 @@ import { namespacesOfOwner } from "../../kernel/namespaced-names.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
 import { formatTimestamp } from "../../kernel/timestamps.ts";
 import { backupDueAt } from "../../state/backups/model.ts";
+import { isBuiltInPrincipal } from "../../state/built-in/principal.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { findNamedVolume } from "../../state/named-volumes/model.ts";
-import { servicesOwnersOf } from "../../state/named-volumes/namespaces.ts";
 import type { VolumeName } from "../../state/named-volumes/types.ts";
 import { type ApiContext, confirmReply } from "../context.ts";
 import { isString, parseJsonFields } from "../endpoints/json-body.ts";
@@ -102,7 +103,7 @@ function authorizeCommand(
   { principal }: PathRequest,
   { owner }: VolumeName,
 ): Reply | null {
-  const isByPath = namespacesOfOwner(owner).length > 0 || servicesOwnersOf(master.state()).includes(owner);
+  const isByPath = namespacesOfOwner(owner).length > 0 || isBuiltInPrincipal(master.state(), owner);
   return isByPath || owner === principal?.name
     ? null
     : gate.authorize(principal, [{ permission: "launch_nested_container_sessions", object: {} }]);

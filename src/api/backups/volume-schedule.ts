@@ -6,7 +6,6 @@ import { backupDueAt } from "../../state/backups/model.ts";
 import { BACKUP_CHECKS_SINCE } from "../../state/backups/types.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { persistentVolumeOf } from "../../state/named-volumes/model.ts";
-import { servicesOwnersOf } from "../../state/named-volumes/namespaces.ts";
 import type { NamedVolume, VolumePlace } from "../../state/named-volumes/types.ts";
 import { AGENT_BACKUPS_RUNNING_MAX, BACKUPS_RUNNING_MAX, OWNER_BACKUPS_RUNNING_MAX } from "./limits.ts";
 import type { Maintenance } from "./maintenance.ts";
@@ -15,11 +14,6 @@ import { effectiveOwner } from "./tags.ts";
 import { backupWork, commandWork, restoreWork, verificationWork } from "./work.ts";
 
 type Task = keyof BackupActivity;
-
-interface Scan {
-  readonly state: ClusterState;
-  readonly servicesOwners: readonly string[];
-}
 
 const keyOf = (task: Task, { id }: NamedVolume) => `${task} ${id}`;
 
@@ -57,7 +51,6 @@ export class VolumeSchedule {
 
   /** Restores come first, then requests, and then the backups that have been due the longest. */
   scan(state: ClusterState, volumes: readonly NamedVolume[], wallMs: number): void {
-    const scan = { state, servicesOwners: servicesOwnersOf(state) };
     this.#waits = new Map();
     const attempt = (task: Task, volume: NamedVolume, start: () => string | null) => {
       if (this.#runner.get(keyOf(task, volume)) === undefined) this.#waits.set(keyOf(task, volume), start());
@@ -66,12 +59,12 @@ export class VolumeSchedule {
       if (volume.restore?.phase === "running") attempt("restore", volume, () => this.#restore(state, volume));
     for (const volume of volumes)
       if (volume.verification && !volume.verification.result)
-        attempt("verification", volume, () => this.#verify(scan, volume));
+        attempt("verification", volume, () => this.#verify(state, volume));
     const due = volumes
       .map((volume) => ({ volume, at: backupDueAt(volume, wallMs) }))
       .filter(({ at }) => at <= wallMs)
       .sort((a, b) => a.at - b.at);
-    for (const { volume } of due) attempt("backup", volume, () => this.#backUp(scan, volume));
+    for (const { volume } of due) attempt("backup", volume, () => this.#backUp(state, volume));
   }
 
   /** Like the next two, returns why the job waits, or null. */
@@ -87,15 +80,14 @@ export class VolumeSchedule {
   }
 
   /** A schedule waits for its volume, and becomes stale. A request fails once the agent is lost. */
-  #backUp(scan: Scan, volume: NamedVolume): string | null {
-    const { state } = scan;
+  #backUp(state: ClusterState, volume: NamedVolume): string | null {
     const { backups, agentId } = volume;
     if (backups === undefined) return null;
     const obstacle = backupObstacle(state, volume);
     if (obstacle !== null && backups.request === undefined) return obstacle;
     const absence = lossOf(state, volume) === null ? this.#absence(volume) : null;
     const refusal = obstacle ?? checkBackupLimit(state, volume);
-    const wait = absence ?? (refusal === null ? this.#whyNoRoom(scan, volume) : null);
+    const wait = absence ?? (refusal === null ? this.#whyNoRoom(state, volume) : null);
     if (wait !== null) return wait;
     const hasRecord = state.format >= BACKUP_CHECKS_SINCE && this.#options.agents.checksBackups(agentId);
     const backup = backupWork(state, volume, backups, hasRecord);
@@ -106,12 +98,11 @@ export class VolumeSchedule {
     return null;
   }
 
-  #verify(scan: Scan, volume: NamedVolume): string | null {
-    const { state } = scan;
+  #verify(state: ClusterState, volume: NamedVolume): string | null {
     const { verification, agentId, hostname } = volume;
     if (verification === undefined) return null;
     const loss = lossOf(state, volume);
-    const wait = loss === null ? (this.#absence(volume) ?? this.#whyNoRoom(scan, volume)) : null;
+    const wait = loss === null ? (this.#absence(volume) ?? this.#whyNoRoom(state, volume)) : null;
     if (wait !== null) return wait;
     const refusal =
       loss ?? (this.#options.agents.checksBackups(agentId) ? null : `upgrade agent ${hostname} first`);
@@ -124,12 +115,12 @@ export class VolumeSchedule {
   }
 
   /** An owner has one job per agent at a time, so that its slow ones delay no other owner's. No reason names another's. */
-  #whyNoRoom({ state, servicesOwners }: Scan, volume: NamedVolume): string | null {
+  #whyNoRoom(state: ClusterState, volume: NamedVolume): string | null {
     const maintenance = this.#maintenance.exclusion(state) ?? this.#maintenance.hold(state, volume.id);
     if (maintenance !== null) return maintenance;
     const running = this.#runner.inRepository().filter(({ job }) => job.do !== "check");
     if (running.length >= BACKUPS_RUNNING_MAX) return `the cluster already runs ${running.length} backups`;
-    const owner = effectiveOwner(state, volume, servicesOwners);
+    const owner = effectiveOwner(state, volume);
     const own = running.filter((work) => work.volume?.owner === owner);
     const isOnAgent = ({ agentId }: Running) => agentId === volume.agentId;
     if (own.some(isOnAgent))

@@ -29,7 +29,7 @@ function mountsOf(
   // The name of the driver option spares decoding almost all other tasks.
   if (isTerminal(task.state) || (typeof task.wire === "string" && !task.wire.includes("device"))) return [];
   const { container, executor } = taskInfoOf(task.wire, task.role);
-  const namespace = namespaceOfTask(state, spec.name, task);
+  const namespace = namespaceOfTask(state, spec, task);
   return [...(container?.volumes ?? []), ...(executor?.container?.volumes ?? [])].flatMap((each) => {
     const request = containerVolume(each, undefined);
     if (typeof request === "string" || request?.driverOptions === undefined) return [];

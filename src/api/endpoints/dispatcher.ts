@@ -8,9 +8,8 @@ import { MASTER_PATHS, type PathName, type PathSpec } from "../../contract/calls
 import { decodeText } from "../../contract/decode-text.ts";
 import { readBody } from "../../http/request-body.ts";
 import type { RouteMatch } from "../../http/routes.ts";
-import { workloadsOf } from "../../kernel/legacy/frameworks.ts";
-import { findStore } from "../../state/stores.ts";
-import { requestsFor, requestsForAll } from "../auth/gate.ts";
+import { asOwnerOfStore } from "../../state/upgrade/token-principals.ts";
+import { requestsForAll } from "../auth/gate.ts";
 import { withPrincipal } from "../auth/with-principal.ts";
 import { type ApiContext, rejectUnlessLeader } from "../context.ts";
 import { rejectInvalidUtf8 } from "../http/calls.ts";
@@ -19,6 +18,7 @@ import { forbidden, methodNotAllowed, type Reply, tooLarge } from "../http/reply
 import { filterIfRestricted, filterJsonReply } from "../lists/filter-reply.ts";
 import { parseMaxAge, withFreshness } from "../lists/follower-reads.ts";
 import type { OperatorEndpoint } from "../operator/endpoint.ts";
+import { authorizeStore } from "../store/authorization.ts";
 import { parseStoreName, resolveOwner } from "../store/request.ts";
 import { CALL_PARSERS, PATH_HANDLERS } from "./handlers.ts";
 import type { PathRequest } from "./request.ts";
@@ -58,7 +58,9 @@ export class EndpointDispatcher {
     const body = await readBody(exchange.request, requestBodyBytesMax);
     if (body.kind === "aborted") return null;
     if (body.kind === "too-large") return tooLarge(requestBodyBytesMax);
-    const { principal } = exchange;
+    const principal = isStorePath(name)
+      ? asOwnerOfStore(this.#context.master.state(), exchange.principal, storeNameIn(rest))
+      : exchange.principal;
     const request = { method, target: url, query, jsonp, rest, principal, body: decodeText(body.bytes) };
     return rejectInvalidUtf8(body) ?? this.#run(exchange, name, request, age.value);
   }
@@ -70,7 +72,7 @@ export class EndpointDispatcher {
     request: PathRequest,
     ageMsMax: number | null,
   ): Reply | Promise<Reply | null> {
-    const { principal, response } = exchange;
+    const [{ principal }, { response }] = [request, exchange];
     if (isCallPath(name)) {
       const call = CALL_PARSERS[name](request);
       if ("status" in call) return call;
@@ -100,14 +102,12 @@ export class EndpointDispatcher {
     const { gate } = this.#context;
     // For members, these handlers also remove other roles.
     if (spec.call === undefined && spec.requiresAllObjects === true && isMember(principal)) return null;
-    const isOwnerScoped = spec.call === undefined && spec.isOwnerScoped === true;
-    const storeName = isOwnerScoped ? storeNameIn(rest) : "";
-    const requests = isOwnerScoped
-      ? requestsFor(spec, { principal: resolveOwner(query, principal), ...workloadsOf(storeName) })
-      : requestsForAll(spec, name.split(" ")[1]);
-    const rejection =
-      gate.authorize(principal, requests) ??
-      (isOwnerScoped ? rejectForeignStore(this.#context, principal, storeName) : null);
+    const rejection = isStorePath(name)
+      ? authorizeStore(this.#context, principal, spec, {
+          owner: resolveOwner(query, principal),
+          name: storeNameIn(rest),
+        })
+      : gate.authorize(principal, requestsForAll(spec, name.split(" ")[1]));
     if (rejection !== null || spec.call !== undefined || spec.requiresAllObjects !== true) return rejection;
     return spec.needs.every((permission) => gate.canViewAll(principal, permission))
       ? null
@@ -115,16 +115,9 @@ export class EndpointDispatcher {
   }
 }
 
-/**
- * Views find the stores of the services and jobs by name, and any principal can adopt a store that has no owner. Neither
- * belongs to a namespace.
- */
-function rejectForeignStore({ master }: ApiContext, principal: Principal | null, name: string): Reply | null {
-  if (!isMember(principal)) return null;
-  const isOwnerless = findStore(master.state().stores, { owner: principal?.name ?? "", name })?.owner === "";
-  return isOwnerless || workloadsOf(name).workloads !== undefined
-    ? forbidden(`The store name '${name}' is reserved; choose another name`)
-    : null;
+function isStorePath(name: PathName): boolean {
+  const spec: PathSpec = MASTER_PATHS[name];
+  return spec.call === undefined && spec.isOwnerScoped === true;
 }
 
 function storeNameIn(rest: string): string {

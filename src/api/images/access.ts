@@ -1,10 +1,11 @@
 // Decides whose images a request concerns, and whether it may. As with named volumes, those of namespaces and of the
 // services are authorized by path, and all others by their owner.
+
 import type { Principal, RequiredPermission } from "../../contract/auth/permissions.ts";
 import { namespaceOwner, namespacesOfOwner, prefixOf } from "../../kernel/namespaced-names.ts";
+import { isBuiltInPrincipal } from "../../state/built-in/principal.ts";
 import type { ImageChange } from "../../state/images/types.ts";
 import { NAMED_VOLUMES_ROLE } from "../../state/named-volumes/model.ts";
-import { servicesOwnersOf } from "../../state/named-volumes/namespaces.ts";
 import type { ApiContext } from "../context.ts";
 import type { PathRequest } from "../endpoints/request.ts";
 import { badRequest, forbidden, type Reply, text } from "../http/reply.ts";
@@ -34,7 +35,7 @@ export function authorizeImages(
   if (denial !== null) return denial;
   if (namespace !== "" && !state.namespaces.has(namespace))
     return text(404, `Namespace '${namespace}' does not exist`);
-  const isTrusted = principal !== null && servicesOwnersOf(state).includes(principal.name);
+  const isTrusted = principal !== null && isBuiltInPrincipal(state, principal.name);
   return isTrusted && user !== "" ? { owner, user } : { owner };
 }
 
@@ -47,7 +48,7 @@ export function denyImages(
 ): Reply | null {
   const [namespace] = namespacesOfOwner(owner);
   const isOwn = owner === (principal?.name ?? "");
-  if (namespace !== undefined || (!isOwn && servicesOwnersOf(master.state()).includes(owner))) {
+  if (namespace !== undefined || (!isOwn && isBuiltInPrincipal(master.state(), owner))) {
     const permission = access === "view" ? "view_services" : "change_services";
     const object = { path: `/${namespace ?? ""}` };
     return gate.authorize(withFrameworkRights(gate, principal, namespace), [{ permission, object }]);

@@ -2,10 +2,10 @@
 
 import { namespaceNameOf } from "../../access/namespaces.ts";
 import { taskInfoOf } from "../../contract/codec/encoded.ts";
-import { legacyImages } from "../../kernel/legacy/entries.ts";
 import { namespacesOfOwner } from "../../kernel/namespaced-names.ts";
 import { isTerminal } from "../../kernel/task-states.ts";
-import { findStoreByName } from "../../state/health/built-in-frameworks.ts";
+import { declaredImages } from "../../kernel/upgrade.ts";
+import { isBuiltInStore } from "../../state/built-in/principal.ts";
 import { imagesOf } from "../../state/images/catalog.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { namespaceOfTask } from "../../state/network/task-namespace.ts";
@@ -17,10 +17,7 @@ export function runningImages(state: ClusterState, owner: string): ReadonlyMap<s
   const tasks = new Map<string, string>();
   for (const { spec, tasks: all } of state.frameworks.values()) {
     for (const task of all.values()) {
-      if (
-        isTerminal(task.state) ||
-        ownerOfTask(namespaceOfTask(state, spec.name, task), spec.principal) !== owner
-      )
+      if (isTerminal(task.state) || ownerOfTask(namespaceOfTask(state, spec, task), spec.principal) !== owner)
         continue;
       const { container, executor } = taskInfoOf(task.wire, task.role);
       for (const { reference } of [container, executor?.container].flatMap(imageRequests))
@@ -42,10 +39,9 @@ export function pinnedDigests(state: ClusterState, owner: string): ReadonlySet<s
   for (const store of state.stores.all.values()) {
     if (namespace === undefined && store.owner !== owner) continue;
     // Any principal can have a store of a built-in name, and no master has authorized the paths in its values.
-    const isTrusted = namespace === undefined || store === findStoreByName(state, store.name);
+    const isTrusted = namespace === undefined || isBuiltInStore(state, store);
     for (const entry of store.entries.values()) {
-      const declared =
-        entry.declares ?? (isTrusted ? legacyImages(store.name, entry, inflateValue) : undefined);
+      const declared = isTrusted ? declaredImages(store.name, entry, inflateValue) : entry.declares;
       const { paths = [], images = [] } = declared ?? {};
       const namespaces = paths.map(namespaceNameOf).filter((name) => state.namespaces.has(name));
       if (namespace === undefined ? namespaces.length === 0 : namespaces.includes(namespace))

@@ -4,7 +4,8 @@
 import { counter, gauge, type Labels, type MetricFamily } from "../../contract/metrics/metric.ts";
 import { shortStateName } from "../../kernel/task-states.ts";
 import type { CountsByState } from "../../master/metrics/task-counts.ts";
-import { builtInFrameworks, kubernetesSummaries } from "../../state/health/built-in-frameworks.ts";
+import { builtInFrameworks } from "../../state/built-in/health.ts";
+import { kubernetesStoreUsage } from "../../state/built-in/objects.ts";
 import type { Framework, TaskStateName } from "../../state/model.ts";
 import type { Store } from "../../state/stores.ts";
 import type { MetricsSample } from "./sample.ts";
@@ -91,9 +92,7 @@ function storeMetrics({ state }: MetricsSample): readonly MetricFamily[] {
     gauge(
       "tepui_kubernetes_store_used_ratio",
       "Size of a Kubernetes cluster's objects, as a fraction of their quota.",
-      [...kubernetesSummaries(state)].flatMap(([name, { store }]) =>
-        store === null ? [] : [[{ name }, store.usedMb / store.quotaMb] as const],
-      ),
+      kubernetesStoreUsage(state).map(({ name, usedMb, quotaMb }) => [{ name }, usedMb / quotaMb] as const),
     ),
   ];
 }

@@ -2,8 +2,8 @@
 
 import { namespaceNameOf } from "../../access/namespaces.ts";
 import type { RunGroup, RunTask } from "../../contract/agent-protocol.ts";
+import { workloadsOf } from "../../kernel/built-in/frameworks.ts";
 import { asId, type FrameworkId, type RoleName, type TaskId } from "../../kernel/ids.ts";
-import { workloadsOf } from "../../kernel/legacy/frameworks.ts";
 import type { AgentMessage } from "../../state/effects.ts";
 import { findTask } from "../../state/lookups.ts";
 import type { ClusterState } from "../../state/model.ts";
@@ -15,7 +15,7 @@ export function mayHaveScope(
   { namespaces }: ClusterState,
 ): boolean {
   if (namespaces.size === 0) return false;
-  return namespaces.has(namespaceNameOf(role)) || workloadsOf(framework.name).workloads !== undefined;
+  return namespaces.has(namespaceNameOf(role)) || workloadsOf(framework).workloads !== undefined;
 }
 
 export function withScope(frame: RunTask | RunGroup, state: ClusterState): RunTask | RunGroup {
@@ -28,7 +28,7 @@ export function withScope(frame: RunTask | RunGroup, state: ClusterState): RunTa
       id,
       role: asId<RoleName>(resources?.[0]?.allocation_info?.role ?? "*"),
     };
-    return scopeOfTask(state, frame.framework.name, task) ?? [];
+    return scopeOfTask(state, state.frameworks.get(frameworkId)?.spec ?? frame.framework, task) ?? [];
   });
   const [first] = scopes;
   if (first === undefined) return frame;

@@ -3,8 +3,8 @@
 import type { FrameworkInfo } from "../../contract/types.ts";
 import type { Trust } from "../../http/client.ts";
 import { formatAddress } from "../../kernel/address.ts";
+import { SERVICES_FRAMEWORK, SETUP_PRINCIPAL } from "../../kernel/built-in/frameworks.ts";
 import { type AgentId, asId } from "../../kernel/ids.ts";
-import { BUILT_IN_PRINCIPAL, SERVICES_FRAMEWORK } from "../../kernel/legacy/frameworks.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
 import type { ClusterState } from "../../state/model.ts";
 import type { BaseContext } from "../base-context.ts";
@@ -63,7 +63,7 @@ export function resolveUpstream(
 }
 
 const NO_SERVICES = "No services run in this cluster; start them with tepui services";
-const NO_TRUSTED_SERVICES = `No services run in this cluster as the principal '${BUILT_IN_PRINCIPAL}', and credentials are not forwarded to other frameworks`;
+const NO_TRUSTED_SERVICES = `No services run in this cluster as the principal '${SETUP_PRINCIPAL}', and credentials are not forwarded to other frameworks`;
 
 /**
  * Returns the `webui_url` that the services subscribed with, preferring a connected framework. On a secured cluster the
@@ -72,7 +72,7 @@ const NO_TRUSTED_SERVICES = `No services run in this cluster as the principal '$
 function servicesUrl({ frameworks }: ClusterState, isAuthenticated: boolean): URL | null {
   const all = [...frameworks.values()].filter(
     ({ spec }) =>
-      spec.name === SERVICES_FRAMEWORK && (!isAuthenticated || spec.principal === BUILT_IN_PRINCIPAL),
+      spec.name === SERVICES_FRAMEWORK && (!isAuthenticated || spec.principal === SETUP_PRINCIPAL),
   );
   const found = all.find(({ connection }) => connection.kind === "connected") ?? all[0];
   const { webui_url: url = "" } = (found?.spec.wire ?? {}) as Partial<FrameworkInfo>;

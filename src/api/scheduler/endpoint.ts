@@ -10,8 +10,8 @@ import { decodeProtobuf, type EncodedBytesCollector } from "../../contract/codec
 import { messageTypes } from "../../contract/message-types.ts";
 import type { FrameworkInfo, SchedulerCall } from "../../contract/types.ts";
 import { type Body, collectBody } from "../../http/request-body.ts";
+import { workloadsOf } from "../../kernel/built-in/frameworks.ts";
 import { asId, type FrameworkId } from "../../kernel/ids.ts";
-import { workloadsOf } from "../../kernel/legacy/frameworks.ts";
 import { err } from "../../kernel/result.ts";
 import type { Outcome } from "../../master/types.ts";
 import { maxPackedBytes } from "../../state/codec/packed-size.ts";
@@ -293,7 +293,7 @@ export class SchedulerEndpoint {
     const checked = isMember(principal) ? this.rolesOfMember(info, roles) : roles;
     const requests = checked.map((role) => ({
       permission: "register_frameworks" as const,
-      object: { role, ...owner, ...(isMember(principal) ? workloadsOf(info.name) : {}) },
+      object: { role, ...owner, ...(isMember(principal) ? workloadsOf(info) : {}) },
     }));
     return this.context.gate.authorize(principal, requests);
   }

@@ -1,8 +1,10 @@
 // Authorizes the namespaces in the paths that store entries declare. A path shows its entry to the namespace's members and
 // pins the namespace's images.
+
 import { namespaceNameOf } from "../../contract/auth/namespaces.ts";
 import type { Principal } from "../../contract/auth/permissions.ts";
-import { isBuiltInName } from "../../kernel/legacy/frameworks.ts";
+import { isBuiltIn } from "../../kernel/built-in/frameworks.ts";
+import { identifyStore } from "../../state/built-in/principal.ts";
 import { namespaceOfPath } from "../../state/claims/conflicts.ts";
 import { claimsIn } from "../../state/claims/index-claims.ts";
 import type { ClusterState } from "../../state/model.ts";
@@ -27,7 +29,7 @@ export function authorizeClaims(
     if (!state.namespaces.has(role)) continue;
     const denial = gate.authorize(principal, [{ permission: "register_frameworks", object: { role } }]);
     if (denial === null || hasRoleIn(state, principal, role)) continue;
-    if (!isBuiltInName(store.name)) return denial;
+    if (!isBuiltIn(identifyStore(state, store))) return denial;
     denied.add(role);
   }
   if (denied.size === 0) return put;

@@ -9,6 +9,7 @@ import {
   type Declaration,
   declarationSize,
 } from "../../kernel/declarations/entry.ts";
+import { GAUGE_SYNTAX, OBJECT_SYNTAX } from "../../kernel/declarations/objects.ts";
 import { isObject } from "../../kernel/is-object.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
 import { tryDecodeUri } from "../../kernel/uri.ts";
@@ -118,7 +119,8 @@ function parseValues(
 ): Result<readonly StoreValue[], StoreRequestError> {
   const values: StoreValue[] = [];
   for (const [key, input] of Object.entries(put)) {
-    const { value, secret = false, declares } = isObject(input) ? input : { value: input };
+    const { value, secret = false, ...rest } = isObject(input) ? input : { value: input };
+    const declares = declarationIn(rest);
     if (!isString(value) || typeof secret !== "boolean" || !isWellFormed(value))
       return malformed(
         `The value of "${key}" must be a string or {"value": a string, "secret": true}. Serialize JSON values as strings`,
@@ -132,6 +134,11 @@ function parseValues(
     values.push(declares === undefined ? entry : { ...entry, declares });
   }
   return ok(values);
+}
+
+/** The SDK sends the fields of format 12 beside `declares`, because older masters refuse unknown fields inside it. */
+function declarationIn({ declares, alsoDeclares }: Readonly<Record<string, unknown>>): unknown {
+  return isObject(declares) && isObject(alsoDeclares) ? { ...declares, ...alsoDeclares } : declares;
 }
 
 function isDeclaration(value: unknown): value is Declaration {
@@ -148,6 +155,8 @@ function isDeclaration(value: unknown): value is Declaration {
 const ITEM_CHECKS: Readonly<Record<string, (item: string) => boolean>> = {
   paths: (item) => item.startsWith("/"),
   images: (item) => item.startsWith("sha256:"),
+  objects: (item) => OBJECT_SYNTAX.test(item),
+  gauges: (item) => GAUGE_SYNTAX.test(item),
   ports: (item) => parsePorts(item) !== undefined,
   hostNames: (item) => item === ANY_HOST_NAME || isHostName(item),
 };
@@ -156,7 +165,8 @@ function invalidDeclaration(key: string): string {
   return (
     `"declares" of "${key}" must be an object with any of ${DECLARATION_FIELDS.join(", ")}, each a list of at most ` +
     `${DECLARATION_ITEMS_MAX} strings of at most ${DECLARATION_ITEM_CHARACTERS_MAX} characters. A path starts with "/", and an image with "sha256:". ` +
-    'A port is like "80" or "30000-30999", and a host name like "example.com" or "*.example.com", in lower case'
+    'A port is like "80" or "30000-30999", and a host name like "example.com" or "*.example.com", in lower case. ' +
+    'An object is like "job:shop.report", and a gauge like "store-used-mb=12"'
   );
 }
 

@@ -3,8 +3,8 @@
 
 import { NAMESPACE_SECRET_PREFIX, namespaceNameOf } from "../../contract/auth/namespaces.ts";
 import type { SecretReference } from "../../contract/types.ts";
+import { SERVICES_FRAMEWORK, SETUP_PRINCIPAL } from "../../kernel/built-in/frameworks.ts";
 import { SECRET_KEY_PREFIX } from "../../kernel/legacy/entries.ts";
-import { BUILT_IN_PRINCIPAL, SERVICES_FRAMEWORK } from "../../kernel/legacy/frameworks.ts";
 import type { ClusterState, FrameworkSpec } from "../../state/model.ts";
 import { findStore, type Store } from "../../state/stores.ts";
 
@@ -44,7 +44,7 @@ function servicesPrincipalOf({ frameworks }: ClusterState): string {
   const principals = [...frameworks.values()].flatMap(({ spec }) =>
     spec.name === SERVICES_FRAMEWORK ? (spec.principal ?? "") : [],
   );
-  return principals.includes(BUILT_IN_PRINCIPAL) ? BUILT_IN_PRINCIPAL : (principals[0] ?? BUILT_IN_PRINCIPAL);
+  return principals.includes(SETUP_PRINCIPAL) ? SETUP_PRINCIPAL : (principals[0] ?? SETUP_PRINCIPAL);
 }
 
 export function formatReference({ name, key }: SecretReference): string {

@@ -5,8 +5,8 @@ import type { AclObject } from "../../access/actions.ts";
 import { inRole, isMember } from "../../access/workloads.ts";
 import type { Principal } from "../../contract/auth/permissions.ts";
 import type { Workload } from "../../contract/usage/frames.ts";
+import { workloadsOf } from "../../kernel/built-in/frameworks.ts";
 import { type AgentId, asId } from "../../kernel/ids.ts";
-import { workloadsOf } from "../../kernel/legacy/frameworks.ts";
 import { readerOf } from "../../state/read-filter.ts";
 import type { ApiContext } from "../context.ts";
 import type { EndpointHandler } from "../endpoints/request.ts";
@@ -75,7 +75,7 @@ function aclObjectOf({ kind, name, role, frameworkId, frameworkUser, principal }
   const owner = { id: frameworkId, user: frameworkUser, ...(principal === null ? {} : { principal }) };
   if (kind === "service" || kind === "job")
     return inRole({ ...owner, workloads: kind === "job" ? "jobs" : "services", path: name }, role);
-  return inRole({ ...owner, ...(kind === "framework" ? workloadsOf(name) : {}) }, role);
+  return inRole({ ...owner, ...(kind === "framework" ? workloadsOf({ name }) : {}) }, role);
 }
 
 /** Services and jobs run under the scheduler's principal. The event log has the user who last changed each of them. */

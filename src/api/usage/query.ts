@@ -8,7 +8,7 @@ import {
   USAGE_FINE_STEP_MS,
   USAGE_POINTS_MAX,
 } from "../../contract/usage/limits.ts";
-import { pathOfJob } from "../../kernel/legacy/frameworks.ts";
+import { pathOfJob } from "../../kernel/built-in/task-ids.ts";
 import { parseDurationMs } from "../../kernel/parse-duration.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
 import { USAGE_WINDOW_MS_MAX, USAGE_WINDOW_MS_MIN } from "./limits.ts";

@@ -6,4 +6,4 @@ export {
   type ServiceRule,
 } from "../../access/service-rules.ts";
 export { taskUser } from "../../access/task-user.ts";
-export { pathOfJob } from "../../kernel/legacy/frameworks.ts";
+export { pathOfJob } from "../../kernel/built-in/task-ids.ts";

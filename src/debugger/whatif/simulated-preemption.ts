@@ -1,8 +1,8 @@
 // Runs preemption in a simulated cluster. Frameworks send REQUEST for their pending tasks, and the production `decide`
 // selects the victims, as often as a master would.
 
+import { builtInKindOf } from "../../kernel/built-in/frameworks.ts";
 import type { FrameworkId, Millis, TaskId } from "../../kernel/ids.ts";
-import { SERVICES_FRAMEWORK } from "../../kernel/legacy/frameworks.ts";
 import type { Command } from "../../state/commands.ts";
 import type { EventOf } from "../../state/events.ts";
 import { evolve } from "../../state/evolve.ts";
@@ -68,7 +68,7 @@ export class SimulatedPreemption {
     for (const frameworkId of this.#changed) {
       const spec = state.frameworks.get(frameworkId)?.spec;
       if (spec === undefined || !this.#statingFrameworks.has(frameworkId)) continue;
-      const isServices = spec.name === SERVICES_FRAMEWORK;
+      const isServices = builtInKindOf(spec) === "services";
       const { budgets = [], protectsOtherTasks = isServices } = this.#budgets.get(frameworkId) ?? {};
       const demands = this.#pending.demandsOf(frameworkId, spec.roles);
       this.#submit({ kind: "request", frameworkId, demands, budgets, protectsOtherTasks });

@@ -15,6 +15,7 @@ import type {
   StoreEntry,
   StoreListing,
   StoreRejection,
+  StoreValue,
   StoreWatchEvent,
 } from "./store-types.ts";
 import { LineReader } from "./transport/body.ts";
@@ -113,7 +114,7 @@ export class Store implements KeyStore {
       .map((each) => ({ ...each, about: each.about.slice(0, USER_REQUEST_PATHS_MAX) }));
     const body = JSON.stringify({
       expect,
-      put,
+      put: put && Object.fromEntries(Object.entries(put).map(([key, value]) => [key, toWire(value)])),
       delete: deleted,
       dryRun: change.dryRun || undefined,
       forceClaims: change.forceClaims || undefined,
@@ -223,6 +224,15 @@ export class Store implements KeyStore {
     const { random } = this.#platform;
     return Array.from({ length: 4 }, () => random.uint32().toString(36)).join("-");
   }
+}
+
+/** Masters from before format 12 refuse these fields inside `declares`, and ignore them beside it. */
+function toWire(value: StoreValue): unknown {
+  if (typeof value === "string" || value.declares === undefined) return value;
+  const { objects, gauges, ...declares } = value.declares;
+  return (objects ?? gauges) === undefined
+    ? value
+    : { ...value, declares, alsoDeclares: { objects, gauges } };
 }
 
 function isAborted(signal: AbortSignal | undefined): boolean {

@@ -3,8 +3,8 @@
 import { formatMember, type MemberRef } from "../../access/namespaces.ts";
 import { describeEvent } from "../../debugger/index.ts";
 import { familiarName, shortId } from "../../kernel/images/short-names.ts";
-import { BUILT_IN_PRINCIPAL } from "../../kernel/legacy/frameworks.ts";
 import { namespacesOfOwner } from "../../kernel/namespaced-names.ts";
+import { isBuiltInPrincipal } from "../../state/built-in/principal.ts";
 import type { Event, EventOf, RoleQuota } from "../../state/events.ts";
 import { auditSubjects } from "../../state/evolve/audit-log.ts";
 import { CONDITION_PREDICATES } from "../../state/health/conditions.ts";
@@ -23,7 +23,7 @@ export function clusterMark(event: Event, state: ClusterState): MarkContent | nu
     frameworkContent(event, state) ??
     policyContent(event, state) ??
     storageContent(event) ??
-    otherAction(event);
+    otherAction(event, state);
   if (content === null) return null;
   const access = { kind: event.kind, about: auditSubjects(event) ?? [] };
   return { kind: "order", severity: "neutral", by: event.askedBy, access, ...content };
@@ -239,9 +239,9 @@ function volumeContent(name: string, action: string): Content {
 }
 
 /** Turns `TokenRevoked ID` into "Token revoked". */
-function otherAction(event: Event): Content | null {
+function otherAction(event: Event, state: ClusterState): Content | null {
   // What the built-in frameworks do follows from a user's request, which has its own mark.
-  const isOperator = event.askedBy !== undefined && event.askedBy !== BUILT_IN_PRINCIPAL;
+  const isOperator = event.askedBy !== undefined && !isBuiltInPrincipal(state, event.askedBy);
   const about = isOperator ? auditSubjects(event) : undefined;
   if (about === undefined) return null;
   const { askedBy: _, ...body } = event;

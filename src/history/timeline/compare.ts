@@ -1,6 +1,7 @@
 // The `compare` view: what differs between two states of the cluster.
 
 import { redacted } from "../../frameworks/shared/auth/redaction.ts";
+import { isDocker, workloadsOf } from "../../kernel/built-in/frameworks.ts";
 import { isDeepEqual } from "../../kernel/deep-equal.ts";
 import { isTerminal } from "../../kernel/task-states.ts";
 import { formatCount } from "../../kernel/text/format-count.ts";
@@ -8,7 +9,6 @@ import type { ClusterState } from "../../state/model.ts";
 import { canViewRole } from "../../state/visibility/hidden-roles.ts";
 import { COMPARED_ROWS_MAX } from "../limits.ts";
 import { amountsOf } from "../views/amounts.ts";
-import { BUILT_IN_FRAMEWORKS } from "../views/pending.ts";
 import { type Inflate, readRecords } from "../views/store-records.ts";
 import { quotaText } from "./cluster-marks.ts";
 import type { Subject } from "./model.ts";
@@ -61,7 +61,7 @@ function tasksByWorkload(state: ClusterState): Inventory["tasks"] {
     return workload.value;
   };
   for (const framework of state.frameworks.values()) {
-    const isBuiltIn = Object.values<string>(BUILT_IN_FRAMEWORKS).includes(framework.spec.name);
+    const isBuiltIn = isDocker(framework.spec) || workloadsOf(framework.spec).workloads !== undefined;
     let ownIds: Set<string> | undefined;
     for (const task of framework.tasks.values()) {
       if (isTerminal(task.state)) continue;

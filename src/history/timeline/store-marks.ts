@@ -1,8 +1,8 @@
 // The marks of services, jobs, containers and Kubernetes clusters, which their schedulers record in their stores.
-import { BUILT_IN_PRINCIPAL, DOCKER_FRAMEWORK } from "../../kernel/legacy/frameworks.ts";
+import { DOCKER_FRAMEWORK } from "../../kernel/built-in/frameworks.ts";
 import type { UserRequest } from "../../kernel/user-request.ts";
+import { identifyStore } from "../../state/built-in/principal.ts";
 import type { StoreChanged } from "../../state/events.ts";
-import { findStoreByName } from "../../state/health/built-in-frameworks.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { storeIdOf } from "../../state/stores.ts";
 import type { MarkContent, Subject } from "./model.ts";
@@ -24,11 +24,8 @@ export function storeMarks(event: StoreChanged, state: ClusterState): readonly M
 }
 
 function recordMarks(event: StoreChanged, state: ClusterState): readonly MarkContent[] {
-  const { owner, name } = event.store;
-  const read = READERS.get(name);
-  if (read === undefined) return [];
-  // Any principal can have a store of this name. The views read only one of them.
-  if (owner !== BUILT_IN_PRINCIPAL && (findStoreByName(state, name)?.owner ?? owner) !== owner) return [];
+  const read = READERS.get(event.store.name);
+  if (read === undefined || identifyStore(state, event.store).isNamesake) return [];
   const entries = state.stores.all.get(storeIdOf(event.store))?.entries ?? new Map();
   try {
     return read(new StoreChange(event, entries, state));

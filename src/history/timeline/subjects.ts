@@ -1,16 +1,11 @@
 // Names the objects that marks are about, and says who may view them.
 
 import { taskAclObject } from "../../access/workloads.ts";
+import { DOCKER_FRAMEWORK, isBuiltIn, isDocker, workloadsOf } from "../../kernel/built-in/frameworks.ts";
+import { jobIdOf, pathOfJob } from "../../kernel/built-in/task-ids.ts";
 import { asId } from "../../kernel/ids.ts";
-import {
-  DOCKER_FRAMEWORK,
-  isBuiltInName,
-  jobIdOf,
-  pathOfJob,
-  workloadsOf,
-} from "../../kernel/legacy/frameworks.ts";
+import { findBuiltInStore } from "../../state/built-in/principal.ts";
 import { workloadOf } from "../../state/declarations/workloads.ts";
-import { findStoreByName } from "../../state/health/built-in-frameworks.ts";
 import type { ClusterState, Framework, Task } from "../../state/model.ts";
 import { frameworkAclObject } from "../../state/visibility/acl-objects.ts";
 import { launchTitle } from "../views/pool/workloads.ts";
@@ -43,15 +38,14 @@ export function hostOf({ agents }: ClusterState, agentId: string): string {
 
 /** Returns the service, job or container that the task runs, or else the task itself. */
 export function ownerOfTask(state: ClusterState, framework: Framework, task: Task): Owned {
-  const { workloads } = workloadsOf(framework.spec.name);
+  const { workloads } = workloadsOf(framework.spec);
   const path = workloadOf(state, framework, task)?.path;
   if (workloads !== undefined && path !== undefined)
     return workloads === "jobs" ? ownedJob(jobIdOf(path)) : atPath("service", path);
-  const container =
-    framework.spec.name === DOCKER_FRAMEWORK ? findContainer(state, task.id.split(".")[0] ?? "") : undefined;
+  const container = isDocker(framework.spec) ? findContainer(state, task.id.split(".")[0] ?? "") : undefined;
   const parent = ownedFramework(framework).subject;
   // Another framework's workload has no view of its own, so it leads to the framework.
-  const workload = isBuiltInName(framework.spec.name) ? undefined : path?.slice(1);
+  const workload = isBuiltIn(framework.spec) ? undefined : path?.slice(1);
   const name = workload === undefined ? launchTitle(framework, task) : `${workload} task ${task.id}`;
   return (
     container ?? {
@@ -66,7 +60,7 @@ export function ownerOfTask(state: ClusterState, framework: Framework, task: Tas
 }
 
 function findContainer(state: ClusterState, id: string): Owned | undefined {
-  const entries = findStoreByName(state, DOCKER_FRAMEWORK)?.entries;
+  const entries = findBuiltInStore(state, DOCKER_FRAMEWORK)?.entries;
   const container = parseRecord<ContainerName>(entries?.get(`container-state/${id}`)?.value);
   const stored = parseRecord<StoredContainer>(entries?.get(`container/${id}`)?.value);
   return container === undefined ? undefined : ownedContainer(id, container, stored);

@@ -10,7 +10,7 @@ import { placeOf } from "../../frameworks/shared/placement/place-of.ts";
 import { asId } from "../../kernel/ids.ts";
 import { prefixOf } from "../../kernel/namespaced-names.ts";
 import { withVolumeAttribute } from "../../kernel/volumes/older-agents.ts";
-import { findStoreByName } from "../../state/health/built-in-frameworks.ts";
+import { builtInPrincipalOf } from "../../state/built-in/principal.ts";
 import { launchConditionOf } from "../../state/health/launches.ts";
 import { isInMaintenanceWindow } from "../../state/machines.ts";
 import type { Agent, ClusterState, Offer } from "../../state/model.ts";
@@ -22,9 +22,10 @@ import { visibleRoleName, withoutHiddenReservations } from "../../state/visibili
 const MILLIS = 1_000;
 
 export function createDiagnosisEnvironment(state: ClusterState, frameworkName: string): Environment {
-  const schedulers = [...state.frameworks.values()].filter(({ spec }) => spec.name === frameworkName);
-  // The scheduler may be hidden from the user, but its store has the same name and principal.
-  const owner = findStoreByName(state, frameworkName)?.owner;
+  const schedulers = [...state.frameworks.values()].filter(
+    ({ spec }) => spec.name === frameworkName && !spec.isNamesake,
+  );
+  const owner = builtInPrincipalOf(state);
   let agents: readonly AgentView[] | undefined;
   const view: ClusterView = {
     agents: () => {

@@ -4,7 +4,7 @@ import { renderDefinition } from "../../frameworks/jobs/api/render.ts";
 import type { JobDefinition } from "../../frameworks/jobs/definitions/types.ts";
 import { createCalendar } from "../../frameworks/jobs/schedule/calendar.ts";
 import { redacted } from "../../frameworks/shared/auth/redaction.ts";
-import { pathOfJob } from "../../kernel/legacy/frameworks.ts";
+import { pathOfJob } from "../../kernel/built-in/task-ids.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { type Inflate, readRecords } from "./store-records.ts";
 

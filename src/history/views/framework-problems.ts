@@ -1,11 +1,14 @@
 // The failures that the framework runtime records in a framework's store, and full stores.
+
+import { isStoreFull, storeWarningOf } from "../../frameworks/kubernetes/core/summary.ts";
 import { FAULTS_KEY, type Fault, type FaultRecord } from "../../frameworks/runtime/faults.ts";
 import { FAULT_CHARACTERS_MAX, SET_ASIDE_MAX } from "../../frameworks/runtime/limits.ts";
+import { SERVICES_FRAMEWORK } from "../../kernel/built-in/frameworks.ts";
 import { isObject } from "../../kernel/is-object.ts";
-import { isStoreFull, storeWarningOf } from "../../kernel/legacy/kubernetes-summary.ts";
-import { kubernetesSummaries } from "../../state/health/built-in-frameworks.ts";
+import { kubernetesStoreUsage } from "../../state/built-in/objects.ts";
+import { builtInPrincipalOf } from "../../state/built-in/principal.ts";
 import type { ClusterState } from "../../state/model.ts";
-import { isFull } from "../../state/stores.ts";
+import { isFull, storeIdOf } from "../../state/stores.ts";
 
 export function faultProblems({ stores }: ClusterState, wallMs: number) {
   return [...stores.all.values()].flatMap(({ name: framework, entries }) => {
@@ -39,12 +42,22 @@ export function fullStoreProblems({ stores }: ClusterState) {
 }
 
 export function kubernetesStoreProblems(state: ClusterState) {
-  return [...kubernetesSummaries(state)].flatMap(([id, { store }]) => {
-    const warning = store && storeWarningOf(store);
-    if (store === null || warning === null) return [];
+  return kubernetesStoreUsage(state).flatMap(({ name: id, ...store }) => {
+    const warning = storeWarningOf(store);
+    if (warning === null) return [];
     const text = `The store of Kubernetes ${id} ${warning}.`;
     const severity = isStoreFull(store) ? "critical" : "warning";
     return { kind: "kubernetes-store-full", severity, text, view: "kubernetes", id } as const;
+  });
+}
+
+/** A services process with another principal starts with empty stores, and no view shows its services. */
+export function secondServicesProblems(state: ClusterState) {
+  return [...state.frameworks.values()].flatMap(({ id, spec: { name, principal, isNamesake } }) => {
+    const hasStore = state.stores.all.has(storeIdOf({ owner: principal ?? "", name }));
+    if (name !== SERVICES_FRAMEWORK || isNamesake !== true || !hasStore) return [];
+    const text = `A services process runs as the principal ${principal}, so it counts as an ordinary framework: the built-in frameworks have the principal ${builtInPrincipalOf(state)}.`;
+    return { kind: "second-services", severity: "warning", text, view: "frameworks", id } as const;
   });
 }
 

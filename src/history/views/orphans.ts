@@ -1,4 +1,6 @@
 // What still runs or exists after a restore although the backup lacks its definition, and what an operator can do about it.
+import { isKubernetes } from "../../kernel/built-in/frameworks.ts";
+import { kubernetesClusterOf } from "../../kernel/built-in/frameworks.ts";
 import type { Orphan, OrphansView } from "../../frameworks/diagnosis/orphans.ts";
 import { FINDING_PREFIX, type Finding, RESTORE_KEY } from "../../frameworks/runtime/survivors.ts";
 import type { Instance } from "../../frameworks/services/model.ts";
@@ -7,8 +9,6 @@ import type { ClusterState, Framework } from "../../state/model.ts";
 import { findStore } from "../../state/stores.ts";
 import { BUILT_IN_FRAMEWORKS } from "./pending.ts";
 import { type Inflate, readRecord, readRecords } from "./store-records.ts";
-
-const KUBERNETES_PREFIX = "kubernetes-";
 
 export function orphansView(state: ClusterState, inflate: Inflate): OrphansView {
   const { container: docker } = BUILT_IN_FRAMEWORKS;
@@ -31,7 +31,7 @@ function pendingFrameworks(state: ClusterState, inflate: Inflate): readonly stri
 export function findOrphans(state: ClusterState, inflate: Inflate): readonly Orphan[] {
   if (state.restore === undefined) return [];
   const frameworks = [...state.frameworks.values()];
-  const clusters = frameworks.filter(({ spec }) => spec.name.startsWith(KUBERNETES_PREFIX));
+  const clusters = frameworks.filter(({ spec }) => isKubernetes(spec));
   return [
     ...frameworks.flatMap((framework) => tasksOf(state, framework, inflate)),
     ...volumesOf(state, inflate),
@@ -84,7 +84,7 @@ function lostCluster(state: ClusterState, framework: Framework, inflate: Inflate
   const isAbandoned = connection.kind === "disconnected" && connection.since === registeredAt;
   if (!isAbandoned || tasks.size === 0 || readRecord(state, spec.name, "framework", inflate) === id)
     return [];
-  const owner = spec.name.slice(KUBERNETES_PREFIX.length);
+  const owner = kubernetesClusterOf(spec);
   const remove = `tepui frameworks teardown ${id}`;
   return [
     {

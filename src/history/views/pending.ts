@@ -2,6 +2,7 @@
 
 import { type MinAllocatable, type Resources, scalarOf } from "../../allocator/index.ts";
 import { causeLine } from "../../frameworks/diagnosis/format.ts";
+import { workloadsOf } from "../../kernel/built-in/frameworks.ts";
 import { asId, type FrameworkId } from "../../kernel/ids.ts";
 import type { ClusterState, Framework } from "../../state/model.ts";
 import { reportDemand, visibleDemands } from "../../state/preemption/report.ts";
@@ -94,7 +95,7 @@ export function formatResourceRequest(needs: ResourceRequest): string {
 function* pendingWorkloads(state: ClusterState, inflate: Inflate): Generator<PendingWorkload> {
   for (const framework of state.frameworks.values()) {
     const { id, spec } = framework;
-    if (spec.name === BUILT_IN_FRAMEWORKS.service || spec.name === BUILT_IN_FRAMEWORKS.job) continue;
+    if (workloadsOf(spec).workloads !== undefined) continue;
     const [demand] = visibleDemands(state, id);
     if (demand === undefined && !isWaitingForOffers(framework)) continue;
     const needs =

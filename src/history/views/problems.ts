@@ -3,10 +3,11 @@
 
 import { causeLine, type DiagnosisReport } from "../../frameworks/diagnosis/format.ts";
 import type { Deployment } from "../../frameworks/services/model.ts";
+import { SERVICES_FRAMEWORK } from "../../kernel/built-in/frameworks.ts";
 import { asId } from "../../kernel/ids.ts";
-import { SERVICES_FRAMEWORK } from "../../kernel/legacy/frameworks.ts";
+import type { BuiltInFramework } from "../../state/built-in/health.ts";
+import { builtInFrameworks } from "../../state/built-in/health.ts";
 import { claimConflicts } from "../../state/claims/conflicts.ts";
-import { type BuiltInFramework, builtInFrameworks } from "../../state/health/built-in-frameworks.ts";
 import { describeCondition } from "../../state/health/conditions.ts";
 import { imagesOf } from "../../state/images/catalog.ts";
 import type { Agent, ClusterState } from "../../state/model.ts";
@@ -26,7 +27,12 @@ import {
 } from "../limits.ts";
 import { backupProblems } from "./backup-problems.ts";
 import { diagnoseByName, jobDiagnosis, unspreadServices } from "./diagnoses.ts";
-import { faultProblems, fullStoreProblems, kubernetesStoreProblems } from "./framework-problems.ts";
+import {
+  faultProblems,
+  fullStoreProblems,
+  kubernetesStoreProblems,
+  secondServicesProblems,
+} from "./framework-problems.ts";
 import { jobRows } from "./jobs.ts";
 import { expiriesAt } from "./masters.ts";
 import { findOrphans } from "./orphans.ts";
@@ -37,6 +43,7 @@ const KINDS = {
   "scheduler-down": ["frameworks", "built-in frameworks are disconnected"],
   "framework-failed": ["frameworks", "frameworks have failed recently"],
   "set-aside": ["frameworks", "inputs are set aside"],
+  "second-services": ["frameworks", "services processes have another principal"],
   "store-full": ["frameworks", "owners have a full store"],
   "kubernetes-store-full": ["kubernetes", "Kubernetes clusters are short of space for objects"],
   "store-key-missing": ["masters", "masters lack a store key"],
@@ -106,6 +113,7 @@ export function problemsView(
       builtIn.some(({ framework }) => framework.connection.kind === "connected"),
     ),
     ...faultProblems(state, wallMs),
+    ...secondServicesProblems(state),
     ...fullStoreProblems(state),
     ...kubernetesStoreProblems(state),
     ...absentAgentProblems(state),

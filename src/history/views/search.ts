@@ -1,7 +1,7 @@
 // The global search: finds objects of every kind by a substring of their name or ID.
 
 import { aliasesOf } from "../../frameworks/shared/definitions/paths.ts";
-import { isBuiltInName } from "../../kernel/legacy/frameworks.ts";
+import { isBuiltIn } from "../../kernel/built-in/frameworks.ts";
 import { workloadOf } from "../../state/declarations/workloads.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { canViewRole } from "../../state/visibility/hidden-roles.ts";
@@ -121,7 +121,7 @@ function* frameworks({ frameworks: all, completedFrameworks }: ClusterState): Ge
 /** The workloads of other frameworks have no views of their own, so they lead to their framework. */
 function* declaredWorkloads(state: ClusterState): Generator<SearchHit> {
   for (const framework of state.frameworks.values()) {
-    if (isBuiltInName(framework.spec.name)) continue;
+    if (isBuiltIn(framework.spec)) continue;
     const paths = new Set(
       [...framework.tasks.values()].flatMap((task) => workloadOf(state, framework, task)?.path ?? []),
     );

@@ -1,7 +1,7 @@
 // Reads the records that the services and jobs frameworks persist in their stores. This works at any point in time and
 // needs no running scheduler.
 
-import { findStoreByName } from "../../state/health/built-in-frameworks.ts";
+import { findBuiltInStore } from "../../state/built-in/principal.ts";
 import type { ClusterState } from "../../state/model.ts";
 import type { Store, StoredEntry } from "../../state/stores.ts";
 
@@ -31,7 +31,7 @@ export function* readRecords<Value>(
 ): Generator<readonly [string, Value]> {
   const [kind = ""] = prefix.split("/");
   const fields = REQUIRED_FIELDS[kind] ?? [];
-  const { entries = [] } = (typeof store === "string" ? findStoreByName(state, store) : store) ?? {};
+  const { entries = [] } = (typeof store === "string" ? findBuiltInStore(state, store) : store) ?? {};
   for (const [key, entry] of entries) {
     if (!key.startsWith(prefix)) continue;
     const value = readValue(entry, inflate);
@@ -46,7 +46,7 @@ export function readRecord<Value>(
   key: string,
   inflate: Inflate,
 ): Value | undefined {
-  const entry = findStoreByName(state, store)?.entries.get(key);
+  const entry = findBuiltInStore(state, store)?.entries.get(key);
   const value = entry && readValue(entry, inflate);
   return hasFields(value, REQUIRED_FIELDS[key.split("/")[0] ?? ""] ?? []) ? (value as Value) : undefined;
 }

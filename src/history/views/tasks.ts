@@ -25,7 +25,7 @@ const FIELDS = {
   ...TEXT_FIELDS,
   workloadKind: (context) => workloadOfTask(context).kind,
   workloadId: (context) => workloadOfTask(context).id,
-  namespace: ({ state, framework, task }) => namespaceOfTask(state, framework.spec.name, task) ?? null,
+  namespace: ({ state, framework, task }) => namespaceOfTask(state, framework.spec, task) ?? null,
   cpus: ({ task }) => amountsOf(task.resources).cpus,
   mem: ({ task }) => amountsOf(task.resources).mem,
   launchedAt: ({ task }) => task.launchedAt,

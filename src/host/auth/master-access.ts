@@ -10,6 +10,7 @@ import type { Master } from "../../master/types.ts";
 import { missedMs } from "../../state/decide/token-expiry.ts";
 import { isExpired } from "../../state/evolve/tokens.ts";
 import type { AccessToken } from "../../state/model.ts";
+import { withoutReservedName } from "../../state/upgrade/token-principals.ts";
 import { nodeClock } from "../node/clock.ts";
 import { type AccessFiles, type AccessPaths, digest, watchAccessFiles } from "./access-files.ts";
 import { verifyJwt, withJwtCache } from "./jwt.ts";
@@ -55,6 +56,7 @@ export function createMasterAuthenticator(
   logger: Logger,
 ): Authenticator {
   const verifyOidcToken = signIn === undefined ? null : createOidcVerifier(signIn, logger);
+  const addMemberships = createMembershipLookup(() => master.state());
   return {
     digest,
     credentials: files.credentials,
@@ -64,7 +66,7 @@ export function createMasterAuthenticator(
       // A ticket ends with the token that requested it.
       return parent === undefined || findValidToken(master, parent) !== null ? token : null;
     },
-    withMemberships: createMembershipLookup(() => master.state()),
+    withMemberships: (principal) => addMemberships(withoutReservedName(master.state(), principal)),
     isCertificateValid: createCertificateCheck(master),
     verifyJwt: withJwtCache(async (token) => {
       const key = files.jwtKey();

@@ -1,11 +1,11 @@
 // Wires the Docker framework and its Engine API into the services process, which loads this module only if it serves
 // that API.
+
 import { X509Certificate } from "node:crypto";
 import { hostname, networkInterfaces } from "node:os";
 import { type BuilderImages, buildRoutes } from "../../frameworks/docker/build/routes.ts";
 import type { Engine } from "../../frameworks/docker/engine.ts";
 import {
-  DOCKER_FRAMEWORK,
   DOCKER_STORE,
   type DockerFrameworkOptions,
   dockerFramework,
@@ -22,6 +22,7 @@ import { connectToAgents } from "../../frameworks/sdk/agent/connect.ts";
 import { Store } from "../../frameworks/sdk/index.ts";
 import { type Authorizer, Gate } from "../../frameworks/shared/auth/gate.ts";
 import type { PortRange } from "../../frameworks/shared/placement/port-ranges.ts";
+import { isDocker } from "../../kernel/built-in/frameworks.ts";
 import type { Readable, WhyReport } from "../../state/why.ts";
 import { nodeClock } from "../node/clock.ts";
 import type { LiveTlsFiles } from "../tls/live-files.ts";
@@ -115,9 +116,7 @@ export function hostDocker(options: DockerHostingOptions): DockerHosting {
 /** Imports the formatting on demand, because it loads the allocator. */
 async function diagnose(reports: readonly unknown[]): Promise<DemandDiagnosis> {
   const { demandReason } = await import("../format/pending-reason.ts");
-  const report = (reports as readonly Readable<WhyReport>[]).find(
-    ({ framework }) => framework.name === DOCKER_FRAMEWORK,
-  );
+  const report = (reports as readonly Readable<WhyReport>[]).find(({ framework }) => isDocker(framework));
   const [demand] = report?.demands ?? [];
   if (report === undefined || demand === undefined) return {};
   return {

@@ -221,7 +221,7 @@ async function listen(api: ServicesApi, { listenHost, port }: ServicesConfig): P
 async function explainDemand(reports: readonly unknown[], framework: string): Promise<string | undefined> {
   const { demandReason } = await import("../format/pending-reason.ts");
   const report = (reports as readonly Readable<WhyReport>[]).find(
-    (each) => each.framework.name === framework,
+    (each) => each.framework.name === framework && !each.framework.isNamesake,
   );
   return report && demandReason(report);
 }

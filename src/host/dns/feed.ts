@@ -5,9 +5,9 @@
 import { setImmediate } from "node:timers/promises";
 import { namespaceNameOf } from "../../access/namespaces.ts";
 import type { FrameworkAddress, MasterAddress, RunningTask, ZoneChange } from "../../dns/changes.ts";
+import { workloadsOf } from "../../kernel/built-in/frameworks.ts";
 import { type EncodedMessage, toEncodedMessage } from "../../kernel/encoded-message.ts";
 import type { AgentId, FrameworkId, TaskId } from "../../kernel/ids.ts";
-import { workloadsOf } from "../../kernel/legacy/frameworks.ts";
 import type { Master } from "../../master/types.ts";
 import type { Event } from "../../state/events.ts";
 import type { ClusterState, Framework, Task, TaskStatus } from "../../state/model.ts";
@@ -268,8 +268,9 @@ function frameworkChange(state: ClusterState, id: FrameworkId): ZoneChange {
 }
 
 /** The built-in frameworks serve all namespaces, whichever roles they have at the moment. */
-function isInNamespace({ namespaces }: ClusterState, { spec: { name, roles } }: Framework): boolean {
-  if (workloadsOf(name).workloads !== undefined || roles.length === 0) return false;
+function isInNamespace({ namespaces }: ClusterState, { spec }: Framework): boolean {
+  const { roles } = spec;
+  if (workloadsOf(spec).workloads !== undefined || roles.length === 0) return false;
   return roles.every((role) => namespaces.has(namespaceNameOf(role)));
 }
 
@@ -290,9 +291,7 @@ function frameworkAddress({ spec }: Framework): FrameworkAddress {
 function taskChange(state: ClusterState, framework: Framework, id: TaskId): ZoneChange {
   const task = framework.tasks.get(id);
   const isListed =
-    task !== undefined &&
-    hasDnsRecords(task) &&
-    namespaceOfTask(state, framework.spec.name, task) === undefined;
+    task !== undefined && hasDnsRecords(task) && namespaceOfTask(state, framework.spec, task) === undefined;
   return { kind: "task", frameworkId: framework.id, id, task: isListed ? runningTask(task) : null };
 }
 

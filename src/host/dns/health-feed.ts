@@ -3,7 +3,7 @@
 
 import { inflateValue } from "../../api/store/inflate.ts";
 import type { HealthChange, ZoneChange } from "../../dns/changes.ts";
-import { legacyReadiness } from "../../kernel/legacy/entries.ts";
+import { declaredTasks } from "../../kernel/upgrade.ts";
 import type { StoreEvent } from "../../state/events.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { type Store, type StoreName, type StoreValue, storeIdOf } from "../../state/stores.ts";
@@ -66,7 +66,7 @@ export class HealthFeed {
     written: readonly StoreValue[] = [],
   ): HealthChange | null {
     const find = (key: string) => store?.entries.get(key) ?? written.find((each) => each.key === key);
-    const declared = entry.declares ?? legacyReadiness(name.name, entry, find, inflateValue);
+    const declared = declaredTasks(name.name, entry, find, inflateValue);
     return this.#report(name, entry.key, declared?.pendingTasks, declared?.unreadyTasks);
   }
 

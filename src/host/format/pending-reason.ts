@@ -2,7 +2,7 @@
 
 import { parseResources } from "../../allocator/resources/text.ts";
 import { noAgentOffersPort } from "../../contract/host-ports.ts";
-import { isKubernetes } from "../../kernel/legacy/frameworks.ts";
+import { isKubernetes } from "../../kernel/built-in/frameworks.ts";
 import { minOf } from "../../kernel/lists.ts";
 import type { Readable, WhyReport } from "../../state/why.ts";
 import { agentName, quotaBoundText, rejectionText } from "./why-report.ts";
@@ -67,7 +67,7 @@ function placementReason(report: Report, isForDemand: boolean): PendingReason | 
     cause === null || cause === "offer-due" ? [] : { agent, cause },
   );
   const fitting = `${wanted} would fit on ${largeEnough.length === 1 ? "one agent" : `${largeEnough.length} agents`}`;
-  const demand = isForDemand && isKubernetes(report.framework.name) ? report.demands?.[0] : undefined;
+  const demand = isForDemand && isKubernetes(report.framework) ? report.demands?.[0] : undefined;
   if (demand?.agentId !== undefined) {
     const there = known.filter(({ agent }) => agent.agentId === demand.agentId);
     return summarize("it must run where its volume is", there, agents);
@@ -159,7 +159,7 @@ function causeAt(
 ): PendingReason | "offer-due" | null {
   if (isForDemand && demands?.[0]?.excludedAgentIds?.includes(agentId) === true) {
     // Kubernetes excludes only such agents, from the demand of a pod that needs a new node.
-    const text = isKubernetes(framework.name) ? CLOSED_TO_NODE : "is excluded by the framework";
+    const text = isKubernetes(framework) ? CLOSED_TO_NODE : "is excluded by the framework";
     return { key: "excluded", text };
   }
   if (launchProblem !== undefined && keptOut === null) return { key: "cannot-launch", text: launchProblem };

@@ -1,7 +1,7 @@
 // Formats the report of `tepui why`: the framework and task, then its position in each role's allocation order, then
 // each agent.
 
-import { isBuiltInName } from "../../kernel/legacy/frameworks.ts";
+import { isBuiltIn } from "../../kernel/built-in/frameworks.ts";
 import { pushAll } from "../../kernel/lists.ts";
 import { isTerminal } from "../../kernel/task-states.ts";
 import { victimText } from "../../state/preemption/report-text.ts";
@@ -43,7 +43,7 @@ export function formatWhyReport(report: Report): readonly string[] {
 /** A user's framework states a demand to replace an ended task, and that has a report of its own. */
 function mayNeedOffers({ task, framework }: Report): boolean {
   if (task === null) return true;
-  const isManaged = task.workload !== undefined && !isBuiltInName(framework.name);
+  const isManaged = task.workload !== undefined && !isBuiltIn(framework);
   return task.state !== "TASK_RUNNING" && !(isManaged && isTerminal(task.state));
 }
 

@@ -1,4 +1,5 @@
 // Wires a user's core to the real clock and network, or to those of the enclosing simulation.
+
 import { customFramework, type Workloads } from "../../frameworks/custom/framework.ts";
 import type { AnyCore, StoredEntry } from "../../frameworks/custom/model.ts";
 import { parseSpec } from "../../frameworks/custom/requests.ts";
@@ -9,9 +10,9 @@ import { isSimulated, resolvePlatform } from "../../frameworks/sdk/default-platf
 import { type PlatformClock, Store } from "../../frameworks/sdk/index.ts";
 import { parseMasters } from "../../frameworks/sdk/transport/master-addresses.ts";
 import { NamespaceCache } from "../../frameworks/shared/caches/namespace-cache.ts";
+import { isBuiltIn } from "../../kernel/built-in/frameworks.ts";
 import { toError } from "../../kernel/errors.ts";
 import { asMillis } from "../../kernel/ids.ts";
-import { isBuiltInName } from "../../kernel/legacy/frameworks.ts";
 import { type Clock, type Logger, silentLogger } from "../../kernel/ports.ts";
 import { randomUuid } from "../../kernel/random.ts";
 import type { RunningFramework, StartOptions } from "./types.ts";
@@ -110,7 +111,7 @@ function checkNames({ name, kind }: AnyCore): void {
         `a core's ${field} starts with a letter and has up to 32 lowercase letters, digits and dashes`,
       );
   // With the same principal, or without authentication, the two would share a store.
-  if (isBuiltInName(name)) throw new Error(`"${name}" is the name of a built-in framework`);
+  if (isBuiltIn({ name })) throw new Error(`"${name}" is the name of a built-in framework`);
 }
 
 /** A simulation reports an unhandled rejection as the failure of its test. */

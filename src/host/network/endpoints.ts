@@ -65,7 +65,7 @@ export function readEndpoint(
     : [];
   const members = network.isDelegated ? reported : reported.slice(0, 1);
   const address = isMember ? (members[0] ?? null) : agentAddress(state, agentId);
-  const adoptedBy = network.namespace === undefined ? namespaceOfTask(state, spec.name, task) : undefined;
+  const adoptedBy = network.namespace === undefined ? namespaceOfTask(state, spec, task) : undefined;
   const changedContainer =
     network.isChanged && statuses.flatMap((each) => each.container_status?.container_id?.value ?? [])[0];
   return {

@@ -24,6 +24,13 @@ export interface Declaration {
   readonly hostNames?: readonly string[];
   /** For the built-in frameworks: features that the value uses and earlier releases ignore. Those then get no lease. */
   readonly needs?: readonly string[];
+  /**
+   * For the built-in frameworks: what the entry stands for, as `KIND:NAME`, in the namespace that is charged for it. Masters
+   * record this field and `gauges` since log format 12.
+   */
+  readonly objects?: readonly string[];
+  /** For the built-in frameworks: measurements of the entry's object, as `NAME=NUMBER`. */
+  readonly gauges?: readonly string[];
 }
 
 export const DECLARATION_FIELDS = [
@@ -35,6 +42,8 @@ export const DECLARATION_FIELDS = [
   "ports",
   "hostNames",
   "needs",
+  "objects",
+  "gauges",
 ] as const;
 
 /** Per field. */

@@ -1,18 +1,17 @@
-// Derives declarations from the values that the built-in frameworks stored without one: before log format 11, or from a
+// Derives declarations from the values that the built-in frameworks stored without one: in an older log format, or from a
 // process of an earlier release. The layout here is frozen, so it shares no types with the frameworks.
-import { type Declaration, digestsIn } from "../declarations/entry.ts";
-import type { Remain } from "../declarations/remains.ts";
-import { isObject } from "../is-object.ts";
-import { prefixOf } from "../namespaced-names.ts";
 import {
   DOCKER_FRAMEWORK,
-  isBuiltInName,
   JOBS_FRAMEWORK,
-  pathInId,
-  pathOfJob,
+  KUBERNETES_STORE,
   SERVICES_FRAMEWORK,
   workloadsOf,
-} from "./frameworks.ts";
+} from "../built-in/frameworks.ts";
+import { pathInId, pathOfJob } from "../built-in/task-ids.ts";
+import { type Declaration, digestsIn } from "../declarations/entry.ts";
+import type { Gauges, ObjectKind, StoredObject } from "../declarations/objects.ts";
+import { isObject } from "../is-object.ts";
+import { prefixOf } from "../namespaced-names.ts";
 
 /** Immutable, so that results can be cached by identity. */
 interface Entry {
@@ -26,19 +25,6 @@ export type Inflate = (packed: string) => string;
 /** The keys of the namespaces' secrets in the services' store start with this. */
 export const SECRET_KEY_PREFIX = "secret/";
 
-/** The list of Kubernetes clusters. */
-export const KUBERNETES_STORE = "kubernetes";
-
-export function isBuiltInStore(storeName: string): boolean {
-  return isBuiltInName(storeName) || storeName === KUBERNETES_STORE;
-}
-
-/** Whether the entry needs its framework even while the framework has no task. */
-export function isStoredWork(storeName: string, key: string): boolean {
-  if (storeName === SERVICES_FRAMEWORK) return key.startsWith("spec/");
-  return storeName === JOBS_FRAMEWORK ? key.startsWith("job/") : storeName !== DOCKER_FRAMEWORK;
-}
-
 /** An entry with an empty list of paths is reached only through other entries. */
 export function legacyPaths(storeName: string, entry: Entry): Declaration["paths"] {
   const [kind, id] = splitKey(entry.key);
@@ -47,7 +33,7 @@ export function legacyPaths(storeName: string, entry: Entry): Declaration["paths
     return kind === "container-state" ? cached(parsedPaths, entry, containerPaths) : undefined;
   }
   // A config file can belong to any service.
-  if (workloadsOf(storeName).workloads === undefined || kind === "config") return undefined;
+  if (workloadsOf({ name: storeName }).workloads === undefined || kind === "config") return undefined;
   if (kind === "wanted" || kind === "failure" || kind === "delay") return [id];
   if (kind === "spec") return [id.slice(0, id.lastIndexOf("@"))];
   if (kind === "instance") return [pathInId("services", id) ?? "/"];
@@ -124,47 +110,52 @@ export function legacyImages(storeName: string, entry: Entry, inflate: Inflate):
   };
 }
 
-const DOCKER_TABLES: ReadonlyMap<string, Remain["kind"]> = new Map([
-  ["services", "Swarm services"],
-  ["configs", "Docker configs"],
-  ["volumes", "Docker volumes"],
-  ["networks", "Docker networks"],
+const DOCKER_TABLES: ReadonlyMap<string, ObjectKind> = new Map([
+  ["container-state", "container"],
+  ["services", "swarm-service"],
+  ["configs", "docker-config"],
+  ["volumes", "docker-volume"],
+  ["networks", "docker-network"],
 ]);
 
-/** The object that an entry of a built-in framework stands for, if it belongs to the namespace. */
-export function legacyObject(
-  storeName: string,
-  entry: Entry,
-  namespace: string,
-  find: (key: string) => Entry | undefined,
-): Remain | undefined {
-  const [kind, id] = splitKey(entry.key);
-  const inside = (path: string, remain: Remain) => (path.startsWith(`/${namespace}/`) ? remain : undefined);
+/** The object that an entry of a built-in framework stands for. */
+export function legacyObject(storeName: string, entry: Entry): StoredObject | undefined {
+  const [table, id] = splitKey(entry.key);
   if (storeName === SERVICES_FRAMEWORK) {
-    if (kind === "wanted") return inside(id, { kind: "services", name: id });
-    if (kind === "secret") return inside(`/${id}`, { kind: "secrets", name: id });
-    const path = (kind === "instance" && pathInId("services", id)) || "";
-    const isRetained =
-      path !== "" && !find(`wanted/${path}`) && text(parse(entry), "goal") !== "Decommissioned";
-    return isRetained ? inside(path, { kind: "retained volumes", name: path }) : undefined;
+    if (table === "wanted") return atPath("service", id, id);
+    if (table === "secret") return atPath("secret", id, `/${id}`);
+    const path = table === "instance" ? pathInId("services", id) : undefined;
+    if (path === undefined || text(parse(entry), "goal") === "Decommissioned") return undefined;
+    return atPath("service-volume", path, path);
   }
-  if (storeName === JOBS_FRAMEWORK)
-    return kind === "job" ? inside(pathOfJob(id), { kind: "jobs", name: id }) : undefined;
-  if (storeName === KUBERNETES_STORE) {
-    const isInside = kind === "cluster" && field(parse(entry), "spec", "role") === namespace;
-    return isInside ? { kind: "Kubernetes clusters", name: id } : undefined;
-  }
-  return storeName === DOCKER_FRAMEWORK ? dockerObject(entry, namespace) : undefined;
+  if (storeName === JOBS_FRAMEWORK) return table === "job" ? atPath("job", id, pathOfJob(id)) : undefined;
+  if (storeName !== KUBERNETES_STORE) return storeName === DOCKER_FRAMEWORK ? dockerObject(entry) : undefined;
+  if (table !== "cluster" && table !== "summary") return undefined;
+  const namespace = text(field(parse(entry), "spec"), "role") || undefined;
+  return { kind: "kubernetes-cluster", name: id, namespace };
 }
 
-function dockerObject(entry: Entry, namespace: string): Remain | undefined {
+function atPath(kind: ObjectKind, name: string, path: string): StoredObject {
+  return { kind, name, namespace: prefixOf(path.slice(1)) || undefined };
+}
+
+function dockerObject(entry: Entry): StoredObject | undefined {
   const [table, id] = splitKey(entry.key);
-  const kind = table === "container-state" ? "Docker containers" : DOCKER_TABLES.get(table);
+  const kind = DOCKER_TABLES.get(table);
   if (kind === undefined) return undefined;
-  const hasKeyedName = kind !== "Docker containers" && kind !== "Docker networks";
-  if (hasKeyedName) return prefixOf(id) === namespace ? { kind, name: splitKey(id)[1] } : undefined;
+  if (kind !== "container" && kind !== "docker-network")
+    return { kind, name: splitKey(id)[1], namespace: prefixOf(id) || undefined };
   const record = parse(entry);
-  return text(record, "namespace") === namespace ? { kind, name: text(record, "name") } : undefined;
+  return { kind, name: text(record, "name"), namespace: text(record, "namespace") || undefined };
+}
+
+export function legacyGauges(storeName: string, entry: Entry): Gauges {
+  if (storeName !== KUBERNETES_STORE || !entry.key.startsWith("summary/")) return {};
+  const store = field(parse(entry), "store");
+  const [used, quota] = [field(store, "usedMb"), field(store, "quotaMb")];
+  return typeof used === "number" && typeof quota === "number"
+    ? { "store-used-mb": used, "store-quota-mb": quota }
+    : {};
 }
 
 function splitKey(key: string): readonly [kind: string, id: string] {

@@ -11,7 +11,7 @@ import {
   persistentVolumeOf,
   volumeStatus,
 } from "../named-volumes/model.ts";
-import { namespaceOfVolume, servicesOwnersOf } from "../named-volumes/namespaces.ts";
+import { namespaceOfVolume } from "../named-volumes/namespaces.ts";
 import type { NamedVolume } from "../named-volumes/types.ts";
 import { DELETED_BACKUPS_MAX } from "./limits.ts";
 import { backupLimitText, isUnused, NO_REPOSITORY } from "./model.ts";
@@ -113,7 +113,7 @@ export function backupObstacle(state: ClusterState, volume: NamedVolume): string
 }
 
 export function checkBackupLimit(state: ClusterState, volume: NamedVolume): string | null {
-  const namespace = state.namespaces.get(namespaceOfVolume(state, volume, servicesOwnersOf(state)) ?? "");
+  const namespace = state.namespaces.get(namespaceOfVolume(state, volume) ?? "");
   return namespace === undefined ? null : backupLimitText(namespace);
 }
 

@@ -27,7 +27,7 @@ import {
   liveUsers,
   persistentVolumeOf,
 } from "../named-volumes/model.ts";
-import { checkNamespaceVolumes, namespaceOfVolume, servicesOwnersOf } from "../named-volumes/namespaces.ts";
+import { checkNamespaceVolumes, namespaceOfVolume } from "../named-volumes/namespaces.ts";
 import type { NamedVolume, VolumePlace } from "../named-volumes/types.ts";
 import { fenceTasks } from "../network/fences.ts";
 import { pairsOf } from "../pairs.ts";
@@ -107,7 +107,7 @@ function checkRoom(
 ): string | null {
   const { owner, name } = command;
   if (isRestoring(state)) return `${AWAITS_AGENTS}: try again shortly`;
-  const namespace = namespaceOfVolume(state, command, servicesOwnersOf(state));
+  const namespace = namespaceOfVolume(state, command);
   if (namespace === undefined && namespacesOfOwner(owner).length > 0)
     return `Volume "${name}" cannot belong to ${owner}: the namespace '${prefixOf(name)}' does not exist`;
   // A namespace that is over its limit, for example by the copy that an earlier restore kept, must still recover.

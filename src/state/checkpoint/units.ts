@@ -79,7 +79,7 @@ function headOf(state: ClusterState): unknown {
     ...(state.rateLimitedRemovalAt === undefined ? {} : { rateLimitedRemovalAt: state.rateLimitedRemovalAt }),
     ...(state.backupRepository === undefined ? {} : { backupRepository: state.backupRepository }),
     ...(state.restore === undefined ? {} : { restore: state.restore }),
-
+    ...(state.builtInPrincipal === undefined ? {} : { builtInPrincipal: state.builtInPrincipal }),
     ...(format < WALL_TIME_SINCE ? {} : { wall }),
     allocator: { nextClient, live, lastGiven },
   };

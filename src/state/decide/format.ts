@@ -1,8 +1,10 @@
 // Raises the log format during a rolling upgrade, once the last old master is gone. Until then, commands whose events
 // an old master cannot read are rejected.
+
 import { EVENT_KINDS } from "../event-kinds/index.ts";
 import { FORMAT_VERSION } from "../format.ts";
 import type { ClusterState } from "../model.ts";
+import { recordsOnUpgrade } from "../upgrade/records.ts";
 import { accepted, type Decision, rejected } from "./decision.ts";
 
 /**
@@ -11,7 +13,9 @@ import { accepted, type Decision, rejected } from "./decision.ts";
  */
 export function decideRaiseFormat(state: ClusterState, format: number): Decision {
   const next = Math.min(format, FORMAT_VERSION);
-  return accepted(next > state.format ? [{ kind: "FormatRaised", format: next }] : []);
+  return accepted(
+    next > state.format ? [{ kind: "FormatRaised", format: next }, ...recordsOnUpgrade(state, next)] : [],
+  );
 }
 
 /** Rejects a decision with events that are newer than the active format. */

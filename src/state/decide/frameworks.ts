@@ -9,6 +9,7 @@ import type { ClusterState, Framework, FrameworkSpec, Offer } from "../model.ts"
 import { adoptVolumes } from "../named-volumes/decide.ts";
 import { checkFrameworkLimit } from "../namespaces/count-limits.ts";
 import { unlistedRoles } from "../policy.ts";
+import { gainsPrefix } from "../upgrade/token-principals.ts";
 import { accepted, type Decision, dropped, partiallyAccepted, rejected } from "./decision.ts";
 import { decideFrameworkRemoval } from "./framework-removal.ts";
 
@@ -72,7 +73,8 @@ function validateSubscription(
       : invalid(`The cluster has reached the limit of ${FRAMEWORKS_MAX} frameworks (FRAMEWORKS_MAX)`);
   }
   // A framework without a principal adopts the authenticated one.
-  const adoptsPrincipal = known.spec.principal === null && spec.principal === askedBy;
+  const mayChange = known.spec.principal === null || gainsPrefix(state, known.spec, spec.principal);
+  const adoptsPrincipal = mayChange && spec.principal === askedBy;
   const change = adoptsPrincipal ? null : validateUnchanged("principal", known.spec, spec);
   return change === null ? null : invalid(change);
 }

@@ -2,11 +2,11 @@
 
 import { storeLimitMessage } from "../../access/maxima.ts";
 import { chargedNamespace } from "../../kernel/declarations/entry.ts";
+import { recordOnWrite } from "../built-in/record.ts";
 import { checkClaims } from "../claims/check.ts";
 import type { ChangeStore } from "../commands.ts";
-import { checkOlderLease } from "../declarations/older-lease.ts";
 import type { Event } from "../events.ts";
-import { DECLARATIONS_SINCE } from "../format.ts";
+import { DECLARATIONS_SINCE, OBJECTS_SINCE } from "../format.ts";
 import { STORE_OWNER_CHARACTERS_MAX, STORE_RESERVE_CHARACTERS_MAX, STORES_MAX } from "../limits.ts";
 import type { ClusterState, Framework } from "../model.ts";
 import { remainingCharacters } from "../namespaces/store-usage.ts";
@@ -17,9 +17,11 @@ import {
   findStore,
   type Store,
   type StoreName,
+  type StoreValue,
   storeIdOf,
   withoutDeclaration,
 } from "../stores.ts";
+import { checkOlderLease } from "../upgrade/older-lease.ts";
 import { accepted, type Decision, rejected } from "./decision.ts";
 
 /** The first format in which StoreChanged has `onBehalfOf`. */
@@ -45,12 +47,15 @@ export function decideChangeStore(state: ClusterState, command: ChangeStore): De
   const deleted = command.deleted.filter((key) => store?.entries.has(key) === true);
   if (command.put.length + deleted.length === 0) return changed([], state.eventCount);
   const adoption = adoptionOf(store, command);
+  const written =
+    store === undefined || adoption.length > 0 ? name : { owner: store.owner, name: store.name };
   const events: readonly Event[] = [
+    ...recordOnWrite(state, written),
     ...adoption,
     {
       kind: "StoreChanged",
-      store: store === undefined || adoption.length > 0 ? name : { owner: store.owner, name: store.name },
-      put: state.format < DECLARATIONS_SINCE ? command.put.map(withoutDeclaration) : command.put,
+      store: written,
+      put: inFormat(state, command.put),
       deleted,
       ...(onBehalfOf === undefined || state.format < ON_BEHALF_SINCE ? {} : { onBehalfOf }),
       ...(changeId === undefined ? {} : { changeId }),
@@ -58,6 +63,16 @@ export function decideChangeStore(state: ClusterState, command: ChangeStore): De
     },
   ];
   return changed(events, state.eventCount + events.length);
+}
+
+/** Drops the declarations that an older master could not read. */
+function inFormat({ format }: ClusterState, put: readonly StoreValue[]): readonly StoreValue[] {
+  if (format >= OBJECTS_SINCE) return put;
+  if (format < DECLARATIONS_SINCE) return put.map(withoutDeclaration);
+  return put.map((each) => {
+    const { objects: _objects, gauges: _gauges, ...declares } = each.declares ?? {};
+    return each.declares === undefined ? each : { ...each, declares };
+  });
 }
 
 function adoptionOf(store: Store | undefined, { store: name, adopts }: ChangeStore): readonly Event[] {

@@ -1,19 +1,21 @@
 // The workload of a task. A declaration only names a task: the task's role decides its namespace and who may view it.
+
 import { namespaceNameOf } from "../../access/namespaces.ts";
+import { isBuiltIn } from "../../kernel/built-in/frameworks.ts";
+import { workloadInId } from "../../kernel/built-in/task-ids.ts";
 import {
   readWorkloadLabel,
   WORKLOAD_LABEL,
   WORKLOAD_PATH_CHARACTERS_MAX,
   type Workload,
 } from "../../kernel/declarations/workload.ts";
-import { isBuiltInName, workloadInId } from "../../kernel/legacy/frameworks.ts";
 import type { ClusterState, Framework, Task } from "../model.ts";
 
 /** Ignores an invalid declaration, which a master of an earlier release may have accepted. */
 export function workloadOf(state: ClusterState, { spec }: Framework, task: Task): Workload | undefined {
   const declared = readWorkloadLabel(task.wire) ?? undefined;
   const isValid = declared !== undefined && checkNamespace(state, declared, task.role) === null;
-  return isValid ? declared : workloadInId(spec.name, task.id);
+  return isValid ? declared : workloadInId(spec, task.id);
 }
 
 /**
@@ -26,7 +28,7 @@ export function validateWorkload(
   role: string,
   wire: Task["wire"],
 ): string | null {
-  const declared = isBuiltInName(spec.name) ? undefined : readWorkloadLabel(wire);
+  const declared = isBuiltIn(spec) ? undefined : readWorkloadLabel(wire);
   if (declared === undefined) return null;
   return declared === null ? INVALID_LABEL : checkNamespace(state, declared, role);
 }

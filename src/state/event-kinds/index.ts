@@ -1,6 +1,7 @@
 // The registry of all event kinds.
 
 import { VOLUME_BACKUP_EVENTS } from "../backups/events.ts";
+import { BUILT_IN_EVENTS } from "../built-in/record.ts";
 import { CONDITION_EVENTS } from "../health/conditions.ts";
 import { IMAGE_EVENTS } from "../images/events.ts";
 import { VOLUME_EVENTS } from "../named-volumes/events.ts";
@@ -32,6 +33,7 @@ export const EVENT_KINDS: EventKinds = {
   ...OPERATION_EVENTS,
   ...PREEMPTION_EVENTS,
   ...STORE_EVENTS,
+  ...BUILT_IN_EVENTS,
   ...TASK_EVENTS,
   ...VOLUME_EVENTS,
   ...IMAGE_EVENTS,

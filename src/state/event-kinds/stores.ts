@@ -1,5 +1,5 @@
 // Key-value store events.
-import { holdsKubernetesObjects } from "../../kernel/legacy/frameworks.ts";
+import { holdsKubernetesObjects } from "../../kernel/built-in/frameworks.ts";
 import { formatUserRequest } from "../../kernel/user-request.ts";
 import type { CopyOnWrite } from "../checkpoint/copy-on-write.ts";
 import type { Effect } from "../effects.ts";

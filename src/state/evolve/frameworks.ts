@@ -13,6 +13,7 @@ import {
 } from "../../allocator/index.ts";
 import type { FrameworkId, Millis, WallMillis } from "../../kernel/ids.ts";
 import { pushAll } from "../../kernel/lists.ts";
+import { markNamesake } from "../built-in/record.ts";
 import type { EventOf, FrameworkRemoved, FrameworkSubscribed, FrameworkUpdated } from "../events.ts";
 import { COMPLETED_FRAMEWORKS_MAX } from "../limits.ts";
 import { frameworkOf } from "../lookups.ts";
@@ -42,7 +43,7 @@ export function frameworkSubscribed(state: ClusterState, event: FrameworkSubscri
 /** Retains filters, except in the roles that the framework left. */
 export function frameworkUpdated(state: ClusterState, event: FrameworkUpdated): void {
   const framework = frameworkOf(state, event.frameworkId);
-  framework.spec = event.spec;
+  framework.spec = markNamesake(state, event.spec);
   framework.suppressedRoles = [...event.suppressedRoles];
   setOfferConstraints(framework, event.offerConstraints);
   dropDemandOutside(state, framework.id, event.spec.roles);
@@ -135,7 +136,7 @@ function startOptimisticTimers(state: ClusterState, frameworkId: FrameworkId): v
 function addNewFramework(state: ClusterState, event: FrameworkSubscribed, wall: WallMillis): void {
   state.frameworks.set(event.frameworkId, {
     id: event.frameworkId,
-    spec: event.spec,
+    spec: markNamesake(state, event.spec),
     connection: { kind: "connected", streamId: event.streamId },
     registeredAt: wall,
     reregisteredAt: wall,
@@ -163,7 +164,7 @@ function resubscribe(
   dropInverseOffers(state, framework.id);
   dropDemand(state, framework.id);
   if (framework.connection.kind === "connected") clearFilters(state.allocator, framework.id, null);
-  framework.spec = event.spec;
+  framework.spec = markNamesake(state, event.spec);
   framework.connection = { kind: "connected", streamId: event.streamId };
   framework.reregisteredAt = wall;
   framework.suppressedRoles = [...event.suppressedRoles];

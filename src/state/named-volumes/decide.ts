@@ -1,8 +1,8 @@
 // Creates and removes named volumes on request.
 
 import { add } from "../../allocator/index.ts";
+import { workloadsOf } from "../../kernel/built-in/frameworks.ts";
 import type { AgentId } from "../../kernel/ids.ts";
-import { workloadsOf } from "../../kernel/legacy/frameworks.ts";
 import { namespacesOfOwner, prefixOf } from "../../kernel/namespaced-names.ts";
 import { agentTotal } from "../agent-resources.ts";
 import type { Context } from "../commands.ts";
@@ -35,7 +35,7 @@ import {
 } from "./model.ts";
 import { endEvents } from "./moves/decide.ts";
 import { isMoving } from "./moves/model.ts";
-import { checkNamespaceVolumes, namespaceOfVolume, servicesOwnersOf } from "./namespaces.ts";
+import { checkNamespaceVolumes, namespaceOfVolume } from "./namespaces.ts";
 import type { VolumeCommand, VolumeName } from "./types.ts";
 
 type CreateVolume = Extract<VolumeCommand, { kind: "create-volume" }>;
@@ -101,7 +101,7 @@ export function decideResizeVolume(state: ClusterState, command: ResizeVolume, {
       resized,
     ]);
   }
-  const namespace = namespaceOfVolume(state, volume, servicesOwnersOf(state));
+  const namespace = namespaceOfVolume(state, volume);
   const excess = namespace === undefined ? null : checkNamespaceVolumes(state, namespace, [sizeMb], volume);
   if (excess !== null) return conflict(excess);
   const freeMb = freeDiskMb(state, agent);
@@ -150,8 +150,7 @@ export function adoptVolumes(
   owner: string | null,
 ): readonly Event[] {
   if (framework.spec.principal !== null || owner === null || owner === "") return [];
-  const isBuiltIn = (each: Framework | undefined) =>
-    workloadsOf(each?.spec.name ?? "").workloads !== undefined;
+  const isBuiltIn = (each: Framework | undefined) => workloadsOf(each?.spec).workloads !== undefined;
   const events: Event[] = [];
   for (const { owner: current, name, users } of state.namedVolumes.values()) {
     if (current !== "" || findNamedVolume(state, { owner, name }) !== undefined) continue;

@@ -82,7 +82,7 @@ function resolveUses(
   const principal = framework.spec.principal ?? "";
   const uses = new Map<string, VolumeUse>();
   for (const { taskId, volumes = [] } of tasks) {
-    const namespace = namespaceOfTask(state, framework.spec.name, { id: taskId, role });
+    const namespace = namespaceOfTask(state, framework.spec, { id: taskId, role });
     for (const { name, isLinked, ...size } of volumes) {
       const volume = resolveVolume(state, principal, namespace, name);
       if (typeof volume === "string") return volume;

@@ -2,35 +2,27 @@
 // created before the namespace keeps its owner until a task of the namespace mounts it.
 
 import { asId, type RoleName } from "../../kernel/ids.ts";
-import { workloadsOf } from "../../kernel/legacy/frameworks.ts";
 import { namespaceOwner, namespacesOfOwner, prefixOf, qualifiedName } from "../../kernel/namespaced-names.ts";
+import { builtInPrincipalOf, isBuiltInPrincipal } from "../built-in/principal.ts";
 import type { ClusterState } from "../model.ts";
 import { checkShare } from "../namespaces/share.ts";
 import { NAMESPACE_VOLUMES_MAX } from "./limits.ts";
 import { findNamedVolume } from "./model.ts";
 import type { NamedVolume, VolumeName } from "./types.ts";
 
-/** The stores identify the services' principal even while no services process is subscribed. */
-export function servicesOwnersOf({ stores }: ClusterState): readonly string[] {
-  const builtIn = [...stores.all.values()].filter(({ name }) => workloadsOf(name).workloads !== undefined);
-  return [...new Set(builtIn.map(({ owner }) => owner))];
-}
-
-export function namespaceOfVolume(
-  { namespaces }: ClusterState,
-  { owner, name }: VolumeName,
-  servicesOwners: readonly string[],
-): string | undefined {
+export function namespaceOfVolume(state: ClusterState, { owner, name }: VolumeName): string | undefined {
   const prefix = prefixOf(name);
-  return namespaces.has(prefix) && (owner === namespaceOwner(prefix) || servicesOwners.includes(owner))
+  return state.namespaces.has(prefix) &&
+    (owner === namespaceOwner(prefix) || isBuiltInPrincipal(state, owner))
     ? prefix
     : undefined;
 }
 
 /** @param name with the namespace as its prefix */
 export function findNamespaceVolume(state: ClusterState, name: string): NamedVolume | undefined {
-  const find = (owner: string) => findNamedVolume(state, { owner, name });
-  return find(namespaceOwner(prefixOf(name))) ?? servicesOwnersOf(state).map(find).find(Boolean);
+  const find = (owner: string | undefined) =>
+    owner === undefined ? undefined : findNamedVolume(state, { owner, name });
+  return find(namespaceOwner(prefixOf(name))) ?? find(builtInPrincipalOf(state));
 }
 
 /**
@@ -49,7 +41,7 @@ export function resolveVolume(
     const isReserved =
       state.namespaces.has(prefix) &&
       (findNamedVolume(state, own) === undefined ||
-        namespaceOfVolume(state, own, servicesOwnersOf(state)) !== undefined ||
+        namespaceOfVolume(state, own) !== undefined ||
         namespacesOfOwner(principal).length > 0);
     return isReserved
       ? `Volume "${name}" belongs to the namespace '${prefix}', but the task is not in it`
@@ -72,11 +64,9 @@ export function checkNamespaceVolumes(
   sizesMb: readonly number[],
   replaced?: NamedVolume,
 ): string | null {
-  const servicesOwners = servicesOwnersOf(state);
   const all = [...sizesMb];
   for (const volume of state.namedVolumes.values())
-    if (volume !== replaced && namespaceOfVolume(state, volume, servicesOwners) === namespace)
-      all.push(volume.sizeMb);
+    if (volume !== replaced && namespaceOfVolume(state, volume) === namespace) all.push(volume.sizeMb);
   if (all.length > NAMESPACE_VOLUMES_MAX)
     return `Namespace '${namespace}' has reached the limit of ${NAMESPACE_VOLUMES_MAX} named volumes (NAMESPACE_VOLUMES_MAX)`;
   const limit = state.allocator.roles.get(asId<RoleName>(namespace))?.quota?.limits.get("disk") ?? Infinity;

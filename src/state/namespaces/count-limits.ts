@@ -2,10 +2,11 @@
 
 import { limitMessage } from "../../access/maxima.ts";
 import type { Millis } from "../../kernel/ids.ts";
+import { isBuiltInFramework } from "../built-in/principal.ts";
 import type { AccessToken, ClusterState, FrameworkSpec } from "../model.ts";
 import { topLevelRole } from "./held.ts";
 import { ADDRESSES_REMEDY } from "./launch-limits.ts";
-import { addressesUsedBy, frameworksOf, hasRoleIn, isBuiltIn, namespaceOfToken, tokensOf } from "./used.ts";
+import { addressesUsedBy, frameworksOf, hasRoleIn, namespaceOfToken, tokensOf } from "./used.ts";
 
 /** @param before a framework that is in a namespace may stay there, even above the limit */
 export function checkFrameworkLimit(
@@ -16,7 +17,7 @@ export function checkFrameworkLimit(
   for (const name of new Set(spec.roles.map(topLevelRole))) {
     const maximum = state.namespaces.get(name)?.policy.max?.frameworks;
     if (maximum === undefined || (before !== undefined && hasRoleIn(before, name))) continue;
-    if (!isBuiltIn(state, spec) && frameworksOf(state, name) >= maximum)
+    if (!isBuiltInFramework(state, spec) && frameworksOf(state, name) >= maximum)
       return limitMessage(name, "frameworks", maximum, "Tear down unused frameworks");
   }
   return null;

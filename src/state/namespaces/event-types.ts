@@ -10,6 +10,12 @@ export type NamespaceEvent =
   /** Adds a member or changes its role. */
   | { readonly kind: "NamespaceMemberSet"; readonly name: string; readonly member: NamespaceMember }
   | { readonly kind: "NamespaceMemberRemoved"; readonly name: string; readonly member: MemberRef }
+  /** See `Namespace.formerPrincipals`. Since format 12. */
+  | {
+      readonly kind: "NamespacePrincipalsRecorded";
+      readonly name: string;
+      readonly principals: readonly string[];
+    }
   /** Members are written as by `formatMember`. */
   | { readonly kind: "PrincipalsConfined"; readonly members: readonly string[] }
   | { readonly kind: "PrincipalReleased"; readonly member: string };

@@ -1,9 +1,10 @@
 // The event kinds of namespaces.
+
 import { formatMember } from "../../access/namespaces.ts";
 import { describePolicy } from "../../access/policy-rules.ts";
 import { type EventKinds, preserveNothing } from "../event-kinds/event-kind.ts";
 import { noEffects } from "../event-kinds/receivers.ts";
-import { NAMESPACES_SINCE } from "../format.ts";
+import { BUILT_IN_PRINCIPAL_SINCE, NAMESPACES_SINCE } from "../format.ts";
 import {
   changeNamespace,
   confine,
@@ -54,6 +55,13 @@ export const NAMESPACE_EVENTS = {
     evolve: (state, { name, member }) => removeMember(state, name, member),
     text: ({ name, member }) => `${formatMember(member)} from ${name}`,
     subjects: ({ name, member }) => [name, formatMember(member)],
+  },
+  NamespacePrincipalsRecorded: {
+    ...COMMON,
+    since: BUILT_IN_PRINCIPAL_SINCE,
+    evolve: (state, { name, principals }) =>
+      changeNamespace(state, name, () => ({ formerPrincipals: principals })),
+    text: ({ name, principals }) => `${name}: ${principals.join(", ")}`,
   },
   PrincipalsConfined: {
     ...COMMON,

@@ -1,8 +1,9 @@
 // Applies namespace events. The maps are replaced rather than changed, so that a snapshot in progress and the index of
 // members can rely on their identity.
+
 import { formatMember, type MemberRef, type Namespace, namespaceNameOf } from "../../access/namespaces.ts";
 import { assert } from "../../kernel/assert.ts";
-import { workloadInId } from "../../kernel/legacy/frameworks.ts";
+import { workloadInId } from "../../kernel/built-in/task-ids.ts";
 import { pushAll } from "../../kernel/lists.ts";
 import { namespaceOwner, namespacesOfOwner } from "../../kernel/namespaced-names.ts";
 import type { ClusterState, Framework, Task } from "../model.ts";
@@ -20,9 +21,7 @@ export function createNamespace(state: ClusterState, namespace: Namespace): void
 function forgetEndedWork({ frameworks, completedFrameworks }: ClusterState, namespace: string): void {
   const isInside = (roleOrPath: string): boolean => namespaceNameOf(roleOrPath) === namespace;
   const otherTasks = ({ spec, completedTasks }: Framework): Task[] =>
-    completedTasks.filter(
-      ({ id, role }) => !isInside(role) && !isInside(workloadInId(spec.name, id)?.path ?? ""),
-    );
+    completedTasks.filter(({ id, role }) => !isInside(role) && !isInside(workloadInId(spec, id)?.path ?? ""));
   for (const framework of frameworks.values()) {
     const kept = otherTasks(framework);
     framework.completedTasks.length = 0;

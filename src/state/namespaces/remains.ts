@@ -1,21 +1,19 @@
 // Lists what a namespace owns, and what remains of a deleted one. It scans the cluster, so it serves only the rare requests
 // that create or delete a namespace.
+
 import { namespaceNameOf } from "../../access/namespaces.ts";
 import { traitsOf } from "../../allocator/resources/metadata.ts";
+import type { Named } from "../../kernel/built-in/frameworks.ts";
+import { isKubernetes, kubernetesClusterOf } from "../../kernel/built-in/frameworks.ts";
+import { jobIdOf, workloadInId } from "../../kernel/built-in/task-ids.ts";
 import { chargedNamespace } from "../../kernel/declarations/entry.ts";
+import { OBJECT_KINDS } from "../../kernel/declarations/objects.ts";
 import type { Remain, RemainsListing } from "../../kernel/declarations/remains.ts";
-import { isBuiltInStore, legacyObject } from "../../kernel/legacy/entries.ts";
-import {
-  DOCKER_FRAMEWORK,
-  isKubernetes,
-  jobIdOf,
-  workloadInId,
-  workloadsOf,
-} from "../../kernel/legacy/frameworks.ts";
-import { namespaceOwner, prefixOf } from "../../kernel/namespaced-names.ts";
+import { namespaceOwner, namespacePrincipal, prefixOf } from "../../kernel/namespaced-names.ts";
+import { objectsOfNamespace } from "../built-in/objects.ts";
+import { builtInPrincipalOf, isBuiltInFramework, isBuiltInStore } from "../built-in/principal.ts";
 import { imagesOf } from "../images/catalog.ts";
 import type { ClusterState } from "../model.ts";
-import { servicesOwnersOf } from "../named-volumes/namespaces.ts";
 import type { Store } from "../stores.ts";
 
 /** Returns undefined if no namespace of the name is known to have existed, because then nothing belonged to one. */
@@ -42,13 +40,13 @@ export function blockersOf(state: ClusterState, namespace: string): readonly Rem
   const tasks = [...state.frameworks.values()].flatMap((each) =>
     [...each.tasks.values(), ...each.unreachableTasks.values()]
       .filter(({ role }) => namespaceNameOf(role) === namespace)
-      .map(({ id }) => ownerOfTask(each.spec.name, id, namespace)),
+      .map(({ id }) => ownerOfTask(each.spec, id, namespace)),
   );
   const networks = [...state.network.networks.keys()].filter((name) => prefixOf(name) === namespace);
   return distinct([
     ...tasks,
     ...frameworksOf(state, namespace),
-    ...volumesOf(state, namespace, [owner]),
+    ...volumesOf(state, namespace, owner),
     ...imagesOf(state, owner).map(
       ({ id, tags }): Remain => ({ kind: "images", name: tags[0]?.name ?? id, id }),
     ),
@@ -58,24 +56,16 @@ export function blockersOf(state: ClusterState, namespace: string): readonly Rem
 
 /** What stays if the namespace is deleted. The volumes that it has not adopted return to the services. */
 export function dataOf(state: ClusterState, namespace: string): readonly Remain[] {
-  const owners = servicesOwnersOf(state);
-  const objects = [...state.stores.all.values()]
-    .filter(({ owner }) => owners.includes(owner))
-    .flatMap(({ name, entries }) =>
-      [...entries.values()].flatMap(
-        (each) => legacyObject(name, each, namespace, (key) => entries.get(key)) ?? [],
-      ),
-    );
   return distinct([
-    ...objects,
-    ...volumesOf(state, namespace, owners),
+    ...objectsOfNamespace(state, namespace).map(({ kind, name }) => ({ kind: OBJECT_KINDS[kind], name })),
+    ...volumesOf(state, namespace, builtInPrincipalOf(state)),
     ...reservationsOf(state, namespace),
     ...storesOf(state, namespace),
   ]);
 }
 
 /** Returns the service or job that would relaunch the task, or else the task itself. */
-function ownerOfTask(framework: string, taskId: string, namespace: string): Remain {
+function ownerOfTask(framework: Named, taskId: string, namespace: string): Remain {
   const workload = workloadInId(framework, taskId);
   if (workload === undefined) return { kind: "tasks", name: taskId };
   const { kind, path } = workload;
@@ -86,22 +76,19 @@ function ownerOfTask(framework: string, taskId: string, namespace: string): Rema
 
 function frameworksOf(state: ClusterState, namespace: string): readonly Remain[] {
   const isInside = (role: string): boolean => namespaceNameOf(role) === namespace;
-  const owners = servicesOwnersOf(state);
-  return [...state.frameworks.values()].flatMap(({ id, spec: { name, roles, principal } }): Remain[] => {
-    const isOfServices = owners.includes(principal ?? "");
-    // The built-in frameworks take the role of every namespace that has work for them.
-    const isBuiltIn =
-      workloadsOf(name).workloads !== undefined || (name === DOCKER_FRAMEWORK && isOfServices);
-    if (isBuiltIn || !roles.some(isInside)) return [];
-    if (isOfServices && isKubernetes(name))
-      return [{ kind: "Kubernetes clusters", name: name.slice(name.indexOf("-") + 1) }];
+  return [...state.frameworks.values()].flatMap(({ id, spec }): Remain[] => {
+    const { name, roles } = spec;
+    if (!roles.some(isInside)) return [];
+    // The other built-in frameworks take the role of every namespace that has work for them.
+    if (isBuiltInFramework(state, spec))
+      return isKubernetes(spec) ? [{ kind: "Kubernetes clusters", name: kubernetesClusterOf(spec) }] : [];
     return [{ kind: "frameworks", name, id, ...(roles.every(isInside) ? {} : { isShared: true }) }];
   });
 }
 
-function volumesOf({ namedVolumes }: ClusterState, namespace: string, owners: readonly string[]): Remain[] {
+function volumesOf({ namedVolumes }: ClusterState, namespace: string, wanted: string | undefined): Remain[] {
   return [...namedVolumes.values()]
-    .filter(({ owner, name }) => owners.includes(owner) && prefixOf(name) === namespace)
+    .filter(({ owner, name }) => owner === wanted && prefixOf(name) === namespace)
     .map(({ owner, name }) => ({ kind: "volumes", name, id: owner }));
 }
 
@@ -125,7 +112,7 @@ function storesOf(state: ClusterState, namespace: string): readonly Remain[] {
   );
   return [...stores.all.values()].flatMap((store): readonly Remain[] => {
     const { owner, name } = store;
-    return owner.startsWith(`${namespace}:`) && !outsiders.has(owner)
+    return owner.startsWith(namespacePrincipal(namespace, "")) && !outsiders.has(owner)
       ? [{ kind: "stores", name: `${owner}/${name}`, id: owner }]
       : entriesOf(state, store, namespace);
   });
@@ -135,7 +122,7 @@ function storesOf(state: ClusterState, namespace: string): readonly Remain[] {
 function entriesOf(state: ClusterState, store: Store, namespace: string): readonly Remain[] {
   const { owner, name, charged, entries } = store;
   if (charged?.has(namespace) !== true) return [];
-  if (isBuiltInStore(name) && servicesOwnersOf(state).includes(owner)) return [];
+  if (isBuiltInStore(state, store)) return [];
   const isShared = [...state.frameworks.values()].some(
     ({ spec }) => spec.principal === owner && spec.roles.some((role) => namespaceNameOf(role) !== namespace),
   );

@@ -2,14 +2,14 @@
 
 import type { NamespaceUsage } from "../../access/maxima.ts";
 import type { Millis } from "../../kernel/ids.ts";
-import { DOCKER_FRAMEWORK, isKubernetes, workloadsOf } from "../../kernel/legacy/frameworks.ts";
 import { namespaceOwner } from "../../kernel/namespaced-names.ts";
+import { kubernetesClustersOf } from "../built-in/objects.ts";
+import { isBuiltInFramework } from "../built-in/principal.ts";
 import { publishedPortsOf } from "../claims/conflicts.ts";
 import { isExpired } from "../evolve/tokens.ts";
 import { imagesOf } from "../images/catalog.ts";
 import { imagesMb } from "../images/size.ts";
 import type { AccessToken, ClusterState, FrameworkSpec } from "../model.ts";
-import { servicesOwnersOf } from "../named-volumes/namespaces.ts";
 import { NOTHING_HELD, topLevelRole } from "./held.ts";
 import { shareUsedBy } from "./share.ts";
 import { CHARACTERS_PER_MB, largestCharge } from "./store-usage.ts";
@@ -35,26 +35,14 @@ export function addressesUsedBy({ held, network }: ClusterState, namespace: stri
   return (held.get(namespace)?.addresses ?? 0) + (network.countsByGroup.get(namespace) ?? 0);
 }
 
-/** Scans the frameworks, so it is not for frequent calls. */
+/** Omits the built-in frameworks, which take the role of every namespace that has work for them. It scans the frameworks. */
 export function frameworksOf(state: ClusterState, namespace: string): number {
   const inside = [...state.frameworks.values()].filter(({ spec }) => hasRoleIn(spec, namespace));
-  return inside.filter(({ spec }) => !isBuiltIn(state, spec)).length;
-}
-
-function kubernetesClustersOf({ frameworks }: ClusterState, namespace: string): number {
-  return [...frameworks.values()].filter(({ spec }) => isKubernetes(spec.name) && hasRoleIn(spec, namespace))
-    .length;
+  return inside.filter(({ spec }) => !isBuiltInFramework(state, spec)).length;
 }
 
 export function hasRoleIn({ roles }: FrameworkSpec, namespace: string): boolean {
   return roles.some((role) => topLevelRole(role) === namespace);
-}
-
-/** The built-in frameworks take the role of every namespace that has work for them. */
-export function isBuiltIn(state: ClusterState, { name, principal }: FrameworkSpec): boolean {
-  return principal === null
-    ? name === DOCKER_FRAMEWORK || workloadsOf(name).workloads !== undefined
-    : servicesOwnersOf(state).includes(principal);
 }
 
 export function tokensOf({ tokens }: ClusterState, namespace: string, now: Millis): number {

@@ -72,7 +72,7 @@ function attachAll(context: AttachContext, tasks: readonly RequestingTask[]): re
   const events: Event[] = [];
   for (const { taskId, network: request } of tasks) {
     if (request === undefined || allocation === null) continue;
-    const namespace = namespaceOfTask(context.state, context.framework.spec.name, {
+    const namespace = namespaceOfTask(context.state, context.framework.spec, {
       id: taskId,
       role: context.role,
     });

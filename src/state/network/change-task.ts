@@ -45,7 +45,7 @@ function validateTask(
   { isAgentReady }: ChangeTaskNetworks,
 ): string | null {
   if (task.executorId !== null) return `Task ${task.id} has an executor, which determines its networks`;
-  if (namespace !== namespaceOfTask(state, framework.spec.name, task))
+  if (namespace !== namespaceOfTask(state, framework.spec, task))
     return `Task ${task.id} is older than its namespace: restart it first`;
   return isAgentReady
     ? null

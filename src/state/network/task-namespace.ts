@@ -1,7 +1,8 @@
 // The namespace that scopes a task's networks, names and named volumes.
 
 import { namespaceNameOf } from "../../access/namespaces.ts";
-import { workloadInId } from "../../kernel/legacy/frameworks.ts";
+import type { Named } from "../../kernel/built-in/frameworks.ts";
+import { workloadInId } from "../../kernel/built-in/task-ids.ts";
 import { groupOfAddress, type TaskScope } from "../../kernel/namespaced-names.ts";
 import { CLUSTER_NETWORK } from "../../kernel/network-names.ts";
 import type { Agent, ClusterState, Task } from "../model.ts";
@@ -12,11 +13,11 @@ import type { Agent, ClusterState, Task } from "../model.ts";
  */
 export function namespaceOfTask(
   { namespaces }: ClusterState,
-  frameworkName: string,
+  framework: Named,
   { id, role }: Pick<Task, "id" | "role">,
 ): string | undefined {
   if (namespaces.size === 0) return undefined;
-  const path = workloadInId(frameworkName, id)?.path ?? "";
+  const path = workloadInId(framework, id)?.path ?? "";
   return [role, path].map(namespaceNameOf).find((name) => namespaces.has(name));
 }
 
@@ -27,10 +28,10 @@ export function namespaceOfAddress({ namespaces }: ClusterState, name: string): 
 /** Undefined for a task outside all namespaces. */
 export function scopeOfTask(
   state: ClusterState,
-  frameworkName: string,
+  framework: Named,
   task: Pick<Task, "id" | "role" | "network">,
 ): TaskScope | undefined {
-  const namespace = task.network?.namespace ?? namespaceOfTask(state, frameworkName, task);
+  const namespace = task.network?.namespace ?? namespaceOfTask(state, framework, task);
   if (namespace === undefined) return undefined;
   const networks = task.network?.networks.map(({ name }) => name) ?? [];
   return {

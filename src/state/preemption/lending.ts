@@ -1,8 +1,8 @@
 // Tells the allocator which resources are held, and who may borrow unused guarantees.
 
 import { type Hold, type Lending, withAncestors } from "../../allocator/index.ts";
+import { SERVICES_FRAMEWORK } from "../../kernel/built-in/frameworks.ts";
 import type { FrameworkId, RoleName } from "../../kernel/ids.ts";
-import { SERVICES_FRAMEWORK } from "../../kernel/legacy/frameworks.ts";
 import type { ClusterState, Framework } from "../model.ts";
 import type { Preemption } from "./model.ts";
 

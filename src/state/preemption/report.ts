@@ -2,8 +2,10 @@
 // The functions take a state that may be filtered, and name only what its user may view.
 
 import { sum } from "../../allocator/index.ts";
+import type { Workloads } from "../../kernel/built-in/frameworks.ts";
+import { workloadsOf } from "../../kernel/built-in/frameworks.ts";
+import { pathInId, pathOfDemand } from "../../kernel/built-in/task-ids.ts";
 import type { AgentId, FrameworkId, Millis } from "../../kernel/ids.ts";
-import { pathInId, pathOfDemand, type Workloads, workloadsOf } from "../../kernel/legacy/frameworks.ts";
 import { groupBy } from "../../kernel/lists.ts";
 import { findTask } from "../lookups.ts";
 import type { ClusterState, Task } from "../model.ts";
@@ -109,7 +111,7 @@ export function reportVictimsAmong(state: ClusterState, tasks: readonly Task[]):
 export function workloadIndex(state: ClusterState, workloads: Workloads) {
   // A user may view a service without viewing its scheduler.
   const schedulers = [...unfilteredState(state).frameworks.values()].filter(
-    ({ spec }) => workloadsOf(spec.name).workloads === workloads,
+    ({ spec }) => workloadsOf(spec).workloads === workloads,
   );
   const demands = groupBy(
     schedulers.flatMap(({ id }) => visibleDemands(state, id).map((demand) => ({ id, demand }))),

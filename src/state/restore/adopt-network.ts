@@ -45,9 +45,7 @@ export function adoptNetworks(adoption: Adoption, tasks: readonly ReportedTask[]
     const framework = frameworkOf(state, frameworkId);
     const principal = framework.spec.principal ?? "";
     const namespace =
-      member === undefined
-        ? namespaceOfTask(state, framework.spec.name, { id: taskId, role })
-        : member.namespace;
+      member === undefined ? namespaceOfTask(state, framework.spec, { id: taskId, role }) : member.namespace;
     const requester = { state, framework, agentId: agent.id, role, assigned, namespace };
     const requested = networkOf(requester, allocation, request);
     if (requested.networks.length + requested.ports.length === 0) continue;

@@ -9,7 +9,7 @@ export function frameworkAclObject({ id, spec }: Framework): AclObject {
     id,
     user: spec.user,
     ...(spec.principal === null ? {} : { principal: spec.principal }),
-    ...frameworkScope(spec.name, spec.roles),
+    ...frameworkScope(spec, spec.roles),
   };
 }
 

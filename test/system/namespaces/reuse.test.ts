@@ -139,7 +139,7 @@ test("a purge lists and deletes everything that the namespace owns", async () =>
     "first-net",
   ];
   owned.push("first-volume", "first-swarm", "shop/data", "busybox", "shop:ci/notes", "reservations: shop on");
-  owned.push("kim/edge/port/a");
+  owned.push("shop:kim/edge");
   const takeOver = `${ops}; ${claim("bank", ["80", "443", "2000", "2001"], ["shop.example.com"])}`;
   for (const script of [takeOver, `${ops}; ${claim("bank", [], ["shop.example.com"])}`])
     expect((await tryAsAdmin(script)).stdout).toContain("already in use");

@@ -7,7 +7,7 @@ import { authorize, isAllowedForAll, isVisible } from "../../../src/access/autho
 import type { Principal } from "../../../src/access/principal.ts";
 import { pathOfSecret } from "../../../src/access/service-rules.ts";
 import { executorAclObject, taskAclObject } from "../../../src/access/workloads.ts";
-import { workloadsOf } from "../../../src/kernel/legacy/frameworks.ts";
+import { workloadsOf } from "../../../src/kernel/built-in/frameworks.ts";
 
 function parse(json: unknown): Acls {
   const parsed = parseAcls(json);
@@ -94,7 +94,7 @@ test.each([
   [{ view_services: [allow(), deny("/bank")] }, true],
   [{ view_services: [allow()], permissive: false }, false],
 ])("any denied path denies access to the services' store: %j", (json, expected) => {
-  expect(authorize(parse(json), KIM, "use_stores", workloadsOf("marathon")).isAllowed).toBe(expected);
+  expect(authorize(parse(json), KIM, "use_stores", workloadsOf({ name: "marathon" })).isAllowed).toBe(expected);
 });
 
 test.each<[object, Permission, string, boolean]>([
@@ -105,7 +105,7 @@ test.each<[object, Permission, string, boolean]>([
   [{ view_services: [deny("/bank")] }, "view_frameworks", "marathon", false],
   [{ permissive: true }, "view_frameworks", "spark", true],
 ])("access to some path lists only the built-in frameworks: case %#", (json, permission, name, expected) => {
-  expect(isVisible(parse({ permissive: false, ...json }), KIM, permission, workloadsOf(name))).toBe(expected);
+  expect(isVisible(parse({ permissive: false, ...json }), KIM, permission, workloadsOf({ name: name }))).toBe(expected);
 });
 
 const tasks = (principals: string, users: string) => ({ principals, users });
@@ -142,14 +142,14 @@ test.each([
   ["jobs", "shop.report", undefined],
   ["spark", `shop_web.instance-${UUID}._app.1`, undefined],
 ])("in the framework %s, the task %s has the path %s", (framework, id, path) => {
-  expect(taskAclObject(workloadsOf(framework), id).path).toBe(path);
+  expect(taskAclObject(workloadsOf({ name: framework }), id).path).toBe(path);
 });
 
 test.each([
   [`instance-shop_pod.instance-${UUID}`, "/shop/pod"],
   [`instance-pool.instance-${UUID}._app.1`, "/instance-pool"],
 ])("the executor %s has the path %s", (id, path) => {
-  expect(executorAclObject(workloadsOf("marathon"), id).path).toBe(path);
+  expect(executorAclObject(workloadsOf({ name: "marathon" }), id).path).toBe(path);
 });
 
 test.each(["shop/db/password", "//shop/db/password"])("normalizes the path of the secret %s", (source) => {

@@ -38,6 +38,7 @@ function addFramework(
 test("running orphans and lost Kubernetes clusters are listed with the commands that remove them", () => {
   const state = Object.assign(createClusterState(), { restore: { revision: 1, at: 1, backupAt: 0 } });
   const finding = { state: "orphan", kind: "job", owner: "report" };
+  addFramework(state, "marathon", "t0", {});
   addFramework(state, "jobs", "t1", { "survivor/t1": finding, "survivor/ended": finding });
   addFramework(state, "kubernetes-lost", "t2", {}, 5);
   addFramework(state, "kubernetes-known", "t3", { framework: "kubernetes-known" }, 5);

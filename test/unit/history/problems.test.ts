@@ -108,7 +108,7 @@ test("the services are down only after a failover would have ended, and are one 
 
 test("the services stay down after the masters have removed their framework", () => {
   const { cluster } = withServices();
-  store(cluster, "marathon", "spec//web", "services");
+  store(cluster, "marathon", "wanted//web", "services");
   cluster.do({ kind: "lead", memberId: asId("m2"), term: asTerm(2) });
   cluster.wait(7_200_000);
   cluster.do({ kind: "expire" });

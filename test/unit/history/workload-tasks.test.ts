@@ -25,6 +25,8 @@ function setUp(name: string, ids: readonly string[]) {
     const put = Object.entries(values).map(([key, value]) => ({ key, value: JSON.stringify(value) }));
     cluster.do({ kind: "change-store", store: { owner: "", name }, expect: [], put, deleted: [] });
   };
+  const lease = [{ key: "lease", value: "{}" }];
+  cluster.do({ kind: "change-store", store: { owner: "", name: "marathon" }, expect: [], put: lease, deleted: [] });
   store({ framework: frameworkId });
   return {
     store,

@@ -172,7 +172,7 @@ describe.each([10, FORMAT_VERSION])("in format %i", (format) => {
     put(cluster, "docker", { key, value: JSON.stringify(state), ...(declares && { declares }) });
     expect([keysVisibleIn(cluster, "shop", "docker"), keysVisibleIn(cluster, "workshop", "docker")]).toEqual([
       [key],
-      [],
+      undefined,
     ]);
   });
 

@@ -1,5 +1,5 @@
 // The pages of Kubernetes clusters and pods.
-import type { KubernetesSummary } from "../../../src/kernel/legacy/kubernetes-summary.ts";
+import type { KubernetesSummary } from "../../../src/frameworks/kubernetes/core/summary.ts";
 import { Link } from "../components/link.tsx";
 import { PropertyList } from "../components/property-list.tsx";
 import { ErrorMessage, Loading, StateLabel } from "../components/status.tsx";

@@ -12,12 +12,12 @@ import { messageTypes } from "../../../contract/message-types.ts";
 import { withoutSecrets } from "../../../contract/redact-secrets.ts";
 import type { ExecutorInfo } from "../../../contract/types.ts";
 import { type AgentId, asId, type FrameworkId, type OfferId } from "../../../kernel/ids.ts";
-import { workloadsOf } from "../../../kernel/legacy/frameworks.ts";
 import { groupBy } from "../../../kernel/lists.ts";
 import { isTerminal } from "../../../kernel/task-states.ts";
 import { agentTotal } from "../../../state/agent-resources.ts";
 import type { Agent, ClusterState, Framework, Offer, Task } from "../../../state/model.ts";
 import { networkAttributesOf } from "../../../state/network/offer-attributes.ts";
+import { authorizeOwnFramework } from "../../auth/own-framework.ts";
 import { confirmReply, type GatedContext } from "../../context.ts";
 import { offerToWire } from "../../convert/offers.ts";
 import { badRequest, legacyJson, type Reply } from "../../http/reply.ts";
@@ -27,14 +27,10 @@ import type { PathRequest } from "../request.ts";
 export async function getInventory(context: GatedContext, request: PathRequest): Promise<Reply> {
   const { frameworkId, name, agents = [], since = 0 } = parseJsonFields(request.body);
   const state = context.master.state();
-  const client = request.principal?.name ?? "";
   const framework = isString(frameworkId)
     ? state.frameworks.get(asId<FrameworkId>(frameworkId))
-    : findAbandoned(state, name, client);
-  const principal = framework === undefined ? client : (framework.spec.principal ?? "");
-  const denial = context.gate.authorize(request.principal, [
-    { permission: "use_stores", object: { principal, ...workloadsOf(framework?.spec.name ?? "") } },
-  ]);
+    : findAbandoned(context, name, request.principal);
+  const denial = authorizeOwnFramework(context.gate, request.principal, framework);
   if (denial !== null) return denial;
   if (!Array.isArray(agents) || agents.length > INVENTORY_AGENTS_MAX || !agents.every(isString))
     return badRequest(`"agents" must be a list of at most ${INVENTORY_AGENTS_MAX} agent ids`);
@@ -51,13 +47,18 @@ export async function getInventory(context: GatedContext, request: PathRequest):
   return await confirmReply(context, legacyJson(JSON.stringify(inventory), null), request.target);
 }
 
-function findAbandoned({ frameworks }: ClusterState, name: unknown, client: string): Framework | undefined {
-  return [...frameworks.values()].find(
-    ({ spec, connection, tasks }) =>
-      spec.name === name &&
-      (spec.principal ?? "") === client &&
-      connection.kind === "disconnected" &&
-      tasks.size > 0,
+function findAbandoned(
+  { gate, master }: GatedContext,
+  name: unknown,
+  client: PathRequest["principal"],
+): Framework | undefined {
+  return [...master.state().frameworks.values()].find(
+    (each) =>
+      each.spec.name === name &&
+      (each.spec.principal ?? "") === (client?.name ?? "") &&
+      each.connection.kind === "disconnected" &&
+      each.tasks.size > 0 &&
+      authorizeOwnFramework(gate, client, each) === null,
   );
 }
 

@@ -15,9 +15,9 @@ import type {
   VirtualAddressInfo,
 } from "../../../contract/network-listing.ts";
 import { namespaceOwner, namespacesOfOwner, prefixOf } from "../../../kernel/namespaced-names.ts";
+import { builtInPrincipals } from "../../../state/built-in/principal.ts";
 import { NETWORK_SINCE } from "../../../state/format.ts";
 import type { Agent } from "../../../state/model.ts";
-import { servicesOwnersOf } from "../../../state/named-volumes/namespaces.ts";
 import { encryptionOf } from "../../../state/network/encryption.ts";
 import { type NamedNetwork, type NetworkRanges, virtualAddressNames } from "../../../state/network/model.ts";
 import {
@@ -60,7 +60,7 @@ export function listNetworks(context: ListingContext, request: PathRequest): Pro
     warnings: warnings.filter((warning) => warning !== null),
     networks: [...state.network.networks.values()].filter((network) => !isNetworkHidden(request, network)),
     agents: [...state.agents.values()].map((agent) => agentInfo(context, agent, ranges)),
-    servicesOwners: servicesOwnersOf(state),
+    servicesOwners: builtInPrincipals(state),
     ...(stage === "on" && target === "on" && { isEncrypted: true }),
   };
   return confirmReply(context, legacyJson(JSON.stringify(listing), null), request.target);

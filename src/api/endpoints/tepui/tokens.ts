@@ -11,10 +11,12 @@ import {
 } from "../../../access/principal.ts";
 import { generateToken } from "../../../access/tokens.ts";
 import { DEFAULT_PORTS, parseAddress } from "../../../kernel/address.ts";
+import { namespacePrincipal } from "../../../kernel/namespaced-names.ts";
 import type { CreateToken } from "../../../state/commands.ts";
 import { CERTIFICATES_SINCE, NAMESPACES_SINCE, TOKEN_ORIGINS_SINCE } from "../../../state/format.ts";
 import { LOGIN_TTL_MS } from "../../../state/health/limits.ts";
 import type { AccessToken, ClusterState } from "../../../state/model.ts";
+import { CLUSTER_WIDE, findCollisions, formerPrincipalsOf } from "../../../state/upgrade/token-principals.ts";
 import type { BaseContext } from "../../base-context.ts";
 import { type ApiContext, confirmReply, replyToOutcome } from "../../context.ts";
 import { badRequest, empty, legacyJson, type Reply, text } from "../../http/reply.ts";
@@ -54,8 +56,14 @@ export async function listTokens(context: ApiContext, { principal, target }: Pat
     ({ onlyAt, claims }) =>
       onlyAt === undefined && authorize(context, principal, claims?.tokenNamespace) === null,
   );
+  const collisionsOf = authorize(context, principal, undefined) === null ? collisionsIn(context) : () => [];
+  const describeCollisions = (name: string, namespace: string | undefined): object => {
+    const collidesWith = namespace === undefined ? [] : collisionsOf(name, namespace);
+    return collidesWith.length === 0 ? {} : { collidesWith };
+  };
   const all = visible.map(({ hash: _hash, claims, expiry, ...token }) => ({
     ...token,
+    ...describeCollisions(token.principal, claims?.tokenNamespace),
     ...describeMembership(state, token.id, claims?.tokenNamespace),
     expiresInMs: expiry === null ? null : expiry - master.now(),
   }));
@@ -73,8 +81,9 @@ export async function createToken(
   context: ApiContext,
   { body, target, principal: client }: PathRequest,
 ): Promise<Reply> {
-  const { principal, role = null, seconds = null, namespace: given = null } = parseJsonFields(body);
+  const { principal: named, role = null, seconds = null, namespace: given = null } = parseJsonFields(body);
   const namespace = given === null ? undefined : normalizeName(given);
+  const principal = withoutPrefix(named, namespace);
   const denial = authorize(context, client, namespace);
   if (denial !== null) return denial;
   if (!isString(principal) || !/^[^\s:]+$/.test(principal) || principal.length > ID_CHARACTERS_MAX)
@@ -95,14 +104,37 @@ export async function createToken(
   const memberRole = role ?? "developer";
   if (!isMemberRole(memberRole))
     return badRequest(`In a namespace, "role" must be one of ${MEMBER_ROLES.join(", ")}`);
-  // No credential has a colon in its name, so a namespace's admin cannot obtain anyone's stores or ACL rules.
-  const name = authorize(context, client, undefined) === null ? principal : `${namespace}:${principal}`;
+  // Only the cluster's admins know that nobody else has such a principal, for example in the credentials file.
+  const isFormer =
+    authorize(context, client, undefined) === null &&
+    formerPrincipalsOf(context.master.state(), namespace).includes(principal) &&
+    collisionsIn(context)(principal, namespace).length === 0;
+  const name = isFormer && named === principal ? principal : namespacePrincipal(namespace, principal);
   const claims = { tokenNamespace: namespace };
   return await issueToken(
     context,
     { principal: name, role: "member", claims, memberRole, ...common },
     target,
   );
+}
+
+/** `tepui tokens list` shows the principal with its prefix, so users pass that back. */
+function withoutPrefix(name: unknown, namespace: string | undefined): unknown {
+  const prefix = namespace === undefined ? "" : namespacePrincipal(namespace, "");
+  return isString(name) && name.startsWith(prefix) ? name.slice(prefix.length) : name;
+}
+
+/** Returns who else has the principal of a namespace's token: the built-in frameworks, a user, or other namespaces. */
+function collisionsIn({
+  gate,
+  master,
+}: ApiContext): (principal: string, namespace: string) => readonly string[] {
+  const lookUp = findCollisions(master.state());
+  return (principal, namespace) => {
+    const found = lookUp(principal, namespace);
+    const isListed = gate.hasCredential?.(principal) === true;
+    return found.length === 0 && isListed ? [CLUSTER_WIDE] : found;
+  };
 }
 
 /**

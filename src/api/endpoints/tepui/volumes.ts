@@ -12,9 +12,10 @@ import {
   validateVolumeName,
   volumePath,
 } from "../../../contract/named-volumes.ts";
+import { workloadsOf } from "../../../kernel/built-in/frameworks.ts";
 import { type AgentId, asId, type FrameworkId } from "../../../kernel/ids.ts";
-import { workloadsOf } from "../../../kernel/legacy/frameworks.ts";
 import { namespaceOwner, namespacesOfOwner, prefixOf } from "../../../kernel/namespaced-names.ts";
+import { builtInPrincipals, isBuiltInPrincipal } from "../../../state/built-in/principal.ts";
 import type { ClusterState } from "../../../state/model.ts";
 import {
   dataPathOf,
@@ -24,11 +25,7 @@ import {
   volumeStatus,
 } from "../../../state/named-volumes/model.ts";
 import { isMoving, type MovingVolume, sidesOf } from "../../../state/named-volumes/moves/model.ts";
-import {
-  findNamespaceVolume,
-  namespaceOfVolume,
-  servicesOwnersOf,
-} from "../../../state/named-volumes/namespaces.ts";
+import { findNamespaceVolume, namespaceOfVolume } from "../../../state/named-volumes/namespaces.ts";
 import type { NamedVolume, VolumeCommand, VolumeName } from "../../../state/named-volumes/types.ts";
 import type { MoveProgressReports } from "../../agents/move-progress.ts";
 import { confirmReply, type GatedContext, replyToOutcome } from "../../context.ts";
@@ -52,28 +49,26 @@ export function listVolumes(
   const framework = frameworkId === null ? null : state.frameworks.get(asId<FrameworkId>(frameworkId));
   if (framework === undefined) return confirmReply(context, text(404, "Framework cannot be found"), target);
   const owner = framework === null ? query.get("owner") : (framework.spec.principal ?? "");
-  const servicesOwners = servicesOwnersOf(state);
   const roles = framework?.spec.roles.map(namespaceNameOf) ?? [];
-  const isBuiltIn = workloadsOf(framework?.spec.name ?? "").workloads !== undefined;
+  const isBuiltIn = workloadsOf(framework?.spec).workloads !== undefined;
   const isSelected = (volume: VolumeName, namespace: string | undefined): boolean => {
     if (framework === null || namespace === undefined) return owner === null || volume.owner === owner;
     return isBuiltIn || roles.includes(namespace);
   };
   const listing: VolumeListing = {
     volumes: [...state.namedVolumes.values()].flatMap((volume) => {
-      const namespace = namespaceOfVolume(state, volume, servicesOwners);
-      return isSelected(volume, namespace) && canViewVolume(context, principal, volume, servicesOwners)
+      const namespace = namespaceOfVolume(state, volume);
+      return isSelected(volume, namespace) && canViewVolume(context, principal, volume)
         ? volumeInfo(state, volume, namespace, context.moveProgress)
         : [];
     }),
     unsupportedAgents: [...state.agents.values()].flatMap(({ id, spec }) =>
       spec.takesNamedVolumes ? [] : id,
     ),
-    servicesOwners,
+    servicesOwners: builtInPrincipals(state),
     ...(query.get("shared") === "true" && {
       shared: sharedStorageOf(state).filter(
-        (each) =>
-          (owner ?? each.owner) === each.owner && canViewVolume(context, principal, each, servicesOwners),
+        (each) => (owner ?? each.owner) === each.owner && canViewVolume(context, principal, each),
       ),
     }),
   };
@@ -84,14 +79,13 @@ export function canViewVolume(
   { gate, master }: GatedContext,
   principal: Principal | null,
   volume: VolumeName,
-  servicesOwners = servicesOwnersOf(master.state()),
 ): boolean {
-  const namespace = namespaceOfVolume(master.state(), volume, servicesOwners);
+  const namespace = namespaceOfVolume(master.state(), volume);
   return (
     volume.owner === (principal?.name ?? "") ||
     gate.canView(
       withFrameworkRights(gate, principal, namespace),
-      namespace !== undefined || servicesOwners.includes(volume.owner)
+      namespace !== undefined || isBuiltInPrincipal(master.state(), volume.owner)
         ? { permission: "view_services", object: { path: volumePath(volume.name) } }
         : { permission: "view_frameworks", object: { principal: volume.owner } },
     )
@@ -138,12 +132,7 @@ async function submit(context: GatedContext, request: PathRequest, volume: Volum
   const done =
     created === undefined
       ? text(409, `Volume "${volume.name}" was removed by another request`)
-      : legacyJson(
-          JSON.stringify(
-            volumeInfo(after, created, namespaceOfVolume(after, created, servicesOwnersOf(after))),
-          ),
-          null,
-        );
+      : legacyJson(JSON.stringify(volumeInfo(after, created, namespaceOfVolume(after, created))), null);
   return await replyToOutcome(context, outcome, done, request.target);
 }
 
@@ -196,7 +185,7 @@ export function authorize(
 ): Reply | null {
   // A member gets the same response whether or not the namespace exists.
   const isByPath = principal?.role === "member" || namespacesOfOwner(owner).length > 0;
-  if (isByPath || (owner !== principal?.name && servicesOwnersOf(master.state()).includes(owner))) {
+  if (isByPath || (owner !== principal?.name && isBuiltInPrincipal(master.state(), owner))) {
     const path = volumePath(name);
     const denial = path === "/" ? firstDenial(serviceRulesOf(gate.acls(), principal).change) : undefined;
     return denial === undefined

@@ -3,8 +3,9 @@
 
 import { parseResources, type Resources } from "../../../allocator/index.ts";
 import { taskNameMatcher } from "../../../contract/codec/task-name.ts";
+import { isBuiltIn } from "../../../kernel/built-in/frameworks.ts";
 import { asId } from "../../../kernel/ids.ts";
-import { isBuiltInName } from "../../../kernel/legacy/frameworks.ts";
+import { identifyStore } from "../../../state/built-in/principal.ts";
 import type { ClusterState } from "../../../state/model.ts";
 import { visibleState } from "../../../state/read-filter.ts";
 import { canViewRole } from "../../../state/visibility/hidden-roles.ts";
@@ -57,9 +58,10 @@ function notFoundMessage(state: ClusterState, subject: string): string {
     : `No service, job, framework, task or role is called '${subject}'${state.restore === undefined ? "" : ORPHANS_HINT}`;
 }
 
-function frameworkDeclaring({ stores }: ClusterState, path: string): string | undefined {
-  for (const { name, entries } of stores.all.values()) {
-    if (isBuiltInName(name)) continue;
+function frameworkDeclaring(state: ClusterState, path: string): string | undefined {
+  for (const store of state.stores.all.values()) {
+    if (isBuiltIn(identifyStore(state, store))) continue;
+    const { name, entries } = store;
     for (const { declares } of entries.values()) if (declares?.paths?.includes(path)) return name;
   }
   return undefined;

@@ -48,7 +48,10 @@ export function tokensCommand(): Command {
     command
       .command("create")
       .description("create a token and print it; it cannot be retrieved later")
-      .argument("<principal>", "principal that the token authenticates as")
+      .argument(
+        "<principal>",
+        "principal that the token authenticates as; in a namespace, it becomes NAMESPACE:PRINCIPAL",
+      )
       .action(create),
     [
       {

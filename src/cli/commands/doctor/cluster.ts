@@ -30,6 +30,7 @@ import { collectProduction } from "./production-report.ts";
 import { checkQuorum } from "./quorum.ts";
 import { read } from "./read.ts";
 import { checkStoreKeys } from "./store-keys.ts";
+import { checkTokenPrincipals } from "./tokens.ts";
 
 /** Long enough for an election that is in progress. */
 const ELECTION_WAIT_MS = 2_000;
@@ -103,6 +104,7 @@ export async function checkCluster(
     ...(leaderApi === undefined
       ? []
       : await adviseOnLimits(leaderApi, agents.probed, production !== undefined)),
+    ...(leaderApi === undefined ? [] : checkTokenPrincipals(await read(leaderApi, "/tepui/v1/tokens"))),
     ...checkProcesses(reports, Date.now()),
     ...own,
     // Without a leader, the quorum check has already failed.

@@ -6,6 +6,7 @@ import {
   digestsIn,
   needsVolumeOptions,
 } from "../../../kernel/declarations/entry.ts";
+import { declareObject } from "../../../kernel/declarations/objects.ts";
 import { pathOfContainer, usesVolumeOptions } from "../model.ts";
 import type { Leftover, Tracked } from "./model.ts";
 
@@ -32,6 +33,7 @@ export function containerEntries(before: Tracked | undefined, after: Tracked): r
   const { definition, endpoints, ...state } = after;
   const declares = {
     paths: [pathOfContainer(after)],
+    ...declareObject("container", after.name),
     images: digestsIn([definition.imageId]),
     ...needsVolumeOptions(usesVolumeOptions(definition)),
   };

@@ -1,5 +1,8 @@
 // The persistent objects of the Docker framework other than containers: JSON values under `KIND/NAMESPACE/KEY`.
-import { chargeTo } from "../../../kernel/declarations/entry.ts";
+
+import { chargeTo, type Declaration } from "../../../kernel/declarations/entry.ts";
+import type { ObjectKind } from "../../../kernel/declarations/objects.ts";
+import { declareObject } from "../../../kernel/declarations/objects.ts";
 import type { UserRequest } from "../../../kernel/user-request.ts";
 import type { StoreEntry } from "../../sdk/index.ts";
 import type { Entry } from "../core/store-entries.ts";
@@ -33,6 +36,21 @@ export function checkStoredSize(value: unknown): void {
   );
 }
 
+/** The tables whose records a namespace owns. */
+const OBJECT_KINDS: Readonly<Record<string, ObjectKind>> = {
+  services: "swarm-service",
+  configs: "docker-config",
+  volumes: "docker-volume",
+  networks: "docker-network",
+};
+
+/** The key of a network is its id. */
+function objectOf(table: string, key: string, value: unknown): Declaration {
+  const kind = OBJECT_KINDS[table];
+  if (kind === undefined) return {};
+  return declareObject(kind, kind === "docker-network" ? (value as { readonly name: string }).name : key);
+}
+
 function openTable(kind: string, stored: readonly StoreEntry[], write: Write): Table<unknown> {
   const namespaces = new Map<string, Map<string, unknown>>();
   const set = (namespace: string, key: string, value: unknown): void =>
@@ -52,9 +70,13 @@ function openTable(kind: string, stored: readonly StoreEntry[], write: Write): T
       if (storeKey.length > KEY_CHARACTERS_MAX) throw new EngineError(400, "the name is too long");
       checkStoredSize(value);
       set(namespace, key, value);
-      const { declares } = chargeTo(namespace);
+      const declares = {
+        ...chargeTo(namespace).declares,
+        ...objectOf(kind, key, value),
+        ...(needs && { needs }),
+      };
       await write(
-        [storeKey, value, secret, needs === undefined ? declares : { ...declares, needs }],
+        [storeKey, value, secret, Object.keys(declares).length === 0 ? undefined : declares],
         request,
       );
     },

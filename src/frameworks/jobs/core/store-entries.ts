@@ -2,6 +2,7 @@
 
 import { pathOfJob } from "../../../contract/auth/service-rules.ts";
 import { type Declaration, digestsIn, needsVolumeOptions } from "../../../kernel/declarations/entry.ts";
+import { declareObject } from "../../../kernel/declarations/objects.ts";
 import type { JobDefinition } from "../definitions/types.ts";
 import { jobUsesVolumeOptions } from "../definitions/volumes.ts";
 import type { JobProgress, Run, Task } from "./model.ts";
@@ -35,7 +36,12 @@ export function declarationOf(entry: JobsStoreEntry): Declaration {
   const [jobId, run] =
     entry.kind === "job" ? [entry.id, entry.value.run] : [entry.value.jobId, entry.value.work];
   const [paths, images] = [[pathOfJob(jobId)], digestsIn([run.docker?.image, run.ucr?.image.id])];
-  return { paths, ...(images.length > 0 && { images }), ...needsVolumeOptions(jobUsesVolumeOptions(run)) };
+  return {
+    paths,
+    ...(entry.kind === "job" && declareObject("job", jobId)),
+    ...(images.length > 0 && { images }),
+    ...needsVolumeOptions(jobUsesVolumeOptions(run)),
+  };
 }
 
 /**

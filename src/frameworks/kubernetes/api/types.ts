@@ -1,7 +1,8 @@
 // The bodies of /v2/kubernetes, and the interface behind its handlers.
-import type { StoreUsage } from "../../../kernel/legacy/kubernetes-summary.ts";
+
 import type { Result } from "../../../kernel/result.ts";
 import type { UserRequest } from "../../../kernel/user-request.ts";
+import type { StoreUsage } from "../core/summary.ts";
 import type { AddOnName, ClusterSpec, ExternalEtcd, ProgramSources } from "../model.ts";
 import type { IssuedKubeconfig } from "../pki/kubeconfig.ts";
 

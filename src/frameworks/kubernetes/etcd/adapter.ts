@@ -1,7 +1,7 @@
 // Serves the etcd service over gRPC.
 
 import type { Duplex } from "node:stream";
-import type { StoreUsage } from "../../../kernel/legacy/kubernetes-summary.ts";
+import type { StoreUsage } from "../core/summary.ts";
 import { GrpcServer } from "./grpc.ts";
 import { type EtcdAdapterOptions, startEtcdService } from "./service.ts";
 

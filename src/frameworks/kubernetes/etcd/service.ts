@@ -1,9 +1,9 @@
 // The methods of etcd's API that kube-apiserver uses, on a store of the masters. The transport is in adapter.ts.
 
-import type { StoreUsage } from "../../../kernel/legacy/kubernetes-summary.ts";
 import type { Timer } from "../../../kernel/ports.ts";
 import type { SteadyClock } from "../../runtime/steady-time.ts";
 import type { KeyStore } from "../../sdk/index.ts";
+import type { StoreUsage } from "../core/summary.ts";
 import { unaryMethods } from "./calls.ts";
 import { Database } from "./database.ts";
 import type { ResponseStream, StreamHandler, StreamMethod, UnaryMethod } from "./grpc.ts";

@@ -1,12 +1,15 @@
 // The list of Kubernetes clusters and the addresses of their API servers. Every services process watches it.
 
-import { type KubernetesSummary, SUMMARY_KEY_PREFIX } from "../../../kernel/legacy/kubernetes-summary.ts";
+import { chargeTo } from "../../../kernel/declarations/entry.ts";
+import { declareGauges, declareObject } from "../../../kernel/declarations/objects.ts";
 import type { Clock } from "../../../kernel/ports.ts";
 import type { UserRequest } from "../../../kernel/user-request.ts";
 import { RequestError } from "../../runtime/errors.ts";
 import { STORE_RETRY_MS } from "../../runtime/limits.ts";
 import type { KeyStore, StoreChange, StoreEntry, StoreWatchEvent } from "../../sdk/index.ts";
 import { pathOfCluster } from "../api/authorization.ts";
+import type { KubernetesSummary } from "../core/summary.ts";
+import { SUMMARY_KEY_PREFIX } from "../core/summary.ts";
 import type { ClusterSpec } from "../model.ts";
 
 export const REGISTRY_STORE = "kubernetes";
@@ -111,10 +114,11 @@ export class Registry {
 
   /** @returns false if the cluster has changed in the meantime */
   put(record: ClusterRecord, onBehalfOf: readonly UserRequest[]): Promise<boolean> {
-    const { name, etcd } = record.spec;
+    const { name, role, etcd } = record.spec;
     const value = JSON.stringify(record);
+    const declares = { ...chargeTo(role).declares, ...declareObject("kubernetes-cluster", name) };
     const put = {
-      [CLUSTER_PREFIX + name]: etcd?.key === undefined ? value : { value, secret: true as const },
+      [CLUSTER_PREFIX + name]: { value, declares, ...(etcd?.key !== undefined && { secret: true as const }) },
     };
     return this.#change(name, { put, onBehalfOf, useReserve: record.deletion !== undefined });
   }
@@ -127,7 +131,15 @@ export class Registry {
   async publishSummary(spec: ClusterSpec, summary: KubernetesSummary): Promise<void> {
     const [key, value] = [SUMMARY_KEY_PREFIX + spec.name, JSON.stringify(summary)];
     if (this.find(spec.name) === undefined || this.#entries.get(key)?.value === value) return;
-    await this.#change(spec.name, { put: { [key]: { value, declares: { paths: [pathOfCluster(spec)] } } } });
+    const { store } = summary;
+    const declares = {
+      paths: [pathOfCluster(spec)],
+      ...declareObject("kubernetes-cluster", spec.name),
+      ...declareGauges(
+        store === null ? {} : { "store-used-mb": store.usedMb, "store-quota-mb": store.quotaMb },
+      ),
+    };
+    await this.#change(spec.name, { put: { [key]: { value, declares } } });
   }
 
   /** An audit entry needs a change of the store. */

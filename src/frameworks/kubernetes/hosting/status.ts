@@ -1,7 +1,9 @@
 // Derives from the core's state what a cluster waits for, and which API servers to use.
-import { type StoreUsage, storeWarningOf } from "../../../kernel/legacy/kubernetes-summary.ts";
+
 import type { ClusterStatus, MemberStatus } from "../api/types.ts";
 import type { CoreStatus, ExecutorStatus } from "../core/status.ts";
+import type { StoreUsage } from "../core/summary.ts";
+import { storeWarningOf } from "../core/summary.ts";
 import type { ClusterSpec } from "../model.ts";
 import type { Configurator, Member } from "./configurator.ts";
 

@@ -6,7 +6,9 @@ import {
   needsVolumeOptions,
   withinLimits,
 } from "../../../kernel/declarations/entry.ts";
+import { declareObject } from "../../../kernel/declarations/objects.ts";
 import type { Declaration } from "../../sdk/index.ts";
+import { hasVolumes } from "../core/instances/instances.ts";
 import { healthChecksOf, imagesOf } from "../core/run-spec.ts";
 import type { StateEntry } from "../core/state/entries.ts";
 import { usesVolumeOptions } from "../definitions/mounted-volumes.ts";
@@ -17,6 +19,7 @@ export function declarationOf(entry: StateEntry): Declaration {
   if (entry.kind === "framework" || entry.value === undefined) return { paths: [] };
   if (entry.kind === "instance") return instanceDeclaration(entry.value, entry.spec);
   if (entry.kind === "deployment") return deploymentDeclaration(entry.value);
+  if (entry.kind === "wanted") return { paths: [entry.id], ...declareObject("service", entry.id) };
   if (entry.kind !== "spec") return { paths: [entry.id] };
   const images = pinnedImages(entry.value);
   const needs = needsVolumeOptions(usesVolumeOptions(entry.value.definition));
@@ -24,7 +27,8 @@ export function declarationOf(entry: StateEntry): Declaration {
 }
 
 /** A task with checks is pending from its launch on, because DNS sees it running before the services do. */
-function instanceDeclaration({ specId, condition, tasks }: Instance, spec: RunSpec | undefined): Declaration {
+function instanceDeclaration(instance: Instance, spec: RunSpec | undefined): Declaration {
+  const { specId, condition, tasks, goal } = instance;
   const [pendingTasks, unreadyTasks]: [string[], string[]] = [[], []];
   for (const { id, health, isReady, hasImageCheck = false } of Object.values(tasks)) {
     const hasChecks = hasImageCheck || healthChecksOf(spec).length > 0;
@@ -33,6 +37,9 @@ function instanceDeclaration({ specId, condition, tasks }: Instance, spec: RunSp
   }
   return {
     paths: [specId],
+    ...(hasVolumes(instance) && goal !== "Decommissioned"
+      ? declareObject("service-volume", specId)
+      : { objects: [] }),
     ...(pendingTasks.length === 0 ? undefined : { pendingTasks: withinLimits(pendingTasks) }),
     ...(unreadyTasks.length === 0 ? undefined : { unreadyTasks: withinLimits(unreadyTasks) }),
   };

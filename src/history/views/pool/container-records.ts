@@ -2,7 +2,7 @@
 
 import type { Tracked } from "../../../frameworks/docker/core/model.ts";
 import { DEFINITION_PREFIX, STATE_PREFIX } from "../../../frameworks/docker/core/store-entries.ts";
-import { DOCKER_FRAMEWORK } from "../../../kernel/legacy/frameworks.ts";
+import { DOCKER_FRAMEWORK } from "../../../kernel/built-in/frameworks.ts";
 import type { ClusterState } from "../../../state/model.ts";
 import { unfilteredState } from "../../../state/visibility/unfiltered.ts";
 import { type Inflate, readRecord, readRecords } from "../store-records.ts";

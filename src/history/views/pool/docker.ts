@@ -1,7 +1,7 @@
 // The lists of Docker containers, Compose projects and images.
 
+import { isDocker } from "../../../kernel/built-in/frameworks.ts";
 import { familiarName, shortId } from "../../../kernel/images/short-names.ts";
-import { DOCKER_FRAMEWORK } from "../../../kernel/legacy/frameworks.ts";
 import { groupBy } from "../../../kernel/lists.ts";
 import { namespacesOfOwner } from "../../../kernel/namespaced-names.ts";
 import type { ClusterState, Task } from "../../../state/model.ts";
@@ -12,7 +12,7 @@ import { type ContainerRecord, containerRecords, projectOf } from "./container-r
 export function containerRows(state: ClusterState, inflate: Inflate) {
   const tasks = new Map<string, Task>();
   for (const framework of state.frameworks.values()) {
-    if (framework.spec.name !== DOCKER_FRAMEWORK) continue;
+    if (!isDocker(framework.spec)) continue;
     for (const list of [
       framework.completedTasks,
       framework.unreachableTasks.values(),

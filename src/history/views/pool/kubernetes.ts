@@ -1,7 +1,9 @@
 // The lists of Kubernetes clusters and pods. They come from tasks and stated demand, because the history omits
 // Kubernetes' objects.
-import { isKubernetes } from "../../../kernel/legacy/frameworks.ts";
-import { kubernetesSummaries } from "../../../state/health/built-in-frameworks.ts";
+
+import { parseSummary, SUMMARY_KEY_PREFIX } from "../../../frameworks/kubernetes/core/summary.ts";
+import { isKubernetes, KUBERNETES_STORE } from "../../../kernel/built-in/frameworks.ts";
+import { findBuiltInStore } from "../../../state/built-in/principal.ts";
 import type { ClusterState, Framework, Task } from "../../../state/model.ts";
 import { visibleDemands } from "../../../state/preemption/report.ts";
 import { amountsOf } from "../amounts.ts";
@@ -13,7 +15,7 @@ import { frameworkWorkload, namespaceOf, taskLink } from "./workloads.ts";
 const POD_DEMAND = /^(?:node for )?([^\s/]+\/[^\s/]+)$/;
 
 export function clusterRows(state: ClusterState) {
-  const summaries = kubernetesSummaries(state);
+  const registry = findBuiltInStore(state, KUBERNETES_STORE);
   return clustersOf(state).map((framework) => {
     const { name } = frameworkWorkload(framework);
     const running = [...framework.tasks.values()].filter((task) => task.state === "TASK_RUNNING");
@@ -32,7 +34,7 @@ export function clusterRows(state: ClusterState) {
       cpus,
       mem,
       pending: pendingPods(state, framework).size,
-      summary: summaries.get(name) ?? null,
+      summary: parseSummary(registry?.entries.get(SUMMARY_KEY_PREFIX + name)?.value ?? "") ?? null,
     };
   });
 }
@@ -72,7 +74,7 @@ export function podRows(state: ClusterState, inflate: Inflate) {
 }
 
 function clustersOf({ frameworks }: ClusterState): readonly Framework[] {
-  return [...frameworks.values()].filter(({ spec }) => isKubernetes(spec.name));
+  return [...frameworks.values()].filter(({ spec }) => isKubernetes(spec));
 }
 
 type TaskKind = "control-plane" | "node" | "pod";

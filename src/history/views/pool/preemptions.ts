@@ -45,7 +45,7 @@ function preemptionRow(context: TaskContext) {
     name: victim?.workload.name ?? null,
     title: victim?.task.title ?? null,
     preemptedFor: claimant?.name ?? demand?.name ?? null,
-    namespace: (isVisible && namespaceOfTask(state, framework.spec.name, task)) || null,
+    namespace: (isVisible && namespaceOfTask(state, framework.spec, task)) || null,
     claimantNamespace: demand && namespaceOf(state, demand.role),
     reason: reasonText(task.preempted.reason, demand !== null),
     agentId: task.agentId,

@@ -1,14 +1,14 @@
 // Names tasks and their workloads as users know them: by service, job, Docker project, Kubernetes cluster or Spark application.
 
 import { namespaceNameOf } from "../../../access/namespaces.ts";
-import { frameworkNameOf } from "../../../frameworks/kubernetes/model.ts";
-import { shortId } from "../../../kernel/images/short-names.ts";
 import {
-  DOCKER_FRAMEWORK,
-  isBuiltInName,
+  isBuiltIn,
+  isDocker,
   isKubernetes,
+  kubernetesClusterOf,
   workloadsOf,
-} from "../../../kernel/legacy/frameworks.ts";
+} from "../../../kernel/built-in/frameworks.ts";
+import { shortId } from "../../../kernel/images/short-names.ts";
 import { workloadOf } from "../../../state/declarations/workloads.ts";
 import type { ClusterState, Framework, Task } from "../../../state/model.ts";
 import type { Inflate } from "../store-records.ts";
@@ -47,10 +47,10 @@ export function taskTitle(context: TaskContext): string {
 }
 
 /** Pods and Spark executors have generated ids too. A pod's task has its name, as in `default/web-0`. */
-export function launchTitle({ spec: { name } }: Framework, task: Task): string {
+export function launchTitle({ spec }: Framework, task: Task): string {
   // The TaskInfo of a custom executor's task is stored as an object.
-  if (typeof task.wire !== "string" && isKubernetes(name)) return String(task.wire.name);
-  return isSparkExecutor(task) ? `${name} executor ${task.id}` : task.id;
+  if (typeof task.wire !== "string" && isKubernetes(spec)) return String(task.wire.name);
+  return isSparkExecutor(task) ? `${spec.name} executor ${task.id}` : task.id;
 }
 
 export function taskLink(context: TaskContext) {
@@ -63,7 +63,7 @@ export function workloadOfTask(context: TaskContext): Workload {
   if (owner !== null) return serviceOrJob(owner);
   const container = isContainerTask(context) ? containerOf(context) : undefined;
   if (container !== undefined) return projectOf(container) ?? named("container", container.name);
-  const declared = isBuiltInName(framework.spec.name) ? undefined : workloadOf(state, framework, task);
+  const declared = isBuiltIn(framework.spec) ? undefined : workloadOf(state, framework, task);
   // It has no view of its own, so it leads to its framework.
   if (declared !== undefined) return { ...frameworkWorkload(framework), name: declared.path.slice(1) };
   return isSparkExecutor(task)
@@ -73,17 +73,17 @@ export function workloadOfTask(context: TaskContext): Workload {
 
 /** @param name of the demand, which each built-in framework names after its workload */
 export function workloadOfDemand(framework: Framework, name: string): Workload {
-  const { workloads } = workloadsOf(framework.spec.name);
+  const { workloads } = workloadsOf(framework.spec);
   if (name === "") return frameworkWorkload(framework);
   if (workloads !== undefined) return serviceOrJob(name);
-  if (framework.spec.name === DOCKER_FRAMEWORK) return named("container", name);
+  if (isDocker(framework.spec)) return named("container", name);
   return { ...frameworkWorkload(framework), name };
 }
 
-export function frameworkWorkload({ id, spec: { name } }: Framework): Workload {
-  return isKubernetes(name)
-    ? named("kubernetes", name.slice(frameworkNameOf("").length))
-    : { kind: "framework", id, name };
+export function frameworkWorkload({ id, spec }: Framework): Workload {
+  return isKubernetes(spec)
+    ? named("kubernetes", kubernetesClusterOf(spec))
+    : { kind: "framework", id, name: spec.name };
 }
 
 /** @param name a role, or the name of a volume or network */
@@ -105,7 +105,7 @@ function named(kind: Workload["kind"], name: string): Workload {
 }
 
 function isContainerTask({ framework, task }: TaskContext): boolean {
-  return framework.spec.name === DOCKER_FRAMEWORK && /^[0-9a-f]{64}\.\d+$/.test(task.id);
+  return isDocker(framework.spec) && /^[0-9a-f]{64}\.\d+$/.test(task.id);
 }
 
 function containerOf({ state, task, inflate }: TaskContext) {

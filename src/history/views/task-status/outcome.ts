@@ -3,7 +3,8 @@
 
 import { instanceIdOf } from "../../../frameworks/services/core/tasks/find-task.ts";
 import type { Instance, TaskFailure } from "../../../frameworks/services/model.ts";
-import { jobIdOf, workloadsOf } from "../../../kernel/legacy/frameworks.ts";
+import { workloadsOf } from "../../../kernel/built-in/frameworks.ts";
+import { jobIdOf } from "../../../kernel/built-in/task-ids.ts";
 import { declaredReadiness } from "../../../state/declarations/readiness.ts";
 import { workloadOf } from "../../../state/declarations/workloads.ts";
 import type { ClusterState, Framework, Task } from "../../../state/model.ts";
@@ -17,7 +18,7 @@ export interface Decoders {
 
 /** Returns the ID of the task's service, which starts with a slash, or of its job. */
 export function ownerOf(state: ClusterState, framework: Framework, task: Task): string | null {
-  const { workloads } = workloadsOf(framework.spec.name);
+  const { workloads } = workloadsOf(framework.spec);
   const path = workloads && workloadOf(state, framework, task)?.path;
   if (path === undefined) return null;
   return workloads === "jobs" ? jobIdOf(path) : path;

@@ -36,9 +36,9 @@ async function limits(site: ErrandSite): Promise<void> {
   await page.getByText(/^[\d.]+ MB of 7 MB$/).waitFor();
   await page.getByText(/allocated; limit 11 CPUs/).waitFor();
   assert.match((await page.locator(".limits").textContent()) ?? "", /pids.*no limit.*published-ports/s);
-  await page.getByText(/^lee developer, with the token \w{8}$/).waitFor();
+  await page.getByText(/^bank:lee developer, with the token \w{8}$/).waitFor();
   await assertUsable(page);
-  assert.match(await site.as("lee", "tepui namespace show bank"), /^lee +developer +\w{8}$/m);
+  assert.match(await site.as("lee", "tepui namespace show bank"), /^bank:lee +developer +\w{8}$/m);
 }
 
 async function addresses(site: ErrandSite): Promise<void> {

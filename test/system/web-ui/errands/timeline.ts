@@ -19,15 +19,15 @@ async function assertFitsPhone(page: Page): Promise<void> {
 /** Follows the overview's link. @returns the line of the deployment */
 async function readTimeline(site: ErrandSite, page: Page) {
   await page.getByRole("link", { name: "View the timeline" }).click();
-  await line(page, "shop/clock v2 deployed by kim").waitFor();
+  await line(page, "shop/clock v2 deployed by shop:kim").waitFor();
   await line(page, /shop\/wobbly crashed \d+ times since/).waitFor();
   await site.as("kim", "tepui service rm wobbly");
-  await line(page, "shop/wobbly deleted by kim").waitFor();
+  await line(page, "shop/wobbly deleted by shop:kim").waitFor();
   await line(page, "shop/once container exited with code 4").waitFor();
   await line(page, "shop/report run succeeded").waitFor();
   await page.getByRole("searchbox", { name: "Filter the timeline by name" }).fill("Shop/Clock");
   await line(page, "shop/wobbly").waitFor({ state: "detached" });
-  const deployed = line(page, "shop/clock v2 deployed by kim");
+  const deployed = line(page, "shop/clock v2 deployed by shop:kim");
   await deployed.getByRole("button", { name: /^Events of/ }).press("Enter");
   await deployed.getByText("TaskLaunched").first().waitFor();
   assert.doesNotMatch((await deployed.textContent()) ?? "", /\\"|\b\d{13}\b/);
@@ -38,7 +38,7 @@ async function readTimeline(site: ErrandSite, page: Page) {
 
 async function assertHiddenFromOthers(site: ErrandSite): Promise<void> {
   const page = await site.open("lee", "timeline");
-  await line(page, "bank/ledger created by lee").waitFor();
+  await line(page, "bank/ledger created by bank:lee").waitFor();
   assert.doesNotMatch((await page.locator("main").textContent()) ?? "", /shop|kim/);
   await page.getByRole("link", { name: "Compare" }).click();
   await page.getByRole("link", { name: "bank/ledger" }).first().waitFor();

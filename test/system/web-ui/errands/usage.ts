@@ -29,7 +29,7 @@ async function checkEveryMaster(site: ErrandSite): Promise<void> {
     const usage: Usage = JSON.parse(
       await curlWithCertificate(site, address, "/tepui/v1/usage?namespace=bank"),
     );
-    assert.equal(usage.consumers.find(({ name }) => name === "/bank/ledger")?.user, "lee");
+    assert.equal(usage.consumers.find(({ name }) => name === "/bank/ledger")?.user, "bank:lee");
     const asKim = await site.as(
       "kim",
       `curl -sS --cacert "$TEPUI_CA" -H "Authorization: Bearer $TEPUI_TOKEN" https://${address}:5050/tepui/v1/usage`,

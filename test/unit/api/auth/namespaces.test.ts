@@ -83,7 +83,7 @@ test("a namespace's admin lists and revokes only the namespace's tokens", async 
   const foreign = await send(ROOT, "POST tokens", { principal: "lee", namespace: "bank" });
   const own = await send(admin, "POST tokens", { principal: "ci", namespace: "shop" });
   expect((await send(admin, "GET tokens")).tokens.map(({ principal }: Json) => principal)).toEqual([
-    "ada",
+    "shop:ada",
     "shop:ci",
   ]);
   expect((await send(admin, `DELETE tokens?id=${foreign.id}`)).status).toBe(404);
@@ -120,7 +120,7 @@ test("a ticket has the memberships of its token, not those of the token's princi
   await send(ROOT, "DELETE namespaces/shop");
   await send(ROOT, "POST namespaces", { name: "shop" });
   expect((await send(admin, "GET whoami")).status).toBe(401);
-  expect(await send(ticket, "GET whoami")).toEqual({ status: 200, name: "ada", role: "member" });
+  expect(await send(ticket, "GET whoami")).toEqual({ status: 200, name: "shop:ada", role: "member" });
 });
 
 test("a login token carries the groups, and follows later changes of membership", async () => {

@@ -110,7 +110,7 @@ test("a further framework can neither subscribe nor add the role, but existing a
   cluster.subscribe(spec, shop);
   const store = { owner: "services", name: "marathon" };
   cluster.do({ kind: "change-store", store, expect: [], put: [{ key: "k", value: "v" }], deleted: [] });
-  cluster.subscribe({ ...spec, principal: "services" });
+  cluster.subscribe({ ...spec, name: "jobs", principal: "services" });
   expect(usageOf(cluster.state, "shop").frameworks).toBe(1);
 });
 

@@ -64,7 +64,7 @@ test("for every requested network, the master and the agent agree, and only shar
       const task = launch(frameworkId, { network: networkRequest(name) });
       if (typeof task === "string") return [];
       // The master records no links and no internal flag at the launch.
-      expect(localMember([{ name }], scopeOfTask(cluster.state, "f", task)).networks).toEqual(
+      expect(localMember([{ name }], scopeOfTask(cluster.state, { name: "f" }, task)).networks).toEqual(
         task.network?.networks.map((each) => ({ links: [], isInternal: false, ...each })),
       );
       return task.network?.networks.map((each) => each.name);

@@ -1,14 +1,14 @@
 // Keeps a services process of an earlier release from becoming the active one while a definition uses a feature that it
 // would ignore. It would mount an empty local volume in place of shared storage, for example.
-import {
-  DOCKER_FRAMEWORK,
-  isOlderLeaseWrite,
-  JOBS_FRAMEWORK,
-  SERVICES_FRAMEWORK,
-} from "../../kernel/legacy/frameworks.ts";
+import { DOCKER_FRAMEWORK, JOBS_FRAMEWORK, SERVICES_FRAMEWORK } from "../../kernel/built-in/frameworks.ts";
 import type { ChangeStore } from "../commands.ts";
 import type { ClusterState } from "../model.ts";
 import { findStore } from "../stores.ts";
+
+/** Whether a services process from before log format 11 acquires the lease. Later ones always use the store's reserve. */
+function isOlderLeaseWrite({ store, put, usesReserve }: ChangeStore): boolean {
+  return usesReserve !== true && store.name === SERVICES_FRAMEWORK && put.some(({ key }) => key === "lease");
+}
 
 /** Returns the refusal, or null. */
 export function checkOlderLease({ stores }: ClusterState, change: ChangeStore): string | null {

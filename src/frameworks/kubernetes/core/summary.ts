@@ -1,4 +1,4 @@
-// What a Kubernetes cluster publishes in the list of clusters, for the web UI, the problem list and the metrics.
+// What a Kubernetes cluster publishes in the list of clusters, for the web UI and `tepui kubernetes status`.
 
 /** Followed by the cluster's name. */
 export const SUMMARY_KEY_PREFIX = "summary/";

@@ -1,0 +1,45 @@
+// Records the principal of the built-in frameworks, and marks the frameworks of other principals that have their names.
+import { isBuiltIn, SERVICES_FRAMEWORK, SETUP_PRINCIPAL } from "../../kernel/built-in/frameworks.ts";
+import type { EventKinds } from "../event-kinds/event-kind.ts";
+import { noEffects } from "../event-kinds/receivers.ts";
+import type { Event } from "../events.ts";
+import { BUILT_IN_PRINCIPAL_SINCE } from "../format.ts";
+import type { ClusterState, FrameworkSpec } from "../model.ts";
+import { type StoreName, storeIdOf } from "../stores.ts";
+import { hasPrincipal } from "./principal.ts";
+
+export const BUILT_IN_EVENTS = {
+  BuiltInPrincipalRecorded: {
+    since: BUILT_IN_PRINCIPAL_SINCE,
+    evolve(state, { principal }) {
+      state.builtInPrincipal = principal;
+      for (const framework of state.frameworks.values()) framework.spec = markNamesake(state, framework.spec);
+    },
+    preserve(cow) {
+      for (const framework of cow.state.frameworks.values()) cow.framework(framework);
+    },
+    effects: noEffects,
+    text: ({ principal }) => principal || "anonymous clients",
+  },
+} satisfies Partial<EventKinds>;
+
+/**
+ * The first services process makes its principal the built-in one with its first write. Another principal follows only if it
+ * adopts that store, if the store was removed, or if it is the one from `tepui setup`.
+ * @param written the store as it is named after the write
+ */
+export function recordOnWrite(state: ClusterState, { owner, name }: StoreName): readonly Event[] {
+  const { format, builtInPrincipal: current, stores } = state;
+  if (name !== SERVICES_FRAMEWORK || owner === current || format < BUILT_IN_PRINCIPAL_SINCE) return [];
+  const isTaken = current !== undefined && stores.all.has(storeIdOf({ owner: current, name }));
+  const adopts = current === "" && !stores.all.has(storeIdOf({ owner, name }));
+  return isTaken && !adopts && owner !== SETUP_PRINCIPAL
+    ? []
+    : [{ kind: "BuiltInPrincipalRecorded", principal: owner }];
+}
+
+export function markNamesake({ builtInPrincipal }: ClusterState, spec: FrameworkSpec): FrameworkSpec {
+  if (builtInPrincipal === undefined || !isBuiltIn({ name: spec.name })) return spec;
+  const { isNamesake: _, ...unmarked } = spec;
+  return hasPrincipal(spec, builtInPrincipal) ? unmarked : { ...unmarked, isNamesake: true };
+}
