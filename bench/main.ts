@@ -5,11 +5,21 @@ import { parseOptions, selectParts } from "./suite/benchmark.ts";
 import { BENCHMARKS, type Benchmark } from "./suite/catalog.ts";
 import { problemOf, writePages } from "./suite/pages.ts";
 import { currentOrigin, loadResults, saveResult } from "./suite/results.ts";
-import { type RunOptions, runBenchmark } from "./suite/run.ts";
+import { type RunOptions, runAlone, runBenchmark } from "./suite/run.ts";
+
+const [first = "-", ...rest] = process.argv.slice(2);
+if (!first.startsWith("-")) {
+  const benchmark = BENCHMARKS.find(({ name }) => name === first.trim().toLowerCase());
+  if (benchmark === undefined)
+    console.error(
+      `unknown benchmark '${first}'; expected one of: ${BENCHMARKS.map(({ name }) => name).join(", ")}`,
+    );
+  process.exit(benchmark === undefined ? 1 : await runAlone(benchmark, rest, CHECKOUT));
+}
 
 const options = parseOptions(
   `Runs the benchmarks one after the other, saves their results in .bench, and rewrites the documented figures.
-Each has its own options: npm run bench:NAME -- --help.
+To run one with its own options, which saves nothing: npm run bench -- NAME --help.
 
 Durations on two cores, about ${Math.round(BENCHMARKS.reduce((sum, { seconds }) => sum + seconds, 0) / 60)} minutes in all:
 ${BENCHMARKS.map(describe).join("\n")}`,

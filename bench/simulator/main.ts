@@ -1,4 +1,4 @@
-// `npm run bench:simulator`: the simulator's speed on the workload of `npm run sim -- --bench`, with all checkers.
+// `npm run bench -- simulator`: the simulator's speed on the workload of `npm run sim -- --bench`, with all checkers.
 import { BENCH_TICKS, type BenchKind, benchOptions } from "../../simulations/worlds/cluster/bench.ts";
 import { TICK_MS } from "../../simulations/worlds/cluster/options.ts";
 import { World } from "../../simulations/worlds/cluster/world.ts";

@@ -7,7 +7,7 @@ import { SOURCES_VARIABLE } from "../pipeline/cluster.ts";
 import type { Benchmark } from "./catalog.ts";
 import { type Comparison, compareRounds } from "./compare.ts";
 import { currentOrigin, git, saveResult } from "./results.ts";
-import { type RunOptions, runBenchmark, scriptOf } from "./run.ts";
+import { hasProgram, type RunOptions, runBenchmark } from "./run.ts";
 import { reference, type Table, toMarkdown } from "./table.ts";
 
 export interface AgainstOptions extends RunOptions {
@@ -27,7 +27,7 @@ export async function runAgainst(
   try {
     await checkOut(options, other);
     for (const benchmark of benchmarks) {
-      const baseline = await baselineOf(benchmark, other, options);
+      const baseline = baselineOf(benchmark, other, options);
       const result = baseline === null ? null : await alternate(benchmark, baseline, options);
       if (result === null) skipped.push(benchmark.name);
       else if (typeof result === "string") failures.push(`${benchmark.name} ${result}`);
@@ -55,13 +55,9 @@ async function checkOut({ directory, revision }: AgainstOptions, target: string)
 }
 
 /** The other commit's own benchmark if it has one, otherwise this checkout's with that commit's processes. */
-async function baselineOf(
-  benchmark: Benchmark,
-  other: string,
-  options: RunOptions,
-): Promise<RunOptions | null> {
+function baselineOf(benchmark: Benchmark, other: string, options: RunOptions): RunOptions | null {
   const hasSuite = existsSync(join(other, "bench/suite/catalog.ts"));
-  if (hasSuite && (await scriptOf(benchmark, other)) !== undefined) return { ...options, directory: other };
+  if (hasSuite && hasProgram(benchmark, other)) return { ...options, directory: other };
   return benchmark.runsOtherSources ? { ...options, env: { [SOURCES_VARIABLE]: other } } : null;
 }
 

@@ -5,6 +5,8 @@ import { type Table, targetsTable, toMarkdown } from "./table.ts";
 
 /** `npm run bench` names a file here, to which the benchmark appends one table per line. */
 export const RESULTS_VARIABLE = "TEPUI_BENCH_RESULTS";
+/** The name of the running benchmark, for its help. */
+export const NAME_VARIABLE = "TEPUI_BENCH_NAME";
 
 type Value = string | number | boolean;
 type Widened<T> = T extends boolean ? boolean : T extends number ? number : string;
@@ -18,7 +20,9 @@ export function parseOptions<const T extends Record<string, readonly [Value, str
   description: string,
   options: T,
 ): Options<T> {
-  const command = new Command(process.env.npm_lifecycle_event).description(description);
+  const command = new Command(`npm run bench -- ${process.env[NAME_VARIABLE] ?? ""}`.trimEnd()).description(
+    description,
+  );
   for (const [name, [initial, help]] of Object.entries(options)) {
     const flag = `--${name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
     const toNumber = (text: string): number =>

@@ -1,8 +1,9 @@
 // The benchmarks that `npm run bench` runs, in order.
 
 export interface Benchmark {
-  /** The npm script is `bench:NAME`. */
   readonly name: string;
+  /** Node's options and the program, unless that is just `bench/NAME/main.ts`. */
+  readonly nodeArgs?: readonly string[];
   readonly about: string;
   /** Roughly, with the default options on two cores. */
   readonly seconds: number;
@@ -13,9 +14,15 @@ export interface Benchmark {
   readonly runsOtherSources?: true;
 }
 
+/** The arguments with which Node starts the benchmark in a checkout. The last one is the program. */
+export function nodeArgsOf({ name, nodeArgs }: Benchmark): readonly string[] {
+  return nodeArgs ?? [`bench/${name}/main.ts`];
+}
+
 export const BENCHMARKS: readonly Benchmark[] = [
   {
     name: "etcd",
+    nodeArgs: ["bench/raft-vs-etcd/main.ts"],
     about: "writes and failover, against etcd",
     seconds: 230,
     tables: ["writes", "failover"],
@@ -53,14 +60,27 @@ export const BENCHMARKS: readonly Benchmark[] = [
   },
   { name: "startup", about: "the startup of commands and daemons", seconds: 20, tables: ["startup"] },
   { name: "allocator", about: "allocation cycles, against Mesos", seconds: 40, tables: ["allocator"] },
-  { name: "victims", about: "preemption passes", seconds: 10, tables: ["victims"] },
+  {
+    name: "victims",
+    nodeArgs: ["bench/allocator/preemption.ts"],
+    about: "preemption passes",
+    seconds: 10,
+    tables: ["victims"],
+  },
   {
     name: "preemption",
+    nodeArgs: ["simulations/preemption/main.ts"],
     about: "preemption in the simulator",
     seconds: 45,
     tables: ["preemption-wait", "preemption-mixed"],
   },
-  { name: "snapshots", about: "a state with one million tasks", seconds: 150, tables: ["snapshots"] },
+  {
+    name: "snapshots",
+    nodeArgs: ["--max-old-space-size=14000", "bench/state/snapshots.ts"],
+    about: "a state with one million tasks",
+    seconds: 150,
+    tables: ["snapshots"],
+  },
   {
     name: "readers",
     about: "commits during large reads",

@@ -1,18 +1,20 @@
 // Runs one benchmark as a child process and collects its tables.
-import { spawn } from "node:child_process";
+
+import { type ChildProcess, type StdioOptions, spawn } from "node:child_process";
 import { once } from "node:events";
+import { existsSync } from "node:fs";
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { delimiter, dirname, join } from "node:path";
-import { RESULTS_VARIABLE } from "./benchmark.ts";
-import type { Benchmark } from "./catalog.ts";
+import { NAME_VARIABLE, RESULTS_VARIABLE } from "./benchmark.ts";
+import { type Benchmark, nodeArgsOf } from "./catalog.ts";
 import type { Table } from "./table.ts";
 
 /** The time for a benchmark to clean up after SIGTERM. */
 const GRACE_MS = 60_000;
 
 export interface RunOptions {
-  /** The checkout whose npm script runs. */
+  /** The checkout whose benchmark runs. */
   readonly directory: string;
   readonly env?: Readonly<Record<string, string>>;
   readonly timeoutMs: number;
@@ -23,8 +25,39 @@ export type Outcome =
   | { readonly kind: "measured"; readonly tables: readonly Table[] }
   | { readonly kind: "failed"; readonly reason: string };
 
-export async function scriptOf({ name }: Benchmark, directory: string): Promise<string | undefined> {
-  return JSON.parse(await readFile(join(directory, "package.json"), "utf8")).scripts[`bench:${name}`];
+export function hasProgram(benchmark: Benchmark, directory: string): boolean {
+  return existsSync(join(directory, nodeArgsOf(benchmark).at(-1) ?? ""));
+}
+
+/** Runs the benchmark with its own options, on this terminal, and saves nothing. Returns its exit code. */
+export async function runAlone(
+  benchmark: Benchmark,
+  args: readonly string[],
+  directory: string,
+): Promise<number> {
+  const child = start(benchmark, args, { directory }, "inherit");
+  // The terminal sends Ctrl-C to the benchmark too.
+  process.on("SIGINT", () => undefined).on("SIGTERM", () => child.kill("SIGTERM"));
+  const [code] = await once(child, "exit");
+  return code ?? 1;
+}
+
+function start(
+  benchmark: Benchmark,
+  args: readonly string[],
+  { directory, env }: Pick<RunOptions, "directory" | "env">,
+  stdio: StdioOptions,
+): ChildProcess {
+  const PATH = `${dirname(process.execPath)}${delimiter}${process.env.PATH}`;
+  return spawn(
+    process.execPath,
+    ["--disable-warning=ExperimentalWarning", ...nodeArgsOf(benchmark), ...args],
+    {
+      cwd: directory,
+      env: { ...process.env, ...env, PATH, [NAME_VARIABLE]: benchmark.name },
+      stdio,
+    },
+  );
 }
 
 /**
@@ -37,7 +70,7 @@ export async function runBenchmark(benchmark: Benchmark, options: RunOptions): P
   const directory = await mkdtemp(join(tmpdir(), "tepui-bench-results-"));
   try {
     const file = join(directory, "tables");
-    const reason = await runScript(benchmark, file, options);
+    const reason = await runProgram(benchmark, file, options);
     options.signal.throwIfAborted();
     if (reason !== null) return { kind: "failed", reason };
     return parseTables(await readFile(file, "utf8").catch(() => ""));
@@ -46,17 +79,10 @@ export async function runBenchmark(benchmark: Benchmark, options: RunOptions): P
   }
 }
 
-/** Runs the script without npm, so that it receives signals directly. Returns the reason for a failure, or null. */
-async function runScript(benchmark: Benchmark, file: string, options: RunOptions): Promise<string | null> {
-  const script = await scriptOf(benchmark, options.directory);
-  if (script === undefined) return "has no npm script";
-  const PATH = `${dirname(process.execPath)}${delimiter}${process.env.PATH}`;
-  const env = { ...process.env, ...options.env, PATH, [RESULTS_VARIABLE]: file };
-  const child = spawn("sh", ["-c", `exec ${script}`], {
-    cwd: options.directory,
-    env,
-    stdio: ["ignore", 2, 2],
-  });
+/** Returns the reason for a failure, or null. */
+async function runProgram(benchmark: Benchmark, file: string, options: RunOptions): Promise<string | null> {
+  const env = { ...options.env, [RESULTS_VARIABLE]: file };
+  const child = start(benchmark, [], { ...options, env }, ["ignore", 2, 2]);
   const timeout = AbortSignal.timeout(options.timeoutMs);
   const stop = (): void => {
     child.kill("SIGTERM");

@@ -1,4 +1,4 @@
-// `npm run bench:preemption`: measures preemption in the simulator; `--chart` also rewrites the guide's chart.
+// `npm run bench -- preemption`: measures preemption in the simulator; `--chart` also rewrites the guide's chart.
 // All times are virtual, so the results do not depend on the machine.
 import { writeFileSync } from "node:fs";
 import { parseOptions, report } from "../../bench/suite/benchmark.ts";

@@ -79,5 +79,5 @@ async function measure(pods: number): Promise<Rollout> {
   return { seconds, cpuSeconds: (await cpuSeconds()) - before };
 }
 
-assert(process.pid === 1, "this program needs its own PID namespace; use npm run bench:services");
+assert(process.pid === 1, "this program needs its own PID namespace; use npm run bench -- services");
 process.stdout.write(JSON.stringify(await measure(Number(process.argv[2]))), () => process.exit(0));

@@ -1,5 +1,5 @@
 // Hundreds of idle, stalled or non-reading connections must not affect other clients or leak. `npm run
-// bench:connections` does the same with ten thousand.
+// bench -- connections` does the same with ten thousand.
 import { once } from "node:events";
 import { readdir } from "node:fs/promises";
 import { afterEach, beforeEach, expect, test } from "vitest";

@@ -1,12 +1,13 @@
 // Tests the catalog of benchmarks, and the path from a benchmark's process to the documentation.
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import { globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { BENCHMARKS, type Benchmark } from "../../../bench/suite/catalog.ts";
+import { BENCHMARKS, type Benchmark, nodeArgsOf } from "../../../bench/suite/catalog.ts";
 import { markersOf, PAGES, problemOf, renderBlocks, rewritePage } from "../../../bench/suite/pages.ts";
 import { currentOrigin, git, loadResults, type Origin, saveResult } from "../../../bench/suite/results.ts";
-import { type Outcome, runBenchmark } from "../../../bench/suite/run.ts";
+import { hasProgram, type Outcome, runBenchmark } from "../../../bench/suite/run.ts";
 import { cost, rate, type Table } from "../../../bench/suite/table.ts";
 import { CHECKOUT } from "../../support/old-version.ts";
 
@@ -43,11 +44,15 @@ function temporaryDirectory(): string {
 describe("the catalog", () => {
   const read = (path: string): string => readFileSync(join(CHECKOUT, path), "utf8");
 
-  test("has every benchmark script", () => {
-    const scripts = Object.keys(JSON.parse(read("package.json")).scripts);
-    expect(BENCHMARKS.map(({ name }) => `bench:${name}`).sort()).toEqual(
-      scripts.filter((name) => name.startsWith("bench:")).sort(),
-    );
+  test("has the program of every benchmark, and every program", () => {
+    expect(BENCHMARKS.filter((each) => !hasProgram(each, CHECKOUT))).toEqual([]);
+    const programs = globSync("bench/*/main.ts", { cwd: CHECKOUT });
+    expect(BENCHMARKS.flatMap(nodeArgsOf)).toEqual(expect.arrayContaining(programs));
+  });
+
+  test("starts a benchmark by name, with its own options", () => {
+    const help = execFileSync(process.execPath, ["bench/main.ts", "contract", "--help"], { cwd: CHECKOUT });
+    expect(String(help)).toContain("Usage: npm run bench -- contract [options]");
   });
 
   test("has a table for every marker, and a marker for every table", () => {
@@ -127,14 +132,15 @@ test("saved results outlast a change to the manual, but not one to the product o
 });
 
 describe("running a benchmark", () => {
-  const reporting = (table: Table) => `printf '%s\\n' '${JSON.stringify(table)}' >> "$TEPUI_BENCH_RESULTS"`;
+  const reporting = (table: Table) =>
+    `require("node:fs").appendFileSync(process.env.TEPUI_BENCH_RESULTS, '${JSON.stringify(table)}\\n')`;
   const failed = (reason: string): Outcome => ({ kind: "failed", reason });
 
   function run(script: string, timeoutMs = 60_000): Promise<Outcome> {
     const directory = temporaryDirectory();
-    writeFileSync(join(directory, "package.json"), JSON.stringify({ scripts: { "bench:a": "sh a.sh" } }));
-    writeFileSync(join(directory, "a.sh"), script);
-    return runBenchmark(benchmark("a"), { directory, timeoutMs, signal: new AbortController().signal });
+    writeFileSync(join(directory, "a.cjs"), script);
+    const options = { directory, timeoutMs, signal: new AbortController().signal };
+    return runBenchmark({ ...benchmark("a"), nodeArgs: ["a.cjs"] }, options);
   }
 
   test("collects its tables", async () => {
@@ -142,7 +148,7 @@ describe("running a benchmark", () => {
   });
 
   test.each([
-    ["exited with code 3", `${reporting(WRITES)}; exit 3`],
+    ["exited with code 3", `${reporting(WRITES)}; process.exit(3)`],
     ["reported no table", "true"],
     ["reported a figure that is not a number", reporting({ ...WRITES, rows: [["a", rate(Number.NaN)]] })],
   ])("fails if it %s", async (reason, script) => {
@@ -150,6 +156,6 @@ describe("running a benchmark", () => {
   });
 
   test("stops it after the timeout", async () => {
-    expect(await run("exec sleep 600", 1)).toEqual(failed("timed out"));
+    expect(await run("setTimeout(() => 0, 600_000)", 1)).toEqual(failed("timed out"));
   });
 });
