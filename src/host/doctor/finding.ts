@@ -5,6 +5,7 @@ export type Check =
   | "cgroups"
   | "containerd"
   | "cni"
+  | "apparmor"
   | "volumes"
   | "network"
   | "ports"

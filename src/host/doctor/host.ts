@@ -1,5 +1,6 @@
 // Runs the checks of one machine.
 
+import { checkAppArmor } from "./apparmor.ts";
 import { checkCertificates } from "./certificates.ts";
 import { checkCgroups } from "./cgroups.ts";
 import { checkTimeSync } from "./clock.ts";
@@ -43,6 +44,7 @@ function checkAgent(daemon: Daemon): readonly Promise<readonly Finding[]>[] {
         checkRsync(),
         checkCni(runtime, severity),
         checkClusterNetwork(daemon, runtime),
+        checkAppArmor(daemon),
         checkRestic(),
         checkNetworkState(daemon),
       ];
