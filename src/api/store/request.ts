@@ -1,6 +1,27 @@
 // Parses and validates store requests. Checks that need the cluster's state are left to `decide`.
 
 import type { Principal } from "../../contract/auth/permissions.ts";
+import {
+  bool,
+  dictionary,
+  integer,
+  list,
+  optional,
+  required,
+  text,
+  withDefault,
+} from "../../contract/schema/combinators.ts";
+import {
+  anyValue,
+  converted,
+  explained,
+  nullable,
+  parseJson,
+  readRequest,
+  shape,
+  unknownField,
+  where,
+} from "../../contract/schema/requests.ts";
 import { ANY_HOST_NAME, isHostName, parsePorts } from "../../kernel/declarations/claims.ts";
 import {
   DECLARATION_FIELDS,
@@ -35,7 +56,61 @@ export interface StoreRequestError {
   readonly message: string;
 }
 
-const FIELDS = ["expect", "put", "delete", "id", "frameworkId", "onBehalfOf", "dryRun", "forceClaims"];
+interface ChangeFields {
+  readonly expect: Readonly<Record<string, number>>;
+  readonly put: Readonly<Record<string, unknown>>;
+  readonly delete: readonly string[];
+  readonly id?: string;
+  readonly frameworkId?: string;
+  readonly onBehalfOf?: readonly UserRequest[] | null;
+  readonly dryRun?: boolean | null;
+  readonly forceClaims?: boolean | null;
+}
+
+const NAME = text({ matches: (name) => isShort(name, STORE_KEY_CHARACTERS_MAX) });
+const FLAG = optional(explained(nullable(bool), '"dryRun" and "forceClaims" must be true or false'));
+const USER_REQUEST = shape<UserRequest>({
+  principal: required(NAME),
+  action: required(NAME),
+  about: required(where(list(NAME), ({ length }) => length <= USER_REQUEST_PATHS_MAX)),
+});
+
+const CHANGE = shape<ChangeFields>(
+  {
+    expect: withDefault(
+      explained(
+        dictionary(integer({ min: 0, long: true })),
+        '"expect" must map each key to a version: a whole number, or 0 for a key that must not exist',
+      ),
+      {},
+    ),
+    put: withDefault(
+      explained(
+        converted(anyValue, (json) => (isObject(json) ? json : undefined)),
+        '"put" must be an object with a value for each key',
+      ),
+      {},
+    ),
+    delete: withDefault(explained(list(text()), '"delete" must be a list of keys'), []),
+    id: optional(
+      explained(
+        text({ maxLength: STORE_CHANGE_ID_CHARACTERS_MAX, matches: (id) => /^[\w.-]+$/.test(id) }),
+        `"id" must have 1 to ${STORE_CHANGE_ID_CHARACTERS_MAX} letters, digits, dots and dashes, and be unique to the change`,
+      ),
+    ),
+    frameworkId: optional(explained(text(), '"frameworkId" must be a string')),
+    onBehalfOf: optional(
+      explained(
+        nullable(where(list(USER_REQUEST), ({ length }) => length <= USER_REQUESTS_MAX)),
+        `"onBehalfOf" must be a list of at most ${USER_REQUESTS_MAX} objects with "principal", "action" and "about", ` +
+          `a list of at most ${USER_REQUEST_PATHS_MAX} names`,
+      ),
+    ),
+    dryRun: FLAG,
+    forceClaims: FLAG,
+  },
+  { expected: 'Expecting a JSON object such as {"put": {"key": "value"}}', unknown: unknownField },
+);
 
 /** Returns the owner named in the query, or else the client's principal, or "" for an anonymous client. */
 export function resolveOwner(query: URLSearchParams, principal: Principal | null): string {
@@ -57,34 +132,16 @@ export function parseStoreName(rest: string, owner: string): Result<StoreName | 
 
 /** `{"expect": {"a": 3}, "put": {"a": "…", "b": {"value": "…", "secret": true}}, "delete": ["c"]}` */
 export function parseStoreChange(body: string): Result<StoreChangeRequest, StoreRequestError> {
-  const fields = parseObject(body);
-  if (fields === null) return malformed('Expecting a JSON object such as {"put": {"key": "value"}}');
-  const unknown = Object.keys(fields).find((name) => !FIELDS.includes(name));
-  if (unknown !== undefined) return malformed(`Unknown field "${unknown}"; expecting ${FIELDS.join(", ")}`);
-  const { expect = {}, put = {}, delete: deleted = [], id, frameworkId } = fields;
-  if (!isObject(expect) || !Object.values(expect).every(isVersion))
-    return malformed(
-      '"expect" must map each key to a version: a whole number, or 0 for a key that must not exist',
-    );
-  if (!isObject(put)) return malformed('"put" must be an object with a value for each key');
-  if (!Array.isArray(deleted) || !deleted.every(isString))
-    return malformed('"delete" must be a list of keys');
-  if (id !== undefined && !isId(id))
-    return malformed(
-      `"id" must have 1 to ${STORE_CHANGE_ID_CHARACTERS_MAX} letters, digits, dots and dashes, and be unique to the change`,
-    );
-  if (frameworkId !== undefined && !isString(frameworkId)) return malformed('"frameworkId" must be a string');
-  if (![fields.dryRun, fields.forceClaims].every((flag) => typeof (flag ?? false) === "boolean"))
-    return malformed('"dryRun" and "forceClaims" must be true or false');
-  const requests = parseOnBehalfOf(fields.onBehalfOf ?? []);
-  if (requests === null) return malformed(INVALID_ON_BEHALF_OF);
+  const request = readRequest(CHANGE, parseJson(body));
+  if (!request.ok) return malformed(request.error);
+  const { expect, put, delete: deleted, id, frameworkId, onBehalfOf, ...fields } = request.value;
   const values = parseValues(put);
   if (!values.ok) return values;
   const change = {
-    expect: Object.entries(expect) as [string, number][],
+    expect: Object.entries(expect),
     put: values.value,
     deleted: [...new Set(deleted)],
-    ...requests,
+    ...(onBehalfOf != null && onBehalfOf.length > 0 && { onBehalfOf }),
     ...(fields.dryRun === true && { dryRun: true as const }),
     ...(fields.forceClaims === true && { forceClaims: true as const }),
     ...(id === undefined ? {} : { changeId: id }),
@@ -94,24 +151,6 @@ export function parseStoreChange(body: string): Result<StoreChangeRequest, Store
   };
   const error = validateKeys(change) ?? validateSize(change);
   return error === null ? ok(change) : err(error);
-}
-
-const INVALID_ON_BEHALF_OF =
-  `"onBehalfOf" must be a list of at most ${USER_REQUESTS_MAX} objects with "principal", "action" and "about", ` +
-  `a list of at most ${USER_REQUEST_PATHS_MAX} names`;
-
-function parseOnBehalfOf(list: unknown): Pick<StoreChangeRequest, "onBehalfOf"> | null {
-  if (!Array.isArray(list) || list.length > USER_REQUESTS_MAX || !list.every(isRequest)) return null;
-  const onBehalfOf = list.map(({ principal, action, about }) => ({ principal, action, about }));
-  return onBehalfOf.length === 0 ? {} : { onBehalfOf };
-}
-
-function isRequest(value: unknown): value is UserRequest {
-  if (!isObject(value) || !Array.isArray(value.about) || value.about.length > USER_REQUEST_PATHS_MAX)
-    return false;
-  return [value.principal, value.action, ...value.about].every((text) =>
-    isShort(text, STORE_KEY_CHARACTERS_MAX),
-  );
 }
 
 function parseValues(
@@ -198,14 +237,6 @@ function validateSize({ put, deleted }: StoreChangeRequest): StoreRequestError |
   return { kind: "too-large", message };
 }
 
-function isVersion(value: unknown): boolean {
-  return Number.isSafeInteger(value) && Number(value) >= 0;
-}
-
-function isId(id: unknown): id is string {
-  return isString(id) && id.length <= STORE_CHANGE_ID_CHARACTERS_MAX && /^[\w.-]+$/.test(id);
-}
-
 function isShort(value: unknown, charactersMax: number): value is string {
   return isString(value) && value !== "" && value.length <= charactersMax && isWellFormed(value);
 }
@@ -213,15 +244,6 @@ function isShort(value: unknown, charactersMax: number): value is string {
 /** A lone surrogate would become a different character in the log's UTF-8. */
 function isWellFormed(text: string): boolean {
   return !/\p{Surrogate}/u.test(text);
-}
-
-function parseObject(body: string): Readonly<Record<string, unknown>> | null {
-  try {
-    const value: unknown = JSON.parse(body);
-    return isObject(value) ? value : null;
-  } catch {
-    return null;
-  }
 }
 
 function malformed(message: string): { readonly ok: false; readonly error: StoreRequestError } {

@@ -1,5 +1,15 @@
 // /tepui/v1/members, used by `tepui members`. GET lists the members and their replication progress. POST changes the
 // membership or transfers leadership. Followers redirect to the leader.
+import { optional, required, text } from "../../../contract/schema/combinators.ts";
+import {
+  converted,
+  explained,
+  literal,
+  nullable,
+  parseJson,
+  readRequest,
+  shape,
+} from "../../../contract/schema/requests.ts";
 import { DEFAULT_PORTS, formatAddress, parseAddress } from "../../../kernel/address.ts";
 import { asId, type MemberId } from "../../../kernel/ids.ts";
 import type { MembershipChange, MembersOutcome, TransferOutcome } from "../../../master/members.ts";
@@ -74,55 +84,53 @@ function json(value: object, status = 200): Reply {
   return { ...legacyJson(JSON.stringify(value), null), status };
 }
 
+/** The names that `tepui master --member` can express. */
+const MEMBER_ID = explained(
+  converted(
+    text({ maxLength: ID_CHARACTERS_MAX, matches: (name) => /^[^\s=,;]+$/.test(name) }),
+    asId<MemberId>,
+  ),
+  `"id" must be a member's name: 1 to ${ID_CHARACTERS_MAX} characters without spaces, "=", "," and ";"`,
+);
+
+function address(field: string, defaultPort: number) {
+  const normalized = converted(text({ maxLength: ID_CHARACTERS_MAX }), (value) => {
+    const parsed = parseAddress(value, defaultPort);
+    return parsed.ok ? formatAddress(parsed.value) : undefined;
+  });
+  return required(explained(normalized, `"${field}" must be host:port`));
+}
+
+const TRANSFER = shape<{ kind: "transfer"; id?: MemberId | null }>({
+  kind: required(literal(["transfer"])),
+  id: optional(nullable(MEMBER_ID)),
+});
+const CHANGE = shape<{ id: MemberId; kind: MembershipChange["kind"] }>(
+  {
+    id: required(MEMBER_ID),
+    kind: required(
+      explained(
+        literal(["add-learner", "promote", "remove"]),
+        '"kind" must be add-learner, promote, remove or transfer',
+      ),
+    ),
+  },
+  { expected: "Expecting a JSON object" },
+);
+const CONTACT = shape<{ raftAddress: string; apiAddress: string }>({
+  raftAddress: address("raftAddress", DEFAULT_PORTS.raft),
+  apiAddress: address("apiAddress", DEFAULT_PORTS.api),
+});
+
 /** Returns the requested change, or a validation error. */
 function parseMembersRequest(body: string): MembersRequest | string {
-  const fields = parseObject(body);
-  if (fields === null) return "Expecting a JSON object";
-  const { kind, id } = fields;
-  if (kind === "transfer" && (id === undefined || id === null)) return { kind, to: null };
-  if (typeof id !== "string" || !isMemberName(id)) return `"id" must be a member's name: ${NAME_RULE}`;
-  const member = asId<MemberId>(id);
-  switch (kind) {
-    case "transfer":
-      return { kind, to: member };
-    case "promote":
-    case "remove":
-      return { kind, id: member };
-    case "add-learner":
-      return parseAddLearner(member, fields);
-    default:
-      return '"kind" must be add-learner, promote, remove or transfer';
-  }
-}
-
-function parseAddLearner(id: MemberId, fields: Fields): MembersRequest | string {
-  const raftAddress = parseMemberAddress(fields.raftAddress, DEFAULT_PORTS.raft);
-  const apiAddress = parseMemberAddress(fields.apiAddress, DEFAULT_PORTS.api);
-  if (raftAddress === null) return '"raftAddress" must be host:port';
-  if (apiAddress === null) return '"apiAddress" must be host:port';
-  return { kind: "add-learner", id, contact: { raftAddress, apiAddress } };
-}
-
-type Fields = Readonly<Record<string, unknown>>;
-
-function parseObject(body: string): Fields | null {
-  try {
-    const value: unknown = JSON.parse(body);
-    return typeof value === "object" && value !== null && !Array.isArray(value) ? { ...value } : null;
-  } catch {
-    return null;
-  }
-}
-
-const NAME_RULE = `1 to ${ID_CHARACTERS_MAX} characters without spaces, "=", "," and ";"`;
-
-/** Accepts the names that `tepui master --member` can express. */
-function isMemberName(name: string): boolean {
-  return name.length <= ID_CHARACTERS_MAX && /^[^\s=,;]+$/.test(name);
-}
-
-function parseMemberAddress(value: unknown, defaultPort: number): string | null {
-  if (typeof value !== "string" || value.length > ID_CHARACTERS_MAX) return null;
-  const address = parseAddress(value, defaultPort);
-  return address.ok ? formatAddress(address.value) : null;
+  const json = parseJson(body);
+  const transfer = readRequest(TRANSFER, json);
+  if (transfer.ok) return { kind: "transfer", to: transfer.value.id ?? null };
+  const change = readRequest(CHANGE, json);
+  if (!change.ok) return change.error;
+  const { kind, id } = change.value;
+  if (kind !== "add-learner") return { kind, id };
+  const contact = readRequest(CONTACT, json);
+  return contact.ok ? { kind, id, contact: contact.value } : contact.error;
 }

@@ -1,4 +1,5 @@
 // Parses and validates the bodies of namespace requests. Checks that need the cluster's state are left to `decide`.
+
 import {
   formatMember,
   isMemberRole,
@@ -9,7 +10,24 @@ import {
 import { parsePolicyChanges } from "../../../../access/policy-rules.ts";
 import { parseCapability } from "../../../../contract/container-options/capabilities.ts";
 import type { ResourceAmounts } from "../../../../contract/namespace-listing.ts";
-import { isObject } from "../../../../kernel/is-object.ts";
+import {
+  bool,
+  dictionary,
+  list,
+  optional,
+  required,
+  text,
+  withDefault,
+} from "../../../../contract/schema/combinators.ts";
+import {
+  anyValue,
+  converted,
+  explained,
+  parseJson,
+  readRequest,
+  shape,
+  unknownField,
+} from "../../../../contract/schema/requests.ts";
 import { CLUSTER_NETWORK } from "../../../../kernel/network-names.ts";
 import { err, ok, type Result } from "../../../../kernel/result.ts";
 import type { NamespaceSettings } from "../../../../state/namespaces/types.ts";
@@ -48,16 +66,17 @@ export function validateName(name: string): string | null {
 }
 
 export function parseBody(body: string, known: readonly string[]): Result<Fields, string> {
-  let json: unknown;
-  try {
-    json = JSON.parse(body);
-  } catch {
-    json = null;
-  }
-  if (!isObject(json)) return err("The body must be a JSON object");
-  const unknown = Object.keys(json).find((name) => !known.includes(name));
-  return unknown === undefined ? ok(json) : err(`Unknown field "${unknown}"; expecting ${known.join(", ")}`);
+  const fields = Object.fromEntries(known.map((name) => [name, optional(anyValue)]));
+  const rules = { expected: "The body must be a JSON object", unknown: unknownField };
+  return readRequest(shape<Fields>(fields, rules), parseJson(body));
 }
+
+const FORCE = explained(bool, '"force" must be true or false');
+/** JSON.parse reads 1e999 as Infinity, which the quota's own checks refuse. */
+const AMOUNTS = explained(
+  dictionary(converted(anyValue, (value) => (typeof value === "number" ? { value } : undefined))),
+  '"guarantees" and "limits" must map resource names to numbers, as in {"cpus": 2}',
+);
 
 /** @param current the role's quota, of which the request may replace the guarantees, the limits or both */
 export function parseSettings(
@@ -69,49 +88,50 @@ export function parseSettings(
   if (!changes.ok) return changes;
   const unknown = changes.value.capabilities?.find((each) => parseCapability(each) === undefined);
   if (unknown !== undefined) return err(`The rule capabilities has the unknown capability '${unknown}'`);
-  if (typeof force !== "boolean") return err('"force" must be true or false');
-  const settings = { name, policy: changes.value, force };
+  const isForced = readRequest(FORCE, force);
+  if (!isForced.ok) return isForced;
+  const settings = { name, policy: changes.value, force: isForced.value };
   if (guarantees === undefined && limits === undefined) return ok({ ...settings, quota: null });
-  const [guaranteed, limited] = [
-    scalarsOf(guarantees ?? current.guarantees),
-    scalarsOf(limits ?? current.limits),
-  ];
-  if (guaranteed === null || limited === null)
-    return err('"guarantees" and "limits" must map resource names to numbers, as in {"cpus": 2}');
+  const amounts = readRequest(list(AMOUNTS), [guarantees ?? current.guarantees, limits ?? current.limits]);
+  if (!amounts.ok) return amounts;
+  const [guaranteed = {}, limited = {}] = amounts.value;
   const quota = parseConfig({ role: name, guarantees: guaranteed, limits: limited });
   return quota.ok ? ok({ ...settings, quota: quota.value }) : quota;
 }
 
-function scalarsOf(amounts: unknown): Readonly<Record<string, { readonly value: number }>> | null {
-  if (!isObject(amounts) || !Object.values(amounts).every((value) => typeof value === "number")) return null;
-  return Object.fromEntries(Object.entries(amounts).map(([name, value]) => [name, { value: Number(value) }]));
-}
+const INVALID_MEMBER = `A member must be a principal without spaces or colons, token:ID or group:NAME, of at most ${ID_CHARACTERS_MAX} characters`;
 
-/** @param text `kim`, `token:ID` or `group:NAME` */
-export function parseMemberWithRole(text: string, role: unknown): Result<NamespaceMember, string> {
-  const member = parseMember(text);
-  if (member === null || member.name.length > ID_CHARACTERS_MAX)
-    return err(
-      `A member must be a principal without spaces or colons, token:ID or group:NAME, of at most ${ID_CHARACTERS_MAX} characters`,
-    );
+/** @param given `kim`, `token:ID` or `group:NAME` */
+export function parseMemberWithRole(given: string, role: unknown): Result<NamespaceMember, string> {
+  const member = parseMember(given);
+  if (member === null || member.name.length > ID_CHARACTERS_MAX) return err(INVALID_MEMBER);
   return isMemberRole(role)
     ? ok({ ...member, role })
     : err(`A member's role must be one of ${MEMBER_ROLES.join(", ")}`);
 }
 
+const MEMBER = converted(
+  explained(
+    shape<{ kind: unknown; name: string; role?: unknown }>({
+      kind: withDefault(anyValue, "principal"),
+      name: required(text()),
+      role: optional(anyValue),
+    }),
+    INVALID_MEMBER,
+  ),
+  ({ kind, name, role }) => parseMemberWithRole(kind === "principal" ? name : `${kind}:${name}`, role),
+);
+
 export function parseMembers(json: unknown): Result<readonly NamespaceMember[], string> {
   if (!Array.isArray(json)) return err('"members" must be a list');
+  const given = readRequest(list(MEMBER), json);
+  if (!given.ok) return given;
   const members = new Map<string, NamespaceMember>();
-  for (const item of json) {
-    const { kind = "principal", name, role } = isObject(item) ? item : ({} as Fields);
-    const member = parseMemberWithRole(
-      isString(name) ? (kind === "principal" ? name : `${kind}:${name}`) : "",
-      role,
-    );
+  for (const member of given.value) {
     if (!member.ok) return member;
-    const text = formatMember(member.value);
-    if (members.has(text)) return err(`The member '${text}' is listed twice`);
-    members.set(text, member.value);
+    const name = formatMember(member.value);
+    if (members.has(name)) return err(`The member '${name}' is listed twice`);
+    members.set(name, member.value);
   }
   return ok([...members.values()]);
 }
