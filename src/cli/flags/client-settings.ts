@@ -1,8 +1,7 @@
 // The flags shared by the commands that call the masters or the services API.
 
-import { InvalidArgumentError } from "commander";
-import { DEFAULT_PORTS, formatAddress, parseAddress } from "../../kernel/address.ts";
-import { mastersSetting } from "./common-settings.ts";
+import { DEFAULT_PORTS } from "../../kernel/address.ts";
+import { mastersSetting, parseClientAddress } from "./common-settings.ts";
 import type { NamespaceFlags } from "./namespace-scope.ts";
 import { type Setting, wholeNumber } from "./settings.ts";
 
@@ -31,7 +30,8 @@ export const servicesSetting: Setting = {
     "address of the services API (default port 8080; tepui setup uses 5059); separate several with commas",
   defaultText: "discovered through the masters",
   separator: ",",
-  parse: parseServicesAddress,
+  allowsHttps: true,
+  parse: (text) => parseClientAddress(text, DEFAULT_PORTS.services),
 };
 
 export const serviceSettings: readonly Setting[] = [servicesSetting, mastersSetting];
@@ -40,10 +40,4 @@ export interface ServiceFlags extends NamespaceFlags {
   readonly services?: readonly string[];
   readonly master: readonly string[];
   readonly json?: boolean;
-}
-
-function parseServicesAddress(text: string): string {
-  const address = parseAddress(text, DEFAULT_PORTS.services);
-  if (address.ok) return formatAddress(address.value);
-  throw new InvalidArgumentError(`${address.error}.`);
 }

@@ -4,7 +4,7 @@ import { parseDomain } from "../../host/config/domain.ts";
 import { LOG_LEVELS } from "../../host/logging/levels.ts";
 import { DEFAULT_PORTS, formatAddress, parseAddress, parseHost } from "../../kernel/address.ts";
 import type { Setting } from "./settings.ts";
-import { validated, wholeNumber } from "./settings.ts";
+import { validated, wholeNumber, withoutHttps } from "./settings.ts";
 
 export const DEFAULT_PORT = DEFAULT_PORTS.api;
 export const parsePort = wholeNumber(0, 65_535);
@@ -13,6 +13,14 @@ export const parsePort = wholeNumber(0, 65_535);
 export function parseApiAddress(text: string): string {
   const address = parseAddress(text, DEFAULT_PORTS.api);
   if (address.ok) return formatAddress(address.value);
+  throw new InvalidArgumentError(`${address.error}.`);
+}
+
+/** Parses a value of a setting with `allowsHttps`. @throws InvalidArgumentError */
+export function parseClientAddress(text: string, defaultPort: number): string {
+  const bare = withoutHttps(text);
+  const address = parseAddress(bare, defaultPort);
+  if (address.ok) return (bare === text ? "" : "https://") + formatAddress(address.value);
   throw new InvalidArgumentError(`${address.error}.`);
 }
 
@@ -77,4 +85,9 @@ export const masterAddressesSetting: Setting = {
 };
 
 /** For client commands, which authenticate with the user's saved login. */
-export const mastersSetting: Setting = { ...masterAddressesSetting, isTargetCluster: true };
+export const mastersSetting: Setting = {
+  ...masterAddressesSetting,
+  isTargetCluster: true,
+  allowsHttps: true,
+  parse: (text) => parseClientAddress(text, DEFAULT_PORTS.api),
+};

@@ -33,11 +33,22 @@ export interface Setting {
   readonly isJson?: true;
   /** The value is the masters of the target cluster, which selects the saved login. */
   readonly isTargetCluster?: true;
+  /** The value is a list of addresses, which keep an `https://` until the saved login shows that TLS is set up. */
+  readonly allowsHttps?: true;
+}
+
+export class SettingOption extends Option {
+  readonly setting: Setting;
+
+  constructor(setting: Setting) {
+    super(setting.flags, helpText(setting));
+    this.setting = setting;
+  }
 }
 
 /** Creates the option with its parser. Settings that may be read from a file are parsed later, in file-values.ts. */
 export function toOption(setting: Setting): Option {
-  const option = new Option(setting.flags, helpText(setting));
+  const option = new SettingOption(setting);
   option.env(setting.variable ?? environmentVariable(setting.flags, longName(setting), process.env));
   if (setting.default !== undefined) option.default(setting.default, setting.defaultText);
   if (setting.choices !== undefined) option.choices(setting.choices);

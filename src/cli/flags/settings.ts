@@ -3,7 +3,7 @@
 import { type Command, Option } from "commander";
 import { errorMessage } from "../../kernel/errors.ts";
 import { resolveFileValue } from "./file-values.ts";
-import { parseBoolean, type Setting, toFormerOption, toOption } from "./setting-values.ts";
+import { parseBoolean, type Setting, SettingOption, toFormerOption, toOption } from "./setting-values.ts";
 import { readSettingsFile } from "./settings-file.ts";
 
 export { positiveNumber, type Setting, validated, wholeNumber } from "./setting-values.ts";
@@ -31,10 +31,24 @@ export function withSettings(
     readBooleanVariables(action, settings);
     await readValuesInFiles(action, settings);
     // The other command's values may name files relative to its own working directory.
-    await applySettingsFile(action, [...settings, ...fileOnly.map(asText)]);
+    await applySettingsFile(action, [
+      ...settings,
+      ...laterSettings(action, settings),
+      ...fileOnly.map(asText),
+    ]);
     await applySavedLogin(action, settings);
+    removeHttpsSchemes(action, settings);
   });
   return command;
+}
+
+/** The settings that were added after `withSettings`, such as `--namespace`. A hidden option is a former name. */
+function laterSettings({ options }: Command, settings: readonly Setting[]): readonly Setting[] {
+  return options.flatMap((option) =>
+    option instanceof SettingOption && !option.hidden && !settings.includes(option.setting)
+      ? option.setting
+      : [],
+  );
 }
 
 function asText({ flags, formerName, description }: Setting): Setting {
@@ -102,7 +116,25 @@ async function applySavedLogin(command: Command, settings: readonly Setting[]): 
   const masters = settings.find(({ isTargetCluster }) => isTargetCluster === true);
   if (masters === undefined) return;
   const { useLogin } = await import("../client/saved-logins.ts");
-  await useLogin(command.getOptionValue(toOption(masters).attributeName()) as readonly string[]);
+  const addresses = command.getOptionValue(toOption(masters).attributeName()) as readonly string[];
+  await useLogin(addresses.map(withoutHttps));
+}
+
+/** The CA decides whether a client uses TLS. Without one, a request to an https:// address would be clear text. */
+function removeHttpsSchemes(command: Command, settings: readonly Setting[]): void {
+  for (const setting of settings.filter(({ allowsHttps }) => allowsHttps)) {
+    const name = toOption(setting).attributeName();
+    const addresses: readonly string[] = command.getOptionValue(name) ?? [];
+    const secure = addresses.find((address) => address !== withoutHttps(address));
+    if (secure === undefined) continue;
+    if (!process.env.TEPUI_CA?.trim())
+      command.error(`error: ${secure} needs the cluster's CA certificate: set TEPUI_CA to its file`);
+    command.setOptionValueWithSource(name, addresses.map(withoutHttps), command.getOptionValueSource(name));
+  }
+}
+
+export function withoutHttps(address: string): string {
+  return address.replace(/^\s*https:\/\//i, "");
 }
 
 function parseOrExit<Value>(command: Command, source: string, read: () => Value): Value {

@@ -1,5 +1,6 @@
 // Fetches the names of tasks, agents and other objects for shell completion. Returns none if the cluster is slow to
 // respond.
+
 import { setTimeout as sleep } from "node:timers/promises";
 import { formatAddress } from "../../../kernel/address.ts";
 import { requestJson } from "../../client/http.ts";
@@ -7,6 +8,7 @@ import { fetchAnyStatus } from "../../client/masters.ts";
 import { useLogin } from "../../client/saved-logins.ts";
 import { createServicesClient } from "../../client/services.ts";
 import { DEFAULT_PORT, parseApiAddress } from "../../flags/common-settings.ts";
+import { withoutHttps } from "../../flags/settings.ts";
 
 export interface Candidate {
   readonly word: string;
@@ -51,7 +53,7 @@ export async function fetchNames(kind: string, before: readonly string[]): Promi
 function findMasters(before: readonly string[]): readonly string[] {
   const at = before.findIndex((word) => /^--master(=|$)/.test(word));
   const addresses = before[at]?.split("=")[1] ?? (at < 0 ? process.env.TEPUI_MASTER : before[at + 1]);
-  return (addresses ?? `127.0.0.1:${DEFAULT_PORT}`).split(",").map(parseApiAddress);
+  return (addresses ?? `127.0.0.1:${DEFAULT_PORT}`).split(",").map(withoutHttps).map(parseApiAddress);
 }
 
 async function query<T>(masters: readonly string[], path: string): Promise<T> {

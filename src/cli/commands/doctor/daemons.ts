@@ -1,4 +1,5 @@
 // Finds the settings files of this machine's daemons, and reads them as the daemons do.
+
 import { X509Certificate } from "node:crypto";
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { access, constants, readdir, stat } from "node:fs/promises";
@@ -15,6 +16,7 @@ import { parseInvitation } from "../../../host/tls/invitation.ts";
 import { errorMessage, hasCode } from "../../../kernel/errors.ts";
 import { parseMembers } from "../../flags/member-addresses.ts";
 import { toOption } from "../../flags/setting-values.ts";
+import { withoutHttps } from "../../flags/settings.ts";
 import { readSettingsFile } from "../../flags/settings-file.ts";
 import { type AgentFlags, settings as agentSettings } from "../daemons/agent.ts";
 import { type MasterFlags, settings as masterSettings } from "../daemons/master.ts";
@@ -193,7 +195,7 @@ function fromServices(flags: ServicesFlags) {
   return {
     advertisedHost: flags.hostname ?? null,
     listeners: tcp("the services API port", flags.listen, flags.port, "port", "users"),
-    masterApis: flags.master,
+    masterApis: flags.master.map(withoutHttps),
     certificates: certificateFiles("tls", flags),
   };
 }

@@ -3,8 +3,10 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Command } from "commander";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
+import { serviceSettings } from "../../../../src/cli/flags/client-settings.ts";
 import { domainSetting, mastersSetting } from "../../../../src/cli/flags/common-settings.ts";
+import { withNamespace } from "../../../../src/cli/flags/namespace-scope.ts";
 import {
   positiveNumber,
   type Setting,
@@ -274,4 +276,34 @@ test("the help shows every default, including descriptive ones", () => {
   ]).helpInformation();
   expect(help).toContain("(default: 1,");
   expect(help.replaceAll(/\s+/g, " ")).toContain("whose (default: that of the services)");
+});
+
+/** Nothing is called, because the command has `--services` and the default master. */
+async function parseServiceFlags(...args: string[]): Promise<Record<string, unknown>> {
+  vi.stubEnv("XDG_CONFIG_HOME", dir);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const command = new Command("test").exitOverride().configureOutput({ writeErr: () => undefined });
+  withNamespace(withSettings(command, serviceSettings)).action(() => undefined);
+  return (await command.parseAsync(args, { from: "user" })).opts();
+}
+
+test("a settings file can select the namespace", async () => {
+  const file = await config({ services: "a:1", namespace: "Shop" });
+  expect(await parseServiceFlags("--config", file)).toMatchObject({ namespace: "shop" });
+  delete process.env.TEPUI_MASTER;
+  expect(await parseServiceFlags("--config", file, "--namespace", "bank")).toMatchObject({
+    namespace: "bank",
+  });
+});
+
+test("an https:// address works with the cluster's CA, and never falls back to clear text", async () => {
+  const args = ["--services", "HTTPS://a:5059/,b"];
+  await expect(parseServiceFlags(...args)).rejects.toThrow(
+    "https://a:5059 needs the cluster's CA certificate",
+  );
+  delete process.env.TEPUI_MASTER;
+  process.env.TEPUI_CA = "ca.pem";
+  expect(await parseServiceFlags(...args)).toMatchObject({ services: ["a:5059", "b:8080"] });
+  expect(await parseSettings("--master", "https://m")).toMatchObject({ master: ["m:5050"] });
+  expect(process.env.TEPUI_MASTER).toBe("m:5050");
 });
