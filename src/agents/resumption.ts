@@ -10,7 +10,7 @@ export function toResumeFrame(frame: RegisterAgent, { agentId, registration }: R
   for (const { frameworkId, taskId } of frame.tasks) digest.add("task", frameworkId, taskId);
   for (const { frameworkId, executor } of frame.executors)
     digest.add("executor", frameworkId, executor.executor_id.value);
-  const { instance, takesAdmission, takesBackups, checksBackups, clusterNetwork } = frame;
+  const { instance, takesAdmission, takesBackups, checksBackups, takesRunOptions, clusterNetwork } = frame;
   return {
     kind: "resume",
     agentId,
@@ -20,6 +20,7 @@ export function toResumeFrame(frame: RegisterAgent, { agentId, registration }: R
     ...(takesAdmission !== undefined && { takesAdmission }),
     ...(takesBackups !== undefined && { takesBackups }),
     ...(checksBackups !== undefined && { checksBackups }),
+    ...(takesRunOptions !== undefined && { takesRunOptions }),
     ...(clusterNetwork !== undefined && { clusterNetwork }),
   };
 }

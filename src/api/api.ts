@@ -110,7 +110,7 @@ class HttpApi implements Api {
     });
     this.compressor = new Compressor((part) => options.lists?.compressed?.(part));
     this.context = this.createContext(options);
-    this.frameworks = new FrameworkSessions(this.context);
+    this.frameworks = new FrameworkSessions(this.context, (agentId) => this.agents.takesRunOptions(agentId));
     this.operators = new OperatorStreams(this.context);
     this.health =
       options.disk &&

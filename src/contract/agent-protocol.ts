@@ -156,6 +156,8 @@ export interface RegisterAgent {
   readonly takesBackups?: boolean;
   /** It also supports the backup jobs of log format 12. */
   readonly checksBackups?: boolean;
+  /** The agent applies `DockerInfo.run_options`. */
+  readonly takesRunOptions?: boolean;
   /** The agent supports `admission-query` frames. */
   readonly takesAdmission?: boolean;
   /** The agent supports `inventory-request` frames. */
@@ -181,7 +183,7 @@ export interface RegisterAgent {
 export interface ResumeAgent
   extends Pick<
     RegisterAgent,
-    "instance" | "takesAdmission" | "takesBackups" | "checksBackups" | "clusterNetwork"
+    "instance" | "takesAdmission" | "takesBackups" | "checksBackups" | "takesRunOptions" | "clusterNetwork"
   > {
   readonly kind: "resume";
   readonly agentId: string;

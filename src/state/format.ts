@@ -23,6 +23,9 @@ export const CERTIFICATES_SINCE = 6;
 /** The first format in which tasks hold encrypted secrets and every master resolves secret references. */
 export const TASK_SECRETS_SINCE = 7;
 
+/** The first format in which offers announce DockerInfo.run_options. Any master may have to send such a task again. */
+export const RUN_OPTIONS_SINCE = 12;
+
 /** The first format with the cluster network. */
 export const NETWORK_SINCE = 8;
 

@@ -213,9 +213,13 @@ export function buildSpec(
     ...nonEmptyOptions({ ...options, mounts, linux: withParentIpc(placement.pod, options.linux) }),
     ...podGroupOf(placement.pod),
     ...(terminal === null ? {} : { terminal }),
-    ...(terminal === null && hasFlag(container?.docker?.parameters, "interactive") ? { hasInput: true } : {}),
+    ...(terminal === null && isInteractive(container) ? { hasInput: true } : {}),
     limits: { ...limits, ...limitOverrides(options) },
   };
+}
+
+function isInteractive(container: ContainerInfo | undefined): boolean {
+  return container?.docker?.run_options?.interactive ?? hasFlag(container?.docker?.parameters, "interactive");
 }
 
 function stopOptions({ value = "", shell }: CommandInfo, { stopSignal }: ContainerOptions): StopOptions {

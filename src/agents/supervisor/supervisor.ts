@@ -339,6 +339,7 @@ export function buildRegistration(core: Core, version: string): RegisterAgent {
     takesNamedVolumes: true,
     takesVolumeOptions: true,
     takesScopes: true,
+    takesRunOptions: true,
     takesRevoked: true,
     takesPolicies: true,
     takesInventory: true,

@@ -93,6 +93,7 @@ interface Session {
   /** Whether the agent accepts notifications of revoked certificates. */
   takesRevoked: boolean;
   takesPolicies: boolean;
+  takesRunOptions: boolean;
   takesBackups: boolean;
   checksBackups: boolean;
   takesAdmission: boolean;
@@ -169,6 +170,7 @@ export class AgentSessions {
       takesVolumes: false,
       takesRevoked: false,
       takesPolicies: false,
+      takesRunOptions: false,
       takesBackups: false,
       checksBackups: false,
       takesAdmission: false,
@@ -263,6 +265,10 @@ export class AgentSessions {
     return this.byAgent.get(agentId)?.takesPolicies !== false;
   }
 
+  takesRunOptions(agentId: AgentId): boolean {
+    return this.byAgent.get(agentId)?.takesRunOptions === true;
+  }
+
   /** Redirects all agents to the new leader after this master loses leadership. */
   redirectAll(leader: MemberId | null): void {
     for (const session of [...this.byConnection.values()]) this.redirectTo(session, leader);
@@ -331,6 +337,7 @@ export class AgentSessions {
     session.takesVolumes = frame.takesVolumes === true;
     session.takesRevoked = frame.takesRevoked === true;
     session.takesPolicies = frame.takesPolicies === true;
+    session.takesRunOptions = frame.takesRunOptions === true;
     session.takesBackups = frame.takesBackups === true;
     session.checksBackups = frame.checksBackups === true;
     session.takesAdmission = frame.takesAdmission === true;

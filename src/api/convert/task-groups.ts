@@ -5,6 +5,7 @@ import { Packr } from "msgpackr";
 import { NO_RESOURCES, type Resources, scalarOf } from "../../allocator/resources/resources.ts";
 import { AGENT_FRAME_BYTES_MAX } from "../../contract/agent-protocol.ts";
 import { encodedTaskInfo } from "../../contract/codec/encoded.ts";
+import { validateRunOptionsParameter } from "../../contract/container-options/run-options.ts";
 import { linkedVolumes } from "../../contract/named-volumes.ts";
 import type {
   ContainerInfo,
@@ -76,6 +77,7 @@ export function toLaunchGroup(
     invalid:
       validateTasks(infos, taskResources, role) ??
       validateExecutor(executor, executorResources) ??
+      validateRunOptionsParameter(executor.container) ??
       validateGroup(infos, executor) ??
       volumes.find(({ error }) => error !== undefined)?.error ??
       validateSize(infos, executor, framework, role),

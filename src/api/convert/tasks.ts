@@ -3,6 +3,7 @@
 
 import { NO_RESOURCES, type Resources } from "../../allocator/resources/resources.ts";
 import { encodedTaskInfo } from "../../contract/codec/encoded.ts";
+import { validateRunOptionsParameter } from "../../contract/container-options/run-options.ts";
 import { linkedVolumes } from "../../contract/named-volumes.ts";
 import type { DurationInfo, ExecutorInfo, TaskInfo } from "../../contract/types.ts";
 import type { EncodedMessage } from "../../kernel/encoded-message.ts";
@@ -96,7 +97,9 @@ export function validateTask(info: TaskInfo, role: string | null): string | null
     validateId(info.task_id.value) ??
     validateTimes(info) ??
     validateResources(info, role) ??
-    validatePriority(info)
+    validatePriority(info) ??
+    validateRunOptionsParameter(info.container) ??
+    validateRunOptionsParameter(info.executor?.container)
   );
 }
 

@@ -7,6 +7,7 @@ import type { Principal } from "../../contract/auth/permissions.ts";
 import { CALL_BATCHES_HEADER } from "../../contract/calls/call-batch.ts";
 import { SCHEDULER_CALLS } from "../../contract/calls/master-calls.ts";
 import { decodeProtobuf, type EncodedBytesCollector } from "../../contract/codec/codec.ts";
+import { RUN_OPTIONS_PARAMETER } from "../../contract/container-options/run-options.ts";
 import { messageTypes } from "../../contract/message-types.ts";
 import type { FrameworkInfo, SchedulerCall } from "../../contract/types.ts";
 import { type Body, collectBody } from "../../http/request-body.ts";
@@ -260,7 +261,8 @@ export class SchedulerEndpoint {
     if (mismatch !== null) return this.reply(exchange, mismatch);
     const spec = frameworkSpec(info);
     const refined = spec.capabilities.includes("RESERVATION_REFINEMENT");
-    const subscription = this.newSubscription(exchange, format, refined);
+    const usesRunOptions = info.labels?.labels?.some(({ key }) => key === RUN_OPTIONS_PARAMETER.key) === true;
+    const subscription = this.newSubscription(exchange, { format, refined, usesRunOptions });
     const suppressed = subscribe.suppressed_roles ?? [];
     const { regexLimits } = this.context.master.state().policy;
     const constraints = constraintsFromWire(subscribe.offer_constraints, regexLimits);
@@ -342,8 +344,7 @@ export class SchedulerEndpoint {
 
   private newSubscription(
     exchange: Exchange,
-    format: Subscription["format"],
-    refined: boolean,
+    options: Pick<Subscription, "format" | "refined" | "usesRunOptions">,
   ): Subscription {
     const streamId = newStreamId(this.context);
     const stream = new EventStream({
@@ -356,7 +357,7 @@ export class SchedulerEndpoint {
     // Mesos' clients get Mesos' headers.
     const takesBatches =
       exchange.request.headers[BATCHES_HEADER] !== undefined && !isMember(exchange.principal);
-    return { streamId, stream, format, refined, takesBatches };
+    return { streamId, stream, takesBatches, ...options };
   }
 
   private reply(exchange: Exchange, reply: Reply): void {

@@ -1,6 +1,6 @@
 // Converts the cluster's events for a framework to the messages of the scheduler API.
 import type { MasterInfo, OperationStatus, SchedulerEvent } from "../../contract/types.ts";
-import type { FrameworkId } from "../../kernel/ids.ts";
+import type { AgentId, FrameworkId } from "../../kernel/ids.ts";
 import type { FrameworkEvent } from "../../state/effects.ts";
 import { inverseOfferToWire, type OfferOptions, offerToWire } from "../convert/offers.ts";
 import { inheritStatusFields } from "../convert/statuses.ts";
@@ -11,10 +11,14 @@ import { HEARTBEAT_INTERVAL_MS } from "../limits.ts";
 export function schedulerEvent(
   event: Exclude<FrameworkEvent, { readonly kind: "subscribed" }>,
   refined: boolean,
+  takesRunOptions?: (agentId: AgentId) => boolean,
 ): SchedulerEvent {
   switch (event.kind) {
     case "offers":
-      return { type: "OFFERS", offers: { offers: event.offers.map((view) => offerOf(view, refined)) } };
+      return {
+        type: "OFFERS",
+        offers: { offers: event.offers.map((view) => offerOf(view, refined, takesRunOptions)) },
+      };
     case "rescind":
       return { type: "RESCIND", rescind: { offer_id: { value: event.offerId } } };
     case "inverse-offers":
@@ -66,6 +70,7 @@ type EventOf<Kind extends FrameworkEvent["kind"]> = Extract<FrameworkEvent, { re
 function offerOf(
   view: EventOf<"offers">["offers"][number],
   refined: boolean,
+  takesRunOptions: ((agentId: AgentId) => boolean) | undefined,
 ): ReturnType<typeof offerToWire> {
   const { multiRole, unavailability, networkAttributes = [] } = view;
   const options: OfferOptions = {
@@ -74,7 +79,8 @@ function offerOf(
     unavailability,
     networkAttributes,
   };
-  return offerToWire(view.offer, view.agent, view.executorIds, options);
+  const offer = offerToWire(view.offer, view.agent, view.executorIds, options);
+  return takesRunOptions?.(view.offer.agentId) === true ? { ...offer, takes_run_options: true } : offer;
 }
 
 function executorOf({ agentId, executorId }: EventOf<"message">): {

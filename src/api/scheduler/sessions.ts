@@ -1,11 +1,13 @@
 // The event streams of frameworks. A subscription waits under its stream id until the effect of its commit binds it to
 // the framework. A broken stream is reported to the cluster; a stream that the cluster itself ends is not.
+
 import { CALL_BATCHES_HEADER } from "../../contract/calls/call-batch.ts";
 import { messageTypes } from "../../contract/message-types.ts";
 import type { SchedulerEvent } from "../../contract/types.ts";
-import type { FrameworkId, StreamId } from "../../kernel/ids.ts";
+import type { AgentId, FrameworkId, StreamId } from "../../kernel/ids.ts";
 import type { Timer } from "../../kernel/ports.ts";
 import type { FrameworkEvent } from "../../state/effects.ts";
+import { RUN_OPTIONS_SINCE } from "../../state/format.ts";
 import type { ApiContext } from "../context.ts";
 import type { EventStream, RecordSource } from "../http/event-stream.ts";
 import { CONTENT_TYPES, encodeAsRecord, type Format } from "../http/formats.ts";
@@ -21,6 +23,8 @@ export interface Subscription {
   /** Whether the framework has RESERVATION_REFINEMENT. */
   readonly refined: boolean;
   readonly takesBatches: boolean;
+  /** Other frameworks get no `Offer.takes_run_options`, because a strict JSON parser would reject it. */
+  readonly usesRunOptions: boolean;
 }
 
 interface BoundSubscription extends Subscription {
@@ -30,12 +34,15 @@ interface BoundSubscription extends Subscription {
 
 export class FrameworkSessions {
   private readonly context: ApiContext;
+  private readonly takesRunOptions: (agentId: AgentId) => boolean;
   private readonly pending = new Map<StreamId, Subscription>();
   private readonly byStream = new Map<StreamId, BoundSubscription>();
   private readonly byFramework = new Map<FrameworkId, BoundSubscription>();
 
-  constructor(context: ApiContext) {
+  constructor(context: ApiContext, takesRunOptions: (agentId: AgentId) => boolean) {
     this.context = context;
+    this.takesRunOptions = (agentId) =>
+      context.master.state().format >= RUN_OPTIONS_SINCE && takesRunOptions(agentId);
   }
 
   get isFull(): boolean {
@@ -68,7 +75,11 @@ export class FrameworkSessions {
     if (bound === undefined || bound.stream.isClosed) return;
     if (isRetry(event) && bound.stream.isBehind) return;
     const record =
-      passThroughRecord(event, bound.format) ?? recordOf(schedulerEvent(event, bound.refined), bound);
+      passThroughRecord(event, bound.format) ??
+      recordOf(
+        schedulerEvent(event, bound.refined, bound.usesRunOptions ? this.takesRunOptions : undefined),
+        bound,
+      );
     if (isReconciliation(event)) bound.stream.sendRequested(record);
     else bound.stream.send(record);
   }

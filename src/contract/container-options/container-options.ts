@@ -12,6 +12,7 @@ import { parseLinuxInfo } from "./linux-info.ts";
 import { parseNetworkSpec } from "./network-spec.ts";
 import { forPlainProcess } from "./plain-process.ts";
 import { parseRlimitInfo } from "./rlimits.ts";
+import { applyRunOptions, describeInvalidOption, validateRunOptionsParameter } from "./run-options.ts";
 import { commandEnvironment, registryCredentials } from "./secrets.ts";
 import { parseVolumes, type SandboxPaths } from "./volumes.ts";
 
@@ -49,10 +50,19 @@ function parseContainerInfo(container: ContainerInfo, sandboxes: SandboxPaths, d
   if (credentials !== undefined) draft.imageLogins = credentials;
   parseVolumes(container, sandboxes, draft);
   parseDockerParameters(docker?.parameters ?? [], draft);
+  parseRunOptions(container, draft);
   const capabilities = applyCapabilityChanges(draft.addedCapabilities, draft.droppedCapabilities);
   if (capabilities !== undefined) draft.linux.capabilities = capabilities;
   if (linux_info !== undefined) parseLinuxInfo(linux_info, draft);
   if (rlimit_info !== undefined) parseRlimitInfo(rlimit_info, draft);
+}
+
+function parseRunOptions(container: ContainerInfo, draft: OptionsDraft): void {
+  const error = validateRunOptionsParameter(container);
+  if (error !== null) draft.unsupported.push(`these run options (${error})`);
+  const options = container.docker?.run_options;
+  for (const invalid of options === undefined ? [] : applyRunOptions(options, draft))
+    draft.unsupported.push(`DockerInfo.run_options.${invalid.field} with ${describeInvalidOption(invalid)}`);
 }
 
 function findDuplicateTarget({ mounts }: OptionsDraft): string | undefined {

@@ -1,7 +1,6 @@
 // Parses DockerInfo.parameters, the options of `docker run`, into the same container options as Mesos' own messages.
 // docs/reference/frameworks.md lists them.
 
-import { pushAll } from "../../kernel/lists.ts";
 import {
   LAYER_EXISTS_PARAMETER,
   LAYER_ID,
@@ -10,7 +9,6 @@ import {
 } from "../layers/request.ts";
 import { isLocalDriver, parameterVolume } from "../named-volumes.ts";
 import type { Parameter } from "../types.ts";
-import { parseCapability } from "./capabilities.ts";
 import { parseMountOption } from "./docker-mount.ts";
 import { parseBoolean, parseBytes } from "./docker-values.ts";
 import { parseTmpfsOption, parseVolumeOption } from "./docker-volume.ts";
@@ -18,8 +16,22 @@ import type { OptionsDraft } from "./draft.ts";
 import { HOSTNAME } from "./hostname.ts";
 import { parseLogOption } from "./log-options.ts";
 import { isNetworkParameter } from "./network-spec.ts";
-import { normalizeTarget } from "./paths.ts";
-import { parseRlimit } from "./rlimits.ts";
+import { RUN_OPTIONS_PARAMETER } from "./run-options.ts";
+import {
+  addCapabilities,
+  addCdiDevice,
+  addDevice,
+  addDns,
+  addDockerSocket,
+  addGroup,
+  addHost,
+  SECURITY_OPTION,
+  setPidsLimit,
+  setSeccompProfile,
+  setSysctl,
+  setUlimit,
+  setWorkingDir,
+} from "./setters.ts";
 import { parseSignal } from "./signals.ts";
 
 /** @returns a description of the expected format if the value is invalid */
@@ -35,18 +47,18 @@ const parsers: ReadonlyMap<string, Parser> = new Map<string, Parser>([
   ...IGNORED_PARAMETERS.map((key) => [key, () => undefined] as const),
   ["add-host", parseAddHost],
   ["bare", flagParser("isBare")],
-  ["cap-add", (value, draft) => parseCapabilityList(value, draft.addedCapabilities)],
-  ["cap-drop", (value, draft) => parseCapabilityList(value, draft.droppedCapabilities)],
+  ["cap-add", (value, draft) => addCapabilities(value.split(","), draft.addedCapabilities)],
+  ["cap-drop", (value, draft) => addCapabilities(value.split(","), draft.droppedCapabilities)],
   ["cpus", parseCpus],
   ["device", parseDevice],
-  ["dns", (value, draft) => parseDns("nameserver", value, draft)],
-  ["dns-search", (value, draft) => parseDns("search", value, draft)],
-  ["dns-option", (value, draft) => parseDns("options", value, draft)],
-  ["dns-opt", (value, draft) => parseDns("options", value, draft)],
-  [DOCKER_SOCKET_PARAMETER, parseSocket],
+  ["dns", (value, draft) => addDns("nameserver", value, draft)],
+  ["dns-search", (value, draft) => addDns("search", value, draft)],
+  ["dns-option", (value, draft) => addDns("options", value, draft)],
+  ["dns-opt", (value, draft) => addDns("options", value, draft)],
+  [DOCKER_SOCKET_PARAMETER, (value, draft) => addDockerSocket(value.trim(), draft)],
   ["entrypoint", stringParser("entrypoint")],
   ["env", parseEnv],
-  ["group-add", parseGroup],
+  ["group-add", addGroup],
   ["hostname", parseHostname],
   ["init", flagParser("hasInit")],
   ["ipc", parseIpc],
@@ -58,6 +70,8 @@ const parsers: ReadonlyMap<string, Parser> = new Map<string, Parser>([
   ["pids-limit", parsePidsLimit],
   ["privileged", flagParser("privileged")],
   ["read-only", flagParser("hasReadOnlyRoot")],
+  // `validateRunOptionsParameter` checks it.
+  [RUN_OPTIONS_PARAMETER.key, () => undefined],
   ["security-opt", parseSecurityOpt],
   ["shm-size", (value, { linux }) => parseSize(value, linux, "shmBytes")],
   ["stop-signal", parseStopSignal],
@@ -73,7 +87,7 @@ const parsers: ReadonlyMap<string, Parser> = new Map<string, Parser>([
   ["user", stringParser("user")],
   ["volume", parseVolumeOption],
   ["volume-driver", (value) => (isLocalDriver(value) ? undefined : '"local"')],
-  ["workdir", parseWorkdir],
+  ["workdir", (value, draft) => setWorkingDir(value.trim(), draft)],
 ]);
 
 /** Every parameter that the agent accepts. */
@@ -141,12 +155,6 @@ function parseSize<Key extends string>(
   return undefined;
 }
 
-function parseGroup(value: string, { linux }: OptionsDraft): string | undefined {
-  if (!/^[\w.-]+$/.test(value.trim())) return "a group name or id";
-  linux.groups = [...(linux.groups ?? []), value.trim()];
-  return undefined;
-}
-
 function parseHostname(value: string, { linux }: OptionsDraft): string | undefined {
   if (!HOSTNAME.test(value.trim())) return "a host name";
   linux.hostname = value.trim();
@@ -161,14 +169,6 @@ function parseEnv(value: string, { environment }: OptionsDraft): string | undefi
   return undefined;
 }
 
-function parseCapabilityList(value: string, list: string[]): string | undefined {
-  const names = value.split(",").map(parseCapability);
-  const known = names.filter((name) => name !== undefined);
-  if (known.length < names.length) return 'a capability such as "NET_ADMIN"';
-  pushAll(list, known);
-  return undefined;
-}
-
 function parseCpus(value: string, { limits }: OptionsDraft): string | undefined {
   const millis = Math.round(Number(value) * 1000);
   if (!(millis > 0 && Number.isSafeInteger(millis))) return "a number of CPUs";
@@ -177,50 +177,35 @@ function parseCpus(value: string, { limits }: OptionsDraft): string | undefined 
 }
 
 /** 0 and -1 mean no limit. */
-function parsePidsLimit(value: string, { limits }: OptionsDraft): string | undefined {
-  if (!/^\s*(-1|\d{1,9})\s*$/.test(value)) return "an integer";
-  limits.pids = Math.max(0, Number(value));
-  return undefined;
+function parsePidsLimit(value: string, draft: OptionsDraft): string | undefined {
+  return /^\s*(-1|\d{1,9})\s*$/.test(value) ? setPidsLimit(Math.max(0, Number(value)), draft) : "an integer";
 }
 
 /** `nofile=1024:4096`, `nofile=4096`. */
-function parseUlimit(value: string, { linux }: OptionsDraft): string | undefined {
+function parseUlimit(value: string, draft: OptionsDraft): string | undefined {
   const match = /^\s*(\w+)\s*=\s*(-1|\d+)(?::(-1|\d+))?\s*$/.exec(value);
   const [, name = "", soft = "", hard = soft] = match ?? [];
-  const limit = parseRlimit(name, soft, hard);
-  if (limit === undefined) return 'a limit such as "nofile=1024:4096"';
-  linux.rlimits = [...(linux.rlimits ?? []).filter(({ type }) => type !== limit.type), limit];
-  return undefined;
+  return setUlimit(name, soft, hard, draft);
 }
 
 /** `/dev/x`, `/dev/x:/dev/y`, `/dev/x:rw`, `/dev/x:/dev/y:r`. */
-function parseDevice(value: string, { linux }: OptionsDraft): string | undefined {
+function parseDevice(value: string, draft: OptionsDraft): string | undefined {
   const [source = "", second = "", third] = value.trim().split(":");
+  if (!source.startsWith("/")) return addCdiDevice(value.trim(), draft);
   const isTarget = second.startsWith("/");
   const access = third ?? (isTarget || second === "" ? "rwm" : second);
-  if (!source.startsWith("/") || !/^[rwm]{1,3}$/.test(access)) {
-    const cdi = /^[\w.-]+\/[\w.-]+=[\w.:-]+$/.test(value.trim());
-    if (!cdi) return 'a device such as "/dev/fuse" or "vendor.com/class=name"';
-    linux.cdiDevices = [...(linux.cdiDevices ?? []), value.trim()];
-    return undefined;
-  }
-  linux.devices = [...(linux.devices ?? []), { source, target: isTarget ? second : source, access }];
-  return undefined;
+  return addDevice({ source, target: isTarget ? second : source, access }, draft);
 }
 
-/** `name:address`; an IPv6 address may have colons. */
-function parseAddHost(value: string, { linux }: OptionsDraft): string | undefined {
-  const match = /^\s*([\w.-]+)[:=]\[?([\da-fA-F:.]+)\]?\s*$/.exec(value);
-  const [, name = "", address = ""] = match ?? [];
-  if (match === null) return "name:address";
-  linux.hosts = [...(linux.hosts ?? []), [address, name]];
-  return undefined;
+function parseAddHost(value: string, draft: OptionsDraft): string | undefined {
+  const { name, address } = splitHostEntry(value);
+  return addHost(name, address, draft);
 }
 
-function parseDns(keyword: string, value: string, { linux }: OptionsDraft): string | undefined {
-  if (!/^[\w.:%-]+$/.test(value.trim())) return "one name or address";
-  linux.dns = [...(linux.dns ?? []), `${keyword} ${value.trim()}`];
-  return undefined;
+/** `name:address` or `name=address`. An IPv6 address has colons, and may have brackets. */
+export function splitHostEntry(entry: string): { readonly name: string; readonly address: string } {
+  const [name = "", address = ""] = entry.trim().split(/[:=](.*)/s);
+  return { name, address: address.replace(/^\[|\]$/g, "") };
 }
 
 function parseIpc(value: string, { linux }: OptionsDraft): string | undefined {
@@ -242,39 +227,21 @@ function parseStopSignal(value: string, draft: OptionsDraft): string | undefined
   return undefined;
 }
 
-function parseSysctl(value: string, { linux }: OptionsDraft): string | undefined {
-  const [name = ""] = value.split("=", 1);
-  if (!/^[\w./-]+$/.test(name) || name === value) return "name=value";
-  linux.sysctls = { ...linux.sysctls, [name]: value.slice(name.length + 1) };
-  return undefined;
-}
-
-function parseSocket(value: string, { mounts }: OptionsDraft): string | undefined {
-  const target = normalizeTarget(value.trim());
-  if (!target?.startsWith("/")) return "an absolute path";
-  mounts.push({ kind: "docker-socket", target });
-  return undefined;
-}
-
-function parseWorkdir(value: string, draft: OptionsDraft): string | undefined {
-  if (!value.trim().startsWith("/")) return "an absolute path";
-  draft.workingDir = value.trim();
-  return undefined;
+function parseSysctl(value: string, draft: OptionsDraft): string | undefined {
+  const [name = "", setting] = value.split(/=(.*)/s);
+  return setting === undefined ? "name=value" : setSysctl(name, setting, draft);
 }
 
 /** Containers run without SELinux labels and AppArmor profiles, so only the options that disable them are accepted. */
-function parseSecurityOpt(value: string, { linux }: OptionsDraft): string | undefined {
+export function parseSecurityOpt(value: string, draft: OptionsDraft): string | undefined {
   const [name = "", setting = ""] = value.trim().split(/[=:](.*)/s);
   if (name === "no-new-privileges") {
     const isOn = parseBoolean(setting);
     if (isOn === undefined) return '"no-new-privileges:true"';
-    linux.mayGainPrivileges = !isOn;
+    draft.linux.mayGainPrivileges = !isOn;
     return undefined;
   }
-  if (name === "seccomp" && setting !== "" && !setting.includes("/")) {
-    linux.seccomp = setting;
-    return undefined;
-  }
+  if (name === "seccomp") return setSeccompProfile(setting, draft);
   const isDisabled = (name === "apparmor" && setting === "unconfined") || value.trim() === "label=disable";
-  return isDisabled ? undefined : '"no-new-privileges", "seccomp=unconfined" or a profile of the agent';
+  return isDisabled ? undefined : SECURITY_OPTION;
 }

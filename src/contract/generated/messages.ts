@@ -378,6 +378,12 @@ export type ResourceReservationInfoType =
   | "STATIC"
   | "DYNAMIC";
 
+export type RunOptionsMountType =
+  | "UNKNOWN"
+  | "BIND"
+  | "TMPFS"
+  | "DOCKER_SOCKET";
+
 export type SchedulerAttributeConstraintSelectorPseudoattributeType =
   | "UNKNOWN"
   | "HOSTNAME"
@@ -973,6 +979,7 @@ export interface ContainerInfoDockerInfo {
   readonly parameters?: readonly Parameter[];
   readonly force_pull_image?: boolean;
   readonly volume_driver?: string;
+  readonly run_options?: RunOptions;
 }
 
 export interface ContainerInfoDockerInfoPortMapping {
@@ -1746,6 +1753,7 @@ export interface Offer {
   readonly unavailability?: Unavailability;
   readonly allocation_info?: ResourceAllocationInfo;
   readonly domain?: DomainInfo;
+  readonly takes_run_options?: boolean;
 }
 
 export interface OfferFilters {
@@ -2136,6 +2144,61 @@ export interface Role {
   readonly weight: number;
   readonly frameworks?: readonly FrameworkID[];
   readonly resources?: readonly Resource[];
+}
+
+export interface RunOptions {
+  readonly working_dir?: string;
+  readonly stop_signal?: number;
+  readonly interactive?: boolean;
+  readonly mounts?: readonly RunOptionsMount[];
+  readonly cap_add?: readonly string[];
+  readonly cap_drop?: readonly string[];
+  readonly dns_servers?: readonly string[];
+  readonly dns_options?: readonly string[];
+  readonly dns_search?: readonly string[];
+  readonly hosts?: readonly RunOptionsHost[];
+  readonly groups?: readonly string[];
+  readonly init?: boolean;
+  readonly host_ipc?: boolean;
+  readonly host_pid?: boolean;
+  readonly pids_limit?: number;
+  readonly read_only_root?: boolean;
+  readonly no_new_privileges?: boolean;
+  readonly seccomp_profile?: string;
+  readonly shm_bytes?: number;
+  readonly sysctls?: readonly Parameter[];
+  readonly log_max_bytes?: number;
+  readonly log_max_files?: number;
+  readonly ulimits?: readonly RunOptionsUlimit[];
+  readonly devices?: readonly RunOptionsDevice[];
+  readonly cdi_devices?: readonly string[];
+}
+
+export interface RunOptionsDevice {
+  readonly source: string;
+  readonly target: string;
+  readonly access: string;
+}
+
+export interface RunOptionsHost {
+  readonly name: string;
+  readonly address: string;
+}
+
+export interface RunOptionsMount {
+  readonly type?: RunOptionsMountType;
+  readonly target: string;
+  readonly source?: string;
+  readonly read_only?: boolean;
+  readonly create_source?: boolean;
+  readonly propagation?: MountPropagation;
+  readonly tmpfs_options?: readonly string[];
+}
+
+export interface RunOptionsUlimit {
+  readonly name: string;
+  readonly soft: number;
+  readonly hard: number;
 }
 
 export interface SNMPStatistics {
@@ -2896,6 +2959,11 @@ export interface MessageShapes {
   readonly ResourceStatisticsRatePercentiles: ResourceStatisticsRatePercentiles;
   readonly ResourceStatisticsRateStatistics: ResourceStatisticsRateStatistics;
   readonly Role: Role;
+  readonly RunOptions: RunOptions;
+  readonly RunOptionsDevice: RunOptionsDevice;
+  readonly RunOptionsHost: RunOptionsHost;
+  readonly RunOptionsMount: RunOptionsMount;
+  readonly RunOptionsUlimit: RunOptionsUlimit;
   readonly SNMPStatistics: SNMPStatistics;
   readonly SchedulerAttributeConstraint: SchedulerAttributeConstraint;
   readonly SchedulerAttributeConstraintPredicate: SchedulerAttributeConstraintPredicate;

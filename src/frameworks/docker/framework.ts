@@ -1,6 +1,7 @@
 // Plugs the Docker framework into the framework runtime.
 
 import { setMaxListeners } from "node:events";
+import { RUN_OPTIONS_PARAMETER } from "../../contract/container-options/run-options.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import type { UserRequest } from "../../kernel/user-request.ts";
 import { followAgentAddresses } from "../runtime/agent-addresses.ts";
@@ -54,7 +55,11 @@ export function dockerFramework(options: DockerFrameworkOptions): BuiltInFramewo
   const { masters, platform, agentClient = connectToAgents({ masters, platform }) } = options;
   return {
     store: options.store,
-    scheduler: { ...options.scheduler, name: DOCKER_FRAMEWORK },
+    scheduler: {
+      ...options.scheduler,
+      name: DOCKER_FRAMEWORK,
+      info: { ...options.scheduler.info, labels: { labels: [RUN_OPTIONS_PARAMETER] } },
+    },
     encode: ([key, value, isSecret, declares]) => {
       const json = JSON.stringify(value);
       if (isSecret === true) return [key, { value: json, secret: true, ...(declares && { declares }) }];

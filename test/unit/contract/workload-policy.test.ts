@@ -90,6 +90,7 @@ const PARAMETERS: Readonly<Record<string, readonly [value: string, rule: string 
   "tepui-layer": ["web", null],
   "tepui-layer-exists": ["false", null],
   "tepui-layer-only": ["false", null],
+  "tepui-run-options": ["1", null],
   tmpfs: ["/run:exec", null],
   tty: ["true", null],
   ulimit: ["rtprio=99", "privileged"],

@@ -18,12 +18,12 @@ import { checkClusterName, completeVolume, parseVolumeOptions, randomId } from "
 import type { ContainerConfig, HostConfig } from "./api-types.ts";
 import { missingBindMessage } from "./bind-advice.ts";
 import { agentsOfClient, hostGatewayOf, isMissing, ownHosts } from "./client-machine.ts";
-import { HOST_GATEWAY } from "./parameters.ts";
 import { mergeConfig, validateConfig } from "./request/config.ts";
 import { invalid, type Warn } from "./request/decode.ts";
 import { CREATE_REQUEST } from "./request/fields.ts";
-import { completeHostConfig, type RequestedHostConfig, validateParameters } from "./request/host-config.ts";
+import { completeHostConfig, type RequestedHostConfig, validateRunOptions } from "./request/host-config.ts";
 import { mountsOf } from "./request/mounts.ts";
+import { HOST_GATEWAY } from "./run-options.ts";
 import { authorizeLaunch, volumeRequestsOf } from "./task.ts";
 
 interface CreateRequest extends Partial<ContainerConfig> {
@@ -138,7 +138,7 @@ async function define(context: Context, id: string, request: CreateRequest, opti
     ...(isRootDenied ? { hasNoNewPrivileges: true } : {}),
     ...(options.isInternal ? { isInternal: true } : {}),
   };
-  validateParameters(definition);
+  validateRunOptions(definition);
   portsOf(definition);
   return { definition: withSharedNetwork(engine.containers, caller.namespace, definition, given), volumes };
 }

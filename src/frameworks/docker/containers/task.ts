@@ -2,6 +2,7 @@
 
 import { taskUser } from "../../../contract/auth/service-rules.ts";
 import { SHARED_PREFIX } from "../../../contract/container-options/network-spec.ts";
+import { RUN_OPTIONS_PARAMETER } from "../../../contract/container-options/run-options.ts";
 import { layerParameters } from "../../../contract/layers/request.ts";
 import { isOnAgent, namedVolume, type VolumeRequest } from "../../../contract/named-volumes.ts";
 import type { CommandInfo, ContainerInfo, Labels, TaskInfo } from "../../../contract/types.ts";
@@ -21,8 +22,8 @@ import { clusterVolumeName } from "../volumes/names.ts";
 import type { ContainerConfig } from "./api-types.ts";
 import { explainViolation } from "./bind-advice.ts";
 import { STOP_SECONDS_DEFAULT, STOP_SECONDS_FOREVER } from "./limits.ts";
-import { parametersByField } from "./parameters.ts";
 import { type Requests, resourceLimits, resourceRequests } from "./resources.ts";
+import { runOptionsOf } from "./run-options.ts";
 
 const DEFAULT_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
@@ -164,9 +165,11 @@ function containerInfoOf(
     docker: {
       image: imageReference,
       network,
+      ...(definition.hostConfig.Privileged === true && { privileged: true }),
+      run_options: runOptionsOf(definition),
       parameters: [
         { key: "bare", value: "true" },
-        ...Object.values(parametersByField(definition)).flat(),
+        RUN_OPTIONS_PARAMETER,
         ...(networkTaskId === undefined ? [] : [{ key: "net", value: SHARED_PREFIX + networkTaskId }]),
         ...layerParameters({ id, mustExist: hasLayer, isLayerOnly }),
       ],

@@ -12,7 +12,7 @@ import {
   parseRestartPolicy,
   type RequestedHostConfig,
   validateLimits,
-  validateParameters,
+  validateRunOptions,
 } from "./request/host-config.ts";
 import { resourceLimits } from "./resources.ts";
 
@@ -26,7 +26,7 @@ export async function updateContainer({ engine, caller, params, json }: Call): P
     throw new EngineError(409, `${cannot}: container is marked for removal and cannot be "update"`);
   const hostConfig = updatedHostConfig(container.definition.hostConfig, change, warn);
   const definition = { ...container.definition, hostConfig };
-  validateParameters(definition);
+  validateRunOptions(definition);
   await resize(engine, container, hostConfig, change, warn);
   await engine.containers.update(container.id, { definition });
   engine.events.emit(containerEvent(container, "update"));

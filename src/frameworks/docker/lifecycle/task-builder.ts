@@ -1,7 +1,9 @@
 // Fits a container's task into an offer, with the shared placement helpers.
+
 import { preferPlainResources } from "../../shared/placement/reservations.ts";
 import { ResourcePool } from "../../shared/placement/resource-pool.ts";
 import { takeScalars } from "../../shared/placement/scalars.ts";
+import { withoutRunOptions } from "../containers/older-agents.ts";
 import { constraintsOf, requestsOf, taskOf, volumeRequestsOf } from "../containers/task.ts";
 import type { TaskBuilder } from "../core/model.ts";
 
@@ -15,12 +17,17 @@ export const taskBuilder: TaskBuilder = {
     const pool = new ResourcePool(resources, preferPlainResources);
     const taken = takeScalars(pool, [requestsOf(container)]);
     if (typeof taken === "string") return { kind: "rejected" };
-    const task = taskOf(container, {
+    const typed = taskOf(container, {
       taskId,
       isLayerOnly,
       networkTaskId,
       hasLayer: container.layerAgentId !== undefined,
     });
+    const task = offer.takes_run_options === true ? typed : withoutRunOptions(typed);
+    if (task === null) {
+      const reason = `agent ${offer.hostname} or a master is too old for a path with a comma, a colon or a trailing space`;
+      return { kind: "rejected", reason };
+    }
     return {
       kind: "placed",
       task: { ...task, agent_id: offer.agent_id, resources: taken.flat() },

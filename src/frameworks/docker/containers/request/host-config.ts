@@ -2,11 +2,12 @@
 import { parseCapability } from "../../../../contract/container-options/capabilities.ts";
 import { parseDockerParameters } from "../../../../contract/container-options/docker-parameters.ts";
 import { newDraft } from "../../../../contract/container-options/draft.ts";
+import { describeInvalidOption } from "../../../../contract/container-options/run-options.ts";
 import type { Parameter } from "../../../../contract/types.ts";
 import { ipVersionOf } from "../../../../kernel/address.ts";
 import type { ContainerDefinition } from "../../model.ts";
 import type { DeviceRequest, HostConfig, RestartPolicy } from "../api-types.ts";
-import { HOST_GATEWAY, parametersByField } from "../parameters.ts";
+import { findInvalidField, HOST_GATEWAY } from "../run-options.ts";
 import { invalid, type Warn } from "./decode.ts";
 
 /** A decoded HostConfig, before the defaults. */
@@ -133,12 +134,14 @@ function validateDeviceRequest(
   if (Count === -1) warn("A request for all GPUs gets one GPU. Set a count to get more");
 }
 
-/** Applies the agents' parsers, so that an option that they would reject fails now instead of at the start. */
-export function validateParameters(definition: ContainerDefinition): void {
-  for (const [field, parameters] of Object.entries(parametersByField(definition)))
-    validateFieldParameters(field, parameters);
+/** Applies the agents' checks, so that an option that they would reject fails now instead of at the start. */
+export function validateRunOptions(definition: ContainerDefinition): void {
+  const option = findInvalidField(definition);
+  if (option !== undefined)
+    throw invalid(`${option.field} is not supported with ${abbreviated(describeInvalidOption(option))}`);
 }
 
+/** The same for a Swarm service, whose app has Docker parameters. */
 export function validateFieldParameters(field: string, parameters: readonly Parameter[]): void {
   const draft = newDraft();
   parseDockerParameters(parameters, draft);

@@ -157,10 +157,6 @@ function bindMount(
   const Source = posix.resolve(path);
   // A directory in place of the socket would keep Docker from starting on that machine.
   const createsSource = mayCreate && !isDockerSocket(Source);
-  if ((createsSource ? /:/ : /[:,]/).test(Source + common.Destination))
-    throw invalid(
-      `${configError("bind")}a colon or comma in '${Source}' or '${common.Destination}' is not supported`,
-    );
   return {
     Type: "bind",
     Source,
