@@ -6,8 +6,19 @@ import { authorize } from "./authorizer.ts";
 import type { Principal } from "./principal.ts";
 import { isMember } from "./workloads.ts";
 
+/** Why a client certificate authenticates nobody. */
+export const CERTIFICATE_FAULTS = {
+  "expired-certificate":
+    "The client certificate or its CA has expired. Renew it; for a cluster of `tepui setup`, run `tepui setup DIRECTORY --renew`",
+  "early-certificate":
+    "The client certificate is not valid yet. Check the clocks of the server and of the issuer",
+  "untrusted-certificate": "The client certificate is not from a CA that this server trusts for clients",
+} as const;
+
+export type CertificateFault = keyof typeof CERTIFICATE_FAULTS;
+
 /** The credential in a request, or why it has none. */
-export type RequestCredential = PresentedCredential | "missing" | "malformed";
+export type RequestCredential = PresentedCredential | "missing" | "malformed" | CertificateFault;
 
 export interface Denial {
   readonly status: 401 | 403;
@@ -47,11 +58,12 @@ export function authenticateRequest(
 
 const LOGIN_HINT = "Log in with `tepui login`, or send credentials or a token in the Authorization header";
 
-function unauthorized(reason: "missing" | "malformed" | "invalid"): AuthenticationResult {
+function unauthorized(reason: Extract<RequestCredential, string> | "invalid"): AuthenticationResult {
   const text = {
     missing: `This cluster requires authentication. ${LOGIN_HINT}`,
     malformed: "The Authorization header is neither Basic nor Bearer",
     invalid: "The credentials, token or certificate are unknown, expired or revoked",
+    ...CERTIFICATE_FAULTS,
   }[reason];
   return { isAccepted: false, denial: { status: 401, text } };
 }

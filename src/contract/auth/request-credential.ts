@@ -1,7 +1,9 @@
 // Extracts the credential that a request presents: its Authorization header, or the connection's client certificate.
+
 import type { IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
+import { CERTIFICATE_FAULTS, type CertificateFault } from "../../access/gate.ts";
 import { type HttpCredential, parseAuthorization } from "./authorization-header.ts";
 import { type CertificateInfo, certificateInfo } from "./certificate-info.ts";
 
@@ -18,10 +20,24 @@ const credentialsBySocket: WeakMap<Socket, CertificateCredential | null> = new W
 export function requestCredential({
   headers,
   socket,
-}: IncomingMessage): HttpCredential | CertificateCredential | "missing" | "malformed" {
+}: IncomingMessage): HttpCredential | CertificateCredential | "missing" | "malformed" | CertificateFault {
   const { authorization } = headers;
   if (authorization !== undefined) return parseAuthorization(authorization) ?? "malformed";
-  return certificateCredential(socket) ?? "missing";
+  return certificateCredential(socket) ?? certificateFault(socket) ?? "missing";
+}
+
+/** Why the connection's client certificate was not verified, for the message of a 401. */
+export function describeCertificateFault(socket: Socket): string | undefined {
+  const fault = certificateFault(socket);
+  return fault && CERTIFICATE_FAULTS[fault];
+}
+
+function certificateFault(socket: Socket): CertificateFault | undefined {
+  if (!isTls(socket) || socket.authorized || socket.getPeerX509Certificate() === undefined) return undefined;
+  // Despite its declared type, this is the code of OpenSSL's error.
+  const code = String(socket.authorizationError);
+  if (code === "CERT_HAS_EXPIRED") return "expired-certificate";
+  return code === "CERT_NOT_YET_VALID" ? "early-certificate" : "untrusted-certificate";
 }
 
 /** The certificate that was used as a credential on this connection, if any. */

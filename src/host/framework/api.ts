@@ -30,8 +30,7 @@ export async function serveApi(options: ApiOptions, dependencies: Dependencies) 
   const { listen = "127.0.0.1", hostname = reachableHost(listen) } = options;
   const { core, masters, platform, logger, namespaces, runtime } = dependencies;
   const tls = await openApiTls({ paths: options.tls ?? {}, isOptional: false }, logger);
-  // Proxied requests must not be authorized as this process.
-  const trust = tls === null ? null : withoutCertificate(trustFromEnvironment());
+  const trust = tls === null ? null : (trustFromEnvironment() ?? {});
   const server = new ApiServer({
     routes: mountWorkloadRoutes(core, () => runtime()?.core),
     leader: () => ({ isLeader: runtime()?.isLeader === true, address: runtime()?.leader }),
@@ -50,5 +49,5 @@ export async function serveApi(options: ApiOptions, dependencies: Dependencies) 
     tls?.files.stop();
     return server.close();
   };
-  return { address, url, probe: createProbe(trust), close };
+  return { address, url, probe: createProbe(trust && withoutCertificate(trust)), close };
 }

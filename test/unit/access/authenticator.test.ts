@@ -79,6 +79,7 @@ test("uses the fallback only for credentials that are not known locally", async 
 
 test.each<[RequestCredential, string]>([
   ["missing", "requires authentication"],
+  ["expired-certificate", "certificate or its CA has expired"],
   ["malformed", "neither Basic nor Bearer"],
   [basic("web", "wrong"), "unknown, expired or revoked"],
 ])("responds with 401 to %j, unless authentication is optional", async (credential, message) => {

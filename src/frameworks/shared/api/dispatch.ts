@@ -64,7 +64,7 @@ export async function dispatch(
     query,
     body,
     clientIp: clientIpOf(request),
-    credential: credentialOf(request),
+    credential: admission?.credential ?? credentialOf(request),
     origin: `${schemeOf(request)}://${headers.host ?? address}`,
   };
   return await callHandler(route, handle, apiRequest, isByPath ? admission?.rights : undefined, namespaces);

@@ -1,6 +1,9 @@
 // Proxies requests, including event streams, from a standby to the leader.
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { requestCluster, type Trust } from "../../../http/client.ts";
+import { authorizationFromEnvironment } from "../../../contract/auth/authorization-header.ts";
+import { peerCertificate } from "../../../contract/auth/request-credential.ts";
+import { requestCluster, type Trust, withoutCertificate } from "../../../http/client.ts";
+import { formatForwarded } from "../auth/forwarded-certificate.ts";
 import { PROXY_CONNECT_TIMEOUT_MS } from "./limits.ts";
 
 /** Marks a proxied request, which is never proxied again. */
@@ -15,6 +18,7 @@ const HOP_BY_HOP = [
 export interface ProxyOptions {
   /** The leader's `host:port`. */
   readonly to: string;
+  /** With this process's own client certificate, if it has one. Null for plain HTTP. */
   readonly trust: Trust | null;
   readonly body: Uint8Array;
 }
@@ -30,13 +34,19 @@ export function proxyRequest(
   { to, trust, body }: ProxyOptions,
 ): Promise<ProxyResult> {
   return new Promise((resolve) => {
+    const certificate = request.headers.authorization === undefined ? peerCertificate(request.socket) : null;
     const headers = {
       ...withoutHopByHop(request.headers),
+      ...(certificate && {
+        authorization: formatForwarded({ certificate, sender: authorizationFromEnvironment() }),
+      }),
       "content-length": body.length,
       [VIA_HEADER]: "tepui",
     };
     const options = { method: request.method ?? "GET", headers, agent: false as const };
-    const outgoing = requestCluster(`http://${to}${request.url ?? "/"}`, options, undefined, trust);
+    // A request without a credential must not be authenticated as this process.
+    const tls = trust === null || certificate !== null ? trust : withoutCertificate(trust);
+    const outgoing = requestCluster(`http://${to}${request.url ?? "/"}`, options, undefined, tls);
     let kind: "connect-failed" | "connection-lost" = "connect-failed";
     const timer = setTimeout(() => outgoing.destroy(new Error("connect timeout")), PROXY_CONNECT_TIMEOUT_MS);
     outgoing.once("socket", (socket) =>

@@ -1,7 +1,8 @@
 // The HTTP server for the frameworks' APIs. The leader handles requests, and standbys proxy them to it.
 
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
-import type { AddressInfo } from "node:net";
+import type { AddressInfo, Socket } from "node:net";
+import { describeCertificateFault } from "../../../contract/auth/request-credential.ts";
 import type { Trust } from "../../../http/client.ts";
 import { MemberThrottle, RETRY_AFTER_SECONDS } from "../../../http/member-throttle.ts";
 import { type AllowedHost, createOriginGuard, type OriginGuard } from "../../../http/origin-guard.ts";
@@ -49,7 +50,7 @@ export interface ApiServerOptions {
   readonly authorizer?: Authorizer;
   /** See the constructor of `Gate`. */
   readonly aclFramework?: string | null;
-  /** TLS settings for proxying to the leader. Null for plain HTTP. */
+  /** This process's TLS settings as a client, for proxying to the leader. Null for plain HTTP. */
   readonly trust?: Trust | null;
   readonly tls?: TlsPort;
   readonly allowedHosts?: readonly AllowedHost[];
@@ -110,6 +111,11 @@ export class ApiServer {
         resolve({ host, port: (this.#server.address() as AddressInfo).port });
       });
     });
+  }
+
+  /** Serves a connection from another port. */
+  accept(socket: Socket): void {
+    this.#server.emit("connection", socket);
   }
 
   async close(): Promise<void> {
@@ -188,6 +194,9 @@ export class ApiServer {
         }
         failure = notActive(respond);
       } else if (address !== undefined && !wasProxied) {
+        // The leader would see no certificate, and advise the client to log in.
+        const refusal = await this.#refusalOfCertificate(request);
+        if (refusal !== undefined) return refusal;
         const proxied = await proxyRequest(request, response, { to: address, trust, body });
         if (proxied.kind === "responded") return null;
         failure = message(502, `The leader at ${address} did not respond: ${proxied.reason}`);
@@ -227,6 +236,13 @@ export class ApiServer {
     if (handle === undefined) return match.route.framework;
     const options = { gate, throttle, namespaces, address: leader().address ?? "" };
     return () => dispatch(request, match, handle, { query, body }, options);
+  }
+
+  async #refusalOfCertificate(request: IncomingMessage): Promise<Reply | undefined> {
+    if (request.headers.authorization !== undefined || !describeCertificateFault(request.socket))
+      return undefined;
+    const admission = await this.#gate?.admit(request, "view", true);
+    return admission?.kind === "rejected" && admission.reply.status === 401 ? admission.reply : undefined;
   }
 
   async #refusalAtLimit({ client }: Rights, response: ServerResponse): Promise<Reply | undefined> {

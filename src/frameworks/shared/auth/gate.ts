@@ -3,12 +3,18 @@
 
 import type { IncomingMessage } from "node:http";
 import type { Membership } from "../../../contract/auth/namespaces.ts";
-import { requestCredential } from "../../../contract/auth/request-credential.ts";
+import {
+  describeCertificateFault,
+  peerCertificate,
+  requestCredential,
+} from "../../../contract/auth/request-credential.ts";
 import type { ServiceRule } from "../../../contract/auth/service-rules.ts";
+import { RequestError } from "../../runtime/errors.ts";
 import type { PlatformClock } from "../../sdk/platform.ts";
 import { VERDICT_CACHE_MS, VERDICTS_MAX } from "../api/limits.ts";
 import { message, type Reply } from "../api/reply.ts";
 import { createRejection, type Rejection } from "../definitions/rejection.ts";
+import { parseForwarded } from "./forwarded-certificate.ts";
 import { type Grant, type Permission, Rights } from "./rights.ts";
 
 /** The client's credential: its Authorization header, or else its TLS client certificate. */
@@ -22,6 +28,8 @@ export interface ClientCredential {
   };
   /** In place of both: how the masters described the client of an earlier request. */
   readonly holder?: string;
+  /** In place of all: this process's own credential. */
+  readonly isOwn?: true;
 }
 
 /** Asks the masters whether the client may perform an action. */
@@ -31,6 +39,8 @@ interface MastersVerdict {
   readonly status: number;
   /** The principal; absent on a cluster without authentication. */
   readonly name?: string;
+  /** Equal for clients with the same principal, role and memberships. Absent like `name`. */
+  readonly identity?: string;
   readonly isAllowed: boolean;
   readonly reason: string;
   /** Per-path rules, for `view_services` and `change_services`. Older masters do not send them. */
@@ -65,7 +75,7 @@ interface Verdict extends Grant, Pick<MastersVerdict, "role"> {
 
 export type Admission =
   | { readonly kind: "rejected"; readonly reply: Reply }
-  | { readonly kind: "admitted"; readonly rights: Rights };
+  | { readonly kind: "admitted"; readonly rights: Rights; readonly credential: ClientCredential };
 
 /** Used when a read request is allowed without consulting the `change_services` rules. */
 const NO_CHANGES: Grant = { rules: [], denial: "the request is read-only" };
@@ -86,8 +96,46 @@ export class Gate {
   /**
    * @param isByPath the route addresses individual services, jobs or secrets, so access to any path admits the request
    */
-  admit(request: IncomingMessage, permission: Permission, isByPath: boolean): Promise<Admission> {
-    return this.admitCredential(credentialOf(request), permission, isByPath);
+  async admit(request: IncomingMessage, permission: Permission, isByPath: boolean): Promise<Admission> {
+    const { credential, problem } = await this.#identify(request);
+    const admission = await this.admitCredential(credential, permission, isByPath);
+    return problem !== undefined && admission.kind === "rejected" && admission.reply.status === 401
+      ? { kind: "rejected", reply: unauthorized(problem) }
+      : admission;
+  }
+
+  /**
+   * Trusts a forwarded certificate only from a sender with this process's own identity, which could do all that this
+   * process can.
+   * @returns with `problem`, why the client is anonymous although it has a certificate
+   */
+  async #identify(
+    request: IncomingMessage,
+  ): Promise<{ credential: ClientCredential; problem?: string | undefined }> {
+    const { headers, socket } = request;
+    const forwarded = parseForwarded(headers.authorization);
+    if (forwarded === undefined) {
+      const problem = headers.authorization === undefined ? describeCertificateFault(socket) : undefined;
+      return { credential: credentialOf(request), problem };
+    }
+    const { certificate, sender: authorization } = forwarded;
+    const peer = peerCertificate(socket);
+    const standby =
+      authorization !== undefined ? { authorization } : peer === null ? {} : { certificate: peer };
+    const [sender, own] = await Promise.all([
+      this.#cachedVerdict(standby, [PATH_ACTIONS.view]),
+      this.#cachedVerdict({ isOwn: true }, [PATH_ACTIONS.view]),
+    ]);
+    if (own.identity !== undefined && sender.identity === own.identity)
+      return { credential: { certificate } };
+    const failed = [sender, own].find(({ status }) => status >= 500);
+    if (failed !== undefined) throw new RequestError(503, unavailableText(failed.reason));
+    const cause =
+      describeCertificateFault(socket) ?? "It must authenticate as the same principal as the leader";
+    return {
+      credential: {},
+      problem: `The leader does not trust the standby that forwarded your certificate. ${cause}`,
+    };
   }
 
   async admitCredential(
@@ -120,7 +168,7 @@ export class Gate {
       runAs,
       ...(holder && { holder }),
     });
-    return { kind: "admitted", rights };
+    return { kind: "admitted", rights, credential };
   }
 
   /** Whether the client may no longer change the path. False while the masters do not respond. */
@@ -135,8 +183,7 @@ export class Gate {
     let denied: Pick<Verdict, "rejection" | "denial"> = { rejection: null, denial: null };
     for (const action of requiredActions(permission, this.#framework)) {
       const { status, name = null, isAllowed, reason } = await this.#cachedVerdict(credential, action);
-      if (status === 401)
-        return failed({ ...message(401, reason), headers: { "WWW-Authenticate": 'Basic realm="tepui"' } });
+      if (status === 401) return failed(unauthorized(reason));
       if (status !== 200) return failed(authorizerUnavailable(reason));
       principal = name;
       if (isAllowed) continue;
@@ -184,7 +231,15 @@ export class Gate {
 }
 
 function authorizerUnavailable(reason: string): Reply {
-  return message(503, `Cannot authorize the request with the masters: ${reason}`);
+  return message(503, unavailableText(reason));
+}
+
+function unavailableText(reason: string): string {
+  return `Cannot authorize the request with the masters: ${reason}`;
+}
+
+function unauthorized(reason: string): Reply {
+  return { ...message(401, reason), headers: { "WWW-Authenticate": 'Basic realm="tepui"' } };
 }
 
 export function credentialOf(request: IncomingMessage): ClientCredential {

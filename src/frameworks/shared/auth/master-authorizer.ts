@@ -26,15 +26,15 @@ export function createMasterAuthorizer(
   const anonymous = platform.connect(trust && withoutCertificate(trust));
   const authenticated = platform.connect(trust);
   const route = { next: 0 };
-  return async ({ authorization, certificate, holder }, words) => {
+  return async ({ authorization, certificate, holder, isOwn = false }, words) => {
     const as = holder === undefined ? certificate : { holder };
-    const headers: Readonly<Record<string, string>> =
-      as !== undefined
-        ? identityHeaders(identity)
-        : authorization === undefined
-          ? {}
-          : { Authorization: authorization };
-    const transport = as === undefined ? anonymous : authenticated;
+    const usesOwn = isOwn || as !== undefined;
+    const headers: Readonly<Record<string, string>> = usesOwn
+      ? identityHeaders(identity)
+      : authorization === undefined
+        ? {}
+        : { Authorization: authorization };
+    const transport = usesOwn ? authenticated : anonymous;
     const client = new LeaderClient({
       masters,
       headers,
@@ -80,7 +80,9 @@ function parseVerdict(
       reason: "the masters are too old to authorize a forwarded client certificate",
     };
   const rules = services === undefined ? {} : { services };
-  const principal = typeof name === "string" ? { name, ...(holder === undefined ? {} : { holder }) } : {};
+  const identity = JSON.stringify([name, role, memberships]);
+  const principal =
+    typeof name === "string" ? { name, identity, ...(holder === undefined ? {} : { holder }) } : {};
   const member = memberships === undefined ? {} : { memberships, role };
   return { status, isAllowed: isAllowed === true, reason: String(reason), ...principal, ...rules, ...member };
 }
