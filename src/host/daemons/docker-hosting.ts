@@ -13,7 +13,7 @@ import {
 import { DockerApi, type DockerListeners } from "../../frameworks/docker/hosting/docker-api.ts";
 import type { DemandDiagnosis } from "../../frameworks/docker/lifecycle/overdue-starts.ts";
 import { createDialer } from "../../frameworks/docker/ports/dialer.ts";
-import { PortForwarder } from "../../frameworks/docker/ports/forwarder.ts";
+import { type ForwarderOptions, PortForwarder } from "../../frameworks/docker/ports/forwarder.ts";
 import { engineRoutes } from "../../frameworks/docker/routes.ts";
 import { systemRoutes } from "../../frameworks/docker/system/routes.ts";
 import { fetchWhy } from "../../frameworks/runtime/master-queries.ts";
@@ -39,6 +39,7 @@ export interface DockerHostingOptions
   /** The certificate of the services API. */
   readonly tlsFiles: LiveTlsFiles | undefined;
   readonly authorizer: Authorizer;
+  readonly spare: ForwarderOptions["spare"];
 }
 
 type Runtime = Pick<FrameworkRuntime<unknown, unknown>, "add" | "leader">;
@@ -58,7 +59,7 @@ export function hostDocker(options: DockerHostingOptions): DockerHosting {
   const store = new Store({ masters, name: DOCKER_STORE });
   const stopped = new AbortController();
   const dial = createDialer(connectToAgents({ masters, platform }), nodeClock);
-  const forwarder = new PortForwarder({ dial, clock: nodeClock, logger });
+  const forwarder = new PortForwarder({ dial, clock: nodeClock, logger, spare: options.spare });
   let runner: { readonly core: Engine | undefined } | undefined;
   let otherLeader = (): string | undefined => undefined;
   const api = new DockerApi({

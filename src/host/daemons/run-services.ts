@@ -13,6 +13,7 @@ import { JOBS_STORE } from "../../frameworks/jobs/place-task.ts";
 import { mountKubernetesRoutes } from "../../frameworks/kubernetes/api/routes.ts";
 import { Clusters } from "../../frameworks/kubernetes/hosting/clusters.ts";
 import { withGateway } from "../../frameworks/kubernetes/hosting/gateway.ts";
+import { followPortClaims } from "../../frameworks/runtime/claims.ts";
 import {
   fetchAgents,
   fetchPrincipal,
@@ -46,6 +47,7 @@ import { formatAddress } from "../../kernel/address.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import type { Readable, WhyReport } from "../../state/why.ts";
 import { reachableHost } from "../net/reachable-host.ts";
+import { SparePort } from "../net/spare-port.ts";
 import { nodeClock } from "../node/clock.ts";
 import { nodeRandom } from "../node/random.ts";
 import { type ApiTls, openApiTls } from "../tls/api-tls.ts";
@@ -58,6 +60,8 @@ export interface ServicesConfig {
   readonly definitions: DefinitionSettings;
   readonly listenHost: string;
   readonly port: number;
+  /** The API also has this port, while no workload publishes it. */
+  readonly sparePort?: number | undefined;
   /** The host name advertised to other processes and in the web UI. Derived from `listenHost` if omitted. */
   readonly advertisedHost?: string;
   /** Docker's Engine API is not served if omitted. */
@@ -111,6 +115,12 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
       explainDemand(await fetchWhy(masters, platform, demand, namespaceNameOf(role)), framework),
   });
   const advertisedHost = config.advertisedHost ?? reachableHost(config.listenHost);
+  const { listenHost: host, sparePort: port } = config;
+  const spare =
+    port && port !== config.port
+      ? new SparePort({ host, port, logger, accept: (socket) => api.accept(socket) })
+      : undefined;
+  const setClaimed = spare?.addPublisher();
   const docker =
     config.docker &&
     (await import("./docker-hosting.ts")).hostDocker({
@@ -126,6 +136,7 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
       publishedPorts,
       listenHost: config.listenHost,
       tlsFiles: tls?.files,
+      spare: spare && { port: spare.port, setPublished: spare.addPublisher() },
     });
   const api: ServicesApi = createServicesApi({
     otherRoutes: [
@@ -141,8 +152,7 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
     clock: nodeClock,
     logger,
     authorizer,
-    // Proxied requests must not be authorized as this process.
-    trust: tls === null ? null : withoutCertificate(trust),
+    trust: tls === null ? null : (trust ?? {}),
     tls: withGateway(docker?.api.sharePort(tls?.port) ?? tls?.port, kubernetes),
     allowedHosts: config.allowedHosts,
     verbosity: config.verbosity,
@@ -150,6 +160,10 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
   const address: string = formatAddress({ host: advertisedHost, port: await listen(api, config) });
   const scheme = tls === null ? "http" : "https";
   namespaces.start();
+  const stopped = new AbortController();
+  // An agent on this machine may need the port for a service or for the ingress.
+  if (spare && setClaimed)
+    void followPortClaims({ store, clock: nodeClock, logger }, spare.port, stopped.signal, setClaimed);
   const secrets = new SecretCache({
     store,
     clock: nodeClock,
@@ -197,6 +211,8 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
   return {
     address,
     async stop() {
+      stopped.abort();
+      await spare?.close();
       docker?.stop();
       kubernetes.close();
       secrets.stop();

@@ -44,6 +44,11 @@ export const settings: readonly Setting[] = [
     parse: parsePort,
   },
   {
+    flags: "--spare-port <port>",
+    description: "also serve the REST API on this port, while no container or service publishes it",
+    parse: parsePort,
+  },
+  {
     flags: "--hostname <host>",
     description: "hostname or IP address advertised to the other services processes",
     defaultText: "the bind address, or this machine's hostname",
@@ -100,6 +105,7 @@ export interface ServicesFlags extends TlsSettings {
   readonly master: readonly string[];
   readonly listen: string;
   readonly port: number;
+  readonly sparePort?: number;
   readonly hostname?: string;
   readonly dockerBuilderImage?: string;
   readonly dockerBuildkitImage?: string;
@@ -159,6 +165,7 @@ async function run(flags: ServicesFlags): Promise<void> {
     },
     listenHost: flags.listen,
     port: flags.port,
+    sparePort: flags.sparePort,
     ...(flags.hostname === undefined ? {} : { advertisedHost: flags.hostname }),
     ...((flags.dockerPort ?? flags.dockerSocket) === undefined
       ? {}

@@ -55,6 +55,7 @@ interface SavedPlan
     | "agentReconnectTimeout"
     | "encryptNetwork"
     | "servicesPort"
+    | "servicesSparePort"
   > {
   readonly install?: InstallOptions;
 }
@@ -119,7 +120,7 @@ export function setupCommand(): Command {
       flags: "--services-port <port>",
       description:
         "port of a new cluster's services API; with Marathon's 8080, containers cannot publish that port",
-      defaultText: `the masters' port plus ${SERVICES_PORT_OFFSET_WITH_DOCKER}, normally ${DEFAULT_PORTS.api + SERVICES_PORT_OFFSET_WITH_DOCKER}`,
+      defaultText: `the masters' port plus ${SERVICES_PORT_OFFSET_WITH_DOCKER}, normally ${DEFAULT_PORTS.api + SERVICES_PORT_OFFSET_WITH_DOCKER}, and ${DEFAULT_PORTS.services} until a workload publishes it`,
       variable: "TEPUI_SETUP_SERVICES_PORT",
       parse: parsePort,
     },
@@ -164,6 +165,7 @@ async function setup(name: string, flags: SetupFlags): Promise<void> {
     agentReconnectTimeout: isNew ? AGENT_RECONNECT_SECONDS : existing.agentReconnectTimeout,
     encryptNetwork: flags.encryptNetwork === true || existing.encryptNetwork,
     servicesPort: isNew ? newServicesPort(flags, masters, agents) : existing.servicesPort,
+    servicesSparePort: isNew ? newSparePort(flags, masters, agents) : existing.servicesSparePort,
     initialMembers: isNew ? masters : null,
   };
   if (added.masters.length > 0 && masters.length % 2 === 0)
@@ -238,19 +240,43 @@ function newServicesPort(
     throw new Error("--services-port does not apply to masters on a loopback address");
   }
   const port = flags.servicesPort ?? first.address.port + SERVICES_PORT_OFFSET_WITH_DOCKER;
-  const taken = [
-    ...[...masters, ...agents].map(({ address }) => formatAddress(address)),
-    ...masters.map(raftAddressOf),
-  ];
-  const isTaken = masters.some(({ address }) => taken.includes(formatAddress({ ...address, port })));
-  if (isTaken || port === 0 || port === DEFAULT_PORTS.docker)
+  if (isTaken(port, masters, agents) || port === 0 || port === DEFAULT_PORTS.docker)
     throw new Error(`the services API cannot use port ${port}: choose another with --services-port`);
   return port;
 }
 
+/** Marathon's clients, and scripts for earlier releases, expect the API on 8080. */
+function newSparePort(
+  flags: SetupFlags,
+  masters: readonly Machine[],
+  agents: readonly Machine[],
+): number | undefined {
+  const port = DEFAULT_PORTS.services;
+  const isNeeded = flags.servicesPort === undefined && !masters.every(isLocalMachine);
+  return isNeeded && !isTaken(port, masters, agents) ? port : undefined;
+}
+
+/** Whether a master or an agent has the port on a master's machine. */
+function isTaken(port: number, masters: readonly Machine[], agents: readonly Machine[]): boolean {
+  const taken = [
+    ...[...masters, ...agents].map(({ address }) => formatAddress(address)),
+    ...masters.map(raftAddressOf),
+  ];
+  return masters.some(({ address }) => taken.includes(formatAddress({ ...address, port })));
+}
+
 function savePlan(
   dir: string,
-  { masters, agents, region, preemption, agentReconnectTimeout, encryptNetwork, servicesPort }: ClusterPlan,
+  {
+    masters,
+    agents,
+    region,
+    preemption,
+    agentReconnectTimeout,
+    encryptNetwork,
+    servicesPort,
+    servicesSparePort,
+  }: ClusterPlan,
   install: InstallOptions,
 ): Promise<void> {
   const saved: SavedPlan = {
@@ -261,6 +287,7 @@ function savePlan(
     agentReconnectTimeout,
     encryptNetwork,
     servicesPort,
+    servicesSparePort,
     ...(Object.keys(install).length > 0 && { install }),
   };
   return write(dir, { "machines.json": `${JSON.stringify(saved, null, 2)}\n` });

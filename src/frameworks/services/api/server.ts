@@ -40,7 +40,7 @@ export interface LocalServicesApi {
   request(request: LocalRequest): Promise<Reply>;
 }
 
-export interface ServicesApi extends LocalServicesApi, Pick<ApiServer, "listen" | "close"> {}
+export interface ServicesApi extends LocalServicesApi, Pick<ApiServer, "listen" | "accept" | "close"> {}
 
 /** The server does not accept connections until `listen` is called. */
 export function createServicesApi(options: ServicesApiOptions): ServicesApi {
@@ -89,6 +89,7 @@ export function createServicesApi(options: ServicesApiOptions): ServicesApi {
     services: current,
     request: (request) => server.request(request),
     listen: (host, port) => server.listen(host, port),
+    accept: (socket) => server.accept(socket),
     close() {
       events.endAll();
       return server.close();

@@ -1,4 +1,5 @@
 // Published ports, with real sockets and a real agent's tunnel. Servers on the loopback interface stand for containers.
+
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer } from "node:net";
@@ -8,12 +9,15 @@ import type { Agent } from "../../../../src/agents/agent-types.ts";
 import { startAgentHttp } from "../../../../src/agents/http/server.ts";
 import type { PublishedPort } from "../../../../src/frameworks/docker/model.ts";
 import { createDialer } from "../../../../src/frameworks/docker/ports/dialer.ts";
-import { PortForwarder } from "../../../../src/frameworks/docker/ports/forwarder.ts";
+import { type ForwarderOptions, PortForwarder } from "../../../../src/frameworks/docker/ports/forwarder.ts";
 import { NAMESPACE_PUBLISHED_PORTS_MAX } from "../../../../src/frameworks/docker/ports/limits.ts";
+import { PORTS_TABLE } from "../../../../src/frameworks/docker/ports/model.ts";
 import { PublishedPorts } from "../../../../src/frameworks/docker/ports/ports.ts";
 import { parsePortRanges } from "../../../../src/frameworks/docker/ports/ranges.ts";
 import { openTables } from "../../../../src/frameworks/docker/state/tables.ts";
+import { followPortClaims } from "../../../../src/frameworks/runtime/claims.ts";
 import { AgentClient } from "../../../../src/frameworks/sdk/agent/client.ts";
+import { SparePort } from "../../../../src/host/net/spare-port.ts";
 import { nodeClock } from "../../../../src/host/node/clock.ts";
 import { nodeRandom } from "../../../../src/host/node/random.ts";
 import { silentLogger } from "../../../../src/kernel/ports.ts";
@@ -33,10 +37,10 @@ function request(more: Partial<PublishedPort> = {}): PublishedPort {
 }
 
 /** One services process. */
-function startProcess(store: MemoryStore) {
+function startProcess(store: MemoryStore, spare?: ForwarderOptions["spare"]) {
   const stopped = new AbortController();
   const dial = createDialer(new AgentClient(null, async () => ({})), nodeClock);
-  const forwarder = new PortForwarder({ dial, clock: fastClock, logger: silentLogger });
+  const forwarder = new PortForwarder({ dial, clock: fastClock, logger: silentLogger, spare });
   void forwarder.follow(store, stopped.signal);
   onTestFinished(() => stopped.abort());
   async function lead(allowed = "1024-65535"): Promise<PublishedPorts> {
@@ -181,4 +185,55 @@ test("a namespace has at most NAMESPACE_PUBLISHED_PORTS_MAX ports", async () => 
   await expect(reserveMany(NAMESPACE_PUBLISHED_PORTS_MAX + 1)).rejects.toThrow(
     "NAMESPACE_PUBLISHED_PORTS_MAX",
   );
+});
+
+/** An API that responds with "api" on a port that was free. */
+async function startSparePort() {
+  const probe = createServer().listen(0, HOST);
+  await once(probe, "listening");
+  const { port } = probe.address() as AddressInfo;
+  probe.close();
+  const spare = new SparePort({
+    host: HOST,
+    port,
+    logger: silentLogger,
+    accept: (socket) => socket.end("api"),
+  });
+  onTestFinished(() => spare.close());
+  const isApi = async () => (await text(connect(port, HOST)).catch(() => "")) === "api";
+  return { spare, port, isApi };
+}
+
+test("the API has its spare port except while a container publishes it", async () => {
+  const { spare, port, isApi } = await startSparePort();
+  const ports = await startProcess(new MemoryStore(), { port, setPublished: spare.addPublisher() }).lead();
+  await expect.poll(isApi).toBe(true);
+  await ports.reserve("shop", "dns", [request({ hostPort: port, protocol: "udp" })]);
+  expect(await isApi()).toBe(true);
+  await ports.release("shop", "dns");
+  expect(await ports.reserve("shop", "web", [request({ hostPort: port })])).toMatchObject([
+    { hostPort: port },
+  ]);
+  expect(await isApi()).toBe(false);
+  await ports.release("shop", "web");
+  await expect.poll(isApi).toBe(true);
+});
+
+test("a standby gives its spare port up too, and so does a process whose services claim it", async () => {
+  const { spare, port, isApi } = await startSparePort();
+  const [docker, services, stopped] = [new MemoryStore(), new MemoryStore(), new AbortController()];
+  onTestFinished(() => stopped.abort());
+  const options = { store: services, clock: fastClock, logger: silentLogger };
+  void followPortClaims(options, port, stopped.signal, spare.addPublisher());
+  startProcess(docker, { port, setPublished: spare.addPublisher() });
+  const published = { ports: [request({ hostPort: port })], backends: [] };
+  for (const [store, key, value] of [
+    [docker, `${PORTS_TABLE}/shop/web`, published],
+    [services, "claims/shop/web", { ports: [`${port}`] }],
+  ] as const) {
+    await expect.poll(isApi).toBe(true);
+    await store.change({ put: { [key]: JSON.stringify(value) } });
+    await expect.poll(isApi).toBe(false);
+    await store.change({ delete: [key] });
+  }
 });
