@@ -82,6 +82,7 @@ const isExecutor: Check = (value) => isObject(value) && isId(value.executor_id);
 const isGroup: Check = (value) => Array.isArray(value) && value.length > 0 && value.every(isTask);
 const isFramework: Check = (value) => isObject(value) && isId(value.id);
 const isStrings: Check = (value) => Array.isArray(value) && value.every(isString);
+const isObjects: Check = (value) => Array.isArray(value) && value.every(isObject);
 const isStringOrNull: Check = (value) => value === null || isString(value);
 
 const isVolumes: Check = (value) => Array.isArray(value) && value.every(isVolume);
@@ -147,6 +148,13 @@ const toAgentFields: Readonly<Record<string, Readonly<Record<string, Check>>>> =
   "shutdown-executor": executorFields,
   "shutdown-framework": { frameworkId: isString },
   volumes: { registration: isString, asOf: isNumber, volumes: isVolumes },
+  "volume-changes": {
+    asOf: isNumber,
+    volumes: isVolumes,
+    removed: isObjects,
+    converted: isObjects,
+    unconverted: isObjects,
+  },
   policy: { namespace: isString, policy: (value) => value === null || isPolicy(value) },
   revoked: { certificates: isStrings },
   "network-config": {

@@ -16,6 +16,7 @@ export function toResumeFrame(frame: RegisterAgent, { agentId, registration }: R
     agentId,
     registration,
     digest: digest.value(),
+    ...(frame.takesVolumeChanges === true && { takesVolumeChanges: true }),
     ...(instance !== undefined && { instance }),
     ...(takesAdmission !== undefined && { takesAdmission }),
     ...(takesBackups !== undefined && { takesBackups }),

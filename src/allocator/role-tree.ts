@@ -5,7 +5,7 @@ import { roleOf } from "./lookups.ts";
 import type { AllocatorState, RoleEntry } from "./model.ts";
 import { isPlain, traitsOf } from "./resources/metadata.ts";
 import { addQuantities, type Quantities, subtractQuantities } from "./resources/quantities.ts";
-import { NO_RESOURCES, type Resource, type Resources } from "./resources/resources.ts";
+import { compareKeys, NO_RESOURCES, type Resource, type Resources } from "./resources/resources.ts";
 
 const SEPARATOR = "/";
 
@@ -70,16 +70,33 @@ export function subtractFromRole(s: AllocatorState, role: RoleName, resources: R
 
 /** Updates the roles after an agent's unallocated resources changed from `before` to `now`. */
 export function replaceReservedFree(s: AllocatorState, before: Resources, after: Resources): void {
-  for (const [role, resource] of reservedIn(after)) {
+  const [removed, added] = withoutCommonScalars(before, after);
+  for (const [role, resource] of reservedIn(added)) {
     ensureRole(s, role);
     for (const ancestor of withAncestors(role)) addQuantities(roleOf(s, ancestor).reservedFree, [resource]);
   }
-  const previouslyReserved = reservedIn(before);
+  const previouslyReserved = reservedIn(removed);
   for (const [role, resource] of previouslyReserved) {
     for (const ancestor of withAncestors(role))
       subtractQuantities(roleOf(s, ancestor).reservedFree, [resource]);
   }
   for (const [role] of previouslyReserved) if (s.roles.has(role)) removeRoleIfUnused(s, role);
+}
+
+/** An agent may have hundreds of volumes, of which a change affects few. Both lists are sorted. */
+function withoutCommonScalars(a: Resources, b: Resources): readonly [Resources, Resources] {
+  const [onlyA, onlyB]: [Resource[], Resource[]] = [[], []];
+  let index = 0;
+  for (const left of a) {
+    let right = b[index];
+    while (right !== undefined && right !== left && compareKeys(right, left) <= 0) {
+      onlyB.push(right);
+      right = b[++index];
+    }
+    if (right === left && left.value.kind === "scalar") index++;
+    else onlyA.push(left);
+  }
+  return [onlyA, onlyB.concat(b.slice(index))];
 }
 
 function reservedIn(resources: Resources): readonly (readonly [RoleName, Resource])[] {

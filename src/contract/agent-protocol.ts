@@ -134,6 +134,8 @@ export interface RegisterAgent {
   readonly tasksPerRunMax?: number;
   /** The agent supports `volumes` frames. Older agents close the connection on one. */
   readonly takesVolumes?: boolean;
+  /** The agent supports `volume-changes` frames. */
+  readonly takesVolumeChanges?: boolean;
   /** The agent changes the networks of running containers, and confirms barriers. */
   readonly takesNetworkChanges?: boolean;
   /** The agent supports `drain` frames. */
@@ -191,6 +193,7 @@ export interface ResumeAgent
   readonly registration: number;
   /** The `WorkloadDigest` of what `register` would list. */
   readonly digest: number;
+  readonly takesVolumeChanges?: boolean;
 }
 
 /** What every agent that resumes supports. Add a later feature to `ResumeAgent` instead. */
@@ -273,6 +276,7 @@ export type ToAgent =
   /** The framework was removed: kill its executors and tasks, and drop its updates. */
   | { readonly kind: "shutdown-framework"; readonly frameworkId: string }
   | AgentVolumes
+  | AgentVolumeChanges
   | NetworkConfigFrame
   | NetworkChangesFrame
   | ImageOrder
@@ -296,9 +300,9 @@ export type ToAgent =
   | { readonly kind: "ping"; readonly silenceMsMax?: number };
 
 /**
- * All persistent volumes that the agent should have. Sent on every registration and whenever a volume or a
- * reservation changes, before the tasks that use it. The agent creates a directory for each new volume, and destroys unlisted
- * volumes with their data. Requires `takesVolumes`.
+ * All persistent volumes that the agent should have. Sent on every registration, and to an agent without
+ * `takesVolumeChanges` also after a volume or a reservation has changed. The agent creates a directory for each new volume,
+ * and destroys unlisted volumes with their data. Requires `takesVolumes`.
  */
 export interface AgentVolumes {
   readonly kind: "volumes";
@@ -315,6 +319,20 @@ export interface AgentVolumes {
   readonly volumes: readonly AgentVolume[];
   /** The dynamic reservations and volumes, if any. The agent only saves them, for its inventory. */
   readonly converted?: readonly Resource[];
+}
+
+/**
+ * How the list differs from what the earlier frames on this connection have said. It precedes the tasks that use its
+ * volumes. Requires `takesVolumeChanges`.
+ */
+export interface AgentVolumeChanges extends Pick<AgentVolumes, "asOf"> {
+  readonly kind: "volume-changes";
+  /** The volumes that are new, or have another label or size. */
+  readonly volumes: readonly AgentVolume[];
+  readonly removed: readonly Pick<AgentVolume, "role" | "id">[];
+  /** Each replaces the resource that differs from it only in its value. */
+  readonly converted: readonly Resource[];
+  readonly unconverted: readonly Resource[];
 }
 
 /** The DNS servers that resolve task names. */

@@ -7,6 +7,7 @@ import type { ContainerInfo, Offer, Parameter, Resource, TaskInfo, Volume } from
 
 /** The disk space that a new volume reserves unless its request has a size. */
 export const VOLUME_SIZE_MB_DEFAULT = 128;
+export const VOLUMES_PER_TASK_MAX = 64;
 const VOLUME_SIZE_MB_MAX = 2 ** 30;
 const VOLUME_NAME_CHARACTERS_MAX = 200;
 const VOLUME_NAME = /^(?:[A-Za-z0-9][\w.-]*\/)?[A-Za-z0-9][\w.-]*$/;
@@ -85,6 +86,12 @@ export interface VolumeListing {
   readonly volumes: readonly VolumeInfo[];
   /** The ids of the agents whose version has no named volumes. */
   readonly unsupportedAgents: readonly string[];
+  /** The agents that take fewer new volumes than a task may mount: only `count`, from the namespace or else from anyone. */
+  readonly crowdedAgents?: readonly {
+    readonly agentId: string;
+    readonly namespace?: string;
+    readonly count: number;
+  }[];
   /** The principals that run the built-in services and jobs; normally one. */
   readonly servicesOwners?: readonly string[];
   /** Only with `?shared=true`. */
@@ -285,17 +292,34 @@ function mountVolume(value: string): VolumeRequest | null {
 type VolumeNeed = Pick<VolumeRequest, "name" | "sizeMb">;
 type Location = Pick<VolumeInfo, "agentId" | "hostname" | "reason" | "namespace">;
 
+export const NO_ROOM_FOR_VOLUMES = "at its limit of volumes, or at the namespace's share of it";
+
+/** Returns the ids of the agents that cannot take `count` more volumes for a task in the role. */
+export function agentsWithoutRoom(
+  crowded: VolumeListing["crowdedAgents"] = [],
+  role: string,
+  count: number,
+): readonly string[] {
+  const [own] = role.split("/");
+  return crowded.flatMap(({ agentId, namespace = own, count: room }) =>
+    namespace === own && room < count ? agentId : [],
+  );
+}
+
 /** Decides which offers suit a task with named volumes. Create one for each batch of offers. */
 export class VolumePlacement {
   readonly #locations: Map<string, Location> | undefined;
   readonly #unsupportedAgents: ReadonlySet<string>;
   /** The disk space of the volumes claimed so far, by agent. */
   readonly #claimedMb = new Map<string, number>();
+  readonly #claimedCounts = new Map<string, number>();
+  readonly #crowdedAgents: VolumeListing["crowdedAgents"];
 
   /** @param listing the framework's own volumes; undefined if they could not be read */
   constructor(listing: VolumeListing | undefined) {
     this.#locations = listing && new Map(listing.volumes.map((volume) => [volume.name, volume]));
     this.#unsupportedAgents = new Set(listing?.unsupportedAgents);
+    this.#crowdedAgents = listing?.crowdedAgents;
   }
 
   /** Returns why a task with these volumes cannot launch on the offer, or null if it can. */
@@ -310,11 +334,15 @@ export class VolumePlacement {
         return location.reason ?? `Volume "${name}" is on agent ${location.hostname}`;
     }
     if (this.#unsupportedAgents.has(agentId)) return "The agent's version does not support named volumes";
-    const neededMb = this.#newSizeMb(resolved);
+    const added = this.#newSizes(resolved);
+    if (added.length === 0) return null;
+    const role = offer.resources?.[0]?.allocation_info?.role ?? "";
+    const count = added.length + (this.#claimedCounts.get(agentId) ?? 0);
+    if (agentsWithoutRoom(this.#crowdedAgents, role, count).includes(agentId))
+      return `The agent is ${NO_ROOM_FOR_VOLUMES}`;
+    const neededMb = sumOf(added);
     const freeMb = unreservedDiskMb(offer.resources ?? []) - (this.#claimedMb.get(agentId) ?? 0);
-    return neededMb === 0 || neededMb <= freeMb
-      ? null
-      : `A new volume needs ${neededMb} MB of unreserved disk`;
+    return neededMb <= freeMb ? null : `A new volume needs ${neededMb} MB of unreserved disk`;
   }
 
   /** Records a launch, so that later tasks follow the volumes that it creates. */
@@ -322,7 +350,9 @@ export class VolumePlacement {
     const { agent_id, hostname } = offer;
     const requests = this.#resolve(given, offer);
     const agentId = agent_id.value;
-    this.#claimedMb.set(agentId, (this.#claimedMb.get(agentId) ?? 0) + this.#newSizeMb(requests));
+    const added = this.#newSizes(requests);
+    this.#claimedMb.set(agentId, (this.#claimedMb.get(agentId) ?? 0) + sumOf(added));
+    this.#claimedCounts.set(agentId, (this.#claimedCounts.get(agentId) ?? 0) + added.length);
     for (const { name } of requests) {
       if (this.#locations?.has(name) === false) this.#locations.set(name, { agentId, hostname });
     }
@@ -342,11 +372,15 @@ export class VolumePlacement {
     });
   }
 
-  #newSizeMb(requests: readonly VolumeNeed[]): number {
+  #newSizes(requests: readonly VolumeNeed[]): readonly number[] {
     const missing = requests.filter(({ name }) => this.#locations?.has(name) !== true);
     const sizes = new Map(missing.map(({ name, sizeMb }) => [name, sizeMb ?? VOLUME_SIZE_MB_DEFAULT]));
-    return [...sizes.values()].reduce((all, each) => all + each, 0);
+    return [...sizes.values()];
   }
+}
+
+function sumOf(sizes: readonly number[]): number {
+  return sizes.reduce((all, each) => all + each, 0);
 }
 
 function unreservedDiskMb(resources: readonly Resource[]): number {

@@ -16,15 +16,12 @@ export function volumesAfter(
   converted: Resources,
   stamp: number,
 ): readonly AgentVolume[] | undefined {
-  const created = volumesIn(converted);
-  if (created.length === 0 && volumesIn(consumed).length === 0) return before;
-  const retained = new Set(created.map(volumeKey));
-  const gone = new Set(volumesIn(consumed).map(volumeKey));
-  const left = (before ?? []).filter(
-    (volume) => !gone.has(volumeKey(volume)) || retained.has(volumeKey(volume)),
-  );
-  const known = new Set(left.map(volumeKey));
-  const fresh = created.filter((volume) => !known.has(volumeKey(volume)));
+  const [created, gone] = [volumesIn(converted), volumesIn(consumed)];
+  if (created.length === 0 && gone.length === 0) return before;
+  const isAmong = (volumes: typeof created, { role, id }: (typeof created)[number]) =>
+    volumes.some((each) => each.id === id && each.role === role);
+  const left = (before ?? []).filter((volume) => !isAmong(gone, volume) || isAmong(created, volume));
+  const fresh = created.filter((volume) => !isAmong(left, volume));
   return [...left, ...fresh.map((volume) => ({ ...volume, since: stamp }))];
 }
 

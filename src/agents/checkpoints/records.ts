@@ -227,7 +227,7 @@ export interface VolumeRecord {
 /** The agent registration under which the cluster knows the volumes. */
 export interface RegistrationRecord {
   readonly registration: string;
-  /** As in the master's latest list. */
+  /** Only from older releases. Each of these resources now has a record of its own. */
   readonly converted?: readonly Resource[];
 }
 
@@ -263,6 +263,7 @@ export type StoredRecord =
   | SandboxRecord
   | VolumeRecord
   | RegistrationRecord
+  | Resource
   | MachineIdentity
   | NamespacePolicy
   | CompletedRecord;

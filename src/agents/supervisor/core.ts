@@ -32,6 +32,7 @@ import {
 } from "../checkpoints/records.ts";
 import type { ContainerExit, RuntimeName } from "../runtime.ts";
 import { History } from "../views/history.ts";
+import { replaceConverted } from "../volumes/converted.ts";
 import { type AgentCounters, createCounters } from "./counters.ts";
 import { Deadlines } from "./deadlines.ts";
 import type { Effect } from "./effects.ts";
@@ -110,8 +111,8 @@ export interface Core {
   readonly volumes: Map<string, VolumeRecord>;
   /** The registration named in the master's last `volumes` frame; null before the first one. */
   registration: string | null;
-  /** The reservations and volumes in that frame. */
-  converted: readonly Resource[];
+  /** The reservations and volumes as the master has listed them, by the key of their record. */
+  readonly converted: Map<string, Resource>;
   /** Paths of the volumes that are being created or removed. */
   readonly volumesBusy: Set<string>;
   /** The volumes that had no room left at their last measurement. Not checkpointed. */
@@ -164,7 +165,7 @@ export function createCore(settings: SupervisorSettings, random: Random, logger:
     counters: createCounters(),
     volumes: new Map(),
     registration: null,
-    converted: [],
+    converted: new Map(),
     volumesBusy: new Set(),
     fullVolumes: new WeakSet(),
     attaching: new Set(),
@@ -190,6 +191,10 @@ export function createCore(settings: SupervisorSettings, random: Random, logger:
  */
 export function loadRecords(core: Core, records: ReadonlyMap<string, unknown>): void {
   for (const [key, record] of records) loadRecord(core, key, record);
+  const { registration, converted } = (records.get(REGISTRATION_KEY) ?? {}) as Partial<RegistrationRecord>;
+  if (registration === undefined || converted === undefined) return;
+  replaceConverted(core, converted);
+  saveRegistration(core, registration);
 }
 
 function loadRecord(core: Core, key: string, record: unknown): void {
@@ -200,7 +205,8 @@ function loadRecord(core: Core, key: string, record: unknown): void {
   else if (kind === "policy") core.policies.set(key.slice(kind.length + 1), record as NamespacePolicy);
   else if (kind === "task") indexTask(core, record as TaskRecord);
   else if (key === MACHINE_IDENTITY_KEY) core.registeredMachine = record as MachineIdentity;
-  else if (key === REGISTRATION_KEY) loadRegistration(core, record as RegistrationRecord);
+  else if (key === REGISTRATION_KEY) core.registration = (record as RegistrationRecord).registration;
+  else if (kind === "converted") core.converted.set(key, record as Resource);
   else if (kind === "volume") core.volumes.set((record as VolumeRecord).path, record as VolumeRecord);
   else if (kind === "past")
     core.history.restore(Number(key.slice(kind.length + 1)), record as CompletedRecord);
@@ -292,14 +298,9 @@ export function forgetVolume(core: Core, path: string): void {
   core.dirty.set(volumeKey(path), null);
 }
 
-export function saveRegistration(core: Core, record: RegistrationRecord): void {
-  loadRegistration(core, record);
-  core.dirty.set(REGISTRATION_KEY, record);
-}
-
-function loadRegistration(core: Core, { registration, converted = [] }: RegistrationRecord): void {
+export function saveRegistration(core: Core, registration: string): void {
   core.registration = registration;
-  core.converted = converted;
+  core.dirty.set(REGISTRATION_KEY, { registration });
 }
 
 function indexContainer(core: Core, container: ContainerRecord): void {

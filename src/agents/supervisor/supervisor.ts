@@ -15,6 +15,7 @@ import { replacePolicies, setPolicy } from "../policy/policies.ts";
 import { checkMoves } from "../volumes/moves/local-moves.ts";
 import { infoWithFormerIds, reportRetained } from "../volumes/retained.ts";
 import {
+  applyVolumeChanges,
   applyVolumeList,
   onVolumeCreated,
   onVolumeFailed,
@@ -234,6 +235,10 @@ function handleFrame(core: Core, frame: MasterFrame): void {
       applyVolumeList(core, frame);
       checkMoves(core);
       return;
+    case "volume-changes":
+      applyVolumeChanges(core, frame);
+      checkMoves(core);
+      return;
     case "policy":
       setPolicy(core, frame.namespace, frame.policy, frame.since);
       return;
@@ -333,6 +338,7 @@ export function buildRegistration(core: Core, version: string): RegisterAgent {
     version,
     tasksPerRunMax: TASKS_PER_RUN_MAX,
     takesVolumes: true,
+    takesVolumeChanges: true,
     takesNetworkChanges: true,
     drains: true,
     takesGroups: true,

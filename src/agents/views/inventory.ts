@@ -35,7 +35,7 @@ function* networkItems(table: NetworkTable | undefined): Generator<InventoryItem
 }
 
 function* storageItems(core: Core): Generator<InventoryItem> {
-  for (const resource of core.converted) yield { type: "resource", resource };
+  for (const resource of core.converted.values()) yield { type: "resource", resource };
   for (const record of core.volumes.values()) {
     const { phase, identity, named } = record;
     if (phase !== "removing" && !isIncoming(record))

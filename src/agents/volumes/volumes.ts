@@ -2,11 +2,11 @@
 // before its directory is created or removed, so that an interrupted operation resumes after a restart. A volume in use
 // is never removed, and a container starts only after its volumes exist.
 
-import type { AgentVolumes } from "../../contract/agent-protocol.ts";
+import type { AgentVolumeChanges, AgentVolumes } from "../../contract/agent-protocol.ts";
 import type { AgentVolume } from "../../contract/agent-volume.ts";
 import { assertNever } from "../../kernel/assert.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
-import { ok, type Result } from "../../kernel/result.ts";
+import { ok } from "../../kernel/result.ts";
 import { isSameVolume, isTerminal, type VolumeIdentity, type VolumeRecord } from "../checkpoints/records.ts";
 import { VOLUME_RETRY_MS } from "../limits.ts";
 import { launchPolicy } from "../policy/launch-policy.ts";
@@ -20,6 +20,7 @@ import {
   tasksIn,
 } from "../supervisor/core.ts";
 import { assignGpus } from "../supervisor/gpus.ts";
+import { changeConverted, replaceConverted } from "./converted.ts";
 import { locateVolume, type VolumeLocation, type VolumeUse, volumeSizes } from "./paths.ts";
 
 /** The role that the masters reserve named volumes for. */
@@ -28,37 +29,90 @@ export const NAMED_VOLUMES_ROLE = "-volumes";
 type DesiredVolume = VolumeIdentity & VolumeLocation & { readonly limitMb: number | undefined };
 
 /** Applies the master's authoritative list. Volumes that it no longer contains are destroyed. */
-export function applyVolumeList(core: Core, { registration, asOf, volumes, converted }: AgentVolumes): void {
-  if (core.registration !== registration) retainAllVolumes(core);
-  if (
-    core.registration !== registration ||
-    JSON.stringify(converted ?? []) !== JSON.stringify(core.converted)
-  )
-    saveRegistration(core, { registration, ...(converted && { converted }) });
-  for (const record of core.volumes.values()) {
-    const isAdopted =
-      record.phase === "kept" &&
-      volumes.some((each) => each.isAdopted === true && isSameVolume(each, record.identity));
-    if (isAdopted || record.knownBy === registration) reactivate(core, record);
+export function applyVolumeList(core: Core, list: AgentVolumes): void {
+  const { registration, converted = [] } = list;
+  if (core.registration !== registration) {
+    retainAllVolumes(core);
+    saveRegistration(core, registration);
   }
+  replaceConverted(core, converted);
+  for (const record of core.volumes.values()) if (record.knownBy === registration) reactivate(core, record);
+  converge(core, list, [...core.volumes.values()], () => true);
+}
+
+/** Has the effect of the whole list, but affects only the volumes that the frame names. */
+export function applyVolumeChanges(core: Core, changes: AgentVolumeChanges): void {
+  changeConverted(core, changes.converted, changes.unconverted);
+  const mentioned = [...changes.volumes, ...changes.removed];
+  const [ids, keys] = [new Set(mentioned.map(({ id }) => id)), new Set(mentioned.map(keyOf))];
+  const records = [...core.volumes.values()].filter(
+    ({ identity, next }) => ids.has(identity.id) || (next !== null && ids.has(next.id)),
+  );
+  converge(core, changes, records, (record) => keys.has(keyOf(expectedAt(record))));
+}
+
+/**
+ * @param records at least those with the id of a listed volume
+ * @param isCovered whether the list would have the record's volume if that still existed
+ */
+function converge(
+  core: Core,
+  { asOf, volumes }: Pick<AgentVolumes, "asOf" | "volumes">,
+  records: readonly VolumeRecord[],
+  isCovered: (record: VolumeRecord) => boolean,
+): void {
+  const listed = new Map(volumes.map((volume) => [keyOf(volume), volume]));
+  for (const record of records) {
+    const volume = record.phase === "kept" ? listed.get(keyOf(record.identity)) : undefined;
+    if (volume?.isAdopted === true && isSameVolume(volume, record.identity)) reactivate(core, record);
+  }
+  const desired = locateAll(core, volumes, records);
+  for (const record of records)
+    if (!desired.has(record.path) && isCovered(record)) handleUnlisted(core, record, asOf);
+  for (const volume of desired.values()) {
+    updateLimit(core, volume);
+    ensureVolume(core, volume, asOf);
+  }
+  const ensured = [...desired.keys()].flatMap((path) => core.volumes.get(path) ?? []);
+  for (const record of new Set([...records, ...ensured]))
+    updateLabels(core, record, listed.get(keyOf(record.identity)));
+}
+
+/** An existing volume keeps its location, even if the agent's disks were reconfigured. @returns the volumes by path */
+function locateAll(
+  core: Core,
+  volumes: readonly AgentVolume[],
+  records: readonly VolumeRecord[],
+): ReadonlyMap<string, DesiredVolume> {
+  const ready = new Map(
+    records.flatMap((each) => (each.phase === "ready" ? [[keyOf(each.identity), each]] : [])),
+  );
+  const ids = new Set(volumes.map(({ id }) => id));
+  const sizes = volumeSizes(
+    [...core.converted.values()].filter(({ disk }) => ids.has(disk?.persistence?.id ?? "")),
+  );
   const desired = new Map<string, DesiredVolume>();
-  const sizes = volumeSizes(converted ?? []);
   for (const volume of volumes) {
-    const location = findLocation(core, volume);
+    const record = ready.get(keyOf(volume));
+    const exists = record !== undefined && isSameVolume(record.identity, volume);
+    const location = exists ? ok(record) : locateVolume(volume, core.settings.info.resources ?? []);
     if (location.ok) {
       const { path, mounted } = location.value;
       const limitMb = limitOf(volume, core.volumes.get(path), mounted ? undefined : sizes(volume));
       desired.set(path, { ...identityOf(volume), path, mounted, limitMb });
     } else core.logger.error("volume rejected", { role: volume.role, id: volume.id, reason: location.error });
   }
-  for (const record of core.volumes.values()) {
-    if (!desired.has(record.path)) handleUnlisted(core, record, asOf);
-  }
-  for (const volume of desired.values()) {
-    updateLimit(core, volume);
-    ensureVolume(core, volume, asOf);
-  }
-  labelNamedVolumes(core, volumes);
+  return desired;
+}
+
+/** Roles contain no spaces. */
+function keyOf(volume: Pick<VolumeIdentity, "role" | "id"> | null): string {
+  return volume === null ? "" : `${volume.role} ${volume.id}`;
+}
+
+/** The volume that the record's path has, or will have after a removal. */
+function expectedAt({ phase, identity, next }: VolumeRecord): VolumeIdentity | null {
+  return phase === "removing" ? next : phase === "kept" ? null : identity;
 }
 
 /** A persistent volume from a release that did not enforce sizes gets no limit, because it may have outgrown its size. */
@@ -82,19 +136,15 @@ function updateLimit(core: Core, { path, limitMb }: DesiredVolume): void {
   saveVolume(core, record);
 }
 
-function labelNamedVolumes(core: Core, volumes: readonly AgentVolume[]): void {
-  const labels = new Map(volumes.map((volume) => [`${volume.role} ${volume.id}`, volume]));
-  for (const record of core.volumes.values()) {
-    const listed = labels.get(`${record.identity.role} ${record.identity.id}`);
-    if (listed === undefined) continue;
-    // The source of a move keeps its name after the switch, so that restored masters can still adopt it.
-    const { named = record.named, move } = listed;
-    if (JSON.stringify([named, move]) === JSON.stringify([record.named, record.move])) continue;
-    if (named !== undefined) record.named = named;
-    if (move === undefined) delete record.move;
-    else record.move = move;
-    saveVolume(core, record);
-  }
+function updateLabels(core: Core, record: VolumeRecord, listed: AgentVolume | undefined): void {
+  if (listed === undefined) return;
+  // The source of a move keeps its name after the switch, so that restored masters can still adopt it.
+  const { named = record.named, move } = listed;
+  if (JSON.stringify([named, move]) === JSON.stringify([record.named, record.move])) return;
+  if (named !== undefined) record.named = named;
+  if (move === undefined) delete record.move;
+  else record.move = move;
+  saveVolume(core, record);
 }
 
 /** Returns undefined if the agent does not have the volume. A removed, retained or frozen volume of that name does not count. */
@@ -132,13 +182,6 @@ function reactivate(core: Core, record: VolumeRecord): void {
 function handleUnlisted(core: Core, record: VolumeRecord, asOf: number): void {
   if (record.identity.since > asOf && !isIncoming(record)) retain(core, record);
   else destroy(core, record);
-}
-
-/** An existing volume keeps its location, even if the agent's disks were reconfigured. */
-function findLocation(core: Core, volume: AgentVolume): Result<VolumeLocation, string> {
-  const [record] = findVolumes(core, [volume]) ?? [];
-  const exists = record?.phase === "ready" && isSameVolume(record.identity, volume);
-  return exists ? ok(record) : locateVolume(volume, core.settings.info.resources ?? []);
 }
 
 function identityOf({ role, id, since }: AgentVolume): VolumeIdentity {
@@ -199,8 +242,7 @@ function ensureVolume(core: Core, desired: DesiredVolume, asOf: number): void {
     record.identity = identity;
     reactivate(core, record);
   }
-  const expected =
-    record.phase === "removing" ? record.next : record.phase === "kept" ? null : record.identity;
+  const expected = expectedAt(record);
   if (expected !== null && isNewerThanCluster(expected, identity, asOf)) adopt(core, record, identity);
   if (
     expected !== null &&
@@ -320,8 +362,8 @@ export function findVolumes(
   return found;
 }
 
-function matchesVolume({ phase, identity, next }: VolumeRecord, role: string, id: string): boolean {
-  const expected = phase === "removing" ? next : phase === "kept" ? null : identity;
+function matchesVolume(record: VolumeRecord, role: string, id: string): boolean {
+  const expected = expectedAt(record);
   return expected !== null && expected.role === role && expected.id === id;
 }
 

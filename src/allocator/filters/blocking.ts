@@ -16,7 +16,7 @@ import {
   isPlain,
   type ResourceTraits,
   type TraitsCache,
-  traitsOf,
+  traitsOfResource,
 } from "../resources/metadata.ts";
 import { contains, type Resources } from "../resources/resources.ts";
 
@@ -28,10 +28,12 @@ export function offerable(
   resources: Resources,
   role: RoleName,
   capabilities: ResourceCapabilities,
-  traits: Pick<TraitsCache, "traitsOf"> = { traitsOf },
+  cache?: Pick<TraitsCache, "traitsOf">,
 ): Resources {
   if (isPlain(resources)) return resources;
-  return resources.filter((resource) => isOfferable(traits.traitsOf(resource.meta), role, capabilities));
+  return resources.filter((resource) =>
+    isOfferable(cache?.traitsOf(resource.meta) ?? traitsOfResource(resource), role, capabilities),
+  );
 }
 
 function isOfferable(

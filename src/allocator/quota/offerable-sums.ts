@@ -2,7 +2,7 @@
 // is only maintained while a quota exists, so clusters without quotas do not pay for it.
 
 import type { AllocatorState } from "../model.ts";
-import { countsAgainstQuota, isPlain, traitsOf } from "../resources/metadata.ts";
+import { countsAgainstQuota, isPlain, traitsOfResource } from "../resources/metadata.ts";
 import { addQuantities, type Quantities, subtractQuantities } from "../resources/quantities.ts";
 import { NO_RESOURCES, type Resources } from "../resources/resources.ts";
 
@@ -28,5 +28,5 @@ export function addOfferable(s: AllocatorState, sums: Quantities): void {
 
 function quotaResources(resources: Resources): Resources {
   if (isPlain(resources)) return resources;
-  return resources.filter(({ meta }) => countsAgainstQuota(traitsOf(meta)));
+  return resources.filter((resource) => countsAgainstQuota(traitsOfResource(resource)));
 }

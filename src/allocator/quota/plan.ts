@@ -6,7 +6,7 @@
 import { compareText, type RoleName } from "../../kernel/ids.ts";
 import { sortedAmounts } from "../../kernel/sorted-amounts.ts";
 import type { AllocatorState, Quota } from "../model.ts";
-import { countsAgainstQuota, traitsOf } from "../resources/metadata.ts";
+import { countsAgainstQuota, traitsOfResource } from "../resources/metadata.ts";
 import type { Quantities } from "../resources/quantities.ts";
 import { formatMillis } from "../resources/text.ts";
 import { parentOf } from "../role-tree.ts";
@@ -78,9 +78,15 @@ export class QuotaPlan {
   shortfall(consumed: (role: RoleName) => Quantities): Quantities {
     const shortfall = this.#childrenNeeds(null, consumed);
     for (const agentId of this.#s.withFree.keys()) {
-      for (const { name, meta, value } of this.#s.agents.get(agentId)?.free ?? []) {
+      for (const resource of this.#s.agents.get(agentId)?.free ?? []) {
+        const { name, value } = resource;
         const missing = shortfall.get(name);
-        if (missing === undefined || value.kind !== "scalar" || !countsAgainstQuota(traitsOf(meta))) continue;
+        if (
+          missing === undefined ||
+          value.kind !== "scalar" ||
+          !countsAgainstQuota(traitsOfResource(resource))
+        )
+          continue;
         if (missing <= value.millis) shortfall.delete(name);
         else shortfall.set(name, missing - value.millis);
       }

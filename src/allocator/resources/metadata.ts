@@ -1,7 +1,7 @@
 // Parses resource metadata for the reservation role and the capabilities that a framework needs. `meta` is the JSON of
 // a Mesos Resource with only its distinguishing fields; parsing and serializing it yields the same string.
 import { asId, type RoleName } from "../../kernel/ids.ts";
-import type { Resources } from "./resources.ts";
+import type { Resource, Resources } from "./resources.ts";
 
 export interface ResourceTraits {
   /** The role of the most refined reservation. That role and its descendants can use the resource. */
@@ -64,6 +64,18 @@ export function traitsOf(meta: string): ResourceTraits {
     revocable: revocable !== undefined,
     shared: shared !== undefined,
   };
+}
+
+const knownTraits = new WeakMap<Resource, ResourceTraits>();
+
+/** For scans of an agent's resources. Arithmetic keeps the elements that it does not change, so each is parsed once. */
+export function traitsOfResource(resource: Resource): ResourceTraits {
+  if (resource.meta === "") return PLAIN;
+  const known = knownTraits.get(resource);
+  if (known !== undefined) return known;
+  const traits = traitsOf(resource.meta);
+  knownTraits.set(resource, traits);
+  return traits;
 }
 
 /** Memoizes `traitsOf` for one cycle, which sees the same metadata many times. */

@@ -61,6 +61,7 @@ import { type AgentReport, decodeAgentFrame, toAgentMessage, toDrainRequest } fr
 import { Pinger, type PingerPorts } from "./pinger.ts";
 import { ReconnectDelays } from "./reconnect-delays.ts";
 import { RegistrationQueue } from "./registration-queue.ts";
+import { VolumeSender } from "./volume-sender.ts";
 
 interface Session {
   readonly id: string;
@@ -89,7 +90,8 @@ interface Session {
   commandsInFlight: number;
   /** Batches the launches that have not been sent yet. */
   launches: LaunchBatcher | null;
-  takesVolumes: boolean;
+  /** Null if the agent does not support volumes. */
+  volumes: VolumeSender | null;
   /** Whether the agent accepts notifications of revoked certificates. */
   takesRevoked: boolean;
   takesPolicies: boolean;
@@ -167,7 +169,7 @@ export class AgentSessions {
       claimedId: null,
       commandsInFlight: 0,
       launches: null,
-      takesVolumes: false,
+      volumes: null,
       takesRevoked: false,
       takesPolicies: false,
       takesRunOptions: false,
@@ -198,7 +200,13 @@ export class AgentSessions {
 
   deliverToAgent(agentId: AgentId, message: AgentMessage): void {
     const session = this.byAgent.get(agentId);
-    if (session === undefined || (message.kind === "volumes" && !session.takesVolumes)) return;
+    if (session === undefined) return;
+    if (message.kind === "volumes") {
+      session.launches?.flush();
+      session.volumes?.send(message);
+      return;
+    }
+    session.volumes?.flush();
     if (message.kind === "drain") this.images?.schedule();
     if (message.kind === "network-config") this.configureNetwork(session, message.config);
     else if (
@@ -334,7 +342,12 @@ export class AgentSessions {
 
   private setFeatures(session: Session, frame: Partial<Omit<RegisterAgent, "kind">>): void {
     session.instance = frame.instance ?? null;
-    session.takesVolumes = frame.takesVolumes === true;
+    session.volumes =
+      frame.takesVolumes === true
+        ? new VolumeSender(frame.takesVolumeChanges === true, this.context.clock, (volumes) =>
+            this.write(session, volumes),
+          )
+        : null;
     session.takesRevoked = frame.takesRevoked === true;
     session.takesPolicies = frame.takesPolicies === true;
     session.takesRunOptions = frame.takesRunOptions === true;
@@ -630,6 +643,7 @@ export class AgentSessions {
 
   private sendTo(session: Session, message: ToAgent): void {
     session.launches?.flush();
+    session.volumes?.flush();
     this.write(session, message);
   }
 
@@ -683,6 +697,7 @@ export class AgentSessions {
     session.phase = "closed";
     session.timer?.cancel();
     session.pinger?.stop();
+    session.volumes?.stop();
     this.byConnection.delete(session.id);
     this.releaseClaim(session);
     if (session.agentId !== null && this.byAgent.get(session.agentId) === session) {

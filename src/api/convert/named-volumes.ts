@@ -1,9 +1,11 @@
 // Converts the named volumes of a task's containers to the input of `decide`.
-import { VOLUME_SIZE_MB_DEFAULT, volumeRequests } from "../../contract/named-volumes.ts";
+import {
+  VOLUME_SIZE_MB_DEFAULT,
+  VOLUMES_PER_TASK_MAX,
+  volumeRequests,
+} from "../../contract/named-volumes.ts";
 import type { ContainerInfo } from "../../contract/types.ts";
 import type { VolumeSpec } from "../../state/named-volumes/types.ts";
-
-const VOLUMES_PER_TASK_MAX = 64;
 
 interface TaskVolumes {
   /** Omitted if there are none. */

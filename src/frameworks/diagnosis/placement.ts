@@ -1,7 +1,7 @@
 // Explains why a task cannot be placed, by filtering the agents with one requirement after another.
 
 import { WEB_PORTS } from "../../contract/host-ports.ts";
-import type { VolumeRequest } from "../../contract/named-volumes.ts";
+import { NO_ROOM_FOR_VOLUMES, type VolumeRequest } from "../../contract/named-volumes.ts";
 import { canJoinNetwork } from "../../contract/offered-networks.ts";
 import type { Resource } from "../../contract/types.ts";
 import { lacksVolumeOptions, TOO_OLD_FOR_VOLUME_OPTIONS } from "../../kernel/volumes/older-agents.ts";
@@ -23,6 +23,8 @@ export interface ClusterView {
   /** Returns the quota that prevents the role from using this additional amount, or null. */
   quotaBound(role: string, resource: string, amount: number): QuotaBound | null;
   readonly volume: FindVolume;
+  /** Whether the agent cannot take that many more named volumes for a task in the role. */
+  lacksVolumeRoom?(agentId: string, role: string, count: number): boolean;
   readonly isSchedulerConnected: boolean;
 }
 
@@ -110,8 +112,12 @@ function obstacleOf(agent: AgentView, requirements: Requirements, cluster: Clust
   if (absent !== null) return { kind: "agent-unreachable", agent: absent, taskIds: [] };
   const hasGpus = requirements.avoidsGpus && agent.free.some(({ name }) => name === "gpus");
   const isTooOld = requirements.usesVolumeOptions === true && lacksVolumeOptions(agent.place);
+  const names = new Set(requirements.namedVolumes?.map(({ name }) => name));
+  const added = [...names].filter((name) => cluster.volume(name) === undefined).length;
+  const isCrowded = added > 0 && cluster.lacksVolumeRoom?.(agent.place.agentId, requirements.role, added);
   const reason =
     agent.exclusion ??
+    (isCrowded === true ? NO_ROOM_FOR_VOLUMES : null) ??
     (isTooOld ? TOO_OLD_FOR_VOLUME_OPTIONS : null) ??
     (hasGpus ? "reserved for tasks that use its GPUs" : null);
   return reason === null ? undefined : { kind: "agent-excluded", host: agent.place.host, reason };

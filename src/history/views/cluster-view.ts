@@ -14,8 +14,10 @@ import { builtInPrincipalOf } from "../../state/built-in/principal.ts";
 import { launchConditionOf } from "../../state/health/launches.ts";
 import { isInMaintenanceWindow } from "../../state/machines.ts";
 import type { Agent, ClusterState, Offer } from "../../state/model.ts";
+import { scarceRoomOn } from "../../state/named-volumes/agent-share.ts";
 import { findNamedVolume, volumeStatus } from "../../state/named-volumes/model.ts";
 import { findNamespaceVolume } from "../../state/named-volumes/namespaces.ts";
+import { topLevelRole } from "../../state/namespaces/held.ts";
 import { networkAttributesOf } from "../../state/network/offer-attributes.ts";
 import { visibleRoleName, withoutHiddenReservations } from "../../state/visibility/hidden-roles.ts";
 
@@ -43,6 +45,11 @@ export function createDiagnosisEnvironment(state: ClusterState, frameworkName: s
         ? findNamespaceVolume(state, name)
         : findNamedVolume(state, { owner: owner ?? "", name });
       return volume && { ...volume, ...volumeStatus(state, volume) };
+    },
+    lacksVolumeRoom(agentId, role, count) {
+      const agent = state.agents.get(asId(agentId));
+      const scarce = agent === undefined ? [] : scarceRoomOn(state, agent, count);
+      return scarce.some(({ namespace }) => namespace === undefined || namespace === topLevelRole(role));
     },
     // A scheduler that is hidden from the user is not known to be disconnected.
     isSchedulerConnected:

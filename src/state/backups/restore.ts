@@ -12,6 +12,7 @@ import { convertOnAgent } from "../decide/resources/operator.ts";
 import type { Event } from "../events.ts";
 import { agentOf, findTask, frameworkOf, taskOf } from "../lookups.ts";
 import type { Agent, ClusterState, Task } from "../model.ts";
+import { checkAgentShare } from "../named-volumes/agent-share.ts";
 import {
   checkVolumeLimits,
   destroyEvents,
@@ -47,8 +48,7 @@ export function decideRestore(state: ClusterState, command: RestoreVolume, now: 
     return dropped();
   const chosen = checkRestore(state, command) ?? selectRestoreAgent(state, command);
   if (typeof chosen === "string") return rejected("operation-conflict", chosen);
-  const [agent, sizeMb] = [chosen.target, sizeMbOf(command, volume)];
-  const isLimited = volume === undefined ? command.isLimited : volume.isLimited === true;
+  const [agent, { sizeMb, isLimited }] = [chosen.target, restoredSize(command, volume)];
   const place = newPlace(state, agent, { name, sizeMb, ...(isLimited && { isLimited }) }, 0);
   const disk = { source: unreservedDisk(sizeMb), resources: persistentDisk(place) };
   const operation = { kind: "convert", type: "CREATE", operationId: null, invalid: null, ...disk } as const;
@@ -70,6 +70,11 @@ export function checkRestore(state: ClusterState, command: RestoreVolume): strin
     (volume === undefined ? null : checkExisting(state, volume, command.replaces)) ??
     checkRoom(state, command, sizeMbOf(command, volume), volume)
   );
+}
+
+export function restoredSize(command: RestoreVolume, volume: NamedVolume | undefined) {
+  const isLimited = volume === undefined ? command.isLimited : volume.isLimited === true;
+  return { sizeMb: sizeMbOf(command, volume), isLimited };
 }
 
 function sizeMbOf(command: RestoreVolume, volume: NamedVolume | undefined): number {
@@ -146,7 +151,9 @@ export function selectRestoreAgent(
     const error =
       freeMb < sizeMb
         ? `Volume "${name}" needs ${sizeMb} MB of disk, but agent ${agent.spec.hostname} has ${freeMb} MB free`
-        : (checkVolumeLimits(state, agentTotal(agent), 1) ?? fit.check(agent));
+        : (checkAgentShare(state, agent, command.owner, replacesOn(state, agent, volume) ? 0 : 1) ??
+          checkVolumeLimits(state, agentTotal(agent), 1) ??
+          fit.check(agent));
     if (error === null) return { target: agent, tasks };
     firstError ??= error;
   }
@@ -156,6 +163,11 @@ export function selectRestoreAgent(
   return tasks.length === 0 || isAgentNamed
     ? obstacle
     : `No agent can take volume "${name}" and run its tasks. ${obstacle}. To restore it without tasks that have ended, name an agent with --agent`;
+}
+
+/** A namespace that has used up its share of the agent must still recover its volumes there. */
+function replacesOn(state: ClusterState, agent: Agent, volume: NamedVolume | undefined): boolean {
+  return volume?.agentId === agent.id && isReachable(state, volume);
 }
 
 export function decideFinishRestore(state: ClusterState, command: FinishRestore, wall: WallMillis): Decision {

@@ -2,9 +2,7 @@
 
 import { add } from "../../allocator/index.ts";
 import { workloadsOf } from "../../kernel/built-in/frameworks.ts";
-import type { AgentId } from "../../kernel/ids.ts";
 import { namespacesOfOwner, prefixOf } from "../../kernel/namespaced-names.ts";
-import { agentTotal } from "../agent-resources.ts";
 import type { Context } from "../commands.ts";
 import { accepted, type Decision, dropped, rejected } from "../decide/decision.ts";
 import { mastersTooOld } from "../decide/format.ts";
@@ -14,9 +12,9 @@ import { launchProblemOf } from "../health/launches.ts";
 import { agentOf } from "../lookups.ts";
 import type { Agent, ClusterState, Framework } from "../model.ts";
 import { AWAITS_AGENTS, isRestoring } from "../restore/model.ts";
+import { checkVolumeCount } from "./agent-share.ts";
 import {
   checkAgentSupport,
-  checkVolumeLimits,
   destroyEvents,
   freeDiskMb,
   newPlace,
@@ -62,9 +60,9 @@ export function decideCreateVolume(state: ClusterState, command: CreateVolume, {
     );
   const excess = namespace === undefined ? null : checkNamespaceVolumes(state, namespace, [sizeMb]);
   if (excess !== null) return conflict(excess);
-  const agent = selectAgent(state, agentId);
+  const agent = selectAgent(state, command);
   if (typeof agent === "string") return conflict(agent);
-  const error = checkAgentSupport(agent) ?? checkVolumeLimits(state, agentTotal(agent), 1);
+  const error = checkAgentSupport(agent) ?? checkVolumeCount(state, agent, owner, 1);
   if (error !== null) return conflict(error);
   const freeMb = freeDiskMb(state, agent);
   if (freeMb < sizeMb)
@@ -164,19 +162,23 @@ export function adoptVolumes(
   return events;
 }
 
-function selectAgent(state: ClusterState, agentId: AgentId | null): Agent | string {
+function selectAgent(state: ClusterState, { agentId, owner }: CreateVolume): Agent | string {
   if (agentId !== null) {
     const agent = state.agents.get(agentId);
     return agent?.connection.kind === "connected" ? agent : `Agent ${agentId} is not connected`;
   }
   let best: { readonly agent: Agent; readonly freeMb: number } | undefined;
+  let refusal: string | undefined;
   for (const agent of state.agents.values()) {
     const isActive = agent.connection.kind === "connected" && agent.deactivation === undefined;
     if (!isActive || checkAgentSupport(agent) !== null || launchProblemOf(state, agent.id) !== null) continue;
     const freeMb = freeDiskMb(state, agent);
-    if (best === undefined || freeMb > best.freeMb) best = { agent, freeMb };
+    if (best !== undefined && freeMb <= best.freeMb) continue;
+    const error = checkVolumeCount(state, agent, owner, 1);
+    if (error === null) best = { agent, freeMb };
+    else refusal = error;
   }
-  return best?.agent ?? "No active agent supports named volumes";
+  return best?.agent ?? refusal ?? "No active agent supports named volumes";
 }
 
 function conflict(message: string): Decision {

@@ -8,6 +8,7 @@ import type { Event, TaskGroupLaunched, TaskLaunched } from "../events.ts";
 import { agentOf } from "../lookups.ts";
 import type { ClusterState, Task, TaskStateName } from "../model.ts";
 import { checkNamespaceSupport, namespaceOfTask } from "../network/task-namespace.ts";
+import { checkAgentShare } from "./agent-share.ts";
 import {
   checkAgentSupport,
   checkVolumeLimits,
@@ -129,6 +130,9 @@ function checkCreation(launch: LaunchContext, missing: readonly VolumeUse[]): st
   const excess =
     first.namespace === undefined ? null : checkNamespaceVolumes(launch.state, first.namespace, sizesMb);
   if (excess !== null) return excess;
+  const agent = agentOf(launch.state, launch.agentId);
+  const crowded = checkAgentShare(launch.state, agent, first.owner, sizesMb.length, launch.total);
+  if (crowded !== null) return crowded;
   const offeredMb = unreservedDiskMb(launch.remaining);
   return offeredMb < totalMb(missing)
     ? `Volume "${first.name}" cannot be created: the task's new volumes need ${totalMb(missing)} MB of unreserved disk, and the offer has ${offeredMb} MB`

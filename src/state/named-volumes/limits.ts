@@ -2,6 +2,10 @@
 
 /** Named volumes of one namespace. */
 export const NAMESPACE_VOLUMES_MAX = 1_000;
+/** Named volumes, persistent volumes and reservations of one namespace on one agent: its share of AGENT_RESOURCES_MAX. */
+export const NAMESPACE_AGENT_VOLUMES_MAX = 250;
+/** A reservation counts once for each this many characters of metadata, because the agent gets all of them in one frame. */
+export const RESERVATION_CHARACTERS_PER_COUNT = 1_024;
 
 /** Moves of one owner's volumes that an agent takes part in at once. */
 export const OWNER_MOVES_PER_AGENT_MAX = 4;

@@ -60,6 +60,7 @@ const TESTED_ELSEWHERE: Readonly<Record<string, string>> = {
   VOLUME_PLACEMENT_WORK_MAX: "state/decide/volume-moves.test.ts",
   DELETED_BACKUPS_MAX: "state/backups/backups.test.ts",
   OWNER_MOVES_PER_AGENT_MAX: "state/decide/volume-moves.test.ts",
+  NAMESPACE_AGENT_VOLUMES_MAX: "state/volume-share.test.ts",
   NAMESPACE_VOLUMES_MAX: "state/decide/namespaced-networks.test.ts",
   NESTED_DEPTH_MAX: "agents/supervisor/container-calls.test.ts",
   NETWORK_NAMES_PER_TASK_MAX: "state/decide/network.test.ts",

@@ -2,7 +2,6 @@
 // an effect, so the mover never reports what is not checkpointed.
 
 import { groupBy } from "../../../kernel/lists.ts";
-import { namespacesOfOwner } from "../../../kernel/namespaced-names.ts";
 import type { MovePhase } from "../../../kernel/volumes/moves.ts";
 import { isTerminal, type VolumeRecord } from "../../checkpoints/records.ts";
 import { type Core, emitEffect, saveTask, tasksIn } from "../../supervisor/core.ts";
@@ -13,7 +12,7 @@ import type { LocalMove } from "./types.ts";
 
 const PHASES: readonly MovePhase[] = ["copying", "stopping", "switched"];
 
-/** Called for every list of volumes, and when the deadline `moves:` expires. */
+/** Called for every frame with volumes, and when the deadline `moves:` expires. */
 export function checkMoves(core: Core): void {
   const records = [...core.volumes.values()].filter(
     ({ move, phase }) => move !== undefined && (phase === "making" || phase === "ready"),
@@ -24,7 +23,7 @@ export function checkMoves(core: Core): void {
   if (moves.length > 0) core.deadlines.set("moves:", core.now.monotonicMs + MOVE_CHECK_MS);
 }
 
-/** The master sends a list for each volume that changes, so the move is in the earliest phase of its volumes. */
+/** The master sends a frame for each volume that changes, so the move is in the earliest phase of its volumes. */
 function toMove(core: Core, records: readonly VolumeRecord[]): readonly LocalMove[] {
   const label = records[0]?.move;
   const phase = PHASES.find((each) => records.some(({ move }) => move?.phase === each));
@@ -33,7 +32,6 @@ function toMove(core: Core, records: readonly VolumeRecord[]): readonly LocalMov
     copyId: move?.copyId ?? "",
     path,
     hasData: named?.initialized === true,
-    namespace: move?.limitMb === undefined ? namespacesOfOwner(label.owner)[0] : undefined,
   }));
   const isReady = records.every(
     (record) => record.phase === "ready" && !(isFrozen(record) && isVolumeInUse(core, record.path)),

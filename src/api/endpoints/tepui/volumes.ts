@@ -7,6 +7,7 @@ import type { Principal, RequiredPermission } from "../../../contract/auth/permi
 import {
   parseVolumeSize,
   VOLUME_SIZE_MB_DEFAULT,
+  VOLUMES_PER_TASK_MAX,
   type VolumeInfo,
   type VolumeListing,
   validateVolumeName,
@@ -17,6 +18,7 @@ import { type AgentId, asId, type FrameworkId } from "../../../kernel/ids.ts";
 import { namespaceOwner, namespacesOfOwner, prefixOf } from "../../../kernel/namespaced-names.ts";
 import { builtInPrincipals, isBuiltInPrincipal } from "../../../state/built-in/principal.ts";
 import type { ClusterState } from "../../../state/model.ts";
+import { scarceRoomOn, type VolumeRoom } from "../../../state/named-volumes/agent-share.ts";
 import {
   dataPathOf,
   findNamedVolume,
@@ -65,6 +67,7 @@ export function listVolumes(
     unsupportedAgents: [...state.agents.values()].flatMap(({ id, spec }) =>
       spec.takesNamedVolumes ? [] : id,
     ),
+    ...crowdedAgents(context, principal),
     servicesOwners: builtInPrincipals(state),
     ...(query.get("shared") === "true" && {
       shared: sharedStorageOf(state).filter(
@@ -90,6 +93,23 @@ export function canViewVolume(
         : { permission: "view_frameworks", object: { principal: volume.owner } },
     )
   );
+}
+
+/** Omits the namespaces whose volumes the principal may not view. */
+function crowdedAgents(
+  context: GatedContext,
+  principal: Principal | null,
+): Pick<VolumeListing, "crowdedAgents"> {
+  const state = context.master.state();
+  const isVisible = ({ namespace }: VolumeRoom) =>
+    namespace === undefined ||
+    canViewVolume(context, principal, { owner: namespaceOwner(namespace), name: `${namespace}/new` });
+  const crowded = [...state.agents.values()].flatMap((agent) =>
+    scarceRoomOn(state, agent, VOLUMES_PER_TASK_MAX)
+      .filter(isVisible)
+      .map((room) => ({ agentId: agent.id, ...room })),
+  );
+  return crowded.length === 0 ? {} : { crowdedAgents: crowded };
 }
 
 export async function createVolume(context: GatedContext, request: PathRequest): Promise<Reply> {

@@ -1,5 +1,9 @@
 // Builds the body of a REQUEST call from a framework's demand and budgets.
-import { VOLUME_SIZE_MB_DEFAULT, type VolumeListing } from "../../../contract/named-volumes.ts";
+import {
+  agentsWithoutRoom,
+  VOLUME_SIZE_MB_DEFAULT,
+  type VolumeListing,
+} from "../../../contract/named-volumes.ts";
 import type { Request, Resource, SchedulerCallRequest } from "../../../contract/types.ts";
 import { BUDGETS_MAX, DEMAND_NAME_CHARACTERS_MAX, DEMANDS_MAX } from "../limits.ts";
 import { portsResource } from "../tasks/ports.ts";
@@ -20,7 +24,7 @@ export function toRequestCall(
   const [firstRole = "*"] = roles;
   const requests = demands
     .filter(({ count = 1, role = firstRole }) => count > 0 && roles.includes(role))
-    .flatMap((demand) => withVolumes(demand, volumes) ?? [])
+    .flatMap((demand) => withVolumes(demand, demand.role ?? firstRole, volumes) ?? [])
     .sort((a, b) => (b.priority ?? 0) - (a.priority ?? 0))
     .slice(0, DEMANDS_MAX)
     .map((demand) => toRequest(demand, demand.role ?? firstRole));
@@ -50,16 +54,19 @@ export function* reductionsOf(request: SchedulerCallRequest): Iterable<Scheduler
 }
 
 /** Pins the demand to the agent of its volumes and adds the disk of new ones. Undefined if no agent can mount them. */
-function withVolumes(demand: Demand, listing: VolumeListing | undefined): Demand | undefined {
+function withVolumes(demand: Demand, role: string, listing: VolumeListing | undefined): Demand | undefined {
   const { namedVolumes = [], resources, excludedAgentIds = [] } = demand;
   if (namedVolumes.length === 0) return demand;
   if (listing === undefined) return undefined;
   let { agentId } = demand;
-  let disk = resources.disk ?? 0;
+  let [disk, added] = [resources.disk ?? 0, 0];
   for (const [name, { sizeMb }] of new Map(namedVolumes.map((each) => [each.name, each]))) {
     const volume = listing.volumes.find((each) => each.name === name);
-    if (volume === undefined) disk += sizeMb ?? VOLUME_SIZE_MB_DEFAULT;
-    else if (volume.reason !== undefined || (agentId ?? volume.agentId) !== volume.agentId) return undefined;
+    if (volume === undefined) {
+      disk += sizeMb ?? VOLUME_SIZE_MB_DEFAULT;
+      added++;
+    } else if (volume.reason !== undefined || (agentId ?? volume.agentId) !== volume.agentId)
+      return undefined;
     else agentId = volume.agentId;
   }
   return {
@@ -67,7 +74,11 @@ function withVolumes(demand: Demand, listing: VolumeListing | undefined): Demand
     resources: { ...resources, disk },
     // The first task decides where new volumes are, and the others follow it.
     ...(agentId === undefined ? { count: 1 } : { agentId }),
-    excludedAgentIds: [...excludedAgentIds, ...listing.unsupportedAgents],
+    excludedAgentIds: [
+      ...excludedAgentIds,
+      ...listing.unsupportedAgents,
+      ...agentsWithoutRoom(listing.crowdedAgents, role, added),
+    ],
   };
 }
 

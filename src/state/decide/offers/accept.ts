@@ -33,6 +33,7 @@ import {
 } from "../../limits.ts";
 import { after, agentOf } from "../../lookups.ts";
 import type { ClusterState, Framework, Offer } from "../../model.ts";
+import { checkReservationShare } from "../../named-volumes/agent-share.ts";
 import { launchWithVolumes, type VolumeUnavailable } from "../../named-volumes/launch.ts";
 import { NOTHING_HELD } from "../../namespaces/held.ts";
 import { hasLaunchLimits, holdWithinLimits, type LimitReached } from "../../namespaces/launch-limits.ts";
@@ -301,11 +302,14 @@ function applyConversion(
   if (typeof outcome === "string") return fail(outcome);
   const { remaining, consumed, converted } = outcome;
   if (consumed.length === 0) return [];
+  const nextTotal = add(without(total, consumed), converted);
+  const crowded = checkReservationShare(launch.state, agentOf(launch.state, agentId), total, nextTotal);
+  if (crowded !== null) return fail(crowded);
   const by = initiator(launch, operation, outcome);
   if (typeof by === "string") return fail(by);
   launch.remaining = remaining;
   launch.untouched = without(launch.untouched, consumed);
-  launch.total = add(without(total, consumed), converted);
+  launch.total = nextTotal;
   launch.converted = add(without(launch.converted, consumed), converted);
   return [{ kind: "AgentResourcesConverted", agentId, operation: operation.type, consumed, converted, by }];
 }

@@ -60,7 +60,7 @@ export function validateConversion(
   const large = resources.find(({ meta }) => meta.length > META_CHARACTERS_MAX);
   if (large !== undefined)
     return `The metadata of resource ${large.name} exceeds ${META_CHARACTERS_MAX} characters (META_CHARACTERS_MAX)`;
-  if (total.length + resources.length > AGENT_RESOURCES_MAX) {
+  if (type !== "DESTROY" && total.length + resources.length > AGENT_RESOURCES_MAX) {
     return `The agent would have more than ${AGENT_RESOURCES_MAX} different resources (AGENT_RESOURCES_MAX)`;
   }
   if (isResize(type)) return validateResize(type, resources, source);

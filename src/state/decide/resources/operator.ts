@@ -10,6 +10,7 @@ import type { Event } from "../../events.ts";
 import { RESCINDED_REFUSE_MS } from "../../limits.ts";
 import { after } from "../../lookups.ts";
 import type { Agent, ClusterState, Offer } from "../../model.ts";
+import { checkReservationShare } from "../../named-volumes/agent-share.ts";
 import { subtractUses, usesOf } from "../../usage.ts";
 import { accepted, type Decision, rejected } from "../decision.ts";
 import { rescindConflictingOffers } from "../offers/conflicts.ts";
@@ -49,6 +50,10 @@ export function convertOnAgent(
   if (!fitsUnreachableTasks(state, agent, outcome)) {
     return rejected("operation-conflict", "The resources are in use by unreachable tasks on the agent");
   }
+  const total = agentTotal(agent);
+  const nextTotal = add(without(total, outcome.consumed), outcome.converted);
+  const crowded = checkReservationShare(state, agent, total, nextTotal);
+  if (crowded !== null) return rejected("operation-conflict", crowded);
   const events: Event[] = [];
   if (offers.length > 0) {
     const refs = offers.map(({ frameworkId, id }) => ({ frameworkId, offerId: id }));

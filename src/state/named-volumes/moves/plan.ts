@@ -5,12 +5,12 @@ import { checkActive, Fit } from "../../admission/fit.ts";
 import { TaskPlacement } from "../../admission/placement.ts";
 import { listRefusals, type Refusals } from "../../admission/refusals.ts";
 import { tasksOfUsers } from "../../admission/tasks.ts";
-import { agentTotal } from "../../agent-resources.ts";
 import { agentOf } from "../../lookups.ts";
 import { findMaintenance } from "../../machines.ts";
 import type { Agent, ClusterState, Task } from "../../model.ts";
 import { AWAITS_AGENTS, isRestoring } from "../../restore/model.ts";
-import { checkVolumeLimits, freeDiskMb } from "../disk.ts";
+import { checkVolumeCount } from "../agent-share.ts";
+import { freeDiskMb } from "../disk.ts";
 import { OWNER_MOVES_PER_AGENT_MAX } from "../limits.ts";
 import { beingRestoredText, findNamedVolume, isBeingRestored, liveUsers, volumeStatus } from "../model.ts";
 import type { NamedVolume, VolumeUser } from "../types.ts";
@@ -96,7 +96,7 @@ function checkTarget(
   const [neededMb, freeMb] = [sizeMbOf(volumes), freeDiskMb(state, agent)];
   if (freeMb < neededMb)
     return `The move needs ${neededMb} MB of disk, but agent ${hostname} has ${freeMb} MB free`;
-  return checkAgent(agent, owner) ?? checkVolumeLimits(state, agentTotal(agent), volumes.length);
+  return checkAgent(agent, owner) ?? checkVolumeCount(state, agent, owner, volumes.length);
 }
 
 /** Tasks that have ended may start again, so their constraints count too, unless no agent suits all tasks. */

@@ -224,6 +224,25 @@ describe("an agent's volumes", () => {
     expect(await agent.next()).toEqual({ kind: "volumes", registration: `${agentId} 5`, asOf: 7, volumes });
   });
 
+  it.each([
+    ["as changes", true, "volume-changes"],
+    ["whole to an older agent", false, "volumes"],
+  ])("are sent again %s, ahead of later messages", async (_, takesVolumeChanges, kind) => {
+    const { api, port } = await startApi();
+    const agent = new FakeAgent(port);
+    agent.register(undefined, undefined, { takesVolumes: true, takesVolumeChanges });
+    const id = asId<AgentId>((await agent.nextOf("registered")).agentId);
+    for (const listed of [[], volumes])
+      api.deliver({ ...sent, agentId: id, message: { ...sent.message, agentId: id, volumes: listed } });
+    const frameworkId = asId<FrameworkId>("f");
+    api.deliver({ to: "agent", agentId: id, message: { kind: "shutdown-framework", frameworkId } });
+    expect([await agent.next(), await agent.next(), await agent.next()]).toMatchObject([
+      { kind: "volumes", volumes: [] },
+      { kind, volumes },
+      { kind: "shutdown-framework" },
+    ]);
+  });
+
   it("are not sent to an agent that does not support them", async () => {
     const { api, port } = await startApi();
     const agent = new FakeAgent(port);
