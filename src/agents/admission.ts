@@ -1,5 +1,6 @@
 // The agent's part of the admission check: free host ports, real disk space, and images, which it pulls. A query gets
 // its response within ADMISSION_WAIT_MS. Slower work goes on, and a later query gets its result.
+
 import {
   ADMISSION_REASON_CHARACTERS_MAX,
   type AdmissionQuery,
@@ -21,7 +22,9 @@ import {
   ADMISSION_WAIT_MS,
   LAUNCH_DISK_FRACTION_MIN,
 } from "./limits.ts";
+import { toIncomingVolume } from "./sandboxes/destinations.ts";
 import { MEBIBYTE } from "./sandboxes/disk-consumers.ts";
+import type { DiskRoom } from "./sandboxes/disk-room.ts";
 import type { Core } from "./supervisor/core.ts";
 import { findNamedVolume } from "./volumes/volumes.ts";
 
@@ -37,10 +40,12 @@ interface Job {
 
 export class AgentAdmission {
   readonly #core: Core;
+  readonly #room: DiskRoom;
   readonly #options: Options;
   readonly #jobs = new Map<string, Job>();
 
-  constructor(core: Core, options: Options) {
+  constructor(core: Core, room: DiskRoom, options: Options) {
+    this.#room = room;
     this.#core = core;
     this.#options = options;
   }
@@ -54,11 +59,13 @@ export class AgentAdmission {
     return { kind: "admission-result", id: query.id, ...verdict, reason };
   }
 
-  async #check({ ports, bytes, images, measured }: AdmissionQuery): Promise<AgentVerdict> {
+  async #check({ ports, bytes, images, measured, incoming }: AdmissionQuery): Promise<AgentVerdict> {
     if (measured.length > 0) return await this.#measure(measured);
     const bound = ports.length === 0 ? [] : ((await this.#options.boundPorts?.()) ?? []);
     const taken = ports.find((port) => bound.includes(port));
     if (taken !== undefined) return refused(`has host port ${taken} in use by another program`);
+    const noRoom = incoming === undefined ? null : await this.#checkRoom(incoming);
+    if (noRoom !== null) return refused(`has no room: ${noRoom}`);
     const space = await this.#checkSpace(bytes);
     const [first] = images;
     if (space.status === "refused" || first === undefined) return space;
@@ -70,6 +77,18 @@ export class AgentAdmission {
       return { status: "pending", reason: `is pulling ${images.map(({ name }) => name).join(", ")}` };
     // The images may have taken the space.
     return pulled.ok ? await this.#checkSpace(bytes) : refused(`cannot get an image: ${pulled.error}`);
+  }
+
+  /** Passes if the measurement is slow, because the write checks the room again. */
+  async #checkRoom(incoming: NonNullable<AdmissionQuery["incoming"]>): Promise<string | null> {
+    const destination = toIncomingVolume(this.#core, incoming, { path: "" });
+    return await new Promise((resolve, reject) => {
+      const timer = this.#options.clock.after(ADMISSION_WAIT_MS, () => resolve(null));
+      void this.#room
+        .check(destination, incoming.bytes)
+        .then(resolve, reject)
+        .then(() => timer.cancel());
+    });
   }
 
   /** The data must not leave the disk too full for a launch. */

@@ -8,6 +8,7 @@ import type { Clock, Disk, Logger, Network, Random } from "../kernel/ports.ts";
 import type { BackupJobs } from "./backups/backup-jobs.ts";
 import type { ContainerRecord, MachineIdentity } from "./checkpoints/records.ts";
 import type { ContainerFiles } from "./files/container-files.ts";
+import type { UploadRoom } from "./files/upload-room.ts";
 import type { ClusterImages } from "./images/cluster-images.ts";
 import {
   EXECUTOR_REGISTRATION_MS_MAX,
@@ -138,6 +139,7 @@ export interface Agent {
   readonly containers: ContainerEndpoint;
   /** Undefined if the agent runs only plain processes. */
   readonly files: ContainerFiles | undefined;
+  readonly uploadRoom: UploadRoom;
   /** Returns why a member of a namespace may not access the container's processes or files, or null. */
   denyMemberEntry(container: ContainerRecord): string | null;
   /** The data directory of a named volume. Undefined unless tasks can mount the volume on this agent. */

@@ -22,6 +22,7 @@ import { type ContainerRecord, kindOf } from "./checkpoints/records.ts";
 import { Checker } from "./checks/checker.ts";
 import { FetchQueue } from "./fetcher/fetch-queue.ts";
 import type { ContainerFiles } from "./files/container-files.ts";
+import { UploadRoom } from "./files/upload-room.ts";
 import { LaunchHealth } from "./launch-health.ts";
 import { LaunchQueue } from "./launch-queue.ts";
 import {
@@ -37,8 +38,11 @@ import { denyMemberEntry } from "./policy/launch-policy.ts";
 import { groupUsage, joinNamespaceGroup, watchNamespaceGroups } from "./policy/namespace-groups.ts";
 import { AgentRejected, listRunningWorkloads } from "./running-workloads.ts";
 import type { ContainerControls, ContainerLimits } from "./runtime.ts";
+import { toContainer, toVolume } from "./sandboxes/destinations.ts";
 import { evictOnDiskPressure } from "./sandboxes/disk-eviction.ts";
+import { DiskRoom } from "./sandboxes/disk-room.ts";
 import { DiskWatch } from "./sandboxes/disk-watch.ts";
+import { withFillRoom } from "./sandboxes/fill-room.ts";
 import { collectOnLowDisk } from "./sandboxes/low-disk.ts";
 import { findContainer } from "./supervisor/container-calls.ts";
 import { type ClockReading, type Core, createCore, isPausing, loadRecords } from "./supervisor/core.ts";
@@ -69,6 +73,7 @@ export function createAgent(options: AgentOptions): Agent {
 class AgentDriver implements Agent {
   readonly executors: ExecutorEndpoint;
   readonly containers: ContainerEndpoint;
+  readonly uploadRoom: UploadRoom;
   readonly #options: AgentOptions;
   readonly #core: Core;
   readonly #link: MasterLink;
@@ -92,6 +97,7 @@ class AgentDriver implements Agent {
   /** Background jobs in progress. */
   readonly #backgroundJobs = new Set<Promise<void>>();
   readonly #diskWatch: DiskWatch;
+  readonly #room: DiskRoom;
   #stopEviction: () => void = () => undefined;
   #stopLowDiskCollector: () => void = () => undefined;
   #finishBatchWait: () => void = () => undefined;
@@ -102,8 +108,11 @@ class AgentDriver implements Agent {
   constructor(options: AgentOptions) {
     this.#options = options;
     this.#core = createCore(toSupervisorSettings(options), options.random, options.logger);
+    this.#room = new DiskRoom(this.#core, options);
+    this.uploadRoom = new UploadRoom(this.#core, this.#room);
     this.#diskWatch = new DiskWatch(this.#core, {
       ...options,
+      room: this.#room,
       intervalMs: options.settings.diskWatchMs ?? DISK_WATCH_MS_DEFAULT,
       enforcesSizes: options.settings.diskWatchMs !== undefined,
       steadyMs: () => this.#readClocks().steadyMs,
@@ -114,14 +123,22 @@ class AgentDriver implements Agent {
       ...options,
       joinNamespace: (container) =>
         joinNamespaceGroup(this.#core, options.runtime.namespaceGroups, container),
-      withLayerLimit: (container, spec) => this.#diskWatch.withLayerLimit(container, spec),
+      withLayerLimit: (container, spec) =>
+        withFillRoom(this.#core, this.#room, container, this.#diskWatch.withLayerLimit(container, spec)),
       isRunning: () => this.#phase === "running",
       onInput: (input) => {
         if (input.kind === "launch-failed") this.#launchHealth.onLaunchFailed(input.code);
         this.#enqueueInput(input);
       },
     });
-    this.#fetches = new FetchQueue({ ...options, onInput: (input) => this.#enqueueInput(input) });
+    this.#fetches = new FetchQueue({
+      ...options,
+      withRoom: (container, fetch) => {
+        const destination = toContainer(this.#core, container);
+        return this.#room.write((reserve) => fetch((bytes) => reserve(destination, bytes)));
+      },
+      onInput: (input) => this.#enqueueInput(input),
+    });
     this.#link = new MasterLink({
       ...options,
       ...(options.settings.masterBackoffMsMax === undefined
@@ -142,14 +159,20 @@ class AgentDriver implements Agent {
       ],
       onRevoked: (certificates) => options.onRevoked?.(certificates),
     });
-    this.#admission = new AgentAdmission(this.#core, options);
+    this.#admission = new AgentAdmission(this.#core, this.#room, options);
     const { transfers } = options;
     this.#mover =
       transfers &&
       new Mover({
         ...options,
         transfers,
-        roomMb: (namespace) => this.#diskWatch.roomMb(namespace),
+        withRoom: (path, copy) => {
+          const record = this.#core.volumes.get(path);
+          const destination = record && { ...toVolume(this.#core, record), isReplaced: true };
+          return this.#room.write((reserve) =>
+            copy(async (bytes) => destination && (await reserve(destination, bytes))),
+          );
+        },
         send: (frame) => this.#link.send(frame),
       });
     this.executors = {
@@ -183,7 +206,7 @@ class AgentDriver implements Agent {
     this.#phase = "recovering";
     this.#checkpoints = await openCheckpoints(this.#options.disk, () => this.#waitForDiskSpace());
     loadRecords(this.#core, this.#checkpoints.recovered);
-    await this.#options.backups?.start({ core: this.#core, containers: this.containers });
+    await this.#options.backups?.start({ core: this.#core, containers: this.containers, room: this.#room });
     await this.#options.runtime.start((exit) => this.#enqueueInput({ kind: "exited", exit }));
     await this.#checkCompatibility();
     await this.#options.images?.start(this.#options.runtime.images);

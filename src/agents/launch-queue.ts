@@ -23,7 +23,7 @@ export interface LaunchQueueOptions {
   /** Once the agent has stopped, queued launches are not started. */
   readonly isRunning: () => boolean;
   readonly onInput: (input: Input) => void;
-  /** Returns the spec with the limit of its writable layer. @throws Error if there is no room for a new layer */
+  /** Returns the spec with the limits of its writable layer and its volumes. @throws Error if there is no room for a new layer */
   readonly withLayerLimit?: (container: ContainerRecord, spec: ContainerSpec) => ContainerSpec;
 }
 

@@ -79,6 +79,8 @@ export interface FetchRequest {
   readonly user: string | null;
   readonly uris: readonly CommandInfoURI[];
   readonly policy?: LaunchPolicy;
+  /** Rejects if the namespace has no room for that many more bytes in the sandbox. */
+  readonly reserve?: (bytes: number) => Promise<void>;
 }
 
 /** Fetches the files that a command needs before it starts. */

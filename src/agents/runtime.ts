@@ -347,7 +347,12 @@ export interface NamedVolumeMount {
   readonly initialized: boolean;
   /** Do not fill the volume from the image. */
   readonly noCopy: boolean;
+  /** For the fill of a namespace's volume. Set at launch, and never checkpointed. */
+  readonly withRoom?: WithRoom;
 }
+
+/** Runs the write of that many bytes, or rejects if the namespace has no room for them. */
+export type WithRoom = (bytes: number, write: () => Promise<void>) => Promise<void>;
 
 export interface ContainerLimits {
   /** Thousandths of a CPU: the CPU share, and also the hard limit if `cpuHard` is set. 0 = none. */

@@ -1,8 +1,10 @@
 // What a job on one volume works with.
+
 import type { BackupJob } from "../../contract/backups/frames.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
 import type { Clock } from "../../kernel/ports.ts";
 import { pause } from "../runtimes/pause.ts";
+import type { DiskRoom } from "../sandboxes/disk-room.ts";
 import type { ContainerCall } from "../supervisor/container-call-types.ts";
 import type { Core } from "../supervisor/core.ts";
 import type { CallReply } from "../supervisor/effects.ts";
@@ -12,6 +14,7 @@ import type { Restic } from "./restic.ts";
 
 export interface AgentAccess {
   readonly core: Core;
+  readonly room: DiskRoom;
   readonly containers: { call(call: ContainerCall): Promise<CallReply> };
 }
 

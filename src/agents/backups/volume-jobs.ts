@@ -1,7 +1,11 @@
 // The jobs on one volume: its command, a backup, a restore and a verification.
+
 import type { BackupJob, BackupJobResult } from "../../contract/backups/frames.ts";
 import { assertDefined } from "../../kernel/assert.ts";
 import { errorMessage } from "../../kernel/errors.ts";
+import { ENTRY_BYTES } from "../files/limits.ts";
+import { toIncomingVolume, toVolume } from "../sandboxes/destinations.ts";
+import type { Destination } from "../sandboxes/disk-room.ts";
 import { findVolumes, NAMED_VOLUMES_ROLE } from "../volumes/volumes.ts";
 import { showsDamage } from "./check.ts";
 import { type Backup, type BackupHost, type JobContext, waitUntil } from "./context.ts";
@@ -54,16 +58,32 @@ async function backUp(host: BackupHost, backup: Backup): Promise<BackupJobResult
 async function restore(
   host: BackupHost,
   context: JobContext,
-  { do: kind, backupId }: Extract<VolumeJob, { backupId: string }>,
+  job: Extract<VolumeJob, { backupId: string }>,
 ): Promise<BackupJobResult> {
-  const { restic } = context;
+  const [{ restic, room }, { backupId }] = [context, job];
+  const [isVerification, destination] = [job.do === "verify", destinationOf(context, job)];
   try {
     const record = await findRecord(restic, backupId);
-    const scratchBytes = kind === "verify" ? await bytesOf(restic, backupId, record) : undefined;
-    const differences = differencesFrom(record, await host.restore(context, backupId, scratchBytes));
+    const bytes = isVerification || destination !== undefined ? await bytesOf(restic, backupId, record) : 0;
+    const fingerprint = await room.write(async (reserve) => {
+      // Empty files and directories take space too.
+      if (destination !== undefined) await reserve(destination, bytes + ENTRY_BYTES);
+      return await host.restore(context, backupId, isVerification ? bytes : undefined);
+    });
+    const differences = differencesFrom(record, fingerprint);
     return differences === undefined ? {} : { differences };
   } catch (cause) {
     const error = errorMessage(cause);
     return showsDamage(error) ? { error, damagedIds: [backupId] } : { error };
   }
+}
+
+/** The copy of a verification is deleted again, so only what it has more than its volume counts. */
+function destinationOf(
+  { core, path }: JobContext,
+  job: Extract<VolumeJob, { backupId: string }>,
+): Destination | undefined {
+  if (job.do === "restore") return job.incoming && toIncomingVolume(core, job.incoming, { path });
+  const record = core.volumes.get(path);
+  return record && { ...toVolume(core, record), isReplaced: true };
 }

@@ -12,6 +12,10 @@ import { FETCHES_IN_FLIGHT_MAX } from "./limits.ts";
 export interface FetchQueueOptions {
   readonly fetcher: Fetcher;
   readonly sandboxes: Sandboxes;
+  readonly withRoom: (
+    container: ContainerRecord,
+    fetch: (reserve: (bytes: number) => Promise<void>) => Promise<void>,
+  ) => Promise<void>;
   readonly onInput: (input: Input) => void;
 }
 
@@ -71,16 +75,16 @@ export class FetchQueue {
 
   async #fetch({ container, policy, abortController: { signal } }: Fetch): Promise<Input> {
     const { containerId: id, sandbox: path, spec, uris = [] } = container;
-    const { fetcher, sandboxes } = this.#options;
+    const { fetcher, sandboxes, withRoom } = this.#options;
     try {
       signal.throwIfAborted();
       if (policy?.violation != null) throw new Error(policy.violation);
       await sandboxes.remove(path);
       const sandbox = await sandboxes.create(path, null);
-      await fetcher.fetch(
-        { sandbox, user: spec.user ?? null, uris, ...(policy === undefined ? {} : { policy }) },
-        signal,
-      );
+      const request = { sandbox, user: spec.user ?? null, uris };
+      await (policy === undefined
+        ? fetcher.fetch(request, signal)
+        : withRoom(container, (reserve) => fetcher.fetch({ ...request, policy, reserve }, signal)));
       return { kind: "fetched", id };
     } catch (error) {
       return { kind: "fetch-failed", id, message: errorMessage(error) };

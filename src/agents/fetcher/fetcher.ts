@@ -60,11 +60,11 @@ class SandboxFetcher implements Fetcher {
     this.#http = createHttpSource(options.environment ?? process.env);
   }
 
-  async fetch({ sandbox, user, uris, policy }: FetchRequest, signal: AbortSignal): Promise<void> {
+  async fetch({ sandbox, user, uris, policy, reserve }: FetchRequest, signal: AbortSignal): Promise<void> {
     // Wait for the cache to be emptied: an earlier process's files may fill the disk. A failure affects only cached
     // URIs.
     await this.#cache.emptied.catch(() => undefined);
-    const writer = this.#writerTo(sandbox);
+    const writer = this.#writerTo(sandbox, reserve);
     try {
       for (const uri of uris) {
         const displayUri = redactUri(uri.value);
@@ -155,8 +155,8 @@ class SandboxFetcher implements Fetcher {
     return { content, mode: FILE_MODE, bytes: Number(content.headers["content-length"] ?? 0) };
   }
 
-  #writerTo(dir: string): SandboxWriter {
-    return new SandboxWriter(dir, new WriteBudget(dir, this.#options));
+  #writerTo(dir: string, reserve?: FetchRequest["reserve"]): SandboxWriter {
+    return new SandboxWriter(dir, new WriteBudget(dir, this.#options, reserve));
   }
 }
 

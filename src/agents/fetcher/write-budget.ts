@@ -1,4 +1,4 @@
-// Limits how much a fetch may write: up to the per-task maximum, and only while the disk has free space left.
+// Limits how much a fetch may write: up to the per-task maximum, and only while the disk and the namespace have room.
 import { statfs } from "node:fs/promises";
 import { FETCH_DISK_CHECK_BYTES, FETCH_DISK_FREE_BYTES_MIN, FETCHED_BYTES_MAX } from "./limits.ts";
 
@@ -12,10 +12,12 @@ export class WriteBudget {
   readonly #dir: string;
   readonly #bytesMax: number;
   readonly #freeBytes: (dir: string) => Promise<number>;
+  readonly #reserveRoom: ((bytes: number) => Promise<void>) | undefined;
   #reservedBytes = 0;
   #checkAt = 0;
 
-  constructor(dir: string, options: WriteBudgetOptions = {}) {
+  constructor(dir: string, options: WriteBudgetOptions = {}, reserveRoom?: (bytes: number) => Promise<void>) {
+    this.#reserveRoom = reserveRoom;
     this.#dir = dir;
     this.#bytesMax = options.bytesMax ?? FETCHED_BYTES_MAX;
     this.#freeBytes = options.freeBytes ?? freeBytesOf;
@@ -27,6 +29,7 @@ export class WriteBudget {
     if (this.#reservedBytes > this.#bytesMax) {
       throw new Error(`the task's files exceed the limit of ${this.#bytesMax} bytes in total`);
     }
+    await this.#reserveRoom?.(bytes);
     if (this.#reservedBytes < this.#checkAt) return;
     this.#checkAt = this.#reservedBytes + FETCH_DISK_CHECK_BYTES;
     const free = await this.#freeBytes(this.#dir);

@@ -33,6 +33,8 @@ export interface FileSettings {
   readonly hasHostMounts: boolean;
   /** The mount points of shared storage. */
   readonly storagePaths?: readonly string[];
+  /** The volumes and host paths of a layer. A source has no symlinks. */
+  readonly mounts?: readonly { readonly source: string; readonly target: string }[];
 }
 
 /** The methods reject with a FileError. Operations on one layer run one at a time, and delay its next launch. */

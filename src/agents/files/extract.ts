@@ -34,6 +34,8 @@ export interface Extraction {
   readonly noOverwriteDirNonDir: boolean;
   /** Replaces the owners in the archive. */
   readonly owner?: Owner | undefined;
+  /** Rejects if there is no room for that many bytes under the mount point. */
+  readonly reserve?: (mountPoint: string, bytes: number) => Promise<void>;
 }
 
 /** Changes nothing unless the whole archive is valid for the destination. @throws FileError */
@@ -41,14 +43,15 @@ export async function extractArchive(
   tree: FileTree,
   path: string,
   read: ReadArchive,
-  { noOverwriteDirNonDir, owner }: Extraction,
+  { noOverwriteDirNonDir, owner, reserve }: Extraction,
 ): Promise<void> {
   const destination = await tree.withPath(`${path}/`, async (node) => {
     if (!node.stats.isDirectory()) throw new FileError(400, "extraction point is not a directory");
     assertWritable(tree, node);
     return node.path;
   });
-  await checkArchive(tree, destination, read, noOverwriteDirNonDir);
+  for (const [point, bytes] of await checkArchive(tree, destination, read, noOverwriteDirNonDir))
+    await reserve?.(point, bytes);
   const extractor = new Extractor(tree, destination, owner);
   try {
     await read((entry) => atPath(entry.name, () => extractor.add({ ...entry, ...owner })));

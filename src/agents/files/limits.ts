@@ -4,6 +4,8 @@
 export const ARCHIVE_BYTES_MAX = 16 * 1024 ** 3;
 /** The entries of an uploaded archive. An entry counts once more for each 256 bytes of its path. */
 export const ARCHIVE_ENTRIES_MAX = 500_000;
+/** Each file, directory and link counts as whole blocks of this size toward a namespace's limit. */
+export const ENTRY_BYTES = 4_096;
 /** A transfer that makes no progress for this long is aborted, because a download delays the layer's next task. */
 export const ARCHIVE_STALL_MS = 60_000;
 /** The time for containerd to compare a layer with its image. */

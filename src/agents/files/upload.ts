@@ -9,7 +9,7 @@ import { openDecompressed } from "../fetcher/extract.ts";
 import { contentOf, readTar, SPARSE_NAME } from "../fetcher/extract-tar.ts";
 import { atPath, FileError } from "./file-error.ts";
 import { hostPath } from "./file-tree.ts";
-import { ARCHIVE_BYTES_MAX, ARCHIVE_ENTRIES_MAX, NAME_BYTES, PATH_BYTES } from "./limits.ts";
+import { ARCHIVE_BYTES_MAX, ARCHIVE_ENTRIES_MAX, ENTRY_BYTES, NAME_BYTES, PATH_BYTES } from "./limits.ts";
 
 export interface ArchiveEntry {
   readonly kind: "file" | "directory" | "symlink" | "hardlink" | "fifo";
@@ -21,6 +21,8 @@ export interface ArchiveEntry {
   readonly uid: number;
   readonly gid: number;
   readonly mtime: Date;
+  /** The disk space that the entry takes. */
+  readonly diskBytes: number;
   content(): AsyncIterable<Uint8Array>;
 }
 
@@ -147,7 +149,8 @@ function toEntry(entry: ReadEntry): ArchiveEntry {
   const name = normalize(path);
   if (name === "." && kind !== "directory") throw new Error(`"${path}" must be a directory`);
   const target = kind === "hardlink" ? normalize(linkpath) : linkpath;
-  return { kind, name, target, mode, uid, gid, mtime, content: () => contentOf(entry) };
+  const diskBytes = Math.max(1, Math.ceil(entry.size / ENTRY_BYTES)) * ENTRY_BYTES;
+  return { kind, name, target, mode, uid, gid, mtime, diskBytes, content: () => contentOf(entry) };
 }
 
 /** An absolute name is relative to the destination too. */

@@ -1,4 +1,5 @@
 // Serves writable layers and the files of containers. File access is authorized like a session as root in the container.
+
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { pipeline } from "node:stream/promises";
 import type { AclObject } from "../../access/actions.ts";
@@ -21,6 +22,7 @@ import { atPath, FileError, missingLayer } from "../files/file-error.ts";
 import type { FileTree } from "../files/file-tree.ts";
 import { ARCHIVE_STALL_MS } from "../files/limits.ts";
 import { withUpload, withUploadedFile } from "../files/upload.ts";
+import type { UploadTarget } from "../files/upload-room.ts";
 import type { AgentApi } from "./api.ts";
 import { isLimitedMember } from "./container-calls.ts";
 import { containerSubject } from "./subjects.ts";
@@ -112,16 +114,20 @@ async function download(exchange: Exchange): Promise<void> {
 
 async function upload(exchange: Exchange): Promise<void> {
   const { api, query, request, response } = exchange;
-  const withPath = await authorizePath(exchange);
+  const id = await authorizeFiles(exchange);
+  const withPath = pathIn(exchange, id);
   const noOverwriteDirNonDir = query.get("noOverwriteDirNonDir") === "true";
   api.disableTimeout(request);
   const body = unlessStalled(response, request.iterator({ destroyOnReturn: false }));
-  await withUpload(body, api.workDirectory, (read) =>
-    withPath(async (tree, path, settings) => {
-      const isUserOwned = settings.isRootDenied || query.get("asContainerUser") === "true";
-      const owner = isUserOwned ? await containerUser(tree, settings) : undefined;
-      await extractArchive(tree, path, read, { noOverwriteDirNonDir, owner });
-    }),
+  await api.agent.uploadRoom.receive(await targetOf(exchange, id), body, (upload) =>
+    withUpload(upload.body, api.workDirectory, (read) =>
+      withPath(async (tree, path, settings) => {
+        const isUserOwned = settings.isRootDenied || query.get("asContainerUser") === "true";
+        const owner = isUserOwned ? await containerUser(tree, settings) : undefined;
+        const reserve = (point: string, bytes: number) => upload.reserveIn(tree, settings, point, bytes);
+        await extractArchive(tree, path, read, { noOverwriteDirNonDir, owner, reserve });
+      }),
+    ),
   );
   sendText(response, EMPTY_OK);
 }
@@ -133,8 +139,20 @@ async function applyDiff(exchange: Exchange, id: string): Promise<void> {
     throw new FileError(403, "A member of a namespace cannot apply a diff to a layer");
   api.disableTimeout(request);
   const body = unlessStalled(response, request.iterator({ destroyOnReturn: false }));
-  await withUploadedFile(body, api.workDirectory, (file) => filesOf(exchange).applyDiff(id, file));
+  await api.agent.uploadRoom.receive(await targetOf(exchange, { layer: id }), body, (upload) =>
+    withUploadedFile(upload.body, api.workDirectory, async (file) => {
+      await upload.reserve((await file.stat()).size);
+      await filesOf(exchange).applyDiff(id, file);
+    }),
+  );
   sendText(response, EMPTY_OK);
+}
+
+async function targetOf(exchange: Exchange, id: FileSystemId): Promise<UploadTarget> {
+  if (!("layer" in id)) return id;
+  const layer = await filesOf(exchange).find(id.layer);
+  if (layer === undefined) throw missingLayer(id.layer);
+  return { layer };
 }
 
 export async function send({ response }: Exchange, archive: AsyncIterable<Uint8Array>): Promise<void> {
@@ -159,9 +177,12 @@ export async function* unlessStalled(
 
 type UsePath<T> = (tree: FileTree, path: string, settings: FileSettings) => Promise<T>;
 
-/** Returns a function that opens the requested file system. */
 async function authorizePath(exchange: Exchange): Promise<<T>(use: UsePath<T>) => Promise<T>> {
-  const id = await authorizeFiles(exchange);
+  return pathIn(exchange, await authorizeFiles(exchange));
+}
+
+/** Returns a function that opens the file system, for the requested path. */
+function pathIn(exchange: Exchange, id: FileSystemId): <T>(use: UsePath<T>) => Promise<T> {
   const path = exchange.query.get("path") ?? "";
   if (path === "" || path.includes("\0")) throw new FileError(400, "Expecting a valid 'path' in the query");
   return (use) =>

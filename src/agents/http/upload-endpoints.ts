@@ -1,7 +1,7 @@
 // Serves uploads into named volumes, and new content for the config files of a running container.
 import { constants } from "node:fs";
 import { open } from "node:fs/promises";
-import { isUploadPath, UPLOAD_PATHS } from "../../contract/uploads/api.ts";
+import { isUploadPath, UPLOAD_CHANGES_ENTRY, UPLOAD_PATHS } from "../../contract/uploads/api.ts";
 import {
   SECRET_FILE_BYTES_MAX,
   UPLOAD_BYTES_MAX,
@@ -14,7 +14,7 @@ import { namespacesOfOwner } from "../../kernel/namespaced-names.ts";
 import { atPath, FileError } from "../files/file-error.ts";
 import { FileTree, ignoreMissing } from "../files/file-tree.ts";
 import { ARCHIVE_ENTRIES_MAX } from "../files/limits.ts";
-import { withUpload } from "../files/upload.ts";
+import { type ReadArchive, withUpload } from "../files/upload.ts";
 import { exclusively } from "../volumes/named-data.ts";
 import { applyUpload } from "../volumes/uploads/apply.ts";
 import { uploadState } from "../volumes/uploads/state.ts";
@@ -48,17 +48,28 @@ async function showState(exchange: Exchange): Promise<void> {
 }
 
 async function upload(exchange: Exchange): Promise<void> {
-  const { api, request, response } = exchange;
+  const { api, query, request, response } = exchange;
   const key = `upload ${authorizeVolume(exchange)}`;
   api.disableTimeout(request);
   const body = unlessStalled(response, request.iterator({ destroyOnReturn: false }));
-  await withUpload(
-    body,
-    api.workDirectory,
-    (read) => exclusively(key, () => withVolume(exchange, (tree, path) => applyUpload(tree, path, read))),
-    LIMITS,
-  );
+  const volume = { owner: query.get("owner") ?? "", name: query.get("volume") ?? "" };
+  await api.agent.uploadRoom.receive(volume, body, (upload) => {
+    const apply = async (read: ReadArchive) => {
+      await upload.reserve(await diskBytesOf(read));
+      await exclusively(key, () => withVolume(exchange, (tree, path) => applyUpload(tree, path, read)));
+    };
+    return withUpload(upload.body, api.workDirectory, apply, LIMITS);
+  });
   sendText(response, EMPTY_OK);
+}
+
+/** An upload that only removes files needs no room. */
+async function diskBytesOf(read: ReadArchive): Promise<number> {
+  let [bytes, count] = [0, 0];
+  await read(async ({ name, diskBytes }) => {
+    if (count++ > 0 || name !== UPLOAD_CHANGES_ENTRY) bytes += diskBytes;
+  });
+  return bytes;
 }
 
 async function withVolume<T>(

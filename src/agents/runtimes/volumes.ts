@@ -17,7 +17,7 @@ import {
 import { dirname, join } from "node:path";
 import type { SandboxMount, SecretMount } from "../../contract/container-options/types.ts";
 import { errorMessage } from "../../kernel/errors.ts";
-import { type ContainerSpec, RuntimeFailure, type VolumeMount } from "../runtime.ts";
+import { type ContainerSpec, RuntimeFailure, type VolumeMount, type WithRoom } from "../runtime.ts";
 import { withVolumePath } from "../volumes/contents/beneath.ts";
 import { type CopyFromImage, fillIfEmpty } from "../volumes/contents/fill.ts";
 import { ensureVolumeData, exclusively } from "../volumes/named-data.ts";
@@ -31,7 +31,7 @@ const DIR_MODE = 0o755;
 
 /** What a container with an image adds to the preparation of its volumes. */
 interface ImageAccess {
-  readonly copy: CopyFromImage;
+  copy(path: string, destination: string, scratch: string, withRoom?: WithRoom): Promise<void>;
   /** Mounts an open subpath at a path that no task can change, and returns that path. */
   pin(handle: FileHandle, isFile: boolean, index: number): Promise<string>;
 }
@@ -66,7 +66,10 @@ function prepareNamed(
   image: ImageAccess | undefined,
 ): Promise<VolumeMount> {
   const { named, source, target, readOnly, subpath } = volume;
-  const copy = named?.noCopy === true || !target.startsWith("/") ? undefined : image?.copy;
+  const copy: CopyFromImage | undefined =
+    image === undefined || named?.noCopy === true || !target.startsWith("/")
+      ? undefined
+      : (path, destination, scratch) => image.copy(path, destination, scratch, named?.withRoom);
   return withVolumePath(source, subpath ?? "", {}, async ({ path, isFile }, handle) => {
     if (!isFile) await fillIfEmpty(handle, { target, readOnly, copy, user, workDir: dirname(source) });
     if (subpath === undefined) return volume;

@@ -43,8 +43,9 @@ export function namespaceOfContainer(core: Core, container: ContainerRecord): st
   return policyOf(core, container)?.name ?? "";
 }
 
-export function namespaceOfVolume({ policies }: Core, { named, identity }: VolumeRecord): string {
-  const name = named === undefined ? namespaceNameOf(identity.role) : namespacesOfOwner(named.owner)[0];
+export function namespaceOfVolume({ policies }: Core, { named, move, identity }: VolumeRecord): string {
+  const { owner } = named ?? move ?? {};
+  const name = owner === undefined ? namespaceNameOf(identity.role) : namespacesOfOwner(owner)[0];
   return name !== undefined && policies.has(name) ? name : "";
 }
 
@@ -89,13 +90,25 @@ function ofContainer(core: Core, { runtime, logs }: DiskPorts, container: Contai
     const all = (await runtime.diskUsage?.(spec)) ?? 0;
     return (logs?.retainedBytes?.(containerId) ?? []).reduce((rest, bytes) => Math.max(0, rest - bytes), all);
   };
-  const key = spec.layer === undefined ? `container ${containerId}` : `layer ${spec.layer.id}`;
-  return { key, sizeMb, writers: [container], measure };
+  return { key: keyOfContainer(container), sizeMb, writers: [container], measure };
+}
+
+/** A container that has a layer keeps its key when it stops. */
+export function keyOfContainer({ containerId, spec }: ContainerRecord): string {
+  return spec.layer === undefined ? `container ${containerId}` : keyOfLayer(spec.layer.id);
+}
+
+export function keyOfLayer(id: string): string {
+  return `layer ${id}`;
+}
+
+export function keyOfVolume({ path }: Pick<VolumeRecord, "path">): string {
+  return `volume ${path}`;
 }
 
 function ofLayer({ runtime }: DiskPorts, { id }: Layer): Consumer {
   return {
-    key: `layer ${id}`,
+    key: keyOfLayer(id),
     sizeMb: 0,
     writers: [],
     measure: async () => (await runtime.files?.()?.size(id)) ?? 0,
@@ -105,7 +118,7 @@ function ofLayer({ runtime }: DiskPorts, { id }: Layer): Consumer {
 function ofVolume({ volumes }: DiskPorts, volume: VolumeRecord, writers: readonly Writer[]): Consumer {
   const { path, limitMb: sizeMb = 0 } = volume;
   return {
-    key: `volume ${path}`,
+    key: keyOfVolume(volume),
     sizeMb,
     volume,
     writers,
@@ -133,7 +146,7 @@ function writersByVolume(core: Core): ReadonlyMap<string, readonly Writer[]> {
 }
 
 /** An executor that manages its own cgroups, such as a Kubernetes node, also enforces the limits of its tasks. */
-function managesItself(executor: ContainerRecord["executor"]): boolean {
+export function managesItself(executor: ContainerRecord["executor"]): boolean {
   return parseExecutorLabels(executor).delegatesCgroup;
 }
 

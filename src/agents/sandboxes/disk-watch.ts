@@ -1,5 +1,6 @@
 // Periodically measures disk usage, and enforces the sizes of containers and volumes and the namespaces' limits `disk`
 // and `logs`. Each namespace has its own rounds and measures one directory at a time, so a huge tree delays only its owner.
+
 import { namespaceNameOf } from "../../access/namespaces.ts";
 import type { NamespaceAgentUsage } from "../../contract/agent-protocol.ts";
 import { errorMessage } from "../../kernel/errors.ts";
@@ -19,12 +20,14 @@ import {
   namespaceOfVolume,
   runningContainers,
 } from "./disk-consumers.ts";
+import type { DiskRoom } from "./disk-room.ts";
 import { isFull, judge, type Measured, namespaceDiskMessage, type Verdict } from "./disk-rules.ts";
 import { LogLimit, type LogLimitOptions } from "./log-limit.ts";
 
 export interface DiskWatchOptions extends DiskPorts, Pick<LogLimitOptions, "sandboxes" | "steadyMs"> {
   readonly clock: Clock;
   readonly logger: Logger;
+  readonly room: DiskRoom;
   readonly intervalMs: number;
   /** Whether containers and volumes are held to their sizes. The limits of namespaces always apply. */
   readonly enforcesSizes: boolean;
@@ -38,6 +41,11 @@ interface Watched {
   diskBytes?: number | undefined;
   logBytes?: number | undefined;
   recheck?: Timer;
+}
+
+interface Listing {
+  readonly layers: readonly Layer[];
+  readonly finish: ReturnType<DiskRoom["startMeasurement"]>;
 }
 
 const UNKNOWN = Number.POSITIVE_INFINITY;
@@ -80,12 +88,6 @@ export class DiskWatch {
     );
   }
 
-  /** What the namespace's limit leaves, as of the last measurement. */
-  roomMb(namespace: string): number | undefined {
-    const [totalMb, usedBytes] = [this.#totalMb(namespace), this.#watched.get(namespace)?.diskBytes ?? 0];
-    return totalMb === undefined ? undefined : Math.max(0, Math.floor(totalMb - usedBytes / MEBIBYTE));
-  }
-
   /** @throws Error for a layer that would outlive its container, while the namespace is over its limit */
   withLayerLimit(container: ContainerRecord, spec: ContainerSpec): ContainerSpec {
     const namespace = namespaceOfContainer(this.#core, container);
@@ -109,14 +111,14 @@ export class DiskWatch {
   }
 
   async #startRounds(): Promise<void> {
-    const layers = await this.#layers();
-    const names = this.#namespaces(layers);
+    const listing = await this.#list();
+    const names = this.#namespaces(listing.layers);
     for (const [name, { isBusy }] of this.#watched)
       if (!isBusy && !names.has(name)) this.#watched.delete(name);
     for (const name of names) {
       const watched = this.#watched.get(name) ?? { isBusy: false, floors: new Map() };
       this.#watched.set(name, watched);
-      if (!watched.isBusy) void this.#round(name, watched, layers);
+      if (!watched.isBusy) void this.#round(name, watched, listing);
     }
   }
 
@@ -130,6 +132,11 @@ export class DiskWatch {
     ]);
   }
 
+  async #list(): Promise<Listing> {
+    const finish = this.#options.room.startMeasurement();
+    return { layers: await this.#layers(), finish };
+  }
+
   async #layers(): Promise<readonly Layer[]> {
     if (![...this.#core.policies.values()].some(({ policy }) => policy.max?.disk !== undefined)) return [];
     return (
@@ -141,13 +148,13 @@ export class DiskWatch {
   }
 
   /** Over a limit, rounds follow each other closely, so that a restarted task cannot write for a whole interval. */
-  async #round(namespace: string, watched: Watched, layers: readonly Layer[]): Promise<void> {
+  async #round(namespace: string, watched: Watched, listing: Listing): Promise<void> {
     const { clock } = this.#options;
     const startMs = clock.monotonicMs();
     watched.recheck?.cancel();
     watched.isBusy = true;
     watched.logBytes = await this.#logLimit.enforce(namespace);
-    const { isOver, stops } = await this.#measure(namespace, watched, layers);
+    const { isOver, stops } = await this.#measure(namespace, watched, listing);
     watched.isBusy = false;
     if (this.#isStopped) return;
     for (const stop of stops) this.#stopWriter(stop);
@@ -157,12 +164,12 @@ export class DiskWatch {
       DISK_RECHECK_PAUSE_FACTOR * (clock.monotonicMs() - startMs),
     );
     watched.recheck = clock.after(pauseMs, async () => {
-      const current = await this.#layers();
+      const current = await this.#list();
       if (!watched.isBusy) await this.#round(namespace, watched, current);
     });
   }
 
-  async #measure(namespace: string, watched: Watched, layers: readonly Layer[]): Promise<Verdict> {
+  async #measure(namespace: string, watched: Watched, { layers, finish }: Listing): Promise<Verdict> {
     const { enforcesSizes } = this.#options;
     const totalMb = this.#totalMb(namespace);
     const consumers = listConsumers(this.#core, this.#options, namespace, layers);
@@ -177,6 +184,7 @@ export class DiskWatch {
     for (const each of measured)
       if (each.volume !== undefined)
         this.#core.fullVolumes[enforcesSizes && isFull(each) ? "add" : "delete"](each.volume);
+    if (totalMb !== undefined && measured.length === consumers.length) finish(namespace, measured);
     const verdict = judge(measured, { namespace, totalMb, enforcesSizes });
     watched.floors = new Map(consumers.map(({ key }) => [key, verdict.floors.get(key) ?? UNKNOWN]));
     watched.diskBytes = totalMb === undefined ? undefined : verdict.totalBytes;

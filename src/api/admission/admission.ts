@@ -28,6 +28,7 @@ export interface Candidate extends Launch {
   readonly target: Agent;
   /** The data that the agent's disk must take. */
   readonly bytes?: number;
+  readonly incoming?: AdmissionQuery["incoming"];
   /** An earlier check has pulled the images. */
   readonly hasImages?: boolean;
 }
@@ -95,11 +96,16 @@ export class Admission {
   }
 
   async check(candidate: Candidate): Promise<AdmissionVerdict> {
-    const { target, tasks, bytes = 0, hasImages = false } = candidate;
+    const { target, tasks, bytes = 0, incoming, hasImages = false } = candidate;
     const state = this.#context.master.state();
     const images = hasImages ? [] : imagePullsOf(state, this.#secrets, tasks);
     if (typeof images === "string") return { status: "refused", reason: images };
-    return await this.ask(target, { ports: portsToProbe(state, candidate), bytes, images });
+    return await this.ask(target, {
+      ports: portsToProbe(state, candidate),
+      bytes,
+      images,
+      ...(incoming && { incoming }),
+    });
   }
 
   /** Never rejects. The reason names the agent. */

@@ -1,5 +1,6 @@
 // Applies the admission check to the move of named volumes: when it is requested, before its tasks are stopped, and
 // before the volumes switch. A refusal rolls the move back.
+
 import type { AdmissionVerdict } from "../../contract/admission/api.ts";
 import type { AgentId } from "../../kernel/ids.ts";
 import { MOVE_FAILURE_CHARACTERS_MAX, type MoveReport } from "../../kernel/volumes/moves.ts";
@@ -11,6 +12,7 @@ import { liveTasksOf, type MovePlan, planMove } from "../../state/named-volumes/
 import type { NamedVolume, VolumeName } from "../../state/named-volumes/types.ts";
 import type { BaseContext } from "../base-context.ts";
 import type { Choice } from "./admission.ts";
+import { incomingVolume } from "./incoming.ts";
 
 /** `isMeasuring` means that the choice was made without the size of the data. */
 export async function chooseMoveTarget(
@@ -28,7 +30,9 @@ export async function chooseMoveTarget(
     const current = findNamedVolume(state, volume);
     if (current === undefined) return `Volume "${volume.name}" does not exist`;
     const next = planMove(state, current, agentId, refusals);
-    return typeof next === "string" ? next : { ...next, bytes: size.usedBytes ?? 0 };
+    if (typeof next === "string") return next;
+    const [bytes, incoming] = [size.usedBytes ?? 0, incomingVolume(volume.owner, next.volumes)];
+    return { ...next, bytes, incoming: incoming && { ...incoming, bytes } };
   });
   return choice.status !== "refused" && size.status === "pending"
     ? { ...choice, status: "pending", reason: size.reason, isMeasuring: true }

@@ -1,10 +1,17 @@
 // Applies the admission check to the restore of a volume, to choose its agent.
+
 import type { AgentId } from "../../kernel/ids.ts";
-import { checkRestore, type RestoreVolume, selectRestoreAgent } from "../../state/backups/restore.ts";
+import {
+  checkRestore,
+  type RestoreVolume,
+  restoredSize,
+  selectRestoreAgent,
+} from "../../state/backups/restore.ts";
 import { findNamedVolume, isBeingRestored } from "../../state/named-volumes/model.ts";
 import type { VolumeName } from "../../state/named-volumes/types.ts";
 import type { BaseContext } from "../base-context.ts";
 import type { Admission } from "./admission.ts";
+import { incomingVolume } from "./incoming.ts";
 import { ADMISSION_AGENTS_ASKED_MAX } from "./limits.ts";
 
 export class RestoreAdmission {
@@ -30,7 +37,14 @@ export class RestoreAdmission {
     const choice = await this.#admission.choose((state, refusals) => {
       const chosen = selectRestoreAgent(state, command, refusals, freeBytes);
       if (typeof chosen === "string") return chosen;
-      return { ...chosen, bytes: (bytes ?? 0) + this.#promisedOn(chosen.target.id) };
+      const volume = findNamedVolume(state, command);
+      const size = restoredSize(command, volume);
+      const incoming = incomingVolume(command.owner, [size], command.replaces ? volume : undefined);
+      return {
+        ...chosen,
+        bytes: (bytes ?? 0) + this.#promisedOn(chosen.target.id),
+        incoming: incoming && { ...incoming, bytes: bytes ?? 0 },
+      };
     });
     if (choice.status === "refused") return choice.reason;
     const { owner, name } = command;

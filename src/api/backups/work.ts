@@ -1,5 +1,6 @@
 // The jobs that the state calls for, and the commands that record their results. A job's id follows from the state, so a
 // new leader picks up the jobs that agents are still running.
+
 import type { BackupJob, BackupJobResult, RecordRequest } from "../../contract/backups/frames.ts";
 import type { AgentId } from "../../kernel/ids.ts";
 import { namespacesOfOwner } from "../../kernel/namespaced-names.ts";
@@ -18,6 +19,7 @@ import type {
   VolumeRestore,
   VolumeVerification,
 } from "../../state/named-volumes/types.ts";
+import { incomingVolume } from "../admission/incoming.ts";
 import { keptBackupIds, retentionGroups } from "./retention.ts";
 import { effectiveOwner, seriesOf, tagsOf } from "./tags.ts";
 
@@ -109,15 +111,16 @@ export function commandWork(backup: Work, { persistenceId, backups }: NamedVolum
 export function restoreWork(
   state: ClusterState,
   volume: NamedVolume,
-  { place, backupId }: VolumeRestore,
+  { place, backupId, replaces }: VolumeRestore,
 ): Work {
   const { id, owner, name } = volume;
   const { persistenceId, agentId } = place;
   const isRecorded = state.format >= BACKUP_CHECKS_SINCE;
+  const incoming = incomingVolume(owner, [place], replaces ? volume : undefined);
   return {
     id: `restore ${persistenceId}`,
     agentId,
-    job: { do: "restore", persistenceId, backupId },
+    job: { do: "restore", persistenceId, backupId, ...(incoming && { incoming }) },
     isWanted: ({ namedVolumes }) => {
       const { restore } = namedVolumes.get(id) ?? {};
       return restore?.phase === "running" && restore.place.persistenceId === persistenceId;

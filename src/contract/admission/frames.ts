@@ -14,11 +14,22 @@ export interface ImagePull {
   readonly clusterImages?: LaunchImages | undefined;
 }
 
+/** A namespace's volume that a restore or a move brings to the agent. */
+export interface IncomingVolume {
+  readonly namespace: string;
+  /** The volume's size, if it has one of its own. */
+  readonly limitMb?: number;
+  /** The persistence id of the volume whose data is deleted afterwards. */
+  readonly replacedId?: string;
+}
+
 export interface AdmissionQuery {
   /** Host ports that no program may be bound to. */
   readonly ports: readonly number[];
   /** The data that the agent's disk must take. */
   readonly bytes: number;
+  /** What must fit into its namespace's limit `disk`. Older agents ignore it. */
+  readonly incoming?: IncomingVolume & { readonly bytes: number };
   readonly images: readonly ImagePull[];
   /** Named volumes on the agent whose size the leader needs. */
   readonly measured: readonly { readonly owner: string; readonly name: string }[];

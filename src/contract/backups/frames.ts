@@ -8,6 +8,7 @@ import {
   DAMAGED_BACKUPS_MAX,
   type Retention,
 } from "../../kernel/volumes/backup-policy.ts";
+import type { IncomingVolume } from "../admission/frames.ts";
 import { BACKUP_ID_CHARACTERS } from "./tags.ts";
 
 /** The newest backups that one list returns. With their tags, they fit into one frame. */
@@ -52,8 +53,14 @@ export type BackupJob =
   | { readonly do: "unlock" }
   /** Since format 12. Ends the job with that id. */
   | { readonly do: "cancel"; readonly id: string }
-  | { readonly do: "restore"; readonly persistenceId: string; readonly backupId: string }
-  /** Measures the data of the snapshots that have all of the tags, apart from the deleted ones. */
+  | {
+      readonly do: "restore";
+      readonly persistenceId: string;
+      readonly backupId: string;
+      /** For the limit `disk` of a namespace. Older agents ignore it. */
+      readonly incoming?: IncomingVolume;
+    }
+  /** Measures the data of the snapshots that have all of the tags. Only older agents read `deletedIds`. */
   | { readonly do: "measure"; readonly tags: readonly string[]; readonly deletedIds: readonly string[] }
   | {
       readonly do: "prune";

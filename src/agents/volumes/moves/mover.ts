@@ -16,8 +16,11 @@ interface MoverOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly transfers: VolumeTransfers;
-  /** Undefined if the namespace has no limit `disk`. */
-  readonly roomMb: (namespace: string) => number | undefined;
+  /** Runs a pass into the volume at the path. */
+  readonly withRoom: (
+    path: string,
+    copy: (reserve: (bytes: number) => Promise<void>) => Promise<void>,
+  ) => Promise<void>;
   readonly send: (frame: MoveReportFrame) => void;
 }
 
@@ -195,8 +198,7 @@ class Target implements Side {
       const onProgress = (bytes: number) => {
         this.#progress = { pass, bytes: before + bytes };
       };
-      const roomMb = volume.namespace === undefined ? undefined : this.#options.roomMb(volume.namespace);
-      await copy({ ...order, roomMb, signal, onProgress });
+      await this.#options.withRoom(volume.path, (reserve) => copy({ ...order, reserve, signal, onProgress }));
     }
     const passMs = clock.monotonicMs() - startedMs;
     const isConverging = passMs > SHORT_PASS_MS && passMs < this.#lastPassMs && pass < LIVE_PASSES_MAX;

@@ -96,14 +96,11 @@ export class RsyncTransfers implements VolumeTransfers {
     let copied: Manifest["versions"] = new Map();
     const largeFiles = new LargeFileCopies(dir);
     return async (request) => {
-      const { isFinal, signal, roomMb = Infinity } = request;
+      const { isFinal, signal, reserve } = request;
       const connect = (read: PeerRead) =>
         connectToSource(request, { volume: copyId, ...read }, this.#trust());
       const manifest = await readManifest(await connect({ read: "manifest" }));
-      if (manifest.diskBytes > roomMb * BYTES_PER_MB)
-        throw new Error(
-          `the volume exceeds the ${roomMb} MB that its namespace's limit disk leaves on the target`,
-        );
+      await reserve?.(manifest.diskBytes);
       copied = new Map([...copied].filter(([file, version]) => manifest.versions.get(file) === version));
       const changed = manifest.largeFiles.filter((file) => !copied.has(file.path));
       const updated = await largeFiles.update(changed, (file) => connect({ read: "blocks", file }), signal);

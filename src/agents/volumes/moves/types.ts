@@ -8,8 +8,6 @@ export interface MovedVolume {
   readonly path: string;
   /** A task has run with the volume, so its data must exist. */
   readonly hasData: boolean;
-  /** Set if the volume has no size, and so counts toward this namespace's limit `disk`. */
-  readonly namespace?: string | undefined;
 }
 
 export interface LocalMove extends Pick<MoveLabel, "id" | "side" | "phase"> {
@@ -25,8 +23,8 @@ export interface Share {
 }
 
 export interface CopyRequest extends Pick<CopyVolumesFrame, "source" | "ticket" | "isFinal"> {
-  /** What the limit `disk` of the volume's namespace leaves on this agent. */
-  readonly roomMb?: number | undefined;
+  /** Takes the size of the whole volume. Rejects if its namespace has no room for it on this agent. */
+  readonly reserve?: (bytes: number) => Promise<void>;
   readonly signal: AbortSignal;
   readonly onProgress: (bytes: number) => void;
 }

@@ -182,7 +182,10 @@ export class LayerStore implements ContainerFiles {
       withHandles(async (handles) => {
         if (view === undefined) throw new FileError(409, `no launch on the layer ${id} has succeeded`);
         const running = await this.#settle(handles, containerId, view.settings);
-        return await use(running ?? (await openLayerTree(handles, mounts, view)), view.settings);
+        return await use(running ?? (await openLayerTree(handles, mounts, view)), {
+          ...view.settings,
+          mounts: view.mounts,
+        });
       }),
     );
   }
