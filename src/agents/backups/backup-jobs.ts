@@ -131,7 +131,7 @@ export class BackupJobs {
       case "list":
         return { snapshots: await listSnapshots(restic, job.tags) };
       case "measure":
-        return { bytes: await measureSnapshots(restic, job) };
+        return { bytes: await measureSnapshots(restic, job.tags) };
       case "prune":
         return await pruneRepository(restic, job).then(() => ({}));
       case "check":

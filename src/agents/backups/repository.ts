@@ -1,5 +1,5 @@
 // Opens the repository, and lists and measures its backups.
-import { BACKUPS_LISTED_MAX, type BackupJob, type ResticSnapshot } from "../../contract/backups/frames.ts";
+import { BACKUPS_LISTED_MAX, type ResticSnapshot } from "../../contract/backups/frames.ts";
 import { backupIdOf, DATA_TAG, VOLUME_TAG } from "../../contract/backups/tags.ts";
 import { errorMessage } from "../../kernel/errors.ts";
 import { RESTIC_ARGUMENTS_MAX } from "./limits.ts";
@@ -67,16 +67,8 @@ export function dataTags(recordTags: readonly string[]): readonly string[] {
 }
 
 /** @returns the bytes of the snapshots' data, with equal data counted once */
-export async function measureSnapshots(
-  restic: Restic,
-  { tags, deletedIds }: Extract<BackupJob, { do: "measure" }>,
-): Promise<number> {
-  const deleted = new Set(deletedIds);
-  const filter = [`--tag=${tags.join()}`];
-  const all = deleted.size === 0 ? [] : await readSnapshots(restic, filter);
-  const kept = all.filter((each) => !deleted.has(backupIdOf(each))).map(({ id }) => id);
-  if (kept.length === 0 && all.length > 0) return 0;
-  return await sizeOf(restic, "raw-data", kept.length === all.length ? filter : kept);
+export function measureSnapshots(restic: Restic, tags: readonly string[]): Promise<number> {
+  return sizeOf(restic, "raw-data", [`--tag=${tags.join()}`]);
 }
 
 export async function sizeOf(

@@ -1,5 +1,5 @@
 // Has restic save a snapshot of a volume's data, and decides whether it is complete.
-import { PRECOPY_TAG } from "../../contract/backups/tags.ts";
+import { PRECOPY_TAG, VOLUME_TAG } from "../../contract/backups/tags.ts";
 import type { Backup } from "./context.ts";
 import type { ResticOutput } from "./ports.ts";
 import { dataTags } from "./repository.ts";
@@ -11,8 +11,10 @@ const INCOMPLETE = 3;
 const OMISSION = /^error|can not obtain extended attribute/;
 const VANISHED = /: no such file or directory$/;
 
-export async function savePrecopy({ restic, series }: Backup, options: RunOptions): Promise<void> {
-  const args = ["backup", `--host=${series}`, `--tag=${PRECOPY_TAG}`, "data"];
+/** It has the owner's tags, because it counts toward the limit `backups` until a prune. */
+export async function savePrecopy({ restic, series, tags }: Backup, options: RunOptions): Promise<void> {
+  const own = tags.map((tag) => (tag === VOLUME_TAG ? PRECOPY_TAG : tag));
+  const args = ["backup", `--host=${series}`, `--tag=${own.join()}`, "data"];
   await restic.run(args, { ...options, toleratedCode: INCOMPLETE });
 }
 

@@ -63,6 +63,7 @@ async function cancelBackup(context: ApiContext, request: PathRequest, name: Vol
     return text(409, `No backup of volume "${name.name}" is running or waiting`);
   const { turn, request: served = null } = volume.backups;
   const result = { turn, request: served, outcome: { error: "it was canceled" } };
+  measureBackups(context, name);
   return await submit(context, request, { kind: "finish-volume-backup", ...name, ...result }, statusReply);
 }
 
@@ -172,10 +173,14 @@ export async function deleteVolumeBackups(context: ApiContext, request: PathRequ
     return forbidden(`You may not delete the backups of volume "${volume.name}"`);
   const command = { kind: "delete-volume-backups", ...volume, ids: backups.map(({ id }) => id) } as const;
   const reply = await submit(context, request, command, () => listingReply({ backups }));
-  // The client may request a backup next, which the former size would refuse.
-  for (const namespace of namespacesOfOwner(effectiveOwner(context.master.state(), volume)))
-    await context.volumeBackups.sizes.measure(namespace);
+  measureBackups(context, volume);
   return reply;
+}
+
+/** The recorded size may be outdated: a measurement may have failed, or a canceled backup has left snapshots. */
+function measureBackups({ master, volumeBackups }: ApiContext, volume: VolumeName): void {
+  for (const namespace of namespacesOfOwner(effectiveOwner(master.state(), volume)))
+    void volumeBackups.sizes.measure(namespace);
 }
 
 function listingReply(listing: VolumeBackupListing): Reply {

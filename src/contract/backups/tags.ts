@@ -6,7 +6,7 @@
 export const VOLUME_TAG = "tepui-volume";
 /** Of a backup's data. Without a record, it is no backup. */
 export const DATA_TAG = "tepui-data";
-/** The only tag of the copy that precedes a pause. */
+/** Of the copy that precedes a pause. */
 export const PRECOPY_TAG = "tepui-precopy";
 
 /** As restic shows the ID of a snapshot. */

@@ -7,6 +7,8 @@ export const VOLUME_BACKUP_RETRY_MS = 300_000;
 /** How often the repository is checked and pruned, and the delay after a failure of either. */
 export const BACKUP_PRUNE_INTERVAL_MS = 6 * 3_600_000;
 export const BACKUP_MAINTENANCE_RETRY_MS = 600_000;
+/** The time between two prunes while a namespace is at its limit of backups and deleted backups wait. */
+export const BACKUP_EARLY_PRUNE_MS = 1_800_000;
 /** A scheduled check reads one of this many parts of the data, so all of it is read within a week. */
 export const BACKUP_CHECK_PARTS = 28;
 /** The part of a volume's name that remains in the name of the copy that a restore keeps. */

@@ -6,6 +6,7 @@ import { persistentVolumeOf } from "../named-volumes/model.ts";
 import type { NamedVolume } from "../named-volumes/types.ts";
 import {
   BACKUP_CHECK_PARTS,
+  BACKUP_EARLY_PRUNE_MS,
   BACKUP_MAINTENANCE_RETRY_MS,
   BACKUP_PRUNE_INTERVAL_MS,
   VOLUME_BACKUP_RETRY_MS,
@@ -49,7 +50,7 @@ export function isBackupFailing({ backups }: NamedVolume): boolean {
 /** Null unless the namespace's backups have reached its limit. */
 export function backupLimitText({ name, policy, backupsMb = 0 }: Namespace): string | null {
   const maximum = policy.max?.backups ?? Number.POSITIVE_INFINITY;
-  const remedy = "Delete backups with `tepui volume backups NAME --rm ID`";
+  const remedy = "Delete backups with `tepui volume backups NAME --rm ID` and wait for the next prune";
   return backupsMb < maximum ? null : limitMessage(name, "backups", maximum, remedy);
 }
 
@@ -70,7 +71,7 @@ export const MAINTENANCE_SCHEDULE: MaintenanceSchedule = {
  * the masters may bring back a shorter retention, so it starts a new interval in which users can correct that.
  */
 export function pruneUrgency(
-  { backupRepository: repository, restore }: ClusterState,
+  { backupRepository: repository, restore, namespaces }: ClusterState,
   wallMs: number,
   { intervalMs } = MAINTENANCE_SCHEDULE,
 ): "none" | "due" | "urgent" {
@@ -79,9 +80,12 @@ export function pruneUrgency(
   const [ageMs, sinceRestoreMs] = [ageOf(repository.prunedAt), ageOf(restore?.at)];
   if (repository.isPruneRequested === true || Math.min(ageMs, sinceRestoreMs) >= 4 * intervalMs)
     return "urgent";
-  return sinceRestoreMs >= intervalMs && ageMs >= delayAfter(repository.pruneError, intervalMs)
-    ? "due"
-    : "none";
+  // Members cannot request a prune, and their backups fail until one has run.
+  const isAwaited =
+    repository.deletedIds !== undefined &&
+    [...namespaces.values()].some((each) => (each.backupsMb ?? 0) > 0 && backupLimitText(each) !== null);
+  const pauseMs = isAwaited ? Math.min(intervalMs, BACKUP_EARLY_PRUNE_MS) : intervalMs;
+  return sinceRestoreMs >= intervalMs && ageMs >= delayAfter(repository.pruneError, pauseMs) ? "due" : "none";
 }
 
 /** The part of the data that the due check reads: null for all, or undefined if none is due. */

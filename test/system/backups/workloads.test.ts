@@ -44,7 +44,7 @@ test("a running container's volume is backed up, and the container starts with t
   expect(await run("docker run --rm -v notes:/data busybox cat /data/file")).toBe("before\n");
 });
 
-test("at its limit a namespace gets no further backup, until a developer deletes one", async () => {
+test("at its limit a namespace gets no further backup, until a deleted one is pruned", async () => {
   await asAdmin("tepui namespace update shop --max backups=2");
   await run(`docker run --rm -v large:/data busybox dd if=/dev/urandom of=/data/file bs=1M count=3
     tepui volume backup large`);
@@ -64,10 +64,11 @@ test("at its limit a namespace gets no further backup, until a developer deletes
   await expect(run("tepui volume backups larg")).rejects.toThrow('"shop/larg" does not exist');
   expect(await run(`tepui volume backups large --rm ${id}`)).toBe(`Deleted backup ${id}.\n`);
   await expect(run("tepui volume restore copy --from large")).rejects.toThrow("has no backup");
-  await run("tepui volume backup notes");
-  expect(await problems()).not.toContain("limit backups");
+  await expect(run("tepui volume backup notes")).rejects.toThrow("limit backups (2 MB)");
 
   await asAdmin("tepui volume repository --prune");
+  await expect.poll(problems, POLL).not.toContain("limit backups");
+  await run("tepui volume backup notes");
   expect(await backupsOf("large")).toEqual([]);
   expect(await backupsOf("notes")).toHaveLength(2);
   expect(
