@@ -13,8 +13,8 @@ import type { Gate } from "../auth/gate.ts";
 import type { Reply } from "../http/reply.ts";
 
 /**
- * A principal may declare paths in the namespaces in which it may run frameworks. The built-in frameworks also keep work
- * that is older than its namespace, so their writes lose the declaration instead of failing.
+ * A principal may declare paths in, and charge entries to, the namespaces in which it may run frameworks. The built-in
+ * frameworks also keep work that is older than its namespace, so their writes lose such paths instead of failing.
  * @returns the values to store, or the error response
  */
 export function authorizeClaims(
@@ -25,8 +25,10 @@ export function authorizeClaims(
 ): readonly StoreValue[] | Reply {
   if (state.namespaces.size === 0) return put;
   const denied = new Set<string>();
-  for (const role of new Set(put.flatMap(claimsOf))) {
-    if (!state.namespaces.has(role)) continue;
+  const charged = new Set(put.flatMap(({ declares }) => declares?.chargedTo ?? []));
+  for (const role of new Set([...put.flatMap(claimsOf), ...charged])) {
+    // A member gets the same response whether or not the namespace that it charges exists.
+    if (!state.namespaces.has(role) && !(principal?.role === "member" && charged.has(role))) continue;
     const denial = gate.authorize(principal, [{ permission: "register_frameworks", object: { role } }]);
     if (denial === null || hasRoleIn(state, principal, role)) continue;
     if (!isBuiltIn(identifyStore(state, store))) return denial;

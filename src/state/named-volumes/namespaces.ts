@@ -53,6 +53,11 @@ export function resolveVolume(
     : `A task in the namespace '${namespace}' cannot mount volume "${name}": expected NAME or ${namespace}/NAME`;
 }
 
+/** The sum of the sizes of the namespace's volumes. */
+export function volumesMbOf(state: ClusterState, namespace: string): number {
+  return sizesOf(state, namespace).reduce((sum, each) => sum + each, 0);
+}
+
 /**
  * A namespace's volumes together must fit into the disk limit of its quota, or else into its share.
  * @param sizesMb of the volumes that are not yet in the state
@@ -64,9 +69,7 @@ export function checkNamespaceVolumes(
   sizesMb: readonly number[],
   replaced?: NamedVolume,
 ): string | null {
-  const all = [...sizesMb];
-  for (const volume of state.namedVolumes.values())
-    if (volume !== replaced && namespaceOfVolume(state, volume) === namespace) all.push(volume.sizeMb);
+  const all = [...sizesMb, ...sizesOf(state, namespace, replaced)];
   if (all.length > NAMESPACE_VOLUMES_MAX)
     return `Namespace '${namespace}' has reached the limit of ${NAMESPACE_VOLUMES_MAX} named volumes (NAMESPACE_VOLUMES_MAX)`;
   const limit = state.allocator.roles.get(asId<RoleName>(namespace))?.quota?.limits.get("disk") ?? Infinity;
@@ -74,4 +77,14 @@ export function checkNamespaceVolumes(
   return totalMb * 1_000 <= limit
     ? checkShare(state, namespace, "disk", totalMb * 1_000)
     : `The volumes of namespace '${namespace}' would have ${totalMb} MB, but its disk limit is ${limit / 1_000} MB`;
+}
+
+function sizesOf(state: ClusterState, namespace: string, omitted?: NamedVolume): readonly number[] {
+  const prefix = `${namespace}/`;
+  const sizesMb: number[] = [];
+  for (const volume of state.namedVolumes.values()) {
+    if (volume === omitted || !volume.name.startsWith(prefix)) continue;
+    if (namespaceOfVolume(state, volume) === namespace) sizesMb.push(volume.sizeMb);
+  }
+  return sizesMb;
 }

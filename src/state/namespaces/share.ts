@@ -26,9 +26,12 @@ export function checkShare(
   return limitMessage(namespace, "share", percent, remedy);
 }
 
-/** The highest percentage of any resource that the namespace's tasks hold. */
-export function shareUsedBy({ held, allocator }: ClusterState, namespace: string): number {
+/** The highest percentage that `checkShare` is asked about: of a resource that the tasks hold, or of disk in volumes. */
+export function shareUsedBy({ held, allocator }: ClusterState, namespace: string, volumesMb: number): number {
   const own = held.get(namespace) ?? NOTHING_HELD;
-  const part = (name: SharedResource) => own[name] / (allocator.totals.get(name) || Infinity);
+  const used = { ...own, disk: Math.max(own.disk, volumesMb * 1_000) };
+  const limits = allocator.roles.get(asId<RoleName>(namespace))?.quota?.limits;
+  const part = (name: SharedResource) =>
+    limits?.has(name) === true ? 0 : used[name] / (allocator.totals.get(name) || Infinity);
   return Math.round(100 * Math.max(part("cpus"), part("mem"), part("disk")));
 }

@@ -1,6 +1,7 @@
 // What each namespace takes of the stores. A limit applies per owner, because the stores of one owner share their space.
+import { maxOf } from "../../kernel/lists.ts";
+import { builtInPrincipalOf } from "../built-in/principal.ts";
 import type { ClusterState } from "../model.ts";
-import type { Stores } from "../stores.ts";
 
 export const CHARACTERS_PER_MB = 1024 * 1024;
 
@@ -22,10 +23,31 @@ export function fullNamespaces(state: ClusterState, owner: string): readonly str
   return [...state.namespaces.keys()].filter((name) => remaining(name) <= 0);
 }
 
-/** In characters, with the owner for which it is largest. */
-export function largestCharge({ all }: Stores, namespace: string): number {
+/**
+ * In characters, with the owner for which it is largest. All entries of a member count. Those that another team's member
+ * has charged to the namespace do not, because they take only that member's space.
+ */
+export function storeUsedBy(state: ClusterState, namespace: string): number {
+  const { own, all } = membersWithoutOtherRights(state, namespace);
+  // A token from an earlier release may have the name of the built-in frameworks' principal.
+  for (const members of [own, all]) members.delete(builtInPrincipalOf(state) ?? "");
   const byOwner = new Map<string, number>();
-  for (const { owner, charged } of all.values())
-    byOwner.set(owner, (byOwner.get(owner) ?? 0) + (charged?.get(namespace) ?? 0));
-  return [...byOwner.values()].reduce((most, each) => Math.max(most, each), 0);
+  for (const { owner, charged, characters } of state.stores.all.values()) {
+    const counted = own.has(owner) ? characters : all.has(owner) ? 0 : (charged?.get(namespace) ?? 0);
+    byOwner.set(owner, (byOwner.get(owner) ?? 0) + counted);
+  }
+  return maxOf(byOwner.values(), 0);
+}
+
+/** The principals of this namespace and of any. */
+function membersWithoutOtherRights({ namespaces, tokens, confined }: ClusterState, namespace: string) {
+  const [own, all] = [new Set<string>(), new Set(confined.keys())];
+  for (const { kind, name } of namespaces.get(namespace)?.members ?? [])
+    if (kind === "principal" && confined.has(name)) own.add(name);
+  for (const { principal, claims } of tokens.values()) {
+    if (claims?.tokenNamespace === undefined) continue;
+    all.add(principal);
+    if (claims.tokenNamespace === namespace) own.add(principal);
+  }
+  return { own, all };
 }

@@ -10,16 +10,17 @@ import { isExpired } from "../evolve/tokens.ts";
 import { imagesOf } from "../images/catalog.ts";
 import { imagesMb } from "../images/size.ts";
 import type { AccessToken, ClusterState, FrameworkSpec } from "../model.ts";
+import { volumesMbOf } from "../named-volumes/namespaces.ts";
 import { NOTHING_HELD, topLevelRole } from "./held.ts";
 import { shareUsedBy } from "./share.ts";
-import { CHARACTERS_PER_MB, largestCharge } from "./store-usage.ts";
+import { CHARACTERS_PER_MB, storeUsedBy } from "./store-usage.ts";
 
 export function usageOf(state: ClusterState, namespace: string): NamespaceUsage {
   const { tasks, hostPorts } = state.held.get(namespace) ?? NOTHING_HELD;
   return {
-    share: shareUsedBy(state, namespace),
+    share: shareUsedBy(state, namespace, volumesMbOf(state, namespace)),
     publishedPorts: publishedPortsOf(state, namespace).size,
-    store: Math.ceil((largestCharge(state.stores, namespace) / CHARACTERS_PER_MB) * 100) / 100,
+    store: Math.ceil((storeUsedBy(state, namespace) / CHARACTERS_PER_MB) * 100) / 100,
     tasks,
     addresses: addressesUsedBy(state, namespace),
     hostPorts,

@@ -1,11 +1,13 @@
 // Each namespace has a limit in the stores of one owner.
+
 import { expect, test } from "vitest";
 import { diskOutage } from "../../../src/master/leader/disk-outage.ts";
 import { FORMAT_VERSION } from "../../../src/state/format.ts";
 import { fullNamespaces } from "../../../src/state/namespaces/store-usage.ts";
+import { usageOf } from "../../../src/state/namespaces/used.ts";
 import type { StoreValue } from "../../../src/state/stores.ts";
 import { Cluster } from "./support/cluster.ts";
-import { createNamespace } from "./support/namespaces.ts";
+import { createMemberToken, createNamespace } from "./support/namespaces.ts";
 
 const value = "x".repeat(600_000);
 
@@ -35,6 +37,16 @@ test("entries count by their path or their charge, across the owner's stores, un
   cluster.do({ ...more, usesReserve: true });
   for (const name of ["two", "three"]) cluster.do(change("services", name, [], ["shop"]));
   expect(fullNamespaces(cluster.state, "services")).toEqual([]);
+});
+
+test("a member's entries count toward its own namespace, whichever they name", () => {
+  const cluster = newCluster();
+  cluster.do(createMemberToken("t1", "bank"));
+  const owner = cluster.state.tokens.get("t1")?.principal ?? "";
+  cluster.do(change(owner, "own", [{ key: "a", value, declares: { chargedTo: ["shop"] } }]));
+  expect(["shop", "bank"].map((name) => usageOf(cluster.state, name).store)).toEqual([0, 0.58]);
+  cluster.do(change("services", "one", [{ key: "a", value, declares: { chargedTo: ["shop"] } }]));
+  expect(usageOf(cluster.state, "shop").store).toBe(0.58);
 });
 
 test("the masters accept only deletions once every majority has a full disk", () => {

@@ -164,3 +164,15 @@ test("the limit share covers volumes, but not in a cluster's only namespace", ()
   expect(checkNamespaceVolumes(cluster.state, "shop", [800])).toBeNull();
   expect(checkNamespaceVolumes(cluster.state, "shop", [800, 1])).toEqual(reached("share (80%)"));
 });
+
+test("the used share includes volumes, and omits a resource that the quota limits", () => {
+  const cluster = new Cluster();
+  cluster.do({ kind: "raise-format", format: FORMAT_VERSION });
+  cluster.agent(scalars({ cpus: 1, mem: 100, disk: 1_000 }));
+  for (const name of ["shop", "bank"]) cluster.do(createNamespace(name, { policy: { max: { share: 80 } } }));
+  cluster.do({ kind: "create-volume", owner: "namespace:shop", name: "shop/a", sizeMb: 790, agentId: null });
+  expect(["shop", "bank"].map((name) => usageOf(cluster.state, name).share)).toEqual([79, 0]);
+  const quota = { guarantees: [], limits: [["disk", 900_000]] } as const;
+  cluster.do({ kind: "update-namespace", name: "shop", policy: {}, quota, force: true });
+  expect(usageOf(cluster.state, "shop").share).toBe(0);
+});
