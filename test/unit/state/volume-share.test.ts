@@ -86,7 +86,9 @@ test("the launches and reservations of one call count together", () => {
   cluster.subscribe({ roles: [asId("shop")] });
   const offer = () => cluster.allocate().filter(({ agentId }) => agentId === large);
   const tasks = ["a", "b"].map((name) => taskSpec(name, large, { volumes: [{ name, sizeMb: 1 }] }));
-  expect(statusFields(cluster.accept(offer(), tasks))).toMatchObject([{ task_id: { value: "b" }, message: REFUSAL }]);
+  expect(statusFields(cluster.accept(offer(), tasks))).toMatchObject([
+    { task_id: { value: "b" }, message: REFUSAL },
+  ]);
   cluster.acceptWith(offer(), [{ ...reserve(1), operationId: asId("r") }]);
   expect(cluster.log.at(-1)?.events.at(-1)).toMatchObject({ kind: "OperationRefused", message: REFUSAL });
 });
