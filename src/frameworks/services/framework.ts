@@ -57,6 +57,7 @@ export function servicesFramework(options: ServicesFrameworkOptions): BuiltInFra
           place,
           checkReplacement,
           secret: secrets.find,
+          namespaces: namespaces.current,
           ...(principal === undefined ? {} : { principal }),
         },
         decodeEntries(stored),

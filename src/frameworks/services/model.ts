@@ -274,6 +274,8 @@ export interface ServicesState {
   readonly deployments: ReadonlyMap<string, Deployment>;
   readonly delays: ReadonlyMap<PathId, Delay>;
   readonly lastFailures: ReadonlyMap<PathId, TaskFailure>;
+  /** By run spec: the instances that are due, but not created yet because the launch queue has no room. */
+  readonly deferred?: ReadonlyMap<PathId, number>;
   /** Not persisted: the statistics reset on failover. */
   readonly offers: ReadonlyMap<PathId, OfferStatistics>;
 }

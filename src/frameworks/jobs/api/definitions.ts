@@ -8,7 +8,7 @@ import { checkRevision, revisionOf } from "../../shared/api/revision.ts";
 import type { RequestScope } from "../../shared/api/route.ts";
 import { omitDefaults } from "../../shared/definitions/omit-defaults.ts";
 import type { Rejection } from "../../shared/definitions/rejection.ts";
-import { validateDependencies } from "../core/operations.ts";
+import { validateDefinition } from "../core/operations.ts";
 import type { RunningJobs } from "../core/ports.ts";
 import { confinedRunSpec } from "../definitions/namespaces.ts";
 import { parseJob } from "../definitions/parse.ts";
@@ -52,7 +52,7 @@ export async function postJobDefinition(
     const defined = await jobs.define(admitted.value, current === undefined ? "create" : "replace");
     return defined.ok ? json({ id }) : rejectionReply(defined.error, request);
   }
-  const rejection = validateDependencies(jobs.state(), admitted.value);
+  const rejection = validateDefinition(jobs.state(), admitted.value);
   if (rejection !== null) return rejectionReply(rejection, request);
   return json({
     id,

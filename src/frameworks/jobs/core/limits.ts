@@ -4,6 +4,14 @@
 export const FINISHED_RUNS_MAX = 10;
 /** Maximum tasks per run. */
 export const RUN_TASKS_MAX = 10_000;
+/** A job as JSON. Each run stores a copy, with the arguments of its request, in one store value. */
+export const JOB_CHARACTERS_MAX = 750_000;
+/** The schedules of one job. */
+export const JOB_SCHEDULES_MAX = 100;
+/** The writes of a step are split above this size, which leaves room for the declarations within the store's limit. */
+export const TRANSACTION_CHARACTERS_MAX = 1_500_000;
+/** New runs of one namespace that are not persisted yet. Above this, its runs do not overlap. */
+export const UNPERSISTED_RUNS_CHARACTERS_MAX = 16 * 1024 * 1024;
 /** Maximum launches per step. A step's writes must fit into one store transaction. */
 export const LAUNCHES_PER_STEP_MAX = 400;
 /** Maximum alarms handled per step, for the same reason. */

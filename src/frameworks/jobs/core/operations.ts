@@ -1,4 +1,7 @@
 // User operations on jobs: create, update, delete, start and stop.
+import { PLACEMENT_CONSTRAINTS_MAX } from "../../shared/definitions/limits.ts";
+import { atMost } from "../../shared/definitions/violations.ts";
+import { JOB_CHARACTERS_MAX, JOB_SCHEDULES_MAX } from "./limits.ts";
 import { err, ok, type Result } from "../../../kernel/result.ts";
 import type { JobDefinition, RunSpec, Schedule } from "../definitions/types.ts";
 import type { Job, JobsState, Run } from "./model.ts";
@@ -19,7 +22,7 @@ export function defineJob(
   const existing = state.jobs.get(id);
   if (existing !== undefined && mode === "create") return err({ kind: "already-exists" });
   if (existing === undefined && mode === "replace") return err({ kind: "job-not-found" });
-  const rejection = validateDependencies(state, definition);
+  const rejection = validateDefinition(state, definition);
   if (rejection !== null) return err(rejection);
   writes.push({ kind: "job", id, value: definition });
   const job = { definition, progress: existing?.progress ?? NO_PROGRESS };
@@ -81,7 +84,25 @@ function unlinkJob({ jobs, dependents }: JobsState, id: string): void {
   jobs.delete(id);
 }
 
-export function validateDependencies(
+const COUNTS = [
+  ["/", "characters", { JOB_CHARACTERS_MAX }, (job: JobDefinition) => JSON.stringify(job).length],
+  ["/schedules", "schedules", { JOB_SCHEDULES_MAX }, (job: JobDefinition) => job.schedules.length],
+  ["/run/placement/constraints", "constraints", { PLACEMENT_CONSTRAINTS_MAX }, (job: JobDefinition) => job.run.placement.constraints.length],
+] as const;
+
+/** A stored job that is above a limit can still be changed, as long as it does not grow. */
+export function validateDefinition(state: JobsState, definition: JobDefinition): JobRejection | null {
+  const stored = state.jobs.get(definition.id)?.definition;
+  for (const [path, what, limit, countOf] of COUNTS) {
+    const count = countOf(definition);
+    const [violation] = atMost(count, path, what, limit);
+    if (violation !== undefined && (stored === undefined || count > countOf(stored)))
+      return { kind: "too-large", ...violation };
+  }
+  return validateDependencies(state, definition);
+}
+
+function validateDependencies(
   { jobs }: JobsState,
   { id, dependencies }: JobDefinition,
 ): JobRejection | null {

@@ -37,6 +37,7 @@ export function createRun(step: Step, { definition }: Job, request: RunRequest):
     step,
   );
   const runState = addRun(state, run);
+  step.room.onCreated(run);
   saveRun(step, runState, run);
   refreshWaiting(step, runState);
   return run;
@@ -158,7 +159,7 @@ function finishRun(step: Step, runState: RunState, result: RunResult): void {
   }
   recordResult(step, job, result);
   for (const next of activeRuns(state, jobId)) refreshWaiting(step, next);
-  pruneHistory(step, jobId);
+  pruneHistory(step, jobId, runState.run.id);
   if (result.outcome === "succeeded") startDependents(step, jobId);
 }
 
@@ -177,17 +178,20 @@ export function startDependents(step: Step, jobId: string): void {
     const met = new Set([...job.progress.met, jobId]);
     const isComplete = job.definition.dependencies.every((dependency) => met.has(dependency.id));
     const next = saveProgress(step, job, { met: isComplete ? [] : [...met] });
-    if (isComplete) createRun(step, next, { cause: { kind: "dependencies" } });
+    if (isComplete && (step.room.allowsOverlap(id) || activeRuns(step.state, id).length === 0)) createRun(step, next, { cause: { kind: "dependencies" } });
   }
 }
 
-function pruneHistory(step: Step, jobId: string): void {
+/** While the store is full, the run that has finished replaces the oldest one. */
+function pruneHistory(step: Step, jobId: string, finishedId: string): void {
   const { runs, runsByJob } = step.state;
   const finished = [...(runsByJob.get(jobId) ?? [])].filter((id) => runs.get(id)?.run.end !== undefined);
   const succeeded = finished.filter((id) => runs.get(id)?.run.end?.outcome === "succeeded");
   const others = finished.filter((id) => !succeeded.includes(id));
   for (const list of [succeeded, others]) {
-    for (const id of list.slice(0, Math.max(0, list.length - FINISHED_RUNS_MAX))) deleteRun(step, id);
+    const isReplacing = list.length > 1 && list.includes(finishedId) && step.room.isFull(jobId);
+    const surplus = Math.max(Number(isReplacing), list.length - FINISHED_RUNS_MAX);
+    for (const id of list.slice(0, surplus)) deleteRun(step, id);
   }
 }
 

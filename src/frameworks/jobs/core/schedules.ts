@@ -68,7 +68,8 @@ function triggerRun(step: Step, { definition }: Job, schedule: Schedule, at: num
   const cause = { kind: "schedule", scheduleId: schedule.id, at } as const;
   const request = { cause, launchBy: at + deadlineMs(schedule) };
   const active = activeRuns(step.state, definition.id);
-  if (active.length === 0 || schedule.concurrencyPolicy === "ALLOW") createRun(step, job, request);
+  const mayOverlap = schedule.concurrencyPolicy === "ALLOW" && step.room.allowsOverlap(definition.id);
+  if (active.length === 0 || mayOverlap) createRun(step, job, request);
   else if (schedule.concurrencyPolicy === "REPLACE") {
     const message = "replaced by a newer run";
     for (const runState of active) stopRun(step, runState, { outcome: "stopped", message });

@@ -1,7 +1,7 @@
 // Puts the jobs core on the step driver, and offers its operations to the API.
 
-import { namespaceNameOf } from "../../../contract/auth/namespaces.ts";
-import { pathOfJob } from "../../../contract/auth/service-rules.ts";
+import { namespaceOfJob, StoreRoom } from "./store-room.ts";
+import { transactionsOf } from "./transactions.ts";
 import type { SchedulerAction } from "../../runtime/core.ts";
 import { StepDriver } from "../../runtime/driver.ts";
 import { adjustToRestore, adopt, classify } from "./adoption.ts";
@@ -27,10 +27,11 @@ export function startJobs(ports: JobsPorts, entries: Iterable<JobsStoreEntry>): 
   const { offerControl, reconciler } = state;
   /** Starts at infinity, so that the first step checks for checkpoints left in the future by a wrong clock. */
   let lastMs = Number.POSITIVE_INFINITY;
+  const room = new StoreRoom(ports.supervisor);
   const driver = new StepDriver<Step, JobsInput, JobsStoreEntry, SchedulerAction>(
     {
       begin(now, guard) {
-        const step: Step = { state, ports, ...now, guard, writes: [], actions: [] };
+        const step: Step = { state, ports, ...now, guard, room, writes: [], actions: [] };
         if (step.wallMs < lastMs) resetFutureCheckpoints(step);
         lastMs = step.wallMs;
         return step;
@@ -40,7 +41,7 @@ export function startJobs(ports: JobsPorts, entries: Iterable<JobsStoreEntry>): 
       finish: ({ writes, actions, nowMs }) => {
         const reconciles = reconciler.flush(() => liveTasks(state), nowMs);
         const calls = [...actions, ...reconciles, ...offerControl.flush(state.wantedRoles, nowMs)];
-        return [{ entries: writes, actions: calls }];
+        return transactionsOf(writes).map((entries, at, all) => ({ entries, actions: at === all.length - 1 ? calls : [] }));
       },
       wakeInMs: (now) => {
         const dueAt = Math.min(offerControl.dueAt, reconciler.dueAt);
@@ -48,6 +49,7 @@ export function startJobs(ports: JobsPorts, entries: Iterable<JobsStoreEntry>): 
       },
       check: () => checkInvariants(state),
       perform(actions) {
+        room.onPersisted();
         for (const action of actions) ports.send(action);
       },
     },
@@ -88,5 +90,5 @@ function handleInput(step: Step, input: JobsInput): void {
 }
 
 function addsTo(jobId: string): { readonly addsDataTo: string } {
-  return { addsDataTo: namespaceNameOf(pathOfJob(jobId)) };
+  return { addsDataTo: namespaceOfJob(jobId) };
 }

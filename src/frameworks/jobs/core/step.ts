@@ -12,11 +12,13 @@ import { RECONCILE_INTERVAL_MS, REVIVE_INTERVAL_MS } from "./limits.ts";
 import type { Alarm, Job, JobProgress, JobsState, Run, RunState, Task } from "./model.ts";
 import type { JobsPorts } from "./ports.ts";
 import type { JobsStoreEntry } from "./store-entries.ts";
+import type { StoreRoom } from "./store-room.ts";
 
 export interface Step extends Now {
   readonly state: JobsState;
   readonly ports: Pick<JobsPorts, "calendar" | "place" | "random">;
   readonly guard: Guard;
+  readonly room: StoreRoom;
   readonly writes: JobsStoreEntry[];
   readonly actions: SchedulerAction[];
 }

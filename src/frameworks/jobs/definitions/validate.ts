@@ -6,7 +6,7 @@ import { detailsOf } from "../../shared/definitions/combinators.ts";
 import { validateConfigs } from "../../shared/definitions/config-files.ts";
 import { validateNamedVolumes } from "../../shared/definitions/named-volumes.ts";
 import type { Detail } from "../../shared/definitions/rejection.ts";
-import { isValidRegex, within } from "../../shared/definitions/violations.ts";
+import { isValidRegex, regexLengthError, within } from "../../shared/definitions/violations.ts";
 import { parseInterval } from "../schedule/interval.ts";
 import { isTimeZone } from "../schedule/time-zone.ts";
 import type { JobDefinition, RunSpec, Schedule } from "./types.ts";
@@ -24,12 +24,6 @@ const RUN_SPEC_RULES: readonly Rule<RunSpec>[] = [
   ["", ({ docker, ucr }) => docker !== undefined && ucr !== undefined, "cannot specify both docker and ucr"],
   ["/ucr/image/kind", ({ ucr }) => ucr?.image.kind === "appc", "appc is not supported"],
   ["/ucr/privileged", ({ ucr }) => ucr?.privileged === true, "is not supported: use docker.privileged"],
-  [
-    "/placement/constraints",
-    ({ placement }) =>
-      placement.constraints.some(({ operator, value = "" }) => operator !== "IS" && !isValidRegex(value)),
-    "LIKE and UNLIKE need a valid regular expression",
-  ],
   [
     "/networks",
     ({ networks }) => networks.some(({ mode, name }) => (mode === "container") !== (name !== undefined)),
@@ -71,6 +65,16 @@ const RUN_SPEC_RULES: readonly Rule<RunSpec>[] = [
     "env or volumes refer to an undefined secret",
   ],
 ];
+
+function validateRegexes({ placement }: RunSpec): readonly Detail[] {
+  const errors = placement.constraints.flatMap(({ operator, value = "" }) =>
+    operator === "IS"
+      ? []
+      : (regexLengthError(value) ??
+        (isValidRegex(value) ? [] : "LIKE and UNLIKE need a valid regular expression")),
+  );
+  return errors.length === 0 ? [] : [{ path: "/run/placement/constraints", errors: [...new Set(errors)] }];
+}
 
 function validateRunRole({ role }: RunSpec): readonly Detail[] {
   const error = role === undefined ? null : validateRole(role);
@@ -121,6 +125,7 @@ export function validateJob(job: JobDefinition): readonly Detail[] {
   return [
     ...checkRules(JOB_RULES, job, ""),
     ...checkRules(RUN_SPEC_RULES, job.run, "/run"),
+    ...validateRegexes(job.run),
     ...validateRunRole(job.run),
     ...validateMounts(job),
     ...schedules,

@@ -9,6 +9,7 @@ import { Reconciler } from "../../runtime/reconciler.ts";
 import { toSteady } from "../../runtime/steady-time.ts";
 import type { Restore } from "../../runtime/survivors.ts";
 import type { AdmissionVerdict } from "../../sdk/pure.ts";
+import { type Namespaces, NO_NAMESPACES } from "../../shared/definitions/namespaces.ts";
 import type { PathId } from "../../shared/definitions/types.ts";
 import type { MarathonEvent } from "../interfaces.ts";
 import type { Autoscaler, Instance, RunSpec, ServicesState } from "../model.ts";
@@ -48,6 +49,9 @@ export interface Core {
   /** The launch queue: ids of unplaced instances by run spec, oldest first. */
   readonly launchQueue: Map<PathId, Set<string>>;
   readonly queuedRoles: QueuedRoles;
+  /** The size of the launch queue by namespace. The key undefined stands for all other run specs. */
+  readonly queuedByNamespace: Map<string | undefined, number>;
+  namespaces: Namespaces;
   /** Number of ready instances by run spec. */
   readonly readyCounts: Map<PathId, number>;
   /** Ids of instances that have tasks, by agent. */
@@ -131,6 +135,8 @@ export function newCore(random: Random, placement: Core["placement"]): Core {
     timers: new TimerQueue(),
     launchQueue: new Map(),
     queuedRoles: new QueuedRoles(),
+    queuedByNamespace: new Map(),
+    namespaces: NO_NAMESPACES,
     readyCounts: new Map(),
     instancesByAgent: new Map(),
     agentAddresses: new Map(),

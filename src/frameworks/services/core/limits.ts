@@ -10,6 +10,13 @@ export const DELETED_SPECS_MAX = 1_000;
 export const SERVICE_PORT_MIN = 10_000;
 export const SERVICE_PORT_MAX = 65_535;
 
+/** The instances that a definition may ask for. */
+export const SERVICE_INSTANCES_MAX = 100_000;
+/** Queued instances of one run spec, and of one namespace. Further ones are created when these have been placed. */
+export const QUEUED_INSTANCES_MAX = 10_000;
+/** The same for all run specs outside of namespaces together. */
+export const QUEUED_OUTSIDE_NAMESPACES_MAX = 100_000;
+
 /** Offer filter duration while the launch queue is not empty. */
 export const REFUSE_WAITING_SECONDS = 120;
 

@@ -4,6 +4,7 @@ import type { TaskUsage } from "../../../contract/usage/frames.ts";
 import type { RuntimePorts } from "../../runtime/core.ts";
 import type { Adopter } from "../../runtime/survivors.ts";
 import type { Demand, DisruptionBudgets } from "../../sdk/pure.ts";
+import type { Namespaces } from "../../shared/definitions/namespaces.ts";
 import type { PathId } from "../../shared/definitions/types.ts";
 import type { FindSecret } from "../../shared/tasks/secrets.ts";
 import type { CheckReplacement, PlaceInstance, Services } from "../interfaces.ts";
@@ -15,6 +16,8 @@ export interface CorePorts extends RuntimePorts<StateEntry> {
   readonly place: PlaceInstance;
   readonly secret: FindSecret;
   readonly principal?: string;
+  /** Their limits apply from the first step on. Changes arrive as inputs. */
+  readonly namespaces?: Namespaces;
   /** If absent, instances are stopped without a check of their replacements. */
   readonly checkReplacement?: CheckReplacement | undefined;
 }

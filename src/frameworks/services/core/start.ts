@@ -73,6 +73,7 @@ class CoreServices implements RunningServices {
     this.ports = ports;
     this.checkReplacement = ports.checkReplacement;
     this.core = Object.assign(core, ports.clock.now(), { restore: ports.restore });
+    core.namespaces = ports.namespaces ?? core.namespaces;
     load(core, adjustToRestore(core, entries));
     this.driver = new StepDriver<Core, Input, StateEntry, Action>(
       {

@@ -15,6 +15,7 @@ import {
   releaseVacatedAgents,
   restoreLeavingAgents,
 } from "./instances/leaving-agents.ts";
+import { setNamespaces } from "./instances/queue-room.ts";
 import { handleVerdict } from "./instances/replacement-checks.ts";
 import { handleOffers } from "./offers/offers.ts";
 import { requestOffers, reviveOrSuppress } from "./offers/revive.ts";
@@ -72,6 +73,7 @@ export function handleInput(core: Core, input: Input): void {
       handleReadinessResult(core, input);
       break;
     case "namespaces":
+      setNamespaces(core, input.namespaces);
       pruneFormerSpecs(core, input.namespaces);
       confineRoles(core, input.namespaces);
       break;

@@ -1,10 +1,13 @@
 // Dispatches a request to its route, after the checks that all routes share, in Marathon's order.
 
 import type { IncomingMessage } from "node:http";
+import { decodeText } from "../../../contract/decode-text.ts";
 import { credentialOf, type Gate } from "../auth/gate.ts";
 import type { Rights } from "../auth/rights.ts";
 import type { NamespaceCache } from "../caches/namespace-cache.ts";
 import { NO_NAMESPACES } from "../definitions/namespaces.ts";
+import { hasMoreValues } from "../definitions/parse-body.ts";
+import { MEMBER_BODY_VALUES_MAX } from "./limits.ts";
 import { isAcceptable, isSupportedContentType } from "./media-types.ts";
 import { message, type Reply } from "./reply.ts";
 import { type ApiRequest, clientIpOf, schemeOf } from "./request.ts";
@@ -57,6 +60,11 @@ export async function dispatch(
   if (admission?.kind === "rejected") return admission.reply;
   const refusal = admission && (await throttle(admission.rights));
   if (refusal !== undefined) return refusal;
+  if (admission?.rights.isMember === true && hasTooManyValues(body))
+    return message(
+      413,
+      `The body has more than ${MEMBER_BODY_VALUES_MAX} JSON values (MEMBER_BODY_VALUES_MAX); send several smaller requests`,
+    );
   const apiRequest = {
     method,
     path: url.split("?")[0] ?? "/",
@@ -68,6 +76,10 @@ export async function dispatch(
     origin: `${schemeOf(request)}://${headers.host ?? address}`,
   };
   return await callHandler(route, handle, apiRequest, isByPath ? admission?.rights : undefined, namespaces);
+}
+
+function hasTooManyValues(body: Uint8Array): boolean {
+  return body.length >= MEMBER_BODY_VALUES_MAX && hasMoreValues(decodeText(body), MEMBER_BODY_VALUES_MAX);
 }
 
 /** A request from another framework of this process, which has authenticated the user. */

@@ -31,6 +31,13 @@ export function parseBody(text: string): Result<unknown, Rejection> {
   }
 }
 
+/** Counts separators instead of parsing, and stops at the limit. An empty object or array counts twice. */
+export function hasMoreValues(text: string, limit: number): boolean {
+  let values = 1;
+  for (const _ of matchOutsideStrings(text, /[",{[]/g)) if (++values > limit) return true;
+  return false;
+}
+
 const SOURCE_EXCERPT_LENGTH = 500;
 
 /** Returns the offsets of unclosed brackets, innermost last, and the maximum nesting depth. */

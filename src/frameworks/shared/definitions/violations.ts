@@ -1,6 +1,8 @@
 // Building blocks for validation rules.
+
 import { RE2JS } from "re2js";
 import { detailsOf, type Violation } from "./combinators.ts";
+import { CONSTRAINT_REGEX_CHARACTERS_MAX } from "./limits.ts";
 import { createRejection, type Rejection } from "./rejection.ts";
 
 export type Violations = Iterable<Violation>;
@@ -29,6 +31,25 @@ export function* each<Item>(
 /** Formats a number like a Scala Double. */
 export function formatDouble(value: number): string {
   return Number.isInteger(value) ? value.toFixed(1) : String(value);
+}
+
+/** @param limit the constant, as in `{ PORTS_MAX }` */
+export function* atMost(
+  count: number,
+  path: string,
+  what: string,
+  limit: Readonly<Record<string, number>>,
+): Violations {
+  for (const [name, maximum] of Object.entries(limit))
+    yield* when(count > maximum, path, `got ${count} ${what}, but the limit is ${maximum} (${name})`);
+}
+
+/** Undefined if the expression is short enough to be compiled. */
+export function regexLengthError({ length }: string): string | undefined {
+  const [violation] = atMost(length, "", "characters in a regular expression", {
+    CONSTRAINT_REGEX_CHARACTERS_MAX,
+  });
+  return violation?.error;
 }
 
 export function isValidRegex(text: string): boolean {

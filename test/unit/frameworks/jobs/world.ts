@@ -20,6 +20,7 @@ import type { Restore } from "../../../../src/frameworks/runtime/survivors.ts";
 import { asMillis } from "../../../../src/kernel/ids.ts";
 import type { Clock } from "../../../../src/kernel/ports.ts";
 import { below, chance, seededRandom } from "../../../../src/kernel/random.ts";
+import { STORE_CHANGE_CHARACTERS_MAX, STORE_KEYS_PER_CHANGE_MAX } from "../../../../src/state/limits.ts";
 import { EventLoop, type Incarnation } from "../../../../src/testkit/virtual/event-loop.ts";
 import { TestCluster } from "../support/cluster.ts";
 import { type AgentTask, scalar } from "../support/scripted-agent.ts";
@@ -48,6 +49,7 @@ export class JobsWorld {
   readonly launches: string[] = [];
   readonly cluster: TestCluster;
   wallOffsetMs = 0;
+  isStoreFull = false;
   jobs: RunningJobs | undefined;
   readonly store = new Map<string, string>();
 
@@ -108,6 +110,12 @@ export class JobsWorld {
       place,
       ...(restore && { restore }),
       constraintsOf: constraintsOfJob,
+      supervisor: {
+        onException: (error: unknown) => void Promise.reject(error),
+        isWary: () => false,
+        isSetAside: () => false,
+        storeRefusal: () => (this.isStoreFull ? new Error("the store is full") : undefined),
+      },
       persist: (batches: readonly (readonly JobsStoreEntry[])[]) => this.persist(batches, incarnation),
       send: (action: SchedulerAction) => (incarnation.alive ? this.cluster.send(action) : undefined),
     };
@@ -150,6 +158,9 @@ export class JobsWorld {
 
   /** A process that crashes during a write does not learn whether the write succeeded. */
   private persist(batches: readonly (readonly JobsStoreEntry[])[], incarnation: Incarnation): Promise<void> {
+    const isTooLarge = (batch: readonly JobsStoreEntry[]) =>
+      batch.length > STORE_KEYS_PER_CHANGE_MAX || JSON.stringify(batch).length > STORE_CHANGE_CHARACTERS_MAX;
+    if (batches.some(isTooLarge)) return Promise.reject(new Error("the change is too large"));
     return new Promise((resolve) => {
       this.clusterClock.after(below(this.random, 20), () => {
         if (incarnation !== this.process) return;

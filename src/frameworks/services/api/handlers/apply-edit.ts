@@ -14,6 +14,7 @@ import type { ChangeOptions, ChangeResult, DeploymentConflict } from "../../inte
 import type { DesiredState, ServicesState } from "../../model.ts";
 import type { ApiContext } from "../context.ts";
 import { changeErrorReply } from "../deployment-replies.ts";
+import { checkCounts } from "../guards/counts.ts";
 import { checkDefinitionSizes } from "../guards/definition-size.ts";
 import { withWarning } from "../guards/ignored-input.ts";
 import { checkNamespaceRules } from "../guards/namespaces.ts";
@@ -113,7 +114,8 @@ export function checkChange(
   state: ServicesState,
   { namespaces }: ApiContext["settings"],
 ): Result<DesiredState, Rejection> {
-  const checked = checkVolumesUnchanged(desired, checkDefinitionSizes(desired, next), state);
+  const bounded = checkDefinitionSizes(desired, checkCounts(desired, next, namespaces));
+  const checked = checkVolumesUnchanged(desired, bounded, state);
   return checkNamespaceRules(desired, checked, namespaces);
 }
 

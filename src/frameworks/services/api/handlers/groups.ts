@@ -9,13 +9,11 @@ import type { DesiredState } from "../../model.ts";
 import { type ApiContext, currentTimestamp } from "../context.ts";
 import { deploymentReply } from "../deployment-replies.ts";
 import { treeOf } from "../group-tree.ts";
-import { checkNamespaceRules } from "../guards/namespaces.ts";
-import { checkVolumesUnchanged } from "../guards/volumes.ts";
 import { appParts } from "../render/apps.ts";
 import { renderSteps } from "../render/deployments.ts";
 import { type GroupView, groupParts, renderGroup } from "../render/groups.ts";
 import { groupVersionsOf, versionHistoryOf } from "../version-history.ts";
-import { applyEdit, deleteOptions } from "./apply-edit.ts";
+import { applyEdit, checkChange, deleteOptions } from "./apply-edit.ts";
 import { appListReply, appRendererOf, unknownGroup } from "./apps.ts";
 import { invalidTimestamp, versionParam } from "./versions.ts";
 
@@ -82,8 +80,12 @@ export async function putGroup(context: ApiContext, request: ApiRequest): Promis
 function dryRun(context: ApiContext, edit: Edit): Reply {
   const { desired } = context.services.state();
   const version = currentTimestamp(context);
-  const checked = checkVolumesUnchanged(desired, edit.change(desired, version), context.services.state());
-  const next = checkNamespaceRules(desired, checked, context.settings.namespaces);
+  const next = checkChange(
+    desired,
+    edit.change(desired, version),
+    context.services.state(),
+    context.settings,
+  );
   return next.ok
     ? json({ steps: renderSteps(stepsBetween(desired, next.value, version)) })
     : errorReply(next.error);

@@ -56,9 +56,10 @@ function renderQueueItem(view: QueueView, instances: readonly Instance[]): reado
   const offers = state.offers.get(first?.specId ?? "") ?? NO_OFFERS;
   const spec = first === undefined ? undefined : state.desired.specs.get(first.specId);
   if (first === undefined || spec === undefined) return [];
+  const deferred = roleOf(state, first) === spec.definition.role ? state.deferred?.get(first.specId) : 0;
   return [
     {
-      count: instances.length,
+      count: instances.length + (deferred ?? 0),
       role: roleOf(state, first),
       delay: renderDelay(state.delays.get(first.specId), nowMs),
       since: toTimestamp(minOf(instances.map(({ since }) => since))),

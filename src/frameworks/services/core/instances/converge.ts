@@ -1,5 +1,6 @@
 // Converges the instances of a run spec to its target: scales them, and performs rolling updates within the bounds of
 // the upgrade strategy. Decisions depend only on the current state, so they resume unchanged after a failover.
+
 import { partition } from "../../../../kernel/lists.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
 import type { ReplacementCheck } from "../../interfaces.ts";
@@ -41,6 +42,7 @@ import { inKillOrder } from "./kill-order.ts";
 import { isLeaving } from "./leaving-agents.ts";
 import { settledInstances, stableInstances } from "./min-healthy-time.ts";
 import { withoutOutcome } from "./outcomes.ts";
+import { queueRoomOf } from "./queue-room.ts";
 import { checksFor, finishChecks, heldInstances } from "./replacement-checks.ts";
 import { checkTimeouts } from "./timeouts.ts";
 
@@ -62,6 +64,7 @@ function converge(core: Core, specId: PathId): void {
   const { spec } = target;
   trackEveryAgentSpec(core, specId, spec);
   forgetOutcomes(core, specId, spec);
+  core.state.deferred.delete(specId);
   if (spec === undefined || instanceCountOf(spec) === 0) retireAll(core, specId);
   else if (isOnEveryAgent(spec)) convergeEveryAgent(core, spec, target.isReplacing);
   else if (target.isReplacing) rollingUpdate(core, spec);
@@ -128,7 +131,7 @@ function scale(core: Core, spec: RunSpec): void {
   const count = wantedCount(spec, groups);
   if (leaving.length === 0) {
     retireSurplus(core, spec, staying, staying.length - count);
-    addInstances(core, spec, groups.stopped, count - staying.length);
+    addInstances(core, spec, groups.stopped, count - staying.length, staying.length);
     return;
   }
   // Drops below the full count only if no surge is allowed.
@@ -181,7 +184,7 @@ function replaceInstances(
   );
   const pinned = isResident(spec) ? old.length : 0;
   const headroom = max - (live.length + terminating.length - removed);
-  addInstances(core, spec, stopped, Math.min(count - current.length - pinned, headroom));
+  addInstances(core, spec, stopped, Math.min(count - current.length - pinned, headroom), current.length);
 }
 
 interface Bounds {
@@ -256,8 +259,17 @@ function retireSurplus(core: Core, spec: RunSpec, live: readonly Instance[], sur
   for (const instance of inKillOrder(core, spec, live).slice(0, surplus)) retireInstance(core, instance);
 }
 
-/** Restarts stopped instances on their volumes before it creates new ones. */
-function addInstances(core: Core, spec: RunSpec, stopped: readonly Instance[], count: number): void {
+/**
+ * Restarts stopped instances on their volumes before it creates new ones.
+ * @param existing the instances that already count toward the desired number
+ */
+function addInstances(
+  core: Core,
+  spec: RunSpec,
+  stopped: readonly Instance[],
+  count: number,
+  existing: number,
+): void {
   for (const instance of stopped.slice(0, Math.max(0, count))) {
     killInstance(core, instance, "Running", versionOf(spec));
   }
@@ -265,7 +277,11 @@ function addInstances(core: Core, spec: RunSpec, stopped: readonly Instance[], c
   const stopping = isResident(spec)
     ? instancesByGoal(core, spec).terminating.filter(({ goal }) => goal === "Stopped")
     : [];
-  for (let total = stopped.length + stopping.length; total < count; total++) createInstance(core, spec);
+  const missing = count - stopped.length - stopping.length;
+  if (missing <= 0) return;
+  const created = Math.max(0, Math.min(missing, queueRoomOf(core, spec, existing + stopped.length)));
+  for (let made = 0; made < created; made++) createInstance(core, spec);
+  if (created < missing) core.state.deferred.set(spec.definition.id, missing - created);
 }
 
 /**
@@ -276,7 +292,7 @@ function convergeEveryAgent(core: Core, spec: RunSpec, isReplacing: boolean): vo
   const { live, stopped, ended } = instancesByGoal(core, spec);
   const occupied = new Set(live.map(({ place }) => place?.agentId));
   const returning = stopped.filter(({ place }) => !occupied.has(place?.agentId));
-  addInstances(core, spec, returning, returning.length);
+  addInstances(core, spec, returning, returning.length, live.length);
   const [current, old] = partition(live, (each) => !isReplacing || isCurrent(core, spec, each));
   const served = new Set<string | undefined>();
   const stable = new Set(settledInstances(core, spec, current));

@@ -11,6 +11,7 @@ import { ORPHANED_VOLUMES_MS_MAX } from "../limits.ts";
 import { requestOffers } from "../offers/revive.ts";
 import { restartPolicyOf } from "../restart-policy.ts";
 import { graceSecondsOf, instanceCountOf, isOnEveryAgent, roleOf, versionOf } from "../run-spec.ts";
+import { countInNamespace } from "./queue-room.ts";
 import { isServing } from "./serving.ts";
 import { shutdownDelayMs } from "./shutdown-delay.ts";
 
@@ -228,6 +229,7 @@ function updateIndexes(core: Core, old: Instance | undefined, next: Instance | u
   if (oldQueue !== newQueue) {
     if (oldQueue !== undefined && old !== undefined) removeFrom(core.launchQueue, oldQueue, old.id);
     if (newQueue !== undefined && next !== undefined) addTo(core.launchQueue, newQueue, next.id);
+    countInNamespace(core, newQueue ?? oldQueue ?? "", newQueue === undefined ? -1 : 1);
     if (oldQueue !== undefined && !core.launchQueue.has(oldQueue)) core.spreadWaits.delete(oldQueue);
   }
   if (oldQueue !== newQueue || old?.specVersion !== next?.specVersion) {

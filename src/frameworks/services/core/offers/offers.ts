@@ -220,6 +220,8 @@ function placeQueued(core: Core, spec: RunSpec, queued: readonly Instance[], bat
   const isAwaiting = spreader.spread({ spec, count: unpinned.length, offers: large, peers, place });
   // Only an instance that has no agent needs the reasons why the other offers do not match.
   for (const plan of placed < unpinned.length && !isAwaiting ? small : []) place(plan);
+  if (placed > 0 && placed === unpinned.length && core.state.deferred.has(spec.definition.id))
+    core.dirty.add(spec.definition.id);
   return placed;
 }
 

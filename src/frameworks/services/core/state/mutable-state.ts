@@ -23,6 +23,7 @@ export class MutableState {
   readonly deployments = new CopyOnWriteMap<string, Deployment>();
   readonly delays = new CopyOnWriteMap<PathId, Delay>();
   readonly lastFailures = new CopyOnWriteMap<PathId, TaskFailure>();
+  readonly deferred = new CopyOnWriteMap<PathId, number>();
   /** Nested maps and sets that are in no snapshot and can be modified in place. */
   private unshared = new WeakSet<object>();
 
@@ -37,6 +38,7 @@ export class MutableState {
       deployments: this.deployments.snapshot(),
       delays: this.delays.snapshot(),
       lastFailures: this.lastFailures.snapshot(),
+      deferred: this.deferred.snapshot(),
       offers,
     };
   }

@@ -219,7 +219,9 @@ function replaceGroup(
   if (rejection !== undefined || request.groups === undefined) return rejection;
   const children = request.groups.map((group) => ({ group, child: absolutePath(group.id ?? "", id) }));
   const listed = new Set(children.map(({ child }) => child));
-  for (const child of childGroups(draft, id)) if (!listed.has(child)) dropGroup(draft, child);
+  // The search visits all groups, and a new group has no children.
+  const former = tree.desired.groups.has(id) ? childGroups(draft, id) : [];
+  for (const child of former) if (!listed.has(child)) dropGroup(draft, child);
   for (const { child, group } of children) {
     const isEnforcedBelow = isTopLevel(child) ? group.enforceRole : enforced;
     const childRejection = replaceGroup(tree, child, group, isEnforcedBelow);

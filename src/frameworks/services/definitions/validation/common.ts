@@ -3,7 +3,15 @@
 import { validateRole as validateRoleName } from "../../../../contract/role-names.ts";
 import { hasPathSegments, lastSegment } from "../../../shared/definitions/paths.ts";
 import type { Constraint, LinuxInfo, Network, PathId, Secrets } from "../../../shared/definitions/types.ts";
-import { formatDouble, isValidRegex, type Violations, when } from "../../../shared/definitions/violations.ts";
+import {
+  atMost,
+  formatDouble,
+  isValidRegex,
+  regexLengthError,
+  type Violations,
+  when,
+} from "../../../shared/definitions/violations.ts";
+import { SERVICE_PATH_CHARACTERS_MAX, SERVICE_PATH_LEVELS_MAX } from "../limits.ts";
 import type { DefinitionSettings, Feature } from "../settings.ts";
 import type { EnvVars, ResourceLimit, ResourceLimits, UnreachableStrategy } from "../types.ts";
 import type { Roles } from "./roles.ts";
@@ -23,6 +31,8 @@ const segmentPattern =
 const reserved = ["restart", "tasks", "versions", ".", ".."];
 
 export function* validateId(id: PathId): Violations {
+  yield* atMost(id.length, "", "characters", { SERVICE_PATH_CHARACTERS_MAX });
+  yield* atMost(id.split("/").length - 1, "", "levels", { SERVICE_PATH_LEVELS_MAX });
   yield* when(!hasPathSegments(id), "", `must fully match regular expression '${segmentPattern}'`);
   const isReserved = reserved.includes(lastSegment(id) ?? "");
   yield* when(
@@ -179,7 +189,9 @@ export function constraintError({ fieldName, operator, value }: Constraint): str
     case "LIKE":
     case "UNLIKE":
       if (value === undefined) return "LIKE and UNLIKE require a non-empty, regular expression value";
-      return isValidRegex(value) ? undefined : "is not a valid regular expression";
+      return (
+        regexLengthError(value) ?? (isValidRegex(value) ? undefined : "is not a valid regular expression")
+      );
     case "IS":
       return /^[a-zA-Z0-9_/.-]*$/.test(value ?? "")
         ? undefined
