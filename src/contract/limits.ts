@@ -38,6 +38,8 @@ export const READ_BYTES_MAX = 1024 * 1024;
 export const ROLE_CHARACTERS_MAX = 1_024;
 /** Levels of a role's path. Each level is a role that aggregates its descendants. */
 export const ROLE_LEVELS_MAX = 32;
+/** The longest time that a service's instance keeps running after its removal from load balancers. */
+export const SHUTDOWN_DELAY_SECONDS_MAX = 600;
 /** The declared backends of one virtual address, over all its ports. A port without backends counts as one. */
 export const DECLARED_BACKENDS_MAX = 1_000;
 /** The addresses that an agent reserves for one executor. It has 253. */

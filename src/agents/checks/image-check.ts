@@ -1,10 +1,11 @@
 // Decides whether a task gets its image's HEALTHCHECK, and converts that check to the common configuration.
+
 import {
   DIGEST_STATUS_LABEL,
   HEALTHCHECK_STATUS_LABEL,
   IMAGE_HEALTHCHECK_LABEL,
-  labelValue,
 } from "../../contract/image-labels.ts";
+import { labelTextsOf, readLabel } from "../../contract/labels.ts";
 import type { TaskStatus } from "../../contract/types.ts";
 import type { ContainerRecord, TaskRecord } from "../checkpoints/records.ts";
 import type { ImageHealthCheck } from "../runtime.ts";
@@ -17,7 +18,7 @@ const FIRST_CHECK_MS = 1_000;
 /** A task must ask for the check: an unhealthy task is killed, which Docker does not do. */
 function imageCheckOf({ info }: TaskRecord, { image }: ContainerRecord): ImageHealthCheck | undefined {
   if (image?.healthCheck === undefined || info.health_check !== undefined) return undefined;
-  return labelValue(info, IMAGE_HEALTHCHECK_LABEL) === "true" ? image.healthCheck : undefined;
+  return readLabel(labelTextsOf(info), IMAGE_HEALTHCHECK_LABEL) === true ? image.healthCheck : undefined;
 }
 
 /**

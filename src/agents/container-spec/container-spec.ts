@@ -13,8 +13,9 @@ import type { LinuxOptions } from "../../contract/container-options/types.ts";
 import type { SandboxPaths } from "../../contract/container-options/volumes.ts";
 import { durationMs, formatMesosDuration } from "../../contract/durations.ts";
 import { parseExecutorLabels } from "../../contract/executor-labels.ts";
-import { labelValue, UNHANDLED_SIGNAL_LABEL } from "../../contract/image-labels.ts";
+import { UNHANDLED_SIGNAL_LABEL } from "../../contract/image-labels.ts";
 import type { LaunchImages } from "../../contract/images/frames.ts";
+import { labelTextsOf, readLabel } from "../../contract/labels.ts";
 import type {
   CommandInfo,
   ContainerInfo,
@@ -107,7 +108,7 @@ export function commandSpec(
       layer: { ...layer, owner: layerOwner(frameworkId, framework, environment.MESOS_ALLOCATION_ROLE) },
     }),
   };
-  const unhandledGraceMs = Number.parseFloat(labelValue(task, UNHANDLED_SIGNAL_LABEL) ?? "") * 1_000;
+  const unhandledGraceMs = (readLabel(labelTextsOf(task), UNHANDLED_SIGNAL_LABEL) ?? -1) * 1_000;
   const isShortened = spec.stop !== undefined && unhandledGraceMs >= 0 && unhandledGraceMs < 2 ** 31;
   return isShortened ? { ...spec, stop: { ...spec.stop, unhandledGraceMs } } : spec;
 }

@@ -1,9 +1,11 @@
 // Draining: the agent kills its tasks and drops new ones, and their status updates give draining as the reason
 // (statuses.ts). A task with a handover label is announced first and killed later. The drain is checkpointed, and the
 // master repeats it at every registration.
+
 import type { DrainRequest } from "../../contract/agent-protocol.ts";
 import { durationMs } from "../../contract/durations.ts";
 import { HANDOVER_LABEL } from "../../contract/handover-label.ts";
+import { labelTextsOf, readLabel } from "../../contract/labels.ts";
 import type { KillPolicy } from "../../contract/types.ts";
 import { isTerminal, type TaskRecord, taskKey } from "../checkpoints/records.ts";
 import { type Core, containerOf, saveDrain, saveTask, setSteadyDeadline } from "./core.ts";
@@ -43,9 +45,8 @@ function drainTask(core: Core, task: TaskRecord, config: DrainRequest): void {
 
 /** Returns how long the task may keep running. Handover time plus grace period must not exceed the drain's maximum. */
 function handoverMs(core: Core, task: TaskRecord, { maxGracePeriod }: DrainRequest): number {
-  const label = task.info.labels?.labels?.find(({ key }) => key === HANDOVER_LABEL);
-  const requestedMs = Number(label?.value) * MS_PER_SECOND;
-  if (task.state !== "TASK_RUNNING" || !Number.isFinite(requestedMs)) return 0;
+  const requestedMs = (readLabel(labelTextsOf(task.info), HANDOVER_LABEL) ?? 0) * MS_PER_SECOND;
+  if (task.state !== "TASK_RUNNING" || requestedMs === 0) return 0;
   if (maxGracePeriod === undefined) return requestedMs;
   return Math.min(requestedMs, durationMs(maxGracePeriod, 0) - graceMsOf(core, task));
 }

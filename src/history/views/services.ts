@@ -6,6 +6,7 @@ import { isTransient } from "../../frameworks/diagnosis/model.ts";
 import { isServing } from "../../frameworks/services/core/instances/serving.ts";
 import { exclusiveVolumesOf } from "../../frameworks/services/definitions/mounted-volumes.ts";
 import type { RunSpec, Instance as StoredInstance } from "../../frameworks/services/model.ts";
+import { readLabel } from "../../frameworks/shared/definitions/labels.ts";
 import { asId } from "../../kernel/ids.ts";
 import { groupBy } from "../../kernel/lists.ts";
 import type { ClusterState } from "../../state/model.ts";
@@ -114,7 +115,7 @@ function serviceRow(
     0,
     (definition.instances ?? definition.scaling?.instances ?? 0) - count("complete"),
   );
-  const due = Math.min(wanted - count("failed"), Number(definition.labels?.TEPUI_CONCURRENCY) || wanted);
+  const due = Math.min(wanted - count("failed"), readLabel(definition.labels, "TEPUI_CONCURRENCY") || wanted);
   const unplaced = Math.max(0, due - countAccountedFor(definition, instances, deployments, wanted));
   const waiting = live.filter(({ condition }) => condition === WAITING).length + unplaced;
   const isDeploying = deployments.some((each) => affectsService(each, definition.id));
@@ -147,7 +148,7 @@ function countAccountedFor(
   deployments: readonly Deployment[],
   desired: number,
 ): number {
-  if (labels?.TEPUI_EVERY_AGENT?.trim().toLowerCase() === "true") return desired;
+  if (readLabel(labels, "TEPUI_EVERY_AGENT") === true) return desired;
   const live = instances.filter(({ goal }) => goal === "Running");
   const deployment = deployments.find((each) => affectsService(each, id));
   const remainingActions = (deployment?.steps.slice(deployment.step) ?? []).map((actions) =>

@@ -49,7 +49,7 @@ async function define(jobs: RunningJobs, request: ApiRequest, kind: "schedule" |
   const defined = await jobs.define(definition.value, "upsert");
   if (defined.ok) return NO_CONTENT;
   const { error } = defined;
-  if (error.kind === "too-large") return textResponse(400, error.error);
+  if (error.kind === "invalid") return textResponse(400, error.error);
   if (error.kind === "unknown-dependencies")
     return textResponse(400, `job not found: ${error.ids.join(", ")}`);
   return textResponse(400, "parents would create a dependency cycle");

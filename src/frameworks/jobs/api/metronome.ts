@@ -235,7 +235,7 @@ export function rejectionReply(rejection: JobRejection, request: ApiRequest): Re
       return message(409, `Other jobs depend on this job: ${rejection.dependents.join(", ")}`);
     case "unknown-dependencies":
       return validationError("/dependencies", `job not found: ${rejection.ids.join(", ")}`);
-    case "too-large":
+    case "invalid":
       return validationError(rejection.path, rejection.error);
     case "cycle":
       return validationError("/dependencies", "would create a dependency cycle");

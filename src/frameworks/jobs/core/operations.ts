@@ -1,9 +1,11 @@
 // User operations on jobs: create, update, delete, start and stop.
+
+import { err, ok, type Result } from "../../../kernel/result.ts";
+import { validateLabels } from "../../shared/definitions/labels.ts";
 import { PLACEMENT_CONSTRAINTS_MAX } from "../../shared/definitions/limits.ts";
 import { atMost } from "../../shared/definitions/violations.ts";
-import { JOB_CHARACTERS_MAX, JOB_SCHEDULES_MAX } from "./limits.ts";
-import { err, ok, type Result } from "../../../kernel/result.ts";
 import type { JobDefinition, RunSpec, Schedule } from "../definitions/types.ts";
+import { JOB_CHARACTERS_MAX, JOB_SCHEDULES_MAX } from "./limits.ts";
 import type { Job, JobsState, Run } from "./model.ts";
 import type { JobRejection } from "./ports.ts";
 import { activeRuns, createRun, deleteRun, recordResult, startDependents, stopRun } from "./runs.ts";
@@ -87,7 +89,12 @@ function unlinkJob({ jobs, dependents }: JobsState, id: string): void {
 const COUNTS = [
   ["/", "characters", { JOB_CHARACTERS_MAX }, (job: JobDefinition) => JSON.stringify(job).length],
   ["/schedules", "schedules", { JOB_SCHEDULES_MAX }, (job: JobDefinition) => job.schedules.length],
-  ["/run/placement/constraints", "constraints", { PLACEMENT_CONSTRAINTS_MAX }, (job: JobDefinition) => job.run.placement.constraints.length],
+  [
+    "/run/placement/constraints",
+    "constraints",
+    { PLACEMENT_CONSTRAINTS_MAX },
+    (job: JobDefinition) => job.run.placement.constraints.length,
+  ],
 ] as const;
 
 /** A stored job that is above a limit can still be changed, as long as it does not grow. */
@@ -97,15 +104,15 @@ export function validateDefinition(state: JobsState, definition: JobDefinition):
     const count = countOf(definition);
     const [violation] = atMost(count, path, what, limit);
     if (violation !== undefined && (stored === undefined || count > countOf(stored)))
-      return { kind: "too-large", ...violation };
+      return { kind: "invalid", ...violation };
   }
-  return validateDependencies(state, definition);
+  const [violation] = validateLabels(definition.labels, "job", stored?.labels);
+  return violation === undefined
+    ? validateDependencies(state, definition)
+    : { kind: "invalid", ...violation };
 }
 
-function validateDependencies(
-  { jobs }: JobsState,
-  { id, dependencies }: JobDefinition,
-): JobRejection | null {
+function validateDependencies({ jobs }: JobsState, { id, dependencies }: JobDefinition): JobRejection | null {
   const parents = dependencies.map((dependency) => dependency.id);
   const unknown = parents.filter((parent) => parent !== id && !jobs.has(parent));
   if (unknown.length > 0) return { kind: "unknown-dependencies", ids: unknown };

@@ -102,7 +102,7 @@ export type JobRejection =
   | { readonly kind: "job-not-found" }
   | { readonly kind: "run-not-found" }
   | { readonly kind: "has-active-runs" }
-  | { readonly kind: "too-large"; readonly path: string; readonly error: string }
+  | { readonly kind: "invalid"; readonly path: string; readonly error: string }
   | { readonly kind: "has-dependents"; readonly dependents: readonly string[] }
   | { readonly kind: "unknown-dependencies"; readonly ids: readonly string[] }
   | { readonly kind: "cycle"; readonly ids: readonly string[] };

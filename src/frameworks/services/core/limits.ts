@@ -72,8 +72,6 @@ export const STABLE_MS_MAX = 600_000;
 
 /** The default shutdown delay of an app with Traefik labels. It covers polls 1 s apart and Traefik's 2 s throttle. */
 export const TRAEFIK_SHUTDOWN_DELAY_SECONDS = 5;
-/** The longest time that an instance keeps running after its removal from load balancers. */
-export const SHUTDOWN_DELAY_SECONDS_MAX = 600;
 /** The attempts of a restart policy with a window. An instance stores the time of each. */
 export const WINDOW_ATTEMPTS_MAX = 1_000;
 /** The shortest delay after the master refused a launch, whatever the definition's backoff. */

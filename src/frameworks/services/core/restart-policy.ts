@@ -1,4 +1,5 @@
 // The labels that limit how often the instances of a run spec are restarted.
+import { readLabel } from "../../../contract/labels.ts";
 import type { Instance, RunSpec } from "../model.ts";
 
 export const RESTART_LABELS = {
@@ -8,10 +9,8 @@ export const RESTART_LABELS = {
   concurrency: "TEPUI_CONCURRENCY",
 } as const;
 
-export const RESTART_CONDITIONS = ["any", "on-failure", "none"] as const;
-
 export interface RestartPolicy {
-  readonly condition: (typeof RESTART_CONDITIONS)[number];
+  readonly condition: "any" | "on-failure" | "none";
   /** The restarts of one instance within the window. Infinite without a limit, like the following fields. */
   readonly attemptsMax: number;
   readonly windowMs: number;
@@ -23,13 +22,11 @@ export interface RestartPolicy {
 export function restartPolicyOf(spec: RunSpec | undefined): RestartPolicy | undefined {
   const labels = spec?.definition.labels ?? {};
   if (Object.values(RESTART_LABELS).every((label) => labels[label] === undefined)) return undefined;
-  const condition = labels[RESTART_LABELS.condition]?.trim().toLowerCase();
-  const limit = (label: string) => (Number(labels[label]) > 0 ? Number(labels[label]) : Infinity);
   return {
-    condition: RESTART_CONDITIONS.find((each) => each === condition) ?? "any",
-    attemptsMax: limit(RESTART_LABELS.attemptsMax),
-    windowMs: limit(RESTART_LABELS.windowSeconds) * 1_000,
-    concurrency: limit(RESTART_LABELS.concurrency),
+    condition: readLabel(labels, RESTART_LABELS.condition) ?? "any",
+    attemptsMax: readLabel(labels, RESTART_LABELS.attemptsMax) || Infinity,
+    windowMs: (readLabel(labels, RESTART_LABELS.windowSeconds) || Infinity) * 1_000,
+    concurrency: readLabel(labels, RESTART_LABELS.concurrency) || Infinity,
   };
 }
 

@@ -1,5 +1,6 @@
 // Accessors that hide the differences between app and pod definitions.
 
+import { readLabel } from "../../../contract/labels.ts";
 import type { VolumeRequest } from "../../../contract/named-volumes.ts";
 import { PRIORITY_LABEL } from "../../../contract/priority-label.ts";
 import { isDeepEqual } from "../../../kernel/deep-equal.ts";
@@ -16,9 +17,6 @@ export const EVERY_AGENT_LABEL = "TEPUI_EVERY_AGENT";
 
 /** Label that makes every ingress listen on the app's service ports. */
 export const INGRESS_LABEL = "TEPUI_INGRESS";
-
-/** Label that rolls a deployment back if it has not finished after this many seconds. */
-export const ROLLBACK_LABEL = "TEPUI_ROLLBACK_AFTER_SECONDS";
 
 export interface Upgrade {
   readonly minimumHealthCapacity: number;
@@ -105,12 +103,12 @@ export function isOnEveryAgent(spec: RunSpec): boolean {
 }
 
 export function hasEveryAgentLabel(labels: Readonly<Record<string, string>>): boolean {
-  return labels[EVERY_AGENT_LABEL]?.trim().toLowerCase() === "true";
+  return readLabel(labels, EVERY_AGENT_LABEL) === true;
 }
 
-/** Undefined if the label is missing or not a positive number. */
+/** The time after which an unfinished deployment is rolled back, if any. */
 export function rollbackMsOf(spec: RunSpec): number | undefined {
-  const seconds = Number.parseFloat(labelsOf(spec)[ROLLBACK_LABEL] ?? "");
+  const seconds = readLabel(labelsOf(spec), "TEPUI_ROLLBACK_AFTER_SECONDS") ?? 0;
   return seconds > 0 ? seconds * 1_000 : undefined;
 }
 
@@ -135,7 +133,7 @@ export function healthyMinOf(spec: RunSpec, count: number): number {
 
 /** Labels are passed on to the tasks, so the master's priority label in a definition counts too. */
 export function priorityOf(spec: RunSpec): number {
-  return spec.definition.priority ?? Number(labelsOf(spec)[PRIORITY_LABEL]) | 0;
+  return spec.definition.priority ?? readLabel(labelsOf(spec), PRIORITY_LABEL) ?? 0;
 }
 
 export function backoffOf(spec: RunSpec): Backoff {

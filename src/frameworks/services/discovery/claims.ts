@@ -1,4 +1,5 @@
 // What a service claims in the whole cluster: its fixed host ports, its ports on the ingress, and its Traefik host names.
+import { readLabel } from "../../../contract/labels.ts";
 import type { WorkloadClaims } from "../../runtime/claim-registry.ts";
 import { INGRESS_LABEL } from "../core/run-spec.ts";
 import { ServicePorts, servicePortsOf } from "../core/state/service-ports.ts";
@@ -22,7 +23,7 @@ function claimsOf(spec: RunSpec): WorkloadClaims {
 }
 
 function ingressPortsOf(spec: RunSpec): readonly number[] {
-  return spec.definition.labels?.[INGRESS_LABEL] === "true" ? servicePortsOf(spec) : [];
+  return readLabel(spec.definition.labels, INGRESS_LABEL) === true ? servicePortsOf(spec) : [];
 }
 
 /** A deployment can be rolled back, so the previous versions keep their claims until it ends. */

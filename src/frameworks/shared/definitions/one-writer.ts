@@ -1,4 +1,5 @@
 // A writable named volume has one writer, unless a definition says that its tasks can share it.
+import { readLabel } from "../../../contract/labels.ts";
 import { isOnAgent, type VolumeRequest } from "../../../contract/named-volumes.ts";
 
 /** Label of an app, a pod or a job whose tasks can write to their volumes at the same time. */
@@ -11,7 +12,7 @@ export function exclusiveVolumes(
   requests: readonly VolumeRequest[],
   labels: Readonly<Record<string, string>> = {},
 ): readonly string[] {
-  if (labels[SHARED_VOLUMES_LABEL]?.trim().toLowerCase() === "true") return [];
+  if (readLabel(labels, SHARED_VOLUMES_LABEL) === true) return [];
   return requests.filter((each) => isOnAgent(each) && each.readOnly !== true).map(({ name }) => name);
 }
 

@@ -24,6 +24,13 @@ test.each<readonly [string, number, (count: number) => JobDefinition]>([
   expect(await define(world, definitionOf(maximum + 1))).toContain(`(${name})`);
 });
 
+test.each([
+  [{ TEPUI_SHARED_VOLUMES: "maybe" }, /TEPUI_SHARED_VOLUMES.*must be true or false/],
+  [{ TEPUI_PRIORITY: "5" }, /TEPUI_PRIORITY.*has no effect on a job/],
+])("the labels %j are refused by name", async (labels, error) => {
+  expect(await define(new JobsWorld(), job("a", { labels }))).toMatch(error);
+});
+
 test("a long regular expression is refused by name", () => {
   const constraints = [{ attribute: "rack", operator: "LIKE", value: "a".repeat(5_000) }];
   const parsed = parseJob({ id: "a", run: { cmd: "true", placement: { constraints } } });

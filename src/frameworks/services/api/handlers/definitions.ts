@@ -43,12 +43,12 @@ function normalizerOf({ services, settings }: ApiContext, spec: RunSpec): (candi
   return (candidate) => {
     if (spec.kind === "pod") {
       const parsed = parseWithSchema(podSchema, candidate);
-      const pod = parsed.ok ? normalizePod(parsed.value, context) : parsed;
+      const pod = parsed.ok ? normalizePod(parsed.value, { ...context, stored: spec }) : parsed;
       return pod.ok ? pod.value : undefined;
     }
     const parsed = parseWithSchema(appSchema, candidate);
-    const storedChecks = spec.definition.healthChecks;
-    const app = parsed.ok ? normalizeApp(parsed.value, { ...context, base: ROOT, storedChecks }) : parsed;
+    const stored = spec.definition;
+    const app = parsed.ok ? normalizeApp(parsed.value, { ...context, base: ROOT, stored }) : parsed;
     return app.ok ? app.value : undefined;
   };
 }

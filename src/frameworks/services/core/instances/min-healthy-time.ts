@@ -1,6 +1,7 @@
 // Minimum healthy time for new instances. Without checks, an instance that crashes right after starting briefly looks
 // ready, and must not cause old instances to be killed.
 
+import { readLabel } from "../../../../contract/labels.ts";
 import { maxOf, minOf } from "../../../../kernel/lists.ts";
 import { toSteady } from "../../../runtime/steady-time.ts";
 import type { Instance, RunSpec } from "../../model.ts";
@@ -19,8 +20,8 @@ export function settledInstances(
   current: readonly Instance[],
 ): readonly Instance[] {
   const stable = stableInstances(core, spec, current);
-  const delayMs = Number.parseFloat(labelsOf(spec)[UPDATE_DELAY_LABEL] ?? "") * 1_000;
-  if (!(delayMs > 0)) return stable;
+  const delayMs = (readLabel(labelsOf(spec), UPDATE_DELAY_LABEL) ?? 0) * 1_000;
+  if (delayMs === 0) return stable;
   const settledAt = (instance: Instance) => {
     const times = Object.values(instance.tasks).map(({ health }) => health?.firstSuccess ?? 0);
     return Math.min(core.nowMs, toSteady(instance, maxOf(times, instance.since))) + delayMs;

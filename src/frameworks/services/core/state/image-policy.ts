@@ -1,6 +1,7 @@
 // Decides how each version of a service uses its images, and records the digests that the version is pinned to. The
 // policy is stored beside the definition, so that services from older releases, which have none, behave as before.
 
+import { readLabel } from "../../../../contract/labels.ts";
 import { isDeepEqual } from "../../../../kernel/deep-equal.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
 import type { DesiredState, ImagePolicy, RunSpec } from "../../model.ts";
@@ -82,7 +83,7 @@ export function pinDigest(core: Core, spec: RunSpec, image: string, digest: stri
 }
 
 function mayPin(spec: RunSpec): boolean {
-  return labelsOf(spec)[PIN_LABEL]?.trim().toLowerCase() !== "false";
+  return readLabel(labelsOf(spec), PIN_LABEL) !== false;
 }
 
 /** Digests are recorded in the version history only, and not in the desired state. */

@@ -161,7 +161,7 @@ function updatedApp(
   const roles = rolesFor(id, desired, settings, { force: options.force });
   const spec = desired.specs.get(id);
   const current = spec?.kind === "app" ? spec.definition : undefined;
-  const context = { base: ROOT, roles, settings, version, storedChecks: current?.healthChecks };
+  const context = { base: ROOT, roles, settings, version, stored: current };
   const isMissing = current === undefined && !options.create;
   const unknownApp = err(createRejection(404, `App '${id}' does not exist`));
   if (isMissing && isBatch) return unknownApp;

@@ -243,9 +243,9 @@ function replaceApps(
   for (const app of apps) {
     const id = absolutePath(app.id, group);
     const roles = rolesFor(id, desired, settings, { enforced });
-    const stored = desired.specs.get(id);
-    const storedChecks = stored?.kind === "app" ? stored.definition.healthChecks : undefined;
-    const normalized = normalizeApp(app, { base: group, roles, settings, version, storedChecks });
+    const current = desired.specs.get(id);
+    const stored = current?.kind === "app" ? current.definition : undefined;
+    const normalized = normalizeApp(app, { base: group, roles, settings, version, stored });
     if (!normalized.ok) return normalized.error;
     const rejection = validateUniqueId(draft, id, "app");
     if (rejection !== undefined) return rejection;
@@ -265,7 +265,7 @@ function putPods(
   for (const { spec } of pods) {
     const id = absolutePath(spec.id, group);
     const roles = rolesFor(id, desired, settings, { enforced });
-    const pod = normalizePod({ ...spec, id }, { roles, settings, version });
+    const pod = normalizePod({ ...spec, id }, { roles, settings, version, stored: desired.specs.get(id) });
     if (!pod.ok) return pod.error;
     const rejection = validateUniqueId(draft, id, "pod");
     if (rejection !== undefined) return rejection;

@@ -59,7 +59,7 @@ function withPod(
 ): Result<DesiredState, Rejection> {
   const id = absolutePath(submitted.id);
   const roles = rolesFor(id, desired, settings, { force });
-  const pod = normalizePod(submitted, { roles, settings, version });
+  const pod = normalizePod(submitted, { roles, settings, version, stored: desired.specs.get(id) });
   if (!pod.ok) return pod;
   const rejection = validateUniqueId(desired, id, "pod");
   if (rejection !== undefined) return err(rejection);

@@ -1,7 +1,9 @@
 // Normalizes an app from a request into its stored form: validates it by Marathon's rules and fills in all defaults.
 
+import { withPlainLabels } from "../../../../contract/labels.ts";
 import { isDeepEqual } from "../../../../kernel/deep-equal.ts";
 import { err, type Result } from "../../../../kernel/result.ts";
+import { validateLabels } from "../../../shared/definitions/labels.ts";
 import { absolutePath } from "../../../shared/definitions/paths.ts";
 import { createRejection, type Rejection } from "../../../shared/definitions/rejection.ts";
 import type {
@@ -49,14 +51,17 @@ export interface AppContext {
   readonly version: string;
   /** True for a partial update of an existing app. */
   readonly isUpdate?: boolean;
-  /** The health checks of the app that this one replaces. */
-  readonly storedChecks?: App["healthChecks"];
+  /** The app that this one replaces. */
+  readonly stored?: AppDefinition | undefined;
 }
 
 export function normalizeApp(submitted: App, context: AppContext): Result<AppDefinition, Rejection> {
-  const { base, roles, settings } = context;
+  const { base, roles, settings, stored } = context;
+  const { labels = {} } = submitted;
   const resolved = {
     ...submitted,
+    // A partial update without labels, such as scaling, must not replace the tasks.
+    labels: labels === stored?.labels ? labels : withPlainLabels(labels),
     id: absolutePath(submitted.id, base),
     dependencies: (submitted.dependencies ?? []).map((id) => absolutePath(id, base)),
   };
@@ -66,13 +71,16 @@ export function normalizeApp(submitted: App, context: AppContext): Result<AppDef
   if (conflict !== undefined) return err(createRejection(500, conflict));
   const app = withNamespaceNetwork(resolved, settings.namespaces);
   // Health checks copied from a GET response stay unchanged: adding the default portIndex would restart the app.
-  const { storedChecks } = context;
+  const storedChecks = stored?.healthChecks;
   const isReadBack = storedChecks !== undefined && isDeepEqual(storedChecks, app.healthChecks);
   const migrated = {
     ...migrateApp(app, settings, context.isUpdate),
     ...(isReadBack ? { healthChecks: storedChecks } : {}),
   };
-  const rejection = toRejection(validateApp(migrated, roles, settings));
+  const rejection = toRejection([
+    ...validateApp(migrated, roles, settings),
+    ...validateLabels(labels, "service", stored?.labels),
+  ]);
   if (rejection !== undefined) return err(rejection);
   const malformed = findMalformedCheck(migrated);
   if (malformed !== undefined) return err(createRejection(500, malformed));

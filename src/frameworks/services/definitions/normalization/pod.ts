@@ -1,9 +1,12 @@
 // Normalizes a pod from a request into its stored form: validates it and fills in all defaults.
 
+import { withPlainLabels } from "../../../../contract/labels.ts";
 import { err, type Result } from "../../../../kernel/result.ts";
+import { validateLabels } from "../../../shared/definitions/labels.ts";
 import { absolutePath } from "../../../shared/definitions/paths.ts";
 import type { Rejection } from "../../../shared/definitions/rejection.ts";
-import { toRejection } from "../../../shared/definitions/violations.ts";
+import { each, toRejection, type Violations, within } from "../../../shared/definitions/violations.ts";
+import type { RunSpec } from "../../model.ts";
 import { hasWritableVolume, namedVolumesOf } from "../mounted-volumes.ts";
 import { withNamespacePodNetwork } from "../namespaces.ts";
 import { parseWithSchema } from "../schema/parse.ts";
@@ -23,15 +26,36 @@ export interface PodContext {
   readonly roles: Roles;
   readonly settings: DefinitionSettings;
   readonly version: string;
+  /** The run spec that this pod replaces. */
+  readonly stored?: RunSpec | undefined;
 }
 
 export function normalizePod(submitted: Pod, context: PodContext): Result<PodDefinition, Rejection> {
-  const connected = withNamespacePodNetwork(submitted, context.settings.namespaces);
-  const rejection = toRejection(validatePod(connected, context.settings));
+  const plain = { ...withPlain(submitted), containers: submitted.containers.map(withPlain) };
+  const connected = withNamespacePodNetwork(plain, context.settings.namespaces);
+  const rejection = toRejection([
+    ...validatePod(connected, context.settings),
+    ...validatePodLabels(submitted, context.stored),
+  ]);
   if (rejection !== undefined) return err(rejection);
   const pod = withPodDefaults(connected, context);
   const finalRejection = toRejection(validateNormalizedPod(pod, context.roles));
   return finalRejection === undefined ? parseWithSchema(storedPodSchema, pod) : err(finalRejection);
+}
+
+function withPlain<Holder extends Pick<Pod, "labels">>(holder: Holder): Holder {
+  return holder.labels === undefined ? holder : { ...holder, labels: withPlainLabels(holder.labels) };
+}
+
+function* validatePodLabels({ labels, containers }: Pod, stored: RunSpec | undefined): Violations {
+  const old = stored?.kind === "pod" ? stored.definition : undefined;
+  yield* validateLabels(labels, "service", old?.labels);
+  yield* within(
+    "/containers",
+    each(containers, ({ name, labels }) =>
+      validateLabels(labels, "container", old?.containers.find((other) => other.name === name)?.labels),
+    ),
+  );
 }
 
 function withPodDefaults(pod: Pod, { roles, settings, version }: PodContext): Pod {

@@ -1,22 +1,16 @@
-// The rules for the labels of a restart policy.
+// The rule that connects the labels of a restart policy.
+import { readLabel } from "../../../../contract/labels.ts";
 import { type Violations, when } from "../../../shared/definitions/violations.ts";
 import { WINDOW_ATTEMPTS_MAX } from "../../core/limits.ts";
-import { RESTART_CONDITIONS, RESTART_LABELS } from "../../core/restart-policy.ts";
+import { RESTART_LABELS } from "../../core/restart-policy.ts";
 import type { App } from "../types.ts";
 
-export function* validateRestartPolicy({ labels = {} }: Pick<App, "labels">): Violations {
-  const { condition, ...limits } = RESTART_LABELS;
-  const given = labels[condition]?.trim().toLowerCase() ?? "any";
+export function* validateRestartPolicy({ labels }: Pick<App, "labels">): Violations {
+  const { windowSeconds, attemptsMax } = RESTART_LABELS;
   yield* when(
-    RESTART_CONDITIONS.every((each) => each !== given),
-    `/labels/${condition}`,
-    `must be one of ${RESTART_CONDITIONS.join(", ")}`,
-  );
-  for (const label of Object.values(limits))
-    yield* when(!/^\s*\d+\s*$/.test(labels[label] ?? "0"), `/labels/${label}`, "must be a whole number");
-  yield* when(
-    Number(labels[limits.windowSeconds]) > 0 && Number(labels[limits.attemptsMax]) > WINDOW_ATTEMPTS_MAX,
-    `/labels/${limits.attemptsMax}`,
+    (readLabel(labels, windowSeconds) ?? 0) > 0 &&
+      (readLabel(labels, attemptsMax) ?? 0) > WINDOW_ATTEMPTS_MAX,
+    `/labels/${attemptsMax}`,
     `must be at most ${WINDOW_ATTEMPTS_MAX} with a window (WINDOW_ATTEMPTS_MAX)`,
   );
 }

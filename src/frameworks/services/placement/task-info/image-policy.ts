@@ -1,9 +1,7 @@
 // Applies a version's image policy to a TaskInfo: the pinned digest or a forced pull, and the defaults of new services.
-import {
-  IMAGE_HEALTHCHECK_LABEL,
-  labelValue,
-  UNHANDLED_SIGNAL_LABEL,
-} from "../../../../contract/image-labels.ts";
+
+import { IMAGE_HEALTHCHECK_LABEL, UNHANDLED_SIGNAL_LABEL } from "../../../../contract/image-labels.ts";
+import { labelTextsOf, readLabel } from "../../../../contract/labels.ts";
 import type { ContainerInfo, TaskInfo } from "../../../../contract/types.ts";
 import { IMAGE_KILL_GRACE_SECONDS, KILL_GRACE_SECONDS_DEFAULT } from "../../core/limits.ts";
 import { healthChecksOf, labelsOf } from "../../core/run-spec.ts";
@@ -18,12 +16,14 @@ export function applyImagePolicy(spec: RunSpec, task: TaskInfo): TaskInfo {
   if (container === undefined || name === undefined) return task;
   const isNew = policy.hasImageDefaults === true;
   const hasDefaultGrace = isNew && container.type === "DOCKER" && task.kill_policy === undefined;
-  const check = imageCheckSetting(spec, task, isNew);
+  const hasOwnTimeout = readLabel(labelTextsOf(task), UNHANDLED_SIGNAL_LABEL) !== undefined;
   const labels = [
     ...(task.labels?.labels ?? []).filter(({ key }) => key !== IMAGE_HEALTHCHECK_LABEL),
-    ...(check === "true" ? [{ key: IMAGE_HEALTHCHECK_LABEL, value: check }] : []),
+    ...(usesImageCheck(spec, task, isNew) ? [{ key: IMAGE_HEALTHCHECK_LABEL, value: "true" }] : []),
     // A program that does not handle the signal stops as quickly as with Mesos' default.
-    ...(hasDefaultGrace ? [{ key: UNHANDLED_SIGNAL_LABEL, value: `${KILL_GRACE_SECONDS_DEFAULT}` }] : []),
+    ...(hasDefaultGrace && !hasOwnTimeout
+      ? [{ key: UNHANDLED_SIGNAL_LABEL, value: `${KILL_GRACE_SECONDS_DEFAULT}` }]
+      : []),
   ];
   const grace_period = { nanoseconds: BigInt(IMAGE_KILL_GRACE_SECONDS) * NS_PER_SECOND };
   return {
@@ -35,10 +35,10 @@ export function applyImagePolicy(spec: RunSpec, task: TaskInfo): TaskInfo {
 }
 
 /** The agent does not see the health checks that the scheduler runs, so it cannot tell that they take precedence. */
-function imageCheckSetting(spec: RunSpec, task: TaskInfo, isNew: boolean): string {
-  if (healthChecksOf(spec).length > 0 || task.health_check !== undefined) return "false";
-  const ofService = labelsOf(spec)[IMAGE_HEALTHCHECK_LABEL]?.trim().toLowerCase();
-  return labelValue(task, IMAGE_HEALTHCHECK_LABEL) ?? ofService ?? `${isNew}`;
+function usesImageCheck(spec: RunSpec, task: TaskInfo, isNew: boolean): boolean {
+  if (healthChecksOf(spec).length > 0 || task.health_check !== undefined) return false;
+  const ofService = readLabel(labelsOf(spec), IMAGE_HEALTHCHECK_LABEL);
+  return readLabel(labelTextsOf(task), IMAGE_HEALTHCHECK_LABEL) ?? ofService ?? isNew;
 }
 
 function withImage(container: ContainerInfo, name: string, { digests, pulls }: ImagePolicy): ContainerInfo {

@@ -1,6 +1,7 @@
 // Builds task and executor labels: the definition's own, the priority, and the handover time for agent drains.
 
 import { HANDOVER_LABEL } from "../../../../contract/handover-label.ts";
+import { readLabel } from "../../../../contract/labels.ts";
 import { PRIORITY_LABEL } from "../../../../contract/priority-label.ts";
 import type { Labels } from "../../../../contract/types.ts";
 import { placementLabel, workloadLabel } from "../../../sdk/pure.ts";
@@ -13,7 +14,7 @@ import { fixedConstraintsOf } from "../demand.ts";
 import { portsOf } from "../spec-ports.ts";
 
 /** How long a task may stay on a draining agent. By then its replacement is ready or cannot be placed. */
-const HANDOVER_SECONDS = "600";
+const HANDOVER_SECONDS = 600;
 
 export function placementLabelOf(spec: RunSpec, homeRegion: string | undefined) {
   const ports = portsOf(spec).flatMap(({ hostPort = 0 }) => (hostPort === 0 ? [] : hostPort));
@@ -37,6 +38,9 @@ export function taskLabelsOf(
     ...(placement && { [placement.key]: placement.value }),
   };
   if (isPinned(spec) || isOnEveryAgent(spec)) return labelsOf(labels);
-  const seconds = labels[HANDOVER_LABEL] ?? spec.definition.labels?.[HANDOVER_LABEL] ?? HANDOVER_SECONDS;
-  return labelsOf({ ...labels, [HANDOVER_LABEL]: seconds });
+  const seconds =
+    readLabel(labels, HANDOVER_LABEL) ??
+    readLabel(spec.definition.labels, HANDOVER_LABEL) ??
+    HANDOVER_SECONDS;
+  return labelsOf({ ...labels, [HANDOVER_LABEL]: String(seconds) });
 }

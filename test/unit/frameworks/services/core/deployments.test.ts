@@ -158,6 +158,15 @@ describe("an automatic rollback", () => {
     expect(definitionOf(world).cpus).toBe(900);
   });
 
+  test("reads the unit of a stored duration", async () => {
+    const world = await running();
+    await world.change(web({ cpus: 900, ...rollbackAfter("1m") }));
+    await world.clock.advance(55 * SECOND);
+    expect(definitionOf(world).cpus).toBe(900);
+    await world.clock.advance(10 * SECOND);
+    expect(definitionOf(world).cpus).not.toBe(900);
+  });
+
   test("uses the shortest timeout of the deployment, also after a failover", async () => {
     const all = (cpus: number) => ({
       ...web({ cpus, ...rollbackAfter("5") }),

@@ -155,17 +155,13 @@ describe("a rolling update", () => {
   });
 });
 
-test("invalid labels are refused by name", () => {
+test("too many attempts within a window are refused by name", () => {
   const pathsOf = (labels: Record<string, string>) =>
     [...validateRestartPolicy({ labels })].map(({ path }) => path);
   const windowed = (attempts: number) => ({
     TEPUI_RESTART_ATTEMPTS: `${attempts}`,
     TEPUI_RESTART_WINDOW_SECONDS: "1",
   });
-  expect(pathsOf({ TEPUI_RESTART: "never", TEPUI_CONCURRENCY: "-1" })).toEqual([
-    "/labels/TEPUI_RESTART",
-    "/labels/TEPUI_CONCURRENCY",
-  ]);
   expect(pathsOf(windowed(WINDOW_ATTEMPTS_MAX))).toEqual([]);
   expect(pathsOf(windowed(WINDOW_ATTEMPTS_MAX + 1))).toEqual(["/labels/TEPUI_RESTART_ATTEMPTS"]);
 });
