@@ -33,7 +33,7 @@ export const EXECUTOR_BACKOFF_MS_MAX = 2_000;
 
 /** How long a sandbox is retained after its container terminates (one week, as in Mesos). */
 export const SANDBOX_RETENTION_MS = 604_800_000;
-/** Maximum number of retained sandboxes. The oldest is removed first. */
+/** Maximum number of retained sandboxes. The oldest of the namespace that has most is removed first. */
 export const SANDBOXES_RETAINED_MAX = 10_000;
 /** Interval between checks of the free disk space against `--gc-disk-headroom`. */
 export const LOW_DISK_CHECK_MS = 10_000;

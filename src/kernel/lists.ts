@@ -43,3 +43,26 @@ export function partition<Item>(items: readonly Item[], isFirst: (item: Item) =>
   for (const item of items) groups[isFirst(item) ? 0 : 1].push(item);
   return groups;
 }
+
+/** Returns at most `count` items, in their order. The groups take turns, so a large one cannot crowd out the others. */
+export function takeInTurns<Item>(
+  items: readonly Item[],
+  count: number,
+  groupOf: (item: Item) => unknown,
+): readonly Item[] {
+  if (items.length <= count) return items;
+  const sizes = new Map<unknown, number>();
+  const turns = items.map((item, at) => {
+    const group = groupOf(item);
+    const turn = sizes.get(group) ?? 0;
+    sizes.set(group, turn + 1);
+    return { turn, at };
+  });
+  const taken = new Set(
+    turns
+      .sort((a, b) => a.turn - b.turn)
+      .slice(0, count)
+      .map(({ at }) => at),
+  );
+  return items.filter((_, at) => taken.has(at));
+}

@@ -3,11 +3,12 @@
 
 import { errorMessage } from "../../kernel/errors.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
+import { groupBy } from "../../kernel/lists.ts";
 import type { ContainerRecord } from "../checkpoints/records.ts";
 import type { Fetcher, Sandboxes } from "../ports.ts";
 import type { LaunchPolicy } from "../runtime.ts";
 import type { Input } from "../supervisor/effects.ts";
-import { FETCHES_IN_FLIGHT_MAX } from "./limits.ts";
+import { FETCHES_IN_FLIGHT_MAX, NAMESPACE_FETCHES_MAX } from "./limits.ts";
 
 export interface FetchQueueOptions {
   readonly fetcher: Fetcher;
@@ -29,7 +30,7 @@ export class FetchQueue {
   readonly #options: FetchQueueOptions;
   readonly #waiting: Fetch[] = [];
   readonly #abortControllers = new Map<ContainerId, AbortController>();
-  readonly #inFlight = new Set<Promise<void>>();
+  readonly #inFlight = new Map<Promise<void>, Fetch>();
 
   constructor(options: FetchQueueOptions) {
     this.#options = options;
@@ -56,12 +57,12 @@ export class FetchQueue {
   async stop(): Promise<void> {
     this.#waiting.length = 0;
     for (const stop of this.#abortControllers.values()) stop.abort();
-    await Promise.all(this.#inFlight);
+    await Promise.all(this.#inFlight.keys());
   }
 
   #startNext(): void {
     while (this.#inFlight.size < FETCHES_IN_FLIGHT_MAX) {
-      const next = this.#waiting.shift();
+      const next = this.#takeNext();
       if (next === undefined) return;
       const work = this.#fetch(next).then((input) => {
         this.#inFlight.delete(work);
@@ -69,8 +70,18 @@ export class FetchQueue {
         this.#options.onInput(input);
         this.#startNext();
       });
-      this.#inFlight.add(work);
+      this.#inFlight.set(work, next);
     }
+  }
+
+  /** A slow download holds its slot for as long as data arrives, so one namespace may not have all slots. */
+  #takeNext(): Fetch | undefined {
+    const running = groupBy(this.#inFlight.values(), ({ policy }) => policy?.namespace.name);
+    const at = this.#waiting.findIndex(
+      ({ policy }) =>
+        policy === undefined || (running.get(policy.namespace.name)?.length ?? 0) < NAMESPACE_FETCHES_MAX,
+    );
+    return at < 0 ? undefined : this.#waiting.splice(at, 1)[0];
   }
 
   async #fetch({ container, policy, abortController: { signal } }: Fetch): Promise<Input> {

@@ -2,6 +2,8 @@
 
 /** Maximum number of containers that fetch concurrently. The others wait. */
 export const FETCHES_IN_FLIGHT_MAX = 64;
+/** The same for the containers of one namespace. */
+export const NAMESPACE_FETCHES_MAX = 24;
 /** A download that receives no data for this long fails (Mesos: `--fetcher_stall_timeout`). */
 export const FETCH_STALL_MS = 60_000;
 /** Maximum number of consecutive redirects, as in curl. */

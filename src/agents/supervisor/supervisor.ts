@@ -5,6 +5,7 @@ import type { RegisterAgent } from "../../contract/agent-protocol.ts";
 import { PROTOCOL_VERSION, TASKS_PER_RUN_MAX } from "../../contract/agent-protocol.ts";
 import { assertNever } from "../../kernel/assert.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
+import { takeInTurns } from "../../kernel/lists.ts";
 import type { Change } from "../checkpoints/checkpoints.ts";
 import type { ContainerRecord, VolumeIdentity } from "../checkpoints/records.ts";
 import { isTerminal } from "../checkpoints/records.ts";
@@ -312,9 +313,14 @@ const containerDeadlines: Readonly<Record<string, (core: Core, container: Contai
 /** Garbage-collects the sandboxes that exceed the retention period or count, and schedules the next run. */
 export function sweepSandboxes(core: Core): void {
   const oldestFirst = [...core.sandboxes.values()].sort((a, b) => a.endedMs - b.endedMs);
-  const surplus = oldestFirst.length - SANDBOXES_RETAINED_MAX;
-  oldestFirst.forEach((sandbox, index) => {
-    if (index >= surplus && sandbox.endedMs + core.settings.sandboxRetentionMs > core.now.steadyMs) return;
+  const recent = oldestFirst.filter(
+    ({ endedMs }) => endedMs + core.settings.sandboxRetentionMs > core.now.steadyMs,
+  );
+  const kept = new Set(
+    takeInTurns(recent.toReversed(), SANDBOXES_RETAINED_MAX, ({ namespace }) => namespace),
+  );
+  oldestFirst.forEach((sandbox) => {
+    if (kept.has(sandbox)) return;
     emitEffect(core, { do: "remove-sandbox", path: sandbox.path });
     forgetSandbox(core, sandbox.path);
   });

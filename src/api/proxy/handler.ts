@@ -54,7 +54,7 @@ export async function proxyRequest(
     ...forwardedHeaders(request),
     ...(authorization === null ? {} : { authorization: authorization.value }),
   };
-  if (isSession) return await context.sessions.launch(upstream.value, body, headers, response);
+  if (isSession) return await context.sessions.launch(upstream.value, body, headers, response, principal);
   const abort = new AbortController();
   const cancel = (): void => abort.abort();
   response.once("close", cancel);

@@ -6,6 +6,8 @@ export const UPSTREAM_TIMEOUT_MS = 30_000;
 export const SESSION_JOIN_TIMEOUT_MS = 10_000;
 /** Sessions waiting to be joined. A further launch gets a 503. */
 export const SESSIONS_WAITING_MAX = 100;
+/** The same for the members of one namespace, including the sessions that are being launched. */
+export const NAMESPACE_SESSIONS_WAITING_MAX = 25;
 /** The size of one message of typed or pasted input. */
 export const SESSION_INPUT_BYTES_MAX = 1024 * 1024;
 /** How long a cached ticket is reused. Shorter than its lifetime, so that it is replaced before it expires. */

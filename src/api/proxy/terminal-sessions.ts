@@ -1,14 +1,22 @@
 // Terminal sessions in containers for the web UI. The agent's output stream and the body of ATTACH_CONTAINER_INPUT pass
 // unchanged through one WebSocket, so the browser reads and writes the agent's own records. The session and the
 // WebSocket close together.
+
 import { randomUUID } from "node:crypto";
 import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from "node:http";
 import { type Duplex, pipeline } from "node:stream";
 import type { WebSocket, WebSocketServer } from "ws";
+import type { Principal } from "../../contract/auth/permissions.ts";
 import { requestCluster } from "../../http/client.ts";
 import { rejectUpgrade } from "../agents/upgrade.ts";
 import { legacyJson, type Reply, text } from "../http/reply.ts";
-import { SESSION_INPUT_BYTES_MAX, SESSION_JOIN_TIMEOUT_MS, SESSIONS_WAITING_MAX } from "./limits.ts";
+import { NamespaceSlots } from "../namespace-slots.ts";
+import {
+  NAMESPACE_SESSIONS_WAITING_MAX,
+  SESSION_INPUT_BYTES_MAX,
+  SESSION_JOIN_TIMEOUT_MS,
+  SESSIONS_WAITING_MAX,
+} from "./limits.ts";
 import { relayResponse, sendUpstream, type Upstream } from "./relay.ts";
 
 const JOIN_PATH = "/tepui/v1/pass/sessions/";
@@ -24,6 +32,7 @@ interface PendingSession {
   /** The command's output. */
   readonly output: IncomingMessage;
   readonly timer: NodeJS.Timeout;
+  readonly freeSlot: () => void;
 }
 
 /** Whether an upgrade request is a browser joining its session. */
@@ -34,6 +43,7 @@ export function isSessionUpgrade({ url = "", headers }: IncomingMessage): boolea
 export class TerminalSessions {
   readonly #date: () => string;
   readonly #waiting: Map<string, PendingSession> = new Map();
+  readonly #slots = new NamespaceSlots(NAMESPACE_SESSIONS_WAITING_MAX);
   /** Loaded on the first session, because most masters never have one. */
   #ws: { readonly server: WebSocketServer; readonly streamOf: (socket: WebSocket) => Duplex } | null = null;
 
@@ -50,11 +60,30 @@ export class TerminalSessions {
     call: string,
     { authorization }: OutgoingHttpHeaders,
     response: ServerResponse,
+    client: Principal | null,
   ): Promise<Reply | null> {
-    if (this.#waiting.size >= SESSIONS_WAITING_MAX)
-      return text(503, "Too many sessions are waiting to be joined");
-    this.#ws ??= await loadWs();
+    const freeSlot = this.#waiting.size < SESSIONS_WAITING_MAX ? this.#slots.take(client) : null;
+    if (freeSlot === null) return text(503, "Too many sessions are waiting to be joined");
     const authHeaders = authorization === undefined ? {} : { authorization };
+    const id = randomUUID();
+    try {
+      const output = await this.#start(agent, call, authHeaders);
+      if ("body" in output) return output;
+      if (output.statusCode !== 200) {
+        relayResponse(output, response, this.#date());
+        return null;
+      }
+      const timer = setTimeout(() => this.#take(id)?.output.destroy(), SESSION_JOIN_TIMEOUT_MS);
+      output.on("error", () => undefined);
+      this.#waiting.set(id, { agent, authorization: authHeaders, output, timer, freeSlot });
+      return legacyJson(JSON.stringify({ session: id }), null);
+    } finally {
+      if (!this.#waiting.has(id)) freeSlot();
+    }
+  }
+
+  async #start(agent: Upstream, call: string, authHeaders: OutgoingHttpHeaders) {
+    this.#ws ??= await loadWs();
     const headers = {
       ...authHeaders,
       accept: RECORDS_TYPE,
@@ -62,17 +91,7 @@ export class TerminalSessions {
       "content-type": JSON_TYPE,
     };
     const upstreamRequest = { method: "POST", path: CALLS_PATH, body: call, headers };
-    const output = await sendUpstream(agent, upstreamRequest, new AbortController().signal);
-    if ("body" in output) return output;
-    if (output.statusCode !== 200) {
-      relayResponse(output, response, this.#date());
-      return null;
-    }
-    const id = randomUUID();
-    const timer = setTimeout(() => this.#take(id)?.output.destroy(), SESSION_JOIN_TIMEOUT_MS);
-    output.on("error", () => undefined);
-    this.#waiting.set(id, { agent, authorization: authHeaders, output, timer });
-    return legacyJson(JSON.stringify({ session: id }), null);
+    return await sendUpstream(agent, upstreamRequest, new AbortController().signal);
   }
 
   join(request: IncomingMessage, socket: Duplex, head: Uint8Array): void {
@@ -98,6 +117,7 @@ export class TerminalSessions {
     if (session === undefined) return null;
     this.#waiting.delete(id);
     clearTimeout(session.timer);
+    session.freeSlot();
     return session;
   }
 }

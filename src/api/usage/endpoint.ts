@@ -38,11 +38,15 @@ async function serveUsage(
   if (query.agent !== undefined && !agents.has(asId<AgentId>(query.agent)))
     return text(404, `Agent '${query.agent}' is not in the cluster, so its usage history is not available`);
   const reader = readerOf(gate.acls(), principal);
-  const usage = await usageCache.get(JSON.stringify([query, reader]), async () => {
-    usageAgents.retain(agents);
-    const viewer = reader === undefined ? UNRESTRICTED : viewerOf(context, principal);
-    return await withDeployers(context, await collectUsage({ clock, usageAgents, agents }, query, viewer));
-  });
+  const usage = await usageCache.get(
+    JSON.stringify([query, reader]),
+    async () => {
+      usageAgents.retain(agents);
+      const viewer = reader === undefined ? UNRESTRICTED : viewerOf(context, principal);
+      return await withDeployers(context, await collectUsage({ clock, usageAgents, agents }, query, viewer));
+    },
+    principal,
+  );
   if (usage === null) return text(503, "Too many usage queries are in progress: try again");
   return legacyJson(JSON.stringify(usage), null);
 }

@@ -12,6 +12,8 @@ export const USAGE_AGENT_TIMEOUT_MS = 3_000;
 export const USAGE_QUERY_TIMEOUT_MS = 15_000;
 /** The different queries that run at a time. Further ones get a 503. */
 export const USAGE_QUERIES_MAX = 16;
+/** The same for the members of one namespace. */
+export const NAMESPACE_USAGE_QUERIES_MAX = 8;
 /** The oldest result is evicted first. */
 export const USAGE_RESULTS_CACHED_MAX = 200;
 /** A result is reused for at most this long, or for one step if an agent did not respond. */

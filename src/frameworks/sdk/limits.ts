@@ -72,6 +72,8 @@ export const DELAY_PER_DEMAND_MS = 2;
 export const DEMAND_REPEAT_MS = 30_000;
 /** Kinds of waiting tasks in one statement. Those with the lowest priority are left out. */
 export const DEMANDS_MAX = 1_000;
+/** How many namespaces are left out of a rejected statement, one at a time, before all constraints are. */
+export const DEMAND_REDUCTIONS_MAX = 8;
 /** Disruption budgets in one statement. */
 export const BUDGETS_MAX = 10_000;
 /** A longer name of a demand is truncated. Characters. */

@@ -67,6 +67,7 @@ export function servicesFramework(options: ServicesFrameworkOptions): BuiltInFra
         clock: ports.clock,
         random: ports.random,
         prober: probeTask,
+        namespaces: () => namespaces.current,
         logger,
         report: (result) => void services.handle(result).catch(() => undefined),
       });

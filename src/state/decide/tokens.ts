@@ -8,6 +8,7 @@ import { after } from "../lookups.ts";
 import type { ClusterState } from "../model.ts";
 import { checkTokenLimit } from "../namespaces/count-limits.ts";
 import { withTokenMember } from "../namespaces/members.ts";
+import { checkLoginLimit } from "../namespaces/shared-maxima.ts";
 import { accepted, type Decision, rejected } from "./decision.ts";
 import { mastersTooOld } from "./format.ts";
 
@@ -46,6 +47,8 @@ export function decideCreateToken(
       `${token.principal} has ${own} ${kindName} (TOKENS_PER_PRINCIPAL_MAX): ${advice}`,
     );
   }
+  const shared = memberRole === undefined ? checkLoginLimit(state, token, inUse) : null;
+  if (shared !== null) return rejected("token-refused", shared);
   const expiry = lifeMs === null ? null : after(now, lifeMs);
   const created = { kind: "TokenCreated", token: { ...token, createdAt: wall, expiry } } as const;
   const namespace = token.claims?.tokenNamespace;

@@ -12,3 +12,7 @@ export const DELETED_NAMESPACES_MAX = 10_000;
 export const NAMESPACE_REMAINS_MAX = 1_000;
 /** What a namespace with the limit `addresses` may take of one agent's subnet, so that others find a free address. */
 export const NAMESPACE_AGENT_ADDRESSES_MAX = 192;
+/** The logins of a namespace's members, and separately their agent tickets. The cluster has TOKENS_MAX for all. */
+export const NAMESPACE_LOGINS_MAX = 2_000;
+/** All tokens of a namespace together may have this multiple of one member's limits `stores` and `store`. */
+export const NAMESPACE_STORES_FACTOR = 5;

@@ -9,7 +9,7 @@ export const STATEMENT_BYTES_MAX = 2 * 1_024 * 1_024;
 /** Characters in the name of a request. */
 export const DEMAND_NAME_CHARACTERS_MAX = 1_024;
 
-/** Preemptions in progress, in the cluster and for one framework and role. Further demand waits. */
+/** Preemptions in progress, in the cluster and for one namespace or else one framework and role. Further demand waits. */
 export const PREEMPTIONS_MAX = 4_096;
 export const PREEMPTIONS_PER_CLIENT_MAX = 1_024;
 /** Preemptions that one pass starts. */

@@ -1,4 +1,5 @@
 // One pass over the waiting work, which starts a bounded number of preemptions.
+
 import { availableOn, contains, sum } from "../../allocator/index.ts";
 import { asMillis, type FrameworkId, type Millis, type OfferId } from "../../kernel/ids.ts";
 import { groupBy, pushAll } from "../../kernel/lists.ts";
@@ -7,6 +8,7 @@ import { accepted, type Decision } from "../decide/decision.ts";
 import type { Event } from "../events.ts";
 import { after } from "../lookups.ts";
 import type { ClusterState } from "../model.ts";
+import { isSameClient } from "../namespaces/shared-maxima.ts";
 import { toVictim } from "./candidates.ts";
 import { demandKey } from "./demands.ts";
 import { Ledger } from "./ledger.ts";
@@ -153,7 +155,9 @@ class Pass {
   #capacityOf({ framework, demand }: Waiting): number {
     const all = [...this.#state.preemption.active.values(), ...this.#started];
     this.#work += 1 + all.length / AGENTS_PER_WORK;
-    const own = all.filter(({ frameworkId, role }) => frameworkId === framework.id && role === demand.role);
+    const own = all.filter((each) =>
+      isSameClient(this.#state, each, { frameworkId: framework.id, role: demand.role }),
+    );
     return PREEMPTIONS_PER_CLIENT_MAX - own.length;
   }
 

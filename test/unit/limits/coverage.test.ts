@@ -30,6 +30,7 @@ const TESTED_ELSEWHERE: Readonly<Record<string, string>> = {
   NAMESPACE_SERVICE_PORTS_MAX: "frameworks/services/definitions/counts.test.ts",
   QUEUED_INSTANCES_MAX: "frameworks/services/core/queue-room.test.ts",
   JOB_CHARACTERS_MAX: "frameworks/jobs/bounds.test.ts",
+  NAMESPACE_FINISHED_TASKS_MAX: "frameworks/jobs/bounds.test.ts",
   JOB_SCHEDULES_MAX: "frameworks/jobs/bounds.test.ts",
   CONTAINER_NAME_CHARACTERS_MAX: "frameworks/docker/core/state.test.ts",
   DOCKER_CONNECTIONS_MAX: "frameworks/docker/server/http.test.ts",

@@ -18,3 +18,16 @@ test("SANDBOXES_RETAINED_MAX", async () => {
     { do: "remove-sandbox", path: `aged-${SANDBOXES_RETAINED_MAX}` },
   ]);
 });
+
+test("a namespace with many sandboxes displaces only its own", async () => {
+  const core = (await new Rig().startAgent()).state as Core;
+  const add = (path: string, ageMs: number, namespace: string) =>
+    core.sandboxes.set(path, { path, endedMs: core.now.steadyMs - ageMs, namespace });
+  add("oldest", 2 * SANDBOXES_RETAINED_MAX, "bank");
+  for (let age = 1; age <= SANDBOXES_RETAINED_MAX; age++) add(`aged-${age}`, age, "shop");
+  sweepSandboxes(core);
+  expect(["oldest", `aged-${SANDBOXES_RETAINED_MAX}`].map((path) => core.sandboxes.has(path))).toEqual([
+    true,
+    false,
+  ]);
+});

@@ -2,6 +2,10 @@
 
 /** Finished runs retained per job. Successful and unsuccessful runs are counted separately. */
 export const FINISHED_RUNS_MAX = 10;
+/** The tasks of one namespace's finished runs, which its limit `store` does not count. The oldest runs are deleted. */
+export const NAMESPACE_FINISHED_TASKS_MAX = 100_000;
+/** Counting them visits all runs, so it is done only after this many further tasks. */
+export const FINISHED_TASKS_PER_COUNT = 1_000;
 /** Maximum tasks per run. */
 export const RUN_TASKS_MAX = 10_000;
 /** A job as JSON. Each run stores a copy, with the arguments of its request, in one store value. */

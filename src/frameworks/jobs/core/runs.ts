@@ -160,6 +160,7 @@ function finishRun(step: Step, runState: RunState, result: RunResult): void {
   recordResult(step, job, result);
   for (const next of activeRuns(state, jobId)) refreshWaiting(step, next);
   pruneHistory(step, jobId, runState.run.id);
+  for (const id of step.room.onFinished(state, runState)) deleteRun(step, id);
   if (result.outcome === "succeeded") startDependents(step, jobId);
 }
 
@@ -178,7 +179,8 @@ export function startDependents(step: Step, jobId: string): void {
     const met = new Set([...job.progress.met, jobId]);
     const isComplete = job.definition.dependencies.every((dependency) => met.has(dependency.id));
     const next = saveProgress(step, job, { met: isComplete ? [] : [...met] });
-    if (isComplete && (step.room.allowsOverlap(id) || activeRuns(step.state, id).length === 0)) createRun(step, next, { cause: { kind: "dependencies" } });
+    if (isComplete && (step.room.allowsOverlap(id) || activeRuns(step.state, id).length === 0))
+      createRun(step, next, { cause: { kind: "dependencies" } });
   }
 }
 

@@ -1,7 +1,5 @@
 // Puts the jobs core on the step driver, and offers its operations to the API.
 
-import { namespaceOfJob, StoreRoom } from "./store-room.ts";
-import { transactionsOf } from "./transactions.ts";
 import type { SchedulerAction } from "../../runtime/core.ts";
 import { StepDriver } from "../../runtime/driver.ts";
 import { adjustToRestore, adopt, classify } from "./adoption.ts";
@@ -19,6 +17,8 @@ import { resetFutureCheckpoints } from "./schedules.ts";
 import { handleStatusUpdate } from "./status-updates.ts";
 import type { Step } from "./step.ts";
 import type { JobsStoreEntry } from "./store-entries.ts";
+import { namespaceOfJob, StoreRoom } from "./store-room.ts";
+import { transactionsOf } from "./transactions.ts";
 
 /** @param entries the whole store, in any order */
 export function startJobs(ports: JobsPorts, entries: Iterable<JobsStoreEntry>): RunningJobs {
@@ -41,7 +41,10 @@ export function startJobs(ports: JobsPorts, entries: Iterable<JobsStoreEntry>): 
       finish: ({ writes, actions, nowMs }) => {
         const reconciles = reconciler.flush(() => liveTasks(state), nowMs);
         const calls = [...actions, ...reconciles, ...offerControl.flush(state.wantedRoles, nowMs)];
-        return transactionsOf(writes).map((entries, at, all) => ({ entries, actions: at === all.length - 1 ? calls : [] }));
+        return transactionsOf(writes).map((entries, at, all) => ({
+          entries,
+          actions: at === all.length - 1 ? calls : [],
+        }));
       },
       wakeInMs: (now) => {
         const dueAt = Math.min(offerControl.dueAt, reconciler.dueAt);
@@ -84,8 +87,10 @@ export function startJobs(ports: JobsPorts, entries: Iterable<JobsStoreEntry>): 
 
 function handleInput(step: Step, input: JobsInput): void {
   if (input.kind === "subscribed") onSubscribed(step, input.frameworkId);
-  else if (input.kind === "namespaces") confineRoles(step, input.namespaces);
-  else if (input.kind === "offers") handleOffers(step, input.offers, input.volumes);
+  else if (input.kind === "namespaces") {
+    step.room.namespaces = input.namespaces;
+    confineRoles(step, input.namespaces);
+  } else if (input.kind === "offers") handleOffers(step, input.offers, input.volumes);
   else handleStatusUpdate(step, input.status);
 }
 

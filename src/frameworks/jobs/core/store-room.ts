@@ -1,19 +1,28 @@
 // Whether a job's runs may take more of the store. Schedules and dependencies start runs without a request that a full
 // store could refuse, so while there is no room, a job has one run at a time and its history does not grow.
+
 import { namespaceNameOf } from "../../../contract/auth/namespaces.ts";
 import { pathOfJob } from "../../../contract/auth/service-rules.ts";
 import type { Supervisor } from "../../runtime/core.ts";
-import { UNPERSISTED_RUNS_CHARACTERS_MAX } from "./limits.ts";
-import type { Run } from "./model.ts";
+import { type Namespaces, NO_NAMESPACES } from "../../shared/definitions/namespaces.ts";
+import {
+  FINISHED_TASKS_PER_COUNT,
+  NAMESPACE_FINISHED_TASKS_MAX,
+  UNPERSISTED_RUNS_CHARACTERS_MAX,
+} from "./limits.ts";
+import type { JobsState, Run, RunState } from "./model.ts";
 
 export function namespaceOfJob(jobId: string): string {
   return namespaceNameOf(pathOfJob(jobId));
 }
 
 export class StoreRoom {
+  namespaces: Namespaces = NO_NAMESPACES;
   readonly #supervisor: Pick<Supervisor, "storeRefusal"> | undefined;
   /** By namespace: the new runs that the store has not counted yet. */
   readonly #unpersisted = new Map<string, number>();
+  /** By namespace: the tasks of the runs that have finished since the last count. */
+  readonly #uncounted = new Map<string, number>();
 
   constructor(supervisor: Pick<Supervisor, "storeRefusal"> | undefined) {
     this.#supervisor = supervisor;
@@ -32,6 +41,23 @@ export class StoreRoom {
   onCreated(run: Run): void {
     const namespace = namespaceOfJob(run.jobId);
     this.#unpersisted.set(namespace, (this.#unpersisted.get(namespace) ?? 0) + JSON.stringify(run).length);
+  }
+
+  /** Returns the ids of the oldest finished runs that no longer fit into the history of the run's namespace. */
+  onFinished({ runs }: Pick<JobsState, "runs">, { run, tasks }: RunState): readonly string[] {
+    const namespace = namespaceOfJob(run.jobId);
+    if (!this.namespaces.policies.has(namespace)) return [];
+    const uncounted = (this.#uncounted.get(namespace) ?? 0) + tasks.size;
+    this.#uncounted.set(namespace, uncounted % FINISHED_TASKS_PER_COUNT);
+    if (uncounted < FINISHED_TASKS_PER_COUNT) return [];
+    const newestFirst = [...runs.values()]
+      .filter((each) => each.run.end !== undefined && namespaceOfJob(each.run.jobId) === namespace)
+      .sort((a, b) => (b.run.end?.at ?? 0) - (a.run.end?.at ?? 0));
+    let total = 0;
+    return newestFirst.flatMap((each) => {
+      total += each.tasks.size;
+      return total > NAMESPACE_FINISHED_TASKS_MAX ? each.run.id : [];
+    });
   }
 
   onPersisted(): void {

@@ -1,17 +1,20 @@
 // Builds the body of a REQUEST call from a framework's demand and budgets.
+import { namespaceNameOf } from "../../../contract/auth/namespaces.ts";
 import {
   agentsWithoutRoom,
   VOLUME_SIZE_MB_DEFAULT,
   type VolumeListing,
 } from "../../../contract/named-volumes.ts";
 import type { Request, Resource, SchedulerCallRequest } from "../../../contract/types.ts";
-import { BUDGETS_MAX, DEMAND_NAME_CHARACTERS_MAX, DEMANDS_MAX } from "../limits.ts";
+import { groupBy, takeInTurns } from "../../../kernel/lists.ts";
+import { BUDGETS_MAX, DEMAND_NAME_CHARACTERS_MAX, DEMAND_REDUCTIONS_MAX, DEMANDS_MAX } from "../limits.ts";
 import { portsResource } from "../tasks/ports.ts";
 import type { Demand, DisruptionBudgets } from "./demand.ts";
 import { toRoleConstraints } from "./offer-preferences.ts";
 
 /**
  * Leaves out demand that no preemption could satisfy now, and the lowest priorities beyond the master's limit.
+ * Namespaces share that limit evenly.
  * @param roles the framework's roles
  * @param volumes undefined if they have not been read yet
  */
@@ -22,12 +25,13 @@ export function toRequestCall(
   volumes: VolumeListing | undefined,
 ): SchedulerCallRequest {
   const [firstRole = "*"] = roles;
-  const requests = demands
+  const byPriority = demands
     .filter(({ count = 1, role = firstRole }) => count > 0 && roles.includes(role))
     .flatMap((demand) => withVolumes(demand, demand.role ?? firstRole, volumes) ?? [])
-    .sort((a, b) => (b.priority ?? 0) - (a.priority ?? 0))
-    .slice(0, DEMANDS_MAX)
-    .map((demand) => toRequest(demand, demand.role ?? firstRole));
+    .sort((a, b) => (b.priority ?? 0) - (a.priority ?? 0));
+  const requests = takeInTurns(byPriority, DEMANDS_MAX, ({ role = firstRole }) => namespaceNameOf(role)).map(
+    (demand) => toRequest(demand, demand.role ?? firstRole),
+  );
   // Tasks whose budget is left out are safe only if they are protected. Otherwise the master reports the excess.
   const stated = protectOtherTasks ? budgets.slice(0, BUDGETS_MAX) : budgets;
   return {
@@ -47,10 +51,35 @@ export function toRequestCall(
  */
 export function* reductionsOf(request: SchedulerCallRequest): Iterable<SchedulerCallRequest> {
   const { requests = [], budgets = [], protect_other_tasks } = request;
-  const plain = requests.filter((each) => (each.constraints ?? each.excluded_agent_ids) === undefined);
+  const plain = requests.filter(isPlain);
+  const suspects = namespacesByConstraints(requests);
+  for (const suspect of suspects.length > 1 ? suspects.slice(0, DEMAND_REDUCTIONS_MAX) : [])
+    yield { ...request, requests: requests.filter((each) => isPlain(each) || namespaceOf(each) !== suspect) };
   if (plain.length < requests.length) yield { ...request, requests: plain };
   if (plain.length > 0) yield { ...request, requests: [] };
   if (budgets.length > 0 && protect_other_tasks === true) yield { requests: plain, protect_other_tasks };
+}
+
+function isPlain({ constraints, excluded_agent_ids }: Request): boolean {
+  return (constraints ?? excluded_agent_ids) === undefined;
+}
+
+function namespaceOf({ resources }: Request): string {
+  return namespaceNameOf(resources?.[0]?.allocation_info?.role ?? "");
+}
+
+/** The namespaces that have constraints, those with the longest first. */
+function namespacesByConstraints(requests: readonly Request[]): readonly string[] {
+  const sizes = [
+    ...groupBy(
+      requests.filter((each) => !isPlain(each)),
+      namespaceOf,
+    ),
+  ].map(
+    ([name, own]) =>
+      [name, JSON.stringify(own.map((each) => [each.constraints, each.excluded_agent_ids])).length] as const,
+  );
+  return sizes.sort(([, a], [, b]) => b - a).map(([name]) => name);
 }
 
 /** Pins the demand to the agent of its volumes and adds the disk of new ones. Undefined if no agent can mount them. */

@@ -6,13 +6,20 @@ import { minOf } from "../../../kernel/lists.ts";
 import type { Logger, Random, Timer } from "../../../kernel/ports.ts";
 import type { SteadyClock } from "../../runtime/steady-time.ts";
 import { Semaphore } from "../../sdk/index.ts";
+import { type Namespaces, NO_NAMESPACES, namespaceOf } from "../../shared/definitions/namespaces.ts";
 import { steadySince } from "../core/core.ts";
 import type { Input } from "../core/inputs.ts";
 import type { LiveState, RunningServices } from "../core/ports.ts";
 import type { Instance, InstanceTask, RunSpec } from "../model.ts";
 import { throttledWarnings, type Warn } from "../throttled-warnings.ts";
 import { HealthTracker, type Verdict } from "./health-tracker.ts";
-import { CHANGE_BATCH_MS, CONCURRENT_PROBES_MAX, FIRST_PROBE_DELAY_MS, RESULT_BATCH_MS } from "./limits.ts";
+import {
+  CHANGE_BATCH_MS,
+  CONCURRENT_PROBES_MAX,
+  FIRST_PROBE_DELAY_MS,
+  NAMESPACE_PROBES_MAX,
+  RESULT_BATCH_MS,
+} from "./limits.ts";
 import type { Prober } from "./prober.ts";
 import {
   type HealthProbe,
@@ -29,6 +36,7 @@ export interface CheckerOptions {
   readonly prober: Prober;
   readonly logger: Pick<Logger, "warn">;
   readonly report: (input: Input) => void;
+  readonly namespaces?: () => Namespaces;
 }
 
 /** A task that is being checked. */
@@ -50,6 +58,7 @@ interface RunningCheck {
 export class Checker {
   readonly #options: CheckerOptions;
   readonly #semaphore: Semaphore = new Semaphore(CONCURRENT_PROBES_MAX);
+  readonly #namespaceSemaphores: Map<string, Semaphore> = new Map();
   /** By instance id. An app instance has exactly one task. */
   readonly #checked: Map<string, CheckedTask> = new Map();
   readonly #changed: Set<string> = new Set();
@@ -132,10 +141,19 @@ export class Checker {
       this.#schedule(checked, FIRST_PROBE_DELAY_MS, () => this.#probeReadiness(checked, readiness, 1));
   }
 
+  #send({ appId }: CheckedTask, probe: Probe): ReturnType<Prober> {
+    const send = () => this.#semaphore.run(() => this.#options.prober(probe));
+    const namespace = namespaceOf(appId, this.#options.namespaces?.() ?? NO_NAMESPACES);
+    if (namespace === undefined) return send();
+    const own = this.#namespaceSemaphores.get(namespace) ?? new Semaphore(NAMESPACE_PROBES_MAX);
+    this.#namespaceSemaphores.set(namespace, own);
+    return own.run(send);
+  }
+
   async #probeHealth(check: RunningCheck, attempt: number): Promise<void> {
     const { checked, tracker, probe } = check;
     const hadPassed = tracker.hasPassed;
-    const probeResult = await this.#semaphore.run(() => this.#options.prober(probe));
+    const probeResult = await this.#send(checked, probe);
     if (checked.isCancelled) return;
     const verdict = tracker.record(probeResult, this.#options.clock.now().nowMs);
     const result = { kind: "health", taskId: checked.taskId, check: probe.check } as const;
@@ -165,9 +183,7 @@ export class Checker {
     probes: readonly ReadinessProbe[],
     attempt: number,
   ): Promise<void> {
-    const results = await Promise.all(
-      probes.map((probe) => this.#semaphore.run(() => this.#options.prober(probe))),
-    );
+    const results = await Promise.all(probes.map((probe) => this.#send(checked, probe)));
     if (checked.isCancelled) return;
     const isReady = results.every(
       (result, i) => result.kind === "status" && probes[i]?.readyStatuses.includes(result.status),

@@ -2,6 +2,8 @@
 
 /** Maximum number of concurrent probes. Further probes are queued. */
 export const CONCURRENT_PROBES_MAX = 1_000;
+/** The same for one namespace, whose probes may all hang until their timeouts. */
+export const NAMESPACE_PROBES_MAX = 400;
 /**
  * Initial probe delay for a new instance. It doubles until the check passes, and is short because deployments wait for
  * the result.

@@ -1,12 +1,22 @@
 // The sizes of jobs, and the store space that their runs take.
+
 import { expect, test } from "vitest";
-import { JOB_CHARACTERS_MAX, JOB_SCHEDULES_MAX } from "../../../../src/frameworks/jobs/core/limits.ts";
+import { DEFAULT_WORKLOAD_POLICY } from "../../../../src/access/workload-policy.ts";
+import {
+  JOB_CHARACTERS_MAX,
+  JOB_SCHEDULES_MAX,
+  NAMESPACE_FINISHED_TASKS_MAX,
+  RUN_TASKS_MAX,
+} from "../../../../src/frameworks/jobs/core/limits.ts";
+import type { RunState } from "../../../../src/frameworks/jobs/core/model.ts";
+import { StoreRoom } from "../../../../src/frameworks/jobs/core/store-room.ts";
 import { parseJob } from "../../../../src/frameworks/jobs/definitions/parse.ts";
 import type { JobDefinition } from "../../../../src/frameworks/jobs/definitions/types.ts";
 import { JobsWorld, job, schedule } from "./world.ts";
 
 const EVERY_MINUTE = [schedule("* * * * *")];
-const times = <Item>(length: number, item: (at: number) => Item) => Array.from({ length }, (_, at) => item(at));
+const times = <Item>(length: number, item: (at: number) => Item) =>
+  Array.from({ length }, (_, at) => item(at));
 const runsIn = ({ store }: JobsWorld) => [...store.keys()].filter((key) => key.startsWith("run/")).length;
 
 async function define(world: JobsWorld, definition: JobDefinition): Promise<string> {
@@ -16,8 +26,17 @@ async function define(world: JobsWorld, definition: JobDefinition): Promise<stri
 }
 
 test.each<readonly [string, number, (count: number) => JobDefinition]>([
-  ["JOB_SCHEDULES_MAX", JOB_SCHEDULES_MAX, (count) => job("a", { schedules: times(count, (at) => schedule("0 3 * * *", { id: `s${at}` })) })],
-  ["JOB_CHARACTERS_MAX", JOB_CHARACTERS_MAX, (count) => job("a", { description: "x".repeat(count - JSON.stringify(job("a", { description: "" })).length) })],
+  [
+    "JOB_SCHEDULES_MAX",
+    JOB_SCHEDULES_MAX,
+    (count) => job("a", { schedules: times(count, (at) => schedule("0 3 * * *", { id: `s${at}` })) }),
+  ],
+  [
+    "JOB_CHARACTERS_MAX",
+    JOB_CHARACTERS_MAX,
+    (count) =>
+      job("a", { description: "x".repeat(count - JSON.stringify(job("a", { description: "" })).length) }),
+  ],
 ])("%s is accepted, and one more is refused by name", async (name, maximum, definitionOf) => {
   const world = new JobsWorld();
   expect(await define(world, definitionOf(maximum))).toMatch(/^{"ok":true/);
@@ -64,4 +83,16 @@ test.each([
   world.isStoreFull = true;
   await world.advance(330);
   expect([world.runs.size, runsIn(world)]).toEqual([created, 1]);
+});
+
+test("a namespace's history keeps NAMESPACE_FINISHED_TASKS_MAX tasks, and other histories stay", () => {
+  const room = new StoreRoom(undefined);
+  room.namespaces = { policies: new Map([["shop", DEFAULT_WORKLOAD_POLICY]]), hasClusterNetwork: false };
+  const finished = (jobId: string, at: number) =>
+    ({ run: { id: `${jobId}@${at}`, jobId, end: { at } }, tasks: { size: RUN_TASKS_MAX } }) as RunState;
+  const count = NAMESPACE_FINISHED_TASKS_MAX / RUN_TASKS_MAX + 1;
+  const all = ["shop", "other"].flatMap((name) => times(count, (at) => finished(`${name}.j${at}`, at)));
+  const state = { runs: new Map(all.map((each) => [each.run.id, each])) };
+  expect(room.onFinished(state, finished("shop.j1", 1))).toEqual(["shop.j0@0"]);
+  expect(room.onFinished(state, finished("other.j1", 1))).toEqual([]);
 });

@@ -4,8 +4,13 @@
 import { createServer, type Server } from "node:http";
 import { type AddressInfo, createServer as createTcpServer } from "node:net";
 import { afterEach, expect, test } from "vitest";
+import { DEFAULT_WORKLOAD_POLICY } from "../../../../src/access/workload-policy.ts";
 import { steadyClock } from "../../../../src/frameworks/runtime/steady-time.ts";
 import { Checker } from "../../../../src/frameworks/services/checks/checker.ts";
+import {
+  CONCURRENT_PROBES_MAX,
+  NAMESPACE_PROBES_MAX,
+} from "../../../../src/frameworks/services/checks/limits.ts";
 import { createProber, type ProbeResult } from "../../../../src/frameworks/services/checks/prober.ts";
 import type { Probe } from "../../../../src/frameworks/services/checks/probes.ts";
 import type { Input } from "../../../../src/frameworks/services/core/inputs.ts";
@@ -134,6 +139,36 @@ const http = {
   intervalSeconds: 10,
   maxConsecutiveFailures: 3,
 } as const;
+
+test("the hanging probes of one namespace do not delay those of another", async () => {
+  const one = stateOf({ healthChecks: [http] }, {});
+  const ids = [...Array.from({ length: CONCURRENT_PROBES_MAX }, () => "/shop/web"), "/bank/web"];
+  const instances = [...one.instances.values()].flatMap((instance) =>
+    ids.map((specId, at) => [`i${at}`, { ...instance, id: `i${at}`, specId }] as const),
+  );
+  const versions = new Map(ids.map((id) => [id, one.versions.get("/web") ?? new Map()]));
+  const state = { ...one, instances: new Map(instances), versions };
+  const clock = new VirtualClock();
+  let probes = 0;
+  const checker = new Checker({
+    services: { state: () => state, liveState: () => state, listen: () => () => undefined },
+    clock: steadyClock(clock),
+    random: { uint32: () => 0 },
+    prober: () => new Promise(() => probes++),
+    logger: { warn: () => undefined },
+    report: () => undefined,
+    namespaces: () => ({
+      policies: new Map([
+        ["shop", DEFAULT_WORKLOAD_POLICY],
+        ["bank", DEFAULT_WORKLOAD_POLICY],
+      ]),
+      hasClusterNetwork: false,
+    }),
+  });
+  await clock.advance(1_000);
+  checker.stop();
+  expect(probes).toBe(NAMESPACE_PROBES_MAX + 1);
+});
 
 test("probes a starting task frequently until it passes, and then once per interval", async () => {
   const harness = new CheckerHarness({ healthChecks: [http] });

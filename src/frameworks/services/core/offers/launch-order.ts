@@ -8,7 +8,10 @@ import { isDelayed } from "./revive.ts";
 type QueuedGroup = readonly [RunSpec, readonly Instance[]];
 
 /** Omits run specs in backoff. Lazy, so that a caller who stops early does not pay for every queued instance. */
-export function* inLaunchOrder(core: Core): Iterable<QueuedGroup> {
+export function* inLaunchOrder(
+  core: Core,
+  isSkipped: (specId: PathId) => boolean = () => false,
+): Iterable<QueuedGroup> {
   const byPriority = new Map<number, Set<PathId>>();
   for (const specId of core.launchQueue.keys()) {
     if (isDelayed(core, specId)) continue;
@@ -17,6 +20,7 @@ export function* inLaunchOrder(core: Core): Iterable<QueuedGroup> {
   }
   for (const [priority, specIds] of [...byPriority].sort(([a], [b]) => b - a)) {
     for (const specId of specIds) {
+      if (isSkipped(specId)) continue;
       for (const group of groupByConfig(core, core.launchQueue.get(specId) ?? []))
         if (priorityOf(group[0]) === priority) yield group;
     }

@@ -1,6 +1,8 @@
 // States the launch queue as demand, for which the master may preempt other tasks.
+
 import { pushAll } from "../../../../kernel/lists.ts";
 import { DEMANDS_MAX, type Demand } from "../../../sdk/pure.ts";
+import { namespaceOf } from "../../../shared/definitions/namespaces.ts";
 import type { RejectReason, RunSpec } from "../../model.ts";
 import { placementDemandOf, scalarsOf } from "../../placement/demand.ts";
 import { volumesOf } from "../../placement/resources/volumes.ts";
@@ -19,16 +21,21 @@ const UNSUITABLE_AGENT: ReadonlySet<RejectReason> = new Set([
   "DeclinedScarceResources",
 ]);
 
-/** Stops when the statement is full. The SDK may leave out demand with named volumes, so that does not count. */
+/**
+ * Skips the rest of a namespace that could fill the statement alone. The SDK may leave out demand with named volumes, so
+ * that does not count.
+ */
 export function demandOf(core: Core): readonly Demand[] {
   const demands: Demand[] = [];
-  let count = 0;
-  for (const [spec, queued] of inLaunchOrder(core)) {
+  const counts = new Map<string | undefined, number>();
+  const countOf = (id: string): number => counts.get(namespaceOf(id, core.namespaces)) ?? 0;
+  for (const [spec, queued] of inLaunchOrder(core, (id) => countOf(id) >= DEMANDS_MAX)) {
+    const { id } = spec.definition;
     // An instance that returns to its persistent volumes has its resources reserved there.
     const own = demandOfSpec(core, spec, queued.filter((each) => !hasVolumes(each)).length);
     pushAll(demands, own);
-    if (volumeRequestsOf(spec).length === 0) count += own.length;
-    if (count >= DEMANDS_MAX) break;
+    if (volumeRequestsOf(spec).length === 0)
+      counts.set(namespaceOf(id, core.namespaces), countOf(id) + own.length);
   }
   return demands;
 }

@@ -1,7 +1,9 @@
 // Assigns versions to run specs and maintains their version history.
+
 import { namespaceNameOf } from "../../../../contract/auth/namespaces.ts";
+import { takeInTurns } from "../../../../kernel/lists.ts";
 import { parseTimestamp } from "../../../../kernel/timestamps.ts";
-import type { Namespaces } from "../../../shared/definitions/namespaces.ts";
+import { type Namespaces, namespaceOf } from "../../../shared/definitions/namespaces.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
 import type { RunSpec } from "../../model.ts";
 import { type Core, instancesOf, persist } from "../core.ts";
@@ -47,17 +49,18 @@ export function storeDeletion(core: Core, id: PathId, deletedAt: string): void {
   persist(core, { kind: "spec", id, version, value });
 }
 
-/** Drops the history of the oldest deleted run specs that have no instances left. */
+/** Drops the history of the oldest deleted run specs that have no instances left, from the namespaces that have most. */
 export function pruneDeletedSpecs(core: Core): void {
   const { versions, specs, instancesOf: members } = core.state;
-  let surplus = versions.size - specs.size - DELETED_SPECS_MAX;
+  const surplus = versions.size - specs.size - DELETED_SPECS_MAX;
   if (surplus <= 0) return;
-  for (const id of [...versions.keys()]) {
-    if (surplus <= 0) return;
-    if (specs.has(id) || members.has(id) || core.deploymentOf.has(id)) continue;
+  const unused = [...versions.keys()].filter(
+    (id) => !specs.has(id) && !members.has(id) && !core.deploymentOf.has(id),
+  );
+  const count = Math.max(0, unused.length - surplus);
+  const kept = new Set(takeInTurns(unused.toReversed(), count, (id) => namespaceOf(id, core.namespaces)));
+  for (const id of unused.filter((each) => !kept.has(each)))
     for (const version of [...(versions.get(id)?.keys() ?? [])]) deleteVersion(core, id, version);
-    surplus--;
-  }
 }
 
 /** Drops the history of the run specs that an earlier namespace of the same name deleted. */

@@ -1,10 +1,16 @@
 // The core creates instances as far as they can run, whatever count a stored definition has.
+
 import { expect, test } from "vitest";
 import { DEFAULT_WORKLOAD_POLICY } from "../../../../../src/access/workload-policy.ts";
+import { DEMANDS_MAX } from "../../../../../src/frameworks/sdk/limits.ts";
 import { renderQueue } from "../../../../../src/frameworks/services/api/render/queue.ts";
 import { type Core, newCore } from "../../../../../src/frameworks/services/core/core.ts";
 import { changeDesiredState } from "../../../../../src/frameworks/services/core/deployments/change.ts";
-import { QUEUED_INSTANCES_MAX } from "../../../../../src/frameworks/services/core/limits.ts";
+import {
+  DELETED_SPECS_MAX,
+  QUEUED_INSTANCES_MAX,
+} from "../../../../../src/frameworks/services/core/limits.ts";
+import { demandOf } from "../../../../../src/frameworks/services/core/preemption/demand.ts";
 import { load } from "../../../../../src/frameworks/services/core/state/load.ts";
 import { finishStep, handleInput } from "../../../../../src/frameworks/services/core/step.ts";
 import type { RunSpec } from "../../../../../src/frameworks/services/model.ts";
@@ -39,7 +45,10 @@ function offer(core: Core, cpus: number): void {
   const ids = { id: { value: "o" }, framework_id: { value: "f" }, agent_id: { value: "a" } };
   const allocation_info = { role: "shop" };
   const allocated = resources.map((each) => ({ ...each, allocation_info }));
-  handleInput(core, { kind: "offers", offers: [{ ...ids, hostname: "a", allocation_info, resources: allocated }] });
+  handleInput(core, {
+    kind: "offers",
+    offers: [{ ...ids, hostname: "a", allocation_info, resources: allocated }],
+  });
   finishStep(core);
 }
 
@@ -59,8 +68,17 @@ test("a stored count far above the limit tasks costs one instance more than the 
 
 test("a namespace shares one queue, in which every service still advances to its count", () => {
   const core = start();
-  deploy(core, service("/shop/huge", MANY, 900), service("/shop/web", 3), app({ id: "/other", instances: 5, cpus: 900 }));
-  expect(["/shop/huge", "/shop/web", "/other"].map((id) => countOf(core, id))).toEqual([QUEUED_INSTANCES_MAX, 1, 5]);
+  deploy(
+    core,
+    service("/shop/huge", MANY, 900),
+    service("/shop/web", 3),
+    app({ id: "/other", instances: 5, cpus: 900 }),
+  );
+  expect(["/shop/huge", "/shop/web", "/other"].map((id) => countOf(core, id))).toEqual([
+    QUEUED_INSTANCES_MAX,
+    1,
+    5,
+  ]);
   for (let round = 0; round < 3; round++) offer(core, 4);
   expect([countOf(core, "/shop/web"), core.launchQueue.has("/shop/web")]).toEqual([3, false]);
   expect([...core.state.deferred.keys()]).toEqual(["/shop/huge"]);
@@ -70,4 +88,18 @@ test("a service outside of namespaces queues QUEUED_INSTANCES_MAX", () => {
   const core = start();
   deploy(core, app({ id: "/web", instances: MANY }));
   expect(countOf(core, "/web")).toBe(QUEUED_INSTANCES_MAX);
+});
+
+test("a namespace with many services takes neither the demand nor the history of others", () => {
+  const core = start();
+  const many = Array.from({ length: Math.max(DEMANDS_MAX, DELETED_SPECS_MAX) }, (_, at) =>
+    service(`/shop/a${at}`, 1),
+  );
+  deploy(core, app({ id: "/old", instances: 0 }), ...many, app({ id: "/web" }));
+  expect(demandOf(core).map(({ name }) => name)).toContain("/web");
+  for (let round = 0; round < 2; round++) {
+    changeDesiredState(core, (desired) => ({ ...desired, specs: new Map() }));
+    finishStep(core);
+  }
+  expect(["/old", "/shop/a0"].map((id) => core.state.versions.has(id))).toEqual([true, false]);
 });
