@@ -3,7 +3,7 @@ import { InvariantError } from "../kernel/assert.ts";
 import { LogCorruptionError, LogIoError } from "../log/errors.ts";
 import { DirInUse } from "./lock/dir-in-use.ts";
 
-export { parseShellExitCode, toShellExitCode } from "../kernel/wait-status.ts";
+export { toShellExitCode } from "../kernel/wait-status.ts";
 
 export const EXIT = {
   done: 0,

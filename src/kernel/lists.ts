@@ -66,3 +66,9 @@ export function takeInTurns<Item>(
   );
   return items.filter((_, at) => taken.has(at));
 }
+
+/** Like `map`, but returns the same array if no item changes. */
+export function mapIfChanged<Item>(items: readonly Item[], replace: (item: Item) => Item): readonly Item[] {
+  const replaced = items.map(replace);
+  return replaced.every((item, at) => item === items[at]) ? items : replaced;
+}

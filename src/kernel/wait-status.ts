@@ -1,5 +1,4 @@
-// Formats and parses wait(2) statuses as they appear in Mesos' status updates: `Command exited with status 3`.
-import { EXITED_WITH_STATUS } from "./task-messages.ts";
+// Formats wait(2) statuses as they appear in Mesos' status updates: `Command exited with status 3`.
 
 const signalNames: Readonly<Record<number, string>> = {
   1: "Hangup",
@@ -29,13 +28,12 @@ const CORE_DUMPED = 0x80;
 /** @param waitStatus exit code × 256, or the terminating signal's number, plus 128 if it dumped core */
 export function describeWaitStatus(waitStatus: number): string {
   const signal = waitStatus & SIGNAL_BITS;
-  if (signal === 0) return `${EXITED_WITH_STATUS} ${(waitStatus >> 8) & 0xff}`;
+  if (signal === 0) return `exited with status ${(waitStatus >> 8) & 0xff}`;
   const core = waitStatus & CORE_DUMPED ? " (core dumped)" : "";
   return `terminated with signal ${signalNames[signal] ?? `Unknown signal ${signal}`}${core}`;
 }
 
 const SIGNAL_EXIT_CODE_BASE = 128;
-const EXIT_STATUS = new RegExp(`${EXITED_WITH_STATUS} (\\d+)`);
 
 /** Converts a wait status to the exit code that a shell would report. */
 export function toShellExitCode(waitStatus: number): number {
@@ -43,15 +41,13 @@ export function toShellExitCode(waitStatus: number): number {
   return signal === 0 ? (waitStatus >> 8) & 0xff : SIGNAL_EXIT_CODE_BASE + signal;
 }
 
-/**
- * Parses a status message to the exit code that a shell would report; undefined if the message contains no exit status.
- */
-export function parseShellExitCode(text: string): number | undefined {
-  const [, status] = EXIT_STATUS.exec(text) ?? [];
-  if (status !== undefined) return Number(status);
-  const [, name] = /terminated with signal (.+?)(?: \(core dumped\))?(?:\. |$)/.exec(text) ?? [];
-  if (name === undefined) return undefined;
+/** @param name as `describeWaitStatus` writes it */
+export function exitCodeOfSignal(name: string): number | undefined {
   const known = Object.keys(signalNames).find((number) => signalNames[Number(number)] === name);
   const number = known ?? /^Unknown signal (\d+)$/.exec(name)?.[1];
   return number === undefined ? undefined : SIGNAL_EXIT_CODE_BASE + Number(number);
+}
+
+export function isSignaled(waitStatus: number): boolean {
+  return (waitStatus & SIGNAL_BITS) !== 0;
 }

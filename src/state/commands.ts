@@ -4,6 +4,7 @@
 import type { MemberRole } from "../access/namespaces.ts";
 import type { ConstraintCache, ConversionType, SlicedCycles } from "../allocator/index.ts";
 import type { Resources } from "../allocator/resources/resources.ts";
+import type { EndCause } from "../kernel/declarations/launch-failure.ts";
 import type { EncodedMessage, StoredTaskInfo } from "../kernel/encoded-message.ts";
 import type {
   AgentId,
@@ -341,6 +342,8 @@ export interface LaunchGroup {
   readonly invalid: string | null;
   /** The error in `invalid` is an authorization failure. */
   readonly isForbidden?: true;
+  /** The code of the error in `invalid`. */
+  readonly cause?: EndCause;
 }
 
 export type ResizeType = Exclude<OperationType, ConversionType>;
@@ -409,6 +412,8 @@ export interface TaskSpec {
   readonly poisonsOperation: boolean;
   /** The error in `invalid` is an authorization failure. */
   readonly isForbidden?: true;
+  /** The code of the error in `invalid`. */
+  readonly cause?: EndCause;
   readonly wire: StoredTaskInfo;
   readonly network?: NetworkRequest;
 }

@@ -82,3 +82,6 @@ export const BUILT_IN_PRINCIPAL_SINCE = 12;
 
 /** The first format in which store entries declare objects and gauges. */
 export const OBJECTS_SINCE = 12;
+
+/** The first format in which a store entry can have a redacted form. */
+export const REDACTED_VALUES_SINCE = 12;

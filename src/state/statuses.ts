@@ -1,4 +1,5 @@
 // Task states, and the statuses that the master generates. These have no uuid and are not acknowledged.
+import { type EndCause, withEnd } from "../kernel/declarations/launch-failure.ts";
 import type { AgentId, ExecutorId, FrameworkId, Millis, TaskId, WallMillis } from "../kernel/ids.ts";
 
 export { isTerminal } from "../kernel/task-states.ts";
@@ -32,12 +33,13 @@ export interface MasterStatus {
   readonly state: TaskStateName;
   readonly reason: MasterReason;
   readonly message: string;
+  readonly cause?: EndCause | undefined;
   readonly unreachableSince?: Millis | null;
 }
 
 /** Builds a master-generated TaskStatus in Mesos' shape. */
 export function masterStatus(parts: MasterStatus, wall: WallMillis): TaskStatus {
-  const { executorId, unreachableSince } = parts;
+  const { executorId, unreachableSince, cause } = parts;
   const wire: Record<string, unknown> = {
     task_id: { value: parts.taskId },
     state: parts.state,
@@ -51,7 +53,12 @@ export function masterStatus(parts: MasterStatus, wall: WallMillis): TaskStatus 
   if (unreachableSince !== undefined && unreachableSince !== null) {
     wire.unreachable_time = { nanoseconds: BigInt(unreachableSince) * 1_000_000n };
   }
-  return { state: parts.state, uuid: null, at: wall, wire };
+  return {
+    state: parts.state,
+    uuid: null,
+    at: wall,
+    wire: cause === undefined ? wire : withEnd(wire, { cause }),
+  };
 }
 
 /** Builds a master-generated status for a known task. */

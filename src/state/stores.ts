@@ -50,6 +50,8 @@ export interface StoreValue {
   /** Ciphertext if the value is a secret. */
   readonly value: string;
   readonly secret?: true;
+  /** What views show in place of a value that contains a password. Since format 12. */
+  readonly redacted?: string;
   /** Since format 11. */
   readonly declares?: Declaration;
 }
@@ -87,8 +89,12 @@ export function findStore({ all }: Stores, { owner, name }: StoreName): Store | 
 }
 
 /** Returns the entry's size in characters, including a fixed overhead. */
-export function entrySize({ key, value, declares }: StoreValue): number {
-  return STORE_ENTRY_CHARACTERS + key.length + value.length + declarationSize(declares);
+export function entrySize({ key, value, redacted = "", declares }: StoreValue): number {
+  return STORE_ENTRY_CHARACTERS + key.length + value.length + redacted.length + declarationSize(declares);
+}
+
+export function shownValue({ value, redacted }: StoreValue): string {
+  return redacted ?? value;
 }
 
 /** Call for each entry that is added to the store, and with -1 for each that is removed. */
@@ -127,13 +133,18 @@ export function isFull(stores: Stores, owner: string): boolean {
 
 /** Copies the entry's strings, so that a long-lived entry does not retain the buffer it was decoded from. */
 export function detachEntry(entry: StoredEntry): StoredEntry {
-  const { key, value, declares } = entry;
+  const { key, value, redacted, declares } = entry;
   const detached = {
     ...entry,
     key: detachString(key),
-    value: value.length > SLICED_STRING_CHARACTERS_MAX ? value : detachString(value),
+    value: detachValue(value),
+    ...(redacted !== undefined && { redacted: detachValue(redacted) }),
   };
   return declares === undefined ? detached : { ...detached, declares: detachDeclaration(declares) };
+}
+
+function detachValue(value: string): string {
+  return value.length > SLICED_STRING_CHARACTERS_MAX ? value : detachString(value);
 }
 
 function detachDeclaration(declaration: Declaration): Declaration {

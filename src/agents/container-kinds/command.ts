@@ -2,8 +2,8 @@
 // executors.
 
 import { durationMs } from "../../contract/durations.ts";
-import { COMMAND_PREFIX } from "../../kernel/task-messages.ts";
-import { describeWaitStatus } from "../../kernel/wait-status.ts";
+import { type EndCause, withEnd } from "../../kernel/declarations/launch-failure.ts";
+import { describeWaitStatus, isSignaled, toShellExitCode } from "../../kernel/wait-status.ts";
 import { type ContainerRecord, isTerminal, type TaskRecord } from "../checkpoints/records.ts";
 import { resumeChecks, startChecks } from "../checks/checks.ts";
 import { forkMessage } from "../policy/namespace-groups.ts";
@@ -79,8 +79,14 @@ function exitStatus(core: Core, container: ContainerRecord, task: TaskRecord, ex
   if (container.ending?.cause === "disk-limit") {
     return agentStatus(core, task, outOfDisk(allocatedDiskMb(core, container), container.eviction));
   }
-  const fields = exitStatusFields(container, exit.waitStatus);
-  const explained = exit.failedToFork === true ? withCause(fields, forkMessage(core, container)) : fields;
+  const { waitStatus } = exit;
+  const cause = container.ending !== null ? "killed" : isSignaled(waitStatus) ? "signaled" : "exited";
+  const fields = withEnd(exitStatusFields(container, waitStatus), {
+    cause,
+    exitCode: toShellExitCode(waitStatus),
+  });
+  const explained =
+    exit.failedToFork === true ? withCause(fields, "process-limit", forkMessage(core, container)) : fields;
   return commandStatus(core, task, container, withFullVolume(core, container, explained));
 }
 
@@ -89,16 +95,17 @@ function withFullVolume(core: Core, { volumes = [] }: ContainerRecord, fields: S
   const full = volumes
     .flatMap((path) => core.volumes.get(path) ?? [])
     .find((each) => core.fullVolumes.has(each));
-  return full === undefined ? fields : withCause(fields, volumeMessage(full, "has reached"));
+  return full === undefined ? fields : withCause(fields, "volume-full", volumeMessage(full, "has reached"));
 }
 
-function withCause(fields: StatusFields, cause: string): StatusFields {
-  return fields.state === "TASK_FAILED" ? { ...fields, message: `${fields.message}. ${cause}` } : fields;
+function withCause(fields: StatusFields, cause: EndCause, explanation: string): StatusFields {
+  if (fields.state !== "TASK_FAILED") return fields;
+  return { ...withEnd(fields, { cause }), message: `${fields.message}. ${explanation}` };
 }
 
 /** A requested kill takes precedence over the exit code (MESOS-7975). */
 function exitStatusFields(container: ContainerRecord, waitStatus: number): StatusFields {
-  const message = `${COMMAND_PREFIX} ${describeWaitStatus(waitStatus)}`;
+  const message = `Command ${describeWaitStatus(waitStatus)}`;
   if (container.ending?.cause === "completion-time") {
     return { state: "TASK_FAILED", reason: "REASON_MAX_COMPLETION_TIME_REACHED", message };
   }

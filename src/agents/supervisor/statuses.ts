@@ -12,8 +12,8 @@ import type {
   TaskStatusReason,
 } from "../../contract/types.ts";
 import { ipVersionOf } from "../../kernel/address.ts";
+import { withEnd } from "../../kernel/declarations/launch-failure.ts";
 import { randomUuid } from "../../kernel/random.ts";
-import { stoppedForMove } from "../../kernel/volumes/moves.ts";
 import type { ContainerRecord, TaskRecord } from "../checkpoints/records.ts";
 import { imageStatusLabels } from "../checks/image-check.ts";
 import { emptyCheckStatus } from "../checks/outcome.ts";
@@ -39,10 +39,11 @@ export function commandStatus(
   fields: StatusFields,
 ): TaskStatus {
   const { check } = task.info;
+  const labels = [imageStatusLabels(task, container), fields].flatMap((each) => each.labels?.labels ?? []);
   return {
     ...(check === undefined ? {} : { check_status: emptyCheckStatus(check) }),
     ...baseStatus(core, task, fields),
-    ...imageStatusLabels(task, container),
+    ...(labels.length > 0 && { labels: { labels } }),
     source: "SOURCE_EXECUTOR",
     executor_id: { value: container.executorId },
     container_status: containerStatus(core, container, undefined),
@@ -91,11 +92,11 @@ export function withDrainingReason(core: Core, task: TaskRecord, status: TaskSta
   return reportsGone ? { ...draining, state: "TASK_GONE_BY_OPERATOR" } : draining;
 }
 
-/** Frameworks relaunch a preempted task without counting a failure. The message keeps the exit status. */
+/** Frameworks relaunch a preempted task without counting a failure. Those of earlier releases match the message. */
 export function withMoveReason({ movedVolume }: TaskRecord, status: TaskStatus): TaskStatus {
   if (movedVolume === undefined || status.state !== "TASK_KILLED") return status;
-  const message = stoppedForMove(status.message ?? "Killed", movedVolume);
-  return { ...status, reason: "REASON_CONTAINER_PREEMPTED", message };
+  const message = `${status.message ?? "Killed"}, as requested by the move of volume "${movedVolume}"`;
+  return { ...withEnd(status, { cause: "volume-moved" }), reason: "REASON_CONTAINER_PREEMPTED", message };
 }
 
 /** The state of a task that never ran: TASK_DROPPED for partition-aware frameworks, otherwise TASK_LOST. */

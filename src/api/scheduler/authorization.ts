@@ -77,14 +77,11 @@ function authorizeOperation(
     case "launch": {
       const infos = wireOperation.launch?.task_infos ?? [];
       const tasks = operation.tasks.map((task, i) => {
-        const denial =
-          task.invalid === null
-            ? (authorizeTask(infos[i]) ??
-              authorizeVolumes(task.volumes) ??
-              policy?.check(infos.slice(i, i + 1), infos[i]?.executor) ??
-              null)
-            : null;
-        return denial === null ? task : { ...task, invalid: denial, isForbidden: true as const };
+        if (task.invalid !== null) return task;
+        const refusal =
+          forbidden(authorizeTask(infos[i]) ?? authorizeVolumes(task.volumes)) ??
+          againstPolicy(policy?.check(infos.slice(i, i + 1), infos[i]?.executor));
+        return refusal === null ? task : { ...task, ...refusal };
       });
       return { ...operation, tasks };
     }
@@ -93,16 +90,11 @@ function authorizeOperation(
       const denials = (task_group?.tasks ?? []).map(
         (task, i) => authorizeTask(task, executor) ?? authorizeVolumes(operation.tasks[i]?.volumes),
       );
-      const denial =
-        operation.invalid ??
-        denials.find((each) => each !== null) ??
-        policy?.check(task_group?.tasks ?? [], executor) ??
-        null;
-      return {
-        ...operation,
-        invalid: denial,
-        ...(denial === operation.invalid ? {} : { isForbidden: true as const }),
-      };
+      if (operation.invalid !== null) return operation;
+      const refusal =
+        forbidden(denials.find((each) => each !== null)) ??
+        againstPolicy(policy?.check(task_group?.tasks ?? [], executor));
+      return { ...operation, ...refusal };
     }
     case "convert":
       return operation.invalid === null
@@ -111,6 +103,16 @@ function authorizeOperation(
     case "unsupported":
       return operation;
   }
+}
+
+function forbidden(denial: string | null = null) {
+  return denial === null ? null : ({ invalid: denial, isForbidden: true } as const);
+}
+
+function againstPolicy(violation: string | null = null) {
+  return violation === null
+    ? null
+    : ({ invalid: violation, isForbidden: true, cause: "workload-policy" } as const);
 }
 
 export function runTaskRequest(

@@ -5,7 +5,7 @@ import type { Chunks } from "../../contract/codec/composer.ts";
 import { diskOutage } from "../../master/leader/disk-outage.ts";
 import type { Outcome } from "../../master/types.ts";
 import { checkClaims } from "../../state/claims/check.ts";
-import { DECLARATIONS_SINCE, TASK_SECRETS_SINCE } from "../../state/format.ts";
+import { DECLARATIONS_SINCE, REDACTED_VALUES_SINCE, TASK_SECRETS_SINCE } from "../../state/format.ts";
 import { findStore, type Store, type StoreName, type StoreValue, storeIdOf } from "../../state/stores.ts";
 import { type ApiContext, confirmReply, replyToOutcome, unconfirmedReply } from "../context.ts";
 import type { EndpointHandler, PathRequest } from "../endpoints/request.ts";
@@ -51,7 +51,8 @@ export function changeStore(context: ApiContext, request: PathRequest): Reply | 
   if (early !== null) return early;
   const { forceClaims: _, ...unforced } = change.value;
   const permitted = principal?.role === "member" ? unforced : change.value;
-  const sealed = sealSecrets({ ...permitted, put }, name.value, context.secrets);
+  const values = put.map((each) => withRedaction(context, each));
+  const sealed = sealSecrets({ ...permitted, put: values }, name.value, context.secrets);
   if (sealed === null) return badRequest(NO_KEY);
   // A query parameter, because older masters reject unknown fields.
   const [store, usesReserve] = [name.value, query.has("reserve")];
@@ -127,6 +128,14 @@ export async function removeStore(context: ApiContext, request: PathRequest): Pr
   if (name.value === null) return badRequest("Specify the store: /tepui/v1/stores/NAME");
   const outcome = await context.master.submit({ kind: "remove-store", store: name.value });
   return await replyToOutcome(context, outcome, json({}), target);
+}
+
+/** Unlike a secret, a value with a redacted form is never refused: it is protected as far as the cluster can. */
+function withRedaction({ master, secrets }: ApiContext, entry: StoreValue): StoreValue {
+  if (entry.redacted === undefined) return entry;
+  const { redacted: _, ...plain } = entry;
+  if (master.state().format < REDACTED_VALUES_SINCE) return plain;
+  return secrets === null ? entry : { ...entry, secret: true };
 }
 
 function sealSecrets(

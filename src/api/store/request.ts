@@ -158,7 +158,7 @@ function parseValues(
 ): Result<readonly StoreValue[], StoreRequestError> {
   const values: StoreValue[] = [];
   for (const [key, input] of Object.entries(put)) {
-    const { value, secret = false, ...rest } = isObject(input) ? input : { value: input };
+    const { value, secret = false, redacted, ...rest } = isObject(input) ? input : { value: input };
     const declares = declarationIn(rest);
     if (!isString(value) || typeof secret !== "boolean" || !isWellFormed(value))
       return malformed(
@@ -168,7 +168,11 @@ function parseValues(
       return tooLarge(
         `The value of "${key}" has ${value.length} characters, more than ${STORE_VALUE_CHARACTERS_MAX} (STORE_VALUE_CHARACTERS_MAX)`,
       );
-    const entry = secret ? { key, value, secret } : { key, value };
+    if (redacted !== undefined && (secret || !isShort(redacted, STORE_VALUE_CHARACTERS_MAX)))
+      return malformed(
+        `"redacted" of "${key}" must have 1 to ${STORE_VALUE_CHARACTERS_MAX} characters, and cannot be combined with "secret"`,
+      );
+    const entry = secret ? { key, value, secret } : { key, value, ...(redacted && { redacted }) };
     if (declares !== undefined && !isDeclaration(declares)) return malformed(invalidDeclaration(key));
     values.push(declares === undefined ? entry : { ...entry, declares });
   }
@@ -229,8 +233,8 @@ function validateKeys({ expect, put, deleted }: StoreChangeRequest): StoreReques
 
 function validateSize({ put, deleted }: StoreChangeRequest): StoreRequestError | null {
   let characters = 0;
-  for (const { key, value, declares } of put)
-    characters += key.length + value.length + declarationSize(declares);
+  for (const { key, value, redacted = "", declares } of put)
+    characters += key.length + value.length + redacted.length + declarationSize(declares);
   for (const key of deleted) characters += key.length;
   if (characters <= STORE_CHANGE_CHARACTERS_MAX) return null;
   const message = `The change has ${characters} characters, more than ${STORE_CHANGE_CHARACTERS_MAX} (STORE_CHANGE_CHARACTERS_MAX): split it into several`;

@@ -22,6 +22,9 @@ export function entryJson(entry: StoredEntry, { storeName, secrets }: StoreReade
   const { key, value, version, secret } = entry;
   if (secret !== true) return JSON.stringify({ key, value, version });
   const plaintext = secrets?.open(value, secretLocation(storeName, key)) ?? null;
+  // Its writer did not ask for a secret, and reads it like any other value.
+  if (plaintext !== null && entry.redacted !== undefined)
+    return JSON.stringify({ key, value: plaintext, version });
   return JSON.stringify(
     plaintext === null
       ? { key, value: "", version, secret, hidden: true }

@@ -3,11 +3,13 @@
 import { mapSecrets } from "../../contract/redact-secrets.ts";
 import type { ExecutorInfo, OfferOperation, SchedulerCall, Secret, TaskInfo } from "../../contract/types.ts";
 import { type AgentId, asId, type ExecutorId } from "../../kernel/ids.ts";
+import { mapIfChanged } from "../../kernel/lists.ts";
 import { TASK_SECRETS_SINCE } from "../../state/format.ts";
 import { findExecutor } from "../../state/lookups.ts";
 import type { ClusterState, Framework } from "../../state/model.ts";
 import type { SecretBox } from "../store/secrets.ts";
 import { openValue, sealValue } from "./sealed-values.ts";
+import { withPasswordsAsSecrets } from "./volume-passwords.ts";
 
 interface SealOptions {
   readonly framework: Framework;
@@ -47,9 +49,9 @@ function sealOperation(operation: OfferOperation, options: SealOptions): OfferOp
 const SECRET_FIELDS = ["command", "container", "health_check", "check"] as const;
 
 function sealTask(task: TaskInfo, options: SealOptions): TaskInfo {
-  let sealed = task;
+  let sealed = withPasswordsAsSecrets(task);
   for (const name of SECRET_FIELDS) {
-    const plain = task[name];
+    const plain = sealed[name];
     if (plain === undefined) continue;
     const field = mapSecrets(plain, (secret) => sealSecret(secret, options));
     if (field !== plain) sealed = { ...sealed, [name]: field };
@@ -67,14 +69,19 @@ function sealExecutor(executor: ExecutorInfo, { agent_id }: TaskInfo, options: S
   const { framework, box } = options;
   const executorId = asId<ExecutorId>(executor.executor_id.value);
   const logged = new Map<string, Secret>();
-  mapSecrets(findExecutor(framework, asId<AgentId>(agent_id.value), executorId)?.wire, (secret) => {
+  const running = findExecutor(framework, asId<AgentId>(agent_id.value), executorId)?.wire as
+    | ExecutorInfo
+    | undefined;
+  mapSecrets(running, (secret) => {
     const plaintext = secret.value === undefined ? null : openValue(secret.value.data, framework.id, box);
     if (plaintext !== null) logged.set(base64Of(plaintext), secret);
     return secret;
   });
   const loggedAs = ({ value }: Secret) =>
     value === undefined ? undefined : logged.get(base64Of(value.data));
-  return mapSecrets(executor, (secret) => loggedAs(secret) ?? sealSecret(secret, options));
+  const isLoggedInOptions = running !== undefined && withPasswordsAsSecrets(running) !== running;
+  const given = isLoggedInOptions ? executor : withPasswordsAsSecrets(executor);
+  return mapSecrets(given, (secret) => loggedAs(secret) ?? sealSecret(secret, options));
 }
 
 function base64Of(data: Uint8Array): string {
@@ -90,10 +97,4 @@ function sealSecret(secret: Secret, { framework, box, mayEncrypt }: SealOptions)
   const { data } = secret.value;
   const logged = box !== null && mayEncrypt ? sealValue(data, framework.id, box) : data;
   return { type: "VALUE", value: { data: logged } };
-}
-
-/** Like `map`, but returns the same array if no item changes. */
-function mapIfChanged<Item>(items: readonly Item[], replace: (item: Item) => Item): readonly Item[] {
-  const replaced = items.map(replace);
-  return replaced.every((item, at) => item === items[at]) ? items : replaced;
 }

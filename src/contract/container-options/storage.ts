@@ -1,6 +1,8 @@
 // Parses the options `type`, `device` and `o` of Docker's `local` volume driver, which name a file system to mount. Errors
 // never quote a value of `o`, which may contain a password.
+
 import { err, ok, type Result } from "../../kernel/result.ts";
+import { HIDDEN_PASSWORD } from "../../kernel/volumes/passwords.ts";
 import type { Storage } from "./types.ts";
 
 /** The arguments of mount(8), as in `docker volume create --opt`. */
@@ -28,7 +30,8 @@ const REFUSED =
 /** These matter only in /etc/fstab. */
 const IGNORED = /^(?:defaults|_netdev|nofail|auto|noauto)?$/;
 const SERVER = /^(?:addr|ip)=/i;
-const PASSWORD = /^pass(?:word)?=/i;
+/** mount.cifs writes a comma in a password as two. */
+const PASSWORD = /,\s*pass(?:word)?=((?:[^,]|,,)*)/gi;
 
 export function isNetworkType(type: string): boolean {
   return DEVICES.has(type);
@@ -40,12 +43,8 @@ export function isValidPassword(password: string): boolean {
 }
 
 export function splitPassword(o: string): { readonly o: string; readonly password?: string } {
-  const options = o.split(",");
-  const isPassword = (option: string) => PASSWORD.test(option.trimStart());
-  const password = options.findLast(isPassword)?.replace(/^[^=]*=/, "");
-  return password === undefined
-    ? { o }
-    : { o: options.filter((each) => !isPassword(each)).join(","), password };
+  const password = [...`,${o}`.matchAll(PASSWORD)].at(-1)?.[1];
+  return password === undefined ? { o } : { o: `,${o}`.replace(PASSWORD, "").slice(1), password };
 }
 
 export function parseStorage(given: Partial<StorageOptions>): Result<Storage, string> {
@@ -77,6 +76,8 @@ function checkSyntax(type: string, device: string, o: string): string | null {
   if (device.length + o.length > STORAGE_OPTIONS_CHARACTERS_MAX)
     return `"device" and "o" have more than ${STORAGE_OPTIONS_CHARACTERS_MAX} characters`;
   if (/["\p{Cc}]/u.test(device + o)) return '"device" and "o" must not contain quotes or control characters';
+  if (o.includes(`=${HIDDEN_PASSWORD}`))
+    return `a password is "${HIDDEN_PASSWORD}": the options were copied from a response that hides it`;
   return /pass(?:word)?=[^,]*,,/i.test(o) ? "a password must not contain a comma" : null;
 }
 

@@ -1,4 +1,5 @@
 // Asks a user's core for a decision about one workload, checks it, and applies it.
+import { isOnAgent } from "../../contract/named-volumes.ts";
 import type { TaskInfo } from "../../contract/types.ts";
 import { assert } from "../../kernel/assert.ts";
 import { isDeepEqual } from "../../kernel/deep-equal.ts";
@@ -19,6 +20,7 @@ import {
 import { asStored, save, saveTask } from "./store.ts";
 import { killTask, newTaskId } from "./tasks.ts";
 import type { Decision, Launch, Slot } from "./types.ts";
+import { volumesOf } from "./uses.ts";
 
 interface CheckedLaunch extends Claim, Pick<Launch, "index" | "slot"> {
   readonly info: TaskInfo;
@@ -54,7 +56,7 @@ function askCore(step: Step, workload: WorkloadRecord, plans: readonly AgentPlan
       containerNetworkOf(step, workload.path, offer) !== undefined,
   );
   const claims = new Map<Slot, Claim>();
-  const agents = eligible.map((plan) => offeredAgent(step, plan, claims));
+  const agents = eligible.map((plan) => offeredAgent(step, workload, plan, claims));
   const decision = step.core.decide(viewOf(workload), { nowMs: step.nowMs, agents });
   if (decision instanceof Promise) throw new Error("decide must be synchronous");
   const { state, launch = [], kill = [], demand, wakeAtMs = 0 } = decision;
@@ -67,6 +69,7 @@ function askCore(step: Step, workload: WorkloadRecord, plans: readonly AgentPlan
     throw new Error("two launches have the same index");
   return {
     ...decision,
+    ...(demand && { demand: { ...demand, namedVolumes: volumesOf(workload, demand).filter(isOnAgent) } }),
     state: state === undefined ? workload.progress.state : asStored(state, "state"),
     kill: new Set(kill.map(({ id }) => id)),
     launch: launch.map((each) => checkLaunch(step, workload, each, claims)),
@@ -114,6 +117,10 @@ function launchTask(step: Step, workload: WorkloadRecord, launch: CheckedLaunch)
   plan.remaining = taken.remaining;
   plan.operations.push({ type: "LAUNCH", launch: { task_infos: [{ ...info, resources: taken.resources }] } });
   plan.budget.add([info]);
+  const [offer] = plan.offers;
+  const volumes = resources.namedVolumes?.filter(isOnAgent) ?? [];
+  step.state.volumes.claim(volumes, offer);
+  for (const { name } of volumes) step.state.newVolumes.set(name, { path: workload.path, index, offer });
   const [id, agentId] = [info.task_id.value, info.agent_id.value];
   const { version } = workload.definition;
   saveTask(step, workload, { id, index, version, phase: "starting", agentId, ...slot });

@@ -1,4 +1,5 @@
 // Plugs a user's core into the runtime that the built-in frameworks use.
+import { VolumePlacement } from "../../contract/named-volumes.ts";
 import { err, type Result } from "../../kernel/result.ts";
 import type { UserRequest } from "../../kernel/user-request.ts";
 import type { RuntimePorts, SchedulerAction } from "../runtime/core.ts";
@@ -12,7 +13,7 @@ import type { NamespaceCache } from "../shared/caches/namespace-cache.ts";
 import { createRejection, type Rejection } from "../shared/definitions/rejection.ts";
 import { OFFER_REFUSE_SECONDS, TASK_RETRY_MS } from "./limits.ts";
 import { type AnyCore, type FrameworkState, roleOf, type Step, type StoredEntry, viewOf } from "./model.ts";
-import { demandOf } from "./offers.ts";
+import { demandOf, needsVolumes } from "./offers.ts";
 import { putWorkload, removeWorkload } from "./requests.ts";
 import { finishStep, handleInput, type Input, nextWakeMs, onTimer } from "./steps.ts";
 import { decodeWorkloads, encode } from "./store.ts";
@@ -65,6 +66,7 @@ export function customFramework(options: CustomFrameworkOptions): BuiltInFramewo
           classify: (task) => classify(state, core.kind, task),
           adopt: ({ tasks }) => driver.run((step) => adopt(step, tasks)),
         },
+        needsVolumes: () => needsVolumes(state),
         demand: () => demandOf(state),
         stop(cause) {
           unwatch();
@@ -96,6 +98,8 @@ function newState(
     alarms: new Map(),
     kills: new Map(),
     offers: new Map(),
+    volumes: new VolumePlacement(undefined),
+    newVolumes: new Map(),
     releaseAtMs: 0,
     offerControl: new OfferControl(roles, { repeatMs: OFFER_REFUSE_SECONDS * 1_000 }),
     reconciler: new Reconciler(TASK_RETRY_MS),

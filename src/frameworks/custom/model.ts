@@ -1,19 +1,28 @@
 // The state of a user's framework during one term, and the view of it that the user's core gets.
 
+import type { VolumePlacement } from "../../contract/named-volumes.ts";
 import type { Offer, TaskStatus } from "../../contract/types.ts";
+import { taskEndOf } from "../../kernel/declarations/launch-failure.ts";
 import type { Random } from "../../kernel/ports.ts";
 import { isTerminal } from "../../kernel/task-states.ts";
-import { parseShellExitCode } from "../../kernel/wait-status.ts";
 import type { SchedulerAction, TaskRef } from "../runtime/core.ts";
 import type { OfferControl } from "../runtime/offer-control.ts";
 import type { Reconciler } from "../runtime/reconciler.ts";
 import type { Now } from "../runtime/steady-time.ts";
 import { confinedRole, type Namespaces } from "../shared/definitions/namespaces.ts";
-import type { Core, Decision, ManagedWorkload, Task, TaskPhase, WorkloadSpec } from "./types.ts";
+import type {
+  Core,
+  Decision,
+  ManagedWorkload,
+  Task,
+  TaskPhase,
+  WorkloadSpec,
+  WorkloadUses,
+} from "./types.ts";
 
 export type AnyCore = Core<WorkloadSpec, unknown>;
 
-export interface TaskRecord extends Omit<Task, "phase" | "exitCode"> {
+export interface TaskRecord extends Omit<Task, "phase"> {
   readonly agentId: string;
   /** `stopping` is derived from `isKilled`. */
   readonly phase: Exclude<TaskPhase, "stopping">;
@@ -23,6 +32,8 @@ export interface TaskRecord extends Omit<Task, "phase" | "exitCode"> {
 export interface Definition {
   readonly spec: WorkloadSpec;
   readonly version: number;
+  /** What the submitter was authorized for, by full name. Omitted if nothing. */
+  readonly uses?: Required<WorkloadUses>;
 }
 
 /** What is stored of the last decision. */
@@ -53,6 +64,10 @@ export interface FrameworkState {
   readonly kills: Map<string, { readonly task: TaskRef; readonly dueMs: number }>;
   /** The held offers, by id. */
   readonly offers: Map<string, Offer>;
+  /** Where the volumes are, as of the latest offers and the launches since. */
+  volumes: VolumePlacement;
+  /** The volumes that launches have created and no listing has shown yet, with the task of each. */
+  readonly newVolumes: Map<string, { readonly path: string; readonly index: number; readonly offer: Offer }>;
   /** When the held offers are declined. */
   releaseAtMs: number;
   readonly offerControl: OfferControl;
@@ -110,12 +125,18 @@ export function viewOf({
 }: WorkloadRecord): ManagedWorkload<WorkloadSpec, unknown> {
   const { unreadyTasks: _, ...decided } = progress;
   const sorted = [...tasks.values()].sort((a, b) => a.index - b.index);
-  return { path, ...definition, ...decided, tasks: sorted.map(taskViewOf) };
+  return {
+    path,
+    spec: definition.spec,
+    version: definition.version,
+    ...decided,
+    tasks: sorted.map(taskViewOf),
+  };
 }
 
 function taskViewOf({ agentId: _, isKilled, ...task }: TaskRecord): Task {
   const isStopping = isKilled && (task.phase === "starting" || task.phase === "running");
   if (isStopping) return { ...task, phase: "stopping" };
-  const exitCode = parseShellExitCode(task.message ?? "");
-  return exitCode === undefined ? task : { ...task, exitCode };
+  // The records of earlier releases have only the message.
+  return task.phase === "starting" || task.phase === "running" ? task : { ...task, ...taskEndOf(task) };
 }

@@ -1,17 +1,19 @@
 // Collects offers, so that a core sees all free resources at once. The first offer starts a round: the runtime clears
 // its filters, holds what arrives for a few seconds, and declines the rest. New demand or newly freed resources start
 // the next round, so a workload that cannot fit does not keep resources from other frameworks.
+import { type VolumeListing, VolumePlacement } from "../../contract/named-volumes.ts";
 import type { Offer } from "../../contract/types.ts";
 import { groupBy, pushAll } from "../../kernel/lists.ts";
 import { ineligibilityOf, refuseSecondsFor } from "../runtime/eligibility.ts";
 import type { Demand } from "../sdk/index.ts";
 import { OFFER_REFUSE_SECONDS, OFFER_ROUND_MS } from "./limits.ts";
-import { type FrameworkState, roleOf, type Step } from "./model.ts";
+import { type FrameworkState, hasEnded, roleOf, type Step } from "./model.ts";
 import { type AgentPlan, roleOfOffer } from "./slots.ts";
 import { markChanged } from "./store.ts";
 
-export function handleOffers(step: Step, offers: readonly Offer[]): void {
+export function handleOffers(step: Step, offers: readonly Offer[], listing?: VolumeListing): void {
   const { state, nowMs, wallMs, random } = step;
+  locateVolumes(state, listing);
   state.offerControl.onOffers(offers, nowMs);
   const held = new Set([...state.offers.values()].map(roleOfOffer));
   // The jitter keeps two frameworks from holding each other's missing offers in lockstep.
@@ -26,6 +28,21 @@ export function handleOffers(step: Step, offers: readonly Offer[]): void {
   }
   for (const role of roles) if (!held.has(role)) state.offerControl.request(role);
   for (const path of state.demands.keys()) if (roles.has(roleOf(state, path))) markChanged(step, path);
+}
+
+export function needsVolumes({ workloads }: FrameworkState): boolean {
+  return [...workloads.values()].some(({ definition }) => (definition.uses?.volumes.length ?? 0) > 0);
+}
+
+/** A listing may lack the volume that a launch in progress creates. Later tasks follow that launch. */
+function locateVolumes(state: FrameworkState, listing: VolumeListing | undefined): void {
+  state.volumes = new VolumePlacement(listing);
+  for (const [name, { path, index, offer }] of state.newVolumes) {
+    const task = state.workloads.get(path)?.tasks.get(index);
+    const isListed = listing?.volumes.some((volume) => volume.name === name) === true;
+    if (isListed || task === undefined || hasEnded(task)) state.newVolumes.delete(name);
+    else state.volumes.claim([{ name }], offer);
+  }
 }
 
 /** Accepts the offers that have launches, declines those that nothing waits for, and asks for more or for none. */
@@ -57,10 +74,11 @@ function decline({ state, actions }: Step, offers: readonly Offer[]): void {
 }
 
 export function demandOf(state: FrameworkState): readonly Demand[] {
-  return [...state.demands].map(([path, { count, cpus, mem, gpus = 0 }]) => ({
+  return [...state.demands].map(([path, { count, cpus, mem, gpus = 0, namedVolumes = [] }]) => ({
     name: path,
     role: roleOf(state, path),
     count,
     resources: { cpus, mem, ...(gpus > 0 && { gpus }) },
+    ...(namedVolumes.length > 0 && { namedVolumes }),
   }));
 }

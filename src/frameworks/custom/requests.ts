@@ -1,4 +1,5 @@
 // Creates, changes and deletes the workloads of a user's framework.
+
 import { isDeepEqual } from "../../kernel/deep-equal.ts";
 import { errorMessage } from "../../kernel/errors.ts";
 import { isObject } from "../../kernel/is-object.ts";
@@ -11,6 +12,7 @@ import { type AnyCore, roleOf, type Step } from "./model.ts";
 import { asStored, save } from "./store.ts";
 import { killTask } from "./tasks.ts";
 import type { WorkloadSpec } from "./types.ts";
+import { usesOf } from "./uses.ts";
 
 /** Each segment is a DNS label. */
 const PATH = /^(\/[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?)+$/;
@@ -25,6 +27,7 @@ export function parseSpec(core: AnyCore, path: string, body: unknown): Result<Wo
     if (!isObject(spec)) throw new Error("the spec must be an object");
     if (typeof (spec.user ?? "") !== "string" || spec.user === null) throw new Error("user must be a string");
     if (isRedacted(spec)) throw new Error(REDACTED_ERROR);
+    asStored(usesOf(core, path, spec), "list of secrets and volumes");
     return ok(spec);
   } catch (error) {
     return err(createRejection(422, errorMessage(error)));
@@ -35,7 +38,10 @@ export function parseSpec(core: AnyCore, path: string, body: unknown): Result<Wo
 export function putWorkload(step: Step, path: string, spec: WorkloadSpec): Result<number, Rejection> {
   const { state } = step;
   const known = state.workloads.get(path);
-  if (known !== undefined && isDeepEqual(known.definition.spec, spec)) return ok(known.definition.version);
+  const uses = usesOf(step.core, path, spec);
+  const given = { spec, ...(uses.secrets.length + uses.volumes.length > 0 && { uses }) };
+  const version = known?.definition.version ?? 0;
+  if (isDeepEqual(known?.definition, { ...given, version })) return ok(version);
   const role = roleOf(state, path);
   if (path === `/${role}`)
     return err(createRejection(422, `${path} is a namespace; use a path such as ${path}/NAME`));
@@ -44,7 +50,7 @@ export function putWorkload(step: Step, path: string, spec: WorkloadSpec): Resul
     return err(
       createRejection(422, `there are ${NAMESPACE_WORKLOADS_MAX} workloads (NAMESPACE_WORKLOADS_MAX)`),
     );
-  const definition = { spec, version: (known?.definition.version ?? 0) + 1 };
+  const definition = { ...given, version: version + 1 };
   state.workloads.set(path, { path, progress: {}, tasks: new Map(), ...known, definition });
   save(step, { kind: "workload", path, value: definition });
   return ok(definition.version);

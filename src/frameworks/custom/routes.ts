@@ -1,12 +1,14 @@
 // The HTTP API of a user's framework. A workload is authorized like the service with the same path.
+
 import { errorReply, json, jsonList, message, type Reply } from "../shared/api/reply.ts";
 import { type ApiRequest, bodyOf } from "../shared/api/request.ts";
 import { type MountedRoute, mount, type RequestScope, type RouteSpec } from "../shared/api/route.ts";
-import { redacted } from "../shared/auth/redaction.ts";
+import { visibleDefinition } from "../shared/auth/redaction.ts";
 import type { Rights } from "../shared/auth/rights.ts";
 import type { AnyWorkload, Workloads } from "./framework.ts";
 import type { AnyCore } from "./model.ts";
 import { parseSpec } from "./requests.ts";
+import { usesOf } from "./uses.ts";
 
 interface Context extends RequestScope {
   readonly core: AnyCore;
@@ -51,7 +53,7 @@ async function put({ core, workloads, rights, request, path }: Context): Promise
   const body = bodyOf(request);
   const spec = body.ok ? parseSpec(core, path, body.value) : body;
   if (!spec.ok) return errorReply(spec.error);
-  const requirements = { users: [spec.value.user || "root"], secrets: [], volumes: [] };
+  const requirements = { users: [spec.value.user || "root"], ...usesOf(core, path, spec.value) };
   await rights?.loadUserVerdicts(requirements);
   const rejection = rights?.checkLaunch(requirements);
   if (rejection !== undefined) return errorReply(rejection);
@@ -67,7 +69,7 @@ async function remove({ core, workloads, rights, path }: Context): Promise<Reply
 }
 
 function render(workload: AnyWorkload, rights: Rights | undefined): AnyWorkload {
-  return rights?.isRedacted(workload.path) === true ? redacted(workload) : workload;
+  return rights === undefined ? workload : visibleDefinition(workload, workload.path, rights);
 }
 
 function auditOf(rights: Rights | undefined, action: string, path: string) {

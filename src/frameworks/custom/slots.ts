@@ -1,5 +1,7 @@
 // Presents the held offers to a core as slots, and builds the task for a slot.
+
 import { AcceptBudget } from "../../contract/calls/accept.ts";
+import { hasVolumeOptions, isOnAgent, type VolumeRequest } from "../../contract/named-volumes.ts";
 import type { Offer, OfferOperation, Resource, TaskInfo } from "../../contract/types.ts";
 import { groupBy } from "../../kernel/lists.ts";
 import { ineligibilityOf } from "../runtime/eligibility.ts";
@@ -14,6 +16,7 @@ import { takeScalars } from "../shared/placement/scalars.ts";
 import { omitUndefined } from "../shared/tasks/omit-undefined.ts";
 import type { Step, WorkloadRecord } from "./model.ts";
 import type { Launch, OfferedAgent, Slot, TaskResources } from "./types.ts";
+import { secretsOf, volumesOf } from "./uses.ts";
 
 /** All held offers of one agent for one role, during one step. */
 export interface AgentPlan {
@@ -47,7 +50,13 @@ export function plansOf(offers: readonly Offer[]): readonly AgentPlan[] {
 }
 
 /** Leaves the plan unchanged. @param claims receives the slots that the core takes */
-export function offeredAgent({ random }: Step, plan: AgentPlan, claims: Map<Slot, Claim>): OfferedAgent {
+export function offeredAgent(
+  step: Step,
+  workload: WorkloadRecord,
+  plan: AgentPlan,
+  claims: Map<Slot, Claim>,
+): OfferedAgent {
+  const { random } = step;
   const [offer] = plan.offers;
   let { remaining } = plan;
   return {
@@ -57,15 +66,43 @@ export function offeredAgent({ random }: Step, plan: AgentPlan, claims: Map<Slot
     },
     take(resources) {
       checkResources(resources);
+      const namedVolumes = volumesOf(workload, resources);
+      if (!canMount(step, namedVolumes, { ...offer, resources: remaining })) return undefined;
+      if (isTakenElsewhere(namedVolumes, plan, claims)) return undefined;
       const anyPorts = Array.from({ length: resources.ports ?? 0 }, () => 0);
       const taken = take(remaining, resources, anyPorts, random.uint32() / 2 ** 32);
       if (taken === undefined) return undefined;
       remaining = taken.remaining;
       const slot = Object.freeze({ host: hostOf(offer), ports: Object.freeze(taken.ports) });
-      claims.set(slot, { plan, resources: { ...resources } });
+      claims.set(slot, { plan, resources: { ...resources, namedVolumes } });
       return slot;
     },
   };
+}
+
+function canMount({ state, wallMs }: Step, volumes: readonly VolumeRequest[], offer: Offer): boolean {
+  if (volumes.length === 0) return true;
+  const needs = { usesVolumeOptions: () => hasVolumeOptions(volumes) };
+  return (
+    ineligibilityOf(offer, needs, wallMs) === undefined &&
+    state.volumes.check(volumes.filter(isOnAgent), offer) === null
+  );
+}
+
+/** The first slot of a decision determines the agent of a volume that does not exist yet. */
+function isTakenElsewhere(
+  volumes: readonly VolumeRequest[],
+  plan: AgentPlan,
+  claims: Map<Slot, Claim>,
+): boolean {
+  const isShared = (other: VolumeRequest) =>
+    isOnAgent(other) && volumes.some(({ name }) => name === other.name);
+  return (
+    volumes.length > 0 &&
+    [...claims.values()].some(
+      (claim) => claim.plan !== plan && claim.resources.namedVolumes?.some(isShared) === true,
+    )
+  );
 }
 
 /** The masters would reject the framework's whole ACCEPT or REQUEST, with the other workloads' parts. */
@@ -111,11 +148,13 @@ export function containerNetworkOf(
 /** The caller sets the resources. All tasks of a workload have its name, like the instances of a service. */
 export function taskInfoOf(
   step: Step,
-  { path, definition: { spec } }: WorkloadRecord,
+  record: WorkloadRecord,
   id: string,
-  { slot, command, image, environment, healthCheck, killGraceSeconds }: Launch,
-  { plan, resources: { cpus, mem } }: Claim,
+  launch: Launch,
+  { plan, resources: { cpus, mem, namedVolumes } }: Claim,
 ): TaskInfo {
+  const { path, definition } = record;
+  const { slot, command, image, environment, healthCheck, killGraceSeconds } = launch;
   const name = hostNameOf(path);
   const network = (image && containerNetworkOf(step, path, plan.offers[0])) || "host";
   const ports = network === "host" ? [] : slot.ports.map((port) => ({ container: port, host: port }));
@@ -125,7 +164,9 @@ export function taskInfoOf(
     environment,
     healthCheck,
     killGraceSeconds,
-    user: spec.user || undefined,
+    namedVolumes,
+    secrets: secretsOf(record, launch),
+    user: definition.spec.user || undefined,
   });
   const offer = { ...plan.offers[0], resources: plan.remaining };
   const info = taskInfo(id, { id, name, workload, cpus, mem, command, network, ports, ...optional }, offer);

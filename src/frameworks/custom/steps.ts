@@ -17,7 +17,7 @@ export function handleInput(step: Step, input: Input): void {
   const { state } = step;
   if (input.kind === "subscribed") onSubscribed(step, input.frameworkId);
   else if (input.kind === "disconnected") onDisconnected(state);
-  else if (input.kind === "offers") handleOffers(step, input.offers);
+  else if (input.kind === "offers") handleOffers(step, input.offers, input.volumes);
   else if (input.kind === "rescinded") state.offers.delete(input.offerId);
   else if (input.kind === "status") handleStatus(step, input.status);
   else if (input.kind === "namespaces") state.namespaces = input.namespaces;

@@ -58,7 +58,7 @@ export function saveTask(step: Step, { path, tasks }: WorkloadRecord, task: Task
  * Returns a value as the next leader will read it, so that a core behaves the same before and after a failover.
  * @throws Error if it is too large
  */
-export function asStored(value: unknown, name: "spec" | "state"): unknown {
+export function asStored(value: unknown, name: string): unknown {
   const json = JSON.stringify(value);
   if (json.length > MANAGED_JSON_CHARACTERS_MAX)
     throw new Error(

@@ -1,5 +1,7 @@
 // Follows the tasks of a user's framework: status updates, kills, and adoption after a restore.
+
 import type { TaskStatus } from "../../contract/types.ts";
+import { taskEndOf } from "../../kernel/declarations/launch-failure.ts";
 import type { Random } from "../../kernel/ports.ts";
 import { randomUuid } from "../../kernel/random.ts";
 import type { TaskRef } from "../runtime/core.ts";
@@ -44,7 +46,12 @@ export function handleStatus(step: Step, status: TaskStatus): void {
   if (phase === task.phase) return;
   const { message: _, ...rest } = task;
   const message = status.message?.slice(0, TASK_MESSAGE_CHARACTERS_MAX);
-  saveTask(step, workload, { ...rest, phase, ...(message === undefined ? {} : { message }) });
+  saveTask(step, workload, {
+    ...rest,
+    phase,
+    ...(message === undefined ? {} : { message }),
+    ...(isFinal(status) && taskEndOf(status)),
+  });
 }
 
 export function killTask(step: Step, workload: WorkloadRecord, task: TaskRecord): void {

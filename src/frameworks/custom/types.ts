@@ -1,8 +1,8 @@
 // The public types of `tepui/framework`: what a user's core receives and returns.
-import type { TaskRequest } from "../sdk/index.ts";
+import type { EndCause, TaskRequest, VolumeRequest } from "../sdk/index.ts";
 
 /**
- * The logic of a framework. Both functions must be pure: synchronous, and without I/O, clocks or changes to their
+ * The logic of a framework. Its functions must be pure: synchronous, and without I/O, clocks or changes to their
  * arguments. `Spec` and `State` are stored as JSON.
  */
 export interface Core<Spec extends WorkloadSpec, State> {
@@ -16,10 +16,23 @@ export interface Core<Spec extends WorkloadSpec, State> {
    */
   parse(body: unknown): Spec;
   /**
+   * Names the secrets and volumes that the workload's tasks may get. The submitter needs permission for each. Default: none.
+   * @throws Error to reject the request, like `parse`
+   */
+  uses?(spec: Spec): WorkloadUses;
+  /**
    * Decides what a workload needs now. It is called after every change of the workload or its tasks, when offers arrive
    * for its demand, and when a new leader starts. If it throws, only this workload stops making progress.
    */
   decide(workload: ManagedWorkload<Spec, State>, context: DecisionContext): Decision<State>;
+}
+
+/** The result of `Core.uses`. */
+export interface WorkloadUses {
+  /** The full names of secrets, such as `shop/token`. */
+  readonly secrets?: readonly string[];
+  /** The names of volumes. As for a service, `data` of `/shop/train` is the volume `shop/data`. */
+  readonly volumes?: readonly string[];
 }
 
 /** The part of a spec that the runtime reads. */
@@ -60,6 +73,8 @@ export interface Task {
   readonly ports: readonly number[];
   /** The message of its latest status update. */
   readonly message?: string;
+  /** Once it has ended: why, if its last status update has a code. */
+  readonly cause?: EndCause;
   /** Once its command has exited: the exit code, as a shell reports it. */
   readonly exitCode?: number;
 }
@@ -96,8 +111,8 @@ export interface OfferedAgent {
   /** The agent's attributes, as text. */
   readonly attributes: Readonly<Record<string, string>>;
   /**
-   * Sets resources aside for one task, or returns undefined if too few are left. A slot that the decision does not
-   * launch is released.
+   * Sets resources aside for one task, or returns undefined if too few are left or its volumes are on another agent. A
+   * slot that the decision does not launch is released.
    */
   take(resources: TaskResources): Slot | undefined;
 }
@@ -112,6 +127,8 @@ export interface TaskResources {
   readonly gpus?: number;
   /** The number of ports. Default: 0. */
   readonly ports?: number;
+  /** The volumes to mount, which `Core.uses` must name. The first launch creates a volume on its agent. */
+  readonly namedVolumes?: readonly VolumeRequest[];
 }
 
 /** Room for one task. Its address is known before the launch, so tasks can be told about each other. */
@@ -145,4 +162,6 @@ export interface Launch
   readonly index: number;
   /** A slot that was taken during this decision. */
   readonly slot: Slot;
+  /** Environment variables whose values are secrets, such as `{ TOKEN: "shop/token" }`. `Core.uses` must name them. */
+  readonly secrets?: Readonly<Record<string, string>>;
 }

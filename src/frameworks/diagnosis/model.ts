@@ -1,5 +1,6 @@
 // The result of diagnosing a service, a job or a Docker container: the causes that prevent it from running as defined.
 // Times are wall-clock milliseconds.
+import type { EndCause } from "../../kernel/declarations/launch-failure.ts";
 
 export interface Diagnosis {
   readonly kind: "service" | "job" | "container";
@@ -20,6 +21,7 @@ export type Cause = FailureCause | InstanceCause | PlacementCause | PreemptionCa
 export interface FailureCause {
   readonly kind: "crash-loop" | "image-pull" | "launch-failure";
   readonly message: string;
+  readonly cause?: EndCause;
   /** Null unless the command exited by itself. */
   readonly exitCode: number | null;
   readonly restarts: number;

@@ -2,6 +2,8 @@
 
 /** Keys in one store change; below the store's own limit. */
 export const CHANGE_KEYS_MAX = 900;
+/** The redacted form of a value. It must fit into one store change with the value and the rest of its group. */
+export const REDACTED_CHARACTERS_MAX = 200_000;
 /** Characters in one store change; below the store's own limit. */
 export const CHANGE_CHARACTERS_MAX = 1024 * 1024;
 /** Between two probes of the leader. Milliseconds. */

@@ -19,6 +19,7 @@ import { RequestError } from "./errors.ts";
 import { FAULTS_KEY, Faults } from "./faults.ts";
 import { STORE_RECHECK_MS } from "./limits.ts";
 import { fetchInventory } from "./master-queries.ts";
+import { withRedactedForm } from "./redacted-writes.ts";
 import { Scheduler, type SchedulerSettings } from "./scheduler.ts";
 import { LeaseLost, type StoreWrite, StoreWriter } from "./store-writer.ts";
 import type { Survivor } from "./survivors.ts";
@@ -250,7 +251,9 @@ export class FrameworkRunner<Entry, Core> {
 
   /** Lazy, so that a large write does not block the event loop for all of its store changes at once. */
   *#encode(groups: readonly (readonly Entry[])[], configs: ConfigStore): Iterable<readonly StoreWrite[]> {
-    for (const group of groups) yield* configs.split(group.map((entry) => this.#framework.encode(entry)));
+    for (const group of groups)
+      for (const writes of configs.split(group.map((entry) => this.#framework.encode(entry))))
+        yield writes.map(withRedactedForm);
   }
 
   async #stopTerm(): Promise<void> {

@@ -143,5 +143,6 @@ function toChange(writes: readonly StoreWrite[]) {
 }
 
 function sizeOf(value: StoreValue): number {
-  return typeof value === "string" ? value.length : value.value.length + declarationSize(value.declares);
+  if (typeof value === "string") return value.length;
+  return value.value.length + (value.redacted?.length ?? 0) + declarationSize(value.declares);
 }

@@ -3,9 +3,12 @@
 export type { AdmissionRequest, AdmissionVerdict } from "../../contract/admission/api.ts";
 export type { Declaration } from "../../kernel/declarations/entry.ts";
 export {
+  type EndCause,
   isAtNamespaceLimit,
   type LaunchFailureCode,
   launchFailureCode,
+  type TaskEnd,
+  taskEndOf,
 } from "../../kernel/declarations/launch-failure.ts";
 export { type Workload, workloadLabel } from "../../kernel/declarations/workload.ts";
 export { DEMANDS_MAX } from "./limits.ts";

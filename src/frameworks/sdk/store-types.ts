@@ -38,10 +38,18 @@ export interface StoreEntry {
   readonly secret?: true;
 }
 
-/** A value to write. With `secret`, it is encrypted before it enters the masters' log. `declares` is never encrypted. */
+/**
+ * A value to write. With `secret`, it is encrypted before it enters the masters' log. With `redacted`, it is encrypted if
+ * the masters have a store key, and their views show that text instead. `declares` is never encrypted.
+ */
 export type StoreValue =
   | string
-  | { readonly value: string; readonly secret?: true; readonly declares?: Declaration };
+  | {
+      readonly value: string;
+      readonly secret?: true;
+      readonly redacted?: string;
+      readonly declares?: Declaration;
+    };
 
 /** A consistent snapshot of a range of keys. */
 export interface StoreListing {

@@ -2,7 +2,7 @@
 // the CLI read it.
 
 import type { Offer } from "../../contract/types.ts";
-import type { LaunchFailureCode } from "../../kernel/declarations/launch-failure.ts";
+import type { LaunchFailureCode, TaskEnd } from "../../kernel/declarations/launch-failure.ts";
 import type { Skewed } from "../runtime/steady-time.ts";
 import type { PathId } from "../shared/definitions/types.ts";
 import type { Place } from "../shared/placement/place.ts";
@@ -117,7 +117,7 @@ export interface Instance extends Skewed {
   readonly tasks: Readonly<Record<string, InstanceTask>>;
 }
 
-export interface InstanceTask {
+export interface InstanceTask extends TaskEnd {
   /** For example, `web_front.instance-UUID._app.1`. */
   readonly id: string;
   /** The latest Mesos task state, such as TASK_RUNNING. Absent before the first status update. */
@@ -206,7 +206,7 @@ export interface Delay extends Skewed {
   readonly until: number;
 }
 
-export interface TaskFailure extends Skewed {
+export interface TaskFailure extends Skewed, TaskEnd {
   readonly taskId: string;
   readonly agentId: string;
   readonly host: string;

@@ -44,8 +44,8 @@ function storeText({ store, put, deleted, onBehalfOf = [] }: StoreChanged): stri
   return `${store.name}: ${parts.join("; ")}`;
 }
 
-function valueText({ key, value, secret }: StoreValue): string {
-  const record = secret === true ? undefined : parseRecord<unknown>(value);
+function valueText({ key, value, secret, redacted }: StoreValue): string {
+  const record = parseRecord<unknown>(secret === true ? redacted : value);
   const fields = isObject(record)
     ? SHOWN_FIELDS.filter((name) => ["string", "number"].includes(typeof record[name])).map(
         (name) => `${name} ${record[name]}`,

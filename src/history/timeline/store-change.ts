@@ -1,7 +1,7 @@
 // A write to a built-in framework's store, seen as changes of single keys.
 import type { StoreChanged } from "../../state/events.ts";
 import type { ClusterState } from "../../state/model.ts";
-import type { StoredEntry } from "../../state/stores.ts";
+import { type StoredEntry, shownValue } from "../../state/stores.ts";
 
 export interface KeyChange {
   /** The key without its prefix. */
@@ -22,7 +22,7 @@ export class StoreChange {
     this.state = state;
     this.#entries = entries;
     this.#written = new Map([
-      ...event.put.map(({ key, value }) => [key, value] as const),
+      ...event.put.map((each) => [each.key, shownValue(each)] as const),
       ...event.deleted.map((key) => [key, undefined] as const),
     ]);
     for (const { action, about } of event.onBehalfOf ?? [])
@@ -41,7 +41,8 @@ export class StoreChange {
   }
 
   before(key: string): string | undefined {
-    return this.#entries.get(key)?.value;
+    const entry = this.#entries.get(key);
+    return entry && shownValue(entry);
   }
 
   after(key: string): string | undefined {

@@ -7,6 +7,7 @@ import { asId } from "../../kernel/ids.ts";
 import { findBuiltInStore } from "../../state/built-in/principal.ts";
 import { workloadOf } from "../../state/declarations/workloads.ts";
 import type { ClusterState, Framework, Task } from "../../state/model.ts";
+import { shownValue } from "../../state/stores.ts";
 import { frameworkAclObject } from "../../state/visibility/acl-objects.ts";
 import { launchTitle } from "../views/pool/workloads.ts";
 import type { MarkContent, Subject } from "./model.ts";
@@ -62,7 +63,8 @@ export function ownerOfTask(state: ClusterState, framework: Framework, task: Tas
 function findContainer(state: ClusterState, id: string): Owned | undefined {
   const entries = findBuiltInStore(state, DOCKER_FRAMEWORK)?.entries;
   const container = parseRecord<ContainerName>(entries?.get(`container-state/${id}`)?.value);
-  const stored = parseRecord<StoredContainer>(entries?.get(`container/${id}`)?.value);
+  const entry = entries?.get(`container/${id}`);
+  const stored = parseRecord<StoredContainer>(entry && shownValue(entry));
   return container === undefined ? undefined : ownedContainer(id, container, stored);
 }
 

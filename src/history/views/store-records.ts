@@ -1,9 +1,10 @@
 // Reads the records that the services and jobs frameworks persist in their stores. This works at any point in time and
 // needs no running scheduler.
 
+import { hidePasswordsInJson } from "../../kernel/volumes/passwords.ts";
 import { findBuiltInStore } from "../../state/built-in/principal.ts";
 import type { ClusterState } from "../../state/model.ts";
-import type { Store, StoredEntry } from "../../state/stores.ts";
+import { type Store, type StoredEntry, shownValue } from "../../state/stores.ts";
 
 /** Decompresses a large value, which its writer deflated and encoded in base64. */
 export type Inflate = (packed: string) => string;
@@ -58,15 +59,16 @@ function hasFields(value: unknown, fields: readonly string[]): boolean {
 
 /** Returns undefined if the value cannot be parsed. */
 function readValue(entry: StoredEntry, inflate: Inflate): unknown {
-  if (!parsedValues.has(entry)) parsedValues.set(entry, parseValue(entry.value, inflate));
+  if (!parsedValues.has(entry)) parsedValues.set(entry, parseValue(shownValue(entry), inflate));
   return parsedValues.get(entry);
 }
 
+/** Earlier releases stored passwords without a redacted form. */
 function parseValue(text: string, inflate: Inflate): unknown {
   try {
-    const value: unknown = JSON.parse(text);
+    const value: unknown = JSON.parse(hidePasswordsInJson(text));
     const isCompressed = typeof value === "object" && value !== null && "deflated" in value;
-    return isCompressed ? JSON.parse(inflate(String(value.deflated))) : value;
+    return isCompressed ? JSON.parse(hidePasswordsInJson(inflate(String(value.deflated)))) : value;
   } catch {
     return undefined;
   }

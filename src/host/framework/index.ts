@@ -12,6 +12,7 @@ export type {
   TaskPhase,
   TaskResources,
   WorkloadSpec,
+  WorkloadUses,
 } from "../../frameworks/custom/types.ts";
 export { startFramework } from "./start.ts";
 export type { ApiOptions, FrameworkLogger, RunningFramework, StartOptions } from "./types.ts";

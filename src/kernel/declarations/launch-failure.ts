@@ -1,7 +1,10 @@
-// Why an agent could not launch a task. The status carries a code in a label, so that no reader has to match its message.
-import { launchFailureInMessage } from "../legacy/failures.ts";
+// Why a task ended or could not be launched. Its status carries codes in labels, so that no reader has to match its message.
+import { causeInMessage, exitCodeInMessage, launchFailureInMessage } from "../legacy/failures.ts";
 
 export const LAUNCH_FAILURE_LABEL = "tepui.launch.failure";
+/** Earlier releases take any value of LAUNCH_FAILURE_LABEL for a failed launch, so the other causes have their own key. */
+const CAUSE_LABEL = "tepui.end.cause";
+const EXIT_CODE_LABEL = "tepui.end.exit-code";
 
 /** `unavailable` refers to the container runtime, and `launch-failed` is any other cause. Later releases may add codes. */
 export type LaunchFailureCode =
@@ -15,6 +18,41 @@ export type LaunchFailureCode =
   | "layer-missing"
   | "launch-failed";
 
+/** Why a task ended, where the state and reason of its status do not tell. Later releases may add codes. */
+export type EndCause =
+  | LaunchFailureCode
+  /** The command exited by itself. */
+  | "exited"
+  /** A signal that the agent did not send ended the command. */
+  | "signaled"
+  /** The agent stopped the command. */
+  | "killed"
+  | "volume-moved"
+  /** The command failed while one of its volumes was full. */
+  | "volume-full"
+  /** The command failed after it had reached its limit of processes. */
+  | "process-limit"
+  | "workload-policy"
+  | "namespace-limit"
+  /** The agent is too old to give the task standard input. */
+  | "input-unsupported"
+  | "lost-in-restore";
+
+/** How a task ended. */
+export interface TaskEnd {
+  /** Omitted if the status has no code. */
+  readonly cause?: EndCause;
+  /** As a shell reports it: 128 plus the number of a signal. Omitted unless the agent saw the command exit. */
+  readonly exitCode?: number;
+}
+
+interface EndSource extends LaunchFailureSource {
+  readonly cause?: EndCause;
+  readonly exitCode?: number | null;
+  readonly state?: string;
+  readonly reason?: string;
+}
+
 /** A TaskStatus, or a record of one. */
 export interface LaunchFailureSource {
   readonly labels?: { readonly labels?: readonly { readonly key: string; readonly value?: string }[] };
@@ -25,15 +63,45 @@ export interface LaunchFailureSource {
 
 /** Returns why the agent could not launch the task, or undefined if the status reports something else. */
 export function launchFailureCode(status: LaunchFailureSource): LaunchFailureCode | undefined {
-  const label = status.labels?.labels?.findLast(({ key }) => key === LAUNCH_FAILURE_LABEL)?.value;
-  const code = status.launchFailure ?? label ?? launchFailureInMessage(status.message ?? "");
-  return code as LaunchFailureCode | undefined;
+  const code = status.launchFailure ?? labelOf(status, LAUNCH_FAILURE_LABEL);
+  return (code ?? launchFailureInMessage(status.message ?? "")) as LaunchFailureCode | undefined;
 }
 
-/** The field for a record of the status. */
-export function launchFailureField(status: LaunchFailureSource): Pick<LaunchFailureSource, "launchFailure"> {
+/** Returns how a task ended, from its terminal status or from a record that has kept this result. */
+export function taskEndOf(status: EndSource): TaskEnd {
+  const { state = "", message = "" } = status;
+  const declared = status.cause ?? labelOf(status, CAUSE_LABEL);
+  const failure = declared === undefined ? launchFailureCode(status) : undefined;
+  if (failure !== undefined) return { cause: failure };
+  const isAtLimit = isAtNamespaceLimit({ ...status, state });
+  const cause = (declared ?? (isAtLimit ? "namespace-limit" : causeInMessage(message))) as
+    | EndCause
+    | undefined;
+  const exitCode = Number(status.exitCode ?? labelOf(status, EXIT_CODE_LABEL) ?? exitCodeInMessage(message));
+  return { ...(cause && { cause }), ...(Number.isInteger(exitCode) && { exitCode }) };
+}
+
+/** Adds the codes to the labels of a status. A cause replaces an earlier one. */
+export function withEnd<Status extends object>(
+  status: Status & Pick<LaunchFailureSource, "labels">,
+  { cause, exitCode }: TaskEnd & { readonly cause: EndCause },
+): Status {
+  const labels = [
+    ...(status.labels?.labels ?? []).filter(({ key }) => key !== CAUSE_LABEL),
+    { key: CAUSE_LABEL, value: cause },
+    ...(exitCode === undefined ? [] : [{ key: EXIT_CODE_LABEL, value: `${exitCode}` }]),
+  ];
+  return { ...status, labels: { labels } };
+}
+
+/** The fields for a record of the status. Earlier releases read `launchFailure`. */
+export function endFields(status: EndSource): TaskEnd & Pick<LaunchFailureSource, "launchFailure"> {
   const launchFailure = launchFailureCode(status);
-  return launchFailure === undefined ? {} : { launchFailure };
+  return { ...taskEndOf(status), ...(launchFailure && { launchFailure }) };
+}
+
+function labelOf({ labels }: LaunchFailureSource, name: string): string | undefined {
+  return labels?.labels?.findLast(({ key }) => key === name)?.value;
 }
 
 /** Whether the masters refused the launch because its namespace is at a limit. The same launch may succeed later. */

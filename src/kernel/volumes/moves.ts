@@ -57,14 +57,3 @@ export interface CopyVolumesFrame extends MoveTicket {
 }
 
 export const MOVE_FAILURE_CHARACTERS_MAX = 1_000;
-
-const STOPPED_FOR_MOVE = ", as requested by the move of volume ";
-
-export function stoppedForMove(message: string, volume: string): string {
-  return `${message}${STOPPED_FOR_MOVE}"${volume}"`;
-}
-
-/** @param message of a task's terminal status */
-export function wasStoppedForMove(message: string): boolean {
-  return message.includes(STOPPED_FOR_MOVE);
-}

@@ -1,7 +1,7 @@
 // Quota updates by operators. Error messages follow Mesos, without the prefix, which differs per call.
 import { formatMillis, type Quota, QuotaPlan } from "../../allocator/index.ts";
 import { compareText, type RoleName } from "../../kernel/ids.ts";
-import { FORCE_HINT, NO_QUOTA_SET } from "../../kernel/quota-messages.ts";
+import { FORCE_HINT } from "../../kernel/quota-messages.ts";
 import type { SetQuota, UpdateQuotas } from "../commands.ts";
 import type { Event, RoleQuota } from "../events.ts";
 import { QUOTAS_MAX } from "../limits.ts";
@@ -51,7 +51,7 @@ const INSUFFICIENT_CAPACITY =
 
 export function decideRemoveQuota(state: ClusterState, role: RoleName): Decision {
   if (!state.allocator.quotas.has(role)) {
-    return rejected("quota-refused", `Role '${role}' ${NO_QUOTA_SET}`);
+    return rejected("quota-refused", `Role '${role}' has no quota set`);
   }
   return accepted([{ kind: "QuotasUpdated", quotas: [{ role, quota: null }] }]);
 }

@@ -64,8 +64,8 @@ function formatStoreName({ owner, name }: StoreName): string {
   return owner === "" ? name : `${name} of ${owner}`;
 }
 
-function valueText({ key, value, secret }: StoreValue): string {
-  if (secret === true) return `${key} (secret)`;
+function valueText({ key, value, secret, redacted }: StoreValue): string {
+  if (secret === true || redacted !== undefined) return `${key} (secret)`;
   const isTruncated = value.length > VALUE_PREVIEW_CHARACTERS_MAX;
   return `${key} = ${JSON.stringify(isTruncated ? `${value.slice(0, VALUE_PREVIEW_CHARACTERS_MAX)}…` : value)}`;
 }

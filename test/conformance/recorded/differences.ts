@@ -77,8 +77,13 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     exchange: /^scheduler\/launch-no-such-command$/,
-    what: /^(event TASK_(STARTING|RUNNING): not sent|\.update\.status\.(source: SOURCE_AGENT instead of SOURCE_EXECUTOR|container_status: missing|(reason|labels): added))$/,
+    what: /^(event TASK_(STARTING|RUNNING): not sent|\.update\.status\.(source: SOURCE_AGENT instead of SOURCE_EXECUTOR|container_status: missing|reason: added))$/,
     why: "Mesos reports RUNNING before its executor runs the command; Tepui fails the launch with a reason and a code.",
+  },
+  {
+    exchange: /^(scheduler|operator|legacy)\//,
+    what: /\.status(es\[0\])?\.labels: added$/,
+    why: "A command's terminal status has its cause and exit code in labels; Mesos has them only in the message.",
   },
   {
     exchange: /^scheduler\/launch-group$/,

@@ -4,6 +4,7 @@ import { StateLabel } from "../components/status.tsx";
 export interface Termination {
   readonly isFailure: boolean;
   readonly exitCode: number | null;
+  readonly cause?: string;
   readonly reason: string | null;
   readonly message: string;
 }
@@ -30,8 +31,8 @@ export function TaskState({ task: { state, isUnhealthy, termination } }: { reado
 }
 
 /** Returns the status message, or "" if it only repeats the exit code. */
-export function extraMessage({ message, exitCode }: Termination): string {
-  return message === `Command exited with status ${exitCode}` ? "" : message;
+export function extraMessage({ message, cause }: Termination): string {
+  return cause === "exited" ? "" : message;
 }
 
 /** Shortens `web.instance-UUID._app.3` to `1a2b3c4d.3`, and `report_RUN.0.1` to the end of the run's ID and `.0.1`. */

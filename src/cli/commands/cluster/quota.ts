@@ -1,6 +1,6 @@
 // `tepui quota`: manages the resource guarantees and limits of roles.
 import { Command } from "commander";
-import { FORCE_HINT, INVALID_QUOTA_CONFIG, NO_QUOTA_SET } from "../../../kernel/quota-messages.ts";
+import { FORCE_HINT, INVALID_QUOTA_CONFIG } from "../../../kernel/quota-messages.ts";
 import { RejectedError } from "../../client/http.ts";
 import { clusterTarget, operatorQuery, operatorUpdate, queryLeader } from "../../client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
@@ -99,16 +99,18 @@ async function set(role: string, flags: SetFlags): Promise<void> {
 }
 
 async function remove(role: string, flags: OperatorFlags): Promise<void> {
-  await sendUpdate({ type: "REMOVE_QUOTA", remove_quota: { role } }, flags, false);
+  await sendUpdate({ type: "REMOVE_QUOTA", remove_quota: { role } }, flags, false, `; see ${LIST_COMMAND}`);
   if (flags.json !== true) print(`Removed the quota of role ${role}.`);
   else await list(flags);
 }
 
-async function sendUpdate(call: object, flags: OperatorFlags, idempotent: boolean): Promise<void> {
+/** @param hint follows a rejection */
+async function sendUpdate(call: object, flags: OperatorFlags, idempotent: boolean, hint = ""): Promise<void> {
   try {
     await operatorUpdate(call, clusterTarget(flags), { idempotent, checkWith: LIST_COMMAND });
   } catch (error) {
-    if (error instanceof RejectedError) throw new Error(formatQuotaError(error.message), { cause: error });
+    if (error instanceof RejectedError)
+      throw new Error(formatQuotaError(error.message) + hint, { cause: error });
     throw error;
   }
 }
@@ -117,8 +119,7 @@ const ERROR_PREFIX = new RegExp(`^(${INVALID_QUOTA_CONFIG}|Failed to remove quot
 
 /** Rewrites the master's error message in terms of this command's flags. */
 export function formatQuotaError(text: string): string {
-  const message = text.replace(ERROR_PREFIX, "").replace(FORCE_HINT, "use --force to set it anyway");
-  return message.includes(NO_QUOTA_SET) ? `${message}; see ${LIST_COMMAND}` : message;
+  return text.replace(ERROR_PREFIX, "").replace(FORCE_HINT, "use --force to set it anyway");
 }
 
 /** @throws Error if a request fails */

@@ -25,9 +25,10 @@ export async function fetchCausesLine(
   masters: readonly string[],
   kind: DiagnosisReport["kind"],
   name: string,
+  isWanted: (cause: DiagnosisReport["causes"][number]) => boolean = () => true,
 ): Promise<string | undefined> {
   const diagnosis = (await fetchDiagnoses(masters, { search: name })).find((each) => each.kind === kind);
-  return diagnosis?.causes.map(causeLine).join("; ") || undefined;
+  return diagnosis?.causes.filter(isWanted).map(causeLine).join("; ") || undefined;
 }
 
 export async function linesWithStderr(

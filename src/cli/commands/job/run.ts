@@ -5,6 +5,7 @@ import { type Command, InvalidArgumentError } from "commander";
 import type { RunSpec } from "../../../frameworks/jobs/definitions/types.ts";
 import { fromCrontab } from "../../../frameworks/jobs/schedule/cron.ts";
 import { EXIT } from "../../../host/exit-codes.ts";
+import { taskEndOf } from "../../../kernel/declarations/launch-failure.ts";
 import { type JobView, jobPath, type RunView, waitForRun } from "../../client/jobs.ts";
 import { createServicesClient, type ServicesClient } from "../../client/services.ts";
 import { jsonSetting, type ServiceFlags, serviceSettings } from "../../flags/client-settings.ts";
@@ -207,10 +208,15 @@ async function reportWaitingReason(
   for (let lastPrinted = ""; ; ) {
     await sleep(REASON_POLL_MS, undefined, { ref: false });
     if (!isWaiting() && status() !== "STARTING") return;
-    const reason = await fetchCausesLine(masters, "job", name);
-    if (reason === undefined || reason === lastPrinted) continue;
     // A run whose launch was refused at a limit of its namespace stays STARTING.
-    if (!isWaiting() && !reason.includes("has reached its limit")) continue;
+    const reason = await fetchCausesLine(
+      masters,
+      "job",
+      name,
+      (each) =>
+        isWaiting() || (each.kind === "launch-failure" && taskEndOf(each).cause === "namespace-limit"),
+    );
+    if (reason === undefined || reason === lastPrinted) continue;
     printNotice(`waiting: ${reason}`);
     lastPrinted = reason;
   }

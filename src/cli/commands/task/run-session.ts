@@ -2,11 +2,13 @@
 // restarts. With -i alone, a task with an image reads the input itself. Other tasks, and those on older agents, have no
 // standard input, so the task only keeps the container alive, and the command runs in a nested session. The task is
 // killed when that session exits.
+
 import { setTimeout as sleep } from "node:timers/promises";
 import { EOF } from "../../../frameworks/sdk/agent/process-io.ts";
 import { sendInput } from "../../../frameworks/sdk/agent/task-input.ts";
 import type { Offer, TaskStatus } from "../../../frameworks/sdk/index.ts";
 import { type SandboxAddress, sandboxAddress } from "../../../frameworks/sdk/tasks/task-request.ts";
+import { taskEndOf } from "../../../kernel/declarations/launch-failure.ts";
 import { agentClient } from "../../client/agents.ts";
 import { AttachedTask } from "./attached-task.ts";
 import { runInTerminal, type SessionFlags, sessionCommand } from "./exec.ts";
@@ -62,8 +64,10 @@ export class RunSession {
   }
 
   /** Whether the task was rejected because its agent is too old to give it standard input. */
-  needsNestedSession({ state, message = "" }: TaskStatus): boolean {
-    return this.hasTaskInput && state === "TASK_ERROR" && message.includes('"interactive"');
+  needsNestedSession(status: TaskStatus): boolean {
+    return (
+      this.hasTaskInput && status.state === "TASK_ERROR" && taskEndOf(status).cause === "input-unsupported"
+    );
   }
 
   /** Call when the task has ended. Returns the session's exit code, or null if the task's exit code applies. */

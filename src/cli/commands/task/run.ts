@@ -12,7 +12,8 @@ import {
   type TaskRequest,
   type TaskStatus,
 } from "../../../frameworks/sdk/index.ts";
-import { EXIT, parseShellExitCode } from "../../../host/exit-codes.ts";
+import { EXIT } from "../../../host/exit-codes.ts";
+import { taskEndOf } from "../../../kernel/declarations/launch-failure.ts";
 import { mastersSetting } from "../../flags/common-settings.ts";
 import {
   type ContainerFlags,
@@ -294,17 +295,14 @@ function onUpdate(update: TaskStatus, output: TaskOutput): void {
   if (!hasEnded(update)) output.follow();
 }
 
-/**
- * Follows the shell convention: the exit code, or 128 + the signal number. The agent reports both in the status
- * message.
- */
+/** Follows the shell convention: the exit code, or 128 + the signal number. */
 function exitCode(status: TaskStatus): number {
   if (status.state === "TASK_FINISHED") return EXIT.done;
   // A task that was preempted or killed by its health check counts as failed, not interrupted.
   if (status.reason === "REASON_CONTAINER_PREEMPTED") return EXIT.failed;
   if (status.state === "TASK_KILLED" && status.healthy !== false) return EXIT.interrupted;
   // A task can fail with exit code 0, for example after exceeding its time limit.
-  return parseShellExitCode(status.message ?? "") || EXIT.failed;
+  return taskEndOf(status).exitCode || EXIT.failed;
 }
 
 function toTaskRequest(id: string, args: readonly string[], flags: RunFlags): TaskRequest {

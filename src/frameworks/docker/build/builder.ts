@@ -90,7 +90,7 @@ async function connect(call: Call, layer: string): Promise<Omit<Builder, "warnin
     if (!(error instanceof EngineError)) throw error;
     throw new EngineError(
       error.status === 404 ? 500 : error.status,
-      `cannot create the builder: ${error.message}${error.message.includes("no image") ? IMAGE_ADVICE : ""}`,
+      `cannot create the builder: ${error.message}${error.status === 404 ? IMAGE_ADVICE : ""}`,
     );
   });
   const write: Builder["write"] = (files) =>

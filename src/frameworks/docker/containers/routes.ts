@@ -1,5 +1,6 @@
 // The Engine API's routes that create, show and update containers.
 
+import { visibleTo } from "../http/caller.ts";
 import { booleanParam, textParam } from "../http/query.ts";
 import type { Call, Reply, Route } from "../http/route.ts";
 import { findContainerOrTask } from "../swarm/containers/lookup.ts";
@@ -31,5 +32,5 @@ async function inspect(call: Call): Promise<Reply> {
     isRedacted: caller.isRedacted,
     execIds: engine.execs.idsOf(container.id),
   });
-  return { status: 200, body: { ...view, ...sizes?.(container) } };
+  return { status: 200, body: { ...visibleTo(caller, view), ...sizes?.(container) } };
 }

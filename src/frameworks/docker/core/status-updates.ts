@@ -1,9 +1,8 @@
 // Applies the status updates of tasks to their containers, and kills tasks that belong to none.
 
 import type { TaskStatus } from "../../../contract/types.ts";
+import { taskEndOf } from "../../../kernel/declarations/launch-failure.ts";
 import { isTerminal } from "../../../kernel/task-states.ts";
-import { wasStoppedForMove } from "../../../kernel/volumes/moves.ts";
-import { parseShellExitCode } from "../../../kernel/wait-status.ts";
 import type { Run } from "../model.ts";
 import { launchFailureOf } from "./launch-failures.ts";
 import { LOST_LAUNCHES_MAX } from "./limits.ts";
@@ -90,7 +89,7 @@ function runsWith({ runs }: Tracked, { task_id, container_status: reported }: Ta
 
 function handleEnd(step: Step, container: Tracked, task: Task, status: TaskStatus): void {
   const exit = reportedExit(status);
-  const isMoved = wasStoppedForMove(status.message ?? "");
+  const isMoved = taskEndOf(status).cause === "volume-moved";
   if (task.phase === "running")
     markExited(step, container, task, { ...(exit ?? unobservedExit(container, status)), isMoved });
   else if (isMoved) handleFailedLaunch(step, container, task, { ...status, state: "TASK_DROPPED" });
@@ -101,15 +100,16 @@ function handleEnd(step: Step, container: Tracked, task: Task, status: TaskStatu
 }
 
 /** Undefined unless the agent saw the command exit. */
-function reportedExit({ state, reason, message = "" }: TaskStatus): Exit | undefined {
+function reportedExit(status: TaskStatus): Exit | undefined {
+  const { state, reason, message = "" } = status;
   if (reason === "REASON_CONTAINER_LAUNCH_FAILED") return undefined;
   if (reason === "REASON_CONTAINER_LIMITATION_MEMORY")
     return { exitCode: KILLED_EXIT_CODE, isOomKilled: true };
   if (reason === "REASON_CONTAINER_LIMITATION_DISK") return { exitCode: KILLED_EXIT_CODE, error: message };
-  const exitCode = parseShellExitCode(message.replace(/, as requested by .*/s, ""));
+  const { cause, exitCode } = taskEndOf(status);
   if (exitCode === undefined) return state === "TASK_FINISHED" ? { exitCode: 0 } : undefined;
   if (reason === "REASON_AGENT_DRAINING") return { exitCode, error: "the container's agent was drained" };
-  if (wasStoppedForMove(message)) return { exitCode, error: "the container's volume is moving" };
+  if (cause === "volume-moved") return { exitCode, error: "the container's volume is moving" };
   return reason === "REASON_CONTAINER_PREEMPTED" ? { exitCode, error: message } : { exitCode };
 }
 

@@ -3,7 +3,7 @@ import type { Clock } from "../../../kernel/ports.ts";
 import type { Gate } from "../../shared/auth/gate.ts";
 import type { Rights } from "../../shared/auth/rights.ts";
 import type { NamespaceCache } from "../../shared/caches/namespace-cache.ts";
-import type { Caller } from "../http/caller.ts";
+import { accessPathOf, type Caller } from "../http/caller.ts";
 import { EngineError } from "../http/errors.ts";
 import type { Route } from "../http/route.ts";
 import type { Grant } from "./authority.ts";
@@ -33,8 +33,7 @@ export async function authorize(
   if (options.clock.wallMs() > grant.expiresAt)
     throw new EngineError(403, `The client certificate has expired. ${RENEW}`);
   const rights = await rightsOf(options, grant, access);
-  // A path directly below the root could be a namespace, so objects outside namespaces need access to the root.
-  const path = namespace === "" ? "/" : `/${namespace}/%`;
+  const path = accessPathOf(namespace);
   const denial = access === "change" ? rights.checkChange(path) : rights.checkView(path);
   if (denial !== undefined) throw new EngineError(403, denial.body.message);
   if (namespace !== "") await assertNamespaceExists(options, namespace);

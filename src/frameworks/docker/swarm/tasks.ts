@@ -1,5 +1,5 @@
 // Swarm's tasks: the instances of a service's app, and its latest failed task.
-import { parseShellExitCode } from "../../../kernel/wait-status.ts";
+import { taskEndOf } from "../../../kernel/declarations/launch-failure.ts";
 import {
   type Condition,
   hasEnded,
@@ -87,6 +87,7 @@ function instanceTask(service: Service, instance: Instance): Unnumbered {
       agentId: place?.agentId ?? "",
       state,
       message,
+      ...taskEndOf(last),
       specVersion,
       at: since,
     });
@@ -123,7 +124,7 @@ function endedTask(service: Service, ending: Omit<TaskFailure, "host">): Unnumbe
       : {
           state: "failed",
           error: message || state,
-          exitCode: parseShellExitCode(message) ?? UNKNOWN_EXIT_CODE,
+          exitCode: taskEndOf(ending).exitCode ?? UNKNOWN_EXIT_CODE,
         }),
   };
 }

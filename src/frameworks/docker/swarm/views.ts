@@ -1,6 +1,6 @@
 // Services and tasks as the Engine API shows them.
 
-import type { Caller } from "../http/caller.ts";
+import { type Caller, visibleTo } from "../http/caller.ts";
 import type { Network } from "../networks/model.ts";
 import { redactMount } from "../volumes/model.ts";
 import { type Addresses, attachmentsOf, virtualIpsOf } from "./addresses.ts";
@@ -12,9 +12,9 @@ import { isJob } from "./spec/mode.ts";
 import type { ServiceSpec } from "./spec/types.ts";
 import { containerIdOf, tasksOf } from "./tasks.ts";
 
-function visibleSpec({ isRedacted }: Caller, spec: ServiceSpec): ServiceSpec {
+function visibleSpec(caller: Caller, spec: ServiceSpec): ServiceSpec {
   const { ContainerSpec, LogDriver } = spec.TaskTemplate;
-  if (!isRedacted) return spec;
+  if (!caller.isRedacted) return visibleTo(caller, spec);
   const { Env, Mounts } = ContainerSpec;
   const redacted = {
     ...(Env && { Env: Env.map((entry) => entry.replace(/=.*/s, "=(redacted)")) }),

@@ -1,6 +1,6 @@
 // The Engine API's routes for volumes.
 import { namePatterns } from "../containers/name-patterns.ts";
-import type { Caller } from "../http/caller.ts";
+import { type Caller, visibleTo } from "../http/caller.ts";
 import { EngineError } from "../http/errors.ts";
 import { booleanParam, filtersParam } from "../http/query.ts";
 import type { Call, Reply, Route } from "../http/route.ts";
@@ -18,7 +18,7 @@ export const volumeRoutes: readonly Route[] = [
   { method: "DELETE", path: "/volumes/:name+", access: "change", handle: remove },
 ];
 
-export function volumeView({ name, labels, options, createdAt, placed }: Volume, { isRedacted }: Caller) {
+export function volumeView({ name, labels, options, createdAt, placed }: Volume, caller: Caller) {
   const orNull = (map: object) => (Object.keys(map).length === 0 ? null : map);
   return {
     CreatedAt: new Date(createdAt).toISOString().replace(/\.\d+Z$/, "Z"),
@@ -27,7 +27,7 @@ export function volumeView({ name, labels, options, createdAt, placed }: Volume,
     // Relative to the agent's work directory.
     Mountpoint: placed?.path ?? "",
     Name: name,
-    Options: orNull(isRedacted ? redactOptions(options) : options),
+    Options: orNull(caller.isRedacted ? redactOptions(options) : visibleTo(caller, options)),
     Scope: "local",
     ...(placed && { Status: { Agent: placed.hostname, State: placed.status, Reason: placed.reason } }),
   };

@@ -3,7 +3,7 @@
 import { pathOfJob, taskUser } from "../../../contract/auth/service-rules.ts";
 import { err, type Result } from "../../../kernel/result.ts";
 import { DEFAULT_USER, type LaunchRequirements, sourcesOf } from "../../shared/auth/launch-requirements.ts";
-import { redacted } from "../../shared/auth/redaction.ts";
+import { visibleDefinition } from "../../shared/auth/redaction.ts";
 import type { Rights } from "../../shared/auth/rights.ts";
 import type { Rejection } from "../../shared/definitions/rejection.ts";
 import type { JobsState } from "../core/model.ts";
@@ -49,7 +49,8 @@ export function restrictedJobs(jobs: RunningJobs, rights: Rights): RunningJobs {
   return {
     ...jobs,
     state() {
-      visibleState ??= rights.mayViewAll ? jobs.state() : visibleJobs(jobs.state(), rights);
+      visibleState ??=
+        rights.mayViewAll && rights.mayChangeAll ? jobs.state() : visibleJobs(jobs.state(), rights);
       return visibleState;
     },
     async define(definition, ...rest) {
@@ -82,7 +83,7 @@ export function restrictedJobs(jobs: RunningJobs, rights: Rights): RunningJobs {
 
 function visibleJobs(state: JobsState, rights: Rights): JobsState {
   const mayView = (id: string): boolean => rights.mayView(pathOfJob(id));
-  const redact = (id: string, run: RunSpec) => (rights.isRedacted(pathOfJob(id)) ? redacted(run) : run);
+  const redact = (id: string, run: RunSpec) => visibleDefinition(run, pathOfJob(id), rights);
   const jobs = [...state.jobs].filter(([id]) => mayView(id));
   const runs = [...state.runs].filter(([, { run }]) => mayView(run.jobId));
   const dependents = [...state.dependents].filter(([id]) => mayView(id));

@@ -1,4 +1,5 @@
 // Adopts the runs and attempts that were started after the backup from which the store was restored.
+import { taskEndOf, withEnd } from "../../../kernel/declarations/launch-failure.ts";
 import { groupBy } from "../../../kernel/lists.ts";
 import { parseTimestamp } from "../../../kernel/timestamps.ts";
 import { withSkew } from "../../runtime/steady-time.ts";
@@ -86,7 +87,7 @@ function adoptAttempt(step: Step, runState: RunState, survivor: Attempt): void {
   const { index, attempt, idBase = 0, agent, info } = survivor;
   const known = runState.tasks.get(index);
   const isKnown = known !== undefined && known.attempt + (known.idBase ?? 0) >= attempt + idBase;
-  if (isKnown && !(known.message === LOST_MESSAGE && known.phase !== "live")) return;
+  if (isKnown && !(taskEndOf(known).cause === "lost-in-restore" && known.phase !== "live")) return;
   saveTask(step, runState, { ...liveTask(step, survivor), failures: known?.failures ?? 0 });
   const task = { taskId: info.task_id.value, agentId: agent.agent_id.value };
   step.state.reconciler.request(task);
@@ -123,6 +124,7 @@ function endLostTasks(step: Step, runState: RunState, sample: Attempt, launched:
     const task = liveTask(step, { ...sample, index, attempt: 1 });
     saveTask(step, runState, task);
     const task_id = { value: taskIdOf(runState.run, task) };
-    handleStatusUpdate(step, { task_id, state: "TASK_LOST", message: LOST_MESSAGE });
+    const status = { task_id, state: "TASK_LOST", message: LOST_MESSAGE } as const;
+    handleStatusUpdate(step, withEnd(status, { cause: "lost-in-restore" }));
   }
 }

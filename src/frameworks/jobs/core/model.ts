@@ -1,7 +1,7 @@
 // The in-memory state of the jobs framework: jobs, runs and tasks. Records are immutable and persisted individually.
 // The maps that hold them are mutable, and only the core modifies them.
 
-import type { LaunchFailureCode } from "../../../kernel/declarations/launch-failure.ts";
+import type { LaunchFailureCode, TaskEnd } from "../../../kernel/declarations/launch-failure.ts";
 import type { OfferControl } from "../../runtime/offer-control.ts";
 import type { Reconciler } from "../../runtime/reconciler.ts";
 import type { Skewed } from "../../runtime/steady-time.ts";
@@ -93,7 +93,7 @@ export interface RunState {
 }
 
 /** The skew is that of `launchedAt`, and of `retryAt` once the attempt has ended. */
-export interface Task extends Skewed {
+export interface Task extends Skewed, TaskEnd {
   readonly index: number;
   /** The attempt number, which is the last part of the task id. */
   readonly attempt: number;

@@ -2,7 +2,7 @@
 // restart policy.
 
 import type { TaskStatus } from "../../../contract/types.ts";
-import { isAtNamespaceLimit, launchFailureField } from "../../../kernel/declarations/launch-failure.ts";
+import { endFields, isAtNamespaceLimit } from "../../../kernel/declarations/launch-failure.ts";
 import { isTerminal } from "../../../kernel/task-states.ts";
 import { toSteady, withSkew } from "../../runtime/steady-time.ts";
 import type { RestartSpec, RunSpec } from "../definitions/types.ts";
@@ -96,12 +96,18 @@ export function handleUnreachableTimeout(step: Step, runState: RunState, task: T
 }
 
 function handleTerminalStatus(step: Step, runState: RunState, task: Task, status: TaskStatus): void {
-  const { unreachableSince: _, launchFailure: _earlier, ...before } = task;
+  const {
+    unreachableSince: _,
+    launchFailure: _failure,
+    cause: _cause,
+    exitCode: _exitCode,
+    ...before
+  } = task;
   const { state } = status;
   const message = messageOf(status, runState.run.work);
   const messageField = message === undefined || message === "" ? {} : { message };
   const ended = withSkew(
-    { ...before, state, ...messageField, ...launchFailureField(status), endedAt: step.wallMs },
+    { ...before, state, ...messageField, ...endFields(status), endedAt: step.wallMs },
     step,
   );
   if (state === "TASK_FINISHED") finishAttempt(step, runState, { ...ended, phase: "succeeded" });
@@ -127,8 +133,7 @@ function afterFailure({ nowMs, wallMs }: Step, { run }: RunState, task: Task, st
   const isLost = LOST_STATES.has(status.state) || status.reason === "REASON_AGENT_DRAINING";
   const failures = task.failures + (isLost ? 0 : 1);
   // A retry cannot change the workload policy.
-  const isRefused =
-    status.reason === "REASON_TASK_UNAUTHORIZED" && status.message?.includes("workload policy") === true;
+  const isRefused = status.reason === "REASON_TASK_UNAUTHORIZED" && task.cause === "workload-policy";
   if (isRefused || !canRetry(restart, failures, toSteady(run, run.createdAt), nowMs))
     return { ...task, failures, phase: "failed" };
   const retryAt = isLost ? wallMs : wallMs + backoffMs(restart, failures);

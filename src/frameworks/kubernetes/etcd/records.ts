@@ -16,6 +16,7 @@ export const RESERVED_KEY = "reserved";
 const OBJECT = "object:";
 const CHUNK = "chunk:";
 const SECRETS = "/registry/secrets/";
+const WITH_MOUNT_OPTIONS = /^\/registry\/(?:persistentvolumes|storageclasses)\//;
 
 /** Store writes in order. Each group is atomic. */
 export type WriteGroups = (readonly StoreWrite[])[];
@@ -42,9 +43,10 @@ export class Records {
     const obsolete = (this.#chunks.get(name) ?? []).map((key): StoreWrite => [key, undefined]);
     this.#chunks.delete(name);
     if (kv === undefined) return [[[OBJECT + name, undefined], ...obsolete]];
+    const isSecret = name.startsWith(SECRETS) || hasMountPassword(name, kv.value);
     const write = (key: string, value: string): StoreWrite => [
       key,
-      name.startsWith(SECRETS) ? { value, secret: true } : value,
+      isSecret ? { value, secret: true } : value,
     ];
     const { encoding, data } = compress(kv.value);
     const keys = chunkKeys(kv.modRevision, Math.ceil(data.length / CHUNK_CHARACTERS_MAX) - 1);
@@ -75,6 +77,10 @@ export class Records {
       lease: Number(lease),
     };
   }
+}
+
+function hasMountPassword(name: string, object: Buffer): boolean {
+  return WITH_MOUNT_OPTIONS.test(name) && /(?:pass(?:word)?2?|secret)=/i.test(object.toString("latin1"));
 }
 
 function chunkKeys(revision: number, count: number): string[] {

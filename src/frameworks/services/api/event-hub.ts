@@ -1,6 +1,8 @@
 // Broadcasts server-sent events on `/v2/events`. A subscriber that falls too far behind is disconnected, which bounds
 // memory and never delays others. All streams end when this process loses leadership.
+
 import type { ServerResponse } from "node:http";
+import { hidePasswordsInJson } from "../../../kernel/volumes/passwords.ts";
 import type { PlatformClock, PlatformTimer } from "../../sdk/index.ts";
 import { EVENTS_HEARTBEAT_MS, EVENTS_TICK_MS, EVENTS_UNSENT_BYTES_MAX } from "../../shared/api/limits.ts";
 import type { Leadership, MarathonEvent, Services } from "../interfaces.ts";
@@ -102,7 +104,7 @@ export class EventHub {
 }
 
 function encode(event: MarathonEvent): string {
-  return `event: ${event.eventType}\r\ndata: ${JSON.stringify(event)}\r\n\r\n`;
+  return `event: ${event.eventType}\r\ndata: ${hidePasswordsInJson(JSON.stringify(event))}\r\n\r\n`;
 }
 
 function write({ response }: Subscriber, text: string): void {

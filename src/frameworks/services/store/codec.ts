@@ -1,6 +1,7 @@
 // Encodes the core's entries as store values, and decodes them again.
 
 import { deflateRawSync, inflateRawSync } from "node:zlib";
+import { hidePasswordsInJson } from "../../../kernel/volumes/passwords.ts";
 import { hasConfigs } from "../../runtime/config-store.ts";
 import type { StoreWrite } from "../../runtime/store-writer.ts";
 import type { StoreEntry } from "../../sdk/index.ts";
@@ -38,8 +39,9 @@ export function encodeEntry(entry: StateEntry): StoreWrite {
 export function encodeValue(entry: StateEntry): string | undefined {
   if (entry.value === undefined) return undefined;
   const text = JSON.stringify(entry.kind === "deployment" ? withVersions(entry.value) : entry.value);
-  // The runtime moves config files to keys of their own, and must be able to find them.
-  if (text.length <= UNCOMPRESSED_CHARACTERS_MAX || hasConfigs(text)) return text;
+  // The runtime moves config files to keys of their own and hides passwords, and must be able to find them.
+  if (text.length <= UNCOMPRESSED_CHARACTERS_MAX || hasConfigs(text) || hidePasswordsInJson(text) !== text)
+    return text;
   // Before log format 11, masters of an earlier release search the value for the digests of pinned images.
   if (entry.kind === "spec" && entry.value.imagePolicy?.digests !== undefined) return text;
   const compressed: CompressedValue = { deflated: deflateRawSync(text).toString("base64") };

@@ -1,13 +1,27 @@
-// Hides environment values, config file contents and mount options from the viewers of a namespace.
+// Hides environment values, config file contents and mount options from the viewers of a namespace, and the passwords of
+// shared storage from all who may not change their workload.
 
 import { isDeepEqual } from "../../../kernel/deep-equal.ts";
 import { isObject } from "../../../kernel/is-object.ts";
+import { withHiddenPasswords } from "../../../kernel/volumes/passwords.ts";
+import type { Rights } from "./rights.ts";
 
 const REDACTED = "(redacted)";
 
 /** Accepts any value that contains definitions of apps, pods or jobs. */
 export function redacted<Value>(value: Value): Value {
   return mapConfidential(value, () => REDACTED) as Value;
+}
+
+/** Definitions are immutable, and each request of a viewer of the whole cluster passes all of them. */
+const hiddenForms = new WeakMap<object, object>();
+
+/** A definition as the client may read it. Whoever may change it could also read its secrets. */
+export function visibleDefinition<Value extends object>(value: Value, path: string, rights: Rights): Value {
+  if (rights.mayChange(path)) return value;
+  const hidden = (hiddenForms.get(value) as Value | undefined) ?? withHiddenPasswords(value);
+  hiddenForms.set(value, hidden);
+  return rights.isRedacted(path) ? redacted(hidden) : hidden;
 }
 
 /** Whether a definition was copied from a viewer's response. Storing it would overwrite the real values. */

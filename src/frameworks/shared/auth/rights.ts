@@ -61,6 +61,11 @@ export class Rights {
     return denial === null && rules.every(({ isAllowed }) => isAllowed);
   }
 
+  get mayChangeAll(): boolean {
+    const { denial, rules } = this.#options.change;
+    return denial === null && rules.every(({ isAllowed }) => isAllowed);
+  }
+
   get memberships(): readonly Membership[] {
     return this.#options.memberships ?? [];
   }

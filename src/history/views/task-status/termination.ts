@@ -1,7 +1,12 @@
 // Explains why a task terminated, from its last status.
-import { type LaunchFailureSource, launchFailureCode } from "../../../kernel/declarations/launch-failure.ts";
+import {
+  type EndCause,
+  type LaunchFailureSource,
+  launchFailureCode,
+  type TaskEnd,
+  taskEndOf,
+} from "../../../kernel/declarations/launch-failure.ts";
 import { isTerminal } from "../../../kernel/task-states.ts";
-import { parseShellExitCode } from "../../../kernel/wait-status.ts";
 import type { Task, TaskStatus } from "../../../state/model.ts";
 
 interface ContainerId {
@@ -10,7 +15,7 @@ interface ContainerId {
 }
 
 /** The fields of a TaskStatus that the views use. */
-export interface StatusFields extends LaunchFailureSource {
+export interface StatusFields extends LaunchFailureSource, TaskEnd {
   readonly reason?: string;
   readonly healthy?: boolean;
   readonly container_status?: { readonly container_id?: ContainerId };
@@ -23,6 +28,7 @@ export interface Termination {
   readonly isFailure: boolean;
   /** As a shell reports it: 128 plus the number of a signal. */
   readonly exitCode: number | null;
+  readonly cause?: EndCause;
   /** A few words, such as "out of memory" or "exit code 3". */
   readonly reason: string | null;
   readonly message: string;
@@ -46,11 +52,11 @@ export function describeTermination(state: string, fields: StatusFields): Termin
   if (state === "TASK_KILLED" && healthy === false)
     return { isFailure: true, exitCode: null, reason: "health check failed", message };
   const isFailure = state !== "TASK_FINISHED" && state !== "TASK_KILLED";
-  const exitCode = parseShellExitCode(message) ?? null;
+  const { cause, exitCode = null } = taskEndOf(fields);
   // The records of services and jobs have no reason.
   const named = REASONS[reason] ?? (launchFailureCode(fields) === undefined ? null : "launch failed");
   const byCode = exitCode === null || state === "TASK_KILLED" ? null : `exit code ${exitCode}`;
-  return { isFailure, exitCode, reason: named ?? byCode, message };
+  return { isFailure, exitCode, ...(cause && { cause }), reason: named ?? byCode, message };
 }
 
 /** Returns null for a task that has not terminated. */

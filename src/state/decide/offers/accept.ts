@@ -38,7 +38,7 @@ import { launchWithVolumes, type VolumeUnavailable } from "../../named-volumes/l
 import { NOTHING_HELD } from "../../namespaces/held.ts";
 import { hasLaunchLimits, holdWithinLimits, type LimitReached } from "../../namespaces/launch-limits.ts";
 import { launchAttached } from "../../network/attach.ts";
-import { type MasterReason, masterStatus, orLost } from "../../statuses.ts";
+import { type MasterReason, type MasterStatus, masterStatus, orLost } from "../../statuses.ts";
 import { usesOf } from "../../usage.ts";
 import { accepted, type Decision, dropped, partiallyAccepted } from "../decision.ts";
 import { connectedFramework } from "../frameworks.ts";
@@ -236,7 +236,7 @@ function applyLaunch(launch: LaunchContext, task: TaskSpec): readonly Event[] {
   );
   if (!isRefusal(outcome)) return outcome;
   const reason = task.isForbidden === true ? "TASK_UNAUTHORIZED" : "TASK_INVALID";
-  return [taskError(launch.framework, task, outcome, launch.wall, reason)];
+  return [taskError(launch.framework, task, outcome, launch.wall, { reason, cause: task.cause })];
 }
 
 /** Decides a launch together with its networks and named volumes. */
@@ -279,7 +279,7 @@ function applyLaunchGroup(launch: LaunchContext, group: LaunchGroup): readonly E
   );
   if (!isRefusal(outcome)) return outcome;
   const reason = group.isForbidden === true ? "TASK_GROUP_UNAUTHORIZED" : "TASK_GROUP_INVALID";
-  return group.tasks.map((task) => taskError(framework, task, outcome, wall, reason));
+  return group.tasks.map((task) => taskError(framework, task, outcome, wall, { reason, cause: group.cause }));
 }
 
 /** Later operations in the call see the converted resources. A failed operation is skipped. */
@@ -357,9 +357,12 @@ function taskError(
   task: Pick<TaskSpec, "taskId" | "agentId">,
   error: Refusal,
   wall: WallMillis,
-  reason: MasterReason = "TASK_INVALID",
+  { reason, cause }: Pick<MasterStatus, "reason" | "cause"> = { reason: "TASK_INVALID" },
 ): Event {
-  const status = masterStatus({ ...taskIdentity(task), ...refusalParts(framework, error, reason) }, wall);
+  const status = masterStatus(
+    { ...taskIdentity(task), cause, ...refusalParts(framework, error, reason) },
+    wall,
+  );
   return { kind: "TaskRefused", frameworkId: framework.id, ...taskIdentity(task), status };
 }
 

@@ -51,6 +51,7 @@ it.each([
   expect((await stream.nextOf("UPDATE")).update.status).toMatchObject({
     state: "TASK_ERROR",
     reason,
+    labels: { labels: [{ key: "tepui.end.cause", value: "workload-policy" }] },
     message: expect.stringContaining(
       "namespace 'shop' does not allow tasks without an image (rule plain-processes)",
     ),

@@ -257,3 +257,65 @@ test("the guide's first core runs a command once, and an exception in it fails a
   await expect(runOnce({ ...once, decide: () => expect.unreachable("a bug") })).rejects.toThrow("a bug");
   await expect(startFramework({ ...once, name: "jobs" }, { masters: [] })).rejects.toThrow("built-in");
 });
+
+const DATA = { ...SIZE, namedVolumes: [{ name: "data", containerPath: "data" }] };
+
+/** Launches one task with a volume and a secret on every agent that gives it a slot. */
+const writers: AnyCore = {
+  name: "writers",
+  kind: "writer",
+  parse: (body) => body as never,
+  uses: (spec) => spec as never,
+  decide({ tasks }, { agents }) {
+    const slots = agents.flatMap((agent) => agent.take(DATA) ?? []);
+    const task = { command: "write", secrets: { TOKEN: "shop/token" } };
+    return {
+      launch: slots.map((slot, at) => ({ ...task, slot, index: tasks.length + at })),
+      demand: { ...DATA, count: 1 },
+    };
+  },
+};
+
+async function startWriters(uses: object) {
+  const started = await startTerm(writers);
+  await started.subscribe();
+  await started.workloads.put("/shop/db", uses);
+  const disk = { name: "disk", type: "SCALAR", scalar: { value: 1024 } } as const;
+  const offerOn = (agents: readonly string[], volumes: readonly object[] = []) =>
+    started.term.handle({
+      kind: "offers",
+      offers: agents
+        .map((id) => offerOf(id))
+        .map((each) => ({ ...each, resources: [...(each.resources ?? []), disk] })),
+      volumes: { volumes: volumes as never, unsupportedAgents: [] },
+    });
+  return { ...started, offerOn, agents: () => started.launched().map(({ agent_id }) => agent_id.value) };
+}
+
+test("tasks get secrets and volumes, and follow a volume before and after the masters list it", async () => {
+  const { term, offerOn, launched, agents } = await startWriters({
+    secrets: ["/shop/token"],
+    volumes: ["data"],
+  });
+  expect([term.needsVolumes?.(), term.demand?.()[0]?.namedVolumes?.[0]?.name]).toEqual([true, "shop/data"]);
+  await offerOn(["a1", "a2"]);
+  await offerOn(["a3"]);
+  expect(agents()).toEqual(["a1"]);
+  expect(launched()[0]).toMatchObject({
+    command: {
+      environment: { variables: [{ name: "TOKEN", secret: { reference: { name: "secret:shop/token" } } }] },
+    },
+    container: { volumes: [{ source: { docker_volume: { name: "shop/data" } } }] },
+  });
+  await offerOn(["a4", "a5"], [{ name: "shop/data", agentId: "a5", hostname: "a5" }]);
+  expect(agents()).toEqual(["a1", "a5"]);
+});
+
+test.each([
+  [{ volumes: ["data"] }, 'the secret "shop/token"'],
+  [{ secrets: ["shop/token"] }, 'the volume "data"'],
+])("a workload that was authorized for %j launches nothing with %s", async (uses, name) => {
+  const { workloads, offerOn, agents } = await startWriters(uses);
+  await offerOn(["a1"]);
+  expect([agents(), workloads.current()[0]?.error]).toEqual([[], expect.stringContaining(name)]);
+});

@@ -29,7 +29,8 @@ function deploy(id: string, labels: Record<string, string>, world?: World): Prom
 
 /** Returns the JSON body for a user who may view the ids that start with `prefix`. */
 async function get(handle: Handler, world: World, prefix = "/", namespaces = NO_NAMESPACES) {
-  const rights = { mayViewAll: false, mayView: (id: string) => id.startsWith(prefix) } as Rights;
+  const mayView = (id: string) => id.startsWith(prefix);
+  const rights = { mayViewAll: false, mayView, mayChange: mayView } as Rights;
   const context = {
     services: new RestrictedServices(world.services, rights),
     settings: { namespaces },

@@ -82,7 +82,7 @@ export class RestrictedServices implements HandlerServices {
 
   state(): ServicesState {
     const all = this.#services.state();
-    if (this.#rights.mayViewAll) return all;
+    if (this.#rights.mayViewAll && this.#rights.mayChangeAll) return all;
     if (this.#cachedView?.of !== all) this.#cachedView = { of: all, state: visibleState(all, this.#rights) };
     return this.#cachedView.state;
   }

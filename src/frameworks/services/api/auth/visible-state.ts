@@ -1,21 +1,20 @@
 // The state of the services as one client may see it.
 
-import { redacted } from "../../../shared/auth/redaction.ts";
+import { visibleDefinition } from "../../../shared/auth/redaction.ts";
 import type { Rights } from "../../../shared/auth/rights.ts";
 import { parentsOf, ROOT } from "../../../shared/definitions/paths.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
 import type { DesiredState, OfferStatistics, RunSpec, ServicesState } from "../../model.ts";
 
 export function visibleState(state: ServicesState, rights: Rights): ServicesState {
-  const visible = filterState(state, rights.mayView);
-  if (!rights.isMember) return visible;
+  const visible = rights.mayViewAll ? state : filterState(state, rights.mayView);
   const { desired, versions, offers } = visible;
-  const redact = (spec: RunSpec) => (rights.isRedacted(spec.definition.id) ? redacted(spec) : spec);
+  const redact = (spec: RunSpec) => visibleDefinition(spec, spec.definition.id, rights);
   return {
     ...visible,
     desired: { ...desired, specs: mapValues(desired.specs, redact) },
     versions: mapValues(versions, (specs) => mapValues(specs, redact)),
-    offers: mapValues(offers, (statistics) => withOwnOffers(statistics, rights)),
+    offers: rights.isMember ? mapValues(offers, (statistics) => withOwnOffers(statistics, rights)) : offers,
   };
 }
 

@@ -25,7 +25,7 @@ const TASK_CAUSED_STATES: ReadonlySet<string> = new Set([
 export function recordFailure(
   core: Core,
   instance: Instance,
-  termination: Pick<TaskFailure, "taskId" | "state" | "message" | "launchFailure">,
+  termination: Pick<TaskFailure, "taskId" | "state" | "message" | "launchFailure" | "cause" | "exitCode">,
 ): void {
   const { specId, specVersion, place, condition } = instance;
   const before: RecordedFailure | undefined = core.state.lastFailures.get(specId);

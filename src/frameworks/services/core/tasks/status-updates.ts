@@ -2,7 +2,7 @@
 // killed.
 
 import type { NetworkInfo, TaskStatus } from "../../../../contract/types.ts";
-import { launchFailureField } from "../../../../kernel/declarations/launch-failure.ts";
+import { endFields, taskEndOf } from "../../../../kernel/declarations/launch-failure.ts";
 import { isTerminal } from "../../../../kernel/task-states.ts";
 import type { Condition, Instance, InstanceTask, IpAddress } from "../../model.ts";
 import { type Core, emitEvent, sendCall, specOf } from "../core.ts";
@@ -138,6 +138,7 @@ function withStatus(core: Core, task: InstanceTask, status: TaskStatus): Instanc
     ...task,
     state: status.state,
     ...(status.message === undefined ? {} : { message: status.message }),
+    ...(isTerminal(status.state) && taskEndOf(status)),
     ...(startedAt === undefined ? {} : { startedAt }),
     ...(containerId === undefined ? {} : { containerId }),
     ipAddresses: addresses.length === 0 ? task.ipAddresses : addresses,
@@ -197,9 +198,16 @@ function handleTermination(core: Core, instance: Instance, condition: Condition,
     delayLaunches(core, instance, status.reason?.endsWith("_UNAUTHORIZED") === true);
   if (next.outcome !== "complete") recordIfFailed(core, instance, condition, status);
   const tasks = Object.fromEntries(
-    Object.entries(instance.tasks).map(([name, { id, state, message, ipAddresses }]) => [
+    Object.entries(instance.tasks).map(([name, { id, state, message, exitCode, ipAddresses }]) => [
       name,
-      { id, ...(state && { state }), ...(message && { message }), hostPorts: [], ipAddresses },
+      {
+        id,
+        ...(state && { state }),
+        ...(message && { message }),
+        ...(exitCode !== undefined && { exitCode }),
+        hostPorts: [],
+        ipAddresses,
+      },
     ]),
   );
   // The first launch may have been lost, in which case the volumes were never created.
@@ -225,7 +233,7 @@ function recordIfFailed(core: Core, instance: Instance, condition: Condition, st
     taskId,
     state,
     message: isUnhealthy ? (previous ?? message) : message,
-    ...launchFailureField(status),
+    ...endFields(status),
   });
 }
 

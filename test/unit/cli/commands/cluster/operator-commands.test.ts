@@ -72,7 +72,6 @@ it("a rejection keeps the master's message but names the CLI's flags", () => {
   expect(formatQuotaError("Invalid QuotaConfig: it exceeds (use 'force' flag to bypass this check)")).toBe(
     "it exceeds (use --force to set it anyway)",
   );
-  expect(formatQuotaError("Role 'x' has no quota set")).toContain("tepui quota list");
 });
 
 describe("an operator call", () => {

@@ -1,7 +1,8 @@
 // Containers whose volume moves to another agent.
+
 import { expect, test } from "vitest";
+import { withEnd } from "../../../../../src/kernel/declarations/launch-failure.ts";
 import { asId } from "../../../../../src/kernel/ids.ts";
-import { stoppedForMove } from "../../../../../src/kernel/volumes/moves.ts";
 import { DockerWorld, type Spec } from "./world.ts";
 
 async function running(spec: Spec = {}): Promise<DockerWorld> {
@@ -26,9 +27,9 @@ async function move(world: DockerWorld, to: string, pauseMs = 100): Promise<void
       moveId: volume()?.move?.id ?? "",
       report: { step },
     });
-    const message = stoppedForMove("Command exited with status 0", "data");
+    const fields = withEnd({ message: "any wording" }, { cause: "volume-moved", exitCode: 0 });
     for (const { id } of step === "copied" ? cluster.alive() : [])
-      cluster.setTaskState(id, "TASK_KILLED", { reason: "REASON_CONTAINER_PREEMPTED", message });
+      cluster.setTaskState(id, "TASK_KILLED", { reason: "REASON_CONTAINER_PREEMPTED", ...fields });
   }
 }
 

@@ -7,7 +7,7 @@ import { volumeRequestsOfJob } from "../../../../../src/frameworks/jobs/definiti
 import { requirementsOfSpec } from "../../../../../src/frameworks/services/api/auth/launch-requirements.ts";
 import { isPinned } from "../../../../../src/frameworks/services/core/run-spec.ts";
 import { EVERY_AGENT_LABEL } from "../../../../../src/frameworks/services/public.ts";
-import { redacted } from "../../../../../src/frameworks/shared/auth/redaction.ts";
+import { redacted, visibleDefinition } from "../../../../../src/frameworks/shared/auth/redaction.ts";
 import { type Grant, Rights } from "../../../../../src/frameworks/shared/auth/rights.ts";
 import {
   CONFIG_BYTES_MAX,
@@ -102,8 +102,17 @@ test("shared storage pins no service or job, and a viewer does not see its optio
     namedVolume({ name: "shop/data", containerPath: "/data", subpath: "a", driverOptions }),
   ]);
   expect(JSON.stringify(redacted(spec))).not.toContain("hunter2");
+  const [view, change] = [
+    { rules: [], denial: null },
+    { rules: [{ isAllowed: true, paths: ["/bank/%"] }], denial: "no" },
+  ];
+  const ofCluster = new Rights({ principal: "vic", view, change, runAs: async () => undefined });
+  expect(JSON.stringify(visibleDefinition(spec, "/shop/web", ofCluster))).toContain("password=(redacted)");
+  expect(visibleDefinition(spec, "/bank/web", ofCluster)).toBe(spec);
   const refusal = (volume: object) =>
     JSON.stringify(requests.post({ id: "/b", container: { docker, volumes: [volume] } }));
+  const copied = { ...driverOptions, o: "password=(redacted),ro" };
+  expect(refusal({ ...data, driverOptions: copied })).toContain("a response that hides it");
   expect(refusal({ ...data, subpath: "../a" })).toContain("Invalid subpath");
   expect(refusal({ ...data, driverOptions: { type: "nfs", device: "nas" } })).toContain("SERVER:/PATH");
 });
