@@ -168,6 +168,7 @@ const PART_BY_EVENT: { readonly [Kind in Event["kind"]]: StatePart | null } = {
   StoreChanged: "stores",
   StoreRemoved: "stores",
   StoreAdopted: "stores",
+  SecretsMoved: "stores",
   FrameworkSubscribed: "frameworks",
   FrameworkUpdated: "frameworks",
   FrameworkDisconnected: "frameworks",

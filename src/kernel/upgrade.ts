@@ -11,6 +11,7 @@ import {
   legacyReadiness,
 } from "./legacy/entries.ts";
 
+export { causeInMessage, exitCodeInMessage, launchFailureInMessage } from "./legacy/failures.ts";
 export type { Inflate };
 
 /** Immutable. */

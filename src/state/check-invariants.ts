@@ -50,6 +50,7 @@ import { checkNetwork } from "./network/invariants.ts";
 import { countPairs, pairsOf } from "./pairs.ts";
 import { DEFAULT_POLICY, policyChanges, withChanges } from "./policy.ts";
 import { checkPreemption } from "./preemption/invariants.ts";
+import { SECRET_STORE } from "./secrets/store.ts";
 import { isTerminal } from "./statuses.ts";
 import { changeSize, entrySize, storeIdOf } from "./stores.ts";
 import { subtractUses, usesOf } from "./usage.ts";
@@ -99,7 +100,7 @@ function checkBounds(state: ClusterState): void {
     ["tokens", state.tokens.size, TOKENS_MAX],
     ["certificates", state.certificates.size, CERTIFICATES_MAX],
     ["revoked certificates", state.revokedCertificates.size, CERTIFICATES_REVOKED_MAX],
-    ["stores", state.stores.all.size, STORES_MAX],
+    ["stores", state.stores.all.size - Number(state.stores.all.has(storeIdOf(SECRET_STORE))), STORES_MAX],
     ["recent store changes", state.stores.recent.size, RECENT_CHANGES_MAX],
     ["orders", state.orders.length, OPERATOR_ACTIONS_MAX],
     ["listed roles", state.policy.listedRoles?.size ?? 0, LISTED_ROLES_MAX],

@@ -47,7 +47,7 @@ import {
   decideReconcileOperations,
 } from "./decide/resources/operation-feedback.ts";
 import { decideOperate } from "./decide/resources/operator.ts";
-import { decideChangeStore, decideRemoveStore } from "./decide/stores.ts";
+import { decideRemoveStore } from "./decide/stores.ts";
 import {
   decideAcknowledge,
   decideExecutorExited,
@@ -74,6 +74,7 @@ import { decidePreempt } from "./preemption/start.ts";
 import { allocateOptions } from "./requirements.ts";
 import { isRestoring } from "./restore/model.ts";
 import { decideReencryptSecret } from "./secrets/reencryption.ts";
+import { decideRoutedChange } from "./upgrade/secrets.ts";
 
 export type { Decision, Reply } from "./decide/decision.ts";
 
@@ -203,7 +204,7 @@ function dispatch(state: ClusterState, command: Command, context: Context): Deci
     case "advance-preemptions":
       return decideAdvancePreemptions(state, context);
     case "change-store":
-      return decideChangeStore(state, command);
+      return decideRoutedChange(state, command);
     case "remove-store":
       return decideRemoveStore(state, command.store);
     case "note-certificate":

@@ -114,6 +114,8 @@ export type CertificateEvent =
 /** Frameworks' key-value stores. Since format 5. */
 export type StoreEvent =
   | StoreChanged
+  /** Moves the secrets in this store of the services into the kernel's store. Since format 12. */
+  | { readonly kind: "SecretsMoved"; readonly store: StoreName }
   /** Removes the store with all its entries. */
   | { readonly kind: "StoreRemoved"; readonly store: StoreName }
   /** Transfers an unowned store to this owner, who had no store of that name. */

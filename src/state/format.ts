@@ -85,3 +85,6 @@ export const OBJECTS_SINCE = 12;
 
 /** The first format in which a store entry can have a redacted form. */
 export const REDACTED_VALUES_SINCE = 12;
+
+/** The first format in which the secrets are in a store of the kernel. */
+export const SECRET_STORE_SINCE = 12;

@@ -160,7 +160,10 @@ function raiseFormat(cluster: Cluster): void {
     claims: { tokenNamespace: "older" },
   };
   cluster.do({ kind: "create-token", token, lifeMs: null });
-  const [store, put] = [{ owner: "services", name: "marathon" }, [{ key: "lease", value: "{}" }]];
+  const [store, put] = [
+    { owner: "services", name: "marathon" },
+    ["lease", "secret/older/token"].map((key) => ({ key, value: "{}" })),
+  ];
   cluster.do({ kind: "change-store", store, expect: [], put, deleted: [], usesReserve: true });
   cluster.do({ kind: "raise-format", format: FORMAT_VERSION });
 }

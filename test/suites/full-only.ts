@@ -35,7 +35,7 @@ export const FULL_ONLY: readonly string[] = [
   "test/system/scheduling/offer-policy.test.ts",
   "test/system/security/{oidc-login,rotation,secured-cluster,setup}.test.ts",
   "test/system/services/{clients,config-files,data,diagnosis,http-routing,placement}.test.ts",
-  "test/system/upgrades/{log-format,secrets,workloads}.test.ts",
+  "test/system/upgrades/{log-format,passwords,secrets,workloads}.test.ts",
   "test/system/volumes/older-release.test.ts",
   "test/system/web-ui/{errands,namespaces,task-page}.test.ts",
 ];

@@ -5,6 +5,7 @@ import { taskInfoOf } from "../../contract/codec/encoded.ts";
 import { mapSecrets } from "../../contract/redact-secrets.ts";
 import { toEncodedMessage } from "../../kernel/encoded-message.ts";
 import type { ClusterState, Task } from "../../state/model.ts";
+import { encryptionNameOf } from "../../state/secrets/store.ts";
 import type { LaunchId, Reencryption } from "../../state/secrets/types.ts";
 import { REPOSITORY_SECRET_LOCATION } from "../backups/secrets.ts";
 import { keyIdOf, type SecretBox, secretLocation } from "../store/secrets.ts";
@@ -24,10 +25,10 @@ export function* encryptedValues({
   backupRepository,
 }: ClusterState): Generator<EncryptedValue> {
   if (backupRepository !== undefined) yield repositoryValue(backupRepository.sealed);
-  for (const [storeId, { name, entries }] of stores.all)
-    for (const { key, value, version, secret } of entries.values()) {
+  for (const [storeId, store] of stores.all)
+    for (const { key, value, version, secret } of store.entries.values()) {
       if (secret !== true) continue;
-      const place = secretLocation(name, key);
+      const place = secretLocation(encryptionNameOf(store), key);
       const reencrypt = (box: SecretBox) => {
         const plaintext = box.open(value, place);
         return plaintext === null ? null : { storeId, key, version, value: box.seal(plaintext, place) };

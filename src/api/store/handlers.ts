@@ -6,7 +6,9 @@ import { diskOutage } from "../../master/leader/disk-outage.ts";
 import type { Outcome } from "../../master/types.ts";
 import { checkClaims } from "../../state/claims/check.ts";
 import { DECLARATIONS_SINCE, REDACTED_VALUES_SINCE, TASK_SECRETS_SINCE } from "../../state/format.ts";
+import { isSecretStore } from "../../state/secrets/store.ts";
 import { findStore, type Store, type StoreName, type StoreValue, storeIdOf } from "../../state/stores.ts";
+import { routeStore } from "../../state/upgrade/secrets.ts";
 import { type ApiContext, confirmReply, replyToOutcome, unconfirmedReply } from "../context.ts";
 import type { EndpointHandler, PathRequest } from "../endpoints/request.ts";
 import { badRequest, legacyJson, longLegacyJson, type Reply, text } from "../http/reply.ts";
@@ -29,7 +31,11 @@ export const getStores: EndpointHandler = (context, request, { response }) => {
   if (name.value === null) return listStores(context, request);
   const reader = createReader(context, request, name.value);
   return query.has("watch")
-    ? watch(context, request, { name: name.value, reader, response })
+    ? watch(context, request, {
+        name: routeStore(context.master.state(), name.value, [reader.prefix]),
+        reader,
+        response,
+      })
     : listEntries(context, request, name.value, reader);
 };
 
@@ -160,6 +166,7 @@ function sealSecrets(
 function listStores(context: ApiContext, { principal, target }: PathRequest): Promise<Reply> {
   const { gate, master } = context;
   const stores = [...master.state().stores.all.values()]
+    .filter((store) => !isSecretStore(store))
     .filter(({ owner }) =>
       gate.canView(principal, { permission: "use_stores", object: { principal: owner } }),
     )
@@ -182,12 +189,13 @@ async function listEntries(
   reader: StoreReader,
 ): Promise<Reply> {
   const { master, backlog, clock } = context;
-  const store = findStore(master.state().stores, name);
+  const state = master.state();
+  const entriesFor = (key: string) => findStore(state.stores, routeStore(state, name, [key]))?.entries;
   const keys = query.getAll("key");
   const entries =
     keys.length === 0
-      ? matchingEntries(store?.entries, reader)
-      : keys.flatMap((key) => store?.entries.get(key) ?? []);
+      ? matchingEntries(entriesFor(reader.prefix), reader)
+      : keys.flatMap((key) => entriesFor(key)?.get(key) ?? []);
   const isConfirmed = master.confirmRead();
   const time = query.has("time") ? `"clusterTimeMs":${master.now()},` : "";
   const pieces = await encodeEntries(`{${listingHead(master.state(), time)}`, entries, "]}", reader, clock);

@@ -28,18 +28,15 @@ export function authorizeSecrets(
   if (references.length === 0) return null;
   const owner = framework.principal ?? "";
   // Without authentication, FrameworkInfo.principal is only a claim.
-  const isOwned = (reference: SecretReference) =>
-    locateSecret(reference, framework, state).store?.owner === owner;
+  const isOwned = (reference: SecretReference) => locateSecret(reference, framework, state).owner === owner;
   if (principal === null && owner !== "" && references.some(isOwned))
     return `Only a framework that authenticates as '${owner}' may use the secrets of that principal`;
-  const isOwnerless = (reference: SecretReference) =>
-    locateSecret(reference, framework, state).store?.owner === "";
+  const isOwnerless = (reference: SecretReference) => locateSecret(reference, framework, state).owner === "";
   if (isMember(principal) && references.some(isOwnerless))
     return "A member of a namespace may not use the secrets of a store that has no owner";
   const names = references.flatMap((reference) => namespaceSecretOf(reference) ?? []);
   const isOfServices = (reference: SecretReference) =>
-    namespaceSecretOf(reference) !== undefined &&
-    Boolean(locateSecret(reference, framework, state).store?.owner);
+    namespaceSecretOf(reference) !== undefined && Boolean(locateSecret(reference, framework, state).owner);
   if (principal === null && references.some(isOfServices))
     return "Only an authenticated framework may use the secrets of a namespace";
   return authorize([

@@ -1,17 +1,21 @@
-// Resolves a secret reference to a store entry. A framework can reach only the stores of its own principal,
-// and the secrets of a namespace, which are in the services' store.
+// Resolves a secret reference to a store entry. A framework can reach only the stores of its own principal, and the cluster's
+// secrets.
 
 import { NAMESPACE_SECRET_PREFIX, namespaceNameOf } from "../../contract/auth/namespaces.ts";
 import type { SecretReference } from "../../contract/types.ts";
-import { SERVICES_FRAMEWORK, SETUP_PRINCIPAL } from "../../kernel/built-in/frameworks.ts";
-import { SECRET_KEY_PREFIX } from "../../kernel/legacy/entries.ts";
+import { SECRET_KEY_PREFIX, SERVICES_FRAMEWORK } from "../../kernel/built-in/frameworks.ts";
+import { builtInPrincipalOf } from "../../state/built-in/principal.ts";
 import type { ClusterState, FrameworkSpec } from "../../state/model.ts";
-import { findStore, type Store } from "../../state/stores.ts";
+import { SECRET_STORE } from "../../state/secrets/store.ts";
+import { findStore, type StoredEntry, type StoreName } from "../../state/stores.ts";
+import { routeStore } from "../../state/upgrade/secrets.ts";
 
 export interface SecretLocation {
+  /** The name for which the entry was encrypted. */
   readonly storeName: string;
-  readonly key: string;
-  readonly store: Store | undefined;
+  readonly entry: StoredEntry | undefined;
+  /** The principal that manages the entry. Undefined if there is no such store. */
+  readonly owner: string | undefined;
 }
 
 /** `{name: STORE, key: KEY}`, or `{name: "STORE/KEY"}` for frameworks such as Spark that set only a name. */
@@ -20,15 +24,28 @@ export function locateSecret(
   { principal }: FrameworkSpec,
   state: ClusterState,
 ): SecretLocation {
-  const { stores, namespaces } = state;
-  const name = namespaceSecretOf(reference);
-  if (name !== undefined && namespaces.has(namespaceNameOf(name))) {
-    const store = findStore(stores, { owner: servicesPrincipalOf(state), name: SERVICES_FRAMEWORK });
-    return { storeName: SERVICES_FRAMEWORK, key: SECRET_KEY_PREFIX + name, store };
-  }
   const [storeName = "", ...rest] = formatReference(reference).replace(/^\//, "").split("/");
-  const store = findStore(stores, { owner: principal ?? "", name: storeName });
-  return { storeName, key: rest.join("/"), store };
+  if (storeName === "") return { storeName, entry: undefined, owner: undefined };
+  const own = locate(state, { owner: principal ?? "", name: storeName }, rest.join("/"));
+  const [name, builtIn] = [namespaceSecretOf(reference), builtInPrincipalOf(state)];
+  if (name === undefined || builtIn === undefined) return own;
+  // Outside namespaces, earlier releases took `secret:NAME` for the name of a store.
+  if (own.owner !== undefined && !state.namespaces.has(namespaceNameOf(name))) return own;
+  return locate(state, { owner: builtIn, name: SERVICES_FRAMEWORK }, SECRET_KEY_PREFIX + name);
+}
+
+function locate(state: ClusterState, name: StoreName, key: string): SecretLocation {
+  const holder = routeStore(state, name, [key]);
+  const store = findStore(state.stores, holder);
+  const entry = store?.entries.get(key);
+  if (holder !== SECRET_STORE) return { storeName: name.name, entry, owner: store?.owner };
+  // `tepui store put` may have written the name with a leading slash.
+  const withSlash = `${SECRET_KEY_PREFIX}/${key.slice(SECRET_KEY_PREFIX.length)}`;
+  return {
+    storeName: name.name,
+    entry: entry ?? store?.entries.get(withSlash),
+    owner: builtInPrincipalOf(state),
+  };
 }
 
 /** Returns `shop/token` for the reference `secret:shop/token`. */
@@ -37,14 +54,6 @@ export function namespaceSecretOf(reference: SecretReference): string | undefine
   return name.startsWith(NAMESPACE_SECRET_PREFIX)
     ? name.slice(NAMESPACE_SECRET_PREFIX.length).replace(/^\/+/, "")
     : undefined;
-}
-
-/** Anyone can name a store like that of the services, but no member can register a framework of that name. */
-function servicesPrincipalOf({ frameworks }: ClusterState): string {
-  const principals = [...frameworks.values()].flatMap(({ spec }) =>
-    spec.name === SERVICES_FRAMEWORK ? (spec.principal ?? "") : [],
-  );
-  return principals.includes(SETUP_PRINCIPAL) ? SETUP_PRINCIPAL : (principals[0] ?? SETUP_PRINCIPAL);
 }
 
 export function formatReference({ name, key }: SecretReference): string {

@@ -92,9 +92,8 @@ class Resolver {
 
 function readReference(reference: SecretReference, source: SecretSource): Result<Uint8Array, string> {
   const { framework, state, box } = source;
-  const { storeName, key, store } = locateSecret(reference, framework, state);
+  const { storeName, entry } = locateSecret(reference, framework, state);
   const name = formatReference(reference).slice(0, NAME_CHARACTERS_MAX);
-  const entry = store?.entries.get(key);
   if (entry === undefined) {
     const where =
       framework.principal === null || namespaceSecretOf(reference) !== undefined
@@ -103,7 +102,9 @@ function readReference(reference: SecretReference, source: SecretSource): Result
     return err(`Secret '${name}' does not exist${where}`);
   }
   const text =
-    entry.secret === true ? (box?.open(entry.value, secretLocation(storeName, key)) ?? null) : entry.value;
+    entry.secret === true
+      ? (box?.open(entry.value, secretLocation(storeName, entry.key)) ?? null)
+      : entry.value;
   return text === null ? err(`Secret '${name}' cannot be decrypted: ${WRONG_KEY}`) : ok(Buffer.from(text));
 }
 

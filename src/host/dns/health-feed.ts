@@ -28,7 +28,7 @@ export class HealthFeed {
       const adopted = stores.all.get(storeIdOf(unowned));
       for (const key of this.#clear(unowned))
         this.#record(this.#changeOf(store, adopted?.entries.get(key) ?? { key, value: "" }, adopted));
-    } else {
+    } else if (event.kind === "StoreChanged") {
       const current = stores.all.get(storeIdOf(store));
       for (const entry of event.put) this.#record(this.#changeOf(store, entry, current, event.put));
       for (const key of event.deleted) this.#record(this.#report(store, key));

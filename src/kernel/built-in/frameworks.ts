@@ -18,6 +18,8 @@ export const SETUP_PRINCIPAL = "services";
 
 /** The framework that runs whenever a services process is the leader. Each framework's store has the framework's name. */
 export const SERVICES_FRAMEWORK = "marathon";
+/** Clients address the cluster's secrets as the keys of the services' store that start with this. */
+export const SECRET_KEY_PREFIX = "secret/";
 export const JOBS_FRAMEWORK = "jobs";
 export const DOCKER_FRAMEWORK = "docker";
 /** The list of Kubernetes clusters. Each cluster has a framework and stores whose names start with `kubernetes-`. */

@@ -1,5 +1,5 @@
 // Why a task ended or could not be launched. Its status carries codes in labels, so that no reader has to match its message.
-import { causeInMessage, exitCodeInMessage, launchFailureInMessage } from "../legacy/failures.ts";
+import { causeInMessage, exitCodeInMessage, launchFailureInMessage } from "../upgrade.ts";
 
 export const LAUNCH_FAILURE_LABEL = "tepui.launch.failure";
 /** Earlier releases take any value of LAUNCH_FAILURE_LABEL for a failed launch, so the other causes have their own key. */

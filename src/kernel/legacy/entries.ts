@@ -22,9 +22,6 @@ interface Entry {
 /** Decompresses a large value, which the services deflated and encoded in base64. */
 export type Inflate = (packed: string) => string;
 
-/** The keys of the namespaces' secrets in the services' store start with this. */
-export const SECRET_KEY_PREFIX = "secret/";
-
 /** An entry with an empty list of paths is reached only through other entries. */
 export function legacyPaths(storeName: string, entry: Entry): Declaration["paths"] {
   const [kind, id] = splitKey(entry.key);

@@ -10,6 +10,7 @@ import { DECLARATIONS_SINCE, OBJECTS_SINCE } from "../format.ts";
 import { STORE_OWNER_CHARACTERS_MAX, STORE_RESERVE_CHARACTERS_MAX, STORES_MAX } from "../limits.ts";
 import type { ClusterState, Framework } from "../model.ts";
 import { remainingCharacters } from "../namespaces/store-usage.ts";
+import { chargedOwnerOf, isSecretStore } from "../secrets/store.ts";
 import {
   changeIdOf,
   charactersOf,
@@ -133,7 +134,7 @@ function checkLimits(
   for (const value of put) growth += entrySize(value) - currentSize(store, value.key);
   if (put.length === 0 || growth <= 0) return null;
   for (const key of deleted) growth -= currentSize(store, key);
-  if (store === undefined && stores.all.size >= STORES_MAX)
+  if (store === undefined && stores.all.size >= STORES_MAX && !isSecretStore(command.store))
     return rejected(
       "store-full",
       `The limit of ${STORES_MAX} stores is reached (STORES_MAX): remove unused stores`,
@@ -158,7 +159,7 @@ function checkNamespaces(
   command: ChangeStore,
 ): Decision | null {
   if (command.usesReserve === true || state.namespaces.size === 0) return null;
-  const remaining = remainingCharacters(state, (store ?? command.store).owner);
+  const remaining = remainingCharacters(state, chargedOwnerOf(state, store ?? command.store));
   for (const value of command.put) {
     const namespace = chargedNamespace(value.declares);
     const grows = entrySize(value) > currentSize(store, value.key);

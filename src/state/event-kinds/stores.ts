@@ -1,11 +1,14 @@
 // Key-value store events.
+
 import { holdsKubernetesObjects } from "../../kernel/built-in/frameworks.ts";
 import { formatUserRequest } from "../../kernel/user-request.ts";
 import type { CopyOnWrite } from "../checkpoint/copy-on-write.ts";
 import type { Effect } from "../effects.ts";
 import type { StoreChanged } from "../events.ts";
-import { storeAdopted, storeChanged, storeRemoved } from "../evolve/stores.ts";
+import { moveEntries, storeAdopted, storeChanged, storeRemoved } from "../evolve/stores.ts";
+import { SECRET_STORE_SINCE } from "../format.ts";
 import type { ClusterState } from "../model.ts";
+import { isSecretKey, SECRET_STORE } from "../secrets/store.ts";
 import { changeIdOf, type StoreName, type StoreValue, storeIdOf } from "../stores.ts";
 import type { EventKinds } from "./event-kind.ts";
 
@@ -47,6 +50,17 @@ export const STORE_EVENTS = {
         change: null,
       })),
     text: ({ store }) => formatStoreName(store),
+  },
+  SecretsMoved: {
+    since: SECRET_STORE_SINCE,
+    evolve: (state, { store }) => moveEntries(state, store, SECRET_STORE, isSecretKey),
+    preserve(cow, { store }) {
+      for (const each of [store, SECRET_STORE]) cow.store(storeIdOf(each));
+    },
+    // A watch is routed when it starts.
+    effects: ({ store }) =>
+      [store, SECRET_STORE].map((each) => ({ to: "watchers", storeId: storeIdOf(each), change: null })),
+    text: ({ store }) => `from ${formatStoreName(store)}`,
   },
 } satisfies Partial<EventKinds>;
 

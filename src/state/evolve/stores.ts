@@ -47,6 +47,23 @@ export function storeAdopted({ stores, eventCount }: ClusterState, event: EventO
   stores.forgotten = eventCount;
 }
 
+/** The entries keep their versions, and replace those of the same keys. */
+export function moveEntries(
+  { stores, eventCount }: ClusterState,
+  from: StoreName,
+  to: StoreName,
+  isMoved: (key: string) => boolean,
+): void {
+  stores.forgotten = eventCount;
+  const source = stores.all.get(storeIdOf(from));
+  if (source === undefined) return;
+  for (const entry of [...source.entries.values()].filter(({ key }) => isMoved(key))) {
+    set(stores.all.get(storeIdOf(to)) ?? newStore(stores, to), entry);
+    remove(source, entry.key);
+  }
+  if (source.entries.size === 0) stores.all.delete(storeIdOf(from));
+}
+
 function newStore({ all }: Stores, { owner, name }: StoreName): Store {
   const store: Store = { owner, name, entries: new Map(), characters: 0 };
   const id = storeIdOf(store);

@@ -14,6 +14,7 @@ import { objectsOfNamespace } from "../built-in/objects.ts";
 import { builtInPrincipalOf, isBuiltInFramework, isBuiltInStore } from "../built-in/principal.ts";
 import { imagesOf } from "../images/catalog.ts";
 import type { ClusterState } from "../model.ts";
+import { isSecretStore, secretsOfNamespace } from "../secrets/store.ts";
 import type { Store } from "../stores.ts";
 
 /** Returns undefined if no namespace of the name is known to have existed, because then nothing belonged to one. */
@@ -58,6 +59,7 @@ export function blockersOf(state: ClusterState, namespace: string): readonly Rem
 export function dataOf(state: ClusterState, namespace: string): readonly Remain[] {
   return distinct([
     ...objectsOfNamespace(state, namespace).map(({ kind, name }) => ({ kind: OBJECT_KINDS[kind], name })),
+    ...secretsOfNamespace(state, namespace),
     ...volumesOf(state, namespace, builtInPrincipalOf(state)),
     ...reservationsOf(state, namespace),
     ...storesOf(state, namespace),
@@ -122,7 +124,7 @@ function storesOf(state: ClusterState, namespace: string): readonly Remain[] {
 function entriesOf(state: ClusterState, store: Store, namespace: string): readonly Remain[] {
   const { owner, name, charged, entries } = store;
   if (charged?.has(namespace) !== true) return [];
-  if (isBuiltInStore(state, store)) return [];
+  if (isBuiltInStore(state, store) || isSecretStore(store)) return [];
   const isShared = [...state.frameworks.values()].some(
     ({ spec }) => spec.principal === owner && spec.roles.some((role) => namespaceNameOf(role) !== namespace),
   );

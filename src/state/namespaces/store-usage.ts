@@ -2,15 +2,16 @@
 import { maxOf } from "../../kernel/lists.ts";
 import { builtInPrincipalOf } from "../built-in/principal.ts";
 import type { ClusterState } from "../model.ts";
+import { chargedOwnerOf } from "../secrets/store.ts";
 
 export const CHARACTERS_PER_MB = 1024 * 1024;
 
 /** Returns a function that gives the characters that a namespace may still add to the owner's stores. */
-export function remainingCharacters(
-  { stores, namespaces }: ClusterState,
-  owner: string,
-): (namespace: string) => number {
-  const charges = [...stores.all.values()].flatMap((store) => (store.owner === owner && store.charged) || []);
+export function remainingCharacters(state: ClusterState, owner: string): (namespace: string) => number {
+  const { stores, namespaces } = state;
+  const charges = [...stores.all.values()].flatMap(
+    (store) => (chargedOwnerOf(state, store) === owner && store.charged) || [],
+  );
   return (name) => {
     const megabytes = namespaces.get(name)?.policy.max?.store ?? Number.POSITIVE_INFINITY;
     return charges.reduce((left, charged) => left - (charged.get(name) ?? 0), megabytes * CHARACTERS_PER_MB);
@@ -32,7 +33,8 @@ export function storeUsedBy(state: ClusterState, namespace: string): number {
   // A token from an earlier release may have the name of the built-in frameworks' principal.
   for (const members of [own, all]) members.delete(builtInPrincipalOf(state) ?? "");
   const byOwner = new Map<string, number>();
-  for (const { owner, charged, characters } of state.stores.all.values()) {
+  for (const store of state.stores.all.values()) {
+    const [owner, { charged, characters }] = [chargedOwnerOf(state, store), store];
     const counted = own.has(owner) ? characters : all.has(owner) ? 0 : (charged?.get(namespace) ?? 0);
     byOwner.set(owner, (byOwner.get(owner) ?? 0) + counted);
   }

@@ -18,6 +18,7 @@ import { changeLine, heartbeatLine } from "../../api/store/watchers.ts";
 import type { MemberId } from "../../kernel/ids.ts";
 import type { Connection, ConnectionHandler } from "../../kernel/ports.ts";
 import { findStore, type RecentChange, type StoreName, storeIdOf } from "../../state/stores.ts";
+import { routeStore } from "../../state/upgrade/secrets.ts";
 import { ENDPOINTS } from "./endpoints.ts";
 import type { ResponseFrame } from "./scheduler-server.ts";
 
@@ -126,7 +127,7 @@ export class StoreServer {
       : [400, message];
   }
 
-  async #read(connection: Connection, store: StoreName, query: URLSearchParams): Promise<void> {
+  async #read(connection: Connection, name: StoreName, query: URLSearchParams): Promise<void> {
     const { master, isLeading } = this.#context;
     const isConfirmed = await master.confirmRead();
     if (!isConfirmed || !isLeading()) {
@@ -134,8 +135,10 @@ export class StoreServer {
       return;
     }
     const { stores, eventCount } = master.state();
-    const reader = { storeName: store.name, prefix: query.get("prefix") ?? "", secrets: PLAINTEXT };
-    const [stored, keys] = [findStore(stores, store)?.entries, query.getAll("key")];
+    const reader = { storeName: name.name, prefix: query.get("prefix") ?? "", secrets: PLAINTEXT };
+    const keys = query.getAll("key");
+    const store = routeStore(master.state(), name, keys.length === 0 ? [reader.prefix] : keys);
+    const stored = findStore(stores, store)?.entries;
     const entries =
       keys.length === 0 ? matchingEntries(stored, reader) : keys.flatMap((key) => stored?.get(key) ?? []);
     const time = query.has("time") ? `"clusterTimeMs":${master.now()},` : "";

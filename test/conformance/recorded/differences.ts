@@ -81,7 +81,7 @@ export const DIFFERENCES: readonly Difference[] = [
     why: "Mesos reports RUNNING before its executor runs the command; Tepui fails the launch with a reason and a code.",
   },
   {
-    exchange: /^(scheduler|operator|legacy)\//,
+    exchange: /^(scheduler|operator|protobuf|legacy)\//,
     what: /\.status(es\[0\])?\.labels: added$/,
     why: "A command's terminal status has its cause and exit code in labels; Mesos has them only in the message.",
   },

@@ -52,7 +52,10 @@ test.each([0, 120_000])(
   async (padding) => {
     const { master, log, store } = await start({ secrets });
     const spec = specWith("password=hunter2", padding);
-    const [key, value] = withRedactedForm([KEY, encodeValue({ kind: "spec", id: "/shop/web", version: "1", value: spec } as never)]);
+    const [key, value] = withRedactedForm([
+      KEY,
+      encodeValue({ kind: "spec", id: "/shop/web", version: "1", value: spec } as never),
+    ]);
     await store.change({ put: { [key]: value as StoreValue } });
     expect(log()).not.toContain("hunter2");
     expect(readRecord(master.state(), "marathon", KEY, String)).toEqual(

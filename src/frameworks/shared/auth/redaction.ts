@@ -4,7 +4,6 @@
 import { isDeepEqual } from "../../../kernel/deep-equal.ts";
 import { isObject } from "../../../kernel/is-object.ts";
 import { withHiddenPasswords } from "../../../kernel/volumes/passwords.ts";
-import type { Rights } from "./rights.ts";
 
 const REDACTED = "(redacted)";
 
@@ -17,7 +16,11 @@ export function redacted<Value>(value: Value): Value {
 const hiddenForms = new WeakMap<object, object>();
 
 /** A definition as the client may read it. Whoever may change it could also read its secrets. */
-export function visibleDefinition<Value extends object>(value: Value, path: string, rights: Rights): Value {
+export function visibleDefinition<Value extends object>(
+  value: Value,
+  path: string,
+  rights: Readonly<Record<"mayChange" | "isRedacted", (path: string) => boolean>>,
+): Value {
   if (rights.mayChange(path)) return value;
   const hidden = (hiddenForms.get(value) as Value | undefined) ?? withHiddenPasswords(value);
   hiddenForms.set(value, hidden);

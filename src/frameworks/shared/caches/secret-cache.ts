@@ -1,4 +1,4 @@
-// A cache of the secrets in the services' store, for apps, pods and jobs. Tasks carry references, which the masters
+// A cache of the cluster's secrets, for apps, pods and jobs. Tasks carry references, which the masters
 // resolve at launch. While any master runs an older release, tasks carry the values instead.
 
 import { errorMessage } from "../../../kernel/errors.ts";

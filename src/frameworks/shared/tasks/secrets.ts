@@ -2,7 +2,7 @@
 import type { Secret } from "../../../contract/types.ts";
 import type { Secrets } from "../definitions/types.ts";
 
-/** Name of the services' store. Secrets are stored under keys that start with SECRET_PREFIX. */
+/** The name of the services' store. The masters serve the cluster's secrets as its keys that start with SECRET_PREFIX. */
 export const SERVICES_STORE = "marathon";
 export const SECRET_PREFIX = "secret/";
 

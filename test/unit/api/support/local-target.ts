@@ -12,6 +12,7 @@ import type {
   TaskStatus,
   TaskStatusReason,
 } from "../../../../src/contract/types.ts";
+import { withEnd } from "../../../../src/kernel/declarations/launch-failure.ts";
 import { silentLogger } from "../../../../src/kernel/ports.ts";
 import { randomUuid, seededRandom } from "../../../../src/kernel/random.ts";
 import { registeredAgent, type Target } from "../../../conformance/recorded/target.ts";
@@ -175,7 +176,8 @@ class ScriptedAgent extends FakeAgent {
     const podId = this.pods.get(taskId);
     const frameworkId = this.frameworks.get(taskId) ?? "";
     const checks = next.checks ?? (this.checked.has(taskId) ? { check_status: NOT_CHECKED } : {});
-    this.status(frameworkId, taskId, this.ownId, state, uuid, message, reason, podId, checks);
+    const fields = state === "TASK_FINISHED" ? withEnd(checks, { cause: "exited", exitCode: 0 }) : checks;
+    this.status(frameworkId, taskId, this.ownId, state, uuid, message, reason, podId, fields);
   }
 }
 

@@ -58,11 +58,11 @@ test("what a deleted namespace leaves prevents a new one of its name, unless tha
   cluster.do(DELETE);
   expect(names(cluster)).toEqual([
     "/shop/web",
-    "shop/key",
     "shop.report",
     "notes",
     "box",
     "dev",
+    "shop/key",
     "shop:ci/cache",
   ]);
   expect(restored(cluster).deletedNamespaces).toEqual(cluster.state.deletedNamespaces);
