@@ -15,7 +15,7 @@ export function redacted<Value>(value: Value): Value {
 /** Definitions are immutable, and each request of a viewer of the whole cluster passes all of them. */
 const hiddenForms = new WeakMap<object, object>();
 
-/** A definition as the client may read it. Whoever may change it could also read its secrets. */
+/** A definition as the client may read it. A user who may change it could also read its secrets. */
 export function visibleDefinition<Value extends object>(
   value: Value,
   path: string,
