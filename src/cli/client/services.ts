@@ -1,18 +1,10 @@
 // Client for the services API. Its address comes from `--services` or is discovered through the masters.
+import { SETUP_PRINCIPAL } from "../../kernel/built-in/frameworks.ts";
 import { setTimeout as sleep } from "node:timers/promises";
 import { describeErrors } from "../../frameworks/services/definitions/input/messages.ts";
 import type { Detail, RejectionBody } from "../../frameworks/shared/definitions/rejection.ts";
 import type { ServiceFlags } from "../flags/client-settings.ts";
-import {
-  AccessDeniedError,
-  DEFAULT_TIMEOUT_MS,
-  type HttpResponse,
-  isAccessDenied,
-  isConnectionRefused,
-  isTimeout,
-  RejectedError,
-  request,
-} from "./http.ts";
+import { AccessDeniedError, DEFAULT_TIMEOUT_MS, type HttpResponse, isAccessDenied, isConnectionRefused, isTimeout, RejectedError, request } from "./http.ts";
 import { type ClusterTarget, queryLeader } from "./masters.ts";
 
 /** A write is never retried, so a shorter timeout would not speed up a failover. */
@@ -111,9 +103,7 @@ export async function discoverAddress(masters: readonly string[]): Promise<strin
     const target = { masters, deadlineMs: performance.now() + ELECTION_WAIT_MS };
     const { frameworks } = (await queryLeader("/frameworks", target)) as FrameworksResponse;
     const named = frameworks.filter(({ name }) => name === SERVICES_FRAMEWORK);
-    // Any framework can register under this name, and would then receive the user's credentials.
-    const trusted = named.filter(({ principal }) => principal === "services");
-    const urls = (trusted.length > 0 ? trusted : named).sort((a, b) => +b.active - +a.active);
+    const urls = (await withoutNamesakes(named, target)).toSorted((a, b) => +b.active - +a.active);
     const url = urls[0]?.webui_url ?? "";
     if (URL.canParse(url)) return new URL(url).host;
     if (!(await isRecentlyStarted(target))) {
@@ -122,6 +112,21 @@ export async function discoverAddress(masters: readonly string[]): Promise<strin
     }
     await sleep(POLL_MS);
   }
+}
+
+/** Any framework can register under the services' name, and would then receive the user's credentials. */
+async function withoutNamesakes(
+  named: FrameworksResponse["frameworks"],
+  target: ClusterTarget,
+): Promise<FrameworksResponse["frameworks"]> {
+  const fromSetup = named.filter(({ principal }) => principal === SETUP_PRINCIPAL);
+  if (fromSetup.length > 0) return fromSetup;
+  if (named.every(({ principal }) => principal === undefined)) return named;
+  // Older masters have no such route.
+  const listing = await queryLeader("/tepui/v1/networks", target).catch(() => ({}));
+  const { servicesOwners: owners = [] } = listing as { readonly servicesOwners?: readonly string[] };
+  const isOpen = owners.length === 0 || owners.includes("");
+  return named.filter(({ principal = "" }) => isOpen || owners.includes(principal));
 }
 
 /**
