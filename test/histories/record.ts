@@ -326,6 +326,7 @@ function adoptStore(cluster: Cluster): boolean {
     const onBehalfOf = [{ principal: "kim", action: "changed service", about: ["/shop/web"] }];
     cluster.do({ kind: "change-store", store, expect: [], put, deleted: [], adopts: true, onBehalfOf });
   }
+  cluster.do({ kind: "remove-store", store: { owner: "web", name: "adopted" } });
   return true;
 }
 

@@ -52,8 +52,9 @@ function claimsOf({ declares }: StoreValue): readonly string[] {
   return declares?.paths?.map(namespaceNameOf) ?? [];
 }
 
-/** An ACL may allow only a child role, such as `shop/batch`. */
+/** An ACL may allow only a child role, such as `shop/batch`. An older token may share its principal with another team. */
 function hasRoleIn({ frameworks }: ClusterState, principal: Principal | null, namespace: string): boolean {
+  if ((principal?.tokenNamespace ?? namespace) !== namespace) return false;
   return [...frameworks.values()].some(
     ({ spec }) =>
       principal !== null &&

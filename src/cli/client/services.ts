@@ -1,10 +1,20 @@
 // Client for the services API. Its address comes from `--services` or is discovered through the masters.
-import { SETUP_PRINCIPAL } from "../../kernel/built-in/frameworks.ts";
+
 import { setTimeout as sleep } from "node:timers/promises";
 import { describeErrors } from "../../frameworks/services/definitions/input/messages.ts";
 import type { Detail, RejectionBody } from "../../frameworks/shared/definitions/rejection.ts";
+import { SETUP_PRINCIPAL } from "../../kernel/built-in/frameworks.ts";
 import type { ServiceFlags } from "../flags/client-settings.ts";
-import { AccessDeniedError, DEFAULT_TIMEOUT_MS, type HttpResponse, isAccessDenied, isConnectionRefused, isTimeout, RejectedError, request } from "./http.ts";
+import {
+  AccessDeniedError,
+  DEFAULT_TIMEOUT_MS,
+  type HttpResponse,
+  isAccessDenied,
+  isConnectionRefused,
+  isTimeout,
+  RejectedError,
+  request,
+} from "./http.ts";
 import { type ClusterTarget, queryLeader } from "./masters.ts";
 
 /** A write is never retried, so a shorter timeout would not speed up a failover. */

@@ -1,9 +1,9 @@
 // What still runs or exists after a restore although the backup lacks its definition, and what an operator can do about it.
-import { isKubernetes } from "../../kernel/built-in/frameworks.ts";
-import { kubernetesClusterOf } from "../../kernel/built-in/frameworks.ts";
+
 import type { Orphan, OrphansView } from "../../frameworks/diagnosis/orphans.ts";
 import { FINDING_PREFIX, type Finding, RESTORE_KEY } from "../../frameworks/runtime/survivors.ts";
 import type { Instance } from "../../frameworks/services/model.ts";
+import { isKubernetes, kubernetesClusterOf } from "../../kernel/built-in/frameworks.ts";
 import { asId, type TaskId } from "../../kernel/ids.ts";
 import type { ClusterState, Framework } from "../../state/model.ts";
 import { findStore } from "../../state/stores.ts";

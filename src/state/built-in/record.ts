@@ -1,10 +1,12 @@
 // Records the principal of the built-in frameworks, and marks the frameworks of other principals that have their names.
+
 import { isBuiltIn, SERVICES_FRAMEWORK, SETUP_PRINCIPAL } from "../../kernel/built-in/frameworks.ts";
 import type { EventKinds } from "../event-kinds/event-kind.ts";
 import { noEffects } from "../event-kinds/receivers.ts";
 import type { Event } from "../events.ts";
 import { BUILT_IN_PRINCIPAL_SINCE } from "../format.ts";
 import type { ClusterState, FrameworkSpec } from "../model.ts";
+import { SECRET_STORE } from "../secrets/store.ts";
 import { type StoreName, storeIdOf } from "../stores.ts";
 import { hasPrincipal } from "./principal.ts";
 
@@ -25,14 +27,15 @@ export const BUILT_IN_EVENTS = {
 
 /**
  * The first services process makes its principal the built-in one with its first write. Another principal follows only if it
- * adopts that store, if the store was removed, or if it is the one from `tepui setup`.
+ * adopts that store, if it is the one from `tepui setup`, or if the store and all secrets were removed.
  * @param written the store as it is named after the write
  */
 export function recordOnWrite(state: ClusterState, { owner, name }: StoreName): readonly Event[] {
   const { format, builtInPrincipal: current, stores } = state;
   if (name !== SERVICES_FRAMEWORK || owner === current || format < BUILT_IN_PRINCIPAL_SINCE) return [];
-  const isTaken = current !== undefined && stores.all.has(storeIdOf({ owner: current, name }));
-  const adopts = current === "" && !stores.all.has(storeIdOf({ owner, name }));
+  const exists = (store: StoreName) => stores.all.has(storeIdOf(store));
+  const isTaken = current !== undefined && (exists({ owner: current, name }) || exists(SECRET_STORE));
+  const adopts = current === "" && !exists({ owner, name });
   return isTaken && !adopts && owner !== SETUP_PRINCIPAL
     ? []
     : [{ kind: "BuiltInPrincipalRecorded", principal: owner }];

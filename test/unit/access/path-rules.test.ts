@@ -94,7 +94,9 @@ test.each([
   [{ view_services: [allow(), deny("/bank")] }, true],
   [{ view_services: [allow()], permissive: false }, false],
 ])("any denied path denies access to the services' store: %j", (json, expected) => {
-  expect(authorize(parse(json), KIM, "use_stores", workloadsOf({ name: "marathon" })).isAllowed).toBe(expected);
+  expect(authorize(parse(json), KIM, "use_stores", workloadsOf({ name: "marathon" })).isAllowed).toBe(
+    expected,
+  );
 });
 
 test.each<[object, Permission, string, boolean]>([
@@ -105,7 +107,9 @@ test.each<[object, Permission, string, boolean]>([
   [{ view_services: [deny("/bank")] }, "view_frameworks", "marathon", false],
   [{ permissive: true }, "view_frameworks", "spark", true],
 ])("access to some path lists only the built-in frameworks: case %#", (json, permission, name, expected) => {
-  expect(isVisible(parse({ permissive: false, ...json }), KIM, permission, workloadsOf({ name: name }))).toBe(expected);
+  expect(isVisible(parse({ permissive: false, ...json }), KIM, permission, workloadsOf({ name }))).toBe(
+    expected,
+  );
 });
 
 const tasks = (principals: string, users: string) => ({ principals, users });

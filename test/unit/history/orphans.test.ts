@@ -22,6 +22,7 @@ function addFramework(
     connection,
     registeredAt: 5,
     tasks,
+    completedTasks: [],
   } as unknown as Framework;
   state.frameworks.set(framework.id, framework);
   const entries = Object.entries(stored).map(

@@ -26,7 +26,13 @@ function setUp(name: string, ids: readonly string[]) {
     cluster.do({ kind: "change-store", store: { owner: "", name }, expect: [], put, deleted: [] });
   };
   const lease = [{ key: "lease", value: "{}" }];
-  cluster.do({ kind: "change-store", store: { owner: "", name: "marathon" }, expect: [], put: lease, deleted: [] });
+  cluster.do({
+    kind: "change-store",
+    store: { owner: "", name: "marathon" },
+    expect: [],
+    put: lease,
+    deleted: [],
+  });
   store({ framework: frameworkId });
   return {
     store,

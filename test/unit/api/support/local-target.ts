@@ -46,7 +46,7 @@ export async function startLocalTarget(): Promise<Target> {
   master.attach(api);
   const { port } = await api.listen("127.0.0.1", 0);
   await master.start();
-  let agent = new ScriptedAgent(port);
+  let agent = new ScriptedAgent(port, clock);
   const running = setInterval(() => {
     clock.advance(TICK_MS * SPEEDUP);
     master.expire();
@@ -60,7 +60,7 @@ export async function startLocalTarget(): Promise<Target> {
       await agent.untilClosed();
     },
     async startAgent() {
-      agent = new ScriptedAgent(port);
+      agent = new ScriptedAgent(port, clock);
       await registeredAgent(port);
     },
     async stop() {
@@ -99,10 +99,14 @@ class ScriptedAgent extends FakeAgent {
   private readonly checked = new Set<string>();
   private ownId = "";
 
-  constructor(port: number) {
+  constructor(port: number, clock: ManualClock) {
     super(port);
     this.register();
-    this.onFrame = (frame) => this.handle(frame);
+    this.onFrame = (frame) => {
+      // Lists are sorted by launch time, so two launches must not share one tick.
+      if (frame.kind === "run") clock.advance(1);
+      this.handle(frame);
+    };
   }
 
   /** Reports all tasks as killed and unregisters. */

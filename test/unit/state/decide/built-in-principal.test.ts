@@ -93,6 +93,15 @@ test("the record follows an adoption, a removal of the store, and the principal 
   expect([after("other"), after("services"), after("other")]).toEqual(["other", "services", "services"]);
 });
 
+test("no other principal inherits the secrets when the services' store is removed", () => {
+  const cluster = clusterAt(FORMAT_VERSION);
+  write(cluster, "ops", "marathon");
+  write(cluster, "ops", "marathon", { key: "secret/shop/key", value: "sesame" });
+  cluster.do({ kind: "remove-store", store: { owner: "ops", name: "marathon" } });
+  write(cluster, "etl", "marathon");
+  expect(cluster.state.builtInPrincipal).toBe("ops");
+});
+
 test("the task ids of a namesake put its tasks in no namespace, and a second services process is a problem", () => {
   const cluster = clusterAt(FORMAT_VERSION);
   write(cluster, "services", "marathon");

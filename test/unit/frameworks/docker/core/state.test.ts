@@ -1,4 +1,5 @@
 // Names, tables and the diagnosis of containers.
+
 import { expect, test } from "vitest";
 import { parseAcls } from "../../../../../src/access/acls.ts";
 import { reportLines } from "../../../../../src/frameworks/diagnosis/format.ts";
@@ -9,6 +10,7 @@ import { DOCKER_OBJECT_CHARACTERS_MAX } from "../../../../../src/frameworks/dock
 import { openTables } from "../../../../../src/frameworks/docker/state/tables.ts";
 import { diagnoseByName } from "../../../../../src/history/views/diagnoses.ts";
 import { seededRandom } from "../../../../../src/kernel/random.ts";
+import { FORMAT_VERSION } from "../../../../../src/state/format.ts";
 import { createClusterState } from "../../../../../src/state/initial-state.ts";
 import { visibleState } from "../../../../../src/state/read-filter.ts";
 import type { StoredEntry } from "../../../../../src/state/stores.ts";
@@ -45,14 +47,15 @@ test("tepui why explains the containers that the user may view", async () => {
   await world.advance(1_400);
   const state = createClusterState();
   const entries = new Map([...world.store].map(([key, value]) => [key, { key, value } as StoredEntry]));
-  state.stores.all.set("s", { owner: "services", name: "docker", entries, characters: 0 });
+  Object.assign(state, { format: FORMAT_VERSION, builtInPrincipal: "services" });
+  state.stores.all.set("services/docker", { owner: "services", name: "docker", entries, characters: 0 });
   const acls = parseAcls({
     permissive: false,
     view_services: [{ principals: "kim", services: ["/shop/%"] }],
   });
   if (!acls.ok) throw new Error(acls.error);
   const visible = visibleState(state, acls.value, { name: "kim" });
-  expect([...(visible.stores.all.get("s")?.entries.keys() ?? [])]).toEqual(
+  expect([...(visible.stores.all.get("services/docker")?.entries.keys() ?? [])]).toEqual(
     ["idle", "web", "crashing"].map((id) => `container-state/${id}`),
   );
   expect(diagnoseByName(visible, "/shop/", String).flatMap(reportLines)).toEqual([
