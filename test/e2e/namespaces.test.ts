@@ -100,5 +100,5 @@ test("a namespace's admin creates tokens without --namespace, and removes them b
   expect(ambiguous.stderr).toMatch(/specify one of token:\w+, token:\w+/);
   expect(mistyped).toMatchObject({ code: 1, stderr: expect.stringContaining("did you mean shop?") });
   const { members } = await new Namespaces({ masters: cluster.apis }).get("bank");
-  expect(members.map(({ principal }) => principal)).toEqual(["boss", "bank:cy", "bank:cy"]);
+  expect(members.map(({ principal }) => principal)).toEqual(["bank:boss", "bank:cy", "bank:cy"]);
 });

@@ -26,6 +26,7 @@ const TESTED_ELSEWHERE: Readonly<Record<string, string>> = {
   HEALTH_CHECKS_MAX: "frameworks/services/definitions/counts.test.ts",
   PLACEMENT_CONSTRAINTS_MAX: "frameworks/services/definitions/counts.test.ts",
   CONSTRAINT_REGEX_CHARACTERS_MAX: "frameworks/services/definitions/counts.test.ts",
+  CHANGED_IDS_BYTES_MAX: "frameworks/services/definitions/counts.test.ts",
   NAMESPACE_SERVICES_MAX: "frameworks/services/definitions/counts.test.ts",
   NAMESPACE_SERVICE_PORTS_MAX: "frameworks/services/definitions/counts.test.ts",
   QUEUED_INSTANCES_MAX: "frameworks/services/core/queue-room.test.ts",

@@ -1,5 +1,6 @@
 // Rejects a change that raises a count above its limit. A stored definition that is above one can still be changed in
 // other ways, scaled down and deleted.
+import { deflateRawSync } from "node:zlib";
 import { err, type Result } from "../../../../kernel/result.ts";
 import { PLACEMENT_CONSTRAINTS_MAX } from "../../../shared/definitions/limits.ts";
 import { type Namespaces, namespaceOf } from "../../../shared/definitions/namespaces.ts";
@@ -20,6 +21,7 @@ import {
 import type { DesiredState, RunSpec } from "../../model.ts";
 import { constraintsOf } from "../../placement/spec-constraints.ts";
 import { portsOf } from "../../placement/spec-ports.ts";
+import { CHANGED_IDS_BYTES_MAX } from "../../store/limits.ts";
 
 type Count<Subject> = readonly [
   path: string,
@@ -75,9 +77,16 @@ function* violationsOf(desired: DesiredState, next: DesiredState, namespaces: Na
     const spec = next.specs.get(id);
     if (spec !== undefined) yield* raised(SPEC_COUNTS, desired.specs.get(id), spec, id);
   }
+  yield* atMost(packedBytes(ids), "", "bytes of compressed ids in one change", { CHANGED_IDS_BYTES_MAX });
   const paths = [...ids, ...differing(desired.groups, next.groups)];
   for (const name of new Set(paths.flatMap((id) => namespaceOf(id, namespaces) ?? [])))
     yield* raised(NAMESPACE_COUNTS, contentsOf(desired, name), contentsOf(next, name), `namespace '${name}'`);
+}
+
+/** Does not compress what is small enough as it is. */
+function packedBytes(ids: readonly string[]): number {
+  const text = ids.join();
+  return text.length <= CHANGED_IDS_BYTES_MAX ? text.length : deflateRawSync(text).length;
 }
 
 function differing<Value>(

@@ -1,6 +1,5 @@
 // Compares a surviving task with a definition. A restart also creates a version, so an unknown version alone does not
 // mean that the definition has changed.
-import { labelValue } from "../../../../contract/image-labels.ts";
 import type { CommandInfo, TaskInfo } from "../../../../contract/types.ts";
 import { isDeepEqual } from "../../../../kernel/deep-equal.ts";
 import type { Survivor } from "../../../runtime/survivors.ts";
@@ -38,9 +37,7 @@ export function runsDefinition(spec: RunSpec, container: string, task: Survivor)
     // A custom executor has a generated command.
     (info.command === undefined || (isSameCommand(command, info.command) && hasVariables(info, variables))) &&
     isSameImage(image, task) &&
-    Object.entries(labels).every(
-      ([key, value]) => GENERATED_LABEL.test(key) || (labelValue(info, key) ?? value) === value,
-    ) &&
+    Object.entries(labels).every(([key, value]) => GENERATED_LABEL.test(key) || hasLabel(info, key, value)) &&
     hasAmount(info, "cpus", cpus) &&
     hasAmount(info, "mem", mem) &&
     resources.filter(({ disk }) => disk?.persistence !== undefined).length >= volumesOf(spec).length
@@ -64,6 +61,11 @@ function expectedOf({ kind, definition }: RunSpec, name: string): Expected | und
       ...container.resources,
     }
   );
+}
+
+/** A label that the task lacks may have been omitted at its launch. */
+function hasLabel({ labels }: TaskInfo, key: string, value: string): boolean {
+  return (labels?.labels?.findLast((label) => label.key === key)?.value ?? value) === value;
 }
 
 function isSameCommand(a: CommandInfo, b: CommandInfo): boolean {

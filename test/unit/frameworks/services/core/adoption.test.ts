@@ -43,7 +43,12 @@ async function restart(world: World): Promise<void> {
 }
 
 test("restarted instances replace those of the backup, with their ports", async () => {
-  const world = await running({ instances: 2, env: { A: "1" }, portDefinitions: [{ port: 0 }] });
+  const world = await running({
+    instances: 2,
+    env: { A: "1" },
+    labels: { team: "Shop" },
+    portDefinitions: [{ port: 0 }],
+  });
   const backup = new Map(world.store);
   await restart(world);
   const summary = () =>

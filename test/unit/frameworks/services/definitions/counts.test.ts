@@ -1,4 +1,5 @@
 // The counts and sizes that a request may put into definitions.
+import { createHash } from "node:crypto";
 import { expect, test } from "vitest";
 import { DEFAULT_WORKLOAD_POLICY } from "../../../../../src/access/workload-policy.ts";
 import { checkCounts } from "../../../../../src/frameworks/services/api/guards/counts.ts";
@@ -116,4 +117,12 @@ test("MEMBER_BODY_VALUES_MAX counts values, and not the text in strings", () => 
   expect(
     [0, 1].map((more) => hasMoreValues(list(MEMBER_BODY_VALUES_MAX + more), MEMBER_BODY_VALUES_MAX)),
   ).toEqual([false, true]);
+});
+
+test("a change whose deployment might not fit into a store value is refused (CHANGED_IDS_BYTES_MAX)", () => {
+  const group = (idOf: (at: number) => string) =>
+    putGroup({ apps: times(2_000, (at) => ({ id: idOf(at), cmd: "true" })) });
+  const random = (at: number) => createHash("sha512").update(`${at}`).digest("hex");
+  expect(outcomeOf(group(random))).toContain("CHANGED_IDS_BYTES_MAX");
+  expect(outcomeOf(group((at) => `${"long-name-".repeat(12)}${at}`))).toBe("accepted");
 });
