@@ -1,7 +1,8 @@
 // The recorded duration of each test file, which decides the order of a run and shows what CI can afford.
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
-import { join, relative } from "node:path";
+import { join, matchesGlob, relative } from "node:path";
 import { BaseSequencer, type Reporter, type TestModule, type TestSpecification } from "vitest/node";
+import { FULL_ONLY } from "./full-only.ts";
 import { secondsOf } from "./progress.ts";
 import { CONCURRENT_FILES } from "./workers.ts";
 
@@ -25,7 +26,13 @@ export class LongestFirst extends BaseSequencer {
     // Files that share a process stay together, because a file of another project replaces that process.
     const groupOf = ({ project: { config } }: TestSpecification) =>
       2 * config.sequence.groupOrder + Number(!config.isolate);
-    const sorted = (await super.sort(files)).toSorted((a, b) => seconds(b) - seconds(a));
+    // A failure that would stop CI shows early.
+    const isFullOnly = ({ moduleId }: TestSpecification) =>
+      FULL_ONLY.some((pattern) => matchesGlob(relative(ROOT, moduleId), pattern));
+    const late = new Set(files.filter(isFullOnly));
+    const sorted = (await super.sort(files)).toSorted(
+      (a, b) => Number(late.has(a)) - Number(late.has(b)) || seconds(b) - seconds(a),
+    );
     const inGroup = (group: number) => sorted.filter((file) => groupOf(file) === group);
     const groups = [...new Set(sorted.map(groupOf))].sort((a, b) => a - b);
     return groups.flatMap((group) => staggered(inGroup(group), seconds, CONCURRENT_FILES));
@@ -35,7 +42,6 @@ export class LongestFirst extends BaseSequencer {
 /**
  * Orders the files so that each long one starts about when the previous one ends. They have the largest clusters, and three of
  * those use two cores while they are idle, so their tests time out.
- * @param files longest first
  */
 export function staggered<File>(
   files: readonly File[],
