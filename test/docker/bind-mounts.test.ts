@@ -102,7 +102,7 @@ test("the secret is in no response, and on no master's disk", async () => {
   const forms = [PASSWORD, btoa(`${PASSWORD}\n`), btoa(btoa(`${PASSWORD}\n`)).slice(0, 24)];
   const patterns = forms.map((form) => `-e ${form}`).join(" ");
   expect(await run("docker inspect $(docker ps -aq) $(docker volume ls -q)")).not.toMatch(forms.join("|"));
-  for (const server of cluster.servers) {
+  for (const server of cluster.masters) {
     const find = (what: string) => server.run(`grep -rlaF ${what} /var/lib/tepui/master || true`);
     expect(await find("-e wiki-db-1")).not.toBe("");
     expect(await find(patterns)).toBe("");
