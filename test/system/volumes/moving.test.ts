@@ -1,5 +1,5 @@
 // Follows docs/guides/moving-volumes.md on a secured cluster: a real Postgres takes writes while its machine is drained.
-import { readFileSync } from "node:fs";
+import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import type { VolumeInfo } from "../../../src/contract/named-volumes.ts";
@@ -120,11 +120,17 @@ test("a drain whose move fails says why, and leaves the agent active", async () 
   await shop.run("docker run --rm -v large:/data busybox dd if=/dev/zero of=/data/file bs=1M count=8");
   const source = await hostOf("large");
   await asAdmin("tepui namespace update shop --max disk=4");
+  const refused = await shop.shell("tepui volume move large");
+  await asAdmin("tepui namespace update shop --max disk=none");
+  expect(refused).toMatchObject({ code: 1, stderr: expect.stringContaining("has reached its limit disk") });
+
+  const rsync = join(cluster.directory, "bin/rsync");
+  await cluster.workstation.write(rsync, "#!/bin/sh\necho broken rsync >&2; exit 23\n", 0o755);
   const drain = await cluster.workstation.shell(`tepui agents drain ${source}`, { env: cluster.admin });
-  expect(drain).toMatchObject({ code: 1, stderr: expect.stringContaining("its namespace's limit disk") });
+  rmSync(rsync);
+  expect(drain).toMatchObject({ code: 1, stderr: expect.stringContaining("broken rsync") });
   expect(await asAdmin("tepui agents list")).not.toMatch(/deactivated|drain/);
   await expect.poll(() => copiesOf("large"), POLL).toEqual([source]);
-  await asAdmin("tepui namespace update shop --max disk=none");
 });
 
 test("a container and a job run with volumes that were on two agents", async () => {
