@@ -6,6 +6,7 @@ import { partition } from "../../kernel/lists.ts";
 import { namespacesOfOwner } from "../../kernel/namespaced-names.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
 import { formatTimestamp } from "../../kernel/timestamps.ts";
+import { sizeDropText } from "../../kernel/volumes/backup-texts.ts";
 import { backupDueAt } from "../../state/backups/model.ts";
 import { isBuiltInPrincipal } from "../../state/built-in/principal.ts";
 import type { ClusterState } from "../../state/model.ts";
@@ -192,7 +193,7 @@ async function chooseBackup(
   context: ApiContext,
   request: PathRequest,
   volume: VolumeName,
-  { from = volume.name, at, id }: Readonly<Record<string, unknown>>,
+  { from = volume.name, at, id, replace }: Readonly<Record<string, unknown>>,
 ): Promise<Result<VolumeBackupInfo, Reply>> {
   if (
     !isString(from) ||
@@ -219,6 +220,11 @@ async function chooseBackup(
   const chosen = backups.findLast(
     (each) => each.at <= Number(at ?? Infinity) && (wanted?.startsWith(each.id) ?? true),
   );
+  const drop = findNamedVolume(state, source)?.backups?.drop;
+  if (chosen !== undefined && drop !== undefined && replace === true && (id ?? at) === undefined)
+    return err(
+      text(409, `${sizeDropText(source.name, drop)} To use the newest backup, pass --id ${chosen.id}.`),
+    );
   if (chosen !== undefined) return ok(chosen);
   const oldest = backups[0]?.at;
   const which =

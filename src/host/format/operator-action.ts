@@ -42,7 +42,7 @@ const ACTION_TEXTS: Readonly<Record<string, string>> = {
   VirtualAddressesReleased: "released virtual address",
   TokenCreated: "created token",
   NamespaceCreated: "created namespace",
-  NamespacePolicyChanged: "changed the workload policy of",
+  NamespacePolicyChanged: "changed the workload policy or the limits of",
   NamespaceDeleted: "deleted namespace",
   NamespaceMemberSet: "set a member of",
   NamespaceMemberRemoved: "removed a member of",

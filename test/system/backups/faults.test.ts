@@ -222,6 +222,7 @@ test("the backup from before a volume was emptied outlasts the retention", async
   await asAdmin("tepui volume repository --prune");
   expect(await listed()).toMatchObject([{ id: good }, { bytes: 0 }, { bytes: 0 }]);
   expect(await problems()).toContain("shrank");
+  await expect(run("tepui volume restore pgdata --replace")).rejects.toThrow(`so backup ${good} from before`);
   await expectWholeFrom(good, `--id ${good}`);
   await run("tepui volume backup pgdata --accept-size");
   expect(await problems()).not.toContain("shrank");

@@ -1,10 +1,10 @@
 // Advises on limits that would keep one team's mistake within that team. No finding is a failure.
 import { limitName, MAXIMUM_NAMES } from "../../../access/maxima.ts";
 import type { NamespaceInfo } from "../../../contract/namespace-listing.ts";
-import { type Finding, finding, listNames, orOk } from "../../../host/doctor/finding.ts";
+import { type Finding, finding, listNames, orOk, warnOfNames } from "../../../host/doctor/finding.ts";
 import { storeOvercommitment } from "../namespace/limit-notes.ts";
 
-type Limited = Pick<NamespaceInfo, "name" | "policy">;
+type Limited = Pick<NamespaceInfo, "name" | "policy" | "used">;
 
 const DISK_FLAG = "enforce-container-disk-quota";
 const NO_NAMESPACES = finding("limits", "warning", "the cluster has no namespaces", {
@@ -21,6 +21,7 @@ export function checkNamespaceLimits(
   const findings = [
     ...(namespaces.length === 0 ? [NO_NAMESPACES] : checkMissingLimits(namespaces)),
     ...(overcommitment === undefined ? [] : [finding("limits", "warning", overcommitment)]),
+    ...checkDiskUse(namespaces),
     ...checkDiskEnforcement(agentFlags),
   ];
   return orOk(findings, "limits", `all namespaces have limits (${namespaces.length})`);
@@ -37,6 +38,16 @@ function checkMissingLimits(namespaces: readonly Limited[]): readonly Finding[] 
       commands: names.map((name) => `tepui namespace update ${name} --max defaults`),
     }),
   ];
+}
+
+function checkDiskUse(namespaces: readonly Limited[]): readonly Finding[] {
+  const full = namespaces.filter(({ policy, used }) => (used?.disk ?? 0) > (policy.max?.disk ?? Infinity));
+  return warnOfNames(
+    "limits",
+    "namespaces that exceed their limit disk on an agent, which stops their tasks that write",
+    full.map(({ name }) => name),
+    "Delete their data there, or raise the limit with tepui namespace update NAME --max disk=MB.",
+  );
 }
 
 function checkDiskEnforcement(agentFlags: ReadonlyMap<string, string>): readonly Finding[] {

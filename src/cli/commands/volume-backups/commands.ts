@@ -198,6 +198,7 @@ async function restoreVolume(name: string, flags: RestoreFlags): Promise<void> {
         : `Restoring volume ${started.name} from backup ${backupId} on ${hostname}.`,
     );
   warnOfOldTask(started);
+  if (id === undefined && !cancel) warnOfDrop(started);
   if (started.isRepositoryDamaged && id === undefined && !cancel)
     printNotice(
       "The repository is damaged, so a newer backup may have been skipped: see tepui volume backups",
