@@ -95,7 +95,8 @@ function parseSize(size: string): number {
   return sizeMb;
 }
 
-/** 64 hexadecimal digits. */
+/** 64 hexadecimal digits. The first twelve are a container's hostname, and resolvers take a number for an IP address. */
 export function randomId(random: Random): string {
-  return Array.from({ length: 8 }, () => random.uint32().toString(16).padStart(8, "0")).join("");
+  const id = Array.from({ length: 8 }, () => random.uint32().toString(16).padStart(8, "0")).join("");
+  return /^\d{12}/.test(id) ? `a${id.slice(1)}` : id;
 }
