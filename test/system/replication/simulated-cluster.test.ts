@@ -107,10 +107,10 @@ test("wall clock jumps of hours or days cause no failure", async () => {
 async function firstFailure(
   make: (seed: string) => World,
   ignoredChecker: string | null = null,
-  first = 0,
+  { first = 0, seeds = 10 } = {},
 ): Promise<CheckFailure | null> {
-  for (let i = first; i < first + 10; i++) {
-    const { failure } = await make(`broken ${i % 10}`).run();
+  for (let i = first; i < first + seeds; i++) {
+    const { failure } = await make(`broken ${i}`).run();
     if (failure !== null && failure.checker !== ignoredChecker) return failure;
   }
   return null;
@@ -238,8 +238,10 @@ describe("the checkers", () => {
       };
       return at(world, 5, trustAll);
     };
-    expect((await firstFailure(make, null, 3))?.checker).toBe("linearizability");
-  }, 180_000);
+    // About one seed in fifteen exposes the bug, and any change of the log's timing changes which.
+    const failure = await firstFailure(make, null, { first: 14, seeds: 100 });
+    expect(failure?.checker).toBe("linearizability");
+  }, 900_000);
 
   test("detect weight updates that are acknowledged but not applied", async () => {
     const world = faultFreeWorld("weights", { weightsEveryMs: 200 });
