@@ -171,10 +171,12 @@ function selectAgent(state: ClusterState, { agentId, owner }: CreateVolume): Age
   let refusal: string | undefined;
   for (const agent of state.agents.values()) {
     const isActive = agent.connection.kind === "connected" && agent.deactivation === undefined;
-    if (!isActive || checkAgentSupport(agent) !== null || launchProblemOf(state, agent.id) !== null) continue;
+    if (!isActive || checkAgentSupport(agent) !== null) continue;
     const freeMb = freeDiskMb(state, agent);
     if (best !== undefined && freeMb <= best.freeMb) continue;
-    const error = checkVolumeCount(state, agent, owner, 1);
+    const problem = launchProblemOf(state, agent.id);
+    const error =
+      problem === null ? checkVolumeCount(state, agent, owner, 1) : `Agent ${agent.spec.hostname} ${problem}`;
     if (error === null) best = { agent, freeMb };
     else refusal = error;
   }

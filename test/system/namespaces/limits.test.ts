@@ -47,7 +47,7 @@ test("the streams and sessions of a removed member end, and those of others stay
   const logs = (sessions: readonly Daemon[]) => sessions.map((each) => each.log());
   const isOpen = expect.stringMatching(/^(?!.*^ended$).*(open|200 OK|SUBSCRIBED)/ms);
   await expect.poll(() => logs([...removed, ...kept]), POLL).toEqual(Array(6).fill(isOpen));
-  expect(await asAdmin("tepui tokens list")).toMatch(/ max .* admin$/m);
+  expect(await asAdmin("tepui tokens list")).toMatch(/ shop:max .* admin$/m);
   await asAdmin("tepui namespace remove-member shop max");
   await expect.poll(() => logs(removed), POLL).toEqual(Array(3).fill(expect.stringMatching(/^ended$/m)));
   expect(logs(kept)).toEqual(Array(3).fill(isOpen));
@@ -287,7 +287,8 @@ test("on full disks, the masters use their reserves and accept only deletions", 
   const reserves = await onServers("stat -c %s /var/lib/tepui/master/reserve");
   for (const bytes of reserves) expect(Number(bytes)).toBeLessThan(64 * 1024 * 1024);
   expect(await refusal("tepui run --image busybox --mem 16 -- true")).toContain("only deletions");
-  expect(await refusal("tepui volume create data")).toContain("only deletions");
+  // The agents share those disks, and may have noticed first.
+  expect(await refusal("tepui volume create data")).toMatch(/only deletions|cannot launch tasks/);
   const instance = () => shop.run("tepui exec idle -- sh -uc 'echo $MESOS_TASK_ID'");
   const killed = await instance();
   await shop.shell("tepui exec idle -- sh -c 'kill $(cat /pid)'");
