@@ -9,7 +9,7 @@ import type {
   RoleConstraints,
 } from "../allocator/index.ts";
 import type { AgentId, FrameworkId, RoleName } from "../kernel/ids.ts";
-import { agentsThatCannotLaunch } from "./health/launches.ts";
+import { agentsToAvoid } from "./health/launches.ts";
 import type { AgentSpec, ClusterState, Framework } from "./model.ts";
 import { holdsOf, lendingOf } from "./preemption/lending.ts";
 
@@ -22,7 +22,7 @@ export function allocateOptions(state: ClusterState, cache?: ConstraintCache): A
     ...state.policy,
     seed: `${state.clusterId}-O${state.minted.offers}`,
     outstanding: () => state.offers.values(),
-    ...(state.conditions.size === 0 ? {} : { reservedOnly: agentsThatCannotLaunch(state) }),
+    ...(state.conditions.size === 0 ? {} : { reservedOnly: agentsToAvoid(state) }),
     ...(state.preemption.active.size === 0 ? {} : { holds: holdsOf(state) }),
     ...(state.policy.preemption && state.allocator.quotas.size > 0 ? { lending: lendingOf(state) } : {}),
     requirements: {

@@ -18,7 +18,11 @@ export function launchProblemOf(state: Conditions, id: string): string | null {
   return condition === undefined ? null : `cannot launch tasks: ${condition.reason}`;
 }
 
-export function agentsThatCannotLaunch({ conditions }: Conditions): ReadonlySet<AgentId> {
+/** None if no other agent is active: a launch on a full disk may still succeed with the agent's reserve. */
+export function agentsToAvoid({ conditions, agents }: ClusterState): ReadonlySet<AgentId> {
   const found = [...conditions.values()].filter(({ type }) => type === "cannot-launch");
-  return new Set(found.map(({ id }) => asId<AgentId>(id)));
+  const ids = new Set(found.map(({ id }) => asId<AgentId>(id)));
+  for (const { id, connection, deactivation } of agents.values())
+    if (connection.kind === "connected" && deactivation === undefined && !ids.has(id)) return ids;
+  return new Set();
 }

@@ -82,7 +82,7 @@ export const errands: Errand[] = [
       assert.doesNotMatch(text, /backoff|hunter2|role/);
       await page.getByText("No changes yet").waitFor();
       assert.equal(await page.getByText("Warning").count(), 0);
-      // No agent has this much memory, so the deployment stays in progress.
+      // No agent has this much memory, so the check before the update refuses it.
       await replaceText(page, text.replace("mem: 32", "mem: 999999 # more"));
       await added(page, "mem: 999999");
       await site.as("kim", "tepui service update cart -e THEIRS=1 --force --detach");
@@ -96,10 +96,17 @@ export const errands: Errand[] = [
       await click(page, "Apply");
       await page.getByText("Apply failed: Failed to fetch").waitFor();
       await click(page, "Apply");
-      await page.getByText("0 of 1 instance up to date").waitFor();
-      await page.getByText("no agent has 976.6 GB of memory; the largest has 4 GB").waitFor();
+      await page
+        .getByText(/mem/)
+        .filter({ hasText: /Apply failed/ })
+        .first()
+        .waitFor();
+      await replaceText(page, (await textOf(page)).replace("999999", "48"));
+      await added(page, "mem: 48");
+      await click(page, "Apply");
+      await page.getByText("0.1 CPUs, 48 MB").waitFor();
       await page.getByRole("combobox", { name: "From" }).selectOption({ index: 2 });
-      await Promise.all([added(page, "THEIRS"), added(page, "mem: 999999")]);
+      await Promise.all([added(page, "THEIRS"), added(page, "mem: 48")]);
       await assertAccessible(page);
       await click(page, "Roll back");
       await confirm(page, "Roll back");

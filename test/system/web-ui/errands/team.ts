@@ -106,7 +106,7 @@ async function tokens(site: ErrandSite): Promise<void> {
   await page.getByLabel("Role").selectOption("viewer");
   await press(page, "Create token");
   const token = (await page.getByText(/^tepui_/).textContent()) ?? "";
-  await row(page, /bank:<i>x\w{8}bankviewerada.*in 90 days/).waitFor();
+  await row(page, /bank:<i>x\w{8}bankviewerbank:ada.*in 90 days/).waitFor();
   assert.doesNotMatch((await page.getByRole("table").textContent()) ?? "", /kim|ops/);
   await assertUsable(page);
 

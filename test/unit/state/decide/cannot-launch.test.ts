@@ -48,6 +48,17 @@ test("only its dynamic reservations are offered, so that their volumes can be de
     invalid: null,
   } as const;
   cluster.do({ kind: "operate", agentId, operation: { ...operation, resources } });
+  cluster.agent();
   setCondition(cluster, agentId, true);
-  expect(cluster.offer().resources).toEqual(resources);
+  cluster.allocate();
+  const offers = [...cluster.state.offers.values()].filter((offer) => offer.agentId === agentId);
+  expect(offers.map((offer) => offer.resources)).toEqual([resources]);
+});
+
+test("it is offered as the last resort if no other agent can launch", () => {
+  const cluster = new Cluster();
+  cluster.do({ kind: "raise-format", format: FORMAT_VERSION });
+  cluster.subscribe();
+  for (const id of [cluster.agent(), cluster.agent()]) setCondition(cluster, id, true);
+  expect(cluster.allocate()).toHaveLength(2);
 });
