@@ -154,7 +154,7 @@ test("errors name the missing role, the client's namespace or a similar service"
     ["viewer", "service scale web 2", /requires the role developer/],
     ["viewer", "logs web", /require the role developer/],
     ["viewer", "secret ls", /requires the role developer/],
-    ["developer", "service show /bank/api", /'developer' is a member only of namespace 'shop'\n$/],
+    ["developer", "service show /bank/api", /'shop:developer' is a member only of namespace 'shop'\n$/],
     ["developer", "service show Web", /did you mean \/shop\/web\?/],
     ["developer", "service run --name My_App -- true", /use lowercase letters/],
   ];
