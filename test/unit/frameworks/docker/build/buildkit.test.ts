@@ -188,7 +188,7 @@ test("a cache on an unavailable agent is replaced, and other volumes are left al
   const [a, b] = ["tepui-build-cache-aaaaaaaa", "tepui-build-cache-bbbbbbbb"];
   expect(await choose([volume(a, "available"), volume(b, "available", 1)])).toEqual([b, a]);
   expect(await choose([volume(a, "lost"), volume("tepui-build-cache-mine", "available")])).toEqual([
-    "tepui-build-cache-00000001",
+    "tepui-build-cache-a0000001",
     a,
   ]);
 });
