@@ -18,9 +18,14 @@ export function authorizeOwnFramework(
   const object = framework && frameworkAclObject(framework);
   const principal = (object === undefined ? client?.name : object.principal) ?? "";
   const { workloads } = object ?? {};
-  const roles = client?.tokenNamespace === undefined ? [] : (framework?.spec.roles ?? []);
+  const roles = client?.tokenNamespace === undefined || framework === undefined ? [] : rolesOf(framework);
   return gate.authorize(client, [
     { permission: "use_stores", object: { principal, ...(workloads && { workloads }) } },
     ...roles.map((role) => ({ permission: "register_frameworks" as const, object: { role, principal } })),
   ]);
+}
+
+/** A framework that has left all roles still has its tasks, and is in no namespace. */
+function rolesOf({ spec: { roles } }: Framework): readonly string[] {
+  return roles.length === 0 ? ["*"] : roles;
 }
