@@ -44,19 +44,19 @@ interface SetupFlags extends InstallFlags {
   readonly servicesPort?: number;
 }
 
+const SAVED_FIELDS = [
+  "masters",
+  "agents",
+  "region",
+  "preemption",
+  "agentReconnectTimeout",
+  "encryptNetwork",
+  "servicesPort",
+  "servicesSparePort",
+] as const;
+
 /** The contents of machines.json. */
-interface SavedPlan
-  extends Pick<
-    ClusterPlan,
-    | "masters"
-    | "agents"
-    | "region"
-    | "preemption"
-    | "agentReconnectTimeout"
-    | "encryptNetwork"
-    | "servicesPort"
-    | "servicesSparePort"
-  > {
+interface SavedPlan extends Pick<ClusterPlan, (typeof SAVED_FIELDS)[number]> {
   readonly install?: InstallOptions;
 }
 
@@ -265,29 +265,9 @@ function isTaken(port: number, masters: readonly Machine[], agents: readonly Mac
   return masters.some(({ address }) => taken.includes(formatAddress({ ...address, port })));
 }
 
-function savePlan(
-  dir: string,
-  {
-    masters,
-    agents,
-    region,
-    preemption,
-    agentReconnectTimeout,
-    encryptNetwork,
-    servicesPort,
-    servicesSparePort,
-  }: ClusterPlan,
-  install: InstallOptions,
-): Promise<void> {
-  const saved: SavedPlan = {
-    masters,
-    agents,
-    region,
-    preemption,
-    agentReconnectTimeout,
-    encryptNetwork,
-    servicesPort,
-    servicesSparePort,
+function savePlan(dir: string, plan: ClusterPlan, install: InstallOptions): Promise<void> {
+  const saved = {
+    ...Object.fromEntries(SAVED_FIELDS.map((field) => [field, plan[field]])),
     ...(Object.keys(install).length > 0 && { install }),
   };
   return write(dir, { "machines.json": `${JSON.stringify(saved, null, 2)}\n` });
