@@ -8,7 +8,6 @@ import { CONCURRENT_FILES } from "./workers.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
 const DURATIONS_FILE = join(import.meta.dirname, "durations.json");
-const NEW_FILE_SECONDS = 120;
 const LONG_FILE_SECONDS = 400;
 
 /** Seconds by path. Deleted files are omitted. */
@@ -22,14 +21,15 @@ export class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const durations = recordedDurations();
     const seconds = ({ moduleId }: TestSpecification) =>
-      durations[relative(ROOT, moduleId)] ?? NEW_FILE_SECONDS;
+      durations[relative(ROOT, moduleId)] ?? LONG_FILE_SECONDS;
     // Files that share a process stay together, because a file of another project replaces that process.
     const groupOf = ({ project: { config } }: TestSpecification) =>
       2 * config.sequence.groupOrder + Number(!config.isolate);
-    // A failure that would stop CI shows early.
+    // A failure that would stop CI shows early, and so does that of a file which has never passed.
     const isFullOnly = ({ moduleId }: TestSpecification) =>
       FULL_ONLY.some((pattern) => matchesGlob(relative(ROOT, moduleId), pattern));
-    const late = new Set(files.filter(isFullOnly));
+    const isRecorded = ({ moduleId }: TestSpecification) => relative(ROOT, moduleId) in durations;
+    const late = new Set(files.filter((file) => isFullOnly(file) && isRecorded(file)));
     const sorted = (await super.sort(files)).toSorted(
       (a, b) => Number(late.has(a)) - Number(late.has(b)) || seconds(b) - seconds(a),
     );

@@ -263,7 +263,8 @@ test("adds GPUs to a running container and removes released ones", async () => {
   const script = [
     "ls /dev/gpu*; echo $DRIVER; mknod own c 1 5 2>/dev/null || echo cannot make one",
     "until [ -e /dev/gpu1 ]; do sleep 0.05; done; head -c 3 /dev/gpu1 | wc -c",
-    "while [ -e /dev/gpu0 ]; do sleep 0.05; done; ls /dev/gpu*",
+    // The container must outlive the update, which enters its root directory.
+    "until [ -e updated ]; do sleep 0.05; done; ls /dev/gpu*",
   ];
   const spec = await specOf({ value: script.join("\n") }, mesos());
   const having = (...devices: readonly string[]): ContainerSpec => ({
@@ -275,6 +276,7 @@ test("adds GPUs to a running container and removes released ones", async () => {
   await eventually(async () => (await output()).includes("cannot make one"));
   await watched.runtime.updateGpus?.(having(...names), pid);
   await watched.runtime.updateGpus?.(having(...names.slice(1)), pid);
+  await writeFile(join(spec.sandbox, "updated"), "");
   await watched.exitOf(spec.id);
   await watched.runtime.remove(spec.id);
   expect((await output()).split("\n")).toEqual(["/dev/gpu0", "550", "cannot make one", "3", "/dev/gpu1", ""]);
