@@ -2,6 +2,7 @@
 // apply to every build. The namespace's other containers can reach its port, so it accepts only the engine's certificate.
 import { once } from "node:events";
 import { connect as connectTls, createSecureContext } from "node:tls";
+import { HIDE_PROCESSES_VARIABLE } from "../../../contract/container-options/types.ts";
 import { createCa, issueCertificate } from "../../../http/ca.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { createBuilderContainer, removeBuilder } from "../build/builder.ts";
@@ -47,7 +48,7 @@ export async function startDaemon(engine: Engine, caller: Caller, image: string)
     container: { id },
   } = await createBuilderContainer(engine, caller, image, {
     Cmd: ["-c", BUILDER_SCRIPT],
-    Env: variables,
+    Env: [...variables, HIDE_PROCESSES_VARIABLE],
     HostConfig: { Binds: [`${volume}:${CACHE_DIRECTORY}`] },
   });
   const dial = createDialer(engine.agentClient, clock);

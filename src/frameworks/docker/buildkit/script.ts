@@ -1,8 +1,23 @@
 // The script that runs buildkitd in a container with no more than the default capabilities. It needs a shell, unshare,
-// mkfifo and runc. The official rootless image would need an unmasked /proc or setuid programs, and maps only 65,536 ids.
+// mkfifo, sed and runc. The official rootless image would need an unmasked /proc or setuid programs, and maps only 65,536 ids.
 
 export const CACHE_DIRECTORY = "/var/lib/buildkit";
 export const BUILDER_PORT = 1234;
+
+/** Each id maps to itself, but not the last, since BuildKit takes a complete map for the host's. */
+const MAPPED_IDS = 4_294_967_294;
+const ID_MAP = `[{"containerID":0,"hostID":0,"size":${MAPPED_IDS}}]`;
+
+/**
+ * A sed script that gives a step its own user namespace. All steps share /proc, where a process of the same user
+ * namespace could read another's secrets and SSH socket through `root` and `environ`. HIDE_PROCESSES_VARIABLE also hides
+ * the arguments. With SYS_PTRACE, which applies only within the step, root still sees the step's other users' processes.
+ * Quotes inside JSON strings are escaped, so no command or variable matches.
+ */
+const ISOLATE_STEP = [
+  `s/"namespaces":\\[/"uidMappings":${ID_MAP},"gidMappings":${ID_MAP},&{"type":"user"},/`,
+  ...["bounding", "effective", "permitted"].map((set) => `s/"${set}":\\[/&"CAP_SYS_PTRACE",/`),
+].join("; ");
 
 /**
  * The seccomp profile denies keyrings. A step cannot have its own PID namespace, because the masked paths of the
@@ -19,6 +34,8 @@ for word; do
   previous=$word
 done
 [ "$command" = run ] || exec "$runc" "$@"
+sed -i '${ISOLATE_STEP}' "$bundle/config.json" && grep -q '{"type":"user"}' "$bundle/config.json" ||
+  { echo "cannot give the step its own user namespace" >&2; exit 1; }
 sweep() { for process in /proc/[0-9]*; do [ ! $process/root -ef "$bundle/rootfs" ] || kill -9 \${process#/proc/}; done; }
 while sleep 1; do [ ! -s /run/tepui/$$.pid ] || [ -e /proc/$(cat /run/tepui/$$.pid) ] || sweep; done > /dev/null 2>&1 &
 "$runc" "$@"; code=$?
@@ -33,9 +50,8 @@ const FLAGS = [
 ].join(" ");
 
 /**
- * Only a process outside the new user namespace can map more than one id. Each id maps to itself, but not the last,
- * since BuildKit takes a complete map for the host's. The inner shell stays, to reap orphans. Unless name servers are
- * configured, BuildKit replaces one on loopback with Google's.
+ * Only a process outside the new user namespace can map more than one id. The inner shell stays, to reap orphans.
+ * Unless name servers are configured, BuildKit replaces one on loopback with Google's.
  */
 export const BUILDER_SCRIPT = `exec 2>&1
 set -e
@@ -49,5 +65,5 @@ grep -qs '^\\[dns]' /etc/buildkit/buildkitd.toml || {
   printf '\\n[dns]\\nnameservers = [%s]\\n' "$(sed -n 's/^nameserver *\\([^ ]*\\).*/"\\1",/p' /etc/resolv.conf)" >> /etc/buildkit/buildkitd.toml
 }
 chmod +x runc; mkfifo unshared mapped
-(set +e; read line < unshared; for ids in uid gid; do echo 0 0 4294967294 > /proc/$$/\${ids}_map; done; echo > mapped) &
+(set +e; read line < unshared; for ids in uid gid; do echo 0 0 ${MAPPED_IDS} > /proc/$$/\${ids}_map; done; echo > mapped) &
 exec unshare -U sh -c 'echo > unshared; read line < mapped; unshare -m buildkitd ${FLAGS}; exit $?'`;

@@ -4,7 +4,7 @@
 
 import { capabilitiesOf } from "../../../../contract/container-options/capabilities.ts";
 import type { JoinedNetwork } from "../../../../contract/container-options/network-types.ts";
-import type { LinuxOptions } from "../../../../contract/container-options/types.ts";
+import { HIDE_PROCESSES_VARIABLE, type LinuxOptions } from "../../../../contract/container-options/types.ts";
 import type { ContainerLimits, TerminalSize, VolumeMount } from "../../../runtime.ts";
 import type { Account } from "../../accounts.ts";
 import { cpuQuotaUs, cpuShares, cpuWeight } from "../../cgroups/settings.ts";
@@ -193,7 +193,10 @@ function mountsOf(options: OciOptions): readonly OciMount[] {
 
 const STRICT = ["nosuid", "noexec", "nodev"];
 
-function systemMounts({ linux, ipc }: OciOptions): readonly OciMount[] {
+/** The members of `gid` see all processes. Its default is root's group, and the image builder does not map this one. */
+const HIDDEN_PROCESSES = ["hidepid=2", "gid=4294967294"];
+
+function systemMounts({ linux, ipc, env }: OciOptions): readonly OciMount[] {
   const mount = (destination: string, type: string, source: string, options: readonly string[]) => ({
     destination,
     type,
@@ -204,7 +207,12 @@ function systemMounts({ linux, ipc }: OciOptions): readonly OciMount[] {
   const shared = ["/dev/shm", "/dev/mqueue"].map((path) => mount(path, "bind", path, ["rbind", "rw"]));
   const size = `size=${linux.shmBytes ?? SHM_BYTES}`;
   return [
-    mount("/proc", "proc", "proc", STRICT),
+    mount(
+      "/proc",
+      "proc",
+      "proc",
+      env.includes(HIDE_PROCESSES_VARIABLE) ? [...STRICT, ...HIDDEN_PROCESSES] : STRICT,
+    ),
     mount("/dev", "tmpfs", "tmpfs", ["nosuid", "strictatime", "mode=755", "size=65536k"]),
     mount("/dev/pts", "devpts", "devpts", [
       "nosuid",
