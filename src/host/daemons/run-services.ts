@@ -37,7 +37,10 @@ import { Gate } from "../../frameworks/shared/auth/gate.ts";
 import { createMasterAuthorizer } from "../../frameworks/shared/auth/master-authorizer.ts";
 import { NamespaceCache } from "../../frameworks/shared/caches/namespace-cache.ts";
 import { SecretCache } from "../../frameworks/shared/caches/secret-cache.ts";
-import { PUBLISHED_PORTS_DEFAULT } from "../../frameworks/shared/definitions/published-ports.ts";
+import {
+  LOAD_BALANCER_PORTS_DEFAULT,
+  PUBLISHED_PORTS_DEFAULT,
+} from "../../frameworks/shared/definitions/published-ports.ts";
 import type { PortRange } from "../../frameworks/shared/placement/port-ranges.ts";
 import { SERVICES_STORE } from "../../frameworks/shared/tasks/secrets.ts";
 import { trustFromEnvironment, withoutCertificate } from "../../http/client.ts";
@@ -105,7 +108,7 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
     random,
     logger,
     gateway: () => address,
-    publishedPorts,
+    publishedPorts: config.publishedPorts ?? LOAD_BALANCER_PORTS_DEFAULT,
     ownPorts: () => [
       config.docker?.port ?? 0,
       ...[address, ...masters].map((each) => Number(each.split(":").at(-1))),

@@ -4,6 +4,7 @@ import { parsePortRanges } from "../../../frameworks/docker/ports/ranges.ts";
 import { defaultSettings, type Feature } from "../../../frameworks/services/definitions/index.ts";
 import {
   formatPortRanges,
+  LOAD_BALANCER_PORTS_DEFAULT,
   PUBLISHED_PORTS_DEFAULT,
 } from "../../../frameworks/shared/definitions/published-ports.ts";
 import type { PortRange } from "../../../frameworks/shared/placement/port-ranges.ts";
@@ -73,7 +74,7 @@ export const settings: readonly Setting[] = [
     flags: "--docker-published-ports <ranges>",
     description: "the host ports that Docker's clients and Kubernetes' load balancers may publish, or `none`",
     parse: parsePublishedPorts,
-    defaultText: formatPortRanges(PUBLISHED_PORTS_DEFAULT),
+    defaultText: `${formatPortRanges(PUBLISHED_PORTS_DEFAULT)}; for load balancers ${formatPortRanges(LOAD_BALANCER_PORTS_DEFAULT)}`,
   },
   {
     flags: "--docker-socket <path>",
@@ -196,6 +197,6 @@ function parsePublishedPorts(text: string): readonly PortRange[] {
   const ranges = parsePortRanges(text);
   if (ranges !== undefined) return ranges;
   throw new InvalidArgumentError(
-    `It must be ports and ranges such as ${formatPortRanges(PUBLISHED_PORTS_DEFAULT)}, or none.`,
+    `It must be ports and ranges such as ${formatPortRanges(LOAD_BALANCER_PORTS_DEFAULT)}, or none.`,
   );
 }

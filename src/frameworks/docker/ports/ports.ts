@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from "node:util";
 import { errorMessage, hasCode } from "../../../kernel/errors.ts";
 import type { WorkloadClaims } from "../../runtime/claim-registry.ts";
 import type { Claims } from "../../runtime/claims.ts";
-import { refusalOf } from "../../shared/definitions/published-ports.ts";
+import { publishablePorts, refusalOf } from "../../shared/definitions/published-ports.ts";
 import type { PortRange } from "../../shared/placement/port-ranges.ts";
 import type { EngineBase, PortBackend, Ports, Table } from "../engine.ts";
 import { EngineError } from "../http/errors.ts";
@@ -12,6 +12,9 @@ import type { PortForwarder } from "./forwarder.ts";
 import { DYNAMIC_PORT_ATTEMPTS_MAX, NAMESPACE_PUBLISHED_PORTS_MAX } from "./limits.ts";
 import { addressOf, type HostPort, overlap, PORTS_TABLE, type PortRecord, recordKeyOf } from "./model.ts";
 import { dynamicRanges, type PortPolicy } from "./policy.ts";
+
+/** Keeps the error short. */
+const REFUSED_PORTS_LISTED_MAX = 5;
 
 export interface Publishing extends PortPolicy {
   readonly forwarder: PortForwarder;
@@ -70,6 +73,7 @@ export class PublishedPorts implements Ports {
   ): Promise<readonly PublishedPort[]> {
     if (requests.length === 0) return await this.release(namespace, owner).then(() => []);
     const own = await this.#publishing.ownPorts();
+    assertPublishable(requests, this.#publishing.allowed, own);
     const taken: (readonly WorkloadClaims[])[] = [];
     const claim = (ports: readonly number[]) => {
       const claims = [claimsOf({ namespace, owner }, ports)];
@@ -169,7 +173,10 @@ export class PublishedPorts implements Ports {
 
   async #choose(request: PublishedPort, allocation: Allocation): Promise<PublishedPort> {
     const { lastHostPort: _, ...wanted } = request;
-    let failure = new EngineError(500, `Bind for ${addressOf(request)} failed: all ports are allocated`);
+    let failure = new EngineError(
+      500,
+      `Bind for ${addressOf(request)} failed: all ports are allocated. Choose other host ports`,
+    );
     let attempts = 0;
     for (const hostPort of this.#candidates(request, allocation.previous)) {
       const port = { ...wanted, hostPort };
@@ -205,7 +212,10 @@ export class PublishedPorts implements Ports {
       .get(port.hostPort)
       ?.some(({ protocol, hostIp }) => protocol === port.protocol && overlap(hostIp, port.hostIp));
     return isTaken
-      ? new EngineError(500, `Bind for ${addressOf(port)} failed: port is already allocated`)
+      ? new EngineError(
+          500,
+          `Bind for ${addressOf(port)} failed: port is already allocated. Choose another host port`,
+        )
       : null;
   }
 
@@ -222,6 +232,24 @@ export class PublishedPorts implements Ports {
     // A random start keeps a client of an earlier container from reaching the next one.
     for (const range of ranges) yield* rotate(range, hostPort === 0 ? this.#engine.random.uint32() : 0);
   }
+}
+
+/** Names all requests for which no port is allowed. */
+function assertPublishable(
+  requests: readonly PublishedPort[],
+  allowed: readonly PortRange[],
+  own: readonly number[],
+): void {
+  const publishable = publishablePorts(allowed, own);
+  const messages = requests
+    .filter(({ hostPort, lastHostPort = hostPort }) =>
+      hostPort === 0
+        ? allowed.length === 0
+        : !publishable.some(({ begin, end }) => begin <= lastHostPort && end >= hostPort),
+    )
+    .slice(0, REFUSED_PORTS_LISTED_MAX)
+    .map((port) => `Bind for ${addressOf(port)} failed: ${refusalOf(port.hostPort, allowed, own)}`);
+  if (messages.length > 0) throw new EngineError(403, [...new Set(messages)].join(". "));
 }
 
 function claimsOf(
@@ -242,8 +270,8 @@ function* rotate({ begin, end }: PortRange, offset: number): Generator<number> {
 }
 
 const LISTEN_ERRORS = {
-  EADDRINUSE: "address already in use",
-  EADDRNOTAVAIL: "cannot assign requested address",
+  EADDRINUSE: "address already in use. A program on the API's machine has it: choose another host port",
+  EADDRNOTAVAIL: "cannot assign requested address. Omit the address, or use one of the API's machine",
   EACCES: "permission denied: the services process needs the capability CAP_NET_BIND_SERVICE",
 };
 

@@ -17,6 +17,10 @@ import { parsePortRanges } from "../../../../src/frameworks/docker/ports/ranges.
 import { openTables } from "../../../../src/frameworks/docker/state/tables.ts";
 import { followPortClaims } from "../../../../src/frameworks/runtime/claims.ts";
 import { AgentClient } from "../../../../src/frameworks/sdk/agent/client.ts";
+import {
+  PUBLISHED_PORTS_DEFAULT,
+  refusalOf,
+} from "../../../../src/frameworks/shared/definitions/published-ports.ts";
 import { SparePort } from "../../../../src/host/net/spare-port.ts";
 import { nodeClock } from "../../../../src/host/node/clock.ts";
 import { nodeRandom } from "../../../../src/host/node/random.ts";
@@ -163,7 +167,7 @@ test("a port is refused if it is taken, Tepui's own or not allowed, and a failed
       .reserve("shop", "web", [request({ hostPort: free }), request(more)])
       .catch(({ message }) => message);
   expect(await refusal({ hostPort: taken, hostIp: "" })).toBe(
-    `Bind for 0.0.0.0:${taken} failed: port is already allocated`,
+    `Bind for 0.0.0.0:${taken} failed: port is already allocated. Choose another host port`,
   );
   expect(await refusal({ hostPort: inUse })).toContain("address already in use");
   for (const hostPort of [OWN_PORT, 5050]) expect(await refusal({ hostPort })).toContain("Tepui itself");
@@ -173,8 +177,24 @@ test("a port is refused if it is taken, Tepui's own or not allowed, and a failed
   expect(await reserve(ports, "shop", { hostPort: taken, lastHostPort: 65_535 })).toBeGreaterThan(taken);
 });
 
+test("by default, only the ports of a machine's own daemons need an operator", () => {
+  const isRefused = (port: number) => refusalOf(port, PUBLISHED_PORTS_DEFAULT, []) !== null;
+  expect([81, 389, 445, 587, 888, 993].filter(isRefused)).toEqual([]);
+  expect([22, 25, 53, 68, 111, 123, 546].filter((port) => !isRefused(port))).toEqual([]);
+});
+
+test("one error names every port that is not allowed, with its cause and a remedy", async () => {
+  const ports = await startProcess(new MemoryStore()).lead();
+  const requests = [request({ hostPort: 5050 }), request({ hostPort: 22, lastHostPort: 23 })];
+  await expect(ports.reserve("shop", "web", requests)).rejects.toThrow(
+    /:5050 failed: .* masters' API. Choose another host port, such as 15050. .*:22 failed: .* such as 10022, or ask a cluster operator/,
+  );
+  const closed = await startProcess(new MemoryStore()).lead("none");
+  await expect(closed.reserve("shop", "web", [request()])).rejects.toThrow("allows no ports. Ask");
+});
+
 test("a namespace has at most NAMESPACE_PUBLISHED_PORTS_MAX ports", async () => {
-  const ports = await startProcess(new MemoryStore()).lead("none");
+  const ports = await startProcess(new MemoryStore()).lead(String(OWN_PORT));
   const reserveMany = (length: number) =>
     ports.reserve(
       "shop",

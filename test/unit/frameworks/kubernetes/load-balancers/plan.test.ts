@@ -13,6 +13,7 @@ import {
   place,
 } from "../../../../../src/frameworks/kubernetes/load-balancers/plan.ts";
 import {
+  LOAD_BALANCER_PORTS_DEFAULT,
   PUBLISHED_PORTS_DEFAULT,
   publishablePorts,
   refusalOf,
@@ -54,7 +55,7 @@ test.each([
   [80, "SCTP", "only TCP and UDP"],
 ])("port %i/%s is refused", (port, protocol, message) => {
   const rules = {
-    allowed: PUBLISHED_PORTS_DEFAULT,
+    allowed: LOAD_BALANCER_PORTS_DEFAULT,
     own: [6000],
     nodePorts: [{ begin: 30_000, end: 30_999 }],
   };
