@@ -15,7 +15,7 @@ export const FULL_ONLY: readonly string[] = [
   "test/unit/state/decide/entry-limits.test.ts",
   "test/unit/state/{no-starvation,preemption/failures,wall-clock}.property.test.ts",
 
-  "test/docker/{buildkit,differential,networks,project,restore,socket,storage,up-older-runs}.test.ts",
+  "test/docker/{buildkit,differential,networks,project,restore,shared-namespace,socket,storage,up-older-runs}.test.ts",
   "test/kubernetes/{add-ons,backed-up-claims,failures,moved-claims,network-policy,node,nodes}.test.ts",
   "test/kubernetes/{restore,shop,store-and-access,up,up-restart,workloads}.test.ts",
   "test/system/{application,cloud,java,limits,load,network}/**",

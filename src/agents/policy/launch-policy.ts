@@ -9,7 +9,12 @@ import type { Resource } from "../../contract/types.ts";
 import { checkContainer, checkMounts, checkUris } from "../../contract/workload-policy/check-container.ts";
 import { checkExecutorLabels } from "../../contract/workload-policy/check-task.ts";
 import { needsPrivileged } from "../../contract/workload-policy/linux-options.ts";
-import { type Denial, type NamespacePolicy, violation } from "../../contract/workload-policy/violation.ts";
+import {
+  allDenials,
+  type Denial,
+  type NamespacePolicy,
+  violationOf,
+} from "../../contract/workload-policy/violation.ts";
 import { type ContainerRecord, kindOf } from "../checkpoints/records.ts";
 import type { LaunchPolicy } from "../runtime.ts";
 import { NESTED_SANDBOXES } from "../sandboxes/layout.ts";
@@ -46,14 +51,15 @@ export function launchPolicy(core: Core, container: ContainerRecord): { readonly
   // A command inside a plain process that keeps the user has no access that the process lacks.
   if (spec.inside !== undefined && spec.image === undefined && spec.user === parent?.spec.user) return {};
   const mounts = requestedMounts(core, container);
-  const denial =
-    checkUris(namespace.policy, uris) ??
-    (spec.inside === undefined ? checkRecord(core, namespace, container) : checkExec(namespace, container));
+  const denials = allDenials(
+    checkUris(namespace.policy, uris),
+    spec.inside === undefined ? checkRecord(core, namespace, container) : checkExec(namespace, container),
+  );
   const paths = [spec.image, ...mounts.map(hostPathOf)];
   return {
     policy: {
       namespace,
-      violation: denial === null ? null : violation(namespace.name, denial).message,
+      violation: violationOf(namespace.name, denials)?.message ?? null,
       hostPaths: paths.filter((path) => path !== undefined).filter(isArchivePath),
       clusterRanges: core.clusterRanges,
     },
@@ -69,20 +75,20 @@ function hostPathOf(mount: Mount): string | undefined {
   return mount.kind === "image" ? mount.image : undefined;
 }
 
-function checkRecord(core: Core, { policy }: NamespacePolicy, container: ContainerRecord): Denial | null {
+function checkRecord(core: Core, { policy }: NamespacePolicy, container: ContainerRecord): readonly Denial[] {
   const { spec } = container;
   const mounts = requestedMounts(core, container);
   if (kindOf(container) === "pod")
-    return checkMounts(policy, mounts) ?? checkSandboxAccess(core, policy, container);
+    return allDenials(checkMounts(policy, mounts), checkSandboxAccess(core, policy, container));
   // The master decides which networks and host ports a task may use, and it does not see this container.
   const hasOwnNetwork = spec.network?.owner === undefined && (spec.network?.networks.length ?? 0) > 0;
-  if (kindOf(container) === "nested" && hasOwnNetwork && !policy.hostNetwork) {
-    return { rule: "host-network", what: "a nested container with its own network" };
-  }
-  return (
-    checkExecutorLabels(policy, container.executor) ??
-    checkContainer(policy, { ...spec, mounts }) ??
-    checkSandboxAccess(core, policy, container)
+  return allDenials(
+    kindOf(container) === "nested" && hasOwnNetwork && !policy.hostNetwork
+      ? { rule: "host-network", what: "a nested container with its own network" }
+      : null,
+    checkExecutorLabels(policy, container.executor),
+    checkContainer(policy, { ...spec, mounts }),
+    checkSandboxAccess(core, policy, container),
   );
 }
 
@@ -150,10 +156,15 @@ export function denyMemberEntry(
   const namespace = policyOf(core, parent);
   const applied = namespace ?? { name: "", policy: DEFAULT_WORKLOAD_POLICY };
   const entered = lineage(core, parent).find(({ spec }) => spec.inside === undefined) ?? parent;
-  const denial =
-    checkRecord(core, applied, entered) ?? (command === undefined ? null : checkExec(applied, command));
-  if (denial === null) return null;
+  const violation = violationOf(
+    applied.name,
+    allDenials(
+      checkRecord(core, applied, entered),
+      command === undefined ? null : checkExec(applied, command),
+    ),
+  );
+  if (violation === null) return null;
   return namespace === undefined
-    ? `The task's role belongs to no namespace, and the task has access to the host (rule ${denial.rule})`
-    : violation(namespace.name, denial).message;
+    ? `The task's role belongs to no namespace, and the task has access to the host (rule ${violation.rule})`
+    : violation.message;
 }

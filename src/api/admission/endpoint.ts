@@ -8,6 +8,7 @@ import { encodedTaskInfo } from "../../contract/codec/encoded.ts";
 import { messageTypes } from "../../contract/message-types.ts";
 import type { TaskInfo } from "../../contract/types.ts";
 import { checkTaskPolicy } from "../../contract/workload-policy/check-task.ts";
+import { mergeViolations } from "../../contract/workload-policy/violation.ts";
 import { type AgentId, asId, type FrameworkId, type RoleName, type TaskId } from "../../kernel/ids.ts";
 import { type Replacement, selectReplacementAgent } from "../../state/admission/replacement.ts";
 import type { PlannedTask } from "../../state/admission/tasks.ts";
@@ -110,6 +111,6 @@ function authorizeTasks(
 function findViolation(state: ClusterState, { spec }: Framework, { role, infos }: Query): string | undefined {
   const namespace = state.namespaces.get(namespaceNameOf(role));
   if (namespace === undefined) return undefined;
-  return infos.flatMap((info) => checkTaskPolicy(namespace, info, info.executor, spec.user) ?? [])[0]
-    ?.message;
+  const violations = infos.map((info) => checkTaskPolicy(namespace, info, info.executor, spec.user));
+  return mergeViolations(namespace.name, violations)?.message;
 }

@@ -3,6 +3,7 @@ import { namespaceNameOf } from "../../access/namespaces.ts";
 import type { ExecutorInfo, TaskInfo } from "../../contract/types.ts";
 import { checkTaskPolicy } from "../../contract/workload-policy/check-task.ts";
 import { checkHostPorts } from "../../contract/workload-policy/host-ports.ts";
+import { mergeViolations } from "../../contract/workload-policy/violation.ts";
 import type { AgentId } from "../../kernel/ids.ts";
 import type { Accept } from "../../state/commands.ts";
 import { agentOf } from "../../state/lookups.ts";
@@ -42,11 +43,8 @@ export function policyCheckFor(
   return {
     namespace: name,
     check(tasks, executor) {
-      for (const task of tasks) {
-        const violation = checkTaskPolicy(namespace, task, executor, user);
-        if (violation !== null) return violation.message;
-      }
-      return checkHostPorts(namespace, tasks, executor)?.message ?? null;
+      const ofTasks = tasks.map((task) => checkTaskPolicy(namespace, task, executor, user));
+      return mergeViolations(name, [...ofTasks, checkHostPorts(namespace, tasks, executor)])?.message ?? null;
     },
   };
 }

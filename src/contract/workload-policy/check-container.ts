@@ -8,7 +8,7 @@ import type { CommandInfoURI } from "../types.ts";
 import { checkHostPath } from "./host-paths.ts";
 import { checkImage } from "./images.ts";
 import { checkLinuxOptions, needsPrivileged } from "./linux-options.ts";
-import type { Denial } from "./violation.ts";
+import { allDenials, type Denial } from "./violation.ts";
 
 export interface Workload {
   /** Undefined for a plain process. */
@@ -21,17 +21,15 @@ export interface Workload {
   readonly linux?: LinuxOptions;
 }
 
-export function checkContainer(policy: WorkloadPolicy, workload: Workload): Denial | null {
+export function checkContainer(policy: WorkloadPolicy, workload: Workload): readonly Denial[] {
   const { image, user, network, mounts = [], linux = {} } = workload;
-  return (
-    (image === undefined ? checkPlainProcess(policy) : checkImage(policy, image)) ??
+  return allDenials(
+    image === undefined ? checkPlainProcess(policy) : checkImage(policy, image),
     // A plain process already shares the host's namespaces and devices.
-    (image === undefined ? null : checkLinuxOptions(linux, policy, network === undefined)) ??
-    checkMounts(policy, mounts) ??
-    (isRoot(user) || (image === undefined && namesGroup(user))
-      ? checkRoot(policy, image !== undefined)
-      : null) ??
-    (network === undefined && !policy.hostNetwork ? HOST_NETWORK : null)
+    image === undefined ? null : checkLinuxOptions(linux, policy, network === undefined),
+    checkMounts(policy, mounts),
+    isRoot(user) || (image === undefined && namesGroup(user)) ? checkRoot(policy, image !== undefined) : null,
+    network === undefined && !policy.hostNetwork ? HOST_NETWORK : null,
   );
 }
 
@@ -68,15 +66,15 @@ export function checkRoot({ root }: WorkloadPolicy, hasImage: boolean): Denial |
     : { ...denial, what: "plain processes that run as root", value: "all" };
 }
 
-export function checkMounts(policy: WorkloadPolicy, mounts: readonly Mount[]): Denial | null {
-  return firstDenial(mounts, (mount) => {
+export function checkMounts(policy: WorkloadPolicy, mounts: readonly Mount[]): readonly Denial[] {
+  return checkEach(mounts, (mount) => {
     if (mount.kind === "image") return checkImage(policy, mount.image);
     if (mount.kind === "storage") return checkStorage(policy, mount.storage);
     if (mount.kind === "docker-socket") return policy.dockerSocket === true ? null : DOCKER_SOCKET;
     if (mount.kind !== "host") return null;
-    return (
-      checkHostPath(policy, "mounting the host path", mount.source) ??
-      needsPrivileged(policy, mount.propagation === "shared", "mount propagation to the host")
+    return allDenials(
+      checkHostPath(policy, "mounting the host path", mount.source),
+      needsPrivileged(policy, mount.propagation === "shared", "mount propagation to the host"),
     );
   });
 }
@@ -93,17 +91,16 @@ function checkStorage(policy: WorkloadPolicy, { type, device, server }: Storage)
   return { rule: "shared-storage", what, value };
 }
 
-export function checkUris(policy: WorkloadPolicy, uris: readonly CommandInfoURI[] = []): Denial | null {
-  return firstDenial(uris, ({ value }) => {
+export function checkUris(policy: WorkloadPolicy, uris: readonly CommandInfoURI[] = []): readonly Denial[] {
+  return checkEach(uris, ({ value }) => {
     const path = localPath(value);
     return path === undefined ? null : checkHostPath(policy, "fetching the host path", path);
   });
 }
 
-export function firstDenial<T>(items: readonly T[], check: (item: T) => Denial | null): Denial | null {
-  for (const item of items) {
-    const denial = check(item);
-    if (denial !== null) return denial;
-  }
-  return null;
+export function checkEach<T>(
+  items: readonly T[],
+  check: (item: T) => Denial | null | readonly Denial[],
+): readonly Denial[] {
+  return items.flatMap((item) => check(item) ?? []);
 }

@@ -8,11 +8,17 @@ import { parseNetworkSpec } from "../container-options/network-spec.ts";
 import type { NetworkSpec } from "../container-options/network-types.ts";
 import { parseExecutorLabels } from "../executor-labels.ts";
 import type { ContainerInfo, ExecutorInfo, TaskInfo } from "../types.ts";
-import { checkContainer, checkMounts, checkUris, firstDenial } from "./check-container.ts";
+import { checkContainer, checkEach, checkMounts, checkUris } from "./check-container.ts";
 import { checkImage } from "./images.ts";
 import { needsPrivileged } from "./linux-options.ts";
 import { type AskedLimits, checkMaxima } from "./maxima.ts";
-import { type Denial, type NamespacePolicy, type PolicyViolation, violation } from "./violation.ts";
+import {
+  allDenials,
+  type Denial,
+  type NamespacePolicy,
+  type PolicyViolation,
+  violationOf,
+} from "./violation.ts";
 
 type Launch = Pick<TaskInfo, "command" | "container">;
 
@@ -20,7 +26,7 @@ type Launch = Pick<TaskInfo, "command" | "container">;
 const SANDBOXES = { own: "/", parent: "/" };
 
 /**
- * Returns the first violation, or null. The agent also checks what depends on its machine: an image's user, and
+ * Returns null if the policy allows the task. The agent also checks what depends on its machine: an image's user, and
  * symlinks.
  * @param executor the executor of the task's group, if it has one
  */
@@ -32,18 +38,19 @@ export function checkTaskPolicy(
 ): PolicyViolation | null {
   const runner = executor ?? task.executor;
   // A custom executor interprets its tasks itself, and the agent checks the containers that it launches for them.
-  const denial =
+  const ofLaunch =
     runner?.type === "DEFAULT"
-      ? (checkPod(policy, runner.container) ?? checkLaunch(policy, task, frameworkUser, runner))
+      ? allDenials(checkPod(policy, runner.container), checkLaunch(policy, task, frameworkUser, runner))
       : checkLaunch(policy, runner ?? task, frameworkUser);
   const delegates = requestedAddresses(task) !== null;
-  const first =
-    denial ??
-    checkExecutorLabels(policy, runner) ??
-    needsPrivileged(policy, delegates, `the label ${DELEGATED_ADDRESSES_LABEL}`);
-  if (first !== null) return violation(name, first);
+  const denials = allDenials(
+    ofLaunch,
+    checkExecutorLabels(policy, runner),
+    needsPrivileged(policy, delegates, `the label ${DELEGATED_ADDRESSES_LABEL}`),
+  );
+  if (denials.length > 0) return violationOf(name, denials);
   const message = policy.max === undefined ? null : checkMaxima({ name, policy }, askedLimits(task));
-  return message === null ? null : { rule: "max", message };
+  return message === null ? null : { rule: "max", message, denials };
 }
 
 function askedLimits(task: Pick<TaskInfo, "container" | "executor" | "resources" | "limits">): AskedLimits {
@@ -64,9 +71,9 @@ export function checkExecutorLabels(
 }
 
 /** A pod has no process. Its tasks use its mounts, and are checked for its network and IPC namespace. */
-function checkPod(policy: WorkloadPolicy, container: ContainerInfo | undefined): Denial | null {
+function checkPod(policy: WorkloadPolicy, container: ContainerInfo | undefined): readonly Denial[] {
   const { mounts } = parseContainerOptions({}, container, true, SANDBOXES);
-  return checkMounts(policy, mounts) ?? checkUnparsed(policy, container);
+  return allDenials(checkMounts(policy, mounts), checkUnparsed(policy, container));
 }
 
 function checkLaunch(
@@ -74,17 +81,17 @@ function checkLaunch(
   { command = {}, container }: Launch,
   frameworkUser: string,
   pod?: ExecutorInfo,
-): Denial | null {
+): readonly Denial[] {
   const image = imageOf(container);
   // The command is omitted because only its environment would be parsed.
   const { mounts, linux, user: parameter } = parseContainerOptions({}, container, true, SANDBOXES);
   const user = parameter ?? command.user ?? (container?.type === "DOCKER" ? undefined : frameworkUser);
   const sharesIpc = linux.sharesIpc === true && (pod === undefined || sharesHostIpc(pod));
   const network = networkOf(container) ?? networkOf(pod?.container);
-  return (
-    checkContainer(policy, { image, user, network, mounts, linux: { ...linux, sharesIpc } }) ??
-    checkUris(policy, command.uris) ??
-    checkUnparsed(policy, container)
+  return allDenials(
+    checkContainer(policy, { image, user, network, mounts, linux: { ...linux, sharesIpc } }),
+    checkUris(policy, command.uris),
+    checkUnparsed(policy, container),
   );
 }
 
@@ -102,17 +109,17 @@ function networkOf(container: ContainerInfo | undefined): NetworkSpec | undefine
  * Checks what the parsers leave out: an image volume whose credential is not resolved yet, and unknown Docker
  * parameters, which a newer agent may support.
  */
-function checkUnparsed(policy: WorkloadPolicy, container: ContainerInfo | undefined): Denial | null {
-  return (
-    firstDenial(container?.volumes ?? [], ({ image }) =>
+function checkUnparsed(policy: WorkloadPolicy, container: ContainerInfo | undefined): readonly Denial[] {
+  return allDenials(
+    checkEach(container?.volumes ?? [], ({ image }) =>
       image?.docker === undefined ? null : checkImage(policy, image.docker.name),
-    ) ??
-    firstDenial(container?.docker?.parameters ?? [], ({ key }) =>
+    ),
+    checkEach(container?.docker?.parameters ?? [], ({ key }) =>
       needsPrivileged(
         policy,
         !DOCKER_PARAMETERS.includes(key.trim()),
         `the unknown Docker parameter '${key}'`,
       ),
-    )
+    ),
   );
 }

@@ -7,9 +7,13 @@ import {
   type ResourceLimit,
   USER_NAMESPACES_PROFILE,
 } from "../container-options/types.ts";
-import type { Denial } from "./violation.ts";
+import { allDenials, type Denial } from "./violation.ts";
 
-type Check = (linux: LinuxOptions, policy: WorkloadPolicy, hasHostNetwork: boolean) => Denial | null;
+type Check = (
+  linux: LinuxOptions,
+  policy: WorkloadPolicy,
+  hasHostNetwork: boolean,
+) => Denial | null | readonly Denial[];
 
 /** The option affects only the container itself. */
 const HARMLESS = null;
@@ -37,7 +41,8 @@ const CHECKS: Readonly<Record<keyof LinuxOptions, Check | typeof HARMLESS>> = {
     mayGainPrivileges === true && root === "none"
       ? { rule: "root", what: "no-new-privileges=false", value: "containers" }
       : null,
-  capabilities: ({ capabilities }, policy) => (capabilities ? checkCapabilities(capabilities, policy) : null),
+  capabilities: ({ capabilities }, policy) =>
+    capabilities ? allDenials(checkSetuid(capabilities, policy), checkAdded(capabilities, policy)) : null,
   devices: ({ devices }, policy) => needsDevices(policy, devices?.[0]?.source),
   cdiDevices: ({ cdiDevices }, policy) => needsDevices(policy, cdiDevices?.[0]),
   hostname: HARMLESS,
@@ -55,12 +60,8 @@ export function checkLinuxOptions(
   linux: LinuxOptions,
   policy: WorkloadPolicy,
   hasHostNetwork: boolean,
-): Denial | null {
-  for (const check of Object.values(CHECKS)) {
-    const denial = check?.(linux, policy, hasHostNetwork) ?? null;
-    if (denial !== null) return denial;
-  }
-  return null;
+): readonly Denial[] {
+  return Object.values(CHECKS).flatMap((check) => check?.(linux, policy, hasHostNetwork) ?? []);
 }
 
 export function needsPrivileged(
@@ -81,20 +82,19 @@ function needsDevices(policy: WorkloadPolicy, device: string | undefined): Denia
   return device === undefined || policy.devices ? null : { rule: "devices", what: `the device '${device}'` };
 }
 
-function checkCapabilities(
-  { bounding, effective, isAll }: Capabilities,
-  policy: WorkloadPolicy,
-): Denial | null {
-  // Any user has the effective capabilities, and this one lets it become root.
-  if (policy.root === "none" && effective?.includes("CAP_SETUID") === true) {
-    return { rule: "root", what: "the effective capability SETUID", value: "containers" };
-  }
+/** Any user has the effective capabilities, and this one lets it become root. */
+function checkSetuid({ effective }: Capabilities, { root }: WorkloadPolicy): Denial | null {
+  return root === "none" && effective?.includes("CAP_SETUID") === true
+    ? { rule: "root", what: "the effective capability SETUID", value: "containers" }
+    : null;
+}
+
+function checkAdded({ bounding, isAll }: Capabilities, policy: WorkloadPolicy): readonly Denial[] {
   const allowed = policy.capabilities.map(parseCapability);
-  if (allowed.includes("ALL")) return null;
-  const added = bounding.find((name) => !DEFAULT_CAPABILITIES.includes(name) && !allowed.includes(name));
-  if (added === undefined) return null;
-  const name = isAll === true ? "ALL" : added.replace(/^CAP_/, "");
-  return { rule: "capabilities", what: `adding the capability ${name}`, value: name };
+  if (allowed.includes("ALL")) return [];
+  const added = bounding.filter((name) => !DEFAULT_CAPABILITIES.includes(name) && !allowed.includes(name));
+  const names = isAll === true && added.length > 0 ? ["ALL"] : added.map((name) => name.replace(/^CAP_/, ""));
+  return names.map((name) => ({ rule: "capabilities", what: `adding the capability ${name}`, value: name }));
 }
 
 /** The sysctls that belong to the container's IPC namespace: ipc_namespaces(7). */

@@ -1,6 +1,7 @@
 // The workload policy's rules: what each refuses by default, and that allowing the rule admits the same task.
 import { expect, test } from "vitest";
 import { DEFAULT_WORKLOAD_POLICY, type WorkloadPolicy } from "../../../src/access/workload-policy.ts";
+import { policyChanges } from "../../../src/cli/commands/namespace/policy-flags.ts";
 import { DOCKER_PARAMETERS } from "../../../src/contract/container-options/docker-parameters.ts";
 import type { ContainerInfo, ExecutorInfo, TaskInfo, Volume } from "../../../src/contract/types.ts";
 import { checkTaskPolicy } from "../../../src/contract/workload-policy/check-task.ts";
@@ -250,6 +251,28 @@ test("the message names the namespace, the rule and the command that allows it",
   expect(checkTaskPolicy(shop(), docker("privileged", "true"), undefined, "")?.message).toBe(
     "The workload policy of namespace 'shop' does not allow privileged containers (rule privileged). " +
       "Ask a cluster operator to run: tepui namespace update shop --allow privileged",
+  );
+});
+
+test("one message names all missing rules, and its command allows the task", () => {
+  const parameters = [
+    ...Object.entries(PARAMETERS).map(([key, [value]]) => ({ key, value })),
+    { key: "cap-add", value: "NET_ADMIN" },
+  ].filter(({ key }) => key !== "privileged");
+  const task: Task = { container: { type: "DOCKER", docker: { image: "kim/tools", parameters } } };
+  const strict = { ...NO_ROOT, ...REGISTRIES };
+  const message = checkTaskPolicy(shop(strict), task, undefined, "app")?.message ?? "";
+  expect([...message.matchAll(/\(rule (.*?)\)/g)].map(([, rule]) => rule).sort()).toEqual([
+    ...["capabilities", "devices", "docker-socket", "host-mounts"],
+    ...["host-network", "privileged", "registries", "root"],
+  ]);
+  const flags = message.split(" --allow ").slice(1);
+  expect(ruleOf(task, { ...strict, ...policyChanges(shop(strict).policy, flags, []) })).toBeNull();
+});
+
+test("the command quotes a value for the shell", () => {
+  expect(checkTaskPolicy(shop(), volume({ host_path: "/kim's files" }), undefined, "")?.message).toContain(
+    "--allow 'host-mounts=/kim'\\''s files'",
   );
 });
 

@@ -5,14 +5,18 @@ import type { Command } from "commander";
 import { admitJob } from "../../../frameworks/jobs/api/namespaces.ts";
 import { renderDefinition, renderSchedule } from "../../../frameworks/jobs/api/render.ts";
 import { parseChronosJob } from "../../../frameworks/jobs/definitions/chronos.ts";
+import { confinedRunSpec } from "../../../frameworks/jobs/definitions/namespaces.ts";
 import { parseJob } from "../../../frameworks/jobs/definitions/parse.ts";
 import type { JobDefinition, Schedule } from "../../../frameworks/jobs/definitions/types.ts";
+import { checkJobPolicy } from "../../../frameworks/jobs/place-task.ts";
 import type { Namespaces } from "../../../frameworks/shared/definitions/namespaces.ts";
+import { commonGrants } from "../../../frameworks/shared/tasks/policy.ts";
 import { fetchJobs, type JobView, sortByDependencies } from "../../client/jobs.ts";
 import { type NamespacesInfo, parseNamespaces } from "../../client/namespace-info.ts";
 import { createServicesClient, formatValidationError, type ServicesClient } from "../../client/services.ts";
 import { jsonSetting, type ServiceFlags, serviceSettings } from "../../flags/client-settings.ts";
 import { withSettings } from "../../flags/settings.ts";
+import { MultiError } from "../../output/multi-error.ts";
 import { print, printJson } from "../../output/terminal.ts";
 import { type Fields, readDefinitions } from "../service/definition-files.ts";
 import { requireNewFields } from "../service/new-fields.ts";
@@ -66,8 +70,8 @@ async function applyJobs(desired: readonly DesiredJob[], flags: ApplyFlags): Pro
   const client = await createServicesClient(flags);
   const before = new Map((await fetchJobs(client)).map((job) => [job.id, definitionFields(job)]));
   const namespaces = parseNamespaces(await client.get<NamespacesInfo>("/v2/info"));
-  const jobs = desired.map((job) =>
-    preserveIntervalStart(admitted(job, namespaces), before.get(job.definition.id)),
+  const jobs = admitAll(desired, namespaces).map((job) =>
+    preserveIntervalStart(job, before.get(job.definition.id)),
   );
   const changes = jobs.flatMap(({ definition }) => diffJob(definition, before.get(definition.id)) ?? []);
   const preview: Preview = { changes, ignored: [] };
@@ -88,12 +92,20 @@ async function applyJobs(desired: readonly DesiredJob[], flags: ApplyFlags): Pro
   print([...lines, ...nextRuns]);
 }
 
-/** @throws Error if the job violates a rule of its namespace */
-function admitted(job: DesiredJob, namespaces: Namespaces): DesiredJob {
-  const definition = admitJob(job.definition, namespaces);
-  if (!definition.ok)
-    throw new Error(`${job.definition.id}: ${formatValidationError(definition.error.body)}`);
-  return { ...job, definition: definition.value };
+/** @throws MultiError with all jobs that violate a rule of their namespace */
+export function admitAll(jobs: readonly DesiredJob[], namespaces: Namespaces): readonly DesiredJob[] {
+  const problems: string[] = [];
+  const admitted = jobs.flatMap((job) => {
+    const definition = admitJob(job.definition, namespaces);
+    if (definition.ok) return { ...job, definition: definition.value };
+    problems.push(`${job.definition.id}: ${formatValidationError(definition.error.body)}`);
+    return [];
+  });
+  if (problems.length === 0) return admitted;
+  const violations = jobs.map(({ definition: { id, run } }) =>
+    checkJobPolicy(id, confinedRunSpec(id, run, namespaces), namespaces),
+  );
+  throw new MultiError([...problems, ...commonGrants(violations)]);
 }
 
 /**

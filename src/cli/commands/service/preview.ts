@@ -1,6 +1,10 @@
 // Previews a change: which apps and pods would be created, changed or deleted, and which fields would be ignored.
 
-import { checkNamespaceRules } from "../../../frameworks/services/api/guards/namespaces.ts";
+import {
+  checkNamespaceRules,
+  commonGrantsOf,
+  launchedBy,
+} from "../../../frameworks/services/api/guards/namespaces.ts";
 import { checkVolumesUnchanged } from "../../../frameworks/services/api/guards/volumes.ts";
 import { ServicePorts } from "../../../frameworks/services/core/state/service-ports.ts";
 import { changedKeys } from "../../../frameworks/services/definitions/edits/overlay-map.ts";
@@ -118,6 +122,7 @@ export async function checkClaims(
 function applyLocally(items: readonly DefinitionItem[], { settings, desired }: CurrentDefinitions) {
   const problems: string[] = [];
   const ignored: Preview["ignored"][number][] = [];
+  const refused: (readonly RunSpec[])[] = [];
   let after = desired;
   for (const item of items) {
     const edit = toEdit(item, settings);
@@ -131,9 +136,11 @@ function applyLocally(items: readonly DefinitionItem[], { settings, desired }: C
         toFieldWarnings(edit.value.ignoredFields).map((each) => ({ ...each, place: item.place })),
       );
     if (changed.ok) pushAll(ignored, labelWarnings(after, changed.value));
+    else if (edited.ok) refused.push(launchedBy(after, edited.value, []));
     if (changed.ok) after = changed.value;
     else problems.push(formatValidationErrors(item, changed.error));
   }
+  if (refused.length > 1) pushAll(problems, commonGrantsOf(refused.flat(), settings.namespaces));
   for (const { path, place, reason } of ignored)
     if (reason === NULL_NUMBER) problems.push(`${place}: ${path} ${reason}`);
   // A misspelled field is often the cause of a validation error.

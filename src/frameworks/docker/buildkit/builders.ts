@@ -1,7 +1,7 @@
 // The BuildKit daemons of one leadership term. A namespace's daemon runs while it has clients, and a little longer.
 import { errorMessage } from "../../../kernel/errors.ts";
 import { removeBuilder } from "../build/builder.ts";
-import { authorizeLaunch } from "../containers/task.ts";
+import { authorizeLaunch } from "../containers/authorization.ts";
 import type { Engine } from "../engine.ts";
 import type { Caller } from "../http/caller.ts";
 import type { Call } from "../http/route.ts";

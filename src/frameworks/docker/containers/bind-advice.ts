@@ -1,5 +1,6 @@
 // What to tell a user whose bind mount cannot work on a cluster.
-import type { PolicyViolation } from "../../../contract/workload-policy/violation.ts";
+import { type Denial, describeDenials, violationOf } from "../../../contract/workload-policy/violation.ts";
+import { partition } from "../../../kernel/lists.ts";
 import type { Container, ContainerDefinition } from "../model.ts";
 import { RECREATE_ADVICE } from "../uploads/api.ts";
 import { isSystemPath } from "../uploads/system-paths.ts";
@@ -22,14 +23,27 @@ export function missingBindMessage({ agentIds }: ContainerDefinition, source: st
 }
 
 /** Allowing a path of the client's machine on the agents would not help. */
-export function explainViolation({ message }: PolicyViolation, { mounts }: ContainerDefinition): string {
-  const [, denial, path] = /^(.* mounting the host path '(.*)' \(rule host-mounts\))/s.exec(message) ?? [];
-  if (path === undefined || isSystemPath(path)) return message;
-  const isBind = mounts.some(({ Type, Source }) => Type === "bind" && Source === path);
-  const advice = isBind
-    ? PROXY_ADVICE
-    : "For a directory of your machine, use a bind mount instead of a volume with o=bind";
-  return `${denial}. ${advice}. Only a path that the agents have needs that rule`;
+export function isClientPath({ rule, value }: Denial): boolean {
+  return rule === "host-mounts" && value !== undefined && !isSystemPath(value);
+}
+
+export function explainDenials(
+  namespace: string,
+  denials: readonly Denial[],
+  { mounts }: ContainerDefinition,
+): string {
+  const [paths, others] = partition(denials, isClientPath);
+  const advice = paths.map(({ value }) =>
+    mounts.some(({ Type, Source }) => Type === "bind" && Source === value)
+      ? PROXY_ADVICE
+      : "For a directory of your machine, use a bind mount instead of a volume with o=bind",
+  );
+  const ofPaths = [
+    describeDenials(namespace, paths),
+    ...new Set(advice),
+    "Only a path that the agents have needs that rule",
+  ];
+  return [paths.length === 0 ? [] : ofPaths, violationOf(namespace, others)?.message ?? []].flat().join(". ");
 }
 
 /** Returns a message with the user's path and the remedy if a launch failed because a bind mount's source is missing. */

@@ -16,6 +16,7 @@ import { agentBindSources, UPLOADED_MOUNTS, withUploads } from "../uploads/mount
 import type { VolumeSpec } from "../volumes/model.ts";
 import { checkClusterName, completeVolume, parseVolumeOptions, randomId } from "../volumes/request.ts";
 import type { ContainerConfig, HostConfig } from "./api-types.ts";
+import { authorizeCreate } from "./authorization.ts";
 import { missingBindMessage } from "./bind-advice.ts";
 import { agentsOfClient, hostGatewayOf, isMissing, ownHosts } from "./client-machine.ts";
 import { mergeConfig, validateConfig } from "./request/config.ts";
@@ -24,7 +25,7 @@ import { CREATE_REQUEST } from "./request/fields.ts";
 import { completeHostConfig, type RequestedHostConfig, validateRunOptions } from "./request/host-config.ts";
 import { mountsOf } from "./request/mounts.ts";
 import { HOST_GATEWAY } from "./run-options.ts";
-import { authorizeLaunch, volumeRequestsOf } from "./task.ts";
+import { volumeRequestsOf } from "./task.ts";
 
 interface CreateRequest extends Partial<ContainerConfig> {
   readonly HostConfig?: RequestedHostConfig;
@@ -85,14 +86,8 @@ export async function createContainer(
       "HostConfig.Dns replaces the cluster's name server, so the names of other containers do not resolve",
     );
   for (const { name } of volumeRequestsOf({ namespace, definition })) checkClusterName(name);
-  await authorizeLaunch(engine, caller, {
-    id,
-    namespace,
-    name: name ?? id,
-    createdBy,
-    definition,
-    endpoints,
-  });
+  const launchable = { id, namespace, name: name ?? id, createdBy, definition, endpoints };
+  await authorizeCreate(engine, caller, launchable, warn);
   if (caller.address === null) await checkBindSources(definition);
   const container = await engine.containers.create(caller, {
     id,

@@ -1,26 +1,18 @@
-// Builds the task that runs a container once, and checks that the user may launch it.
+// Builds the task that runs a container once.
 
-import { taskUser } from "../../../contract/auth/service-rules.ts";
 import { SHARED_PREFIX } from "../../../contract/container-options/network-spec.ts";
 import { RUN_OPTIONS_PARAMETER } from "../../../contract/container-options/run-options.ts";
 import { layerParameters } from "../../../contract/layers/request.ts";
 import { isOnAgent, namedVolume, type VolumeRequest } from "../../../contract/named-volumes.ts";
 import type { CommandInfo, ContainerInfo, Labels, TaskInfo } from "../../../contract/types.ts";
-import { checkTaskPolicy } from "../../../contract/workload-policy/check-task.ts";
-import { requestingMemory } from "../../../contract/workload-policy/maxima.ts";
 import { WORKLOAD_LABEL, workloadLabel } from "../../../kernel/declarations/workload.ts";
 import { clusterNetworkConstraints, killPolicyWithGrace, placementLabel } from "../../sdk/index.ts";
-import type { EngineBase } from "../engine.ts";
-import type { Caller } from "../http/caller.ts";
-import { EngineError } from "../http/errors.ts";
 import type { Container, ContainerDefinition } from "../model.ts";
 import { pathOfContainer } from "../model.ts";
 import { taskNetworkFields } from "../networks/task-networks.ts";
-import { authorizeSocket } from "../socket/mounts.ts";
 import { beforeUpload, secretFileVolumes } from "../uploads/mounts.ts";
 import { clusterVolumeName } from "../volumes/names.ts";
 import type { ContainerConfig } from "./api-types.ts";
-import { explainViolation } from "./bind-advice.ts";
 import { STOP_SECONDS_DEFAULT, STOP_SECONDS_FOREVER } from "./limits.ts";
 import { type Requests, resourceLimits, resourceRequests } from "./resources.ts";
 import { runOptionsOf } from "./run-options.ts";
@@ -72,7 +64,7 @@ export function volumeRequestsOf(
   return mountedVolumes(container).filter(isOnAgent);
 }
 
-function mountedVolumes({
+export function mountedVolumes({
   namespace,
   definition,
 }: Pick<Container, "namespace" | "definition">): readonly VolumeRequest[] {
@@ -85,42 +77,6 @@ function mountedVolumes({
 
 export function argvOf({ Entrypoint, Cmd }: ContainerConfig): readonly string[] {
   return [...(Entrypoint ?? []), ...(Cmd ?? [])];
-}
-
-/** Rejects with 403 if the user's permissions or the namespace's workload policy rule the container out. */
-export async function authorizeLaunch(
-  engine: EngineBase,
-  caller: Caller,
-  container: Launchable,
-): Promise<void> {
-  const { rights } = caller;
-  if (container.definition.mounts.some(({ options }) => options?.isApiSocket)) await authorizeSocket(caller);
-  const requirements = {
-    users: [taskUser(container.definition.config.User || "root")],
-    secrets: [],
-    volumes: mountedVolumes(container).map(({ name }) => name),
-  };
-  await rights?.loadUserVerdicts(requirements);
-  const rejection = rights?.checkLaunch(requirements);
-  if (rejection !== undefined) throw new EngineError(rejection.status, rejection.body.message);
-  if (policyViolation(engine, container) === null) return;
-  // An operator may have relaxed the policy a moment ago.
-  await engine.namespaces.refresh();
-  const violation = policyViolation(engine, container);
-  if (violation === null) return;
-  throw new EngineError(403, explainViolation(violation, container.definition));
-}
-
-function policyViolation({ namespaces }: EngineBase, container: Launchable) {
-  const policy = namespaces.current.policies.get(container.namespace);
-  if (policy === undefined) return null;
-  const task = taskOf(container, { taskId: container.id, isLayerOnly: false, hasLayer: false });
-  return checkTaskPolicy(
-    { name: container.namespace, policy },
-    requestingMemory(task, requestsOf(container).mem),
-    undefined,
-    "root",
-  );
 }
 
 /** Variables are secrets, which the masters encrypt in the log and show to nobody. */

@@ -3,8 +3,8 @@
 import { parseSignal } from "../../../contract/container-options/signals.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { AgentError, pauseContainer, resumeContainer, signalContainer } from "../../sdk/agent/index.ts";
+import { authorizeLaunch } from "../containers/authorization.ts";
 import { STOP_SECONDS_DEFAULT, STOP_SECONDS_FOREVER } from "../containers/limits.ts";
-import { authorizeLaunch } from "../containers/task.ts";
 import type { Accepted, DockerCore, RequestOptions } from "../core/core.ts";
 import { containerEvent } from "../core/events.ts";
 import type { Outcome, Refusal, Tracked } from "../core/model.ts";
@@ -98,7 +98,7 @@ export class DockerContainers implements Containers {
   async start(caller: Caller, id: string): Promise<boolean> {
     const container = this.#current(id);
     this.#engine.networks.checkEndpoints(container);
-    await authorizeLaunch(this.#engine, caller, container);
+    await authorizeLaunch(this.#engine, caller, container, this);
     const audit = userRequestOf(caller, "started container", container.name);
     const { progress, outcome } = await this.#enqueue(id, () => this.#requestStart(id, audit));
     if (progress === "unchanged") return false;
@@ -129,7 +129,7 @@ export class DockerContainers implements Containers {
 
   async ensureLayer(caller: Caller, id: string): Promise<string> {
     if (this.#current(id).layerAgentId === undefined) {
-      await authorizeLaunch(this.#engine, caller, this.#current(id));
+      await authorizeLaunch(this.#engine, caller, this.#current(id), this);
       const until = ["layer-created", ...UNTIL_STARTED] as const;
       const { progress, outcome } = await this.#request(id, operations.createLayer, { until });
       const result = progress === "unchanged" ? undefined : await outcome;
@@ -147,7 +147,7 @@ export class DockerContainers implements Containers {
   }
 
   async restart(caller: Caller, id: string, options: StopOptions): Promise<void> {
-    await authorizeLaunch(this.#engine, caller, this.#current(id));
+    await authorizeLaunch(this.#engine, caller, this.#current(id), this);
     await this.#stop(caller, id, "restart", options);
     const { goal, task } = this.#current(id);
     // A short command may have started and exited already.

@@ -2,7 +2,7 @@
 
 import { errorMessage } from "../../../kernel/errors.ts";
 import { type ContainerInput, EOF } from "../../sdk/agent/index.ts";
-import { authorizeLaunch } from "../containers/task.ts";
+import { authorizeLaunch } from "../containers/authorization.ts";
 import type { Engine } from "../engine.ts";
 import { EngineError } from "../http/errors.ts";
 import type { Call, Reply } from "../http/route.ts";

@@ -39,7 +39,9 @@ export function checkSpecPolicy(spec: RunSpec, namespaces: Namespaces): FieldVio
       sampleLaunch({ ...spec, definition }),
     );
   const violation = findViolation(spec.definition.id, namespaces, () => sampleLaunch(spec));
-  return violation && { path: podField(violation.rule, violation.at), error: violation.message };
+  if (violation === undefined) return undefined;
+  const { rule, at, message: error, namespace, denials } = violation;
+  return { path: podField(rule, at), error, namespace, denials };
 }
 
 /** A resident service can keep a role outside its namespace, where the master does not apply the policy. */

@@ -3,6 +3,13 @@
 import type { ExecutorInfo, TaskInfo } from "../../../contract/types.ts";
 import { checkTaskPolicy } from "../../../contract/workload-policy/check-task.ts";
 import { checkLocalNetworks } from "../../../contract/workload-policy/local-networks.ts";
+import {
+  type Denial,
+  grantRequest,
+  mergeViolations,
+  type PolicyViolation,
+} from "../../../contract/workload-policy/violation.ts";
+import { groupBy } from "../../../kernel/lists.ts";
 import { type Namespaces, namespaceOf } from "../definitions/namespaces.ts";
 import type { PathId, TaskDefinition } from "../definitions/types.ts";
 
@@ -12,6 +19,8 @@ export interface FieldViolation {
   /** The field of the definition, such as `/container/docker/privileged`. */
   readonly path: string;
   readonly error: string;
+  readonly namespace: string;
+  readonly denials: readonly Denial[];
 }
 
 const FIELDS: Readonly<Record<string, string>> = {
@@ -30,28 +39,30 @@ export interface SampleLaunch {
   readonly executor?: ExecutorInfo | undefined;
 }
 
-/** Returns the first violation, with the index of its task. `sample` is called only in a namespace. */
+/** Returns the violation of all tasks, with the index of the first that has one. `sample` is called only in a namespace. */
 export function findViolation(
   id: PathId,
   namespaces: Namespaces,
   sample: () => SampleLaunch,
-): { readonly rule: string; readonly message: string; readonly at: number } | undefined {
+): (PolicyViolation & { readonly namespace: string; readonly at: number }) | undefined {
   const name = namespaceOf(id, namespaces);
   const policy = namespaces.policies.get(name ?? "");
   if (name === undefined || policy === undefined) return undefined;
   const { tasks, executor } = sample();
-  for (const [at, task] of tasks.entries()) {
-    const violation =
-      checkTaskPolicy({ name, policy }, task, executor, FRAMEWORK_USER) ??
-      (namespaces.hasClusterNetwork
+  const violations = tasks.map((task) =>
+    mergeViolations(name, [
+      checkTaskPolicy({ name, policy }, task, executor, FRAMEWORK_USER),
+      namespaces.hasClusterNetwork
         ? checkLocalNetworks({ name, policy }, (executor ?? task).container, namespaces.localNetworks)
-        : null);
-    if (violation !== null) return { ...violation, at };
-  }
-  return undefined;
+        : null,
+    ]),
+  );
+  const violation = mergeViolations(name, violations);
+  if (violation === null) return undefined;
+  return { ...violation, namespace: name, at: violations.findIndex((each) => each?.rule === violation.rule) };
 }
 
-/** Checks the definition of a single task, and names the field that violates the policy. */
+/** Checks the definition of a single task, and names the first field that violates the policy. */
 export function checkDefinitionPolicy<Definition extends TaskDefinition>(
   definition: Definition,
   namespaces: Namespaces,
@@ -60,9 +71,22 @@ export function checkDefinitionPolicy<Definition extends TaskDefinition>(
   const violationOf = (each: Definition) => findViolation(each.id, namespaces, () => sample(each));
   const violation = violationOf(definition);
   if (violation === undefined) return undefined;
-  const { rule, message: error } = violation;
-  const [cause] = withoutEachField(definition).find(([, each]) => violationOf(each)?.message !== error) ?? [];
-  return { path: cause ?? FIELDS[rule] ?? "/container", error };
+  const { rule, message: error, namespace, denials } = violation;
+  const firstOf = (each?: PolicyViolation) => each?.denials[0]?.what ?? each?.message;
+  const [cause] =
+    withoutEachField(definition).find(([, each]) => firstOf(violationOf(each)) !== firstOf(violation)) ?? [];
+  return { path: cause ?? FIELDS[rule] ?? "/container", error, namespace, denials };
+}
+
+/** For each namespace in which several definitions lack rules, the one command that allows them all. */
+export function commonGrants(violations: readonly (FieldViolation | undefined)[]): readonly string[] {
+  const denied = violations.flatMap((each) => (each?.denials.length ? each : []));
+  return [...groupBy(denied, ({ namespace }) => namespace)].flatMap(([namespace, each]) => {
+    const denials = each.flatMap((violation) => violation.denials);
+    return each.length > 1
+      ? `To allow all ${each.length} definitions, ask ${grantRequest(namespace, denials)}`
+      : [];
+  });
 }
 
 /** These fields can violate several rules. A field is the cause if the violation disappears without it. */

@@ -1,6 +1,8 @@
 // Services and jobs in a namespace: their role, network and workload policy, also if they are older than the namespace.
 import { expect, test } from "vitest";
 import { DEFAULT_WORKLOAD_POLICY } from "../../../../src/access/workload-policy.ts";
+import { admitAll } from "../../../../src/cli/commands/job/apply.ts";
+import { previewChanges } from "../../../../src/cli/commands/service/preview.ts";
 import { admitJob } from "../../../../src/frameworks/jobs/api/namespaces.ts";
 import { checkNamespaceRules } from "../../../../src/frameworks/services/api/guards/namespaces.ts";
 import {
@@ -115,6 +117,35 @@ test.each([
     { ...withCni, hasClusterNetwork: false },
   ])
     expect(results(allowed)).toEqual(["accepted", "accepted", "accepted"]);
+});
+
+test("a pod, a group, and several services or jobs get one command for all their rules", () => {
+  const resources = { cpus: 1, mem: 32 };
+  const containers = [
+    { name: "a", resources, image: { kind: "DOCKER", id: "nginx" }, user: "root" },
+    { name: "b", resources, exec: { command: { shell: "true" } }, user: "root" },
+  ];
+  const policies = new Map([["shop", { ...DEFAULT_WORKLOAD_POLICY, root: "none" } as const]]);
+  expect(errorOf(submit("/shop/pod", { containers }, { namespaces: { ...SHOP, policies } }))).toContain(
+    'update shop --allow plain-processes --allow root=all"',
+  );
+
+  const common = /To allow all 2 definitions, .* update shop --allow privileged --allow host-network$/;
+  const networks = [{ mode: "host" }] as const;
+  const apps = [
+    { id: "/shop/a", ...image({ privileged: true }) },
+    { id: "/shop/b", ...image(), networks },
+  ];
+  const current = { desired: EMPTY, settings: { ...defaultSettings, namespaces: SHOP } };
+  const files = apps.map((body) => ({ kind: "app", body, place: "f" }) as const);
+  expect(() => previewChanges(files, current)).toThrow(common);
+  const group = { kind: "group", body: { id: "/shop", apps }, place: "f" } as const;
+  expect(() => previewChanges([group], current)).toThrow(common);
+  const jobs = [
+    job("shop.a", { run: { docker: { image: "busybox", privileged: true } } }),
+    job("shop.b", { run: { docker: { image: "busybox" }, networks } }),
+  ].map((definition) => ({ definition, body: {}, chronos: undefined }));
+  expect(() => admitAll(jobs, SHOP)).toThrow(common);
 });
 
 test("a service that violates the policy can be scaled down, but not up", () => {

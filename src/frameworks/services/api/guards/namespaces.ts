@@ -5,6 +5,7 @@ import { confinedRole, type Namespaces, namespaceOf } from "../../../shared/defi
 import { createRejection, type Rejection } from "../../../shared/definitions/rejection.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
 import { type Violations, when } from "../../../shared/definitions/violations.ts";
+import { commonGrants } from "../../../shared/tasks/policy.ts";
 import { checksBeyondTask } from "../../checks/delegation.ts";
 import {
   instanceCountOf,
@@ -30,14 +31,18 @@ export function checkNamespaceRules(
 ): Result<DesiredState, Rejection> {
   if (!next.ok || namespaces.policies.size === 0) return next;
   const specs = launchedBy(desired, next.value, restart);
-  for (const spec of specs) {
-    const { id } = spec.definition;
+  const details = specs.flatMap((spec) => {
+    const prefix = specs.length > 1 ? `${spec.definition.id}: ` : "";
     const violations = [...validateSpec(spec, desired, namespaces)];
-    const prefix = specs.length > 1 ? `${id}: ` : "";
-    const details = violations.map(({ path, error }) => ({ path, errors: [prefix + error] }));
-    if (details.length > 0) return err(createRejection(422, "Object is not valid", details));
-  }
-  return next;
+    return violations.map(({ path, error }) => ({ path, errors: [prefix + error] }));
+  });
+  if (details.length === 0) return next;
+  const grants = commonGrantsOf(specs, namespaces).map((grant) => ({ path: "/", errors: [grant] }));
+  return err(createRejection(422, "Object is not valid", [...details, ...grants]));
+}
+
+export function commonGrantsOf(specs: readonly RunSpec[], namespaces: Namespaces): readonly string[] {
+  return commonGrants(specs.map((spec) => checkSpecPolicy(spec, namespaces)));
 }
 
 /** Why a request for one more instance would be rejected. */
