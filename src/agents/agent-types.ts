@@ -144,6 +144,8 @@ export interface Agent {
   denyMemberEntry(container: ContainerRecord): string | null;
   /** The data directory of a named volume. Undefined unless tasks can mount the volume on this agent. */
   volumeData(owner: string, name: string): string | undefined;
+  /** The paths in such a directory that containers mount; "" for all of it. */
+  mountedSubpaths(data: string): readonly string[];
   /** True until the agent has recovered its containers. */
   readonly isRecovering: boolean;
   /** A read-only view of the current records. */

@@ -60,7 +60,7 @@ import type { AgentState } from "./views/agent-state.ts";
 import { listImages, listInventory } from "./views/inventory.ts";
 import { performVolumeEffect } from "./volumes/effects.ts";
 import { Mover } from "./volumes/moves/mover.ts";
-import { findNamedVolume, resumeVolumes } from "./volumes/volumes.ts";
+import { findNamedVolume, mountedSubpaths, resumeVolumes } from "./volumes/volumes.ts";
 
 export type { Agent } from "./agent-types.ts";
 
@@ -290,6 +290,10 @@ class AgentDriver implements Agent {
   volumeData(owner: string, name: string): string | undefined {
     const record = findNamedVolume(this.#core, owner, name);
     return record && `${this.#core.settings.absoluteVolume(record.path)}/data`;
+  }
+
+  mountedSubpaths(data: string): readonly string[] {
+    return mountedSubpaths(this.#core, data);
   }
 
   async usage(id: ContainerId): Promise<ResourceStatistics | null> {

@@ -2,6 +2,7 @@
 // them from a workstation, through the proxy of `tepui docker context`. A real dockerd must give the same results.
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { assertDefined } from "../../src/kernel/assert.ts";
 import type { Site } from "../machines/site.ts";
 import { eventually } from "../support/cluster.ts";
 import { NGINX, POSTGRES, pushImages, type Recipe, webApp } from "../system/application/images.ts";
@@ -109,10 +110,14 @@ test("the secret is in no response, and on no master's disk", async () => {
   }
 });
 
-test("./data survives down, takes no upload, and can be copied back", async () => {
+test("./data is data: it survives down, and takes no upload", async () => {
   await expectOnBoth(
     "docker compose down --volumes; docker volume prune --all --force > /dev/null; docker ps -aq | wc -l",
     ["0"],
+  );
+  // The prune has removed the mirrors.
+  expect(await run("tepui docker mounts")).toMatch(
+    /^PATH.*\n\S+\/data +data .*\n\S+\/init.sql +undecided .*\n$/,
   );
   expect(await run("tepui docker download data > /dev/null; ls data/PG_VERSION")).toBe("data/PG_VERSION\n");
   await expect(run("tepui docker download data")).rejects.toThrow("--overwrite");
@@ -122,6 +127,16 @@ test("./data survives down, takes no upload, and can be copied back", async () =
     docker compose exec -T db sh -c 'ls $PGDATA | grep -c stray || true'`,
     ["two", "Notes Home|3 as nobody", "0"],
   );
+});
+
+test("up and restart report a change of data once, and an upload is refused while it is in use", async () => {
+  for (const command of ["up --detach", "restart db"]) {
+    await expect(run(`echo 1 >> data/stray; docker compose ${command}`)).rejects.toThrow(
+      "is data (initially empty)",
+    );
+    await run("docker compose up --detach");
+  }
+  await expect(run("tepui docker upload data")).rejects.toThrow("running containers use it: wiki-db-1");
 });
 
 test("after a crash, one command brings the proxy back, and it catches up", async () => {
@@ -136,14 +151,19 @@ test("after a crash, one command brings the proxy back, and it catches up", asyn
   );
 });
 
-test("docker run shares a directory between containers, and follows no link in it", async () => {
+test("docker run shares a source between users, follows no link in it, and sees a link's new target", async () => {
   await expectOnBoth(
-    `cd ~/work; echo input > in; echo private > ../private; ln -s ../private link; mkdir out; chmod 777 out
-    docker run --rm -v $PWD:/w -w /w busybox sh -c 'cat in; readlink link; cat link 2> /dev/null; echo made > out/file'
-    echo changed > in; echo piped | docker run --rm -i -v $PWD:/w:ro busybox cat /w/in - /w/out/file
+    `cd ~/work; echo input > in; echo private > ../private; ln -s ../private link; mkdir out; chmod 777 out; git init -q; git add in
+    docker run --rm -u 1000 -v $PWD:/w -w /w busybox sh -c 'cat in; readlink link; cat link 2> /dev/null; echo made > out/file'
+    echo changed > in; echo piped | docker run --rm -i -v $PWD:/w:ro busybox sh -c 'cat /w/in - /w/out/file; stat -c %u /w /w/in'
     docker run --rm -v $PWD/out:/out busybox cat /out/file
-    docker run --rm --mount type=bind,source=$PWD/none,target=/x busybox true 2>&1 | grep -o 'source path does not exist'`,
-    ["input", "../private", "changed", "piped", "made", "made", "source path does not exist"],
+    docker run --rm --mount type=bind,source=$PWD/none,target=/x busybox true 2>&1 | grep -o 'source path does not exist'
+    cd; mkdir v1 v2; touch v1/old v2/new; ln -s v1 current; docker run --name lister -v $PWD/current:/c:ro busybox ls /c
+    ln -sfn v2 current; docker start --attach lister; docker rm lister`,
+    [
+      ...["input", "../private", "changed", "piped", "made", "0", "0", "made"],
+      ...["source path does not exist", "old", "new", "lister"],
+    ],
   );
 });
 
@@ -155,53 +175,60 @@ test("a stack's bind mounts are uploaded before its tasks start, and follow edit
     echo second > www/index.html; soon second get /; docker stack rm site`);
 });
 
-test("a download warns, and edits follow after it or docker cp has ended a conflict", async () => {
-  const output = await run(`mkdir -p ~/"My Projects/src"; cd ~/"My Projects"; echo one > src/main
-    docker run -d --name editor -v "$PWD/src:/src" busybox sleep 600 2>&1
-    append() { docker exec editor sh -c 'echo theirs >> /src/main'; echo "$1" > src/main; soon "download --overwrite '$PWD/src/main'" tepui docker proxy; }
-    append two; docker cp src/main editor:/src/main; echo three > src/main; soon three docker exec editor cat /src/main
-    append four; tepui docker proxy --stop; touch src/stale.pid; tepui docker download --overwrite src 2>&1
-    echo five >> src/main; tepui docker proxy; soon five docker exec editor cat /src/main; docker rm -f editor`);
-  expect(output).toMatch(/tepui docker download '.*My Projects\/src'/);
-  expect(output).toContain("running containers: editor.");
-  expect(output).toMatch(/remain: [^,]*src\/stale.pid\./);
+test("a database that both sides have changed is never merged, and every member finds it", async () => {
+  const command = `sh -ec 'chown -R postgres $$PGDATA; echo "$$SQL" | /usr/bin/setpriv --reuid 999 --regid 999 --clear-groups postgres --single postgres'`;
+  const db = {
+    image: "postgres:17-init",
+    command,
+    environment: ["SQL"],
+    volumes: ["./data:/var/lib/postgresql/data"],
+  };
+  const directory = join(cluster.client.env.HOME ?? "", "pg");
+  await cluster.workstation.write(join(directory, "compose.yaml"), JSON.stringify({ services: { db } }));
+  const sql = (client: DockerClient, statement: string, path = directory) =>
+    run(`cd ${path}; export SQL="${statement}"; docker compose up 2>&1; docker compose down`, client);
+  const insert = (side: string) => `insert into notes select '${side}' from generate_series(1, 100)`;
+  const rows = async (client: DockerClient, path?: string) =>
+    /rows = "(.*?)"/.exec(
+      await sql(client, "select string_agg(distinct side, ',') || ' ' || count(*) as rows from notes", path),
+    )?.[1];
+  const [local, remote] = [reference.client, cluster.client];
+  await run(`docker compose down; cp -a data ${directory}`, local);
+  await sql(local, `create table notes (side text); ${insert("first")}`);
+  await sql(remote, insert("remote"));
+  await sql(local, insert("local"));
+  await expect(rows(remote)).rejects.toThrow(/never merged.*download --overwrite.*docker upload/);
+
+  const lee = await cluster.connect("lee", await cluster.member("lee", "shop", "developer"));
+  await lee.run(`mkdir ~/pg; cp ${directory}/compose.yaml ~/pg`);
+  const [server] = cluster.masters;
+  for (const [machine, daemon] of [
+    ...cluster.servers.map((each) => [each, "agent"] as const),
+    [assertDefined(server, "the master"), "services"] as const,
+  ]) {
+    await cluster.stop(machine, daemon, "SIGKILL");
+    await cluster.start(machine, daemon);
+  }
+
+  expect(await eventually("the cluster to recover", () => rows(lee, "~/pg"), 60_000)).toBe(
+    "first,remote 200",
+  );
+
+  await run(`tepui docker upload ${directory}/data`);
+  await sql(remote, insert("later"));
+  await run(`tepui docker download --overwrite ${directory}/data`);
+  expect(await rows(local)).toBe("first,later,local 300");
 });
 
-test("a directory with a container's files keeps its mode when the source is replaced", async () => {
-  const output = await run(`cd ~/work; mkdir -m 700 seeded empty; echo 1 > seeded/table
-    in_both() { docker run --rm -v $PWD/seeded:/a -v $PWD/empty:/b busybox sh -c "$1"; }
-    in_both 'chmod 700 /a /b; echo 2 | tee /a/table > /b/table'
-    rm -r seeded empty; mkdir -m 755 seeded empty; in_both 'stat -c %a /a /b; cat /a/table /b/table'`);
-  expect(output).toBe("700\n700\n2\n2\n");
-});
-
-test("Compose reports old data and a missing file", async () => {
-  const service = `{ image: busybox, command: "touch /data/db", volumes: ["./data:/data", "./group.conf:/etc/group"] }`;
-  const up = async (before: string, flags = "") =>
-    await run(
-      `mkdir -p ~/fresh; cd ~/fresh; ${before}; COMPOSE_PROGRESS=plain docker compose up ${flags} 2>&1 || true`,
-    );
+test("Compose reports a missing file, and mounts it once it exists", async () => {
+  const service = `{ image: busybox, command: "cat /etc/group", volumes: ["./group.conf:/etc/group"] }`;
+  const up = (before: string) =>
+    run(`mkdir -p ~/fresh; cd ~/fresh; ${before}; COMPOSE_PROGRESS=plain docker compose up 2>&1 || true`);
   const missing = await up(`echo 'services: { a: ${service} }' > compose.yaml`);
   expect(missing).toContain("fresh/group.conf does not exist, so it is mounted as an empty directory");
   expect(missing).toMatch(/image's file \/etc\/group: \S*fresh\/group.conf is a directory/);
-  expect(await up("echo root:x:0: > group.conf")).toContain("--force-recreate");
-  expect(await up("true", "--force-recreate")).toContain("exited with code 0");
-  expect(await up("docker compose down --volumes")).toMatch(
-    /data does not exist.*docker volume rm upload_fresh_data_/,
-  );
-  expect(await up("docker compose down; mkdir data")).toMatch(/data is empty.*docker volume rm/);
+  expect(await up("echo mine:x:0: > group.conf")).toContain("mine:x:0:");
   await run("cd ~/fresh; docker compose down");
-});
-
-test("another user and another project get their own data", async () => {
-  const lee = await cluster.connect("lee", await cluster.member("lee", "shop", "developer"));
-  const count = (flags = "") =>
-    `docker run --rm ${flags} -v /srv/counter:/c busybox sh -c 'echo >> /c/n; wc -l < /c/n'`;
-  const project = (name: string) => count(`--label com.docker.compose.project=${name}`);
-  expect(await run([count(), count(), project("a"), project("b"), project("a")].join("\n"))).toBe(
-    "1\n2\n1\n1\n2\n",
-  );
-  expect(await run(count(), lee)).toBe("1\n");
 });
 
 test("Compose does not upload a path that another user's container names", async () => {

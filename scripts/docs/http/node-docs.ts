@@ -116,13 +116,19 @@ export const AGENT_DOCS: RouteDocs<AgentRoute> = {
     query: FILE_SYSTEM,
     responses: GONE,
   }),
-  "GET /tepui/v1/agent/uploads": ok(
-    "List what a client has uploaded into a named volume",
+  "GET /tepui/v1/agent/uploads/copy": ok(
+    "List what a client has uploaded into a named volume, and what tasks have changed",
     UNSPECIFIED,
     UPLOAD,
   ),
+  "PUT /tepui/v1/agent/uploads/copy": ok("Apply an upload, as a whole or not at all", UNSPECIFIED, {
+    ...UPLOAD,
+    query: { ...UPLOAD.query, mode: [STRING, "`seed`, `mirror`, `replace` or `rebase`."] },
+    body: content("application/octet-stream"),
+  }),
+  "GET /tepui/v1/agent/uploads": ok("List what was uploaded, for older clients", UNSPECIFIED, UPLOAD),
   "PUT /tepui/v1/agent/uploads": ok(
-    "Apply a client's changes, except to files that tasks have written",
+    "Apply an older client's changes, unless tasks have changed uploaded files",
     undefined,
     {
       ...UPLOAD,

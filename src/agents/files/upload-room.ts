@@ -34,11 +34,11 @@ export class UploadRoom {
   }
 
   /** @throws FileError 507 if the namespace has no room */
-  async receive(
+  async receive<Result>(
     target: UploadTarget,
     body: AsyncIterable<Uint8Array>,
-    use: (upload: Upload) => Promise<void>,
-  ): Promise<void> {
+    use: (upload: Upload) => Promise<Result>,
+  ): Promise<Result> {
     const own = this.#destinationOf(target);
     const uploadOf = (counted: Upload["body"], reserve: Reserve): Upload => ({
       body: counted,
@@ -47,7 +47,7 @@ export class UploadRoom {
         await reserve((await this.#volumeAt(tree, mounts, mountPoint)) ?? own, bytes),
     });
     try {
-      await this.#room.spool(own.namespace, body, (counted) =>
+      return await this.#room.spool(own.namespace, body, (counted) =>
         this.#room.write((reserve) => use(uploadOf(counted, reserve))),
       );
     } catch (error) {

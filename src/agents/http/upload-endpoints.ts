@@ -1,10 +1,11 @@
 // Serves uploads into named volumes, and new content for the config files of a running container.
 import { constants } from "node:fs";
 import { open } from "node:fs/promises";
-import { isUploadPath, UPLOAD_CHANGES_ENTRY, UPLOAD_PATHS } from "../../contract/uploads/api.ts";
+import { isUploadPath, UPLOAD_MODES, UPLOAD_PATHS, type UploadResult } from "../../contract/uploads/api.ts";
 import {
   SECRET_FILE_BYTES_MAX,
   UPLOAD_BYTES_MAX,
+  UPLOAD_LISTED_CHANGES_MAX,
   UPLOAD_RECORD_BYTES_MAX,
 } from "../../contract/uploads/limits.ts";
 import { readBody } from "../../http/request-body.ts";
@@ -12,12 +13,15 @@ import { EMPTY_OK, respondJson, sendText } from "../../http/responses.ts";
 import { asId } from "../../kernel/ids.ts";
 import { namespacesOfOwner } from "../../kernel/namespaced-names.ts";
 import { atPath, FileError } from "../files/file-error.ts";
-import { FileTree, ignoreMissing } from "../files/file-tree.ts";
+import { FileTree } from "../files/file-tree.ts";
 import { ARCHIVE_ENTRIES_MAX } from "../files/limits.ts";
-import { type ReadArchive, withUpload } from "../files/upload.ts";
-import { exclusively } from "../volumes/named-data.ts";
-import { applyUpload } from "../volumes/uploads/apply.ts";
-import { uploadState } from "../volumes/uploads/state.ts";
+import { withUpload } from "../files/upload.ts";
+import type { Upload } from "../files/upload-room.ts";
+import { exists } from "../volumes/contents/handles.ts";
+import { applyUpload, betweenUploads, copyState, type UploadVolume } from "../volumes/uploads/apply.ts";
+import { diskBytesOf, withFrames } from "../volumes/uploads/frames.ts";
+import { applyOlderUpload, olderState } from "../volumes/uploads/older-clients.ts";
+import type { SurveyScope } from "../volumes/uploads/survey.ts";
 import { isLimitedMember } from "./container-calls.ts";
 import {
   authorize,
@@ -31,57 +35,86 @@ import {
   unlessStalled,
 } from "./layer-endpoints.ts";
 
-/** Leaves room for the archive's headers and its list of changes. */
+/** For an older client's archive. Leaves room for its headers and its list of changes. */
 const LIMITS = { bytes: UPLOAD_BYTES_MAX + 4 * UPLOAD_RECORD_BYTES_MAX, entries: ARCHIVE_ENTRIES_MAX };
 
 export const UPLOAD_HANDLERS = {
-  [UPLOAD_PATHS.uploads]: handler((each) => (each.request.method === "PUT" ? upload(each) : showState(each))),
-  [UPLOAD_PATHS.files]: handler(async (exchange) => {
-    const { packPath } = await pack();
-    await withVolume(exchange, (tree, path) => packPath(tree, path, (archive) => send(exchange, archive)));
+  [UPLOAD_PATHS.copy]: handler(async (exchange) => {
+    const result = await withVolume(exchange, async (volume, scope) =>
+      exchange.request.method === "PUT"
+        ? await upload(exchange, volume, scope)
+        : await copyState(volume, scope),
+    );
+    respondJson(exchange.response, result);
   }),
+  [UPLOAD_PATHS.uploads]: handler(async (exchange) => {
+    if (exchange.request.method !== "PUT")
+      return respondJson(exchange.response, await withVolume(exchange, olderState));
+    await withVolume(exchange, (volume, scope) =>
+      receive(exchange, ({ body, reserve }) =>
+        withUpload(
+          body,
+          exchange.api.workDirectory,
+          (read) => applyOlderUpload(volume, scope, read, reserve),
+          LIMITS,
+        ),
+      ),
+    );
+    sendText(exchange.response, EMPTY_OK);
+  }),
+  [UPLOAD_PATHS.files]: handler((exchange) =>
+    withVolume(exchange, async (volume, { path }) => {
+      const { packPath } = await pack();
+      await betweenUploads(volume, async () => {
+        const root = await open(volume.directory, constants.O_DIRECTORY | constants.O_NOFOLLOW);
+        await packPath(new FileTree(root, new Map()), path, (archive) => send(exchange, archive)).finally(
+          () => root.close(),
+        );
+      });
+    }),
+  ),
   [UPLOAD_PATHS.configFile]: handler(rewriteConfigFile),
 };
 
-async function showState(exchange: Exchange): Promise<void> {
-  respondJson(exchange.response, await withVolume(exchange, uploadState));
+function upload(exchange: Exchange, volume: UploadVolume, { path }: SurveyScope): Promise<UploadResult> {
+  const mode = UPLOAD_MODES.find((each) => each === exchange.query.get("mode"));
+  if (mode === undefined) throw new FileError(400, "Expecting a valid 'mode' in the query");
+  return receive(exchange, ({ body, reserve }) =>
+    withFrames(body, { path, mode }, async (received) => {
+      await reserve(diskBytesOf(received.manifest));
+      return await applyUpload(volume, received);
+    }),
+  );
 }
 
-async function upload(exchange: Exchange): Promise<void> {
-  const { api, query, request, response } = exchange;
-  const key = `upload ${authorizeVolume(exchange)}`;
+function receive<T>(
+  { api, query, request, response }: Exchange,
+  use: (upload: Upload) => Promise<T>,
+): Promise<T> {
   api.disableTimeout(request);
   const body = unlessStalled(response, request.iterator({ destroyOnReturn: false }));
-  const volume = { owner: query.get("owner") ?? "", name: query.get("volume") ?? "" };
-  await api.agent.uploadRoom.receive(volume, body, (upload) => {
-    const apply = async (read: ReadArchive) => {
-      await upload.reserve(await diskBytesOf(read));
-      await exclusively(key, () => withVolume(exchange, (tree, path) => applyUpload(tree, path, read)));
-    };
-    return withUpload(upload.body, api.workDirectory, apply, LIMITS);
-  });
-  sendText(response, EMPTY_OK);
+  return api.agent.uploadRoom.receive(
+    { owner: query.get("owner") ?? "", name: query.get("volume") ?? "" },
+    body,
+    use,
+  );
 }
 
-/** An upload that only removes files needs no room. */
-async function diskBytesOf(read: ReadArchive): Promise<number> {
-  let [bytes, count] = [0, 0];
-  await read(async ({ name, diskBytes }) => {
-    if (count++ > 0 || name !== UPLOAD_CHANGES_ENTRY) bytes += diskBytes;
-  });
-  return bytes;
-}
-
+/** The query's `skipped` has the paths of other copies, separated by NUL. */
 async function withVolume<T>(
   exchange: Exchange,
-  use: (tree: FileTree, path: string) => Promise<T>,
+  use: (volume: UploadVolume, scope: SurveyScope) => Promise<T>,
 ): Promise<T> {
+  const { api, query } = exchange;
   const directory = authorizeVolume(exchange);
-  const path = exchange.query.get("path") ?? "";
+  const path = query.get("path") ?? "";
   if (!isUploadPath(path)) throw new FileError(400, "Expecting a valid 'path' in the query");
-  const root = await open(directory, constants.O_DIRECTORY | constants.O_NOFOLLOW).catch(ignoreMissing);
-  if (root === undefined) throw new FileError(410, "the volume has no data on this agent");
-  return await atPath(path, () => use(new FileTree(root, new Map()), path)).finally(() => root.close());
+  if (!(await exists(directory))) throw new FileError(410, "the volume has no data on this agent");
+  const skipped = (query.get("skipped") ?? "").split("\0").filter(isUploadPath);
+  const scope = { path, skipped, limit: Number(query.get("limit")) || UPLOAD_LISTED_CHANGES_MAX };
+  // A move may have taken the volume during the request.
+  const mounted = () => api.agent.mountedSubpaths(authorizeVolume(exchange));
+  return await atPath(path, () => use({ directory, mounted }, scope));
 }
 
 /** Allows those who could launch a task with the volume and enter it as root. @returns its data directory */

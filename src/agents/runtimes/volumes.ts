@@ -16,11 +16,13 @@ import {
 } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { SandboxMount, SecretMount } from "../../contract/container-options/types.ts";
+import { isUploadPath } from "../../contract/uploads/api.ts";
 import { errorMessage } from "../../kernel/errors.ts";
 import { type ContainerSpec, RuntimeFailure, type VolumeMount, type WithRoom } from "../runtime.ts";
 import { withVolumePath } from "../volumes/contents/beneath.ts";
 import { type CopyFromImage, fillIfEmpty } from "../volumes/contents/fill.ts";
 import { ensureVolumeData, exclusively } from "../volumes/named-data.ts";
+import { finishUpload } from "../volumes/uploads/journal.ts";
 import type { Account } from "./accounts.ts";
 import { isMountPoint } from "./mount-points.ts";
 
@@ -52,6 +54,7 @@ export async function prepareVolumes(
     const prepare = async () => {
       if (named === undefined) return await preparePersistent(volume, account);
       await ensureVolumeData(source, named);
+      if (isUploadPath(volume.subpath ?? "")) await finishUpload(source);
       return await prepareNamed(volume, index, account, image);
     };
     prepared.push(await withVolumeError(volume, () => exclusively(source, prepare)));

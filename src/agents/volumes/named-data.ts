@@ -16,6 +16,10 @@ export async function exclusively<T>(key: string, work: () => Promise<T>): Promi
   return await result;
 }
 
+export function isLocked(key: string): boolean {
+  return inProgress.has(key);
+}
+
 export async function ensureVolumeData(data: string, { name, initialized }: NamedVolumeMount): Promise<void> {
   if (await exists(data)) return;
   if (initialized || !(await exists(dirname(data)))) {

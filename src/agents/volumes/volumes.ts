@@ -412,6 +412,17 @@ export function isVolumeInUse(core: Core, path: string): boolean {
   return false;
 }
 
+/** The paths in a named volume's data directory that containers mount or are about to; "" for all of it. */
+export function mountedSubpaths(core: Core, data: string): readonly string[] {
+  return [...core.containers.values()]
+    .filter(({ phase, spec }) => phase !== "ended" && spec.layer?.isLayerOnly !== true)
+    .flatMap(({ containerId, spec }) => [
+      ...(spec.volumes ?? []),
+      ...tasksIn(core, containerId).flatMap(({ state, mounts = [] }) => (isTerminal(state) ? [] : mounts)),
+    ])
+    .flatMap(({ source, subpath = "" }) => (source === data ? subpath : []));
+}
+
 /** Returns the volumes that the container and its live tasks need. */
 function neededBy(core: Core, id: ContainerId): readonly string[] {
   const own = core.containers.get(id)?.volumes ?? [];

@@ -172,7 +172,15 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ["Print the variables for Docker's SDKs and Testcontainers", "tepui docker context --env"],
   ],
   "docker proxy": [["Start the proxy after a reboot, and list what it uploads", "tepui docker proxy"]],
-  "docker download": [["Copy back what containers wrote to ./data", "tepui docker download ./data"]],
+  "docker mounts": [
+    ["List the copies of bind mounts, with their kinds", "tepui docker mounts"],
+    ["Let your edits of ./src always arrive", "tepui docker mounts ./src --kind source"],
+  ],
+  "docker upload": [["Replace the cluster's copy of ./data with yours", "tepui docker upload ./data"]],
+  "docker download": [
+    ["Copy what containers wrote to ./data into a new directory", "tepui docker download ./data ./backup"],
+    ["Replace your ./data with the cluster's copy", "tepui docker download --overwrite ./data"],
+  ],
   "kubernetes create": [
     ["Create a cluster from the programs on the agents' PATH", "tepui kubernetes create dev"],
     [

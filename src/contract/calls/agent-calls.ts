@@ -132,6 +132,7 @@ export const AGENT_PATHS = [
   { path: LAYER_PATHS.changes, ...CONTAINER_FILES },
   { path: LAYER_PATHS.diff, methods: ["GET", "PUT"], ...CONTAINER_FILES },
   { path: LAYER_PATHS.export, ...CONTAINER_FILES },
+  { path: UPLOAD_PATHS.copy, methods: ["GET", "PUT"], ...CONTAINER_FILES },
   { path: UPLOAD_PATHS.uploads, methods: ["GET", "PUT"], ...CONTAINER_FILES },
   { path: UPLOAD_PATHS.files, ...CONTAINER_FILES },
   { path: UPLOAD_PATHS.configFile, methods: ["PUT"], ...CONTAINER_FILES },

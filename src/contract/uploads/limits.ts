@@ -1,11 +1,17 @@
 // The limits of files that a client uploads in place of bind mounts.
 
-/** The files of one mounted path together, without the directories that belong to containers. */
+/** The uploaded files of one mounted path together. What containers write does not count. */
 export const UPLOAD_BYTES_MAX = 1024 ** 3;
 /** The files, directories and symlinks of one mounted path. */
 export const UPLOAD_ENTRIES_MAX = 50_000;
 /** The agent's record of the uploads into one volume, and the list of changes in one upload. */
 export const UPLOAD_RECORD_BYTES_MAX = 64 * 1024 ** 2;
+/** The changes by tasks that the state of a copy lists. An upload is checked against all of them. */
+export const UPLOAD_LISTED_CHANGES_MAX = 10_000;
+/** Files up to this size are read and written with synchronous calls. */
+export const UPLOAD_SMALL_FILE_BYTES = 256 * 1024;
+/** The time after which a series of such calls pauses. */
+export const UPLOAD_SLICE_MS = 10;
 /** A read-only file up to this size is stored encrypted with its container, instead of in a volume. */
 export const SECRET_FILE_BYTES_MAX = 256 * 1024;
 /** Such files of one container together. In base64 they fit into a create request. */

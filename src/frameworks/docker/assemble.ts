@@ -13,6 +13,7 @@ import { ExecRegistry } from "./streams/execs.ts";
 import { ServiceContainers } from "./swarm/containers/task-containers.ts";
 import { followApps } from "./swarm/follow-apps.ts";
 import { DockerServices } from "./swarm/services.ts";
+import { collectMirrors } from "./uploads/collect.ts";
 import { DockerVolumes } from "./volumes/volumes.ts";
 
 type Parts = Omit<Engine, keyof EngineBase>;
@@ -44,6 +45,7 @@ export function assemble(
   monitorHealth(engine);
   removeAbandonedBuilders(engine);
   followApps(engine);
+  collectMirrors(engine);
   new ApiSockets(engine, serveSocket).start();
   return engine;
 }

@@ -24,7 +24,7 @@ import type {
 import type { Network, NetworkRequest } from "./networks/model.ts";
 import type { Execs } from "./streams/model.ts";
 import type { SwarmServices, TaskContainers } from "./swarm/model.ts";
-import type { Volume, VolumeSpec } from "./volumes/model.ts";
+import type { Volume, VolumeRecord, VolumeSpec } from "./volumes/model.ts";
 
 /** What every part is built from. */
 export interface EngineBase {
@@ -224,6 +224,8 @@ export interface Volumes {
   usersOf(namespace: string): ReadonlyMap<string, readonly string[]>;
   /** Creates the volume unless it exists. */
   ensure(caller: Caller, volume: VolumeSpec): Promise<Volume>;
+  /** Creates or replaces the volume's record. Reads see it at once. */
+  save(caller: Caller, record: VolumeRecord): Promise<void>;
   /** Deletes the volume's data. Rejects with 409 while a container or a task uses it. */
   remove(caller: Caller, volume: Volume): Promise<void>;
   /** Removes those of a removed container's anonymous volumes that no other container uses. */

@@ -24,6 +24,8 @@ export interface ContainerMount extends MountPoint {
     readonly tmpfs?: string;
     /** The client's proxy uploads the content of `Source`, which clients see as a bind mount. */
     readonly upload?: "directory" | "file";
+    /** The proxy has added the mount inside the one with this destination. Clients do not see it. */
+    readonly within?: string;
     /** An uploaded file that has no volume. `data` is base64, and may be a secret. */
     readonly content?: { readonly data: string; readonly mode: number; readonly uid: number };
   };

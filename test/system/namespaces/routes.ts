@@ -266,9 +266,13 @@ export function agentPaths(work: Work): Probes {
       `DELETE ${LAYER_PATHS.layers}, ${LAYER_PATHS.changes}, GET ${LAYER_PATHS.diff}, PUT ${LAYER_PATHS.diff}`,
       { suffixes: ["?layer=none"] },
     ),
-    ...all("cluster", `GET ${UPLOAD_PATHS.uploads}, PUT ${UPLOAD_PATHS.uploads}, ${UPLOAD_PATHS.files}`, {
-      suffixes: [`?owner=namespace:${MARKER}&volume=${MARKER}/none&path=files`],
-    }),
+    ...all(
+      "cluster",
+      `GET ${UPLOAD_PATHS.copy}, PUT ${UPLOAD_PATHS.copy}, GET ${UPLOAD_PATHS.uploads}, PUT ${UPLOAD_PATHS.uploads}, ${UPLOAD_PATHS.files}`,
+      {
+        suffixes: [`?owner=namespace:${MARKER}&volume=${MARKER}/none&path=files`],
+      },
+    ),
     [`PUT ${UPLOAD_PATHS.configFile}`]: { access: "developer", suffixes: [`${container}&path=/`] },
     // SIGCONT has no effect. The request to pause names no container, so that the task keeps running.
     [`POST ${CONTROL_PATHS.signal}`]: { access: "developer", suffixes: [`${container}&signal=18`] },

@@ -85,7 +85,7 @@ const TESTED_ELSEWHERE: Readonly<Record<string, string>> = {
   REGEXES_CHARACTERS_MAX: "api/scheduler/offer-policy.test.ts",
   STORE_OWNER_CHARACTERS_MAX: "state/decide/stores.test.ts",
   STORE_RESERVE_CHARACTERS_MAX: "state/decide/stores.test.ts",
-  UPLOAD_ENTRIES_MAX: "frameworks/docker/uploads/round-trip.test.ts",
+  UPLOAD_ENTRIES_MAX: "frameworks/docker/uploads/faults.test.ts",
   USAGE_QUERIES_MAX: "api/usage/collect.test.ts",
   USAGE_REQUESTS_IN_FLIGHT_MAX: "api/usage/collect.test.ts",
   USAGE_WORKLOADS_MAX: "agents/usage/history.test.ts",

@@ -1,178 +1,226 @@
-// Applies a client's changes to a volume. It replaces and removes only what an earlier upload made and no task has changed.
-import { execFile } from "node:child_process";
-import { posix } from "node:path";
-import { promisify } from "node:util";
+// Reports the state of a copy, and applies an upload to it as a whole or not at all.
+import { randomUUID } from "node:crypto";
 import {
+  type CopyState,
+  DIRECTORY,
+  hasFiles,
   isAtOrBelow,
-  isKeepFile,
-  isUploadPath,
-  UPLOAD_CHANGES_ENTRY,
-  type UploadChanges,
+  isAtOrBelowAny,
+  STALE_STATUS,
+  type UploadEntry,
+  type UploadManifest,
+  type UploadMode,
+  type UploadResult,
 } from "../../../contract/uploads/api.ts";
-import { UPLOAD_RECORD_BYTES_MAX } from "../../../contract/uploads/limits.ts";
-import { isObject } from "../../../kernel/is-object.ts";
-import { atPath, FileError } from "../../files/file-error.ts";
-import { type FileTree, hostPath, type TreeNode } from "../../files/file-tree.ts";
-import type { ArchiveEntry, ReadArchive } from "../../files/upload.ts";
-import { ABSENT, DIRECTORY, digestAt, digestOfPath, FOREIGN, type Slot, withSlot } from "./digests.ts";
-import { readRecord, type Uploaded, type UploadRecord, writeRecord } from "./record.ts";
-import { findTaskDirectories, holdsTaskFiles } from "./state.ts";
-import { changeMode, discardStaged, install, modeOf, remove, stage } from "./write.ts";
+import { UPLOAD_LISTED_CHANGES_MAX } from "../../../contract/uploads/limits.ts";
+import { pacer } from "../../../contract/uploads/pacer.ts";
+import { pushAll } from "../../../kernel/lists.ts";
+import { FileError } from "../../files/file-error.ts";
+import type { Owner } from "../../files/file-tree.ts";
+import { exclusively, isLocked } from "../named-data.ts";
+import { findConflicts } from "./conflicts.ts";
+import { Cursor, lstatAt } from "./cursor.ts";
+import {
+  commitJournal,
+  createStaging,
+  finishUpload,
+  hasJournal,
+  type Journal,
+  prepareJournal,
+  removeStaging,
+  syncStaged,
+} from "./journal.ts";
+import { formatRecord, type Recorded, readRecord, type UploadRecord, versionsAt } from "./record.ts";
+import { type Content, stage } from "./stage.ts";
+import { namesIn, type SurveyScope, survey, type TaskChanges } from "./survey.ts";
 
-/** For more files, one sync of the file system is faster than one of each file. */
-const SYNCED_FILES_MAX = 100;
+const ORIGINS_MAX = 100;
 
-interface Upload {
-  readonly tree: FileTree;
-  readonly root: TreeNode;
-  readonly record: UploadRecord;
-  readonly changes: UploadChanges;
-  /** The paths that tasks own, with everything below them. */
-  readonly foreign: Set<string>;
-  readonly isSmall: boolean;
+export interface UploadVolume {
+  /** The volume's data. */
+  readonly directory: string;
+  /** The paths that running tasks mount; "" for the whole volume. @throws FileError once the volume has moved */
+  mounted(): readonly string[];
 }
 
-/** @param path the directory or file that the changes are in @throws FileError */
-export function applyUpload(tree: FileTree, path: string, read: ReadArchive): Promise<void> {
-  return tree.withPath("/", async (root) => {
-    let upload: Upload | undefined;
-    try {
-      await read(async (entry) => {
-        const started = upload;
-        if (started === undefined) upload = await begin(tree, root, path, await parseChanges(entry, path));
-        else await atPath(entry.name, () => add(started, entry));
-      });
-    } finally {
-      await discardStaged(root);
-    }
-    if (upload === undefined) throw new FileError(400, "the archive is empty");
-    if (!upload.isSmall)
-      await promisify(execFile)("sync", ["-f", hostPath(root).replace("self", `${process.pid}`)]);
-    await writeRecord(root, upload.record);
+export interface Upload {
+  readonly path: string;
+  readonly mode: UploadMode;
+  readonly manifest: UploadManifest;
+  /** Passes on the manifest's entries. Rejects unless the client has completed the upload. */
+  read(add: (entry: UploadEntry, content: Content) => Promise<void>): Promise<void>;
+  /** For an older client: changes the new record. */
+  amend?(record: UploadRecord): void;
+}
+
+/** Holds back launches, and first completes an interrupted upload. */
+export function withRecord<T>(
+  volume: UploadVolume,
+  use: (cursor: Cursor, record: UploadRecord) => Promise<T>,
+): Promise<T> {
+  const { directory } = volume;
+  return exclusively(directory, async () => {
+    await finishUpload(directory, volume.mounted());
+    return await Cursor.with(directory, async (cursor) => await use(cursor, await readRecord(cursor)));
   });
 }
 
-async function parseChanges(entry: ArchiveEntry, path: string): Promise<UploadChanges> {
-  const chunks: Uint8Array[] = [];
-  let size = 0;
-  for await (const chunk of entry.content()) {
-    size += chunk.length;
-    if (size > UPLOAD_RECORD_BYTES_MAX)
-      throw new FileError(413, "too many changes (UPLOAD_RECORD_BYTES_MAX)");
-    chunks.push(chunk);
-  }
-  const isInside = (each: unknown) =>
-    typeof each === "string" && isUploadPath(each) && isAtOrBelow(each, path);
-  const isTextByPath = (map: unknown): map is Record<string, string> =>
-    isObject(map) && Object.entries(map).every(([key, text]) => isInside(key) && typeof text === "string");
-  try {
-    const { stamps, removed, downloaded = {} } = JSON.parse(Buffer.concat(chunks).toString());
-    const isValid = isTextByPath(stamps) && isTextByPath(downloaded) && removed.every(isInside);
-    if (entry.name === UPLOAD_CHANGES_ENTRY && isValid) return { stamps, removed, downloaded };
-  } catch {
-    // Reported below.
-  }
-  throw new FileError(
-    400,
-    `the archive must start with ${UPLOAD_CHANGES_ENTRY}, which lists changes in ${path}`,
-  );
+export function copyState(volume: UploadVolume, scope: SurveyScope): Promise<CopyState> {
+  const limit = Math.min(scope.limit ?? UPLOAD_LISTED_CHANGES_MAX, UPLOAD_LISTED_CHANGES_MAX);
+  return withRecord(volume, async (cursor, record) => {
+    // Frees the space of an upload that a crash has interrupted.
+    if (!isLocked(uploadKey(volume))) await removeStaging(cursor);
+    const { revision, origins } = record;
+    const changes = await survey(cursor, record, { ...scope, limit });
+    return {
+      revision,
+      versions: versionsAt(record, scope.path),
+      origins: origins.get(scope.path),
+      ...changes,
+    };
+  });
 }
 
-/** Records the new paths before it creates them. After a crash, they would otherwise look like the files of a task. */
-async function begin(tree: FileTree, root: TreeNode, path: string, changes: UploadChanges): Promise<Upload> {
-  const record = await readRecord(tree, root);
-  const foreign = new Set(await findTaskDirectories(tree, record, path));
-  const paths = Object.keys(changes.stamps);
-  const upload = { tree, root, record, changes, foreign, isSmall: paths.length <= SYNCED_FILES_MAX };
-  await (await tree.ensureDirectory(posix.dirname(`/${path}`))).handle.close();
-  await removeAll(upload);
-  for (const [each, clientDigest] of Object.entries(changes.downloaded ?? {}))
-    record.paths.set(each, { stamp: "", digest: FOREIGN, ...record.paths.get(each), clientDigest });
-  for (const each of paths) {
-    if (isForeign(upload, each)) continue;
-    if (each !== path && !isKeepFile(each)) record.directories.add(posix.dirname(each));
-    if (!record.paths.has(each) && (await digestOfPath(tree, each, [])) === ABSENT)
-      record.paths.set(each, { stamp: "", digest: ABSENT });
-  }
-  await writeRecord(root, record);
-  return upload;
+/** For a download, which must not see a part of an upload. */
+export function betweenUploads(volume: UploadVolume, read: () => Promise<void>): Promise<void> {
+  return exclusively(uploadKey(volume), async () => {
+    await exclusively(volume.directory, () => finishUpload(volume.directory, volume.mounted()));
+    await read();
+  });
 }
 
-function isForeign({ foreign }: Upload, path: string): boolean {
-  for (let each = path; each !== "."; each = posix.dirname(each)) if (foreign.has(each)) return true;
-  return false;
+function uploadKey({ directory }: UploadVolume): string {
+  return `upload ${directory}`;
 }
 
-/** If a task has changed one of the files, all stay: they may be a database that was uploaded once. */
-async function removeAll(upload: Upload): Promise<void> {
-  const { tree, record, changes } = upload;
-  const removable: [path: string, digest: string][] = [];
-  let isChanged = false;
-  for (const path of changes.removed.toSorted().reverse()) {
-    const { digest = FOREIGN } = record.paths.get(path) ?? {};
-    const current = digest === FOREIGN ? ABSENT : await digestOfPath(tree, path, [digest]);
-    if (current === ABSENT) record.paths.delete(path);
-    else record.paths.set(path, { stamp: "", digest });
-    if (current === digest && current !== ABSENT) removable.push([path, digest]);
-    else isChanged ||= current !== ABSENT;
-  }
-  for (const [path, digest] of isChanged ? [] : removable) {
-    if (!(await withSlot(tree, path, async (slot) => slot && (await remove(slot, digest === DIRECTORY)))))
-      continue;
-    record.paths.delete(path);
-    record.directories.delete(path);
-  }
+/** @throws FileError */
+export function applyUpload(volume: UploadVolume, upload: Upload): Promise<UploadResult> {
+  return exclusively(uploadKey(volume), async () => {
+    const record = await withRecord(volume, async (cursor, found) => {
+      await removeStaging(cursor);
+      return found;
+    });
+    if (record.revision !== upload.manifest.revision)
+      throw new FileError(STALE_STATUS, "another upload has changed the volume");
+    checkMode(volume, record, upload);
+    return await Cursor.with(volume.directory, async (cursor) => {
+      try {
+        createStaging(cursor);
+        const staged = await stageAll(cursor, upload);
+        return await exclusively(volume.directory, () => commit(volume, cursor, record, upload, staged));
+      } finally {
+        if (!hasJournal(cursor)) await removeStaging(cursor);
+      }
+    });
+  });
 }
 
-async function add(upload: Upload, entry: ArchiveEntry): Promise<void> {
-  const { tree, record, changes, foreign } = upload;
-  const { name: path, kind } = entry;
-  const stamp = isUploadPath(path) ? changes.stamps[path] : undefined;
-  if (stamp === undefined || kind === "hardlink" || kind === "fifo")
-    throw new FileError(400, `"${path}" is not a file, directory or symlink of ${UPLOAD_CHANGES_ENTRY}`);
-  const before = record.paths.get(path);
-  const merged = isForeign(upload, path)
-    ? undefined
-    : await withSlot(tree, path, async (slot) => slot && (await merge(upload, slot, entry, before)));
-  const result = merged ?? kept(before, undefined);
-  record.paths.set(path, { ...result, stamp });
-  if (result.isKept) foreign.add(path);
+function checkMode(volume: UploadVolume, record: UploadRecord, { path, mode, manifest }: Upload): void {
+  const skipped = new Set(manifest.skipped);
+  if (
+    mode === "seed" &&
+    hasFiles(versionsAt(record, path).filter(([each]) => !isAtOrBelowAny(each, skipped)))
+  )
+    throw new FileError(STALE_STATUS, "the copy has files already");
+  const overlaps = (each: string) => each === "" || isAtOrBelow(each, path) || isAtOrBelow(path, each);
+  if (volume.mounted().some((each) => mode === "replace" && overlaps(each) && !isAtOrBelowAny(each, skipped)))
+    throw new FileError(409, "a running container uses the copy: stop it first");
 }
 
-type Merged = Omit<Uploaded, "stamp">;
-
-/** A task's version stays. */
-function kept(before: Uploaded | undefined, clientDigest: string | undefined): Merged {
-  const digest = before === undefined || before.digest === ABSENT ? FOREIGN : before.digest;
-  return { digest, clientDigest, isKept: true };
+async function stageAll(cursor: Cursor, upload: Upload): Promise<ReadonlyMap<string, Recorded>> {
+  const present = upload.manifest.inheritsOwner ? lstatAt(cursor.entry(upload.path)) : undefined;
+  const owner: Owner | undefined = present?.uid === 0 ? undefined : present;
+  const staged = new Map<string, Recorded>();
+  const pause = pacer();
+  await upload.read(async (entry, content) => {
+    staged.set(entry.path, await stage(cursor, entry, owner ?? entry, content));
+    await pause();
+  });
+  await syncStaged(cursor, [...staged.keys()]);
+  return staged;
 }
 
-async function merge(
+async function commit(
+  volume: UploadVolume,
+  cursor: Cursor,
+  record: UploadRecord,
   upload: Upload,
-  slot: Slot,
-  entry: ArchiveEntry,
-  before: Uploaded | undefined,
-): Promise<Merged> {
-  const { tree, root, isSmall } = upload;
-  const { digest: base = FOREIGN, clientDigest = base, mode, stamp, isKept } = before ?? {};
-  const incoming = await stage(root, slot.parent, entry, isSmall);
-  const current = await digestAt(tree, slot, [base, clientDigest, incoming]);
-  const accepted = { digest: incoming, mode: modeOf(entry) };
-  if (current === incoming) {
-    // A file that a task has created now takes edits, but is not removed with the client's copy.
-    if (base === FOREIGN && incoming !== DIRECTORY) return { digest: FOREIGN, clientDigest: incoming };
-    if (mode !== undefined && mode !== accepted.mode) await followMode(upload, slot, entry);
-    return accepted;
-  }
-  // The client's file has only a new time, so a task's change or removal of it stands.
-  const isUnchanged = incoming === clientDigest && incoming !== DIRECTORY;
-  if (isUnchanged && clientDigest !== base) return kept(before, incoming);
-  if (isUnchanged && stamp !== "" && !isKept) return accepted;
-  const isReplaceable = current !== FOREIGN && [base, clientDigest, ABSENT].includes(current);
-  return isReplaceable && (await install(tree, root, slot, entry)) ? accepted : kept(before, incoming);
+  staged: ReadonlyMap<string, Recorded>,
+): Promise<UploadResult> {
+  const { path, mode, manifest } = upload;
+  const scope = { path, skipped: manifest.skipped };
+  const changes: TaskChanges =
+    mode === "replace" || mode === "rebase"
+      ? { modified: [], added: [] }
+      : await survey(cursor, record, scope);
+  const guarded = mode === "seed" ? [path] : manifest.guarded;
+  const conflicts = await findConflicts(cursor, record, changes, { ...manifest, guarded }, staged);
+  if (conflicts.length > 0)
+    return { conflicts: conflicts.slice(0, UPLOAD_LISTED_CHANGES_MAX), hasFiles: false };
+  const next = nextRecord(record, upload, staged);
+  if (mode === "rebase") await survey(cursor, next, scope);
+  await prepareJournal(cursor, formatRecord(next), await journalOf(cursor, record, changes, upload, staged));
+  checkMode(volume, record, upload);
+  await commitJournal(cursor);
+  await finishUpload(volume.directory, volume.mounted());
+  return { conflicts, hasFiles: hasFiles(versionsAt(next, path)) };
 }
 
-/** A database refuses to start if its directory has another mode. */
-async function followMode({ tree, record }: Upload, slot: Slot, entry: ArchiveEntry): Promise<void> {
-  if (!(await holdsTaskFiles(tree, record, slot))) await changeMode(tree, slot, entry);
+function nextRecord(
+  record: UploadRecord,
+  upload: Upload,
+  staged: ReadonlyMap<string, Recorded>,
+): UploadRecord {
+  const { path: root, mode, manifest } = upload;
+  const { origin, removed, versions = [] } = manifest;
+  const next = { revision: randomUUID(), paths: new Map(record.paths), origins: new Map(record.origins) };
+  const isWhole = mode === "replace" || mode === "rebase";
+  const skipped = new Set(manifest.skipped);
+  // A file may take the place of a directory.
+  const files = new Set([...staged].flatMap(([path, { digest }]) => (digest === DIRECTORY ? [] : path)));
+  for (const path of record.paths.keys())
+    if (isWhole ? isAtOrBelow(path, root) && !isAtOrBelowAny(path, skipped) : isAtOrBelowAny(path, files))
+      next.paths.delete(path);
+  for (const path of removed) next.paths.delete(path);
+  for (const [path, recorded] of staged) next.paths.set(path, recorded);
+  for (const [path, digest, bits] of versions) next.paths.set(path, { digest, mode: bits });
+  const isChanged =
+    isWhole ||
+    removed.length > 0 ||
+    [...staged].some(([path, { digest }]) => record.paths.get(path)?.digest !== digest);
+  const others = isChanged ? [] : (record.origins.get(root) ?? []).filter((each) => each !== origin);
+  if (origin === undefined) next.origins.delete(root);
+  else next.origins.set(root, [...others, origin].slice(-ORIGINS_MAX));
+  upload.amend?.(next);
+  return next;
+}
+
+async function journalOf(
+  cursor: Cursor,
+  { paths }: UploadRecord,
+  changes: TaskChanges,
+  { path: root, mode, manifest }: Upload,
+  staged: ReadonlyMap<string, Recorded>,
+): Promise<Journal> {
+  // A task may depend on the owner and the mode of a directory that it has created.
+  const added = new Set(changes.added);
+  const modes = [...staged].flatMap(([path, { digest }]) =>
+    digest === DIRECTORY && !isAtOrBelowAny(path, added) ? path : [],
+  );
+  return {
+    discarded: mode === "replace" ? await allBut(cursor, root, manifest.skipped) : [],
+    removed: manifest.removed.filter((path) => !staged.has(path)),
+    modes,
+    owners: modes.filter((path) => mode === "replace" || !paths.has(path)),
+  };
+}
+
+/** The outermost paths that contain none of the skipped ones. */
+async function allBut(cursor: Cursor, path: string, skipped: readonly string[]): Promise<readonly string[]> {
+  if (skipped.includes(path)) return [];
+  if (!skipped.some((each) => isAtOrBelow(each, path)) || cursor.directory(path) === undefined) return [path];
+  const found: string[] = [];
+  for (const name of await namesIn(cursor, path))
+    pushAll(found, await allBut(cursor, `${path}/${name}`, skipped));
+  return found;
 }

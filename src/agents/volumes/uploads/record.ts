@@ -1,52 +1,81 @@
-// What was uploaded into a volume. The record is a file in the volume, so moves and backups include it. A task that mounts
-// the whole volume can change it, so its paths are only looked up.
-import { readFile, rename, rm, writeFile } from "node:fs/promises";
+// The baseline of a volume's copies: what clients have uploaded or downloaded. The record is a file in the volume, so moves and
+// backups include it. A task that mounts the whole volume can change it, so its paths are only looked up.
+import { readFile } from "node:fs/promises";
+import { posix } from "node:path";
+import { isAtOrBelow, type Version } from "../../../contract/uploads/api.ts";
 import { UPLOAD_RECORD_BYTES_MAX } from "../../../contract/uploads/limits.ts";
 import { FileError } from "../../files/file-error.ts";
-import { type FileTree, hostPath, type TreeNode } from "../../files/file-tree.ts";
+import type { Cursor } from "./cursor.ts";
+import { withRegularFile } from "./regular-file.ts";
 
-const FILE = "uploads.json";
+export const RECORD_FILE = "uploads.json";
+const VERSION = 2;
 
-export interface Uploaded {
-  /** Empty while the upload is incomplete, and after the client has removed the file. */
-  readonly stamp: string;
-  /** The content that an upload may replace; see digests.ts. */
+export interface Recorded {
   readonly digest: string;
-  /** The client's version, if the volume did not get it from an upload. An upload may replace that content too. */
-  readonly clientDigest?: string | undefined;
-  readonly mode?: number;
-  readonly isKept?: true;
+  readonly mode?: number | undefined;
+  /** A file with this time and the digest's size has that digest. */
+  readonly mtimeMs?: number | undefined;
+  /** Only from an older client. */
+  readonly stamp?: string | undefined;
 }
 
 export interface UploadRecord {
-  readonly paths: Map<string, Uploaded>;
-  /** The directories that have received files, and therefore never become a task's. */
-  readonly directories: Set<string>;
+  readonly revision: string;
+  readonly paths: Map<string, Recorded>;
+  /** By the path of a copy. */
+  readonly origins: Map<string, readonly string[]>;
 }
 
-export function readRecord(tree: FileTree, root: TreeNode): Promise<UploadRecord> {
-  return tree.withChild(root, FILE, async (node) => {
-    if (node === undefined) return { paths: new Map(), directories: new Set() };
-    const isUsable = node.stats.isFile() && node.stats.size <= UPLOAD_RECORD_BYTES_MAX;
-    const text = isUsable ? await readFile(hostPath(node), "utf8") : "";
-    try {
-      const { paths, directories } = JSON.parse(text);
-      return { paths: new Map(paths), directories: new Set(directories) };
-    } catch {
-      throw new FileError(
-        409,
-        `${FILE} in the volume is damaged: delete it, and all files are kept as they are`,
-      );
-    }
+/** An entry of the first version, which has no number. */
+interface FirstRecorded extends Recorded {
+  readonly clientDigest?: string;
+  readonly isKept?: true;
+}
+
+export async function readRecord(volume: Cursor): Promise<UploadRecord> {
+  const text = await withRegularFile(volume.entry(RECORD_FILE), (path, { size }) =>
+    size > UPLOAD_RECORD_BYTES_MAX ? "" : readFile(path, "utf8"),
+  );
+  if (text === undefined) return { revision: "", paths: new Map(), origins: new Map() };
+  try {
+    const { version, revision = "first", paths, origins } = JSON.parse(text);
+    const entries = version === undefined ? paths.flatMap(migrate) : paths;
+    return { revision, paths: new Map(entries), origins: new Map(origins) };
+  } catch {
+    throw new FileError(
+      409,
+      `${RECORD_FILE} in the volume is damaged: delete it, and all files count as containers'`,
+    );
+  }
+}
+
+/** A version that the client sent in vain is no baseline, and a removal that was not applied is still to come. */
+function migrate([path, entry]: [string, FirstRecorded]): [string, Recorded][] {
+  const { clientDigest = entry.digest, isKept, mode, stamp } = entry;
+  const digest = isKept ? entry.digest : clientDigest;
+  return ["absent", "foreign"].includes(digest)
+    ? []
+    : [[path, { digest, mode, stamp: isKept ? undefined : stamp }]];
+}
+
+/** An older agent can read it, after a move or a rollback. It takes a directory that is not listed for a task's. */
+export function formatRecord({ revision, paths, origins }: UploadRecord): string {
+  const directories = [...new Set([...paths.keys()].map((path) => posix.dirname(path)))];
+  const text = JSON.stringify({
+    version: VERSION,
+    revision,
+    paths: [...paths],
+    origins: [...origins],
+    directories,
   });
-}
-
-export async function writeRecord(root: TreeNode, { paths, directories }: UploadRecord): Promise<void> {
-  const text = JSON.stringify({ paths: [...paths], directories: [...directories] });
   if (Buffer.byteLength(text) > UPLOAD_RECORD_BYTES_MAX)
     throw new FileError(413, "the volume has too many uploaded files (UPLOAD_RECORD_BYTES_MAX)");
-  const temporary = hostPath(root, `${FILE}.new`);
-  await rm(temporary, { force: true });
-  await writeFile(temporary, text, { flag: "wx", mode: 0o600, flush: true });
-  await rename(temporary, hostPath(root, FILE));
+  return text;
+}
+
+export function versionsAt({ paths }: UploadRecord, root: string): readonly Version[] {
+  return [...paths]
+    .filter(([path]) => isAtOrBelow(path, root))
+    .map(([path, { digest, mode }]) => [path, digest, mode]);
 }

@@ -19,7 +19,9 @@ import {
   writeContext,
 } from "./context-files.ts";
 import { CONTEXT_NAME } from "./context-name.ts";
-import { addDownloadCommand } from "./download.ts";
+import { addDownloadCommand } from "./mounts/download.ts";
+import { addMountsCommand } from "./mounts/mounts.ts";
+import { addUploadCommand } from "./mounts/upload.ts";
 import { findAutostart, hasSystemd, installAutostart, removeAutostart } from "./proxy/autostart.ts";
 import { addProxyCommand } from "./proxy/command.ts";
 import { ensureProxy, type ProxyPaths, proxyObstacle, proxyPaths } from "./proxy/control.ts";
@@ -93,6 +95,8 @@ export function dockerCommand(): Command {
     return flags.remove === true ? remove(flags) : create(flags);
   });
   addProxyCommand(command);
+  addMountsCommand(command);
+  addUploadCommand(command);
   addDownloadCommand(command);
   return command;
 }

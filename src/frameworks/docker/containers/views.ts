@@ -3,9 +3,8 @@
 import type { Container, Health } from "../model.ts";
 import { endpointViews, networkSettingsOf } from "../networks/views.ts";
 import { portListOf } from "../ports/views.ts";
-import { mountView } from "../uploads/mounts.ts";
+import { mountViews } from "../uploads/mounts.ts";
 import { redactMount } from "../volumes/model.ts";
-import type { MountPoint } from "./api-types.ts";
 import { nameOf } from "./request/config.ts";
 import { zerosOf } from "./request/decode.ts";
 import { CONFIG, HOST_CONFIG } from "./request/fields.ts";
@@ -59,7 +58,7 @@ export function inspectView(container: Container, { isRedacted, execIds }: Inspe
       LogConfig: { Type: "json-file", Config: {}, ...hostConfig.LogConfig },
     },
     GraphDriver: { Name: STORAGE_DRIVER, Data: { AgentID: container.layerAgentId ?? "" } },
-    Mounts: mountViews(container),
+    Mounts: mountViews(container.definition),
     Config: { ...CONFIG_DEFAULTS, ...config, Env },
     NetworkSettings: networkSettingsOf(container),
   };
@@ -82,7 +81,7 @@ export function summaryView(container: Container, now: number) {
     Status: statusText(container, now),
     HostConfig: { NetworkMode: hostConfig.NetworkMode },
     NetworkSettings: { Networks: endpointViews(container, { withNames: false }) },
-    Mounts: mountViews(container),
+    Mounts: mountViews(container.definition),
   };
 }
 
@@ -113,10 +112,6 @@ function healthView({ status, failingStreak, log }: Health, isRedacted: boolean)
     Output: isRedacted ? REDACTED : output,
   }));
   return { Status: status, FailingStreak: failingStreak, Log };
-}
-
-function mountViews({ definition }: Container): readonly MountPoint[] {
-  return definition.mounts.map(mountView);
 }
 
 /** An unset time is Go's zero time. */

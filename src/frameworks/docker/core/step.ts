@@ -112,12 +112,8 @@ export function schedule({ state, nowMs }: Step, container: Tracked, isTaskChang
   }
 }
 
-function updateIndexes(
-  { state, builder }: Step,
-  before: Tracked | undefined,
-  after: Tracked | undefined,
-): void {
-  const { tasksPerAgent, volumeUsers } = state;
+function updateIndexes(step: Step, before: Tracked | undefined, after: Tracked | undefined): void {
+  const { tasksPerAgent } = step.state;
   const count = (container: Tracked | undefined, delta: number): void => {
     if (container?.task === undefined || container.home === undefined) return;
     const { agentId } = container.home;
@@ -125,14 +121,18 @@ function updateIndexes(
   };
   count(before, -1);
   count(after, 1);
-  // A container's mounts and labels never change.
-  const container = before === undefined ? after : after === undefined ? before : undefined;
-  if (container === undefined) return;
+  if (before?.definition === after?.definition) return;
+  // The volumes of uploaded mounts may change before a start.
+  if (before !== undefined) indexDefinition(step, before, false);
+  if (after !== undefined) indexDefinition(step, after, true);
+}
+
+function indexDefinition({ state, builder }: Step, container: Tracked, isAdded: boolean): void {
   const update = (index: Map<string, Set<string>>, key: string): void => {
-    if (after !== undefined) index.set(key, (index.get(key) ?? new Set<string>()).add(container.id));
+    if (isAdded) index.set(key, (index.get(key) ?? new Set<string>()).add(container.id));
     else if (index.get(key)?.delete(container.id) && index.get(key)?.size === 0) index.delete(key);
   };
-  for (const { name } of builder.volumesOf(container)) update(volumeUsers, name);
+  for (const { name } of builder.volumesOf(container)) update(state.volumeUsers, name);
   const { networkContainerId } = container.definition;
   if (networkContainerId !== undefined) update(state.networkSharers, networkContainerId);
   const replicaSet = replicaSetOf(container);

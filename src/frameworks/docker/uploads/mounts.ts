@@ -9,7 +9,7 @@ import { flag, honored, integer, invalid, listOf, objectOf, text } from "../cont
 import type { Caller } from "../http/caller.ts";
 import type { ContainerDefinition, ContainerMount } from "../model.ts";
 import { checkVolumeName } from "../volumes/request.ts";
-import type { SecretFile, UploadedMount } from "./api.ts";
+import { type SecretFile, UPLOAD_DRIVER, type UploadedMount } from "./api.ts";
 
 const SECRET_FIELDS = {
   Target: honored(text),
@@ -25,6 +25,7 @@ export const UPLOADED_MOUNTS = listOf(
     Volume: honored(text),
     Subpath: honored(text),
     IsFile: honored(flag),
+    Within: honored(text),
   }),
 );
 
@@ -46,23 +47,40 @@ export function withUploads(
 ): readonly ContainerMount[] {
   // Only the TLS port proves that the masters have a key with which to encrypt secret files.
   if (uploads.length > 0 && caller.address === null) throw invalid("TepuiUploads needs the API's TLS port");
-  return mounts.map((mount) => {
-    const upload = uploads.find(
-      ({ Source, Target }) => Source === mount.Source && Target === mount.Destination,
-    );
-    if (upload === undefined || mount.Type !== "bind") return mount;
-    const { Volume: Name, Subpath: subpath = "", IsFile } = upload;
-    if (Name === undefined)
-      return { ...mount, Type: "volume", RW: false, options: { upload: "file", content: contentOf(upload) } };
-    checkVolumeName(Name);
-    if (!isUploadPath(subpath)) throw invalid(`invalid Subpath of the upload at ${upload.Target}`);
-    return {
-      ...mount,
-      Type: "volume",
-      Name,
-      options: { upload: IsFile ? "file" : "directory", subpath, noCopy: true },
-    };
+  return mounts.flatMap((mount) => {
+    const { Source, Destination, Type, options } = mount;
+    const upload = uploads.find((each) => each.Source === Source && each.Target === Destination);
+    if (upload === undefined || (Type !== "bind" && options?.upload === undefined)) return mount;
+    const nested = uploads.filter(({ Within }) => Within === Destination);
+    return [asUpload(mount, upload), ...nested.map((each) => nestedMount(mount, each, mounts))];
   });
+}
+
+function asUpload({ Name: _name, ...mount }: ContainerMount, upload: UploadedMount): ContainerMount {
+  const { Volume: Name, Subpath: subpath = "", IsFile } = upload;
+  if (Name === undefined)
+    return { ...mount, Type: "volume", RW: false, options: { upload: "file", content: contentOf(upload) } };
+  checkVolumeName(Name);
+  if (!isUploadPath(subpath)) throw invalid(`invalid Subpath of the upload at ${upload.Target}`);
+  return {
+    ...mount,
+    Type: "volume",
+    Name,
+    options: { upload: IsFile ? "file" : "directory", subpath, noCopy: true },
+  };
+}
+
+function nestedMount(
+  outer: ContainerMount,
+  upload: UploadedMount,
+  others: readonly ContainerMount[],
+): ContainerMount {
+  const { Source = "", Target = "" } = upload;
+  const isBelow = Target === posix.resolve("/", Target) && Target.startsWith(`${outer.Destination}/`);
+  if (!isBelow || others.some(({ Destination }) => Destination === Target))
+    throw invalid(`invalid Target of an upload within ${outer.Destination}`);
+  const mount = asUpload({ ...outer, Source, Destination: Target }, upload);
+  return { ...mount, options: { ...mount.options, within: outer.Destination } };
 }
 
 export function contentOf({ Target, Data: data = "", Mode = 0, UID: uid = 0 }: SecretFile) {
@@ -103,8 +121,12 @@ export function beforeUpload(mounts: readonly ContainerMount[]): readonly Contai
   );
 }
 
-export function mountView({ options, ...mount }: ContainerMount): MountPoint {
-  if (options?.upload === undefined) return mount;
-  const { Name: _name, ...bind } = mount;
-  return { ...bind, Type: "bind" };
+export function mountViews({ mounts, hostConfig }: ContainerDefinition): readonly MountPoint[] {
+  // The proxy does not follow the mounts that a container inherits.
+  const marker = hostConfig.VolumesFrom === undefined && { Driver: UPLOAD_DRIVER };
+  return mounts.flatMap(({ options, ...mount }): MountPoint | [] => {
+    if (options?.upload === undefined) return mount;
+    const { Name: _name, ...bind } = mount;
+    return options.within === undefined ? { ...bind, Type: "bind", ...marker } : [];
+  });
 }

@@ -1,132 +1,214 @@
-// Finds the volume that stands for a path of a client. It depends on the user and the Compose project, but not on the
-// client's machine, so the data outlasts a laptop or a CI runner.
-import { createHash } from "node:crypto";
+// Tells a client where each of its paths is in the cluster.
 import { posix } from "node:path";
-import { isAtOrBelow, UPLOAD_ROOT } from "../../../contract/uploads/api.ts";
+import { UPLOAD_ROOT } from "../../../contract/uploads/api.ts";
 import { isWithinAny } from "../../../contract/workload-policy/host-paths.ts";
+import { shellWord } from "../../../kernel/text/shell-word.ts";
 import { agentsOfClient, ownHosts } from "../containers/client-machine.ts";
-import { flag, honored, invalid, listOf, objectOf, text } from "../containers/request/decode.ts";
+import { flag, honored, integer, invalid, listOf, objectOf, text } from "../containers/request/decode.ts";
 import { EngineError } from "../http/errors.ts";
 import type { Call, Reply } from "../http/route.ts";
 import type { Volume } from "../volumes/model.ts";
-import { type ClientPath, type Resolution, type ResolveRequest, UPLOAD_LABELS } from "./api.ts";
+import { mayHaveChanges } from "./agent-requests.ts";
+import { type ClientPath, isChosen, KINDS, type Resolution, type ResolveRequest } from "./api.ts";
+import { allCopies } from "./copies.ts";
+import { RELATED_COPIES_MAX } from "./limits.ts";
+import { ensureCopy, findCopy, findEnclosingCopy, type Located, type Lookup } from "./locate.ts";
+import { enclosing, isSource, placesOf, projectOf, type Wanted } from "./matching.ts";
+import type { PlacedCopy } from "./model.ts";
+import { absorbInnerCopies, nestedCopies } from "./nesting.ts";
+import { findNamed, isOlder, labelsOf, olderRootOf, subpathOf, volumeName } from "./older-volumes.ts";
 
+const PATH = objectOf({
+  Source: honored(text),
+  Kind: honored(text),
+  Real: honored(text),
+  Direct: honored(integer),
+  Reason: honored(text),
+  Slot: honored(text),
+});
 const REQUEST = objectOf({
+  Machine: honored(text),
   Project: honored(text),
   ProjectDirectory: honored(text),
-  Paths: honored(listOf(objectOf({ Source: honored(text), Kind: honored(text) }))),
+  NearProject: honored(text),
+  NearDirectory: honored(text),
+  Paths: honored(listOf(PATH)),
   MustExist: honored(flag),
 });
-const NAME_PART_CHARACTERS_MAX = 40;
-const PATH_CHARACTERS_MAX = 4_096;
+const TEXT_CHARACTERS_MAX = 4_096;
 const PATHS_MAX = 1_000;
-
-interface Scope extends Omit<ResolveRequest, "Paths"> {
-  readonly user: string;
-  readonly volumes: Map<string, Volume>;
-}
 
 export async function resolvePaths(call: Call): Promise<Reply> {
   const { engine, caller } = call;
   const request = REQUEST.decode(await call.json(), "", () => undefined) as Partial<ResolveRequest>;
-  const { Paths = [] } = request;
-  const isValid = ({ Source = "" }: ClientPath) =>
-    Source.length <= PATH_CHARACTERS_MAX && Source === posix.resolve("/", Source);
-  if (Paths.length > PATHS_MAX || !Paths.every(isValid))
-    throw invalid(`Paths must be at most ${PATHS_MAX} absolute and normalized paths`);
+  const { Paths = [], Machine, MustExist = false } = request;
+  if (Paths.length > PATHS_MAX) throw invalid(`Paths must be at most ${PATHS_MAX}`);
   const volumes = new Map((await engine.volumes.list(caller)).map((volume) => [volume.name, volume]));
-  const scope = { ...request, user: caller.principal ?? "", volumes };
-  const resolved = new Map<ClientPath, Resolution>();
-  // A directory comes before those inside it, which then share its volume.
-  for (const path of Paths.toSorted((a, b) => a.Source.length - b.Source.length))
-    resolved.set(path, await resolvePath(call, scope, path));
-  return { status: 200, body: Paths.map((path) => resolved.get(path)) };
+  const lookups = Paths.map(
+    (path): Lookup => ({ engine, caller, volumes, type: path.Kind, wanted: wantedOf(call, request, path) }),
+  );
+  const resolutions = new Map<Lookup, Resolution>();
+  const located = new Map<Lookup, Located>();
+  // A directory comes before the paths in it.
+  for (const lookup of lookups.toSorted((a, b) => a.wanted.real.length - b.wanted.real.length)) {
+    const isLookup = MustExist || isChosen(lookup.wanted.reason);
+    if (!isLookup && (await isOnAgent(lookup))) resolutions.set(lookup, { IsOnAgent: true });
+    else if (Machine === undefined)
+      resolutions.set(lookup, await resolveForOlderClient(lookup, volumes, MustExist));
+    else {
+      const found = MustExist ? findCopy(lookup) : await locate(lookup);
+      if (found !== undefined) located.set(lookup, found);
+    }
+  }
+  for (const [lookup, found] of located) resolutions.set(lookup, await describe(lookup, found));
+  return { status: 200, body: lookups.map((lookup) => resolutions.get(lookup) ?? {}) };
 }
 
-async function resolvePath(call: Call, scope: Scope, path: ClientPath): Promise<Resolution> {
-  const { Source, Kind } = path;
-  if (!scope.MustExist && (await isOnAgent(call, scope, path))) return { IsOnAgent: true };
-  if (Kind === "secret") return {};
-  const isFile = Kind === "file";
-  const found = findVolume(scope, Source, isFile) ?? (scope.MustExist && findVolume(scope, Source, !isFile));
-  if (found) return found;
-  if (scope.MustExist) throw new EngineError(404, `none of your containers has mounted ${Source}`);
-  const root = isFile ? Source : rootOf(scope, Source);
-  const inner = [...scope.volumes.values()].find(
-    (volume) => isAtOrBelow(pathOf(volume), root) && volume.name === nameOf(scope, pathOf(volume), false),
+function wantedOf({ caller }: Call, request: Partial<ResolveRequest>, path: ClientPath): Wanted {
+  const { Machine: machine = "", NearProject, NearDirectory } = request;
+  const { Project: project = NearProject, ProjectDirectory: directory = NearDirectory } = request;
+  const isGuessed = request.Project === undefined && NearProject !== undefined;
+  const { Source = "", Real = Source, Direct = 0, Reason = "unknown", Slot: slot } = path;
+  if (![Source, Real].every((each) => each === posix.resolve("/", each)))
+    throw invalid("Paths must be absolute and normalized");
+  if (!Object.hasOwn(KINDS, Reason)) throw invalid("a path has an unknown Reason");
+  if (
+    [Source, Real, machine, project, directory, slot].some((each = "") => each.length > TEXT_CHARACTERS_MAX)
+  )
+    throw invalid(`a path or a name has more than ${TEXT_CHARACTERS_MAX} characters`);
+  const user = caller.principal ?? "";
+  return {
+    user,
+    machine,
+    project,
+    directory,
+    isGuessed,
+    slot,
+    path: Source,
+    real: Real,
+    direct: Direct,
+    reason: Reason,
+  };
+}
+
+async function locate(lookup: Lookup): Promise<Located | undefined> {
+  if (lookup.type === "secret") return findEnclosingCopy(lookup);
+  const found = await ensureCopy(lookup);
+  if (lookup.type !== "file") await absorbInnerCopies(lookup, found.copy);
+  return found;
+}
+
+async function describe(lookup: Lookup, found: Located): Promise<Resolution> {
+  const { wanted } = lookup;
+  const { copy, rest, isNew } = found;
+  const rootOf = (path: string) => path.slice(0, path.length - rest.length);
+  const isOwnRoot = copy.origins.some(
+    ({ user, real }) => user === wanted.user && real + rest === wanted.real,
   );
-  const { path: pathLabel, project, user } = UPLOAD_LABELS;
-  const labels = { [pathLabel]: root, [project]: scope.Project ?? "", [user]: scope.user };
-  const name = nameOf(scope, root, isFile);
-  call.engine.checkRoom(call.caller.namespace);
-  scope.volumes.set(name, await call.engine.volumes.ensure(call.caller, { name, labels, options: {} }));
-  const Warning =
-    !isFile &&
-    inner &&
-    `${pathOf(inner)} was mounted earlier and has its own volume, ${inner.name}. Containers that mount ${root} do not see the files that were written there`;
-  return { ...locationOf(name, root, Source), IsNew: true, ...(Warning && { Warning }) };
+  // Data is uploaded as a whole, and a secret is compared with the ignore list of its directory.
+  const hasRoot = rest !== "" && isOwnRoot && (!isSource(copy) || lookup.type === "secret");
+  const atRoot = { ...lookup, wanted: { ...wanted, path: rootOf(wanted.path), real: rootOf(wanted.real) } };
+  const { nested, warnings } = hasRoot
+    ? nestedCopies(atRoot, { copy, rest: "" })
+    : nestedCopies(lookup, found);
+  const Warning = [
+    ...warnings,
+    ...describeOrigin(lookup, copy),
+    ...(await describeOthers(lookup, found)),
+  ].join(". ");
+  return {
+    Volume: copy.volume,
+    Subpath: copy.subpath + rest,
+    Reason: copy.reason,
+    Nested: nested,
+    ...(isNew && { IsNew: true }),
+    ...(hasRoot && { Root: atRoot.wanted.real }),
+    ...(copy.origins.some(({ user }) => user !== wanted.user) && { IsShared: true }),
+    ...(Warning !== "" && { Warning }),
+  };
+}
+
+/** For a copy that was found by less than its project and its path in that. */
+function describeOrigin({ wanted }: Lookup, { origins: [first], volume }: PlacedCopy): readonly string[] {
+  const isLoose =
+    first?.project !== undefined &&
+    first.directory === undefined &&
+    posix.basename(first.path) === posix.basename(wanted.path);
+  return isLoose && first.path !== wanted.path
+    ? [`${wanted.path} is the project's copy of ${first.path}, in the volume ${volume}`]
+    : [];
+}
+
+/** Names the other copies in which the user might expect the path's data to be. */
+async function describeOthers(
+  lookup: Lookup,
+  { copy: own, rest, isNew }: Located,
+): Promise<readonly string[]> {
+  const { engine, volumes, wanted } = lookup;
+  if (rest !== "" || wanted.reason === "read-only") return [];
+  const all = allCopies(lookup).filter(({ volume }) => volume !== own.volume);
+  const project = projectOf(wanted);
+  const isRelated = ({ origins }: PlacedCopy) =>
+    origins.some(
+      (origin) =>
+        (origin.user === wanted.user && origin.real === wanted.real) ||
+        (project !== undefined &&
+          origin.project === project &&
+          placesOf(origin, wanted).includes(wanted.path)),
+    );
+  const duplicates = enclosing(all, wanted).flatMap((each) =>
+    each.rest === "" && !isSource(each.copy) ? each.copy : [],
+  );
+  const warnings: string[] = [];
+  for (const copy of (isNew ? all.filter(isRelated) : duplicates).slice(0, RELATED_COPIES_MAX)) {
+    if (!(await mayHaveChanges(engine, volumes.get(copy.volume)?.placed, copy.subpath))) continue;
+    const [{ user = "", path = "" } = {}] = copy.origins;
+    const remedy = isSource(copy)
+      ? `. If they are the project's data, ${user || "their owner"} can run: tepui docker mounts ${shellWord(path)} --kind data`
+      : "";
+    warnings.push(
+      `${wanted.path} has another copy in the volume ${copy.volume}, with files of containers that this one does not get${remedy}`,
+    );
+  }
+  return warnings;
 }
 
 /** A path that worked as the agent's before there was a proxy keeps that meaning, where the user can have intended it. */
-async function isOnAgent(
-  { engine, caller }: Call,
-  scope: Scope,
-  { Source, Kind }: ClientPath,
-): Promise<boolean> {
+async function isOnAgent({ engine, caller, wanted, type }: Lookup): Promise<boolean> {
   const allowed = engine.namespaces.current.policies.get(caller.namespace)?.hostMounts ?? ["/"];
   const named = allowed.filter((directory) => directory !== "/");
-  if (isWithinAny(named, Source)) return true;
+  if (isWithinAny(named, wanted.path)) return true;
   if (named.length === allowed.length) return false;
   if (agentsOfClient(await engine.agents.list(), caller.address, ownHosts()).length > 0) return true;
-  return Kind === "missing" && !isInProject(scope, Source);
+  const isInProject =
+    !wanted.isGuessed && wanted.directory !== undefined && wanted.path.startsWith(`${wanted.directory}/`);
+  return type === "missing" && !isInProject;
 }
 
-function isInProject({ ProjectDirectory }: Scope, path: string): boolean {
-  return ProjectDirectory !== undefined && path.startsWith(`${ProjectDirectory}/`);
-}
-
-/** `./data` and `./data/uploads` share a volume, whichever of their containers is created first. */
-function rootOf(scope: Scope, path: string): string {
-  const end = isInProject(scope, path) ? path.indexOf("/", `${scope.ProjectDirectory}/`.length) : -1;
-  return end < 0 ? path : path.slice(0, end);
-}
-
-/** Takes the nearest directory that has a volume. A request without a project also finds that of the user's only project. */
-function findVolume(scope: Scope, path: string, isFile: boolean): Resolution | undefined {
-  const all = scope.Project === undefined ? [...scope.volumes.values()] : [];
-  for (let root = path; root !== "/"; root = isFile ? "/" : posix.dirname(root)) {
-    const name = nameOf(scope, root, isFile);
-    if (scope.volumes.has(name)) return locationOf(name, root, path);
-    const projects = all
-      .filter((each) => pathOf(each) === root)
-      .filter((each) => each.name === nameOf({ ...scope, Project: projectOf(each) }, root, isFile));
-    const [only, other] = projects;
-    if (only !== undefined && other === undefined) return locationOf(only.name, root, path);
-    if (only !== undefined && scope.MustExist)
-      throw invalid(
-        `the projects ${projects.map(projectOf).join(", ")} have mounted ${root}: choose one with --project`,
-      );
-  }
-  return undefined;
-}
-
-function pathOf({ labels }: Volume): string {
-  return labels[UPLOAD_LABELS.path] ?? "";
-}
-
-function projectOf({ labels }: Volume): string {
-  return labels[UPLOAD_LABELS.project] ?? "";
-}
-
-function locationOf(Volume: string, root: string, path: string): Resolution {
-  return { Volume, Subpath: UPLOAD_ROOT + path.slice(root.length) };
-}
-
-function nameOf({ user, Project = "" }: Scope, root: string, isFile: boolean): string {
-  const hash = createHash("sha256").update(JSON.stringify([user, Project, root, isFile]));
-  const parts = ["upload", Project, posix.basename(root), hash.digest("hex").slice(0, 12)];
-  return parts
-    .map((part) => part.replaceAll(/[^\w.-]/g, "").slice(0, NAME_PART_CHARACTERS_MAX))
-    .filter((part) => part !== "")
-    .join("_");
+/** It gets its own volume, as before, unless the project has data for the path. */
+async function resolveForOlderClient(
+  lookup: Lookup,
+  volumes: Map<string, Volume>,
+  mustExist: boolean,
+): Promise<Resolution> {
+  const { engine, caller, wanted, type } = lookup;
+  if (type === "secret") return {};
+  const isFile = type === "file";
+  const own =
+    findNamed(volumes, wanted, isFile, mustExist) ??
+    (mustExist ? findNamed(volumes, wanted, !isFile, true) : undefined);
+  const shared = enclosing(allCopies(lookup), { ...wanted, direct: wanted.path.length }).find(
+    ({ copy }) =>
+      !isSource(copy) &&
+      (KINDS[copy.reason] === "data" || type === "missing" || copy.origins[0]?.user === wanted.user),
+  );
+  if (own !== undefined && (shared === undefined || isOlder(own.volume)))
+    return { Volume: own.volume.name, Subpath: subpathOf(own) };
+  if (shared !== undefined) return { Volume: shared.copy.volume, Subpath: shared.copy.subpath + shared.rest };
+  if (mustExist) throw new EngineError(404, `none of your containers has mounted ${wanted.path}`);
+  const root = { ...wanted, path: isFile ? wanted.path : olderRootOf(wanted) };
+  const name = volumeName(root, isFile);
+  engine.checkRoom(caller.namespace);
+  volumes.set(name, await engine.volumes.ensure(caller, { name, labels: labelsOf(root), options: {} }));
+  return { Volume: name, Subpath: UPLOAD_ROOT + wanted.path.slice(root.path.length), IsNew: true };
 }

@@ -1,52 +1,157 @@
-// Passes uploads and downloads to the agent that has the volume, and replaces secret files.
+// Passes uploads and downloads to the agent that has the volume, as far as the kind of the copy allows them.
+import type { IncomingMessage } from "node:http";
+import { json } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
 import type { VolumeInfo } from "../../../contract/named-volumes.ts";
-import { UPLOAD_PATHS, type UploadState } from "../../../contract/uploads/api.ts";
-import { errorMessage } from "../../../kernel/errors.ts";
-import { AgentError, type AgentRequest } from "../../sdk/agent/index.ts";
-import { invalid } from "../containers/request/decode.ts";
+import {
+  type CopyState,
+  isFilledByTasks,
+  STALE_STATUS,
+  UPLOAD_PATHS,
+  type UploadResult,
+} from "../../../contract/uploads/api.ts";
+import type { OlderState } from "../../../contract/uploads/older-api.ts";
+import type { AgentRequest } from "../../sdk/agent/index.ts";
 import { EngineError } from "../http/errors.ts";
 import type { Call, Reply, Route } from "../http/route.ts";
-import { userRequestOf } from "../state/audit.ts";
-import { type SecretFile, UPLOAD_ROUTES } from "./api.ts";
-import { contentOf, SECRET_FILE } from "./mounts.ts";
+import { requestAgent } from "./agent-requests.ts";
+import { type CopyInfo, KINDS, type MountState, type Reason, UPLOAD_ROUTES } from "./api.ts";
+import { allCopies, copyAt, innerSubpaths, saveCopy } from "./copies.ts";
+import { isSource } from "./matching.ts";
+import type { Copy } from "./model.ts";
+import { placeVolume, replaceMounts } from "./rebinding.ts";
 import { resolvePaths } from "./resolve.ts";
+import { replaceSecretFile } from "./secret-files.ts";
+import { runningUsers } from "./users.ts";
 
-const NOTHING_UPLOADED: UploadState = { stamps: {}, taskDirectories: [], kept: [], hasFiles: false };
+const NOTHING_UPLOADED: CopyState = { revision: "", versions: [], modified: [], added: [] };
+const NOTHING_FOR_OLDER: OlderState = { stamps: {}, taskDirectories: [], kept: [], hasFiles: false };
 
 export const uploadRoutes: readonly Route[] = [
   { method: "POST", path: UPLOAD_ROUTES.resolve, access: "change", handle: resolvePaths },
-  { method: "GET", path: UPLOAD_ROUTES.uploads, access: "change", handle: showState },
-  { method: "PUT", path: UPLOAD_ROUTES.uploads, access: "change", handle: upload },
+  { method: "GET", path: UPLOAD_ROUTES.copies, access: "change", handle: list },
+  { method: "GET", path: UPLOAD_ROUTES.copy, access: "change", handle: showState },
+  { method: "PUT", path: UPLOAD_ROUTES.copy, access: "change", handle: upload },
+  { method: "PUT", path: UPLOAD_ROUTES.mounts, access: "change", handle: replaceMounts },
+  { method: "GET", path: UPLOAD_ROUTES.uploads, access: "change", handle: showOlderState },
+  { method: "PUT", path: UPLOAD_ROUTES.uploads, access: "change", handle: uploadFromOlder },
   { method: "GET", path: UPLOAD_ROUTES.files, access: "change", handle: download },
   { method: "PUT", path: UPLOAD_ROUTES.secretFile, access: "change", handle: replaceSecretFile },
 ];
 
-async function showState(call: Call): Promise<Reply | undefined> {
-  const volume = await findPlaced(call);
-  try {
-    if (volume !== undefined) return await relay(call, volume, { path: UPLOAD_PATHS.uploads });
-  } catch (error) {
-    // The first launch is still creating the volume. If its data is lost instead, the launch reports that.
-    if (!(error instanceof EngineError && error.status === 410)) throw error;
-  }
-  return { status: 200, body: NOTHING_UPLOADED };
+function list(call: Call): Reply {
+  const body = allCopies(call).map(({ origins, reason, volume, subpath }): CopyInfo => {
+    const { path = "", user = "" } =
+      origins.findLast((origin) => origin.user === (call.caller.principal ?? "")) ?? origins[0] ?? {};
+    const project = origins.findLast((origin) => origin.project)?.project ?? "";
+    return { path, kind: KINDS[reason], reason, project, user, volume, subpath };
+  });
+  return { status: 200, body };
 }
 
-async function upload(call: Call): Promise<undefined> {
-  const { engine, caller, query, request } = call;
-  const container = query.get("container");
-  if (container !== null)
-    await engine.containers.ensureLayer(caller, engine.containers.find(caller.namespace, container).id);
-  return await relay(call, await findPlaced(call), {
-    method: "PUT",
-    path: UPLOAD_PATHS.uploads,
-    body: request,
-  });
+function targetOf(call: Call) {
+  const [volume, path] = [call.query.get("volume") ?? "", call.query.get("path") ?? ""];
+  return { volume, path, copy: copyAt(call, volume, path), inner: innerSubpaths(call, volume, path) };
+}
+
+async function showState(call: Call): Promise<Reply> {
+  const { volume, path, copy, inner } = targetOf(call);
+  const placed = await findPlaced(call);
+  // What containers have changed in data makes no difference, once they have changed anything.
+  const limit = copy !== undefined && KINDS[copy.reason] === "data" ? 1 : undefined;
+  const found = await readState<CopyState>(call, placed, { path: UPLOAD_PATHS.copy, query: { limit } });
+  const state = found ?? NOTHING_UPLOADED;
+  const root = copy?.subpath ?? path;
+  const isFilled = (copy?.reason ?? "unknown") === "unknown" && root === path && isFilledByTasks(state);
+  if (isFilled) await revise(call, "unknown", "filled");
+  const reason = isFilled ? "filled" : copy?.reason;
+  const body: MountState = {
+    ...state,
+    reason,
+    root,
+    inner,
+    isPlaced: found !== undefined,
+    isOwn: isOwn(call, copy),
+    users: runningUsers(call, volume, path),
+  };
+  return { status: 200, body };
+}
+
+async function upload(call: Call): Promise<Reply> {
+  const { path, copy } = targetOf(call);
+  const mode = call.query.get("mode") ?? "";
+  if (copy !== undefined && KINDS[copy.reason] === "data" && mode === "mirror")
+    throw new EngineError(STALE_STATUS, "the copy has become data");
+  if (copy !== undefined && !isSource(copy) && path !== copy.subpath && mode !== "rebase")
+    throw new EngineError(409, "it is part of a larger copy, which is uploaded only as a whole");
+  const result = (await json(
+    await sendUpload(call, { path: UPLOAD_PATHS.copy, query: { mode } }),
+  )) as UploadResult;
+  // The workstation has filled the empty directory before any container did.
+  if (mode === "seed" && result.hasFiles) await revise(call, "empty", "unknown");
+  return { status: 200, body: result };
+}
+
+async function revise(call: Call, from: Reason, reason: Reason): Promise<void> {
+  const { volume, copy } = targetOf(call);
+  if (copy?.reason === from) await saveCopy(call, { ...copy, volume, reason });
+}
+
+function isOwn({ caller }: Call, copy: Copy | undefined): boolean {
+  return copy === undefined || copy.origins[0]?.user === (caller.principal ?? "");
+}
+
+function isClosedToOlder(call: Call): boolean {
+  const { copy } = targetOf(call);
+  return copy !== undefined && (KINDS[copy.reason] === "data" || !isOwn(call, copy));
+}
+
+async function showOlderState(call: Call): Promise<Reply> {
+  const state =
+    (await readState<OlderState>(call, await findPlaced(call), { path: UPLOAD_PATHS.uploads })) ??
+    NOTHING_FOR_OLDER;
+  const isClosed = isClosedToOlder(call) && state.hasFiles;
+  return { status: 200, body: isClosed ? { ...state, taskDirectories: [targetOf(call).path] } : state };
+}
+
+async function uploadFromOlder(call: Call): Promise<undefined> {
+  const state = isClosedToOlder(call)
+    ? await readState<OlderState>(call, await findPlaced(call), { path: UPLOAD_PATHS.uploads })
+    : undefined;
+  if (state?.hasFiles) throw new EngineError(409, "it is the project's data, which takes no uploads");
+  return await relay(call, await sendUpload(call, { path: UPLOAD_PATHS.uploads }));
 }
 
 async function download(call: Call): Promise<undefined> {
-  return await relay(call, await findPlaced(call), { path: UPLOAD_PATHS.files });
+  return await relay(call, await send(call, await findPlaced(call), { path: UPLOAD_PATHS.files }));
+}
+
+/** @returns undefined until the volume exists */
+async function readState<State>(
+  call: Call,
+  volume: VolumeInfo | undefined,
+  request: AgentRequest,
+): Promise<State | undefined> {
+  try {
+    return volume && ((await json(await send(call, volume, request))) as State);
+  } catch (error) {
+    // The first launch is still creating the volume. If its data is lost instead, the launch reports that.
+    if (error instanceof EngineError && error.status === 410) return undefined;
+    throw error;
+  }
+}
+
+async function sendUpload(call: Call, request: AgentRequest): Promise<IncomingMessage> {
+  const { engine, caller, query } = call;
+  const reference = query.get("container");
+  const container = reference === null ? undefined : engine.containers.find(caller.namespace, reference);
+  if (container !== undefined) await engine.containers.ensureLayer(caller, container.id);
+  let volume = await findPlaced(call);
+  if (volume === undefined && container !== undefined) {
+    await placeVolume(call, container, targetOf(call).volume);
+    volume = await findPlaced(call);
+  }
+  return await send(call, volume, { ...request, method: "PUT", body: call.request });
 }
 
 async function findPlaced({ engine, caller, query }: Call): Promise<VolumeInfo | undefined> {
@@ -58,63 +163,15 @@ async function findPlaced({ engine, caller, query }: Call): Promise<VolumeInfo |
   return volume.placed;
 }
 
-async function relay(call: Call, volume: VolumeInfo | undefined, request: AgentRequest): Promise<undefined> {
-  const { engine, query, response, signal } = call;
-  if (volume === undefined) throw new EngineError(409, "no container has started with the volume yet");
-  const agent = await engine.agents.find(volume.agentId);
-  if (agent === undefined)
-    throw new EngineError(
-      409,
-      volume.reason ?? `the volume is on agent ${volume.hostname}, which is unreachable`,
-    );
-  const location = { owner: volume.owner, volume: volume.name, path: query.get("path") ?? "" };
-  const received = await engine.agentClient
-    .stream(agent.address, { ...request, query: location, signal })
-    .catch((error: unknown) => Promise.reject(engineErrorOf(volume.hostname, error)));
+function send(call: Call, volume: VolumeInfo | undefined, request: AgentRequest): Promise<IncomingMessage> {
+  const { path, inner } = targetOf(call);
+  const query = { ...request.query, path, skipped: inner.join("\0") || undefined };
+  return requestAgent(call.engine, volume, { ...request, query, signal: call.signal });
+}
+
+async function relay({ response }: Call, received: IncomingMessage): Promise<undefined> {
   response.writeHead(200, { "Content-Type": received.headers["content-type"] ?? "text/plain" });
   // A failure destroys the response, which tells the client that it is incomplete.
   await pipeline(received, response).catch(() => undefined);
   return undefined;
-}
-
-function engineErrorOf(agent: string, error: unknown): EngineError {
-  if (!(error instanceof AgentError))
-    return new EngineError(503, `the request to agent ${agent} failed: ${errorMessage(error)}`);
-  // An agent without the route names no file.
-  const isOld = error.status === 404 && !error.message.includes("file");
-  if (isOld) return new EngineError(501, `agent ${agent} runs a release without uploads: upgrade it`);
-  return new EngineError(error.status, `agent ${agent}: ${error.message}`);
-}
-
-/** The next start uses the stored content. A running container gets it from its agent. */
-async function replaceSecretFile({ engine, caller, query, json }: Call): Promise<Reply> {
-  const file = SECRET_FILE.decode(await json(), "", () => undefined) as SecretFile;
-  const { id, name, definition, status, runs } = engine.containers.find(
-    caller.namespace,
-    query.get("container") ?? "",
-  );
-  const old = definition.mounts.find(({ Destination }) => Destination === file.Target);
-  if (old?.options?.content === undefined)
-    throw invalid(`the container has no uploaded file at ${file.Target}`);
-  const content = contentOf(file);
-  if (content.data !== old.options.content.data || content.mode !== old.options.content.mode) {
-    engine.checkRoom(caller.namespace);
-    const mounts = definition.mounts.with(definition.mounts.indexOf(old), {
-      ...old,
-      options: { ...old.options, content },
-    });
-    const audit = userRequestOf(caller, "updated container", name);
-    await engine.containers.update(id, { definition: { ...definition, mounts } }, audit);
-  }
-  const { agentAddress, containerId } = runs.at(-1) ?? {};
-  if ((status === "running" || status === "paused") && agentAddress !== undefined)
-    await engine.agentClient
-      .json(agentAddress, {
-        method: "PUT",
-        path: UPLOAD_PATHS.configFile,
-        query: { container: containerId, path: file.Target },
-        body: Buffer.from(content.data, "base64"),
-      })
-      .catch((error: unknown) => Promise.reject(engineErrorOf(agentAddress, error)));
-  return { status: 204 };
 }

@@ -1,5 +1,6 @@
 // Volumes as the Engine API sees them. Names are relative to the namespace.
 import type { VolumeInfo } from "../../../contract/named-volumes.ts";
+import type { Uploads } from "../uploads/model.ts";
 
 export interface VolumeSpec {
   readonly name: string;
@@ -9,6 +10,8 @@ export interface VolumeSpec {
 
 export interface VolumeRecord extends VolumeSpec {
   readonly createdAt: number;
+  /** Set if the volume has copies of clients' paths. */
+  readonly uploads?: Uploads;
 }
 
 export interface Volume extends VolumeRecord {

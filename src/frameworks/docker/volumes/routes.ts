@@ -5,6 +5,7 @@ import { EngineError } from "../http/errors.ts";
 import { booleanParam, filtersParam } from "../http/query.ts";
 import type { Call, Reply, Route } from "../http/route.ts";
 import { UPLOAD_LABELS } from "../uploads/api.ts";
+import { collectMirror } from "../uploads/collect.ts";
 import { redactOptions, type Volume } from "./model.ts";
 import { parseVolumeRequest } from "./request.ts";
 import { isAnonymous } from "./volumes.ts";
@@ -108,6 +109,9 @@ async function prune(call: Call): Promise<Reply> {
       if (!(error instanceof EngineError && error.status === 409)) throw error;
     }
   }
+  for (const volume of await engine.volumes.list(caller))
+    if (filters.matchesLabels(volume.labels) && (await collectMirror(engine, caller, volume)))
+      VolumesDeleted.push(volume.name);
   engine.events.emit({
     namespace: caller.namespace,
     type: "volume",

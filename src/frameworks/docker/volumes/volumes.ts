@@ -68,6 +68,16 @@ export class DockerVolumes implements Volumes {
     return record;
   }
 
+  async save(caller: Caller, record: VolumeRecord): Promise<void> {
+    const { namespace } = caller;
+    checkClusterName(clusterVolumeName(namespace, record.name));
+    authorize(caller, record.name);
+    const isNew = this.recorded(namespace, record.name) === undefined;
+    const request = isNew ? userRequestOf(caller, "created volume", record.name) : undefined;
+    await this.#records.put(namespace, record.name, record, { request });
+    if (isNew) this.#emit(namespace, "create", record.name);
+  }
+
   usersOf(namespace: string): ReadonlyMap<string, readonly string[]> {
     const users = new Map<string, string[]>();
     for (const { id, definition } of this.#engine.containers.list(namespace))

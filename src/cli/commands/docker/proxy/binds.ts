@@ -1,6 +1,6 @@
 // Reads the bind mounts of a create request, and looks their sources up on this machine.
 import type { Stats } from "node:fs";
-import { realpath, stat } from "node:fs/promises";
+import { lstat, realpath, stat } from "node:fs/promises";
 import { posix } from "node:path";
 import { isSystemPath } from "../../../../frameworks/docker/uploads/system-paths.ts";
 import { hasCode } from "../../../../kernel/errors.ts";
@@ -12,15 +12,15 @@ export interface Bind {
   readonly isReadOnly: boolean;
   /** Docker refuses a missing source, instead of creating a directory. */
   readonly mustExist: boolean;
+  /** The paths in the source that other mounts cover, such as `node_modules`. */
+  readonly hidden: readonly string[];
 }
 
 export interface LocalBind extends Bind {
-  /** The source without symlinks. The proxy reads nothing else, even if the symlinks change. */
+  /** The source without symlinks, as of the latest start. */
   readonly real: string;
   /** Undefined if the source is missing. */
   readonly stats: Stats | undefined;
-  /** The paths in the source that other mounts cover, such as `node_modules`. */
-  readonly hidden: readonly string[];
 }
 
 export function fieldsOf(value: unknown): Readonly<Record<string, unknown>> {
@@ -39,6 +39,7 @@ function mountsOf({ HostConfig, Volumes }: Readonly<Record<string, unknown>>): r
     target: posix.resolve("/", String(target)),
     isReadOnly,
     mustExist,
+    hidden: [],
   });
   return [
     ...listOf(Binds).map((spec) => {
@@ -60,27 +61,51 @@ function mountsOf({ HostConfig, Volumes }: Readonly<Record<string, unknown>>): r
   ];
 }
 
-/** Omits sockets, devices and the paths of the system, which mean those of the agent. */
-export async function localBindsOf(body: Readonly<Record<string, unknown>>): Promise<readonly LocalBind[]> {
+/** Omits the paths of the system, which mean those of the agent. */
+export function bindsOf(body: Readonly<Record<string, unknown>>): readonly Bind[] {
   const mounts = mountsOf(body);
-  const binds: LocalBind[] = [];
-  for (const bind of mounts.filter(({ source }) => source !== "" && !isSystemPath(source))) {
+  return mounts
+    .filter(({ source }) => source !== "" && !isSystemPath(source))
+    .map((bind) => {
+      const prefix = `${bind.target}/`;
+      return {
+        ...bind,
+        hidden: mounts.flatMap(({ target }) =>
+          target.startsWith(prefix) ? target.slice(prefix.length) : [],
+        ),
+      };
+    });
+}
+
+/** Omits sockets, devices and symlinks to the paths of the system. */
+export async function lookUp(binds: readonly Bind[]): Promise<readonly LocalBind[]> {
+  const found: LocalBind[] = [];
+  for (const bind of binds) {
     const real = await resolveLinks(bind.source);
     const stats = await stat(real).catch(ifMissing);
-    if (isSystemPath(real) || (stats !== undefined && !stats.isFile() && !stats.isDirectory())) continue;
-    const prefix = `${bind.target}/`;
-    const hidden = mounts.flatMap(({ target }) =>
-      target.startsWith(prefix) ? target.slice(prefix.length) : [],
-    );
-    binds.push({ ...bind, real, stats, hidden });
+    if (!isSystemPath(real) && (stats === undefined || stats.isFile() || stats.isDirectory()))
+      found.push({ ...bind, real, stats });
   }
-  return binds;
+  return found;
+}
+
+/** The length of the path's end that has no symlink. */
+export async function directLength(path: string): Promise<number> {
+  let link = path;
+  while (link !== "/" && (await lstat(link).catch(ifMissing))?.isSymbolicLink() !== true)
+    link = posix.dirname(link);
+  return link === "/" ? path.length : path.length - link.length;
+}
+
+/** Resolves all symlinks but the last name, which may get another target. */
+export async function resolveParents(path: string): Promise<string> {
+  return posix.join(await resolveLinks(posix.dirname(path)), posix.basename(path));
 }
 
 /** The path need not exist. */
 export async function resolveLinks(path: string): Promise<string> {
   const real = await realpath(path).catch(ifMissing);
-  return real ?? posix.join(await resolveLinks(posix.dirname(path)), posix.basename(path));
+  return real ?? (await resolveParents(path));
 }
 
 export function ifMissing(error: unknown): undefined {

@@ -12,12 +12,15 @@ import { hasCode } from "../../../../kernel/errors.ts";
 import { PROXY_CONNECT_TIMEOUT_MS, PROXY_START_TIMEOUT_MS, SOCKET_PATH_BYTES_MAX } from "./limits.ts";
 import type { PathStatus } from "./tracker.ts";
 
-/** GET returns a ProxyStatus. POST first reads the certificates again. */
+/** GET returns a ProxyStatus. POST first reads the certificates again, and has all paths compared again. */
 export const CONTROL_PATH = "/tepui/proxy";
+/** A proxy with another one is replaced, also within one version of the package. */
+export const PROXY_PROTOCOL = 2;
 const POLL_MS = 50;
 
 export interface ProxyStatus {
   readonly version: string;
+  readonly protocol?: number;
   readonly pid: number;
   readonly server: string;
   readonly paths: readonly PathStatus[];
@@ -27,6 +30,9 @@ export interface ProxyPaths {
   /** Not in the context's own directory, where older CLIs would find them and start TLS on the socket. */
   readonly certificates: string;
   readonly containers: string;
+  readonly reports: string;
+  /** Identifies this machine. All contexts share the file, and it outlasts them. */
+  readonly machine: string;
   readonly log: string;
   readonly socket: string;
 }
@@ -42,7 +48,8 @@ export function proxyPaths(config: string, name: string): ProxyPaths {
     join(directory, "proxy.log"),
     join(directory, "docker.sock"),
   ];
-  return { certificates: directory, containers, log, socket };
+  const [reports, machine] = [join(directory, "reports.json"), join(dirname(directory), ".machine-id")];
+  return { certificates: directory, containers, reports, machine, log, socket };
 }
 
 /** Returns why the proxy cannot run, or undefined. */
@@ -70,7 +77,7 @@ export async function askProxy({ socket }: ProxyPaths, method = "GET"): Promise<
 export async function ensureProxy(config: string, name: string): Promise<ProxyStatus> {
   const paths = proxyPaths(config, name);
   const running = await askProxy(paths, "POST");
-  if (running?.version === packageVersion()) return running;
+  if (running?.version === packageVersion() && running.protocol === PROXY_PROTOCOL) return running;
   await stopProxy(paths);
   await prepareDirectory(paths);
   const log = await open(paths.log, "w", 0o600);

@@ -1,103 +1,113 @@
 // Watches one mounted path, and uploads its edits.
 
-import { type FSWatcher, watch } from "node:fs";
-import { Semaphore } from "../../../../frameworks/sdk/semaphore.ts";
+import { type FSWatcher, statSync, watch } from "node:fs";
+import type { Semaphore } from "../../../../frameworks/sdk/semaphore.ts";
+import type { Occasion } from "./copies/round.ts";
+import { isSameListing, type Listing, stampOf } from "./copies/scan.ts";
+import { type Synced, syncCopy } from "./copies/sync.ts";
+import type { Notice } from "./copies/warnings.ts";
 import { PROXY_RESCAN_MS, PROXY_RETRY_MS, PROXY_UNWATCHED_RESCAN_MS } from "./limits.ts";
-import { type LocalFile, lstatIfPresent, scan, stampOf } from "./scan.ts";
-import {
-  type Comparison,
-  compare,
-  sendChanges,
-  sendSecretFile,
-  type Upload,
-  uploadError,
-  type VolumeUpload,
-} from "./upload.ts";
-import type { Upstream } from "./upstream.ts";
-import { describeKept } from "./warnings.ts";
+import { sendSecretFile } from "./secret-files.ts";
+import { currentPath, type Upload, uploadError, type VolumeUpload } from "./upload.ts";
+import type { Workstation } from "./workstation.ts";
 
 export class Follower {
   readonly upload: Upload;
   /** Why the container's copy differs from the local one. */
   problem: string | undefined;
-  readonly #upstream: Upstream;
+  readonly #workstation: Workstation;
   /** By inode, since a directory that was replaced needs a new one. Undefined if it cannot be watched. */
   readonly #watchers = new Map<string, FSWatcher | undefined>();
-  readonly #syncs = new Semaphore(1);
+  readonly #syncs: Semaphore;
   #pending = 0;
   #isClosed = false;
   #rootStamp = "";
   #dueMs = 0;
-  #last: Comparison | undefined;
+  #pausedUntilMs = 0;
+  #last: Synced | undefined;
 
-  constructor(upstream: Upstream, upload: Upload) {
-    this.#upstream = upstream;
+  /** @param syncs is shared by the followers of one volume, whose uploads would otherwise refuse each other */
+  constructor(workstation: Workstation, upload: Upload, syncs: Semaphore) {
+    this.#workstation = workstation;
     this.upload = upload;
+    this.#syncs = syncs;
   }
 
   /** Starts an upload if something may have changed. The path itself is polled, because it may be missing or replaced. */
   tick(): void {
     if (
       this.#pending === 0 &&
+      performance.now() >= this.#pausedUntilMs &&
       (performance.now() >= this.#dueMs || this.#rootStamp !== this.#readRootStamp())
     )
-      this.sync().catch(() => undefined);
+      this.sync({ purpose: "follow" }).catch(() => undefined);
   }
 
-  /** @param container is about to start, so the cluster's copy is checked even if nothing has changed here */
-  sync(container?: string): Promise<void> {
+  /** The cluster's side may have changed. */
+  refresh(): void {
+    this.#last = undefined;
+    this.#dueIn(0);
+  }
+
+  /** Before a start, the cluster's copy is checked even if nothing has changed here. */
+  sync(occasion: Occasion): Promise<readonly Notice[]> {
     this.#pending++;
-    return this.#syncs.run(() => this.#sync(container)).finally(() => this.#pending--);
+    return this.#syncs.run(() => this.#sync(occasion)).finally(() => this.#pending--);
   }
 
   close(): void {
     this.#isClosed = true;
-    this.#watch([]);
+    this.#watch(new Map());
   }
 
-  async #sync(container: string | undefined): Promise<void> {
+  async #sync(occasion: Occasion): Promise<readonly Notice[]> {
     const { upload } = this;
+    if (this.#isClosed && occasion.purpose === "follow") return [];
     this.#rootStamp = this.#readRootStamp();
-    this.#dueMs = Number.POSITIVE_INFINITY;
+    [this.#dueMs, this.#pausedUntilMs] = [Number.POSITIVE_INFINITY, 0];
     try {
-      if ("volume" in upload) await this.#syncVolume(upload, container);
-      else await sendSecretFile(this.#upstream, upload).then(() => (this.problem = undefined));
+      if ("volume" in upload) await this.#syncVolume(upload, occasion);
+      else await sendSecretFile(this.#workstation.upstream, upload);
+      const { notices = [] } = this.#last ?? {};
+      this.problem = notices.map(({ text }) => text).join(". ") || undefined;
+      return notices;
     } catch (error) {
       const failure = uploadError(upload.source, error);
       [this.problem, this.#last] = [failure.message, undefined];
-      this.#dueIn(PROXY_RETRY_MS);
+      // A conflict rarely ends by itself, and a local database would have it checked at every write.
+      this.#dueIn(failure.status === 409 ? PROXY_RESCAN_MS : PROXY_RETRY_MS);
+      if (failure.status === 409) this.#pausedUntilMs = performance.now() + PROXY_RETRY_MS;
       throw failure;
     }
   }
 
-  async #syncVolume(upload: VolumeUpload, container: string | undefined): Promise<void> {
-    if (container !== undefined || (await this.#hasChanged(upload))) {
-      const found = await compare(this.#upstream, upload);
-      const directories = [...found.files.values()].filter(({ stats }) => stats.isDirectory());
-      this.#watch(directories.map(({ path, stats }) => [`${stats.ino} ${stats.birthtimeMs} ${path}`, path]));
-      const isSent = await sendChanges(this.#upstream, upload, found, container);
-      // The next round shows what the agent has kept, and sends what changed meanwhile.
-      if (isSent) this.#dueIn(0);
-      [this.problem, this.#last] = [describeKept(upload, found.state), isSent ? undefined : found];
+  async #syncVolume(upload: VolumeUpload, occasion: Occasion): Promise<void> {
+    if (occasion.purpose !== "follow" || (await this.#hasChanged(upload))) {
+      this.#last = await syncCopy(this.#workstation, upload, occasion);
+      const { view, isFollowed } = this.#last;
+      this.#watch((isFollowed && view?.files) || new Map());
     }
     this.#dueIn(
       [...this.#watchers.values()].includes(undefined) ? PROXY_UNWATCHED_RESCAN_MS : PROXY_RESCAN_MS,
     );
   }
 
-  /** Spares the cluster a request. Only the cluster knows if a container's directory has become empty, or a conflict has ended. */
-  async #hasChanged({ real, subpath }: VolumeUpload): Promise<boolean> {
-    if (this.#last === undefined || this.#last.skipped.has(subpath) || this.#last.state.kept.length > 0)
-      return true;
-    const { files: before, skipped } = this.#last;
-    const files = await scan(real, subpath, skipped);
-    const isSame = ([key, { stamp, stats }]: [string, LocalFile]) =>
-      before.get(key)?.stamp === stamp && before.get(key)?.stats.birthtimeMs === stats.birthtimeMs;
-    return files.size !== before.size || ![...files].every(isSame);
+  /** Spares the cluster a request. */
+  async #hasChanged(upload: VolumeUpload): Promise<boolean> {
+    const view = this.#last?.view;
+    if (view === undefined || (await currentPath(upload, upload.isFile)) !== view.upload.real) return true;
+    if ([...view.files.values()].some(({ isRacy }) => isRacy)) return true;
+    const { files } = await view.again().catch(() => ({ files: undefined }));
+    if (files === undefined || !isSameListing(view.files, files)) return true;
+    if (this.#last?.isFollowed) this.#watch(files);
+    return false;
   }
 
-  #watch(directories: readonly (readonly [id: string, path: string])[]): void {
-    const wanted = new Map(this.#isClosed ? [] : directories);
+  #watch(files: Listing): void {
+    const directories = this.#isClosed ? [] : [...files.values()].filter(({ stats }) => stats.isDirectory());
+    const wanted = new Map(
+      directories.map(({ path, stats }) => [`${stats.ino} ${stats.birthtimeMs} ${path}`, path]),
+    );
     for (const [id, watcher] of this.#watchers) {
       if (wanted.has(id)) continue;
       watcher?.close();
@@ -110,7 +120,7 @@ export class Follower {
         watchIfPossible(path, () => this.#dueIn(0)),
       );
       // The directory may have changed between the scan and now.
-      this.#dueIn(0);
+      this.#dueIn(PROXY_UNWATCHED_RESCAN_MS);
     }
   }
 
@@ -120,10 +130,9 @@ export class Follower {
 
   #readRootStamp(): string {
     try {
-      const stats = lstatIfPresent(this.upload.real);
-      return stats === undefined ? "missing" : stampOf(stats);
+      return stampOf(statSync(this.upload.source));
     } catch {
-      return "unreadable";
+      return "missing";
     }
   }
 }

@@ -11,8 +11,10 @@ import { readBody } from "../../../../http/request-body.ts";
 import { splice, withoutHalfClose } from "../../../../http/tcp-proxy.ts";
 import { errorMessage } from "../../../../kernel/errors.ts";
 import { fieldsOf } from "./binds.ts";
+import type { Reports } from "./reports.ts";
 import type { Tracker } from "./tracker.ts";
 import type { Upstream } from "./upstream.ts";
+import type { Workstation } from "./workstation.ts";
 
 export interface Exchange {
   readonly upstream: Upstream;
@@ -20,8 +22,9 @@ export interface Exchange {
   readonly response: ServerResponse;
 }
 
-export interface Call extends Exchange {
+export interface Call extends Exchange, Workstation {
   readonly tracker: Tracker;
+  readonly reports: Reports;
   /** The sources of bind mounts that the cluster has reported for services. They are never uploaded for one. */
   readonly agentPaths: Set<string>;
   /** Admits one request with bind mounts at a time. */

@@ -8,6 +8,22 @@ export const PROXY_RESCAN_MS = 30_000;
 export const PROXY_UNWATCHED_RESCAN_MS = 1_000;
 /** The pause after a failed upload. */
 export const PROXY_RETRY_MS = 3_000;
+/** The attempts at an upload while either side changes. */
+export const PROXY_UPLOAD_ATTEMPTS_MAX = 4;
+/** A file that is younger may be written again without getting another time, as on FAT. */
+export const PROXY_RACY_MS = 2_000;
+/** The digests of local files that the proxy remembers. */
+export const PROXY_DIGESTS_MAX = 200_000;
+/** While the kind of a copy is undecided, deletions wait this long for others that follow, as from `rm -r`. */
+export const PROXY_DELETION_DELAY_MS = 1_000;
+/** More deletions than this are refused then, and more than half of the files if they are more than the minimum. */
+export const PROXY_UNDECIDED_DELETIONS_MAX = 100;
+export const PROXY_UNDECIDED_DELETIONS_MIN = 10;
+/** After a command has failed only to report a difference, the same one succeeds for this long, even if files keep changing. */
+export const PROXY_REPORT_GRACE_MS = 30_000;
+/** The reported differences that the proxy remembers. */
+export const PROXY_REPORTS_MAX = 1_000;
+export const PROXY_GIT_TIMEOUT_MS = 60_000;
 /** A request of the proxy's own fails after this long without progress. The first upload may wait for an image. */
 export const PROXY_STALL_MS = 10 * 60_000;
 export const PROXY_CONNECT_TIMEOUT_MS = 10_000;

@@ -1,102 +1,146 @@
-// Decides how each bind mount of a create request reaches the cluster.
-import type { IncomingMessage } from "node:http";
+// Decides how each bind mount of a container or a service reaches the cluster.
+import { stat } from "node:fs/promises";
 import { posix } from "node:path";
 import { isAtOrBelow, isUploadPath } from "../../../../contract/uploads/api.ts";
 import { SECRET_FILE_BYTES_MAX, SECRET_FILES_BYTES_MAX } from "../../../../contract/uploads/limits.ts";
 import { EngineError } from "../../../../frameworks/docker/http/errors.ts";
 import {
   type ClientPath,
+  KINDS,
+  type Reason,
   type Resolution,
   type ResolveRequest,
   UPLOAD_ROUTES,
   type UploadedMount,
 } from "../../../../frameworks/docker/uploads/api.ts";
-import { type LocalBind, resolveLinks } from "./binds.ts";
-import { type Call, send } from "./forward.ts";
-import { compare, readSecretFile, type SecretUpload, uploadError, type VolumeUpload } from "./upload.ts";
+import { directLength, ifMissing, type LocalBind, resolveLinks } from "./binds.ts";
+import { hasTaskChanges } from "./copies/data.ts";
+import { readIgnoreList } from "./copies/ignore.ts";
+import { observe } from "./copies/observe.ts";
+import { readState } from "./copies/send.ts";
+import { describeNewData, type Notice } from "./copies/warnings.ts";
+import { guessProject, type ProjectScope } from "./project.ts";
+import { readSecretFile } from "./secret-files.ts";
+import { type SecretUpload, uploadError, type VolumeUpload } from "./upload.ts";
 import type { Upstream } from "./upstream.ts";
-import { describeAbsent, describeKept, describeNewVolume, looksLikeFile } from "./warnings.ts";
+import type { Workstation } from "./workstation.ts";
 
 export interface Plan {
   readonly mounts: UploadedMount[];
   readonly volumes: VolumeUpload[];
   readonly secrets: Omit<SecretUpload, "container">[];
-  readonly warnings: string[];
+  readonly notices: Notice[];
+  /** The binds that are uploaded. The others are paths on the agent. */
+  readonly binds: LocalBind[];
+  readonly newVolumes: string[];
 }
 
 const TIMEZONE = "/etc/timezone";
 /** The container gets the time zone of this machine, as it would from a local Docker. */
 export const TIME_FILES = ["/etc/localtime", TIMEZONE];
 
-export interface Scope extends Pick<ResolveRequest, "Project" | "ProjectDirectory"> {
-  /** A service has none. Its secrets are Swarm's own. */
-  readonly hasSecretFiles: boolean;
+export interface Scope extends ProjectScope {
+  /** A service has no secret files. Its secrets are Swarm's own. */
+  readonly service?: string;
 }
 
-/**
- * Plans the uploads, and sends the request with the body that `bodyOf` returns. A request that is refused leaves no new
- * volume behind. Compose creates containers concurrently, and one's directory may lie in that of another, so requests queue.
- */
-export function sendWithUploads(
-  call: Call,
+interface Observed extends LocalBind {
+  readonly kind: ClientPath["Kind"];
+  readonly reason: Reason;
+}
+
+export async function planMounts(
+  workstation: Workstation,
   binds: readonly LocalBind[],
-  scope: Scope,
-  bodyOf: (plan: Plan) => Uint8Array | Promise<Uint8Array>,
-): Promise<{ readonly plan: Plan; readonly received: IncomingMessage }> {
-  const { upstream, planning } = call;
-  const { Project, ProjectDirectory, hasSecretFiles } = scope;
-  return planning.run(async () => {
-    const kinds = kindsOf(binds, hasSecretFiles);
-    const Paths = binds.map((bind) => ({ Source: bind.source, Kind: kinds.get(bind) ?? "missing" }));
-    const resolutions = await resolve(upstream, { Project, ProjectDirectory, Paths });
-    const plan: Plan = { mounts: [], volumes: [], secrets: [], warnings: [] };
-    let body: Uint8Array;
-    try {
-      for (const [at, bind] of binds.entries())
-        await addBind(upstream, plan, scope, { ...bind, kind: kinds.get(bind) }, resolutions[at]);
-      body = await bodyOf(plan);
-    } catch (error) {
-      await removeNewVolumes(upstream, resolutions);
-      throw error;
-    }
-    const received = await send(call, body);
-    if (!isSuccess(received)) await removeNewVolumes(upstream, resolutions);
-    return { plan, received };
+  { service, ...given }: Scope,
+): Promise<Plan> {
+  const { upstream, machine } = workstation;
+  const kinds = kindsOf(binds, service === undefined);
+  const observed = await Promise.all(
+    binds.map(async (bind): Promise<Observed> => {
+      const reason =
+        isCertain(bind) && bind.isReadOnly ? "read-only" : await observe(bind.real, bind.isReadOnly);
+      return { ...bind, kind: kinds.get(bind) ?? "missing", reason };
+    }),
+  );
+  const Paths = await Promise.all(
+    observed.map(async ({ source, real, target, kind, reason }): Promise<ClientPath> => {
+      const Slot = service && `${service}:${target}`;
+      return {
+        Source: source,
+        Kind: kind,
+        Real: real,
+        Direct: await directLength(source),
+        Reason: reason,
+        Slot,
+      };
+    }),
+  );
+  const guesses =
+    given.Project === undefined ? await Promise.all(binds.map(({ source }) => guessProject(source))) : [];
+  const resolutions = await resolve(upstream, {
+    Machine: machine,
+    ...given,
+    ...guesses.find(Boolean),
+    Paths,
   });
-}
-
-export function isSuccess({ statusCode }: IncomingMessage): boolean {
-  return statusCode === 200 || statusCode === 201;
-}
-
-async function addBind(
-  upstream: Upstream,
-  plan: Plan,
-  { hasSecretFiles, ProjectDirectory }: Scope,
-  bind: LocalBind & { readonly kind: ClientPath["Kind"] | undefined },
-  resolution: Resolution | undefined,
-): Promise<void> {
-  if (resolution === undefined || resolution.IsOnAgent) return;
-  const isSecret = bind.kind === "secret";
-  if (bind.stats === undefined && bind.mustExist && !isSecret)
-    throw new EngineError(
-      400,
-      `invalid mount config for type "bind": bind source path does not exist: ${bind.source}`,
-    );
-  await (isSecret
-    ? addSecret(plan, bind)
-    : addVolume(upstream, plan, bind, resolution, !hasSecretFiles)
-  ).catch((error: unknown) => Promise.reject(uploadError(bind.source, error)));
-  if (hasSecretFiles && bind.isReadOnly && bind.mustExist && bind.kind === "file")
-    plan.warnings.push(`${bind.source} is too large to be stored encrypted, so it is in a volume`);
-  if (await leavesProject(bind, ProjectDirectory))
-    plan.warnings.push(`${bind.source} is a symbolic link: uploading ${bind.real}`);
+  const newVolumes = resolutions.flatMap(({ IsNew, Volume = "" }) => (IsNew ? Volume : []));
+  const plan: Plan = { mounts: [], volumes: [], secrets: [], notices: [], binds: [], newVolumes };
+  try {
+    for (const [at, bind] of observed.entries())
+      await addBind(workstation, plan, { ...given, ...(service && { service }) }, bind, resolutions[at]);
+  } catch (error) {
+    await removeNewVolumes(upstream, plan);
+    throw error;
+  }
+  return plan;
 }
 
 /** The cluster keeps a volume that another container has begun to use. */
-async function removeNewVolumes(upstream: Upstream, resolutions: readonly Resolution[]): Promise<void> {
-  for (const { IsNew, Volume } of resolutions)
-    if (IsNew) await upstream.json("DELETE", `/volumes/${Volume}`).catch(() => undefined);
+export async function removeNewVolumes(upstream: Upstream, { newVolumes }: Plan): Promise<void> {
+  for (const volume of newVolumes) await upstream.json("DELETE", `/volumes/${volume}`).catch(() => undefined);
+}
+
+async function addBind(
+  workstation: Workstation,
+  plan: Plan,
+  scope: Scope,
+  bind: Observed,
+  resolution: Resolution | undefined,
+): Promise<void> {
+  if (resolution === undefined || resolution.IsOnAgent) return;
+  const { source, real, stats, kind, mustExist, isReadOnly } = bind;
+  if (stats === undefined && mustExist && kind !== "secret")
+    throw new EngineError(
+      400,
+      `invalid mount config for type "bind": bind source path does not exist: ${source}`,
+    );
+  try {
+    if (kind === "secret" && !(await isWrittenElsewhere(workstation, bind, resolution)))
+      addSecret(plan, bind);
+    else await addVolume(plan, bind, resolution);
+  } catch (error) {
+    throw uploadError(source, error);
+  }
+  plan.binds.push(bind);
+  if (scope.service === undefined && isReadOnly && mustExist && kind === "file")
+    plan.notices.push({ text: `${source} is too large to be stored encrypted, so it is in a volume` });
+  if (await leavesProject(bind, scope.ProjectDirectory))
+    plan.notices.push({ text: `${source} is a symbolic link: uploading ${real}` });
+}
+
+/** Whether a small read-only file is part of a copy in which containers may have another version of it, such as a database. */
+async function isWrittenElsewhere(
+  workstation: Workstation,
+  bind: LocalBind,
+  { Volume: volume, Subpath: subpath, Reason, Root }: Resolution,
+): Promise<boolean> {
+  if (volume === undefined || subpath === undefined || Reason === undefined || isCertain(bind)) return false;
+  if (KINDS[Reason] === "data") return true;
+  if (Root !== undefined && readIgnoreList(Root).ignores(bind.real.slice(Root.length + 1), false))
+    return false;
+  const state = KINDS[Reason] === "source" ? await readState(workstation, { volume, subpath }) : undefined;
+  return KINDS[Reason] === "undecided" || (state !== undefined && hasTaskChanges(state));
 }
 
 async function leavesProject({ source, real }: LocalBind, directory: string | undefined): Promise<boolean> {
@@ -113,7 +157,6 @@ function kindsOf(
   hasSecretFiles: boolean,
 ): ReadonlyMap<LocalBind, ClientPath["Kind"]> {
   const kinds = new Map<LocalBind, ClientPath["Kind"]>();
-  const isCertain = ({ target }: LocalBind) => posix.dirname(target) === "/run/secrets";
   const sizeOf = (bind: LocalBind) => (isCertain(bind) ? 0 : (bind.stats?.size ?? 0));
   let total = 0;
   for (const bind of binds.toSorted((a, b) => sizeOf(a) - sizeOf(b))) {
@@ -131,6 +174,10 @@ function kindsOf(
   return kinds;
 }
 
+function isCertain({ target }: LocalBind): boolean {
+  return posix.dirname(target) === "/run/secrets";
+}
+
 const TOO_LARGE = new Error(
   `a secret may have ${SECRET_FILE_BYTES_MAX / 1024} KiB (SECRET_FILE_BYTES_MAX), and those of one container ${SECRET_FILES_BYTES_MAX / 1024} KiB`,
 );
@@ -145,38 +192,69 @@ function resolve(upstream: Upstream, json: ResolveRequest): Promise<readonly Res
     });
 }
 
-async function addSecret(plan: Plan, { source, real, target, stats }: LocalBind): Promise<void> {
+function addSecret(plan: Plan, { source, real, target, stats }: LocalBind): void {
   if (source === TIMEZONE && stats?.isFile() !== true) {
     const Data = Buffer.from(`${new Intl.DateTimeFormat().resolvedOptions().timeZone}\n`).toString("base64");
-    return void plan.mounts.push({ Source: source, Target: target, Data, Mode: 0o644 });
+    plan.mounts.push({ Source: source, Target: target, Data, Mode: 0o644 });
+    return;
   }
-  const file = await readSecretFile(real, target);
-  if (file === undefined) throw new Error("it does not exist");
-  plan.mounts.push({ Source: source, ...file });
+  plan.mounts.push({ Source: source, ...readSecretFile(real, target) });
   plan.secrets.push({ source, real, target });
 }
 
-/** Scans the path, so that a limit or an unreadable directory is reported before anything is created. */
-async function addVolume(
-  upstream: Upstream,
-  plan: Plan,
-  bind: LocalBind,
-  resolution: Resolution,
-  isService: boolean,
-): Promise<void> {
-  const { source, real, target, stats, hidden, isReadOnly } = bind;
-  const { Volume = "", Subpath = "", IsNew, Warning } = resolution;
-  if (!isUploadPath(Subpath)) throw new Error("the cluster's response names no volume");
+async function addVolume(plan: Plan, bind: Observed, resolution: Resolution): Promise<void> {
+  const { source, target, stats, isReadOnly } = bind;
+  const { Volume = "", Subpath = "", IsNew, Warning, Reason: reason = bind.reason, Nested = [] } = resolution;
+  const { Root = bind.real } = KINDS[reason] === "source" ? {} : resolution;
+  if (!isUploadPath(Subpath) || !isAtOrBelow(bind.real, Root))
+    throw new Error("the cluster's response names no volume");
+  const own = bind.real.slice(Root.length);
   const isFile = stats?.isFile() === true;
-  const upload = { source, real, volume: Volume, subpath: Subpath, isFile, hidden };
-  const { state } = await compare(upstream, upload);
-  // The CLI prints no warnings for a new service. Swarm would reject the tasks, also for a directory.
-  if (isService && stats === undefined && !state.hasFiles && looksLikeFile(source))
-    throw new Error("it does not exist, and would be mounted as an empty directory. Create it first");
   plan.mounts.push({ Source: source, Target: target, Volume, Subpath, IsFile: isFile });
-  plan.volumes.push(upload);
-  const absent = await describeAbsent(upstream, bind, upload, state);
-  const notice = absent ?? (IsNew && !isReadOnly ? describeNewVolume(upload) : undefined);
-  for (const warning of [notice, Warning, describeKept(upload, state)])
-    if (warning !== undefined) plan.warnings.push(warning);
+  const below = (rest: string, paths: readonly string[]) =>
+    paths.flatMap((path) => (path.startsWith(`${rest}/`) ? path.slice(rest.length + 1) : []));
+  const [hidden, rests] = [bind.hidden.map((path) => `${own}/${path}`), Nested.map(({ Rest }) => Rest)];
+  const uploadAt = (rest: string) => ({ hidden: below(rest, hidden), nested: below(rest, rests) });
+  plan.volumes.push({
+    source: own === "" ? source : Root,
+    real: Root,
+    volume: Volume,
+    subpath: Subpath.slice(0, Subpath.length - own.length),
+    isFile: isFile && own === "",
+    ...uploadAt(""),
+    mounted: own.slice(1) || undefined,
+    reason,
+  });
+  for (const { Volume: volume, Subpath: subpath, Rest, Reason, NeedsMount } of isFile ? [] : Nested) {
+    const real = Root + Rest;
+    if (
+      !Rest.startsWith(`${own}/`) ||
+      hidden.some((path) => isAtOrBelow(Rest, path)) ||
+      (await resolveLinks(real)) !== real
+    )
+      continue;
+    const found = await stat(real).catch(ifMissing);
+    if (found === undefined && KINDS[Reason] === "source") continue;
+    const [rest, IsFile] = [Rest.slice(own.length), found?.isFile() === true];
+    if (NeedsMount)
+      plan.mounts.push({
+        Source: source + rest,
+        Target: target + rest,
+        Volume: volume,
+        Subpath: subpath,
+        IsFile,
+        Within: target,
+      });
+    plan.volumes.push({
+      source: source + rest,
+      real,
+      volume,
+      subpath,
+      isFile: IsFile,
+      ...uploadAt(Rest),
+      reason: Reason,
+    });
+  }
+  if (IsNew && !isReadOnly && KINDS[reason] !== "source") plan.notices.push(describeNewData(source, Volume));
+  if (Warning !== undefined) plan.notices.push({ text: Warning });
 }

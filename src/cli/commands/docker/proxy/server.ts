@@ -8,13 +8,14 @@ import { EngineRequest, responseOnReleased } from "../../../../frameworks/docker
 import { Semaphore } from "../../../../frameworks/sdk/semaphore.ts";
 import { packageVersion } from "../../../../host/version.ts";
 import { Server } from "../../../../http/node-http.ts";
-import { CONTROL_PATH, type ProxyPaths, type ProxyStatus } from "./control.ts";
+import { CONTROL_PATH, PROXY_PROTOCOL, type ProxyPaths, type ProxyStatus } from "./control.ts";
+import { lstatIfPresent } from "./copies/scan.ts";
 import { type Call, respond, respondError, tunnel } from "./forward.ts";
 import { handle } from "./handlers.ts";
 import { PROXY_RESCAN_MS, PROXY_TICK_MS } from "./limits.ts";
-import { lstatIfPresent } from "./scan.ts";
+import { Reports } from "./reports.ts";
 import { Tracker } from "./tracker.ts";
-import { Upstream } from "./upstream.ts";
+import { openWorkstation } from "./workstation.ts";
 
 /** Also releases the connection for every upgrade that the client asks for, whatever its path. */
 class ProxyRequest extends EngineRequest {
@@ -34,15 +35,18 @@ export interface RunningProxy {
 }
 
 export async function startProxy(paths: ProxyPaths): Promise<RunningProxy> {
-  const upstream = await Upstream.load(paths.certificates);
-  const tracker = new Tracker(upstream, paths.containers);
+  const workstation = await openWorkstation(paths);
+  const { upstream } = workstation;
+  const tracker = new Tracker(workstation, paths.containers);
+  const reports = new Reports(paths.reports);
   const version = packageVersion();
   const agentPaths = new Set<string>();
   const planning = new Semaphore(1);
   async function control({ request, response }: Call): Promise<void> {
-    if (request.method === "POST") await upstream.reload();
+    if (request.method === "POST") await upstream.reload().then(() => tracker.refresh());
     const status: ProxyStatus = {
       version,
+      protocol: PROXY_PROTOCOL,
       pid: process.pid,
       server: upstream.server,
       paths: tracker.status(),
@@ -52,7 +56,7 @@ export async function startProxy(paths: ProxyPaths): Promise<RunningProxy> {
   const server = new Server(
     { IncomingMessage: ProxyRequest, requestTimeout: 0, keepAliveTimeout: 0 },
     (request, response) => {
-      const call = { upstream, tracker, agentPaths, planning, request, response };
+      const call = { ...workstation, tracker, reports, agentPaths, planning, request, response };
       (request.url === CONTROL_PATH ? control : handle)(call).catch((error: unknown) =>
         respondError(response, error),
       );

@@ -2,11 +2,11 @@
 import { posix } from "node:path";
 import { finished } from "node:stream/promises";
 import { EngineError } from "../../../../frameworks/docker/http/errors.ts";
-import { fieldsOf, listOf, localBindsOf } from "./binds.ts";
+import { bindsOf, fieldsOf, listOf, lookUp } from "./binds.ts";
+import { isSuccess, sendWithUploads, syncPlanned } from "./create.ts";
 import { type Call, readObject, relay, respond, send } from "./forward.ts";
-import { isSuccess, type Plan, sendWithUploads, TIME_FILES } from "./plan.ts";
+import { type Plan, TIME_FILES } from "./plan.ts";
 import { serviceKey } from "./tracker.ts";
-import { compare, sendChanges } from "./upload.ts";
 import { readJson } from "./upstream.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -35,28 +35,33 @@ export async function readServices(call: Call): Promise<void> {
 }
 
 export async function deployService(call: Call): Promise<void> {
-  const { tracker, agentPaths, response } = call;
+  const { tracker, reports, agentPaths, request, response } = call;
   const { bytes, body: spec } = await readObject(call);
   const mounts = mountsOf(spec);
   // A volume for the time zone would draw all services to one agent.
-  const binds = (await localBindsOf({ HostConfig: { Mounts: mounts } }))
+  const binds = (await lookUp(bindsOf({ HostConfig: { Mounts: mounts } })))
     .filter(({ source }) => !agentPaths.has(source) && !TIME_FILES.includes(source))
     .map((bind) => ({ ...bind, mustExist: false }));
   const Project = fieldsOf(spec.Labels)["com.docker.stack.namespace"];
-  const scope = { Project: typeof Project === "string" ? Project : undefined, hasSecretFiles: false };
+  const scope = { Project: typeof Project === "string" ? Project : undefined, service: String(spec.Name) };
   if (binds.length === 0) return await relay(call, await send(call, bytes));
   const { plan, received } = await sendWithUploads(call, binds, scope, async (planned) => {
     if (planned.mounts.length === 0) return bytes;
+    // `docker stack deploy` prints no warnings for a new service.
+    if (/\/services\/create/.test(request.url ?? "")) reports.check(planned.notices);
     await fillVolumes(call, spec, planned);
-    const ContainerSpec = { ...containerOf(spec), Mounts: mounts.map((mount) => asVolume(mount, planned)) };
+    const ContainerSpec = {
+      ...containerOf(spec),
+      Mounts: mounts.flatMap((mount) => asVolumes(mount, planned)),
+    };
     return Buffer.from(
       JSON.stringify({ ...spec, TaskTemplate: { ...fieldsOf(spec.TaskTemplate), ContainerSpec } }),
     );
   });
   if (plan.mounts.length === 0 || !isSuccess(received)) return await relay(call, received);
   const reply = await readJson<Fields>(received);
-  tracker.add(serviceKey(String(spec.Name)), plan.volumes, true);
-  const Warnings = [...listOf(reply.Warnings), ...plan.warnings];
+  tracker.set(serviceKey(String(spec.Name)), { uploads: plan.volumes, isStarted: true });
+  const Warnings = [...listOf(reply.Warnings), ...reports.warnings(plan.notices)];
   respond(response, received.statusCode ?? 200, { ...reply, Warnings }, received.headers);
 }
 
@@ -65,12 +70,18 @@ function uploadOf(mount: Fields, { mounts }: Plan) {
   return mounts.find(({ Source, Target }) => Source === sourceOf(mount) && Target === target);
 }
 
-function asVolume(mount: Fields, plan: Plan): Fields {
-  const { Volume: Source, Subpath } = uploadOf(mount, plan) ?? {};
-  const { Target, ReadOnly } = mount;
-  return Source === undefined
-    ? mount
-    : { Type: "volume", Source, Target, ReadOnly, VolumeOptions: { NoCopy: true, Subpath } };
+function asVolumes(mount: Fields, plan: Plan): readonly Fields[] {
+  const upload = uploadOf(mount, plan);
+  if (upload === undefined) return [mount];
+  return [upload, ...plan.mounts.filter(({ Within }) => Within === upload.Target)].map(
+    ({ Volume: Source, Subpath, Target, Within }) => ({
+      Type: "volume",
+      Source,
+      Target: Within === undefined ? mount.Target : Target,
+      ReadOnly: mount.ReadOnly,
+      VolumeOptions: { NoCopy: true, Subpath },
+    }),
+  );
 }
 
 /** A container that never starts places new volumes, on the agent of the service's other volumes. */
@@ -90,8 +101,7 @@ async function fillVolumes(call: Call, spec: Fields, plan: Plan): Promise<void> 
     return await create();
   });
   try {
-    for (const upload of plan.volumes)
-      await sendChanges(upstream, upload, await compare(upstream, upload), Id);
+    for (const upload of plan.volumes) await syncPlanned(call, upload, { purpose: "start", container: Id });
   } finally {
     await upstream.json("DELETE", `/containers/${Id}`, { query: { force: "true", v: "true" } });
   }

@@ -1,15 +1,28 @@
 // The containers and services that were created through the proxy, with the paths that their requests named. The proxy reads only
-// these paths, so it keeps them in a file of its own and never takes them from the cluster.
-import { readFileSync, renameSync, writeFileSync } from "node:fs";
-import { errorMessage, hasCode } from "../../../../kernel/errors.ts";
+// these paths and others that its user has mounted, so it keeps them in a file of its own.
+import type { UploadedMount } from "../../../../frameworks/docker/uploads/api.ts";
+import { Semaphore } from "../../../../frameworks/sdk/semaphore.ts";
+import type { Bind } from "./binds.ts";
+import type { Occasion } from "./copies/round.ts";
+import type { Notice } from "./copies/warnings.ts";
 import { Follower } from "./follower.ts";
+import type { ProjectScope } from "./project.ts";
+import { readMap, writeMap } from "./state-file.ts";
 import type { Upload } from "./upload.ts";
-import type { Upstream } from "./upstream.ts";
+import type { Workstation } from "./workstation.ts";
 
-interface Tracked {
+export interface Tracked {
   readonly uploads: readonly Upload[];
   /** Edits follow only from then on, because the first upload chooses the agent. */
   readonly isStarted: boolean;
+  /** For resolving the mounts again at each start. Absent for a service, and if an older proxy created the container. */
+  readonly request?: {
+    readonly binds: readonly Bind[];
+    readonly scope: ProjectScope;
+    /** Without the content of secret files. */
+    readonly mounts: readonly UploadedMount[];
+    readonly isAutoRemoved: boolean;
+  };
 }
 
 export interface PathStatus {
@@ -24,16 +37,18 @@ export function serviceKey(name: string): string {
 }
 
 export class Tracker {
-  readonly #upstream: Upstream;
+  readonly #workstation: Workstation;
   readonly #file: string;
   readonly #containers: Map<string, Tracked>;
   /** Replicas share one. */
   readonly #followers = new Map<string, Follower>();
+  /** By volume. */
+  readonly #syncs = new Map<string, Semaphore>();
 
-  constructor(upstream: Upstream, file: string) {
-    this.#upstream = upstream;
+  constructor(workstation: Workstation, file: string) {
+    this.#workstation = workstation;
     this.#file = file;
-    this.#containers = readContainers(file);
+    this.#containers = readMap(file);
     this.#updateFollowers();
   }
 
@@ -41,23 +56,28 @@ export class Tracker {
     return this.#containers.size === 0;
   }
 
-  uploadsOf(id: string): readonly Upload[] {
-    return this.#containers.get(id)?.uploads ?? [];
+  get(id: string): Tracked | undefined {
+    return this.#containers.get(id);
   }
 
-  add(id: string, uploads: readonly Upload[], isStarted = false): void {
-    this.#containers.set(id, { uploads, isStarted });
+  set(id: string, tracked: Tracked): void {
+    if (JSON.stringify(tracked) === JSON.stringify(this.get(id))) return;
+    this.#containers.set(id, tracked);
     this.#save();
   }
 
-  /** Resolves when the cluster has the current files. */
-  async prepareStart(id: string): Promise<void> {
-    const { uploads = [], isStarted } = this.#containers.get(id) ?? {};
+  /** Resolves when the cluster has the current files, but for those that the notices name. */
+  async sync(id: string, occasion: Occasion): Promise<readonly Notice[]> {
+    const notices: (readonly Notice[])[] = [];
     // One at a time, because the first one places the container.
-    for (const upload of uploads) await this.#followerOf(upload).sync(id);
-    if (isStarted || !this.#containers.has(id)) return;
-    this.#containers.set(id, { uploads, isStarted: true });
-    this.#save();
+    for (const upload of this.get(id)?.uploads ?? [])
+      notices.push(await this.#followerOf(upload).sync(occasion));
+    return notices.flat();
+  }
+
+  /** Runs work between the uploads into a volume. */
+  exclusively<T>(volume: string, work: () => Promise<T>): Promise<T> {
+    return this.#syncsOf(volume).run(work);
   }
 
   tick(): void {
@@ -65,11 +85,16 @@ export class Tracker {
       if (isStarted) for (const upload of uploads) this.#followerOf(upload).tick();
   }
 
+  refresh(): void {
+    for (const follower of this.#followers.values()) follower.refresh();
+  }
+
   /** Stops following the containers that no longer exist. */
   async forgetRemoved(): Promise<void> {
     if (this.isEmpty) return;
     const removed = new Set(this.#containers.keys());
-    const list = <Item>(path: string) => this.#upstream.json<Item[]>("GET", path, { query: { all: "true" } });
+    const list = <Item>(path: string) =>
+      this.#workstation.upstream.json<Item[]>("GET", path, { query: { all: "true" } });
     for (const { Id } of await list<{ Id: string }>("/containers/json")) removed.delete(Id);
     if ([...removed].some((key) => key.startsWith(serviceKey(""))))
       for (const { Spec } of await list<{ Spec: { Name: string } }>("/services"))
@@ -90,9 +115,21 @@ export class Tracker {
     for (const follower of this.#followers.values()) follower.close();
   }
 
+  #syncsOf(volume: string): Semaphore {
+    const syncs = this.#syncs.get(volume) ?? new Semaphore(1);
+    this.#syncs.set(volume, syncs);
+    return syncs;
+  }
+
   #followerOf(upload: Upload): Follower {
     const key = JSON.stringify(upload);
-    const follower = this.#followers.get(key) ?? new Follower(this.#upstream, upload);
+    const follower =
+      this.#followers.get(key) ??
+      new Follower(
+        this.#workstation,
+        upload,
+        "volume" in upload ? this.#syncsOf(upload.volume) : new Semaphore(1),
+      );
     this.#followers.set(key, follower);
     return follower;
   }
@@ -105,22 +142,12 @@ export class Tracker {
       follower.close();
       this.#followers.delete(key);
     }
+    const volumes = new Set(all.map((upload) => "volume" in upload && upload.volume));
+    for (const volume of this.#syncs.keys()) if (!volumes.has(volume)) this.#syncs.delete(volume);
   }
 
   #save(): void {
     this.#updateFollowers();
-    writeFileSync(`${this.#file}.tmp`, JSON.stringify([...this.#containers]), { mode: 0o600, flush: true });
-    renameSync(`${this.#file}.tmp`, this.#file);
-  }
-}
-
-function readContainers(file: string): Map<string, Tracked> {
-  try {
-    return new Map(JSON.parse(readFileSync(file, "utf8")));
-  } catch (error) {
-    if (hasCode(error, "ENOENT")) return new Map();
-    throw new Error(
-      `cannot read ${file}: ${errorMessage(error)}. Delete it, and create the containers again`,
-    );
+    writeMap(this.#file, this.#containers);
   }
 }

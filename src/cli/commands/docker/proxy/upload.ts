@@ -1,92 +1,49 @@
-// Brings the cluster's copy of one mounted path up to date.
-
-import type { UploadState } from "../../../../contract/uploads/api.ts";
-import { SECRET_FILE_BYTES_MAX } from "../../../../contract/uploads/limits.ts";
+// The local paths that the proxy keeps up to date in the cluster.
+import { posix } from "node:path";
 import { EngineError } from "../../../../frameworks/docker/http/errors.ts";
-import {
-  RECREATE_ADVICE,
-  type SecretFile,
-  UPLOAD_ROUTES,
-} from "../../../../frameworks/docker/uploads/api.ts";
+import type { Reason } from "../../../../frameworks/docker/uploads/api.ts";
 import { errorMessage } from "../../../../kernel/errors.ts";
-import { archiveOf, changesOf, openScanned } from "./archive.ts";
-import { assertSamePath, type Listing, lstatIfPresent, scan } from "./scan.ts";
-import type { Upstream } from "./upstream.ts";
+import { resolveLinks, resolveParents } from "./binds.ts";
 
-export interface VolumeUpload {
+interface LocalPath {
   readonly source: string;
   readonly real: string;
+}
+
+/** The optional fields are absent if an older proxy created the container. */
+export interface VolumeUpload extends LocalPath {
   readonly volume: string;
   readonly subpath: string;
   readonly isFile: boolean;
+  /** Relative paths that the container does not see. Only data is uploaded with them. */
   readonly hidden: readonly string[];
+  /** Relative paths that have copies of their own. */
+  readonly nested?: readonly string[];
+  /** The relative path that the container mounts, if not all. The ignore list does not apply to it. */
+  readonly mounted?: string | undefined;
+  /** Counts only where the cluster has recorded none. */
+  readonly reason?: Reason;
 }
 
-export interface SecretUpload {
-  readonly source: string;
-  readonly real: string;
+export interface SecretUpload extends LocalPath {
   readonly container: string;
   readonly target: string;
 }
 
 export type Upload = VolumeUpload | SecretUpload;
 
-export interface Comparison {
-  readonly state: UploadState;
-  readonly skipped: ReadonlySet<string>;
-  readonly files: Listing;
-}
+export const RESTART_ADVICE = "Restart the container, or deploy the service again";
 
-/** @throws Error if the path cannot be read or exceeds a limit */
-export async function compare(upstream: Upstream, upload: VolumeUpload): Promise<Comparison> {
-  const { real, volume, subpath, hidden, isFile } = upload;
-  const state = await upstream.json<UploadState>("GET", UPLOAD_ROUTES.uploads, {
-    query: { volume, path: subpath },
-  });
-  const skipped = new Set([...state.taskDirectories, ...hidden.map((path) => `${subpath}/${path}`)]);
-  const files = await scan(real, subpath, skipped);
-  if (files.get(subpath)?.stats.isFile() === !isFile)
-    throw new Error(
-      `it is a ${isFile ? "directory" : "file"} now, but the container mounts a ${isFile ? "file" : "directory"}. ${RECREATE_ADVICE}`,
-    );
-  return { state, skipped, files };
-}
-
-/** @param container is placed first, if it has not been, which creates the volume on its agent @returns whether anything was sent */
-export async function sendChanges(
-  upstream: Upstream,
-  upload: VolumeUpload,
-  found: Comparison,
-  container?: string,
-) {
-  const changes = changesOf(found.files, found.state, found.skipped);
-  if (changes === undefined) return false;
-  const query = { volume: upload.volume, path: upload.subpath, ...(container && { container }) };
-  await upstream.json("PUT", UPLOAD_ROUTES.uploads, { query, body: archiveOf(found.files, changes) });
-  return true;
-}
-
-/** @returns undefined if the file is missing, as for a moment while an editor saves it */
-export async function readSecretFile(real: string, Target: string): Promise<SecretFile | undefined> {
-  await assertSamePath(real);
-  const stats = lstatIfPresent(real);
-  if (stats === undefined) return undefined;
-  if (!stats.isFile() || stats.size > SECRET_FILE_BYTES_MAX)
-    throw new Error(
-      `it must be a file of at most ${SECRET_FILE_BYTES_MAX / 1024} KiB (SECRET_FILE_BYTES_MAX)`,
-    );
-  const handle = await openScanned({ path: real, stats });
-  const content = await handle?.readFile().finally(() => handle.close());
-  return content && { Target, Data: content.toString("base64"), Mode: stats.mode & 0o777, UID: stats.uid };
-}
-
-export async function sendSecretFile(
-  upstream: Upstream,
-  { real, container, target }: SecretUpload,
-): Promise<void> {
-  const json = await readSecretFile(real, target);
-  if (json !== undefined)
-    await upstream.json("PUT", UPLOAD_ROUTES.secretFile, { query: { container }, json });
+/**
+ * A symlink that appears in a checkout could lead to any file of the user, so it takes a start to follow it. A mounted symlink
+ * to a file may switch to another one in the same directory, as it does when a certificate is renewed.
+ */
+export async function currentPath({ source, real }: LocalPath, isFile: boolean): Promise<string> {
+  const now = await resolveLinks(source);
+  if (now === real) return real;
+  if (isFile && posix.dirname(now) === posix.dirname(real) && (await resolveParents(source)) !== real)
+    return now;
+  throw new Error(`a symbolic link now leads it to ${now}. ${RESTART_ADVICE}`);
 }
 
 /** Clients take a 404 for a missing image or container. */

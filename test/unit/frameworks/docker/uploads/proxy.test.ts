@@ -25,7 +25,6 @@ let server: Server;
 let proxy: RunningProxy;
 let seen: { readonly route: string; readonly body: string }[];
 let listed: object[];
-let state: object;
 
 async function serve(incoming: IncomingMessage, response: ServerResponse): Promise<void> {
   const [path = ""] = (incoming.url ?? "").replace("/v1.45", "").split("?");
@@ -34,10 +33,17 @@ async function serve(incoming: IncomingMessage, response: ServerResponse): Promi
   if (path === "/wait") return response.flushHeaders();
   const replies: Record<string, () => unknown> = {
     [UPLOAD_ROUTES.resolve]: () => JSON.parse(body).Paths.map(() => ({ Volume: "v1", Subpath: "files" })),
-    [UPLOAD_ROUTES.uploads]: () => ({ stamps: {}, taskDirectories: [], kept: [], ...state }),
-    "/volumes/v1": () => state,
+    [UPLOAD_ROUTES.copy]: () => ({
+      versions: [],
+      modified: [],
+      added: [],
+      conflicts: [],
+      inner: [],
+      root: "files",
+    }),
     "/containers/create": () => ({ Id: ID, Warnings: [] }),
     "/containers/json": () => listed,
+    [`/containers/${ID}/json`]: () => ({ State: {} }),
     "/services/web": () => listed[0],
     "/services/web/update": () => ({ Warnings: [] }),
   };
@@ -49,7 +55,7 @@ async function serve(incoming: IncomingMessage, response: ServerResponse): Promi
 beforeEach(async () => {
   base = realpathSync(mkdtempSync(join(tmpdir(), "proxy-")));
   paths = proxyPaths(base, "shop");
-  [seen, listed, state] = [[], [{ Id: ID }], {}];
+  [seen, listed] = [[], [{ Id: ID }]];
   const authority = await createCa("test", Date.now());
   const ca = authority.cert;
   const pair = await issueCertificate(
@@ -168,7 +174,7 @@ test("a service gets volumes for its bind mounts, except for those that the clus
   expect(lastBody("POST /services/web/update")).toEqual(specWith(bind("theirs"), volume));
 });
 
-test("a missing file is reported, and so is the remedy once it exists", async () => {
+test("a missing file is reported, and is mounted as a file once it exists", async () => {
   const Source = join(base, "nginx.conf");
   expect((await create(`${Source}:/conf`, `${base}/data:/data`)).Warnings).toEqual([
     `${Source} does not exist, so it is mounted as an empty directory`,
@@ -178,23 +184,11 @@ test("a missing file is reported, and so is the remedy once it exists", async ()
     `${Source}: it does not exist`,
   );
   writeFileSync(Source, "");
-  expect((await call("POST", `/containers/${ID}/start`)).message).toContain("--force-recreate");
-});
-
-test("a volume with data is reported if its source is missing, or empty and newer", async () => {
-  const warnings = async () => (await create(`${base}/data:/data`)).Warnings;
-  state = { hasFiles: true, CreatedAt: "2020-01-01T00:00:00Z" };
-  expect(await warnings()).toEqual([expect.stringMatching(/does not exist.*docker volume rm v1$/)]);
-  mkdirSync(join(base, "data"));
-  expect(await warnings()).toEqual([expect.stringMatching(/is empty.*docker volume rm v1$/)]);
-  state = { hasFiles: true, CreatedAt: "2999-01-01T00:00:00Z" };
-  expect(await warnings()).toEqual([]);
-});
-
-test("a conflict names its remedy, with a quoted path", async () => {
-  state = { kept: ["files/main.py"] };
-  const [warning] = (await create(`${base}/Ann's files:/src`)).Warnings;
-  expect(warning).toContain(`tepui docker download --overwrite '${base}/Ann'\\''s files/main.py'`);
+  await call("POST", `/containers/${ID}/start`);
+  expect(lastBody(`PUT ${UPLOAD_ROUTES.mounts}`).TepuiUploads).toMatchObject([
+    { IsFile: true },
+    { IsFile: false },
+  ]);
 });
 
 test("the proxy ends when its socket is removed", async () => {

@@ -29,7 +29,7 @@ function setUp(options?: Parameters<typeof testEngine>[0]) {
 
 const BLOG = { Project: "blog", ProjectDirectory: "/p" };
 
-test("a volume belongs to a user and a project, and holds the paths inside its directory", async () => {
+test("for an older client, a volume belongs to a user and a project, and holds the paths inside its directory", async () => {
   const { resolve } = setUp();
   const { Volume, ...first } = await resolve("/p/data/db", BLOG);
   expect(first).toEqual({ Subpath: "files/db", IsNew: true });
@@ -39,9 +39,6 @@ test("a volume belongs to a user and a project, and holds the paths inside its d
   expect(await resolve("/p/data", { ...BLOG, Project: "wiki" })).toMatchObject({ IsNew: true });
   await expect(resolve("/p/data", { MustExist: true })).rejects.toThrow("blog, wiki");
   await expect(resolve("/q", { MustExist: true })).rejects.toMatchObject({ status: 404 });
-  expect((await resolve("/p", BLOG)).Warning).toContain(Volume);
-  await resolve("/r/app.conf", { Kind: "missing" });
-  expect(await resolve("/r/app.conf", { Kind: "file" })).not.toHaveProperty("Warning");
   await expect(resolve("/p/../etc")).rejects.toMatchObject({ status: 400 });
 });
 
@@ -82,11 +79,20 @@ test("uploads need no rule of the policy, look like bind mounts, and keep secret
       Type: "bind",
       Source: "/p/key",
       Destination: "/run/secrets/key",
+      Driver: "upload",
       Mode: "ro",
       RW: false,
       Propagation: "rprivate",
     },
-    { Type: "bind", Source: "/p/conf", Destination: "/conf", Mode: "", RW: true, Propagation: "rprivate" },
+    {
+      Type: "bind",
+      Source: "/p/conf",
+      Destination: "/conf",
+      Driver: "upload",
+      Mode: "",
+      RW: true,
+      Propagation: "rprivate",
+    },
   ]);
   expect(JSON.stringify(view)).not.toContain(btoa("sesame"));
   const holding = containerEntries(undefined, container as Tracked).filter(([, value]) =>

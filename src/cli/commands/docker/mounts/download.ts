@@ -1,0 +1,286 @@
+// `tepui docker download`: copies the cluster's version of a bind mount to this machine. It replaces a destination as a whole,
+// and keeps the former one beside it.
+import { access, constants, mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
+import { basename, dirname, join, resolve } from "node:path";
+import type { Command } from "commander";
+import {
+  isAtOrBelow,
+  isAtOrBelowAny,
+  isKeepFile,
+  STALE_STATUS,
+  type Version,
+} from "../../../../contract/uploads/api.ts";
+import { EngineError } from "../../../../frameworks/docker/http/errors.ts";
+import { KINDS, type MountState, UPLOAD_ROUTES } from "../../../../frameworks/docker/uploads/api.ts";
+import { errorMessage, hasCode } from "../../../../kernel/errors.ts";
+import { pushAll } from "../../../../kernel/lists.ts";
+import { type Setting, withSettings } from "../../../flags/settings.ts";
+import { print } from "../../../output/terminal.ts";
+import { resolveLinks } from "../proxy/binds.ts";
+import { isSeeded } from "../proxy/copies/data.ts";
+import { readIgnoreList } from "../proxy/copies/ignore.ts";
+import { DOWNLOAD_PREFIX, isEmpty, lstatIfPresent, namesIn, scan } from "../proxy/copies/scan.ts";
+import { readState, sendBaseline } from "../proxy/copies/send.ts";
+import { namePaths } from "../proxy/copies/warnings.ts";
+import { PROXY_UPLOAD_ATTEMPTS_MAX } from "../proxy/limits.ts";
+import type { Workstation } from "../proxy/workstation.ts";
+import { extractAs } from "./extract.ts";
+import {
+  absolutePath,
+  type Located,
+  locate,
+  MOUNT_SETTINGS,
+  type MountFlags,
+  openSession,
+  refreshProxy,
+  warn,
+} from "./locate.ts";
+import { swap } from "./swap.ts";
+
+interface DownloadFlags extends MountFlags {
+  readonly overwrite?: boolean;
+}
+
+const settings: readonly Setting[] = [
+  ...MOUNT_SETTINGS,
+  {
+    flags: "--overwrite",
+    description: "replace a destination that is not empty, as a whole. The former one is kept beside it",
+    variable: "TEPUI_DOCKER_OVERWRITE",
+  },
+];
+
+export function addDownloadCommand(parent: Command): void {
+  const command = parent
+    .command("download")
+    .description("copy the containers' version of a bind mount to this machine")
+    .argument("<path>", "the mount's source on this machine, or a path in it")
+    .argument("[destination]", "the directory or file to write (default: the path itself)");
+  withSettings(command, settings).action(
+    async (path: string, destination: string | undefined, flags: DownloadFlags) => {
+      const [session, source, workingDirectory] = [
+        await openSession(flags),
+        await absolutePath(path),
+        process.cwd(),
+      ];
+      const to = await resolveLinks(resolve(destination ?? source));
+      if (flags.overwrite !== true && !isVacant(to))
+        throw new Error(`${to} is not empty: name another destination, or pass --overwrite`);
+      const copy = await locate(session, source, flags.project);
+      if (
+        to !== copy.real &&
+        !isVacant(to) &&
+        [copy.real, workingDirectory].some((each) => isAtOrBelow(each, to))
+      )
+        throw new Error(`${to} would be replaced as a whole: name a directory in it`);
+      const { former, skipped, warnings } = await downloadCopy(session, copy, to);
+      await refreshProxy(session);
+      for (const warning of warnings) warn(warning);
+      if (isAtOrBelow(workingDirectory, to))
+        warn('your shell is still in the former directory: run cd "$PWD"');
+      print([
+        ...skipped.map(
+          (entry) =>
+            `Skipped ${JSON.stringify(basename(to) + entry)}: it is a special file, or a link to the outside.`,
+        ),
+        `Copied ${source} from the volume ${copy.volume} to ${to}.`,
+        ...(former === undefined
+          ? []
+          : [`What was there before is now ${former}. Delete it when you no longer need it.`]),
+      ]);
+    },
+  );
+}
+
+/** A copy, or one that is nested in it. */
+interface Part {
+  readonly volume: string;
+  readonly subpath: string;
+  /** Its place in the download: "", or with a leading slash. */
+  readonly rest: string;
+  /** Undefined from an older cluster. */
+  readonly state: MountState | undefined;
+}
+
+/** Nothing changes at the destination until all of the download is on the disk. */
+export async function downloadCopy(workstation: Workstation, copy: Located, to: string) {
+  const warnings = copy.resolution.Warning === undefined ? [] : [copy.resolution.Warning];
+  const isReplacing = !isVacant(to);
+  const parts = await partsOf(workstation, copy);
+  if (parts.some(({ state }) => state === undefined))
+    warnings.push(
+      "the cluster runs an older release, so running containers were not checked. A copy of a running database may be corrupt",
+    );
+  await mkdir(dirname(to), { recursive: true });
+  const work = await mkdtemp(join(dirname(to), DOWNLOAD_PREFIX));
+  // A directory of another user, as from a local Docker, can be renamed only within its parent.
+  const isMovable = await access(to, constants.W_OK).then(
+    () => true,
+    (error: unknown) => hasCode(error, "ENOENT"),
+  );
+  const [fresh, former] = [
+    join(work, ".new", basename(to)),
+    isMovable ? join(work, basename(to)) : `${work}-former`,
+  ];
+  const skipped: string[] = [];
+  try {
+    checkWriters(copy, parts, isReplacing);
+    await writeFile(join(work, ".gitignore"), "*\n");
+    for (const part of parts) pushAll(skipped, await fetchPart(workstation, copy, part, fresh));
+    const after = await partsOf(workstation, copy);
+    if (
+      JSON.stringify(parts.map(({ state }) => state?.versions)) !==
+      JSON.stringify(after.map(({ state }) => state?.versions))
+    )
+      throw new Error(
+        `an upload has changed the copy of ${copy.source} during the download: repeat the command`,
+      );
+    const writers = checkWriters(copy, [...parts, ...after], isReplacing);
+    if (writers.length > 0)
+      warnings.push(
+        `${copy.source} is mounted by running containers: ${namePaths(writers)}. A copy of a running database may be corrupt: stop it, and download again`,
+      );
+    const kept = to === copy.real ? await localOnly(copy, parts, fresh, skipped) : keepFilesIn(to);
+    const baselines =
+      to === copy.real
+        ? await Promise.all(parts.map((part) => baselineOf(workstation, part, parts, fresh, kept)))
+        : [];
+    swap(fresh, to, former, kept);
+    // The copy is complete even if the volume's disk is full.
+    for (const baseline of baselines)
+      await (baseline && rebase(workstation, copy, baseline))?.catch((error: unknown) =>
+        warnings.push(`the cluster has not recorded the download: ${errorMessage(error)}`),
+      );
+  } finally {
+    await rm(dirname(fresh), { recursive: true, force: true });
+    if (!isMovable || isVacant(former)) await rm(work, { recursive: true, force: true });
+  }
+  return { former: lstatIfPresent(former) && former, skipped, warnings };
+}
+
+function keepFilesIn(directory: string): readonly string[] {
+  return isEmpty(directory)
+    ? namesIn(directory)
+        .filter(isKeepFile)
+        .map((name) => `/${name}`)
+    : [];
+}
+
+function isVacant(path: string): boolean {
+  const stats = lstatIfPresent(path);
+  return stats?.isFile() ? stats.size === 0 : isEmpty(path);
+}
+
+async function partsOf(
+  workstation: Workstation,
+  { volume, subpath, resolution: { Nested = [] } }: Located,
+): Promise<readonly Part[]> {
+  const places = [
+    { volume, subpath, rest: "" },
+    ...Nested.map(({ Volume, Subpath, Rest }) => ({ volume: Volume, subpath: Subpath, rest: Rest })),
+  ];
+  const parts = await Promise.all(
+    places.map(async (place) => ({ ...place, state: await readState(workstation, place) })),
+  );
+  return parts.filter(({ rest, state }) => rest === "" || state === undefined || isSeeded(state));
+}
+
+/** @returns the running containers that can write to the copy @throws Error if their data would replace the local files */
+function checkWriters({ source }: Located, parts: readonly Part[], isReplacing: boolean): readonly string[] {
+  const writersOf = (some: readonly Part[]) => [
+    ...new Set(
+      some.flatMap(({ state }) => state?.users ?? []).flatMap(({ name, canWrite }) => (canWrite ? name : [])),
+    ),
+  ];
+  const ofData = writersOf(parts.filter(({ state }) => KINDS[state?.reason ?? "unknown"] !== "source"));
+  if (isReplacing && ofData.length > 0)
+    throw new Error(
+      `${source} is mounted by running containers: ${namePaths(ofData)}. Stop them first, or name an empty destination`,
+    );
+  return writersOf(parts);
+}
+
+async function fetchPart(
+  { upstream }: Workstation,
+  copy: Located,
+  { volume, subpath, rest }: Part,
+  fresh: string,
+): Promise<readonly string[]> {
+  if (rest !== "" && volume === copy.volume && subpath === copy.subpath + rest) return [];
+  // The outer copy may have a symlink on the way.
+  if ((await resolveLinks(dirname(fresh + rest))) !== dirname(fresh + rest))
+    throw new Error(`a symbolic link is in the way of ${copy.source}${rest}`);
+  await rm(fresh + rest, { recursive: true, force: true });
+  const archive = await upstream.stream("GET", UPLOAD_ROUTES.files, { query: { volume, path: subpath } });
+  return (await extractAs(archive, fresh + rest)).map((entry) => rest + entry);
+}
+
+/** The local paths that are no part of the copy, and stay. */
+async function localOnly(
+  { real, isFile }: Located,
+  [outer]: readonly Part[],
+  fresh: string,
+  skipped: readonly string[],
+) {
+  if (isFile || lstatIfPresent(fresh)?.isDirectory() !== true) return [];
+  const kept = skipped.filter((rest) => lstatIfPresent(real + rest) !== undefined);
+  const list = KINDS[outer?.state?.reason ?? "unknown"] === "data" ? undefined : readIgnoreList(real);
+  await scan(real, "", (rest, isDirectory) => {
+    const isOwn =
+      list !== undefined &&
+      rest !== "" &&
+      (basename(rest) === ".git" || list.ignores(rest.slice(1), isDirectory));
+    // Git tracks the keep file of a data directory.
+    const isKept = isOwn || (isKeepFile(rest) && lstatIfPresent(fresh + rest) === undefined);
+    return isKept && kept.push(rest) > 0;
+  }).catch(() => undefined);
+  return kept;
+}
+
+/** @returns undefined if the part exceeds the limits of uploads, so that it cannot be compared anyway */
+async function baselineOf(
+  { digests }: Workstation,
+  part: Part,
+  parts: readonly Part[],
+  fresh: string,
+  kept: readonly string[],
+) {
+  const others = [...parts.map(({ rest }) => rest), ...kept].filter((rest) =>
+    rest.startsWith(`${part.rest}/`),
+  );
+  const skipped = new Set([
+    ...(part.state?.inner ?? []),
+    ...others.map((rest) => part.subpath + rest.slice(part.rest.length)),
+  ]);
+  const files = await scan(fresh + part.rest, part.subpath, (key) => isAtOrBelowAny(key, skipped)).catch(
+    () => undefined,
+  );
+  if (files === undefined || part.state === undefined) return undefined;
+  const versions: Version[] = [];
+  for (const [key, file] of files) versions.push([key, await digests.of(file), file.stats.mode & 0o1777]);
+  return { part, versions, skipped: [...skipped] };
+}
+
+/** Only after the swap: with the new baseline, the former files would look like edits, and be uploaded. */
+async function rebase(
+  workstation: Workstation,
+  { source }: Located,
+  { part, ...fields }: { part: Part; versions: readonly Version[]; skipped: readonly string[] },
+) {
+  for (let attempt = 1; ; attempt++) {
+    const { revision = "" } = (await readState(workstation, part)) ?? {};
+    try {
+      return await sendBaseline(
+        workstation,
+        { ...part, source: source + part.rest },
+        { ...fields, revision },
+      );
+    } catch (error) {
+      if (
+        !(error instanceof EngineError && error.status === STALE_STATUS) ||
+        attempt === PROXY_UPLOAD_ATTEMPTS_MAX
+      )
+        throw error;
+    }
+  }
+}

@@ -1,0 +1,47 @@
+// Extracts a download.
+import { mkdir } from "node:fs/promises";
+import { basename, dirname, posix } from "node:path";
+import type { Readable } from "node:stream";
+import { pipeline } from "node:stream/promises";
+import type { ReadEntry } from "tar";
+
+/**
+ * Extracts an archive of one directory or file under another name. The cluster chooses the entries, so none may lead out of
+ * the destination, not even as a link that a later upload would follow.
+ * @returns the entries that were left out, by their paths in the destination
+ */
+export async function extractAs(archive: Readable, to: string): Promise<readonly string[]> {
+  const { Unpack } = await import("tar");
+  await mkdir(dirname(to), { recursive: true });
+  const renamed = (path: string) => posix.join(basename(to), path.replace(/^[^/]*/, ""));
+  const skipped: string[] = [];
+  function filter(path: string, entry: ReadEntry): boolean {
+    if (!isSafe(entry)) return !skipped.push(renamed(path).slice(basename(to).length));
+    entry.path = renamed(path);
+    if (entry.type === "Link") entry.linkpath = renamed(entry.linkpath ?? "");
+    if (entry.mode !== undefined) entry.mode &= 0o777;
+    return true;
+  }
+  const options = { cwd: dirname(to), strict: true, preserveOwner: false };
+  const unpack = new Unpack({ ...options, filter: (path, entry) => filter(path, entry as ReadEntry) });
+  await Promise.all([
+    new Promise((done, fail) => unpack.on("close", done).on("error", fail)),
+    pipeline(archive, unpack),
+  ]);
+  return skipped;
+}
+
+function isSafe({ path, type, linkpath = "" }: ReadEntry): boolean {
+  const [names, target] = [
+    path.split("/").filter((name) => name !== "" && name !== "."),
+    linkpath.split("/"),
+  ];
+  if (names.includes("..") || !path.startsWith(names[0] ?? "/")) return false;
+  if (type === "Link") return !target.includes("..");
+  if (type !== "SymbolicLink") return type === "File" || type === "Directory";
+  // After another symlink, `..` could lead anywhere, so it may only come first.
+  const ascents = target.lastIndexOf("..") + 1;
+  return (
+    target[0] !== "" && target.slice(0, ascents).every((name) => name === "..") && ascents <= names.length - 2
+  );
+}

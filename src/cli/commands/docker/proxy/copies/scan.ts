@@ -1,0 +1,138 @@
+// Lists the files of a mounted path on this machine. It follows no symlink.
+import {
+  closeSync,
+  constants,
+  fstatSync,
+  lstatSync,
+  openSync,
+  readdirSync,
+  readlinkSync,
+  type Stats,
+} from "node:fs";
+import { isKeepFile } from "../../../../../contract/uploads/api.ts";
+import { UPLOAD_BYTES_MAX, UPLOAD_ENTRIES_MAX } from "../../../../../contract/uploads/limits.ts";
+import { pacer } from "../../../../../contract/uploads/pacer.ts";
+import { hasCode } from "../../../../../kernel/errors.ts";
+import { ifMissing } from "../binds.ts";
+import { PROXY_RACY_MS } from "../limits.ts";
+
+export interface LocalFile {
+  readonly path: string;
+  readonly stats: Stats;
+  /** Changes whenever the file does, unless it `isRacy`. */
+  readonly stamp: string;
+  readonly isRacy: boolean;
+  readonly target?: string;
+}
+
+/** By the path in the volume. A directory precedes its entries. */
+export type Listing = ReadonlyMap<string, LocalFile>;
+
+/** Takes a path in the volume. It is left out with everything below it. */
+export type IsSkipped = (key: string, isDirectory: boolean) => boolean;
+
+const LIMITS = { bytes: UPLOAD_BYTES_MAX, entries: UPLOAD_ENTRIES_MAX };
+const ADVICE =
+  "Mount a smaller directory, list its large parts in .tepuiignore, or copy the files into a named volume";
+/** The directories in which `tepui docker download` keeps the new and the former copy. */
+export const DOWNLOAD_PREFIX = ".tepui-download-";
+
+export function stampOf({ mode, size, ino, ctimeMs, mtimeMs }: Stats, isDirectory = false): string {
+  return isDirectory ? `${mode}` : `${mode} ${size} ${ino} ${ctimeMs} ${mtimeMs}`;
+}
+
+export function lstatIfPresent(path: string): Stats | undefined {
+  try {
+    return lstatSync(path);
+  } catch (error) {
+    return ifMissing(error);
+  }
+}
+
+/** @param key the path's name in the volume @throws Error as soon as a limit is exceeded */
+export async function scan(
+  real: string,
+  key: string,
+  isSkipped: IsSkipped,
+  limits = LIMITS,
+): Promise<Listing> {
+  const files = new Map<string, LocalFile>();
+  const [pause, racyMs] = [pacer(), Date.now() - PROXY_RACY_MS];
+  let bytes = 0;
+  const pending = [{ path: real, key }];
+  for (const { path, key } of pending) {
+    await pause();
+    const stats = lstatIfPresent(path);
+    if (stats === undefined || !(stats.isFile() || stats.isDirectory() || stats.isSymbolicLink())) {
+      if (stats === undefined && path.includes("\uFFFD") && !isSkipped(key, false))
+        throw new Error(`the name of ${path} is not valid UTF-8`);
+      continue;
+    }
+    if (isSkipped(key, stats.isDirectory())) continue;
+    const file = { path, stats, stamp: stampOf(stats, stats.isDirectory()), isRacy: stats.ctimeMs > racyMs };
+    files.set(key, stats.isSymbolicLink() ? { ...file, target: targetOf(path) } : file);
+    if (stats.isFile()) bytes += stats.size;
+    if (bytes > limits.bytes)
+      throw new Error(`it has more than ${limits.bytes / 2 ** 20} MiB (UPLOAD_BYTES_MAX). ${ADVICE}`);
+    if (files.size > limits.entries)
+      throw new Error(`it has more than ${limits.entries} files (UPLOAD_ENTRIES_MAX). ${ADVICE}`);
+    for (const name of stats.isDirectory() ? namesIn(path) : [])
+      if (!name.startsWith(DOWNLOAD_PREFIX)) pending.push({ path: `${path}/${name}`, key: `${key}/${name}` });
+  }
+  return files;
+}
+
+function targetOf(path: string): string {
+  try {
+    return readlinkSync(path);
+  } catch (error) {
+    throw hasCode(error, "ENOENT", "EINVAL") ? new ChangedError(path) : error;
+  }
+}
+
+/** The upload starts again. */
+export class ChangedError extends Error {
+  constructor(path: string) {
+    super(`${path} keeps changing while it is being read. Stop the program that writes to it`);
+  }
+}
+
+export function isSameListing(a: Listing, b: Listing): boolean {
+  return a.size === b.size && [...a].every(([key, { stamp }]) => b.get(key)?.stamp === stamp);
+}
+
+export function namesIn(directory: string): readonly string[] {
+  try {
+    return readdirSync(directory);
+  } catch (error) {
+    return ifMissing(error) ?? [];
+  }
+}
+
+/** Whether the path is missing, or has only directories and keep files. One that cannot be read is not empty. */
+export function isEmpty(path: string): boolean {
+  try {
+    const stats = lstatIfPresent(path);
+    return (
+      stats === undefined ||
+      (stats.isDirectory() && namesIn(path).every((name) => isKeepFile(name) || isEmpty(`${path}/${name}`)))
+    );
+  } catch {
+    return false;
+  }
+}
+
+/** Returns undefined unless the path still leads to the scanned file. */
+export function openScanned({ path, stats }: Pick<LocalFile, "path" | "stats">): number | undefined {
+  let fd: number;
+  try {
+    fd = openSync(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
+  } catch (error) {
+    if (hasCode(error, "ENOENT", "ENOTDIR", "ELOOP")) return undefined;
+    throw error;
+  }
+  const now = fstatSync(fd);
+  if (now.isFile() && now.dev === stats.dev && now.ino === stats.ino) return fd;
+  closeSync(fd);
+  return undefined;
+}

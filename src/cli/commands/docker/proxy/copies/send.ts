@@ -1,0 +1,149 @@
+// Reads the state of a copy, and sends an upload; see UploadManifest.
+import { createHash } from "node:crypto";
+import {
+  FRAME_HEADER_BYTES,
+  FRAME_OMITTED,
+  type UploadEntry,
+  type UploadManifest,
+  type UploadMode,
+  type UploadResult,
+} from "../../../../../contract/uploads/api.ts";
+import { pacer } from "../../../../../contract/uploads/pacer.ts";
+import { EngineError } from "../../../../../frameworks/docker/http/errors.ts";
+import { type MountState, UPLOAD_ROUTES } from "../../../../../frameworks/docker/uploads/api.ts";
+import { resolveParents } from "../binds.ts";
+import type { VolumeUpload } from "../upload.ts";
+import type { Workstation } from "../workstation.ts";
+import { isSmall, readLarge, readSmall } from "./content.ts";
+import { ChangedError, isSameListing, type LocalFile } from "./scan.ts";
+import { modeOf, type View } from "./view.ts";
+
+const BATCH_BYTES = 128 * 1024;
+
+type Location = Pick<VolumeUpload, "volume" | "subpath">;
+
+/** @returns undefined if the cluster or the volume's agent runs an older release */
+export function readState(
+  { upstream }: Workstation,
+  { volume, subpath }: Location,
+): Promise<MountState | undefined> {
+  return upstream
+    .json<MountState>("GET", UPLOAD_ROUTES.copy, { query: { volume, path: subpath } })
+    .catch((error: unknown) => {
+      if (error instanceof EngineError && [404, 501].includes(error.status)) return undefined;
+      throw error;
+    });
+}
+
+/** Identifies a path on this machine. */
+export async function originOf({ machine }: Workstation, source: string): Promise<string> {
+  return createHash("sha256")
+    .update(`${machine} ${await resolveParents(source)}`)
+    .digest("base64url")
+    .slice(0, 22);
+}
+
+export interface Changes extends Partial<Omit<UploadManifest, "entries" | "origin">> {
+  readonly mode: UploadMode;
+  readonly revision: string;
+  /** The paths of the entries. */
+  readonly keys: readonly string[];
+  /** Is placed first, if it has not been, which creates the volume on its agent. */
+  readonly container?: string | undefined;
+}
+
+/** @throws ChangedError if the files change meanwhile, unless they are a source */
+export async function sendChanges(
+  workstation: Workstation,
+  view: View,
+  { mode, keys, container, ...fields }: Changes,
+): Promise<UploadResult> {
+  const { upload, kind, skipped } = view;
+  const wanted = new Set(keys);
+  const files = [...view.files].filter(([key]) => wanted.has(key));
+  const manifest: UploadManifest = {
+    origin: await originOf(workstation, upload.source),
+    entries: files.map(([key, file]) => entryOf(view, key, file)),
+    removed: [],
+    guarded: [],
+    skipped,
+    inheritsOwner: kind === "data",
+    ...fields,
+  };
+  async function verify(): Promise<void> {
+    if (kind !== "source" && !isSameListing(view.files, (await view.again()).files))
+      throw new ChangedError(upload.source);
+  }
+  const query = { volume: upload.volume, path: upload.subpath, mode, ...(container && { container }) };
+  const body = framesOf(
+    manifest,
+    files.map(([, file]) => file),
+    verify,
+  );
+  return await workstation.upstream.json("PUT", UPLOAD_ROUTES.copy, { query, body });
+}
+
+/** Records what a download has put in place. */
+export async function sendBaseline(
+  workstation: Workstation,
+  upload: Location & { readonly source: string },
+  fields: Pick<UploadManifest, "revision" | "skipped" | "versions">,
+): Promise<void> {
+  const manifest = {
+    origin: await originOf(workstation, upload.source),
+    entries: [],
+    removed: [],
+    guarded: [],
+    ...fields,
+  };
+  const query = { volume: upload.volume, path: upload.subpath, mode: "rebase" };
+  await workstation.upstream.json("PUT", UPLOAD_ROUTES.copy, { query, body: framesOf(manifest, []) });
+}
+
+function entryOf(view: View, path: string, file: LocalFile): UploadEntry {
+  const { stats, target } = file;
+  const type = stats.isDirectory() ? "directory" : stats.isFile() ? "file" : "symlink";
+  const { uid, gid, mtimeMs } = stats;
+  return {
+    path,
+    type,
+    size: type === "file" ? stats.size : 0,
+    mode: modeOf(view, file),
+    uid,
+    gid,
+    mtimeMs,
+    target,
+  };
+}
+
+/** @param verify precedes the last frame, without which the agent applies nothing */
+async function* framesOf(
+  manifest: UploadManifest,
+  files: readonly LocalFile[],
+  verify?: () => Promise<void>,
+): AsyncGenerator<Uint8Array> {
+  const json = Buffer.from(JSON.stringify(manifest));
+  yield Buffer.concat([header(json.length), json]);
+  const pause = pacer();
+  const batch: Buffer[] = [];
+  let bytes = 0;
+  for (const file of files.filter(({ stats }) => stats.isFile())) {
+    await pause();
+    const content = isSmall(file) ? readSmall(file) : undefined;
+    batch.push(header(isSmall(file) ? (content?.length ?? FRAME_OMITTED) : file.stats.size));
+    if (content !== undefined) batch.push(content);
+    bytes += file.stats.size + FRAME_HEADER_BYTES;
+    if (bytes < BATCH_BYTES && isSmall(file)) continue;
+    yield Buffer.concat(batch.splice(0));
+    bytes = 0;
+    if (!isSmall(file)) yield* readLarge(file);
+  }
+  await verify?.();
+  yield Buffer.concat([...batch, header(0)]);
+}
+
+function header(length: number): Buffer {
+  const buffer = Buffer.allocUnsafe(FRAME_HEADER_BYTES);
+  buffer.writeUInt32BE(length);
+  return buffer;
+}

@@ -1,0 +1,128 @@
+// Bind mounts during and after an upgrade, with the proxy, the Docker API and the agent of the previous release in this process.
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from "vitest";
+import type { startProxy } from "../../../src/cli/commands/docker/proxy/server.ts";
+import { unpackVersion } from "../../support/old-version.ts";
+import { CURRENT } from "../../unit/frameworks/docker/uploads/cluster.ts";
+import { type Desk, filesAt, type Site, startSite } from "../../unit/frameworks/docker/uploads/desk.ts";
+
+const MODULES = [
+  "cli/commands/docker/proxy/server.ts",
+  "frameworks/docker/http/server.ts",
+  "frameworks/docker/uploads/routes.ts",
+  "frameworks/sdk/agent/index.ts",
+  "agents/http/upload-endpoints.ts",
+];
+const PROJECT =
+  "mkdir src seeded; echo 1 | tee src/main src/lock seeded/table seeded/index app.db; git init -q; git add src";
+const BINDS = ["src:/src", "data/db:/data", "seeded:/seeded", "app.db:/app.db"];
+
+const sources = mkdtempSync(join(tmpdir(), "older-"));
+let older: typeof CURRENT & { readonly startProxy: typeof startProxy };
+let site: Site;
+
+beforeAll(async () => {
+  await unpackVersion("c7780866", sources, ["src", "package.json"]);
+  older = Object.assign(
+    {},
+    ...(await Promise.all(MODULES.map((path) => import(join(sources, "src", path))))),
+  );
+});
+afterAll(() => rmSync(sources, { recursive: true }));
+beforeEach(async () => {
+  site = await startSite();
+  for (const desk of [site.ann, site.bob]) desk.sh(PROJECT);
+});
+afterEach(() => site.close());
+
+type Release = "older" | "current";
+
+async function use(desk: Desk, proxy: Release, api: Release, agent = api): Promise<void> {
+  const releases = { older, current: CURRENT };
+  Object.assign(site.cluster, { api: releases[api], agent: releases[agent] });
+  await desk.restartProxy(proxy === "older" ? older.startProxy : undefined);
+}
+
+async function runAndWrite(desk: Desk) {
+  const app = await desk.run(BINDS);
+  for (const path of ["/data", "/seeded"]) site.exec(app, path, "echo theirs > table");
+  site.exec(app, "/src", "echo built > main.o");
+  return app;
+}
+
+function expectContent(app: { readonly Id: string }): void {
+  expect(["/data", "/seeded"].map((path) => site.seen(app, path))).toEqual([
+    { table: "theirs" },
+    { index: "1", table: "theirs" },
+  ]);
+}
+
+test("the older volumes are found with their content, by their user and by another member", async () => {
+  const { ann, bob, cluster, seen } = site;
+  await use(ann, "older", "older");
+  const former = await runAndWrite(ann);
+  const volumes = cluster.volumes;
+  await use(ann, "current", "current");
+  ann.sh("echo 2 > src/main; rm src/lock");
+  await ann.restart(former);
+  expect(seen(former, "/src")).toEqual({ main: "2", "main.o": "built" });
+  await ann.download("data/db", "backup");
+  expect(filesAt(ann.path("backup"))).toEqual({ table: "theirs" });
+  await ann.remove(former);
+  expectContent(await bob.run(BINDS.slice(1)));
+  const app = await ann.run(BINDS);
+  expectContent(app);
+  expect([seen(app, "/src")["main.o"], cluster.volumes]).toEqual(["built", volumes]);
+  ann.sh("echo mine > seeded/index");
+  await expect(ann.restart(app)).rejects.toThrow("never merged");
+});
+
+test("members who each have an older volume keep their own, and are told of the other", async () => {
+  const { ann, bob, exec, seen } = site;
+  for (const [name, desk] of Object.entries({ ann, bob })) {
+    await use(desk, "older", "older");
+    exec(await desk.run(["data:/data"]), "/data", `echo ${name} > table`);
+  }
+  for (const desk of [ann, bob]) await use(desk, "current", "current");
+  const [first, second] = [await bob.run(["data:/data"]), await ann.run(["data:/data"])];
+  expect([seen(first, "/data"), seen(second, "/data")]).toEqual([{ table: "bob" }, { table: "ann" }]);
+  expect(second.Warnings.join()).toContain("has another copy");
+});
+
+test.each([
+  ["older", "current", "current"],
+  ["older", "current", "older"],
+  ["current", "older", "older"],
+  ["current", "older", "current"],
+  ["current", "current", "older"],
+] as const)(
+  "the %s proxy works with the %s API and the %s agent, and so does the upgrade",
+  async (proxy, api, agent) => {
+    const { ann, seen } = site;
+    await use(ann, proxy, api, agent);
+    const app = await runAndWrite(ann);
+    ann.sh("echo 2 > src/main");
+    await ann.restart(app);
+    expect(seen(app, "/src")).toEqual({ lock: "1", main: "2", "main.o": "built" });
+    // Only the older proxy and the older agent together still merge.
+    if (proxy === "current" || agent === "current") {
+      ann.sh("echo mine > seeded/index");
+      await expect(ann.restart(app)).rejects.toThrow(/never merged|would merge/);
+      ann.sh("echo 1 > seeded/index");
+    }
+    await use(ann, "current", "current");
+    expectContent(await ann.run(BINDS));
+  },
+);
+
+test("an older proxy gets the project's data and cannot change it, and an older API finds a new volume", async () => {
+  const { ann, bob, seen } = site;
+  await runAndWrite(ann);
+  await use(bob, "older", "current");
+  bob.sh("mkdir -p data/db; echo stale > data/db/wal");
+  expect(seen(await bob.run(["data/db:/data"]), "/data")).toEqual({ table: "theirs" });
+  await use(ann, "older", "older");
+  expectContent(await ann.run(BINDS));
+});
