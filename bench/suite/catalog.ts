@@ -122,6 +122,13 @@ export const BENCHMARKS: readonly Benchmark[] = [
     needsRoot: true,
   },
   {
+    name: "bind-mounts",
+    about: "uploads of small files, against rsync",
+    seconds: 70,
+    tables: ["bind-mounts"],
+    needsRoot: true,
+  },
+  {
     name: "kubernetes",
     about: "Kubernetes on Tepui, against etcd",
     seconds: 150,
