@@ -3,13 +3,7 @@
 import { access, constants, mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import type { Command } from "commander";
-import {
-  isAtOrBelow,
-  isAtOrBelowAny,
-  isKeepFile,
-  STALE_STATUS,
-  type Version,
-} from "../../../../contract/uploads/api.ts";
+import { isAtOrBelow, isKeepFile, STALE_STATUS, type Version } from "../../../../contract/uploads/api.ts";
 import { EngineError } from "../../../../frameworks/docker/http/errors.ts";
 import { KINDS, type MountState, UPLOAD_ROUTES } from "../../../../frameworks/docker/uploads/api.ts";
 import { errorMessage, hasCode } from "../../../../kernel/errors.ts";
@@ -18,8 +12,15 @@ import { type Setting, withSettings } from "../../../flags/settings.ts";
 import { print } from "../../../output/terminal.ts";
 import { resolveLinks } from "../proxy/binds.ts";
 import { isSeeded } from "../proxy/copies/data.ts";
-import { readIgnoreList } from "../proxy/copies/ignore.ts";
-import { DOWNLOAD_PREFIX, isEmpty, lstatIfPresent, namesIn, scan } from "../proxy/copies/scan.ts";
+import { type IgnoreList, readIgnoreList } from "../proxy/copies/ignore.ts";
+import {
+  DOWNLOAD_PREFIX,
+  type IsSkipped,
+  isEmpty,
+  lstatIfPresent,
+  namesIn,
+  scan,
+} from "../proxy/copies/scan.ts";
 import { readState, sendBaseline } from "../proxy/copies/send.ts";
 import { namePaths } from "../proxy/copies/warnings.ts";
 import { PROXY_UPLOAD_ATTEMPTS_MAX } from "../proxy/limits.ts";
@@ -215,26 +216,36 @@ async function fetchPart(
   return (await extractAs(archive, fresh + rest)).map((entry) => rest + entry);
 }
 
-/** The local paths that are no part of the copy, and stay. */
+function ignoreListOf({ state }: Part, directory: string): IgnoreList | undefined {
+  return KINDS[state?.reason ?? "unknown"] === "data" ? undefined : readIgnoreList(directory);
+}
+
+/** The local paths that stay: the repository, and what was never uploaded, unless containers have their own. */
 async function localOnly(
   { real, isFile }: Located,
-  [outer]: readonly Part[],
+  [outer, ...nested]: readonly Part[],
   fresh: string,
   skipped: readonly string[],
 ) {
-  if (isFile || lstatIfPresent(fresh)?.isDirectory() !== true) return [];
+  if (outer === undefined || isFile || lstatIfPresent(fresh)?.isDirectory() !== true) return [];
   const kept = skipped.filter((rest) => lstatIfPresent(real + rest) !== undefined);
-  const list = KINDS[outer?.state?.reason ?? "unknown"] === "data" ? undefined : readIgnoreList(real);
-  await scan(real, "", (rest, isDirectory) => {
-    const isOwn =
-      list !== undefined &&
-      rest !== "" &&
-      (basename(rest) === ".git" || list.ignores(rest.slice(1), isDirectory));
-    // Git tracks the keep file of a data directory.
-    const isKept = isOwn || (isKeepFile(rest) && lstatIfPresent(fresh + rest) === undefined);
-    return isKept && kept.push(rest) > 0;
-  }).catch(() => undefined);
-  return kept;
+  try {
+    const list = ignoreListOf(outer, real);
+    await scan(real, "", (rest, isDirectory) => {
+      const isRepository = list !== undefined && basename(rest) === ".git";
+      const isLocal = isKeepFile(rest) || (rest !== "" && list?.ignores(rest.slice(1), isDirectory) === true);
+      if (isRepository || (isLocal && isEmpty(fresh + rest))) kept.push(rest);
+      return isRepository || isLocal;
+    });
+  } catch {
+    // What cannot be read stays in the former directory.
+  }
+  // A nested copy is replaced even if it is empty.
+  return kept.filter(
+    (rest) =>
+      isKeepFile(rest) ||
+      !nested.some((part) => isAtOrBelow(part.rest, rest) || isAtOrBelow(rest, part.rest)),
+  );
 }
 
 /** @returns undefined if the part exceeds the limits of uploads, so that it cannot be compared anyway */
@@ -245,17 +256,20 @@ async function baselineOf(
   fresh: string,
   kept: readonly string[],
 ) {
+  const { subpath, state } = part;
   const others = [...parts.map(({ rest }) => rest), ...kept].filter((rest) =>
     rest.startsWith(`${part.rest}/`),
   );
   const skipped = new Set([
-    ...(part.state?.inner ?? []),
-    ...others.map((rest) => part.subpath + rest.slice(part.rest.length)),
+    ...(state?.inner ?? []),
+    ...others.map((rest) => subpath + rest.slice(part.rest.length)),
   ]);
-  const files = await scan(fresh + part.rest, part.subpath, (key) => isAtOrBelowAny(key, skipped)).catch(
-    () => undefined,
-  );
-  if (files === undefined || part.state === undefined) return undefined;
+  const list = ignoreListOf(part, fresh + part.rest);
+  const isSkipped: IsSkipped = (key, isDirectory) =>
+    skipped.has(key) ||
+    (key !== subpath && list?.ignores(key.slice(subpath.length + 1), isDirectory) === true);
+  const files = await scan(fresh + part.rest, subpath, isSkipped).catch(() => undefined);
+  if (files === undefined || state === undefined) return undefined;
   const versions: Version[] = [];
   for (const [key, file] of files) versions.push([key, await digests.of(file), file.stats.mode & 0o1777]);
   return { part, versions, skipped: [...skipped] };

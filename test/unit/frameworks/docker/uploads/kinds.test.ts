@@ -359,6 +359,18 @@ describe("one local path is one copy", () => {
     },
   );
 
+  test("if the outer directory ignores the inner one, and is downloaded", async () => {
+    ann.sh(`${DATABASE}; echo data > .dockerignore`);
+    const db = await ann.run(["data:/data"]);
+    exec(db, "/data", "echo theirs > table");
+    await ann.remove(await ann.run([".:/app"]));
+    cluster.stop(db.Id);
+    await ann.download(".");
+    await ann.start(db);
+    for (const files of [filesAt(ann.path("data")), seen(db, "/data")])
+      expect(files).toEqual({ index: "1", table: "theirs" });
+  });
+
   test("if docker run precedes Compose", async () => {
     exec(await ann.run(["data:/data"], null), "/data", "echo 1 > table");
     expect(seen(await ann.run(["data:/data"]), "/data")).toEqual({ table: "1" });
