@@ -186,7 +186,10 @@ test("a database that both sides have changed is never merged, and every member 
   const directory = join(cluster.client.env.HOME ?? "", "pg");
   await cluster.workstation.write(join(directory, "compose.yaml"), JSON.stringify({ services: { db } }));
   const sql = (client: DockerClient, statement: string, path = directory) =>
-    run(`cd ${path}; export SQL="${statement}"; docker compose up 2>&1; docker compose down`, client);
+    run(
+      `cd ${path}; export SQL="${statement}"; docker compose up >&2; docker compose logs; docker compose down`,
+      client,
+    );
   const insert = (side: string) => `insert into notes select '${side}' from generate_series(1, 100)`;
   const rows = async (client: DockerClient, path?: string) =>
     /rows = "(.*?)"/.exec(
@@ -227,8 +230,8 @@ test("Compose reports a missing file, and mounts it once it exists", async () =>
   const missing = await up(`echo 'services: { a: ${service} }' > compose.yaml`);
   expect(missing).toContain("fresh/group.conf does not exist, so it is mounted as an empty directory");
   expect(missing).toMatch(/image's file \/etc\/group: \S*fresh\/group.conf is a directory/);
-  expect(await up("echo mine:x:0: > group.conf")).toContain("mine:x:0:");
-  await run("cd ~/fresh; docker compose down");
+  await up("echo mine:x:0: > group.conf");
+  expect(await run("cd ~/fresh; docker compose logs; docker compose down")).toContain("mine:x:0:");
 });
 
 test("Compose does not upload a path that another user's container names", async () => {
