@@ -79,6 +79,8 @@ export interface VolumeMovePlan {
   readonly hostname: string;
   /** Set while the check of the target goes on. `size` means that the choice of the target may still change. */
   readonly pending?: { readonly step: "size" | "target"; readonly reason: string };
+  /** Set if a spread constraint lets the tasks start on the target only after the source has been drained. */
+  readonly needsDrain?: true;
 }
 
 /** The response of `GET /tepui/v1/volumes`. */

@@ -67,6 +67,12 @@ test("the chart installs", async () => {
   data = await run(READ_REPLICAS);
 });
 
+test("a replica's volume does not move to where its spread constraint would keep the pod waiting", async () => {
+  const [{ name }] = JSON.parse(await run("tepui volume ls --json"));
+  expect(await run(`! tepui volume move ${name} 2>&1`)).toContain("spread constraint");
+  expect(await readyOn("db")).toHaveLength(3);
+});
+
 test.each([1, 2, 3])("and works while host-%i is drained", async (number) => {
   const drained = `host-${number}`;
   await asAdmin(`tepui agents drain ${drained} --wait 240`);

@@ -60,6 +60,12 @@ export class TaskPlacement {
     }).length;
   }
 
+  /** Whether a task that moves would wait for as long as the source counts toward the spread of its group. */
+  isSkewedBy(source: Agent, target: Agent): boolean {
+    const skew = this.peersOn(target) + 1 - (this.peersOn(source) - 1);
+    return [...this.#users.values()].some(({ declared }) => declared !== null && skew > declared.maxSkew);
+  }
+
   #spreadGroups(): readonly string[] {
     return [...this.#users.values()].flatMap(({ task, declared }) =>
       declared?.spreadGroup === undefined ? [] : `${task.frameworkId} ${declared.spreadGroup}`,

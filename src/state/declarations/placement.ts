@@ -8,6 +8,7 @@ export interface DeclaredPlacement {
   readonly agentIds: readonly unknown[] | undefined;
   readonly spreadGroup: string | undefined;
   readonly onePerAgent: boolean;
+  readonly maxSkew: number;
   readonly ports: readonly number[] | undefined;
   readonly images: readonly { readonly name: string; readonly needsLogin: boolean }[];
 }
@@ -26,6 +27,7 @@ export function parsePlacement(text: string): DeclaredPlacement | null {
     agentIds,
     spreadGroup: typeof json.spreadGroup === "string" ? json.spreadGroup : undefined,
     onePerAgent: json.onePerAgent === true,
+    maxSkew: typeof json.maxSkew === "number" ? json.maxSkew : Number.POSITIVE_INFINITY,
     images: (Array.isArray(json.images) ? json.images : []).flatMap((image: unknown) =>
       isObject(image) && typeof image.name === "string"
         ? { name: image.name, needsLogin: image.needsLogin === true }

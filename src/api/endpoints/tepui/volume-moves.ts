@@ -4,7 +4,7 @@ import { type AgentId, asId } from "../../../kernel/ids.ts";
 import type { ClusterState } from "../../../state/model.ts";
 import { findNamedVolume } from "../../../state/named-volumes/model.ts";
 import { isDestination, isMoving, sidesOf } from "../../../state/named-volumes/moves/model.ts";
-import { withCompanions } from "../../../state/named-volumes/moves/plan.ts";
+import { needsDrain, withCompanions } from "../../../state/named-volumes/moves/plan.ts";
 import type { NamedVolume, VolumeName } from "../../../state/named-volumes/types.ts";
 import { chooseMoveTarget } from "../../admission/moves.ts";
 import { confirmReply, type GatedContext, replyToOutcome } from "../../context.ts";
@@ -20,7 +20,7 @@ export async function moveVolume(context: GatedContext, request: PathRequest): P
   if (typeof dryRun !== "boolean") return badRequest('"dryRun" must be true or false');
   const agentId = agent === undefined ? null : findAgent(context.master.state(), agent);
   if (agentId !== null && typeof agentId !== "string") return agentId;
-  const plan = await planOf(context, name, agentId);
+  const plan = await planOf(context, name, agentId, dryRun);
   if ("status" in plan || dryRun)
     return await confirmReply(context, "status" in plan ? plan : toReply(plan), request.target);
   // The check takes time, in which a task may have mounted a further volume.
@@ -60,6 +60,7 @@ async function planOf(
   context: GatedContext,
   name: VolumeName,
   agentId: AgentId | null,
+  isDryRun: boolean,
 ): Promise<VolumeMovePlan | Reply> {
   const state = context.master.state();
   const volume = findNamedVolume(state, name);
@@ -70,7 +71,15 @@ async function planOf(
   const { status, reason, isMeasuring, chosen } = choice;
   const pending = { step: isMeasuring ? "size" : "target", reason } as const;
   const target = { agentId: chosen.target.id, hostname: chosen.target.spec.hostname };
-  return { volumes: namesOf(chosen.volumes), ...target, ...(status === "pending" && { pending }) };
+  const plan = { volumes: namesOf(chosen.volumes), ...target, ...(status === "pending" && { pending }) };
+  if (!needsDrain(state, volume, chosen)) return plan;
+  // A drain plans its moves before it deactivates the agent.
+  const mayMove = isDryRun || state.agents.get(volume.agentId)?.deactivation !== undefined;
+  return mayMove ? { ...plan, needsDrain: true } : text(409, skewRefusal(plan));
+}
+
+function skewRefusal({ hostname }: VolumeMovePlan): string {
+  return `The task's spread constraint would keep it from starting on agent ${hostname}. Choose an agent with fewer replicas, drain the volume's agent, or stop the task first`;
 }
 
 function destinationOf(state: ClusterState, volume: NamedVolume): VolumeMovePlan {

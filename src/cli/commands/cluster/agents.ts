@@ -12,7 +12,15 @@ import { table } from "../../output/table.ts";
 import { type Line, print, printJson, printNotice } from "../../output/terminal.ts";
 import { watchSetting, withWatch } from "../../output/watch.ts";
 import { delayedRemovalsNotice } from "./delayed-removals.ts";
-import { type DataPlan, type DrainedAgent, moveData, planData } from "./drain-volumes.ts";
+import {
+  type DataPlan,
+  type DrainedAgent,
+  moveData,
+  planData,
+  type Restart,
+  STARTS_AFTER_DRAIN,
+  waitForRestart,
+} from "./drain-volumes.ts";
 import { invite, inviteSettings } from "./invite.ts";
 import { fetchNetworks } from "./network.ts";
 
@@ -219,11 +227,15 @@ async function drain(agentName: string, flags: DrainFlags): Promise<void> {
   else for (const line of plan.stays) printNotice(line);
   if (plan.obstacles.length > 0) throw new Error(NOWHERE_TO_GO);
   if (flags.dryRun === true) return;
-  if (agent !== undefined && plan.moves.length > 0) await moveVolumes(agent, plan, flags, deadlineMs);
+  const restarts =
+    agent !== undefined && plan.moves.length > 0 ? await moveVolumes(agent, plan, flags, deadlineMs) : [];
   const grace = maxGrace === undefined ? {} : { max_grace_period: toDuration(maxGrace) };
   const fields = { ...grace, ...(markGone ? { mark_gone: true } : {}) };
   const agentId = await updateAgent("DRAIN_AGENT", agentName, fields, flags, true);
-  if (deadlineMs !== undefined) await waitUntilDrained(agentId, flags, deadlineMs);
+  if (deadlineMs !== undefined) {
+    await waitUntilDrained(agentId, flags, deadlineMs);
+    for (const restart of restarts) await waitForRestart(restart, flags, deadlineMs);
+  }
   await list(flags);
 }
 
@@ -237,7 +249,10 @@ function printPlan(plan: DataPlan, agent: AgentRow | undefined, agentName: strin
   if (agent === undefined)
     throw new Error(`agent "${agentName}" not found or unreachable; see ${LIST_COMMAND}`);
   const lines = [
-    ...plan.moves.map((move) => `Would move ${namesOf(move)} to ${move.hostname}.`),
+    ...plan.moves.map(
+      (move) =>
+        `Would move ${namesOf(move)} to ${move.hostname}${move.needsDrain ? `; ${STARTS_AFTER_DRAIN}` : ""}.`,
+    ),
     ...plan.stays,
   ];
   if (flags.json === true) printJson(plan);
@@ -250,10 +265,10 @@ async function moveVolumes(
   plan: DataPlan,
   flags: DrainFlags,
   deadlineMs = Infinity,
-): Promise<void> {
+): Promise<readonly Restart[]> {
   await updateAgent("DEACTIVATE_AGENT", agent.id, {}, flags, true);
   try {
-    await moveData(plan, flags, deadlineMs);
+    return await moveData(plan, flags, deadlineMs);
   } catch (error) {
     const undoes = !agent.deactivated && performance.now() < deadlineMs;
     if (undoes) await updateAgent("REACTIVATE_AGENT", agent.id, {}, flags, false).catch(() => undefined);

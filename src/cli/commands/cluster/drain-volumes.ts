@@ -18,6 +18,11 @@ const RESTART_WAIT_MS = 120_000;
 const POLL_MS = 250;
 const AGENT_TIMEOUT_MS = 2_000;
 
+export const STARTS_AFTER_DRAIN =
+  "a spread constraint lets its task start only when the agent has been drained";
+
+type VolumeKey = VolumeMovePlan["volumes"][number];
+
 /** The fields of an agent in `/state` that this module reads. */
 export interface DrainedAgent {
   readonly id: string;
@@ -77,36 +82,68 @@ export async function planData(
   };
 }
 
-/** One at a time, so that only the tasks of one move are stopped at once. @throws Error if a move fails, or its tasks stay down */
+/** A volume that has moved, and how many of its tasks ran before. */
+export interface Restart {
+  readonly plan: VolumeMovePlan;
+  readonly running: number;
+}
+
+/**
+ * One at a time, so that only the tasks of one move are stopped at once.
+ * @returns the moves whose tasks start only after the drain. They come last, to keep that outage short
+ * @throws Error if a move fails, or its tasks stay down
+ */
 export async function moveData(
   { moves }: DataPlan,
   flags: OperatorFlags,
   deadlineMs?: number,
+): Promise<readonly Restart[]> {
+  const late: VolumeKey[] = [];
+  for (const volume of moves.flatMap(({ volumes }) => volumes[0] ?? [])) {
+    const checked = await checkMove(volume, undefined, flags, deadlineMs);
+    if (checked.needsDrain) late.push(volume);
+    else await waitForRestart(await move(volume, checked, flags, deadlineMs), flags, deadlineMs);
+  }
+  const restarts: Restart[] = [];
+  for (const volume of late) {
+    const checked = await checkMove(volume, undefined, flags, deadlineMs);
+    restarts.push(await move(volume, checked, flags, deadlineMs));
+    printNotice(`${namesOf(checked)}: ${STARTS_AFTER_DRAIN}`);
+  }
+  return restarts;
+}
+
+async function move(
+  volume: VolumeKey,
+  { agentId }: VolumeMovePlan,
+  flags: OperatorFlags,
+  deadlineMs?: number,
+): Promise<Restart> {
+  const running = await countRunning(volume, flags);
+  const plan = await requestMove(volume, { agent: agentId, dryRun: false }, flags);
+  await followMove(plan, flags, deadlineMs);
+  printNotice(`moved ${namesOf(plan)} to ${plan.hostname}`);
+  return { plan, running };
+}
+
+/** A Docker container needs the agent for its files until it runs again. @throws Error if the tasks stay down */
+export async function waitForRestart(
+  { plan, running }: Restart,
+  flags: OperatorFlags,
+  deadlineMs = Infinity,
 ): Promise<void> {
-  for (const { volumes } of moves) {
-    const [first] = volumes;
-    if (first === undefined) continue;
-    const running = await countRunning(first, flags);
-    const { agentId } = await checkMove(first, undefined, flags, deadlineMs);
-    const plan = await requestMove(first, { agent: agentId, dryRun: false }, flags);
-    await followMove(plan, flags, deadlineMs);
-    printNotice(`moved ${namesOf(plan)} to ${plan.hostname}`);
-    // A Docker container still needs this agent for its files.
-    const untilMs = Math.min(performance.now() + RESTART_WAIT_MS, deadlineMs ?? Infinity);
-    while ((await countRunning(first, flags)) < running) {
-      if (performance.now() >= untilMs)
-        throw new Error(
-          `not all tasks of ${namesOf(plan)} are running again; see tepui why, or run the command again to go on without them`,
-        );
-      await sleep(POLL_MS);
-    }
+  const [first] = plan.volumes;
+  const untilMs = Math.min(performance.now() + RESTART_WAIT_MS, deadlineMs);
+  while (first !== undefined && (await countRunning(first, flags)) < running) {
+    if (performance.now() >= untilMs)
+      throw new Error(
+        `not all tasks of ${namesOf(plan)} are running again; see tepui why, or run the command again to go on without them`,
+      );
+    await sleep(POLL_MS);
   }
 }
 
-async function countRunning(
-  { name, owner }: VolumeMovePlan["volumes"][number],
-  flags: OperatorFlags,
-): Promise<number> {
+async function countRunning({ name, owner }: VolumeKey, flags: OperatorFlags): Promise<number> {
   const { users = [] } =
     (await listVolumes(flags)).find((each) => each.name === name && each.owner === owner) ?? {};
   let running = 0;

@@ -82,6 +82,11 @@ export interface PodAffinityTerm {
   readonly namespaceSelector?: LabelSelector;
 }
 
+interface TopologySpreadConstraint extends PodAffinityTerm {
+  readonly maxSkew?: number;
+  readonly whenUnsatisfiable?: "DoNotSchedule" | "ScheduleAnyway";
+}
+
 interface Affinity<Required, Preferred> {
   readonly requiredDuringSchedulingIgnoredDuringExecution?: Required;
   readonly preferredDuringSchedulingIgnoredDuringExecution?: readonly (Preferred & {
@@ -124,7 +129,7 @@ export interface Pod extends KubernetesObject {
       readonly podAffinity?: PodAffinity;
       readonly podAntiAffinity?: PodAffinity;
     };
-    readonly topologySpreadConstraints?: readonly PodAffinityTerm[];
+    readonly topologySpreadConstraints?: readonly TopologySpreadConstraint[];
     readonly tolerations?: readonly (Partial<Taint> & { readonly operator?: string })[];
     readonly priority?: number;
     readonly schedulerName?: string;

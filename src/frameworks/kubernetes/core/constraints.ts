@@ -3,7 +3,7 @@
 import { CLUSTER_NETWORK, NETWORK_ATTRIBUTE } from "../../../contract/cluster-network.ts";
 import type { OfferConstraint, TaskPlacement } from "../../sdk/pure.ts";
 import { matchesLabels } from "../client/label-selectors.ts";
-import type { Pod } from "../client/types.ts";
+import type { Pod, PodAffinityTerm } from "../client/types.ts";
 import type { State } from "./model.ts";
 import { admits, userLabelsOf } from "./node-objects.ts";
 import { bindingsOf } from "./pod-size.ts";
@@ -39,10 +39,13 @@ function patternOf(hostnames: readonly string[]): string {
 export function placementOf(state: State, pod: Pod): TaskPlacement {
   const { namespace, ownerReferences: [owner] = [], labels = {} } = pod.metadata;
   const apart = pod.spec.affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? [];
-  const onePerAgent = apart.some(
-    ({ topologyKey, labelSelector }) =>
-      topologyKey === HOSTNAME && labelSelector && matchesLabels(labelSelector, labels),
-  );
+  const separatesReplicas = ({ topologyKey, labelSelector }: PodAffinityTerm) =>
+    topologyKey === HOSTNAME && labelSelector !== undefined && matchesLabels(labelSelector, labels);
+  const onePerAgent = apart.some(separatesReplicas);
+  const { maxSkew } =
+    pod.spec.topologySpreadConstraints?.find(
+      (each) => each.whenUnsatisfiable === "DoNotSchedule" && separatesReplicas(each),
+    ) ?? {};
   // A cordon is likely to have ended by the time of a move, and a taint is not.
   const tainted = [...state.nodeObjects].flatMap(([name, node]) =>
     admits({ ...node, spec: { ...node.spec, unschedulable: false } }, pod) ? [] : name,
@@ -55,7 +58,7 @@ export function placementOf(state: State, pod: Pod): TaskPlacement {
     constraints,
     ports,
     images: imagesOf(pod),
-    ...(owner && { spreadGroup: `${namespace}/${owner.name}`, onePerAgent }),
+    ...(owner && { spreadGroup: `${namespace}/${owner.name}`, onePerAgent, ...(maxSkew && { maxSkew }) }),
   };
 }
 

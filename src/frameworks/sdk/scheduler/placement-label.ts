@@ -12,6 +12,11 @@ export interface TaskPlacement {
   readonly spreadGroup?: string;
   /** An agent must have no other volume of the `spreadGroup`. Default: false. */
   readonly onePerAgent?: boolean;
+  /**
+   * The task does not start on an agent that has this many more of the `spreadGroup` than another, so a move that would cause
+   * that is only part of a drain. Default: no limit.
+   */
+  readonly maxSkew?: number;
   /** The host ports that the task needs on any agent. Default: those of its ports that the agent offers. */
   readonly ports?: readonly number[];
   /**

@@ -58,6 +58,16 @@ export function planMove(
     : `${unsuitable}. To move the volume anyway, stop the task first`;
 }
 
+/** Whether the tasks can start on the target only after the source has been drained. */
+export function needsDrain(
+  state: ClusterState,
+  { agentId }: NamedVolume,
+  { tasks, target }: MovePlan,
+): boolean {
+  const source = state.agents.get(agentId);
+  return source !== undefined && new TaskPlacement(state, tasks).isSkewedBy(source, target);
+}
+
 /** A task runs only where all its volumes are, so those that it mounted last stay together. */
 export function withCompanions(state: ClusterState, volume: NamedVolume): readonly NamedVolume[] {
   const keysOf = ({ frameworkId, taskId }: VolumeUser) => `${frameworkId} ${taskId}`;

@@ -4,12 +4,15 @@ import { expect, test } from "vitest";
 import { placementLabel, type TaskPlacement } from "../../../../src/frameworks/sdk/pure.ts";
 import { volumeRows } from "../../../../src/history/views/pool/volumes.ts";
 import { problemsView } from "../../../../src/history/views/problems.ts";
+import { assertDefined } from "../../../../src/kernel/assert.ts";
 import type { AgentId } from "../../../../src/kernel/ids.ts";
 import { agentTotal } from "../../../../src/state/agent-resources.ts";
 import { FORMAT_VERSION } from "../../../../src/state/format.ts";
 import { agentOf } from "../../../../src/state/lookups.ts";
 import { OWNER_MOVES_PER_AGENT_MAX } from "../../../../src/state/named-volumes/limits.ts";
 import { findNamedVolume, volumeStatus } from "../../../../src/state/named-volumes/model.ts";
+import type { MovePlan } from "../../../../src/state/named-volumes/moves/plan.ts";
+import { needsDrain, planMove } from "../../../../src/state/named-volumes/moves/plan.ts";
 import { agentSpec, Cluster, scalars, taskSpec } from "../support/cluster.ts";
 import { restoreCommand, SET_REPOSITORY } from "../support/volume-backups.ts";
 import { reportMove } from "../support/volume-moves.ts";
@@ -208,3 +211,21 @@ test.each([false, true])(
     expect(volume()?.move?.other.agentId).toBe(smaller);
   },
 );
+
+test.each([
+  [1, true],
+  [2, false],
+  [undefined, false],
+])("with a maximum skew of %s, a move next to a replica needs a drain: %s", (maxSkew, expected) => {
+  const placement = { spreadGroup: "db", ...(maxSkew && { maxSkew }) };
+  const { cluster, target, volume } = setUp(FORMAT_VERSION, placement);
+  const moved = assertDefined(volume(), "the volume exists");
+  const needsOne = () => needsDrain(cluster.state, moved, planMove(cluster.state, moved, target) as MovePlan);
+  expect(needsOne()).toBe(false);
+  cluster.allocate();
+  const offers = [...cluster.state.offers.values()].filter((each) => each.agentId === target);
+  const peer = taskSpec("peer", target, { volumes: [{ name: "peer", sizeMb: 1 }] });
+  const labels = { labels: [placementLabel(placement)] };
+  cluster.accept(offers, [{ ...peer, wire: { ...(peer.wire as object), labels } }]);
+  expect(needsOne()).toBe(expected);
+});
