@@ -111,6 +111,7 @@ class ControlPlanePrograms {
   }
 
   async configure(configuration: Configure): Promise<void> {
+    if (this.#state === "stopped") return;
     this.#files = configuration.files;
     await this.#run("kube-apiserver", apiServerArgs(this.#replica, configuration));
     if (this.#state === "unconfigured") this.#awaitReadiness();

@@ -39,7 +39,7 @@ export interface ExecutorHandlers {
   hello(): Pick<Hello, "version" | "addresses" | "addressForPods" | "missingNodePrograms" | "warnings">;
   /**
    * Called whenever files or addresses change, never concurrently, after the files are written. An error in the first call fails the
-   * executor's task; later ones are retried.
+   * executor's task; later ones are retried. Calls go on until `stop` has resolved.
    */
   configure(configuration: Configure, changedFiles: ReadonlySet<string>): Promise<void>;
   /** A task other than the executor's own. It may arrive before the first configuration. */
@@ -207,8 +207,8 @@ class ExecutorRun<Name extends ProgramName> {
     try {
       // A kill does not wait for a download.
       const started = this.#isResolvingPrograms ? null : await this.#started;
-      started?.exchange.stop();
-      await started?.handlers.stop(graceMs);
+      // A node evicts its pods for minutes, in which a drain may move the API servers too.
+      await started?.handlers.stop(graceMs).finally(() => started.exchange.stop());
     } catch (error) {
       this.#logger.error("executor did not stop cleanly", { reason: errorMessage(error) });
     }

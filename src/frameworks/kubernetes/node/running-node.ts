@@ -75,7 +75,8 @@ export class RunningNode implements ExecutorHandlers {
     const isFirst = this.#configuration === undefined;
     this.#configuration = configuration;
     this.#node.forwarder.setTargets(configuration.apiServers);
-    if (isFirst) this.#register().catch((error) => this.#node.context.fail(errorMessage(error)));
+    if (isFirst && !this.#stopping.signal.aborted)
+      this.#register().catch((error) => this.#node.context.fail(errorMessage(error)));
   }
 
   launch(task: TaskInfo): void {

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { expect, test, vi } from "vitest";
 import { runExecutor } from "../../../../../src/frameworks/kubernetes/executors/run-executor.ts";
 import type { ProgramName } from "../../../../../src/frameworks/kubernetes/model.ts";
+import { deferred } from "../../../../../src/kernel/deferred.ts";
 import { silentLogger } from "../../../../../src/kernel/ports.ts";
 import { ScriptedAgent } from "../../sdk/scripted-agent.ts";
 import { temporaryDir } from "./support.ts";
@@ -20,6 +21,7 @@ const CONFIGURE = {
 async function start(
   programs: readonly ProgramName[] = [],
   configure = async (): Promise<void> => undefined,
+  stopped: Promise<void> = Promise.resolve(),
 ) {
   const [agent, privateDir] = [new ScriptedAgent(), temporaryDir()];
   agent.data = JSON.stringify({ kind: "node", spec: { programs: { downloads: {} } } });
@@ -32,7 +34,10 @@ async function start(
         configure: ({ gateway }, changed) =>
           configure().then(() => void seen.push(`${gateway} [${[...changed]}]`)),
         launch: ({ name }) => void seen.push(`launch ${name}`),
-        stop: async () => void seen.push("stop"),
+        stop() {
+          seen.push("stop");
+          return stopped;
+        },
       }),
     },
     silentLogger,
@@ -67,6 +72,19 @@ test("an executor asks until it is configured, applies only changes, and stops w
   await ended;
   expect(seen.at(-1)).toBe("stop");
   expect(agent.updates()).toEqual(["own TASK_STARTING", "own TASK_KILLED The task was killed"]);
+});
+
+test("an executor follows the addresses while it stops", async () => {
+  const evicted = deferred();
+  const { agent, seen, ended, send } = await start([], undefined, evicted.promise);
+  send(CONFIGURE);
+  await vi.waitFor(() => expect(seen).toHaveLength(1), WAIT);
+  agent.send({ type: "KILL", kill: { task_id: { value: "own" } } });
+  await vi.waitFor(() => expect(seen).toContain("stop"), WAIT);
+  send({ kind: "addresses", gateway: "g2", apiServers: ["moved:6443"] });
+  await vi.waitFor(() => expect(seen.at(-1)).toBe("g2 []"), WAIT);
+  evicted.resolve();
+  await ended;
 });
 
 test("a missing program fails the executor's task", async () => {
