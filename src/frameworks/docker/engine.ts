@@ -141,6 +141,8 @@ export interface Containers {
   create(caller: Caller, container: NewContainer): Promise<Container>;
   /** Resolves when the command runs and its ports are forwarded; to false if it was running already. */
   start(caller: Caller, id: string): Promise<boolean>;
+  /** Resolves to false unless a start was waiting for resources. */
+  cancelQueuedStart(id: string): Promise<boolean>;
   /** Resolves when the container has exited; to false if it was not running. */
   stop(caller: Caller, id: string, options: StopOptions): Promise<boolean>;
   restart(caller: Caller, id: string, options: StopOptions): Promise<void>;

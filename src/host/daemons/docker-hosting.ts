@@ -114,6 +114,14 @@ export function hostDocker(options: DockerHostingOptions): DockerHosting {
   };
 }
 
+/** Whether the container fits once other tasks have ended. */
+function lacksRoom({ agents, demands }: Readable<WhyReport>): boolean {
+  const kind = demands?.[0]?.verdict.kind;
+  if (kind !== "preemption-off") return kind !== "fits" && kind !== "fits-no-agent" && kind !== "at-limit";
+  const largeEnough = agents.filter(({ lacksTotal }) => lacksTotal === "");
+  return largeEnough.length > 0 && largeEnough.every(({ lacksFree }) => lacksFree !== "");
+}
+
 /** Imports the formatting on demand, because it loads the allocator. */
 async function diagnose(reports: readonly unknown[]): Promise<DemandDiagnosis> {
   const { demandReason } = await import("../format/pending-reason.ts");
@@ -123,6 +131,7 @@ async function diagnose(reports: readonly unknown[]): Promise<DemandDiagnosis> {
   return {
     reason: demandReason(report),
     isPreempting: demand.preemptionCount > 0 || demand.verdict.kind === "preempts",
+    lacksRoom: lacksRoom(report),
   };
 }
 

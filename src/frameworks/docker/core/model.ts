@@ -67,6 +67,8 @@ export interface Wait {
   readonly role: string;
   /** Whether it has fitted none of a batch of offers. */
   wasRejected: boolean;
+  /** Set once the master has reported that the container waits for resources. The wait then has no timeout. */
+  isQueued?: true;
   /** Why an agent was ruled out, other than for a lack of resources. */
   reason?: string | undefined;
 }

@@ -207,6 +207,21 @@ export function remove(step: Step, container: Tracked, isForced: boolean): Progr
   return "done";
 }
 
+/** Responds to `overdue` if the container only waits for resources. */
+export function markQueued({ state }: Step, { id }: Tracked): Progress {
+  const wait = state.waiting.get(id);
+  if (wait === undefined) return "unchanged";
+  wait.isQueued = true;
+  return "done";
+}
+
+/** Cancels a start that waits for resources, because its client has given up. */
+export function cancelQueuedStart(step: Step, container: Tracked): Progress {
+  const isQueued = container.goal === "start" && step.state.waiting.get(container.id)?.isQueued === true;
+  if (isQueued) failGoal(step, container, { ...STOPPED_WHILE_STARTING, exitCode: START_FAILED_EXIT_CODE });
+  return isQueued ? "done" : "unchanged";
+}
+
 /** Responds to `overdue`: a user's request fails, and a restart keeps waiting and shows the reason. */
 export function explainWait(step: Step, container: Tracked, message: string): Progress {
   if (!step.state.waiting.has(container.id)) return "unchanged";

@@ -77,7 +77,8 @@ export function runChecks(step: Step): void {
 function checkWait(step: Step, container: Tracked, { since, ...wait }: Wait): void {
   const { state, nowMs } = step;
   const waitedMs = nowMs - since;
-  const intervalMs = container.goal === "restart" ? Math.min(waitedMs, WAIT_CHECK_MS_MAX) : 0;
+  const isLong = container.goal === "restart" || wait.isQueued === true;
+  const intervalMs = isLong ? Math.min(waitedMs, WAIT_CHECK_MS_MAX) : 0;
   state.checks.set(container.id, nowMs + Math.max(intervalMs, WAIT_CHECK_MS_MIN));
   for (const [id, home] of [
     [container.id, container.home],

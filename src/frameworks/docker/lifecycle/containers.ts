@@ -22,6 +22,7 @@ import type { ContainerView, Watcher } from "./container-view.ts";
 import { EXIT_TIMEOUT_MS, FORCED_REMOVAL_TIMEOUT_MS, KILL_FALLBACK_MS } from "./limits.ts";
 import { generateName, parseContainerName } from "./names.ts";
 
+const SIGINT = 2;
 const SIGTERM = 15;
 const UNTIL_EXITED = ["exited", "failed", "unreachable"] as const;
 const UNTIL_STARTED = ["started", "failed", "unreachable"] as const;
@@ -107,6 +108,12 @@ export class DockerContainers implements Containers {
     return progress === "pending";
   }
 
+  async cancelQueuedStart(id: string): Promise<boolean> {
+    if (this.#core.state.waiting.get(id)?.isQueued !== true) return false;
+    const { progress } = await this.#request(id, operations.cancelQueuedStart, {});
+    return progress === "done";
+  }
+
   async #requestStart(id: string, audit: RequestOptions["audit"]): Promise<Accepted> {
     const container = this.#current(id);
     const requested = operations.isActive(container) ? [] : portsOf(container.definition);
@@ -179,6 +186,8 @@ export class DockerContainers implements Containers {
     const container = this.#current(id);
     const isStopSignal = signal === (stopSignalOf(container) ?? signal);
     const isRunning = container.task?.phase === "running";
+    // `docker run` forwards Ctrl-C.
+    if ([SIGINT, SIGTERM].includes(signal) && (await this.cancelQueuedStart(id))) return;
     if (signal === SIGKILL || (isStopSignal && container.status === "restarting")) {
       if (await this.#forceKill(caller, id, EXIT_TIMEOUT_MS)) return;
     } else if (container.status === "restarting") return;

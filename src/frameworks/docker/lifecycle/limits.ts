@@ -10,7 +10,5 @@ export const FORCED_REMOVAL_TIMEOUT_MS = 5_000;
 export const KILL_FALLBACK_MS = 1_000;
 /** How long a start waits for an offer when nothing is known to prevent one. */
 export const UNEXPLAINED_WAIT_MS_MAX = 30_000;
-/** How long a start waits while the master preempts other tasks for it. */
-export const PREEMPTION_WAIT_MS_MAX = 300_000;
 /** Before another attempt to remove the layers on an agent that did not respond. */
 export const LAYER_REMOVAL_RETRY_MS = 5_000;

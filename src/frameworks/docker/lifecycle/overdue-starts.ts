@@ -1,10 +1,10 @@
-// Finds out why a container has had no suitable offer, and ends its wait unless the master is making room for it.
+// Finds out why a container has had no suitable offer, and ends its wait unless it only lacks room.
 
 import { requestsOf } from "../containers/task.ts";
 import type { DockerCore } from "../core/core.ts";
 import type { Notification, Tracked } from "../core/model.ts";
-import { explainWait } from "../core/operations.ts";
-import { PREEMPTION_WAIT_MS_MAX, UNEXPLAINED_WAIT_MS_MAX } from "./limits.ts";
+import { explainWait, markQueued } from "../core/operations.ts";
+import { UNEXPLAINED_WAIT_MS_MAX } from "./limits.ts";
 
 type Overdue = Extract<Notification, { readonly kind: "overdue" }>;
 
@@ -12,6 +12,8 @@ type Overdue = Extract<Notification, { readonly kind: "overdue" }>;
 export interface DemandDiagnosis {
   readonly reason?: string | undefined;
   readonly isPreempting?: boolean;
+  /** Whether it fits once other tasks have ended. */
+  readonly lacksRoom?: boolean;
 }
 
 export type DiagnoseDemand = (name: string, namespace: string) => Promise<DemandDiagnosis>;
@@ -24,12 +26,20 @@ export function overdueStartHandler(
   return async (overdue) => {
     const { id } = overdue;
     const [container, wait] = [core.state.containers.get(id), core.state.waiting.get(id)];
-    if (container === undefined || inProgress.has(id)) return;
+    // A restart keeps waiting in any case, and shows the latest reason.
+    const isSettled = overdue.isQueued === true && container?.goal !== "restart";
+    if (container === undefined || isSettled || inProgress.has(id)) return;
     inProgress.add(id);
     const diagnosis = await diagnose(container.name, container.namespace).catch((): DemandDiagnosis => ({}));
     inProgress.delete(id);
+    if (core.state.waiting.get(id) !== wait) return;
+    const lacksOnlyRoom = diagnosis.lacksRoom === true && overdue.reason === undefined;
+    if (diagnosis.isPreempting === true || (lacksOnlyRoom && container.goal !== "restart")) {
+      await core.request(id, markQueued);
+      return;
+    }
     const reason = reasonOf(container, overdue, diagnosis);
-    if (reason === undefined || core.state.waiting.get(id) !== wait) return;
+    if (reason === undefined) return;
     await core.request(id, (step, current) =>
       explainWait(step, current, `cannot place the container: ${reason}`),
     );
@@ -39,7 +49,6 @@ export function overdueStartHandler(
 /** @returns undefined if the container should keep waiting */
 function reasonOf(container: Tracked, overdue: Overdue, diagnosis: DemandDiagnosis): string | undefined {
   const { waitedMs, wasRejected } = overdue;
-  if (diagnosis.isPreempting === true && waitedMs < PREEMPTION_WAIT_MS_MAX) return undefined;
   if (overdue.reason !== undefined) return overdue.reason;
   const { home } = container;
   const pinned = home === undefined ? "" : `its files are on agent ${home.hostname}; `;

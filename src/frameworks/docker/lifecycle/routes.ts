@@ -48,7 +48,14 @@ async function start(call: Call, { id }: Container): Promise<Reply> {
     throw new EngineError(400, "checkpoints are not supported");
   if (Object.keys(await call.json()).length > 0)
     throw new EngineError(400, "a start request takes no body; pass HostConfig when creating the container");
-  return (await engine.containers.start(caller, id)) ? DONE : NOT_MODIFIED;
+  // Otherwise the container would start hours after its client has given up.
+  const cancel = (): void => void engine.containers.cancelQueuedStart(id).catch(() => undefined);
+  call.signal.addEventListener("abort", cancel);
+  try {
+    return (await engine.containers.start(caller, id)) ? DONE : NOT_MODIFIED;
+  } finally {
+    call.signal.removeEventListener("abort", cancel);
+  }
 }
 
 async function stop(call: Call, container: Container): Promise<Reply> {

@@ -66,6 +66,8 @@ export function updateFailureOf(service: Service): TaskFailure | undefined {
   const failure = state.lastFailures.get(appId);
   if (update === undefined || failure === undefined || !isUpToDate(service, failure.specVersion))
     return undefined;
+  // The task starts once its namespace is below the limit again.
+  if (failure.cause === "namespace-limit") return undefined;
   const completedAt = toSteady(update, update.completedAt ?? Infinity);
   const until = completedAt + (spec.UpdateConfig?.Monitor ?? MONITOR_NS_DEFAULT) / 1e6;
   const at = toSteady(failure, failure.at);
