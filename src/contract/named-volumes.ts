@@ -1,6 +1,8 @@
 // Named volumes: how a task requests one, what the masters report about them, and where such a task can launch.
+
 import { qualifiedName } from "../kernel/namespaced-names.ts";
 import { err, ok, type Result } from "../kernel/result.ts";
+import { parseMegabytes } from "../kernel/text/sizes.ts";
 import { normalizeTarget } from "./container-options/paths.ts";
 import { parseStorage, type StorageOptions, splitPassword } from "./container-options/storage.ts";
 import type { ContainerInfo, Offer, Parameter, Resource, TaskInfo, Volume } from "./types.ts";
@@ -114,9 +116,7 @@ export function validateVolumeName(name: string): string | null {
 
 /** Parses megabytes, or a size with a unit such as `10G` or `512 MiB`. Returns undefined if the size is invalid. */
 export function parseVolumeSize(size: string | number): number | undefined {
-  const [, amount, unit = "m"] =
-    /^(\d+(?:\.\d+)?)\s*(?:([mgt])(?:i?b?))?$/.exec(`${size}`.trim().toLowerCase()) ?? [];
-  const sizeMb = Math.ceil(Number(amount) * 1_024 ** "mgt".indexOf(unit));
+  const sizeMb = Math.ceil(parseMegabytes(`${size}`) ?? 0);
   return sizeMb >= 1 && sizeMb <= VOLUME_SIZE_MB_MAX ? sizeMb : undefined;
 }
 

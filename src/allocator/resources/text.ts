@@ -1,8 +1,9 @@
 // Parses and formats the text form of resources, as in `--resources="cpus:2;mem:4096;ports:[31000-32000];zones:{a,b}"`.
-// Scalars are converted to thousandths digit by digit, never through a float. Memory and disk are in megabytes, and
-// `name(role):value` is a static reservation. The JSON form is parsed elsewhere.
+// Scalars are converted to thousandths digit by digit, never through a float. Memory and disk are in megabytes unless
+// they have a unit, and `name(role):value` is a static reservation. The JSON form is parsed elsewhere.
 import { err, ok, type Result } from "../../kernel/result.ts";
 import { splitList } from "../../kernel/split-list.ts";
+import { parseMegabytes } from "../../kernel/text/sizes.ts";
 import { SCALAR_MILLIS_MAX, TEXT_CHARACTERS_MAX } from "../limits.ts";
 import type { Disk, Meta, Reservation } from "./metadata.ts";
 import { parseMeta, serializeMeta } from "./metadata.ts";
@@ -113,7 +114,9 @@ function parsePart(token: string): Result<ResourcePart, string> {
   if (name === "") return err(`'${token}' is not of the form name:value`);
   const role = parts?.[2]?.trim() ?? UNRESERVED_ROLE;
   if (role === "") return err(`Resource '${name}': the role is missing`);
-  const value = parseValue((parts?.[3] ?? "").trim());
+  const text = (parts?.[3] ?? "").trim();
+  const hasUnit = (name === "mem" || name === "disk") && /[a-z]$/i.test(text);
+  const value = parseValue(hasUnit ? `${parseMegabytes(text) ?? text}` : text);
   if (!value.ok) return err(`Resource '${name}': ${value.error}`);
   return ok({ name, meta: role === UNRESERVED_ROLE ? "" : reservedFor(role), value: value.value });
 }

@@ -7,11 +7,10 @@ import type { ContainerInfo, Parameter } from "../../contract/types.ts";
 import type { TerminalWindow } from "../../frameworks/sdk/agent/process-io.ts";
 import type { TaskRequest } from "../../frameworks/sdk/index.ts";
 import type { ConfigFile } from "../../frameworks/shared/definitions/types.ts";
-import { expectedOptionValue, parseBytes, volumesFromOptions } from "../../host/containers/docker-options.ts";
+import { expectedOptionValue, volumesFromOptions } from "../../host/containers/docker-options.ts";
+import { BYTES_PER_MB, parseBytes, parseMegabytes } from "../../kernel/text/sizes.ts";
 import { configFileSetting } from "./config-files.ts";
 import type { Setting } from "./settings.ts";
-
-const BYTES_PER_MB = 1024 * 1024;
 
 export const containerSettings: readonly Setting[] = [
   {
@@ -59,7 +58,7 @@ export const containerSettings: readonly Setting[] = [
   {
     flags: "--memory-limit <size>",
     description: 'hard memory limit, such as "512m" or "2g"; may be higher than --mem',
-    parse: parseMegabytes,
+    parse: parseMemoryLimit,
   },
 ];
 
@@ -198,11 +197,10 @@ function variable(text: string): string {
   return `${name}=${value}`;
 }
 
-/** A number without a unit is in megabytes, like `--mem`. */
-function parseMegabytes(text: string): number {
-  const bytes = parseBytes(/^\s*[\d.]+\s*$/.test(text) ? `${text.trim()}m` : text);
-  if (bytes === undefined || bytes < BYTES_PER_MB) {
+function parseMemoryLimit(text: string): number {
+  const size = parseMegabytes(text) ?? 0;
+  const isRoundedUp = /[a-z]/i.test(text) && (parseBytes(text) ?? 0) < BYTES_PER_MB;
+  if (size < 1 || isRoundedUp)
     throw new InvalidArgumentError('It must be a size of at least 1 MB, such as "512m".');
-  }
-  return Math.ceil(bytes / BYTES_PER_MB);
+  return Math.ceil(size);
 }

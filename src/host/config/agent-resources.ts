@@ -42,7 +42,6 @@ export function withInstalledPorts(configured = ""): string {
 /** Returns a hint for common mistakes, such as another tool's syntax. */
 function hintFor(text: string): string {
   if (text.trimStart().startsWith("[")) return "";
-  if (/\d\s*[kmgt]i?b?\s*(;|$)/i.test(text)) return "; mem and disk are plain numbers, in MB";
   return /[\w\]}]\s*[,\s]\s*[a-z]\w*\s*[:=]/i.test(text) ? '; resources are separated by ";"' : "";
 }
 

@@ -15,7 +15,7 @@ const LIST_COMMAND = "tepui quota list";
 const setSettings: readonly Setting[] = [
   {
     flags: "--guarantee <amounts>",
-    description: 'resources guaranteed to the role, such as "cpus:10;mem:4096"; mem and disk are in MB',
+    description: 'resources guaranteed to the role, such as "cpus:10;mem:4G"; plain sizes are in MB',
     defaultText: "none",
     parse: parseAmounts,
   },

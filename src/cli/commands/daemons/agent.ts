@@ -150,7 +150,7 @@ export const settings: readonly Setting[] = [
   {
     flags: "--resources <text>",
     description:
-      'resources to offer, such as "cpus:4;mem:8192;disk:20000;ports:[31000-32000]"; mem and disk in MB',
+      'resources to offer, such as "cpus:4;mem:8G;disk:20G;ports:[31000-32000]"; plain sizes are in MB',
     defaultText: "detected from the host",
     joiner: ";",
     file: "lines",

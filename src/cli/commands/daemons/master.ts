@@ -12,6 +12,7 @@ import { nodeClock } from "../../../host/node/clock.ts";
 import type { TlsPaths } from "../../../host/tls/files.ts";
 import { parseAllowedHosts } from "../../../http/origin-guard.ts";
 import { asId, type MemberId } from "../../../kernel/ids.ts";
+import { BYTES_PER_MB } from "../../../kernel/text/sizes.ts";
 import {
   allowedHostsSetting,
   domainSetting,
@@ -21,6 +22,7 @@ import {
 } from "../../flags/common-settings.ts";
 import { parseMembers } from "../../flags/member-addresses.ts";
 import { type Setting, wholeNumber, withSettings } from "../../flags/settings.ts";
+import { wholeSize } from "../../flags/sizes.ts";
 import { type MasterAccessFlags, masterAccessSettings, toMasterAccessConfig } from "./auth-settings.ts";
 import { type BackupFlags, backupSettings, toBackupSettings } from "./backup-settings.ts";
 import {
@@ -138,7 +140,7 @@ export const settings: readonly Setting[] = [
     description:
       "space that a file in the data directory holds, so that the master keeps running when the disk is full",
     default: 0,
-    parse: wholeNumber(0, 65_536),
+    parse: wholeSize(BYTES_PER_MB, 65_536),
   },
   {
     flags: "--log-archive-bytes <bytes>",
@@ -146,7 +148,7 @@ export const settings: readonly Setting[] = [
       "maximum size of the archive of compressed log segments and their snapshots; 0 disables the archive",
     default: 4 * 1024 ** 3,
     defaultText: "4294967296, or 4 GiB",
-    parse: wholeNumber(0, Number.MAX_SAFE_INTEGER),
+    parse: wholeSize(1, Number.MAX_SAFE_INTEGER),
   },
   {
     flags: "--log-archive-age <seconds>",

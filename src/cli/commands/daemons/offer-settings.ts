@@ -8,6 +8,7 @@ import {
 } from "../../../allocator/index.ts";
 import { parseListedRoles } from "../../../host/config/listed-roles.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
+import { parseSize } from "../../../kernel/text/sizes.ts";
 import { DEFAULT_POLICY, type Policy, policyOf } from "../../../state/policy.ts";
 import { positiveNumber, type Setting, validated, wholeNumber } from "../../flags/settings.ts";
 
@@ -219,7 +220,8 @@ export function parseMinimum(text: string): MinAllocatable {
 
 /** @throws InvalidArgumentError */
 export function parseBytes(text: string): number {
-  const match = /^(\d{1,9})\s*(B|KB|MB|GB)$/.exec(text.trim().toUpperCase());
-  if (match === null) throw new InvalidArgumentError("It must be of the form 4KB.");
-  return Number(match[1]) * 1_024 ** ["B", "KB", "MB", "GB"].indexOf(match[2] ?? "B");
+  // As in Mesos, the unit is required.
+  const bytes = /[a-z]/i.test(text) ? parseSize(text, 1) : undefined;
+  if (bytes === undefined) throw new InvalidArgumentError("It must be of the form 4KB.");
+  return bytes;
 }

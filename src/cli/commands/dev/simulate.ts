@@ -9,6 +9,7 @@ import { parseFault } from "../../../testkit/faults/parse.ts";
 import { ServedCluster } from "../../../testkit/served-cluster.ts";
 import { DEFAULT_PORT, parsePort } from "../../flags/common-settings.ts";
 import { positiveNumber, type Setting, wholeNumber, withSettings } from "../../flags/settings.ts";
+import { megabytes } from "../../flags/sizes.ts";
 import { print, printNotice } from "../../output/terminal.ts";
 import { untilStopped } from "../../stop-signal.ts";
 
@@ -21,7 +22,12 @@ const settings: readonly Setting[] = [
   },
   { flags: "--agents <n>", description: "number of agents", default: 3, parse: wholeNumber(0, 20_000) },
   { flags: "--cpus <n>", description: "CPUs per agent", default: 4, parse: positiveNumber },
-  { flags: "--mem <mb>", description: "memory per agent in MB", default: 8_192, parse: positiveNumber },
+  {
+    flags: "--mem <size>",
+    description: "memory per agent, in MB or as in 16G",
+    default: 8_192,
+    parse: megabytes,
+  },
   {
     flags: "--port <p>",
     description: "port of the first master on 127.0.0.1; the others use the following ports",

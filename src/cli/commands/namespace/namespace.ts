@@ -59,7 +59,7 @@ const changeSettings: readonly Setting[] = [
   {
     flags: "--guarantee <amounts>",
     description:
-      'resources guaranteed to the namespace, such as "cpus:10;mem:4096", or none; mem and disk are in MB',
+      'resources guaranteed to the namespace, such as "cpus:10;mem:4G", or none; plain sizes are in MB',
     parse: parseAmountsOrNone,
   },
   {

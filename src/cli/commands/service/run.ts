@@ -24,6 +24,7 @@ import { withPositionalName } from "../../flags/namespace-scope.ts";
 import { type PortFlags, portSettings } from "../../flags/port-flags.ts";
 import { minHealthySetting, prioritySetting } from "../../flags/priority-flags.ts";
 import { positiveNumber, type Setting, wholeNumber, withSettings } from "../../flags/settings.ts";
+import { megabytes } from "../../flags/sizes.ts";
 import { toDockerSpec, toMounts, toWorkloadFields, type WorkloadFlags } from "../../flags/workload-flags.ts";
 import { applyItems } from "./apply.ts";
 import { type FollowFlags, followSettings } from "./follow-deployment.ts";
@@ -67,7 +68,12 @@ const settings: readonly Setting[] = [
   ...autoscalingSettings,
   { flags: "--image <image>", description: "Docker image name, or the path of an OCI archive on the agent" },
   { flags: "--cpus <n>", description: "CPUs per instance", default: 0.1, parse: positiveNumber },
-  { flags: "--mem <mb>", description: "memory per instance in MB", default: 128, parse: positiveNumber },
+  {
+    flags: "--mem <size>",
+    description: "memory per instance, in MB or as in 4G",
+    default: 128,
+    parse: megabytes,
+  },
   ...portSettings.map((setting) =>
     setting.flags.startsWith("--network ") ? { ...setting, ...SERVICE_NETWORK } : setting,
   ),

@@ -20,6 +20,7 @@ import { configFileSetting } from "../../flags/config-files.ts";
 import { addVolume } from "../../flags/container-flags.ts";
 import { minHealthySetting, prioritySetting } from "../../flags/priority-flags.ts";
 import { positiveNumber, withSettings } from "../../flags/settings.ts";
+import { megabytes } from "../../flags/sizes.ts";
 import { toMounts } from "../../flags/workload-flags.ts";
 import { print, printJson } from "../../output/terminal.ts";
 import { type FollowFlags, followDeployment, followSettings } from "./follow-deployment.ts";
@@ -58,7 +59,7 @@ export function addUpdate(parent: Command): void {
     .option("--image <image>", "new image")
     .option("--pull", "use the image that the tag points to now")
     .option("--cpus <n>", "CPUs per instance", positiveNumber)
-    .option("--mem <mb>", "memory per instance in MB", positiveNumber)
+    .option("--mem <size>", "memory per instance, in MB or as in 4G", megabytes)
     .option(prioritySetting.flags, prioritySetting.description, prioritySetting.parse)
     .option(minHealthySetting.flags, minHealthySetting.description, minHealthySetting.parse)
     .option("-e, --env <name=value>", "set an environment variable; can be repeated", addPair)

@@ -39,6 +39,7 @@ import {
 } from "../../flags/port-flags.ts";
 import { prioritySetting } from "../../flags/priority-flags.ts";
 import { positiveNumber, type Setting, withSettings } from "../../flags/settings.ts";
+import { megabytes } from "../../flags/sizes.ts";
 import { printNotice } from "../../output/terminal.ts";
 import { PendingNotices } from "../explain/pending-notices.ts";
 import { type SessionFlags, sessionSettings } from "./exec.ts";
@@ -80,7 +81,7 @@ const settings: readonly Setting[] = [
     default: 0.1,
     parse: positiveNumber,
   },
-  { flags: "--mem <mb>", description: "memory in MB", default: 32, parse: positiveNumber },
+  { flags: "--mem <size>", description: "memory, in MB or as in 4G", default: 32, parse: megabytes },
   {
     flags: "--image <image>",
     description: "Docker image name, or the path of an OCI archive on the agent",

@@ -1,9 +1,25 @@
 // Schemas of the fields that apps, pods and jobs have in common.
 
-import { dictionary, object, oneOf, required, type Schema, text, union } from "./combinators.ts";
+import { BYTES_PER_MB, parseSize } from "../../../kernel/text/sizes.ts";
+import { dictionary, fail, object, oneOf, required, type Schema, text, union } from "./combinators.ts";
 import type { EnvVarSecret, EnvVarValueOrSecret, SecretDef } from "./types.ts";
 
 export const nonEmptyText = text({ minLength: 1 });
+
+/** A number in the field's unit, or a size with its own unit, such as `4G`. */
+export function size(number: Schema<number>, unitBytes: number): Schema<number> {
+  return {
+    read(json, path, issues) {
+      const amount = typeof json === "string" ? parseSize(json, unitBytes) : json;
+      if (amount === undefined) return fail(issues, path, "must be a number or a size, such as 512M or 4G");
+      return number.read(amount, path, issues);
+    },
+  };
+}
+
+export function megabytes(number: Schema<number>): Schema<number> {
+  return size(number, BYTES_PER_MB);
+}
 
 export const labels = dictionary(text());
 export const readMode = oneOf("RO", "RW");

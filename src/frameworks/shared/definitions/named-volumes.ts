@@ -9,14 +9,14 @@ import {
   validateVolumeOptions,
 } from "../../../contract/named-volumes.ts";
 import { bool, integer, object, optional, required, text, withDefault } from "./combinators.ts";
-import { nonEmptyText, readMode } from "./fields.ts";
+import { megabytes, nonEmptyText, readMode } from "./fields.ts";
 import type { AppVolume, Container, NamedVolume, PathId } from "./types.ts";
 import { type Violations, when } from "./violations.ts";
 
 const MB_PER_GB = 1024;
 
 export const volumeOptions = {
-  size: optional(integer({ min: 1, max: 2 ** 30 })),
+  size: optional(megabytes(integer({ min: 1, max: 2 ** 30 }))),
   noCopy: optional(bool),
   subpath: optional(text()),
   driverOptions: optional(

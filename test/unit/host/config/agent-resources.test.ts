@@ -61,7 +61,6 @@ describe("--resources", () => {
     ["ports:31000", /ports:\[31000-32000\]/],
     ["cpus:4,mem:100", /separated by ";"$/],
     ["cpus:4 mem:100", /separated by ";"$/],
-    ["mem:8GB", /numbers, in MB$/],
   ])("rejects %s with a hint", (configured, message) => {
     expect(() => agentResources(MACHINE, configured)).toThrow(message);
   });

@@ -23,9 +23,11 @@ import { configFiles } from "../../../shared/definitions/config-files.ts";
 import {
   environmentValue,
   labels,
+  megabytes,
   nonEmptyText,
   readMode,
   secrets,
+  size,
 } from "../../../shared/definitions/fields.ts";
 import { namedVolumeSchema } from "../../../shared/definitions/named-volumes.ts";
 import type {
@@ -113,7 +115,7 @@ const csiVolume = object<CSIExternalVolumeInfo>({
 });
 
 const dvdiVolume = object<DVDIExternalVolumeInfo>({
-  size: optional(integer({ min: 0, long: true })),
+  size: optional(size(integer({ min: 0, long: true }), 1_024 ** 3)),
   name: optional(text()),
   provider: optional(text()),
   options: omitIfEmpty(labels),
@@ -273,7 +275,7 @@ const fields: Fields<App> = {
   container: optional(container),
   cpus: withDefault(double({ min: 0.001 }), 1),
   dependencies: omitIfEmpty(list(text(), { unique: true })),
-  disk: withDefault(double({ min: 0 }), 0),
+  disk: withDefault(megabytes(double({ min: 0 })), 0),
   env: omitIfEmpty(dictionary(environmentValue)),
   executor: withDefault(text(), ""),
   executorResources: optional(executorResources),
@@ -283,7 +285,7 @@ const fields: Fields<App> = {
   instances: withDefault(count, 1),
   labels: withDefault(labels, {}),
   maxLaunchDelaySeconds: withDefault(count, 300),
-  mem: withDefault(double({ min: 0 }), 128),
+  mem: withDefault(megabytes(double({ min: 0 })), 128),
   gpus: withDefault(count, 0),
   ipAddress: optional(ipAddress),
   networks: withDefault(list(network), []),

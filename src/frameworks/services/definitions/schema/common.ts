@@ -15,7 +15,7 @@ import {
   union,
   withDefault,
 } from "../../../shared/definitions/combinators.ts";
-import { labels, nonEmptyText } from "../../../shared/definitions/fields.ts";
+import { labels, megabytes, nonEmptyText } from "../../../shared/definitions/fields.ts";
 import { dnsLabel, isValidPath } from "../../../shared/definitions/paths.ts";
 import type {
   Artifact,
@@ -76,16 +76,20 @@ export const commandCheck = object<CommandCheck>({ command: required(command) },
 
 export const executorResources = object<ExecutorResources>({
   cpus: withDefault(double({ min: 0.1 }), 0.1),
-  mem: withDefault(double({ min: 32 }), 32),
-  disk: withDefault(double({ min: 10 }), 10),
+  mem: withDefault(megabytes(double({ min: 32 })), 32),
+  disk: withDefault(megabytes(double({ min: 10 })), 10),
 });
 
 const limit: Schema<ResourceLimit> = {
   read: (json, at, issues) =>
     (typeof json === "string" ? oneOf("unlimited") : double()).read(json, at, issues),
 };
+const memoryLimit: Schema<ResourceLimit> = {
+  read: (json, at, issues) =>
+    (typeof json === "string" && /^\s*\d/.test(json) ? megabytes(double()) : limit).read(json, at, issues),
+};
 export const resourceLimits = object<ResourceLimits>(
-  { cpus: optional(limit), mem: optional(limit) },
+  { cpus: optional(limit), mem: optional(memoryLimit) },
   { terseErrors: true },
 );
 
@@ -96,7 +100,7 @@ export const linuxInfo = object<LinuxInfo>(
     ),
     ipcInfo: optional(
       object<IPCInfo>(
-        { mode: required(oneOf("PRIVATE", "SHARE_PARENT")), shmSize: optional(integer()) },
+        { mode: required(oneOf("PRIVATE", "SHARE_PARENT")), shmSize: optional(megabytes(integer())) },
         { terseErrors: true },
       ),
     ),
@@ -120,8 +124,8 @@ export const killSelection = oneOf("YOUNGEST_FIRST", "OLDEST_FIRST");
 
 export const persistentVolume = object<PersistentVolumeInfo>({
   type: optional(oneOf("root", "path", "mount")),
-  size: required(integer({ min: 0, long: true })),
-  maxSize: optional(integer({ min: 0, long: true })),
+  size: required(megabytes(integer({ min: 0, long: true }))),
+  maxSize: optional(megabytes(integer({ min: 0, long: true }))),
   profileName: optional(text()),
   constraints: withDefault(list(list(text()), { unique: true }), []),
 });

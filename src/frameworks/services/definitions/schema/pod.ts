@@ -20,7 +20,13 @@ import {
   withDefault,
 } from "../../../shared/definitions/combinators.ts";
 import { configFiles } from "../../../shared/definitions/config-files.ts";
-import { environmentValue, labels, nonEmptyText, secrets } from "../../../shared/definitions/fields.ts";
+import {
+  environmentValue,
+  labels,
+  megabytes,
+  nonEmptyText,
+  secrets,
+} from "../../../shared/definitions/fields.ts";
 import { namedVolumeSchema } from "../../../shared/definitions/named-volumes.ts";
 import type { Constraint } from "../../../shared/definitions/types.ts";
 import type {
@@ -90,8 +96,8 @@ const endpoint = object<Endpoint>({
 
 const resources = object<Resources>({
   cpus: withDefault(double({ min: 0.001 }), 1),
-  mem: withDefault(double({ min: 0.001 }), 128),
-  disk: withDefault(double({ min: 0 }), 0),
+  mem: withDefault(megabytes(double({ min: 0.001 })), 128),
+  disk: withDefault(megabytes(double({ min: 0 })), 0),
   gpus: withDefault(count, 0),
 });
 

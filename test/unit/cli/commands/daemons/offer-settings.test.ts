@@ -23,7 +23,7 @@ test("rejects invalid amounts", () => {
 
 test("sizes are in powers of 1,024", () => {
   expect(["4KB", "1B", " 2 mb", "1GB"].map(parseBytes)).toEqual([4_096, 1, 2 * 1_024 ** 2, 1_024 ** 3]);
-  for (const text of ["4", "4 k", "-1KB", "1.5KB", ""]) expect(() => parseBytes(text), text).toThrow("4KB");
+  for (const text of ["4", "4 x", "-1KB", ""]) expect(() => parseBytes(text), text).toThrow("4KB");
 });
 
 const flags: OfferFlags = {
