@@ -121,14 +121,23 @@ const VIEWS: Readonly<
 };
 /** Views of a single object, by ID. */
 const DETAILS: Readonly<
-  Record<string, (state: ClusterState, id: string, inflate: Inflate, decoders: Decoders) => object | null>
+  Record<
+    string,
+    (
+      state: ClusterState,
+      id: string,
+      inflate: Inflate,
+      decoders: Decoders,
+      query: HistoryRequest["query"],
+    ) => object | null
+  >
 > = {
   waiting: findPendingWorkload,
   agents: agentDetail,
   frameworks: frameworkDetail,
   services: serviceDetail,
   jobs: jobDetail,
-  "workload-tasks": (state, id, _inflate, decoders) => workloadTasks(state, id, decoders),
+  "workload-tasks": (state, id, _inflate, decoders, query) => workloadTasks(state, id, decoders, query),
 };
 const VIEW_NAMES = [
   ...Object.keys(VIEWS),
@@ -202,7 +211,7 @@ export async function handleHistoryRequest(
   const detail = ids.length === 1 && Object.hasOwn(DETAILS, view) ? DETAILS[view] : undefined;
   if (detail !== undefined)
     return await renderAt(historyReader, at, ({ state }) =>
-      detail(state, ids[0] ?? "", dependencies.inflate, dependencies),
+      detail(state, ids[0] ?? "", dependencies.inflate, dependencies, query),
     );
   const render = ids.length === 0 && Object.hasOwn(VIEWS, view) ? VIEWS[view] : undefined;
   if (render === undefined)

@@ -2,6 +2,7 @@
 
 import { lazy, Suspense } from "react";
 import { Route, Switch } from "wouter";
+import { jobIdIn } from "../../src/kernel/built-in/task-ids.ts";
 import { SecretsPage } from "./access/secrets-page.tsx";
 import { TokensPage } from "./access/tokens-page.tsx";
 import { Loading, NotFound } from "./components/status.tsx";
@@ -36,7 +37,7 @@ export function Routes() {
       <Route path="/ui/services" component={ServicesPage} />
       <Route path="/ui/services/:id">{({ id }) => <ServicePage id={decode(id)} />}</Route>
       <Route path="/ui/jobs" component={JobsPage} />
-      <Route path="/ui/jobs/:id">{({ id }) => <JobPage id={decode(id)} />}</Route>
+      <Route path="/ui/jobs/:id">{({ id }) => <JobPage id={jobIdIn(decode(id))} />}</Route>
       {(["services", "jobs"] as const).flatMap((kind) =>
         [`/ui/new/${kind}`, `/ui/${kind}/:id/edit`].map((path) => (
           <Route<{ id?: string }> key={path} path={path}>

@@ -30,6 +30,8 @@ import type { ChronosJob } from "../../../src/frameworks/jobs/definitions/chrono
 import type {
   DayMatch,
   JobDefinition,
+  RetryRequest,
+  RunParameters,
   RunSpec,
   Schedule,
 } from "../../../src/frameworks/jobs/definitions/types.ts";
@@ -288,7 +290,9 @@ export interface Bodies {
   Job: Returned<typeof renderJob>;
   ScheduleRequest: Partial<Omit<Schedule, "cronText">> & { dayMatch?: DayMatch };
   Schedule: Returned<typeof renderSchedule>;
-  JobRun: Returned<typeof renderRun>;
+  JobRunRequest: RunParameters;
+  JobRetryRequest: RetryRequest;
+  JobRun: Returned<typeof renderRun> & { frameworkId?: string };
   JobQueue: { jobId: string; runs: { runId: string }[] }[];
   ChronosJobRequest: WithDefaults<ChronosJob>;
   ChronosJob: Returned<typeof renderChronosJob>;

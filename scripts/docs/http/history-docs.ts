@@ -54,6 +54,11 @@ const VIEW_DOCS: Readonly<Record<string, OperationDoc>> = {
   "workload-tasks/{id}": view(
     "List the newest tasks of a service or job, and its last failure",
     "HistoryWorkloadTasks",
+    {
+      run: [STRING, "Only the tasks of this run of a job."],
+      index: [INTEGER, "With `run`, only the attempts of this task."],
+      failed: [BOOLEAN, "Only failed tasks."],
+    },
   ),
   "definitions/{id}": view("Get the definition of a service or job", "HistoryDefinition", {
     version: [STRING, "A version of the service. Default: the current one."],

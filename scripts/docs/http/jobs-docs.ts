@@ -18,7 +18,10 @@ import {
 import { INVALID } from "./services-docs.ts";
 
 const EMBED: Parameters = {
-  embed: [arrayOf(oneOf("activeRuns", "schedules", "history", "historySummary")), "Adds these details."],
+  embed: [
+    arrayOf(oneOf("activeRuns", "schedules", "history", "historySummary", "taskCounts")),
+    "Adds these details. With `taskCounts`, runs have only their counts and failures, and an empty list of tasks.",
+  ],
 };
 const EXISTS = { 409: ["The ID is taken.", typed("Message")], ...INVALID } as const;
 const CREATE_JOB = returns(201, "Create a job", typed("Job"), {
@@ -52,9 +55,27 @@ export const METRONOME_DOCS: RouteDocs = {
   }),
   "DELETE /v1/jobs/{id}/schedules/{schedule}": ok("Delete a schedule"),
   "GET /v1/jobs/{id}/runs": ok("List a job's active runs", json(arrayOf(ref("JobRun")))),
-  "POST /v1/jobs/{id}/runs": returns(201, "Start a run", typed("JobRun")),
-  "GET /v1/jobs/{id}/runs/{run}": ok("Get an active or recently finished run", typed("JobRun")),
+  "POST /v1/jobs/{id}/runs": returns(
+    201,
+    "Start a run, optionally with its own arguments and environment",
+    typed("JobRun"),
+    { body: typed("JobRunRequest"), responses: INVALID },
+  ),
+  "GET /v1/jobs/{id}/runs/{run}": ok("Get an active or recently finished run", typed("JobRun"), {
+    query: { embed: [oneOf("taskCounts"), "Leaves the list of tasks empty."] },
+  }),
   "POST /v1/jobs/{id}/runs/{run}/actions/stop": ok("Stop a run", typed("JobRun")),
+  "POST /v1/jobs/{id}/runs/{run}/actions/retry": ok(
+    "Repeat the tasks of a run that have not succeeded",
+    typed("JobRun"),
+    {
+      body: typed("JobRetryRequest"),
+      responses: {
+        409: ["The run has nothing to repeat, or is being stopped.", typed("Message")],
+        ...INVALID,
+      },
+    },
+  ),
   "GET /v1/queue": ok("List the runs that are waiting for resources", typed("JobQueue")),
   "POST /v0/scheduled-jobs": { ...CREATE_JOB, summary: "Create a job with its schedules" },
   "PUT /v0/scheduled-jobs/{id}": ok("Replace a job and its schedules", typed("Job"), REPLACE_JOB),

@@ -1,7 +1,10 @@
 // Types and requests for the jobs API (`/v1/jobs`), which the services process serves.
 
 import { setTimeout as sleep } from "node:timers/promises";
+import type { TaskCounts } from "../../frameworks/jobs/core/summary.ts";
 import type { ConfigFile } from "../../frameworks/shared/definitions/types.ts";
+import { jobName } from "../../kernel/built-in/task-ids.ts";
+import { RejectedError } from "./http.ts";
 import { NotFoundError, type ServicesClient } from "./services.ts";
 
 export interface JobView {
@@ -40,28 +43,36 @@ interface HistoryView {
   readonly failedFinishedRuns: readonly FinishedRunView[];
 }
 
-interface FinishedRunView {
+/** An older services process sends no counts and no failures. */
+export interface RunSummary {
   readonly id: string;
   readonly createdAt: string;
-  readonly finishedAt: string;
-  readonly tasks: readonly string[];
+  readonly counts?: TaskCounts;
+  readonly failedIndices?: string;
+  readonly failures?: readonly TaskView[];
   readonly preemptions?: number;
   readonly message?: string;
 }
 
-export interface RunView {
+interface FinishedRunView extends RunSummary {
+  readonly finishedAt: string;
+  readonly tasks: readonly string[];
+}
+
+export interface TaskView {
   readonly id: string;
-  readonly status: "INITIAL" | "STARTING" | "ACTIVE" | "SUCCESS" | "FAILED";
-  readonly createdAt: string;
-  readonly completedAt: string | null;
-  readonly tasks: readonly {
-    readonly id: string;
-    readonly status: string;
-    readonly host: string;
-    readonly message?: string;
-  }[];
-  readonly preemptions?: number;
+  readonly index?: number;
+  readonly status: string;
+  readonly host: string;
+  readonly agentId?: string;
   readonly message?: string;
+}
+
+export interface RunView extends RunSummary {
+  readonly frameworkId?: string;
+  readonly status: "INITIAL" | "STARTING" | "ACTIVE" | "SUCCESS" | "FAILED";
+  readonly completedAt: string | null;
+  readonly tasks: readonly TaskView[];
 }
 
 /** The framework name under which jobs run. */
@@ -69,27 +80,76 @@ export const JOBS_FRAMEWORK = "jobs";
 const POLL_MS = 300;
 const WITH_RUNS = "embed=activeRuns&embed=history";
 
-export function jobPath(name: string, rest = ""): string {
-  const dotted = name.split("/").filter(Boolean).join(".");
-  if (name.includes("/"))
-    throw new Error(`job names use dots instead of slashes, such as ${dotted || "shop.report"}`);
-  return `/v1/jobs/${encodeURIComponent(name)}${rest}`;
+/** Leaves out the lists of tasks, which have up to 10,000 entries for each run. */
+export const COUNTS_ONLY = "embed=taskCounts";
+
+export function jobPath(id: string, rest = ""): string {
+  return `/v1/jobs/${encodeURIComponent(id)}${rest}`;
 }
 
-export function fetchJobs(client: ServicesClient): Promise<readonly JobView[]> {
-  return client.get(`/v1/jobs?${WITH_RUNS}`);
+/** @param hasTasks whether the runs must list their tasks */
+export function fetchJobs(client: ServicesClient, hasTasks = false): Promise<readonly JobView[]> {
+  return getWithRuns(client, "/v1/jobs", hasTasks);
 }
 
 /** Includes the job's runs. @throws NotFoundError */
-export async function fetchJob(client: ServicesClient, name: string): Promise<JobView> {
-  return await client.get<JobView>(jobPath(name, `?${WITH_RUNS}`)).catch((error: unknown) => {
+export async function fetchJob(client: ServicesClient, id: string, hasTasks = false): Promise<JobView> {
+  return await getWithRuns<JobView>(client, jobPath(id), hasTasks).catch((error: unknown) => {
     throw error instanceof NotFoundError
-      ? new NotFoundError(`job ${name} not found; see tepui job ls`)
+      ? new NotFoundError(`job ${jobName(id)} not found; see tepui job ls`)
       : error;
   });
 }
 
-/** @param onChange called whenever the run changes, including when it finishes */
+async function getWithRuns<Body>(client: ServicesClient, path: string, hasTasks: boolean): Promise<Body> {
+  const short = hasTasks
+    ? undefined
+    : await getIfCounted<Body>(client, `${path}?${WITH_RUNS}&${COUNTS_ONLY}`);
+  return short ?? (await client.get<Body>(`${path}?${WITH_RUNS}`));
+}
+
+/** Undefined if the services process is too old for COUNTS_ONLY. */
+async function getIfCounted<Body>(client: ServicesClient, path: string): Promise<Body | undefined> {
+  return await client.get<Body>(path).catch((error: unknown) => {
+    if (error instanceof RejectedError) return undefined;
+    throw error;
+  });
+}
+
+/** The release that added COUNTS_ONLY also added retries and a run's parameters. @throws RejectedError */
+export async function requireRunFeature(client: ServicesClient, id: string, feature: string): Promise<void> {
+  if ((await getIfCounted(client, jobPath(id, `?${COUNTS_ONLY}`))) === undefined)
+    throw new RejectedError(
+      `the active services process runs an older release without ${feature}; upgrade it`,
+    );
+}
+
+export interface ListedRun extends RunSummary {
+  readonly status: RunView["status"];
+  readonly finishedAt?: string;
+}
+
+/** The active and the finished runs, newest first. */
+export function runsOf({ activeRuns = [], history }: JobView): readonly ListedRun[] {
+  const { successfulFinishedRuns = [], failedFinishedRuns = [] } = history ?? {};
+  return [
+    ...activeRuns,
+    ...successfulFinishedRuns.map((run) => ({ ...run, status: "SUCCESS" as const })),
+    ...failedFinishedRuns.map((run) => ({ ...run, status: "FAILED" as const })),
+  ].sort((a, b) => (a.createdAt < b.createdAt ? 1 : -1));
+}
+
+/** @param id the latest run by default @throws NotFoundError */
+export function selectRun(job: JobView, id: string | undefined): ListedRun {
+  const run = runsOf(job).find((each) => id === undefined || each.id === id);
+  if (run !== undefined) return run;
+  const name = jobName(job.id);
+  throw new NotFoundError(
+    `job ${name} has no ${id === undefined ? "runs" : `run ${id}`}; see tepui job runs ${name}`,
+  );
+}
+
+/** @param onChange called whenever the run changes, including when it finishes; the run may lack its tasks */
 export async function waitForRun(
   client: ServicesClient,
   job: string,
@@ -97,7 +157,7 @@ export async function waitForRun(
   onChange: (run: RunView) => void = () => undefined,
 ): Promise<RunView> {
   for (let previous = ""; ; ) {
-    const run = await client.get<RunView>(jobPath(job, `/runs/${runId}`));
+    const run = await client.get<RunView>(jobPath(job, `/runs/${runId}?${COUNTS_ONLY}`));
     const current = JSON.stringify(run);
     if (current !== previous) onChange(run);
     previous = current;

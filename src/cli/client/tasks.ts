@@ -2,6 +2,7 @@
 import { namespaceNameOf } from "../../contract/auth/namespaces.ts";
 import { absolutePath, hostNameOf } from "../../frameworks/shared/definitions/paths.ts";
 import { formatAddress } from "../../kernel/address.ts";
+import { jobName } from "../../kernel/built-in/task-ids.ts";
 import { isTerminal } from "../../kernel/task-states.ts";
 import { type ClusterTarget, queryLeader } from "./masters.ts";
 
@@ -91,6 +92,27 @@ export async function fetchTasks(target: ClusterTarget): Promise<readonly Cluste
   return tasksFromState((await queryLeader("/state", target)) as LegacyState, target.namespace);
 }
 
+/** A task as its framework has recorded it. */
+export interface RecordedTask extends Pick<ClusterTask, "id" | "name" | "framework" | "state"> {
+  readonly agentId: string;
+}
+
+/** Locates the sandboxes of tasks, also of those that the masters no longer retain. @throws as `queryLeader` */
+export async function locateTasks(
+  target: ClusterTarget,
+  tasks: readonly RecordedTask[],
+): Promise<readonly ClusterTask[]> {
+  const { slaves } = (await queryLeader("/slaves", target)) as Pick<LegacyState, "slaves">;
+  const agents = new Map(slaves.map((agent) => [agent.id, agent]));
+  return tasks.map(({ framework, agentId, ...task }) =>
+    toClusterTask(
+      { ...task, executor_id: "", slave_id: agentId, resources: {} },
+      framework,
+      agents.get(agentId),
+    ),
+  );
+}
+
 export function tasksFromState(
   { slaves, frameworks, completed_frameworks }: LegacyState,
   namespace?: string,
@@ -117,7 +139,7 @@ function isInNamespace({ id, role = "" }: LegacyTask, { name }: LegacyFramework,
 
 function toClusterTask(
   task: LegacyTask,
-  framework: LegacyFramework,
+  framework: ClusterTask["framework"],
   agent: LegacyState["slaves"][number] | undefined,
 ): ClusterTask {
   const containers = containersOf(task);
@@ -180,10 +202,10 @@ function servicePathOf(id: string, framework: string): string | undefined {
   return prefix === undefined ? undefined : `/${prefix.replaceAll("_", "/")}`;
 }
 
-/** `/shop/db` for a task that Mesos names `db.shop`, and `/shop/pod (sidecar)` for a container of a service's pod. */
+/** The path of the task's service or job, and `/shop/pod (sidecar)` for a container of a service's pod. */
 export function displayName({ id, name }: Pick<ClusterTask, "id" | "name">, framework: string): string {
   const path = servicePathOf(id, framework);
-  if (path === undefined) return name;
+  if (path === undefined) return framework === "jobs" ? jobName(name) : name;
   return name === hostNameOf(path) ? path : `${path} (${name})`;
 }
 

@@ -85,6 +85,15 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ],
     ["Start an existing job now", "tepui job run --name nightly"],
   ],
+  "job start": [
+    ["Run a job once with another argument and variable", "tepui job start nightly -e LEVEL=debug -- --full"],
+  ],
+  "job retry": [
+    [
+      "Repeat the failed tasks of the latest run with more memory",
+      "tepui job retry nightly --failed --mem 1G",
+    ],
+  ],
   "job apply": [
     ["Create or update the jobs defined in a file", "tepui job apply nightly.yaml"],
     ["Preview the changes", "tepui job apply --dry-run jobs/*.json"],

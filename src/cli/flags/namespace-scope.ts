@@ -2,6 +2,7 @@
 import { type Command, InvalidArgumentError } from "commander";
 import { type Membership, namespaceNameOf } from "../../contract/auth/namespaces.ts";
 import type { NamespaceInfo } from "../../contract/namespace-listing.ts";
+import { jobIdIn } from "../../kernel/built-in/task-ids.ts";
 import { closestMatch } from "../../kernel/suggest.ts";
 import { queryLeader } from "../client/masters.ts";
 import { toOption } from "./setting-values.ts";
@@ -123,7 +124,7 @@ export function qualifyScopedName(name: string, flags: NamespaceFlags): string {
 /** `report`, `shop/report` and `/shop/report` are all `shop.report`. */
 export function qualifyJob(name: string, flags: NamespaceFlags): string {
   if (startsWithNamespace(name, ".", flags)) return name;
-  return qualifyPath(name, flags).split("/").filter(Boolean).join(".") || name;
+  return jobIdIn(qualifyPath(name, flags));
 }
 
 /** @throws Error that lists the namespaces of a member of several */

@@ -1,6 +1,7 @@
 // Formats a diagnosis. Reports include this text, so that the CLI, the debugger and the web UI show the same wording.
 import { noAgentOffersPort } from "../../contract/host-ports.ts";
 import { noAgentCanJoin } from "../../contract/offered-networks.ts";
+import { jobName } from "../../kernel/built-in/task-ids.ts";
 import { formatTimestamp } from "../../kernel/timestamps.ts";
 import type { AbsentAgent, Cause, Diagnosis, FailureCause } from "./model.ts";
 
@@ -55,7 +56,7 @@ export function describeDiagnosis(diagnosis: Diagnosis): DiagnosisReport {
   return {
     ...diagnosis,
     causes,
-    summary: `${KIND_NAMES[kind]} ${name}: ${counts}${verdict}.`,
+    summary: `${KIND_NAMES[kind]} ${kind === "job" ? jobName(name) : name}: ${counts}${verdict}.`,
   };
 }
 

@@ -7,7 +7,13 @@ import type { NamespaceCache } from "../shared/caches/namespace-cache.ts";
 import type { SecretCache } from "../shared/caches/secret-cache.ts";
 import type { RunningJobs } from "./core/ports.ts";
 import { startJobs } from "./core/start.ts";
-import { declarationOf, type JobsStoreEntry, parseStoreEntry, storeKeyOf } from "./core/store-entries.ts";
+import {
+  declarationOf,
+  type JobsStoreEntry,
+  parseStoreEntry,
+  storeKeyOf,
+  storeValueOf,
+} from "./core/store-entries.ts";
 import { constraintsOfJob, newTaskPlacement } from "./place-task.ts";
 import { createCalendar } from "./schedule/calendar.ts";
 
@@ -32,9 +38,7 @@ export function jobsFramework({
     scheduler: { ...scheduler, name: FRAMEWORK_NAME },
     encode: (entry) => [
       storeKeyOf(entry),
-      entry.value === undefined
-        ? undefined
-        : { value: JSON.stringify(entry.value), declares: declarationOf(entry) },
+      entry.value === undefined ? undefined : { value: storeValueOf(entry), declares: declarationOf(entry) },
     ],
     async recover(stored, ports) {
       await Promise.all([secrets.ready, namespaces.ready]);

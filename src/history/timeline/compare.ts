@@ -1,5 +1,6 @@
 // The `compare` view: what differs between two states of the cluster.
 
+import { fromStoredJob, type StoredJob } from "../../frameworks/jobs/definitions/stored.ts";
 import { redacted } from "../../frameworks/shared/auth/redaction.ts";
 import { isDocker, workloadsOf } from "../../kernel/built-in/frameworks.ts";
 import { isDeepEqual } from "../../kernel/deep-equal.ts";
@@ -35,9 +36,9 @@ export function takeInventory(state: ClusterState, inflate: Inflate): Inventory 
       return value === undefined ? [] : [{ subject: atPath("service", id).subject, value }];
     },
   );
-  const jobs = [...readRecords<object>(state, "jobs", "job/", inflate)].map(([id, value]) => ({
+  const jobs = [...readRecords<StoredJob>(state, "jobs", "job/", inflate)].map(([id, value]) => ({
     subject: ownedJob(id).subject,
-    value,
+    value: fromStoredJob(value),
   }));
   return {
     services: byId(services),

@@ -1,6 +1,7 @@
 // The definition of a job, or of one version of a service.
 
 import { renderDefinition } from "../../frameworks/jobs/api/render.ts";
+import { fromStoredJob, type StoredJob } from "../../frameworks/jobs/definitions/stored.ts";
 import type { JobDefinition } from "../../frameworks/jobs/definitions/types.ts";
 import { createCalendar } from "../../frameworks/jobs/schedule/calendar.ts";
 import { redacted } from "../../frameworks/shared/auth/redaction.ts";
@@ -22,9 +23,9 @@ export function definitionView(state: ClusterState, query: DefinitionQuery, infl
   const read = <Value>(store: string, key: string): Value | undefined =>
     [...readRecords<Value>(state, store, key, inflate)].find(([rest]) => rest === "")?.[1];
   if (!id.startsWith("/")) {
-    const job = read<JobDefinition>("jobs", `job/${id}`);
+    const job = read<StoredJob>("jobs", `job/${id}`);
     if (job === undefined) return null;
-    const definition = toVisible(renderDefinition(job), isRedacted(pathOfJob(id)));
+    const definition = toVisible(renderDefinition(fromStoredJob(job)), isRedacted(pathOfJob(id)));
     return { definition, nextRunAt: nextRunOf(job, state.wall) };
   }
   const version = query.version ?? read<string>("marathon", `wanted/${id}`);

@@ -1,6 +1,11 @@
 // The job list and details views, read from the jobs framework's store.
+
+import type { Task as JobTask } from "../../frameworks/jobs/core/model.ts";
+import { summarizeTasks } from "../../frameworks/jobs/core/summary.ts";
+import { jobName } from "../../kernel/built-in/task-ids.ts";
 import { groupBy } from "../../kernel/lists.ts";
 import type { ClusterState } from "../../state/model.ts";
+import { WORKLOAD_TASKS_MAX } from "../limits.ts";
 import { type Inflate, readRecords } from "./store-records.ts";
 
 const STORE = "jobs";
@@ -46,14 +51,7 @@ interface Run {
   readonly end?: { readonly outcome: string; readonly message?: string; readonly at: number };
 }
 
-interface Task {
-  readonly index: number;
-  readonly attempt: number;
-  readonly idBase?: number;
-  readonly state: string;
-  readonly host: string;
-  readonly message?: string;
-}
+type Task = Pick<JobTask, "index" | "attempt" | "idBase" | "phase" | "state" | "host" | "message">;
 
 export type JobRow = ReturnType<typeof jobRow>;
 
@@ -84,9 +82,10 @@ function jobRow(
   const newest = runs.toSorted((a, b) => b.createdAt - a.createdAt)[0];
   const last = newest?.end?.outcome ?? (newest === undefined ? "never run" : "running");
   const after =
-    dependencies.length === 0 ? [] : [`after ${dependencies.map((parent) => parent.id).join(", ")}`];
+    dependencies.length === 0 ? [] : [`after ${dependencies.map((parent) => jobName(parent.id)).join(", ")}`];
   return {
     id,
+    name: jobName(id),
     description,
     state: active > 0 ? "running" : last,
     runs: run.docker?.image ?? run.ucr?.image?.id ?? run.cmd ?? run.args?.join(" ") ?? "",
@@ -135,8 +134,17 @@ export function jobDetail(state: ClusterState, id: string, inflate: Inflate): ob
   };
 }
 
-function runRow({ id, jobId, createdAt, cause, end, work }: Run, tasks: readonly Task[]) {
+function runRow(run: Run, tasks: readonly Task[]) {
+  const { id, jobId, createdAt, cause, end, work } = run;
   const isWaiting = end === undefined && tasks.length === 0;
+  const { counts, failedIndices, failures } = summarizeTasks(run, tasks);
+  const taskRow = ({ index, attempt, idBase = 0, state, host, message }: Task) => ({
+    id: `${jobId}_${id}.${index}.${idBase + attempt}`,
+    index,
+    state,
+    host,
+    message: message ?? null,
+  });
   return {
     id,
     state: end?.outcome ?? (isWaiting ? "waiting" : "running"),
@@ -145,11 +153,9 @@ function runRow({ id, jobId, createdAt, cause, end, work }: Run, tasks: readonly
     endedAt: end?.at ?? null,
     message: end?.message ?? null,
     wanted: work.instances,
-    tasks: tasks.map(({ index, attempt, idBase = 0, state: name, host, message = null }) => ({
-      id: `${jobId}_${id}.${index}.${idBase + attempt}`,
-      state: name,
-      host,
-      message,
-    })),
+    counts,
+    failedIndices,
+    failures: failures.map(taskRow),
+    tasks: tasks.slice(0, WORKLOAD_TASKS_MAX).map(taskRow),
   };
 }

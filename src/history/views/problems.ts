@@ -4,6 +4,7 @@
 import { causeLine, type DiagnosisReport } from "../../frameworks/diagnosis/format.ts";
 import type { Deployment } from "../../frameworks/services/model.ts";
 import { SERVICES_FRAMEWORK } from "../../kernel/built-in/frameworks.ts";
+import { jobName } from "../../kernel/built-in/task-ids.ts";
 import { asId } from "../../kernel/ids.ts";
 import type { BuiltInFramework } from "../../state/built-in/health.ts";
 import { builtInFrameworks } from "../../state/built-in/health.ts";
@@ -388,7 +389,7 @@ function jobProblems(state: ClusterState, inflate: Inflate): readonly Problem[] 
     // A diagnosis reads all runs, and the later jobs are only counted.
     const [cause] = position < PROBLEMS_PER_KIND_MAX ? (jobDiagnosis(state, id, inflate)?.causes ?? []) : [];
     const text = sentence(
-      `The last run of job ${id} failed${cause?.kind === "run-failed" ? `: ${cause.message}` : ""}`,
+      `The last run of job ${jobName(id)} failed${cause?.kind === "run-failed" ? `: ${cause.message}` : ""}`,
     );
     const since = lastRunAt === null ? {} : { since: lastRunAt };
     return { kind: "job-failed", severity: "warning", text, view: "jobs", id, ...since };

@@ -10,6 +10,16 @@ export function pathOfJob(id: string): string {
   return `/${id.replaceAll(".", "/")}`;
 }
 
+/** A job's name in text: its path, unless that has an empty segment and so does not identify the job. */
+export function jobName(id: string): string {
+  return id.split(".").includes("") ? id : pathOfJob(id);
+}
+
+/** Accepts a job's id or its path, with or without the first slash. */
+export function jobIdIn(name: string): string {
+  return name.split("/").filter(Boolean).join(".") || name;
+}
+
 export function jobIdOf(path: string): string {
   return path.slice(1).replaceAll("/", ".");
 }

@@ -1,4 +1,5 @@
 // The objects that a namespace owns, and that remain if it is deleted with them.
+import { jobName } from "../built-in/task-ids.ts";
 
 /** In the order in which they can be removed. */
 export const REMAIN_KINDS = [
@@ -43,7 +44,9 @@ export interface RemainsListing {
 /** Returns one `KIND: NAME, NAME` for each kind. */
 export function describeRemains(remains: readonly Remain[], namesMax = Infinity): readonly string[] {
   return REMAIN_KINDS.flatMap((kind) => {
-    const names = remains.filter((each) => each.kind === kind).map(({ name }) => name);
+    const names = remains
+      .filter((each) => each.kind === kind)
+      .map(({ name }) => (kind === "jobs" ? jobName(name) : name));
     const more = names.length > namesMax ? ` and ${names.length - namesMax} more` : "";
     return names.length === 0 ? [] : `${kind}: ${names.slice(0, namesMax).join(", ")}${more}`;
   });

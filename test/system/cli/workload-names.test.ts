@@ -57,8 +57,8 @@ test("a path with dots takes precedence over another service's alias", async () 
 
 test("a job can be named by its path", async () => {
   await cli("job", "run", "--name", "/shop/once", "--cpus", "0.1", "echo ran");
-  expect(await cli("job", "ls", "/shop/once")).toMatch(/^shop\.once /m);
+  expect(await cli("job", "ls", "/shop/once")).toMatch(/^\/shop\/once /m);
   expect(await cli("job", "logs", "shop/once")).toBe("ran\n");
   expect(await cli("logs", "/shop/once")).toBe("ran\n");
-  expect(await cli("why", "/shop/once")).toContain("shop.once");
+  expect(await cli("why", "/shop/once")).toContain("Job /shop/once");
 });

@@ -132,7 +132,7 @@ test("a purge lists and deletes everything that the namespace owns", async () =>
 
   const owned = [
     "/shop/web",
-    "shop.first-job",
+    "/shop/first-job",
     "shop/first-secret",
     "first-box",
     "first-config",

@@ -170,7 +170,7 @@ test("a new namespace warns about the existing services and jobs that its policy
   expect([code, ...stderr.trim().split("\n")]).toEqual([
     0,
     expect.stringMatching(/^Warning: service \/bank\/api cannot launch.*rule plain-processes/),
-    expect.stringMatching(/^Warning: job bank.audit cannot launch.*rule plain-processes/),
+    expect.stringMatching(/^Warning: job \/bank\/audit cannot launch.*rule plain-processes/),
     expect.stringMatching(/^Note: 'bank' has no quota limit/),
   ]);
 }, 60_000);
@@ -205,7 +205,7 @@ test("a namespace with definitions or secrets is deleted only with --force", asy
   await outputOf("admin", "secret", "set", "old/token", "--from-file", await file("token", "gold"));
   expect(await as("admin", "namespace", "rm", "old")).toMatchObject({
     code: 1,
-    stderr: expect.stringContaining("has services: /old/idle; jobs: old.report; secrets: old/token."),
+    stderr: expect.stringContaining("has services: /old/idle; jobs: /old/report; secrets: old/token."),
   });
   expect(await as("admin", "namespace", "rm", "old", "--force")).toMatchObject({ code: 0, stderr: "" });
   await outputOf("admin", "namespace", "create", "empty");

@@ -265,7 +265,7 @@ test("the CLI works within a user's paths, and names the rule outside them", asy
   expect((await cli("kim", ...run, "--", "sleep", "600")).stderr).toContain("rule 2 of run_tasks");
   expect(await cli("kim", ...run, "--user", "nobody", "--", "sleep", "600")).toMatchObject({ code: 0 });
   expect((await cli("kim", "service", "show", "shop/web")).code).toBe(0);
-  expect((await cli("kim", "job", "ls")).stdout).toContain("shop.root");
+  expect((await cli("kim", "job", "ls")).stdout).toContain("/shop/root");
   expect((await cli("kim", "service", "show", "bank/db")).stderr).toContain("view_services /bank/db");
   expect((await cli("nina", "service", "ls")).stderr).toContain("the role framework does not have");
 }, 90_000);

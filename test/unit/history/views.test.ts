@@ -196,7 +196,7 @@ test("reads services and jobs from their stores, compressed or not", async () =>
     state: "waiting",
     history: [{ id: "r1", state: "waiting" }],
   });
-  expect(await request("jobs/report")).toMatchObject({ when: "after nightly, other" });
+  expect(await request("jobs/report")).toMatchObject({ when: "after /nightly, /other" });
   expect(await request("waiting")).toMatchObject({
     rows: [{ kind: "service", name: "/web" }, { kind: "job" }],
   });

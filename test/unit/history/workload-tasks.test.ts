@@ -1,6 +1,7 @@
 // Tests why tasks terminated, and the tasks that the views list for a service or job.
 import { expect, test } from "vitest";
 import { WORKLOAD_TASKS_MAX } from "../../../src/history/limits.ts";
+import { jobDetail } from "../../../src/history/views/jobs.ts";
 import { workloadTasks } from "../../../src/history/views/task-status/workload-tasks.ts";
 import { taskDetail } from "../../../src/history/views/tasks.ts";
 import { historyQueryHelpers as decoders } from "../../../src/host/read-replica/query-helpers.ts";
@@ -45,7 +46,8 @@ function setUp(name: string, ids: readonly string[]) {
       );
     },
     task: (id: string) => taskDetail(cluster.state, frameworkId, id, decoders),
-    workload: (id: string) => workloadTasks(cluster.state, id, decoders),
+    workload: (id: string, selection = {}) => workloadTasks(cluster.state, id, decoders, selection),
+    job: (id: string) => jobDetail(cluster.state, id, decoders.inflate),
   };
 }
 
@@ -101,4 +103,30 @@ test("finds a job's failed task after the masters have dropped it", () => {
     isRetained: false,
     termination: { exitCode: 1 },
   });
+});
+
+test("counts the tasks of a large run, and lists its early failures before the tasks that succeeded", () => {
+  const { store, workload, job } = setUp("jobs", []);
+  const work = { instances: 10_000 };
+  store({
+    "job/sweep": { id: "sweep", dependencies: [], schedules: [], run: work },
+    "run/r1": { id: "r1", jobId: "sweep", work, cause: {} },
+  });
+  for (let first = 0; first < 500; first += 100) {
+    const tasks = Array.from({ length: 100 }, (_, at) => {
+      const index = first + at;
+      const [phase, state] = [1, 2, 17].includes(index)
+        ? ["failed", "TASK_FAILED"]
+        : ["succeeded", "TASK_FINISHED"];
+      return [`task/r1/${index}`, { index, attempt: 1, phase, state, endedAt: index }];
+    });
+    store(Object.fromEntries(tasks));
+  }
+  const counts = { waiting: 9_500, running: 0, succeeded: 497, failed: 3 };
+  expect(job("sweep")).toMatchObject({ name: "/sweep", history: [{ counts, failedIndices: "1-2,17" }] });
+  expect(JSON.stringify(job("sweep")).length).toBeLessThan(5_000);
+  const ids = (selection: object) => workload("sweep", selection)?.tasks.map(({ id }) => id);
+  const failed = [17, 2, 1].map((index) => `sweep_r1.${index}.1`);
+  expect([ids({})?.slice(0, 3), ids({ failed: "true" })]).toEqual([failed, failed]);
+  expect(ids({ run: "r1", index: "1" })).toEqual(["sweep_r1.1.1"]);
 });

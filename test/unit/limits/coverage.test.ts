@@ -33,6 +33,8 @@ const TESTED_ELSEWHERE: Readonly<Record<string, string>> = {
   JOB_CHARACTERS_MAX: "frameworks/jobs/bounds.test.ts",
   NAMESPACE_FINISHED_TASKS_MAX: "frameworks/jobs/bounds.test.ts",
   JOB_SCHEDULES_MAX: "frameworks/jobs/bounds.test.ts",
+  RUN_PARAMETERS_CHARACTERS_MAX: "frameworks/jobs/api.test.ts",
+  WAITING_RUNS_MAX: "frameworks/jobs/waiting.test.ts",
   CONTAINER_NAME_CHARACTERS_MAX: "frameworks/docker/core/state.test.ts",
   DOCKER_CONNECTIONS_MAX: "frameworks/docker/server/http.test.ts",
   DOCKER_CONTAINERS_MAX: "frameworks/docker/core/lifecycle.test.ts",

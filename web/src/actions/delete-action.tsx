@@ -1,4 +1,6 @@
 // Deletes a service or job, and names the data that stays.
+
+import { jobName } from "../../../src/kernel/built-in/task-ids.ts";
 import type { Permissions } from "../api/identity.ts";
 import { proxyRequest } from "../api/proxy.ts";
 import { navigateTo } from "../navigation.ts";
@@ -35,7 +37,7 @@ export function DeleteAction({ kind, id, permissions }: DeleteActionProps) {
   return (
     <Action
       title="Delete"
-      heading={`Delete ${id.replace(/^\//, "")}?`}
+      heading={`Delete ${kind === "job" ? jobName(id) : id.replace(/^\//, "")}?`}
       permissions={permissions}
       isDangerous
       isAvailable={data !== null}

@@ -1,6 +1,7 @@
 // Operator actions on services and jobs.
 
 import { useState } from "react";
+import { jobName, pathOfJob } from "../../../src/kernel/built-in/task-ids.ts";
 import { type Permissions, useIsMember } from "../api/identity.ts";
 import { HttpError, proxyRequest } from "../api/proxy.ts";
 import { EditLink } from "../editor/links.tsx";
@@ -180,26 +181,27 @@ interface JobActionsProps {
 }
 
 export function JobActions({ id, activeRuns }: JobActionsProps) {
-  const permissions = usePermissions(`/${id.replaceAll(".", "/")}`);
+  const name = jobName(id);
+  const permissions = usePermissions(pathOfJob(id));
   const path = `services/v1/jobs/${encodeURIComponent(id)}/runs`;
   const runNow = async (): Promise<string> => {
     await proxyRequest(path, "POST", {});
-    return `Created a run of ${id}. It starts as soon as resources are available.`;
+    return `Created a run of ${name}. It starts as soon as resources are available.`;
   };
   const stop = async (): Promise<string> => {
     for (const run of activeRuns)
       await proxyRequest(`${path}/${run}/actions/stop`, "POST", {}).catch(ignoreNotFound);
-    return `Stopping ${id}.`;
+    return `Stopping ${name}.`;
   };
   return (
     <span className="actions">
       <EditLink kind="jobs" id={id} />
-      <Action title="Run now" heading={`Run ${id} now?`} permissions={permissions} run={runNow}>
+      <Action title="Run now" heading={`Run ${name} now?`} permissions={permissions} run={runNow}>
         <p>This starts one run, in addition to any scheduled runs.</p>
       </Action>
       <Action
         title="Stop"
-        heading={`Stop ${id}?`}
+        heading={`Stop ${name}?`}
         permissions={permissions}
         isDangerous
         isAvailable={activeRuns.length > 0}
@@ -209,5 +211,30 @@ export function JobActions({ id, activeRuns }: JobActionsProps) {
       </Action>
       <DeleteAction kind="job" id={id} permissions={permissions} />
     </span>
+  );
+}
+
+interface RetryActionProps {
+  readonly id: string;
+  readonly runId: string;
+  readonly isAvailable: boolean;
+}
+
+export function RetryAction({ id, runId, isAvailable }: RetryActionProps) {
+  const permissions = usePermissions(pathOfJob(id));
+  const retry = async (): Promise<string> => {
+    await proxyRequest(`services/v1/jobs/${encodeURIComponent(id)}/runs/${runId}/actions/retry`, "POST", {});
+    return "The tasks start as soon as resources are available.";
+  };
+  return (
+    <Action
+      title="Retry failed"
+      heading={`Retry run ${runId}?`}
+      permissions={permissions}
+      isAvailable={isAvailable}
+      run={retry}
+    >
+      <p>This repeats the tasks that have not succeeded, with the command and the resources that they had.</p>
+    </Action>
   );
 }

@@ -1,4 +1,6 @@
 // The links to the editor. They are separate from it, so that pages do not load CodeMirror.
+
+import { jobName } from "../../../src/kernel/built-in/task-ids.ts";
 import { useIdentity } from "../api/identity.ts";
 import { Link } from "../components/link.tsx";
 import { useUiLocation } from "../navigation.ts";
@@ -40,7 +42,10 @@ export function EditLink({ kind, id, isInTable = false }: EditLinkProps) {
   return (
     useIsEditable(namespace) && (
       <Link className={isInTable ? "" : "button"} page={`${kind}/${encodeURIComponent(id)}/edit`}>
-        Edit{isInTable && <span className="visually-hidden"> {id.replace(/^\//, "")}</span>}
+        Edit
+        {isInTable && (
+          <span className="visually-hidden"> {kind === "jobs" ? jobName(id) : id.replace(/^\//, "")}</span>
+        )}
       </Link>
     )
   );

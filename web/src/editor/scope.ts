@@ -1,5 +1,6 @@
 // The namespace that the editor works in: its templates, and how it resolves relative names.
 import { mapFields, withSecrets } from "../../../src/frameworks/services/definitions/input/names.ts";
+import { jobIdIn } from "../../../src/kernel/built-in/task-ids.ts";
 import { useIdentity } from "../api/identity.ts";
 import { useUiLocation } from "../navigation.ts";
 import type { Kind } from "./links.tsx";
@@ -22,13 +23,13 @@ export function useNamespaces(id: string | null): readonly string[] | undefined 
 
 export function qualify(kind: Kind, fields: Fields, namespaces: readonly string[]): Fields {
   const [namespace] = namespaces;
-  if (namespace === undefined) return fields;
+  if (namespace === undefined)
+    return kind === "jobs" ? mapFields(fields, ["id", "dependencies"], jobIdIn) : fields;
   const isComplete = (name: string, separator: string) =>
     namespaces.some((each) => name.startsWith(each + separator));
   const path = (name: string) =>
     name.startsWith("/") || isComplete(name, "/") ? name : `${namespace}/${name}`;
-  const job = (name: string) =>
-    isComplete(name, ".") ? name : path(name).split("/").filter(Boolean).join(".");
+  const job = (name: string) => (isComplete(name, ".") ? name : jobIdIn(path(name)));
   const qualified = withSecrets(fields, path) as Fields;
   const absolute = (name: string) => path(name).replace(/^\/?/, "/");
   return mapFields(qualified, ["id", "dependencies"], kind === "jobs" ? job : absolute);

@@ -18,9 +18,11 @@ interface LastFailureProps {
   /** The diagnosis that this failure explains; null if the workload has recovered. */
   readonly cause: { readonly label: string; readonly nextAttemptAt?: number | null } | null;
   readonly restarts: number | null;
+  /** Whether the logs open with the failed tasks alone, because most tasks of a job succeed. */
+  readonly startsWithFailed: boolean;
 }
 
-export function LastFailure({ task, cause, restarts }: LastFailureProps) {
+export function LastFailure({ task, cause, restarts, startsWithFailed }: LastFailureProps) {
   const { page } = useUiLocation();
   const { termination, state, endedAt, agentId, host } = task;
   const message = termination && extraMessage(termination);
@@ -28,7 +30,7 @@ export function LastFailure({ task, cause, restarts }: LastFailureProps) {
     <article className={cause === null ? "last-failure" : "last-failure ongoing"} aria-label="Last failure">
       <header>
         <h2>{cause?.label ?? "Last failure"}</h2>
-        <Link page={page} query={{ show: "logs" }}>
+        <Link page={page} query={{ show: "logs", ...(startsWithFailed && { failed: "true" }) }}>
           View all logs
         </Link>
       </header>

@@ -1,6 +1,7 @@
 // The output of all current and previous tasks of a service or job, in order of time.
 import { useQueries } from "@tanstack/react-query";
 import { memo, useDeferredValue, useLayoutEffect, useRef, useState } from "react";
+import { Link } from "../components/link.tsx";
 import { Loading } from "../components/status.tsx";
 import { formatCount, formatDateTime, formatNumber, formatState, formatTimestamp } from "../format.ts";
 import { useUiLocation } from "../navigation.ts";
@@ -23,11 +24,14 @@ interface Entry {
 
 /** Within this distance, the log counts as scrolled to its end. */
 const END_PIXELS = 24;
+/** The URL's parameters that narrow the tasks of a job. */
+const SELECTORS = ["run", "index", "failed"];
 
 /** @param id a job ID, or a service ID, which starts with a slash */
 export function MergedLogs({ id }: { readonly id: string }) {
   const { query } = useUiLocation();
-  const { data, error, until } = useWorkloadTasks(id);
+  const selection = Object.fromEntries(Object.entries(query).filter(([name]) => SELECTORS.includes(name)));
+  const { data, error, until } = useWorkloadTasks(id, selection);
   const [stream, setStream] = useState(STREAMS.find((name) => name === query.stream) ?? null);
   const [search, setSearch] = useState("");
   const [isFollowing, setIsFollowing] = useState(true);
@@ -73,6 +77,7 @@ export function MergedLogs({ id }: { readonly id: string }) {
           <time>Until {formatDateTime(until)}</time>
         )}
       </div>
+      <Selection {...selection} />
       <Unavailable tasks={tasks} errors={results.map((result) => result.error?.message)} />
       <Entries
         entries={entries.slice(-LINES_SHOWN_MAX)}
@@ -83,13 +88,29 @@ export function MergedLogs({ id }: { readonly id: string }) {
       />
       <p className="muted">
         The last {formatNumber(TAIL_LINES)} lines per stream of{" "}
-        {data.total > tasks.length && `the newest ${tasks.length} of `}
+        {data.total > tasks.length && `${id.startsWith("/") ? "the newest " : ""}${tasks.length} of `}
         {formatCount(data.total, "task")}
         {entries.length > LINES_SHOWN_MAX &&
           `, of which the newest ${formatNumber(LINES_SHOWN_MAX)} are shown`}
         . A task's page has all of its output.
       </p>
     </div>
+  );
+}
+
+function Selection({ run, index, failed }: Readonly<Record<string, string>>) {
+  const { page } = useUiLocation();
+  if ((run ?? failed) === undefined) return null;
+  const tasks =
+    index === undefined ? (failed === undefined ? "the tasks" : "the failed tasks") : `task ${index}`;
+  return (
+    <p className="muted">
+      Showing {tasks}
+      {run !== undefined && ` of run ${run}`}.{" "}
+      <Link page={page} query={{ show: "logs" }}>
+        Show all tasks
+      </Link>
+    </p>
   );
 }
 

@@ -25,9 +25,9 @@ interface WorkloadTasks {
 }
 
 /** @param id a job ID, or a service ID, which starts with a slash */
-export function useWorkloadTasks(id: string) {
+export function useWorkloadTasks(id: string, selection: Readonly<Record<string, string>> = {}) {
   const { at } = useUiLocation();
-  const { data, error } = useView<WorkloadTasks>(`workload-tasks/${encodeURIComponent(id)}`);
+  const { data, error } = useView<WorkloadTasks>(`workload-tasks/${encodeURIComponent(id)}`, selection);
   return { data, error, until: at === "" || data === null ? null : Math.floor(timeOf(at) ?? data.time) };
 }
 

@@ -46,6 +46,7 @@ export function DiagnosisNotices({ name }: { readonly name: string }) {
       {failed !== null && (
         <LastFailure
           task={failed}
+          startsWithFailed={kind === "job"}
           cause={explained ? { ...explained, label: displayLabel(explained.kind, explained.label) } : null}
           restarts={explained?.restarts ?? workload?.restarts ?? null}
         />

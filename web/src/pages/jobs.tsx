@@ -7,14 +7,7 @@ import { PropertyList } from "../components/property-list.tsx";
 import { ErrorMessage, Loading, StateLabel } from "../components/status.tsx";
 import { type Column, Table } from "../components/table.tsx";
 import { EditLink, NewLink } from "../editor/links.tsx";
-import {
-  formatDateTime,
-  formatDuration,
-  formatMemory,
-  formatNumber,
-  formatResource,
-  formatTimestamp,
-} from "../format.ts";
+import { formatDateTime, formatMemory, formatNumber, formatResource, formatTimestamp } from "../format.ts";
 import { WorkloadTabs } from "../logs/workload-tabs.tsx";
 import { useUiLocation } from "../navigation.ts";
 import { programItems } from "../services/definition.tsx";
@@ -22,9 +15,11 @@ import { DefinitionDetails } from "../services/definition-details.tsx";
 import { useDefinition } from "../services/definition-fields.ts";
 import { UsageChart } from "../usage/chart.tsx";
 import { DiagnosisNotices } from "./diagnosis.tsx";
+import { type Run, RunTable, SelectedRun } from "./job-runs.tsx";
 
 interface JobRow {
   readonly id: string;
+  readonly name: string;
   readonly description: string;
   readonly state: string;
   readonly runs: string;
@@ -42,7 +37,7 @@ const JOB_COLUMNS: readonly Column<JobRow>[] = [
     field: "id",
     title: "Job",
     width: 1.4,
-    render: ({ id }) => <Link page={`jobs/${encodeURIComponent(id)}`}>{id}</Link>,
+    render: ({ id, name }) => <Link page={`jobs/${encodeURIComponent(id)}`}>{name}</Link>,
   },
   { field: "state", title: "State", render: ({ state }) => <StateLabel name={state} /> },
   {
@@ -104,19 +99,7 @@ export function JobsPage() {
 }
 
 interface Job extends JobRow {
-  readonly frameworkId: string | null;
   readonly history: readonly Run[];
-}
-
-interface Run {
-  readonly id: string;
-  readonly state: string;
-  readonly cause: string;
-  readonly startedAt: number;
-  readonly endedAt: number | null;
-  readonly message: string | null;
-  readonly wanted: number;
-  readonly tasks: readonly { readonly id: string; readonly state: string; readonly host: string }[];
 }
 
 export function JobPage({ id }: { readonly id: string }) {
@@ -125,17 +108,18 @@ export function JobPage({ id }: { readonly id: string }) {
   const details = useDefinition(id).data;
   const nextRunAt = details?.nextRunAt ?? null;
   if (data === null) return <Loading error={error} />;
-  const { state, description, runs, when, cpus, mem, succeeded, failed, history, frameworkId } = data;
+  const { name, state, description, runs, when, cpus, mem, succeeded, failed, history } = data;
   const activeRuns = history.filter(({ endedAt }) => endedAt === null).map((run) => run.id);
   return (
     <section>
       <header className="page-header">
-        <h1>{id}</h1>
+        <h1>{name}</h1>
         <StateLabel name={state} />
         {at === "" && <JobActions id={id} activeRuns={activeRuns} />}
       </header>
       <ErrorMessage error={error} />
       <WorkloadTabs id={id}>
+        <SelectedRun jobId={id} history={history} />
         <DiagnosisNotices name={id} />
         <div className="cards">
           <article>
@@ -156,58 +140,10 @@ export function JobPage({ id }: { readonly id: string }) {
         <h2 className="section-title">Runs</h2>
         <div className="scroll">
           {history.length === 0 && <p className="empty">This job has no runs.</p>}
-          {history.length > 0 && <RunTable history={history} frameworkId={frameworkId} />}
+          {history.length > 0 && <RunTable history={history} />}
         </div>
         <UsageChart scope={{ job: id }} />
       </WorkloadTabs>
     </section>
-  );
-}
-
-const TRIGGER_LABELS: Readonly<Record<string, string>> = {
-  request: "manual",
-  schedule: "schedule",
-  dependencies: "dependencies succeeded",
-};
-
-function RunTable({ history, frameworkId }: Pick<Job, "history" | "frameworkId">) {
-  return (
-    <table>
-      <thead>
-        <tr>
-          <th>Started</th>
-          <th>State</th>
-          <th className="optional">Duration</th>
-          <th className="optional">Trigger</th>
-          <th>Tasks</th>
-        </tr>
-      </thead>
-      <tbody>
-        {history.map(({ id, state, startedAt, endedAt, cause, tasks, message }) => (
-          <tr key={id}>
-            <td>
-              <time title={formatDateTime(startedAt)}>{formatTimestamp(startedAt)}</time>
-            </td>
-            <td>
-              <StateLabel name={state} />
-              {message !== null && <span className="muted"> {message}</span>}
-            </td>
-            <td className="optional">{endedAt === null ? "" : formatDuration(endedAt - startedAt)}</td>
-            <td className="optional">{TRIGGER_LABELS[cause] ?? cause}</td>
-            <td>
-              {tasks.map((task) => (
-                <Link
-                  key={task.id}
-                  className="chip"
-                  page={`tasks/${encodeURIComponent(frameworkId ?? "")}/${encodeURIComponent(task.id)}`}
-                >
-                  {task.host}
-                </Link>
-              ))}
-            </td>
-          </tr>
-        ))}
-      </tbody>
-    </table>
   );
 }

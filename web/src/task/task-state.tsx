@@ -1,4 +1,6 @@
 // A task's name, and its state with its health or the reason for its termination.
+
+import { jobName } from "../../../src/kernel/built-in/task-ids.ts";
 import { StateLabel } from "../components/status.tsx";
 
 export interface Termination {
@@ -48,5 +50,6 @@ export function taskName({
   title = id,
   owner,
 }: Pick<TaskOutcome, "owner"> & { readonly id: string; readonly title?: string }): string {
-  return owner === null || title !== id ? title : `${owner.replace(/^\//, "")} ${shortTaskId(id)}`;
+  if (owner === null || title !== id) return title;
+  return `${owner.startsWith("/") ? owner.slice(1) : jobName(owner)} ${shortTaskId(id)}`;
 }

@@ -1,6 +1,7 @@
 // `tepui orphans`: lists what a restore has kept although the backup lacks its definition.
 import { Command } from "commander";
 import type { Orphan, OrphansView } from "../../../frameworks/diagnosis/orphans.ts";
+import { jobName } from "../../../kernel/built-in/task-ids.ts";
 import { clusterTarget, queryLeader } from "../../client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
 import { withSettings } from "../../flags/settings.ts";
@@ -53,7 +54,7 @@ async function orphanedLayers({ containers }: OrphansView, flags: OperatorFlags)
 function describe({ type, id, state, kind, owner, hostname, adopt, remove }: Orphan): readonly string[] {
   const cause = state === "orphan" ? "is not in the backup" : "was changed after the backup";
   return [
-    `${type} ${id}${hostname === "" ? "" : ` on ${hostname}`}: ${kind} ${owner} ${cause}`,
+    `${type} ${id}${hostname === "" ? "" : ` on ${hostname}`}: ${kind} ${kind === "job" ? jobName(owner) : owner} ${cause}`,
     ...(adopt === null ? [] : [`  to adopt it:  ${adopt}`]),
     `  to remove it: ${remove}`,
   ];

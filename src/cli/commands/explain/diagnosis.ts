@@ -2,7 +2,7 @@
 import { causeLine, type DiagnosisReport, reportLines } from "../../../frameworks/diagnosis/format.ts";
 import { queryLeader } from "../../client/masters.ts";
 import { fetchFileSize, readRange } from "../../client/sandbox-file.ts";
-import { fetchTasks } from "../../client/tasks.ts";
+import { type ClusterTask, fetchTasks } from "../../client/tasks.ts";
 
 const STDERR_BYTES_MAX = 2_048;
 const STDERR_LINES_MAX = 5;
@@ -47,7 +47,10 @@ export async function linesWithStderr(
 
 async function fetchStderrTail(taskId: string, masters: readonly string[]): Promise<readonly string[]> {
   const tasks = await fetchTasks({ masters, deadlineMs: performance.now() });
-  const task = tasks.find(({ id }) => id === taskId);
+  return await readStderrTail(tasks.find(({ id }) => id === taskId));
+}
+
+export async function readStderrTail(task: ClusterTask | undefined): Promise<readonly string[]> {
   if (task === undefined || task.agent.address === null)
     throw new Error("the task or its agent no longer exists");
   const sandbox = { agent: task.agent.address, path: task.sandbox };

@@ -8,6 +8,7 @@ import { parseChronosJob } from "../../../frameworks/jobs/definitions/chronos.ts
 import { parseJob } from "../../../frameworks/jobs/definitions/parse.ts";
 import type { JobDefinition, Schedule } from "../../../frameworks/jobs/definitions/types.ts";
 import type { Namespaces } from "../../../frameworks/shared/definitions/namespaces.ts";
+import { jobName } from "../../../kernel/built-in/task-ids.ts";
 import { fetchJobs, type JobView, sortByDependencies } from "../../client/jobs.ts";
 import { type NamespacesInfo, parseNamespaces } from "../../client/namespace-info.ts";
 import { createServicesClient, formatValidationError, type ServicesClient } from "../../client/services.ts";
@@ -79,11 +80,14 @@ async function applyJobs(desired: readonly DesiredJob[], flags: ApplyFlags): Pro
     }
   }
   if (flags.json === true) return printJson(preview);
-  const lines = flags.dryRun === true ? previewLines(preview) : resultLines(changes);
+  const lines =
+    flags.dryRun === true
+      ? previewLines({ ...preview, changes: changes.map((each) => ({ ...each, id: jobName(each.id) })) })
+      : resultLines(changes);
   const nextRuns = jobs
     .filter(({ definition }) => changed.has(definition.id))
     .flatMap(({ definition: { id, schedules } }) =>
-      nextRunLines(schedules, Date.now()).map((line) => `${id}: ${line}`),
+      nextRunLines(schedules, Date.now()).map((line) => `${jobName(id)}: ${line}`),
     );
   print([...lines, ...nextRuns]);
 }
@@ -92,7 +96,7 @@ async function applyJobs(desired: readonly DesiredJob[], flags: ApplyFlags): Pro
 function admitted(job: DesiredJob, namespaces: Namespaces): DesiredJob {
   const definition = admitJob(job.definition, namespaces);
   if (!definition.ok)
-    throw new Error(`${job.definition.id}: ${formatValidationError(definition.error.body)}`);
+    throw new Error(`${jobName(job.definition.id)}: ${formatValidationError(definition.error.body)}`);
   return { ...job, definition: definition.value };
 }
 
@@ -146,7 +150,7 @@ export function summarizeJob({ dependencies, run, schedules }: JobDefinition): s
   const times = schedules.map(
     ({ cron, cronText = cron, interval, timezone }) => interval ?? `${cronText} (${timezone})`,
   );
-  const parents = dependencies.map(({ id }) => id);
+  const parents = dependencies.map(({ id }) => jobName(id));
   const triggers = [
     ...(times.length === 0 ? [] : [`on schedule ${times.join(", ")}`]),
     ...(parents.length === 0 ? [] : [`after ${parents.join(", ")}`]),
@@ -166,5 +170,5 @@ function definitionFields(job: object): Fields {
 
 function resultLines(changes: readonly SpecChange[]): readonly string[] {
   if (changes.length === 0) return ["no changes"];
-  return changes.map(({ id, kind }) => `${id} ${kind === "new" ? "created" : "updated"}`);
+  return changes.map(({ id, kind }) => `${jobName(id)} ${kind === "new" ? "created" : "updated"}`);
 }

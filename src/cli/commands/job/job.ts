@@ -6,11 +6,13 @@ import { addApply } from "./apply.ts";
 import { addListAndShow } from "./list-show.ts";
 import { addLogs } from "./logs.ts";
 import { addRun } from "./run.ts";
+import { addStartAndRetry } from "./start-retry.ts";
 import { addStopAndRemove } from "./stop-remove.ts";
 
 export function jobCommand(): Command {
   const command = new Command("job").description("run batch jobs once, on a schedule or after other jobs");
   addRun(command);
+  addStartAndRetry(command);
   addApply(command);
   addListAndShow(command);
   addLogs(command);

@@ -2,13 +2,18 @@
 
 import type { Command } from "commander";
 import { pathOfJob } from "../../../contract/auth/service-rules.ts";
+import { jobName } from "../../../kernel/built-in/task-ids.ts";
 import {
   fetchJob,
   fetchJobs,
   formatTimestamp,
   type JobView,
+  type ListedRun,
+  type RunSummary,
   type RunView,
+  runsOf,
   type ScheduleView,
+  selectRun,
 } from "../../client/jobs.ts";
 import { createServicesClient } from "../../client/services.ts";
 import { jsonSetting, type ServiceFlags, serviceSettings } from "../../flags/client-settings.ts";
@@ -19,7 +24,16 @@ import { type Line, print, printJson } from "../../output/terminal.ts";
 import { watchSetting, withWatch } from "../../output/watch.ts";
 import { fetchCausesLine } from "../explain/diagnosis.ts";
 import { configLines } from "../service/config-summary.ts";
+import { failureLines } from "./failures.ts";
 import { nextRunLinesOfResponse } from "./next-runs.ts";
+
+const STATE_NAMES = {
+  INITIAL: "waiting",
+  STARTING: "starting",
+  ACTIVE: "running",
+  SUCCESS: "succeeded",
+  FAILED: "failed",
+} as const;
 
 const settings = [watchSetting, ...serviceSettings, jsonSetting];
 
@@ -35,10 +49,12 @@ export function addListAndShow(parent: Command): void {
   withSettings(
     parent
       .command("show")
-      .description("show a job's command, schedules and latest runs")
+      .description(
+        "show a job's schedules, its runs with their task counts, and the failed tasks of its latest run",
+      )
       .argument("<name>", "job name")
       .action(withWatch(show)),
-    settings,
+    [{ flags: "--run <id>", description: "show the failed tasks of this run instead" }, ...settings],
   );
   withSettings(
     parent
@@ -51,7 +67,7 @@ export function addListAndShow(parent: Command): void {
 }
 
 async function list(filter: string | undefined, flags: ServiceFlags): Promise<void> {
-  const jobs = await fetchJobs(await createServicesClient(flags));
+  const jobs = await fetchJobs(await createServicesClient(flags), flags.json);
   // Chronos job names may contain uppercase letters.
   const term = filter?.toLowerCase() ?? "";
   const matching = jobs.filter(
@@ -67,7 +83,7 @@ async function list(filter: string | undefined, flags: ServiceFlags): Promise<vo
 
 function jobsTable(jobs: readonly JobView[]): readonly Line[] {
   const rows = jobs.map((job) => [
-    job.id,
+    jobName(job.id),
     String(job.activeRuns?.length ?? 0),
     String(job.history?.successCount ?? 0),
     String(job.history?.failureCount ?? 0),
@@ -78,7 +94,7 @@ function jobsTable(jobs: readonly JobView[]): readonly Line[] {
 }
 
 function formatNextRun({ dependencies = [], schedules }: JobView): string {
-  if (dependencies.length > 0) return `after ${dependencies.map(({ id }) => id).join(", ")}`;
+  if (dependencies.length > 0) return `after ${dependencies.map(({ id }) => jobName(id)).join(", ")}`;
   const [next] = schedules.flatMap(({ nextRunAt }) => nextRunAt ?? []).sort();
   return formatTimestamp(next);
 }
@@ -87,8 +103,9 @@ function formatCommand({ run: { cmd, args = [], docker, ucr } }: JobView): strin
   return truncateCell(cmd ?? (args.length > 0 ? args.join(" ") : (docker?.image ?? ucr?.image.id ?? "")));
 }
 
-async function show(name: string, flags: ServiceFlags): Promise<void> {
-  const job = await fetchJob(await createServicesClient(flags), name);
+async function show(name: string, flags: ServiceFlags & { readonly run?: string }): Promise<void> {
+  const client = await createServicesClient(flags);
+  const job = await fetchJob(client, name, flags.json);
   if (flags.json === true) return printJson(job);
   const schedules = job.schedules.map((schedule) => [
     schedule.id,
@@ -96,7 +113,8 @@ async function show(name: string, flags: ServiceFlags): Promise<void> {
     schedule.timezone,
     schedule.enabled ? formatTimestamp(schedule.nextRunAt) || "never" : "disabled",
   ]);
-  const isWaiting = job.activeRuns?.some(({ status }) => status === "INITIAL") === true;
+  const run = flags.run === undefined ? runsOf(job)[0] : selectRun(job, flags.run);
+  const isWaiting = job.activeRuns?.some(({ status, counts }) => status === "INITIAL" || counts?.waiting);
   const reason = isWaiting ? await fetchCausesLine(flags.master, "job", job.id) : undefined;
   print([
     ...jobsTable([job]),
@@ -107,6 +125,7 @@ async function show(name: string, flags: ServiceFlags): Promise<void> {
     ...nextRunLinesOfResponse(job.schedules, Date.now()),
     ...configLines(job.run.configs),
     ...runsTable(job),
+    ...(run?.failures === undefined ? [] : await failureLines(client, name, run, flags.master)),
   ]);
 }
 
@@ -115,49 +134,48 @@ function formatSchedule({ cron, dayMatch, interval }: ScheduleView): string {
 }
 
 async function listRuns(name: string, flags: ServiceFlags): Promise<void> {
-  const job = await fetchJob(await createServicesClient(flags), name);
+  const job = await fetchJob(await createServicesClient(flags), name, flags.json);
   const { activeRuns = [], history } = job;
   if (flags.json === true) return printJson({ activeRuns, history });
   const [, ...lines] = runsTable(job);
-  print(lines.length === 0 ? `${name} has not run yet; start it with tepui job run --name ${name}` : lines);
-}
-
-function runsTable({ activeRuns = [], history }: JobView): readonly Line[] {
-  const succeeded = (history?.successfulFinishedRuns ?? []).map((run) => ({ ...run, state: "succeeded" }));
-  const failed = (history?.failedFinishedRuns ?? []).map((run) => ({ ...run, state: "failed" }));
-  const finished = [...succeeded, ...failed].map((run) => [
-    run.id,
-    run.state,
-    formatTimestamp(run.createdAt),
-    formatTimestamp(run.finishedAt),
-    formatNotes(run),
-  ]);
-  const rows = [...activeRuns.map(activeRow), ...finished].sort(([, , a = ""], [, , b = ""]) =>
-    a < b ? 1 : -1,
+  print(
+    lines.length === 0
+      ? `${jobName(name)} has not run yet; start it with tepui job start ${jobName(name)}`
+      : lines,
   );
-  return rows.length === 0 ? [] : ["", ...table(["RUN", "STATE", "CREATED (UTC)", "FINISHED", ""], rows)];
 }
 
-function activeRow(run: RunView): readonly string[] {
-  return [run.id, formatRunState(run), formatTimestamp(run.createdAt), "", formatNotes(run)];
+function runsTable(job: JobView): readonly Line[] {
+  const rows = runsOf(job).map(runRow);
+  const counts = ["WAITING", "RUNNING", "SUCCEEDED", "FAILED"];
+  return rows.length === 0
+    ? []
+    : ["", ...table(["RUN", "STATE", ...counts, "CREATED (UTC)", "FINISHED", ""], rows)];
 }
 
-function formatNotes({ message, preemptions = 0 }: Pick<RunView, "message" | "preemptions">): string {
+function runRow(run: ListedRun): readonly string[] {
+  const { id, status, counts, createdAt, finishedAt } = run;
+  return [
+    id,
+    STATE_NAMES[status],
+    ...[counts?.waiting, counts?.running, counts?.succeeded, counts?.failed].map(
+      (count) => `${count ?? "-"}`,
+    ),
+    formatTimestamp(createdAt),
+    formatTimestamp(finishedAt),
+    formatNotes(run),
+  ];
+}
+
+function formatNotes({ message, preemptions = 0 }: RunSummary): string {
   const preempted =
     preemptions === 0 ? [] : [`${preemptions} ${preemptions === 1 ? "preemption" : "preemptions"}`];
   return [...(message === undefined ? [] : [message]), ...preempted].join("; ");
 }
 
-export function formatRunState({ status, tasks }: Pick<RunView, "status" | "tasks">): string {
-  const labels = {
-    INITIAL: "waiting",
-    STARTING: "starting",
-    ACTIVE: "running",
-    SUCCESS: "succeeded",
-    FAILED: "failed",
-  };
-  const finishedCount = tasks.filter((task) => task.status === "TASK_FINISHED").length;
-  return tasks.length > 1 && status === "ACTIVE"
-    ? `running, ${finishedCount} tasks finished`
-    : labels[status];
+export function formatRunState({ status, counts }: RunView): string {
+  const entries = Object.entries<number>({ ...counts }).filter(([, count]) => count > 0);
+  const total = entries.reduce((sum, [, count]) => sum + count, 0);
+  if (status !== "ACTIVE" || total <= 1) return STATE_NAMES[status];
+  return entries.map(([name, count]) => `${count} ${name}`).join(", ");
 }

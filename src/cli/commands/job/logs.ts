@@ -1,16 +1,33 @@
 // `tepui job logs`: prints the output of the tasks of an active or finished run.
-import type { Command } from "commander";
+import { type Command, InvalidArgumentError } from "commander";
 import { parseTaskId } from "../../../frameworks/jobs/core/step.ts";
-import { fetchJob, JOBS_FRAMEWORK } from "../../client/jobs.ts";
+import { jobName } from "../../../kernel/built-in/task-ids.ts";
+import {
+  fetchJob,
+  JOBS_FRAMEWORK,
+  type JobView,
+  jobPath,
+  type RunView,
+  requireRunFeature,
+  runsOf,
+} from "../../client/jobs.ts";
+import { clusterTarget } from "../../client/masters.ts";
 import { createServicesClient } from "../../client/services.ts";
-import type { ClusterTask } from "../../client/tasks.ts";
+import { type ClusterTask, locateTasks } from "../../client/tasks.ts";
 import { serviceSettings } from "../../flags/client-settings.ts";
 import { timeSettings } from "../../flags/log-flags.ts";
 import { withSettings } from "../../flags/settings.ts";
 import { copyLogs, type LogsFlags, tailSetting } from "../service/logs.ts";
+import { undefinedIfNotFound } from "../service/progress.ts";
+
+const MASTER_TIMEOUT_SECONDS = 10;
+
+type Range = readonly [first: number, last: number];
 
 interface RunLogsFlags extends LogsFlags {
   readonly run?: string;
+  readonly failed?: boolean;
+  readonly task?: readonly Range[];
 }
 
 export function addLogs(parent: Command): void {
@@ -22,6 +39,12 @@ export function addLogs(parent: Command): void {
       .action(logs),
     [
       { flags: "--run <id>", description: "print this run instead (see tepui job runs)" },
+      { flags: "--failed", description: "print only the tasks that have failed" },
+      {
+        flags: "--task <indices>",
+        description: "print only these tasks, such as 3,17,20-25",
+        parse: parseIndices,
+      },
       { flags: "-f, --follow", description: "keep printing new output until Ctrl-C" },
       tailSetting,
       ...timeSettings,
@@ -31,11 +54,71 @@ export function addLogs(parent: Command): void {
   );
 }
 
-async function logs(name: string, flags: RunLogsFlags): Promise<void> {
-  const { run } = flags;
-  await fetchJob(await createServicesClient(flags), name);
-  const notFoundMessage = `no tasks found for ${flags.previous === true ? "the previous run of " : ""}${run ?? name}; see tepui job runs ${name}`;
-  await copyLogs((tasks) => tasksOfRun(name, run, tasks, flags.previous), notFoundMessage, flags);
+function parseIndices(text: string): readonly Range[] {
+  return text.split(",").map((part) => {
+    const [, first, last = first] = /^\s*(\d+)(?:\s*-\s*(\d+))?\s*$/.exec(part) ?? [];
+    if (first === undefined)
+      throw new InvalidArgumentError("It must be a list of indices, such as 3,17,20-25.");
+    return [Number(first), Number(last)];
+  });
+}
+
+async function logs(jobId: string, flags: RunLogsFlags): Promise<void> {
+  const client = await createServicesClient(flags);
+  const runId = selectedRunId(await fetchJob(client, jobId), flags);
+  if (flags.failed === true) await requireRunFeature(client, jobId, "--failed");
+  const run =
+    runId === undefined
+      ? undefined
+      : await undefinedIfNotFound(client.get<RunView>(jobPath(jobId, `/runs/${runId}`)));
+  const failed = run?.failedIndices === undefined ? [] : parseIndices(run.failedIndices);
+  const isSelected = ({ id }: ClusterTask): boolean => {
+    const index = parseTaskId(id)?.index ?? 0;
+    const isIn = (ranges: readonly Range[]) =>
+      ranges.some(([first, last]) => first <= index && index <= last);
+    return (flags.task === undefined || isIn(flags.task)) && (flags.failed !== true || isIn(failed));
+  };
+  // The masters retain fewer finished tasks than a run can have.
+  const recorded = run === undefined ? [] : await locateRunTasks(jobId, run, flags.master);
+  const followsLatest = flags.follow === true && (flags.run ?? flags.failed ?? flags.previous) === undefined;
+  const select = (tasks: readonly ClusterTask[]) => {
+    const all = [...new Map([...recorded, ...tasks].map((task) => [task.id, task])).values()];
+    const isKnown = run !== undefined && !followsLatest;
+    const ofRun = isKnown
+      ? tasksOfRun(jobId, run.id, all)
+      : tasksOfRun(jobId, flags.run, all, flags.previous);
+    return ofRun.filter(isSelected);
+  };
+  const name = jobName(jobId);
+  const subject = `${flags.previous === true ? "the previous run of " : ""}${flags.run ?? name}`;
+  const which = flags.failed === true ? "failed tasks" : "tasks";
+  await copyLogs(select, `no ${which} found for ${subject}; see tepui job runs ${name}`, flags);
+}
+
+/** Skips the runs that have launched nothing. */
+function selectedRunId(job: JobView, { run, previous }: RunLogsFlags): string | undefined {
+  if (run !== undefined && previous !== true) return run;
+  const launched = runsOf(job).filter(({ id, status }) => id === run || status !== "INITIAL");
+  const at = run === undefined ? 0 : launched.findIndex(({ id }) => id === run);
+  return at < 0 ? undefined : launched[previous === true ? at + 1 : at]?.id;
+}
+
+/** The latest attempts of the run's tasks. Empty for the run of an older services process. */
+export async function locateRunTasks(
+  jobId: string,
+  { frameworkId, tasks }: RunView,
+  masters: readonly string[],
+): Promise<readonly ClusterTask[]> {
+  if (frameworkId === undefined || tasks.length === 0) return [];
+  const framework = { id: frameworkId, name: JOBS_FRAMEWORK };
+  const recorded = tasks.map(({ id, status: state, agentId = "" }) => ({
+    id,
+    name: jobId,
+    framework,
+    state,
+    agentId,
+  }));
+  return await locateTasks(clusterTarget({ master: masters, timeout: MASTER_TIMEOUT_SECONDS }), recorded);
 }
 
 /**

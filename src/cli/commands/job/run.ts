@@ -1,14 +1,11 @@
 // `tepui job run`: defines a job from flags or selects an existing one, starts a run and follows it until it finishes.
 
-import { setTimeout as sleep } from "node:timers/promises";
 import { type Command, InvalidArgumentError } from "commander";
 import type { RunSpec } from "../../../frameworks/jobs/definitions/types.ts";
 import { fromCrontab } from "../../../frameworks/jobs/schedule/cron.ts";
-import { EXIT } from "../../../host/exit-codes.ts";
-import { taskEndOf } from "../../../kernel/declarations/launch-failure.ts";
-import { type JobView, jobPath, type RunView, waitForRun } from "../../client/jobs.ts";
-import { createServicesClient, type ServicesClient } from "../../client/services.ts";
-import { jsonSetting, type ServiceFlags, serviceSettings } from "../../flags/client-settings.ts";
+import { jobName } from "../../../kernel/built-in/task-ids.ts";
+import { type JobView, jobPath } from "../../client/jobs.ts";
+import { createServicesClient } from "../../client/services.ts";
 import { containerSettings, validateContainerFlags } from "../../flags/container-flags.ts";
 import { parseSeconds } from "../../flags/health-flags.ts";
 import { withPositionalName } from "../../flags/namespace-scope.ts";
@@ -16,6 +13,7 @@ import { parseNetwork } from "../../flags/port-flags.ts";
 import { prioritySetting } from "../../flags/priority-flags.ts";
 import { toOption } from "../../flags/setting-values.ts";
 import { positiveNumber, type Setting, wholeNumber, withSettings } from "../../flags/settings.ts";
+import { megabytes } from "../../flags/sizes.ts";
 import {
   toDockerSpec,
   toMounts,
@@ -23,19 +21,15 @@ import {
   toWorkloadFields,
   type WorkloadFlags,
 } from "../../flags/workload-flags.ts";
-import { print, printJson, printNotice } from "../../output/terminal.ts";
-import { fetchCausesLine } from "../explain/diagnosis.ts";
+import { print, printJson } from "../../output/terminal.ts";
 import type { Fields } from "../service/definition-files.ts";
-import { copyLogs } from "../service/logs.ts";
 import { undefinedIfNotFound } from "../service/progress.ts";
 import { defineJob } from "./apply.ts";
-import { formatRunState } from "./list-show.ts";
-import { tasksOfRun } from "./logs.ts";
+import { type FollowFlags, followSettings } from "./follow.ts";
 import { nextRunLinesOfResponse } from "./next-runs.ts";
+import { environmentOf, startRun } from "./start-retry.ts";
 
 const COUNT_MAX = 1_000_000;
-/** Interval between queries for why a run is waiting. Each costs the leader as much as one allocation cycle. */
-const REASON_POLL_MS = 2_000;
 
 const definitionSettings: readonly Setting[] = [
   {
@@ -52,7 +46,12 @@ const definitionSettings: readonly Setting[] = [
   },
   { flags: "--image <image>", description: "Docker image name, or the path of an OCI archive on the agent" },
   { flags: "--cpus <n>", description: "CPUs per task", default: 0.1, parse: positiveNumber },
-  { flags: "--mem <mb>", description: "memory per task, in MB", default: 128, parse: positiveNumber },
+  {
+    flags: "--mem <size>",
+    description: "memory per task, in MB or as in 4G",
+    default: 128,
+    parse: megabytes,
+  },
   {
     flags: "--retries <n>",
     description: "how many times to retry a task that fails or is lost with its agent",
@@ -95,12 +94,10 @@ const definitionSettings: readonly Setting[] = [
 const settings: readonly Setting[] = [
   { flags: "--name <name>", description: "job name; without a command or image, runs the existing job" },
   ...definitionSettings,
-  { flags: "-d, --detach", description: "do not wait for the run to finish" },
-  ...serviceSettings,
-  jsonSetting,
+  ...followSettings,
 ];
 
-interface RunFlags extends ServiceFlags, WorkloadFlags {
+interface RunFlags extends FollowFlags, WorkloadFlags {
   readonly name?: string;
   readonly instances: number;
   readonly parallel?: number;
@@ -112,7 +109,6 @@ interface RunFlags extends ServiceFlags, WorkloadFlags {
   readonly cron?: string;
   readonly timezone: string;
   readonly after?: readonly string[];
-  readonly detach?: boolean;
 }
 
 export function addRun(parent: Command): void {
@@ -138,22 +134,29 @@ async function run(args: readonly string[], flags: RunFlags, command: Command): 
   const exists = existing !== undefined;
   const hasDefinition = args.length > 0 || image !== undefined;
   if (!hasDefinition && !exists)
-    return command.error(`error: job ${name} does not exist; pass a command or --image to create it`);
+    return command.error(
+      `error: job ${jobName(name)} does not exist; pass a command or --image to create it`,
+    );
   const strayFlag = hasDefinition ? undefined : findDefinitionFlag(command);
   if (strayFlag !== undefined)
     return command.error(`error: ${strayFlag} redefines the job, so its command or --image is also required`);
   const job = hasDefinition
     ? await defineJob(client, toJobDefinition(name, args, flags, existing), exists)
     : undefined;
-  if (job === undefined || (cron ?? after) === undefined) return await startAndFollow(client, name, flags);
+  if (job === undefined) return await startRun(client, name, { env: environmentOf(flags) }, flags);
+  if ((cron ?? after) === undefined) return await startRun(client, name, {}, flags);
   if (flags.json === true) return printJson(job);
-  print([`${name} ${exists ? "updated" : "created"}`, ...nextRunLinesOfResponse(job.schedules, Date.now())]);
+  print([
+    `${jobName(name)} ${exists ? "updated" : "created"}`,
+    ...nextRunLinesOfResponse(job.schedules, Date.now()),
+  ]);
 }
 
-/** The first flag on the command line that describes a job. Such flags need a command or an image. */
+/** The first flag on the command line that describes a job. Such flags need a command or an image. `--env` may describe one run. */
 function findDefinitionFlag(command: Command): string | undefined {
   return definitionSettings
     .map(toOption)
+    .filter(({ long }) => long !== "--env")
     .find((option) => command.getOptionValueSource(option.attributeName()) === "cli")?.long;
 }
 
@@ -161,65 +164,6 @@ function cronFields(text: string): { readonly cron: string } {
   const fields = fromCrontab(text);
   if (!fields.ok) throw new InvalidArgumentError(fields.error);
   return fields.value;
-}
-
-async function startAndFollow(client: ServicesClient, name: string, flags: RunFlags): Promise<void> {
-  const started = await client.send<RunView>("POST", jobPath(name, "/runs"));
-  if (flags.detach === true) {
-    if (flags.json === true) printJson(started);
-    else print(started.id);
-    return;
-  }
-  const onInterrupt = (): void => {
-    printNotice(`run ${started.id} continues in the background; stop it with tepui job stop ${name}`);
-    process.exit(EXIT.interrupted);
-  };
-  process.once("SIGINT", onInterrupt);
-  let [lastPrinted, isFinished] = ["", false];
-  const output = copyLogs((tasks) => tasksOfRun(name, started.id, tasks), "", {
-    master: flags.master,
-    follow: () => !isFinished,
-  }).catch((error: Error) => error);
-  let status = started.status;
-  void reportWaitingReason(name, flags.master, () => (isFinished ? "SUCCESS" : status));
-  const finished = await waitForRun(client, name, started.id, (run) => {
-    const state = formatRunState(run);
-    if (state !== lastPrinted) printNotice(`${name}: ${state}`);
-    lastPrinted = state;
-    status = run.status;
-  });
-  isFinished = true;
-  const outputError = await output;
-  process.removeListener("SIGINT", onInterrupt);
-  if (outputError instanceof Error && finished.tasks.length > 0)
-    printNotice(`cannot read the run's output: ${outputError.message}`);
-  if (flags.json === true) printJson(finished);
-  if (finished.status === "SUCCESS") return;
-  throw new Error(finished.message ?? "the run failed");
-}
-
-/** Prints why the run is waiting after a short delay, and again whenever the reason changes. */
-async function reportWaitingReason(
-  name: string,
-  masters: readonly string[],
-  status: () => RunView["status"],
-): Promise<void> {
-  const isWaiting = () => status() === "INITIAL";
-  for (let lastPrinted = ""; ; ) {
-    await sleep(REASON_POLL_MS, undefined, { ref: false });
-    if (!isWaiting() && status() !== "STARTING") return;
-    // A run whose launch was refused at a limit of its namespace stays STARTING.
-    const reason = await fetchCausesLine(
-      masters,
-      "job",
-      name,
-      (each) =>
-        isWaiting() || (each.kind === "launch-failure" && taskEndOf(each).cause === "namespace-limit"),
-    );
-    if (reason === undefined || reason === lastPrinted) continue;
-    printNotice(`waiting: ${reason}`);
-    lastPrinted = reason;
-  }
 }
 
 /** @param existing the current job with this name, if any */

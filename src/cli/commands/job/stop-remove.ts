@@ -1,5 +1,6 @@
 // `tepui job stop` and `rm`.
 import type { Command } from "commander";
+import { jobName } from "../../../kernel/built-in/task-ids.ts";
 import { fetchJob, type JobView, jobPath, sortByDependencies, waitForRun } from "../../client/jobs.ts";
 import { createServicesClient, NotFoundError } from "../../client/services.ts";
 import { type ServiceFlags, serviceSettings } from "../../flags/client-settings.ts";
@@ -43,7 +44,8 @@ async function stop(name: string, flags: StopFlags): Promise<void> {
   }
 }
 
-function selectRuns({ id: name, activeRuns = [] }: JobView, only: string | undefined): readonly string[] {
+function selectRuns({ id: jobId, activeRuns = [] }: JobView, only: string | undefined): readonly string[] {
+  const name = jobName(jobId);
   const ids = activeRuns.map(({ id }) => id);
   if (only !== undefined && !ids.includes(only))
     throw new NotFoundError(`job ${name} has no active run ${only}; see tepui job runs ${name}`);
@@ -56,11 +58,11 @@ async function removeAll(names: readonly string[], flags: RemoveFlags): Promise<
   const jobs = await Promise.all(names.map((name) => fetchJob(client, name)));
   for (const { id, activeRuns = [] } of jobs) {
     if (activeRuns.length > 0 && flags.force !== true)
-      throw new Error(`job ${id} has an active run; use --force to stop it`);
+      throw new Error(`job ${jobName(id)} has an active run; use --force to stop it`);
   }
   // Delete dependents first: a job cannot be deleted while another depends on it.
   for (const name of sortByDependencies(jobs).reverse()) {
     await client.send("DELETE", jobPath(name, `?stopCurrentJobRuns=${flags.force === true}`));
-    print(`${name} deleted`);
+    print(`${jobName(name)} deleted`);
   }
 }

@@ -100,7 +100,9 @@ async function follow(
     if (isDone(cluster)) return cluster;
     const { phase, reason } = cluster.status;
     if (performance.now() > deadline)
-      throw new Error(`Kubernetes ${name} is still ${phase} after ${timeout} s: ${reason}`);
+      throw new Error(
+        `Kubernetes ${name} is still ${phase} after ${timeout} s, and the change continues: ${reason}`,
+      );
     if (reason !== null && reason !== printed && json !== true) printNotice(`${name}: ${reason}`);
     printed = reason;
   }

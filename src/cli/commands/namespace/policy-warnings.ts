@@ -5,6 +5,7 @@ import { confinedRunSpec } from "../../../frameworks/jobs/definitions/namespaces
 import { parseJob } from "../../../frameworks/jobs/definitions/parse.ts";
 import { checkSpecPolicy } from "../../../frameworks/services/placement/policy.ts";
 import type { Namespaces } from "../../../frameworks/shared/definitions/namespaces.ts";
+import { jobName } from "../../../kernel/built-in/task-ids.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { clusterTarget } from "../../client/masters.ts";
 import { createServicesClient, formatValidationError, hasServicesFramework } from "../../client/services.ts";
@@ -35,7 +36,7 @@ async function fetchWarnings(namespace: string, { master }: OperatorFlags): Prom
     ),
     ...jobs
       .filter(({ id }) => isInScope(pathOfJob(id), { namespace }))
-      .flatMap((job) => warning(`job ${job.id}`, jobViolation(job, settings.namespaces))),
+      .flatMap((job) => warning(`job ${jobName(job.id)}`, jobViolation(job, settings.namespaces))),
   ];
 }
 

@@ -1,6 +1,7 @@
 // The queries of `tepui namespace rm`.
 import { namespaceNameOf } from "../../../access/namespaces.ts";
 import { pathOfJob } from "../../../contract/auth/service-rules.ts";
+import { jobName } from "../../../kernel/built-in/task-ids.ts";
 import type { RemainsListing } from "../../../kernel/declarations/remains.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { RejectedError } from "../../client/http.ts";
@@ -60,7 +61,10 @@ async function listContents(namespace: string, flags: ServiceFlags): Promise<rea
   const isInside = (path: string) => namespaceNameOf(path) === namespace;
   return Object.entries({
     services: [...apps.apps, ...pods].map(({ id }) => id).filter(isInside),
-    jobs: jobs.map(({ id }) => id).filter((id) => isInside(pathOfJob(id))),
+    jobs: jobs
+      .map(({ id }) => id)
+      .filter((id) => isInside(pathOfJob(id)))
+      .map(jobName),
     secrets: (secrets?.secrets ?? []).map(({ name }) => name).filter(isInside),
     "Docker containers": diagnoses.flatMap(({ kind, name }) => (kind === "container" ? name : [])),
     "Kubernetes clusters": (kubernetes?.clusters ?? []).flatMap(({ name, role }) =>

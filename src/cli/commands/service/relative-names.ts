@@ -16,7 +16,6 @@ export function qualifyDefinition(item: DefinitionItem, flags: NamespaceFlags): 
 
 /** Accepts Metronome's and Chronos' formats. */
 export function qualifyJobDefinition(body: Fields, flags: NamespaceFlags): Fields {
-  if (!isScoped(flags)) return body;
   const qualified = withSecrets(body, (source) => qualifyPath(source, flags)) as Fields;
   const fields = ["id", "dependencies", "name", "parents"];
   return mapFields(qualified, fields, (name) => qualifyJob(name, flags));

@@ -50,5 +50,5 @@ export async function requireOwnVolumes(
 /** A job mounts the volumes of its top-level group, which is the part of its name before the first dot. */
 function jobExample(volume: string): string {
   const [name, group] = volume.split("/").reverse();
-  return `tepui job run --name ${group === undefined ? "" : `${group}.`}NAME -v ${name}:PATH`;
+  return `tepui job run --name ${group === undefined ? "" : `/${group}/`}NAME -v ${name}:PATH`;
 }

@@ -66,6 +66,11 @@ export function restrictedJobs(jobs: RunningJobs, rights: Rights): RunningJobs {
       authorize(id, runSpecOf(id));
       return await change("started job", id, () => jobs.start(id, ...rest));
     },
+    async retry(run, retry) {
+      await rights.loadUserVerdicts(requirementsOfJob(run.jobId, retry.work));
+      authorize(run.jobId, retry.work);
+      return await change("retried job", run.jobId, () => jobs.retry(run, retry));
+    },
     async remove(id, ...rest) {
       authorize(id);
       return await change("deleted job", id, () => jobs.remove(id, ...rest));

@@ -57,8 +57,9 @@ async function define(jobs: RunningJobs, request: ApiRequest, kind: "schedule" |
 
 export async function runJob(jobs: RunningJobs, { params, query }: ApiRequest): Promise<Reply> {
   const args = splitArguments(query.get("arguments") ?? "");
-  const started = await jobs.start(params.id ?? "", args);
-  return started.ok ? NO_CONTENT : jobNotFound(params.id);
+  const started = await jobs.start(params.id ?? "", { args });
+  if (started.ok) return NO_CONTENT;
+  return started.error.kind === "invalid" ? textResponse(400, started.error.error) : jobNotFound(params.id);
 }
 
 /** Splits at whitespace outside quotes. */

@@ -1,16 +1,24 @@
 // Handlers for Metronome's REST API.
 
 import { isObject } from "../../../kernel/is-object.ts";
+import { ok, type Result } from "../../../kernel/result.ts";
 import { errorReply, json, message, type Reply } from "../../shared/api/reply.ts";
 import { type ApiRequest, bodyOf, queryFlag } from "../../shared/api/request.ts";
+import type { Rejection } from "../../shared/definitions/rejection.ts";
 import type { Job } from "../core/model.ts";
 import type { JobRejection, RunningJobs } from "../core/ports.ts";
 import { activeRuns } from "../core/runs.ts";
-import { parseJob, parseSchedule, validationRejection } from "../definitions/parse.ts";
-import type { JobDefinition, Schedule } from "../definitions/types.ts";
+import {
+  parseJob,
+  parseRetry,
+  parseRunParameters,
+  parseSchedule,
+  validationRejection,
+} from "../definitions/parse.ts";
+import type { JobDefinition, RunParameters, Schedule } from "../definitions/types.ts";
 import { renderJob, renderRun, renderSchedule } from "./render.ts";
 
-const EMBEDS = ["activeRuns", "schedules", "history", "historySummary"];
+const EMBEDS = ["activeRuns", "schedules", "history", "historySummary", "taskCounts"];
 
 export function listJobs(jobs: RunningJobs, request: ApiRequest): Reply {
   const embed = parseEmbed(request);
@@ -151,12 +159,34 @@ async function updateSchedules(
 export function listRuns(jobs: RunningJobs, request: ApiRequest): Reply {
   const id = idOf(request);
   if (!jobs.state().jobs.has(id)) return jobNotFound(request);
-  return json(activeRuns(jobs.state(), id).map(renderRun));
+  return json(activeRuns(jobs.state(), id).map((each) => renderRun(each, hasTasks(request))));
 }
 
 export async function postRun(jobs: RunningJobs, request: ApiRequest): Promise<Reply> {
-  const started = await jobs.start(idOf(request));
+  const parameters = parametersOf(request);
+  if (!parameters.ok) return errorReply(parameters.error);
+  const started = await jobs.start(idOf(request), parameters.value);
   return started.ok ? runReply(jobs, request, started.value.id, 201) : rejectionReply(started.error, request);
+}
+
+/** Metronome ignores the body, so its clients send anything there, such as the job or its id. */
+function parametersOf(request: ApiRequest): Result<RunParameters, Rejection> {
+  const body = bodyOf(request);
+  if (!body.ok) return request.body.includes("{".charCodeAt(0)) ? body : ok({});
+  const { value } = body;
+  const isIgnored = !isObject(value) || ("id" in value && !("args" in value || "env" in value));
+  return isIgnored ? ok({}) : parseRunParameters(value);
+}
+
+export async function retryRun(jobs: RunningJobs, request: ApiRequest): Promise<Reply> {
+  const run = jobs.state().runs.get(request.params.run ?? "")?.run;
+  if (run === undefined || run.jobId !== idOf(request)) return runNotFound(request);
+  const body = request.body.length === 0 ? ok({}) : bodyOf(request);
+  const retry = body.ok ? parseRetry(body.value) : body;
+  if (!retry.ok) return errorReply(retry.error);
+  const { all = false, ...changes } = retry.value;
+  const retried = await jobs.retry(run, { all, work: { ...run.work, ...changes } });
+  return retried.ok ? runReply(jobs, request, run.id, 200) : rejectionReply(retried.error, request);
 }
 
 /** Also returns finished runs that are still in the history. */
@@ -171,8 +201,14 @@ export async function stopRun(jobs: RunningJobs, request: ApiRequest): Promise<R
 }
 
 function runReply(jobs: RunningJobs, request: ApiRequest, runId: string, status: number): Reply {
-  const runState = jobs.state().runs.get(runId);
-  return runState?.run.jobId === idOf(request) ? json(renderRun(runState), status) : runNotFound(request);
+  const { runs, frameworkId } = jobs.state();
+  const runState = runs.get(runId);
+  if (runState?.run.jobId !== idOf(request)) return runNotFound(request);
+  return json({ ...renderRun(runState, hasTasks(request)), frameworkId }, status);
+}
+
+function hasTasks(request: ApiRequest): boolean {
+  return parseEmbed(request)?.has("taskCounts") !== true;
 }
 
 /** Lists the runs that have not launched a task yet. */
@@ -227,6 +263,8 @@ export function rejectionReply(rejection: JobRejection, request: ApiRequest): Re
       return jobNotFound(request);
     case "run-not-found":
       return runNotFound(request);
+    case "cannot-retry":
+      return message(409, rejection.reason);
     case "already-exists":
       return message(409, "Job with this id already exists");
     case "has-active-runs":

@@ -4,6 +4,7 @@ import { err, ok, type Result } from "../../../kernel/result.ts";
 import { isRedacted, REDACTED_ERROR } from "../../shared/auth/redaction.ts";
 import { type Namespaces, namespaceOf } from "../../shared/definitions/namespaces.ts";
 import type { Rejection } from "../../shared/definitions/rejection.ts";
+import { withParameters } from "../core/parameters.ts";
 import type { RunningJobs } from "../core/ports.ts";
 import { confinedRunSpec } from "../definitions/namespaces.ts";
 import { validationRejection } from "../definitions/parse.ts";
@@ -27,10 +28,17 @@ export function namespacedJobs(jobs: RunningJobs, current: () => Namespaces): Ru
         definition.run === definitionOf(definition.id)?.run ? definition : admit(definition),
         mode,
       ),
-    async start(id, args) {
+    async start(id, parameters) {
       const definition = definitionOf(id);
-      if (definition !== undefined) admit(definition);
-      return await jobs.start(id, args);
+      if (definition !== undefined) admit({ ...definition, run: withParameters(definition.run, parameters) });
+      return await jobs.start(id, parameters);
+    },
+    async retry(run, retry) {
+      const definition = definitionOf(run.jobId);
+      // The run may be older than the namespace and its policy.
+      const work = confinedRunSpec(run.jobId, retry.work, current());
+      if (definition !== undefined) admit({ ...definition, run: work });
+      return await jobs.retry(run, { ...retry, work });
     },
   };
 }

@@ -3,6 +3,7 @@
 import type { Job, JobProgress, JobsState, Run, RunState, Task } from "../core/model.ts";
 import { activeRuns } from "../core/runs.ts";
 import { taskIdOf } from "../core/step.ts";
+import { summarizeTasks } from "../core/summary.ts";
 import { DEFAULT_RESTART } from "../definitions/schema.ts";
 import type { JobDefinition, JobUcr, RestartSpec, RunSpec, Schedule } from "../definitions/types.ts";
 import { renderCron } from "../schedule/cron.ts";
@@ -15,11 +16,16 @@ export function renderJob(
   nextOf: (schedule: Schedule) => number | undefined,
 ): object {
   const { id } = definition;
+  const hasTasks = !embed.has("taskCounts");
   return {
     ...renderDefinition(definition, nextOf),
-    ...(embed.has("activeRuns") ? { activeRuns: activeRuns(state, id).map(renderRun) } : {}),
+    ...(embed.has("activeRuns")
+      ? { activeRuns: activeRuns(state, id).map((each) => renderRun(each, hasTasks)) }
+      : {}),
     ...(embed.has("historySummary") ? { historySummary: summaryOf(progress) } : {}),
-    ...(embed.has("history") ? { history: { ...summaryOf(progress), ...finishedRuns(state, id) } } : {}),
+    ...(embed.has("history")
+      ? { history: { ...summaryOf(progress), ...finishedRuns(state, id, hasTasks) } }
+      : {}),
   };
 }
 
@@ -85,29 +91,32 @@ function summaryOf({ successCount, failureCount, lastSuccessAt, lastFailureAt }:
 }
 
 /** Newest first. */
-function finishedRuns({ runs, runsByJob }: JobsState, jobId: string): object {
+function finishedRuns({ runs, runsByJob }: JobsState, jobId: string, hasTasks: boolean): object {
   const all = [...(runsByJob.get(jobId) ?? [])].flatMap((id) => runs.get(id) ?? []).reverse();
   const finished = all.filter(({ run }) => run.end !== undefined);
   const isSuccess = ({ run }: RunState): boolean => run.end?.outcome === "succeeded";
+  const render = (runState: RunState) => renderFinishedRun(runState, hasTasks);
   return {
-    successfulFinishedRuns: finished.filter(isSuccess).map(renderFinishedRun),
-    failedFinishedRuns: finished.filter((runState) => !isSuccess(runState)).map(renderFinishedRun),
+    successfulFinishedRuns: finished.filter(isSuccess).map(render),
+    failedFinishedRuns: finished.filter((runState) => !isSuccess(runState)).map(render),
   };
 }
 
-function renderFinishedRun(runState: RunState): object {
+function renderFinishedRun(runState: RunState, hasTasks: boolean): object {
   const { id, createdAt, end } = runState.run;
   return {
     id,
     createdAt: formatTime(createdAt),
     finishedAt: timeOrNull(end?.at),
-    tasks: tasksOf(runState).map((task) => taskIdOf(runState.run, task)),
+    tasks: hasTasks ? tasksOf(runState).map((task) => taskIdOf(runState.run, task)) : [],
+    ...renderSummary(runState),
     ...preemptionsOf(runState),
     ...(end?.message === undefined ? {} : { message: end.message }),
   };
 }
 
-export function renderRun(runState: RunState): object {
+/** @param hasTasks false leaves the list of tasks empty */
+export function renderRun(runState: RunState, hasTasks: boolean): object {
   const { id, jobId, createdAt, end, stopping } = runState.run;
   const result = end ?? stopping;
   return {
@@ -116,9 +125,20 @@ export function renderRun(runState: RunState): object {
     status: statusOf(runState),
     createdAt: formatTime(createdAt),
     completedAt: timeOrNull(end?.at),
-    tasks: tasksOf(runState).map((task) => renderTask(runState.run, task)),
+    tasks: hasTasks ? tasksOf(runState).map((task) => renderTask(runState.run, task)) : [],
+    ...renderSummary(runState),
     ...preemptionsOf(runState),
     ...(result?.message === undefined ? {} : { message: result.message }),
+  };
+}
+
+function renderSummary({ run, tasks }: RunState): object {
+  const { counts, failedIndices, failures } = summarizeTasks(run, tasks.values());
+  return {
+    counts,
+    ...(counts.failed === 0
+      ? {}
+      : { failedIndices, failures: failures.map((task) => renderTask(run, task)) }),
   };
 }
 
@@ -132,13 +152,15 @@ function tasksOf({ tasks }: RunState): readonly Task[] {
 }
 
 function renderTask(run: Run, task: Task): object {
-  const { state, startedAt, endedAt, message, host } = task;
+  const { index, state, startedAt, endedAt, message, host, agentId } = task;
   return {
     id: taskIdOf(run, task),
+    index,
     status: state,
     startedAt: timeOrNull(startedAt),
     completedAt: timeOrNull(endedAt),
     host,
+    agentId,
     ...(message === undefined ? {} : { message }),
   };
 }

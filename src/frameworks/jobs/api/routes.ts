@@ -31,6 +31,7 @@ const METRONOME: readonly Row[] = [
   ["POST", "/v1/jobs/{id}/runs", metronome.postRun],
   ["GET", "/v1/jobs/{id}/runs/{run}", metronome.getRun],
   ["POST", "/v1/jobs/{id}/runs/{run}/actions/stop", metronome.stopRun],
+  ["POST", "/v1/jobs/{id}/runs/{run}/actions/retry", metronome.retryRun],
   ["GET", "/v1/queue", metronome.getQueue],
   ["POST", "/v0/scheduled-jobs", metronome.postJob],
   ["PUT", "/v0/scheduled-jobs/{id}", metronome.putScheduledJob],

@@ -5,6 +5,7 @@ import { parseTimestamp } from "../../../kernel/timestamps.ts";
 import { withSkew } from "../../runtime/steady-time.ts";
 import { type Finding, type Survivor, type Survivors, variableOf } from "../../runtime/survivors.ts";
 import type { Job, JobsState, Run, RunCause, RunState, Task } from "./model.ts";
+import { PARAMETERS_VARIABLE, parametersIn, withParameters } from "./parameters.ts";
 import { addRun, refreshWaiting } from "./runs.ts";
 import { setScheduleAlarm } from "./schedules.ts";
 import { handleStatusUpdate } from "./status-updates.ts";
@@ -75,7 +76,8 @@ function adoptRun(step: Step, { definition }: Job, task: Attempt, idBase: number
     scheduledAt === undefined
       ? { kind: "request" }
       : { kind: "schedule", scheduleId: definition.schedules[0]?.id ?? "", at: parseTimestamp(scheduledAt) };
-  const work = { ...definition.run, instances };
+  const parameters = parametersIn(variableOf(task, PARAMETERS_VARIABLE));
+  const work = { ...withParameters(definition.run, parameters), instances };
   const fields = { id: task.runId, jobId: definition.id, work, createdAt, launchBy: step.wallMs };
   const run: Run = withSkew({ ...fields, cause, idBase }, step);
   const runState = addRun(step.state, run);

@@ -10,6 +10,14 @@ export const FINISHED_TASKS_PER_COUNT = 1_000;
 export const RUN_TASKS_MAX = 10_000;
 /** A job as JSON. Each run stores a copy, with the arguments of its request, in one store value. */
 export const JOB_CHARACTERS_MAX = 750_000;
+/** The arguments and the environment of one run, as JSON. They must fit into one environment variable. */
+export const RUN_PARAMETERS_CHARACTERS_MAX = 32_000;
+/** A schedule without a deadline skips its time while this many runs of the job wait for their first launch. */
+export const WAITING_RUNS_MAX = 100;
+/** How late a missed run of a schedule without a deadline may be created. */
+export const MISSED_RUN_SECONDS_DEFAULT = 900;
+/** The failed tasks of a run that its summary describes. It has the indexes of all. */
+export const FAILURES_LISTED_MAX = 20;
 /** The schedules of one job. */
 export const JOB_SCHEDULES_MAX = 100;
 /** The writes of a step are split above this size, which leaves room for the declarations within the store's limit. */

@@ -42,6 +42,8 @@ export interface JobProgress {
   readonly schedules: Readonly<Record<string, number>>;
   /** The dependencies that have succeeded since the job's last run. */
   readonly met: readonly string[];
+  /** Their ids with those of their successful runs. */
+  readonly metRuns?: readonly (readonly [string, string])[];
   readonly successCount: number;
   readonly failureCount: number;
   readonly lastSuccessAt?: number;
@@ -57,7 +59,7 @@ export interface Run extends Skewed {
   readonly work: RunSpec;
   readonly createdAt: number;
   readonly cause: RunCause;
-  /** The run fails if no task has been launched by this time. */
+  /** The run fails if no task has been launched by this time, which is NO_DEADLINE by default. */
   readonly launchBy: number;
   /** Set if the run was active across a restore: the `idBase` of its next attempts. */
   readonly idBase?: number;

@@ -4,8 +4,8 @@ import { err, ok, type Result } from "../../../kernel/result.ts";
 import { validateLabels } from "../../shared/definitions/labels.ts";
 import { PLACEMENT_CONSTRAINTS_MAX } from "../../shared/definitions/limits.ts";
 import { atMost } from "../../shared/definitions/violations.ts";
-import type { JobDefinition, RunSpec, Schedule } from "../definitions/types.ts";
-import { JOB_CHARACTERS_MAX, JOB_SCHEDULES_MAX } from "./limits.ts";
+import type { JobDefinition, RunParameters, Schedule } from "../definitions/types.ts";
+import { JOB_CHARACTERS_MAX, JOB_SCHEDULES_MAX, RUN_PARAMETERS_CHARACTERS_MAX } from "./limits.ts";
 import type { Job, JobsState, Run } from "./model.ts";
 import type { JobRejection } from "./ports.ts";
 import { activeRuns, createRun, deleteRun, recordResult, startDependents, stopRun } from "./runs.ts";
@@ -145,23 +145,14 @@ export function removeJob(step: Step, id: string, stopRuns: boolean): Result<Job
   return ok(job);
 }
 
-export function startJob(
-  step: Step,
-  id: string,
-  extraArgs: readonly string[] = [],
-): Result<Run, JobRejection> {
+export function startJob(step: Step, id: string, parameters: RunParameters = {}): Result<Run, JobRejection> {
   const job = step.state.jobs.get(id);
   if (job === undefined) return err({ kind: "job-not-found" });
-  const definition = { ...job.definition, run: withArguments(job.definition.run, extraArgs) };
-  return ok(createRun(step, { ...job, definition }, { cause: { kind: "request" } }));
-}
-
-/** Quotes the arguments for the shell, so that permission to start a job does not allow command injection. */
-function withArguments(runSpec: RunSpec, args: readonly string[]): RunSpec {
-  if (args.length === 0) return runSpec;
-  if (runSpec.cmd === undefined) return { ...runSpec, args: [...(runSpec.args ?? []), ...args] };
-  const quoted = args.map((arg) => `'${arg.replaceAll("'", "'\\''")}'`);
-  return { ...runSpec, cmd: [runSpec.cmd.trimEnd(), ...quoted].join(" ") };
+  const [violation] = atMost(JSON.stringify(parameters).length, "/", "characters", {
+    RUN_PARAMETERS_CHARACTERS_MAX,
+  });
+  if (violation !== undefined) return err({ kind: "invalid", ...violation });
+  return ok(createRun(step, job, { cause: { kind: "request" }, parameters }));
 }
 
 export function markSucceeded(step: Step, id: string): Result<Job, JobRejection> {

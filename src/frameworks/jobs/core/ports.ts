@@ -10,7 +10,7 @@ import type { Adopter } from "../../runtime/survivors.ts";
 import type { Demand, OfferConstraint } from "../../sdk/pure.ts";
 import type { Namespaces } from "../../shared/definitions/namespaces.ts";
 import type { RemainingOffer } from "../../shared/placement/place.ts";
-import type { JobDefinition, RunSpec, Schedule } from "../definitions/types.ts";
+import type { JobDefinition, RunParameters, RunSpec, Schedule } from "../definitions/types.ts";
 import type { Job, JobsState, Run } from "./model.ts";
 import type { JobsStoreEntry } from "./store-entries.ts";
 
@@ -83,8 +83,9 @@ export interface RunningJobs {
     mode: "create" | "replace" | "upsert",
   ): Promise<Result<Job, JobRejection>>;
   remove(jobId: string, options?: { readonly stopRuns?: boolean }): Promise<Result<Job, JobRejection>>;
-  /** @param args appended to the command of this run */
-  start(jobId: string, args?: readonly string[]): Promise<Result<Run, JobRejection>>;
+  start(jobId: string, parameters?: RunParameters): Promise<Result<Run, JobRejection>>;
+  /** Repeats the tasks of the run that have not succeeded. */
+  retry(run: Pick<Run, "id" | "jobId">, retry: Retry): Promise<Result<Run, JobRejection>>;
   /** Records a successful run without running anything, and triggers dependent jobs. */
   markSucceeded(jobId: string): Promise<Result<Job, JobRejection>>;
   /** Does nothing if the run has finished. */
@@ -97,7 +98,15 @@ export interface RunningJobs {
   stop(cause?: Error): void;
 }
 
+export interface Retry {
+  /** The run's spec from now on. */
+  readonly work: RunSpec;
+  /** Also repeats the tasks that succeeded. */
+  readonly all: boolean;
+}
+
 export type JobRejection =
+  | { readonly kind: "cannot-retry"; readonly reason: string }
   | { readonly kind: "already-exists" }
   | { readonly kind: "job-not-found" }
   | { readonly kind: "run-not-found" }

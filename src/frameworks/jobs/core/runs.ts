@@ -3,9 +3,12 @@
 
 import { below } from "../../../kernel/random.ts";
 import { toSteady, withSkew } from "../../runtime/steady-time.ts";
+import type { RunParameters } from "../definitions/types.ts";
+import { launchDeadlineOf, NO_DEADLINE, setLaunchAlarm } from "./launch-deadline.ts";
 import { CLOCK_AHEAD_MS_MAX, FINISHED_RUNS_MAX } from "./limits.ts";
 import type { Job, JobsState, Run, RunCause, RunResult, RunState, Task } from "./model.ts";
 import { writersAmong } from "./one-writer.ts";
+import { parentParameters, withParameters } from "./parameters.ts";
 import { retryAtOf, roleOf, type Step, saveProgress, saveRun, saveTask, setAlarm, taskIdOf } from "./step.ts";
 
 const SECOND_MS = 1_000;
@@ -14,15 +17,14 @@ const ID_SUFFIX_LENGTH = 5;
 
 export interface RunRequest {
   readonly cause: RunCause;
-  /** An upper bound for the launch deadline, in addition to the job's `maxLaunchDelay`. */
-  readonly launchBy?: number;
+  readonly parameters?: RunParameters;
   readonly replaces?: readonly string[];
 }
 
 export function createRun(step: Step, { definition }: Job, request: RunRequest): Run {
   const { state, wallMs } = step;
-  const { launchBy = Number.POSITIVE_INFINITY, ...cause } = request;
-  const next = { jobId: definition.id, work: definition.run };
+  const { parameters, ...cause } = request;
+  const next = { jobId: definition.id, work: withParameters(definition.run, parameters) };
   const writers =
     request.cause.kind === "request" ? [] : writersAmong(state, activeRuns(state, definition.id), next);
   const run: Run = withSkew(
@@ -30,7 +32,7 @@ export function createRun(step: Step, { definition }: Job, request: RunRequest):
       id: newRunId(step),
       ...next,
       createdAt: wallMs,
-      launchBy: Math.min(wallMs + definition.run.maxLaunchDelay * SECOND_MS, launchBy),
+      launchBy: launchDeadlineOf(definition, { createdAt: wallMs, cause: request.cause }),
       ...(writers.length > 0 && { replaces: writers }),
       ...cause,
     },
@@ -68,8 +70,7 @@ export function addRun(state: JobsState, run: Run): RunState {
   if (run.id > state.lastRunId) state.lastRunId = run.id;
   const runs = state.runsByJob.get(run.jobId) ?? new Set();
   state.runsByJob.set(run.jobId, runs.add(run.id));
-  if (run.end === undefined)
-    setAlarm(state, { at: toSteady(run, run.launchBy), kind: "launch-deadline", runId: run.id });
+  setLaunchAlarm(state, run);
   return runState;
 }
 
@@ -161,7 +162,7 @@ function finishRun(step: Step, runState: RunState, result: RunResult): void {
   for (const next of activeRuns(state, jobId)) refreshWaiting(step, next);
   pruneHistory(step, jobId, runState.run.id);
   for (const id of step.room.onFinished(state, runState)) deleteRun(step, id);
-  if (result.outcome === "succeeded") startDependents(step, jobId);
+  if (result.outcome === "succeeded") startDependents(step, jobId, runState.run.id);
 }
 
 export function recordResult(step: Step, job: Job, { outcome }: RunResult): void {
@@ -172,15 +173,19 @@ export function recordResult(step: Step, job: Job, { outcome }: RunResult): void
   else saveProgress(step, job, { failureCount: failureCount + 1, lastFailureAt: wallMs });
 }
 
-export function startDependents(step: Step, jobId: string): void {
+/** @param runId the run that succeeded, unless the job was only marked as successful */
+export function startDependents(step: Step, jobId: string, runId?: string): void {
   for (const id of step.state.dependents.get(jobId) ?? []) {
     const job = step.state.jobs.get(id);
     if (job === undefined) continue;
     const met = new Set([...job.progress.met, jobId]);
     const isComplete = job.definition.dependencies.every((dependency) => met.has(dependency.id));
-    const next = saveProgress(step, job, { met: isComplete ? [] : [...met] });
+    const runs = new Map(job.progress.metRuns?.filter(([parent]) => met.has(parent) && parent !== jobId));
+    if (runId !== undefined) runs.set(jobId, runId);
+    const progress = isComplete ? { met: [], metRuns: [] } : { met: [...met], metRuns: [...runs] };
+    const next = saveProgress(step, job, progress);
     if (isComplete && (step.room.allowsOverlap(id) || activeRuns(step.state, id).length === 0))
-      createRun(step, next, { cause: { kind: "dependencies" } });
+      createRun(step, next, { cause: { kind: "dependencies" }, parameters: parentParameters(runs, jobId) });
   }
 }
 
@@ -193,7 +198,8 @@ function pruneHistory(step: Step, jobId: string, finishedId: string): void {
   for (const list of [succeeded, others]) {
     const isReplacing = list.length > 1 && list.includes(finishedId) && step.room.isFull(jobId);
     const surplus = Math.max(Number(isReplacing), list.length - FINISHED_RUNS_MAX);
-    for (const id of list.slice(0, surplus)) deleteRun(step, id);
+    // A run that has waited or was retried may be the oldest.
+    for (const id of list.filter((each) => each !== finishedId).slice(0, surplus)) deleteRun(step, id);
   }
 }
 
@@ -212,9 +218,20 @@ export function deleteRun(step: Step, runId: string): void {
   if (runState.tasks.size > 0) setAlarm(state, { at: nowMs, kind: "delete-orphans" });
 }
 
-/** Fails the run if it has launched no task by its launch deadline. */
+/**
+ * Fails the run if it has launched no task by its launch deadline. The job's current deadline applies if that is later,
+ * because earlier releases gave every run one.
+ */
 export function handleLaunchTimeout(step: Step, runState: RunState): void {
-  if (runState.run.end !== undefined || runState.tasks.size > 0) return;
+  const { run, tasks } = runState;
+  if (run.end !== undefined || tasks.size > 0 || run.launchBy === NO_DEADLINE) return;
+  const job = step.state.jobs.get(run.jobId);
+  const launchBy = job === undefined ? run.launchBy : launchDeadlineOf(job.definition, run);
+  if (launchBy > run.launchBy) {
+    saveRun(step, runState, { ...run, launchBy });
+    setLaunchAlarm(step.state, runState.run);
+    return;
+  }
   const seconds = Math.round((runState.run.launchBy - runState.run.createdAt) / SECOND_MS);
   const earlier = runState.run.replaces?.find((id) => isActive(step.state, id));
   const reason = earlier === undefined ? "" : `, because run ${earlier} had not finished`;

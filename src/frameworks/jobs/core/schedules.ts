@@ -1,8 +1,13 @@
 // Creates runs for due schedules. A schedule's checkpoint is persisted atomically with the runs it creates, so each
 // occurrence runs at most once, even across failovers and clock changes.
 import type { Schedule } from "../definitions/types.ts";
-import { CATCH_UP_RUNS_PER_STEP_MAX, CLOCK_AHEAD_MS_MAX } from "./limits.ts";
-import type { Job, JobsState } from "./model.ts";
+import {
+  CATCH_UP_RUNS_PER_STEP_MAX,
+  CLOCK_AHEAD_MS_MAX,
+  MISSED_RUN_SECONDS_DEFAULT,
+  WAITING_RUNS_MAX,
+} from "./limits.ts";
+import type { Job, JobsState, RunState } from "./model.ts";
 import type { JobsPorts } from "./ports.ts";
 import { activeRuns, createRun, stopRun } from "./runs.ts";
 import { type Step, saveProgress, setAlarm } from "./step.ts";
@@ -58,7 +63,7 @@ function skipExpired({ wallMs }: Step, schedule: Schedule, checkpoint: number): 
   return Math.max(checkpoint, wallMs - deadlineMs(schedule) - 1);
 }
 
-function deadlineMs({ startingDeadlineSeconds }: Schedule): number {
+function deadlineMs({ startingDeadlineSeconds = MISSED_RUN_SECONDS_DEFAULT }: Schedule): number {
   return startingDeadlineSeconds * SECOND_MS;
 }
 
@@ -66,9 +71,12 @@ function triggerRun(step: Step, { definition }: Job, schedule: Schedule, at: num
   const job = step.state.jobs.get(definition.id);
   if (job === undefined) return;
   const cause = { kind: "schedule", scheduleId: schedule.id, at } as const;
-  const request = { cause, launchBy: at + deadlineMs(schedule) };
+  const request = { cause };
   const active = activeRuns(step.state, definition.id);
-  const mayOverlap = schedule.concurrencyPolicy === "ALLOW" && step.room.allowsOverlap(definition.id);
+  const mayOverlap =
+    schedule.concurrencyPolicy === "ALLOW" &&
+    step.room.allowsOverlap(definition.id) &&
+    !isBackedUp(schedule, active);
   if (active.length === 0 || mayOverlap) createRun(step, job, request);
   else if (schedule.concurrencyPolicy === "REPLACE") {
     const message = "replaced by a newer run";
@@ -76,6 +84,12 @@ function triggerRun(step: Step, { definition }: Job, schedule: Schedule, at: num
     const replaces = active.filter(({ run }) => run.end === undefined).map(({ run }) => run.id);
     createRun(step, job, { ...request, ...(replaces.length === 0 ? {} : { replaces }) });
   }
+}
+
+/** Without a deadline, the runs of a job that fits nowhere would fill the store. */
+function isBackedUp({ startingDeadlineSeconds, missedRuns }: Schedule, active: readonly RunState[]): boolean {
+  if (startingDeadlineSeconds !== undefined || missedRuns === "ALL") return false;
+  return active.filter(({ tasks }) => tasks.size === 0).length >= WAITING_RUNS_MAX;
 }
 
 /**

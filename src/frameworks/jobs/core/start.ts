@@ -13,6 +13,7 @@ import { defineJob, markSucceeded, removeJob, startJob, stopJobRun } from "./ope
 import type { JobsInput, JobsPorts, RunningJobs } from "./ports.ts";
 import { liveTasks, onSubscribed } from "./reconciliation.ts";
 import { restoreJobsState } from "./restore.ts";
+import { retryRun } from "./retry.ts";
 import { resetFutureCheckpoints } from "./schedules.ts";
 import { handleStatusUpdate } from "./status-updates.ts";
 import type { Step } from "./step.ts";
@@ -72,7 +73,9 @@ export function startJobs(ports: JobsPorts, entries: Iterable<JobsStoreEntry>): 
     define: (definition, mode) =>
       driver.run((step) => defineJob(step, definition, mode), addsTo(definition.id)),
     remove: (id, { stopRuns = false } = {}) => driver.run((step) => removeJob(step, id, stopRuns)),
-    start: (id, args) => driver.run((step) => startJob(step, id, args), addsTo(id)),
+    start: (id, parameters) => driver.run((step) => startJob(step, id, parameters), addsTo(id)),
+    retry: ({ id, jobId }, retry) =>
+      driver.run((step) => retryRun(step, id, retry, counterBase), addsTo(jobId)),
     markSucceeded: (id) => driver.run((step) => markSucceeded(step, id)),
     stopRun: (jobId, runId) => driver.run((step) => stopJobRun(step, jobId, runId)),
     onBehalfOf: (request, act) => driver.onBehalfOf(request, act),

@@ -3,6 +3,7 @@
 import { pathOfJob } from "../../../contract/auth/service-rules.ts";
 import { type Declaration, digestsIn, needsVolumeOptions } from "../../../kernel/declarations/entry.ts";
 import { declareObject } from "../../../kernel/declarations/objects.ts";
+import { fromStoredJob, type StoredJob, toStoredJob } from "../definitions/stored.ts";
 import type { JobDefinition } from "../definitions/types.ts";
 import { jobUsesVolumeOptions } from "../definitions/volumes.ts";
 import type { JobProgress, Run, Task } from "./model.ts";
@@ -25,6 +26,10 @@ export function storeKeyOf(entry: JobsStoreEntry): string {
   if (entry.kind === "framework") return entry.kind;
   if (entry.kind === "task") return `task/${entry.runId}/${entry.index}`;
   return `${entry.kind}/${entry.id}`;
+}
+
+export function storeValueOf(entry: JobsStoreEntry): string {
+  return JSON.stringify(entry.kind === "job" && entry.value ? toStoredJob(entry.value) : entry.value);
 }
 
 /** A task's entry is reached only through its run, so it needs no path. */
@@ -54,7 +59,7 @@ export function parseStoreEntry(key: string, value: unknown): JobsStoreEntry | u
     case "framework":
       return { kind, value: value as string };
     case "job":
-      return { kind, id, value: value as JobDefinition };
+      return { kind, id, value: fromStoredJob(value as StoredJob) };
     case "progress":
       return { kind, id, value: value as JobProgress };
     case "run":

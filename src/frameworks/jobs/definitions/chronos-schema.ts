@@ -13,7 +13,7 @@ import {
   text,
   withDefault,
 } from "../../shared/definitions/combinators.ts";
-import { nonEmptyText, readMode } from "../../shared/definitions/fields.ts";
+import { megabytes, nonEmptyText, readMode } from "../../shared/definitions/fields.ts";
 import { parsePeriod } from "../schedule/interval.ts";
 import { id } from "./schema.ts";
 
@@ -26,14 +26,14 @@ function converted<Value>(schema: Schema<Value>, convert: (json: unknown) => unk
 }
 
 function numeric(schema: Schema<number>): Schema<number> {
-  return converted(schema, (json) => (typeof json === "string" && json.trim() !== "" ? Number(json) : json));
+  return converted(schema, (json) =>
+    typeof json === "string" && json.trim() !== "" && !Number.isNaN(Number(json)) ? Number(json) : json,
+  );
 }
 
 /** Zero means the default in Chronos. */
-function amount(min: number, defaultValue: number) {
-  const schema = converted(numeric(double({ min })), (json) =>
-    json === 0 || json === "0" ? defaultValue : json,
-  );
+function amount(number: Schema<number>, defaultValue: number) {
+  const schema = converted(number, (json) => (json === 0 || json === "0" ? defaultValue : json));
   return withDefault(schema, defaultValue);
 }
 
@@ -123,9 +123,9 @@ export const chronosJob = object({
   parents: withDefault(list(string, { unique: true }), []),
   retries: withDefault(numeric(integer({ min: 0 })), 2),
   maxCompletionTime: withDefault(numeric(integer({ min: 0 })), 0),
-  cpus: amount(0.01, 0.1),
-  mem: amount(1, 128),
-  disk: withDefault(numeric(double({ min: 0 })), 256),
+  cpus: amount(numeric(double({ min: 0.01 })), 0.1),
+  mem: amount(numeric(megabytes(double({ min: 1 }))), 128),
+  disk: withDefault(numeric(megabytes(double({ min: 0 }))), 256),
   disabled: withDefault(boolean, false),
   concurrent: withDefault(boolean, false),
   highPriority: withDefault(boolean, false),

@@ -22,7 +22,6 @@ const CHRONOS_FIELD_NAMES: Readonly<Record<string, string>> = {
   "/run": "the job",
 };
 const OPERATORS = { IS: "EQUALS", LIKE: "LIKE", UNLIKE: "UNLIKE" } as const;
-const LAUNCH_DELAY_SECONDS = 3_600;
 /** Chronos cannot express unlimited retries. */
 const RETRIES_UNLIMITED = 2 ** 31 - 1;
 
@@ -121,7 +120,7 @@ function scheduleOf({ schedule, scheduleTimeZone, epsilon, disabled, concurrent 
     id: SCHEDULE_ID,
     interval: [times, local.replace(/^\d{4}-\d\d-\d\d$/, "$&T00:00:00"), ...period].join("/"),
     timezone: scheduleTimeZone || "UTC",
-    startingDeadlineSeconds: secondsOf(epsilon ?? "PT5M"),
+    ...(epsilon !== null && { startingDeadlineSeconds: secondsOf(epsilon) }),
     concurrencyPolicy: concurrent ? "ALLOW" : "FORBID",
     enabled: !disabled,
     missedRuns: "LATEST",
@@ -143,7 +142,6 @@ function withFetchedCommand(job: ChronosJob): ChronosJob {
 function runSpecOf(job: ChronosJob): RunSpec {
   const { command, shell, cpus, mem, disk, epsilon, runAsUser, maxCompletionTime, retries } = job;
   const argv = [...(command === "" ? [] : [command]), ...job.arguments];
-  const delay = epsilon === null ? LAUNCH_DELAY_SECONDS : secondsOf(epsilon);
   return {
     // Chronos appends the arguments to a shell command, although its documentation says that it ignores them.
     ...(shell && command !== "" ? { cmd: argv.join(" ") } : { args: argv }),
@@ -157,7 +155,7 @@ function runSpecOf(job: ChronosJob): RunSpec {
     artifacts: artifactsOf(job),
     ...containerOf(job.container),
     placement: { constraints: job.constraints },
-    maxLaunchDelay: job.parents.length > 0 ? delay : Math.max(delay, LAUNCH_DELAY_SECONDS),
+    ...(epsilon !== null && job.parents.length > 0 && { maxLaunchDelay: secondsOf(epsilon) }),
     restart: { ...DEFAULT_RESTART, policy: "ON_FAILURE", retries },
     instances: 1,
     priority: job.highPriority ? 1 : 0,
@@ -243,7 +241,7 @@ export function renderChronosJob({ definition, progress }: Job): object {
     ]),
     ...renderContainer(run),
     ...(dependencies.length > 0
-      ? { parents: dependencies.map((parent) => parent.id), epsilon: `PT${run.maxLaunchDelay}S` }
+      ? { parents: dependencies.map((parent) => parent.id), ...renderEpsilon(run.maxLaunchDelay) }
       : renderSchedule(schedule)),
   };
 }
@@ -256,8 +254,12 @@ function renderSchedule(schedule: Schedule | undefined): object {
   return {
     schedule: interval === "" ? "" : [times, zoned, period].join("/"),
     scheduleTimeZone: hasOffset(start) ? "" : timezone,
-    epsilon: `PT${startingDeadlineSeconds}S`,
+    ...renderEpsilon(startingDeadlineSeconds),
   };
+}
+
+function renderEpsilon(seconds: number | undefined): { readonly epsilon?: string } {
+  return seconds === undefined ? {} : { epsilon: `PT${seconds}S` };
 }
 
 function renderContainer({ docker, ucr, volumes, networks }: RunSpec): object {

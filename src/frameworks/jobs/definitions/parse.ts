@@ -5,8 +5,8 @@ import { err, ok, type Result } from "../../../kernel/result.ts";
 import { detailsOf, type Issues, newIssues, type Schema } from "../../shared/definitions/combinators.ts";
 import { toFieldWarnings } from "../../shared/definitions/field-warnings.ts";
 import { createRejection, type Detail, type Rejection } from "../../shared/definitions/rejection.ts";
-import { jobSchema, scheduleSchema } from "./schema.ts";
-import type { JobDefinition, Schedule } from "./types.ts";
+import { jobSchema, retrySchema, runParametersSchema, scheduleSchema } from "./schema.ts";
+import type { JobDefinition, RetryRequest, RunParameters, Schedule } from "./types.ts";
 import { validateJob, validateSchedule } from "./validate.ts";
 
 /** Readable messages for the JSON reader's error keys. */
@@ -40,6 +40,14 @@ export function parseJob(json: unknown): Result<JobDefinition, Rejection> {
 
 export function parseSchedule(json: unknown): Result<Schedule, Rejection> {
   return parseAndValidate(scheduleSchema, json, validateSchedule);
+}
+
+export function parseRunParameters(json: unknown): Result<RunParameters, Rejection> {
+  return parseAndValidate(runParametersSchema, json, () => []);
+}
+
+export function parseRetry(json: unknown): Result<RetryRequest, Rejection> {
+  return parseAndValidate(retrySchema, json, () => []);
 }
 
 function parseAndValidate<Value>(

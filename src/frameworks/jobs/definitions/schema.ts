@@ -20,6 +20,7 @@ import { configFiles } from "../../shared/definitions/config-files.ts";
 import {
   environmentValue,
   labels,
+  megabytes,
   nonEmptyText,
   readMode,
   secrets,
@@ -38,6 +39,8 @@ import type {
   JobUcr,
   JobVolume,
   RestartSpec,
+  RetryRequest,
+  RunParameters,
   RunSpec,
   Schedule,
 } from "./types.ts";
@@ -50,6 +53,7 @@ const ID = /^(?!\.+$)[\w.-]+$/;
 export const id = text({ minLength: 1, maxLength: ID_CHARACTERS_MAX, matches: (value) => ID.test(value) });
 const seconds = double({ min: 0 });
 const positive = integer({ min: 1 });
+const mem = megabytes(double({ min: 1 }));
 
 const scheduleFields = object<Omit<Schedule, "cronText"> & { readonly dayMatch?: DayMatch }>({
   id: required(id),
@@ -57,7 +61,7 @@ const scheduleFields = object<Omit<Schedule, "cronText"> & { readonly dayMatch?:
   dayMatch: optional(oneOf("BOTH", "EITHER")),
   interval: optional(nonEmptyText),
   timezone: withDefault(text(), "UTC"),
-  startingDeadlineSeconds: withDefault(positive, 900),
+  startingDeadlineSeconds: optional(positive),
   concurrencyPolicy: withDefault(oneOf("ALLOW", "FORBID", "REPLACE"), "ALLOW"),
   enabled: withDefault(bool, true),
   missedRuns: withDefault(oneOf("LATEST", "ALL"), "LATEST"),
@@ -151,8 +155,8 @@ const runSpec = object<RunSpec>({
   cmd: optional(nonEmptyText),
   args: optional(list(text())),
   cpus: withDefault(double({ min: 0.01 }), 1),
-  mem: withDefault(double({ min: 1 }), 128),
-  disk: withDefault(double({ min: 0 }), 0),
+  mem: withDefault(mem, 128),
+  disk: withDefault(megabytes(double({ min: 0 })), 0),
   gpus: withDefault(integer({ min: 0 }), 0),
   user: optional(nonEmptyText),
   env: withDefault(dictionary(environmentValue), {}),
@@ -166,7 +170,7 @@ const runSpec = object<RunSpec>({
   placement: withDefault(object<RunSpec["placement"]>({ constraints: withDefault(list(constraint), []) }), {
     constraints: [],
   }),
-  maxLaunchDelay: withDefault(positive, 3_600),
+  maxLaunchDelay: optional(positive),
   taskKillGracePeriodSeconds: optional(seconds),
   restart: withDefault(restart, DEFAULT_RESTART),
   instances: withDefault(integer({ min: 1, max: RUN_TASKS_MAX }), 1),
@@ -174,6 +178,17 @@ const runSpec = object<RunSpec>({
   timeLimitSeconds: optional(positive),
   priority: withDefault(integer(), 0),
   role: optional(text()),
+});
+
+export const runParametersSchema = object<RunParameters>({
+  args: omitIfEmpty(list(text())),
+  env: omitIfEmpty(dictionary(text(), /^[^=\s]+$/)),
+});
+
+export const retrySchema = object<RetryRequest>({
+  all: optional(bool),
+  mem: optional(mem),
+  timeLimitSeconds: optional(positive),
 });
 
 export const scheduleSchema = schedule;

@@ -31,8 +31,11 @@ export interface Schedule {
   readonly interval?: string;
   /** An IANA time zone name. */
   readonly timezone: string;
-  /** A run that cannot start within this time of its scheduled time is skipped. */
-  readonly startingDeadlineSeconds: number;
+  /**
+   * A missed run is skipped after this time, and a waiting run fails. By default, a missed run is skipped after 15 minutes,
+   * and a run waits without a deadline.
+   */
+  readonly startingDeadlineSeconds?: number;
   readonly concurrencyPolicy: ConcurrencyPolicy;
   readonly enabled: boolean;
   readonly missedRuns: MissedRuns;
@@ -66,8 +69,8 @@ export interface RunSpec {
   readonly volumes: readonly JobVolume[];
   readonly configs?: readonly ConfigFile[];
   readonly placement: { readonly constraints: readonly JobConstraint[] };
-  /** The run fails if no task is launched within this many seconds of its creation. */
-  readonly maxLaunchDelay: number;
+  /** The run fails if no task is launched within this many seconds of its creation. Default: no deadline. */
+  readonly maxLaunchDelay?: number;
   readonly taskKillGracePeriodSeconds?: number;
   readonly restart: RestartSpec;
   /** The number of tasks. Their indexes start at 0. */
@@ -80,6 +83,20 @@ export interface RunSpec {
   readonly priority: number;
   /** The role whose offers the tasks use. Default: `*`. */
   readonly role?: string;
+}
+
+/** What one run adds to its job. */
+export interface RunParameters {
+  /** Appended to the command. */
+  readonly args?: readonly string[];
+  /** They replace the job's variables of the same name. */
+  readonly env?: Readonly<Record<string, string>>;
+}
+
+/** Repeats tasks of a run. */
+export interface RetryRequest extends Partial<Pick<RunSpec, "mem" | "timeLimitSeconds">> {
+  /** Also repeats the tasks that succeeded. */
+  readonly all?: boolean;
 }
 
 export interface RestartSpec {

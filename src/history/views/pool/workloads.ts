@@ -8,6 +8,7 @@ import {
   kubernetesClusterOf,
   workloadsOf,
 } from "../../../kernel/built-in/frameworks.ts";
+import { jobName } from "../../../kernel/built-in/task-ids.ts";
 import { shortId } from "../../../kernel/images/short-names.ts";
 import { workloadOf } from "../../../state/declarations/workloads.ts";
 import type { ClusterState, Framework, Task } from "../../../state/model.ts";
@@ -97,7 +98,9 @@ export function isSparkExecutor({ id, wire }: Task): boolean {
 }
 
 function serviceOrJob(id: string): Workload {
-  return id.startsWith("/") ? { kind: "service", id, name: id.slice(1) } : named("job", id);
+  return id.startsWith("/")
+    ? { kind: "service", id, name: id.slice(1) }
+    : { kind: "job", id, name: jobName(id) };
 }
 
 function named(kind: Workload["kind"], name: string): Workload {

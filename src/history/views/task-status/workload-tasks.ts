@@ -35,11 +35,27 @@ interface Workload {
   readonly restarts: number | null;
 }
 
+/** Narrows the list of a job's tasks. */
+interface Selection {
+  readonly run?: string | undefined;
+  /** Within `run`. */
+  readonly index?: string | undefined;
+  /** With `true`, only failed tasks. */
+  readonly failed?: string | undefined;
+}
+
 /** @param id a job ID, or a service ID, which starts with a slash @returns null for an unknown ID */
-export function workloadTasks(state: ClusterState, id: string, decoders: Decoders) {
+export function workloadTasks(
+  state: ClusterState,
+  id: string,
+  decoders: Decoders,
+  selection: Selection = {},
+) {
   const workload = (id.startsWith("/") ? findService : findJob)(state, id, decoders);
   if (workload === null) return null;
-  const { store, prefix, records, restarts } = workload;
+  const { store, restarts } = workload;
+  const prefix = workload.prefix + idPartOf(selection);
+  const records = workload.records.filter((each) => prefix === workload.prefix || each.id.startsWith(prefix));
   const frameworkId = readRecord<string>(state, store, "framework", decoders.inflate) ?? "";
   const framework = [...state.frameworks.values()].find((each) => each.id === frameworkId);
   const retained = framework === undefined ? [] : tasksOf(framework, prefix);
@@ -51,16 +67,28 @@ export function workloadTasks(state: ClusterState, id: string, decoders: Decoder
     ...rows(retained.filter((task) => isTerminal(task.state))),
     ...records.filter((each) => !retainedIds.has(each.id)).map((each) => recordRow(frameworkId, each)),
   ].sort((a, b) => (b.endedAt ?? 0) - (a.endedAt ?? 0));
-  // Previous tasks get at least half of the places.
+  const failedIds = new Set(records.flatMap((each) => (each.termination?.isFailure ? each.id : [])));
+  const failed = ended.filter((task) => task.termination?.isFailure === true || failedIds.has(task.id));
+  const lastFailure =
+    (store === "jobs" ? failed[0] : ended.find((task) => task.id === records[0]?.id)) ?? null;
+  if (selection.failed === "true")
+    return { total: failed.length, tasks: failed.slice(0, WORKLOAD_TASKS_MAX), lastFailure, restarts };
+  // Previous tasks get at least half of the places, and a job's failures precede its other ones.
   const shown = rows(active.slice(-Math.max(WORKLOAD_TASKS_MAX / 2, WORKLOAD_TASKS_MAX - ended.length)));
-  const isLastFailure = (task: WorkloadTask) =>
-    store === "jobs" ? task.termination?.isFailure === true : task.id === records[0]?.id;
+  const first = store === "jobs" ? failed.slice(0, WORKLOAD_TASKS_MAX / 2) : [];
+  const previous = new Set([...first, ...ended.slice(0, WORKLOAD_TASKS_MAX)]);
   return {
     total: active.length + ended.length,
-    tasks: [...shown, ...ended].slice(0, WORKLOAD_TASKS_MAX),
-    lastFailure: ended.find(isLastFailure) ?? null,
+    tasks: [...shown, ...previous].slice(0, WORKLOAD_TASKS_MAX),
+    lastFailure,
     restarts,
   };
+}
+
+/** A task's id is `JOB_RUN.INDEX.ATTEMPT`. */
+function idPartOf({ run, index }: Selection): string {
+  if (!run) return "";
+  return index ? `${run}.${index}.` : `${run}.`;
 }
 
 function findService(state: ClusterState, id: string, { inflate }: Decoders): Workload | null {
@@ -89,7 +117,11 @@ function findJob(state: ClusterState, id: string, { inflate }: Decoders): Worklo
     const run = runs.get(key.slice(0, key.indexOf("/")));
     if (run?.jobId !== id || task.phase === "live") continue;
     const { agentId, host, endedAt = task.launchedAt } = task;
-    const termination = describeTermination(task.state, task);
+    // A task that a user has killed also fails its run.
+    const termination = {
+      ...describeTermination(task.state, task),
+      ...(task.phase === "failed" && { isFailure: true }),
+    };
     const taskId = `${id}_${run.id}.${task.index}.${(task.idBase ?? 0) + task.attempt}`;
     records.push({ id: taskId, agentId, host, state: task.state, endedAt, termination });
   }

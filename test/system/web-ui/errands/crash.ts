@@ -72,7 +72,7 @@ async function failedRun(site: ErrandSite): Promise<void> {
   await page.getByRole("link", { name: "View all logs" }).click();
   await logsOn(page).getByText("Task failed: out of memory").waitFor();
   await page.goto("tasks?state=TASK_FAILED&search=import");
-  await page.getByRole("row", { name: /failed .*memory.* shop\.import/i }).waitFor();
+  await page.getByRole("row", { name: /failed .*memory.* \/shop\/import/i }).waitFor();
 }
 
 async function unhealthyInstance(site: ErrandSite): Promise<void> {

@@ -130,7 +130,7 @@ export const errands: Errand[] = [
     async run(site) {
       const page = await site.open("kim");
       await follow(page, "Jobs");
-      await follow(page, "Edit shop.report");
+      await follow(page, "Edit /shop/report");
       const text = await textOf(page);
       await replaceText(page, text.replace("0 3 * * *", "0 25 * * *"));
       await finding(page, /cron/);
@@ -152,8 +152,8 @@ export const errands: Errand[] = [
       await page.getByText("Next run").waitFor();
       await click(page, "Delete");
       await confirm(page, "Delete");
-      await page.getByRole("link", { name: "Edit shop.report" }).waitFor();
-      await page.getByRole("link", { name: "Edit shop.my-job" }).waitFor({ state: "detached" });
+      await page.getByRole("link", { name: "Edit /shop/report" }).waitFor();
+      await page.getByRole("link", { name: "Edit /shop/my-job" }).waitFor({ state: "detached" });
 
       const other = await site.open("lee", "services/%2Fshop%2Fweb/edit");
       await other.getByText("does not exist").waitFor();

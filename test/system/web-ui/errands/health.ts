@@ -27,7 +27,7 @@ async function workloadProblems(site: ErrandSite): Promise<void> {
   const [page, lee] = await Promise.all([site.open("kim"), site.open("lee")]);
   const problem = (name: RegExp) => problemsOn(page).getByRole("link", { name });
   await problem(/Service shop\/sick is unhealthy.*<b>x<\/b>/).waitFor();
-  await problem(/The last run of job shop.backup failed/).waitFor();
+  await problem(/The last run of job \/shop\/backup failed/).waitFor();
   await problem(/Service shop\/flaky is in a crash loop/).waitFor();
   assert.match(
     (await problemsOn(page).getByRole("listitem").first().textContent()) ?? "",

@@ -30,6 +30,6 @@ test("the preview summarizes a new job's command and schedule", () => {
   ]).toEqual([
     "1 task of true, on demand",
     "3 tasks of true, on schedule 0 3 * * * (UTC)",
-    "1 task of true, after b",
+    "1 task of true, after /b",
   ]);
 });

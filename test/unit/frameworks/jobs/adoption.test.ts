@@ -12,7 +12,16 @@ function restore(world: JobsWorld, backup: ReadonlyMap<string, string>): readonl
   const tasks = [...world.tasks.values()]
     .filter(({ state }) => state === "TASK_RUNNING")
     .map(({ request, agent }) =>
-      survivorOf({ name: request.jobId, task_id: { value: request.taskId }, agent_id: { value: agent } }),
+      survivorOf({
+        name: request.jobId,
+        task_id: { value: request.taskId },
+        agent_id: { value: agent },
+        command: {
+          environment: {
+            variables: Object.entries(request.work.env).map(([name, value]) => ({ name, value: `${value}` })),
+          },
+        },
+      }),
     );
   const live = new Set(tasks.map(({ info }) => info.task_id.value));
   void world.jobs?.adopter.adopt({ tasks, agents: [], live });
@@ -73,4 +82,17 @@ test("the task of an unknown job is an orphan", async () => {
   void world.jobs?.start("a");
   await world.advance(5);
   expect(restore(world, new Map())).toEqual(["orphan"]);
+});
+
+test("a run that the restore has lost continues with its arguments and environment", async () => {
+  const world = new JobsWorld({ behave: () => ({ seconds: 20 }) });
+  void world.jobs?.define(job("a", { run: { instances: 2, parallel: 1 } }), "create");
+  await world.advance(1);
+  const backup = new Map(world.store);
+  void world.jobs?.start("a", { args: ["--dry-run"], env: { RATE: "2" } });
+  await world.advance(5);
+  restore(world, backup);
+  await world.advance(100);
+  const launches = [...world.tasks.values()].map(({ request: { work } }) => `${work.cmd} ${work.env.RATE}`);
+  expect(launches).toEqual(["true '--dry-run' 2", "true '--dry-run' 2"]);
 });

@@ -1,6 +1,7 @@
 // Metronome's and Chronos' REST APIs, called as their clients call them.
 import { beforeEach, expect, it } from "vitest";
 import { JOB_ROUTES } from "../../../../src/frameworks/jobs/api/routes.ts";
+import { RUN_PARAMETERS_CHARACTERS_MAX } from "../../../../src/frameworks/jobs/core/limits.ts";
 import { NO_NAMESPACES } from "../../../../src/frameworks/shared/definitions/namespaces.ts";
 import { JobsWorld } from "./world.ts";
 
@@ -58,7 +59,6 @@ it("creates and returns Metronome jobs", async () => {
     run: {
       ...METRONOME.run,
       placement: { constraints: [{ attribute: "rack", operator: "IS", value: "2" }] },
-      maxLaunchDelay: 3_600,
       restart: { policy: "NEVER" },
     },
     schedules: [],
@@ -93,7 +93,7 @@ it("manages a job's schedules and preserves them when the job is updated", async
   const created = await call("POST", `${path}/schedules`, EVERY_MINUTE);
   expect(created).toMatchObject({
     status: 201,
-    body: { ...EVERY_MINUTE, concurrencyPolicy: "ALLOW", enabled: true, startingDeadlineSeconds: 900 },
+    body: { ...EVERY_MINUTE, concurrencyPolicy: "ALLOW", enabled: true },
   });
   expect((await call("POST", `${path}/schedules`, EVERY_MINUTE)).status).toBe(409);
   expect(
@@ -156,4 +156,91 @@ it("creates and returns Chronos jobs", async () => {
     status: 400,
     body: "schedule must be an ISO 8601 repeating interval, such as R/2026-12-24T18:00:00Z/PT1H",
   });
+});
+
+const SWEEP = { id: "sweep", run: { cmd: "train", instances: 6, env: { RATE: "1", SEED: "1" } } };
+const RUNS = "/v1/jobs/sweep/runs";
+
+function launched(jobId: string) {
+  return [...world.tasks.values()].map(({ request }) => request).filter((each) => each.jobId === jobId);
+}
+
+it("gives one run its own arguments and environment", async () => {
+  await call("POST", "/v1/jobs", { ...SWEEP, run: { ...SWEEP.run, instances: 1 } });
+  await call("POST", RUNS, { args: ["it's", "$HOME"], env: { RATE: "2" } });
+  for (const ignored of ["sweep", SWEEP]) await call("POST", RUNS, ignored);
+  await world.advance(2);
+  expect(launched("sweep").map(({ work }) => [work.cmd, work.env.RATE, work.env.SEED])).toEqual([
+    [`train 'it'\\''s' '$HOME'`, "2", "1"],
+    ["train", "1", "1"],
+    ["train", "1", "1"],
+  ]);
+});
+
+it.each([
+  [{ arg: ["a"] }, "did you mean args?"],
+  [{ env: { A: { secret: "other" } } }, "must be a string"],
+  [{ env: { "A=B": "c" } }, "contains invalid characters"],
+  [{ args: ["x".repeat(RUN_PARAMETERS_CHARACTERS_MAX)] }, "RUN_PARAMETERS_CHARACTERS_MAX"],
+])("refuses invalid parameters of a run (%#)", async (parameters, error) => {
+  await call("POST", "/v1/jobs", SWEEP);
+  const { status, body } = await call("POST", RUNS, parameters);
+  expect([status, JSON.stringify(body), world.runs.size]).toEqual([422, expect.stringContaining(error), 0]);
+});
+
+it("counts a run's tasks, retries the failed ones, and tells the dependent job the run", async () => {
+  world = new JobsWorld({
+    behave: ({ index, attempt }) => ({ seconds: 3, fails: attempt === 1 && [1, 3, 4].includes(index) }),
+  });
+  await call("POST", "/v1/jobs", SWEEP);
+  await call("POST", "/v1/jobs", { id: "other", run: { cmd: "x" } });
+  await call("POST", "/v1/jobs", {
+    id: "next",
+    run: { cmd: "x" },
+    dependencies: [{ id: "sweep" }, { id: "other" }],
+  });
+  const other = (await call("POST", "/v1/jobs/other/runs")).body.id;
+  const { id, counts } = (await call("POST", RUNS, { env: { RATE: "2" } })).body;
+  expect(counts.waiting + counts.running).toBe(6);
+  await world.advance(20);
+  expect((await call("GET", `${RUNS}/${id}?embed=taskCounts`)).body).toMatchObject({
+    status: "FAILED",
+    tasks: [],
+    counts: { waiting: 0, running: 0, succeeded: 3, failed: 3, stopped: 0 },
+    failedIndices: "1,3-4",
+    failures: [{ index: 1 }, { index: 3 }, { index: 4 }],
+  });
+  await call("PUT", "/v1/jobs/sweep", { run: { cmd: "changed" } });
+  expect((await call("POST", `${RUNS}/${id}/actions/retry`, { mem: "1G" })).body.completedAt).toBeNull();
+  world.crash();
+  world.start();
+  await world.advance(30);
+  const retried = launched("sweep").filter(({ attempt }) => attempt > 1);
+  expect(
+    retried.map(({ index, work }) => `${index} ${work.cmd} ${work.env.RATE} ${work.mem}`).sort(),
+  ).toEqual([1, 3, 4].map((index) => `${index} train 2 1024`));
+  expect((await call("GET", `${RUNS}/${id}`)).body).toMatchObject({
+    status: "SUCCESS",
+    counts: { succeeded: 6 },
+  });
+  expect(launched("next").map(({ work }) => work.env)).toMatchObject([
+    { TEPUI_PARENT_JOB: "sweep", TEPUI_PARENT_RUN: id, TEPUI_PARENT_RUNS: `other=${other} sweep=${id}` },
+  ]);
+  expect((await call("POST", `${RUNS}/${id}/actions/retry`)).status).toBe(409);
+  expect((await call("POST", `/v1/jobs/other/runs/${id}/actions/retry`, { all: true })).status).toBe(404);
+  await call("POST", `${RUNS}/${id}/actions/retry`, { all: true });
+  await world.advance(20);
+  expect(launched("sweep")).toHaveLength(15);
+});
+
+it("retries a stopped run, including the tasks that it never launched", async () => {
+  await call("POST", "/v1/jobs", { ...SWEEP, run: { ...SWEEP.run, parallel: 2 } });
+  const path = `${RUNS}/${(await call("POST", RUNS)).body.id}`;
+  await world.advance(14);
+  await call("POST", `${path}/actions/stop`);
+  expect((await call("GET", path)).body.counts).toMatchObject({ waiting: 0, succeeded: 2, stopped: 4 });
+  await call("POST", `${path}/actions/retry`);
+  await world.advance(60);
+  expect((await call("GET", path)).body.status).toBe("SUCCESS");
+  expect([...world.started.values()]).toEqual([1, 1, 2, 2, 1, 1]);
 });

@@ -276,7 +276,7 @@ describe("a run", () => {
   ])("appends arguments to the command %j: %j", async (command, args, expected) => {
     const { cmd: _, ...runSpec } = job("a").run;
     const core = await harnessWith({ ...job("a"), run: { ...runSpec, ...command } });
-    expect(await core.jobs.start("a", args)).toMatchObject({ value: { work: expected } });
+    expect(await core.jobs.start("a", { args })).toMatchObject({ value: { work: expected } });
   });
 
   it("stays in the history until enough newer runs had the same outcome", async () => {

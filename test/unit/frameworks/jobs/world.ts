@@ -9,6 +9,7 @@ import {
   type JobsStoreEntry,
   parseStoreEntry,
   storeKeyOf,
+  storeValueOf,
 } from "../../../../src/frameworks/jobs/core/store-entries.ts";
 import type { JobDefinition, RunSpec, Schedule } from "../../../../src/frameworks/jobs/definitions/types.ts";
 import { volumeRequestsOfJob } from "../../../../src/frameworks/jobs/definitions/volumes.ts";
@@ -172,7 +173,7 @@ export class JobsWorld {
 
   private write(entry: JobsStoreEntry): void {
     if (entry.value === undefined) this.store.delete(storeKeyOf(entry));
-    else this.store.set(storeKeyOf(entry), JSON.stringify(entry.value));
+    else this.store.set(storeKeyOf(entry), storeValueOf(entry));
     if (entry.kind === "run" && entry.value !== undefined) this.runs.set(entry.id, entry.value);
   }
 
@@ -245,7 +246,6 @@ function runSpec(fields: Partial<RunSpec>): RunSpec {
     networks: [],
     volumes: [],
     placement: { constraints: [] },
-    maxLaunchDelay: 3_600,
     instances: 1,
     priority: 0,
     restart: NO_RESTART,

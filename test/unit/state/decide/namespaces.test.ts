@@ -80,7 +80,7 @@ test("deletion names the tasks and frameworks that prevent it", () => {
 
 test.each([
   ["marathon", "shop_web.instance-0123abcd-N", "services: /shop/web"],
-  ["jobs", "shop.report_20260302140510abcde.N.1", "jobs: shop.report"],
+  ["jobs", "shop.report_20260302140510abcde.N.1", "jobs: /shop/report"],
 ])("the refusal to delete a namespace names what the tasks of %s belong to", (name, id, expected) => {
   const cluster = clusterAt();
   cluster.do(createNamespace("shop"));

@@ -1,0 +1,38 @@
+// Repeats tasks within their run, so that the run's counts stay complete and its dependents get the same run id.
+import { err, ok, type Result } from "../../../kernel/result.ts";
+import { NO_DEADLINE } from "./launch-deadline.ts";
+import type { Run, Task } from "./model.ts";
+import type { JobRejection, Retry } from "./ports.ts";
+import { finishRunIfDone, refreshWaiting } from "./runs.ts";
+import { type Step, saveRun, saveTask } from "./step.ts";
+
+/** @param idBase of the latest restore, which may have lost attempts of an earlier retry; 0 without one */
+export function retryRun(
+  step: Step,
+  runId: string,
+  { work, all }: Retry,
+  idBase: number,
+): Result<Run, JobRejection> {
+  const runState = step.state.runs.get(runId);
+  if (runState === undefined || !step.state.jobs.has(runState.run.jobId))
+    return err({ kind: "run-not-found" });
+  const { end, stopping, replaces: _, ...run } = runState.run;
+  if (end === undefined && (stopping !== undefined || all))
+    return err({ kind: "cannot-retry", reason: `run ${runId} has not finished` });
+  const hasFailures = end === undefined ? runState.failed > 0 : end.outcome !== "succeeded";
+  if (!all && !hasFailures) return err({ kind: "cannot-retry", reason: `run ${runId} has no failed tasks` });
+  // The tasks come first, because a crash between two transactions must not leave an active run with nothing to do.
+  for (const task of [...runState.tasks.values()]) {
+    if (task.phase === "live" || (task.phase === "succeeded" && !all)) continue;
+    if (task.phase !== "waiting" || end !== undefined) saveTask(step, runState, waitingAgain(task));
+  }
+  saveRun(step, runState, { ...run, work, launchBy: NO_DEADLINE, ...(idBase > 0 && { idBase }) });
+  refreshWaiting(step, runState);
+  // A run may have been stopped just as its last task succeeded.
+  finishRunIfDone(step, runState);
+  return ok(runState.run);
+}
+
+function waitingAgain({ retryAt: _, ...task }: Task): Task {
+  return { ...task, phase: "waiting", failures: 0, lost: 0 };
+}
