@@ -80,12 +80,12 @@ export function SelectedRun({
 }
 
 function Failures({ run: { id, counts, failedIndices, failures, wanted } }: { readonly run: Run }) {
-  const { page } = useUiLocation();
+  const { at, page } = useUiLocation();
   const logsOf = (index: string) => ({ show: "logs", run: id, index });
   const openLogs = (event: FormEvent<HTMLFormElement>): void => {
     event.preventDefault();
     const index = Number(new FormData(event.currentTarget).get("index"));
-    navigateTo({ page, query: logsOf(`${index}`) });
+    navigateTo({ page, at, query: logsOf(`${index}`) });
   };
   return (
     <>
