@@ -3,7 +3,7 @@
 import { pathOfJob } from "../../contract/auth/service-rules.ts";
 import { PRIORITY_LABEL } from "../../contract/priority-label.ts";
 import type { TaskInfo } from "../../contract/types.ts";
-import { WORKLOAD_LABEL, workloadLabel } from "../../kernel/declarations/workload.ts";
+import { CREATOR_LABEL, WORKLOAD_LABEL, workloadLabel } from "../../kernel/declarations/workload.ts";
 import { type OfferConstraint, placementLabel } from "../sdk/index.ts";
 import type { Namespaces } from "../shared/definitions/namespaces.ts";
 import type { AppConstraint, TaskDefinition } from "../shared/definitions/types.ts";
@@ -105,6 +105,7 @@ function taskOf(
     ...labelsOf({
       ...(priority === 0 ? undefined : { [PRIORITY_LABEL]: String(priority) }),
       [WORKLOAD_LABEL]: workloadLabel({ kind: "job", path: pathOfJob(jobId) }).value,
+      ...(request.createdBy === undefined ? undefined : { [CREATOR_LABEL]: request.createdBy }),
       ...(placement && { [placement.key]: placement.value }),
     }),
     ...killPolicyOf(taskKillGracePeriodSeconds),

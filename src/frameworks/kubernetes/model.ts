@@ -31,6 +31,8 @@ export interface ClusterSpec {
   readonly name: string;
   /** Unix milliseconds. It distinguishes this cluster from deleted ones of the same name. */
   readonly createdAt: number;
+  /** The principal that created it. Absent without authentication, and for a cluster from an older release. */
+  readonly createdBy?: string;
   /** The role of all its tasks. It decides the namespace. */
   readonly role: string;
   readonly replicas: 1 | 3;
@@ -74,3 +76,6 @@ export function serverNameOf(endpoint: "api" | "etcd" | "extender", cluster: str
 export function nodeNameOf(hostname: string): string {
   return hostname.toLowerCase().replaceAll(/[^a-z0-9.-]/g, "-");
 }
+
+/** On a pod: the user who created it or its workload. An admission policy sets it. */
+export const CREATOR_ANNOTATION = "tepui.io/created-by";

@@ -13,7 +13,8 @@ import type { Now } from "./steady-time.ts";
 
 /** What a framework supplies to the driver. A `Step` is the core's own context: its state, and the output so far. */
 export interface StepCore<Step, Input extends Kinded, Entry, Effect> {
-  begin(now: Now, guard: Guard): Step;
+  /** @param user the principal whose request the step executes */
+  begin(now: Now, guard: Guard, user?: string): Step;
   handle(step: Step, input: Input): void;
   /** May be called before anything is due. */
   onTimer(step: Step): void;
@@ -184,7 +185,7 @@ export class StepDriver<Step, Input extends Kinded, Entry, Effect> {
   #step(apply: (step: Step) => void, name: () => string | undefined, audit?: UserRequest): Promise<void> {
     let outputs: readonly StepOutput<Entry, Effect>[] = [];
     try {
-      if (this.error === undefined) outputs = this.#compute(apply);
+      if (this.error === undefined) outputs = this.#compute(apply, audit?.principal);
     } catch (error) {
       this.#fail(error, this.#blamed ?? name());
     }
@@ -193,10 +194,10 @@ export class StepDriver<Step, Input extends Kinded, Entry, Effect> {
     return this.#outbox.add(outputs.at(-1) ?? { entries: [], actions: [] });
   }
 
-  #compute(apply: (step: Step) => void): readonly StepOutput<Entry, Effect>[] {
+  #compute(apply: (step: Step) => void, user: string | undefined): readonly StepOutput<Entry, Effect>[] {
     const core = this.#core;
     const now = this.#ports.clock.now();
-    const step = core.begin(now, this.#guard);
+    const step = core.begin(now, this.#guard, user);
     apply(step);
     const outputs = core.finish(step);
     if (--this.#stepsUntilCheck <= 0)

@@ -29,6 +29,8 @@ export type RunSpec = (
   readonly wasHealthy?: true;
   /** Absent without an image, and for a service from an older release until it is deployed with a pull. */
   readonly imagePolicy?: ImagePolicy;
+  /** The principal that created the service, or that first deployed one from an older release again. */
+  readonly createdBy?: string;
 };
 
 /** How a version uses its images. A version with a policy is pinned to the first digest that its tasks report. */

@@ -8,7 +8,7 @@ import { isOnAgent, namedVolume, type VolumeRequest } from "../../../contract/na
 import type { CommandInfo, ContainerInfo, Labels, TaskInfo } from "../../../contract/types.ts";
 import { checkTaskPolicy } from "../../../contract/workload-policy/check-task.ts";
 import { requestingMemory } from "../../../contract/workload-policy/maxima.ts";
-import { WORKLOAD_LABEL, workloadLabel } from "../../../kernel/declarations/workload.ts";
+import { CREATOR_LABEL, WORKLOAD_LABEL, workloadLabel } from "../../../kernel/declarations/workload.ts";
 import { clusterNetworkConstraints, killPolicyWithGrace, placementLabel } from "../../sdk/index.ts";
 import type { EngineBase } from "../engine.ts";
 import type { Caller } from "../http/caller.ts";
@@ -195,6 +195,7 @@ function labelsOf(container: Launchable): Labels {
   const { Labels: labels } = definition.config;
   const entries = Object.entries({
     [WORKLOAD_LABEL]: workloadLabel({ kind: "container", path: pathOfContainer(container) }).value,
+    [CREATOR_LABEL]: createdBy ?? undefined,
     "tepui.docker.container": id,
     "tepui.docker.created-by": createdBy ?? undefined,
     "com.docker.compose.project": labels["com.docker.compose.project"],

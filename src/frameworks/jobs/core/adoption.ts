@@ -1,5 +1,7 @@
 // Adopts the runs and attempts that were started after the backup from which the store was restored.
 import { taskEndOf, withEnd } from "../../../kernel/declarations/launch-failure.ts";
+import { readTaskLabel } from "../../../kernel/declarations/task-labels.ts";
+import { CREATOR_LABEL } from "../../../kernel/declarations/workload.ts";
 import { groupBy } from "../../../kernel/lists.ts";
 import { parseTimestamp } from "../../../kernel/timestamps.ts";
 import { withSkew } from "../../runtime/steady-time.ts";
@@ -67,7 +69,7 @@ export function adopt(step: Step, { tasks, finished = [] }: Survivors, idBase: n
 
 type Attempt = Survivor & ParsedTaskId;
 
-function adoptRun(step: Step, { definition }: Job, task: Attempt, idBase: number): RunState {
+function adoptRun(step: Step, { definition, progress }: Job, task: Attempt, idBase: number): RunState {
   const instances = Number(variableOf(task, "TEPUI_INSTANCES")) || definition.run.instances;
   const [, ...date] = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)/.exec(task.runId) ?? [];
   const createdAt = parseTimestamp(`${date.slice(0, 3).join("-")}T${date.slice(3).join(":")}.000Z`);
@@ -79,7 +81,11 @@ function adoptRun(step: Step, { definition }: Job, task: Attempt, idBase: number
   const parameters = parametersIn(variableOf(task, PARAMETERS_VARIABLE));
   const work = { ...withParameters(definition.run, parameters), instances };
   const fields = { id: task.runId, jobId: definition.id, work, createdAt, launchBy: step.wallMs };
-  const run: Run = withSkew({ ...fields, cause, idBase }, step);
+  const createdBy = readTaskLabel({ ...task.info }, CREATOR_LABEL) ?? progress.createdBy;
+  const run: Run = withSkew(
+    { ...fields, cause, idBase, ...(createdBy === undefined ? {} : { createdBy }) },
+    step,
+  );
   const runState = addRun(step.state, run);
   saveRun(step, runState, run);
   return runState;

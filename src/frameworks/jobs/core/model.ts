@@ -48,6 +48,8 @@ export interface JobProgress {
   readonly failureCount: number;
   readonly lastSuccessAt?: number;
   readonly lastFailureAt?: number;
+  /** The principal that created the job. Absent without authentication. */
+  readonly createdBy?: string;
 }
 
 /** One run of a job. Unless noted, the times of runs and tasks are wall clock milliseconds. */
@@ -59,6 +61,8 @@ export interface Run extends Skewed {
   readonly work: RunSpec;
   readonly createdAt: number;
   readonly cause: RunCause;
+  /** The principal that requested the run, or else the creator of the job. */
+  readonly createdBy?: string;
   /** The run fails if no task has been launched by this time, which is NO_DEADLINE by default. */
   readonly launchBy: number;
   /** Set if the run was active across a restore: the `idBase` of its next attempts. */

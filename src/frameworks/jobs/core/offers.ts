@@ -165,7 +165,18 @@ function requestOf({ state }: Step, run: Run, index: number, attempt: number): T
   const owner = state.jobs.get(jobId)?.definition.labels.owner;
   const taskId = taskIdOf(run, { ...idBaseOf(run), index, attempt });
   const scheduled = cause.kind === "schedule" ? { scheduledAt: cause.at } : {};
-  return { taskId, jobId, runId, index, attempt, work, createdAt, owner, ...scheduled };
+  return {
+    taskId,
+    jobId,
+    runId,
+    index,
+    attempt,
+    work,
+    createdAt,
+    createdBy: run.createdBy,
+    owner,
+    ...scheduled,
+  };
 }
 
 function newLaunchedTask(

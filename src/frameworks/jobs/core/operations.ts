@@ -29,7 +29,9 @@ export function defineJob(
   writes.push({ kind: "job", id, value: definition });
   const job = { definition, progress: existing?.progress ?? NO_PROGRESS };
   linkJob(state, job);
+  const createdBy = job.progress.createdBy ?? step.user;
   const next = saveProgress(step, job, {
+    ...(createdBy === undefined ? {} : { createdBy }),
     schedules: initialCheckpoints(step, definition, existing),
     met: job.progress.met.filter((met) =>
       definition.dependencies.some((dependency) => dependency.id === met),

@@ -45,6 +45,8 @@ export interface TaskToPlace {
   readonly scheduledAt?: number;
   /** When the run was created. */
   readonly createdAt?: number;
+  /** The user whose usage the task counts toward. */
+  readonly createdBy?: string | undefined;
   /** The job's `owner` label. */
   readonly owner?: string | undefined;
 }

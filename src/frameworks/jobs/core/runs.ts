@@ -21,17 +21,19 @@ export interface RunRequest {
   readonly replaces?: readonly string[];
 }
 
-export function createRun(step: Step, { definition }: Job, request: RunRequest): Run {
+export function createRun(step: Step, { definition, progress }: Job, request: RunRequest): Run {
   const { state, wallMs } = step;
   const { parameters, ...cause } = request;
   const next = { jobId: definition.id, work: withParameters(definition.run, parameters) };
   const writers =
     request.cause.kind === "request" ? [] : writersAmong(state, activeRuns(state, definition.id), next);
+  const createdBy = (request.cause.kind === "request" ? step.user : undefined) ?? progress.createdBy;
   const run: Run = withSkew(
     {
       id: newRunId(step),
       ...next,
       createdAt: wallMs,
+      ...(createdBy === undefined ? {} : { createdBy }),
       launchBy: launchDeadlineOf(definition, { createdAt: wallMs, cause: request.cause }),
       ...(writers.length > 0 && { replaces: writers }),
       ...cause,

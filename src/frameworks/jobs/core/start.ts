@@ -31,8 +31,8 @@ export function startJobs(ports: JobsPorts, entries: Iterable<JobsStoreEntry>): 
   const room = new StoreRoom(ports.supervisor);
   const driver = new StepDriver<Step, JobsInput, JobsStoreEntry, SchedulerAction>(
     {
-      begin(now, guard) {
-        const step: Step = { state, ports, ...now, guard, room, writes: [], actions: [] };
+      begin(now, guard, user) {
+        const step: Step = { state, ports, ...now, guard, user, room, writes: [], actions: [] };
         if (step.wallMs < lastMs) resetFutureCheckpoints(step);
         lastMs = step.wallMs;
         return step;

@@ -18,6 +18,8 @@ export interface Step extends Now {
   readonly state: JobsState;
   readonly ports: Pick<JobsPorts, "calendar" | "place" | "random">;
   readonly guard: Guard;
+  /** The principal whose request the step executes. */
+  readonly user?: string | undefined;
   readonly room: StoreRoom;
   readonly writes: JobsStoreEntry[];
   readonly actions: SchedulerAction[];

@@ -50,7 +50,9 @@ async function list(context: Context): Promise<Reply> {
 async function create(context: Context, request: ApiRequest): Promise<Reply> {
   const body = bodyOf(request);
   if (!body.ok) return errorReply(body.error);
-  const spec = parseCreateRequest(body.value, await context.kubernetes.specs(), context.clock.wallMs());
+  const requested = parseCreateRequest(body.value, await context.kubernetes.specs(), context.clock.wallMs());
+  const createdBy = context.rights?.principal ?? null;
+  const spec = createdBy === null ? requested : { ...requested, createdBy };
   const denied = await checkAdministration(spec, context.rights, context.namespaces());
   if (denied !== undefined) return errorReply(denied);
   const maximum = context.namespaces().policies.get(spec.role)?.max?.kubernetes;

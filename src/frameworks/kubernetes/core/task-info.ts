@@ -4,6 +4,7 @@ import { TASK_CGROUP_LABEL } from "../../../contract/executor-labels.ts";
 import { HANDOVER_LABEL } from "../../../contract/handover-label.ts";
 import { PRIORITY_LABEL } from "../../../contract/priority-label.ts";
 import type { ExecutorInfo, KillPolicy, Resource, TaskInfo } from "../../../contract/types.ts";
+import { creatorLabels } from "../../../kernel/declarations/workload.ts";
 import type { Random } from "../../../kernel/ports.ts";
 import { placementLabel, workloadLabel } from "../../sdk/pure.ts";
 import type { Pod } from "../client/types.ts";
@@ -12,7 +13,7 @@ import {
   CONTROL_PLANE_LIMITS,
   CONTROL_PLANE_RESOURCES,
 } from "../control-plane/definition.ts";
-import { type ClusterSpec, nodeNameOf } from "../model.ts";
+import { type ClusterSpec, CREATOR_ANNOTATION, nodeNameOf } from "../model.ts";
 import { networkLabel } from "../network/labels.ts";
 import { NODE_RESOURCES, nodeExecutorDefinition } from "../node/definition.ts";
 import type { ExecutorData, ExecutorKind, TaskData } from "../protocol.ts";
@@ -36,6 +37,8 @@ export const EXECUTOR_SIZES: Readonly<Record<ExecutorKind, Size>> = {
 
 /** Kubernetes' default. */
 const POD_GRACE_SECONDS_DEFAULT = 30;
+/** An annotation can have 256 KiB. */
+const CREATOR_LENGTH = 256;
 const HANDOVER = { key: HANDOVER_LABEL, value: String(EVICTION_SECONDS) };
 
 export function newId(prefix: string, random: Random): string {
@@ -77,7 +80,7 @@ export function executorTaskOf(
     ...taskOn(record, id, data, resources),
     name: kind,
     ...(kind === "control-plane" ? { limits: CONTROL_PLANE_LIMITS } : {}),
-    labels: { labels: [HANDOVER, networkLabel(kind), clusterLabel(spec)] },
+    labels: { labels: [HANDOVER, networkLabel(kind), clusterLabel(spec), ...creatorLabels(spec.createdBy)] },
   };
 }
 
@@ -96,7 +99,12 @@ export function podTaskOf(
 ): TaskInfo {
   const { namespace, name, uid } = pod.metadata;
   const { priority = 0, terminationGracePeriodSeconds = POD_GRACE_SECONDS_DEFAULT } = pod.spec;
-  const labels = [HANDOVER, { key: PRIORITY_LABEL, value: String(priority) }, clusterLabel(state.spec)];
+  const labels = [
+    HANDOVER,
+    { key: PRIORITY_LABEL, value: String(priority) },
+    clusterLabel(state.spec),
+    ...creatorLabels(creatorOf(state.spec, pod)),
+  ];
   return {
     ...taskOn(node, id, { kind: "pod", namespace, name, uid }, resources),
     ...volumesContainer(volumes),
@@ -113,6 +121,11 @@ function volumeLabelsOf(state: State, pod: Pod) {
     placementLabel(placementOf(state, pod)),
     { key: TASK_CGROUP_LABEL, value: `pod${pod.metadata.uid}` },
   ];
+}
+
+/** The pods of operators and add-ons count toward the cluster's creator. */
+function creatorOf({ createdBy }: ClusterSpec, { metadata }: Pod): string | undefined {
+  return metadata.annotations?.[CREATOR_ANNOTATION]?.slice(0, CREATOR_LENGTH) || createdBy;
 }
 
 function clusterLabel({ name, role }: ClusterSpec) {

@@ -17,7 +17,7 @@ import type {
   TaskInfo,
 } from "../../../contract/types.ts";
 import { formatAddress } from "../../../kernel/address.ts";
-import { type Workload, workloadLabel } from "../../../kernel/declarations/workload.ts";
+import { creatorLabels, type Workload, workloadLabel } from "../../../kernel/declarations/workload.ts";
 import { type TaskHealthCheck, toCommandInfo, toHealthCheck } from "./health-check.ts";
 import { networkInfos } from "./networks.ts";
 import { OfferedPorts, type PublishedPort, portsResource } from "./ports.ts";
@@ -60,6 +60,8 @@ export interface TaskRequest {
   readonly container?: Partial<ContainerInfo>;
   /** Resource limits above the requested amounts, for example `{ mem: { value: 512 } }` (in MB). */
   readonly limits?: NonNullable<TaskInfo["limits"]>;
+  /** The user whose usage the task counts toward in `tepui usage`. Default: the framework's principal. */
+  readonly createdBy?: string;
   /** The Unix user that runs the command. Default: the framework's user. */
   readonly user?: string;
   /** Environment variables of the command. */
@@ -146,10 +148,11 @@ export function killPolicyWithGrace(graceSeconds: number): KillPolicy {
   return { grace_period: { nanoseconds: BigInt(Math.round(graceSeconds * 1_000_000_000)) } };
 }
 
-function labelFields({ priority = 0, workload }: TaskRequest): Pick<TaskInfo, "labels"> {
+function labelFields({ priority = 0, workload, createdBy }: TaskRequest): Pick<TaskInfo, "labels"> {
   const labels = [
     ...(priority === 0 ? [] : [{ key: PRIORITY_LABEL, value: String(priority) }]),
     ...(workload === undefined ? [] : [workloadLabel(workload)]),
+    ...creatorLabels(createdBy),
   ];
   return labels.length === 0 ? {} : { labels: { labels } };
 }

@@ -86,6 +86,8 @@ export interface Core {
   readonly maintenance: Map<string, Set<string>>;
   /** Draining agents. They let instances run for a while so that replacements can start first. */
   readonly draining: Set<string>;
+  /** The principal whose request the current step executes. */
+  user?: string | undefined;
   isSubscribed: boolean;
   /** The leading master's region. */
   homeRegion: string | undefined;

@@ -77,7 +77,7 @@ class CoreServices implements RunningServices {
     load(core, adjustToRestore(core, entries));
     this.driver = new StepDriver<Core, Input, StateEntry, Action>(
       {
-        begin: (now, guard) => Object.assign(core, now, { guard }),
+        begin: (now, guard, user) => Object.assign(core, now, { guard, user }),
         handle: handleInput,
         onTimer: () => handleInput(core, { kind: "time" }),
         finish: () => {

@@ -106,3 +106,11 @@ it("declares the constraints of a task with a named volume", () => {
   const value = '{"constraints":[[{"attribute":"rack","equals":"r2"}]]}';
   expect(task?.labels?.labels).toContainEqual({ key: "TEPUI_PLACEMENT", value });
 });
+
+it("declares the user whose usage the task counts toward", () => {
+  const placement = place(
+    { offer, resources: offer.resources },
+    { ...request, work: job("a").run, createdBy: "kim" },
+  );
+  expect(JSON.stringify(placement)).toContain('{"key":"TEPUI_CREATED_BY","value":"kim"}');
+});

@@ -32,7 +32,13 @@ import {
 import { rollbackTarget } from "../state/healthy-versions.ts";
 import { restoresDigests, withImagePolicy } from "../state/image-policy.ts";
 import { ServicePorts } from "../state/service-ports.ts";
-import { pruneDeletedSpecs, storeDeletion, storeVersion, withVersion } from "../state/versions.ts";
+import {
+  pruneDeletedSpecs,
+  storeDeletion,
+  storeVersion,
+  withCreator,
+  withVersion,
+} from "../state/versions.ts";
 import { abortDeployment, remainingWorkOf, startDeployment } from "./deployments.ts";
 import { ancestorsOf, isInside, planSteps, type UnfinishedActions } from "./plan.ts";
 
@@ -71,7 +77,7 @@ export function changeDesiredState(
     const old = desired.specs.get(id);
     const versioned = withVersion(core.servicePorts.assign(spec, old), old, version, restarted.has(id));
     const isPull = options.pull === true && options.restart?.includes(id) === true;
-    return withImagePolicy(core, versioned, { requested: spec, old, isPull });
+    return withImagePolicy(core, withCreator(versioned, old, core.user), { requested: spec, old, isPull });
   };
   const checks = options.onChecks === undefined ? [] : checksBefore(core, specs, finalize);
   if (checks.length > 0) {

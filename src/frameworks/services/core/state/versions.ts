@@ -25,6 +25,13 @@ export function withVersion(
   return { kind: "app", definition: { ...spec.definition, version, versionInfo } };
 }
 
+/** Scaling a service whose creator is unknown does not make it the user's. */
+export function withCreator(spec: RunSpec, old: RunSpec | undefined, user: string | undefined): RunSpec {
+  const isScaled = old !== undefined && configVersionOf(old) === configVersionOf(spec);
+  const createdBy = old?.createdBy ?? (isScaled ? undefined : user);
+  return createdBy === undefined ? spec : { ...spec, createdBy };
+}
+
 export function storeVersion(core: Core, id: PathId, spec: RunSpec): void {
   const version = versionOf(spec);
   const stored = core.state.versions.get(id)?.get(version);

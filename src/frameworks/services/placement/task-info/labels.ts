@@ -4,6 +4,7 @@ import { HANDOVER_LABEL } from "../../../../contract/handover-label.ts";
 import { readLabel } from "../../../../contract/labels.ts";
 import { PRIORITY_LABEL } from "../../../../contract/priority-label.ts";
 import type { Labels } from "../../../../contract/types.ts";
+import { CREATOR_LABEL } from "../../../../kernel/declarations/workload.ts";
 import { placementLabel, workloadLabel } from "../../../sdk/pure.ts";
 import type { KVLabels } from "../../../shared/definitions/types.ts";
 import { labelsOf } from "../../../shared/tasks/labels.ts";
@@ -31,10 +32,13 @@ export function taskLabelsOf(
   const isLabeled = priority !== 0 || own?.[PRIORITY_LABEL] !== undefined;
   const { key, value } = workloadLabel({ kind: "service", path: spec.definition.id });
   const placement = volumeRequestsOf(spec).length === 0 ? undefined : placementLabelOf(spec, homeRegion);
+  // A definition cannot put its usage on another user.
+  const { [CREATOR_LABEL]: _, ...others } = own ?? {};
   const labels: KVLabels = {
-    ...own,
+    ...others,
     ...(isLabeled ? { [PRIORITY_LABEL]: String(priority) } : undefined),
     [key]: value,
+    ...(spec.createdBy === undefined ? undefined : { [CREATOR_LABEL]: spec.createdBy }),
     ...(placement && { [placement.key]: placement.value }),
   };
   if (isPinned(spec) || isOnEveryAgent(spec)) return labelsOf(labels);

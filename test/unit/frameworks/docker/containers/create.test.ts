@@ -15,6 +15,11 @@ const THROTTLE = [{ Path: "/dev/sda", Rate: 1 }];
 const createWith = (HostConfig: object) =>
   testEngine({ policy: PERMISSIVE, address: AGENT_ADDRESS }).create({ HostConfig });
 
+test("a container's task declares its creator", async () => {
+  const { task } = await testEngine().create({});
+  expect(task.labels?.labels).toContainEqual({ key: "TEPUI_CREATED_BY", value: "ann" });
+});
+
 describe("the fields of HostConfig", () => {
   test.each<[object, object]>([
     [{ CapAdd: "net_admin", CapDrop: ["ALL"] }, { linux: { capabilities: { bounding: ["CAP_NET_ADMIN"] } } }],
