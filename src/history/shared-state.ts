@@ -62,6 +62,8 @@ function sharedCollections(state: ClusterState): Copies {
   const copies: Copies = new Map();
   for (const map of maps) copies.set(map, () => new Map(map));
   for (const { completedTasks } of frameworks) copies.set(completedTasks, () => completedTasks.slice());
+  const periods = state.ledger?.periods;
+  if (periods !== undefined) copies.set(periods, () => periods);
   return copies;
 }
 

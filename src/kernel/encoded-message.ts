@@ -33,3 +33,15 @@ export function encodedMessageBytes(encoded: EncodedMessage): Uint8Array {
   for (let offset = 0; offset < bytes.length; offset++) bytes[offset] = encoded.charCodeAt(offset);
   return bytes;
 }
+
+/** Decodes a string field of an encoded message. Bytes that are not UTF-8 stay as they are. */
+export function decodeUtf8(bytes: string): string {
+  if (!/[\x80-\xff]/.test(bytes)) return bytes;
+  try {
+    return decodeURIComponent(
+      bytes.replace(/[%\x80-\xff]/g, (byte) => `%${byte.charCodeAt(0).toString(16)}`),
+    );
+  } catch {
+    return bytes;
+  }
+}

@@ -30,6 +30,13 @@ export function parseTimestamp(text: string): number {
   return daysOf(year, month, day) * DAY_MS + ((hours * 60 + minutes) * 60 + seconds) * 1_000 + millis;
 }
 
+/** The start of the month in UTC, and that of the next one. */
+export function monthContaining(ms: number): { readonly from: number; readonly to: number } {
+  const [year, month] = dateOf(Math.floor(ms / DAY_MS));
+  const next = month === 12 ? daysOf(year + 1, 1, 1) : daysOf(year, month + 1, 1);
+  return { from: daysOf(year, month, 1) * DAY_MS, to: next * DAY_MS };
+}
+
 function dateOf(daysSinceEpoch: number): readonly [year: number, month: number, day: number] {
   const days = daysSinceEpoch + EPOCH_DAYS;
   const era = Math.floor(days / ERA_DAYS);

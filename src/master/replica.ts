@@ -39,6 +39,8 @@ export interface Replica {
   applyEntry(index: LogIndex, payload: Uint8Array): void;
   /** The cluster clock. Never earlier than the newest entry's timestamp. */
   now(): Millis;
+  /** Whether an entry was written while this process ran. Otherwise the cluster clock lacks the time before its start. */
+  hasKeptTime(): boolean;
   /**
    * Applies events that are about to be proposed. Call `markEntry` once their index is known.
    * @param onApplied called right after each event
@@ -92,6 +94,7 @@ export function createReplica(
   let index = asIndex(0);
   let hasUnproposedEvents = false;
   let due = false;
+  let hasKeptTime = false;
   /** The unfinished checkpoint of the current state, if any. */
   let walk: SnapshotWalk | null = null;
   const ownDigests = new Map<LogIndex, string>();
@@ -169,9 +172,11 @@ export function createReplica(
       evolveAll(state, entry.events, entry.time, entry.wall, { before: beforeEvent, after });
       counts.entryDone(entryIndex);
       clusterClock.observe(entry.time);
+      hasKeptTime ||= entryIndex > (tuning.opened ?? 0);
       due = schedule.isDueAt(entryIndex, payload.length, state);
     },
     now: () => clusterClock.now(),
+    hasKeptTime: () => hasKeptTime,
     applyUncommitted(events, time, wall, onApplied) {
       if (events.length > 0) hasUnproposedEvents = true;
       const after = (event: Event): void => {
@@ -189,6 +194,7 @@ export function createReplica(
       counts.entryDone(entryIndex);
       hasUnproposedEvents = false;
       clusterClock.recordOwn(state.time);
+      hasKeptTime = true;
       due = schedule.isDueAt(entryIndex, bytes, state);
     },
     isCheckpointDue: () => due,

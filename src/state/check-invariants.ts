@@ -13,6 +13,7 @@ import {
 } from "../allocator/index.ts";
 import { assert } from "../kernel/assert.ts";
 import type { AgentId, FrameworkId, RoleName } from "../kernel/ids.ts";
+import { checkLedger } from "./accounting/invariants.ts";
 import { agentTotal } from "./agent-resources.ts";
 import { isRemote } from "./evolve/agents.ts";
 import { isOfferable } from "./evolve/availability.ts";
@@ -74,6 +75,7 @@ export function checkInvariants(state: ClusterState): void {
   checkPreemption(state);
   checkNamedVolumes(state);
   checkImages(state);
+  checkLedger(state);
   assert(
     new QuotaPlan(state.allocator, new Map()).validate() === null,
     "the quota hierarchy is inconsistent",

@@ -107,7 +107,14 @@ export type Command = CommandBody & {
 
 type CommandBody =
   /** A master has become leader. If `policy` is omitted, the logged policy stays in effect. */
-  | { readonly kind: "lead"; readonly memberId: MemberId; readonly term: Term; readonly policy?: Policy }
+  | {
+      readonly kind: "lead";
+      readonly memberId: MemberId;
+      readonly term: Term;
+      readonly policy?: Policy;
+      /** The master was running when the latest entry was written, so its cluster clock has missed nothing. */
+      readonly hasKeptTime?: boolean;
+    }
   /** The leader's offer policy was reconfigured. */
   | { readonly kind: "set-policy"; readonly policy: Policy }
   | NamespaceCommand

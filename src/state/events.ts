@@ -176,6 +176,8 @@ export interface LeaderElected {
   readonly agentDeadline: Millis;
   /** The leader's fault domain, if any. Agents in other regions are remote. */
   readonly domain?: FaultDomain;
+  /** The time before the election that the cluster clock has missed, because no master kept it. Since format 12. */
+  readonly outageMs?: number;
 }
 
 export type FrameworkLifecycleEvent =

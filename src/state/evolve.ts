@@ -3,6 +3,7 @@
 
 import { assert } from "../kernel/assert.ts";
 import type { Millis, WallMillis } from "../kernel/ids.ts";
+import { advanceLedger } from "./accounting/hours.ts";
 import { EVENT_KINDS } from "./event-kinds/index.ts";
 import type { Event, TaskLaunched } from "./events.ts";
 import { recordOperatorAction } from "./evolve/audit-log.ts";
@@ -76,6 +77,7 @@ function evolveLaunches(
 
 function advance(state: ClusterState, time: Millis, wall: Millis): void {
   assert(time >= state.time, "time goes backwards", { time, before: state.time });
+  if (state.ledger !== undefined) advanceLedger(state, state.ledger, time, wall);
   state.time = time;
   state.wall = wall as WallMillis;
   state.eventCount += 1;

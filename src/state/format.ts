@@ -88,3 +88,6 @@ export const REDACTED_VALUES_SINCE = 12;
 
 /** The first format in which the secrets are in a store of the kernel. */
 export const SECRET_STORE_SINCE = 12;
+
+/** The first format with the accounting ledger. */
+export const ACCOUNTING_SINCE = 12;

@@ -30,6 +30,7 @@ import type {
   WallMillis,
 } from "../kernel/ids.ts";
 import type { MoveLabel } from "../kernel/volumes/moves.ts";
+import type { Ledger } from "./accounting/model.ts";
 import type { BackupRepository } from "./backups/types.ts";
 import type { RecordedCondition } from "./health/types.ts";
 import type { ImageCatalog } from "./images/types.ts";
@@ -100,6 +101,8 @@ export interface ClusterState {
   deletedNamespaces: Map<string, DeletedNamespace>;
   /** By top-level role. Derived from the tasks and executors, so snapshots omit it. */
   held: Map<string, Held>;
+  /** The usage of the last year. Omitted before format 12. */
+  ledger?: Ledger;
   /** The principal of `tepui services`; "" without authentication. Omitted if it never ran. Since format 12. */
   builtInPrincipal?: string;
   preemption: PreemptionState;

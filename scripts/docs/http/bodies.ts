@@ -23,6 +23,7 @@ import type {
   NetworkListing,
   VirtualAddressInfo,
 } from "../../../src/contract/network-listing.ts";
+import type { AccountingReport } from "../../../src/contract/usage/accounting.ts";
 import type { IssuedCertificate } from "../../../src/frameworks/docker/hosting/issuer.ts";
 import type { renderJob, renderRun, renderSchedule } from "../../../src/frameworks/jobs/api/render.ts";
 import type { renderChronosJob } from "../../../src/frameworks/jobs/definitions/chronos.ts";
@@ -277,6 +278,7 @@ export interface Bodies {
   KubernetesUpgrade: UpgradeRequest;
   Leader: { leader: string };
   Usage: Usage;
+  AccountingReport: AccountingReport;
   LogLevel: {
     logger: string;
     level: "trace" | "debug" | "info" | "warn" | "error";

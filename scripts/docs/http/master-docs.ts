@@ -269,6 +269,19 @@ function form(properties: object): Content {
 const VOLUME_OWNER = [STRING, "The principal that owns the volume. Default: the client's."] as const;
 
 export const VOLUME_DOCS: RouteDocs = {
+  "GET /tepui/v1/accounting": ok("Get the allocated CPU, memory and GPU hours", typed("AccountingReport"), {
+    description: "Covers up to a year, and only the namespaces that the client may view.",
+    query: {
+      since: [
+        STRING,
+        "A duration such as `7d`, or a time such as `2026-12-21`, in UTC by default. Default: `7d`.",
+      ],
+      until: [STRING, "The end of the period, in the same form. Default: `now`."],
+      by: [STRING, "`namespace`, `user` or `job`. Default: `namespace`."],
+      namespace: [STRING, "A namespace."],
+    },
+    responses: { 501: ["The cluster has a master of an older version.", TEXT] },
+  }),
   "GET /tepui/v1/usage": ok("Get allocated and used CPU and memory over time", typed("Usage"), {
     description: "Sums the samples of the tasks that match all parameters and that the client may view.",
     query: {

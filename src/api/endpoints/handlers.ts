@@ -5,6 +5,7 @@ import { AGENT_CONNECTION_UPGRADE } from "../../contract/agent-protocol.ts";
 import type { MASTER_PATHS, PathName } from "../../contract/calls/master-calls.ts";
 import type { Chunks } from "../../contract/codec/composer.ts";
 import { formatAddress } from "../../kernel/address.ts";
+import { accountingReply } from "../accounting/endpoint.ts";
 import { checkAdmission } from "../admission/endpoint.ts";
 import {
   checkBackups,
@@ -144,6 +145,7 @@ export const PATH_HANDLERS: Readonly<Record<Exclude<PathName, CallPath>, Endpoin
   "ANY /tepui/v1/why": whyReply,
   "GET /ui": uiReply,
   "GET /tepui/v1/history": historyReply,
+  "GET /tepui/v1/accounting": accountingReply,
   "GET /tepui/v1/usage": usageReply,
   "POST /tepui/v1/forwarded-usage": forwardedUsageReply,
   "GET /tepui/v1/pass": proxyRequest,

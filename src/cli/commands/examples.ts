@@ -164,6 +164,10 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   "dns ls": [['List the DNS names that contain "marathon"', "tepui dns ls marathon"]],
   "dns lookup": [["Resolve the name of a service", "tepui dns lookup web.marathon"]],
   roles: [["List the roles and their resources", "tepui roles"]],
+  usage: [
+    ["Show each user's hours in the last week", "tepui usage --since 7d --by user"],
+    ["Export a month for a spreadsheet", "tepui usage --since 2026-11 --until 2026-12 --by job --csv"],
+  ],
   "quota list": [["List the quotas and their usage", "tepui quota list"]],
   "quota set": [
     ["Guarantee resources to a role", 'tepui quota set web --guarantee "cpus:10;mem:4096"'],

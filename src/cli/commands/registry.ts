@@ -175,6 +175,11 @@ export const COMMAND_GROUPS: readonly CommandGroup[] = [
         load: async () => (await import("./cluster/quota.ts")).quotaCommand(),
       },
       {
+        name: "usage",
+        summary: "show the CPU, memory and GPU hours of namespaces, users or jobs",
+        load: async () => (await import("./cluster/usage.ts")).usageCommand(),
+      },
+      {
         name: "weights",
         summary: "manage the fair-share weights of roles",
         load: async () => (await import("./cluster/weights.ts")).weightsCommand(),

@@ -177,6 +177,7 @@ export const MASTER_PATHS = {
   "GET /ui": { servedBy: "each", isPublic: true, needs: [] },
   /** A path prefix: the cluster state at any log position. */
   "GET /tepui/v1/history": { servedBy: "each", needs: ["view_roles"], requiresAllObjects: true },
+  "GET /tepui/v1/accounting": { servedBy: "each", needs: ["view_roles"], requiresAllObjects: true },
   "GET /tepui/v1/usage": { servedBy: "each", needs: ["view_roles"], requiresAllObjects: true },
   /** The handler requires a master's certificate, which is not a client credential. */
   "POST /tepui/v1/forwarded-usage": { servedBy: "each", needs: [], isPublic: true },

@@ -4,7 +4,7 @@ import { causeInMessage, exitCodeInMessage, launchFailureInMessage } from "../up
 export const LAUNCH_FAILURE_LABEL = "tepui.launch.failure";
 /** Earlier releases take any value of LAUNCH_FAILURE_LABEL for a failed launch, so the other causes have their own key. */
 const CAUSE_LABEL = "tepui.end.cause";
-const EXIT_CODE_LABEL = "tepui.end.exit-code";
+export const EXIT_CODE_LABEL = "tepui.end.exit-code";
 
 /** `unavailable` refers to the container runtime, and `launch-failed` is any other cause. Later releases may add codes. */
 export type LaunchFailureCode =

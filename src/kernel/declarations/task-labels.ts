@@ -1,56 +1,101 @@
-// Reads one label of a task as the masters store it.
-import type { StoredTaskInfo } from "../encoded-message.ts";
+// Reads labels of a task or of its status as the masters store them.
+import { type StoredTaskInfo, toEncodedMessage } from "../encoded-message.ts";
+
+/** Protobuf tags of length-delimited fields of TaskInfo, TaskStatus, Labels and Label. */
+const TAGS = {
+  taskLabels: 10 * 8 + 2,
+  statusLabels: 12 * 8 + 2,
+  label: 1 * 8 + 2,
+  key: 1 * 8 + 2,
+  value: 2 * 8 + 2,
+};
+
+type Values = readonly (string | undefined)[];
+
+const NONE: Values = [];
 
 export function readTaskLabel(task: StoredTaskInfo, name: string): string | undefined {
-  return typeof task === "string" ? encodedLabel(task, name) : decodedLabel(task, name);
+  return readTaskLabels(task, [name])[0];
+}
+
+/** Returns the values in the order of the names. The last label of a name counts. */
+export function readTaskLabels(task: StoredTaskInfo, names: readonly string[]): Values {
+  return typeof task === "string" ? encodedLabels(task, TAGS.taskLabels, names) : decodedLabels(task, names);
+}
+
+export function readStatusLabel(status: StoredTaskInfo | Uint8Array, name: string): string | undefined {
+  const stored = status instanceof Uint8Array ? toEncodedMessage(status) : status;
+  return (
+    typeof stored === "string"
+      ? encodedLabels(stored, TAGS.statusLabels, [name])
+      : decodedLabels(stored, [name])
+  )[0];
 }
 
 interface Labeled {
   readonly labels?: { readonly labels?: readonly { readonly key: string; readonly value?: string }[] };
 }
 
-function decodedLabel({ labels }: Labeled, name: string): string | undefined {
-  const label = labels?.labels?.findLast(({ key }) => key === name);
-  return label && (label.value ?? "");
+function decodedLabels({ labels }: Labeled, names: readonly string[]): Values {
+  return names.map((name) => {
+    const label = labels?.labels?.findLast(({ key }) => key === name);
+    return label && (label.value ?? "");
+  });
 }
 
-/** Protobuf field numbers of TaskInfo, Labels and Label. */
-const FIELDS = { taskLabels: 10, labels: 1, key: 1, value: 2 };
+/** A position in a message with one character per byte. The latest field's value lies from `start` to `at`. */
+interface Cursor {
+  readonly message: string;
+  start: number;
+  at: number;
+}
 
 /** Skips the other fields without decoding them, because every launch and every row of a task list comes here. */
-function encodedLabel(task: string, name: string): string | undefined {
-  if (!task.includes(name)) return undefined;
-  let found: string | undefined;
-  for (const labels of fieldValues(task, FIELDS.taskLabels))
-    for (const label of fieldValues(labels, FIELDS.labels))
-      if (label.includes(name) && fieldValues(label, FIELDS.key).at(-1) === name)
-        found = fieldValues(label, FIELDS.value).at(-1) ?? "";
-  return found;
+function encodedLabels(message: string, labelsTag: number, names: readonly string[]): Values {
+  const cursor = { message, start: 0, at: 0 };
+  let values: (string | undefined)[] | undefined;
+  while (cursor.at < message.length) {
+    if (nextField(cursor) !== labelsTag) continue;
+    values ??= names.map(() => undefined);
+    const end = Math.min(cursor.at, message.length);
+    for (cursor.at = cursor.start; cursor.at < end; )
+      if (nextField(cursor) === TAGS.label) readLabel(cursor, names, values);
+  }
+  return values ?? NONE;
 }
 
-/** The values of a length-delimited field, in a message with one character per byte. */
-function fieldValues(message: string, field: number): readonly string[] {
-  const values: string[] = [];
-  let at = 0;
-  const readVarint = (): number => {
-    let value = 0;
-    for (let factor = 1; at < message.length; factor *= 128) {
-      const byte = message.charCodeAt(at++);
-      value += (byte & 127) * factor;
-      if (byte < 128) break;
-    }
-    return value;
-  };
-  while (at < message.length) {
-    const tag = readVarint();
-    const wireType = tag % 8;
-    if (wireType === 0) readVarint();
-    else if (wireType === 1 || wireType === 5) at += wireType === 1 ? 8 : 4;
-    else if (wireType === 2) {
-      const length = readVarint();
-      if (tag === field * 8 + 2) values.push(message.slice(at, at + length));
-      at += length;
-    } else break;
+function readLabel(cursor: Cursor, names: readonly string[], values: (string | undefined)[]): void {
+  const end = Math.min(cursor.at, cursor.message.length);
+  let index = -1;
+  let value = "";
+  for (cursor.at = cursor.start; cursor.at < end; ) {
+    const tag = nextField(cursor);
+    if (tag === TAGS.key) index = names.indexOf(cursor.message.slice(cursor.start, cursor.at));
+    else if (tag === TAGS.value) value = cursor.message.slice(cursor.start, cursor.at);
   }
-  return values;
+  if (index >= 0) values[index] = value;
+}
+
+/** Moves past one field and returns its tag. An unknown wire type ends the message. */
+function nextField(cursor: Cursor): number {
+  const tag = readVarint(cursor);
+  const wireType = tag % 8;
+  if (wireType === 0) readVarint(cursor);
+  else if (wireType === 1 || wireType === 5) cursor.at += wireType === 1 ? 8 : 4;
+  else if (wireType === 2) {
+    const length = readVarint(cursor);
+    cursor.start = cursor.at;
+    cursor.at += length;
+  } else cursor.at = cursor.message.length;
+  return tag;
+}
+
+function readVarint(cursor: Cursor): number {
+  let value = 0;
+  for (let factor = 1; cursor.at < cursor.message.length; factor *= 128) {
+    const byte = cursor.message.charCodeAt(cursor.at++);
+    value += (byte & 127) * factor;
+    if (byte < 128) break;
+  }
+  return value;
 }

@@ -157,8 +157,8 @@ export class LeaderTerm {
   }
 
   private leadCommand(): Command {
-    const { master, term } = this.options;
-    const lead = { kind: "lead", memberId: master.self, term } as const;
+    const { master, term, replica } = this.options;
+    const lead = { kind: "lead", memberId: master.self, term, hasKeptTime: replica.hasKeptTime() } as const;
     this.policy = master.policy?.() ?? null;
     if (this.policy === null) return lead;
     this.logPolicyChanges(this.policy);

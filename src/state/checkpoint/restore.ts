@@ -4,6 +4,7 @@
 import { emptyCapabilityCounts } from "../../allocator/capabilities.ts";
 import { detachString } from "../../kernel/detach-string.ts";
 import type { ExecutorId, FrameworkId, TaskId } from "../../kernel/ids.ts";
+import { ledgerReaders } from "../accounting/snapshot.ts";
 import { conditionKey } from "../health/conditions.ts";
 import type { RecordedCondition } from "../health/types.ts";
 import { imageReader } from "../images/snapshot.ts";
@@ -85,6 +86,7 @@ const readers: ReadonlyMap<number, UnitReader> = new Map<number, UnitReader>([
   [TAGS.unreachableTask, (draft, task: Task) => addTask(draft, task, "unreachableTasks")],
   [TAGS.completedTask, addCompletedTask],
   ...allocatorReaders,
+  ...ledgerReaders,
   ...storeReaders,
   ...namespaceReaders,
   ...networkReaders,

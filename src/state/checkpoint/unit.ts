@@ -89,6 +89,15 @@ export const TAGS = {
   image: 100,
   /** A list of conditions of masters and agents. */
   conditions: 115,
+  /** The accounting ledger without its collections, which follow. */
+  ledger: 140,
+  accounts: 141,
+  executorOwners: 142,
+  charges: 143,
+  endedRows: 144,
+  /** A period without its namespaces, which follow one by one. */
+  period: 145,
+  periodRows: 146,
 } as const;
 
 /** Maximum number of list items per unit. */

@@ -2,6 +2,7 @@
 // to a framework or an agent follow that parent's unit. Small, frequently changing tables come first and tasks last
 // (see before-images.ts).
 
+import { ledgerUnits } from "../accounting/snapshot.ts";
 import { compactStatuses, withCompactStatuses } from "../compact-statuses.ts";
 import { WALL_TIME_SINCE } from "../format.ts";
 import { imageUnits } from "../images/snapshot.ts";
@@ -21,6 +22,7 @@ export function* unitsOf(state: ClusterState, images: BeforeImages): Generator<U
   const { policy, namespaces, confined, deletedNamespaces } = state;
   const { forgotten } = state.stores;
   const { allocation, encryption, fences = [] } = state.network;
+  const ledger = ledgerUnits(state.ledger);
   yield unit(TAGS.head, headOf(state));
   yield* policyUnits(policy);
   yield* namespaceUnits({ namespaces, confined, deletedNamespaces });
@@ -61,6 +63,7 @@ export function* unitsOf(state: ClusterState, images: BeforeImages): Generator<U
     yield* headUnits(TAGS.completedFramework, framework, images);
     yield* taskUnits(framework, images);
   }
+  yield* ledger;
 }
 
 /** Returns the fields that are not in units of their own, including the allocator's. */

@@ -3,7 +3,7 @@
 
 import type { Command, Context } from "../commands.ts";
 import type { Event } from "../events.ts";
-import { PREEMPTION_SINCE } from "../format.ts";
+import { ACCOUNTING_SINCE, PREEMPTION_SINCE } from "../format.ts";
 import { REREGISTRATION_MS_PER_THOUSAND_AGENTS } from "../limits.ts";
 import { after } from "../lookups.ts";
 import type { ClusterState } from "../model.ts";
@@ -12,7 +12,7 @@ import { type Policy, policyChanges } from "../policy.ts";
 import { counterEvents } from "../restore/decide.ts";
 import { RESTORED_FRAMEWORK_TIMEOUT_MS } from "../restore/limits.ts";
 import { accepted, type Decision } from "./decision.ts";
-import { agedTokens } from "./token-expiry.ts";
+import { agedTokens, missedMs } from "./token-expiry.ts";
 import { initialWeights } from "./weights.ts";
 
 export function decideLead(
@@ -28,6 +28,8 @@ export function decideLead(
   );
   const bootstrap: Event[] =
     state.clusterId === null ? [{ kind: "ClusterFounded", clusterId: newClusterId }] : [];
+  const isMeasured = state.format >= ACCOUNTING_SINCE && command.hasKeptTime !== true;
+  const outageMs = isMeasured ? missedMs(state, now, context.wall) : 0;
   return accepted([
     ...counters,
     ...bootstrap,
@@ -38,6 +40,7 @@ export function decideLead(
       frameworkDeadline: after(now, frameworkTimeoutMs),
       agentDeadline: after(now, settings.agentReconnectMs + reregistrationAllowanceMs(state)),
       ...(settings.domain === undefined ? {} : { domain: settings.domain }),
+      ...(outageMs === 0 ? {} : { outageMs }),
     },
     ...(command.policy === undefined ? [] : policyChanged(state, command.policy)),
     ...initialWeights(state, settings.initialWeights ?? []),

@@ -2,7 +2,10 @@
 import { setWaitTracking } from "../../allocator/index.ts";
 import { assert } from "../../kernel/assert.ts";
 import type { Millis, WallMillis } from "../../kernel/ids.ts";
+import { startAccounting } from "../accounting/accounts.ts";
+import { chargeOutage } from "../accounting/outages.ts";
 import type { EventOf, LeaderElected } from "../events.ts";
+import { ACCOUNTING_SINCE } from "../format.ts";
 import { DIGESTS_MAX } from "../limits.ts";
 import { after } from "../lookups.ts";
 import type { ClusterState } from "../model.ts";
@@ -22,6 +25,7 @@ export function leaderElected(state: ClusterState, event: LeaderElected, wall: W
   const changesRegion = state.leader?.domain?.region !== domain?.region;
   state.leader = { memberId, term, electedAt: wall, ...(domain === undefined ? {} : { domain }) };
   if (changesRegion) refreshRemote(state);
+  if (event.outageMs !== undefined) chargeOutage(state, event.outageMs);
   for (const framework of state.frameworks.values()) {
     const { connection, spec } = framework;
     const own =
@@ -46,6 +50,7 @@ export function policyChanged(state: ClusterState, { changes }: EventOf<"PolicyC
 export function formatRaised(state: ClusterState, { format }: EventOf<"FormatRaised">): void {
   assert(format > state.format, "the log format must increase", { format, before: state.format });
   state.format = format;
+  if (format >= ACCOUNTING_SINCE && state.ledger === undefined) startAccounting(state);
 }
 
 export function digestRecorded(state: ClusterState, { index, digest }: EventOf<"DigestRecorded">): void {

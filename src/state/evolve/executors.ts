@@ -2,6 +2,7 @@
 
 import { allocateTo, recoverResources } from "../../allocator/index.ts";
 import type { AgentId, ExecutorId } from "../../kernel/ids.ts";
+import { chargeExecutor, forgetExecutor, stopChargingExecutor } from "../accounting/accounts.ts";
 import type { ExecutorExited, TaskLaunched } from "../events.ts";
 import { agentOf, findExecutor, frameworkOf } from "../lookups.ts";
 import type { Agent, ClusterState, Executor, Framework } from "../model.ts";
@@ -29,6 +30,7 @@ export function startExecutor(
   setPair(agentOf(state, executor.agentId).executors, framework.id, executor.id, true);
   allocateTo(state.allocator, framework.id, executor.role, executor.agentId, executor.resources);
   countExecutor(state, executor, 1);
+  chargeExecutor(state, framework, executor);
   return executor;
 }
 
@@ -45,6 +47,7 @@ export function removeExecutor(
   const executor = findExecutor(framework, agentId, executorId);
   if (executor === undefined) return;
   releaseExecutor(state, framework, executor);
+  forgetExecutor(state, framework, executor);
   deletePair(framework.executors, agentId, executorId);
   const agent = state.agents.get(agentId);
   if (agent !== undefined) deletePair(agent.executors, framework.id, executorId);
@@ -61,6 +64,7 @@ export function reallocateExecutors(state: ClusterState, agent: Agent): void {
     if (executor.holdsResources) continue;
     executor.holdsResources = true;
     countExecutor(state, executor, 1);
+    chargeExecutor(state, framework, executor);
     allocateTo(state.allocator, framework.id, executor.role, agent.id, executor.resources);
   }
 }
@@ -69,6 +73,7 @@ function releaseExecutor(state: ClusterState, framework: Framework, executor: Ex
   if (!executor.holdsResources) return;
   executor.holdsResources = false;
   countExecutor(state, executor, -1);
+  stopChargingExecutor(state, framework, executor);
   recoverResources(state.allocator, framework.id, executor.role, executor.agentId, executor.resources);
 }
 

@@ -2,6 +2,8 @@
 
 import { allocateTo, recoverResources } from "../../allocator/index.ts";
 import type { WallMillis } from "../../kernel/ids.ts";
+import { chargeTask, stopChargingTask } from "../accounting/accounts.ts";
+import { chargeAdoptedTask } from "../accounting/outages.ts";
 import type { EventOf, TaskGroupLaunched, TaskLaunched, TaskStatusUpdated } from "../events.ts";
 import { COMPLETED_TASKS_MAX, STATUSES_MAX, UNREACHABLE_TASKS_MAX } from "../limits.ts";
 import { agentOf, frameworkOf, taskOf } from "../lookups.ts";
@@ -49,6 +51,7 @@ export function addTask(
   framework.tasks.set(task.id, task);
   setPair(agent.tasks, framework.id, task.id, true);
   countTask(state, task, 1);
+  chargeTask(state, framework, task);
   if (event.priority !== undefined) task.priority = event.priority;
 }
 
@@ -56,6 +59,7 @@ export function taskStatusUpdated(state: ClusterState, event: TaskStatusUpdated)
   const framework = frameworkOf(state, event.frameworkId);
   const task = taskOf(state, event.frameworkId, event.taskId);
   if (!isTerminal(task.state) || isTerminal(event.latestState)) task.state = event.latestState;
+  if (task.statuses.length === 0) chargeAdoptedTask(state, framework, task, event.status);
   recordStatus(task, event.status);
   if (event.status.uuid !== null) task.unacknowledged = event.status;
   if (isTerminal(task.state)) releaseTask(state, framework, task);
@@ -98,6 +102,7 @@ export function taskRecovered(state: ClusterState, event: EventOf<"TaskRecovered
   if (isTerminal(task.state)) return;
   task.holdsResources = true;
   countTask(state, task, 1);
+  chargeTask(state, framework, task);
   allocateTo(state.allocator, framework.id, task.role, task.agentId, task.resources);
 }
 
@@ -110,6 +115,7 @@ export function releaseTask(state: ClusterState, framework: Framework, task: Tas
   if (!task.holdsResources) return;
   task.holdsResources = false;
   countTask(state, task, -1);
+  stopChargingTask(state, framework, task);
   recoverResources(state.allocator, framework.id, task.role, task.agentId, task.resources);
 }
 

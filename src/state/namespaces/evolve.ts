@@ -6,6 +6,7 @@ import { assert } from "../../kernel/assert.ts";
 import { workloadInId } from "../../kernel/built-in/task-ids.ts";
 import { pushAll } from "../../kernel/lists.ts";
 import { namespaceOwner, namespacesOfOwner } from "../../kernel/namespaced-names.ts";
+import { markFormerNamespace } from "../accounting/hours.ts";
 import type { ClusterState, Framework, Task } from "../model.ts";
 import { DELETED_NAMESPACES_MAX } from "./limits.ts";
 import type { DeletedNamespace } from "./model.ts";
@@ -14,7 +15,9 @@ export function createNamespace(state: ClusterState, namespace: Namespace): void
   const { name, since } = namespace;
   putNamespace(state, namespace);
   if (state.deletedNamespaces.has(name)) state.deletedNamespaces = without(state.deletedNamespaces, name);
-  if (since !== undefined) forgetEndedWork(state, name);
+  if (since === undefined) return;
+  forgetEndedWork(state, name);
+  markFormerNamespace(state, name);
 }
 
 /** Every list of tasks and frameworks would show these to the new members. The history still has them. */

@@ -7,6 +7,14 @@ import { currentPage } from "../../../scripts/limits-table.ts";
 
 /** Limits that are tested with their feature. Paths are relative to test/unit. */
 const TESTED_ELSEWHERE: Readonly<Record<string, string>> = {
+  ACCOUNTING_DAYS_KEPT: "state/accounting/bounds.test.ts",
+  ACCOUNTING_HOURS_KEPT: "state/accounting/bounds.test.ts",
+  ACCOUNTING_MONTHS_KEPT: "state/accounting/bounds.test.ts",
+  ACCOUNTING_NAME_CHARACTERS_MAX: "state/accounting/bounds.test.ts",
+  ACCOUNTING_REPORT_ROWS_MAX: "state/accounting/bounds.test.ts",
+  ACCOUNTING_ROLES_MAX: "state/accounting/bounds.test.ts",
+  ACCOUNTING_USERS_MAX: "state/accounting/bounds.test.ts",
+  ACCOUNTING_WORKLOADS_MAX: "state/accounting/bounds.test.ts",
   ARCHIVE_ENTRIES_MAX: "agents/files/archives.test.ts",
   BODY_DEPTH_MAX: "frameworks/services/api/server.test.ts",
   COMPLETED_FRAMEWORKS_MAX: "state/decide/frameworks.test.ts",

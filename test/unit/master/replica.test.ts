@@ -145,3 +145,11 @@ test("notifies a watcher before each event, until it unsubscribes or the state i
     ["FrameworkSubscribed", 0],
   ]);
 });
+
+test("has kept the time once it applies an entry that it did not have at its start", () => {
+  const replica = createReplica(clock, () => undefined, { opened: asIndex(1) });
+  replica.applyEntry(asIndex(1), entry(clusterFounded));
+  expect(replica.hasKeptTime()).toBe(false);
+  replica.applyEntry(asIndex(2), entry(subscribed("a")));
+  expect(replica.hasKeptTime()).toBe(true);
+});

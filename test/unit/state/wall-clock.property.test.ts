@@ -38,6 +38,8 @@ function runHistory(
 
 function withoutWallTimes(name: string, value: unknown): unknown {
   if (DISPLAY_FIELDS.has(name)) return undefined;
+  // An election records a forward jump for the accounting, because it may be downtime.
+  if (name === "outageMs") return undefined;
   // A namespace that reuses a name records the wall time from which the history is its own.
   if (name === "namespace" && value instanceof Object && "since" in value) return { ...value, since: "set" };
   return typeof value === "bigint" ? String(value) : value;

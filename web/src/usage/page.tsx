@@ -1,9 +1,10 @@
-// The Usage page: allocated and used CPU and memory over time, and the top consumers.
+// The Usage page: allocated and used CPU and memory over time, the top consumers, and the allocated hours.
 import { useView } from "../api/history.ts";
 import { Link } from "../components/link.tsx";
 import { navigateTo, useUiLocation } from "../navigation.ts";
 import { Charts } from "./charts.tsx";
 import { Consumers } from "./consumers.tsx";
+import { AllocatedHours } from "./hours.tsx";
 import { useUsage } from "./use-usage.ts";
 import { WINDOW_DEFAULT, WindowSelect } from "./window-select.tsx";
 import "./usage.css";
@@ -32,6 +33,7 @@ export function UsagePage() {
         <Charts usage={usage} error={error} />
       </article>
       {usage !== null && usage.consumers.length > 0 && <Consumers usage={usage} />}
+      {agent === "" && <AllocatedHours />}
     </section>
   );
 }

@@ -70,16 +70,19 @@ export function wallTimeOf(at: string): number | null {
   return Number.isNaN(ms) ? null : ms;
 }
 
+/** Converts a log index to its time. Waits first, unless the position is the present. */
+export async function resolveTime(at: string, signal: AbortSignal): Promise<string> {
+  if (at !== "") await sleep(DEBOUNCE_MS);
+  const isIndex = /^\d{1,12}$/.test(at);
+  return isIndex ? String((await fetchView<{ time: number }>("namespaces", { at }, signal)).time) : at;
+}
+
 async function fetchUsage(
   params: Readonly<Record<string, string>>,
   end: string,
   signal: AbortSignal,
 ): Promise<Usage> {
-  if (end !== "") await sleep(DEBOUNCE_MS);
-  const isIndex = /^\d{1,12}$/.test(end);
-  const at = isIndex
-    ? String((await fetchView<{ time: number }>("namespaces", { at: end }, signal)).time)
-    : end;
+  const at = await resolveTime(end, signal);
   const search = new URLSearchParams(Object.entries({ ...params, at }).filter(([, value]) => value !== ""));
   const response = await apiFetch(`/tepui/v1/usage?${search}`, {
     signal: AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]),

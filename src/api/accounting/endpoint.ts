@@ -1,0 +1,60 @@
+// GET /tepui/v1/accounting: the CPU, memory and GPU hours of allocations. Every master serves it from its own state.
+import type { AclObject } from "../../access/actions.ts";
+import { isMember } from "../../access/workloads.ts";
+import type { Principal } from "../../contract/auth/permissions.ts";
+import type { Consumer } from "../../state/accounting/model.ts";
+import type { Gate } from "../auth/gate.ts";
+import type { EndpointHandler } from "../endpoints/request.ts";
+import { badRequest, legacyJson, text } from "../http/reply.ts";
+import { createTimeSlicer } from "../metrics/time-slicer.ts";
+import { parseAccountingQuery } from "./query.ts";
+import { type AccountingViewer, buildReport } from "./report.ts";
+
+export const accountingReply: EndpointHandler = async ({ master, clock, gate }, { query, principal }) => {
+  const { ledger, time, wall } = master.state();
+  if (ledger === undefined) return text(501, NOT_RECORDED);
+  const now = Math.max(time, master.now());
+  const parsed = parseAccountingQuery(query, wall + (now - time));
+  if (!parsed.ok) return badRequest(parsed.error);
+  const viewer = viewerOf(gate, principal);
+  const report = await buildReport(
+    { ledger, time, wall, now },
+    parsed.value,
+    viewer,
+    createTimeSlicer(clock),
+  );
+  return legacyJson(JSON.stringify(report), null);
+};
+
+const NOT_RECORDED =
+  "The cluster has a master of an older version: it records usage once all masters are upgraded";
+
+function viewerOf(gate: Gate, principal: Principal | null): AccountingViewer {
+  const canViewAll = gate.canViewAll(principal, "view_tasks");
+  // The ledger lacks the Unix users that ACLs can name, so a consumer must be visible with any of them.
+  const rules = gate.acls()?.rules.get("view_tasks") ?? [];
+  const users = [
+    {},
+    ...rules
+      .flatMap(({ objects }) => (objects.type === "SOME" ? objects.values : []))
+      .map((user) => ({ user })),
+  ];
+  return {
+    canViewNamespace: ({ namespace: role, isFormer }) =>
+      !isMember(principal) ||
+      (isFormer !== true && gate.canView(principal, { permission: "view_roles", object: { role } })),
+    canViewConsumer: (namespace, consumer) =>
+      canViewAll ||
+      users.every((user) =>
+        gate.canView(principal, {
+          permission: "view_tasks",
+          object: { ...user, namespace, ...pathOf(consumer) },
+        }),
+      ),
+  };
+}
+
+function pathOf({ kind, name: path }: Consumer): Pick<AclObject, "workloads" | "path"> {
+  if (kind === "service") return { workloads: "services", path };
+  return kind === "job" ? { workloads: "jobs", path } : {};
+}
