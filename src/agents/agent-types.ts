@@ -112,6 +112,7 @@ export interface AgentSettings extends Pick<SupervisorSettings, "info" | "ip" | 
   /** The machine's identity; unknown if omitted. */
   readonly machineIdentity?: MachineIdentity;
   readonly gpus?: readonly string[];
+  readonly gpuSpecDirs?: readonly string[];
   readonly sandboxRetentionMs?: number;
   /** Interval between checks for containers that exceed their disk allocation. No checks if omitted. */
   readonly diskWatchMs?: number;
@@ -215,6 +216,7 @@ export function toSupervisorSettings(options: AgentOptions): SupervisorSettings 
     port: settings.port,
     sandboxMount: settings.sandboxMount,
     gpus: settings.gpus ?? [],
+    gpuSpecDirs: settings.gpuSpecDirs ?? [],
     knownIds: settings.knownIds,
     ...(options.issueToken === undefined ? {} : { issuesTokens: true }),
     sandboxRetentionMs: settings.sandboxRetentionMs ?? SANDBOX_RETENTION_MS,

@@ -231,6 +231,8 @@ export interface AllocateOptions extends OfferRules {
   readonly holds?: readonly Hold[];
   /** The agents of which only dynamically reserved resources are offered. */
   readonly reservedOnly?: ReadonlySet<AgentId>;
+  /** Further limits of top-level roles, for the resources that their quotas do not limit. */
+  readonly shareLimits?: ReadonlyMap<RoleName, Quota["limits"]>;
   /** By default, unused guarantees are not lent. */
   readonly lending?: Lending;
 }

@@ -14,6 +14,17 @@ export const CLEANUP_COMMAND_LABEL = "TEPUI_CLEANUP_COMMAND";
 /** On a task of an executor with a delegated cgroup: the name of the cgroup below it that has the task's processes. */
 export const TASK_CGROUP_LABEL = "TEPUI_TASK_CGROUP";
 
+/** The agent adds it to a task of such an executor: the CDI names of the task's GPUs, separated by commas. */
+export const TASK_GPUS_LABEL = "TEPUI_TASK_GPUS";
+
+/** For such an executor on an agent with GPUs: `AgentGpus` as JSON. */
+export const GPUS_VARIABLE = "TEPUI_AGENT_GPUS";
+export interface AgentGpus {
+  /** By their Container Device Interface (CDI) names. */
+  readonly devices: readonly string[];
+  readonly specDirs: readonly string[];
+}
+
 /** The delegated cgroup's path, relative to the root of each hierarchy. */
 export const CGROUP_VARIABLE = "TEPUI_CGROUP";
 /** The path of an executable that runs the agent's own `tepui`. */

@@ -8,9 +8,10 @@ import type {
   RequirementsSource,
   RoleConstraints,
 } from "../allocator/index.ts";
-import type { AgentId, FrameworkId, RoleName } from "../kernel/ids.ts";
+import { type AgentId, asId, type FrameworkId, type RoleName } from "../kernel/ids.ts";
 import { agentsToAvoid } from "./health/launches.ts";
 import type { AgentSpec, ClusterState, Framework } from "./model.ts";
+import { shareLimitsOf } from "./namespaces/share.ts";
 import { holdsOf, lendingOf } from "./preemption/lending.ts";
 
 /**
@@ -25,12 +26,18 @@ export function allocateOptions(state: ClusterState, cache?: ConstraintCache): A
     ...(state.conditions.size === 0 ? {} : { reservedOnly: agentsToAvoid(state) }),
     ...(state.preemption.active.size === 0 ? {} : { holds: holdsOf(state) }),
     ...(state.policy.preemption && state.allocator.quotas.size > 0 ? { lending: lendingOf(state) } : {}),
+    ...(state.namespaces.size < 2 ? {} : { shareLimits: shareLimitsOf(state, competingNamespaces(state)) }),
     requirements: {
       requirementsOf: requirementsIn(state),
       propertiesOf: (agentId) => agentPropertiesOf(state, agentId),
       ...(cache === undefined ? {} : { cache }),
     },
   };
+}
+
+function competingNamespaces({ namespaces, allocator }: ClusterState): readonly RoleName[] {
+  const roles = [...namespaces.keys()].map((name) => asId<RoleName>(name));
+  return roles.filter((role) => (allocator.roles.get(role)?.liveClients ?? 0) > 0);
 }
 
 /** Indexed by role, because a framework may have thousands of roles. */

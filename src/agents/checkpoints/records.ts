@@ -60,6 +60,8 @@ export interface TaskRecord {
   readonly mounts?: readonly VolumeMount[];
   /** The task's volumes or GPUs are not yet attached to the running executor, so the task is not delivered yet. */
   attaching?: boolean;
+  /** Set if the task's executor runs its own containers. Other tasks have the GPUs of their container. */
+  gpus?: readonly string[];
   /** The latest state, whether or not it has been sent. Initially TASK_STAGING. */
   state: TaskState;
   /** Not yet acknowledged, oldest first; the first is the one in flight. */

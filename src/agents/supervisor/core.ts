@@ -51,6 +51,8 @@ export interface SupervisorSettings {
   readonly sandboxMount: string;
   /** Names of the GPUs available to containers; none if omitted. */
   readonly gpus?: readonly string[];
+  /** The directories of the CDI specs that describe them. */
+  readonly gpuSpecDirs?: readonly string[];
   /**
    * Set with --stay-registered: the ids under which the work directory has run tasks. The agent then takes over what
    * they left, and keeps its own id after a shutdown.

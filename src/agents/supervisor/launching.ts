@@ -39,7 +39,7 @@ import {
 } from "./core.ts";
 import { dropTask } from "./drop-task.ts";
 import { fetchAndLaunch } from "./fetch-and-launch.ts";
-import { countGpus, currentSpec } from "./gpus.ts";
+import { assignTaskGpus, countGpus, currentSpec } from "./gpus.ts";
 import {
   createPlacement,
   failForSecret,
@@ -212,13 +212,13 @@ export function deliverTask(core: Core, container: ContainerRecord, task: TaskRe
   }
   const tasks = task.group === undefined ? [task] : liveGroupTasks(core, container, task.group);
   if (tasks.some(({ attaching }) => attaching === true)) return;
+  const infos = tasks.map((member) => assignTaskGpus(core, container, member));
   for (const member of tasks) {
     member.delivered = true;
     saveTask(core, member);
   }
-  const infos = tasks.map(({ info }) => info);
   if (task.group === undefined)
-    sendToExecutor(core, container, { type: "LAUNCH", launch: { task: task.info } });
+    sendToExecutor(core, container, { type: "LAUNCH", launch: { task: infos[0] ?? task.info } });
   else
     sendToExecutor(core, container, { type: "LAUNCH_GROUP", launch_group: { task_group: { tasks: infos } } });
 }

@@ -80,7 +80,7 @@ export class AllocationCycle {
   readonly #observer: CycleObserver | null;
   readonly #ranking: Ranking;
   readonly #traits = new TraitsCache();
-  /** Null if no role has a quota. */
+  /** Null if no role has a quota or a share. */
   readonly #headroom: QuotaHeadroom | null;
   /** For clients that may borrow: the headroom of only those guarantees that are not lent. */
   readonly #borrowerHeadroom: QuotaHeadroom | null;
@@ -108,9 +108,13 @@ export class AllocationCycle {
     this.#checker = checker;
     this.#observer = observer;
     this.#ranking = rank(s, options, context.ranking ?? null);
-    this.#headroom = s.quotas.size === 0 ? null : new QuotaHeadroom(s, this.#traits);
+    const { shareLimits } = options;
+    const hasQuotas = s.quotas.size + (shareLimits?.size ?? 0) > 0;
+    this.#headroom = hasQuotas ? new QuotaHeadroom(s, this.#traits, shareLimits) : null;
     const isLent = options.lending !== undefined && this.hasUnsatisfiedGuarantees;
-    this.#borrowerHeadroom = isLent ? new QuotaHeadroom(s, this.#traits, options.lending?.wanted) : null;
+    this.#borrowerHeadroom = isLent
+      ? new QuotaHeadroom(s, this.#traits, shareLimits, options.lending?.wanted)
+      : null;
     for (const { role, resources, agentId } of options.holds ?? []) {
       this.#held.set(agentId, add(this.#held.get(agentId) ?? NO_RESOURCES, exclusiveOf(resources)));
       this.#charge(role, resources, agentOf(s, agentId));

@@ -7,7 +7,7 @@
 import { asId, type RoleName } from "../../kernel/ids.ts";
 import { pushAll } from "../../kernel/lists.ts";
 import { roleOf } from "../lookups.ts";
-import type { AgentEntry, AllocatorState, Quota } from "../model.ts";
+import type { AgentEntry, AllocateOptions, AllocatorState, Quota } from "../model.ts";
 import { countsAgainstQuota, isInRoleSubtree, type TraitsCache } from "../resources/metadata.ts";
 import type { Quantities } from "../resources/quantities.ts";
 import { NO_RESOURCES, type Resource, type Resources } from "../resources/resources.ts";
@@ -78,13 +78,21 @@ export class QuotaHeadroom {
   readonly #needs: Quantities = new Map();
 
   readonly #guaranteed: ReadonlySet<RoleName> | null;
+  readonly #shareLimits: AllocateOptions["shareLimits"];
 
   /** @param guaranteed the roles whose guarantees count; null for all */
-  constructor(s: AllocatorState, meta: TraitsCache, guaranteed: ReadonlySet<RoleName> | null = null) {
+  constructor(
+    s: AllocatorState,
+    meta: TraitsCache,
+    shareLimits?: AllocateOptions["shareLimits"],
+    guaranteed: ReadonlySet<RoleName> | null = null,
+  ) {
     this.#guaranteed = guaranteed;
+    this.#shareLimits = shareLimits;
     this.#s = s;
     this.#traits = meta;
     const relevant = new Set([...s.quotas.keys()].flatMap((role) => [...withAncestors(role)]));
+    for (const role of shareLimits?.keys() ?? []) relevant.add(role);
     for (const top of topRoles(s)) this.#addSubtree(s, top, null, relevant);
     for (const { needs } of this.#roots) addTo(this.#needs, needs);
     for (const [name, millis] of s.offerableSums) if (this.#needs.has(name)) this.#free.set(name, millis);
@@ -291,10 +299,9 @@ export class QuotaHeadroom {
   ): void {
     if (!relevant.has(role)) return;
     const entry = roleOf(s, role);
-    const isIgnored = this.#guaranteed?.has(role) === false;
     const node: QuotaNode = {
       role,
-      quota: isIgnored && entry.quota !== null ? { ...entry.quota, guarantees: new Map() } : entry.quota,
+      quota: this.#effectiveQuota(role, entry.quota),
       consumed: consumedQuota(entry),
       parent,
       children: [],
@@ -309,6 +316,15 @@ export class QuotaHeadroom {
       const need = Math.max(unsatisfiedGuarantee(node, name), childrenNeed(node, name));
       if (need > 0) node.needs.set(name, need);
     }
+  }
+
+  #effectiveQuota(role: RoleName, quota: Quota | null): Quota | null {
+    const shared = this.#shareLimits?.get(role);
+    if (quota === null) return shared === undefined ? null : { guarantees: new Map(), limits: shared };
+    return {
+      guarantees: this.#guaranteed?.has(role) === false ? new Map() : quota.guarantees,
+      limits: shared === undefined ? quota.limits : new Map([...shared, ...quota.limits]),
+    };
   }
 
   #groupOf(path: string): GroupNodes {

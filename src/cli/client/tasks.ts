@@ -22,6 +22,8 @@ export interface ClusterTask {
   readonly since: string | null;
   /** Such as `31000-31001` and `31080->80/tcp`. */
   readonly ports: readonly string[];
+  /** Absent if the task has none. */
+  readonly gpus?: number;
   /** The sandbox path for the agent's `/files` endpoints. */
   readonly sandbox: string;
   /** The container's ID, preceded by its ancestors, outermost first. Empty until the container exists. */
@@ -159,6 +161,7 @@ function toClusterTask(
     state: task.state,
     since: last === undefined ? null : `${new Date(last.timestamp * 1_000).toISOString().slice(0, 19)}Z`,
     ports: portsOf(task),
+    ...(task.resources.gpus ? { gpus: Number(task.resources.gpus) } : {}),
     sandbox: `/frameworks/${framework.id}/executors/${executor}/runs/${run.join("/containers/")}`,
     containers,
     hasTerminal: task.container?.tty_info !== undefined,

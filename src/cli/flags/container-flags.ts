@@ -10,9 +10,11 @@ import type { ConfigFile } from "../../frameworks/shared/definitions/types.ts";
 import { expectedOptionValue, volumesFromOptions } from "../../host/containers/docker-options.ts";
 import { BYTES_PER_MB, parseBytes, parseMegabytes } from "../../kernel/text/sizes.ts";
 import { configFileSetting } from "./config-files.ts";
+import { type GpuFlags, gpuSettings } from "./gpu-flags.ts";
 import type { Setting } from "./settings.ts";
 
 export const containerSettings: readonly Setting[] = [
+  ...gpuSettings,
   {
     flags: "-v, --volume <mount>",
     description:
@@ -62,7 +64,7 @@ export const containerSettings: readonly Setting[] = [
   },
 ];
 
-export interface ContainerFlags {
+export interface ContainerFlags extends GpuFlags {
   readonly image?: string;
   readonly volume?: readonly string[];
   readonly configFile?: readonly ConfigFile[];
@@ -83,6 +85,7 @@ export interface ContainerFlags {
 
 /** Returns an error message if a container-only flag is used without an image, otherwise null. */
 export function validateContainerFlags(flags: ContainerFlags): string | null {
+  if (flags.gpuType !== undefined && !flags.gpus) return "--gpu-type requires --gpus";
   if (flags.image === undefined && flags.pull === true) return "--pull requires --image";
   const [first] = toDockerParameters(flags);
   if (flags.image !== undefined || (first === undefined && flags.privileged !== true)) return null;

@@ -13,6 +13,7 @@ interface WorkloadFields {
   readonly args?: readonly string[];
   readonly cpus: number;
   readonly mem: number;
+  readonly gpus?: number;
   readonly env?: Readonly<Record<string, string>>;
   readonly user?: string;
   readonly configs?: readonly ConfigFile[];
@@ -28,6 +29,7 @@ export function toWorkloadFields(argv: readonly string[], flags: WorkloadFlags):
     ...(line === undefined ? {} : isLine ? { cmd: line } : { args: argv }),
     cpus,
     mem,
+    ...(flags.gpus === undefined ? {} : { gpus: flags.gpus }),
     ...(environment === undefined ? {} : { env: environment }),
     ...(user === undefined ? {} : { user }),
     ...(flags.configFile === undefined ? {} : { configs: flags.configFile }),

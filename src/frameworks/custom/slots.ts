@@ -3,6 +3,8 @@
 import { AcceptBudget } from "../../contract/calls/accept.ts";
 import { hasVolumeOptions, isOnAgent, type VolumeRequest } from "../../contract/named-volumes.ts";
 import type { Offer, OfferOperation, Resource, TaskInfo } from "../../contract/types.ts";
+import { withGpusLast } from "../../kernel/agents/gpu-reserve.ts";
+import { offersGpuType, parseGpuType } from "../../kernel/agents/gpu-type.ts";
 import { groupBy } from "../../kernel/lists.ts";
 import { ineligibilityOf } from "../runtime/eligibility.ts";
 import { taskInfo } from "../sdk/index.ts";
@@ -40,8 +42,12 @@ export function hostOf({ url, hostname }: Offer): string {
   return url?.address.ip ?? hostname;
 }
 
+/** Agents with GPUs come last. */
 export function plansOf(offers: readonly Offer[]): readonly AgentPlan[] {
-  const groups = groupBy(offers, (offer) => `${offer.agent_id.value} ${roleOfOffer(offer)}`);
+  const groups = groupBy(
+    withGpusLast(offers, (offer) => offer).flat(),
+    (offer) => `${offer.agent_id.value} ${roleOfOffer(offer)}`,
+  );
   return [...groups.values()].flatMap(([first, ...others]): AgentPlan[] => {
     if (first === undefined) return [];
     const remaining = [first, ...others].flatMap(({ resources = [] }) => resources);
@@ -66,11 +72,12 @@ export function offeredAgent(
     },
     take(resources) {
       checkResources(resources);
+      if (!offersGpuType(offer, resources.gpuType)) return undefined;
       const namedVolumes = volumesOf(workload, resources);
       if (!canMount(step, namedVolumes, { ...offer, resources: remaining })) return undefined;
       if (isTakenElsewhere(namedVolumes, plan, claims)) return undefined;
       const anyPorts = Array.from({ length: resources.ports ?? 0 }, () => 0);
-      const taken = take(remaining, resources, anyPorts, random.uint32() / 2 ** 32);
+      const taken = take(remaining, resources, anyPorts, random.uint32() / 2 ** 32, plan.offers.at(-1));
       if (taken === undefined) return undefined;
       remaining = taken.remaining;
       const slot = Object.freeze({ host: hostOf(offer), ports: Object.freeze(taken.ports) });
@@ -106,22 +113,28 @@ function isTakenElsewhere(
 }
 
 /** The masters would reject the framework's whole ACCEPT or REQUEST, with the other workloads' parts. */
-export function checkResources({ cpus, mem, gpus = 0, ports = 0 }: TaskResources): void {
+export function checkResources({ cpus, mem, gpus = 0, gpuType, ports = 0 }: TaskResources): void {
   const areAmounts = [cpus, mem].every((each) => Number.isFinite(each) && each > 0);
   const areCounts = [gpus, ports].every((each) => Number.isInteger(each) && each >= 0 && each < 2 ** 16);
   if (!areAmounts || !areCounts)
     throw new Error("cpus and mem must be positive, and gpus and ports must be whole numbers");
+  if (gpuType !== undefined && parseGpuType(String(gpuType)) === undefined)
+    throw new Error("gpuType must be a model of GPU, such as a100");
 }
 
-/** @param ports 0 takes any port */
+/**
+ * @param ports 0 takes any port
+ * @param offer if given, its reserve for free GPUs applies
+ */
 export function take(
   from: readonly Resource[],
   { cpus, mem, gpus = 0 }: TaskResources,
   ports: readonly number[],
   portPosition = 0,
+  offer?: Offer,
 ) {
   const pool = new ResourcePool(from, preferPlainResources);
-  const scalars = takeScalars(pool, [{ cpus, mem, gpus }]);
+  const scalars = takeScalars(pool, [{ cpus, mem, gpus }], offer);
   if (typeof scalars === "string") return undefined;
   const taken = pool.takePorts(ports, () => portPosition);
   if (taken === null) return undefined;

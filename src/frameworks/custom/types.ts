@@ -125,6 +125,8 @@ export interface TaskResources {
   readonly mem: number;
   /** The number of GPUs. Default: 0. */
   readonly gpus?: number;
+  /** Words of the GPUs' model, such as `a100`. Default: any model. */
+  readonly gpuType?: string;
   /** The number of ports. Default: 0. */
   readonly ports?: number;
   /** The volumes to mount, which `Core.uses` must name. The first launch creates a volume on its agent. */

@@ -15,6 +15,8 @@ function causesOf(container: ContainerState): readonly Cause[] {
   const { status, goal, task, health, error } = container;
   if (task?.isUnreachable) return [{ kind: "container-state", message: error }];
   if (status === "restarting") return [{ kind: "container-state", message: describeRestart(container) }];
+  if (goal === "start" && task === undefined && error !== "")
+    return [{ kind: "container-state", message: error }];
   if (goal !== undefined)
     return [task === undefined ? { kind: "waiting-for-offer" } : { kind: "starting", count: 1 }];
   if (status !== "running") return [{ kind: "container-state", message: describeStopped(container) }];

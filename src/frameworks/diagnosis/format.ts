@@ -2,6 +2,7 @@
 import { noAgentOffersPort } from "../../contract/host-ports.ts";
 import { noAgentCanJoin } from "../../contract/offered-networks.ts";
 import { jobName } from "../../kernel/built-in/task-ids.ts";
+import { shareNote } from "../../kernel/quota-messages.ts";
 import { formatTimestamp } from "../../kernel/timestamps.ts";
 import type { AbsentAgent, Cause, Diagnosis, FailureCause } from "./model.ts";
 
@@ -48,7 +49,7 @@ export function describeDiagnosis(diagnosis: Diagnosis): DiagnosisReport {
   const { kind, name, wanted, running } = diagnosis;
   const causes = diagnosis.causes.map((cause) => ({
     ...cause,
-    label: LABELS[cause.kind],
+    label: isAtLimit(cause) ? "waiting at a limit" : LABELS[cause.kind],
     text: formatCause(cause),
   }));
   const counts = formatCounts(running, wanted);
@@ -58,6 +59,11 @@ export function describeDiagnosis(diagnosis: Diagnosis): DiagnosisReport {
     causes,
     summary: `${KIND_NAMES[kind]} ${kind === "job" ? jobName(name) : name}: ${counts}${verdict}.`,
   };
+}
+
+/** The masters have refused the launch for the namespace's number of tasks, addresses or ports, and it is repeated. */
+function isAtLimit(cause: Cause): boolean {
+  return cause.kind === "launch-failure" && cause.cause === "namespace-limit";
 }
 
 /** A rolling update can run more instances than desired. */
@@ -88,7 +94,7 @@ function formatCause(cause: Cause): string {
     case "crash-loop":
     case "image-pull":
     case "launch-failure":
-      return formatFailure(cause);
+      return isAtLimit(cause) ? cause.message : formatFailure(cause);
     case "health-check":
       if (cause.message === null) return `${cause.check} has not passed yet`;
       return `${cause.check} fails: ${cause.message}${cause.restarts === 0 ? "" : `; ${formatRestarts(cause.restarts)}`}`;
@@ -156,7 +162,7 @@ function formatRestarts(restarts: number): string {
 function formatQuota({ resource, needed, quota }: Extract<Cause, { kind: "quota" }>): string {
   const need = `the next task needs ${formatAmount(resource, needed)}`;
   return quota.kind === "limit"
-    ? `role ${quota.role} uses ${quota.consumed} of its limit of ${formatAmount(resource, quota.limit)}; ${need}`
+    ? `role ${quota.role} uses ${quota.consumed} of its limit of ${formatAmount(resource, quota.limit)}${shareNote(quota.share)}; ${need}`
     : `${need}, and the free resources are held for the guarantee of ${quota.roles.join(", ")}`;
 }
 

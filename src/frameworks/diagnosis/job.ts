@@ -78,6 +78,5 @@ function requirementsOf({ jobId, work }: Run): Requirements {
     peers: [],
     namedVolumes: volumeRequestsOfJob(jobId, work),
     usesVolumeOptions: jobUsesVolumeOptions(work),
-    avoidsGpus: false,
   };
 }

@@ -88,7 +88,14 @@ type PreemptionCause =
   | { readonly kind: "held"; readonly host: string; readonly role: string; readonly resources: string };
 
 export type QuotaBound =
-  | { readonly kind: "limit"; readonly role: string; readonly limit: number; readonly consumed: number }
+  | {
+      readonly kind: "limit";
+      readonly role: string;
+      readonly limit: number;
+      readonly consumed: number;
+      /** Set if the limit is the namespace's share of the cluster, in percent. */
+      readonly share?: number;
+    }
   | { readonly kind: "guarantee"; readonly roles: readonly string[] };
 
 export interface AbsentAgent {

@@ -49,8 +49,8 @@ export interface Requirements {
   readonly constraints: readonly AppConstraint[];
   /** The placed instances that constraints are evaluated against. */
   readonly peers: readonly Instance[];
-  /** Whether agents with GPUs are reserved for tasks that need GPUs. */
-  readonly avoidsGpus: boolean;
+  /** Rules out the agents with GPUs, unless all have some. */
+  readonly avoidsGpus?: boolean;
   readonly excludedAgentId?: string | undefined;
   readonly namedVolumes?: readonly VolumeRequest[];
   readonly usesVolumeOptions?: boolean;
@@ -64,14 +64,17 @@ export function placementCauses(requirements: Requirements, cluster: ClusterView
   if (obstacle !== undefined) return [obstacle];
   const scalars = { ...requirements.scalars, disk: (requirements.scalars.disk ?? 0) + newMb };
   const agents = () =>
-    cluster
-      .agents()
-      .filter(
-        ({ place: { agentId } }) =>
-          agentId === (pin?.agentId ?? agentId) && agentId !== requirements.excludedAgentId,
-      );
+    preferredAgents(cluster.agents(), requirements).filter(
+      ({ place: { agentId } }) =>
+        agentId === (pin?.agentId ?? agentId) && agentId !== requirements.excludedAgentId,
+    );
   const causes = agentCauses({ ...requirements, scalars }, { ...cluster, agents });
   return pin === undefined || causes.every(isTransient) ? causes : [pin.cause, ...causes];
+}
+
+function preferredAgents(all: readonly AgentView[], { avoidsGpus }: Requirements): readonly AgentView[] {
+  const preferred = avoidsGpus === true ? all.filter(({ total }) => amountOf(total, "gpus") === 0) : all;
+  return preferred.length > 0 ? preferred : all;
 }
 
 function agentCauses(requirements: Requirements, cluster: ClusterView): readonly Cause[] {
@@ -110,7 +113,6 @@ function explainEligibleAgents(
 function obstacleOf(agent: AgentView, requirements: Requirements, cluster: ClusterView): Cause | undefined {
   const absent = cluster.absence(agent.place);
   if (absent !== null) return { kind: "agent-unreachable", agent: absent, taskIds: [] };
-  const hasGpus = requirements.avoidsGpus && agent.free.some(({ name }) => name === "gpus");
   const isTooOld = requirements.usesVolumeOptions === true && lacksVolumeOptions(agent.place);
   const names = new Set(requirements.namedVolumes?.map(({ name }) => name));
   const added = [...names].filter((name) => cluster.volume(name) === undefined).length;
@@ -118,8 +120,7 @@ function obstacleOf(agent: AgentView, requirements: Requirements, cluster: Clust
   const reason =
     agent.exclusion ??
     (isCrowded === true ? NO_ROOM_FOR_VOLUMES : null) ??
-    (isTooOld ? TOO_OLD_FOR_VOLUME_OPTIONS : null) ??
-    (hasGpus ? "reserved for tasks that use its GPUs" : null);
+    (isTooOld ? TOO_OLD_FOR_VOLUME_OPTIONS : null);
   return reason === null ? undefined : { kind: "agent-excluded", host: agent.place.host, reason };
 }
 

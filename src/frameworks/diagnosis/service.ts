@@ -15,6 +15,7 @@ import {
 } from "../services/core/run-spec.ts";
 import { usesVolumeOptions } from "../services/definitions/mounted-volumes.ts";
 import type { Delay, Deployment, Instance, RunSpec } from "../services/model.ts";
+import { avoidsGpus } from "../services/placement/resources/gpus.ts";
 import { resourceRequestsOf } from "../services/placement/resources/requests.ts";
 import { volumesOf } from "../services/placement/resources/volumes.ts";
 import { portsOf } from "../services/placement/spec-ports.ts";
@@ -189,7 +190,8 @@ function isUnplaced(service: ServiceRecords, live: readonly Instance[]): boolean
 export function canSpread(service: PlacedService, { placement }: Environment): boolean {
   if (isPinned(service.spec) || isOnEveryAgent(service.spec)) return false;
   const excludedAgentId = service.instances[0]?.place?.agentId;
-  return placement({ ...requirementsOf(service, undefined), excludedAgentId }).every(isTransient);
+  const requirements = { ...requirementsOf(service, undefined), avoidsGpus: avoidsGpus(service.spec) };
+  return placement({ ...requirements, excludedAgentId }).every(isTransient);
 }
 
 function requirementsOf(service: PlacedService, resident: Instance | undefined): Requirements {
@@ -199,7 +201,6 @@ function requirementsOf(service: PlacedService, resident: Instance | undefined):
   const volumes = volumesOf(spec);
   const newDisk = resident === undefined ? volumes.reduce((all, { info }) => all + info.size, 0) : 0;
   const placement = spec.kind === "app" ? spec.definition : spec.definition.scheduling?.placement;
-  const isUnrestricted = spec.definition.labels?.GPU_SCHEDULING_BEHAVIOR?.toLowerCase() === "unrestricted";
   const isPeer = (each: Instance) =>
     each !== resident &&
     (each.condition !== "Scheduled" || isResident(each)) &&
@@ -217,7 +218,6 @@ function requirementsOf(service: PlacedService, resident: Instance | undefined):
     peers: instances.filter(isPeer),
     namedVolumes: volumeRequestsOf(spec),
     usesVolumeOptions: usesVolumeOptions(spec.definition),
-    avoidsGpus: sum("gpus") === 0 && volumes.length === 0 && !isUnrestricted,
     ...(resident?.place === undefined
       ? {}
       : { resident: { instanceId: resident.id, place: resident.place } }),

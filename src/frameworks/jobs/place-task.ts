@@ -44,7 +44,7 @@ export function newTaskPlacement(secret: FindSecret): PlaceTask {
     const place = placeOf(offer);
     if (!constraints.areMet(placementConstraintsOf(runSpec), place, NO_PEERS)) return { kind: "rejected" };
     const pool = new ResourcePool(resources, preferPlainResources);
-    const taken = takeScalars(pool, [runSpec]);
+    const taken = takeScalars(pool, [runSpec], offer);
     if (typeof taken === "string") return { kind: "rejected" };
     const task: TaskInfo = {
       ...taskOf(taskDefinitionOf(jobId, runSpec), request, place, secretsOf(runSpec.secrets, secret)),

@@ -2,6 +2,7 @@
 
 import { canJoinNetwork } from "../../contract/offered-networks.ts";
 import type { Offer, Unavailability } from "../../contract/types.ts";
+import { filterSecondsFor } from "../../kernel/agents/gpu-reserve.ts";
 import { lacksVolumeOptions } from "../../kernel/volumes/older-agents.ts";
 import { REFUSE_MAINTENANCE_SECONDS } from "./limits.ts";
 
@@ -46,6 +47,7 @@ export function isInMaintenance(window: Unavailability | undefined, wallMs: numb
 }
 
 /** The filter for an offer that waiting work cannot use. The master does not announce the end of maintenance. */
-export function refuseSecondsFor({ unavailability }: Offer, usualSeconds: number): number {
-  return unavailability === undefined ? usualSeconds : Math.min(usualSeconds, REFUSE_MAINTENANCE_SECONDS);
+export function refuseSecondsFor(offer: Offer, usualSeconds: number): number {
+  const seconds = filterSecondsFor(offer, usualSeconds);
+  return offer.unavailability === undefined ? seconds : Math.min(seconds, REFUSE_MAINTENANCE_SECONDS);
 }

@@ -15,6 +15,7 @@ export { DEMANDS_MAX } from "./limits.ts";
 export type { Demand, DisruptionBudget, DisruptionBudgets, PreemptionNotice } from "./scheduler/demand.ts";
 export {
   clusterNetworkConstraints,
+  gpuTypeConstraints,
   type OfferConstraint,
   type OfferConstraintSubject,
   type OfferConstraintTest,

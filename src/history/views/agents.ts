@@ -1,6 +1,7 @@
 // The agent list and details views: address, state, and total and used resources.
 
 import { formatResources } from "../../allocator/index.ts";
+import { GPU_TYPE_ATTRIBUTE } from "../../kernel/agents/gpu-type.ts";
 import { conditionKey } from "../../state/health/conditions.ts";
 import type { Agent, ClusterState } from "../../state/model.ts";
 import { amountsOf } from "./amounts.ts";
@@ -37,6 +38,7 @@ export function agentRow(state: ClusterState, agent: Agent) {
     diskPressure: has("disk-full") ? "full" : has("disk-low") ? "low" : "none",
     gpus: total.gpus,
     gpusUsed: used.gpus,
+    ...(total.gpus > 0 && { gpuType: spec.attributes[GPU_TYPE_ATTRIBUTE] ?? null }),
   };
 }
 

@@ -18,6 +18,7 @@ import { scarceRoomOn } from "../../state/named-volumes/agent-share.ts";
 import { findNamedVolume, volumeStatus } from "../../state/named-volumes/model.ts";
 import { findNamespaceVolume } from "../../state/named-volumes/namespaces.ts";
 import { topLevelRole } from "../../state/namespaces/held.ts";
+import { findReachedLimit } from "../../state/namespaces/share.ts";
 import { networkAttributesOf } from "../../state/network/offer-attributes.ts";
 import { visibleRoleName, withoutHiddenReservations } from "../../state/visibility/hidden-roles.ts";
 
@@ -101,21 +102,22 @@ function exclusionOf(state: ClusterState, { id, deactivation, spec }: Agent): st
 }
 
 function quotaBound(state: ClusterState, role: string, name: string, millis: number): QuotaBound | null {
+  const reached = findReachedLimit(state, asId(role), [
+    { name, meta: "", value: { kind: "scalar", millis } },
+  ]);
+  if (reached !== undefined) {
+    const { name: _, needed: _needed, limit, consumed, ...rest } = reached;
+    return { kind: "limit", ...rest, limit: limit / MILLIS, consumed: consumed / MILLIS };
+  }
   const { quotas, roles, offerableSums } = state.allocator;
-  if (quotas.size === 0) return null;
+  // Unused guarantees are lent. The verdict on the stated demand says if the task cannot borrow them.
+  if (quotas.size === 0 || state.policy.preemption) return null;
   const offers = [...state.offers.values()];
   const used = (roleName: string): number => {
     const entry = roles.get(asId(roleName));
     const own = offeredResources(offers.filter((offer) => isInRoleSubtree(offer.role, asId(roleName))));
     return (entry === undefined ? 0 : (consumedQuota(entry).get(name) ?? 0)) - scalarOf(own, name);
   };
-  for (const roleName of withAncestors(asId(role))) {
-    const limit = roles.get(roleName)?.quota?.limits.get(name);
-    if (limit !== undefined && used(roleName) + millis > limit)
-      return { kind: "limit", role: roleName, limit: limit / MILLIS, consumed: used(roleName) / MILLIS };
-  }
-  // Unused guarantees are lent. The verdict on the stated demand says if the task cannot borrow them.
-  if (state.policy.preemption) return null;
   const unmetGuarantee = (roleName: string) =>
     Math.max(0, (roles.get(asId(roleName))?.quota?.guarantees.get(name) ?? 0) - used(roleName));
   const others = [...quotas.keys()].filter(

@@ -2,6 +2,7 @@
 // tasks, which tasks were victims, and which resources are held for others.
 import { formatResources } from "../../allocator/index.ts";
 import { type Cause, type Diagnosis, isTransient, relevantCauses } from "../../frameworks/diagnosis/model.ts";
+import { KEEPING_FOR_GPUS } from "../../kernel/agents/gpu-reserve.ts";
 import type { ClusterState } from "../../state/model.ts";
 import {
   DEMANDS_EXPLAINED_MAX,
@@ -24,7 +25,9 @@ export function preemptionDiagnoser(
     const [waiting] = demandsOf(name);
     if (waiting === undefined || !causes.some(lacksFreeResources) || explained++ >= DEMANDS_EXPLAINED_MAX)
       return [];
-    const { verdict, text, preemptionCount } = reportDemand(state, state.time, waiting.id, waiting.demand);
+    const report = reportDemand(state, state.time, waiting.id, waiting.demand);
+    const { verdict, text, preemptionCount, keptForGpusOn: host } = report;
+    if (host !== undefined) return [{ kind: "agent-excluded", host, reason: KEEPING_FOR_GPUS }];
     const isServed = preemptionCount > 0;
     if (
       (verdict.kind === "fits" && !isServed) ||

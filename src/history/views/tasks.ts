@@ -28,6 +28,7 @@ const FIELDS = {
   namespace: ({ state, framework, task }) => namespaceOfTask(state, framework.spec, task) ?? null,
   cpus: ({ task }) => amountsOf(task.resources).cpus,
   mem: ({ task }) => amountsOf(task.resources).mem,
+  gpus: ({ task }) => amountsOf(task.resources).gpus,
   launchedAt: ({ task }) => task.launchedAt,
   changedAt: ({ task }) => (task.unacknowledged ?? task.statuses.at(-1))?.at ?? task.launchedAt,
 } satisfies Readonly<Record<string, (context: TaskContext) => Cell>>;

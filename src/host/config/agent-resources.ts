@@ -17,6 +17,8 @@ export function agentResources(machine: DetectedMachine, configured: string | nu
   if (configured === null) return detected;
   const resources = configuredResources(configured);
   const names = new Set(resources.map(({ name }) => name));
+  // Parsing drops `gpus:0`, which turns the detected GPUs off.
+  if (/(^|[;"])\s*gpus\s*[:("]/.test(configured)) names.add("gpus");
   return [...resources, ...detected.filter(({ name }) => !names.has(name))];
 }
 

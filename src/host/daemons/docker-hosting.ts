@@ -116,10 +116,13 @@ export function hostDocker(options: DockerHostingOptions): DockerHosting {
 
 /** Whether the container fits once other tasks have ended. */
 function lacksRoom({ agents, demands }: Readable<WhyReport>): boolean {
-  const kind = demands?.[0]?.verdict.kind;
-  if (kind !== "preemption-off") return kind !== "fits" && kind !== "fits-no-agent" && kind !== "at-limit";
+  const { verdict, limit, keptForGpusOn } = demands?.[0] ?? {};
   const largeEnough = agents.filter(({ lacksTotal }) => lacksTotal === "");
-  return largeEnough.length > 0 && largeEnough.every(({ lacksFree }) => lacksFree !== "");
+  if (largeEnough.length === 0 || verdict?.kind === "fits-no-agent") return false;
+  if (limit !== undefined) return limit.needed <= limit.limit;
+  if (keptForGpusOn !== undefined) return true;
+  if (verdict?.kind !== "preemption-off") return verdict?.kind !== "fits";
+  return largeEnough.every(({ lacksFree }) => lacksFree !== "");
 }
 
 /** Imports the formatting on demand, because it loads the allocator. */

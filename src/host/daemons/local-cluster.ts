@@ -264,7 +264,9 @@ function servicesProcess(
 function resources(options: LocalClusterOptions, i: number): string {
   const share = Math.floor((TASK_PORTS.stop - TASK_PORTS.begin + 1) / options.agents);
   const begin = TASK_PORTS.begin + i * share;
-  return `cpus:${options.cpus};mem:${options.mem};disk:10240;ports:[${begin}-${begin + share - 1}]`;
+  // The agents share one machine, and only the first offers its GPUs.
+  const gpus = i === 0 ? "" : "gpus:0;";
+  return `cpus:${options.cpus};mem:${options.mem};disk:10240;${gpus}ports:[${begin}-${begin + share - 1}]`;
 }
 
 interface ProcessSpec {

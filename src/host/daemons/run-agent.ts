@@ -23,7 +23,6 @@ import type { Runtime } from "../../agents/runtime.ts";
 import { AgentCgroups } from "../../agents/runtimes/cgroups/agent-cgroups.ts";
 import { createUsageMeters } from "../../agents/runtimes/cgroups/usage-meter.ts";
 import { createCompositeRuntime } from "../../agents/runtimes/composite-runtime.ts";
-import { DEFAULT_CDI_DIRS } from "../../agents/runtimes/containerd/default-paths.ts";
 import type { Isolation } from "../../agents/runtimes/containerd/spec/isolation.ts";
 import { probeLaunch } from "../../agents/runtimes/launch-probe.ts";
 import { createProcessRuntime } from "../../agents/runtimes/process/process-runtime.ts";
@@ -46,6 +45,7 @@ import { agentResources } from "../config/agent-resources.ts";
 import { domainInfo } from "../config/domain.ts";
 import { openClusterImages } from "../containers/cluster-images.ts";
 import { openClusterNetwork } from "../containers/cluster-network.ts";
+import { findGpus, type Gpus, NO_GPUS, withGpuType } from "../containers/gpus.ts";
 import { type ImageGcOptions, startImageCollector } from "../containers/image-collector.ts";
 import { openContainerDnsRelay } from "../dns/container-relay.ts";
 import { listeningSockets } from "../doctor/sockets.ts";
@@ -146,9 +146,11 @@ export async function runAgent(config: AgentConfig): Promise<RunningAgent> {
   await chmod(meta, 0o700);
   const lock = await lockDir(workDirectory);
   warnIfNoFlock(lock, workDirectory, config.logger);
-  const gpus = await findGpus(config);
-  const offersGpus = config.runtime.kind === "containerd" && config.runtime.isolation?.cdiDirs !== undefined;
-  const machine = { ...(await detectMachine(workDirectory)), gpus: offersGpus ? gpus.length : 0 };
+  const gpus =
+    config.runtime.kind === "process"
+      ? NO_GPUS
+      : await findGpus(config.logger, config.runtime.isolation?.cdiDirs);
+  const machine = { ...(await detectMachine(workDirectory)), gpus: gpus.devices.length };
   const clusterImages = await openClusterImages(workDirectory, tls, config.logger);
   const runtime = await buildRuntime(config, join(workDirectory, "runtime"), clusterImages.images);
   const identity = await readMachineIdentity();
@@ -291,7 +293,7 @@ interface AgentParts
   readonly clusterNetwork: ClusterNetwork;
   readonly logs: TaskLogs;
   readonly machine: DetectedMachine;
-  readonly gpus: readonly string[];
+  readonly gpus: Gpus;
   readonly workDirectory: string;
   readonly machineIdentity: MachineIdentity;
   readonly knownIds: readonly string[] | undefined;
@@ -303,6 +305,7 @@ function buildAgent(
   { machine, gpus, workDirectory, machineIdentity: identity, knownIds, steadyMs, ...parts }: AgentParts,
 ): Agent {
   const resources = agentResources(machine, config.resources);
+  const attributes = withGpuType(config.attributes, gpus);
   return createAgent({
     clock: nodeClock,
     steadyMs,
@@ -339,7 +342,7 @@ function buildAgent(
         hostname: config.hostname ?? machine.hostname,
         port: config.port,
         resources,
-        ...(config.attributes.length === 0 ? {} : { attributes: config.attributes }),
+        ...(attributes.length === 0 ? {} : { attributes }),
         ...(config.domain == null ? {} : { domain: domainInfo(config.domain) }),
       },
       ip: config.ip ?? machine.ip,
@@ -348,7 +351,8 @@ function buildAgent(
       knownIds,
       sandboxMount: SANDBOX_MOUNT,
       gcDiskHeadroom: config.gcDiskHeadroom ?? 0,
-      gpus,
+      gpus: gpus.devices,
+      gpuSpecDirs: gpus.specDirs,
       ...(config.diskWatchMs == null ? {} : { diskWatchMs: config.diskWatchMs }),
     },
     findIncompatibility: (workloads) => findRestartConflict(workloads, { resources, port: config.port }),
@@ -363,15 +367,6 @@ function buildAgent(
 /** Mesos executors use plain HTTP, from the same machine. */
 function isExecutorRequest({ url = "" }: IncomingMessage): boolean {
   return EXECUTOR_PATH.test(url);
-}
-
-/** Returns the names of the GPUs that containers can use. */
-async function findGpus({ runtime, logger }: AgentConfig): Promise<readonly string[]> {
-  if (runtime.kind === "process") return [];
-  const { cdiGpus } = await import("../../agents/runtimes/containerd/devices/cdi.ts");
-  const { gpus, errors } = await cdiGpus(runtime.isolation?.cdiDirs ?? DEFAULT_CDI_DIRS);
-  for (const fault of errors) logger.warn("runtime.cdi-file-unreadable", { fault });
-  return gpus;
 }
 
 export async function buildRuntime(

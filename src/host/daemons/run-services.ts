@@ -172,7 +172,7 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
   });
   const scheduler = {
     masters,
-    gpus: definitions.features.has("gpu_resources"),
+    gpus: true,
     info: { webui_url: `${scheme}://${address}` },
   };
   const services = servicesFramework({

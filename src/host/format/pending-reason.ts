@@ -2,8 +2,10 @@
 
 import { parseResources } from "../../allocator/resources/text.ts";
 import { noAgentOffersPort } from "../../contract/host-ports.ts";
+import { KEEPING_FOR_GPUS } from "../../kernel/agents/gpu-reserve.ts";
 import { isKubernetes } from "../../kernel/built-in/frameworks.ts";
 import { minOf } from "../../kernel/lists.ts";
+import { shareNote } from "../../kernel/quota-messages.ts";
 import type { Readable, WhyReport } from "../../state/why.ts";
 import { agentName, quotaBoundText, rejectionText } from "./why-report.ts";
 
@@ -18,6 +20,7 @@ export interface PendingReason {
 
 const UNITS: Readonly<Record<string, (amount: number) => string>> = {
   cpus: (amount) => (amount === 1 ? "1 CPU" : `${amount} CPUs`),
+  gpus: (amount) => (amount === 1 ? "1 GPU" : `${amount} GPUs`),
   mem: (amount) => `${amount} MB of memory`,
   disk: (amount) => `${amount} MB of disk`,
 };
@@ -60,6 +63,13 @@ function placementReason(report: Report, isForDemand: boolean): PendingReason | 
   if (agents.length === 0) return { key: "no-agents", text: "no agent is registered" };
   const largeEnough = agents.filter(({ lacksTotal }) => lacksTotal === "");
   if (largeEnough.length === 0) return missingPort(agents) ?? tooLarge(agents, parseScalars(wanted));
+  const { limit, keptForGpusOn } = report.demands?.[0] ?? {};
+  if (limit !== undefined) {
+    const text = `${quotaBoundText({ kind: "limit", ...limit })}${shareNote(limit.share)}, and the task needs ${wanted}`;
+    return { key: "quota", text };
+  }
+  if (keptForGpusOn !== undefined)
+    return { key: "gpus", text: `${wanted} would fit on ${keptForGpusOn}, which is ${KEEPING_FOR_GPUS}` };
   const causes = largeEnough.map((agent) => ({ agent, cause: causeAt(agent, report, isForDemand) }));
   // A demand's constraints may rule out the agent whose offer is due.
   if (!isForDemand && causes.some(({ cause }) => cause === "offer-due")) return null;

@@ -8,6 +8,7 @@ import {
 } from "../../allocator/index.ts";
 import type { RoleName } from "../../kernel/ids.ts";
 import type { ClusterState } from "../model.ts";
+import { limitsOf } from "../namespaces/share.ts";
 import { formatAmount, type Launch } from "./fit.ts";
 
 interface Holder {
@@ -19,9 +20,10 @@ interface Holder {
 export function checkQuota(state: ClusterState, { tasks, replaced = [] }: Launch): string | null {
   for (const role of new Set(tasks.flatMap((task) => [...withAncestors(task.role)]))) {
     const entry = state.allocator.roles.get(role);
-    if (entry?.quota == null) continue;
+    const limits = limitsOf(state, role);
+    if (entry === undefined || limits.size === 0) continue;
     const offers = [...state.offers.values()].filter(({ optimistic }) => optimistic !== true);
-    for (const [name, limit] of entry.quota.limits) {
+    for (const [name, limit] of limits) {
       const total = (holders: readonly Holder[]) =>
         holders
           .filter((holder) => isInRoleSubtree(holder.role, role))

@@ -4,6 +4,7 @@ import { namespaceNameOf } from "../../access/namespaces.ts";
 import { formatResources, type Resources } from "../../allocator/index.ts";
 import type { FrameworkId } from "../../kernel/ids.ts";
 import { withVolumeAttribute } from "../../kernel/volumes/older-agents.ts";
+import { GpuAttributes } from "../admission/gpu-offers.ts";
 import type { CopyOnWrite } from "../checkpoint/copy-on-write.ts";
 import type { Effect, OfferView } from "../effects.ts";
 import type { EventOf } from "../events.ts";
@@ -86,11 +87,12 @@ export const OFFER_EVENTS = {
 /** Sends one message per framework. */
 function offersMadeEffects(event: EventOf<"OffersMade">, state: ClusterState): readonly Effect[] {
   const views = new Map<FrameworkId, OfferView[]>();
+  const gpus = new GpuAttributes(state);
   for (const offer of event.offers) {
     const framework = frameworkOf(state, offer.frameworkId);
     const agent = agentOf(state, offer.agentId).spec;
     const networkAttributes = withVolumeAttribute(
-      networkAttributesOf(state.network, offer.agentId, namespaceNameOf(offer.role)),
+      [...networkAttributesOf(state.network, offer.agentId, namespaceNameOf(offer.role)), ...gpus.of(offer)],
       agent,
     );
     const view: OfferView = {

@@ -1,11 +1,12 @@
 // The named volumes of namespaces. `shop/data` has the owner `namespace:shop`, except that a volume which the services
 // created before the namespace keeps its owner until a task of the namespace mounts it.
 
+import { limitMessage } from "../../access/maxima.ts";
 import { asId, type RoleName } from "../../kernel/ids.ts";
 import { namespaceOwner, namespacesOfOwner, prefixOf, qualifiedName } from "../../kernel/namespaced-names.ts";
 import { builtInPrincipalOf, isBuiltInPrincipal } from "../built-in/principal.ts";
 import type { ClusterState } from "../model.ts";
-import { checkShare } from "../namespaces/share.ts";
+import { limitsOf } from "../namespaces/share.ts";
 import { NAMESPACE_VOLUMES_MAX } from "./limits.ts";
 import { findNamedVolume } from "./model.ts";
 import type { NamedVolume, VolumeName } from "./types.ts";
@@ -72,11 +73,15 @@ export function checkNamespaceVolumes(
   const all = [...sizesMb, ...sizesOf(state, namespace, replaced)];
   if (all.length > NAMESPACE_VOLUMES_MAX)
     return `Namespace '${namespace}' has reached the limit of ${NAMESPACE_VOLUMES_MAX} named volumes (NAMESPACE_VOLUMES_MAX)`;
-  const limit = state.allocator.roles.get(asId<RoleName>(namespace))?.quota?.limits.get("disk") ?? Infinity;
+  const role = asId<RoleName>(namespace);
+  const limit = limitsOf(state, role).get("disk") ?? Infinity;
   const totalMb = all.reduce((sum, each) => sum + each, 0);
-  return totalMb * 1_000 <= limit
-    ? checkShare(state, namespace, "disk", totalMb * 1_000)
-    : `The volumes of namespace '${namespace}' would have ${totalMb} MB, but its disk limit is ${limit / 1_000} MB`;
+  if (totalMb * 1_000 <= limit) return null;
+  const excess = `The volumes of namespace '${namespace}' would have ${totalMb} MB, but its disk limit is ${limit / 1_000} MB`;
+  const share = state.namespaces.get(namespace)?.policy.max?.share;
+  return share === undefined || state.allocator.roles.get(role)?.quota?.limits.has("disk") === true
+    ? excess
+    : limitMessage(namespace, "share", share, `${excess}. Request less`);
 }
 
 function sizesOf(state: ClusterState, namespace: string, omitted?: NamedVolume): readonly number[] {

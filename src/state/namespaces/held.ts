@@ -14,6 +14,7 @@ export const NOTHING_HELD: Readonly<Held> = {
   cpus: 0,
   mem: 0,
   disk: 0,
+  gpus: 0,
 };
 
 /** Call when the task starts to hold its resources, and with -1 when it stops. */
@@ -35,7 +36,8 @@ export function addressesOf(network: TaskNetwork | undefined): number {
 export function addResources(held: Held, resources: Resources, sign: 1 | -1 = 1): void {
   for (const { name, value } of resources) {
     if (value.kind === "scalar") {
-      if (name === "cpus" || name === "mem" || name === "disk") held[name] += sign * value.millis;
+      if (name === "cpus" || name === "mem" || name === "disk" || name === "gpus")
+        held[name] += sign * value.millis;
     } else if (name === "ports" && value.kind === "ranges")
       for (const { begin, end } of value.ranges) held.hostPorts += sign * (end - begin + 1);
   }
@@ -61,5 +63,6 @@ function count(
   total.tasks += sign * tasks;
   total.addresses += sign * addresses;
   addResources(total, resources, sign);
-  if (total.tasks + total.hostPorts + total.cpus + total.mem + total.disk === 0) held.delete(name);
+  if (total.tasks + total.hostPorts + total.cpus + total.mem + total.disk + total.gpus === 0)
+    held.delete(name);
 }

@@ -1,4 +1,4 @@
-// Refuses a launch that would exceed the limits share, tasks, addresses or host-ports of its role's namespace.
+// Refuses a launch that would exceed the limits tasks, addresses or host-ports of its role's namespace.
 import { limitMessage } from "../../access/maxima.ts";
 import type { Event } from "../events.ts";
 import { agentOf, findTask } from "../lookups.ts";
@@ -7,7 +7,6 @@ import { pairsOf } from "../pairs.ts";
 import { addResources, addressesOf, NOTHING_HELD, topLevelRole } from "./held.ts";
 import { NAMESPACE_AGENT_ADDRESSES_MAX } from "./limits.ts";
 import type { Held } from "./model.ts";
-import { checkShare, SHARED_RESOURCES } from "./share.ts";
 import { addressesUsedBy } from "./used.ts";
 
 export interface LimitContext extends AttachContext {
@@ -32,9 +31,7 @@ export function holdWithinLimits(context: LimitContext, events: readonly Event[]
   const inCall = withLaunch(context.held, events);
   const needsAddress = needed.addresses > 0 || events.some(({ kind }) => kind === "VirtualAddressAssigned");
   const message =
-    checkTasksAndPorts(context, inCall, needed) ??
-    checkShares(context, inCall, needed) ??
-    (needsAddress ? checkAddresses(context, inCall) : null);
+    checkTasksAndPorts(context, inCall, needed) ?? (needsAddress ? checkAddresses(context, inCall) : null);
   if (message !== null) return { limitReached: message };
   context.held = inCall;
   return null;
@@ -48,16 +45,6 @@ function checkTasksAndPorts({ state, role }: LimitContext, inCall: Held, needed:
     return limitMessage(name, "tasks", tasks, "Stop some of its tasks");
   if (hostPorts !== undefined && needed.hostPorts > 0 && before.hostPorts + inCall.hostPorts > hostPorts)
     return limitMessage(name, "hostPorts", hostPorts, "Use fewer host ports");
-  return null;
-}
-
-function checkShares({ state, role }: LimitContext, inCall: Held, needed: Held): string | null {
-  const name = topLevelRole(role);
-  const before = state.held.get(name) ?? NOTHING_HELD;
-  for (const each of SHARED_RESOURCES) {
-    const message = needed[each] > 0 ? checkShare(state, name, each, before[each] + inCall[each]) : null;
-    if (message !== null) return message;
-  }
   return null;
 }
 

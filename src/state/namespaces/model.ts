@@ -5,10 +5,11 @@ export interface Held {
   /** On the cluster network, without virtual addresses. */
   addresses: number;
   hostPorts: number;
-  /** These three are in thousandths. */
+  /** These four are in thousandths. */
   cpus: number;
   mem: number;
   disk: number;
+  gpus: number;
 }
 
 /** Immutable. */

@@ -18,6 +18,7 @@ import {
 import type { AgentId, FrameworkId, RoleName } from "../../kernel/ids.ts";
 import { frameworkOf } from "../lookups.ts";
 import type { ClusterState, Task } from "../model.ts";
+import { limitsOf } from "../namespaces/share.ts";
 import { Budgets } from "./budgets.ts";
 import { remainingVictims } from "./remaining.ts";
 
@@ -144,12 +145,12 @@ function emptyNode(role: RoleName | null, parent: RoleName | null): RoleNode {
   return { role, parent, weight: WEIGHT_MILLIS_DEFAULT, ...amounts, share: null };
 }
 
-function newNode({ allocator }: ClusterState, role: RoleName): RoleNode {
-  const entry = allocator.roles.get(role);
+function newNode(state: ClusterState, role: RoleName): RoleNode {
+  const entry = state.allocator.roles.get(role);
   const node = emptyNode(role, parentOf(role));
   if (entry === undefined) return node;
   const amounts = { allocated: new Map(entry.allocated), consumedQuota: consumedQuota(entry) };
-  return { ...node, weight: entry.weightMillis, ...amounts, ...entry.quota };
+  return { ...node, weight: entry.weightMillis, ...amounts, ...entry.quota, limits: limitsOf(state, role) };
 }
 
 export function increase<Key>(amounts: Map<Key, number>, key: Key, by: number): void {

@@ -17,6 +17,7 @@ import type { AgentId, Millis, OfferId, RoleName } from "../../kernel/ids.ts";
 import type { Event } from "../events.ts";
 import { after } from "../lookups.ts";
 import type { ClusterState, Offer } from "../model.ts";
+import { limitsOf } from "../namespaces/share.ts";
 import { increase } from "./ledger.ts";
 import { isOffered } from "./lending.ts";
 import { HOLD_OFFER_INTERVAL_MS, HOLD_TIMEOUT_MS } from "./limits.ts";
@@ -135,7 +136,7 @@ export class HoldOffers {
     const charged = new Map<string, number>();
     for (const { role: limited, name, millis } of quotaCharges(role, resources)) {
       const entry = this.#state.allocator.roles.get(limited);
-      const limit = entry?.quota?.limits.get(name);
+      const limit = limitsOf(this.#state, limited).get(name);
       if (entry === undefined || limit === undefined) continue;
       const key = `${limited} ${name}`;
       increase(charged, key, millis);

@@ -17,6 +17,7 @@ import {
 import { assertDefined } from "../../kernel/assert.ts";
 import type { AgentId } from "../../kernel/ids.ts";
 import { CLUSTER_NETWORK, NETWORK_ATTRIBUTE } from "../../kernel/network-names.ts";
+import { gpusIn, withoutGpuReserve } from "../admission/gpu-reserve.ts";
 import { launchConditionOf } from "../health/launches.ts";
 import { isInMaintenanceWindow } from "../machines.ts";
 import type { ClusterState, Framework } from "../model.ts";
@@ -34,6 +35,7 @@ export class Placement {
   readonly #needsNetwork: boolean;
   /** By metadata: whether the resource can stand in for an unreserved one. */
   readonly #isSubstitute = new Map<string, boolean>();
+  #leavesGpuReserve: boolean | undefined;
 
   constructor(state: ClusterState, framework: Framework, demand: Demand, cache: ConstraintCache) {
     this.#state = state;
@@ -62,6 +64,22 @@ export class Placement {
     if (this.#constraints.length === 0) return true;
     const slot = this.#cache.slotOf(agentId, agentPropertiesOf(this.#state, agentId));
     return !this.#constraints.some((each) => this.#cache.excludes(each, slot));
+  }
+
+  /** A task without GPUs leaves CPUs and memory for free GPUs, unless it would then fit on no agent. */
+  get leavesGpuReserve(): boolean {
+    this.#leavesGpuReserve ??=
+      gpusIn(this.#demand.resources) === 0 &&
+      [...this.#state.allocator.agents].some(
+        ([id, agent]) => this.fitsInto(withoutGpuReserve(agent.total, agent.total)) && this.allows(id, agent),
+      );
+    return this.#leavesGpuReserve;
+  }
+
+  /** Returns the part of the agent's room that the task may take: `room` itself, unless it has free GPUs. */
+  roomOn(agentId: AgentId, room: Resources): Resources {
+    if (gpusIn(room) === 0 || !this.leavesGpuReserve) return room;
+    return withoutGpuReserve(this.#state.allocator.agents.get(agentId)?.total ?? room, room);
   }
 
   fitsInto(resources: Resources): boolean {

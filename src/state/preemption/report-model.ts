@@ -1,6 +1,7 @@
 // The preemption parts of the report of `tepui why`.
 import type { Resources } from "../../allocator/index.ts";
 import type { AgentId, FrameworkId, Millis, RoleName, TaskId } from "../../kernel/ids.ts";
+import type { ReachedLimit } from "../namespaces/share.ts";
 import type { Demand, DemandVerdict, Preemption, Reason } from "./model.ts";
 
 export interface DemandReport extends Pick<Demand, "name" | "role" | "resources" | "count" | "priority"> {
@@ -10,6 +11,10 @@ export interface DemandReport extends Pick<Demand, "name" | "role" | "resources"
   /** The first of the preemptions that are in progress for the demand, and their number. */
   readonly preemptions: readonly ProgressReport[];
   readonly preemptionCount: number;
+  /** The quota limit that the next task would exceed. */
+  readonly limit?: ReachedLimit;
+  /** The hostname of an agent that would fit the next task, but keeps those resources for its free GPUs. */
+  readonly keptForGpusOn?: string;
   /** Applies to the next task that has no preemption. */
   readonly verdict: VerdictReport;
   readonly text: string;

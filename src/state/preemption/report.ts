@@ -7,8 +7,10 @@ import { workloadsOf } from "../../kernel/built-in/frameworks.ts";
 import { pathInId, pathOfDemand } from "../../kernel/built-in/task-ids.ts";
 import type { AgentId, FrameworkId, Millis } from "../../kernel/ids.ts";
 import { groupBy } from "../../kernel/lists.ts";
+import { findGpuReserve } from "../admission/gpu-offers.ts";
 import { findTask } from "../lookups.ts";
 import type { ClusterState, Task } from "../model.ts";
+import { findReachedLimit } from "../namespaces/share.ts";
 import { visibleRoleName } from "../visibility/hidden-roles.ts";
 import { canViewWork, unfilteredState } from "../visibility/unfiltered.ts";
 import { toWallTime } from "../wall-time.ts";
@@ -43,6 +45,9 @@ export function reportDemand(
     phase: each.phase,
     until: toWallTime(state, each.deadline),
   }));
+  const limit = findReachedLimit(state, role, resources);
+  const keptForGpusOn =
+    active.length > 0 ? undefined : findGpuReserve(unfilteredState(state), frameworkId, demand);
   const report = {
     name,
     role,
@@ -52,6 +57,8 @@ export function reportDemand(
     preemptions,
     preemptionCount: active.length,
     verdict,
+    ...(limit && { limit }),
+    ...(keptForGpusOn !== undefined && { keptForGpusOn }),
     ...(demand.agentId === null ? {} : { agentId: demand.agentId }),
     ...(demand.excludedAgentIds.length === 0 ? {} : { excludedAgentIds: demand.excludedAgentIds }),
   };

@@ -21,7 +21,7 @@ import { chooseVictims, comparePlans, type Plan, taskCount } from "./victims.ts"
 
 export interface Chosen extends Plan {
   readonly held: Resources;
-  /** The victims are needed for quota, even if the task fits on the agent. */
+  /** The victims are needed for quota or for the reserve of free GPUs, even if the task fits on the agent. */
   readonly freesQuota: boolean;
 }
 
@@ -72,7 +72,7 @@ export class Search {
       while (
         chosen.length < count &&
         this.claimant.debts.length === 0 &&
-        this.placement.fitsInto(ledger.room(agentId, agent.free)) &&
+        this.placement.fitsInto(this.placement.roomOn(agentId, ledger.room(agentId, agent.free))) &&
         this.#allows(agentId, agent)
       )
         chosen.push(this.#record({ agentId, victims: [] }));
@@ -186,7 +186,9 @@ export class Search {
     const { ledger, demand } = this.claimant;
     const isReclaim = this.#options.shortfall !== undefined;
     if (this.#isTaken(agentId) || demand.resources.length === 0) return null;
-    const room = isReclaim ? NO_RESOURCES : this.placement.usable(ledger.room(agentId));
+    const room = isReclaim
+      ? NO_RESOURCES
+      : this.placement.usable(this.placement.roomOn(agentId, ledger.room(agentId)));
     const candidates = this.#candidatesOn(agentId);
     const victims = chooseVictims(this, candidates, without(demand.resources, room), isReclaim);
     return victims === null ? null : { agentId, victims };
@@ -208,6 +210,9 @@ export class Search {
   #record(plan: Plan): Chosen {
     const { agentId, victims } = plan;
     const { ledger, framework, demand, debts } = this.claimant;
+    const room = ledger.room(agentId);
+    const keepsReserve =
+      this.#options.shortfall === undefined && this.placement.roomOn(agentId, room) !== room;
     for (const { frameworkId, role, tasks, resources } of victims) {
       ledger.release(role, agentId, resources);
       ledger.budgetsOf(frameworkId).count(tasks, -1);
@@ -222,7 +227,7 @@ export class Search {
       ...demand,
       resources: shortfall ?? demand.resources,
     });
-    return { ...plan, held, freesQuota: debts.length > 0 };
+    return { ...plan, held, freesQuota: debts.length > 0 || keepsReserve };
   }
 
   #pin(held: Resources, sign: 1 | -1): void {

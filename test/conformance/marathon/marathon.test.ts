@@ -11,8 +11,8 @@ let cluster: TestCluster;
 let port: number;
 
 beforeAll(async () => {
-  // Marathon was recorded without its secrets feature.
-  vi.stubEnv("TEPUI_DISABLE_FEATURES", "secrets");
+  // Marathon was recorded without these features.
+  vi.stubEnv("TEPUI_DISABLE_FEATURES", "secrets,gpu_resources");
   cluster = await startTestCluster({ masters: 1, agents: 2, hasServices: true });
   await cluster.ready();
   port = Number(cluster.services?.api.split(":")[1]);

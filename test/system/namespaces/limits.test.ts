@@ -74,7 +74,7 @@ const SLEEP = "--image busybox --mem 16 -- 'trap exit TERM; sleep 600 & wait'";
 
 test("limit share: a service that asks for more than the cluster has leaves room for others", async () => {
   await shop.run(`tepui service run all --detach --instances 13 ${SLEEP.replace("16", "1000")}`);
-  await expect.poll(() => why("all"), POLL).toContain(reached("share (80%)"));
+  await expect.poll(() => why("all"), POLL).toContain("limit share, 80% of the cluster");
   await expect.poll(async () => (await used()).share, POLL).toBeGreaterThanOrEqual(73);
   await bank.run("tepui job run --name large --image busybox --mem 1000 -- true");
   await shop.run("tepui service rm all");
@@ -127,9 +127,18 @@ test("limit pids: the status of a failed task names it", async () => {
   await expect.poll(async () => (await shop.shell(forks)).stderr, POLL).toContain("pids (20 per container)");
 });
 
-test("limit tasks: Docker reports it, and services and jobs wait", async () => {
+/** Resolves when a new container waits at the limit. */
+async function runAtLimit(name: string, limit: string): Promise<void> {
+  cluster.workstation.start(name, ["docker", "run", "--name", name, "busybox", "true"], { env: shop.env });
+  await expect.poll(() => why(name), POLL).toContain(reached(limit));
+}
+
+const statusOf = async (name: string) =>
+  (await shop.run(`docker inspect -f '{{.State.Status}}' ${name}`)).trim();
+
+test("limit tasks: containers, services and jobs wait", async () => {
   await lower({ tasks: 0 });
-  expect(await refusal("docker run --rm busybox true")).toContain(reached("tasks (0)"));
+  await runAtLimit("queued", "tasks (0)");
   await shop.run(
     `tepui service run waiting --detach ${SLEEP}; tepui job run --name later --detach --image busybox --mem 16 -- true`,
   );
@@ -143,13 +152,14 @@ test("limit tasks: Docker reports it, and services and jobs wait", async () => {
   await expect.poll(() => followed.log(), POLL).toContain(reached("tasks (0)"));
   await asAdmin("tepui namespace update shop --max tasks=100");
   await expect.poll(() => shop.run("tepui job runs later"), POLL).toMatch(/succe/i);
-  await shop.run("tepui service rm waiting");
+  await expect.poll(() => statusOf("queued"), POLL).toBe("exited");
+  await shop.run("tepui service rm waiting; docker rm queued");
 });
 
 test("limits addresses and host-ports", async () => {
   await lower({ addresses: 0, "host-ports": 0 });
-  expect(await refusal("docker run --rm busybox true")).toContain(reached("addresses (0)"));
-  await shop.run("docker run --rm --network none busybox true");
+  await runAtLimit("addressed", "addresses (0)");
+  await shop.run("docker rm -f addressed; docker run --rm --network none busybox true");
   await asAdmin("tepui namespace update shop --max addresses=100");
   const app = {
     id: "/shop/ports",

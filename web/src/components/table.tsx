@@ -16,6 +16,8 @@ export interface Column<Row> {
   readonly width?: number;
   /** Hidden on narrow screens. */
   readonly isOptional?: boolean;
+  /** If set, the column is hidden unless a row of the page has a value in it. */
+  readonly hasValue?: (row: Row) => boolean;
   readonly render: (row: Row) => ReactNode;
 }
 
@@ -76,7 +78,10 @@ interface TablePageProps<Row> extends TableProps<Row> {
 }
 
 function TablePage<Row>(props: TablePageProps<Row>) {
-  const { title, columns, rowKey, states = [], emptyMessage, fixedFilters = {}, view, data, error } = props;
+  const { title, rowKey, states = [], emptyMessage, fixedFilters = {}, view, data, error } = props;
+  const columns = props.columns.filter(
+    ({ field, hasValue }) => hasValue === undefined || field === view.sort || data?.rows.some(hasValue),
+  );
   const { search, filters } = view;
   const isUnfiltered = search === "" && Object.keys(filters).length === 0;
   return (

@@ -13,8 +13,6 @@ import { type AgentRow, agentAddress } from "./agents.tsx";
 import { TaskList } from "./lists.tsx";
 
 interface Agent extends AgentRow {
-  readonly gpus: number;
-  readonly gpusUsed: number;
   readonly attributes: Readonly<Record<string, string>>;
   readonly resources: string;
   readonly registeredAt: number;

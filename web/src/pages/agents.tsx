@@ -27,6 +27,9 @@ export interface AgentRow {
   readonly disk: number;
   readonly diskUsed: number;
   readonly diskPressure: "none" | "low" | "full";
+  readonly gpus: number;
+  readonly gpusUsed: number;
+  readonly gpuType?: string | null;
 }
 
 export function agentAddress({ ip, host, port }: AgentRow): string {
@@ -117,6 +120,20 @@ function agentColumns(samples: Usage["byAgent"] = {}): readonly Column<AgentRow>
           format={formatMemory}
         />
       ),
+    },
+    {
+      field: "gpusUsed",
+      title: "Allocated GPUs",
+      width: 1.5,
+      isOptional: true,
+      hasValue: ({ gpus }) => gpus > 0,
+      render: ({ gpus, gpusUsed, gpuType }) =>
+        gpus > 0 && (
+          <>
+            <Gauge label="GPUs" allocated={gpusUsed} total={gpus} format={formatNumber} />
+            <span className="cell-note">{gpuType}</span>
+          </>
+        ),
     },
     {
       field: "diskUsed",

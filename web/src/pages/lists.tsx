@@ -37,6 +37,8 @@ interface TaskRow extends TaskOutcome, TaskWorkload {
   readonly role: string;
   readonly cpus: number;
   readonly mem: number;
+  /** Older masters omit it. */
+  readonly gpus?: number;
   readonly launchedAt: number;
 }
 
@@ -72,6 +74,15 @@ const TASK_COLUMNS: readonly Column<TaskRow>[] = [
   },
   CPU_COLUMN,
   MEMORY_COLUMN,
+  {
+    field: "gpus",
+    title: "GPUs",
+    isNumber: true,
+    width: 0.7,
+    isOptional: true,
+    hasValue: ({ gpus = 0 }) => gpus > 0,
+    render: ({ gpus = 0 }) => (gpus > 0 ? formatNumber(gpus) : ""),
+  },
   {
     field: "launchedAt",
     title: "Launched",

@@ -3,6 +3,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { Command, InvalidArgumentError } from "commander";
 import { formatAddress } from "../../../kernel/address.ts";
+import { GPU_TYPE_ATTRIBUTE } from "../../../kernel/agents/gpu-type.ts";
 import { RejectedError } from "../../client/http.ts";
 import { clusterTarget, operatorUpdate, queryLeader, sendToLeader } from "../../client/masters.ts";
 import { namesOf } from "../../client/volume-moves.ts";
@@ -30,6 +31,9 @@ export interface AgentsState {
 export interface AgentRow extends DrainedAgent {
   readonly hostname: string;
   readonly port: number;
+  readonly resources?: { readonly gpus?: number };
+  readonly used_resources?: { readonly gpus?: number };
+  readonly attributes?: Readonly<Record<string, string | number>>;
   /** Mesos omits unreachable agents from `/state`; `list` adds them. */
   readonly unreachable?: true;
   readonly drain_info?: {
@@ -189,14 +193,23 @@ export function agentsTable(
   network: ReadonlyMap<string, string> = new Map(),
 ): readonly Line[] {
   const tasks = frameworks.flatMap((framework) => framework.tasks);
+  const hasGpus = slaves.some((agent) => formatGpus(agent) !== "");
   const rows = slaves.map((agent) => [
     agent.id,
     formatAddress({ host: agent.hostname, port: agent.port }),
     formatAgentState(agent, now),
     String(tasks.filter(({ slave_id }) => slave_id === agent.id).length),
+    ...(hasGpus ? [formatGpus(agent)] : []),
     ...(network.size === 0 ? [] : [network.get(agent.id) ?? ""]),
   ]);
-  return table(["ID", "ADDRESS", "STATE", "TASKS", ...(network.size === 0 ? [] : ["NETWORK"])], rows);
+  const optional = [...(hasGpus ? ["GPUS"] : []), ...(network.size === 0 ? [] : ["NETWORK"])];
+  return table(["ID", "ADDRESS", "STATE", "TASKS", ...optional], rows);
+}
+
+/** Such as `3/8 a100-sxm4-80gb`, with the allocated GPUs first. Empty without GPUs. */
+function formatGpus({ resources, used_resources: used, attributes }: AgentRow): string {
+  if (!resources?.gpus) return "";
+  return `${used?.gpus ?? 0}/${resources.gpus} ${attributes?.[GPU_TYPE_ATTRIBUTE] ?? ""}`.trim();
 }
 
 export function formatAgentState(agent: AgentRow, now: number): string {

@@ -23,8 +23,8 @@ export const isolationSettings: readonly Setting[] = [
   {
     flags: "--cdi-spec-dirs <paths>",
     description:
-      "directories of Container Device Interface specs; if set, their GPUs are offered as the gpus resource",
-    defaultText: `${DEFAULT_CDI_DIRS.join(",")}, with no GPUs offered`,
+      "directories of Container Device Interface specs, whose GPUs are offered as the gpus resource",
+    defaultText: DEFAULT_CDI_DIRS.join(","),
     separator: ",",
   },
 ];

@@ -83,12 +83,12 @@ export const settings: readonly Setting[] = [
   {
     flags: "--enable-features <list>",
     description:
-      "comma-separated features that definitions may use: gpu_resources, secrets (enabled by default)",
+      "comma-separated features that definitions may use: gpu_resources, secrets (both enabled by default)",
     parse: parseFeatures,
   },
   {
     flags: "--disable-features <list>",
-    description: "default features to disable, unless listed in --enable-features: secrets",
+    description: "default features to disable, unless listed in --enable-features: gpu_resources, secrets",
     parse: parseFeatures,
   },
   {
@@ -147,8 +147,10 @@ function parseFeature(name: string): Feature {
 }
 
 function enabledFeatures({ enableFeatures, disableFeatures }: ServicesFlags): ReadonlySet<Feature> {
-  const features = new Set(enableFeatures);
-  return disableFeatures?.has("secrets") === true ? features : features.add("secrets");
+  const defaults = (["secrets", "gpu_resources"] as const).filter(
+    (name) => disableFeatures?.has(name) !== true,
+  );
+  return new Set([...(enableFeatures ?? []), ...defaults]);
 }
 
 async function run(flags: ServicesFlags): Promise<void> {

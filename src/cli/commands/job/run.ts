@@ -7,6 +7,7 @@ import { jobName } from "../../../kernel/built-in/task-ids.ts";
 import { type JobView, jobPath } from "../../client/jobs.ts";
 import { createServicesClient } from "../../client/services.ts";
 import { containerSettings, validateContainerFlags } from "../../flags/container-flags.ts";
+import { toGpuConstraints } from "../../flags/gpu-flags.ts";
 import { parseSeconds } from "../../flags/health-flags.ts";
 import { withPositionalName } from "../../flags/namespace-scope.ts";
 import { parseNetwork } from "../../flags/port-flags.ts";
@@ -197,6 +198,11 @@ function inheritedTriggers(
 function toRunSpec(args: readonly string[], flags: RunFlags): Partial<RunSpec> {
   const { image, instances, network, parallel, priority, retries, role, timeLimit } = flags;
   const volumes = toMounts(flags);
+  const constraints = toGpuConstraints(flags).map(([attribute, operator, value]) => ({
+    attribute,
+    operator,
+    value,
+  }));
   return {
     ...toWorkloadFields(args, flags),
     instances,
@@ -207,6 +213,7 @@ function toRunSpec(args: readonly string[], flags: RunFlags): Partial<RunSpec> {
     ...(timeLimit === undefined ? {} : { timeLimitSeconds: Math.ceil(timeLimit) }),
     ...(retries === undefined ? {} : { restart: { policy: "ON_FAILURE", retries } as RunSpec["restart"] }),
     ...(volumes.length === 0 ? {} : { volumes }),
+    ...(constraints.length === 0 ? {} : { placement: { constraints } }),
     ...(image === undefined
       ? {}
       : {

@@ -13,6 +13,7 @@ import { omitUndefined } from "../../../frameworks/shared/tasks/omit-undefined.t
 import { type AutoscalingFlags, autoscalingSettings, toAutoscaling } from "../../flags/autoscaling-flags.ts";
 import { jsonSetting, serviceSettings } from "../../flags/client-settings.ts";
 import { containerSettings, validateContainerFlags } from "../../flags/container-flags.ts";
+import { toGpuConstraints } from "../../flags/gpu-flags.ts";
 import {
   type HealthFlags,
   healthSettings,
@@ -175,6 +176,7 @@ export function toAppDefinition(
     ...toWorkloadFields(args, flags),
     ...(instances === undefined ? {} : { instances }),
     ...(memoryLimit === undefined ? {} : { resourceLimits: { mem: memoryLimit } }),
+    ...(flags.gpuType === undefined ? {} : { constraints: toGpuConstraints(flags) }),
     ...(role === undefined ? {} : { role }),
     ...(priority === undefined ? {} : { priority }),
     ...omitUndefined({ autoscaling: toAutoscaling(flags) }),

@@ -11,6 +11,7 @@ import type { RunSpec } from "../../../frameworks/services/model.ts";
 import { absolutePath } from "../../../frameworks/shared/definitions/paths.ts";
 import type { ConfigFile, DockerParameter } from "../../../frameworks/shared/definitions/types.ts";
 import { omitUndefined } from "../../../frameworks/shared/tasks/omit-undefined.ts";
+import { GPU_TYPE_ATTRIBUTE } from "../../../kernel/agents/gpu-type.ts";
 import { RejectedError } from "../../client/http.ts";
 import type { DeploymentResult } from "../../client/service-types.ts";
 import { createServicesClient } from "../../client/services.ts";
@@ -18,6 +19,7 @@ import { type AutoscalingFlags, autoscalingSettings, toAutoscaling } from "../..
 import { jsonSetting, serviceSettings } from "../../flags/client-settings.ts";
 import { configFileSetting } from "../../flags/config-files.ts";
 import { addVolume } from "../../flags/container-flags.ts";
+import { type GpuFlags, gpuSettings, toGpuConstraints } from "../../flags/gpu-flags.ts";
 import { minHealthySetting, prioritySetting } from "../../flags/priority-flags.ts";
 import { positiveNumber, withSettings } from "../../flags/settings.ts";
 import { megabytes } from "../../flags/sizes.ts";
@@ -31,7 +33,7 @@ import { confirmWriters, type WriterFlags, yesSetting } from "./second-writer.ts
 
 type Pair = readonly [string, string];
 
-interface UpdateFlags extends FollowFlags, AutoscalingFlags, WriterFlags {
+interface UpdateFlags extends FollowFlags, AutoscalingFlags, WriterFlags, GpuFlags {
   readonly autoscaling?: boolean;
   readonly image?: string;
   readonly pull?: boolean;
@@ -86,7 +88,8 @@ export function addUpdate(parent: Command): void {
     )
     .option("--label <name=value>", "set a label; can be repeated", addPair)
     .option("--label-rm <name>", "remove a label; can be repeated", addName);
-  for (const { flags, description, parse } of autoscalingSettings) command.option(flags, description, parse);
+  for (const { flags, description, parse } of [...gpuSettings, ...autoscalingSettings])
+    command.option<unknown>(flags, description, parse);
   command.option("--no-autoscaling", "turn autoscaling off and keep the current number of instances");
   withSettings(command, [yesSetting, ...followSettings, ...serviceSettings, jsonSetting]).action(update);
 }
@@ -153,11 +156,13 @@ function updatedSpec({ autoscaling: _autoscaling, ...app }: AppDefinition, body:
 }
 
 function changedFields(app: AppDefinition, argv: readonly string[], flags: UpdateFlags): Partial<App> {
-  const { cpus, mem, image, priority } = flags;
+  const { cpus, mem, gpus, image, priority } = flags;
   const container = image === undefined ? undefined : withImage(app, image);
   return omitUndefined({
     cpus,
     mem,
+    gpus,
+    constraints: withGpuType(app, flags),
     priority,
     autoscaling: toAutoscaling(flags, app.autoscaling),
     cmd: argv.length === 1 ? argv[0] : undefined,
@@ -167,6 +172,14 @@ function changedFields(app: AppDefinition, argv: readonly string[], flags: Updat
     env: editMap(app.env, flags.env, flags.envRm, `${app.id} has no variable`),
     labels: editMap(app.labels, flags.label, flags.labelRm, `${app.id} has no label`),
   });
+}
+
+/** Undefined if the constraints stay. An app without GPUs has no type of GPU. */
+function withGpuType({ id, constraints = [], gpus = 0 }: AppDefinition, flags: GpuFlags): App["constraints"] {
+  if (flags.gpuType === undefined && flags.gpus !== 0) return undefined;
+  if (flags.gpuType !== undefined && (flags.gpus ?? gpus) === 0)
+    throw new RejectedError(`${id} would have no GPUs; --gpu-type requires --gpus`);
+  return [...constraints.filter(([field]) => field !== GPU_TYPE_ATTRIBUTE), ...toGpuConstraints(flags)];
 }
 
 /** Undefined if no volume is mounted or unmounted. */

@@ -48,6 +48,7 @@ async function ps(terms: readonly string[], flags: PsFlags): Promise<void> {
 }
 
 export function tasksTable(tasks: readonly ClusterTask[]): readonly Line[] {
+  const hasGpus = tasks.some(({ gpus }) => gpus !== undefined);
   const rows = tasks.map((task) => [
     task.id,
     displayName(task, task.framework.name),
@@ -55,7 +56,11 @@ export function tasksTable(tasks: readonly ClusterTask[]): readonly Line[] {
     formatAgentAddress(task),
     task.state.replace(/^TASK_/, "").toLowerCase(),
     task.since ?? "",
+    ...(hasGpus ? [String(task.gpus ?? "")] : []),
     task.ports.join(", "),
   ]);
-  return table(["ID", "NAME", "FRAMEWORK", "AGENT", "STATE", "SINCE", "PORTS"], rows);
+  return table(
+    ["ID", "NAME", "FRAMEWORK", "AGENT", "STATE", "SINCE", ...(hasGpus ? ["GPUS"] : []), "PORTS"],
+    rows,
+  );
 }

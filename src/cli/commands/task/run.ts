@@ -7,6 +7,7 @@ import type { TerminalWindow } from "../../../frameworks/sdk/agent/process-io.ts
 import {
   Framework,
   FrameworkError,
+  gpuTypeConstraints,
   hasEnded,
   runTasks,
   type TaskRequest,
@@ -157,12 +158,16 @@ async function run(
       : validateContainerFlags(flags);
   if (flagError !== null) command.error(`error: ${flagError}`);
   if (flags.tty === true && flags.interactive === true) assertTerminal();
+  const { cpus, mem, gpus, gpuType } = flags;
+  const needs = { cpus, mem, ...(gpus ? { gpus } : {}) };
   const framework = new Framework({
     masters: flags.master,
     name: `run ${flags.name}`,
     roles: [flags.role],
     // Tells the master which resources the task is waiting for, so that `tepui why` can report them.
-    minimumOffers: { [flags.role]: [{ cpus: flags.cpus, mem: flags.mem }] },
+    minimumOffers: { [flags.role]: [needs] },
+    ...(gpuType !== undefined && { offerConstraints: { [flags.role]: [gpuTypeConstraints(gpuType)] } }),
+    gpus: true,
     failoverTimeoutSeconds: 0,
   });
   let isStopping = false;
@@ -181,7 +186,7 @@ async function run(
   const interruption = handleInterrupts(framework, taskId, teardown);
   const waiting = new PendingNotices(
     framework,
-    `cpus:${flags.cpus};mem:${flags.mem}${formatHostPorts(flags)}`,
+    `cpus:${cpus};mem:${mem}${gpus ? `;gpus:${gpus}` : ""}${formatHostPorts(flags)}`,
   );
   const ports = new PortNotices();
   const isSession = flags.interactive === true || flags.tty === true;
@@ -313,6 +318,8 @@ function toTaskRequest(id: string, args: readonly string[], flags: RunFlags): Ta
     name: flags.name,
     cpus: flags.cpus,
     mem: flags.mem,
+    ...(flags.gpus === undefined ? {} : { gpus: flags.gpus }),
+    ...(flags.gpuType === undefined ? {} : { gpuType: flags.gpuType }),
     priority: flags.priority,
     command: args.length === 1 && only !== undefined && flags.entrypoint === undefined ? only : args,
     ...(flags.image === undefined ? {} : { image: flags.image }),

@@ -65,6 +65,7 @@ export interface DeviceRequest {
   readonly Count?: number;
   readonly DeviceIDs?: readonly string[];
   readonly Capabilities?: readonly (readonly string[])[];
+  readonly Options?: Readonly<Record<string, string>>;
 }
 
 /** Fields with a zero value are omitted. containers/request/fields.ts lists all fields. */

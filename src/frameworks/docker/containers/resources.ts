@@ -45,6 +45,11 @@ function toScalar(amount: number): number {
   return Math.max(1, Math.round(amount * 1_000)) / 1_000;
 }
 
+/** From `--gpus 1,options=type=a100`. */
+export function gpuTypeOf({ DeviceRequests = [] }: HostConfig): string | undefined {
+  return DeviceRequests.find((request) => gpuCount(request) > 0 && request.Options?.type)?.Options?.type;
+}
+
 function gpuCount({ Driver, Count = 0 }: DeviceRequest): number {
   return Driver === "cdi" ? 0 : Math.abs(Count);
 }

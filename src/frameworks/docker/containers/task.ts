@@ -9,7 +9,12 @@ import type { CommandInfo, ContainerInfo, Labels, TaskInfo } from "../../../cont
 import { checkTaskPolicy } from "../../../contract/workload-policy/check-task.ts";
 import { requestingMemory } from "../../../contract/workload-policy/maxima.ts";
 import { CREATOR_LABEL, WORKLOAD_LABEL, workloadLabel } from "../../../kernel/declarations/workload.ts";
-import { clusterNetworkConstraints, killPolicyWithGrace, placementLabel } from "../../sdk/index.ts";
+import {
+  clusterNetworkConstraints,
+  gpuTypeConstraints,
+  killPolicyWithGrace,
+  placementLabel,
+} from "../../sdk/index.ts";
 import type { EngineBase } from "../engine.ts";
 import type { Caller } from "../http/caller.ts";
 import { EngineError } from "../http/errors.ts";
@@ -22,7 +27,7 @@ import { clusterVolumeName } from "../volumes/names.ts";
 import type { ContainerConfig } from "./api-types.ts";
 import { explainViolation } from "./bind-advice.ts";
 import { STOP_SECONDS_DEFAULT, STOP_SECONDS_FOREVER } from "./limits.ts";
-import { type Requests, resourceLimits, resourceRequests } from "./resources.ts";
+import { gpuTypeOf, type Requests, resourceLimits, resourceRequests } from "./resources.ts";
 import { runOptionsOf } from "./run-options.ts";
 
 const DEFAULT_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
@@ -208,6 +213,7 @@ function labelsOf(container: Launchable): Labels {
   return { labels: [...own, placementLabel(placement)] };
 }
 
-export function constraintsOf({ endpoints }: Pick<Container, "endpoints">) {
-  return [clusterNetworkConstraints(endpoints.map(({ taskNetwork }) => taskNetwork))];
+export function constraintsOf({ endpoints, definition }: Pick<Container, "endpoints" | "definition">) {
+  const networks = clusterNetworkConstraints(endpoints.map(({ taskNetwork }) => taskNetwork));
+  return [[...networks, ...gpuTypeConstraints(gpuTypeOf(definition.hostConfig))]];
 }

@@ -27,3 +27,5 @@ export const RESTART_DELAY_MS_MIN = 100;
 export const RESTART_DELAY_MS_MAX = 60_000;
 /** A run that lasts this long resets the restart delay. */
 export const RESTART_DELAY_RESET_MS = 10_000;
+/** Before a start that the masters refused at a limit of its namespace is repeated. */
+export const NAMESPACE_LIMIT_RETRY_MS = 5_000;

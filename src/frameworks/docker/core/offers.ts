@@ -6,6 +6,7 @@ import { type VolumeInfo, VolumePlacement } from "../../../contract/named-volume
 import { noAgentCanJoin } from "../../../contract/offered-networks.ts";
 import type { Offer, Resource, TaskInfo } from "../../../contract/types.ts";
 import { formatAddress } from "../../../kernel/address.ts";
+import { withGpusLast } from "../../../kernel/agents/gpu-reserve.ts";
 import { assert } from "../../../kernel/assert.ts";
 import { TOO_OLD_FOR_VOLUME_OPTIONS } from "../../../kernel/volumes/older-agents.ts";
 import { ineligibilityOf } from "../../runtime/eligibility.ts";
@@ -121,7 +122,7 @@ function launchOnBestOffer(step: Step, container: Tracked, wait: Wait, batch: Ba
       : requests.map(({ name }) => batch.volumes.get(name)?.reason).find((reason) => reason !== undefined);
   const shared = needsLayer(container) ? undefined : sharedTaskOf(state, container);
   candidates.sort((a, b) => load(a) - load(b));
-  return launchSpread(state, container, candidates, (plan) => {
+  const launch = (plan: Plan): boolean => {
     const { offer, resources } = plan;
     const reason =
       sharingReason(shared, offer) ??
@@ -147,7 +148,9 @@ function launchOnBestOffer(step: Step, container: Tracked, wait: Wait, batch: Ba
     plan.tasks.push(placement.task);
     recordLaunch(step, container, offer, taskId);
     return true;
-  });
+  };
+  const groups = withGpusLast(candidates, ({ offer }) => offer);
+  return groups.some((plans) => launchSpread(state, container, plans, launch));
 }
 
 /** The running task whose network the container shares. Null if there is none, and undefined if it needs none. */

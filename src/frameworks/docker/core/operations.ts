@@ -2,7 +2,7 @@
 import type { Container, Endpoint, Health, PublishedPort } from "../model.ts";
 import { assignAddresses } from "./addresses.ts";
 import { DOCKER_CONTAINERS_MAX } from "./limits.ts";
-import type { Refusal, Stop, Tracked } from "./model.ts";
+import type { CoreState, Refusal, Stop, Tracked } from "./model.ts";
 import { removeContainer } from "./removal.ts";
 import { call, changed, emit, type Step, save, track } from "./step.ts";
 import {
@@ -208,16 +208,24 @@ export function remove(step: Step, container: Tracked, isForced: boolean): Progr
 }
 
 /** Responds to `overdue` if the container only waits for resources. */
-export function markQueued({ state }: Step, { id }: Tracked): Progress {
-  const wait = state.waiting.get(id);
+export function markQueued(step: Step, container: Tracked, reason: string | undefined): Progress {
+  const wait = step.state.waiting.get(container.id);
   if (wait === undefined) return "unchanged";
   wait.isQueued = true;
+  const error = reason === undefined ? container.error : `waiting: ${reason}`;
+  if (container.goal === "start" && error !== container.error) save(step, container, { error });
   return "done";
+}
+
+/** Whether a start waits for resources, or to be repeated at a limit of its namespace. */
+export function isQueuedStart({ waiting }: CoreState, { id, goal, task, restartAt }: Tracked): boolean {
+  const isDelayed = task === undefined && restartAt !== undefined;
+  return goal === "start" && (isDelayed || waiting.get(id)?.isQueued === true);
 }
 
 /** Cancels a start that waits for resources, because its client has given up. */
 export function cancelQueuedStart(step: Step, container: Tracked): Progress {
-  const isQueued = container.goal === "start" && step.state.waiting.get(container.id)?.isQueued === true;
+  const isQueued = isQueuedStart(step.state, container);
   if (isQueued) failGoal(step, container, { ...STOPPED_WHILE_STARTING, exitCode: START_FAILED_EXIT_CODE });
   return isQueued ? "done" : "unchanged";
 }

@@ -1,11 +1,11 @@
 // Applies the status updates of tasks to their containers, and kills tasks that belong to none.
 
 import type { TaskStatus } from "../../../contract/types.ts";
-import { taskEndOf } from "../../../kernel/declarations/launch-failure.ts";
+import { isAtNamespaceLimit, taskEndOf } from "../../../kernel/declarations/launch-failure.ts";
 import { isTerminal } from "../../../kernel/task-states.ts";
 import type { Run } from "../model.ts";
 import { launchFailureOf } from "./launch-failures.ts";
-import { LOST_LAUNCHES_MAX } from "./limits.ts";
+import { LOST_LAUNCHES_MAX, NAMESPACE_LIMIT_RETRY_MS } from "./limits.ts";
 import { handleProbe, isProbe } from "./lost-agents.ts";
 import type { Task, Tracked } from "./model.ts";
 import { STOPPED_WHILE_STARTING, unreachableRefusal } from "./operations.ts";
@@ -147,6 +147,9 @@ function handleFailedLaunch(step: Step, before: Tracked, task: Task, status: Tas
   } else if (isLost && lostLaunches < LOST_LAUNCHES_MAX) {
     step.state.lostLaunches.set(id, lostLaunches);
     save(step, container, {});
+  } else if (isAtNamespaceLimit(status) && container.goal === "start") {
+    const restartAt = step.nowMs + NAMESPACE_LIMIT_RETRY_MS;
+    save(step, container, { error: `waiting: ${status.message}`, restartAt });
   } else failGoal(step, container, launchFailureOf(container, status));
 }
 

@@ -80,7 +80,7 @@ export function markExited(step: Step, container: Tracked, task: Task, exit: Exi
 }
 
 export function newStart(): Change<Tracked> {
-  return { goal: "start", restartCount: 0, restartDelayMs: undefined, restartAt: undefined };
+  return { goal: "start", error: "", restartCount: 0, restartDelayMs: undefined, restartAt: undefined };
 }
 
 /** Gives up the container's goal. It must have no task. */

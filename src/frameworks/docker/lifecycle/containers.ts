@@ -109,7 +109,8 @@ export class DockerContainers implements Containers {
   }
 
   async cancelQueuedStart(id: string): Promise<boolean> {
-    if (this.#core.state.waiting.get(id)?.isQueued !== true) return false;
+    const container = this.#core.state.containers.get(id);
+    if (container === undefined || !operations.isQueuedStart(this.#core.state, container)) return false;
     const { progress } = await this.#request(id, operations.cancelQueuedStart, {});
     return progress === "done";
   }

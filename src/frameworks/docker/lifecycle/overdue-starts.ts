@@ -1,5 +1,6 @@
 // Finds out why a container has had no suitable offer, and ends its wait unless it only lacks room.
 
+import { gpuTypeOf } from "../containers/resources.ts";
 import { requestsOf } from "../containers/task.ts";
 import type { DockerCore } from "../core/core.ts";
 import type { Notification, Tracked } from "../core/model.ts";
@@ -26,16 +27,16 @@ export function overdueStartHandler(
   return async (overdue) => {
     const { id } = overdue;
     const [container, wait] = [core.state.containers.get(id), core.state.waiting.get(id)];
-    // A restart keeps waiting in any case, and shows the latest reason.
-    const isSettled = overdue.isQueued === true && container?.goal !== "restart";
-    if (container === undefined || isSettled || inProgress.has(id)) return;
+    if (container === undefined || inProgress.has(id)) return;
     inProgress.add(id);
     const diagnosis = await diagnose(container.name, container.namespace).catch((): DemandDiagnosis => ({}));
     inProgress.delete(id);
     if (core.state.waiting.get(id) !== wait) return;
     const lacksOnlyRoom = diagnosis.lacksRoom === true && overdue.reason === undefined;
-    if (diagnosis.isPreempting === true || (lacksOnlyRoom && container.goal !== "restart")) {
-      await core.request(id, markQueued);
+    // A restart keeps waiting in any case. Both show the latest reason.
+    const isQueued = (lacksOnlyRoom || overdue.isQueued === true) && container.goal !== "restart";
+    if (diagnosis.isPreempting === true || isQueued) {
+      await core.request(id, (step, current) => markQueued(step, current, diagnosis.reason));
       return;
     }
     const reason = reasonOf(container, overdue, diagnosis);
@@ -54,6 +55,8 @@ function reasonOf(container: Tracked, overdue: Overdue, diagnosis: DemandDiagnos
   const pinned = home === undefined ? "" : `its files are on agent ${home.hostname}; `;
   if (diagnosis.reason !== undefined) return pinned + diagnosis.reason;
   if (!wasRejected && waitedMs < UNEXPLAINED_WAIT_MS_MAX) return undefined;
-  const { cpus, mem } = requestsOf(container);
-  return `${pinned}no agent that can run it has offered ${cpus} CPUs and ${mem} MB of memory`;
+  const { cpus, mem, gpus = 0 } = requestsOf(container);
+  const type = gpuTypeOf(container.definition.hostConfig);
+  const gpuText = gpus === 0 ? "" : `${gpus} GPUs${type === undefined ? "" : ` of type ${type}`}, `;
+  return `${pinned}no agent that can run it has offered ${gpuText}${cpus} CPUs and ${mem} MB of memory`;
 }

@@ -1,9 +1,11 @@
 // Fits a container's task into an offer, with the shared placement helpers.
 
+import { offersGpuType } from "../../../kernel/agents/gpu-type.ts";
 import { preferPlainResources } from "../../shared/placement/reservations.ts";
 import { ResourcePool } from "../../shared/placement/resource-pool.ts";
 import { takeScalars } from "../../shared/placement/scalars.ts";
 import { withoutRunOptions } from "../containers/older-agents.ts";
+import { gpuTypeOf } from "../containers/resources.ts";
 import { constraintsOf, requestsOf, taskOf, volumeRequestsOf } from "../containers/task.ts";
 import type { TaskBuilder } from "../core/model.ts";
 
@@ -14,8 +16,9 @@ export const taskBuilder: TaskBuilder = {
     constraints: constraintsOf(container),
   }),
   place(container, { offer, resources, taskId, isLayerOnly, networkTaskId }) {
+    if (!offersGpuType(offer, gpuTypeOf(container.definition.hostConfig))) return { kind: "rejected" };
     const pool = new ResourcePool(resources, preferPlainResources);
-    const taken = takeScalars(pool, [requestsOf(container)]);
+    const taken = takeScalars(pool, [requestsOf(container)], offer);
     if (typeof taken === "string") return { kind: "rejected" };
     const typed = taskOf(container, {
       taskId,

@@ -4,6 +4,7 @@
 import { AcceptBudget } from "../../../contract/calls/accept.ts";
 import { type VolumeListing, VolumePlacement } from "../../../contract/named-volumes.ts";
 import type { Offer, OfferOperation } from "../../../contract/types.ts";
+import { withGpusLast } from "../../../kernel/agents/gpu-reserve.ts";
 import { assert } from "../../../kernel/assert.ts";
 import { groupBy, pushAll } from "../../../kernel/lists.ts";
 import { ineligibilityOf, refuseSecondsFor } from "../../runtime/eligibility.ts";
@@ -74,15 +75,16 @@ export function handleOffers(step: Step, offers: readonly Offer[], listing?: Vol
 /** @returns true if the launch limit per step was reached, so the offers may still fit more tasks */
 function launchAll(step: Step, available: readonly OfferPlan[], listing: VolumeListing | undefined): boolean {
   const volumes = new VolumePlacement(listing);
+  const groups = withGpusLast(available, ({ offer }) => offer);
   let launches = 0;
   /** @returns true if the limit was reached */
-  function launchRun(runState: RunState): boolean {
+  function launchRun(runState: RunState, plans: readonly OfferPlan[]): boolean {
     if (hasAbandonedWriter(step.state, runState.run, listing)) return false;
     let next = 0;
     followLaunches(runState, volumes);
     while (canLaunch(step.state, runState)) {
       if (launches === LAUNCHES_PER_STEP_MAX) return true;
-      const used = launchNext(step, runState, available, next, volumes);
+      const used = launchNext(step, runState, plans, next, volumes);
       if (used === undefined) break;
       next = used + 1;
       launches++;
@@ -93,7 +95,7 @@ function launchAll(step: Step, available: readonly OfferPlan[], listing: VolumeL
   return sortedWaitingRuns(step.state).some((runState) =>
     step.guard(
       () => `the launches of job ${runState.run.jobId}`,
-      () => launchRun(runState),
+      () => groups.some((plans) => launchRun(runState, plans)),
     ),
   );
 }

@@ -2,6 +2,7 @@
 import { CLUSTER_NETWORK } from "../../../contract/cluster-network.ts";
 import { isOnClusterNetwork } from "../../../contract/offered-networks.ts";
 import type { TaskStatus } from "../../../contract/types.ts";
+import { hasGpus } from "../../../kernel/agents/gpu-reserve.ts";
 import type { ExecutorKind } from "../protocol.ts";
 import {
   backoffMs,
@@ -29,7 +30,7 @@ export function addExecutor(state: State, record: ExecutorRecord, now: number): 
   return executor;
 }
 
-/** The offers on which an executor of this kind can start. Agents without failures and with free CPUs come first. */
+/** The offers on which an executor of this kind can start. Agents without failures, without GPUs and with free CPUs come first. */
 export function offersForExecutor(
   step: Step,
   kind: ExecutorKind,
@@ -37,11 +38,14 @@ export function offersForExecutor(
 ): readonly AgentOffers[] {
   const failureOn = ({ place }: AgentOffers) => step.state.failures.get(failureKey(kind, place.agentId));
   const failuresOn = (offers: AgentOffers) => failureOn(offers)?.count ?? 0;
+  const gpusOn = ({ place }: AgentOffers) => Number(hasGpus(place));
   return candidates
     .filter(({ place }) => isOnClusterNetwork(CLUSTER_NETWORK, place.attributes))
     .filter((offers) => step.now >= (failureOn(offers)?.retryAt ?? step.now))
     .filter(({ place, free }) => !isMaintenanceNear(step, place.agentId) && take(free, EXECUTOR_SIZES[kind]))
-    .sort((a, b) => failuresOn(a) - failuresOn(b) || cpusOf(b.free) - cpusOf(a.free));
+    .sort(
+      (a, b) => failuresOn(a) - failuresOn(b) || gpusOn(a) - gpusOn(b) || cpusOf(b.free) - cpusOf(a.free),
+    );
 }
 
 /** Undefined if the executor does not fit. */

@@ -1,5 +1,6 @@
 // Responds to kube-scheduler's filter and bind requests. While kube-scheduler works through a queue, binds are collected and
 // launched with one ACCEPT per node, so that their pods share each commit. The filter counts on what the last offer had left.
+import { withGpusLast } from "../../../kernel/agents/gpu-reserve.ts";
 import { takeForPod } from "./host-ports.ts";
 import {
   BIND_LAUNCH_TIMEOUT_MS,
@@ -93,11 +94,13 @@ function fittingNodes(step: Step, { pod, size, nodeNames }: Filter, nodes: Nodes
   // An earlier bind has launched a task but has not bound the pod.
   const launched = active.find(({ node }) => node.record.agentId === task?.agentId);
   if (launched !== undefined) return [launched.name];
-  return active
-    .filter(({ node }) =>
-      takeForPod(step, node.record.agentId, freeOn(step, node, OFFER_FRESH_MS), pod, size),
-    )
-    .map(({ name }) => name);
+  const fitting = active.filter(({ node }) =>
+    takeForPod(step, node.record.agentId, freeOn(step, node, OFFER_FRESH_MS), pod, size),
+  );
+  const [preferred = []] = hasPreferences(pod)
+    ? [fitting]
+    : withGpusLast(fitting, ({ node }) => step.state.offers.get(node.record.agentId)?.place ?? {});
+  return preferred.map(({ name }) => name);
 }
 
 /** These agents were not offered again, so their earlier offers must not cause a retry. */

@@ -3,7 +3,10 @@
 import { isPortInResources } from "../../../contract/container-options/network-spec.ts";
 import { isDefaultAgentPort, WEB_PORTS } from "../../../contract/host-ports.ts";
 import type { Resource } from "../../../contract/types.ts";
+import { gpuReserveOf, strandsGpus } from "../../../kernel/agents/gpu-reserve.ts";
+import { amountsIn } from "../../shared/placement/scalars.ts";
 import type { Pod } from "../client/types.ts";
+import { isDaemon } from "./lookups.ts";
 import type { Step } from "./model.ts";
 import { type Binding, bindingsOf, type Size } from "./pod-size.ts";
 import { type Taken, take } from "./resources.ts";
@@ -15,8 +18,21 @@ export function isClaimable(port: number): boolean {
   return !WEB_PORTS.includes(port) && !isDefaultAgentPort(port);
 }
 
-/** Like `take`, for a pod on an agent. */
+/** Like `take`, for a pod on an agent. A DaemonSet's pod has no other agent to go to, so it may use the GPUs' reserve. */
 export function takeForPod(
+  context: Context,
+  agentId: string,
+  free: readonly Resource[],
+  pod: Pod,
+  size: Size,
+): Taken | undefined {
+  const taken = takeWithPorts(context, agentId, free, pod, size);
+  if (taken === undefined || size.scalars.gpus || isDaemon(pod)) return taken;
+  const reserve = gpuReserveOf(context.state.offers.get(agentId)?.place ?? {});
+  return reserve && strandsGpus(reserve, amountsIn(taken.remaining)) ? undefined : taken;
+}
+
+function takeWithPorts(
   context: Context,
   agentId: string,
   free: readonly Resource[],

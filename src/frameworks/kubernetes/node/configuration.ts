@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { parseEnv } from "node:util";
 import { stringify } from "smol-toml";
 import type { DelegatedNetwork } from "../../../contract/container-options/delegated-network.ts";
+import type { AgentGpus } from "../../../contract/executor-labels.ts";
 import { isAtLeast, type Versions } from "../executors/versions.ts";
 import type { ClusterSpec } from "../model.ts";
 import { PODS_PER_NODE_MAX } from "../network/labels.ts";
@@ -25,10 +26,18 @@ export interface NodeSettings {
   readonly resolvConf: string;
   /** The port of the local forwarder to the API servers. */
   readonly apiPort: number;
+  /** Undefined if the agent has none. */
+  readonly gpus?: AgentGpus | undefined;
 }
 
 /** Version 2 of the format, which containerd 1.6 and 1.7 read and containerd 2 migrates. */
-export function containerdConfiguration({ spec, versions, network, oomScoreAdj }: NodeSettings): string {
+export function containerdConfiguration({
+  spec,
+  versions,
+  network,
+  oomScoreAdj,
+  gpus,
+}: NodeSettings): string {
   const since = (version: string) => isAtLeast(versions.containerd, version);
   const plugins = since("2.1") ? { bin_dirs: [network.cniPluginDir] } : { bin_dir: network.cniPluginDir };
   return stringify({
@@ -47,6 +56,7 @@ export function containerdConfiguration({ spec, versions, network, oomScoreAdj }
         restrict_oom_score_adj: true,
         // For device plugins. containerd 1.6 lacks CDI, and containerd 2 enables it by default.
         ...(since("1.7") && !since("2.0") ? { enable_cdi: true } : {}),
+        ...(since("1.7") && gpus !== undefined ? { cdi_spec_dirs: gpus.specDirs } : {}),
         netns_mounts_under_state_dir: true,
         // As in the agent's own containers, and by default since containerd 2.
         enable_unprivileged_ports: true,

@@ -3,7 +3,7 @@ import { lookup } from "node:dns/promises";
 import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { delimiter } from "node:path";
-import { CGROUP_VARIABLE } from "../../../contract/executor-labels.ts";
+import { type AgentGpus, CGROUP_VARIABLE, GPUS_VARIABLE } from "../../../contract/executor-labels.ts";
 import { forward } from "../executors/forward.ts";
 import { missingNodePrograms, searchPath } from "../executors/programs.ts";
 import { type ExecutorDefinition, type ExecutorHandlers, parseData } from "../executors/run-executor.ts";
@@ -39,6 +39,7 @@ async function start(context: NodeContext): Promise<ExecutorHandlers> {
   const forwarder = await forward({ host: "127.0.0.1", port: 0 });
   const { address } = await lookup(context.address, 4);
   const { nodeName, labels = {} } = parseData<NodeTaskData>(context.task.data);
+  const gpus = process.env[GPUS_VARIABLE];
   const settings = {
     spec,
     versions,
@@ -51,6 +52,7 @@ async function start(context: NodeContext): Promise<ExecutorHandlers> {
     oomScoreAdj: Number(await readFile("/proc/self/oom_score_adj", "utf8")),
     resolvConf: existsSync(UPSTREAM_RESOLV_CONF) ? UPSTREAM_RESOLV_CONF : "/etc/resolv.conf",
     apiPort: forwarder.port,
+    gpus: gpus === undefined ? undefined : (JSON.parse(gpus) as AgentGpus),
   };
   await startContainerd(context, settings);
   return new RunningNode({ context, settings, labels, cgroup, forwarder });

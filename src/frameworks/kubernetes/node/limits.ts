@@ -23,3 +23,5 @@ export const POD_PIDS_MAX = 8192;
 export const PODS_HEADROOM_MB = 32;
 /** How often the executor tries again to lower the memory limit of all pods. */
 export const PODS_LIMIT_RETRY_MS = 1000;
+/** How often the device plugin checks whether the kubelet has restarted. */
+export const PLUGIN_POLL_MS = 200;

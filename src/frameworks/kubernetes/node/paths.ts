@@ -7,6 +7,7 @@ export const CONTAINERD_SOCKET = `${CONTAINERD_STATE}/containerd.sock`;
 /** Images and container file systems. A directory on the agent's disk is mounted here. */
 export const CONTAINERD_ROOT = `${CONTAINERD_STATE}/root`;
 export const KUBELET_ROOT = "/var/lib/kubelet";
+export const DEVICE_PLUGINS = `${KUBELET_ROOT}/device-plugins`;
 /** containerd caches the results of CNI plugins here. */
 export const CNI_CACHE = "/var/lib/cni";
 

@@ -1,20 +1,23 @@
 // A node on a prepared host: registers its Node, reports its readiness, and passes pods and their tasks to `PodTasks`.
 import { durationMs } from "../../../contract/durations.ts";
+import { TASK_GPUS_LABEL } from "../../../contract/executor-labels.ts";
 import type { TaskInfo } from "../../../contract/types.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import type { Timer } from "../../../kernel/ports.ts";
+import { splitList } from "../../../kernel/split-list.ts";
 import { KubernetesClient, withQuery } from "../client/client.ts";
 import { Informer } from "../client/informer.ts";
 import type { Node, Pod } from "../client/types.ts";
 import type { Forwarder } from "../executors/forward.ts";
 import { type ExecutorHandlers, parseData } from "../executors/run-executor.ts";
-import { versionProblems } from "../executors/versions.ts";
+import { isAtLeast, versionProblems } from "../executors/versions.ts";
 import { enforcePolicies } from "../network/policy/enforcer.ts";
 import type { Configure, PodReport, PodTaskData } from "../protocol.ts";
 import { killPodProcesses, type NodeCgroup } from "./cgroups.ts";
 import type { NodeSettings } from "./configuration.ts";
+import { GpuTurns } from "./gpu-turns.ts";
 import { NODE_READY_TIMEOUT_MS, START_FAILURES_MAX } from "./limits.ts";
-import { CNI_CACHE } from "./paths.ts";
+import { CNI_CACHE, DEVICE_PLUGINS } from "./paths.ts";
 import { createPodApi, podsOfNode } from "./pod-api.ts";
 import { PodTasks } from "./pod-tasks.ts";
 import { PodsMemory } from "./pods-memory.ts";
@@ -33,6 +36,7 @@ export class RunningNode implements ExecutorHandlers {
   readonly #client: KubernetesClient;
   readonly #pods: PodTasks;
   readonly #memory: PodsMemory;
+  readonly #turns = new GpuTurns();
   readonly #informers: { stop(): void }[] = [];
   readonly #stopping = new AbortController();
   readonly #startTimeout: Timer;
@@ -54,6 +58,7 @@ export class RunningNode implements ExecutorHandlers {
       killProcesses: (uid) => killPodProcesses(node.cgroup, uid),
       report: (taskId, { state, message }) => {
         this.#memory.remove(taskId);
+        this.#turns.remove((task) => task.taskId === taskId);
         void executor.update(taskId, state, { message });
       },
     });
@@ -82,8 +87,11 @@ export class RunningNode implements ExecutorHandlers {
     const id = task.task_id.value;
     const period = task.kill_policy?.grace_period;
     this.#memory.add(id, task.limits?.mem?.value ?? 0);
-    void this.#node.context.executor.update(id, "TASK_RUNNING");
-    this.#pods.launch(id, parseData<PodTaskData>(task.data), period && durationMs(period, 0));
+    const gpus = task.labels?.labels?.find(({ key }) => key === TASK_GPUS_LABEL)?.value ?? "";
+    const pod = parseData<PodTaskData>(task.data);
+    const start = () => void this.#node.context.executor.update(id, "TASK_RUNNING");
+    this.#turns.add({ taskId: id, podUid: pod.uid, devices: splitList(gpus), start });
+    this.#pods.launch(id, pod, period && durationMs(period, 0));
   }
 
   kill(taskId: string, graceMs: number | undefined): void {
@@ -124,7 +132,7 @@ export class RunningNode implements ExecutorHandlers {
     };
     this.#informers.push(
       new Informer<Pod>(this.#client, podsOfNode(settings.nodeName), {
-        changed: (pod) => this.#pods.podChanged(pod),
+        changed: (pod) => this.#onPodChanged(pod),
         deleted: (pod) => this.#pods.podDeleted(pod),
         failed,
       }),
@@ -139,6 +147,16 @@ export class RunningNode implements ExecutorHandlers {
       await enforcePolicies({ ...settings, ...clients, cniCacheDir: CNI_CACHE, logger: context.logger }),
     );
     await startKubernetesPrograms(context, settings, labels, this.#stopping.signal);
+    await this.#serveGpus();
+  }
+
+  async #serveGpus(): Promise<void> {
+    const { gpus, versions } = this.#node.settings;
+    if (gpus === undefined) return;
+    const { runGpuPlugin } = await import("./gpu-plugin.ts");
+    const [turns, { logger }] = [this.#turns, this.#node.context];
+    const hasCdi = isAtLeast(versions.containerd, "1.7");
+    await runGpuPlugin({ gpus, turns, directory: DEVICE_PLUGINS, hasCdi, logger }, this.#stopping.signal);
   }
 
   #clientOf(identity: string): KubernetesClient {
@@ -151,6 +169,12 @@ export class RunningNode implements ExecutorHandlers {
         key: file(`${identity}.key`),
       }),
     });
+  }
+
+  /** The kubelet sets the start time with the pod's first status, after its admission. */
+  #onPodChanged(pod: Pod): void {
+    this.#pods.podChanged(pod);
+    if (pod.status?.startTime !== undefined) this.#turns.remove(({ podUid }) => podUid === pod.metadata.uid);
   }
 
   #onNodeChanged({ status }: Node): void {

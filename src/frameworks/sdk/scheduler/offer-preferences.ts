@@ -7,6 +7,7 @@ import type {
   SchedulerOfferConstraints,
   SchedulerOfferConstraintsRoleConstraints,
 } from "../../../contract/types.ts";
+import { GPU_TYPE_ATTRIBUTE, gpuTypePattern } from "../../../kernel/agents/gpu-type.ts";
 
 /** Which offers a framework wants to receive. */
 export interface OfferPreferences {
@@ -75,6 +76,12 @@ export function clusterNetworkConstraints(networks: readonly string[]): readonly
   return networks.includes(CLUSTER_NETWORK)
     ? [{ attribute: NETWORK_ATTRIBUTE, equals: CLUSTER_NETWORK }]
     : [];
+}
+
+/** Selects the agents whose `gpu-type` attribute has the words of the type, such as `a100`. Empty without a type. */
+export function gpuTypeConstraints(type: string | undefined): readonly OfferConstraint[] {
+  if (type === undefined) return [];
+  return [{ attribute: GPU_TYPE_ATTRIBUTE, matches: gpuTypePattern(type) }];
 }
 
 export function toOfferFilters({

@@ -1,9 +1,17 @@
-// Assigns pending tasks to offers: first fit, round-robin over the offers to spread the tasks across agents.
+// Assigns pending tasks to offers: first fit, round-robin over the offers to spread the tasks across agents. Agents
+// with GPUs come last.
 
 import { AcceptBudget } from "../../../contract/calls/accept.ts";
 import { hasVolumeOptions, VolumePlacement } from "../../../contract/named-volumes.ts";
 import { canJoinNetwork, noAgentCanJoin } from "../../../contract/offered-networks.ts";
 import type { Offer } from "../../../contract/types.ts";
+import {
+  type GpuReserve,
+  gpuReserveOf,
+  strandsGpus,
+  withGpusLast,
+} from "../../../kernel/agents/gpu-reserve.ts";
+import { offersGpuType } from "../../../kernel/agents/gpu-type.ts";
 import { maxOf } from "../../../kernel/lists.ts";
 import { lacksVolumeOptions, TOO_OLD_FOR_VOLUME_OPTIONS } from "../../../kernel/volumes/older-agents.ts";
 import { TASKS_PER_ACCEPT_MAX } from "../limits.ts";
@@ -22,8 +30,10 @@ export interface Placement<Task> {
 /** In thousandths, which is the precision of Mesos' scalar arithmetic. */
 interface Capacity {
   readonly ports: OfferedPorts;
+  readonly reserve: GpuReserve | undefined;
   cpus: number;
   mem: number;
+  gpus: number;
 }
 
 /** Removes the placed tasks from `pending`. */
@@ -34,8 +44,8 @@ export function place<Task extends { readonly request: TaskRequest }>(
 ): readonly Placement<Task>[] {
   const plans = offers.map((offer) => newPlan<Task>(offer));
   const placed = new Set<Task>();
-  let open = plans;
-  while (open.length > 0) open = open.filter((plan) => placeNext(plan, pending, placed, volumes));
+  for (let open of withGpusLast(plans, ({ offer }) => offer))
+    while (open.length > 0) open = open.filter((plan) => placeNext(plan, pending, placed, volumes));
   const others = pending.filter((task) => !placed.has(task));
   pending.length = 0;
   for (const task of others) pending.push(task);
@@ -74,13 +84,15 @@ function placeNext<Task extends { readonly request: TaskRequest }>(
     const task = pending[plan.next];
     if (task === undefined || placed.has(task) || !fits(task.request, plan.remaining)) continue;
     if (!canJoin(task.request, plan.offer) || !canMount(task.request, plan.offer)) continue;
+    if (!offersGpuType(plan.offer, task.request.gpuType)) continue;
     const requests = volumesOf(task.request);
     if (volumes.check(requests, plan.offer) !== null) continue;
     plan.isTruncated = plan.tasks.length === TASKS_PER_ACCEPT_MAX || !plan.budget.add([task.request]);
     if (plan.isTruncated) return false;
-    const { cpus, mem, ports } = task.request;
+    const { cpus, mem, gpus = 0, ports } = task.request;
     plan.remaining.cpus -= toThousandths(cpus);
     plan.remaining.mem -= toThousandths(mem);
+    plan.remaining.gpus -= toThousandths(gpus);
     plan.remaining.ports.take(ports);
     if (requests.length > 0) volumes.claim(requests, plan.offer);
     plan.tasks.push(task);
@@ -100,7 +112,8 @@ export function explainNoFit(
   const [reason = null] = reasons;
   if (reason !== null && !reasons.includes(null)) return reason;
   const ports = request.ports?.flatMap(({ host }) => (host === undefined ? [] : ` and port ${host}`)) ?? [];
-  const needs = `${request.cpus} CPUs and ${request.mem} MB${ports.join("")}`;
+  const gpus = request.gpus ? ` and ${[request.gpus, request.gpuType ?? [], "GPUs"].flat().join(" ")}` : "";
+  const needs = `${request.cpus} CPUs and ${request.mem} MB${gpus}${ports.join("")}`;
   if (offers.length === 0) return `it needs ${needs}; there are no offers`;
   if (!offers.some((offer) => canJoin(request, offer))) return noAgentCanJoin(networksOf(request).join(", "));
   if (!offers.some((offer) => canMount(request, offer)))
@@ -121,6 +134,8 @@ function capacity(offer: Offer): Capacity {
   return {
     cpus: totalThousandths(offer, "cpus"),
     mem: totalThousandths(offer, "mem"),
+    gpus: totalThousandths(offer, "gpus"),
+    reserve: gpuReserveOf(offer),
     ports: new OfferedPorts(offer),
   };
 }
@@ -133,9 +148,12 @@ function totalThousandths({ resources = [] }: Offer, name: string): number {
 }
 
 function fits(request: TaskRequest, remaining: Capacity): boolean {
-  const hasCapacity =
-    toThousandths(request.cpus) <= remaining.cpus && toThousandths(request.mem) <= remaining.mem;
-  return hasCapacity && remaining.ports.has(request.ports);
+  const cpus = remaining.cpus - toThousandths(request.cpus);
+  const mem = remaining.mem - toThousandths(request.mem);
+  const gpus = remaining.gpus - toThousandths(request.gpus ?? 0);
+  if (!(cpus >= 0 && mem >= 0 && gpus >= 0)) return false;
+  if (remaining.reserve && !request.gpus && strandsGpus(remaining.reserve, { cpus, mem, gpus })) return false;
+  return remaining.ports.has(request.ports);
 }
 
 function canJoin(request: TaskRequest, { attributes = [] }: Offer): boolean {

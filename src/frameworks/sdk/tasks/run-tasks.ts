@@ -2,7 +2,9 @@
 // or counted twice in a master failover. More advanced schedulers use `Framework` directly.
 import { VolumePlacement } from "../../../contract/named-volumes.ts";
 import type { Offer, OfferOperation, TaskInfo, TaskStatus } from "../../../contract/types.ts";
+import { filterSecondsFor } from "../../../kernel/agents/gpu-reserve.ts";
 import { toError } from "../../../kernel/errors.ts";
+import { groupBy } from "../../../kernel/lists.ts";
 import { isTerminal } from "../../../kernel/task-states.ts";
 import { FrameworkError } from "../errors.ts";
 import {
@@ -218,7 +220,9 @@ class TaskRun {
     if (placements.length > 0) this.pendingWarning.reset();
     this.pendingWarning.update(this.pending[0]?.request, unused, volumes);
     const calls = placements.map((placement) => this.launch(placement));
-    if (unused.length > 0) calls.push(this.framework.decline(unused, this.refuseSeconds()));
+    const usualSeconds = this.refuseSeconds();
+    for (const [seconds, group] of groupBy(unused, (offer) => filterSecondsFor(offer, usualSeconds)))
+      calls.push(this.framework.decline(group, seconds));
     for (const call of calls) this.failIfRejected(call);
     if (this.pending.length === 0) this.failIfRejected(this.framework.suppress());
   }

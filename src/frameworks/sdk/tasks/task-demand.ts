@@ -1,7 +1,7 @@
 // Summarizes the pending tasks of `runTasks` as demand.
 
 import type { Demand } from "../scheduler/demand.ts";
-import { clusterNetworkConstraints } from "../scheduler/offer-preferences.ts";
+import { clusterNetworkConstraints, gpuTypeConstraints } from "../scheduler/offer-preferences.ts";
 import { networksOf } from "./networks.ts";
 import { type TaskRequest, volumesOf } from "./task-request.ts";
 
@@ -19,12 +19,12 @@ export function demandOfTasks(pending: readonly { readonly request: TaskRequest 
 }
 
 function needsOf(request: TaskRequest): Demand {
-  const { cpus, mem, priority = 0, ports = [] } = request;
+  const { cpus, mem, gpus, gpuType, priority = 0, ports = [] } = request;
   return {
-    resources: { cpus, mem },
+    resources: { cpus, mem, ...(gpus ? { gpus } : {}) },
     priority,
     ports: ports.flatMap(({ host }) => host ?? []),
     namedVolumes: volumesOf(request),
-    constraints: [clusterNetworkConstraints(networksOf(request))],
+    constraints: [[...clusterNetworkConstraints(networksOf(request)), ...gpuTypeConstraints(gpuType)]],
   };
 }

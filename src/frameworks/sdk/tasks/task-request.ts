@@ -32,6 +32,10 @@ export interface TaskRequest {
   readonly cpus: number;
   /** Memory, in MB. */
   readonly mem: number;
+  /** The number of GPUs. The framework needs the option `gpus`. Default: 0. */
+  readonly gpus?: number;
+  /** Words of the GPUs' model, such as `a100`. `runTasks` selects the agents by them. Default: any model. */
+  readonly gpuType?: string;
   /** A command line for /bin/sh, or an argument vector. An empty array runs the image's default command. */
   readonly command: string | readonly string[];
   /** The container image: a reference, or the path of an OCI archive on the agent. Requires the containerd runtime. */
@@ -122,6 +126,7 @@ export function taskInfo(
     resources: [
       scalar("cpus", request.cpus),
       scalar("mem", request.mem),
+      ...(request.gpus ? [scalar("gpus", request.gpus)] : []),
       ...(hostPorts.length === 0 ? [] : [{ ...portsResource(hostPorts), ...allocation }]),
     ],
     command: commandInfo(request),

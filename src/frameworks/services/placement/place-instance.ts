@@ -16,7 +16,6 @@ import { usesVolumeOptions } from "../definitions/mounted-volumes.ts";
 import type { PlaceInstance, Placement, PlacementRequest } from "../interfaces.ts";
 import type { RejectReason, RunSpec } from "../model.ts";
 import { allocate, preferenceOf } from "./resources/allocate.ts";
-import { avoidsGpus, offersGpus } from "./resources/gpus.ts";
 import { findVolumes } from "./resources/volumes.ts";
 import { constraintsOf, hasRegionConstraint } from "./spec-constraints.ts";
 import { launchApp } from "./task-info/app-task.ts";
@@ -89,8 +88,6 @@ function placeAt(
   const pool = new ResourcePool(unused, preferenceOf(request, acceptedRolesOf(spec)));
   const allocation = allocate(offer, pool, request, constraints);
   if (typeof allocation === "string") return reject(allocation);
-  if (allocation.volumes.length === 0 && offersGpus(offer) && avoidsGpus(spec))
-    return reject("DeclinedScarceResources");
   const secretOf = secretsOf(spec.definition.secrets, request.secret);
   const grant = { ...allocation, offer, place, request, secretOf };
   const launch =

@@ -1,5 +1,6 @@
 // Takes CPUs, memory, disk and GPUs from a resource pool.
 import type { Resource } from "../../../contract/types.ts";
+import { gpuReserveOf, type Offered, strandsGpus } from "../../../kernel/agents/gpu-reserve.ts";
 import { pushAll } from "../../../kernel/lists.ts";
 import type { ResourcePool } from "./resource-pool.ts";
 
@@ -17,12 +18,16 @@ const REASONS = [
   ["gpus", "InsufficientGpus"],
 ] as const satisfies readonly (readonly [keyof ResourceRequest, string])[];
 
-type Shortage = (typeof REASONS)[number][1];
+type Shortage = (typeof REASONS)[number][1] | "DeclinedScarceResources";
 
-/** Returns the resources for each request in order, or the reject reason if a resource is insufficient. */
+/**
+ * Returns the resources for each request in order, or the reject reason if a resource is insufficient.
+ * @param offer if given, requests without GPUs must leave its reserve for free GPUs
+ */
 export function takeScalars(
   pool: ResourcePool,
   requests: readonly ResourceRequest[],
+  offer?: Offered,
 ): readonly (readonly Resource[])[] | Shortage {
   const taken: Resource[][] = requests.map(() => []);
   for (const [name, reason] of REASONS) {
@@ -32,5 +37,16 @@ export function takeScalars(
       pushAll(taken[at] ?? [], parts);
     }
   }
-  return taken;
+  const hasNoGpus = requests.every(({ gpus = 0 }) => gpus === 0);
+  const reserve = offer && hasNoGpus ? gpuReserveOf(offer) : undefined;
+  return reserve && strandsGpus(reserve, amountsIn(pool.resources)) ? "DeclinedScarceResources" : taken;
+}
+
+/** In thousandths. */
+export function amountsIn(resources: readonly Resource[]): Record<"cpus" | "mem" | "gpus", number> {
+  const amounts = { cpus: 0, mem: 0, gpus: 0 };
+  for (const { name, scalar } of resources)
+    if (name === "cpus" || name === "mem" || name === "gpus")
+      amounts[name] += Math.round((scalar?.value ?? 0) * 1_000);
+  return amounts;
 }

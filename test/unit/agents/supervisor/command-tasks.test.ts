@@ -205,7 +205,7 @@ describe("rejects an unsupported feature by name", () => {
       { container: { type: "MESOS", rlimit_info: { rlimits: [{ type: "RLMT_CORE", soft: 1 }] } } },
     ],
     ["image", { container: image }],
-    ["gpus", { resources: [{ name: "gpus", type: "SCALAR", scalar: { value: 1 } }] }],
+    ["gpus", { resources: [{ name: "gpus", type: "SCALAR", scalar: { value: 0.5 } }] }],
   ];
 
   test.each(requests)("%s", async (word, overrides) => {

@@ -53,3 +53,45 @@ test("gives an executor its live tasks' GPUs, attaching a later task's before de
   await rig.run(runCommand("c", "run", withGpus(2)));
   expect(rig.machine.launched.at(-1)?.gpus?.devices).toEqual(["gpu=1", "gpu=2"]);
 });
+
+test.each([
+  [
+    ["nvidia.com/gpu=0", "nvidia.com/gpu=1", "nvidia.com/gpu=GPU-ab"],
+    ["0,1", "GPU-ab"],
+  ],
+  [[], ["0,1", "2"]],
+])("tells a plain process its GPUs, with the CDI devices %j", async (devices, visible) => {
+  const info = { hostname: "h", resources: [gpus(3)] };
+  const rig = new Rig({ settings: { gpus: devices, info } });
+  await rig.startAgent();
+  for (const count of [2, 1]) await rig.run(runCommand(`t${count}`, "run", { resources: [gpus(count)] }));
+  expect(rig.machine.launched.map(({ environment }) => environment.CUDA_VISIBLE_DEVICES)).toEqual(visible);
+});
+
+test("assigns GPUs task by task in an executor that runs its own containers, also across a restart", async () => {
+  const rig = new Rig({ runtime: "containerd", settings: { gpus: ["gpu=0", "gpu=1", "gpu=2"] } });
+  const agent = await rig.startAgent();
+  const executor = executorInfo("e", {
+    labels: { labels: [{ key: "TEPUI_DELEGATE_CGROUP", value: "true" }] },
+  });
+  const labels = { labels: [{ key: "TEPUI_TASK_GPUS", value: "gpu=2" }] };
+  for (const id of ["a", "b"]) {
+    const frame = runInExecutor(id, executor);
+    await rig.run({ ...frame, task: { ...frame.task, labels, resources: [gpus(1)] } });
+  }
+  expect(rig.machine.launched[0]?.environment.TEPUI_AGENT_GPUS).toContain('["gpu=0","gpu=1","gpu=2"]');
+  const assigned: unknown[] = [];
+  const send = ({ launch }: ExecutorEvent) => {
+    for (const { value } of launch?.task.labels?.labels ?? []) assigned.push(value);
+  };
+  const ids = { framework_id: { value: FRAMEWORK }, executor_id: { value: "e" } };
+  await agent.executors.call({ ...ids, type: "SUBSCRIBE", subscribe: {} }, { id: "s", send, close() {} });
+  const status = { task_id: { value: "a" }, state: "TASK_FINISHED", source: "SOURCE_EXECUTOR" } as const;
+  const update = { status: { ...status, uuid: new Uint8Array(16).fill(1) } };
+  await agent.executors.call({ ...ids, type: "UPDATE", update }, null);
+  await rig.clock.advance(20);
+  expect(assigned).toEqual(["gpu=0", "gpu=1"]);
+  await rig.startAgent();
+  await rig.run(runCommand("c", "run", withGpus(2)));
+  expect(rig.machine.launched.at(-1)?.gpus?.devices).toEqual(["gpu=0", "gpu=2"]);
+});

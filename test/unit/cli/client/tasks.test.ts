@@ -39,9 +39,14 @@ test("a row shows a task's agent, start time and ports", () => {
     task("web-2", "TASK_RUNNING", { container: { docker: { port_mappings } } }),
   );
   expect(tasksTable(tasks)[1]).toBe(
-    "web-1  web   jobs       host-1:5051  running  2023-11-14T22:13:20Z  31000, 31005-31007",
+    "web-1  /web  jobs       host-1:5051  running  2023-11-14T22:13:20Z  31000, 31005-31007",
   );
   expect(tasks[1]?.ports).toEqual(["31080->80/tcp"]);
+});
+
+test("the list has a column for GPUs if a task has some", () => {
+  const [header, row] = tasksTable(cluster(task("train-1", "TASK_RUNNING", { resources: { gpus: 2 } })));
+  expect(String(row).charAt(String(header).indexOf("GPUS"))).toBe("2");
 });
 
 test("the sandbox path includes the task's container, also in a pod", () => {

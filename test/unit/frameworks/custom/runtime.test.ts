@@ -319,3 +319,27 @@ test.each([
   await offerOn(["a1"]);
   expect([agents(), workloads.current()[0]?.error]).toEqual([[], expect.stringContaining(name)]);
 });
+
+test("agents with GPUs come last, keep CPUs for free GPUs, and are selected by their type", async () => {
+  const seen: unknown[] = [];
+  const decide = (_: unknown, { agents }: DecisionContext): Decision<unknown> => {
+    const sizes = [{ cpus: 2 }, { cpus: 2, gpus: 1, gpuType: "h100" }, { cpus: 2, gpus: 1, gpuType: "t4" }];
+    for (const agent of agents)
+      seen.push(sizes.map((size) => agent.take({ ...size, mem: 32 }) !== undefined));
+    return { demand: { ...SIZE, count: 1 } };
+  };
+  const { term, workloads, subscribe } = await startTerm({ ...gangs, decide } as AnyCore);
+  await subscribe();
+  await workloads.put("/train", TRAIN);
+  const { resources = [], ...offer } = offerOf("gpu");
+  const attributes = Object.entries({ "tepui.gpu-reserve": "3000,0,0,0", "gpu-type": "tesla-t4" }).map(
+    ([name, value]) => ({ name, type: "TEXT", text: { value } }) as const,
+  );
+  const gpu = { name: "gpus", type: "SCALAR", scalar: { value: 1 } } as const;
+  const first = { ...offer, id: { value: "first" }, attributes, resources: [...resources, gpu] };
+  await term.handle({ kind: "offers", offers: [first, offerOf("plain")] });
+  expect(seen.slice(0, 2)).toEqual([
+    [true, false, false],
+    [false, false, true],
+  ]);
+});

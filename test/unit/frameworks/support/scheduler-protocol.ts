@@ -18,7 +18,9 @@ import type { ClusterState, Framework, FrameworkSpec } from "../../../../src/sta
 
 /** Has the SDK's defaults. */
 export function specOf(roles: readonly string[]): FrameworkSpec {
-  const capabilities = (["MULTI_ROLE", "PARTITION_AWARE", "TASK_KILLING_STATE"] as const).map((type) => ({
+  const capabilities = (
+    ["MULTI_ROLE", "PARTITION_AWARE", "TASK_KILLING_STATE", "GPU_RESOURCES"] as const
+  ).map((type) => ({
     type,
   }));
   return frameworkSpec({

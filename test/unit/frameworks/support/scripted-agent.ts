@@ -23,6 +23,7 @@ const RETRY_MS = 10_000;
 
 export interface AgentOptions {
   readonly cpus: number;
+  readonly gpus?: number;
   /** Defaults to the id. */
   readonly hostname?: string;
   readonly attributes?: readonly Attribute[];
@@ -78,7 +79,7 @@ export class ScriptedAgent {
   }
 
   register(): void {
-    const { cpus, attributes = [], networkAddress: address } = this.options;
+    const { cpus, gpus = 0, attributes = [], networkAddress: address } = this.options;
     const [frameworkId, executors] = [FRAMEWORK_ID, this.#executors()];
     const command = registerCommand(
       {
@@ -87,7 +88,7 @@ export class ScriptedAgent {
         protocolVersion: PROTOCOL_VERSION,
         version: "1",
         agentId: this.id,
-        info: { hostname: this.hostname, resources: resourcesOf(cpus), attributes },
+        info: { hostname: this.hostname, resources: resourcesOf(cpus, gpus), attributes },
         drains: true,
         takesGroups: true,
         takesNamedVolumes: true,
@@ -218,11 +219,12 @@ export function scalar(name: string, value: number): Resource {
   return { name, type: "SCALAR", scalar: { value } };
 }
 
-function resourcesOf(cpus: number): readonly Resource[] {
+function resourcesOf(cpus: number, gpus: number): readonly Resource[] {
   const ports = {
     name: "ports",
     type: "RANGES",
     ranges: { range: [{ begin: 31_000, end: 32_000 }] },
   } as const;
-  return [scalar("cpus", cpus), scalar("mem", 100_000), scalar("disk", 100_000), ports];
+  const devices = gpus > 0 ? [scalar("gpus", gpus)] : [];
+  return [scalar("cpus", cpus), scalar("mem", 100_000), scalar("disk", 100_000), ports, ...devices];
 }

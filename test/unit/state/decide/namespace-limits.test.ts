@@ -131,29 +131,6 @@ test("tokens count until they expire, and their sessions do not", () => {
   cluster.do(createMemberToken("b", "shop"));
 });
 
-test("a namespace without a quota limit leaves a part of the cluster to the others", () => {
-  const { cluster, shop, bank, launch } = setUp({ share: 80 });
-  const cpus = (amount: number) => ({ resources: scalars({ cpus: amount, mem: 32 }) });
-  expect(launch(shop, cpus(50), cpus(31), cpus(30))).toEqual([
-    reached("share (80%). It would have 81 of the cluster's 100 cpus"),
-  ]);
-  expect(launch(shop, cpus(1))).toEqual([reached("share")]);
-  expect(usageOf(cluster.state, "shop").share).toBe(80);
-  expect(launch(bank, cpus(5))).toEqual([]);
-  const setQuota = (guarantees: [string, number][], limits: [string, number][]) =>
-    cluster.do({
-      kind: "update-namespace",
-      name: "shop",
-      policy: {},
-      quota: { guarantees, limits },
-      force: true,
-    });
-  setQuota([["cpus", 82_000]], []);
-  expect(launch(shop, cpus(2), cpus(1))).toEqual([reached("share")]);
-  setQuota([], [["cpus", 90_000]]);
-  expect(launch(shop, cpus(8))).toEqual([]);
-});
-
 test("the limit share covers volumes, but not in a cluster's only namespace", () => {
   const cluster = new Cluster();
   cluster.do({ kind: "raise-format", format: FORMAT_VERSION });

@@ -7,11 +7,12 @@ import { basename, dirname } from "node:path";
 import { promisify } from "node:util";
 import { capabilitiesOf } from "../../../../contract/container-options/capabilities.ts";
 import type { LinuxOptions } from "../../../../contract/container-options/types.ts";
+import type { ContainerEdits } from "../../../../contract/devices/cdi-specs.ts";
 import { type ContainerSpec, RuntimeFailure } from "../../../runtime.ts";
 import { assertEnoughGpus } from "../../validate-spec.ts";
 import { openBelow } from "../../volumes.ts";
 import { deviceRequests } from "../spec/isolation.ts";
-import { type ContainerEdits, editsByScope, editsFor } from "./cdi.ts";
+import { editsByScope, editsFor } from "./cdi.ts";
 import { devicesAt, type OciDevice } from "./host-devices.ts";
 
 const run = promisify(execFile);

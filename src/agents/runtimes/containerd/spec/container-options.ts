@@ -3,11 +3,12 @@
 import { constants } from "node:fs";
 import { open, readFile } from "node:fs/promises";
 import { withAllCapabilities } from "../../../../contract/container-options/capabilities.ts";
+import type { CdiMount } from "../../../../contract/devices/cdi-specs.ts";
 import type { ContainerSpec } from "../../../runtime.ts";
 import type { Account } from "../../accounts.ts";
 import type { Mount } from "../client/methods.ts";
 import { DEFAULT_CDI_DIRS } from "../default-paths.ts";
-import { type CdiMount, editsByScope } from "../devices/cdi.ts";
+import { editsByScope } from "../devices/cdi.ts";
 import { hiddenGpus, withoutMknod } from "../devices/gpus.ts";
 import type { ReadyImage } from "../images/image-store.ts";
 import { cgroupPathOf, type Session } from "../session.ts";

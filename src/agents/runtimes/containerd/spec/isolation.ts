@@ -8,8 +8,8 @@ import {
   type LinuxOptions,
   USER_NAMESPACES_PROFILE,
 } from "../../../../contract/container-options/types.ts";
+import type { ContainerEdits } from "../../../../contract/devices/cdi-specs.ts";
 import { RuntimeFailure } from "../../../runtime.ts";
-import type { ContainerEdits } from "../devices/cdi.ts";
 import { allDevices, devicesAt, type OciDevice } from "../devices/host-devices.ts";
 import { defaultFilter, type SeccompFilter } from "./seccomp.ts";
 import { filterOfProfile } from "./seccomp-profile.ts";

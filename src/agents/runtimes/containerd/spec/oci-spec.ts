@@ -5,11 +5,11 @@
 import { capabilitiesOf } from "../../../../contract/container-options/capabilities.ts";
 import type { JoinedNetwork } from "../../../../contract/container-options/network-types.ts";
 import type { LinuxOptions } from "../../../../contract/container-options/types.ts";
+import type { CdiHook } from "../../../../contract/devices/cdi-specs.ts";
 import type { ContainerLimits, TerminalSize, VolumeMount } from "../../../runtime.ts";
 import type { Account } from "../../accounts.ts";
 import { cpuQuotaUs, cpuShares, cpuWeight } from "../../cgroups/settings.ts";
 import { CFS_PERIOD_US, CONTAINER_PIDS_MAX } from "../../limits.ts";
-import type { CdiHook } from "../devices/cdi.ts";
 import type { OciDevice } from "../devices/host-devices.ts";
 import type { PodIpc } from "../session.ts";
 import type { OciMount } from "./mounts.ts";

@@ -104,7 +104,7 @@ const DEVICE_REQUEST: Fields = {
   Count: honored(integer),
   DeviceIDs: honored(texts),
   Capabilities: honored(listOf(texts)),
-  Options: warning(textMap, "device drivers have no options"),
+  Options: honored(textMap),
 };
 
 const ULIMIT: Fields = {

@@ -5,6 +5,7 @@ import { newDraft } from "../../../../contract/container-options/draft.ts";
 import { describeInvalidOption } from "../../../../contract/container-options/run-options.ts";
 import type { Parameter } from "../../../../contract/types.ts";
 import { ipVersionOf } from "../../../../kernel/address.ts";
+import { parseGpuType } from "../../../../kernel/agents/gpu-type.ts";
 import type { ContainerDefinition } from "../../model.ts";
 import type { DeviceRequest, HostConfig, RestartPolicy } from "../api-types.ts";
 import { findInvalidField, HOST_GATEWAY } from "../run-options.ts";
@@ -120,10 +121,15 @@ function validateExtraHost(entry: string): void {
 }
 
 function validateDeviceRequest(
-  { Driver, Count = 0, DeviceIDs, Capabilities = [] }: DeviceRequest,
+  { Driver, Count = 0, DeviceIDs, Capabilities = [], Options = {} }: DeviceRequest,
   warn: Warn,
 ) {
+  for (const name of Object.keys(Options))
+    if (name !== "type" || Driver === "cdi")
+      warn(`The device option ${name} is ignored: the only option is the type of GPUs`);
   if (Driver === "cdi") return;
+  if (Options.type !== undefined && parseGpuType(Options.type) === undefined)
+    throw invalid("HostConfig.DeviceRequests.Options.type must be a model of GPU, such as a100");
   if (Driver === undefined && !Capabilities.flat().includes("gpu"))
     throw invalid(
       'HostConfig.DeviceRequests is supported only with the capability "gpu" or the driver "cdi"',

@@ -5,6 +5,7 @@ import { AcceptBudget } from "../../../../contract/calls/accept.ts";
 import type { VolumeListing } from "../../../../contract/named-volumes.ts";
 import type { Offer, OfferOperation } from "../../../../contract/types.ts";
 import { FORMER_IDS_ATTRIBUTE, parseFormerIds } from "../../../../kernel/agents/former-ids.ts";
+import { hasGpus, withGpusLast } from "../../../../kernel/agents/gpu-reserve.ts";
 import { assert } from "../../../../kernel/assert.ts";
 import { groupBy, partition, pushAll } from "../../../../kernel/lists.ts";
 import { refuseSecondsFor } from "../../../runtime/eligibility.ts";
@@ -13,7 +14,7 @@ import { placeOf } from "../../../shared/placement/place-of.ts";
 import type { Attempt } from "../../../shared/placement/spread.ts";
 import type { Placement } from "../../interfaces.ts";
 import type { Instance, RunSpec } from "../../model.ts";
-import { offersGpus } from "../../placement/resources/gpus.ts";
+import { avoidsGpus } from "../../placement/resources/gpus.ts";
 import { release } from "../../placement/resources/release.ts";
 import { fieldsWith } from "../../placement/spec-constraints.ts";
 import {
@@ -100,7 +101,7 @@ export function handleOffers(core: Core, offers: readonly Offer[], listing?: Vol
   const batch = { plans, staying, leaving: plans.filter(isFromLeavingAgent), spreader, volumes };
   const isComplete = placeAll(core, batch);
   for (const { place, room, remaining } of plans)
-    core.agents.onOffer({ place, room, hasGpus: offersGpus(remaining.offer) });
+    core.agents.onOffer({ place, room, hasGpus: hasGpus(remaining.offer) });
   for (const offer of plans) if (!offer.budget.isFull) releaseOrphans(core, offer);
   const awaiting = plans.filter(({ role }) => spreader.waitingRoles.has(role));
   const wanted = stillWanted(core, isComplete ? awaiting : plans);
@@ -217,7 +218,10 @@ function placeQueued(core: Core, spec: RunSpec, queued: readonly Instance[], bat
     // Constraints depend on the other placements.
     return result === "placed" ? result : result === "UnfulfilledConstraint" ? "later" : "never";
   };
-  const isAwaiting = spreader.spread({ spec, count: unpinned.length, offers: large, peers, place });
+  const groups = avoidsGpus(spec) ? withGpusLast(large, ({ remaining }) => remaining.offer) : [large];
+  const isAwaiting = groups.some((offers) =>
+    spreader.spread({ spec, count: unpinned.length - placed, offers, peers, place }),
+  );
   // Only an instance that has no agent needs the reasons why the other offers do not match.
   for (const plan of placed < unpinned.length && !isAwaiting ? small : []) place(plan);
   if (placed > 0 && placed === unpinned.length && core.state.deferred.has(spec.definition.id))

@@ -15,11 +15,7 @@ import { priorityOf, roleOf, volumeRequestsOf } from "../run-spec.ts";
 import { protectedCountOf } from "./budgets.ts";
 
 /** Rejections that more free resources would not change. They reveal what offer constraints cannot express. */
-const UNSUITABLE_AGENT: ReadonlySet<RejectReason> = new Set([
-  "UnfulfilledConstraint",
-  "AgentMaintenance",
-  "DeclinedScarceResources",
-]);
+const UNSUITABLE_AGENT: ReadonlySet<RejectReason> = new Set(["UnfulfilledConstraint", "AgentMaintenance"]);
 
 /**
  * Skips the rest of a namespace that could fill the statement alone. The SDK may leave out demand with named volumes, so

@@ -14,9 +14,15 @@ export class KnownAgents {
   readonly #byZone = new Map<string, Map<string, KnownAgent>>();
   /** Until when an agent is not awaited, because its offer did not come. */
   readonly #silentUntil = new Map<string, number>();
+  #allHaveGpus = true;
+
+  get allHaveGpus(): boolean {
+    return this.#allHaveGpus;
+  }
 
   replace(agents: readonly KnownAgent[], nowMs: number): void {
     this.#byZone.clear();
+    this.#allHaveGpus = true;
     for (const agent of agents) this.#set(agent);
     for (const [id, untilMs] of this.#silentUntil) if (untilMs <= nowMs) this.#silentUntil.delete(id);
   }
@@ -51,6 +57,7 @@ export class KnownAgents {
   }
 
   #set(agent: KnownAgent): void {
+    this.#allHaveGpus &&= agent.hasGpus;
     const zone = zoneOf(agent.place);
     const agents = this.#byZone.get(zone) ?? new Map<string, KnownAgent>();
     this.#byZone.set(zone, agents.set(agent.place.agentId, agent));

@@ -31,7 +31,8 @@ export function replicasOf(core: Core, spec: RunSpec): readonly Replica[] {
 export function isSuitable(core: Core, spec: RunSpec, { place, hasGpus }: KnownAgent): boolean {
   const isRemote = core.homeRegion !== undefined && (place.region ?? core.homeRegion) !== core.homeRegion;
   if (isRemote && !hasRegionConstraint(spec)) return false;
-  return !isAgentLeaving(core, place.agentId) && !(hasGpus && avoidsGpus(spec));
+  const isAvoided = hasGpus && !core.agents.allHaveGpus && avoidsGpus(spec);
+  return !isAgentLeaving(core, place.agentId) && !isAvoided;
 }
 
 export function meetsConstraints(

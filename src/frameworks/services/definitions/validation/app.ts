@@ -267,10 +267,8 @@ function* validateHealthChecks(app: App): Violations {
   yield* when(mesosChecks.length > 1, "", "AppDefinition can contain at most one Mesos health check");
 }
 
-function* validateGpus({ container, gpus = 0 }: App, settings: DefinitionSettings): Violations {
-  if (gpus === 0) return;
-  yield* when(container?.type === "DOCKER", "", "GPU resources only work with the Mesos containerizer");
-  yield* requireFeature("gpu_resources", "", settings);
+function* validateGpus({ gpus = 0 }: App, settings: DefinitionSettings): Violations {
+  if (gpus > 0) yield* requireFeature("gpu_resources", "", settings);
 }
 
 function* validateReadinessChecks({ container, portDefinitions, readinessChecks = [] }: App): Violations {

@@ -6,10 +6,12 @@ import type { LocalVolume } from "../../../shared/placement/place.ts";
 import { ownerOf, reservedFor, roleOf, UNRESERVED } from "../../../shared/placement/reservations.ts";
 import type { Preference, ResourcePool } from "../../../shared/placement/resource-pool.ts";
 import { takeScalars } from "../../../shared/placement/scalars.ts";
+import { isOnEveryAgent } from "../../core/run-spec.ts";
 import type { PlacementRequest } from "../../interfaces.ts";
 import type { RejectReason } from "../../model.ts";
 import { portsOf } from "../spec-ports.ts";
 import type { Grant } from "../task-info/launch.ts";
+import { avoidsGpus } from "./gpus.ts";
 import { resourceRequestsOf } from "./requests.ts";
 import { createVolume, findVolumes, takeDisk, type VolumeRequest, volumesOf } from "./volumes.ts";
 
@@ -48,7 +50,13 @@ export function allocate(
   const ownVolumes = instance.place?.volumes ?? [];
   const existing = findVolumes(ownVolumes, pool.resources) ?? [];
   for (const volume of existing) pool.takeVolume(volume);
-  const resources = takeScalars(pool, resourceRequestsOf(spec));
+  // These instances have no other agent to go to.
+  const isPinned = existing.length > 0 || isOnEveryAgent(spec);
+  const resources = takeScalars(
+    pool,
+    resourceRequestsOf(spec),
+    isPinned || !avoidsGpus(spec) ? undefined : offer,
+  );
   if (typeof resources === "string") return resources;
   const disks = takeDisks(pool, existing.length > 0 ? [] : volumesOf(spec), constraints);
   if (disks === null) return "InsufficientDisk";

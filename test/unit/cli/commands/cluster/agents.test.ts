@@ -38,6 +38,15 @@ describe("agent state", () => {
     const lines = agentsTable({ slaves: [agent], frameworks: [{ tasks }, { tasks }] }, 0);
     expect(lines).toEqual(["ID    ADDRESS  STATE   TASKS", "c-S0  h:5051   active  2"]);
   });
+
+  it("is listed with its GPUs, if any agent has some", () => {
+    const gpus = { resources: { gpus: 8 }, used_resources: { gpus: 3 }, attributes: { "gpu-type": "a100" } };
+    const [header, row] = agentsTable({ slaves: [{ ...agent, ...gpus }, agent], frameworks: [] }, 0);
+    expect([header, row]).toEqual([
+      "ID    ADDRESS  STATE   TASKS  GPUS",
+      "c-S0  h:5051   active  0      3/8 a100",
+    ]);
+  });
 });
 
 describe("resolving an agent", () => {

@@ -1,6 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { DOCKER_CONTAINERS_MAX } from "../../../../../src/frameworks/docker/core/limits.ts";
 import { explainWait } from "../../../../../src/frameworks/docker/core/operations.ts";
+import { overdueStartHandler } from "../../../../../src/frameworks/docker/lifecycle/overdue-starts.ts";
 import { DockerWorld } from "./world.ts";
 
 async function newWorld(agents = 3): Promise<DockerWorld> {
@@ -58,6 +59,36 @@ describe("placement", () => {
     expect(await (await big).outcome).toEqual({ kind: "failed", status: 500, message: "too large" });
     expect(world.get("big")).toMatchObject({ status: "created", exitCode: 128, error: "too large" });
     expect(world.cluster.revivedRoles.length).toBe(0);
+  });
+
+  test("a start at a quota limit waits with the reason until it fits", async () => {
+    const world = await newWorld(1);
+    void world.run("first", { slots: 40 });
+    await world.advance(200);
+    const second = world.run("second");
+    for (const lacksRoom of [true, false]) {
+      await world.advance(10_000);
+      const handle = overdueStartHandler(world.core, async () => ({ reason: "at the limit", lacksRoom }));
+      for (const overdue of world.overdue.splice(0)) void handle(overdue);
+      await world.advance(100);
+      expect(world.get("second")).toMatchObject({ goal: "start", error: "waiting: at the limit" });
+    }
+    void world.stop("first");
+    await world.advance(3_000);
+    expect([await (await second).outcome, world.get("second")?.error]).toEqual([{ kind: "started" }, ""]);
+  });
+
+  test("a start that the masters refuse at a limit of its namespace is repeated", async () => {
+    const world = await newWorld(1);
+    const { onLaunch } = world.cluster;
+    const refusal = { reason: "REASON_CONTAINER_LIMITATION", message: "too many tasks" } as const;
+    world.cluster.onLaunch = ({ id }) => world.cluster.setTaskState(id, "TASK_ERROR", refusal);
+    const started = world.run("web");
+    await world.advance(1_000);
+    expect(world.get("web")).toMatchObject({ goal: "start", error: "waiting: too many tasks", launches: 1 });
+    world.cluster.onLaunch = onLaunch;
+    await world.advance(6_000);
+    expect(await (await started).outcome).toEqual({ kind: "started" });
   });
 
   test("a layer draws every later start to its agent", async () => {

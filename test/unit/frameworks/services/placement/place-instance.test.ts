@@ -18,6 +18,9 @@ import {
 } from "./samples.ts";
 
 const reserved = { reservations: [{ type: "STATIC", role: "prod" }] } as const;
+const KEEPS_ALL = {
+  attributes: [{ name: "tepui.gpu-reserve", type: "TEXT", text: { value: "4000,0,0,0" } }],
+} as const;
 const toProd = { allocation_info: { role: "prod" } };
 
 const rejections: readonly (readonly [RejectReason, Parameters<typeof place>])[] = [
@@ -47,7 +50,7 @@ const rejections: readonly (readonly [RejectReason, Parameters<typeof place>])[]
   ["InsufficientGpus", [app({ gpus: 1, portDefinitions: [{ port: 1 }], requirePorts: true })]],
   ["InsufficientPorts", [app({ portDefinitions: [{ port: 80 }], requirePorts: true })]],
   ["InsufficientPorts", [app({ portDefinitions: [{}, {}] }), offered([...PLAIN.slice(0, 3), ports(1, 1)])]],
-  ["DeclinedScarceResources", [app(), offered([...PLAIN, scalar("gpus", 1)])]],
+  ["DeclinedScarceResources", [app(), offered([...PLAIN, scalar("gpus", 1)], KEEPS_ALL)]],
   ["InsufficientCpus", [pod({ executorResources: { cpus: 3.95, mem: 32, disk: 10 } })]],
 ];
 
@@ -94,12 +97,12 @@ test("does not use resources reserved for other instances", () => {
   expect(place(app({ role: "prod" }), offered(parts, toProd))).toMatchObject({ reason: "InsufficientCpus" });
 });
 
-test("avoids GPU agents for tasks without GPUs unless a label allows them", () => {
+test("a task with GPUs, or with the label, may use what an agent keeps for its GPUs", () => {
   const labels = { GPU_SCHEDULING_BEHAVIOR: "unrestricted" };
-  expect(place(app({ labels }), offered([...PLAIN, scalar("gpus", 1)])).kind).toBe("placed");
-  expect(taskOf(app({ gpus: 1 }), offered([...PLAIN, scalar("gpus", 1)])).resources).toContainEqual(
-    scalar("gpus", 1),
-  );
+  expect(place(app({ labels }), offered([...PLAIN, scalar("gpus", 1)], KEEPS_ALL)).kind).toBe("placed");
+  expect(
+    taskOf(app({ gpus: 1 }), offered([...PLAIN, scalar("gpus", 1)], KEEPS_ALL)).resources,
+  ).toContainEqual(scalar("gpus", 1));
 });
 
 test("records the agent's location and attributes", () => {

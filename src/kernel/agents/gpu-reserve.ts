@@ -1,0 +1,72 @@
+// An agent keeps some CPUs and memory for each of its free GPUs, which would be useless without them. The masters state
+// this reserve in an attribute of every offer from an agent with GPUs, and frameworks keep tasks without GPUs out of it.
+
+export const GPU_RESERVE_ATTRIBUTE = "tepui.gpu-reserve";
+
+/** In thousandths. */
+export interface CpusAndMemory {
+  readonly cpus: number;
+  readonly mem: number;
+}
+
+/** What a task without GPUs must leave of an offer. */
+export interface GpuReserve {
+  /** For each GPU that is left in the offer. */
+  readonly perGpu: CpusAndMemory;
+  /** For the agent's other free GPUs, less its free resources outside the offer. May be negative. */
+  readonly rest: CpusAndMemory;
+}
+
+/** An offer, or a framework's record of one. */
+export interface Offered {
+  readonly attributes?:
+    | readonly { readonly name: string; readonly text?: string | { readonly value: string } }[]
+    | undefined;
+}
+
+export function formatGpuReserve({ perGpu, rest }: GpuReserve): string {
+  return [perGpu.cpus, perGpu.mem, rest.cpus, rest.mem].join();
+}
+
+/** Undefined if the agent has no GPUs. */
+export function gpuReserveOf({ attributes }: Offered): GpuReserve | undefined {
+  const text = attributes?.findLast(({ name }) => name === GPU_RESERVE_ATTRIBUTE)?.text;
+  if (text === undefined) return undefined;
+  const numbers = (typeof text === "string" ? text : text.value).split(",").map(Number);
+  const [cpus = 0, mem = 0, restCpus = 0, restMem = 0] = numbers;
+  return { perGpu: { cpus, mem }, rest: { cpus: restCpus, mem: restMem } };
+}
+
+/** @param left what the offer has after a task without GPUs, in thousandths */
+export function strandsGpus(
+  { perGpu, rest }: GpuReserve,
+  left: CpusAndMemory & { readonly gpus: number },
+): boolean {
+  const gpus = Math.floor(left.gpus / 1_000);
+  return left.cpus < gpus * perGpu.cpus + rest.cpus || left.mem < gpus * perGpu.mem + rest.mem;
+}
+
+export function hasGpus(offer: Offered): boolean {
+  return gpuReserveOf(offer) !== undefined;
+}
+
+/** Returns the offers of agents without GPUs, and then the others. Omits an empty group. */
+export function withGpusLast<Item>(
+  items: readonly Item[],
+  offerOf: (item: Item) => Offered,
+): readonly (readonly Item[])[] {
+  const last = items.filter((item) => hasGpus(offerOf(item)));
+  if (last.length === 0 || last.length === items.length) return [items];
+  return [items.filter((item) => !hasGpus(offerOf(item))), last];
+}
+
+/** The reserve of an offer can shrink while its resources stay the same, which does not end a filter. */
+const RESERVE_FILTER_SECONDS_MAX = 10;
+
+export function filterSecondsFor(offer: Offered, usualSeconds: number): number {
+  const isReserved = (gpuReserveOf(offer)?.perGpu.cpus ?? 0) > 0;
+  return isReserved ? Math.min(usualSeconds, RESERVE_FILTER_SECONDS_MAX) : usualSeconds;
+}
+
+/** Follows "which is" after the name of an agent. */
+export const KEEPING_FOR_GPUS = "keeping its remaining CPUs and memory for its free GPUs";

@@ -1,0 +1,41 @@
+// The model of an agent's GPUs is its attribute `gpu-type`, such as `a100-sxm4-80gb`. A task selects it by some of its words.
+
+export const GPU_TYPE_ATTRIBUTE = "gpu-type";
+
+/** Bounds the regular expression that the masters evaluate. */
+const GPU_TYPE_CHARACTERS_MAX = 64;
+
+/** Turns `NVIDIA A100-SXM4-80GB` into `a100-sxm4-80gb`. Undefined if the text cannot name a model. */
+export function parseGpuType(text: string): string | undefined {
+  const words = text.toLowerCase().match(/\w+/g) ?? [];
+  const hasVendor = words.length > 1 && (words[0] === "nvidia" || words[0] === "amd");
+  const type = words.slice(hasVendor ? 1 : 0).join("-");
+  return type === "" || type.length >= GPU_TYPE_CHARACTERS_MAX ? undefined : type;
+}
+
+/** In RE2 syntax. `a100` and `a100-80gb` select `a100-sxm4-80gb`, and `a10` does not. */
+export function gpuTypePattern(type: string): string {
+  return `(?i)${wordsPattern(type)}`;
+}
+
+interface Attribute {
+  readonly name: string;
+  readonly text?: { readonly value: string };
+  readonly scalar?: { readonly value: number };
+}
+
+/** True without a type. A model such as `4090` is a scalar attribute. */
+export function offersGpuType(
+  { attributes }: { readonly attributes?: readonly Attribute[] },
+  type: string | undefined,
+): boolean {
+  if (type === undefined) return true;
+  const { text, scalar } = attributes?.find(({ name }) => name === GPU_TYPE_ATTRIBUTE) ?? {};
+  return new RegExp(`^${wordsPattern(type)}$`, "i").test(String((text ?? scalar)?.value ?? ""));
+}
+
+function wordsPattern(type: string): string {
+  // The empty word would match every agent.
+  const words = (parseGpuType(type) ?? "_").split("-");
+  return `.*${words.map((word) => `\\b${word}\\b`).join(".*")}.*`;
+}

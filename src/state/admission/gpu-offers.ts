@@ -1,0 +1,111 @@
+// States an agent's reserve for its free GPUs in offers, and finds the agent whose reserve keeps a task waiting.
+import {
+  type AgentEntry,
+  ConstraintCache,
+  contains,
+  type Resources,
+  scalarOf,
+  sum,
+} from "../../allocator/index.ts";
+import { formatGpuReserve, GPU_RESERVE_ATTRIBUTE, type GpuReserve } from "../../kernel/agents/gpu-reserve.ts";
+import type { AgentId, FrameworkId } from "../../kernel/ids.ts";
+import { agentOf, frameworkOf } from "../lookups.ts";
+import type { ClusterState, Offer } from "../model.ts";
+import type { TextAttribute } from "../network/offer-attributes.ts";
+import type { Demand } from "../preemption/model.ts";
+import { Placement } from "../preemption/placement.ts";
+import { gpusIn, reservePerGpu, withoutGpuReserve } from "./gpu-reserve.ts";
+
+/** The demands for which one batch of offers reads all agents. */
+const LARGE_DEMANDS_MAX = 16;
+const NO_RESERVE: GpuReserve = { perGpu: { cpus: 0, mem: 0 }, rest: { cpus: 0, mem: 0 } };
+
+/** Serves one batch of offers, after they were made. */
+export class GpuAttributes {
+  readonly #state: ClusterState;
+  readonly #placements = new Map<Demand, Placement>();
+
+  constructor(state: ClusterState) {
+    this.#state = state;
+  }
+
+  of(offer: Offer): readonly TextAttribute[] {
+    const agent = this.#state.allocator.agents.get(offer.agentId);
+    if (agent?.gpu !== true) return [];
+    return [{ name: GPU_RESERVE_ATTRIBUTE, text: formatGpuReserve(this.#reserveOf(offer, agent)) }];
+  }
+
+  /** The CPUs and memory of other offers may be used at any moment, so they do not count toward the reserve. */
+  #reserveOf(offer: Offer, agent: AgentEntry): GpuReserve {
+    const offers = offersOn(this.#state, offer.agentId);
+    const isOwn = ({ frameworkId, role }: Offer) => frameworkId === offer.frameworkId && role === offer.role;
+    const gpus = gpusIn(unusedIn(agent, offers));
+    if (gpus === 0 || this.#isHeld(offer) || this.#isNeeded(offer, agent)) return NO_RESERVE;
+    const own = offer.optimistic === true ? [offer] : offers.filter(isOwn);
+    const others = gpus - gpusIn(sum(own.map(({ resources }) => resources)));
+    const perGpu = reservePerGpu(agent.total);
+    const rest = (name: "cpus" | "mem") =>
+      others * perGpu[name] - (offer.optimistic === true ? 0 : scalarOf(agent.free, name));
+    return { perGpu, rest: { cpus: rest("cpus"), mem: rest("mem") } };
+  }
+
+  /** The hold has left the reserve already, and tasks may have been killed for it. */
+  #isHeld({ frameworkId, role, agentId, resources }: Offer): boolean {
+    for (const each of this.#state.preemption.active.values()) {
+      if (each.agentId !== agentId || each.frameworkId !== frameworkId || each.role !== role) continue;
+      if (each.held.length > 0 && gpusIn(each.held) === 0 && contains(resources, each.held)) return true;
+    }
+    return false;
+  }
+
+  /** Whether the offer fits a waiting task that no agent could run beside its reserve. */
+  #isNeeded({ frameworkId, role, agentId, resources }: Offer, agent: AgentEntry): boolean {
+    const spare = withoutGpuReserve(agent.total, agent.total);
+    const exceeds = (demand: Demand, limit: Resources) =>
+      ["cpus", "mem"].some((name) => scalarOf(demand.resources, name) > scalarOf(limit, name));
+    return (this.#state.preemption.statements.get(frameworkId)?.demands ?? []).some((demand) => {
+      if (demand.role !== role || gpusIn(demand.resources) > 0) return false;
+      if (!exceeds(demand, spare) || exceeds(demand, resources)) return false;
+      const placement = this.#placementOf(frameworkId, demand);
+      return placement?.allows(agentId, agent) === true && !placement.leavesGpuReserve;
+    });
+  }
+
+  #placementOf(frameworkId: FrameworkId, demand: Demand): Placement | undefined {
+    if (!this.#placements.has(demand) && this.#placements.size < LARGE_DEMANDS_MAX)
+      this.#placements.set(demand, newPlacement(this.#state, frameworkId, demand));
+    return this.#placements.get(demand);
+  }
+}
+
+/** Returns the hostname of an agent on which the task would fit but for its reserve, unless it fits elsewhere. */
+export function findGpuReserve(
+  state: ClusterState,
+  frameworkId: FrameworkId,
+  demand: Demand,
+): string | undefined {
+  if ((state.allocator.totals.get("gpus") ?? 0) === 0 || gpusIn(demand.resources) > 0) return undefined;
+  const placement = newPlacement(state, frameworkId, demand);
+  let hostname: string | undefined;
+  for (const [agentId, agent] of state.allocator.agents) {
+    const unused = unusedIn(agent, offersOn(state, agentId));
+    if (!placement.fitsInto(unused) || !placement.allows(agentId, agent)) continue;
+    if (placement.fitsInto(placement.roomOn(agentId, unused))) return undefined;
+    hostname ??= agentOf(state, agentId).spec.hostname;
+  }
+  return hostname;
+}
+
+function newPlacement(state: ClusterState, frameworkId: FrameworkId, demand: Demand): Placement {
+  return new Placement(state, frameworkOf(state, frameworkId), demand, new ConstraintCache());
+}
+
+/** Omits optimistic offers, whose resources are free or in other offers. */
+function offersOn(state: ClusterState, agentId: AgentId): readonly Offer[] {
+  const offers = [...agentOf(state, agentId).offers.keys()].flatMap((id) => state.offers.get(id) ?? []);
+  return offers.filter(({ optimistic }) => optimistic !== true);
+}
+
+function unusedIn({ free }: AgentEntry, offers: readonly Offer[]): Resources {
+  return sum([free, ...offers.map(({ resources }) => resources)]);
+}

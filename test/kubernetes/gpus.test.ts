@@ -1,0 +1,94 @@
+// On a secured cluster, a member uses GPUs in every framework without any setting, and waits at the namespace's share.
+// The GPUs are stand-ins: a CDI spec whose devices are /dev/null and /dev/zero.
+import { join } from "node:path";
+import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { createClient, type DockerClient, installDockerCli } from "../docker/client.ts";
+import type { Site } from "../machines/site.ts";
+import { CREATE, type KubernetesSite, startKubernetesSite } from "./cluster.ts";
+
+const POLL = { timeout: 90_000, interval: 1_000 };
+const SPEC = {
+  cdiVersion: "0.5.0",
+  kind: "nvidia.com/gpu",
+  devices: ["null", "zero"].map((device, index) => ({
+    name: String(index),
+    containerEdits: { deviceNodes: [{ path: `/dev/gpu${index}`, hostPath: `/dev/${device}` }] },
+  })),
+};
+const LIST = "echo /dev/gpu*";
+const SLEEP = "trap exit TERM; sleep 600 & wait";
+
+let site: KubernetesSite;
+let kim: DockerClient;
+
+vi.setConfig({ testTimeout: 180_000, hookTimeout: 180_000 });
+
+async function prepare(machines: Site, production: string): Promise<void> {
+  await installDockerCli(machines);
+  await machines.servers[0]?.write("/etc/cdi/stand-in.json", JSON.stringify(SPEC));
+  const file = join(production, "a1/agent.json");
+  const settings = {
+    ...JSON.parse(await machines.workstation.read(file)),
+    attributes: "gpu-type:stand-in-80gb",
+  };
+  await machines.workstation.write(file, JSON.stringify(settings));
+}
+
+const asAdmin = (script: string) => site.workstation.run(script, { env: site.admin });
+const why = async (name: string) => (await kim.shell(`tepui why ${name}`)).stdout;
+
+beforeAll(async () => {
+  site = await startKubernetesSite({ masters: 1, agents: 1, resources: "cpus:5;mem:8192", prepare });
+  kim = await createClient(site.workstation, "kim", "", site.developer);
+  await kim.run("tepui docker context");
+});
+
+afterAll(() => site?.destroy());
+
+test("a service, a job, a container, a task and a pod share the GPUs of one agent", async () => {
+  const gpu = "--gpus 1 --gpu-type stand-in";
+  await kim.run(`tepui service run model --image busybox ${gpu} -- '${SLEEP}'`);
+  expect(await kim.run("tepui agents list; tepui ps")).toMatch(/ 1\/2 stand-in-80gb.* GPUS /s);
+  const outputs = await kim.run(`set -e
+    tepui job run train --image busybox ${gpu} -- '${LIST}'
+    docker run --rm --gpus 1,options=type=80gb busybox sh -c '${LIST}'
+    tepui run ${gpu} -- 'echo /dev/gpu$CUDA_VISIBLE_DEVICES'`);
+  expect(outputs.match(/\/dev\/gpu.*/g)).toEqual(["/dev/gpu1", "/dev/gpu1", "/dev/gpu1"]);
+
+  await site.run(CREATE);
+  const container = { name: "main", image: "busybox", command: ["sh", "-c", LIST] };
+  const spec = {
+    restartPolicy: "Never",
+    nodeSelector: { "gpu-type": "stand-in-80gb" },
+    containers: [{ ...container, resources: { limits: { "nvidia.com/gpu": 1 } } }],
+  };
+  const pod = JSON.stringify({ apiVersion: "v1", kind: "Pod", metadata: { name: "train" }, spec });
+  await vi.waitFor(() => site.run(`echo '${pod}' | kubectl apply -f -`), POLL);
+  const logs = "kubectl logs train | grep . || kubectl describe pod train";
+  await expect.poll(() => site.run(logs), POLL).toBe("/dev/gpu1\n");
+  await site.run("tepui kubernetes delete dev");
+});
+
+test("a sweep waits for the GPUs' CPUs and at the share, and a higher priority preempts it, also after a restart", async () => {
+  await kim.run(`tepui job run sweep --detach -n 9 --cpus 1 -- '${SLEEP}'`);
+  await expect.poll(() => why("sweep"), POLL).toMatch(/3 running.*CPUs and memory for its free GPUs/s);
+  await asAdmin("tepui namespace create other");
+  for (const server of site.masters) {
+    for (const daemon of ["services", "master"] as const) await site.stop(server, daemon);
+    for (const daemon of ["master", "services"] as const) await site.start(server, daemon);
+  }
+  await expect
+    .poll(() => why("sweep"), POLL)
+    .toContain(
+      "role platform uses 3.1 of its limit of 4 CPUs (the namespace's limit share, 80% of the cluster)",
+    );
+  const start = "docker run --name queued --gpus 1 busybox true".split(" ");
+  site.workstation.start("queued", start, { env: kim.env });
+  await expect
+    .poll(() => why("queued"), POLL)
+    .toContain("waiting: role platform has gpus:1 of its limit gpus:1");
+  const urgent = () => kim.run("tepui job run urgent --priority 100 --cpus 1 -- echo done");
+  expect(await urgent()).toContain("done");
+  await kim.run("tepui service rm model");
+  await expect.poll(() => kim.run("docker inspect -f '{{.State.Status}}' queued"), POLL).toBe("exited\n");
+});
