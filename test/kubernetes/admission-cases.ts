@@ -46,6 +46,26 @@ export function testAdmission(site: () => KubernetesSite): void {
     ]);
   });
 
+  test("pods and pod templates name their creator, also after an update without the annotation", async () => {
+    const annotations = { "tepui.io/created-by": "platform:kim" };
+    const dry = async (command: string) =>
+      JSON.parse(await run(`kubectl ${command} --dry-run=server -o json`));
+    expect(JSON.parse(await dryRun({})).metadata.annotations).toMatchObject(annotations);
+    const { spec } = await dry("create cronjob dry --image pause --schedule @daily");
+    expect(spec.jobTemplate.spec.template.metadata.annotations).toEqual(annotations);
+    const manifest = "kubectl create deployment owned --image pause --replicas 0 --dry-run=client -o json";
+    await run(`${manifest} | kubectl create -f -`);
+    const replaced = JSON.parse(
+      await run(`${manifest} | kubectl replace --as lee --as-group system:masters -f - -o json`),
+    );
+    expect(replaced.spec.template.metadata.annotations).toEqual(annotations);
+    const ofController = await dry(
+      "create job dry --image pause --as system:operator --as-group system:masters",
+    );
+    expect(ofController.spec.template.metadata.annotations).toBeUndefined();
+    await run("kubectl delete deployment owned");
+  });
+
   test("another scheduler, a Binding and a resize are denied with their reasons", async () => {
     await expect(dryRun({ schedulerName: "other" })).rejects.toThrow("must be default-scheduler");
     await create(pod("gated", { schedulingGates: [{ name: "test" }] }));

@@ -2,6 +2,7 @@
 import type { Manifest } from "../client/types.ts";
 import { isAtLeast } from "../executors/versions.ts";
 import { FRAMEWORK_USER } from "../pki/identities.ts";
+import { CREATOR_POLICIES } from "./creators.ts";
 import { MEMORY_LIMITS } from "./memory-limits.ts";
 
 export const BETA_POLICY_API = "admissionregistration.k8s.io/v1beta1";
@@ -73,6 +74,9 @@ export function admissionPolicies(version: string): readonly Manifest[] {
   return [
     ...podMutation(api, "node-name", 'object.spec.?nodeName.orValue("") != ""', NODE_NAME_PATCHES),
     ...podMutation(api, "no-memory-limit", MEMORY_LIMITS.condition, [MEMORY_LIMITS.patch]),
+    ...Object.entries(CREATOR_POLICIES).flatMap(([name, policy]) =>
+      policyWithBinding(api, "MutatingAdmissionPolicy", `tepui-${name}`, policy),
+    ),
     ...schedulingPolicy,
   ];
 }

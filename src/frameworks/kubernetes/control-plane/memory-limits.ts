@@ -61,7 +61,7 @@ function memoryMb(owner: string, kind: "requests" | "limits"): string {
 }
 
 /** The patch that sets a key of a map, which may be absent. */
-function setKey(map: string, path: string, key: string, value: string): string {
+export function setKey(map: string, path: string, key: string, value: string): string {
   return `(has(${map})
     ? JSONPatch{op: "add", path: ${path} + "/${key.replaceAll("/", "~1")}", value: ${value}}
     : JSONPatch{op: "add", path: ${path}, value: {"${key}": ${value}}})`;
