@@ -49,7 +49,9 @@ export function HoursChart({ report: { periods, step, total }, field }: HoursCha
           {formatHours((hovered ?? total)[field])} {hovered === null ? "in total" : `(${nameOf(hovered)})`}
         </span>
       </figcaption>
-      <p className="hours-scale muted">{peak > 0 ? `${formatHours(peak)} per ${step}` : "None allocated"}</p>
+      <p className="hours-scale muted">
+        {peak > 0 ? `Peak: ${formatHours(peak)} per ${step}` : "None allocated"}
+      </p>
       <svg
         className="hours-bars"
         viewBox={`0 0 ${slots} 1`}
