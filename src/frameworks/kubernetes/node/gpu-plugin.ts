@@ -37,7 +37,7 @@ message Allocated { repeated Edits containers = 1; }
 const SOCKET = "tepui-gpus.sock";
 const AMD = "amd.com/gpu";
 
-export interface GpuPluginOptions {
+interface GpuPluginOptions {
   readonly gpus: AgentGpus;
   readonly turns: GpuTurns;
   /** The kubelet's directory of plugin sockets. */

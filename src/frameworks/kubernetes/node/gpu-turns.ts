@@ -1,7 +1,7 @@
 // Gives each pod the GPUs that the agent has assigned to its task. The kubelet does not tell a device plugin which pod an
 // allocation is for, so pods with GPUs are bound one at a time: a task runs after the kubelet has admitted the previous pod.
 
-export interface GpuTask {
+interface GpuTask {
   readonly taskId: string;
   readonly podUid: string;
   /** By their CDI names. */
