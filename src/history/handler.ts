@@ -136,7 +136,7 @@ const DETAILS: Readonly<
   agents: agentDetail,
   frameworks: frameworkDetail,
   services: serviceDetail,
-  jobs: jobDetail,
+  jobs: (state, id, inflate, _decoders, query) => jobDetail(state, id, inflate, query.embed !== "taskCounts"),
   "workload-tasks": (state, id, _inflate, decoders, query) => workloadTasks(state, id, decoders, query),
 };
 const VIEW_NAMES = [

@@ -6,6 +6,7 @@ import {
   INTEGER,
   type OperationDoc,
   ok,
+  oneOf,
   type Parameters,
   type RouteDocs,
   STRING,
@@ -50,7 +51,9 @@ const VIEW_DOCS: Readonly<Record<string, OperationDoc>> = {
   services: list("List services", "HistoryServices"),
   "services/{id}": view("Get a service", "HistoryService"),
   jobs: list("List jobs", "HistoryJobs"),
-  "jobs/{id}": view("Get a job", "HistoryJob"),
+  "jobs/{id}": view("Get a job", "HistoryJob", {
+    embed: [oneOf("taskCounts"), "Leaves the runs' lists of tasks empty."],
+  }),
   "workload-tasks/{id}": view(
     "List the newest tasks of a service or job, and its last failure",
     "HistoryWorkloadTasks",

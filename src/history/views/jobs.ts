@@ -5,7 +5,6 @@ import { summarizeTasks } from "../../frameworks/jobs/core/summary.ts";
 import { jobName } from "../../kernel/built-in/task-ids.ts";
 import { groupBy } from "../../kernel/lists.ts";
 import type { ClusterState } from "../../state/model.ts";
-import { WORKLOAD_TASKS_MAX } from "../limits.ts";
 import { type Inflate, readRecords } from "./store-records.ts";
 
 const STORE = "jobs";
@@ -111,8 +110,8 @@ function formatSchedule({
 
 const RUNS_LISTED_MAX = 50;
 
-/** Returns null for an unknown ID. */
-export function jobDetail(state: ClusterState, id: string, inflate: Inflate): object | null {
+/** Returns null for an unknown ID. Without `hasTasks`, the runs have only their counts and first failures. */
+export function jobDetail(state: ClusterState, id: string, inflate: Inflate, hasTasks = true): object | null {
   const row = [...jobRows(state, inflate)].find((each) => each.id === id);
   if (row === undefined) return null;
   const runs = [...(runsByJob(state, inflate).get(id) ?? [])]
@@ -129,12 +128,13 @@ export function jobDetail(state: ClusterState, id: string, inflate: Inflate): ob
       runRow(
         run,
         (tasks.get(run.id) ?? []).map(([, task]) => task),
+        hasTasks,
       ),
     ),
   };
 }
 
-function runRow(run: Run, tasks: readonly Task[]) {
+function runRow(run: Run, tasks: readonly Task[], hasTasks: boolean) {
   const { id, jobId, createdAt, cause, end, work } = run;
   const isWaiting = end === undefined && tasks.length === 0;
   const { counts, failedIndices, failures } = summarizeTasks(run, tasks);
@@ -156,6 +156,6 @@ function runRow(run: Run, tasks: readonly Task[]) {
     counts,
     failedIndices,
     failures: failures.map(taskRow),
-    tasks: tasks.slice(0, WORKLOAD_TASKS_MAX).map(taskRow),
+    tasks: hasTasks ? tasks.map(taskRow) : [],
   };
 }

@@ -47,7 +47,7 @@ function setUp(name: string, ids: readonly string[]) {
     },
     task: (id: string) => taskDetail(cluster.state, frameworkId, id, decoders),
     workload: (id: string, selection = {}) => workloadTasks(cluster.state, id, decoders, selection),
-    job: (id: string) => jobDetail(cluster.state, id, decoders.inflate),
+    job: (id: string) => jobDetail(cluster.state, id, decoders.inflate, false),
   };
 }
 

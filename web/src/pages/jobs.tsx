@@ -104,7 +104,7 @@ interface Job extends JobRow {
 
 export function JobPage({ id }: { readonly id: string }) {
   const { at } = useUiLocation();
-  const { data, error } = useView<Job>(`jobs/${encodeURIComponent(id)}`);
+  const { data, error } = useView<Job>(`jobs/${encodeURIComponent(id)}`, { embed: "taskCounts" });
   const details = useDefinition(id).data;
   const nextRunAt = details?.nextRunAt ?? null;
   if (data === null) return <Loading error={error} />;

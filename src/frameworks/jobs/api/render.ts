@@ -1,9 +1,11 @@
 // Renders jobs, schedules and runs in Metronome's JSON format. Tepui's extensions are included only if they differ from
 // their defaults.
+
 import type { Job, JobProgress, JobsState, Run, RunState, Task } from "../core/model.ts";
 import { activeRuns } from "../core/runs.ts";
 import { taskIdOf } from "../core/step.ts";
 import { summarizeTasks } from "../core/summary.ts";
+import { NO_DEADLINE_SECONDS } from "../definitions/deadlines.ts";
 import { DEFAULT_RESTART } from "../definitions/schema.ts";
 import type { JobDefinition, JobUcr, RestartSpec, RunSpec, Schedule } from "../definitions/types.ts";
 import { renderCron } from "../schedule/cron.ts";
@@ -46,6 +48,7 @@ export function renderDefinition(
 function renderRunSpec({ instances, priority, restart, secrets, ucr, ...runSpec }: RunSpec): object {
   return {
     ...runSpec,
+    maxLaunchDelay: runSpec.maxLaunchDelay ?? NO_DEADLINE_SECONDS,
     ...(ucr === undefined ? {} : { ucr: renderUcr(ucr) }),
     ...(Object.keys(secrets).length === 0 ? {} : { secrets }),
     ...(instances === 1 ? {} : { instances }),
@@ -76,6 +79,7 @@ export function renderSchedule(stored: Schedule, next?: number): object {
     id,
     ...renderCron(stored),
     ...schedule,
+    startingDeadlineSeconds: schedule.startingDeadlineSeconds ?? NO_DEADLINE_SECONDS,
     ...(missedRuns === "LATEST" ? {} : { missedRuns }),
     ...(next === undefined ? {} : { nextRunAt: formatTime(next) }),
   };

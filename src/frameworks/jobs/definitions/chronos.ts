@@ -8,6 +8,7 @@ import type { Job } from "../core/model.ts";
 import { NO_PROGRESS } from "../core/step.ts";
 import { hasOffset, periodMs } from "../schedule/interval.ts";
 import { type ChronosContainer, type ChronosJob, chronosJob } from "./chronos-schema.ts";
+import { NO_DEADLINE_SECONDS } from "./deadlines.ts";
 import { toErrorMessage, unknownFieldErrors } from "./parse.ts";
 import { DEFAULT_RESTART } from "./schema.ts";
 import type { JobDefinition, JobNetwork, RunSpec, Schedule } from "./types.ts";
@@ -120,11 +121,15 @@ function scheduleOf({ schedule, scheduleTimeZone, epsilon, disabled, concurrent 
     id: SCHEDULE_ID,
     interval: [times, local.replace(/^\d{4}-\d\d-\d\d$/, "$&T00:00:00"), ...period].join("/"),
     timezone: scheduleTimeZone || "UTC",
-    ...(epsilon !== null && { startingDeadlineSeconds: secondsOf(epsilon) }),
+    ...(isDeadline(epsilon) && { startingDeadlineSeconds: secondsOf(epsilon) }),
     concurrencyPolicy: concurrent ? "ALLOW" : "FORBID",
     enabled: !disabled,
     missedRuns: "LATEST",
   };
+}
+
+function isDeadline(epsilon: string | null): epsilon is string {
+  return epsilon !== null && secondsOf(epsilon) !== NO_DEADLINE_SECONDS;
 }
 
 function secondsOf(period: string): number {
@@ -155,7 +160,7 @@ function runSpecOf(job: ChronosJob): RunSpec {
     artifacts: artifactsOf(job),
     ...containerOf(job.container),
     placement: { constraints: job.constraints },
-    ...(epsilon !== null && job.parents.length > 0 && { maxLaunchDelay: secondsOf(epsilon) }),
+    ...(isDeadline(epsilon) && job.parents.length > 0 && { maxLaunchDelay: secondsOf(epsilon) }),
     restart: { ...DEFAULT_RESTART, policy: "ON_FAILURE", retries },
     instances: 1,
     priority: job.highPriority ? 1 : 0,
@@ -258,8 +263,8 @@ function renderSchedule(schedule: Schedule | undefined): object {
   };
 }
 
-function renderEpsilon(seconds: number | undefined): { readonly epsilon?: string } {
-  return seconds === undefined ? {} : { epsilon: `PT${seconds}S` };
+function renderEpsilon(seconds = NO_DEADLINE_SECONDS): { readonly epsilon: string } {
+  return { epsilon: `PT${seconds}S` };
 }
 
 function renderContainer({ docker, ucr, volumes, networks }: RunSpec): object {

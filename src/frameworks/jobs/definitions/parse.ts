@@ -5,6 +5,7 @@ import { err, ok, type Result } from "../../../kernel/result.ts";
 import { detailsOf, type Issues, newIssues, type Schema } from "../../shared/definitions/combinators.ts";
 import { toFieldWarnings } from "../../shared/definitions/field-warnings.ts";
 import { createRejection, type Detail, type Rejection } from "../../shared/definitions/rejection.ts";
+import { readJobDeadlines, readScheduleDeadline } from "./deadlines.ts";
 import { jobSchema, retrySchema, runParametersSchema, scheduleSchema } from "./schema.ts";
 import type { JobDefinition, RetryRequest, RunParameters, Schedule } from "./types.ts";
 import { validateJob, validateSchedule } from "./validate.ts";
@@ -35,11 +36,13 @@ const RESPONSE_ONLY_FIELDS: ReadonlySet<string> = new Set([
 ]);
 
 export function parseJob(json: unknown): Result<JobDefinition, Rejection> {
-  return parseAndValidate(jobSchema, json, validateJob);
+  const job = parseAndValidate(jobSchema, json, validateJob);
+  return job.ok ? ok(readJobDeadlines(job.value)) : job;
 }
 
 export function parseSchedule(json: unknown): Result<Schedule, Rejection> {
-  return parseAndValidate(scheduleSchema, json, validateSchedule);
+  const schedule = parseAndValidate(scheduleSchema, json, validateSchedule);
+  return schedule.ok ? ok(readScheduleDeadline(schedule.value)) : schedule;
 }
 
 export function parseRunParameters(json: unknown): Result<RunParameters, Rejection> {

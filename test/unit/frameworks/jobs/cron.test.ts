@@ -47,7 +47,11 @@ describe("on Metronome's API", () => {
   ])("%s runs when Metronome runs it, and is returned as written", (cron, times) => {
     const stored = posted({ cron });
     expect(nextThree(stored)).toBe(times);
-    expect(renderSchedule(stored)).toEqual({ ...schedule(cron), missedRuns: undefined });
+    expect(renderSchedule(stored)).toEqual({
+      ...schedule(cron),
+      missedRuns: undefined,
+      startingDeadlineSeconds: 2 ** 31 - 1,
+    });
   });
 
   it.each([

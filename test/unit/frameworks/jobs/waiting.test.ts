@@ -1,8 +1,10 @@
 // Waiting for resources fails a run only if its owner has set a deadline.
+
 import { expect, test } from "vitest";
 import { renderDefinition } from "../../../../src/frameworks/jobs/api/render.ts";
 import { WAITING_RUNS_MAX } from "../../../../src/frameworks/jobs/core/limits.ts";
 import { parseChronosJob } from "../../../../src/frameworks/jobs/definitions/chronos.ts";
+import { NO_DEADLINE_SECONDS } from "../../../../src/frameworks/jobs/definitions/deadlines.ts";
 import { parseJob } from "../../../../src/frameworks/jobs/definitions/parse.ts";
 import type { JobDefinition } from "../../../../src/frameworks/jobs/definitions/types.ts";
 import type { Result } from "../../../../src/kernel/result.ts";
@@ -103,4 +105,14 @@ test("a schedule adds no runs beyond WAITING_RUNS_MAX", async () => {
   void world.jobs?.define(metronome({}, [{ id: "s", cron: "* * * * *" }]), "create");
   await world.advance((WAITING_RUNS_MAX + 10) * 60);
   expect([world.runs.size, world.jobs?.state().waiting.size]).toEqual([WAITING_RUNS_MAX, WAITING_RUNS_MAX]);
+});
+
+test("a response has a number for each missing deadline, and sending it back sets none", () => {
+  const definition = metronome({}, [DAILY]);
+  const response = renderDefinition(definition);
+  expect(response).toMatchObject({
+    run: { maxLaunchDelay: NO_DEADLINE_SECONDS },
+    schedules: [{ startingDeadlineSeconds: NO_DEADLINE_SECONDS }],
+  });
+  expect(parseJob(JSON.parse(JSON.stringify(response)))).toEqual({ ok: true, value: definition });
 });
