@@ -51,7 +51,8 @@ function decide(gang: ManagedWorkload<Spec, State>, { nowMs, agents }: DecisionC
       slots.push(slot);
     }
   }
-  if (slots.length < spec.workers) return { ...stop, demand: { ...resources, count: spec.workers } };
+  if (slots.length < spec.workers)
+    return { ...stop, demand: { ...resources, count: spec.workers, gang: true } };
   const launch = slots.map((slot, rank) => worker(spec, slot, rank, slots));
   return { ...stop, state: { ...state, phase: "running" }, launch };
 }
@@ -95,7 +96,7 @@ function worker({ command, image, env }: Spec, slot: Slot, rank: number, slots: 
     PORT: String(slot.ports[0]),
     PEERS: slots.map(({ host, ports }) => `${host.includes(":") ? `[${host}]` : host}:${ports[0]}`).join(),
   };
-  return { index: rank, slot, command, environment, ...(image === undefined ? {} : { image }) };
+  return { index: rank, gang: true, slot, command, environment, ...(image === undefined ? {} : { image }) };
 }
 
 function parse(body: unknown): Spec {

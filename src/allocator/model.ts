@@ -242,6 +242,8 @@ export interface Hold {
   readonly role: RoleName;
   readonly agentId: AgentId;
   readonly resources: Resources;
+  /** What is not offered, if that differs from what counts against the quota. */
+  readonly withheld?: Resources;
 }
 
 export interface Lending {

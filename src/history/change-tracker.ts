@@ -122,6 +122,8 @@ const PART_BY_EVENT: { readonly [Kind in Event["kind"]]: StatePart | null } = {
   PreemptionAdvanced: null,
   PreemptionReleased: null,
   PreemptionEnded: "tasks",
+  HoldPlaced: "frameworks",
+  HoldReleased: "frameworks",
   AgentClaimed: null,
   AgentReleased: null,
   VolumeCreated: "volumes",

@@ -48,6 +48,7 @@ import type { AgentNetworkReport, NetworkRanges } from "./network/model.ts";
 import type { Policy } from "./policy.ts";
 import type { PreemptionCommand } from "./preemption/model.ts";
 import type { SearchSchedule } from "./preemption/schedule.ts";
+import type { TaskTerms } from "./queue/model.ts";
 import type { Inventory } from "./restore/inventory.ts";
 import type { ReencryptSecret } from "./secrets/types.ts";
 import type { StoreName, StoreValue } from "./stores.ts";
@@ -341,7 +342,7 @@ export interface LaunchGroup {
   /** The TaskInfos have no executor. */
   readonly tasks: readonly (Pick<
     TaskSpec,
-    "taskId" | "agentId" | "resources" | "volumes" | "network" | "priority"
+    "taskId" | "agentId" | "resources" | "volumes" | "network" | "priority" | "terms"
   > & {
     readonly wire: EncodedMessage;
   })[];
@@ -411,6 +412,8 @@ export interface TaskSpec {
   readonly hasCommand: boolean;
   /** Omitted if 0. */
   readonly priority?: number;
+  /** What the task itself declares. */
+  readonly terms?: TaskTerms;
   /** The named volumes of the task and its executor. */
   readonly volumes?: readonly VolumeSpec[];
   /** Validation error found by the API layer, such as a bad id or a negative resource. The task gets TASK_ERROR. */

@@ -198,7 +198,7 @@ function dispatch(state: ClusterState, command: Command, context: Context): Deci
     case "allocate":
       return isRestoring(state) ? accepted([]) : decideAllocate(state, context);
     case "request":
-      return decideRequest(state, command);
+      return decideRequest(state, command, context);
     case "preempt":
       return isRestoring(state) ? accepted([]) : decidePreempt(state, context);
     case "advance-preemptions":
@@ -324,7 +324,7 @@ function decideForOperator(state: ClusterState, command: OperatorCommand, contex
 
 function decideAllocate(state: ClusterState, context: Context): Decision {
   const { now } = context;
-  const options = allocateOptions(state, context.constraintCache);
+  const options = allocateOptions(state, context.constraintCache, now);
   const limited = { ...options, offersMax: OFFERS_PER_CYCLE_MAX };
   const allocations =
     context.cycles?.next(state.allocator, now, limited, state.minted.offers) ??

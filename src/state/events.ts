@@ -43,6 +43,7 @@ import type { NamespaceEvent } from "./namespaces/event-types.ts";
 import type { NetworkEvent } from "./network/events.ts";
 import type { RecordedPolicy } from "./policy.ts";
 import type { PreemptionEvent } from "./preemption/model.ts";
+import type { QueueEvent, TaskTerms } from "./queue/model.ts";
 import type { RestoreEvent } from "./restore/types.ts";
 import type { SecretReencrypted } from "./secrets/types.ts";
 import type { StoreName, StoreValue } from "./stores.ts";
@@ -74,6 +75,7 @@ type EventBody =
   | NamespaceEvent
   | NetworkEvent
   | PreemptionEvent
+  | QueueEvent
   | RestoreEvent
   | ({
       readonly kind: "ExecutorAdopted";
@@ -503,6 +505,8 @@ export interface TaskLaunched {
   readonly wire: StoredTaskInfo;
   /** Omitted if 0. Since format 9. */
   readonly priority?: number;
+  /** Since format 12. */
+  readonly terms?: TaskTerms;
   /**
    * Null for a command task. `starts` is set if the executor is not yet running; its resources are then allocated too.
    */
@@ -537,6 +541,7 @@ export interface TaskGroupLaunched {
 export interface GroupTask {
   /** As in TaskLaunched. */
   readonly priority?: number;
+  readonly terms?: TaskTerms;
   readonly taskId: TaskId;
   readonly resources: Resources;
   /** The TaskInfo as received, without an executor. */

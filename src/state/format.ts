@@ -91,3 +91,6 @@ export const SECRET_STORE_SINCE = 12;
 
 /** The first format with the accounting ledger. */
 export const ACCOUNTING_SINCE = 12;
+
+/** The first format with the queue: the order of demand, holds, backfill, gangs and tasks' time limits. */
+export const QUEUE_SINCE = 12;

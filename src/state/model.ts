@@ -39,6 +39,7 @@ import type { DeletedNamespace, Held } from "./namespaces/model.ts";
 import type { NetworkState, TaskNetwork } from "./network/model.ts";
 import type { Policy } from "./policy.ts";
 import type { PreemptedFor, PreemptionState } from "./preemption/model.ts";
+import type { Grant, TaskDeadline, TaskTerms } from "./queue/model.ts";
 import type { InventoryStatus, Restore } from "./restore/types.ts";
 import type { Stores } from "./stores.ts";
 
@@ -333,6 +334,9 @@ export interface Task {
   preempted?: PreemptedFor;
   /** The task was launched into resources held for the demand of this name. `at` is cluster time. Since format 11. */
   usedHold?: { readonly name: string; readonly at: Millis };
+  /** These two fields exist since format 12. */
+  terms?: TaskTerms;
+  deadline?: TaskDeadline;
 }
 
 /** The group that a task was launched in. */
@@ -532,4 +536,6 @@ export interface Offer {
   readonly madeAt: Millis;
   /** The offer may overlap other offers and does not count as an allocation. */
   readonly optimistic?: true;
+  /** The offer is for one demand, and these terms apply to the tasks that use it. Since format 12. */
+  readonly grant?: Grant;
 }

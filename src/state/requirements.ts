@@ -8,23 +8,31 @@ import type {
   RequirementsSource,
   RoleConstraints,
 } from "../allocator/index.ts";
-import { type AgentId, asId, type FrameworkId, type RoleName } from "../kernel/ids.ts";
+import { type AgentId, asId, type FrameworkId, type Millis, type RoleName } from "../kernel/ids.ts";
 import { agentsToAvoid } from "./health/launches.ts";
 import type { AgentSpec, ClusterState, Framework } from "./model.ts";
 import { shareLimitsOf } from "./namespaces/share.ts";
 import { holdsOf, lendingOf } from "./preemption/lending.ts";
+import { allocatorHoldsOf } from "./queue/withheld.ts";
 
 /**
  * Returns the options for an allocation cycle: the logged policy and the frameworks' requirements. The random seed is
  * derived from the offer count, so it is reproducible from the log and changes after each cycle that makes offers.
  */
-export function allocateOptions(state: ClusterState, cache?: ConstraintCache): AllocateOptions {
+export function allocateOptions(
+  state: ClusterState,
+  cache?: ConstraintCache,
+  now: Millis = state.time,
+): AllocateOptions {
+  const { active, holds } = state.preemption;
   return {
     ...state.policy,
     seed: `${state.clusterId}-O${state.minted.offers}`,
     outstanding: () => state.offers.values(),
     ...(state.conditions.size === 0 ? {} : { reservedOnly: agentsToAvoid(state) }),
-    ...(state.preemption.active.size === 0 ? {} : { holds: holdsOf(state) }),
+    ...(active.size + holds.size === 0
+      ? {}
+      : { holds: [...holdsOf(state, now), ...allocatorHoldsOf(state, now)] }),
     ...(state.policy.preemption && state.allocator.quotas.size > 0 ? { lending: lendingOf(state) } : {}),
     ...(state.namespaces.size < 2 ? {} : { shareLimits: shareLimitsOf(state, competingNamespaces(state)) }),
     requirements: {

@@ -44,7 +44,7 @@ import {
   networkReport,
   networkRequest,
 } from "../unit/state/support/network.ts";
-import { failLaunch, preemptOnce } from "../unit/state/support/preemption.ts";
+import { failLaunch, holdOnce, preemptOnce } from "../unit/state/support/preemption.ts";
 import { populate, runStep } from "../unit/state/support/random-commands.ts";
 import { reencryptSecrets } from "../unit/state/support/reencryption.ts";
 import { restoreOnce } from "../unit/state/support/restore.ts";
@@ -125,6 +125,7 @@ function simulate(seed: string): History {
     useNamespace,
     useNamespaceNetworkAndVolume,
     preemptOnce,
+    holdOnce,
     failLaunch,
     electAfterOutage,
     fenceAgent,

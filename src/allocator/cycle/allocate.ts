@@ -115,8 +115,12 @@ export class AllocationCycle {
     this.#borrowerHeadroom = isLent
       ? new QuotaHeadroom(s, this.#traits, shareLimits, options.lending?.wanted)
       : null;
-    for (const { role, resources, agentId } of options.holds ?? []) {
-      this.#held.set(agentId, add(this.#held.get(agentId) ?? NO_RESOURCES, exclusiveOf(resources)));
+    for (const { role, resources, agentId, withheld } of options.holds ?? []) {
+      if (withheld?.length !== 0)
+        this.#held.set(
+          agentId,
+          add(this.#held.get(agentId) ?? NO_RESOURCES, exclusiveOf(withheld ?? resources)),
+        );
       this.#charge(role, resources, agentOf(s, agentId));
     }
     const isOptimistic = (options.optimisticAfterMs ?? null) !== null;

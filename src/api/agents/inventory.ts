@@ -212,7 +212,7 @@ function toTask(item: InventoryTask): ReportedTask {
   const executor =
     item.executor == null ? info.executor : normalize(messageTypes.ExecutorInfo, item.executor);
   const role = roleOf(info.resources);
-  const { taskId, priority, wire } = taskSpec(info, role);
+  const { taskId, priority, terms, wire } = taskSpec(info, role);
   const { executor: _executor, ...bare } = info;
   check(isStrings(item.volumeIds) && /^TASK_[A-Z_]+$/.test(item.state), "task");
   return {
@@ -227,6 +227,7 @@ function toTask(item: InventoryTask): ReportedTask {
     isUnhealthy: item.status?.healthy === false,
     volumeIds: item.volumeIds,
     ...(priority === undefined ? {} : { priority }),
+    ...(terms === undefined ? {} : { terms }),
     ...(item.group == null ? {} : { groupWire: encodedTaskInfo(bare) }),
     ...(item.member == null ? {} : { member: toMember(item.member) }),
     ...networkRequestOf(info, executor),

@@ -51,6 +51,7 @@ export function offerToWire(
       ? {}
       : { unavailability: unavailabilityToWire(options.unavailability) }),
     ...(role === null ? {} : { allocation_info: { role } }),
+    ...(offer.grant?.demandId == null ? {} : { demand_id: offer.grant.demandId }),
   };
 }
 

@@ -25,6 +25,7 @@ import { validateId } from "./ids.ts";
 import { taskVolumes } from "./named-volumes.ts";
 import { priorityOf } from "./priority.ts";
 import { createResourcesParser, validateNoDuplicates } from "./resources.ts";
+import { termsOf } from "./task-terms.ts";
 import { validateLimits, validateTask } from "./tasks.ts";
 
 /** The minimum resources of an executor, in thousandths. */
@@ -71,6 +72,7 @@ export function toLaunchGroup(
       resources: resourcesOrNone(taskResources[at]),
       ...volumes[at],
       ...priorityOf(info),
+      ...termsOf(info),
       wire: wireOf(info, encoded),
       ...networkRequestOf(info, executor),
     })),

@@ -15,6 +15,7 @@ import { validateId } from "./ids.ts";
 import { taskVolumes } from "./named-volumes.ts";
 import { priorityOf, validatePriority } from "./priority.ts";
 import { allocationRoles, resourcesFromWire, validateNoDuplicates } from "./resources.ts";
+import { termsOf } from "./task-terms.ts";
 
 const NONE: Result<Resources, string> = ok(NO_RESOURCES);
 
@@ -58,6 +59,7 @@ export function taskSpec(
     wire: info.executor === undefined ? (encoded ?? encodedTaskInfo(info)) : { ...info },
     // V8 adds the fields after a spread one by one, so the spreads come last.
     ...priorityOf(info),
+    ...termsOf(info),
     ...(volumes === undefined ? undefined : { volumes }),
     ...networkRequestOf(info, info.executor),
   };

@@ -179,9 +179,11 @@ export class SchedulerEndpoint {
       else this.reply(exchange, badRequest(update.error));
     } else if (call.type === "REQUEST" && framework !== undefined) {
       const request = requestCommand(call.request ?? {}, framework, state.policy.regexLimits);
+      // Mesos and earlier releases accept any REQUEST. A request with a count is not meant for them.
+      const isStrict =
+        state.policy.preemption || call.request?.requests?.some(({ count }) => count !== undefined) === true;
       if (request.ok) this.submit(exchange, request.value, bodyBytes, ACCEPTED);
-      // Mesos and earlier releases accept any REQUEST.
-      else this.reply(exchange, state.policy.preemption ? badRequest(request.error) : ACCEPTED);
+      else this.reply(exchange, isStrict ? badRequest(request.error) : ACCEPTED);
     } else {
       const sealed = withSealedSecrets(call, framework, state, this.context.secrets);
       const hasSecrets = sealed !== call;

@@ -1,7 +1,7 @@
 // Validates a REQUEST call and converts it to a command.
 import type { RegexLimits } from "../../allocator/index.ts";
 import type { Request, SchedulerCallRequest } from "../../contract/types.ts";
-import { type AgentId, asId, type RoleName } from "../../kernel/ids.ts";
+import { type AgentId, asId, asWallMillis, type RoleName } from "../../kernel/ids.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
 import { maxPackedBytes } from "../../state/codec/packed-size.ts";
 import type { Command } from "../../state/commands.ts";
@@ -12,9 +12,11 @@ import {
   DEMANDS_MAX,
   STATEMENT_BYTES_MAX,
 } from "../../state/preemption/limits.ts";
-import type { Budget, Demand } from "../../state/preemption/model.ts";
+import type { Budget, RequestedDemand } from "../../state/preemption/model.ts";
+import { GANG_TASKS_MAX } from "../../state/queue/limits.ts";
 import { constraintListFromWire } from "../convert/constraints.ts";
 import { allocationRoles, resourcesFromWire } from "../convert/resources.ts";
+import { durationMs } from "../convert/task-terms.ts";
 
 export function requestCommand(
   call: SchedulerCallRequest,
@@ -30,6 +32,8 @@ export function requestCommand(
     }),
   );
   if (requests.length > DEMANDS_MAX) return err(`More than ${DEMANDS_MAX} requests (DEMANDS_MAX)`);
+  const ids = requests.flatMap(({ id }) => id ?? []);
+  if (new Set(ids).size < ids.length) return err("Two requests have the same id");
   const budgetError = validateBudgets(budgets);
   if (budgetError !== null) return err(budgetError);
   const constraints = constraintListFromWire(
@@ -37,7 +41,7 @@ export function requestCommand(
     limits,
   );
   if (!constraints.ok) return constraints;
-  const demands: Demand[] = [];
+  const demands: RequestedDemand[] = [];
   for (const [index, request] of requests.entries()) {
     const demand = demandOf(request, framework);
     if (!demand.ok) return err(`Request ${index} is invalid: ${demand.error}`);
@@ -65,7 +69,10 @@ function validateBudgets(budgets: readonly Budget[]): string | null {
   return new Set(distinct).size < distinct.length ? "Two budgets have the same task id prefix" : null;
 }
 
-function demandOf(request: Request, framework: Framework): Result<Omit<Demand, "constraints">, string> {
+function demandOf(
+  request: Request,
+  framework: Framework,
+): Result<Omit<RequestedDemand, "constraints">, string> {
   const {
     name = "",
     count = 1,
@@ -78,6 +85,8 @@ function demandOf(request: Request, framework: Framework): Result<Omit<Demand, "
     return err(
       `Its name has more than ${DEMAND_NAME_CHARACTERS_MAX} characters (DEMAND_NAME_CHARACTERS_MAX)`,
     );
+  const queueError = validateQueueFields(request);
+  if (queueError !== null) return err(queueError);
   const resources = resourcesFromWire(request.resources ?? []);
   if (!resources.ok) return resources;
   const role = resources.value.length === 0 ? ok(asId<RoleName>("*")) : roleOf(request, framework);
@@ -92,7 +101,37 @@ function demandOf(request: Request, framework: Framework): Result<Omit<Demand, "
     onePerAgent: request.one_per_agent ?? false,
     agentId: agent_id === undefined ? null : asId<AgentId>(agent_id.value),
     excludedAgentIds: excluded_agent_ids.map(({ value }) => asId<AgentId>(value)),
+    ...queueFieldsOf(request),
   });
+}
+
+function validateQueueFields({
+  id,
+  gang,
+  colocate_by,
+  time_limit,
+  backfill,
+  count = 1,
+}: Request): string | null {
+  if (id === undefined && (gang === true || backfill === true || time_limit !== undefined))
+    return "It needs an 'id', because it sets 'gang', 'time_limit' or 'backfill'";
+  if ([id, colocate_by].some((text) => text === "" || (text?.length ?? 0) > DEMAND_NAME_CHARACTERS_MAX))
+    return `Its 'id' and 'colocate_by' must have 1 to ${DEMAND_NAME_CHARACTERS_MAX} characters (DEMAND_NAME_CHARACTERS_MAX)`;
+  if (colocate_by !== undefined && gang !== true) return "Only a gang can have 'colocate_by'";
+  if (time_limit !== undefined && time_limit.nanoseconds <= 0n) return "Its 'time_limit' must be positive";
+  return gang === true && count > GANG_TASKS_MAX
+    ? `Its gang has more than ${GANG_TASKS_MAX} tasks (GANG_TASKS_MAX)`
+    : null;
+}
+
+function queueFieldsOf({ id, gang, colocate_by, time_limit, backfill, waiting_since }: Request) {
+  return {
+    ...(id !== undefined && { id }),
+    ...(gang === true && { gang: { colocateBy: colocate_by ?? null } }),
+    ...(time_limit !== undefined && { timeLimitMs: durationMs(time_limit) }),
+    ...(backfill === true && { backfill }),
+    ...(waiting_since !== undefined && { waitingSince: asWallMillis(durationMs(waiting_since)) }),
+  };
 }
 
 function roleOf({ resources = [] }: Request, { spec }: Framework): Result<RoleName, string> {

@@ -1754,6 +1754,7 @@ export interface Offer {
   readonly allocation_info?: ResourceAllocationInfo;
   readonly domain?: DomainInfo;
   readonly takes_run_options?: boolean;
+  readonly demand_id?: string;
 }
 
 export interface OfferFilters {
@@ -1976,6 +1977,12 @@ export interface Request {
   readonly one_per_agent?: boolean;
   readonly excluded_agent_ids?: readonly AgentID[];
   readonly constraints?: SchedulerOfferConstraintsRoleConstraints;
+  readonly id?: string;
+  readonly gang?: boolean;
+  readonly colocate_by?: string;
+  readonly time_limit?: DurationInfo;
+  readonly backfill?: boolean;
+  readonly waiting_since?: TimeInfo;
 }
 
 export interface Resource {

@@ -1560,6 +1560,7 @@ export const messageRows: Readonly<Record<string, MessageRow>> = {
     ["allocation_info", 10, "optional", "ResourceAllocationInfo"],
     ["domain", 11, "optional", "DomainInfo"],
     ["takes_run_options", 1001, "optional", "bool"],
+    ["demand_id", 1002, "optional", "string"],
   ]],
   OfferFilters: ["mesos.v1.OfferFilters", [
     ["min_allocatable_resources", 1, "optional", "OfferFiltersMinAllocatableResources"],
@@ -1752,6 +1753,12 @@ export const messageRows: Readonly<Record<string, MessageRow>> = {
     ["one_per_agent", 1005, "optional", "bool"],
     ["excluded_agent_ids", 1006, "repeated", "AgentID"],
     ["constraints", 1007, "optional", "SchedulerOfferConstraintsRoleConstraints"],
+    ["id", 1008, "optional", "string"],
+    ["gang", 1009, "optional", "bool"],
+    ["colocate_by", 1010, "optional", "string"],
+    ["time_limit", 1011, "optional", "DurationInfo"],
+    ["backfill", 1012, "optional", "bool"],
+    ["waiting_since", 1013, "optional", "TimeInfo"],
   ]],
   Resource: ["mesos.v1.Resource", [
     ["name", 1, "required", "string"],

@@ -19,6 +19,7 @@ import { PREEMPTION_SINCE } from "../../state/format.ts";
 import { findTask } from "../../state/lookups.ts";
 import type { ClusterState } from "../../state/model.ts";
 import type { Demand } from "../../state/preemption/model.ts";
+import { withoutQueueFields } from "../../state/queue/waits.ts";
 import { isTerminal } from "../../state/statuses.ts";
 import { launchesOf } from "../../state/task-groups.ts";
 import { DECLINES_RETAINED_MAX, STEPS_PER_REPORT, UNSERVED_WAIT_MS_MIN } from "./limits.ts";
@@ -212,7 +213,7 @@ class RecordingBuilder {
     const isRecorded = this.#state.format >= PREEMPTION_SINCE;
     this.#recordsDemand &&= isRecorded;
     if (statement !== undefined || !isRecorded) this.#statingFrameworks.add(frameworkId);
-    this.#demand.update(frameworkId, statement?.demands ?? [], time);
+    this.#demand.update(frameworkId, statement?.demands.map(withoutQueueFields) ?? [], time);
   }
 
   /** The task is assumed to run as long as the latest task of the same demand that finished, or else indefinitely. */

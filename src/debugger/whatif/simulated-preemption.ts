@@ -6,7 +6,7 @@ import type { FrameworkId, Millis, TaskId } from "../../kernel/ids.ts";
 import type { Command } from "../../state/commands.ts";
 import type { EventOf } from "../../state/events.ts";
 import { evolve } from "../../state/evolve.ts";
-import { PREEMPTION_SINCE } from "../../state/format.ts";
+import { PREEMPTION_SINCE, QUEUE_SINCE } from "../../state/format.ts";
 import type { ClusterState } from "../../state/model.ts";
 import type { Request } from "../../state/preemption/model.ts";
 import { hasPreemptionWork } from "../../state/preemption/start.ts";
@@ -61,7 +61,7 @@ export class SimulatedPreemption {
 
   stateDemand(now: Millis): void {
     const state = this.#state;
-    if (!state.policy.preemption || this.#changed.size === 0) return;
+    if ((!state.policy.preemption && state.format < QUEUE_SINCE) || this.#changed.size === 0) return;
     this.#changedAt = now;
     if (state.format < PREEMPTION_SINCE)
       evolve(state, { kind: "FormatRaised", format: PREEMPTION_SINCE }, now);

@@ -4,6 +4,7 @@ import type { TaskInfo } from "../../contract/types.ts";
 import { assert } from "../../kernel/assert.ts";
 import { isDeepEqual } from "../../kernel/deep-equal.ts";
 import { errorMessage } from "../../kernel/errors.ts";
+import { DEMAND_NAME_CHARACTERS_MAX, GANG_TASKS_MAX } from "../sdk/index.ts";
 import { omitUndefined } from "../shared/tasks/omit-undefined.ts";
 import { MANAGED_TASKS_MAX, TASK_MESSAGE_CHARACTERS_MAX } from "./limits.ts";
 import { hasEnded, type Progress, roleOf, type Step, viewOf, type WorkloadRecord } from "./model.ts";
@@ -19,7 +20,7 @@ import {
 } from "./slots.ts";
 import { asStored, save, saveTask } from "./store.ts";
 import { killTask, newTaskId } from "./tasks.ts";
-import type { Decision, Launch, Slot } from "./types.ts";
+import type { Decision, Launch, Slot, WaitingTasks } from "./types.ts";
 import { volumesOf } from "./uses.ts";
 
 interface CheckedLaunch extends Claim, Pick<Launch, "index" | "slot"> {
@@ -49,9 +50,13 @@ export function decide(step: Step, workload: WorkloadRecord, plans: readonly Age
 
 function askCore(step: Step, workload: WorkloadRecord, plans: readonly AgentPlan[]): CheckedDecision {
   const role = roleOf(step.state, workload.path);
+  const granted = new Set(
+    plans.flatMap(({ offers: [offer] }) => (offer.demand_id === workload.path ? offer.agent_id.value : [])),
+  );
   const eligible = plans.filter(
     ({ offers: [offer], budget }) =>
       !budget.isFull &&
+      offer.demand_id === (granted.has(offer.agent_id.value) ? workload.path : undefined) &&
       roleOfOffer(offer) === role &&
       containerNetworkOf(step, workload.path, offer) !== undefined,
   );
@@ -60,9 +65,7 @@ function askCore(step: Step, workload: WorkloadRecord, plans: readonly AgentPlan
   const decision = step.core.decide(viewOf(workload), { nowMs: step.nowMs, agents });
   if (decision instanceof Promise) throw new Error("decide must be synchronous");
   const { state, launch = [], kill = [], demand, wakeAtMs = 0 } = decision;
-  if (demand !== undefined) checkResources(demand);
-  if (demand !== undefined && !(Number.isInteger(demand.count) && demand.count > 0))
-    throw new Error("the count of a demand must be a positive whole number");
+  if (demand !== undefined) checkDemand(demand);
   if (decision.wakeAtMs !== undefined && !(wakeAtMs > step.nowMs))
     throw new Error("wakeAtMs must be after nowMs");
   if (new Set(launch.map(({ index }) => index)).size < launch.length)
@@ -74,6 +77,26 @@ function askCore(step: Step, workload: WorkloadRecord, plans: readonly AgentPlan
     kill: new Set(kill.map(({ id }) => id)),
     launch: launch.map((each) => checkLaunch(step, workload, each, claims)),
   };
+}
+
+/** The masters would reject the framework's whole REQUEST, with the other workloads' demand. */
+function checkDemand(demand: WaitingTasks): void {
+  const { count, gang, colocateBy } = demand;
+  checkResources(demand);
+  checkTimeLimit(demand);
+  if (!(Number.isInteger(count) && count > 0))
+    throw new Error("the count of a demand must be a positive whole number");
+  if (gang === true && count > GANG_TASKS_MAX)
+    throw new Error(`a gang can have at most ${GANG_TASKS_MAX} tasks (GANG_TASKS_MAX)`);
+  const isName =
+    typeof colocateBy === "string" && colocateBy !== "" && colocateBy.length <= DEMAND_NAME_CHARACTERS_MAX;
+  if (colocateBy !== undefined && !(gang === true && isName))
+    throw new Error("colocateBy must be a name, such as zone, and needs gang");
+}
+
+function checkTimeLimit({ timeLimitSeconds = 1 }: Pick<Launch, "timeLimitSeconds">): void {
+  if (!(typeof timeLimitSeconds === "number" && timeLimitSeconds > 0 && timeLimitSeconds < 2 ** 31))
+    throw new Error("timeLimitSeconds must be a positive number");
 }
 
 function checkLaunch(
@@ -92,6 +115,7 @@ function checkLaunch(
   const texts = [launch.command, launch.image ?? "", Object.values(launch.environment ?? {})].flat();
   if (texts.some((text) => typeof text !== "string"))
     throw new Error("the command, the image and the environment's values must be strings");
+  checkTimeLimit(launch);
   const claim = claims.get(slot);
   if (claim === undefined)
     throw new Error(`the slot for index ${index} is used twice, or is from another decision`);

@@ -100,6 +100,11 @@ export function roleOf({ namespaces }: Pick<FrameworkState, "namespaces">, path:
   return confinedRole(path, "*", namespaces);
 }
 
+/** Other demand has no id, so that the resources held for it can be combined with the agent's other offers. */
+export function hasDemandId(demand: Decision<unknown>["demand"]): boolean {
+  return demand?.gang === true || demand?.backfill === true || demand?.timeLimitSeconds !== undefined;
+}
+
 /** An unreachable task has not ended. */
 export function hasEnded({ phase }: TaskRecord): boolean {
   return phase !== "starting" && phase !== "running" && phase !== "unreachable";

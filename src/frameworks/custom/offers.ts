@@ -6,8 +6,9 @@ import type { Offer } from "../../contract/types.ts";
 import { groupBy, pushAll } from "../../kernel/lists.ts";
 import { ineligibilityOf, refuseSecondsFor } from "../runtime/eligibility.ts";
 import { type Demand, gpuTypeConstraints } from "../sdk/index.ts";
+import { omitUndefined } from "../shared/tasks/omit-undefined.ts";
 import { OFFER_REFUSE_SECONDS, OFFER_ROUND_MS } from "./limits.ts";
-import { type FrameworkState, hasEnded, roleOf, type Step } from "./model.ts";
+import { type FrameworkState, hasDemandId, hasEnded, roleOf, type Step } from "./model.ts";
 import { type AgentPlan, roleOfOffer } from "./slots.ts";
 import { markChanged } from "./store.ts";
 
@@ -74,12 +75,30 @@ function decline({ state, actions }: Step, offers: readonly Offer[]): void {
 }
 
 export function demandOf(state: FrameworkState): readonly Demand[] {
-  return [...state.demands].map(([path, { count, cpus, mem, gpus = 0, gpuType, namedVolumes = [] }]) => ({
-    name: path,
-    role: roleOf(state, path),
-    count,
-    resources: { cpus, mem, ...(gpus > 0 && { gpus }) },
-    ...(gpuType !== undefined && { constraints: [gpuTypeConstraints(gpuType)] }),
-    ...(namedVolumes.length > 0 && { namedVolumes }),
-  }));
+  return [...state.demands].map(([path, waiting]) => {
+    const {
+      count,
+      cpus,
+      mem,
+      gpus = 0,
+      gpuType,
+      namedVolumes = [],
+      gang,
+      colocateBy,
+      timeLimitSeconds,
+      backfill,
+    } = waiting;
+    return {
+      name: path,
+      role: roleOf(state, path),
+      count,
+      resources: { cpus, mem, ...(gpus > 0 && { gpus }) },
+      ...(gpuType !== undefined && { constraints: [gpuTypeConstraints(gpuType)] }),
+      ...(namedVolumes.length > 0 && { namedVolumes }),
+      ...(hasDemandId(waiting) && {
+        id: path,
+        ...omitUndefined({ gang, colocateBy, timeLimitSeconds, backfill }),
+      }),
+    };
+  });
 }

@@ -16,7 +16,7 @@ import { preferPlainResources } from "../shared/placement/reservations.ts";
 import { ResourcePool } from "../shared/placement/resource-pool.ts";
 import { takeScalars } from "../shared/placement/scalars.ts";
 import { omitUndefined } from "../shared/tasks/omit-undefined.ts";
-import type { Step, WorkloadRecord } from "./model.ts";
+import { hasDemandId, type Step, type WorkloadRecord } from "./model.ts";
 import type { Launch, OfferedAgent, Slot, TaskResources } from "./types.ts";
 import { secretsOf, volumesOf } from "./uses.ts";
 
@@ -46,7 +46,7 @@ export function hostOf({ url, hostname }: Offer): string {
 export function plansOf(offers: readonly Offer[]): readonly AgentPlan[] {
   const groups = groupBy(
     withGpusLast(offers, (offer) => offer).flat(),
-    (offer) => `${offer.agent_id.value} ${roleOfOffer(offer)}`,
+    (offer) => `${offer.agent_id.value} ${roleOfOffer(offer)} ${offer.demand_id ?? ""}`,
   );
   return [...groups.values()].flatMap(([first, ...others]): AgentPlan[] => {
     if (first === undefined) return [];
@@ -167,7 +167,7 @@ export function taskInfoOf(
   { plan, resources: { cpus, mem, namedVolumes } }: Claim,
 ): TaskInfo {
   const { path, definition } = record;
-  const { slot, command, image, environment, healthCheck, killGraceSeconds } = launch;
+  const { slot, command, image, environment, healthCheck, killGraceSeconds, timeLimitSeconds } = launch;
   const name = hostNameOf(path);
   const network = (image && containerNetworkOf(step, path, plan.offers[0])) || "host";
   const ports = network === "host" ? [] : slot.ports.map((port) => ({ container: port, host: port }));
@@ -177,6 +177,9 @@ export function taskInfoOf(
     environment,
     healthCheck,
     killGraceSeconds,
+    timeLimitSeconds,
+    gangId: launch.gang === true ? path : undefined,
+    demandId: hasDemandId(step.state.demands.get(path)) ? path : undefined,
     namedVolumes,
     secrets: secretsOf(record, launch),
     user: definition.spec.user || undefined,

@@ -1,5 +1,5 @@
 // The public types of `tepui/framework`: what a user's core receives and returns.
-import type { EndCause, TaskRequest, VolumeRequest } from "../sdk/index.ts";
+import type { Demand, EndCause, TaskRequest, VolumeRequest } from "../sdk/index.ts";
 
 /**
  * The logic of a framework. Its functions must be pure: synchronous, and without I/O, clocks or changes to their
@@ -149,19 +149,32 @@ export interface Decision<State> {
   readonly launch?: readonly Launch[];
   /** Tasks to kill. The runtime repeats the kill until they have ended. */
   readonly kill?: readonly Task[];
-  /** The tasks that wait for resources. The runtime requests offers, and the masters explain the wait or preempt for it. */
-  readonly demand?: TaskResources & { readonly count: number };
+  /** The tasks that wait for resources. The runtime requests offers, and the masters queue the tasks. */
+  readonly demand?: WaitingTasks;
   /** False keeps the running tasks out of the workload's DNS records. Default: true. */
   readonly isReady?: boolean;
   /** Decide again at this value of `nowMs`, at the latest. */
   readonly wakeAtMs?: number;
 }
 
+/** The tasks of a workload that wait. The other fields are those of the SDK's `Demand`. */
+export interface WaitingTasks
+  extends TaskResources,
+    Pick<Demand, "gang" | "colocateBy" | "timeLimitSeconds" | "backfill"> {
+  /** The number of tasks. */
+  readonly count: number;
+}
+
 /** A task to launch. The other fields are those of the SDK's `TaskRequest`. */
 export interface Launch
-  extends Pick<TaskRequest, "command" | "image" | "environment" | "healthCheck" | "killGraceSeconds"> {
+  extends Pick<
+    TaskRequest,
+    "command" | "image" | "environment" | "healthCheck" | "killGraceSeconds" | "timeLimitSeconds"
+  > {
   /** The task's position in the workload, from 0 to 499. */
   readonly index: number;
+  /** The workload's tasks with this flag are preempted together. Default: false. */
+  readonly gang?: boolean;
   /** A slot that was taken during this decision. */
   readonly slot: Slot;
   /** Environment variables whose values are secrets, such as `{ TOKEN: "shop/token" }`. `Core.uses` must name them. */

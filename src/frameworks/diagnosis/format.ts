@@ -35,6 +35,7 @@ const LABELS: Readonly<Record<Cause["kind"], string>> = {
   "insufficient-resources": "insufficient resources",
   "agent-excluded": "agent excluded",
   "offers-declined": "offers declined",
+  queue: "queue",
   preemption: "preemption",
   preempted: "preempted",
   held: "resources held",
@@ -135,6 +136,7 @@ function formatCause(cause: Cause): string {
       return `the task would fit on ${cause.host}, which is ${cause.reason}`;
     case "offers-declined":
       return cause.reasons.join(", ");
+    case "queue":
     case "preemption":
       return cause.message;
     case "preempted":

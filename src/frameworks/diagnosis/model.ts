@@ -75,6 +75,8 @@ export type PlacementCause =
   | { readonly kind: "no-agents" | "scheduler-disconnected" | "waiting-for-offer" };
 
 type PreemptionCause =
+  /** What is held for the waiting tasks, or what goes before them. */
+  | { readonly kind: "queue"; readonly reason: string; readonly message: string }
   /** What the master does for the waiting tasks, or why it preempts nothing. */
   | { readonly kind: "preemption"; readonly verdict: string; readonly message: string }
   | {

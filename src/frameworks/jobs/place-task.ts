@@ -2,6 +2,7 @@
 
 import { pathOfJob } from "../../contract/auth/service-rules.ts";
 import { PRIORITY_LABEL } from "../../contract/priority-label.ts";
+import { DEMAND_LABEL, GANG_LABEL } from "../../contract/queue-labels.ts";
 import type { TaskInfo } from "../../contract/types.ts";
 import { CREATOR_LABEL, WORKLOAD_LABEL, workloadLabel } from "../../kernel/declarations/workload.ts";
 import { type OfferConstraint, placementLabel } from "../sdk/index.ts";
@@ -104,6 +105,7 @@ function taskOf(
     ...omitUndefined({ container: withNetworkIdentity(container, identityOfJob(jobId), place) }),
     ...labelsOf({
       ...(priority === 0 ? undefined : { [PRIORITY_LABEL]: String(priority) }),
+      [runSpec.gang === true ? GANG_LABEL : DEMAND_LABEL]: request.runId,
       [WORKLOAD_LABEL]: workloadLabel({ kind: "job", path: pathOfJob(jobId) }).value,
       ...(request.createdBy === undefined ? undefined : { [CREATOR_LABEL]: request.createdBy }),
       ...(placement && { [placement.key]: placement.value }),

@@ -72,6 +72,10 @@ export const DELAY_PER_DEMAND_MS = 2;
 export const DEMAND_REPEAT_MS = 30_000;
 /** Kinds of waiting tasks in one statement. Those with the lowest priority are left out. */
 export const DEMANDS_MAX = 1_000;
+/** The tasks of one gang. */
+export const GANG_TASKS_MAX = 500;
+/** The longest grace period that a task gets when it is preempted as backfill. Seconds. */
+export const BACKFILL_GRACE_SECONDS_MAX = 120;
 /** How many namespaces are left out of a rejected statement, one at a time, before all constraints are. */
 export const DEMAND_REDUCTIONS_MAX = 8;
 /** Disruption budgets in one statement. */

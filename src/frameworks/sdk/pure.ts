@@ -11,7 +11,12 @@ export {
   taskEndOf,
 } from "../../kernel/declarations/launch-failure.ts";
 export { type Workload, workloadLabel } from "../../kernel/declarations/workload.ts";
-export { DEMANDS_MAX } from "./limits.ts";
+export {
+  BACKFILL_GRACE_SECONDS_MAX,
+  DEMAND_NAME_CHARACTERS_MAX,
+  DEMANDS_MAX,
+  GANG_TASKS_MAX,
+} from "./limits.ts";
 export type { Demand, DisruptionBudget, DisruptionBudgets, PreemptionNotice } from "./scheduler/demand.ts";
 export {
   clusterNetworkConstraints,

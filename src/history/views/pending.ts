@@ -67,9 +67,9 @@ function causesOf(
 
 function demandCauses(state: ClusterState, frameworkId: FrameworkId): readonly string[] {
   const [demand] = visibleDemands(state, frameworkId);
-  return demand === undefined
-    ? []
-    : [`preemption: ${reportDemand(state, state.time, frameworkId, demand).text}`];
+  if (demand === undefined) return [];
+  const { text, queue } = reportDemand(state, state.time, frameworkId, demand);
+  return [`preemption: ${text}`, ...(queue === undefined ? [] : [`queue: ${queue.text}`])];
 }
 
 /**

@@ -23,19 +23,28 @@ export function preemptionDiagnoser(
 
   const demandCauses = ({ name, causes }: Diagnosis): readonly Cause[] => {
     const [waiting] = demandsOf(name);
-    if (waiting === undefined || !causes.some(lacksFreeResources) || explained++ >= DEMANDS_EXPLAINED_MAX)
-      return [];
-    const report = reportDemand(state, state.time, waiting.id, waiting.demand);
-    const { verdict, text, preemptionCount, keptForGpusOn: host } = report;
-    if (host !== undefined) return [{ kind: "agent-excluded", host, reason: KEEPING_FOR_GPUS }];
+    const isQueued = causes.some((cause) => cause.kind === "quota" || lacksFreeResources(cause));
+    if (waiting === undefined || !isQueued || explained++ >= DEMANDS_EXPLAINED_MAX) return [];
+    const {
+      verdict,
+      text,
+      preemptionCount,
+      queue,
+      keptForGpusOn: host,
+    } = reportDemand(state, state.time, waiting.id, waiting.demand);
+    const queued =
+      queue === undefined ? [] : [{ kind: "queue", reason: queue.kind, message: queue.text } as const];
+    if (host !== undefined && causes.some(lacksFreeResources))
+      return [{ kind: "agent-excluded", host, reason: KEEPING_FOR_GPUS }, ...queued];
     const isServed = preemptionCount > 0;
     if (
+      !causes.some(lacksFreeResources) ||
       (verdict.kind === "fits" && !isServed) ||
       (verdict.kind === "preemption-off" && causes.every(isTransient))
     )
-      return [];
+      return queued;
     const held = isServed || !causes.every(isTransient) ? [] : heldCauses(state, name);
-    return [...held, { kind: "preemption", verdict: verdict.kind, message: text }];
+    return [...held, { kind: "preemption", verdict: verdict.kind, message: text }, ...queued];
   };
 
   /** A past preemption matters only while a replacement is waiting. */

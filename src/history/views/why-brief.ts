@@ -66,7 +66,10 @@ export function whyBrief(
 function preemptionLines({ task, demands = [], victims = [] }: WhyReport): readonly string[] {
   const preempted = task?.preempted === undefined ? victims : [task.preempted];
   return [
-    ...demands.map(({ name, role, count, text }) => `${name || `Role ${role}`} (${count} waiting): ${text}.`),
+    ...demands.map(
+      ({ name, role, count, text, queue }) =>
+        `${name || `Role ${role}`} (${count} waiting): ${text}${queue === undefined ? "" : `; ${queue.text}`}.`,
+    ),
     ...preempted.map((victim) => `Task ${victim.taskId} ${victimText(victim)}.`),
   ];
 }

@@ -116,7 +116,8 @@ export function hostDocker(options: DockerHostingOptions): DockerHosting {
 
 /** Whether the container fits once other tasks have ended. */
 function lacksRoom({ agents, demands }: Readable<WhyReport>): boolean {
-  const { verdict, limit, keptForGpusOn } = demands?.[0] ?? {};
+  const { verdict, limit, keptForGpusOn, queue } = demands?.[0] ?? {};
+  if (queue?.kind === "holding" || queue?.kind === "held") return true;
   const largeEnough = agents.filter(({ lacksTotal }) => lacksTotal === "");
   if (largeEnough.length === 0 || verdict?.kind === "fits-no-agent") return false;
   if (limit !== undefined) return limit.needed <= limit.limit;

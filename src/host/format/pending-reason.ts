@@ -47,8 +47,14 @@ const UNINFORMATIVE_VERDICTS: ReadonlySet<string> = new Set([
 export function pendingReason(report: Report, isForDemand = false): PendingReason | null {
   const reason = placementReason(report, isForDemand);
   const [demand] = report.demands ?? [];
-  if (demand === undefined || UNINFORMATIVE_VERDICTS.has(demand.verdict.kind)) return reason;
-  const parts = [reason, { key: demand.verdict.kind, text: demand.text }].filter((part) => part !== null);
+  if (demand === undefined) return reason;
+  const { verdict, text, queue } = demand;
+  const parts = [
+    reason,
+    UNINFORMATIVE_VERDICTS.has(verdict.kind) ? null : { key: verdict.kind, text },
+    queue?.kind === "held" ? { key: queue.kind, text: queue.text } : null,
+  ].filter((part) => part !== null);
+  if (parts.length === 0) return null;
   return { key: parts.map(({ key }) => key).join(), text: parts.map(({ text }) => text).join("; ") };
 }
 

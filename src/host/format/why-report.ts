@@ -84,9 +84,10 @@ function describeTask({ task, at }: Report): string[] {
 }
 
 function describePreemption({ demands = [], victims = [] }: Report): string[] {
-  const waiting = demands.flatMap(({ name, role, count, resources, priority, text }) => [
+  const waiting = demands.flatMap(({ name, role, count, resources, priority, text, queue }) => [
     `  ${name || "unnamed"}: ${count} ${count === 1 ? "task" : "tasks"} of ${resources} in role ${role}${priority === 0 ? "" : `, priority ${priority}`}`,
     `    ${text}`,
+    ...(queue === undefined ? [] : [`    ${queue.text}`]),
   ]);
   const preempted = victims.map((victim) => `  ${victim.taskId} ${victimText(victim)}`);
   return [
@@ -329,7 +330,7 @@ export function rejectionText(role: string, reason: RoleRejection["reason"], at:
     case "remote-region":
       return `is in the remote region ${reason.region ?? "of another master"}, and the framework is not REGION_AWARE`;
     case "held":
-      return "has free resources only for the task for which they were freed";
+      return "has free resources only for the waiting task for which they are held";
     case "not-for-it":
       return `has nothing free for role ${role}: the remaining ${reason.free} is reserved for other roles, of a kind that the framework does not support, or a shared volume in use, which is not offered alone`;
     case "quota":

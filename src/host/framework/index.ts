@@ -11,6 +11,7 @@ export type {
   Task,
   TaskPhase,
   TaskResources,
+  WaitingTasks,
   WorkloadSpec,
   WorkloadUses,
 } from "../../frameworks/custom/types.ts";

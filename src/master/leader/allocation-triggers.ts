@@ -15,6 +15,7 @@ const ALLOCATION_TRIGGERS: ReadonlySet<Event["kind"]> = new Set([
   "DemandStated",
   "PreemptionReleased",
   "PreemptionEnded",
+  "HoldReleased",
   "RestoreCompleted",
   "VolumeRestored",
   "VolumeRestoreFailed",

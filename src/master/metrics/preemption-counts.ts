@@ -14,7 +14,13 @@ export class PreemptionCounts {
     stuck: 0,
   };
   /** Tasks whose notice ended with a kill. */
-  readonly victims: Record<Reason["kind"], number> = { guarantee: 0, "fair-share": 0, priority: 0 };
+  readonly victims: Record<Reason["kind"], number> = {
+    guarantee: 0,
+    "fair-share": 0,
+    priority: 0,
+    backfill: 0,
+    "time-limit": 0,
+  };
 
   after({ preemption }: ClusterState, event: Event): void {
     if (event.kind === "PreemptionEnded") this.ended[event.outcome] += 1;

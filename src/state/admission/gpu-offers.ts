@@ -6,6 +6,7 @@ import {
   type Resources,
   scalarOf,
   sum,
+  without,
 } from "../../allocator/index.ts";
 import { formatGpuReserve, GPU_RESERVE_ATTRIBUTE, type GpuReserve } from "../../kernel/agents/gpu-reserve.ts";
 import type { AgentId, FrameworkId } from "../../kernel/ids.ts";
@@ -44,9 +45,22 @@ export class GpuAttributes {
     const own = offer.optimistic === true ? [offer] : offers.filter(isOwn);
     const others = gpus - gpusIn(sum(own.map(({ resources }) => resources)));
     const perGpu = reservePerGpu(agent.total);
+    const free = without(agent.free, this.#heldWithoutGpus(offer.agentId));
     const rest = (name: "cpus" | "mem") =>
-      others * perGpu[name] - (offer.optimistic === true ? 0 : scalarOf(agent.free, name));
+      others * perGpu[name] - (offer.optimistic === true ? 0 : scalarOf(free, name));
     return { perGpu, rest: { cpus: rest("cpus"), mem: rest("mem") } };
+  }
+
+  /** What the queue holds for a task without GPUs is no part of the reserve. */
+  #heldWithoutGpus(agentId: AgentId): Resources {
+    const parts = [...this.#state.preemption.holds.values()].flatMap((hold) =>
+      hold.awaitsQuota ? [] : hold.parts,
+    );
+    return sum(
+      parts.flatMap((part) =>
+        part.agentId === agentId && gpusIn(part.resources) === 0 ? [part.resources] : [],
+      ),
+    );
   }
 
   /** The hold has left the reserve already, and tasks may have been killed for it. */

@@ -100,6 +100,7 @@ export class CopyOnWrite {
     this.#images.preserveList(SECTIONS.lists, this.state.preemption.statements, valuesOf);
     this.#images.preserveList(SECTIONS.lists, this.state.preemption.active, valuesOf);
     this.#images.preserveList(SECTIONS.lists, this.state.preemption.launchBackoffs, valuesOf);
+    this.#images.preserveList(SECTIONS.lists, this.state.preemption.holds, valuesOf);
   }
 
   weights(): void {

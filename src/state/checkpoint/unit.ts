@@ -85,6 +85,7 @@ export const TAGS = {
   statement: 90,
   preemption: 91,
   launchBackoff: 92,
+  hold: 93,
   /** [owner, cluster image]. */
   image: 100,
   /** A list of conditions of masters and agents. */

@@ -78,7 +78,12 @@ export function maxLaunchBytes({ frameworkId, agentId, role, taskId, wire }: Com
 
 export function isCompact(event: Event): event is CompactLaunch {
   if (event.kind !== "TaskLaunched") return false;
-  return event.executor === null && typeof event.wire === "string" && event.priority === undefined;
+  return (
+    event.executor === null &&
+    typeof event.wire === "string" &&
+    event.priority === undefined &&
+    event.terms === undefined
+  );
 }
 
 function fitsBatch(first: TaskLaunched, next: Event | undefined): boolean {

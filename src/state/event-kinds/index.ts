@@ -7,6 +7,7 @@ import { IMAGE_EVENTS } from "../images/events.ts";
 import { VOLUME_EVENTS } from "../named-volumes/events.ts";
 import { NAMESPACE_EVENTS } from "../namespaces/events.ts";
 import { PREEMPTION_EVENTS } from "../preemption/events.ts";
+import { QUEUE_EVENTS } from "../queue/events.ts";
 import { RESTORE_EVENTS } from "../restore/events.ts";
 import { REENCRYPTION_EVENTS } from "../secrets/reencryption.ts";
 import { AGENT_EVENTS } from "./agents.ts";
@@ -32,6 +33,7 @@ export const EVENT_KINDS: EventKinds = {
   ...OFFER_EVENTS,
   ...OPERATION_EVENTS,
   ...PREEMPTION_EVENTS,
+  ...QUEUE_EVENTS,
   ...STORE_EVENTS,
   ...BUILT_IN_EVENTS,
   ...TASK_EVENTS,

@@ -19,6 +19,7 @@ import { agentOf, frameworkOf } from "../lookups.ts";
 import { findMaintenance } from "../machines.ts";
 import type { ClusterState, Offer } from "../model.ts";
 import { networkAttributesOf } from "../network/offer-attributes.ts";
+import { withGrantOnWallClock } from "../queue/events.ts";
 import type { EventKinds } from "./event-kind.ts";
 import { noEffects, toFramework } from "./receivers.ts";
 import { refuseUntilOnWallClock, untilText } from "./texts.ts";
@@ -34,7 +35,10 @@ export const OFFER_EVENTS = {
     text: (e) => e.offers.map((o) => `${o.id} of ${o.agentId} to ${o.frameworkId} (${o.role})`).join(", "),
     onWallClock: (event, toWall) => ({
       ...event,
-      offers: event.offers.map((offer) => ({ ...offer, madeAt: toWall(offer.madeAt) })),
+      offers: event.offers.map((offer) => ({
+        ...withGrantOnWallClock(offer, toWall),
+        madeAt: toWall(offer.madeAt),
+      })),
     }),
   },
   OffersAccepted: {

@@ -11,6 +11,7 @@ import type { Agent, ClusterState, Framework, Task, TaskGroup, TaskStatus } from
 import { countTask } from "../namespaces/held.ts";
 import { deletePair, setPair } from "../pairs.ts";
 import { hasDemand, reduceDemand } from "../preemption/evolve.ts";
+import { applyTerms, startTimeLimit } from "../queue/terms.ts";
 import { creationTime } from "../restore/model.ts";
 import { isTerminal } from "../statuses.ts";
 import { launchesOf } from "../task-groups.ts";
@@ -53,6 +54,7 @@ export function addTask(
   countTask(state, task, 1);
   chargeTask(state, framework, task);
   if (event.priority !== undefined) task.priority = event.priority;
+  if (event.terms !== undefined) applyTerms(task, event.terms, state.time);
 }
 
 export function taskStatusUpdated(state: ClusterState, event: TaskStatusUpdated): void {
@@ -60,6 +62,7 @@ export function taskStatusUpdated(state: ClusterState, event: TaskStatusUpdated)
   const task = taskOf(state, event.frameworkId, event.taskId);
   if (!isTerminal(task.state) || isTerminal(event.latestState)) task.state = event.latestState;
   if (task.statuses.length === 0) chargeAdoptedTask(state, framework, task, event.status);
+  if (task.deadline !== undefined && task.state === "TASK_RUNNING") startTimeLimit(task, state.time);
   recordStatus(task, event.status);
   if (event.status.uuid !== null) task.unacknowledged = event.status;
   if (isTerminal(task.state)) releaseTask(state, framework, task);
@@ -142,7 +145,7 @@ export function recordStatus(task: Task, status: TaskStatus): void {
 }
 
 /** Avoids spread syntax, with which V8 would add the fields one by one at every launch. */
-function newTask(event: TaskLaunched, wall: WallMillis): Task {
+export function newTask(event: TaskLaunched, wall: WallMillis): Task {
   return {
     id: event.taskId,
     frameworkId: event.frameworkId,

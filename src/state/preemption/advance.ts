@@ -1,7 +1,8 @@
 // Moves preemptions through their phases: notice, kill, hold. Each pass checks again that a preemption is still needed
-// and can still succeed, so victims are spared if that changes during their notice.
+// and can still succeed, so victims are spared if that changes during their notice. The preemptions for a gang move as one.
 import {
   add,
+  addSharedOnce,
   contains,
   exclusiveOf,
   NO_RESOURCES,
@@ -18,11 +19,12 @@ import { toAgent } from "../event-kinds/receivers.ts";
 import type { Event } from "../events.ts";
 import { isOfferable } from "../evolve/availability.ts";
 import { launchConditionOf } from "../health/launches.ts";
-import { after, frameworkOf, isConnected } from "../lookups.ts";
+import { after, frameworkOf } from "../lookups.ts";
 import type { ClusterState } from "../model.ts";
+import { isEviction, killPolicyOf } from "../queue/terms.ts";
 import { Budgets } from "./budgets.ts";
 import { assignPreemptions, backoffOf } from "./demands.ts";
-import { isSilent } from "./lending.ts";
+import { isOffered, isSilent } from "./lending.ts";
 import {
   DISCONNECTED_HOLD_MS,
   HOLD_TIMEOUT_MS,
@@ -39,8 +41,7 @@ import { type Remaining, remainingVictims } from "./remaining.ts";
 
 export function decideAdvancePreemptions(state: ClusterState, context: Context): Decision {
   const pass = new AdvancePass(state, context);
-  for (const [agentId, preemptions] of groupBy(state.preemption.active.values(), (each) => each.agentId))
-    pass.advance(agentId, preemptions);
+  pass.run();
   return { ...accepted([...pass.events, ...pass.offers.events()]), effects: pass.effects };
 }
 
@@ -73,57 +74,98 @@ class AdvancePass {
   readonly offers: HoldOffers;
   readonly #state: ClusterState;
   readonly #context: Context;
-  /** The preemptions that still have a waiting task. */
-  readonly #demanded: ReadonlySet<Preemption>;
+  /** The ids of the preemptions that still have a waiting task. */
+  readonly #demanded: ReadonlySet<number>;
   readonly #budgets = new Map<FrameworkId, Budgets>();
 
   constructor(state: ClusterState, context: Context) {
     this.#state = state;
     this.#context = context;
-    this.#demanded = new Set([...assignPreemptions(state.preemption).values()].flat());
+    const assigned = [...assignPreemptions(state.preemption)].filter(
+      // A gang that has grown would not start in the room that its victims leave.
+      ([{ gang, count }, own]) => gang === undefined || own.length === count || own[0]?.phase !== "notice",
+    );
+    this.#demanded = new Set(assigned.flatMap(([, own]) => own.map(({ id }) => id)));
     this.offers = new HoldOffers(state, context.now);
   }
 
-  advance(agentId: AgentId, preemptions: readonly Preemption[]): void {
-    if (this.events.length >= VICTIMS_PER_PASS_MAX) return;
-    const all = preemptions.map((preemption): Progress => {
+  run(): void {
+    const all = [...this.#state.preemption.active.values()].map((preemption): Progress => {
       const remaining = remainingVictims(this.#state, preemption);
       return { preemption, remaining, outcome: preemption.outcome ?? this.#outcomeOf(preemption, remaining) };
     });
-    const unused = this.#state.agents.has(agentId) ? unusedOn(this.#state, agentId) : NO_RESOURCES;
-    checkRoom(all, unused);
-    const before = this.events.length;
+    const units = [...groupBy(all, ({ preemption: { gang, id } }) => gang ?? id).values()];
+    const unused = this.#checkRoom(all);
+    for (const unit of units) this.#shareOutcome(unit);
     for (const progress of all) this.#finish(progress);
     for (const progress of all) this.#shutDownExecutors(progress);
-    // The others may have counted on the victims of a preemption that has just ended, so the next pass checks them again.
-    if (this.events.length > before) return;
-    const open = all.filter(({ outcome }) => outcome === null);
-    for (const progress of open) this.#killIfDue(progress);
-    const ready = this.#holdFreed(open, unused).filter((each) => this.#demanded.has(each));
-    if (isConnected(this.#state.agents.get(agentId))) this.offers.offer(ready, preemptions);
+    // Others may have counted on the victims that were just spared, so the next pass checks them again.
+    const spared = all.filter(({ preemption, outcome }) => outcome !== null && preemption.phase === "notice");
+    const unsure = new Set(spared.flatMap(({ remaining }) => remaining.map(({ agentId }) => agentId)));
+    const open = units
+      .map((unit) => unit.filter(({ outcome }) => outcome === null))
+      .filter((unit) => unit.length > 0 && !unit.some(({ preemption }) => unsure.has(preemption.agentId)));
+    for (const unit of open) if (this.events.length < VICTIMS_PER_PASS_MAX) this.#killIfDue(unit);
+    this.offers.offer(this.#holdFreed(open, unused).filter(({ id }) => this.#demanded.has(id)));
+  }
+
+  /** Returns the unused resources of the agents with preemptions. */
+  #checkRoom(all: readonly Progress[]): Map<AgentId, Resources> {
+    const dying = all.filter(({ preemption, outcome }) => outcome === null || preemption.phase !== "notice");
+    const victims = groupBy(
+      dying.flatMap(({ remaining }) => remaining),
+      ({ agentId }) => agentId,
+    );
+    const byAgent = new Map<AgentId, Resources>();
+    for (const [agentId, own] of groupBy(all, ({ preemption }) => preemption.agentId)) {
+      const unused = this.#state.agents.has(agentId) ? unusedOn(this.#state, agentId) : NO_RESOURCES;
+      checkRoom(own, unused, victims.get(agentId) ?? []);
+      byAgent.set(agentId, unused);
+    }
+    return byAgent;
+  }
+
+  /** A gang that loses one hold gives up all. It spares its victims only if it needs none of them. */
+  #shareOutcome(gang: readonly Progress[]): void {
+    if (gang.some(({ outcome }) => outcome !== "unneeded"))
+      for (const each of gang) if (each.outcome === "unneeded") each.outcome = null;
+    const failed = gang.find(({ outcome }) => outcome !== null && outcome !== "launched")?.outcome;
+    if (failed == null) return;
+    for (const each of gang) {
+      if (each.outcome !== null || (failed === "withdrawn" && this.#mayBeLaunching(each.preemption)))
+        continue;
+      each.outcome = failed === "stuck" ? "obsolete" : failed;
+    }
+  }
+
+  /** A framework that persists its launches first may withdraw a demand before its ACCEPT arrives. */
+  #mayBeLaunching(preemption: Preemption): boolean {
+    return preemption.grant?.demandId != null && isOffered(this.#state, preemption);
   }
 
   #outcomeOf(preemption: Preemption, remaining: readonly Remaining[]): Outcome | null {
     const { frameworkId, role, demandKey, phase } = preemption;
-    if (!this.#state.policy.preemption || !this.#isAgentUsable(preemption)) return "obsolete";
+    if (!(this.#state.policy.preemption || isQueued(preemption)) || !this.#isAgentUsable(preemption))
+      return "obsolete";
     if (demandKey === null && remaining.length === 0) return "reclaimed";
-    if (phase !== "notice") return this.#outcomeAfterKill(preemption);
+    if (phase !== "notice") return this.#outcomeAfterKill(preemption, remaining);
     const isWanted =
-      demandKey === null ? isSilent(this.#state, frameworkId, role) : this.#demanded.has(preemption);
+      demandKey === null ? isSilent(this.#state, frameworkId, role) : this.#demanded.has(preemption.id);
     if (!isWanted) return "withdrawn";
     return this.#isKillDue(preemption) && !remaining.every((each) => this.#keepsBudgets(each))
       ? "obsolete"
       : null;
   }
 
-  #outcomeAfterKill(preemption: Preemption): Outcome | null {
-    const { frameworkId, demandKey, phase, deadline, offer } = preemption;
+  #outcomeAfterKill(preemption: Preemption, remaining: readonly Remaining[]): Outcome | null {
+    const { frameworkId, demandKey, phase, deadline, offer, gang } = preemption;
     const { now } = this.#context;
     const { isCurrent = true, droppedAt = null } = this.#state.preemption.statements.get(frameworkId) ?? {};
     const isAway = !isCurrent;
-    if (demandKey !== null && !isAway && !this.#demanded.has(preemption)) return "withdrawn";
+    const isWanted = this.#demanded.has(preemption.id) || this.#mayBeLaunching(preemption);
+    if (demandKey !== null && !isAway && !isWanted) return "withdrawn";
     if (deadline > now) return null;
-    if (phase === "stopping") return "stuck";
+    if (phase === "stopping") return gang !== undefined && remaining.length === 0 ? "obsolete" : "stuck";
     if (offer !== null) return "declined";
     if (droppedAt !== null && now - droppedAt < DISCONNECTED_HOLD_MS) return null;
     return isAway ? "withdrawn" : "obsolete";
@@ -138,7 +180,8 @@ class AdvancePass {
     return agent.connection.kind !== "unreachable" && agent.deactivation === undefined;
   }
 
-  #keepsBudgets({ victim: { frameworkId }, tasks }: Remaining): boolean {
+  #keepsBudgets({ victim: { frameworkId, reason }, tasks }: Remaining): boolean {
+    if (isEviction(reason)) return true;
     const budgets =
       this.#budgets.get(frameworkId) ?? new Budgets(this.#state, frameworkOf(this.#state, frameworkId));
     this.#budgets.set(frameworkId, budgets);
@@ -175,20 +218,30 @@ class AdvancePass {
     );
   }
 
-  /** The kills have no policy of their own, so each task gets its grace period. */
-  #killIfDue({ preemption, remaining }: Progress): void {
-    if (!this.#isKillDue(preemption)) return;
+  /** @param unit one preemption, or those for a gang */
+  #killIfDue(unit: readonly Progress[]): void {
+    if (!unit.every(({ preemption }) => this.#isKillDue(preemption))) return;
     const deadline = after(this.#context.now, VICTIM_STOP_TIMEOUT_MS);
-    this.events.push({
-      kind: "PreemptionAdvanced",
-      id: preemption.id,
-      phase: "stopping",
-      deadline,
-      offer: null,
-    });
-    for (const { id: taskId, frameworkId, agentId, kill } of remaining.flatMap(({ tasks }) => tasks))
-      if (kill === null)
-        this.events.push({ kind: "TaskKillRequested", frameworkId, taskId, agentId, policy: null });
+    for (const { preemption, remaining } of unit) {
+      this.events.push({
+        kind: "PreemptionAdvanced",
+        id: preemption.id,
+        phase: "stopping",
+        deadline,
+        offer: null,
+      });
+      for (const task of remaining.flatMap(({ tasks }) => tasks)) {
+        const { id: taskId, frameworkId, agentId, kill } = task;
+        if (kill === null)
+          this.events.push({
+            kind: "TaskKillRequested",
+            frameworkId,
+            taskId,
+            agentId,
+            policy: killPolicyOf(task),
+          });
+      }
+    }
   }
 
   /** The message is not logged, so every pass repeats it until the executor has exited. */
@@ -206,29 +259,55 @@ class AdvancePass {
     }
   }
 
-  /** Returns the preemptions whose resources are free. */
-  #holdFreed(open: readonly Progress[], unused: Resources): readonly Preemption[] {
-    const ready = open.map(({ preemption }) => preemption).filter(({ phase }) => phase === "holding");
-    let rest = without(unused, exclusiveOf(sum(ready.map(({ held }) => held))));
-    for (const { preemption, remaining } of open) {
-      const { id, phase, held } = preemption;
-      if (phase !== "stopping" || remaining.length > 0 || !contains(rest, held)) continue;
-      rest = without(rest, exclusiveOf(held));
-      const deadline = after(this.#context.now, HOLD_TIMEOUT_MS);
-      this.events.push({ kind: "PreemptionAdvanced", id, phase: "holding", deadline, offer: null });
-      ready.push(preemption);
+  /** Returns the preemptions whose resources are free. @param rest the unused resources, which it reduces */
+  #holdFreed(units: readonly (readonly Progress[])[], rest: Map<AgentId, Resources>): readonly Preemption[] {
+    const restOn = (agentId: AgentId) => rest.get(agentId) ?? NO_RESOURCES;
+    const take = ({ agentId, held }: Preemption) =>
+      rest.set(agentId, without(restOn(agentId), exclusiveOf(held)));
+    const ready = units
+      .flatMap((unit) => unit.map(({ preemption }) => preemption))
+      .filter(({ phase }) => phase === "holding");
+    for (const preemption of ready) take(preemption);
+    const deadline = after(this.#context.now, HOLD_TIMEOUT_MS);
+    for (const unit of units) {
+      if (unit.some(({ preemption, remaining }) => preemption.phase !== "stopping" || remaining.length > 0))
+        continue;
+      const preemptions = unit.map(({ preemption }) => preemption);
+      const byAgent = [...groupBy(preemptions, ({ agentId }) => agentId)];
+      if (
+        !byAgent.every(([agentId, own]) =>
+          contains(restOn(agentId), own.map(({ held }) => held).reduce(addSharedOnce)),
+        )
+      )
+        continue;
+      for (const preemption of preemptions) {
+        take(preemption);
+        this.events.push({
+          kind: "PreemptionAdvanced",
+          id: preemption.id,
+          phase: "holding",
+          deadline,
+          offer: null,
+        });
+        ready.push({ ...preemption, phase: "holding", deadline });
+      }
     }
     return ready;
   }
 }
 
-/** Ends the preemptions of one agent whose task will not fit any more, or fits without victims. */
-function checkRoom(all: readonly Progress[], unused: Resources): void {
-  const dying = all.filter(({ preemption, outcome }) => outcome === null || preemption.phase !== "notice");
-  let room = add(
-    unused,
-    exclusiveOf(sum(dying.flatMap(({ remaining }) => remaining.map(({ resources }) => resources)))),
+/** The queue works without `--preemption`, as long as it kills only tasks that have to leave held resources. */
+function isQueued({ grant, demandKey, victims }: Preemption): boolean {
+  return (
+    grant !== undefined &&
+    demandKey !== null &&
+    victims.every(({ reason }) => reason === null || isEviction(reason))
   );
+}
+
+/** Ends the preemptions of one agent whose task will not fit any more, or fits without victims. */
+function checkRoom(all: readonly Progress[], unused: Resources, dying: readonly Remaining[]): void {
+  let room = add(unused, exclusiveOf(sum(dying.map(({ resources }) => resources))));
   const open = all.filter(({ outcome }) => outcome === null);
   for (const progress of open) {
     const { held, offer } = progress.preemption;

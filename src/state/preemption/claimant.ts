@@ -3,6 +3,7 @@
 import { type Resources, scalarOf } from "../../allocator/index.ts";
 import type { RoleName } from "../../kernel/ids.ts";
 import type { Framework } from "../model.ts";
+import type { Withheld } from "../queue/withheld.ts";
 import type { Ledger, RoleNode } from "./ledger.ts";
 import { protectsOtherTasks } from "./lending.ts";
 import type { Demand, Protection, Reason } from "./model.ts";
@@ -16,6 +17,21 @@ export interface Debt {
   readonly resource: string;
   /** The debt is paid when the scope's usage is at most this. */
   readonly usageMax: number;
+  /** How far the usage was above that. */
+  readonly millis: number;
+}
+
+export interface Rights {
+  /** By level: the reason against roles that diverge there. */
+  readonly reasons: readonly (Reason | null)[];
+  readonly isGuaranteed: boolean;
+}
+
+export interface ClaimOptions {
+  /** The holds whose quota the task may not use. */
+  readonly withheld?: Withheld | undefined;
+  /** A gang has the rights that it had as a whole, and is compared with victims by all that it has yet to place. */
+  readonly gang?: { readonly rights: Rights; readonly unplaced: Resources } | undefined;
 }
 
 /** Valid until the ledger records a preemption. */
@@ -24,47 +40,52 @@ export class Claimant {
   readonly framework: Framework;
   readonly demand: Demand;
   readonly debts: readonly Debt[];
+  readonly rights: Rights;
   readonly #path: readonly RoleNode[];
-  /** By level: the reason against roles that diverge there. */
-  readonly #reasons: readonly (Reason | null)[];
+  readonly #options: ClaimOptions;
 
-  constructor(shares: Shares, framework: Framework, demand: Demand) {
+  constructor(shares: Shares, framework: Framework, demand: Demand, options: ClaimOptions = {}) {
     this.ledger = shares.ledger;
     this.framework = framework;
     this.demand = demand;
     this.#path = this.ledger.pathOf(demand.role);
-    const guarantees = this.#path.map((node) => guaranteeReason(node, demand.resources));
-    this.#reasons = this.#path.map(
-      (node, level) =>
-        guarantees.slice(level).findLast((each) => each !== null) ?? this.#fairShareReason(shares, node),
-    );
-    const isGuaranteed = guarantees.some((each) => each !== null);
-    this.debts = [...this.#limitDebts(), ...(isGuaranteed ? [] : this.#borrowingDebts(shares))];
+    this.#options = options;
+    this.rights = options.gang?.rights ?? this.#findRights(shares);
+    this.debts = [...this.#limitDebts(), ...(this.rights.isGuaranteed ? [] : this.#borrowingDebts(shares))];
   }
 
   /** Whether the task may preempt other roles at some level. */
   get isEntitled(): boolean {
-    return this.#reasons.some((reason) => reason !== null);
+    return this.rights.reasons.some((reason) => reason !== null);
   }
 
   /** In the demand's own role, the reason holds only against tasks of lower priority. */
   reasonAgainst(role: RoleName): Reason | null {
     if (role === this.demand.role) return { kind: "priority", priority: this.demand.priority };
-    return this.#reasons[this.#levelOf(role)] ?? null;
+    return this.rights.reasons[this.#levelOf(role)] ?? null;
   }
 
   /**
    * Returns what keeps the role from losing the resources, or null.
    * @param lacking the names of the resources for which the victim is needed
+   * @param isGang a guarantee does not protect a gang that is larger than all of it
    */
-  protectionOf(role: RoleName, resources: Resources, lacking: readonly string[]): Protection | null {
+  protectionOf(
+    role: RoleName,
+    resources: Resources,
+    lacking: readonly string[],
+    isGang: boolean,
+  ): Protection | null {
     if (role === this.demand.role) return null;
     const level = this.#levelOf(role);
     const nodes = this.ledger.pathOf(role).slice(level);
-    if (nodes.some((node) => isWithinGuarantee(node, resources, lacking))) return "guarantee";
+    const guarding = isGang ? nodes.filter((node) => !exceedsGuarantee(node, resources)) : nodes;
+    if (guarding.some((node) => isWithinGuarantee(node, resources, lacking))) return "guarantee";
     const [own, other] = [this.#path[level], nodes[0]];
-    if (this.#reasons[level]?.kind !== "fair-share" || own === undefined || other === undefined) return null;
-    const ownShare = this.ledger.share(own, this.demand.resources) / own.weight;
+    if (this.rights.reasons[level]?.kind !== "fair-share" || own === undefined || other === undefined)
+      return null;
+    const ownShare =
+      this.ledger.share(own, this.#options.gang?.unplaced ?? this.demand.resources) / own.weight;
     return ownShare > this.ledger.share(other, resources, -1) / other.weight ? "share" : null;
   }
 
@@ -76,11 +97,25 @@ export class Claimant {
   compareRoles(a: RoleName, b: RoleName): number {
     if (a === b) return 0;
     if (a === this.demand.role || b === this.demand.role) return a === this.demand.role ? 1 : -1;
-    const [pathA, pathB] = [this.ledger.pathOf(a), this.ledger.pathOf(b)];
-    const level = pathA.findIndex((node, at) => node !== pathB[at]);
-    const [nodeA, nodeB] = [pathA[level], pathB[level]];
-    if (nodeA === undefined || nodeB === undefined) return 0;
-    return this.ledger.share(nodeB) / nodeB.weight - this.ledger.share(nodeA) / nodeA.weight;
+    return this.ledger.compareShares(b, a);
+  }
+
+  #findRights(shares: Shares): Rights {
+    const guarantees = this.#path.map((node) => guaranteeReason(node, this.demand.resources));
+    const reasons = this.#path.map(
+      (node, level) =>
+        guarantees.slice(level).findLast((each) => each !== null) ?? this.#fairShareReason(shares, node),
+    );
+    return { reasons, isGuaranteed: guarantees.some((each) => each !== null) };
+  }
+
+  #debt(cause: Debt["cause"], scope: RoleNode | null, resource: string, usageMax: number): readonly Debt[] {
+    const millis = this.#usage(scope, resource) - usageMax;
+    return millis > 0 ? [{ cause, scope, resource, usageMax, millis }] : [];
+  }
+
+  #heldQuota(scope: RoleName | null, name: string): number {
+    return this.#options.withheld?.quota(scope, name) ?? 0;
   }
 
   #levelOf(role: RoleName): number {
@@ -103,8 +138,8 @@ export class Claimant {
     for (const scope of this.#path) {
       for (const [resource, limit] of scope.limits) {
         const needed = scalarOf(this.demand.resources, resource);
-        const isExceeded = needed > 0 && this.#usage(scope, resource) + needed > limit;
-        if (isExceeded) yield { cause: "limit", scope, resource, usageMax: limit - needed };
+        if (needed > 0)
+          yield* this.#debt("limit", scope, resource, limit - needed - this.#heldQuota(scope.role, resource));
       }
     }
   }
@@ -116,13 +151,17 @@ export class Claimant {
     const isPinned = !preemptible && protectsOtherTasks(state, this.framework);
     for (const { name: resource, value } of resources) {
       if (value.kind !== "scalar") continue;
-      const wanted = shares.wantedHeadroom(resource);
-      if (wanted > 0 && this.ledger.unused(resource) - value.millis < wanted)
-        yield { cause: "borrowing", scope: null, resource, usageMax: -(wanted + value.millis) };
+      const wanted = shares.wantedHeadroom(resource, role);
+      if (wanted > 0)
+        yield* this.#debt(
+          "borrowing",
+          null,
+          resource,
+          -(wanted + value.millis + this.#heldQuota(null, resource)),
+        );
       const borrowed = isPinned ? shares.borrowed(role, resource, value.millis) : 0;
       const scope = this.ledger.nodeOf(role);
-      if (borrowed > 0)
-        yield { cause: "borrowing", scope, resource, usageMax: this.#usage(scope, resource) - borrowed };
+      yield* this.#debt("borrowing", scope, resource, this.#usage(scope, resource) - borrowed);
     }
   }
 }
@@ -148,6 +187,10 @@ function isWithinGuarantee(node: RoleNode, resources: Resources, lacking: readon
       (node.consumedQuota.get(name) ?? 0) - scalarOf(resources, name) < (node.guarantees.get(name) ?? 0),
   );
   return below.length > 0 && (below.length === names.length || below.some((name) => lacking.includes(name)));
+}
+
+function exceedsGuarantee({ guarantees }: RoleNode, resources: Resources): boolean {
+  return [...guarantees].some(([name, millis]) => millis > 0 && scalarOf(resources, name) > millis);
 }
 
 function guaranteesPartOf({ guarantees }: RoleNode, resources: Resources, name: string): boolean {

@@ -1,13 +1,26 @@
 // Relates demands to launches, backoffs and preemptions in progress.
-import { type Resources, scalarOf } from "../../allocator/index.ts";
+import { multiply, type Resources, scalarOf } from "../../allocator/index.ts";
 import type { AgentId, FrameworkId, RoleName } from "../../kernel/ids.ts";
 import { groupBy } from "../../kernel/lists.ts";
 import type { Backoff, Demand, Preemption, PreemptionState, Statement } from "./model.ts";
 
+/** Every pass needs the key of every demand, and demands are immutable. */
+const KEYS = new WeakMap<Demand, string>();
+
 /** Identifies a demand across statements, in which its count and its excluded agents change. */
-export function demandKey({ role, name, priority, resources }: Demand): string {
+export function demandKey(demand: Demand): string {
+  const known = KEYS.get(demand);
+  if (known !== undefined) return known;
+  const { role, name, priority, resources, id } = demand;
   const amounts = resources.map((each) => [each.name, each.meta, Object.values(each.value)[1]]);
-  return JSON.stringify([role, name, priority, amounts]);
+  const key = JSON.stringify([role, name, priority, amounts, ...(id === undefined ? [] : [id])]);
+  KEYS.set(demand, key);
+  return key;
+}
+
+/** Returns a gang as one task with the resources of all. */
+export function wholeOf(demand: Demand, count: number = demand.count): Demand {
+  return demand.gang === undefined ? demand : { ...demand, resources: multiply(demand.resources, count) };
 }
 
 export function allowsAgent({ agentId, excludedAgentIds }: Demand, id: AgentId): boolean {
@@ -55,17 +68,21 @@ export interface Launch {
   readonly agentId: AgentId;
   readonly resources: Resources;
   readonly priority: number;
+  readonly demandId?: string | undefined;
 }
 
 /**
- * Yields the demands that the launch satisfies exactly or, if there are none, those that it exceeds. Only scalars are
- * compared. Lazy, because every launch asks for the first of up to DEMANDS_MAX.
+ * Yields the demands that the launch names or satisfies exactly or, if there are none, those that it exceeds. Only scalars
+ * are compared. Lazy, because every launch asks for the first of up to DEMANDS_MAX.
  */
 export function* demandsMatching({ demands }: Pick<Statement, "demands">, launch: Launch): Iterable<Demand> {
   const smaller: Demand[] = [];
   let hasExact = false;
+  const named = launch.demandId === undefined ? undefined : demands.find(({ id }) => id === launch.demandId);
+  if (named !== undefined) return yield named;
   for (const demand of demands) {
-    if (demand.role !== launch.role || demand.priority !== launch.priority) continue;
+    if (demand.id !== undefined || demand.role !== launch.role || demand.priority !== launch.priority)
+      continue;
     if (!coversScalars(launch.resources, demand.resources) || !allowsAgent(demand, launch.agentId)) continue;
     if (coversScalars(demand.resources, launch.resources)) {
       hasExact = true;

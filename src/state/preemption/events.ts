@@ -12,6 +12,7 @@ import type { EventOf } from "../events.ts";
 import { LAUNCH_BACKOFF_SINCE, PREEMPTION_SINCE } from "../format.ts";
 import { agentOf } from "../lookups.ts";
 import type { ClusterState } from "../model.ts";
+import { withGrantOnWallClock, withWaitOnWallClock } from "../queue/events.ts";
 import {
   demandStated,
   preemptionAccepted,
@@ -32,6 +33,10 @@ export const PREEMPTION_EVENTS = {
     effects: noEffects,
     text: (e) =>
       `${e.frameworkId}: ${e.demands.map(demandText).join(", ") || "no demand"}; ${e.budgets.length} budgets`,
+    onWallClock: (event, toWall) => ({
+      ...event,
+      demands: event.demands.map((demand) => withWaitOnWallClock(demand, toWall)),
+    }),
   },
   TaskHealthChanged: {
     since: PREEMPTION_SINCE,
@@ -47,7 +52,10 @@ export const PREEMPTION_EVENTS = {
     effects: inverseOffers,
     text: ({ preemption: p }) =>
       `${p.id} for ${quote(p.name)} of ${p.frameworkId} (${p.role}) on ${p.agentId}: ${p.victims.map(victimText).join(", ") || "no victims"}`,
-    onWallClock: (event, toWall) => ({ ...event, preemption: onWallClock(event.preemption, toWall) }),
+    onWallClock: (event, toWall) => ({
+      ...event,
+      preemption: withGrantOnWallClock(onWallClock(event.preemption, toWall), toWall),
+    }),
   },
   PreemptionBackedOff: {
     since: LAUNCH_BACKOFF_SINCE,
@@ -137,8 +145,8 @@ function onWallClock<Timed extends Pick<Preemption, "deadline" | "offer">>(
   return { ...timed, deadline: toWall(deadline), offer: offer && { ...offer, madeAt: toWall(offer.madeAt) } };
 }
 
-function demandText({ count, name, role, resources }: Demand): string {
-  return `${count} of ${quote(name)} (${role}) with ${formatResources(resources)}`;
+function demandText({ count, name, role, resources, gang }: Demand): string {
+  return `${gang === undefined ? "" : "a gang of "}${count} of ${quote(name)} (${role}) with ${formatResources(resources)}`;
 }
 
 function victimText({ taskIds, role, reason }: Victim): string {

@@ -2,7 +2,7 @@
 
 import { NO_RESOURCES, sum } from "../../allocator/index.ts";
 import { assertDefined } from "../../kernel/assert.ts";
-import type { FrameworkId, RoleName, WallMillis } from "../../kernel/ids.ts";
+import type { FrameworkId, Millis, RoleName, WallMillis } from "../../kernel/ids.ts";
 import { maxOf } from "../../kernel/lists.ts";
 import type { EventOf, TaskLaunched } from "../events.ts";
 import { LAUNCH_BACKOFF_SINCE } from "../format.ts";
@@ -14,7 +14,12 @@ import type { Demand, Preemption, Statement } from "./model.ts";
 
 export function demandStated({ preemption }: ClusterState, event: EventOf<"DemandStated">): void {
   const { frameworkId, demands, budgets, protectsOtherTasks } = event;
-  const { backoffs = [], droppedAt = null } = preemption.statements.get(frameworkId) ?? {};
+  const {
+    backoffs = [],
+    droppedAt = null,
+    isCurrent,
+    dropped,
+  } = preemption.statements.get(frameworkId) ?? {};
   const statement = {
     frameworkId,
     demands,
@@ -23,6 +28,8 @@ export function demandStated({ preemption }: ClusterState, event: EventOf<"Deman
     isCurrent: true,
     droppedAt,
     backoffs,
+    // The first statement of a subscription may be incomplete.
+    ...(isCurrent === false && dropped !== undefined && { dropped }),
   };
   preemption.statements.set(frameworkId, statement);
 }
@@ -32,10 +39,17 @@ export function dropDemand(state: ClusterState, frameworkId: FrameworkId): void 
   const { statements, active } = state.preemption;
   const statement = statements.get(frameworkId);
   if (statement?.isCurrent !== true) return;
-  statements.set(frameworkId, { ...statement, demands: [], isCurrent: false, droppedAt: state.time });
+  const remembering = withDropped(statement, statement.demands, state.time);
+  statements.set(frameworkId, { ...remembering, demands: [], isCurrent: false, droppedAt: state.time });
   for (const { id, frameworkId: owner, offer } of active.values()) {
     if (owner === frameworkId && offer !== null) update(state, id, { offer: null });
   }
+}
+
+function withDropped(statement: Statement, demands: readonly Demand[], at: Millis): Statement {
+  const added = demands.filter(({ wait }) => wait !== undefined).map((demand) => ({ demand, at }));
+  if (added.length === 0) return statement;
+  return { ...statement, dropped: [...(statement.dropped ?? []), ...added].slice(-DEMANDS_MAX) };
 }
 
 export function dropDemandOutside(
@@ -68,34 +82,47 @@ export function reduceDemand(state: ClusterState, tasks: readonly TaskLaunched[]
   const holdsOf = (demand: Demand) => holds.filter((each) => each.demandKey === demandKey(demand));
   const candidates = holds.length === 0 ? [] : [...demandsMatching(statement, launch)];
   const demand = candidates.find((each) => holdsOf(each).length > 0) ?? first;
-  statements.set(launch.frameworkId, withoutOneTask(statement, demand, launch));
   const own = holdsOf(demand);
+  // A task of the same size may belong to other work, on an agent that this demand's constraints exclude.
+  const isCertain = demand.id !== undefined || demand.constraints === null || own.length > 0;
+  const before = isCertain || demand.count > 1 ? statement : withDropped(statement, [demand], state.time);
+  statements.set(launch.frameworkId, withoutOneTask(before, demand, launch, isCertain ? state.time : null));
   const used = own.find(({ phase }) => phase === "holding") ?? own.at(-1);
   if (used === undefined) return;
   update(state, used.id, { held: NO_RESOURCES, outcome: "launched" });
-  for (const { taskId } of state.format >= LAUNCH_BACKOFF_SINCE ? tasks : [])
+  for (const { taskId } of state.format >= LAUNCH_BACKOFF_SINCE && used.grant?.hasVictims !== false
+    ? tasks
+    : [])
     taskOf(state, launch.frameworkId, taskId).usedHold = { name: demand.name, at: state.time };
   // The framework may launch one task per offer, so the other holds in this offer do not count as declined.
   for (const { id, offer } of holds) if (offer !== null) update(state, id, { offer: null });
 }
 
 function launchOf(tasks: readonly TaskLaunched[]): Launch {
-  const { frameworkId, role, agentId, executor } = assertDefined(tasks[0], "a launch has no tasks");
+  const { frameworkId, role, agentId, executor, terms } = assertDefined(tasks[0], "a launch has no tasks");
   const resources = sum([
     executor?.starts?.resources ?? NO_RESOURCES,
     ...tasks.map((task) => task.resources),
   ]);
-  return { frameworkId, role, agentId, resources, priority: maxOf(tasks.map((task) => task.priority ?? 0)) };
+  const priority = maxOf(tasks.map((task) => task.priority ?? 0));
+  return { frameworkId, role, agentId, resources, priority, demandId: terms?.demandId };
 }
 
-function withoutOneTask(statement: Statement, demand: Demand, { agentId }: Launch): Statement {
+/** @param launchedAt null leaves the demand its place in the queue */
+function withoutOneTask(
+  statement: Statement,
+  demand: Demand,
+  { agentId }: Launch,
+  launchedAt: Millis | null,
+): Statement {
   const excludedAgentIds = demand.onePerAgent
     ? [...demand.excludedAgentIds, agentId]
     : demand.excludedAgentIds;
   const demands = [...statement.demands];
   const at = demands.indexOf(demand);
+  const wait = demand.wait !== undefined && launchedAt !== null && { wait: { ...demand.wait, launchedAt } };
   if (demand.count === 1) demands.splice(at, 1);
-  else demands[at] = { ...demand, count: demand.count - 1, excludedAgentIds };
+  else demands[at] = { ...demand, count: demand.count - 1, excludedAgentIds, ...wait };
   return {
     ...statement,
     demands,

@@ -1,16 +1,14 @@
 // Explains what preemption does for a demand, with the code that decides it.
 
-import { ConstraintCache } from "../../allocator/index.ts";
 import type { FrameworkId, Millis } from "../../kernel/ids.ts";
-import { frameworkOf } from "../lookups.ts";
 import type { ClusterState } from "../model.ts";
-import { toVictim } from "./candidates.ts";
+import { QueueView, unitOf } from "../queue/reasons.ts";
+import { findRoom } from "../queue/room.ts";
+import { toVictims } from "./candidates.ts";
 import { assignPreemptions, backoffOf } from "./demands.ts";
 import { launchBackoffOf } from "./failed-launches.ts";
-import { Ledger } from "./ledger.ts";
 import type { Demand, DemandVerdict } from "./model.ts";
-import { Search } from "./search.ts";
-import { Shares } from "./shares.ts";
+import type { Search } from "./search.ts";
 
 /**
  * Reads all agents and possibly all tasks.
@@ -22,22 +20,32 @@ export function explainDemand(
   demand: Demand,
   now: Millis,
 ): DemandVerdict {
-  if (!state.policy.preemption) return { kind: "preemption-off" };
   const preemptions = assignPreemptions(state.preemption).get(demand) ?? [];
   if (preemptions.length >= demand.count) return { kind: "in-progress", preemptions };
+  if (!state.policy.preemption) return { kind: "preemption-off" };
   const backoff = backoffOf(state.preemption.statements.get(frameworkId), demand);
   if (backoff !== undefined && backoff.until > now)
     return { kind: "backs-off", until: backoff.until, failures: backoff.failures };
   const failed = launchBackoffOf(state.preemption, frameworkId, demand, now);
   if (failed !== undefined)
     return { kind: "backs-off", until: failed.until, failures: failed.failures, cause: "launch-failed" };
-  const options = { cache: new ConstraintCache(), heldOn: preemptions.map(({ agentId }) => agentId) };
-  const search = new Search(new Shares(new Ledger(state)), frameworkOf(state, frameworkId), demand, options);
-  const [unused] = search.placeInUnused(1);
-  if (unused !== undefined) return { kind: "fits", agentId: unused.agentId };
-  const [chosen] = search.placeWithVictims(1, 0, Number.POSITIVE_INFINITY);
-  if (chosen === undefined) return explainFailure(state, search);
-  return { kind: "preempts", agentId: chosen.agentId, victims: chosen.victims.map(toVictim) };
+  const view = new QueueView(state, now);
+  const waiting = view.waitingOf(frameworkId, demand);
+  const search = view.searchFor(waiting);
+  const { free, freed } = findRoom(search, {
+    count: unitOf(demand),
+    withheld: view.holds.accessOf(waiting).withheld,
+    offers: new Map(),
+    victims: { from: 0, workMax: Number.POSITIVE_INFINITY },
+  });
+  const [first] = [...freed, ...free];
+  if (first === undefined) return explainFailure(state, search);
+  if (freed.length === 0) return { kind: "fits", agentId: first.agentId };
+  return {
+    kind: "preempts",
+    agentId: first.agentId,
+    victims: freed.flatMap(({ victims, agentId }) => toVictims(victims, agentId)),
+  };
 }
 
 function explainFailure(state: ClusterState, search: Search): DemandVerdict {

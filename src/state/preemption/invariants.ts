@@ -1,10 +1,17 @@
 // Invariants of stated demand and preemptions.
 import { assert } from "../../kernel/assert.ts";
 import type { ClusterState } from "../model.ts";
+import { HOLDS_MAX } from "../queue/limits.ts";
 import { DEMANDS_MAX, LAUNCH_BACKOFFS_MAX, PREEMPTIONS_MAX } from "./limits.ts";
 
 export function checkPreemption(state: ClusterState): void {
-  const { statements, active, launchBackoffs } = state.preemption;
+  const { statements, active, launchBackoffs, holds } = state.preemption;
+  const keys = new Set([...holds.values()].map(({ key }) => key));
+  assert(holds.size <= HOLDS_MAX && keys.size === holds.size, "more holds than allowed", {
+    size: holds.size,
+  });
+  for (const [key, { id, parts }] of holds)
+    assert(key === id && id < state.eventCount && parts.length > 0, "a hold is invalid", { id });
   assert(launchBackoffs.size <= LAUNCH_BACKOFFS_MAX, "more backoffs than allowed", {
     size: launchBackoffs.size,
   });

@@ -16,8 +16,9 @@ import {
   without,
 } from "../../allocator/index.ts";
 import type { AgentId, FrameworkId, RoleName } from "../../kernel/ids.ts";
+import { groupBy } from "../../kernel/lists.ts";
 import { frameworkOf } from "../lookups.ts";
-import type { ClusterState, Task } from "../model.ts";
+import type { ClusterState, Framework, Task } from "../model.ts";
 import { limitsOf } from "../namespaces/share.ts";
 import { Budgets } from "./budgets.ts";
 import { remainingVictims } from "./remaining.ts";
@@ -46,6 +47,8 @@ export class Ledger {
   readonly #nodes = new Map<RoleName, RoleNode>();
   readonly #paths = new Map<RoleName, readonly RoleNode[]>();
   readonly #budgets = new Map<FrameworkId, Budgets>();
+  /** The running tasks of each framework, by role and gang. */
+  readonly #gangs = new Map<FrameworkId, ReadonlyMap<string, readonly Task[]>>();
   /** Only the agents whose room differs from their free resources. */
   readonly #rooms = new Map<AgentId, Resources>();
   /** The unreserved scalars that no task uses, in thousandths by name. Maintained only if a role has a quota. */
@@ -58,8 +61,8 @@ export class Ledger {
       if (optimistic !== true) this.release(role, agentId, resources);
     const active = [...state.preemption.active.values()].filter(({ agentId }) => state.agents.has(agentId));
     for (const preemption of active) {
-      for (const { victim, tasks, resources } of remainingVictims(state, preemption)) {
-        this.release(victim.role, preemption.agentId, resources);
+      for (const { victim, agentId, tasks, resources } of remainingVictims(state, preemption)) {
+        this.release(victim.role, agentId, resources);
         for (const task of tasks) this.victims.add(task);
       }
     }
@@ -130,6 +133,39 @@ export class Ledger {
     }
     if (resources.length === 0) node.share = share;
     return share;
+  }
+
+  /** Returns the dominant share of the resources. */
+  sizeOf(resources: Resources): number {
+    return this.share(emptyNode(null, null), resources);
+  }
+
+  /** Returns the nodes of two different roles at the level where their paths diverge. */
+  diverging(a: RoleName, b: RoleName): readonly [RoleNode | undefined, RoleNode | undefined] {
+    const [pathA, pathB] = [this.pathOf(a), this.pathOf(b)];
+    const level = pathA.findIndex((node, at) => node !== pathB[at]);
+    return [pathA[level], pathB[level]];
+  }
+
+  /** Sorts the role with the lower weighted share first. */
+  compareShares(a: RoleName, b: RoleName): number {
+    const [nodeA, nodeB] = this.diverging(a, b);
+    if (nodeA === undefined || nodeB === undefined) return 0;
+    return this.share(nodeA) / nodeA.weight - this.share(nodeB) / nodeB.weight;
+  }
+
+  /** Returns the tasks of the task's gang on all agents, or undefined if it has none. */
+  gangOf({ id, tasks }: Framework, task: Task): readonly Task[] | undefined {
+    if (task.terms?.gang === undefined) return undefined;
+    const keyOf = ({ role, terms }: Task) => `${role} ${terms?.gang}`;
+    const gangs =
+      this.#gangs.get(id) ??
+      groupBy(
+        [...tasks.values()].filter((each) => each.terms?.gang !== undefined && each.holdsResources),
+        keyOf,
+      );
+    this.#gangs.set(id, gangs);
+    return gangs.get(keyOf(task));
   }
 
   budgetsOf(frameworkId: FrameworkId): Budgets {

@@ -2,8 +2,10 @@
 
 import { type Hold, type Lending, withAncestors } from "../../allocator/index.ts";
 import { SERVICES_FRAMEWORK } from "../../kernel/built-in/frameworks.ts";
-import type { FrameworkId, RoleName } from "../../kernel/ids.ts";
+import type { FrameworkId, Millis, RoleName } from "../../kernel/ids.ts";
 import type { ClusterState, Framework } from "../model.ts";
+import { OFFER_RESPONSE_MS } from "../queue/limits.ts";
+import { HOLD_TIMEOUT_MS } from "./limits.ts";
 import type { Preemption } from "./model.ts";
 
 /** Marathon and older versions of `tepui services` state no budgets, but their tasks must keep running. */
@@ -15,14 +17,21 @@ export function isOffered({ offers }: ClusterState, { offer }: Preemption): bool
   return offer !== null && offers.has(offer.id);
 }
 
+/** A hold without victims lets frameworks respond to the agent's other offers, instead of rescinding them for their ports. */
+export function awaitsResponses({ grant, phase, offer, deadline }: Preemption, now: Millis): boolean {
+  const isFirstOffer = phase === "holding" && offer === null;
+  return grant?.hasVictims === false && isFirstOffer && now < deadline - HOLD_TIMEOUT_MS + OFFER_RESPONSE_MS;
+}
+
 /** Resources in an outstanding offer are already allocated, so they are not held as well. */
-export function holdsOf(state: ClusterState): readonly Hold[] {
+export function holdsOf(state: ClusterState, now: Millis): readonly Hold[] {
   return [...state.preemption.active.values()]
     .filter((each) => each.held.length > 0 && state.agents.has(each.agentId))
     .map((each) => ({
       role: each.role,
       agentId: each.agentId,
       resources: isOffered(state, each) ? [] : each.held,
+      ...(awaitsResponses(each, now) && { withheld: state.allocator.agents.get(each.agentId)?.total ?? [] }),
     }));
 }
 

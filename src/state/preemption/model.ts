@@ -10,6 +10,7 @@ import type {
   TaskId,
   WallMillis,
 } from "../../kernel/ids.ts";
+import type { Grant, QueueHold, Wait } from "../queue/model.ts";
 
 export interface PreemptionState {
   /** The frameworks that have sent REQUEST. */
@@ -18,10 +19,12 @@ export interface PreemptionState {
   active: Map<number, Preemption>;
   /** By `workKey`, oldest first, at most LAUNCH_BACKOFFS_MAX. Since format 11. */
   launchBackoffs: Map<string, LaunchBackoff>;
+  /** By id, oldest first, at most HOLDS_MAX. Since format 12. */
+  holds: Map<number, QueueHold>;
 }
 
 export function createPreemptionState(): PreemptionState {
-  return { statements: new Map(), active: new Map(), launchBackoffs: new Map() };
+  return { statements: new Map(), active: new Map(), launchBackoffs: new Map(), holds: new Map() };
 }
 
 /** The content of a REQUEST call. */
@@ -40,6 +43,8 @@ export interface Statement extends Request {
   /** The latest disconnection, in cluster time. */
   readonly droppedAt: Millis | null;
   readonly backoffs: readonly Backoff[];
+  /** Demands that the master has removed, but that may still wait. They keep their place if they return. Since format 12. */
+  readonly dropped?: readonly { readonly demand: Demand; readonly at: Millis }[];
 }
 
 /** One kind of waiting task. */
@@ -57,6 +62,18 @@ export interface Demand {
   readonly agentId: AgentId | null;
   readonly excludedAgentIds: readonly AgentId[];
   readonly constraints: RoleConstraints | null;
+  /** Unique in the framework. Offers for the demand and its launches name it. This and the rest exist since format 12. */
+  readonly id?: string;
+  /** The tasks start together or not at all. They prefer agents with one value of `colocateBy`. */
+  readonly gang?: { readonly colocateBy: string | null };
+  readonly timeLimitMs?: number;
+  /** The tasks may use held resources, and are preempted when the holder can start. */
+  readonly backfill?: true;
+  readonly wait?: Wait;
+}
+
+export interface RequestedDemand extends Demand {
+  readonly waitingSince?: WallMillis;
 }
 
 /** A disruption budget. A task belongs to the budget with the longest prefix of its id. */
@@ -101,7 +118,7 @@ export interface Preemption {
   readonly held: Resources;
   /** Empty if the resources are unused, or are freed by the victims of other preemptions. */
   readonly victims: readonly Victim[];
-  /** The victims free quota that the task needs, so they are not spared if the agent has room. */
+  /** The victims free quota that the task needs, or the agent's room is held, so they are not spared if it has room. */
   readonly freesQuota: boolean;
   /** One inverse offer for each framework with victims. */
   readonly notices: readonly Notice[];
@@ -113,6 +130,10 @@ export interface Preemption {
   readonly offer: { readonly id: OfferId; readonly madeAt: Millis } | null;
   /** Set if the hold has ended. The record remains until its victims have terminated. */
   readonly outcome: Outcome | null;
+  /** Since format 12. */
+  readonly grant?: Grant;
+  /** The id of the first preemption for the same gang. They pass through their phases together. Since format 12. */
+  readonly gang?: number;
 }
 
 export type Outcome =
@@ -130,7 +151,7 @@ export type Outcome =
   /** The victims did not terminate. */
   | "stuck";
 
-/** A task, or all tasks of a group. */
+/** A task, all tasks of a group, or the tasks of a gang on one agent. */
 export interface Victim {
   readonly frameworkId: FrameworkId;
   readonly role: RoleName;
@@ -141,6 +162,8 @@ export interface Victim {
   readonly resources: Resources;
   /** Null if the tasks were already being killed, so that the preemption only waits for them. */
   readonly reason: Reason | null;
+  /** Omitted for the agent of the preemption. Since format 12. */
+  readonly agentId?: AgentId;
 }
 
 export interface Notice {
@@ -159,7 +182,11 @@ export type Reason =
       readonly millis: number;
     }
   | { readonly kind: "fair-share"; readonly role: RoleName }
-  | { readonly kind: "priority"; readonly priority: number };
+  | { readonly kind: "priority"; readonly priority: number }
+  /** The victim has used resources that were held for the demand. This and the next exist since format 12. */
+  | { readonly kind: "backfill" }
+  /** The victim has exceeded its time limit. */
+  | { readonly kind: "time-limit" };
 
 /** Stored with a victim's task, also after it has completed. */
 export interface PreemptedFor {
@@ -175,8 +202,12 @@ export interface PreemptedFor {
 }
 
 export type PreemptionCommand =
-  | ({ readonly kind: "request"; readonly frameworkId: FrameworkId } & Request)
-  /** Starts preemptions for waiting tasks. */
+  | ({
+      readonly kind: "request";
+      readonly frameworkId: FrameworkId;
+      readonly demands: readonly RequestedDemand[];
+    } & Omit<Request, "demands">)
+  /** Starts preemptions for waiting tasks, and places holds for those that are blocked. */
   | { readonly kind: "preempt" }
   /** Moves the preemptions in progress to their next phase. */
   | { readonly kind: "advance-preemptions" };

@@ -14,12 +14,14 @@ import {
   without,
 } from "../../allocator/index.ts";
 import type { AgentId, Millis, OfferId, RoleName } from "../../kernel/ids.ts";
+import { groupBy } from "../../kernel/lists.ts";
 import type { Event } from "../events.ts";
-import { after } from "../lookups.ts";
+import { after, isConnected } from "../lookups.ts";
 import type { ClusterState, Offer } from "../model.ts";
 import { limitsOf } from "../namespaces/share.ts";
+import { isRecentOffer } from "../queue/room.ts";
 import { increase } from "./ledger.ts";
-import { isOffered } from "./lending.ts";
+import { awaitsResponses, isOffered } from "./lending.ts";
 import { HOLD_OFFER_INTERVAL_MS, HOLD_TIMEOUT_MS } from "./limits.ts";
 import type { Preemption } from "./model.ts";
 
@@ -60,6 +62,22 @@ export function rescindEvents(state: ClusterState, offerIds: Iterable<OfferId>):
   return offers.length === 0 ? [] : [{ kind: "OffersRescinded", cause: "preemption", offers }];
 }
 
+function unitKey({ gang, agentId, frameworkId, role, grant }: Preemption): number | string {
+  return (
+    gang ?? JSON.stringify([agentId, frameworkId, role, grant?.demandId, grant?.until, grant?.backfillOf])
+  );
+}
+
+/** An offer that can be made now. */
+interface Draft {
+  readonly agentId: AgentId;
+  readonly served: readonly Preemption[];
+  readonly held: Resources;
+  readonly ports: Resources;
+  /** The offers to rescind. */
+  readonly ordinary: readonly Offer[];
+}
+
 /** Collects the offers of one pass. */
 export class HoldOffers {
   readonly #state: ClusterState;
@@ -76,35 +94,57 @@ export class HoldOffers {
   }
 
   /**
-   * Offers the resources of the first due preemption and of the others for the same framework and role. The offer
-   * includes the agent's unused ports, so the next framework has to wait for the response.
-   * @param ready those of the agent's preemptions whose resources are free
+   * Offers the resources of the preemptions that are due. Those for the same framework, role and terms share an offer, and
+   * a gang gets all of its offers at once. An offer includes the agent's unused ports, so the next one on that agent has
+   * to wait for the response.
+   * @param ready the preemptions whose resources are free
    */
-  offer(ready: readonly Preemption[], all: readonly Preemption[]): void {
+  offer(ready: readonly Preemption[]): void {
     const state = this.#state;
-    const isRecent = ({ offer }: Preemption) =>
-      offer !== null && offer.madeAt + HOLD_OFFER_INTERVAL_MS > this.#now;
-    const due = ready.filter((each) => !isOffered(state, each) && !isRecent(each));
-    const [first] = due;
-    if (
-      first === undefined ||
-      all.some((each) => each.outcome === null && isOffered(state, each) && isRecent(each))
-    )
-      return;
+    const due = ready.filter((each) => !isOffered(state, each) && !this.#isRecent(each));
+    if (due.length === 0) return;
+    const byAgent = groupBy(state.preemption.active.values(), ({ agentId }) => agentId);
+    const taken = new Set<AgentId>();
+    for (const unit of groupBy(due, unitKey).values()) {
+      const [first] = unit;
+      const parts = [...groupBy(unit, ({ agentId }) => agentId)];
+      const drafts = parts.flatMap(([agentId, served]) =>
+        taken.has(agentId) ? [] : (this.#draft(served, byAgent.get(agentId) ?? []) ?? []),
+      );
+      for (const [agentId] of parts) taken.add(agentId);
+      if (first === undefined || drafts.length < parts.length) continue;
+      if (this.#charge(first, sum(drafts.map(({ held }) => held))))
+        for (const draft of drafts) this.#make(first, draft);
+    }
+  }
+
+  #isRecent({ offer }: Preemption): boolean {
+    return offer !== null && offer.madeAt + HOLD_OFFER_INTERVAL_MS > this.#now;
+  }
+
+  /** @param all the preemptions on the agent */
+  #draft(served: readonly Preemption[], all: readonly Preemption[]): Draft | null {
+    const state = this.#state;
+    const [first] = served;
+    const open = all.filter(({ outcome }) => outcome === null);
+    if (first === undefined || open.some((each) => isOffered(state, each) && this.#isRecent(each)))
+      return null;
     const { frameworkId, role, agentId } = first;
-    const served = due.filter((each) => each.frameworkId === frameworkId && each.role === role);
-    const ordinary = ordinaryOffersOn(
-      state,
-      agentId,
-      all.filter(({ outcome }) => outcome === null),
-    );
+    const takes = state.allocator.frameworks.get(frameworkId)?.takes;
+    if (takes === undefined || !isConnected(state.agents.get(agentId))) return null;
+    const ordinary = ordinaryOffersOn(state, agentId, open);
+    if (awaitsResponses(first, this.#now) && ordinary.some((each) => isRecentOffer(each, this.#now)))
+      return null;
     const unused = unusedOn(state, agentId, ordinary);
     const held = served.map((each) => each.held).reduce(addSharedOnce);
-    const takes = state.allocator.frameworks.get(frameworkId)?.takes;
-    if (takes === undefined || !contains(unused, held) || !this.#charge(role, held)) return;
+    if (!contains(unused, held)) return null;
     const rest = without(unused, sum(all.map((each) => each.held)));
     const ports = offerable(rest, role, takes).filter(({ value }) => value.kind !== "scalar");
-    const offer = { id: offerIdAt(state, this.#offers.length), madeAt: this.#now };
+    return { agentId, served, held, ports, ordinary };
+  }
+
+  #make({ frameworkId, role, grant }: Preemption, { agentId, served, held, ports, ordinary }: Draft): void {
+    const offer = { id: offerIdAt(this.#state, this.#offers.length), madeAt: this.#now };
     for (const { id } of ordinary) this.#rescinded.add(id);
     this.#offers.push({
       id: offer.id,
@@ -113,6 +153,7 @@ export class HoldOffers {
       agentId,
       resources: add(held, ports),
       madeAt: this.#now,
+      ...(grant?.demandId != null && { grant }),
     });
     for (const { id, deadline: known, offer: previous } of served) {
       const deadline = previous === null ? after(this.#now, HOLD_TIMEOUT_MS) : known;
@@ -132,9 +173,9 @@ export class HoldOffers {
   }
 
   /** Returns false if the offer would exceed a limit. The role's other offers are then rescinded to make room. */
-  #charge(role: RoleName, resources: Resources): boolean {
+  #charge(preemption: Preemption, resources: Resources): boolean {
     const charged = new Map<string, number>();
-    for (const { role: limited, name, millis } of quotaCharges(role, resources)) {
+    for (const { role: limited, name, millis } of quotaCharges(preemption.role, resources)) {
       const entry = this.#state.allocator.roles.get(limited);
       const limit = limitsOf(this.#state, limited).get(name);
       if (entry === undefined || limit === undefined) continue;
@@ -142,7 +183,7 @@ export class HoldOffers {
       increase(charged, key, millis);
       const consumed = (consumedQuota(entry).get(name) ?? 0) + (this.#charged.get(key) ?? 0);
       if (consumed + (charged.get(key) ?? 0) <= limit) continue;
-      this.#rescindIn(limited);
+      if (!awaitsResponses(preemption, this.#now)) this.#rescindIn(limited);
       return false;
     }
     for (const [key, millis] of charged) increase(this.#charged, key, millis);

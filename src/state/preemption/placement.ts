@@ -11,11 +11,13 @@ import {
   parseMeta,
   type Resources,
   type RoleConstraints,
+  scalarOf,
   sum,
   without,
 } from "../../allocator/index.ts";
 import { assertDefined } from "../../kernel/assert.ts";
 import type { AgentId } from "../../kernel/ids.ts";
+import { minOf } from "../../kernel/lists.ts";
 import { CLUSTER_NETWORK, NETWORK_ATTRIBUTE } from "../../kernel/network-names.ts";
 import { gpusIn, withoutGpuReserve } from "../admission/gpu-reserve.ts";
 import { launchConditionOf } from "../health/launches.ts";
@@ -84,6 +86,27 @@ export class Placement {
 
   fitsInto(resources: Resources): boolean {
     return contains(this.usable(resources), this.#demand.resources);
+  }
+
+  /** Returns how many tasks fit into the resources. */
+  countIn(resources: Resources): number {
+    const usable = this.usable(resources);
+    const { resources: needed, onePerAgent } = this.#demand;
+    if (!contains(usable, needed)) return 0;
+    const counts = needed.map(({ name, meta, value }) => {
+      if (value.kind !== "scalar") return 1;
+      const same = meta === "" && isPlain(usable) ? usable : usable.filter((each) => each.meta === meta);
+      return Math.floor(scalarOf(same, name) / value.millis);
+    });
+    return onePerAgent ? 1 : minOf(counts);
+  }
+
+  /** Returns the agent's zone, region or hostname, or the text of its attribute. */
+  locationOf(agentId: AgentId, name: string): string | null {
+    const agent = agentPropertiesOf(this.#state, agentId);
+    const own = name === "zone" || name === "region" || name === "hostname" ? agent[name] : null;
+    const attributes = this.#state.agents.get(agentId)?.spec.attributes ?? {};
+    return own ?? (Object.hasOwn(attributes, name) ? attributes[name] : null) ?? null;
   }
 
   /** Returns the resources that the demand can use. Reservations that it did not ask for appear as unreserved. */

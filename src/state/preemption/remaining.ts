@@ -1,11 +1,13 @@
 // Finds the victims of a preemption that have not terminated yet.
 import { NO_RESOURCES, type Resources, sum } from "../../allocator/index.ts";
+import type { AgentId } from "../../kernel/ids.ts";
 import { findExecutor } from "../lookups.ts";
 import type { ClusterState, Executor, Task } from "../model.ts";
 import type { Preemption, Victim } from "./model.ts";
 
 export interface Remaining {
   readonly victim: Victim;
+  readonly agentId: AgentId;
   readonly tasks: readonly Task[];
   readonly executor: Executor | undefined;
   readonly resources: Resources;
@@ -17,7 +19,7 @@ export function remainingVictims(state: ClusterState, preemption: Preemption): r
     const executor = remainingExecutor(state, preemption, victim, tasks);
     if (tasks.length === 0 && executor === undefined) return [];
     const resources = sum([...tasks.map((task) => task.resources), executor?.resources ?? NO_RESOURCES]);
-    return [{ victim, tasks, executor, resources }];
+    return [{ victim, agentId: victim.agentId ?? preemption.agentId, tasks, executor, resources }];
   });
 }
 
@@ -26,7 +28,7 @@ function remainingTasks(state: ClusterState, { id, agentId }: Preemption, victim
   const framework = state.frameworks.get(victim.frameworkId);
   return victim.taskIds
     .flatMap((taskId) => framework?.tasks.get(taskId) ?? [])
-    .filter((task) => task.holdsResources && task.agentId === agentId)
+    .filter((task) => task.holdsResources && task.agentId === (victim.agentId ?? agentId))
     .filter((task) => (victim.reason === null ? task.kill !== null : task.preempted?.preemptionId === id));
 }
 

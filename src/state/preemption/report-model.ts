@@ -2,6 +2,7 @@
 import type { Resources } from "../../allocator/index.ts";
 import type { AgentId, FrameworkId, Millis, RoleName, TaskId } from "../../kernel/ids.ts";
 import type { ReachedLimit } from "../namespaces/share.ts";
+import type { WaitReport } from "../queue/report-model.ts";
 import type { Demand, DemandVerdict, Preemption, Reason } from "./model.ts";
 
 export interface DemandReport extends Pick<Demand, "name" | "role" | "resources" | "count" | "priority"> {
@@ -18,6 +19,8 @@ export interface DemandReport extends Pick<Demand, "name" | "role" | "resources"
   /** Applies to the next task that has no preemption. */
   readonly verdict: VerdictReport;
   readonly text: string;
+  /** Its place in the queue, if that adds to the verdict. */
+  readonly queue?: WaitReport;
 }
 
 /** Times are wall-clock times. */

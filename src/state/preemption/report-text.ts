@@ -52,7 +52,7 @@ function verdictText(
       return `no task is preempted for it: it does not fit within a guarantee of role ${role}, the role has at least half of its fair share, and no task in the role has a lower priority`;
     case "no-victims":
       return verdict.protectedBy.length === 0
-        ? "no task is preempted for it, because the preemptible tasks would not free enough on any one agent"
+        ? "no task is preempted for it, because the preemptible tasks would not free enough"
         : `no task is preempted for it, because the tasks that would make room are protected by ${verdict.protectedBy.map((each) => PROTECTIONS[each]).join(" or ")}`;
   }
 }
@@ -85,6 +85,6 @@ export function victimText({ at, killAt, text }: Pick<VictimReport, "at" | "kill
     : `is being ${text}; the notice ends at ${timeText(killAt)}`;
 }
 
-function timeText(wallMs: number): string {
+export function timeText(wallMs: number): string {
   return `${formatTimestamp(wallMs).slice(0, 19)}Z`;
 }

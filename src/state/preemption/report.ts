@@ -11,6 +11,9 @@ import { findGpuReserve } from "../admission/gpu-offers.ts";
 import { findTask } from "../lookups.ts";
 import type { ClusterState, Task } from "../model.ts";
 import { findReachedLimit } from "../namespaces/share.ts";
+import { QueueView } from "../queue/reasons.ts";
+import { reportWait } from "../queue/report.ts";
+import type { WaitReport } from "../queue/report-model.ts";
 import { visibleRoleName } from "../visibility/hidden-roles.ts";
 import { canViewWork, unfilteredState } from "../visibility/unfiltered.ts";
 import { toWallTime } from "../wall-time.ts";
@@ -62,7 +65,22 @@ export function reportDemand(
     ...(demand.agentId === null ? {} : { agentId: demand.agentId }),
     ...(demand.excludedAgentIds.length === 0 ? {} : { excludedAgentIds: demand.excludedAgentIds }),
   };
-  return { ...report, text: demandText(report) };
+  return { ...report, text: demandText(report), ...queueOf(state, now, frameworkId, demand) };
+}
+
+/** For other waits of a single task, the verdict and the agents tell as much. */
+const QUEUE_KINDS: ReadonlySet<WaitReport["kind"]> = new Set(["holding", "held", "behind", "lasting-tasks"]);
+
+function queueOf(
+  state: ClusterState,
+  now: Millis,
+  frameworkId: FrameworkId,
+  demand: Demand,
+): Pick<DemandReport, "queue"> {
+  if (demand.wait === undefined) return {};
+  const view = new QueueView(unfilteredState(state), now);
+  const queue = reportWait(state, view, view.waitingOf(frameworkId, demand));
+  return queue.gang !== undefined || QUEUE_KINDS.has(queue.kind) ? { queue } : {};
 }
 
 function reportVerdict(state: ClusterState, verdict: DemandVerdict): VerdictReport {

@@ -4,6 +4,7 @@
 import { WORK_PER_CYCLE_MAX } from "../../allocator/constraints/limits.ts";
 import { ConstraintCache } from "../../allocator/index.ts";
 import type { Millis } from "../../kernel/ids.ts";
+import type { PlanCursor } from "../queue/plan.ts";
 import { SEARCH_PAUSE_MS_MAX, SEARCH_PAUSE_MS_MIN, SEARCH_WORK_PER_PAUSE_MS } from "./limits.ts";
 
 export interface SearchProgress {
@@ -13,10 +14,15 @@ export interface SearchProgress {
   next: number;
   /** Since when `waiting` tasks have fit into unused resources without being launched. */
   fits: { readonly since: Millis; readonly waiting: number } | null;
+  readonly plan: PlanCursor;
 }
 
 export class SearchSchedule {
   readonly constraints: ConstraintCache = new ConstraintCache({ workMax: WORK_PER_CYCLE_MAX });
+  /** The last pass ended before it had served all that was due. */
+  isBehind = false;
+  /** Of all passes. */
+  work = 0;
   #previous = new Map<string, SearchProgress>();
   #current = new Map<string, SearchProgress>();
 
@@ -26,15 +32,33 @@ export class SearchSchedule {
     this.#current = new Map();
   }
 
+  /** Makes every demand due. */
+  restart(): void {
+    this.#current = new Map();
+  }
+
   /** @param dueAt the first search for a new key */
   progressOf(key: string, dueAt: number): SearchProgress {
-    const progress = this.#previous.get(key) ?? { searchedAt: -1, dueAt, next: 0, fits: null };
+    const progress = this.#previous.get(key) ?? {
+      searchedAt: -1,
+      dueAt,
+      next: 0,
+      fits: null,
+      plan: { next: 0, agentIds: [] },
+    };
     this.#current.set(key, progress);
     return progress;
   }
 }
 
-/** Returns the pause after a search that saw all agents and started nothing, in milliseconds. */
-export function searchPauseMs(work: number): number {
-  return Math.min(Math.max(work / SEARCH_WORK_PER_PAUSE_MS, SEARCH_PAUSE_MS_MIN), SEARCH_PAUSE_MS_MAX);
+/**
+ * Returns when to repeat a search that saw all agents and started nothing. The times are aligned, so that demands are
+ * served in the same pass, and thus in order.
+ */
+export function nextSearchAt(now: Millis, work: number): number {
+  const pauseMs = Math.min(
+    Math.max(work / SEARCH_WORK_PER_PAUSE_MS, SEARCH_PAUSE_MS_MIN),
+    SEARCH_PAUSE_MS_MAX,
+  );
+  return Math.floor((now + pauseMs) / SEARCH_PAUSE_MS_MIN) * SEARCH_PAUSE_MS_MIN;
 }

@@ -6,7 +6,8 @@ import { protectsOtherTasks, wantedGuarantees } from "./lending.ts";
 
 export class Shares {
   readonly ledger: Ledger;
-  readonly wanted: ReturnType<typeof wantedGuarantees>;
+  /** The roles whose guarantee is not lent. Without preemption, none is. */
+  readonly #wanted: readonly RoleName[];
   /** The nodes that have an allocation or a demand. */
   readonly #competitors = new Set<RoleNode>();
   /** Their total weight, by parent. */
@@ -15,9 +16,9 @@ export class Shares {
   #pinned: Map<RoleName, Map<string, number>> | null = null;
 
   constructor(ledger: Ledger) {
-    const { allocator, preemption } = ledger.state;
+    const { allocator, preemption, policy } = ledger.state;
     this.ledger = ledger;
-    this.wanted = wantedGuarantees(ledger.state);
+    this.#wanted = [...(policy.preemption ? wantedGuarantees(ledger.state) : allocator.quotas).keys()];
     for (const [role, { own }] of allocator.roles) {
       const isInUse = own.allocated.size > 0 && ledger.pathOf(role).every((node) => ledger.share(node) > 0);
       if (isInUse) this.#compete(role);
@@ -32,10 +33,23 @@ export class Shares {
     return (ofParent * weight) / (this.#weights.get(parent) ?? weight);
   }
 
-  /** Returns how much of the resource must stay unused for the guarantees that are not lent, in thousandths. */
-  wantedHeadroom(name: string): number {
-    const needs = this.#topLevelNeeds(this.wanted.keys(), (node) => unsatisfied(node, name));
+  /**
+   * Returns how much of the resource must stay unused for the guarantees that are not lent, in thousandths.
+   * @param role leaves out the guarantees that this role may use
+   */
+  wantedHeadroom(name: string, role?: RoleName): number {
+    if (this.#wanted.length === 0) return 0;
+    const own = role === undefined ? [] : this.ledger.pathOf(role);
+    const needs = this.#topLevelNeeds(this.#wanted, (node) =>
+      own.includes(node) ? 0 : unsatisfied(node, name),
+    );
     return [...needs.values()].reduce((all, each) => all + each, 0);
+  }
+
+  /** Returns what a top-level role uses beyond the guarantees that are not lent, in thousandths. */
+  surplus(top: RoleName, name: string): number {
+    const guaranteed = this.#topLevelNeeds(this.#wanted, (node) => node.guarantees.get(name) ?? 0);
+    return Math.max(0, (this.ledger.nodeOf(top).consumedQuota.get(name) ?? 0) - (guaranteed.get(top) ?? 0));
   }
 
   /**
@@ -114,7 +128,7 @@ export function unsatisfied({ guarantees, consumedQuota }: RoleNode, name: strin
   return Math.max(0, (guarantees.get(name) ?? 0) - (consumedQuota.get(name) ?? 0));
 }
 
-function topOf(role: RoleName): RoleName {
+export function topOf(role: RoleName): RoleName {
   const parent = parentOf(role);
   return parent === null ? role : topOf(parent);
 }

@@ -2,6 +2,7 @@
 // out to be unnecessary.
 import { equal, exclusiveOf, type Resources, scalarOf, sum, without } from "../../allocator/index.ts";
 import type { AgentId } from "../../kernel/ids.ts";
+import { isEviction } from "../queue/terms.ts";
 import type { Candidate } from "./candidates.ts";
 import type { Claimant, Debt } from "./claimant.ts";
 import type { Protection } from "./model.ts";
@@ -31,7 +32,9 @@ export function chooseVictims(
   acceptsLess: boolean,
 ): readonly Candidate[] | null {
   const { claimant } = choice;
-  candidates.sort((a, b) => compareTiers(claimant, a, b) || b.launchedAt - a.launchedAt);
+  candidates.sort(
+    (a, b) => compareTiers(claimant, a, b) || a.gangSize - b.gangSize || b.launchedAt - a.launchedAt,
+  );
   const { chosen, isEnough } = select(choice, candidates, missing);
   if (!isEnough) return acceptsLess && chosen.length > 0 ? chosen : null;
   const needed = withoutUnnecessary(choice, chosen, missing);
@@ -40,6 +43,7 @@ export function chooseVictims(
   const single = candidates.find(
     (each) =>
       compareTiers(claimant, each, last) <= 0 &&
+      each.gangSize <= last.gangSize &&
       without(missing, freedBy(choice, each)).length === 0 &&
       select(choice, [each], missing).isEnough,
   );
@@ -59,10 +63,10 @@ export function taskCount({ victims }: Plan): number {
   return victims.reduce((count, { tasks }) => count + tasks.length, 0);
 }
 
-/** Tasks that are being killed anyway come first. */
+/** Tasks that are being killed anyway come first, and then those that have to leave held resources. */
 function compareTiers(claimant: Claimant, a: Candidate, b: Candidate): number {
-  const byKill = Number(a.reason !== null) - Number(b.reason !== null);
-  return byKill || claimant.compareRoles(a.role, b.role) || a.priority - b.priority;
+  const costOf = ({ reason }: Candidate) => (reason === null ? 0 : isEviction(reason) ? 1 : 2);
+  return costOf(a) - costOf(b) || claimant.compareRoles(a.role, b.role) || a.priority - b.priority;
 }
 
 /** Leaves the ledger unchanged. */
@@ -116,8 +120,8 @@ function freedBy({ placement }: Choice, { resources }: Candidate): Resources {
   return placement.usable(exclusiveOf(resources));
 }
 
-function pays({ ledger }: Claimant, { role, resources }: Candidate, { scope, resource }: Debt): boolean {
-  return scalarOf(resources, resource) > 0 && (scope === null || ledger.pathOf(role).includes(scope));
+function pays({ ledger }: Claimant, { role, total }: Candidate, { scope, resource }: Debt): boolean {
+  return scalarOf(total, resource) > 0 && (scope === null || ledger.pathOf(role).includes(scope));
 }
 
 function isProtected(
@@ -125,21 +129,17 @@ function isProtected(
   candidate: Candidate,
   lacking: readonly string[],
 ): boolean {
-  const { frameworkId, role, tasks, resources, reason } = candidate;
-  if (reason === null) return false;
+  const { frameworkId, role, tasks, total, gangSize, reason } = candidate;
+  if (reason === null || isEviction(reason)) return false;
   const protection =
-    claimant.protectionOf(role, resources, lacking) ??
+    claimant.protectionOf(role, total, lacking, gangSize > 0) ??
     (claimant.ledger.budgetsOf(frameworkId).allows(tasks) ? null : "budget");
   if (protection !== null) protectedBy.add(protection);
   return protection !== null;
 }
 
 /** @param change -1 to count the candidate as terminated, and 1 to undo that */
-function count(
-  { ledger }: Claimant,
-  { frameworkId, role, tasks, resources }: Candidate,
-  change: 1 | -1,
-): void {
-  ledger.charge(role, resources, change);
+function count({ ledger }: Claimant, { frameworkId, role, tasks, total }: Candidate, change: 1 | -1): void {
+  ledger.charge(role, total, change);
   ledger.budgetsOf(frameworkId).count(tasks, change);
 }

@@ -1,9 +1,11 @@
 // Lists the work that a pass tries to make room for.
 
 import { consumedQuota, type Resources } from "../../allocator/index.ts";
-import { type AgentId, compareText, type Millis, type RoleName } from "../../kernel/ids.ts";
+import { type AgentId, compareText, type FrameworkId, type Millis, type RoleName } from "../../kernel/ids.ts";
 import { frameworkOf } from "../lookups.ts";
 import type { ClusterState, Framework } from "../model.ts";
+import type { Standing } from "../queue/model.ts";
+import { standingOf } from "../queue/order.ts";
 import { assignPreemptions, backoffOf, demandKey } from "./demands.ts";
 import { launchBackoffOf } from "./failed-launches.ts";
 import { wantedGuarantees } from "./lending.ts";
@@ -18,6 +20,9 @@ export interface Waiting {
   /** The tasks that have no preemption yet. */
   readonly count: number;
   readonly heldOn: readonly AgentId[];
+  readonly standing: Standing;
+  /** False without `--preemption`, and after failed launches. */
+  readonly mayPreempt: boolean;
   /** Set if this role's guarantee is reclaimed for a framework that has never sent REQUEST. */
   readonly reclaims?: RoleName;
 }
@@ -27,17 +32,40 @@ export function* waitingDemands(state: ClusterState, now: Millis): Generator<Wai
   for (const statement of state.preemption.statements.values()) {
     for (const demand of statement.demands) {
       const heldOn = (assigned.get(demand) ?? []).map(({ agentId }) => agentId);
-      if (heldOn.length >= demand.count || (backoffOf(statement, demand)?.until ?? now) > now) continue;
-      if (launchBackoffOf(state.preemption, statement.frameworkId, demand, now) !== undefined) continue;
-      const framework = frameworkOf(state, statement.frameworkId);
-      const key = `${framework.id} ${demand.agentId} ${demand.preemptible} ${demandKey(demand)}`;
-      yield { key, framework, demand, count: demand.count - heldOn.length, heldOn };
+      const isServed = heldOn.length >= (demand.gang === undefined ? demand.count : 1);
+      if (isServed || (backoffOf(statement, demand)?.until ?? now) > now) continue;
+      yield toWaiting(state, statement.frameworkId, demand, heldOn, now);
     }
   }
 }
 
+export function toWaiting(
+  state: ClusterState,
+  frameworkId: FrameworkId,
+  demand: Demand,
+  heldOn: readonly AgentId[],
+  now: Millis,
+): Waiting {
+  const framework = frameworkOf(state, frameworkId);
+  return {
+    key: waitingKey(frameworkId, demand),
+    framework,
+    demand,
+    count: demand.count - heldOn.length,
+    heldOn,
+    standing: standingOf(framework, demand, now),
+    mayPreempt:
+      state.policy.preemption && launchBackoffOf(state.preemption, frameworkId, demand, now) === undefined,
+  };
+}
+
+export function waitingKey(frameworkId: FrameworkId, demand: Demand): string {
+  return `${frameworkId} ${demand.agentId} ${demand.preemptible} ${demandKey(demand)}`;
+}
+
 /** Yields the guarantees that are not lent and not satisfied. `shortfallOf` supplies the resources of their demands. */
 export function* waitingGuarantees(state: ClusterState, now: Millis): Generator<Waiting> {
+  if (!state.policy.preemption) return;
   for (const [reclaims, { framework, role }] of wantedGuarantees(state)) {
     const entry = state.allocator.roles.get(reclaims);
     if (entry === undefined) continue;
@@ -53,6 +81,8 @@ export function* waitingGuarantees(state: ClusterState, now: Millis): Generator<
       demand,
       count: Number.POSITIVE_INFINITY,
       heldOn: [],
+      standing: standingOf(framework, demand, now),
+      mayPreempt: true,
       reclaims,
     };
   }

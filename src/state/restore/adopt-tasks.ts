@@ -6,6 +6,7 @@ import { FRAMEWORKS_MAX, TASKS_AT_ONCE_MAX, TASKS_PER_FRAMEWORK_MAX } from "../l
 import { after, findExecutor, findTask, frameworkOf } from "../lookups.ts";
 import type { Task, TaskStateName, TaskStatus } from "../model.ts";
 import { pairsOf } from "../pairs.ts";
+import { adoptedTerms } from "../queue/terms.ts";
 import { isTerminal, masterStatus, orLost, sentState, statusOfTask } from "../statuses.ts";
 import { withKnownVolumes } from "../volumes.ts";
 import { adoptNetworks } from "./adopt-network.ts";
@@ -161,11 +162,12 @@ function launchEvents(adoption: Adoption, tasks: readonly ReportedTask[]): reado
     executorId === null ? null : findExecutor(frameworkOf(state, frameworkId), agent.id, executorId);
   if (executor === undefined && tasks.some((task) => !isTerminal(task.state))) return [];
   const common = { frameworkId, agentId: agent.id, role };
-  const launches = tasks.map(({ taskId, priority, wire }, at) => ({
+  const launches = tasks.map(({ taskId, priority, terms, wire }, at) => ({
     taskId,
     resources: resources[at] ?? [],
     wire,
     ...(priority === undefined ? {} : { priority }),
+    ...adoptedTerms(state, frameworkId, terms, executorId !== null),
   }));
   const members = launches.flatMap((launch, at) => {
     const wire = tasks[at]?.groupWire;

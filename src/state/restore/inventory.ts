@@ -1,4 +1,5 @@
 // What an agent reports to a restored cluster, as parsed by the API layer.
+
 import type { WorkloadPolicy } from "../../access/workload-policy.ts";
 import type { Resources } from "../../allocator/index.ts";
 import type { EncodedMessage, StoredTaskInfo } from "../../kernel/encoded-message.ts";
@@ -8,6 +9,7 @@ import type { StartedExecutor, TaskRef } from "../events.ts";
 import type { AgentVolume, FrameworkSpec, TaskStateName, TaskStatus } from "../model.ts";
 import type { NetworkRequest } from "../network/commands.ts";
 import type { Membership } from "../network/model.ts";
+import type { TaskTerms } from "../queue/model.ts";
 
 export interface Inventory {
   readonly subnet: string | null;
@@ -50,6 +52,7 @@ export interface ReportedTask {
   readonly role: RoleName;
   readonly resources: Resources;
   readonly priority?: number;
+  readonly terms?: TaskTerms;
   readonly wire: StoredTaskInfo;
   /** Set for a task of a group: the TaskInfo without an executor. */
   readonly groupWire?: EncodedMessage;

@@ -7,10 +7,12 @@ import { whyBrief } from "../../../src/history/views/why-brief.ts";
 import { demandReason, pendingReason } from "../../../src/host/format/pending-reason.ts";
 import { findDiagnoses } from "../../../src/host/format/pending-workloads.ts";
 import { describeAgent, formatWhyReport } from "../../../src/host/format/why-report.ts";
+import { asId } from "../../../src/kernel/ids.ts";
 import type { ClusterState } from "../../../src/state/model.ts";
 import { visibleState } from "../../../src/state/read-filter.ts";
 import { findSubjects, type Readable, type WhyReport, why, whyJson } from "../../../src/state/why.ts";
 import { scalars } from "../state/support/cluster.ts";
+import { demand } from "../state/support/preempting-cluster.ts";
 import { WaitingCluster } from "./waiting-cluster.ts";
 
 const FRONT = { framework: "shop", role: "web", name: "/web/front", count: 1 };
@@ -191,6 +193,24 @@ describe("a member of one namespace", () => {
     };
     return visibleState(state, null, principal);
   };
+
+  test("sees that the free resources are held, but not for what", () => {
+    const cluster = fullCluster(false, { count: 3 });
+    const frameworkId = cluster.subscribe({ name: "gangs", roles: [asId("batch")] });
+    cluster.do({ kind: "suppress", frameworkId, roles: [] });
+    const demands = [demand("batch", 1, { name: "train", id: "1", count: 4, gang: { colocateBy: null } })];
+    cluster.do({ kind: "request", frameworkId, demands, budgets: [], protectsOtherTasks: false });
+    cluster.run(500);
+    cluster.start(FRONT);
+    cluster.run(500);
+    expect(textOn(cluster.state, "gangs")).toContain(
+      "4 tasks start together, and the agents have room for 1; it is next",
+    );
+    expect(textOn(cluster.state, "shop")).toContain("the free resources are held for train, until the tasks");
+    const state = viewOf(cluster, "web");
+    expect(textOn(state, "shop")).toContain("the free resources are held for other work");
+    expect(JSON.stringify(reportOn(state, "shop"))).not.toMatch(/train|gangs|batch/);
+  });
 
   test("sees that its task was preempted, but not for what", () => {
     const cluster = preempting();

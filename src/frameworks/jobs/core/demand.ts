@@ -1,7 +1,7 @@
-// States the waiting runs as demand, for which the master may preempt other tasks.
+// States the waiting runs as demand, which the master queues.
 import type { Demand } from "../../sdk/pure.ts";
 import { volumeRequestsOfJob } from "../definitions/volumes.ts";
-import type { JobsState } from "./model.ts";
+import type { JobsState, RunState } from "./model.ts";
 import { sortedWaitingRuns } from "./offers.ts";
 import type { JobsPorts } from "./ports.ts";
 import { launchableCount } from "./runs.ts";
@@ -12,7 +12,7 @@ export function demandOf(
   { constraintsOf }: Pick<JobsPorts, "constraintsOf">,
 ): readonly Demand[] {
   return sortedWaitingRuns(state).map((runState) => {
-    const { jobId, work } = runState.run;
+    const { id, jobId, work, createdAt } = runState.run;
     const { cpus, mem, disk, gpus, priority } = work;
     return {
       name: jobId,
@@ -22,6 +22,23 @@ export function demandOf(
       resources: { cpus, mem, disk, gpus },
       namedVolumes: volumeRequestsOfJob(jobId, work),
       constraints: [constraintsOf(work)],
+      id,
+      waitingSinceMs: createdAt,
+      ...queueFieldsOf(runState),
     };
   });
+}
+
+/** A task that has been preempted waits for its turn, or it might never finish. */
+function queueFieldsOf({ run, tasks, ready }: RunState): Partial<Demand> {
+  const { gang, colocateBy, backfill, timeLimitSeconds, taskKillGracePeriodSeconds = 0 } = run.work;
+  const wasPreempted = (index: number) => tasks.get(index)?.preemptions !== undefined;
+  return {
+    ...(gang === true && { gang }),
+    ...(colocateBy !== undefined && { colocateBy }),
+    ...(timeLimitSeconds !== undefined && {
+      timeLimitSeconds: timeLimitSeconds + taskKillGracePeriodSeconds,
+    }),
+    ...(backfill === true && ![...ready].some(wasPreempted) && { backfill }),
+  };
 }

@@ -103,8 +103,13 @@ export interface Task extends Skewed, TaskEnd {
   readonly index: number;
   /** The attempt number, which is the last part of the task id. */
   readonly attempt: number;
-  /** Added to the attempt number in the task id, because a restore loses the count of the latest attempts. */
+  /**
+   * Added to the attempt number in the task id, because a restore loses the count of the latest attempts, and a launch that
+   * never started uses up an id but no attempt.
+   */
   readonly idBase?: number;
+  /** The latest launch never started, so the next one is the same attempt. */
+  readonly isUnstarted?: true;
   /** The failed attempts that count toward the retry limit. */
   readonly failures: number;
   /** The consecutive launches that never reached an agent. */

@@ -1,12 +1,13 @@
 // Matches offers to waiting runs, by priority and then by age, and spreads each run's tasks across the offers. A task
-// is persisted before it is launched, so that the next leader can reconcile it.
+// is persisted before it is launched, so that the next leader can reconcile it. An offer that names a run is only for
+// that run, and a gang launches only from such offers.
 
 import { AcceptBudget } from "../../../contract/calls/accept.ts";
 import { type VolumeListing, VolumePlacement } from "../../../contract/named-volumes.ts";
 import type { Offer, OfferOperation } from "../../../contract/types.ts";
 import { withGpusLast } from "../../../kernel/agents/gpu-reserve.ts";
 import { assert } from "../../../kernel/assert.ts";
-import { groupBy, pushAll } from "../../../kernel/lists.ts";
+import { groupBy, maxOf, pushAll } from "../../../kernel/lists.ts";
 import { ineligibilityOf, refuseSecondsFor } from "../../runtime/eligibility.ts";
 import { withSkew } from "../../runtime/steady-time.ts";
 import { networkNamesOf } from "../../shared/placement/networks.ts";
@@ -15,7 +16,7 @@ import { jobUsesVolumeOptions, volumeRequestsOfJob } from "../definitions/volume
 import { DECLINE_SECONDS, DECLINE_VOLUME_SECONDS, LAUNCHES_PER_STEP_MAX } from "./limits.ts";
 import type { JobsState, Run, RunState, Task } from "./model.ts";
 import { hasAbandonedWriter } from "./one-writer.ts";
-import type { TaskToPlace } from "./ports.ts";
+import type { TaskPlacement, TaskToPlace } from "./ports.ts";
 import { canLaunch, compareByAge, refreshWaiting, refreshWantedRoles } from "./runs.ts";
 import { roleOf, type Step, saveTask, taskIdOf } from "./step.ts";
 
@@ -51,7 +52,7 @@ export function handleOffers(step: Step, offers: readonly Offer[], listing?: Vol
       ? DECLINE_VOLUME_SECONDS
       : DECLINE_SECONDS;
   const secondsOf = ({ offer, budget }: OfferPlan) =>
-    budget.isFull ? 0 : refuseSecondsFor(offer, refuseSeconds);
+    budget.isFull || offer.demand_id !== undefined ? 0 : refuseSecondsFor(offer, refuseSeconds);
   for (const plan of available) {
     const { offer, operations } = plan;
     if (operations.length > 0)
@@ -75,15 +76,18 @@ export function handleOffers(step: Step, offers: readonly Offer[], listing?: Vol
 /** @returns true if the launch limit per step was reached, so the offers may still fit more tasks */
 function launchAll(step: Step, available: readonly OfferPlan[], listing: VolumeListing | undefined): boolean {
   const volumes = new VolumePlacement(listing);
-  const groups = withGpusLast(available, ({ offer }) => offer);
+  const byRun = groupBy(available, ({ offer }) => offer.demand_id);
+  const ordinary = withGpusLast(byRun.get(undefined) ?? [], ({ offer }) => offer);
   let launches = 0;
   /** @returns true if the limit was reached */
   function launchRun(runState: RunState, plans: readonly OfferPlan[]): boolean {
-    if (hasAbandonedWriter(step.state, runState.run, listing)) return false;
+    if (plans.length === 0 || hasAbandonedWriter(step.state, runState.run, listing)) return false;
     let next = 0;
     followLaunches(runState, volumes);
-    while (canLaunch(step.state, runState)) {
-      if (launches === LAUNCHES_PER_STEP_MAX) return true;
+    const isGang = runState.run.work.gang === true;
+    if (isGang && canLaunch(step.state, runState)) launches += launchGang(step, runState, plans, volumes);
+    while (!isGang && canLaunch(step.state, runState)) {
+      if (launches >= LAUNCHES_PER_STEP_MAX) return true;
       const used = launchNext(step, runState, plans, next, volumes);
       if (used === undefined) break;
       next = used + 1;
@@ -92,11 +96,17 @@ function launchAll(step: Step, available: readonly OfferPlan[], listing: VolumeL
     refreshWaiting(step, runState);
     return false;
   }
-  return sortedWaitingRuns(step.state).some((runState) =>
+  const launch = (runState: RunState, plans: readonly OfferPlan[]) =>
     step.guard(
       () => `the launches of job ${runState.run.jobId}`,
-      () => groups.some((plans) => launchRun(runState, plans)),
-    ),
+      () => launchRun(runState, plans),
+    );
+  const waiting = sortedWaitingRuns(step.state);
+  return (
+    waiting.some((runState) => launch(runState, byRun.get(runState.run.id) ?? [])) ||
+    waiting.some(
+      (runState) => runState.run.work.gang !== true && ordinary.some((plans) => launch(runState, plans)),
+    )
   );
 }
 
@@ -131,51 +141,111 @@ function launchNext(
     run: runState.run.id,
     index,
   });
-  const request = requestOf(step, runState.run, index, (previous?.attempt ?? 0) + 1);
-  const needs = {
-    role: roleOf(request.work),
-    networks: networkNamesOf(request.work.networks),
-    usesVolumeOptions: () => jobUsesVolumeOptions(request.work),
-  };
-  const requests = volumeRequestsOfJob(request.jobId, request.work);
+  const id = nextId(runState.run, index, previous, attemptAfter(previous));
+  const request = requestOf(step, runState.run, id);
   for (let tried = 0; tried < available.length; tried++) {
     const offerIndex = (first + tried) % available.length;
-    const candidate = available[offerIndex];
-    if (candidate === undefined) return undefined;
-    if (candidate.budget.isFull || ineligibilityOf(candidate.offer, needs, step.wallMs) !== undefined)
-      continue;
-    if (volumes.check(requests, candidate.offer) !== null) continue;
-    const placement = step.ports.place(candidate.remaining, request);
-    if (placement.kind === "rejected" || !candidate.budget.add(placement.operations)) continue;
-    volumes.claim(requests, candidate.offer);
-    candidate.remaining = placement.remaining;
-    pushAll(candidate.operations, placement.operations);
-    const task = newLaunchedTask(step, candidate.offer, request, previous);
-    saveTask(step, runState, { ...task, ...idBaseOf(runState.run) });
-    step.state.reconciler.expect({ taskId: request.taskId, agentId: task.agentId }, step.nowMs);
+    const plan = available[offerIndex];
+    if (plan === undefined) return undefined;
+    const placement = plan.budget.isFull ? undefined : place(step, plan.remaining, request, volumes);
+    if (placement === undefined || !plan.budget.add(placement.operations)) continue;
+    record(step, runState, { id, plan, placement }, volumes);
     return offerIndex;
   }
   return undefined;
 }
 
-function idBaseOf({ idBase }: Run): Pick<Task, "idBase"> {
-  return idBase === undefined ? {} : { idBase };
+/** Launches all tasks or none, and fills one agent after the other. @returns the number of launches */
+function launchGang(
+  step: Step,
+  runState: RunState,
+  plans: readonly OfferPlan[],
+  volumes: VolumePlacement,
+): number {
+  const { run, tasks } = runState;
+  const attempt = maxOf([...tasks.values()].map(attemptAfter), 1);
+  const placed: Placed[] = [];
+  for (const plan of plans) {
+    let { remaining } = plan;
+    while (placed.length < run.work.instances) {
+      const id = nextId(run, placed.length, tasks.get(placed.length), attempt);
+      const placement = place(step, remaining, requestOf(step, run, id), volumes);
+      if (placement === undefined) break;
+      placed.push({ id, plan, placement });
+      remaining = placement.remaining;
+    }
+  }
+  if (placed.length < run.work.instances) return 0;
+  for (const each of placed) record(step, runState, each, volumes);
+  return placed.length;
 }
 
-function requestOf({ state }: Step, run: Run, index: number, attempt: number): TaskToPlace {
-  const { id: runId, jobId, work, cause, createdAt } = run;
+type AttemptId = Pick<Task, "index" | "attempt" | "idBase">;
+
+interface Placed {
+  readonly id: AttemptId;
+  readonly plan: OfferPlan;
+  readonly placement: Extract<TaskPlacement, { kind: "placed" }>;
+}
+
+function place(
+  step: Step,
+  remaining: RemainingOffer,
+  request: TaskToPlace,
+  volumes: VolumePlacement,
+): Placed["placement"] | undefined {
+  const { jobId, work } = request;
+  const needs = {
+    role: roleOf(work),
+    networks: networkNamesOf(work.networks),
+    usesVolumeOptions: () => jobUsesVolumeOptions(work),
+  };
+  if (ineligibilityOf(remaining.offer, needs, step.wallMs) !== undefined) return undefined;
+  if (volumes.check(volumeRequestsOfJob(jobId, work), remaining.offer) !== null) return undefined;
+  const placement = step.ports.place(remaining, request);
+  return placement.kind === "placed" ? placement : undefined;
+}
+
+function record(
+  step: Step,
+  runState: RunState,
+  { id, plan, placement }: Placed,
+  volumes: VolumePlacement,
+): void {
+  const { run, tasks } = runState;
+  volumes.claim(volumeRequestsOfJob(run.jobId, run.work), plan.offer);
+  plan.remaining = placement.remaining;
+  pushAll(plan.operations, placement.operations);
+  const task = newLaunchedTask(step, plan.offer, id, tasks.get(id.index));
+  saveTask(step, runState, task);
+  step.state.reconciler.expect({ taskId: taskIdOf(run, id), agentId: task.agentId }, step.nowMs);
+}
+
+function attemptAfter(previous: Task | undefined): number {
+  return previous === undefined ? 1 : previous.attempt + Number(previous.isUnstarted !== true);
+}
+
+/** Every launch gets a new task id, also if it repeats an attempt. */
+function nextId(run: Run, index: number, previous: Task | undefined, attempt: number): AttemptId {
+  const used = previous === undefined ? 0 : (previous.idBase ?? 0) + previous.attempt;
+  const idBase = Math.max(run.idBase ?? 0, used + 1 - attempt);
+  return { index, attempt, ...(idBase > 0 && { idBase }) };
+}
+
+function requestOf({ state }: Step, run: Run, id: AttemptId): TaskToPlace {
+  const { id: runId, jobId, work, cause, createdAt, createdBy } = run;
+  const { index, attempt } = id;
   const owner = state.jobs.get(jobId)?.definition.labels.owner;
-  const taskId = taskIdOf(run, { ...idBaseOf(run), index, attempt });
   const scheduled = cause.kind === "schedule" ? { scheduledAt: cause.at } : {};
   return {
-    taskId,
+    taskId: taskIdOf(run, id),
     jobId,
     runId,
     index,
     attempt,
     work,
     createdAt,
-    createdBy: run.createdBy,
+    createdBy,
     owner,
     ...scheduled,
   };
@@ -184,12 +254,11 @@ function requestOf({ state }: Step, run: Run, index: number, attempt: number): T
 function newLaunchedTask(
   step: Step,
   { agent_id, hostname }: Offer,
-  { index, attempt }: TaskToPlace,
+  id: AttemptId,
   previous: Task | undefined,
 ): Task {
   const task: Task = {
-    index,
-    attempt,
+    ...id,
     failures: previous?.failures ?? 0,
     lost: previous?.lost ?? 0,
     ...(previous?.preemptions === undefined ? {} : { preemptions: previous.preemptions }),

@@ -108,9 +108,15 @@ export function canLaunch(state: JobsState, runState: RunState): boolean {
 }
 
 /** The number of tasks that are due and within the run's limit of concurrent tasks. */
-export function launchableCount({ run, live, ready, tasks }: RunState): number {
-  const { instances, parallel = instances } = run.work;
+export function launchableCount({ run, live, finished, ready, tasks }: RunState): number {
+  const { instances, parallel = instances, gang } = run.work;
+  if (gang === true) return finished < instances && ready.size + finished === tasks.size ? instances : 0;
   return Math.min(parallel - live, ready.size + instances - tasks.size);
+}
+
+/** Whether the run's tasks must end: it is being stopped, or it is a gang that starts again. */
+export function isEnding({ run, tasks, live, finished }: RunState): boolean {
+  return run.stopping !== undefined || (run.work.gang === true && tasks.size > live + finished);
 }
 
 function isActive({ runs }: JobsState, runId: string): boolean {

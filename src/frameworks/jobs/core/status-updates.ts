@@ -3,15 +3,17 @@
 
 import type { TaskStatus } from "../../../contract/types.ts";
 import { endFields, isAtNamespaceLimit } from "../../../kernel/declarations/launch-failure.ts";
+import { maxOf } from "../../../kernel/lists.ts";
 import { isTerminal } from "../../../kernel/task-states.ts";
 import { toSteady, withSkew } from "../../runtime/steady-time.ts";
 import type { RestartSpec, RunSpec } from "../definitions/types.ts";
 import { LOST_LAUNCHES_MAX, NAMESPACE_LIMIT_RETRY_MS, UNREACHABLE_MS_MAX } from "./limits.ts";
 import type { JobsState, RunState, Task } from "./model.ts";
-import { finishAttempt } from "./runs.ts";
+import { finishAttempt, isEnding, killTasks, stopRun } from "./runs.ts";
 import { parseTaskId, type Step, saveTask, setAlarm, taskIdOf } from "./step.ts";
 
 const SECOND_MS = 1_000;
+const UNSTARTED = { isUnstarted: true } as const;
 
 /** Terminal states caused by the agent or the cluster rather than by the task. */
 const LOST_STATES: ReadonlySet<string> = new Set([
@@ -36,8 +38,7 @@ export function handleStatusUpdate(step: Step, status: TaskStatus): void {
   else if (status.state === "TASK_UNREACHABLE") markUnreachable(step, runState, task);
   else {
     updateTaskState(step, runState, task, status);
-    if (runState.run.stopping !== undefined && status.state !== "TASK_KILLING")
-      step.actions.push(killAction(status));
+    if (isEnding(runState) && status.state !== "TASK_KILLING") step.actions.push(killAction(status));
   }
 }
 
@@ -112,7 +113,32 @@ function handleTerminalStatus(step: Step, runState: RunState, task: Task, status
   );
   if (state === "TASK_FINISHED") finishAttempt(step, runState, { ...ended, phase: "succeeded" });
   else if (runState.run.stopping !== undefined) finishAttempt(step, runState, { ...ended, phase: "stopped" });
+  else if (runState.run.work.gang === true) breakGang(step, runState, ended, status);
   else finishAttempt(step, runState, afterFailure(step, runState, ended, status));
+}
+
+/** The first task that ends decides whether the gang fails or starts again. The others are killed, and count nothing. */
+function breakGang(step: Step, runState: RunState, ended: Task, status: TaskStatus): void {
+  if (isEnding(runState)) {
+    finishAttempt(step, runState, {
+      ...ended,
+      phase: "waiting",
+      ...(neverStarted(ended, status) ? UNSTARTED : { lost: 0 }),
+    });
+    return;
+  }
+  const failures = maxOf([...runState.tasks.values()].map((task) => task.failures));
+  const task = afterFailure(step, runState, { ...ended, failures }, status);
+  if (task.phase === "failed") {
+    saveTask(step, runState, task);
+    stopRun(step, runState, {
+      outcome: "failed",
+      message: `task ${task.index}: ${task.message ?? task.state}`,
+    });
+  } else {
+    finishAttempt(step, runState, task);
+    killTasks(step, runState);
+  }
 }
 
 function messageOf({ message, reason }: TaskStatus, { timeLimitSeconds }: RunSpec): string | undefined {
@@ -125,10 +151,10 @@ function afterFailure({ nowMs, wallMs }: Step, { run }: RunState, task: Task, st
   if (status.reason === "REASON_CONTAINER_PREEMPTED")
     return { ...task, preemptions: (task.preemptions ?? 0) + 1, lost: 0, phase: "waiting" };
   if (isAtNamespaceLimit(status))
-    return { ...task, phase: "waiting", retryAt: wallMs + NAMESPACE_LIMIT_RETRY_MS };
+    return { ...task, ...UNSTARTED, phase: "waiting", retryAt: wallMs + NAMESPACE_LIMIT_RETRY_MS };
   if (neverStarted(task, status)) {
     const lost = task.lost + 1;
-    return { ...task, lost, phase: lost < LOST_LAUNCHES_MAX ? "waiting" : "failed" };
+    return { ...task, ...UNSTARTED, lost, phase: lost < LOST_LAUNCHES_MAX ? "waiting" : "failed" };
   }
   const isLost = LOST_STATES.has(status.state) || status.reason === "REASON_AGENT_DRAINING";
   const failures = task.failures + (isLost ? 0 : 1);

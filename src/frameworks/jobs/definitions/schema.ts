@@ -1,5 +1,6 @@
 // The schema of a job: Metronome's fields with their limits and defaults, and Tepui's extensions.
 
+import { DEMAND_NAME_CHARACTERS_MAX } from "../../sdk/pure.ts";
 import {
   bool,
   dictionary,
@@ -176,6 +177,9 @@ const runSpec = object<RunSpec>({
   instances: withDefault(integer({ min: 1, max: RUN_TASKS_MAX }), 1),
   parallel: optional(positive),
   timeLimitSeconds: optional(positive),
+  gang: optional(bool),
+  colocateBy: optional(text({ minLength: 1, maxLength: DEMAND_NAME_CHARACTERS_MAX })),
+  backfill: optional(bool),
   priority: withDefault(integer(), 0),
   role: optional(text()),
 });

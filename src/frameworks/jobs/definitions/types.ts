@@ -79,6 +79,12 @@ export interface RunSpec {
   readonly parallel?: number;
   /** A task that runs longer is killed and counts as failed. */
   readonly timeLimitSeconds?: number;
+  /** The tasks start together or not at all. If one is preempted or is to be retried, all start again. */
+  readonly gang?: boolean;
+  /** A gang prefers agents that agree in this: `zone`, `region`, `hostname`, or an attribute such as `rack`. */
+  readonly colocateBy?: string;
+  /** A task may use resources that are held for other work, and is then preempted when that work can start. */
+  readonly backfill?: boolean;
   /** Higher priorities are launched first, are preempted last, and may preempt lower ones in their role. */
   readonly priority: number;
   /** The role whose offers the tasks use. Default: `*`. */

@@ -2,6 +2,7 @@
 
 import { pathOfJob } from "../../../contract/auth/service-rules.ts";
 import { validateRole } from "../../../contract/role-names.ts";
+import { BACKFILL_GRACE_SECONDS_MAX, GANG_TASKS_MAX } from "../../sdk/pure.ts";
 import { detailsOf } from "../../shared/definitions/combinators.ts";
 import { validateConfigs } from "../../shared/definitions/config-files.ts";
 import { validateNamedVolumes } from "../../shared/definitions/named-volumes.ts";
@@ -22,6 +23,23 @@ const RUN_SPEC_RULES: readonly Rule<RunSpec>[] = [
   ],
   ["", ({ cmd, args = [] }) => cmd !== undefined && args.length > 0, "cannot specify both cmd and args"],
   ["", ({ docker, ucr }) => docker !== undefined && ucr !== undefined, "cannot specify both docker and ucr"],
+  [
+    "/instances",
+    ({ gang, instances }) => gang === true && instances > GANG_TASKS_MAX,
+    `a gang can have at most ${GANG_TASKS_MAX} tasks (GANG_TASKS_MAX)`,
+  ],
+  [
+    "/parallel",
+    ({ gang, instances, parallel = instances }) => gang === true && parallel < instances,
+    "all tasks of a gang run at the same time",
+  ],
+  ["/colocateBy", ({ gang, colocateBy }) => gang !== true && colocateBy !== undefined, "needs gang"],
+  [
+    "/taskKillGracePeriodSeconds",
+    ({ backfill, taskKillGracePeriodSeconds = 0 }) =>
+      backfill === true && taskKillGracePeriodSeconds > BACKFILL_GRACE_SECONDS_MAX,
+    `must be at most ${BACKFILL_GRACE_SECONDS_MAX} with backfill (BACKFILL_GRACE_SECONDS_MAX)`,
+  ],
   ["/ucr/image/kind", ({ ucr }) => ucr?.image.kind === "appc", "appc is not supported"],
   ["/ucr/privileged", ({ ucr }) => ucr?.privileged === true, "is not supported: use docker.privileged"],
   [

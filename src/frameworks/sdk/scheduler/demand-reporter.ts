@@ -104,7 +104,9 @@ export class DemandReporter {
     this.#readVolumes(demands);
     const budgets = this.#budgets?.() ?? { budgets: [] };
     const request = toRequestCall(demands, budgets, this.#options.roles(), this.#volumes);
-    const json = JSON.stringify(request);
+    const json = JSON.stringify(request, (_key, value) =>
+      typeof value === "bigint" ? String(value) : value,
+    );
     // Long statements are expensive, for the master too, and must not slow down the launches.
     this.#delayMs = Math.max(DEMAND_DELAY_MS, DELAY_PER_DEMAND_MS * (request.requests?.length ?? 0));
     if (json === this.#stated) return;

@@ -2,7 +2,7 @@
 import type { VolumeRequest } from "../../../contract/named-volumes.ts";
 import type { OfferConstraint } from "./offer-preferences.ts";
 
-/** Tasks of one kind that wait for resources. The master may preempt other tasks to make room for them. */
+/** Tasks of one kind that wait for resources. The master queues them, holds resources and may preempt for them. */
 export interface Demand {
   /** The name that `tepui why` and the victims' status updates show. */
   readonly name?: string;
@@ -28,6 +28,21 @@ export interface Demand {
   readonly onePerAgent?: boolean;
   /** With `protectOtherTasks`: whether a budget allows preempting these tasks, so that they may use lent resources. */
   readonly preemptible?: boolean;
+  /**
+   * Unique in the framework, and required by the next four fields. An offer whose `demand_id` is this id is for these tasks
+   * only. Launch them with this `demandId`.
+   */
+  readonly id?: string;
+  /** The tasks start together or not at all, and are preempted together. Their offers arrive in one event. At most 500. */
+  readonly gang?: boolean;
+  /** A gang prefers agents that agree in this: `zone`, `region`, `hostname`, or an attribute such as `rack`. */
+  readonly colocateBy?: string;
+  /** How long a task runs at most, with its grace period. It may then use resources that are held for work that starts later. */
+  readonly timeLimitSeconds?: number;
+  /** The tasks may use any held resources, and are preempted when the holder can start. Default: false. */
+  readonly backfill?: boolean;
+  /** Orders the demands of a role, in milliseconds since the epoch. Default: when the master first saw the demand. */
+  readonly waitingSinceMs?: number;
 }
 
 /** Limits on the preemption of a framework's tasks. */

@@ -12,6 +12,9 @@ import { portsResource } from "../tasks/ports.ts";
 import type { Demand, DisruptionBudgets } from "./demand.ts";
 import { toRoleConstraints } from "./offer-preferences.ts";
 
+/** What 64 bits hold in nanoseconds. */
+const DURATION_MS_MAX = 9e12;
+
 /**
  * Leaves out demand that no preemption could satisfy now, and the lowest priorities beyond the master's limit.
  * Namespaces share that limit evenly.
@@ -86,6 +89,7 @@ function namespacesByConstraints(requests: readonly Request[]): readonly string[
 function withVolumes(demand: Demand, role: string, listing: VolumeListing | undefined): Demand | undefined {
   const { namedVolumes = [], resources, excludedAgentIds = [] } = demand;
   if (namedVolumes.length === 0) return demand;
+  if (demand.gang === true && (demand.count ?? 1) > 1) return withVolumes(asOneTask(demand), role, listing);
   if (listing === undefined) return undefined;
   let { agentId } = demand;
   let [disk, added] = [resources.disk ?? 0, 0];
@@ -111,6 +115,33 @@ function withVolumes(demand: Demand, role: string, listing: VolumeListing | unde
   };
 }
 
+/** A gang that mounts a volume runs on one agent. */
+function asOneTask({ count = 1, resources, ...demand }: Demand): Demand {
+  const amounts = Object.entries(resources).map(([name, amount]) => [name, amount * count] as const);
+  return { ...demand, count: 1, resources: Object.fromEntries(amounts) };
+}
+
+function queueFieldsOf({
+  id,
+  gang,
+  colocateBy,
+  timeLimitSeconds,
+  backfill,
+  waitingSinceMs,
+}: Demand): Request {
+  const nanoseconds = (ms: number) => ({
+    nanoseconds: BigInt(Math.ceil(Math.min(ms, DURATION_MS_MAX))) * 1_000_000n,
+  });
+  return {
+    ...(id !== undefined && { id }),
+    ...(gang === true && { gang }),
+    ...(colocateBy !== undefined && { colocate_by: colocateBy }),
+    ...(timeLimitSeconds !== undefined && { time_limit: nanoseconds(timeLimitSeconds * 1_000) }),
+    ...(backfill === true && { backfill }),
+    ...(waitingSinceMs !== undefined && { waiting_since: nanoseconds(waitingSinceMs) }),
+  };
+}
+
 function toRequest(demand: Demand, role: string): Request {
   const { name, count = 1, priority = 0, agentId, excludedAgentIds = [], constraints = [] } = demand;
   const isUnconstrained = constraints.length === 0 || constraints.some((group) => group.length === 0);
@@ -126,6 +157,7 @@ function toRequest(demand: Demand, role: string): Request {
       ? {}
       : { excluded_agent_ids: [...new Set(excludedAgentIds)].sort().map((value) => ({ value })) }),
     ...(isUnconstrained ? {} : { constraints: toRoleConstraints(constraints) }),
+    ...queueFieldsOf(demand),
   };
 }
 

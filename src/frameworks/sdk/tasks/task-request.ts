@@ -7,10 +7,12 @@ import {
   volumeRequests,
 } from "../../../contract/named-volumes.ts";
 import { PRIORITY_LABEL } from "../../../contract/priority-label.ts";
+import { DEMAND_LABEL, GANG_LABEL } from "../../../contract/queue-labels.ts";
 import type {
   CommandInfo,
   CommandInfoURI,
   ContainerInfo,
+  DurationInfo,
   KillPolicy,
   Offer,
   Resource,
@@ -86,6 +88,12 @@ export interface TaskRequest {
   readonly healthCheck?: TaskHealthCheck;
   /** An integer. Higher priorities are launched first, are preempted last, and may preempt lower ones in their role. Default: 0. */
   readonly priority?: number;
+  /** The `id` of the demand that the task belongs to. */
+  readonly demandId?: string;
+  /** The `id` of the task's gang, whose tasks are preempted together. */
+  readonly gangId?: string;
+  /** The agent kills the task after it has run for this long. It then ends as TASK_FAILED. */
+  readonly timeLimitSeconds?: number;
   /** What the task belongs to. `tepui why`, the web UI and the history name the task after it. */
   readonly workload?: Workload;
 }
@@ -136,6 +144,9 @@ export function taskInfo(
     ...(request.killGraceSeconds === undefined
       ? {}
       : { kill_policy: killPolicyWithGrace(request.killGraceSeconds) }),
+    ...(request.timeLimitSeconds === undefined
+      ? {}
+      : { max_completion_time: durationOf(request.timeLimitSeconds) }),
     ...(request.healthCheck === undefined ? {} : { health_check: toHealthCheck(request.healthCheck) }),
   };
 }
@@ -150,14 +161,26 @@ export function volumesOf({ namedVolumes = [], container }: TaskRequest): readon
 
 /** @param graceSeconds time from SIGTERM to SIGKILL */
 export function killPolicyWithGrace(graceSeconds: number): KillPolicy {
-  return { grace_period: { nanoseconds: BigInt(Math.round(graceSeconds * 1_000_000_000)) } };
+  return { grace_period: durationOf(graceSeconds) };
 }
 
-function labelFields({ priority = 0, workload, createdBy }: TaskRequest): Pick<TaskInfo, "labels"> {
+function durationOf(seconds: number): DurationInfo {
+  return { nanoseconds: BigInt(Math.round(seconds * 1_000_000_000)) };
+}
+
+function labelFields({
+  priority = 0,
+  workload,
+  createdBy,
+  demandId,
+  gangId,
+}: TaskRequest): Pick<TaskInfo, "labels"> {
   const labels = [
     ...(priority === 0 ? [] : [{ key: PRIORITY_LABEL, value: String(priority) }]),
     ...(workload === undefined ? [] : [workloadLabel(workload)]),
     ...creatorLabels(createdBy),
+    ...(demandId === undefined ? [] : [{ key: DEMAND_LABEL, value: demandId }]),
+    ...(gangId === undefined ? [] : [{ key: GANG_LABEL, value: gangId }]),
   ];
   return labels.length === 0 ? {} : { labels: { labels } };
 }

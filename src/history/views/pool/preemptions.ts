@@ -54,6 +54,9 @@ function preemptionRow(context: TaskContext) {
 }
 
 function reasonText(reason: Reason, isRoleVisible: boolean): string {
+  if (reason.kind === "backfill")
+    return "The task was backfill in resources that were held for the waiting task";
+  if (reason.kind === "time-limit") return "The task had exceeded its time limit";
   if (reason.kind === "priority") return `The waiting task has the higher priority ${reason.priority}`;
   const role = isRoleVisible ? `Role ${reason.role}` : "Another role";
   return reason.kind === "fair-share"

@@ -70,6 +70,7 @@ export function decideAccept(state: ClusterState, command: Accept, { now, wall }
     framework,
     agentId: first.agentId,
     role: first.role,
+    grants: offers.flatMap(({ grant }) => grant ?? []),
     remaining: offered,
     total: agentTotal(agent),
     untouched: offered,

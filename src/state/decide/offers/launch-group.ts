@@ -11,7 +11,7 @@ import {
   consumeResources,
   formatAllocated,
   type LaunchContext,
-  recordedPriority,
+  optionalFields,
   resolveExecutor,
   validateTaskInState,
 } from "./launch.ts";
@@ -69,7 +69,7 @@ function launchReserved(launch: LaunchContext, { executor, tasks }: LaunchGroup)
       taskId: task.taskId,
       resources: all[at] ?? [],
       wire: task.wire,
-      ...recordedPriority(launch, task),
+      ...optionalFields(launch, task, true),
     })),
   };
 }

@@ -23,11 +23,15 @@ import { findExecutor } from "../../lookups.ts";
 import type { Opaque } from "../../model.ts";
 import type { LimitContext } from "../../namespaces/launch-limits.ts";
 import { filledExecutor, filledTask, opaqueEqual } from "../../opaque.ts";
+import type { Grant } from "../../queue/model.ts";
+import { recordedTerms } from "../../queue/terms.ts";
 import { withKnownVolumes } from "../../volumes.ts";
 
 /** Mutable state of an ACCEPT while its operations are decided. */
 export interface LaunchContext extends LimitContext {
   readonly role: RoleName;
+  /** Of the offers. */
+  readonly grants: readonly Grant[];
   /** Offered resources not yet used by a task. */
   remaining: Resources;
   /** Copies of shared resources on the agent: across all holders, and used by this call's tasks. */
@@ -86,22 +90,28 @@ export function launchTask(launch: LaunchContext, task: TaskSpec): TaskLaunched 
     wire: filledTask(task.wire, executor, role),
     executor: task.executor === null ? null : { executorId: task.executor.executorId, starts },
   };
-  return task.priority === undefined ? launched : withPriority(launched, recordedPriority(launch, task));
+  const isPlain = task.priority === undefined && task.terms === undefined && launch.grants.length === 0;
+  return isPlain ? launched : withFields(launched, optionalFields(launch, task, task.executor !== null));
 }
 
 /** The log stores the fields in this order. A spread inside the literal above would slow down every launch. */
-function withPriority(
-  { executor, ...rest }: TaskLaunched,
-  priority: Pick<TaskLaunched, "priority">,
-): TaskLaunched {
-  return { ...rest, ...priority, executor };
+function withFields({ executor, ...rest }: TaskLaunched, fields: OptionalFields): TaskLaunched {
+  return { ...rest, ...fields, executor };
 }
 
-export function recordedPriority(
-  { state }: LaunchContext,
-  { priority }: Pick<TaskSpec, "priority">,
-): Pick<TaskLaunched, "priority"> {
-  return priority === undefined || state.format < PREEMPTION_SINCE ? {} : { priority };
+type OptionalFields = Pick<TaskLaunched, "priority" | "terms">;
+
+export function optionalFields(
+  launch: LaunchContext,
+  task: OptionalFields,
+  hasExecutor: boolean,
+): OptionalFields {
+  const { priority } = task;
+  const terms = recordedTerms(launch, task.terms, hasExecutor);
+  return {
+    ...(priority !== undefined && launch.state.format >= PREEMPTION_SINCE && { priority }),
+    ...(terms !== undefined && { terms }),
+  };
 }
 
 function validateTask(launch: LaunchContext, task: TaskSpec): string | null {

@@ -7,6 +7,7 @@ import {
   DEMANDS_MAX,
   STATEMENT_BYTES_MAX,
 } from "../../../../src/state/preemption/limits.ts";
+import { GANG_TASKS_MAX } from "../../../../src/state/queue/limits.ts";
 import { call, subscribe } from "../support/client.ts";
 import { FakeAgent } from "../support/fake-agent.ts";
 import { startApi } from "../support/fixture.ts";
@@ -97,6 +98,7 @@ it("refuses invalid and oversized statements", async () => {
       "DEMAND_NAME_CHARACTERS_MAX",
       (size) => ({ requests: [{ name: "n".repeat(size) }] }),
     ],
+    [GANG_TASKS_MAX, "GANG_TASKS_MAX", (count) => ({ requests: [{ id: "g", gang: true, count }] })],
     [BUDGET_PREFIXES_MAX, "BUDGET_PREFIXES_MAX", (size) => ({ budgets: [budget(size)] })],
   ];
   for (const [max, name, bodyOf] of limits) {
@@ -136,4 +138,23 @@ it("reads the priority label, and refuses a task whose label is not an integer",
       resources: expect.arrayContaining([expect.objectContaining({ name: "cpus" })]),
     },
   ]);
+});
+
+it("names a gang's demand in its offer, and refuses queue fields that cannot work, also without preemption", async () => {
+  const { port, master, stream, send, request } = await connect(["a"], false);
+  const refusals = [
+    [[{ gang: true }], "needs an 'id'"],
+    [[{ id: "x" }, { id: "x" }], "the same id"],
+    [[{ id: "x", colocate_by: "zone" }], "Only a gang"],
+    [[{ id: "x", time_limit: { nanoseconds: 0 } }], "must be positive"],
+  ] as const;
+  for (const [requests, message] of refusals)
+    expect(await request({ requests: requests.map((each) => ({ ...each, count: 1 })) })).toContain(message);
+  await send({ type: "SUPPRESS" });
+  new FakeAgent(port).register();
+  await request({ requests: [{ id: "train", gang: true, count: 1, resources: [CPU] }] });
+  await expect.poll(() => master.state().agents.size).toBe(1);
+  await master.submit({ kind: "preempt" });
+  await master.submit({ kind: "advance-preemptions" });
+  expect((await stream.nextOf("OFFERS")).offers.offers).toMatchObject([{ demand_id: "train" }]);
 });

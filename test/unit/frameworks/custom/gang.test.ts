@@ -90,6 +90,26 @@ test("no worker starts until all fit, and a waiting gang blocks nobody", async (
   });
 });
 
+test("a gang starts although another framework refills every CPU that becomes free", async () => {
+  await withGangs({}, async (world) => {
+    const { cluster, leader } = world;
+    const other = new Framework({ ...cluster.connection(), name: "other" });
+    await other.start();
+    const stream = Array.from({ length: 150 }, (_, at) => ({
+      id: `t${at}`,
+      cpus: 1,
+      mem: 32,
+      command: `sleep ${20 + (at % 16)}`,
+    }));
+    const done = runTasks(other, stream);
+    await cluster.run("10 s");
+    await leader().put("/train", { ...TRAIN, command: "sleep 60" });
+    await cluster.run("35 s");
+    expectOneGang(world, 4);
+    await done;
+  });
+});
+
 test("a failed worker restarts the whole gang, until the retries are used up", async () => {
   const tasks = ({ environment }: StartingTask) =>
     environment.RANK === "2" ? { runsFor: "10 s", exitCode: 3 } : undefined;

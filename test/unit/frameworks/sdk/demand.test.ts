@@ -130,3 +130,26 @@ test("a framework states its budgets before it revives, and reports a preemption
   expect(await notice).toEqual({ inverseOfferId: "i", taskIds: ["t"], killAtMs: 5 });
   expect(maintenance).toEqual([]);
 });
+
+test("states the fields of the queue, and a gang with a volume as one task on the volume's agent", async () => {
+  const { clock, sent, reporter } = subscribedReporter();
+  const gang = {
+    id: "g",
+    gang: true,
+    count: 3,
+    resources,
+    timeLimitSeconds: 1.5,
+    backfill: true,
+    waitingSinceMs: 7,
+  };
+  reporter.setDemand(() => [
+    { ...gang, colocateBy: "zone" },
+    { ...gang, id: "h", namedVolumes: [{ name: "data", containerPath: "d" }] },
+  ]);
+  await clock.advance(2 * DEMAND_DELAY_MS);
+  const times = { time_limit: { nanoseconds: 1_500_000_000n }, waiting_since: { nanoseconds: 7_000_000n } };
+  expect(sent.at(-1)?.requests).toMatchObject([
+    { id: "g", gang: true, count: 3, colocate_by: "zone", backfill: true, ...times },
+    { id: "h", gang: true, count: 1, agent_id: { value: "a7" }, resources: [{ scalar: { value: 3 } }] },
+  ]);
+});

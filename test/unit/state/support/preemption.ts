@@ -17,6 +17,9 @@ export function stateDemand(cluster: Cluster, a: number, b: number, c: number): 
       priority: a % 3,
       preemptible: c % 2 === 0,
       onePerAgent: b % 5 === 0,
+      ...(a % 2 === 0 && { id: role, timeLimitMs: 1_000 * (1 + (c % 50)) }),
+      ...(a % 4 === 0 && { gang: { colocateBy: c % 2 === 0 ? "rack" : null } }),
+      ...(a % 10 === 0 && { backfill: true as const }),
     }),
   );
   const budgets = c % 3 === 0 ? [{ name: "ones", taskIdPrefixes: ["t-1"], minHealthy: b % 2 }] : [];
@@ -93,4 +96,37 @@ export function preemptOnce(cluster: Cluster): boolean {
   cluster.status(frameworkId, taskId, "TASK_KILLED");
   runPreemption(cluster);
   return isKilled;
+}
+
+/** Places and releases a hold, and launches a gang of one from its offer. Returns false if it cannot run yet. */
+export function holdOnce(cluster: Cluster): boolean {
+  enablePreemption(cluster);
+  const offer = [...cluster.allocate(), ...cluster.state.offers.values()].find(({ resources }) =>
+    resources.some(({ name }) => name === "cpus"),
+  );
+  if (offer === undefined) return false;
+  const { frameworkId, agentId, role, resources } = offer;
+  const [first, second] = [`limited-${cluster.log.length}`, `gang-${cluster.log.length}`];
+  const request = { kind: "request", frameworkId, budgets: [], protectsOtherTasks: false } as const;
+  cluster.accept([offer], [taskSpec(first, agentId, { resources, terms: { timeLimitMs: 60_000 } })]);
+  if (!cluster.framework(frameworkId).tasks.has(asId(first))) return false;
+  const queued = {
+    resources,
+    agentId,
+    priority: -2,
+    id: second,
+    gang: { colocateBy: null },
+    timeLimitMs: 5_000,
+  };
+  cluster.do({ ...request, demands: [demand(role, 0, queued)] });
+  runPreemption(cluster);
+  const isHeld = [...cluster.state.preemption.holds.values()].some(({ key }) => key.includes(second));
+  cluster.status(frameworkId, first, "TASK_FINISHED");
+  runPreemption(cluster);
+  runPreemption(cluster);
+  const granted = [...cluster.state.offers.values()].find(({ grant }) => grant?.demandId === second);
+  if (granted !== undefined) cluster.accept([granted], [taskSpec(second, agentId, { resources })]);
+  cluster.do({ ...request, demands: [] });
+  runPreemption(cluster);
+  return isHeld && granted !== undefined;
 }

@@ -1,0 +1,50 @@
+// The queue's limits, and a cluster whose masters are not all upgraded.
+import { expect, it } from "vitest";
+import { asMillis } from "../../../../src/kernel/ids.ts";
+import { QUEUE_SINCE } from "../../../../src/state/format.ts";
+import { DEMANDS_MAX } from "../../../../src/state/preemption/limits.ts";
+import { HOLDS_MAX, HOLDS_PER_TOP_ROLE_MAX } from "../../../../src/state/queue/limits.ts";
+import { listQueue } from "../../../../src/state/queue/listing.ts";
+import { Cluster, scalars, taskSpec } from "../support/cluster.ts";
+import { demand, PreemptingCluster } from "../support/preempting-cluster.ts";
+
+it.each([
+  { max: HOLDS_MAX, roleOf: (at: number) => `team${at}` },
+  { max: HOLDS_PER_TOP_ROLE_MAX, roleOf: (at: number) => `eng/team${at}` },
+])("places at most $max holds", ({ max, roleOf }) => {
+  const cluster = new PreemptingCluster({ preemption: false });
+  cluster.run(cluster.team("busy"), cluster.cpuAgent(1), { running: 1 });
+  const roles = Array.from({ length: max + 1 }, (_, at) => demand(roleOf(at), 1));
+  cluster.request(cluster.subscribe({ roles: roles.map(({ role }) => role) }), { demands: roles });
+  cluster.tick();
+  expect(cluster.state.preemption.holds.size).toBe(max);
+});
+
+it("lists 100,000 waiting tasks, with the expected start of the first", () => {
+  const cluster = new PreemptingCluster();
+  const frameworkId = cluster.team("lab");
+  cluster.run(frameworkId, cluster.cpuAgent(2), { a: 1, b: 1 }, { terms: { timeLimitMs: 60_000 } });
+  const demands = Array.from({ length: DEMANDS_MAX }, (_, at) =>
+    demand("lab", 1, { id: `${at}`, count: 100, timeLimitMs: 60_000 }),
+  );
+  cluster.request(frameworkId, { demands });
+  const queue = listQueue(cluster.state, asMillis(cluster.now));
+  expect(queue.map(({ id }) => id)).toEqual(demands.map(({ id }) => id));
+  expect([queue[0]?.expectedStart, queue.at(-1)?.expectedStart]).toEqual([cluster.now + 59_999, null]);
+});
+
+it("records nothing of the queue, and no gang, before format 12", () => {
+  const cluster = new Cluster();
+  cluster.state.format = QUEUE_SINCE - 1;
+  const [agentId, frameworkId] = [cluster.agent(scalars({ cpus: 1 })), cluster.subscribe()];
+  const terms = { gang: "g", timeLimitMs: 1_000 };
+  cluster.accept([cluster.offer()], [taskSpec("t", agentId, { resources: scalars({ cpus: 1 }), terms })]);
+  const demands = [
+    demand("dev", 1, { id: "a", timeLimitMs: 5, backfill: true }),
+    demand("dev", 1, { id: "b", gang: { colocateBy: null } }),
+  ];
+  cluster.do({ kind: "request", frameworkId, demands, budgets: [], protectsOtherTasks: false });
+  cluster.do({ kind: "preempt" });
+  expect(cluster.state.preemption.statements.get(frameworkId)?.demands).toEqual([demand("dev", 1)]);
+  expect([cluster.task(frameworkId, "t").terms, cluster.state.preemption.holds.size]).toEqual([undefined, 0]);
+});

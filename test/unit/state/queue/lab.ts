@@ -1,0 +1,108 @@
+// A quick cluster with the real jobs and services cores, which records what starts and what is killed. Times are seconds.
+import { addAgents, type TaskBehavior } from "../../../../simulations/worlds/queue/agent.ts";
+import { QuickCluster } from "../../../../simulations/worlds/queue/cluster.ts";
+import { JOBS, SERVICES, workloadOfTask } from "../../../../simulations/worlds/queue/cores.ts";
+import { QuickScheduler } from "../../../../simulations/worlds/queue/scheduler.ts";
+import { seededRandom } from "../../../../src/kernel/random.ts";
+import { checkInvariants } from "../../../../src/state/check-invariants.ts";
+import type { Event } from "../../../../src/state/events.ts";
+import { listQueue, type QueueEntry } from "../../../../src/state/queue/listing.ts";
+import { roleCommands } from "../../../../src/testkit/roles.ts";
+import type { RoleSpec } from "../../../../src/testkit/types.ts";
+
+export const FOREVER = Number.POSITIVE_INFINITY;
+
+interface LabOptions {
+  /** The CPUs of each agent. Agents are in the racks r0 and r1 by turns. */
+  readonly cpus: readonly number[];
+  readonly preemption?: boolean;
+  readonly roles?: Readonly<Record<string, RoleSpec>>;
+  readonly latencyMs?: number;
+}
+
+export class Lab {
+  readonly cluster: QuickCluster;
+  readonly agents;
+  readonly jobs;
+  readonly services;
+  readonly events: Event[] = [];
+  readonly launches: { readonly name: string; readonly at: number; readonly agentId: string }[] = [];
+  /** The job or service of each task that the master has killed for other work, with the reason. */
+  readonly victims: string[] = [];
+  readonly #behaviors = new Map<string, (taskId: string) => TaskBehavior>();
+
+  constructor({ cpus, preemption = false, roles = {}, latencyMs = 5 }: LabOptions) {
+    const cluster = new QuickCluster({ preemption }, 500);
+    const behaviorOf = (taskId: string) =>
+      this.#behaviors.get(workloadOfTask(taskId))?.(taskId) ?? { runMs: FOREVER };
+    const options = { roles: ["a", "b", "c"], random: seededRandom(1), latencyMs };
+    this.cluster = cluster;
+    this.agents = addAgents(
+      cluster,
+      cpus.map((each, at) => ({ name: `a${at}`, cpus: each, rack: `r${at % 2}`, behaviorOf })),
+    );
+    for (const command of roleCommands(roles)) cluster.submit(command);
+    this.jobs = new QuickScheduler(cluster, JOBS, options);
+    this.services = new QuickScheduler(cluster, SERVICES, options);
+    cluster.listeners.push({
+      onEvent: (event, state) => {
+        this.events.push(event);
+        if (event.kind === "TaskLaunched")
+          this.launches.push({
+            name: workloadOfTask(event.taskId),
+            at: cluster.now / 1_000,
+            agentId: event.agentId,
+          });
+        if (event.kind !== "TaskKillRequested") return;
+        const task = state.frameworks.get(event.frameworkId)?.tasks.get(event.taskId);
+        if (task?.preempted !== undefined && task.kill === null)
+          this.victims.push(`${workloadOfTask(task.id)} ${task.preempted.reason.kind}`);
+      },
+    });
+  }
+
+  /** Submits a job in role `a`, and lets a second pass. */
+  async job(
+    id: string,
+    seconds: number,
+    run: object = {},
+    behavior: (taskId: string) => Partial<TaskBehavior> = () => ({}),
+  ): Promise<void> {
+    this.#behaviors.set(id, (taskId) => ({ runMs: seconds * 1_000, ...behavior(taskId) }));
+    this.jobs.core?.run(id, { role: "a", ...run });
+    await this.run(1);
+  }
+
+  /** Fills the CPUs with tasks that end at different times, and queues 200 more. */
+  async stream(role: string): Promise<void> {
+    const runMs = (taskId: string) => 10_000 + 3_100 * (Number(taskId.split(".")[1]) % 4);
+    await this.job("stream", 0, { role, instances: 200 }, (taskId) => ({ runMs: runMs(taskId) }));
+  }
+
+  async service(id: string, app: object): Promise<void> {
+    this.services.core?.put(id, { role: "a", ...app });
+    await this.run(1);
+  }
+
+  async run(seconds: number): Promise<void> {
+    await this.cluster.run(seconds * 1_000);
+    checkInvariants(this.cluster.state);
+  }
+
+  /** Returns when each task of the job or service was launched, in whole seconds. */
+  starts(name: string): readonly number[] {
+    return this.launches.filter((each) => each.name === name).map(({ at }) => Math.floor(at));
+  }
+
+  holders(): readonly string[] {
+    return [...this.cluster.state.preemption.holds.values()].map(({ name }) => name);
+  }
+
+  queue(): readonly QueueEntry[] {
+    return listQueue(this.cluster.state, this.cluster.now);
+  }
+
+  runOf(jobId: string) {
+    return [...(this.jobs.core?.jobs.state().runs.values() ?? [])].find(({ run }) => run.jobId === jobId);
+  }
+}
