@@ -12,6 +12,8 @@ import { MIXED_TICKS, mixedSwarm } from "./worlds/mixed/options.ts";
 import { MixedWorld } from "./worlds/mixed/world.ts";
 import { PREEMPTION_TICKS, preemptionSwarm } from "./worlds/preemption/options.ts";
 import { PreemptionWorld } from "./worlds/preemption/world.ts";
+import { QUEUE_TICKS, queueSwarm } from "./worlds/queue/options.ts";
+import { QueueWorld } from "./worlds/queue/world.ts";
 import { DEFAULT_TICKS, raftSwarm } from "./worlds/raft/options.ts";
 import { RaftWorld } from "./worlds/raft/world.ts";
 import { SERVICES_TICKS, servicesSwarm } from "./worlds/services/options.ts";
@@ -25,7 +27,8 @@ const HELP = `Usage: npm run sim -- [options]
                 that runs the services framework; preemption: roles that compete for a full cluster;
                 kubernetes: the Kubernetes framework with a model of Kubernetes; mixed: all four
                 frameworks, with namespaces, volumes and a restore; backups: backups, moves and restores
-                of volumes, with a model of restic (default: cluster)
+                of volumes, with a model of restic; queue: teams, services and gangs that wait for a full
+                cluster (default: cluster)
   --verbose     print every line of the trace
   --bench       run the fixed speed benchmark (default: ${BENCH_TICKS} ticks, one hour)
   --idle        with --bench: almost no load
@@ -41,7 +44,16 @@ interface Arguments {
   readonly world: WorldName;
 }
 
-const WORLDS = ["cluster", "raft", "services", "preemption", "kubernetes", "mixed", "backups"] as const;
+const WORLDS = [
+  "cluster",
+  "raft",
+  "services",
+  "preemption",
+  "kubernetes",
+  "mixed",
+  "backups",
+  "queue",
+] as const;
 type WorldName = (typeof WORLDS)[number];
 type AnyWorld =
   | World
@@ -50,7 +62,8 @@ type AnyWorld =
   | PreemptionWorld
   | KubernetesWorld
   | MixedWorld
-  | BackupsWorld;
+  | BackupsWorld
+  | QueueWorld;
 
 interface Totals {
   runs: number;
@@ -100,6 +113,7 @@ function createWorld(seed: string, { ticks, bench, world, verbose }: Arguments):
     return new KubernetesWorld(kubernetesSwarm(seed, ticks ?? KUBERNETES_TICKS), printer);
   if (world === "mixed") return new MixedWorld(mixedSwarm(seed, ticks ?? MIXED_TICKS), printer);
   if (world === "backups") return new BackupsWorld(backupsSwarm(seed, ticks ?? BACKUPS_TICKS), printer);
+  if (world === "queue") return new QueueWorld(queueSwarm(seed, ticks ?? QUEUE_TICKS), printer);
   const options = bench === null ? swarmOptions(seed, ticks) : benchOptions(ticks ?? BENCH_TICKS, bench);
   return new World(options, printer);
 }
@@ -179,6 +193,7 @@ function flagOf(world: AnyWorld): string {
   if (world instanceof PreemptionWorld) return " --world preemption";
   if (world instanceof KubernetesWorld) return " --world kubernetes";
   if (world instanceof BackupsWorld) return " --world backups";
+  if (world instanceof QueueWorld) return " --world queue";
   if (world instanceof MixedWorld) return " --world mixed";
   return world instanceof RaftWorld ? " --world raft" : " --world services";
 }

@@ -75,6 +75,13 @@ export const BENCHMARKS: readonly Benchmark[] = [
     tables: ["preemption-wait", "preemption-mixed"],
   },
   {
+    name: "queue",
+    nodeArgs: ["simulations/queue/main.ts"],
+    about: "the queue on a trace that --file names, against EASY backfill",
+    seconds: 1,
+    tables: [],
+  },
+  {
     name: "snapshots",
     nodeArgs: ["--max-old-space-size=14000", "bench/state/snapshots.ts"],
     about: "a state with one million tasks",

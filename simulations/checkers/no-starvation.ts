@@ -5,7 +5,7 @@ import { type Resources, scalarOf, sum, without } from "../../src/allocator/inde
 import type { AgentId, FrameworkId, RoleName } from "../../src/kernel/ids.ts";
 import type { HistoryEntry } from "../../src/master/types.ts";
 import type { Agent, ClusterState, Framework } from "../../src/state/model.ts";
-import { holdsOf } from "../../src/state/preemption/lending.ts";
+import { allocateOptions } from "../../src/state/requirements.ts";
 import { type Check, createCheck } from "./check.ts";
 
 const check: Check = createCheck("no-starvation");
@@ -101,7 +101,7 @@ export function hasIdleResources(
   if (framework.offerConstraints?.some((each) => each.role === role) === true) return false;
   const { policy } = state;
   const minimum = framework.spec.minimums?.find((each) => each.role === role)?.minimum ?? policy.minimum;
-  const held = new Set(holdsOf(state).map(({ agentId }) => agentId));
+  const held = new Set((allocateOptions(state).holds ?? []).map(({ agentId }) => agentId));
   return [...state.agents.values()].some(
     (agent) =>
       !held.has(agent.id) &&

@@ -7,6 +7,7 @@ import { KUBERNETES_MUTANTS } from "./catalogue/kubernetes.ts";
 import { MEMBERSHIP_MUTANTS } from "./catalogue/membership.ts";
 import { MIXED_MUTANTS } from "./catalogue/mixed.ts";
 import { PREEMPTION_MUTANTS } from "./catalogue/preemption.ts";
+import { QUEUE_MUTANTS } from "./catalogue/queue.ts";
 import { REPLICATION_MUTANTS } from "./catalogue/replication.ts";
 import { STATE_MUTANTS } from "./catalogue/state.ts";
 import { bugOf, type ImpossibleBug, type Mutant } from "./mutant.ts";
@@ -18,6 +19,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...MEMBERSHIP_MUTANTS,
   ...STATE_MUTANTS,
   ...PREEMPTION_MUTANTS,
+  ...QUEUE_MUTANTS,
   ...KUBERNETES_MUTANTS,
   ...MIXED_MUTANTS,
   ...ETCD_MUTANTS,

@@ -18,7 +18,7 @@ export interface Mutant {
   readonly why: string;
   readonly edits: readonly Edit[];
   /** The simulation that detects it. */
-  readonly world: "raft" | "cluster" | "preemption" | "kubernetes" | "mixed" | "backups";
+  readonly world: "raft" | "cluster" | "preemption" | "kubernetes" | "mixed" | "backups" | "queue";
   /** Skips seeds whose options are unlikely to expose the bug. */
   readonly likely?: (options: RaftWorldOptions) => boolean;
   /** The first seed to try. It detected the mutant when last updated. */

@@ -70,6 +70,11 @@ async function loadWorld(world: string, likely: Mutant["likely"]): Promise<Run> 
     const { PreemptionWorld } = await import("../worlds/preemption/world.ts");
     return (seed, ticks) => new PreemptionWorld(preemptionSwarm(seed, ticks)).run();
   }
+  if (world === "queue") {
+    const { queueSwarm } = await import("../worlds/queue/options.ts");
+    const { QueueWorld } = await import("../worlds/queue/world.ts");
+    return (seed, ticks) => new QueueWorld(queueSwarm(seed, ticks)).run();
+  }
   if (world === "kubernetes") {
     const { kubernetesSwarm } = await import("../worlds/kubernetes/options.ts");
     const { KubernetesWorld } = await import("../worlds/kubernetes/world.ts");

@@ -21,7 +21,7 @@ export const PREEMPTION_MUTANTS: readonly Mutant[] = [
     8,
     "Victims are killed although they free only a part of what the task needs.",
     edit("victims", "acceptsLess && chosen.length > 0", "chosen.length > 0"),
-    edit("advance", "    checkRoom(all, unused);", ""),
+    edit("advance", "checkRoom(own, unused, victims.get(agentId) ?? []);", ""),
   ),
   mutant(
     "28a",

@@ -1,0 +1,48 @@
+// Bugs of the queue.
+import type { Edit, Mutant } from "../mutant.ts";
+
+function edit(file: string, old: string, replacement: string): Edit {
+  return { file: `src/state/${file}.ts`, old, new: replacement };
+}
+
+function mutant(id: string, seed: number, why: string, ...edits: readonly Edit[]): Mutant {
+  return { id, why, edits, world: "queue", seed, ticks: 18_000 };
+}
+
+export const QUEUE_MUTANTS: readonly Mutant[] = [
+  mutant(
+    "27c",
+    1,
+    "Victims are killed for a part of a gang.",
+    edit(
+      "queue/room",
+      "!isGang || freed.length === missing",
+      "!isGang || freed.length === missing || freed.length > 0",
+    ),
+    edit("preemption/advance", "own.length === count", "own.length > 0"),
+  ),
+  mutant(
+    "42a",
+    1,
+    "Held resources are offered to any framework.",
+    edit("queue/withheld", "isFirst ? withheld.on(agentId) : NO_RESOURCES", "NO_RESOURCES"),
+  ),
+  mutant(
+    "42b",
+    1,
+    "A task may use held resources although its time limit ends after the holder's start.",
+    edit("queue/holds", "startAt !== null && endsBy <= startAt", "timeLimitMs !== undefined"),
+  ),
+  mutant(
+    "43a",
+    1,
+    "A hold waits for ever for a task that has no time limit.",
+    edit("queue/plan", "? halfWaitMs : patienceMs)) return null;", "? halfWaitMs : Infinity)) return null;"),
+  ),
+  mutant(
+    "44a",
+    1,
+    "The tasks of a gang are preempted one by one.",
+    edit("preemption/ledger", "if (task.terms?.gang === undefined) return undefined;", "return undefined;"),
+  ),
+];

@@ -1,0 +1,93 @@
+// Runs the jobs of a trace as gangs of one-CPU tasks, with the real allocator, queue and jobs core, in virtual time.
+import { assert } from "../../src/kernel/assert.ts";
+import { seededRandom } from "../../src/kernel/random.ts";
+import { listQueue } from "../../src/state/queue/listing.ts";
+import { addAgents } from "../worlds/queue/agent.ts";
+import { QuickCluster } from "../worlds/queue/cluster.ts";
+import { JOBS, workloadOfTask } from "../worlds/queue/cores.ts";
+import { QuickScheduler } from "../worlds/queue/scheduler.ts";
+import { type Outcome, outcomeOf, type TraceJob } from "./trace.ts";
+
+const HOUR_MS = 3_600_000;
+/** A job that still waits this long after its submission may ask for its expected start. */
+const ASK_AFTER_MS = 10_000;
+
+export interface ReplayOptions {
+  readonly processors: number;
+  readonly cpusPerAgent: number;
+  /** All jobs opt into preemptible backfill. A preempted job starts from the beginning. */
+  readonly backfill: boolean;
+  /** Every nth job asks for its expected start; 0 for none. */
+  readonly askEvery: number;
+}
+
+export interface Replay extends Outcome {
+  /** The work of preempted tasks, as a share of the useful work. */
+  readonly lostShare: number;
+  /** For each job that asked: how much later it started than expected. Null if the answer was "unknown". */
+  readonly forecasts: readonly { readonly waitHours: number; readonly errorHours: number | null }[];
+}
+
+export async function replay(trace: readonly TraceJob[], options: ReplayOptions): Promise<Replay> {
+  const { processors, cpusPerAgent, backfill, askEvery } = options;
+  const cluster = new QuickCluster({}, 24 * HOUR_MS);
+  const jobs = new Map(trace.map((job, at) => [`j${at}`, job]));
+  const behaviorOf = (taskId: string) => ({
+    runMs: 1_000 * (jobs.get(workloadOfTask(taskId))?.runSeconds ?? 0),
+  });
+  const sizes = Array.from({ length: Math.ceil(processors / cpusPerAgent) }, (_, at) =>
+    Math.min(cpusPerAgent, processors - at * cpusPerAgent),
+  );
+  addAgents(
+    cluster,
+    sizes.map((cpus, at) => ({ name: `a${at}`, cpus, behaviorOf })),
+  );
+  const { core } = new QuickScheduler(cluster, JOBS, {
+    roles: ["*"],
+    random: seededRandom(1),
+    latencyMs: 1,
+    repeatFactor: 10_000,
+  });
+  const [starts, ends, expected] = [
+    new Map<string, number>(),
+    new Map<TraceJob, number>(),
+    new Map<string, number | null>(),
+  ];
+  let lostMs = 0;
+  cluster.listeners.push({
+    onEvent(event) {
+      const id =
+        event.kind === "TaskLaunched" || event.kind === "TaskStatusUpdated"
+          ? workloadOfTask(event.taskId)
+          : "";
+      const job = jobs.get(id);
+      if (job === undefined) return;
+      if (event.kind !== "TaskStatusUpdated") starts.set(id, cluster.now);
+      else if (event.latestState === "TASK_FINISHED") ends.set(job, cluster.now / 1_000);
+      else if (event.latestState === "TASK_KILLED") lostMs += cluster.now - (starts.get(id) ?? 0);
+    },
+  });
+  const ask = (id: string): void => {
+    const entry = starts.has(id)
+      ? undefined
+      : listQueue(cluster.state, cluster.now).find(({ name }) => name === id);
+    if (entry !== undefined)
+      expected.set(id, entry.expectedStart && entry.expectedStart - cluster.clock.wallMs() + cluster.now);
+  };
+  for (const [at, [id, { submitAt, processors: instances, limitSeconds }]] of [...jobs].entries()) {
+    const run = { gang: true, instances, backfill, mem: 1_024, timeLimitSeconds: Math.ceil(limitSeconds) };
+    cluster.clock.after(1_000 * submitAt, () => core?.run(id, run));
+    if (at % askEvery === 0) cluster.clock.after(1_000 * submitAt + ASK_AFTER_MS, () => ask(id));
+  }
+  const serialMs =
+    1_000 * trace.reduce((sum, job) => sum + 2 * job.runSeconds + 60, trace.at(-1)?.submitAt ?? 0);
+  while (ends.size < trace.length && cluster.now < serialMs) await cluster.run(24 * HOUR_MS);
+  assert(ends.size === trace.length, "a job has not finished", { finished: ends.size });
+  const forecasts = [...expected].map(([id, at]) => {
+    const start = starts.get(id) ?? 0;
+    const waitHours = (start - 1_000 * (jobs.get(id)?.submitAt ?? 0)) / HOUR_MS;
+    return { waitHours, errorHours: at === null ? null : (start - at) / HOUR_MS };
+  });
+  const workMs = 1_000 * trace.reduce((sum, job) => sum + job.runSeconds * job.processors, 0);
+  return { ...outcomeOf(ends, processors), lostShare: lostMs / workMs, forecasts };
+}
