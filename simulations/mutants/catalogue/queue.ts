@@ -37,7 +37,7 @@ export const QUEUE_MUTANTS: readonly Mutant[] = [
     "43a",
     1,
     "A hold waits for ever for a task that has no time limit.",
-    edit("queue/plan", "? halfWaitMs : patienceMs)) return null;", "? halfWaitMs : Infinity)) return null;"),
+    edit("queue/plan", "? halfWaitMs : timeoutMs)) return null;", "? halfWaitMs : Infinity)) return null;"),
   ),
   mutant(
     "44a",

@@ -23,7 +23,7 @@ export const BACKFILL_MARGIN_MS = 5_000;
 /** A time limit that ends later than this counts as no limit. */
 export const TIME_LIMIT_HORIZON_MS = 7 * 24 * 3_600_000;
 /** A hold waits for a task without a time limit until the task has run this long, or half as long as the demand has waited. */
-export const PATIENCE_MS_MIN = 300_000;
+export const OPEN_ENDED_TIMEOUT_MS_MIN = 300_000;
 /** A hold that starts later than this, and later than its demand has waited, yields to roles below their fair share. */
 export const DISTANT_START_MS = 3_600_000;
 

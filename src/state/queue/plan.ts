@@ -1,7 +1,7 @@
 // Finds where and when a blocked demand can start, from the time limits of what runs.
 //
 // A task without a limit may end at any time, or never. The plan counts on it only while it is younger than the
-// demand's patience, which grows with the wait. A hold therefore outlasts any stream of tasks that end, and is not kept
+// hold's timeout, which grows with the wait. A hold therefore outlasts any stream of tasks that end, and is not kept
 // for long by one that does not.
 import {
   type AllocatorState,
@@ -22,7 +22,7 @@ import { AGENTS_PER_WORK, PASS_WORK_MAX } from "../preemption/limits.ts";
 import type { Demand } from "../preemption/model.ts";
 import type { Placement } from "../preemption/placement.ts";
 import { type Shares, topOf } from "../preemption/shares.ts";
-import { PATIENCE_MS_MIN, TIME_LIMIT_HORIZON_MS } from "./limits.ts";
+import { OPEN_ENDED_TIMEOUT_MS_MIN, TIME_LIMIT_HORIZON_MS } from "./limits.ts";
 import type { QueueHold } from "./model.ts";
 import type { Occupancy, Occupant } from "./occupancy.ts";
 import { runsServices } from "./order.ts";
@@ -232,14 +232,14 @@ export class Planner {
     return end && { ...end, at: end.at + start - this.#now };
   }
 
-  /** Services never end. A framework that protects its tasks mostly runs servers too, so it gets no minimum of patience. */
+  /** Services never end. A framework that protects its tasks mostly runs servers too, so it gets no minimum timeout. */
   #presumedEnd(framework: Framework, ageMs: number): Moment | null {
     const { occupancy, demand } = this.#request;
     if (runsServices(framework)) return null;
     const halfWaitMs = (this.#now - stalledAt(demand, this.#now)) / 2;
-    const patienceMs = Math.max(halfWaitMs, PATIENCE_MS_MIN);
-    if (ageMs > (protectsOtherTasks(occupancy.state, framework) ? halfWaitMs : patienceMs)) return null;
-    return { at: this.#now + patienceMs, knownAt: NO_TIME, isOpenEnded: true };
+    const timeoutMs = Math.max(halfWaitMs, OPEN_ENDED_TIMEOUT_MS_MIN);
+    if (ageMs > (protectsOtherTasks(occupancy.state, framework) ? halfWaitMs : timeoutMs)) return null;
+    return { at: this.#now + timeoutMs, knownAt: NO_TIME, isOpenEnded: true };
   }
 }
 

@@ -1,6 +1,6 @@
 // No demand starves, and demand that cannot start keeps nothing from the others.
 import { describe, expect, it } from "vitest";
-import { PATIENCE_MS_MIN } from "../../../../src/state/queue/limits.ts";
+import { OPEN_ENDED_TIMEOUT_MS_MIN } from "../../../../src/state/queue/limits.ts";
 import { FOREVER, Lab } from "./lab.ts";
 
 describe("a 3-CPU task beside a stream of 1-CPU tasks", () => {
@@ -35,9 +35,10 @@ describe("a 3-CPU task beside a stream of 1-CPU tasks", () => {
     expect(lab.starts("/a/web")[0]).toBeLessThan(25);
   });
 
-  it("starts although each task of the stream outlasts the least patience", async () => {
+  it("starts although each task of the stream outlasts the least timeout", async () => {
     const lab = new Lab({ cpus: [4] });
-    const runMs = (taskId: string) => 2 * PATIENCE_MS_MIN + 200_000 * (Number(taskId.split(".")[1]) % 4);
+    const runMs = (taskId: string) =>
+      2 * OPEN_ENDED_TIMEOUT_MS_MIN + 200_000 * (Number(taskId.split(".")[1]) % 4);
     await lab.job("stream", 0, { instances: 200 }, (taskId) => ({ runMs: runMs(taskId) }));
     await lab.job("large", 5, { cpus: 3 });
     await lab.run(3_700);
@@ -76,7 +77,7 @@ describe("demand that cannot start", () => {
     await lab.job("large", 5, { cpus: 3 });
     await lab.job("small", 5, { role: "b" });
     await lab.run(400);
-    expect(lab.starts("small")).toEqual([PATIENCE_MS_MIN / 1_000]);
+    expect(lab.starts("small")).toEqual([OPEN_ENDED_TIMEOUT_MS_MIN / 1_000]);
     expect(lab.holders()).toEqual([]);
   });
 
