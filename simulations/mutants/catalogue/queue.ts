@@ -28,14 +28,8 @@ export const QUEUE_MUTANTS: readonly Mutant[] = [
     edit("queue/withheld", "isFirst ? withheld.on(agentId) : NO_RESOURCES", "NO_RESOURCES"),
   ),
   mutant(
-    "42b",
-    1,
-    "A task may use held resources although its time limit ends after the holder's start.",
-    edit("queue/holds", "startAt !== null && endsBy <= startAt", "timeLimitMs !== undefined"),
-  ),
-  mutant(
     "43a",
-    1,
+    2,
     "A hold waits for ever for a task that has no time limit.",
     edit("queue/plan", "? halfWaitMs : timeoutMs)) return null;", "? halfWaitMs : Infinity)) return null;"),
   ),

@@ -4,7 +4,7 @@
 import { WORK_PER_CYCLE_MAX } from "../../allocator/constraints/limits.ts";
 import { ConstraintCache } from "../../allocator/index.ts";
 import type { Millis } from "../../kernel/ids.ts";
-import type { PlanCursor } from "../queue/plan.ts";
+import type { PlanCursor } from "../queue/model.ts";
 import { SEARCH_PAUSE_MS_MAX, SEARCH_PAUSE_MS_MIN, SEARCH_WORK_PER_PAUSE_MS } from "./limits.ts";
 
 export interface SearchProgress {

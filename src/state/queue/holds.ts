@@ -25,10 +25,10 @@ import {
   RIVALRY_MS,
   RIVALS_MAX,
 } from "./limits.ts";
-import type { QueueEvent, QueueHold } from "./model.ts";
+import type { PlanCursor, QueueEvent, QueueHold } from "./model.ts";
 import { Occupancy } from "./occupancy.ts";
 import { compareInRole, hasFairShare } from "./order.ts";
-import { type HoldPlan, type PlanCursor, Planner } from "./plan.ts";
+import { type HoldPlan, Planner } from "./plan.ts";
 import { hasLaunchedWithin, stalledAt } from "./waits.ts";
 import { Withheld } from "./withheld.ts";
 

@@ -1,5 +1,5 @@
 // The queue of stated demand: how long each demand has waited, the resources that are held for the first blocked ones,
-// and the terms under which tasks run. All records are immutable. Since format 12.
+// and the terms under which tasks run. All stored records are immutable. Since format 12.
 import type { Resources } from "../../allocator/index.ts";
 import type { AgentId, FrameworkId, Millis, RoleName } from "../../kernel/ids.ts";
 
@@ -90,3 +90,9 @@ export type QueueEvent =
   /** Adds a hold, or replaces the one with its id. */
   | { readonly kind: "HoldPlaced"; readonly hold: QueueHold }
   | { readonly kind: "HoldReleased"; readonly id: number };
+
+/** Where the search of a large cluster continues, and the agents that it has found useful so far. */
+export interface PlanCursor {
+  next: number;
+  agentIds: readonly AgentId[];
+}

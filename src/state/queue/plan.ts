@@ -23,18 +23,12 @@ import type { Demand } from "../preemption/model.ts";
 import type { Placement } from "../preemption/placement.ts";
 import { type Shares, topOf } from "../preemption/shares.ts";
 import { OPEN_ENDED_TIMEOUT_MS_MIN, TIME_LIMIT_HORIZON_MS } from "./limits.ts";
-import type { QueueHold } from "./model.ts";
+import type { PlanCursor, QueueHold } from "./model.ts";
 import type { Occupancy, Occupant } from "./occupancy.ts";
 import { runsServices } from "./order.ts";
 import { stalledAt } from "./waits.ts";
 
 export type HoldPlan = Pick<QueueHold, "parts" | "startAt" | "isOpenEnded" | "awaitsQuota">;
-
-/** Where the search of a large cluster continues, and the agents that it has found useful so far. */
-export interface PlanCursor {
-  next: number;
-  agentIds: readonly AgentId[];
-}
 
 export interface PlanRequest {
   readonly shares: Shares;
