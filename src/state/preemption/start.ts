@@ -68,6 +68,7 @@ export function decidePreempt(state: ClusterState, context: PassContext): Decisi
   const due = all.filter(
     ({ progress, reclaims }) => progress.dueAt <= now || (hasTurned && reclaims === undefined),
   );
+  if (due.length === 0) schedule.isBehind = false;
   if (due.length === 0 && !hasTurned) return accepted([]);
   const pass = new Pass(state, context, schedule, all.slice(0, demands.length));
   pass.run(due);

@@ -80,11 +80,7 @@ class Forecast {
     this.#work = work;
     this.#pending = new Set(covered.map(({ key }) => key));
     const demands = new Set(covered.map(({ demand }) => demand));
-    for (const [id, statement] of state.preemption.statements)
-      state.preemption.statements.set(id, {
-        ...statement,
-        demands: statement.demands.filter((each) => demands.has(each)),
-      });
+    this.#keepDemands((_, demand) => demands.has(demand));
     for (const { tasks } of state.frameworks.values())
       for (const task of tasks.values()) if (task.holdsResources) this.#scheduleEnd(task);
   }
@@ -98,8 +94,25 @@ class Forecast {
     return this.#starts;
   }
 
+  get #workLeft(): number {
+    return FORECAST_WORK_MAX - this.#work - this.#schedule.work;
+  }
+
   get #goesOn(): boolean {
-    return this.#pending.size > 0 && this.#work + this.#schedule.work < FORECAST_WORK_MAX;
+    return this.#pending.size > 0 && this.#workLeft > 0;
+  }
+
+  #keepDemands(isKept: (frameworkId: FrameworkId, demand: Demand) => boolean): void {
+    const { statements } = this.#state.preemption;
+    for (const [id, statement] of statements)
+      statements.set(id, { ...statement, demands: statement.demands.filter((each) => isKept(id, each)) });
+  }
+
+  /** Gives up the back half of the queue, which leaves the remaining work to the front. */
+  #narrow(): void {
+    const dropped = new Set([...this.#pending].slice(Math.ceil(this.#pending.size / 2)));
+    for (const key of dropped) this.#pending.delete(key);
+    if (dropped.size > 0) this.#keepDemands((id, demand) => !dropped.has(waitingKey(id, demand)));
   }
 
   /** Starts all that can start now. */
@@ -182,6 +195,7 @@ class Forecast {
   #pass(): void {
     const state = this.#state;
     const { time: now, wall } = state;
+    const workBefore = this.#workLeft;
     const decision = decidePreempt(state, { now, wall, searches: this.#schedule });
     for (const { demands } of state.preemption.statements.values())
       this.#work += DEMAND_WORK * demands.length;
@@ -191,6 +205,7 @@ class Forecast {
       else evolve(state, event, now, wall);
     }
     this.#complete(started);
+    if ((workBefore - this.#workLeft) * FORECAST_STEPS_MIN > this.#workLeft) this.#narrow();
   }
 
   /** Ends the victims and launches the waiting tasks at once. */

@@ -20,7 +20,7 @@ it.each([
   expect(cluster.state.preemption.holds.size).toBe(max);
 });
 
-it("lists 100,000 waiting tasks, with the expected start of the first", () => {
+it("lists 100,000 waiting tasks, with the expected starts of the first", () => {
   const cluster = new PreemptingCluster();
   const frameworkId = cluster.team("lab");
   cluster.run(frameworkId, cluster.cpuAgent(2), { a: 1, b: 1 }, { terms: { timeLimitMs: 60_000 } });
@@ -31,6 +31,7 @@ it("lists 100,000 waiting tasks, with the expected start of the first", () => {
   const queue = listQueue(cluster.state, asMillis(cluster.now));
   expect(queue.map(({ id }) => id)).toEqual(demands.map(({ id }) => id));
   expect([queue[0]?.expectedStart, queue.at(-1)?.expectedStart]).toEqual([cluster.now + 59_999, null]);
+  expect(queue[1]?.expectedStart).toBeGreaterThan(cluster.now);
 });
 
 it("records nothing of the queue, and no gang, before format 12", () => {
