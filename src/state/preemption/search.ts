@@ -1,6 +1,7 @@
 // Searches the agents for room for the tasks of one demand, and records its choices in the ledger.
 import {
   type AgentEntry,
+  add,
   type ConstraintCache,
   NO_RESOURCES,
   type Resources,
@@ -279,7 +280,10 @@ export class Search {
     const isReclaim = this.#options.shortfall !== undefined;
     if (this.#isTaken(agentId) || demand.resources.length === 0) return null;
     const room = isReclaim ? NO_RESOURCES : this.placement.usable(this.#room(agentId));
-    const candidates = this.#candidatesOn(agentId);
+    const all = this.#candidatesOn(agentId);
+    const fitsWith = (freed: Resources, held: Resources) =>
+      this.placement.fitsInto(without(add(this.#shares.ledger.room(agentId), freed), held));
+    const candidates = this.#withheld?.replaceable(agentId, all, fitsWith) ?? all;
     const victims = chooseVictims(this, candidates, without(demand.resources, room), isReclaim);
     return victims === null ? null : { agentId, victims };
   }

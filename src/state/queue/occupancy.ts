@@ -20,6 +20,8 @@ export interface Occupant {
   yieldsTo(holdId: number): boolean;
 }
 
+export type End = Pick<Occupant, "endsBy" | "yieldsTo">;
+
 export class Occupancy {
   readonly state: ClusterState;
   readonly now: Millis;
@@ -49,6 +51,16 @@ export class Occupancy {
     return occupants;
   }
 
+  /** A task that has survived its kill and its time limit has broken that promise. */
+  endOf(task: Task): End {
+    const { deadline, kill } = task;
+    const isStuck = kill !== null && deadline !== undefined && deadline.overrunAt < this.now;
+    return {
+      endsBy: deadline === undefined || isStuck ? null : deadline.endsBy,
+      yieldsTo: (holdId) => evictionOf(task, holdId, this.now) !== null,
+    };
+  }
+
   *#running(agentId: AgentId): Generator<Occupant> {
     for (const [frameworkId, taskIds] of this.state.agents.get(agentId)?.tasks ?? []) {
       const framework = this.state.frameworks.get(frameworkId);
@@ -62,18 +74,10 @@ export class Occupancy {
     }
   }
 
-  /** A task that has survived its kill and its time limit has broken that promise. */
   #ofTask(framework: Framework, task: Task): Occupant {
-    const { role, resources, deadline, kill, launchedAt } = task;
-    const isStuck = kill !== null && deadline !== undefined && deadline.overrunAt < this.now;
-    return {
-      framework,
-      role,
-      resources: exclusiveOf(resources),
-      endsBy: deadline === undefined || isStuck ? null : deadline.endsBy,
-      launchedAt,
-      yieldsTo: (holdId) => evictionOf(task, holdId, this.now) !== null,
-    };
+    const { role, resources, launchedAt } = task;
+    const { endsBy, yieldsTo } = this.endOf(task);
+    return { framework, role, resources: exclusiveOf(resources), endsBy, launchedAt, yieldsTo };
   }
 
   /** An executor is expected to end with its last task. */

@@ -11,9 +11,9 @@ import {
 } from "../../allocator/index.ts";
 import type { AgentId, Millis, RoleName } from "../../kernel/ids.ts";
 import { groupBy } from "../../kernel/lists.ts";
-import type { ClusterState } from "../model.ts";
+import type { ClusterState, Task } from "../model.ts";
 import type { QueueHold } from "./model.ts";
-import { Occupancy, type Occupant } from "./occupancy.ts";
+import { type End, Occupancy } from "./occupancy.ts";
 
 export class Withheld {
   readonly holds: readonly QueueHold[];
@@ -47,6 +47,25 @@ export class Withheld {
     return withheld;
   }
 
+  /**
+   * Returns the victims that a task may replace. One that leaves before a hold's start is needed for that hold, unless
+   * the task fits beside the hold then.
+   * @param fitsWith whether the task fits into the agent's room with the first resources and without the second
+   */
+  replaceable<Victim extends { readonly tasks: readonly Task[]; readonly resources: Resources }>(
+    agentId: AgentId,
+    victims: Victim[],
+    fitsWith: (freed: Resources, held: Resources) => boolean,
+  ): Victim[] {
+    const parts = this.#parts.get(agentId);
+    if (parts === undefined) return victims;
+    const leaves = (task: Task) => parts.some(({ hold }) => leavesFor(this.#occupancy.endOf(task), hold));
+    const leaving = new Set(victims.filter(({ tasks }) => tasks.some(leaves)));
+    return fitsWith(total([...leaving]), exclusiveOf(total(parts)))
+      ? victims
+      : victims.filter((each) => !leaving.has(each));
+  }
+
   /** Returns the quota that the holds keep in the role's subtree, or else in the cluster, in thousandths. */
   quota(scope: RoleName | null, name: string): number {
     this.#totals ??= this.holds.map(({ role, parts }) => ({ role, resources: total(parts) }));
@@ -56,7 +75,7 @@ export class Withheld {
   }
 }
 
-function leavesFor(occupant: Occupant, { id, startAt }: QueueHold): boolean {
+function leavesFor(occupant: End, { id, startAt }: QueueHold): boolean {
   return (
     occupant.yieldsTo(id) || (occupant.endsBy !== null && startAt !== null && occupant.endsBy <= startAt)
   );

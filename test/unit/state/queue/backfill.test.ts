@@ -34,6 +34,15 @@ it("leaves what the holder does not need to any task", async () => {
   expect([lab.starts("endless"), lab.starts("holder")]).toEqual([[2], [100]]);
 });
 
+it("lets no long task preempt its way into the held resources", async () => {
+  const lab = new Lab({ cpus: [4], preemption: true });
+  await lab.job("first", 100, { instances: 4, timeLimitSeconds: 100 });
+  await lab.job("holder", 50, { cpus: 4, timeLimitSeconds: 50 });
+  await lab.job("long", 500, { role: "b", timeLimitSeconds: 500 });
+  await lab.run(160);
+  expect([lab.victims, lab.starts("holder"), lab.starts("long")]).toEqual([[], [100], [150]]);
+});
+
 it("kills a task that ignores its time limit, even without preemption", async () => {
   const lab = await withHold();
   await lab.job("liar", FOREVER, { timeLimitSeconds: 60 }, () => ({ ignoresLimit: true }));
