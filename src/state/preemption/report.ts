@@ -69,7 +69,7 @@ export function reportDemand(
 }
 
 /** For other waits of a single task, the verdict and the agents tell as much. */
-const QUEUE_KINDS: ReadonlySet<WaitReport["kind"]> = new Set(["holding", "held", "behind", "lasting-tasks"]);
+const QUEUE_KINDS: ReadonlySet<WaitReport["kind"]> = new Set(["holding", "held", "behind"]);
 
 function queueOf(
   state: ClusterState,
