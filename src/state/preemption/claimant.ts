@@ -30,6 +30,8 @@ export interface Rights {
 export interface ClaimOptions {
   /** The holds whose quota the task may not use. */
   readonly withheld?: Withheld | undefined;
+  /** It has a hold, or is about to get one. */
+  readonly isHolder?: boolean;
   /** A gang has the rights that it had as a whole, and is compared with victims by all that it has yet to place. */
   readonly gang?: { readonly rights: Rights; readonly unplaced: Resources } | undefined;
 }
@@ -149,9 +151,10 @@ export class Claimant {
     if (state.allocator.quotas.size === 0) return;
     const { role, resources, preemptible } = this.demand;
     const isPinned = !preemptible && protectsOtherTasks(state, this.framework);
+    const isQueued = this.#options.isHolder === true || this.#options.gang !== undefined;
     for (const { name: resource, value } of resources) {
       if (value.kind !== "scalar") continue;
-      const wanted = shares.wantedHeadroom(resource, role);
+      const wanted = shares.wantedHeadroom(resource, role, isQueued);
       if (wanted > 0)
         yield* this.#debt(
           "borrowing",

@@ -17,10 +17,10 @@ export function isOffered({ offers }: ClusterState, { offer }: Preemption): bool
   return offer !== null && offers.has(offer.id);
 }
 
-/** A hold without victims lets frameworks respond to the agent's other offers, instead of rescinding them for their ports. */
+/** A hold lets frameworks respond to the agent's other offers, instead of rescinding them for their ports. */
 export function awaitsResponses({ grant, phase, offer, deadline }: Preemption, now: Millis): boolean {
   const isFirstOffer = phase === "holding" && offer === null;
-  return grant?.hasVictims === false && isFirstOffer && now < deadline - HOLD_TIMEOUT_MS + OFFER_RESPONSE_MS;
+  return grant !== undefined && isFirstOffer && now < deadline - HOLD_TIMEOUT_MS + OFFER_RESPONSE_MS;
 }
 
 /** Resources in an outstanding offer are already allocated, so they are not held as well. */

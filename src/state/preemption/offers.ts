@@ -133,8 +133,11 @@ export class HoldOffers {
     const takes = state.allocator.frameworks.get(frameworkId)?.takes;
     if (takes === undefined || !isConnected(state.agents.get(agentId))) return null;
     const ordinary = ordinaryOffersOn(state, agentId, open);
-    if (awaitsResponses(first, this.#now) && ordinary.some((each) => isRecentOffer(each, this.#now)))
-      return null;
+    // After a kill, only an offer in which the framework may be launching this very task is worth the wait.
+    const isAwaited = (offer: Offer) =>
+      isRecentOffer(offer, this.#now) &&
+      (first.grant?.hasVictims === false || (offer.frameworkId === frameworkId && offer.role === role));
+    if (awaitsResponses(first, this.#now) && ordinary.some(isAwaited)) return null;
     const unused = unusedOn(state, agentId, ordinary);
     const held = served.map((each) => each.held).reduce(addSharedOnce);
     if (!contains(unused, held)) return null;
@@ -183,7 +186,8 @@ export class HoldOffers {
       increase(charged, key, millis);
       const consumed = (consumedQuota(entry).get(name) ?? 0) + (this.#charged.get(key) ?? 0);
       if (consumed + (charged.get(key) ?? 0) <= limit) continue;
-      if (!awaitsResponses(preemption, this.#now)) this.#rescindIn(limited);
+      if (preemption.grant?.hasVictims !== false || !awaitsResponses(preemption, this.#now))
+        this.#rescindIn(limited);
       return false;
     }
     for (const [key, millis] of charged) increase(this.#charged, key, millis);

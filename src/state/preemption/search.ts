@@ -393,6 +393,7 @@ export class Search {
       { ...demand, resources },
       {
         withheld: this.#withheld,
+        isHolder: this.#options.hold !== undefined,
         gang: this.#rights && { rights: this.#rights, unplaced },
       },
     );

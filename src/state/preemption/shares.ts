@@ -8,6 +8,8 @@ export class Shares {
   readonly ledger: Ledger;
   /** The roles whose guarantee is not lent. Without preemption, none is. */
   readonly #wanted: readonly RoleName[];
+  /** Those, and the roles with a guarantee and waiting work. A gang or a holder that borrowed from them would be preempted at once. */
+  readonly #contested: readonly RoleName[];
   /** The nodes that have an allocation or a demand. */
   readonly #competitors = new Set<RoleNode>();
   /** Their total weight, by parent. */
@@ -23,8 +25,12 @@ export class Shares {
       const isInUse = own.allocated.size > 0 && ledger.pathOf(role).every((node) => ledger.share(node) > 0);
       if (isInUse) this.#compete(role);
     }
+    const waiting = new Set<RoleName>();
     for (const { demands } of preemption.statements.values())
-      for (const { role } of demands) this.#compete(role);
+      for (const { role } of demands) waiting.add(role);
+    for (const role of waiting) this.#compete(role);
+    const asking = [...waiting].flatMap((role) => [...withAncestors(role)]);
+    this.#contested = [...this.#wanted, ...asking.filter((role) => allocator.quotas.has(role))];
   }
 
   /** Returns the fraction of the cluster that is due to the node by its weight and those of its ancestors. */
@@ -36,20 +42,25 @@ export class Shares {
   /**
    * Returns how much of the resource must stay unused for the guarantees that are not lent, in thousandths.
    * @param role leaves out the guarantees that this role may use
+   * @param isQueued for a gang or a holder, which borrows from no role that has waiting work
    */
-  wantedHeadroom(name: string, role?: RoleName): number {
-    if (this.#wanted.length === 0) return 0;
+  wantedHeadroom(name: string, role?: RoleName, isQueued = false): number {
+    const wanted = isQueued ? this.#contested : this.#wanted;
+    if (wanted.length === 0) return 0;
     const own = role === undefined ? [] : this.ledger.pathOf(role);
-    const needs = this.#topLevelNeeds(this.#wanted, (node) =>
-      own.includes(node) ? 0 : unsatisfied(node, name),
-    );
+    const needs = this.#topLevelNeeds(wanted, (node) => (own.includes(node) ? 0 : unsatisfied(node, name)));
     return [...needs.values()].reduce((all, each) => all + each, 0);
   }
 
-  /** Returns what a top-level role uses beyond the guarantees that are not lent, in thousandths. */
+  /** Returns the guarantees that a holder cannot borrow, in thousandths by top-level role. */
+  contestedGuarantees(name: string): ReadonlyMap<RoleName, number> {
+    return this.#topLevelNeeds(this.#contested, (node) => node.guarantees.get(name) ?? 0);
+  }
+
+  /** Returns what a top-level role uses beyond those. */
   surplus(top: RoleName, name: string): number {
-    const guaranteed = this.#topLevelNeeds(this.#wanted, (node) => node.guarantees.get(name) ?? 0);
-    return Math.max(0, (this.ledger.nodeOf(top).consumedQuota.get(name) ?? 0) - (guaranteed.get(top) ?? 0));
+    const guaranteed = this.contestedGuarantees(name).get(top) ?? 0;
+    return Math.max(0, (this.ledger.nodeOf(top).consumedQuota.get(name) ?? 0) - guaranteed);
   }
 
   /**

@@ -180,7 +180,7 @@ export class Holds {
       occupancy: this.#occupancy,
       placement,
       demand,
-      debts: this.#claimantOf(waiting).debts,
+      claimant: this.#claimantOf(waiting),
       holdId: previous?.id ?? this.#nextId(),
       seniors: this.seniorsOf(waiting),
       excluded,
@@ -264,7 +264,8 @@ export class Holds {
 
   #claimantOf(waiting: Waiting): Claimant {
     const claimant =
-      this.#claimants.get(waiting) ?? new Claimant(this.#shares, waiting.framework, wholeOf(waiting.demand));
+      this.#claimants.get(waiting) ??
+      new Claimant(this.#shares, waiting.framework, wholeOf(waiting.demand), { isHolder: true });
     this.#claimants.set(waiting, claimant);
     return claimant;
   }

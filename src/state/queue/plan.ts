@@ -16,7 +16,7 @@ import {
 import type { AgentId, Millis, RoleName } from "../../kernel/ids.ts";
 import { groupBy, maxOf, pushAll } from "../../kernel/lists.ts";
 import type { Framework } from "../model.ts";
-import type { Debt } from "../preemption/claimant.ts";
+import type { Claimant, Debt } from "../preemption/claimant.ts";
 import { protectsOtherTasks } from "../preemption/lending.ts";
 import { AGENTS_PER_WORK, PASS_WORK_MAX } from "../preemption/limits.ts";
 import type { Demand } from "../preemption/model.ts";
@@ -36,7 +36,7 @@ export interface PlanRequest {
   readonly placement: Placement;
   readonly demand: Demand;
   /** Of all tasks that the hold is for. */
-  readonly debts: readonly Debt[];
+  readonly claimant: Claimant;
   readonly holdId: number;
   /** The holds that go first. */
   readonly seniors: readonly QueueHold[];
@@ -90,8 +90,8 @@ export class Planner {
 
   /** Returns null if the demand is not expected to start. */
   plan(): HoldPlan | null {
-    const paid = this.#request.debts.map((debt) => this.#whenPaid(debt));
-    if (!paid.every((moment) => moment !== null)) return null;
+    const paid = this.#request.claimant.debts.map((debt) => this.#whenPaid(debt));
+    if (!paid.every((moment) => moment !== null) || !this.#fitsBesideGuarantees()) return null;
     const slots = this.#choose(this.#findSlots());
     if (slots === null) return null;
     const moments = [...paid, ...slots];
@@ -171,8 +171,22 @@ export class Planner {
     return slots;
   }
 
+  /** A role whose guarantee is satisfied now still replaces each task that ends, and passes the hold to do so. */
+  #fitsBesideGuarantees(): boolean {
+    const { shares, claimant } = this.#request;
+    const { role, resources } = claimant.demand;
+    if (claimant.rights.isGuaranteed) return true;
+    return resources.every(({ name: resource }) => {
+      const guarantees = [...shares.contestedGuarantees(resource)];
+      if (!guarantees.some(([top, millis]) => millis > 0 && top !== topOf(role))) return true;
+      const needed = scalarOf(resources, resource) + shares.wantedHeadroom(resource, role, true);
+      const millis = needed - shares.ledger.unused(resource);
+      return millis <= 0 || this.#whenPaid({ cause: "borrowing", scope: null, resource, millis }) !== null;
+    });
+  }
+
   /** Other roles refill their guarantees, so their tasks pay only for what exceeds those. */
-  #whenPaid({ cause, scope, resource, millis }: Debt): Moment | null {
+  #whenPaid({ cause, scope, resource, millis }: Omit<Debt, "usageMax">): Moment | null {
     if (cause === "borrowing" && scope !== null) return null;
     const { shares, demand } = this.#request;
     const surplus = new Map<RoleName, number>();

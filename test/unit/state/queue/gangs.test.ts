@@ -100,3 +100,16 @@ it.each([
 ])("refuses a job with %j", (run, message) => {
   expect(JSON.stringify(parseJob({ id: "job", run: { cmd: "work", ...run } }))).toContain(message);
 });
+
+it.each([true, false])(
+  "neither starts nor holds a gang that needs a guarantee whose role has waiting work (preemption: %s)",
+  async (preemption) => {
+    const lab = new Lab({ cpus: [4], preemption, roles: { b: { guarantees: { cpus: 2 } } } });
+    await lab.job("guaranteed", 20, { role: "b", instances: 100 });
+    await lab.job("gang", 50, { gang: true, instances: 3 });
+    await lab.job("small", 50, { role: "c" });
+    await lab.run(100);
+    expect([lab.starts("gang"), lab.holders().includes("gang")]).toEqual([[], false]);
+    expect(lab.starts("small")).toHaveLength(1);
+  },
+);
