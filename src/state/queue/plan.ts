@@ -102,7 +102,7 @@ export class Planner {
         .sort((a, b) => (a.agentId < b.agentId ? -1 : 1)),
       startAt: startAt === NO_TIME ? null : (startAt as Millis),
       isOpenEnded: moments.some(({ isOpenEnded }) => isOpenEnded),
-      awaitsQuota: paid.length > 0,
+      awaitsQuota: this.#request.claimant.debts.some(({ cause }) => cause === "limit"),
     };
   }
 
