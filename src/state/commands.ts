@@ -48,6 +48,7 @@ import type { AgentNetworkReport, NetworkRanges } from "./network/model.ts";
 import type { Policy } from "./policy.ts";
 import type { PreemptionCommand } from "./preemption/model.ts";
 import type { SearchSchedule } from "./preemption/schedule.ts";
+import type { TaskTerms } from "./queue/model.ts";
 import type { Inventory } from "./restore/inventory.ts";
 import type { ReencryptSecret } from "./secrets/types.ts";
 import type { StoreName, StoreValue } from "./stores.ts";
@@ -107,7 +108,14 @@ export type Command = CommandBody & {
 
 type CommandBody =
   /** A master has become leader. If `policy` is omitted, the logged policy stays in effect. */
-  | { readonly kind: "lead"; readonly memberId: MemberId; readonly term: Term; readonly policy?: Policy }
+  | {
+      readonly kind: "lead";
+      readonly memberId: MemberId;
+      readonly term: Term;
+      readonly policy?: Policy;
+      /** The master was running when the latest entry was written, so its cluster clock has missed nothing. */
+      readonly hasKeptTime?: boolean;
+    }
   /** The leader's offer policy was reconfigured. */
   | { readonly kind: "set-policy"; readonly policy: Policy }
   | NamespaceCommand
@@ -334,7 +342,7 @@ export interface LaunchGroup {
   /** The TaskInfos have no executor. */
   readonly tasks: readonly (Pick<
     TaskSpec,
-    "taskId" | "agentId" | "resources" | "volumes" | "network" | "priority"
+    "taskId" | "agentId" | "resources" | "volumes" | "network" | "priority" | "terms"
   > & {
     readonly wire: EncodedMessage;
   })[];
@@ -404,6 +412,8 @@ export interface TaskSpec {
   readonly hasCommand: boolean;
   /** Omitted if 0. */
   readonly priority?: number;
+  /** What the task itself declares. */
+  readonly terms?: TaskTerms;
   /** The named volumes of the task and its executor. */
   readonly volumes?: readonly VolumeSpec[];
   /** Validation error found by the API layer, such as a bad id or a negative resource. The task gets TASK_ERROR. */

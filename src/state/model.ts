@@ -30,6 +30,7 @@ import type {
   WallMillis,
 } from "../kernel/ids.ts";
 import type { MoveLabel } from "../kernel/volumes/moves.ts";
+import type { Ledger } from "./accounting/model.ts";
 import type { BackupRepository } from "./backups/types.ts";
 import type { RecordedCondition } from "./health/types.ts";
 import type { ImageCatalog } from "./images/types.ts";
@@ -38,6 +39,7 @@ import type { DeletedNamespace, Held } from "./namespaces/model.ts";
 import type { NetworkState, TaskNetwork } from "./network/model.ts";
 import type { Policy } from "./policy.ts";
 import type { PreemptedFor, PreemptionState } from "./preemption/model.ts";
+import type { Grant, TaskDeadline, TaskTerms } from "./queue/model.ts";
 import type { InventoryStatus, Restore } from "./restore/types.ts";
 import type { Stores } from "./stores.ts";
 
@@ -100,6 +102,8 @@ export interface ClusterState {
   deletedNamespaces: Map<string, DeletedNamespace>;
   /** By top-level role. Derived from the tasks and executors, so snapshots omit it. */
   held: Map<string, Held>;
+  /** The usage of the last year. Omitted before format 12. */
+  ledger?: Ledger;
   /** The principal of `tepui services`; "" without authentication. Omitted if it never ran. Since format 12. */
   builtInPrincipal?: string;
   preemption: PreemptionState;
@@ -330,6 +334,9 @@ export interface Task {
   preempted?: PreemptedFor;
   /** The task was launched into resources held for the demand of this name. `at` is cluster time. Since format 11. */
   usedHold?: { readonly name: string; readonly at: Millis };
+  /** These two fields exist since format 12. */
+  terms?: TaskTerms;
+  deadline?: TaskDeadline;
 }
 
 /** The group that a task was launched in. */
@@ -529,4 +536,6 @@ export interface Offer {
   readonly madeAt: Millis;
   /** The offer may overlap other offers and does not count as an allocation. */
   readonly optimistic?: true;
+  /** The offer is for one demand, and these terms apply to the tasks that use it. Since format 12. */
+  readonly grant?: Grant;
 }

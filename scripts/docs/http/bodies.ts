@@ -23,6 +23,7 @@ import type {
   NetworkListing,
   VirtualAddressInfo,
 } from "../../../src/contract/network-listing.ts";
+import type { AccountingReport } from "../../../src/contract/usage/accounting.ts";
 import type { IssuedCertificate } from "../../../src/frameworks/docker/hosting/issuer.ts";
 import type { renderJob, renderRun, renderSchedule } from "../../../src/frameworks/jobs/api/render.ts";
 import type { renderChronosJob } from "../../../src/frameworks/jobs/definitions/chronos.ts";
@@ -30,6 +31,8 @@ import type { ChronosJob } from "../../../src/frameworks/jobs/definitions/chrono
 import type {
   DayMatch,
   JobDefinition,
+  RetryRequest,
+  RunParameters,
   RunSpec,
   Schedule,
 } from "../../../src/frameworks/jobs/definitions/types.ts";
@@ -275,6 +278,7 @@ export interface Bodies {
   KubernetesUpgrade: UpgradeRequest;
   Leader: { leader: string };
   Usage: Usage;
+  AccountingReport: AccountingReport;
   LogLevel: {
     logger: string;
     level: "trace" | "debug" | "info" | "warn" | "error";
@@ -288,7 +292,9 @@ export interface Bodies {
   Job: Returned<typeof renderJob>;
   ScheduleRequest: Partial<Omit<Schedule, "cronText">> & { dayMatch?: DayMatch };
   Schedule: Returned<typeof renderSchedule>;
-  JobRun: Returned<typeof renderRun>;
+  JobRunRequest: RunParameters;
+  JobRetryRequest: RetryRequest;
+  JobRun: Returned<typeof renderRun> & { frameworkId?: string };
   JobQueue: { jobId: string; runs: { runId: string }[] }[];
   ChronosJobRequest: WithDefaults<ChronosJob>;
   ChronosJob: Returned<typeof renderChronosJob>;

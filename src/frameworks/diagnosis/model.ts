@@ -75,6 +75,8 @@ export type PlacementCause =
   | { readonly kind: "no-agents" | "scheduler-disconnected" | "waiting-for-offer" };
 
 type PreemptionCause =
+  /** What is held for the waiting tasks, or what goes before them. */
+  | { readonly kind: "queue"; readonly reason: string; readonly message: string }
   /** What the master does for the waiting tasks, or why it preempts nothing. */
   | { readonly kind: "preemption"; readonly verdict: string; readonly message: string }
   | {
@@ -88,7 +90,14 @@ type PreemptionCause =
   | { readonly kind: "held"; readonly host: string; readonly role: string; readonly resources: string };
 
 export type QuotaBound =
-  | { readonly kind: "limit"; readonly role: string; readonly limit: number; readonly consumed: number }
+  | {
+      readonly kind: "limit";
+      readonly role: string;
+      readonly limit: number;
+      readonly consumed: number;
+      /** Set if the limit is the namespace's share of the cluster, in percent. */
+      readonly share?: number;
+    }
   | { readonly kind: "guarantee"; readonly roles: readonly string[] };
 
 export interface AbsentAgent {

@@ -2,8 +2,9 @@
 
 import { pathOfJob } from "../../contract/auth/service-rules.ts";
 import { PRIORITY_LABEL } from "../../contract/priority-label.ts";
+import { DEMAND_LABEL, GANG_LABEL } from "../../contract/queue-labels.ts";
 import type { TaskInfo } from "../../contract/types.ts";
-import { WORKLOAD_LABEL, workloadLabel } from "../../kernel/declarations/workload.ts";
+import { CREATOR_LABEL, WORKLOAD_LABEL, workloadLabel } from "../../kernel/declarations/workload.ts";
 import { type OfferConstraint, placementLabel } from "../sdk/index.ts";
 import type { Namespaces } from "../shared/definitions/namespaces.ts";
 import type { AppConstraint, TaskDefinition } from "../shared/definitions/types.ts";
@@ -44,7 +45,7 @@ export function newTaskPlacement(secret: FindSecret): PlaceTask {
     const place = placeOf(offer);
     if (!constraints.areMet(placementConstraintsOf(runSpec), place, NO_PEERS)) return { kind: "rejected" };
     const pool = new ResourcePool(resources, preferPlainResources);
-    const taken = takeScalars(pool, [runSpec]);
+    const taken = takeScalars(pool, [runSpec], offer);
     if (typeof taken === "string") return { kind: "rejected" };
     const task: TaskInfo = {
       ...taskOf(taskDefinitionOf(jobId, runSpec), request, place, secretsOf(runSpec.secrets, secret)),
@@ -104,7 +105,9 @@ function taskOf(
     ...omitUndefined({ container: withNetworkIdentity(container, identityOfJob(jobId), place) }),
     ...labelsOf({
       ...(priority === 0 ? undefined : { [PRIORITY_LABEL]: String(priority) }),
+      [runSpec.gang === true ? GANG_LABEL : DEMAND_LABEL]: request.runId,
       [WORKLOAD_LABEL]: workloadLabel({ kind: "job", path: pathOfJob(jobId) }).value,
+      ...(request.createdBy === undefined ? undefined : { [CREATOR_LABEL]: request.createdBy }),
       ...(placement && { [placement.key]: placement.value }),
     }),
     ...killPolicyOf(taskKillGracePeriodSeconds),

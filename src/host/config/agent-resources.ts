@@ -17,6 +17,8 @@ export function agentResources(machine: DetectedMachine, configured: string | nu
   if (configured === null) return detected;
   const resources = configuredResources(configured);
   const names = new Set(resources.map(({ name }) => name));
+  // Parsing drops `gpus:0`, which turns the detected GPUs off.
+  if (/(^|[;"])\s*gpus\s*[:("]/.test(configured)) names.add("gpus");
   return [...resources, ...detected.filter(({ name }) => !names.has(name))];
 }
 
@@ -42,7 +44,6 @@ export function withInstalledPorts(configured = ""): string {
 /** Returns a hint for common mistakes, such as another tool's syntax. */
 function hintFor(text: string): string {
   if (text.trimStart().startsWith("[")) return "";
-  if (/\d\s*[kmgt]i?b?\s*(;|$)/i.test(text)) return "; mem and disk are plain numbers, in MB";
   return /[\w\]}]\s*[,\s]\s*[a-z]\w*\s*[:=]/i.test(text) ? '; resources are separated by ";"' : "";
 }
 

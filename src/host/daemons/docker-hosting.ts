@@ -114,6 +114,18 @@ export function hostDocker(options: DockerHostingOptions): DockerHosting {
   };
 }
 
+/** Whether the container fits once other tasks have ended. */
+function lacksRoom({ agents, demands }: Readable<WhyReport>): boolean {
+  const { verdict, limit, keptForGpusOn, queue } = demands?.[0] ?? {};
+  if (queue?.kind === "holding" || queue?.kind === "held") return true;
+  const largeEnough = agents.filter(({ lacksTotal }) => lacksTotal === "");
+  if (largeEnough.length === 0 || verdict?.kind === "fits-no-agent") return false;
+  if (limit !== undefined) return limit.needed <= limit.limit;
+  if (keptForGpusOn !== undefined) return true;
+  if (verdict?.kind !== "preemption-off") return verdict?.kind !== "fits";
+  return largeEnough.every(({ lacksFree }) => lacksFree !== "");
+}
+
 /** Imports the formatting on demand, because it loads the allocator. */
 async function diagnose(reports: readonly unknown[]): Promise<DemandDiagnosis> {
   const { demandReason } = await import("../format/pending-reason.ts");
@@ -123,6 +135,7 @@ async function diagnose(reports: readonly unknown[]): Promise<DemandDiagnosis> {
   return {
     reason: demandReason(report),
     isPreempting: demand.preemptionCount > 0 || demand.verdict.kind === "preempts",
+    lacksRoom: lacksRoom(report),
   };
 }
 

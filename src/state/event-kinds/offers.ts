@@ -4,6 +4,7 @@ import { namespaceNameOf } from "../../access/namespaces.ts";
 import { formatResources, type Resources } from "../../allocator/index.ts";
 import type { FrameworkId } from "../../kernel/ids.ts";
 import { withVolumeAttribute } from "../../kernel/volumes/older-agents.ts";
+import { GpuAttributes } from "../admission/gpu-offers.ts";
 import type { CopyOnWrite } from "../checkpoint/copy-on-write.ts";
 import type { Effect, OfferView } from "../effects.ts";
 import type { EventOf } from "../events.ts";
@@ -18,6 +19,7 @@ import { agentOf, frameworkOf } from "../lookups.ts";
 import { findMaintenance } from "../machines.ts";
 import type { ClusterState, Offer } from "../model.ts";
 import { networkAttributesOf } from "../network/offer-attributes.ts";
+import { withGrantOnWallClock } from "../queue/events.ts";
 import type { EventKinds } from "./event-kind.ts";
 import { noEffects, toFramework } from "./receivers.ts";
 import { refuseUntilOnWallClock, untilText } from "./texts.ts";
@@ -33,7 +35,10 @@ export const OFFER_EVENTS = {
     text: (e) => e.offers.map((o) => `${o.id} of ${o.agentId} to ${o.frameworkId} (${o.role})`).join(", "),
     onWallClock: (event, toWall) => ({
       ...event,
-      offers: event.offers.map((offer) => ({ ...offer, madeAt: toWall(offer.madeAt) })),
+      offers: event.offers.map((offer) => ({
+        ...withGrantOnWallClock(offer, toWall),
+        madeAt: toWall(offer.madeAt),
+      })),
     }),
   },
   OffersAccepted: {
@@ -86,11 +91,12 @@ export const OFFER_EVENTS = {
 /** Sends one message per framework. */
 function offersMadeEffects(event: EventOf<"OffersMade">, state: ClusterState): readonly Effect[] {
   const views = new Map<FrameworkId, OfferView[]>();
+  const gpus = new GpuAttributes(state);
   for (const offer of event.offers) {
     const framework = frameworkOf(state, offer.frameworkId);
     const agent = agentOf(state, offer.agentId).spec;
     const networkAttributes = withVolumeAttribute(
-      networkAttributesOf(state.network, offer.agentId, namespaceNameOf(offer.role)),
+      [...networkAttributesOf(state.network, offer.agentId, namespaceNameOf(offer.role)), ...gpus.of(offer)],
       agent,
     );
     const view: OfferView = {

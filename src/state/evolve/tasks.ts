@@ -2,6 +2,8 @@
 
 import { allocateTo, recoverResources } from "../../allocator/index.ts";
 import type { WallMillis } from "../../kernel/ids.ts";
+import { chargeTask, stopChargingTask } from "../accounting/accounts.ts";
+import { chargeAdoptedTask } from "../accounting/outages.ts";
 import type { EventOf, TaskGroupLaunched, TaskLaunched, TaskStatusUpdated } from "../events.ts";
 import { COMPLETED_TASKS_MAX, STATUSES_MAX, UNREACHABLE_TASKS_MAX } from "../limits.ts";
 import { agentOf, frameworkOf, taskOf } from "../lookups.ts";
@@ -9,6 +11,7 @@ import type { Agent, ClusterState, Framework, Task, TaskGroup, TaskStatus } from
 import { countTask } from "../namespaces/held.ts";
 import { deletePair, setPair } from "../pairs.ts";
 import { hasDemand, reduceDemand } from "../preemption/evolve.ts";
+import { applyTerms, startTimeLimit } from "../queue/terms.ts";
 import { creationTime } from "../restore/model.ts";
 import { isTerminal } from "../statuses.ts";
 import { launchesOf } from "../task-groups.ts";
@@ -49,13 +52,17 @@ export function addTask(
   framework.tasks.set(task.id, task);
   setPair(agent.tasks, framework.id, task.id, true);
   countTask(state, task, 1);
+  chargeTask(state, framework, task);
   if (event.priority !== undefined) task.priority = event.priority;
+  if (event.terms !== undefined) applyTerms(task, event.terms, state.time);
 }
 
 export function taskStatusUpdated(state: ClusterState, event: TaskStatusUpdated): void {
   const framework = frameworkOf(state, event.frameworkId);
   const task = taskOf(state, event.frameworkId, event.taskId);
   if (!isTerminal(task.state) || isTerminal(event.latestState)) task.state = event.latestState;
+  if (task.statuses.length === 0) chargeAdoptedTask(state, framework, task, event.status);
+  if (task.deadline !== undefined && task.state === "TASK_RUNNING") startTimeLimit(task, state.time);
   recordStatus(task, event.status);
   if (event.status.uuid !== null) task.unacknowledged = event.status;
   if (isTerminal(task.state)) releaseTask(state, framework, task);
@@ -98,6 +105,7 @@ export function taskRecovered(state: ClusterState, event: EventOf<"TaskRecovered
   if (isTerminal(task.state)) return;
   task.holdsResources = true;
   countTask(state, task, 1);
+  chargeTask(state, framework, task);
   allocateTo(state.allocator, framework.id, task.role, task.agentId, task.resources);
 }
 
@@ -110,6 +118,7 @@ export function releaseTask(state: ClusterState, framework: Framework, task: Tas
   if (!task.holdsResources) return;
   task.holdsResources = false;
   countTask(state, task, -1);
+  stopChargingTask(state, framework, task);
   recoverResources(state.allocator, framework.id, task.role, task.agentId, task.resources);
 }
 
@@ -136,7 +145,7 @@ export function recordStatus(task: Task, status: TaskStatus): void {
 }
 
 /** Avoids spread syntax, with which V8 would add the fields one by one at every launch. */
-function newTask(event: TaskLaunched, wall: WallMillis): Task {
+export function newTask(event: TaskLaunched, wall: WallMillis): Task {
   return {
     id: event.taskId,
     frameworkId: event.frameworkId,

@@ -11,12 +11,15 @@ import {
   parseMeta,
   type Resources,
   type RoleConstraints,
+  scalarOf,
   sum,
   without,
 } from "../../allocator/index.ts";
 import { assertDefined } from "../../kernel/assert.ts";
 import type { AgentId } from "../../kernel/ids.ts";
+import { minOf } from "../../kernel/lists.ts";
 import { CLUSTER_NETWORK, NETWORK_ATTRIBUTE } from "../../kernel/network-names.ts";
+import { gpusIn, withoutGpuReserve } from "../admission/gpu-reserve.ts";
 import { launchConditionOf } from "../health/launches.ts";
 import { isInMaintenanceWindow } from "../machines.ts";
 import type { ClusterState, Framework } from "../model.ts";
@@ -34,6 +37,7 @@ export class Placement {
   readonly #needsNetwork: boolean;
   /** By metadata: whether the resource can stand in for an unreserved one. */
   readonly #isSubstitute = new Map<string, boolean>();
+  #leavesGpuReserve: boolean | undefined;
 
   constructor(state: ClusterState, framework: Framework, demand: Demand, cache: ConstraintCache) {
     this.#state = state;
@@ -64,8 +68,45 @@ export class Placement {
     return !this.#constraints.some((each) => this.#cache.excludes(each, slot));
   }
 
+  /** A task without GPUs leaves CPUs and memory for free GPUs, unless it would then fit on no agent. */
+  get leavesGpuReserve(): boolean {
+    this.#leavesGpuReserve ??=
+      gpusIn(this.#demand.resources) === 0 &&
+      [...this.#state.allocator.agents].some(
+        ([id, agent]) => this.fitsInto(withoutGpuReserve(agent.total, agent.total)) && this.allows(id, agent),
+      );
+    return this.#leavesGpuReserve;
+  }
+
+  /** Returns the part of the agent's room that the task may take: `room` itself, unless it has free GPUs. */
+  roomOn(agentId: AgentId, room: Resources): Resources {
+    if (gpusIn(room) === 0 || !this.leavesGpuReserve) return room;
+    return withoutGpuReserve(this.#state.allocator.agents.get(agentId)?.total ?? room, room);
+  }
+
   fitsInto(resources: Resources): boolean {
     return contains(this.usable(resources), this.#demand.resources);
+  }
+
+  /** Returns how many tasks fit into the resources. */
+  countIn(resources: Resources): number {
+    const usable = this.usable(resources);
+    const { resources: needed, onePerAgent } = this.#demand;
+    if (!contains(usable, needed)) return 0;
+    const counts = needed.map(({ name, meta, value }) => {
+      if (value.kind !== "scalar") return 1;
+      const same = meta === "" && isPlain(usable) ? usable : usable.filter((each) => each.meta === meta);
+      return Math.floor(scalarOf(same, name) / value.millis);
+    });
+    return onePerAgent ? 1 : minOf(counts);
+  }
+
+  /** Returns the agent's zone, region or hostname, or the text of its attribute. */
+  locationOf(agentId: AgentId, name: string): string | null {
+    const agent = agentPropertiesOf(this.#state, agentId);
+    const own = name === "zone" || name === "region" || name === "hostname" ? agent[name] : null;
+    const attributes = this.#state.agents.get(agentId)?.spec.attributes ?? {};
+    return own ?? (Object.hasOwn(attributes, name) ? attributes[name] : null) ?? null;
   }
 
   /** Returns the resources that the demand can use. Reservations that it did not ask for appear as unreserved. */

@@ -6,7 +6,10 @@ import { protectsOtherTasks, wantedGuarantees } from "./lending.ts";
 
 export class Shares {
   readonly ledger: Ledger;
-  readonly wanted: ReturnType<typeof wantedGuarantees>;
+  /** The roles whose guarantee is not lent. Without preemption, none is. */
+  readonly #wanted: readonly RoleName[];
+  /** Those, and the roles with a guarantee and waiting work. A gang or a holder that borrowed from them would be preempted at once. */
+  readonly #contested: readonly RoleName[];
   /** The nodes that have an allocation or a demand. */
   readonly #competitors = new Set<RoleNode>();
   /** Their total weight, by parent. */
@@ -15,15 +18,19 @@ export class Shares {
   #pinned: Map<RoleName, Map<string, number>> | null = null;
 
   constructor(ledger: Ledger) {
-    const { allocator, preemption } = ledger.state;
+    const { allocator, preemption, policy } = ledger.state;
     this.ledger = ledger;
-    this.wanted = wantedGuarantees(ledger.state);
+    this.#wanted = [...(policy.preemption ? wantedGuarantees(ledger.state) : allocator.quotas).keys()];
     for (const [role, { own }] of allocator.roles) {
       const isInUse = own.allocated.size > 0 && ledger.pathOf(role).every((node) => ledger.share(node) > 0);
       if (isInUse) this.#compete(role);
     }
+    const waiting = new Set<RoleName>();
     for (const { demands } of preemption.statements.values())
-      for (const { role } of demands) this.#compete(role);
+      for (const { role } of demands) waiting.add(role);
+    for (const role of waiting) this.#compete(role);
+    const asking = [...waiting].flatMap((role) => [...withAncestors(role)]);
+    this.#contested = [...this.#wanted, ...asking.filter((role) => allocator.quotas.has(role))];
   }
 
   /** Returns the fraction of the cluster that is due to the node by its weight and those of its ancestors. */
@@ -32,10 +39,28 @@ export class Shares {
     return (ofParent * weight) / (this.#weights.get(parent) ?? weight);
   }
 
-  /** Returns how much of the resource must stay unused for the guarantees that are not lent, in thousandths. */
-  wantedHeadroom(name: string): number {
-    const needs = this.#topLevelNeeds(this.wanted.keys(), (node) => unsatisfied(node, name));
+  /**
+   * Returns how much of the resource must stay unused for the guarantees that are not lent, in thousandths.
+   * @param role leaves out the guarantees that this role may use
+   * @param isQueued for a gang or a holder, which borrows from no role that has waiting work
+   */
+  wantedHeadroom(name: string, role?: RoleName, isQueued = false): number {
+    const wanted = isQueued ? this.#contested : this.#wanted;
+    if (wanted.length === 0) return 0;
+    const own = role === undefined ? [] : this.ledger.pathOf(role);
+    const needs = this.#topLevelNeeds(wanted, (node) => (own.includes(node) ? 0 : unsatisfied(node, name)));
     return [...needs.values()].reduce((all, each) => all + each, 0);
+  }
+
+  /** Returns the guarantees that a holder cannot borrow, in thousandths by top-level role. */
+  contestedGuarantees(name: string): ReadonlyMap<RoleName, number> {
+    return this.#topLevelNeeds(this.#contested, (node) => node.guarantees.get(name) ?? 0);
+  }
+
+  /** Returns what a top-level role uses beyond those. */
+  surplus(top: RoleName, name: string): number {
+    const guaranteed = this.contestedGuarantees(name).get(top) ?? 0;
+    return Math.max(0, (this.ledger.nodeOf(top).consumedQuota.get(name) ?? 0) - guaranteed);
   }
 
   /**
@@ -114,7 +139,7 @@ export function unsatisfied({ guarantees, consumedQuota }: RoleNode, name: strin
   return Math.max(0, (guarantees.get(name) ?? 0) - (consumedQuota.get(name) ?? 0));
 }
 
-function topOf(role: RoleName): RoleName {
+export function topOf(role: RoleName): RoleName {
   const parent = parentOf(role);
   return parent === null ? role : topOf(parent);
 }

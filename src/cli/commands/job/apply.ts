@@ -11,6 +11,7 @@ import type { JobDefinition, Schedule } from "../../../frameworks/jobs/definitio
 import { checkJobPolicy } from "../../../frameworks/jobs/place-task.ts";
 import type { Namespaces } from "../../../frameworks/shared/definitions/namespaces.ts";
 import { commonGrants } from "../../../frameworks/shared/tasks/policy.ts";
+import { jobName } from "../../../kernel/built-in/task-ids.ts";
 import { fetchJobs, type JobView, sortByDependencies } from "../../client/jobs.ts";
 import { type NamespacesInfo, parseNamespaces } from "../../client/namespace-info.ts";
 import { createServicesClient, formatValidationError, type ServicesClient } from "../../client/services.ts";
@@ -83,11 +84,14 @@ async function applyJobs(desired: readonly DesiredJob[], flags: ApplyFlags): Pro
     }
   }
   if (flags.json === true) return printJson(preview);
-  const lines = flags.dryRun === true ? previewLines(preview) : resultLines(changes);
+  const lines =
+    flags.dryRun === true
+      ? previewLines({ ...preview, changes: changes.map((each) => ({ ...each, id: jobName(each.id) })) })
+      : resultLines(changes);
   const nextRuns = jobs
     .filter(({ definition }) => changed.has(definition.id))
     .flatMap(({ definition: { id, schedules } }) =>
-      nextRunLines(schedules, Date.now()).map((line) => `${id}: ${line}`),
+      nextRunLines(schedules, Date.now()).map((line) => `${jobName(id)}: ${line}`),
     );
   print([...lines, ...nextRuns]);
 }
@@ -98,7 +102,7 @@ export function admitAll(jobs: readonly DesiredJob[], namespaces: Namespaces): r
   const admitted = jobs.flatMap((job) => {
     const definition = admitJob(job.definition, namespaces);
     if (definition.ok) return { ...job, definition: definition.value };
-    problems.push(`${job.definition.id}: ${formatValidationError(definition.error.body)}`);
+    problems.push(`${jobName(job.definition.id)}: ${formatValidationError(definition.error.body)}`);
     return [];
   });
   if (problems.length === 0) return admitted;
@@ -158,7 +162,7 @@ export function summarizeJob({ dependencies, run, schedules }: JobDefinition): s
   const times = schedules.map(
     ({ cron, cronText = cron, interval, timezone }) => interval ?? `${cronText} (${timezone})`,
   );
-  const parents = dependencies.map(({ id }) => id);
+  const parents = dependencies.map(({ id }) => jobName(id));
   const triggers = [
     ...(times.length === 0 ? [] : [`on schedule ${times.join(", ")}`]),
     ...(parents.length === 0 ? [] : [`after ${parents.join(", ")}`]),
@@ -178,5 +182,5 @@ function definitionFields(job: object): Fields {
 
 function resultLines(changes: readonly SpecChange[]): readonly string[] {
   if (changes.length === 0) return ["no changes"];
-  return changes.map(({ id, kind }) => `${id} ${kind === "new" ? "created" : "updated"}`);
+  return changes.map(({ id, kind }) => `${jobName(id)} ${kind === "new" ? "created" : "updated"}`);
 }

@@ -7,6 +7,7 @@ import type { TerminalWindow } from "../../../frameworks/sdk/agent/process-io.ts
 import {
   Framework,
   FrameworkError,
+  gpuTypeConstraints,
   hasEnded,
   runTasks,
   type TaskRequest,
@@ -39,6 +40,7 @@ import {
 } from "../../flags/port-flags.ts";
 import { prioritySetting } from "../../flags/priority-flags.ts";
 import { positiveNumber, type Setting, withSettings } from "../../flags/settings.ts";
+import { megabytes } from "../../flags/sizes.ts";
 import { printNotice } from "../../output/terminal.ts";
 import { PendingNotices } from "../explain/pending-notices.ts";
 import { type SessionFlags, sessionSettings } from "./exec.ts";
@@ -80,7 +82,7 @@ const settings: readonly Setting[] = [
     default: 0.1,
     parse: positiveNumber,
   },
-  { flags: "--mem <mb>", description: "memory in MB", default: 32, parse: positiveNumber },
+  { flags: "--mem <size>", description: "memory, in MB or as in 4G", default: 32, parse: megabytes },
   {
     flags: "--image <image>",
     description: "Docker image name, or the path of an OCI archive on the agent",
@@ -156,12 +158,16 @@ async function run(
       : validateContainerFlags(flags);
   if (flagError !== null) command.error(`error: ${flagError}`);
   if (flags.tty === true && flags.interactive === true) assertTerminal();
+  const { cpus, mem, gpus, gpuType } = flags;
+  const needs = { cpus, mem, ...(gpus ? { gpus } : {}) };
   const framework = new Framework({
     masters: flags.master,
     name: `run ${flags.name}`,
     roles: [flags.role],
     // Tells the master which resources the task is waiting for, so that `tepui why` can report them.
-    minimumOffers: { [flags.role]: [{ cpus: flags.cpus, mem: flags.mem }] },
+    minimumOffers: { [flags.role]: [needs] },
+    ...(gpuType !== undefined && { offerConstraints: { [flags.role]: [gpuTypeConstraints(gpuType)] } }),
+    gpus: true,
     failoverTimeoutSeconds: 0,
   });
   let isStopping = false;
@@ -180,7 +186,7 @@ async function run(
   const interruption = handleInterrupts(framework, taskId, teardown);
   const waiting = new PendingNotices(
     framework,
-    `cpus:${flags.cpus};mem:${flags.mem}${formatHostPorts(flags)}`,
+    `cpus:${cpus};mem:${mem}${gpus ? `;gpus:${gpus}` : ""}${formatHostPorts(flags)}`,
   );
   const ports = new PortNotices();
   const isSession = flags.interactive === true || flags.tty === true;
@@ -312,6 +318,8 @@ function toTaskRequest(id: string, args: readonly string[], flags: RunFlags): Ta
     name: flags.name,
     cpus: flags.cpus,
     mem: flags.mem,
+    ...(flags.gpus === undefined ? {} : { gpus: flags.gpus }),
+    ...(flags.gpuType === undefined ? {} : { gpuType: flags.gpuType }),
     priority: flags.priority,
     command: args.length === 1 && only !== undefined && flags.entrypoint === undefined ? only : args,
     ...(flags.image === undefined ? {} : { image: flags.image }),

@@ -5,8 +5,8 @@ import { RUN_OPTIONS_PARAMETER } from "../../../contract/container-options/run-o
 import { layerParameters } from "../../../contract/layers/request.ts";
 import { isOnAgent, namedVolume, type VolumeRequest } from "../../../contract/named-volumes.ts";
 import type { CommandInfo, ContainerInfo, Labels, TaskInfo } from "../../../contract/types.ts";
-import { WORKLOAD_LABEL, workloadLabel } from "../../../kernel/declarations/workload.ts";
-import { clusterNetworkConstraints, killPolicyWithGrace, placementLabel } from "../../sdk/index.ts";
+import { CREATOR_LABEL, WORKLOAD_LABEL, workloadLabel } from "../../../kernel/declarations/workload.ts";
+import { clusterNetworkConstraints, gpuTypeConstraints, killPolicyWithGrace, placementLabel } from "../../sdk/index.ts";
 import type { Container, ContainerDefinition } from "../model.ts";
 import { pathOfContainer } from "../model.ts";
 import { taskNetworkFields } from "../networks/task-networks.ts";
@@ -14,7 +14,7 @@ import { beforeUpload, secretFileVolumes } from "../uploads/mounts.ts";
 import { clusterVolumeName } from "../volumes/names.ts";
 import type { ContainerConfig } from "./api-types.ts";
 import { STOP_SECONDS_DEFAULT, STOP_SECONDS_FOREVER } from "./limits.ts";
-import { type Requests, resourceLimits, resourceRequests } from "./resources.ts";
+import { gpuTypeOf, type Requests, resourceLimits, resourceRequests } from "./resources.ts";
 import { runOptionsOf } from "./run-options.ts";
 
 const DEFAULT_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
@@ -151,6 +151,7 @@ function labelsOf(container: Launchable): Labels {
   const { Labels: labels } = definition.config;
   const entries = Object.entries({
     [WORKLOAD_LABEL]: workloadLabel({ kind: "container", path: pathOfContainer(container) }).value,
+    [CREATOR_LABEL]: createdBy ?? undefined,
     "tepui.docker.container": id,
     "tepui.docker.created-by": createdBy ?? undefined,
     "com.docker.compose.project": labels["com.docker.compose.project"],
@@ -163,6 +164,7 @@ function labelsOf(container: Launchable): Labels {
   return { labels: [...own, placementLabel(placement)] };
 }
 
-export function constraintsOf({ endpoints }: Pick<Container, "endpoints">) {
-  return [clusterNetworkConstraints(endpoints.map(({ taskNetwork }) => taskNetwork))];
+export function constraintsOf({ endpoints, definition }: Pick<Container, "endpoints" | "definition">) {
+  const networks = clusterNetworkConstraints(endpoints.map(({ taskNetwork }) => taskNetwork));
+  return [[...networks, ...gpuTypeConstraints(gpuTypeOf(definition.hostConfig))]];
 }

@@ -1,10 +1,11 @@
-// Finds out why a container has had no suitable offer, and ends its wait unless the master is making room for it.
+// Finds out why a container has had no suitable offer, and ends its wait unless it only lacks room.
 
+import { gpuTypeOf } from "../containers/resources.ts";
 import { requestsOf } from "../containers/task.ts";
 import type { DockerCore } from "../core/core.ts";
 import type { Notification, Tracked } from "../core/model.ts";
-import { explainWait } from "../core/operations.ts";
-import { PREEMPTION_WAIT_MS_MAX, UNEXPLAINED_WAIT_MS_MAX } from "./limits.ts";
+import { explainWait, markQueued } from "../core/operations.ts";
+import { UNEXPLAINED_WAIT_MS_MAX } from "./limits.ts";
 
 type Overdue = Extract<Notification, { readonly kind: "overdue" }>;
 
@@ -12,6 +13,8 @@ type Overdue = Extract<Notification, { readonly kind: "overdue" }>;
 export interface DemandDiagnosis {
   readonly reason?: string | undefined;
   readonly isPreempting?: boolean;
+  /** Whether it fits once other tasks have ended. */
+  readonly lacksRoom?: boolean;
 }
 
 export type DiagnoseDemand = (name: string, namespace: string) => Promise<DemandDiagnosis>;
@@ -28,8 +31,16 @@ export function overdueStartHandler(
     inProgress.add(id);
     const diagnosis = await diagnose(container.name, container.namespace).catch((): DemandDiagnosis => ({}));
     inProgress.delete(id);
+    if (core.state.waiting.get(id) !== wait) return;
+    const lacksOnlyRoom = diagnosis.lacksRoom === true && overdue.reason === undefined;
+    // A restart keeps waiting in any case. Both show the latest reason.
+    const isQueued = (lacksOnlyRoom || overdue.isQueued === true) && container.goal !== "restart";
+    if (diagnosis.isPreempting === true || isQueued) {
+      await core.request(id, (step, current) => markQueued(step, current, diagnosis.reason));
+      return;
+    }
     const reason = reasonOf(container, overdue, diagnosis);
-    if (reason === undefined || core.state.waiting.get(id) !== wait) return;
+    if (reason === undefined) return;
     await core.request(id, (step, current) =>
       explainWait(step, current, `cannot place the container: ${reason}`),
     );
@@ -39,12 +50,13 @@ export function overdueStartHandler(
 /** @returns undefined if the container should keep waiting */
 function reasonOf(container: Tracked, overdue: Overdue, diagnosis: DemandDiagnosis): string | undefined {
   const { waitedMs, wasRejected } = overdue;
-  if (diagnosis.isPreempting === true && waitedMs < PREEMPTION_WAIT_MS_MAX) return undefined;
   if (overdue.reason !== undefined) return overdue.reason;
   const { home } = container;
   const pinned = home === undefined ? "" : `its files are on agent ${home.hostname}; `;
   if (diagnosis.reason !== undefined) return pinned + diagnosis.reason;
   if (!wasRejected && waitedMs < UNEXPLAINED_WAIT_MS_MAX) return undefined;
-  const { cpus, mem } = requestsOf(container);
-  return `${pinned}no agent that can run it has offered ${cpus} CPUs and ${mem} MB of memory`;
+  const { cpus, mem, gpus = 0 } = requestsOf(container);
+  const type = gpuTypeOf(container.definition.hostConfig);
+  const gpuText = gpus === 0 ? "" : `${gpus} GPUs${type === undefined ? "" : ` of type ${type}`}, `;
+  return `${pinned}no agent that can run it has offered ${gpuText}${cpus} CPUs and ${mem} MB of memory`;
 }

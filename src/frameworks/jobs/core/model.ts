@@ -42,10 +42,14 @@ export interface JobProgress {
   readonly schedules: Readonly<Record<string, number>>;
   /** The dependencies that have succeeded since the job's last run. */
   readonly met: readonly string[];
+  /** Their ids with those of their successful runs. */
+  readonly metRuns?: readonly (readonly [string, string])[];
   readonly successCount: number;
   readonly failureCount: number;
   readonly lastSuccessAt?: number;
   readonly lastFailureAt?: number;
+  /** The principal that created the job. Absent without authentication. */
+  readonly createdBy?: string;
 }
 
 /** One run of a job. Unless noted, the times of runs and tasks are wall clock milliseconds. */
@@ -57,7 +61,9 @@ export interface Run extends Skewed {
   readonly work: RunSpec;
   readonly createdAt: number;
   readonly cause: RunCause;
-  /** The run fails if no task has been launched by this time. */
+  /** The principal that requested the run, or else the creator of the job. */
+  readonly createdBy?: string;
+  /** The run fails if no task has been launched by this time, which is NO_DEADLINE by default. */
   readonly launchBy: number;
   /** Set if the run was active across a restore: the `idBase` of its next attempts. */
   readonly idBase?: number;
@@ -97,8 +103,13 @@ export interface Task extends Skewed, TaskEnd {
   readonly index: number;
   /** The attempt number, which is the last part of the task id. */
   readonly attempt: number;
-  /** Added to the attempt number in the task id, because a restore loses the count of the latest attempts. */
+  /**
+   * Added to the attempt number in the task id, because a restore loses the count of the latest attempts, and a launch that
+   * never started uses up an id but no attempt.
+   */
   readonly idBase?: number;
+  /** The latest launch never started, so the next one is the same attempt. */
+  readonly isUnstarted?: true;
   /** The failed attempts that count toward the retry limit. */
   readonly failures: number;
   /** The consecutive launches that never reached an agent. */

@@ -31,8 +31,11 @@ export interface Schedule {
   readonly interval?: string;
   /** An IANA time zone name. */
   readonly timezone: string;
-  /** A run that cannot start within this time of its scheduled time is skipped. */
-  readonly startingDeadlineSeconds: number;
+  /**
+   * A missed run is skipped after this time, and a waiting run fails. By default, a missed run is skipped after 15 minutes,
+   * and a run waits without a deadline.
+   */
+  readonly startingDeadlineSeconds?: number;
   readonly concurrencyPolicy: ConcurrencyPolicy;
   readonly enabled: boolean;
   readonly missedRuns: MissedRuns;
@@ -66,8 +69,8 @@ export interface RunSpec {
   readonly volumes: readonly JobVolume[];
   readonly configs?: readonly ConfigFile[];
   readonly placement: { readonly constraints: readonly JobConstraint[] };
-  /** The run fails if no task is launched within this many seconds of its creation. */
-  readonly maxLaunchDelay: number;
+  /** The run fails if no task is launched within this many seconds of its creation. Default: no deadline. */
+  readonly maxLaunchDelay?: number;
   readonly taskKillGracePeriodSeconds?: number;
   readonly restart: RestartSpec;
   /** The number of tasks. Their indexes start at 0. */
@@ -76,10 +79,30 @@ export interface RunSpec {
   readonly parallel?: number;
   /** A task that runs longer is killed and counts as failed. */
   readonly timeLimitSeconds?: number;
+  /** The tasks start together or not at all. If one is preempted or is to be retried, all start again. */
+  readonly gang?: boolean;
+  /** A gang prefers agents that agree in this: `zone`, `region`, `hostname`, or an attribute such as `rack`. */
+  readonly colocateBy?: string;
+  /** A task may use resources that are held for other work, and is then preempted when that work can start. */
+  readonly backfill?: boolean;
   /** Higher priorities are launched first, are preempted last, and may preempt lower ones in their role. */
   readonly priority: number;
   /** The role whose offers the tasks use. Default: `*`. */
   readonly role?: string;
+}
+
+/** What one run adds to its job. */
+export interface RunParameters {
+  /** Appended to the command. */
+  readonly args?: readonly string[];
+  /** They replace the job's variables of the same name. */
+  readonly env?: Readonly<Record<string, string>>;
+}
+
+/** Repeats tasks of a run. */
+export interface RetryRequest extends Partial<Pick<RunSpec, "mem" | "timeLimitSeconds">> {
+  /** Also repeats the tasks that succeeded. */
+  readonly all?: boolean;
 }
 
 export interface RestartSpec {

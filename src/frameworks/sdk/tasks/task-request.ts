@@ -7,17 +7,19 @@ import {
   volumeRequests,
 } from "../../../contract/named-volumes.ts";
 import { PRIORITY_LABEL } from "../../../contract/priority-label.ts";
+import { DEMAND_LABEL, GANG_LABEL } from "../../../contract/queue-labels.ts";
 import type {
   CommandInfo,
   CommandInfoURI,
   ContainerInfo,
+  DurationInfo,
   KillPolicy,
   Offer,
   Resource,
   TaskInfo,
 } from "../../../contract/types.ts";
 import { formatAddress } from "../../../kernel/address.ts";
-import { type Workload, workloadLabel } from "../../../kernel/declarations/workload.ts";
+import { creatorLabels, type Workload, workloadLabel } from "../../../kernel/declarations/workload.ts";
 import { type TaskHealthCheck, toCommandInfo, toHealthCheck } from "./health-check.ts";
 import { networkInfos } from "./networks.ts";
 import { OfferedPorts, type PublishedPort, portsResource } from "./ports.ts";
@@ -32,6 +34,10 @@ export interface TaskRequest {
   readonly cpus: number;
   /** Memory, in MB. */
   readonly mem: number;
+  /** The number of GPUs. The framework needs the option `gpus`. Default: 0. */
+  readonly gpus?: number;
+  /** Words of the GPUs' model, such as `a100`. `runTasks` selects the agents by them. Default: any model. */
+  readonly gpuType?: string;
   /** A command line for /bin/sh, or an argument vector. An empty array runs the image's default command. */
   readonly command: string | readonly string[];
   /** The container image: a reference, or the path of an OCI archive on the agent. Requires the containerd runtime. */
@@ -60,6 +66,8 @@ export interface TaskRequest {
   readonly container?: Partial<ContainerInfo>;
   /** Resource limits above the requested amounts, for example `{ mem: { value: 512 } }` (in MB). */
   readonly limits?: NonNullable<TaskInfo["limits"]>;
+  /** The user whose usage the task counts toward in `tepui usage`. Default: the framework's principal. */
+  readonly createdBy?: string;
   /** The Unix user that runs the command. Default: the framework's user. */
   readonly user?: string;
   /** Environment variables of the command. */
@@ -80,6 +88,12 @@ export interface TaskRequest {
   readonly healthCheck?: TaskHealthCheck;
   /** An integer. Higher priorities are launched first, are preempted last, and may preempt lower ones in their role. Default: 0. */
   readonly priority?: number;
+  /** The `id` of the demand that the task belongs to. */
+  readonly demandId?: string;
+  /** The `id` of the task's gang, whose tasks are preempted together. */
+  readonly gangId?: string;
+  /** The agent kills the task after it has run for this long. It then ends as TASK_FAILED. */
+  readonly timeLimitSeconds?: number;
   /** What the task belongs to. `tepui why`, the web UI and the history name the task after it. */
   readonly workload?: Workload;
 }
@@ -120,6 +134,7 @@ export function taskInfo(
     resources: [
       scalar("cpus", request.cpus),
       scalar("mem", request.mem),
+      ...(request.gpus ? [scalar("gpus", request.gpus)] : []),
       ...(hostPorts.length === 0 ? [] : [{ ...portsResource(hostPorts), ...allocation }]),
     ],
     command: commandInfo(request),
@@ -129,6 +144,9 @@ export function taskInfo(
     ...(request.killGraceSeconds === undefined
       ? {}
       : { kill_policy: killPolicyWithGrace(request.killGraceSeconds) }),
+    ...(request.timeLimitSeconds === undefined
+      ? {}
+      : { max_completion_time: durationOf(request.timeLimitSeconds) }),
     ...(request.healthCheck === undefined ? {} : { health_check: toHealthCheck(request.healthCheck) }),
   };
 }
@@ -143,13 +161,26 @@ export function volumesOf({ namedVolumes = [], container }: TaskRequest): readon
 
 /** @param graceSeconds time from SIGTERM to SIGKILL */
 export function killPolicyWithGrace(graceSeconds: number): KillPolicy {
-  return { grace_period: { nanoseconds: BigInt(Math.round(graceSeconds * 1_000_000_000)) } };
+  return { grace_period: durationOf(graceSeconds) };
 }
 
-function labelFields({ priority = 0, workload }: TaskRequest): Pick<TaskInfo, "labels"> {
+function durationOf(seconds: number): DurationInfo {
+  return { nanoseconds: BigInt(Math.round(seconds * 1_000_000_000)) };
+}
+
+function labelFields({
+  priority = 0,
+  workload,
+  createdBy,
+  demandId,
+  gangId,
+}: TaskRequest): Pick<TaskInfo, "labels"> {
   const labels = [
     ...(priority === 0 ? [] : [{ key: PRIORITY_LABEL, value: String(priority) }]),
     ...(workload === undefined ? [] : [workloadLabel(workload)]),
+    ...creatorLabels(createdBy),
+    ...(demandId === undefined ? [] : [{ key: DEMAND_LABEL, value: demandId }]),
+    ...(gangId === undefined ? [] : [{ key: GANG_LABEL, value: gangId }]),
   ];
   return labels.length === 0 ? {} : { labels: { labels } };
 }
