@@ -2,6 +2,7 @@
 // one boot.
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { readFile } from "node:fs/promises";
+import { uptime } from "node:os";
 import { setImmediate as nextTick, setTimeout as pause } from "node:timers/promises";
 
 /** Minimum interval between scans of /proc, so that a thousand tasks exiting together share a few scans. */
@@ -10,6 +11,12 @@ const SCAN_INTERVAL_MS_MIN = 100;
 const SCAN_INTERVAL_FACTOR = 2;
 /** Processes read per event-loop tick, which takes a few milliseconds. */
 const STATS_PER_TICK = 200;
+/** The kernel's PID counter cannot complete a cycle within this time. */
+const NEW_SESSION_SECONDS_MAX = 2;
+/** If more PIDs have been allocated since a session began, a shared scan is cheaper than trying each. */
+const NEW_SESSION_PIDS_MAX = 500;
+/** The unit of start times; the same on every Linux that Node supports. */
+const TICKS_PER_SECOND = 100;
 
 export interface ProcessIdentity {
   readonly pid: number;
@@ -109,8 +116,14 @@ export class ProcessTable {
     this.#canSkip = canSkip;
   }
 
-  /** Returns the session's live processes from a scan that starts after this call. */
-  async sessionMembers(session: number): Promise<readonly ProcessStat[]> {
+  /**
+   * Returns the session's live processes as of some time after this call.
+   * @param startTicks the start time of the session's leader; with it, a new session does not wait for a scan
+   */
+  async sessionMembers(session: number, startTicks?: string): Promise<readonly ProcessStat[]> {
+    const isNew = startTicks !== undefined && hasJustStarted(startTicks);
+    const members = isNew ? membersOfNewSession(session, this.#canSkip) : undefined;
+    if (members !== undefined) return members;
     this.#next ??= this.#last.then(() => this.#scan());
     return (await this.#next).get(session) ?? [];
   }
@@ -125,6 +138,40 @@ export class ProcessTable {
       .then(() => Math.max(SCAN_INTERVAL_MS_MIN, SCAN_INTERVAL_FACTOR * (performance.now() - startedMs)))
       .then((delayMs) => pause(delayMs, undefined, { ref: false }));
     return scan;
+  }
+}
+
+function hasJustStarted(startTicks: string): boolean {
+  return Math.abs(uptime() - Number(startTicks) / TICKS_PER_SECOND) <= NEW_SESSION_SECONDS_MAX;
+}
+
+/**
+ * A process can only inherit a session, so the members have the PIDs that were allocated since the leader's. The counter is
+ * read again at the end, because a member may fork and exit meanwhile.
+ * @returns undefined if that range is unknown or too large
+ */
+function membersOfNewSession(
+  session: number,
+  canSkip: (pid: number) => boolean,
+): readonly ProcessStat[] | undefined {
+  const members: ProcessStat[] = [];
+  let pid = session;
+  for (let last = lastPid(); last >= session && last - session < NEW_SESSION_PIDS_MAX; last = lastPid()) {
+    if (pid > last) return members;
+    for (; pid <= last; pid++) {
+      const stat = canSkip(pid) || !existsSync(`/proc/${pid}`) ? undefined : statOf(pid);
+      if (stat?.session === session && !hasExited(stat)) members.push(stat);
+    }
+  }
+  return undefined;
+}
+
+/** The PID that was allocated last, or 0 if the kernel does not tell. */
+function lastPid(): number {
+  try {
+    return Number(readFileSync("/proc/sys/kernel/ns_last_pid", "utf8"));
+  } catch {
+    return 0;
   }
 }
 

@@ -44,7 +44,9 @@ async function membersOf(task: TaskProcesses): Promise<readonly number[]> {
  * session has ended and the members found are unrelated.
  */
 async function sessionPids({ command, table }: TaskProcesses): Promise<readonly number[]> {
-  const members = ((await table?.sessionMembers(command.pid)) ?? []).map((stat) => stat.pid);
+  const members = ((await table?.sessionMembers(command.pid, command.startTicks)) ?? []).map(
+    ({ pid }) => pid,
+  );
   const leader = await readStat(command.pid);
   if (leader !== undefined && leader.startTicks !== command.startTicks) return [];
   // Between fork and setsid the command is not yet in its session.
