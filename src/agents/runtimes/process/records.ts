@@ -1,8 +1,8 @@
 // The process runtime's on-disk state, one directory per container: `launch.json` (written before anything runs),
 // `run.sh` (the shim), and `started` and `exit` (written by the shim). The agent reads it during recovery. `exit` is
 // preallocated, so that the exit code can be recorded on a full disk.
-import { existsSync, mkdirSync, readFileSync, rmdirSync, unlinkSync, writeFileSync } from "node:fs";
-import { mkdir, readdir, rm } from "node:fs/promises";
+import { existsSync, mkdirSync, readFileSync, unlinkSync, writeFileSync } from "node:fs";
+import { mkdir, readdir, rm, rmdir } from "node:fs/promises";
 import { join } from "node:path";
 import type { ContainerId } from "../../../kernel/ids.ts";
 import { asId } from "../../../kernel/ids.ts";
@@ -78,7 +78,7 @@ async function createDir(dir: string, record: LaunchRecord, script: string): Pro
 }
 
 async function removeDir(dir: string): Promise<void> {
-  if (!existsSync(dir) || tryRemoveKnownFiles(dir)) return;
+  if (!existsSync(dir) || (await tryRemoveKnownFiles(dir))) return;
   await rm(dir, {
     recursive: true,
     force: true,
@@ -88,10 +88,11 @@ async function removeDir(dir: string): Promise<void> {
 }
 
 /** Fast path: removes the usual files by name without listing the directory. */
-function tryRemoveKnownFiles(dir: string): boolean {
+async function tryRemoveKnownFiles(dir: string): Promise<boolean> {
   try {
     for (const name of FILES) unlinkSync(join(dir, name));
-    rmdirSync(dir);
+    // Freeing the directory's block waits for the disk on a file system that is mounted with `discard`.
+    await rmdir(dir);
     return true;
   } catch {
     return false;
