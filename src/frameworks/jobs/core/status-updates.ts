@@ -59,6 +59,8 @@ function killAction({ task_id, agent_id }: TaskStatus) {
 
 function updateTaskState(step: Step, runState: RunState, task: Task, { state }: TaskStatus): void {
   if (task.state === state && task.unreachableSince === undefined) return;
+  // TASK_RUNNING follows as soon as this update is acknowledged, so a write would only delay it.
+  if (state === "TASK_STARTING" && task.state === "TASK_STAGING") return;
   const { unreachableSince: _, ...rest } = task;
   const started = state === "TASK_RUNNING" ? { startedAt: task.startedAt ?? step.wallMs } : {};
   saveTask(step, runState, { ...rest, state, ...started });

@@ -372,6 +372,15 @@ describe("offers", () => {
   });
 });
 
+it("acknowledges TASK_STARTING without a write to the store", async () => {
+  const { core, tasks } = await startRun({ instances: 1 });
+  const stored = new Map(core.store);
+  await core.status(tasks[0], "TASK_STARTING");
+  expect(core.store).toEqual(stored);
+  await core.status(tasks[0], "TASK_RUNNING");
+  expect(core.store).not.toEqual(stored);
+});
+
 describe("reconciliation", () => {
   it("repeats for a launch until its first status update", async () => {
     const { core, tasks } = await startRun({ instances: 2 });
