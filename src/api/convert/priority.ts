@@ -5,17 +5,19 @@ import type { TaskInfo } from "../../contract/types.ts";
 
 /** Omits the default priority, 0. */
 export function priorityOf(info: TaskInfo): { readonly priority?: number } {
-  const priority = readLabel({ [PRIORITY_LABEL]: textOf(info) }, PRIORITY_LABEL) ?? 0;
+  const text = textOf(info);
+  const priority = text === undefined ? 0 : (readLabel({ [PRIORITY_LABEL]: text }, PRIORITY_LABEL) ?? 0);
   return priority === 0 ? {} : { priority };
 }
 
 export function validatePriority(info: TaskInfo): string | null {
-  const error = labelError(PRIORITY_LABEL, textOf(info), "service");
+  const text = textOf(info);
+  const error = text === undefined ? undefined : labelError(PRIORITY_LABEL, text, "service");
   return error === undefined ? null : `The label ${PRIORITY_LABEL} ${error}`;
 }
 
 /** Runs for every launch, so it does not build a table of all labels. */
-function textOf({ labels }: TaskInfo): string {
+function textOf({ labels }: TaskInfo): string | undefined {
   const label = labels?.labels?.findLast(({ key }) => key === PRIORITY_LABEL);
-  return label === undefined ? "0" : (label.value ?? "");
+  return label && (label.value ?? "");
 }
