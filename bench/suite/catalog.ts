@@ -58,6 +58,14 @@ export const BENCHMARKS: readonly Benchmark[] = [
     tables: ["nomad-idle", "nomad-tasks"],
     needsRoot: true,
   },
+  {
+    name: "arrays",
+    about: "an array of short tasks, against Slurm",
+    seconds: 50,
+    tables: ["arrays"],
+    needsRoot: true,
+    runsOtherSources: true,
+  },
   { name: "startup", about: "the startup of commands and daemons", seconds: 20, tables: ["startup"] },
   { name: "allocator", about: "allocation cycles, against Mesos", seconds: 40, tables: ["allocator"] },
   {

@@ -35,6 +35,7 @@ const PACKAGES = {
   "mkfs.xfs": "xfsprogs",
   mmdebstrap: "mmdebstrap",
   mount: "mount",
+  munged: "munge",
   mvn: "maven",
   nft: "nftables",
   nginx: "nginx",
@@ -49,6 +50,9 @@ const PACKAGES = {
   rsync: "rsync",
   restic: "restic",
   runc: "runc",
+  sbatch: "slurm-client",
+  slurmctld: "slurmctld",
+  slurmd: "slurmd",
   "tini-static": "tini",
   tinyproxy: "tinyproxy-bin",
   wg: "wireguard-tools",
@@ -69,10 +73,13 @@ const UNITS: Readonly<Record<string, string>> = {
   containerd: "containerd",
   "docker-registry": "docker-registry",
   "etcd-server": "etcd",
+  munge: "munge",
   nginx: "nginx",
   postgresql: "postgresql",
   prometheus: "prometheus",
   "redis-server": "redis-server",
+  slurmctld: "slurmctld",
+  slurmd: "slurmd",
 };
 
 /**
