@@ -24,8 +24,8 @@ export const QUEUE_MUTANTS: readonly Mutant[] = [
   mutant(
     "42a",
     1,
-    "Held resources are offered to any framework.",
-    edit("queue/withheld", "isFirst ? withheld.on(agentId) : NO_RESOURCES", "NO_RESOURCES"),
+    "A blocked demand gets no hold.",
+    edit("queue/holds", "|| demand.wait === undefined) return;", "|| demand.count > 0) return;"),
   ),
   mutant(
     "43a",

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { QUEUE_TICKS, queueSwarm } from "./options.ts";
 import { QueueWorld } from "./world.ts";
 
-test.each(["4", "326"])(
+test.each(["4", "326", "362"])(
   "seed %s holds resources and preempts tasks across leader changes, and passes",
   async (seed) => {
     const { failure, counts } = await new QueueWorld(queueSwarm(seed, QUEUE_TICKS)).run();

@@ -138,9 +138,17 @@ class AdvancePass {
     }
   }
 
-  /** A framework that persists its launches first may withdraw a demand before its ACCEPT arrives. */
+  /**
+   * A framework that persists its launches first may withdraw a demand before its ACCEPT arrives. If the ACCEPT was lost
+   * with the connection, it states the demand again only after reconciliation.
+   */
   #mayBeLaunching(preemption: Preemption): boolean {
-    return preemption.grant?.demandId != null && isOffered(this.#state, preemption);
+    const { grant, frameworkId, phase, deadline } = preemption;
+    if (grant?.demandId == null) return false;
+    const droppedAt = this.#state.preemption.statements.get(frameworkId)?.droppedAt ?? null;
+    const wasInterrupted = droppedAt !== null && droppedAt >= deadline - HOLD_TIMEOUT_MS;
+    const isAwaited = grant.hasVictims && phase === "holding" && deadline > this.#context.now;
+    return isOffered(this.#state, preemption) || (wasInterrupted && isAwaited);
   }
 
   #outcomeOf(preemption: Preemption, remaining: readonly Remaining[]): Outcome | null {
