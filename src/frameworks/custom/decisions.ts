@@ -53,7 +53,8 @@ function askCore(step: Step, workload: WorkloadRecord, plans: readonly AgentPlan
   const granted = new Set(
     plans.flatMap(({ offers: [offer] }) => (offer.demand_id === workload.path ? offer.agent_id.value : [])),
   );
-  const eligible = plans.filter(
+  const isDelayed = step.nowMs < (workload.retryAtMs ?? step.nowMs);
+  const eligible = (isDelayed ? [] : plans).filter(
     ({ offers: [offer], budget }) =>
       !budget.isFull &&
       offer.demand_id === (granted.has(offer.agent_id.value) ? workload.path : undefined) &&
@@ -131,7 +132,9 @@ function apply(step: Step, workload: WorkloadRecord, decision: CheckedDecision):
   const unready = isReady ? [] : [...workload.tasks.values()].filter((task) => !hasEnded(task));
   const unreadyTasks = unready.length === 0 ? undefined : unready.map(({ id }) => id).sort();
   saveProgress(step, workload, omitUndefined({ state, unreadyTasks }));
-  setWaits(step, workload.path, decision);
+  const { retryAtMs = step.nowMs } = workload;
+  const retry = retryAtMs > step.nowMs && { wakeAtMs: Math.min(retryAtMs, decision.wakeAtMs ?? retryAtMs) };
+  setWaits(step, workload.path, { ...decision, ...retry });
 }
 
 function launchTask(step: Step, workload: WorkloadRecord, launch: CheckedLaunch): void {

@@ -15,3 +15,5 @@ export const OFFER_ROUND_MS = 2_000;
 export const OFFER_REFUSE_SECONDS = 60;
 /** Before a kill is repeated, or a launch without a status update is reconciled. Milliseconds. */
 export const TASK_RETRY_MS = 10_000;
+/** How long a workload gets no offers after a launch was refused at a limit of its namespace. Milliseconds. */
+export const NAMESPACE_LIMIT_RETRY_MS = 5_000;

@@ -2,7 +2,7 @@
 
 import type { VolumePlacement } from "../../contract/named-volumes.ts";
 import type { Offer, TaskStatus } from "../../contract/types.ts";
-import { taskEndOf } from "../../kernel/declarations/launch-failure.ts";
+import { isAtNamespaceLimit, taskEndOf } from "../../kernel/declarations/launch-failure.ts";
 import type { Random } from "../../kernel/ports.ts";
 import { isTerminal } from "../../kernel/task-states.ts";
 import type { SchedulerAction, TaskRef } from "../runtime/core.ts";
@@ -49,6 +49,8 @@ export interface WorkloadRecord {
   progress: Progress;
   /** By index. */
   readonly tasks: Map<number, TaskRecord>;
+  /** After a launch was refused at a limit of the namespace, the workload gets no offers until then. Not stored. */
+  retryAtMs?: number;
 }
 
 export interface FrameworkState {
@@ -110,7 +112,8 @@ export function hasEnded({ phase }: TaskRecord): boolean {
   return phase !== "starting" && phase !== "running" && phase !== "unreachable";
 }
 
-export function phaseAfter(task: TaskRecord, { state, reason, healthy }: TaskStatus): TaskRecord["phase"] {
+export function phaseAfter(task: TaskRecord, status: TaskStatus): TaskRecord["phase"] {
+  const { state, reason, healthy } = status;
   if (state === "TASK_STAGING" || state === "TASK_STARTING") return "starting";
   if (state === "TASK_UNREACHABLE") return "unreachable";
   if (state === "TASK_FINISHED") return "finished";
@@ -118,6 +121,7 @@ export function phaseAfter(task: TaskRecord, { state, reason, healthy }: TaskSta
   if (task.isKilled) return "killed";
   // The container has vanished without an exit status, as it does in a reboot.
   if (reason === "REASON_EXECUTOR_TERMINATED") return "lost";
+  if (isAtNamespaceLimit(status)) return "lost";
   const isInvalid = state === "TASK_ERROR" && reason !== "REASON_INVALID_OFFERS";
   return state === "TASK_FAILED" || isInvalid || healthy === false ? "failed" : "lost";
 }

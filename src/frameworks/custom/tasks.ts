@@ -1,13 +1,13 @@
 // Follows the tasks of a user's framework: status updates, kills, and adoption after a restore.
 
 import type { TaskStatus } from "../../contract/types.ts";
-import { taskEndOf } from "../../kernel/declarations/launch-failure.ts";
+import { isAtNamespaceLimit, taskEndOf } from "../../kernel/declarations/launch-failure.ts";
 import type { Random } from "../../kernel/ports.ts";
 import { randomUuid } from "../../kernel/random.ts";
 import type { TaskRef } from "../runtime/core.ts";
 import type { Finding, Survivor } from "../runtime/survivors.ts";
 import { hasEnded as isFinal } from "../sdk/index.ts";
-import { TASK_MESSAGE_CHARACTERS_MAX, TASK_RETRY_MS } from "./limits.ts";
+import { NAMESPACE_LIMIT_RETRY_MS, TASK_MESSAGE_CHARACTERS_MAX, TASK_RETRY_MS } from "./limits.ts";
 import {
   type FrameworkState,
   hasEnded,
@@ -42,6 +42,7 @@ export function handleStatus(step: Step, status: TaskStatus): void {
   else if ((!isCurrent || task.isKilled) && !kills.has(taskId))
     sendKill(step, { taskId, ...(status.agent_id && { agentId: status.agent_id.value }) });
   if (!isCurrent) return;
+  if (isAtNamespaceLimit(status)) workload.retryAtMs = step.nowMs + NAMESPACE_LIMIT_RETRY_MS;
   const phase = phaseAfter(task, status);
   if (phase === task.phase) return;
   const { message: _, ...rest } = task;

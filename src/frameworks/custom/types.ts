@@ -93,7 +93,7 @@ export type TaskPhase =
   | "failed"
   /** It ended after the core had killed it. */
   | "killed"
-  /** The cluster ended it: its launch was dropped, it was preempted, or its agent was drained or rebooted. */
+  /** The cluster ended it: its launch was dropped or refused at a limit, it was preempted, or its agent was drained or rebooted. */
   | "lost";
 
 /** The second argument of `Core.decide`. */

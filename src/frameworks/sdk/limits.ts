@@ -42,6 +42,8 @@ export const LAUNCH_REJECTIONS_MAX = 3;
 export const DECLINE_SECONDS = 300;
 /** Lost launches of one task that do not count as attempts. */
 export const LOST_LAUNCHES_MAX = 20;
+/** Before a launch that the masters refused at a limit of its namespace is repeated. Milliseconds. */
+export const LIMIT_RETRY_MS = 5_000;
 /** Task retries within this window share one REVIVE. Milliseconds. */
 export const REVIVE_DEBOUNCE_MS = 20;
 /** Delay before the SDK warns about an unplaced task, an outstanding offer or unreachable masters. Milliseconds. */

@@ -14,7 +14,7 @@ import {
   type TaskStatus,
 } from "../../../frameworks/sdk/index.ts";
 import { EXIT } from "../../../host/exit-codes.ts";
-import { taskEndOf } from "../../../kernel/declarations/launch-failure.ts";
+import { isAtNamespaceLimit, taskEndOf } from "../../../kernel/declarations/launch-failure.ts";
 import { mastersSetting } from "../../flags/common-settings.ts";
 import {
   type ContainerFlags,
@@ -192,6 +192,7 @@ async function run(
   const isSession = flags.interactive === true || flags.tty === true;
   const session = isSession ? new RunSession(args, flags, isOldAgent) : null;
   const task = toTaskRequest(taskId, session?.taskArgs ?? args, flags);
+  let refusal: string | undefined;
   try {
     const volumeNames = toNamedVolumes(flags).map(({ name }) => name);
     await requireOwnVolumes(framework, volumeNames, flags.master);
@@ -205,19 +206,27 @@ async function run(
           interruption.launched();
           ports.launched(offer);
           waiting.end();
+          if (refusal === undefined) printNotice(`launching on ${offer.hostname}`);
           output.start(framework.id() ?? "", offer);
           // The output also shows the progress of fetching and image pulls before the task starts.
           output.follow();
           session?.launched(taskId, offer);
         },
         onUpdate: (_id, update) => {
+          if (isAtNamespaceLimit(update)) {
+            refusal = update.message;
+            output.pause();
+            interruption.refused();
+            return;
+          }
           if (session?.hasStarted !== true && !EXIT_STATES.has(update.state)) onUpdate(update, output);
           ports.update(update);
           session?.update(update, () => void framework.kill(taskId).catch(() => undefined));
         },
         // The pending notices report all other reasons in more detail.
         onWaiting: (_id, reason) => {
-          if (reason === noAgentCanJoin(flags.network ?? "")) printNotice(`waiting: ${reason}`);
+          if (reason === refusal || reason === noAgentCanJoin(flags.network ?? ""))
+            printNotice(`waiting: ${reason}`);
         },
       },
     );
@@ -238,6 +247,7 @@ async function run(
     process.exitCode = EXIT.interrupted;
   } finally {
     waiting.end();
+    output.stop();
     await teardown();
   }
 }
@@ -271,12 +281,13 @@ function handleInterrupts(
   framework: Framework,
   taskId: string,
   teardown: () => Promise<void>,
-): { launched(): void; end(): void } {
-  let isLaunched = false;
+): { launched(): void; refused(): void; end(): void } {
+  let [isLaunched, isInterrupted] = [false, false];
   const kill = (): void => void framework.kill(taskId).catch(() => undefined);
   const end = (): void => void process.off("SIGINT", interrupt).off("SIGTERM", interrupt);
   const interrupt = (): void => {
     end();
+    isInterrupted = true;
     if (!isLaunched) {
       void teardown();
       return;
@@ -291,6 +302,10 @@ function handleInterrupts(
     end,
     launched() {
       isLaunched = true;
+    },
+    refused() {
+      isLaunched = false;
+      if (isInterrupted) void teardown();
     },
   };
 }

@@ -27,7 +27,6 @@ export class TaskOutput {
 
   start(frameworkId: string, offer: Offer): void {
     const address = offer.url?.address;
-    printNotice(`launching on ${offer.hostname}`);
     if (address === undefined) return;
     this.sandbox = {
       agent: formatAddress({ host: address.ip ?? address.hostname ?? offer.hostname, port: address.port }),
@@ -35,13 +34,22 @@ export class TaskOutput {
     };
   }
 
+  /** Call if the launch was refused. */
+  pause(): void {
+    this.sandbox = undefined;
+  }
+
   follow(): void {
     this.following ??= this.poll();
   }
 
-  async finish(): Promise<void> {
+  stop(): void {
     this.finished.abort();
     this.wake();
+  }
+
+  async finish(): Promise<void> {
+    this.stop();
     await this.following;
     await this.copy();
     if (this.connectionError === null) return;
@@ -55,11 +63,11 @@ export class TaskOutput {
     const { signal } = this.finished;
     while (!signal.aborted) {
       await this.copy(signal);
-      if (!signal.aborted) await this.pause();
+      if (!signal.aborted) await this.sleep();
     }
   }
 
-  private pause(): Promise<void> {
+  private sleep(): Promise<void> {
     return new Promise((resolve) => {
       const timer = setTimeout(resolve, OUTPUT_POLL_MS);
       this.wake = () => {

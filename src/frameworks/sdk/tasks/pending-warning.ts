@@ -14,6 +14,7 @@ export class PendingWarning {
   #offers: readonly Offer[] = [];
   #volumes: VolumePlacement | undefined;
   #timer: PlatformTimer | undefined;
+  #lastRefusal: string | undefined;
   readonly #isIdle: () => boolean;
 
   /** @param isIdle whether no task is running; while one is, pending tasks are just waiting for its resources */
@@ -48,6 +49,12 @@ export class PendingWarning {
     this.#timer?.cancel();
     this.#timer = undefined;
     this.#offers = [];
+  }
+
+  /** Reports a refused launch, unless the message is the same as the last time. */
+  refused(request: TaskRequest, message: string): void {
+    if (message !== this.#lastRefusal) this.#report(request, message);
+    this.#lastRefusal = message;
   }
 
   #check(): void {

@@ -3,6 +3,7 @@
 import { VolumePlacement } from "../../../contract/named-volumes.ts";
 import type { Offer, OfferOperation, TaskInfo, TaskStatus } from "../../../contract/types.ts";
 import { filterSecondsFor } from "../../../kernel/agents/gpu-reserve.ts";
+import { isAtNamespaceLimit } from "../../../kernel/declarations/launch-failure.ts";
 import { toError } from "../../../kernel/errors.ts";
 import { groupBy } from "../../../kernel/lists.ts";
 import { isTerminal } from "../../../kernel/task-states.ts";
@@ -20,6 +21,7 @@ import type { Framework } from "../scheduler/framework.ts";
 import { PendingWarning } from "./pending-warning.ts";
 import { type Placement, place } from "./placement.ts";
 import { OfferedPorts } from "./ports.ts";
+import { RefusedTasks } from "./refused-tasks.ts";
 import { demandOfTasks } from "./task-demand.ts";
 import {
   type SandboxAddress,
@@ -39,7 +41,7 @@ export interface TaskOutcome {
   readonly status: TaskStatus;
   /** The sandbox of the last attempt, for `readSandboxFile`. Undefined if the offer had no agent address. */
   readonly sandbox: SandboxAddress | undefined;
-  /** The number of attempts. A launch that never reached an agent, or was preempted and relaunched, does not count. */
+  /** The number of attempts. A launch that was lost, refused at a limit, or preempted and relaunched does not count. */
   readonly attempts: number;
 }
 
@@ -58,7 +60,10 @@ export interface RunTasksOptions {
   readonly onLaunch?: (taskId: string, offer: Offer) => void;
   /** Called for each status update of a launched task. An exception fails the run. */
   readonly onUpdate?: (taskId: string, status: TaskStatus) => void;
-  /** Called when a task has fit no offer for ten seconds and no other task is running. Default: a process warning. */
+  /**
+   * Called when a task has fit no offer for ten seconds and no other task is running, and when a task has to wait at a limit
+   * of its namespace. Default: a process warning.
+   */
   readonly onWaiting?: (request: TaskRequest, reason: string) => void;
 }
 
@@ -119,6 +124,7 @@ class TaskRun {
   private readonly reject: (error: Error) => void;
   private readonly pending: PendingTask[];
   private readonly pendingWarning: PendingWarning;
+  private readonly refused: RefusedTasks<PendingTask>;
   private readonly running = new Map<string, LaunchedTask>();
   private readonly outcomes = new Map<string, TaskOutcome>();
   private reconcileTimer: PlatformTimer | undefined;
@@ -142,6 +148,10 @@ class TaskRun {
     this.resolve = resolve;
     this.reject = reject;
     this.pending = requests.map((request) => ({ request, attempts: 0, launches: 0, lost: 0 }));
+    this.refused = new RefusedTasks(framework.clock, (task) => {
+      this.pending.push(task);
+      this.revive();
+    });
     this.pendingWarning = new PendingWarning(
       framework.clock,
       () => this.running.size === 0,
@@ -163,8 +173,12 @@ class TaskRun {
     this.finishIfDone();
     if (this.isDone) return;
     this.pendingWarning.update(this.pending[0]?.request, []);
-    this.framework.setDemand(() => demandOfTasks(this.pending));
+    this.stateDemand();
     this.failIfRejected(this.framework.revive());
+  }
+
+  private stateDemand(): void {
+    this.framework.setDemand(() => demandOfTasks(this.pending.concat(this.refused.tasks)));
   }
 
   private readonly onFatal = (error: FrameworkError): void => this.fail(error);
@@ -294,10 +308,15 @@ class TaskRun {
     task.isReconciling = false;
     try {
       this.options.onUpdate?.(taskId, status);
+      if (isAtNamespaceLimit(status)) {
+        this.onRefused(taskId, task, status);
+        return;
+      }
     } catch (error) {
       this.fail(toError(error));
       return;
     }
+    this.refused.retryOne();
     if (!hasEnded(status)) return;
     this.running.delete(taskId);
     const isLost = isLostLaunch(status) && task.lost < LOST_LAUNCHES_MAX;
@@ -324,6 +343,18 @@ class TaskRun {
     this.finishIfDone();
   };
 
+  /** The masters have no record of a refused task, so its id is used again. */
+  private onRefused(
+    taskId: string,
+    { request, attempts, launches, lost }: LaunchedTask,
+    status: TaskStatus,
+  ): void {
+    this.running.delete(taskId);
+    this.refused.add({ request, attempts: attempts - 1, launches: launches - 1, lost });
+    this.stateDemand();
+    this.pendingWarning.refused(request, status.message ?? "its namespace has reached a limit");
+  }
+
   /** Debounced, so that retries at about the same time share one REVIVE. */
   private revive(): void {
     this.reviveTimer ??= this.framework.clock.after(REVIVE_DEBOUNCE_MS, () => {
@@ -343,6 +374,7 @@ class TaskRun {
     this.reconcileTimer?.cancel();
     this.reviveTimer?.cancel();
     this.pendingWarning.stop();
+    this.refused.stop();
     if (this.requests.length > 0) this.framework.setDemand([]);
     this.framework
       .off("offers", this.onOffers)

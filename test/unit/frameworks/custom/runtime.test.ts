@@ -343,3 +343,30 @@ test("agents with GPUs come last, keep CPUs for free GPUs, and are selected by t
     [false, false, true],
   ]);
 });
+
+test("a launch that is refused at a limit is lost and not failed, and is not repeated at once", async () => {
+  const eager: AnyCore = {
+    ...gangs,
+    decide({ tasks: [task] }, { agents }) {
+      if (task?.phase === "starting") return {};
+      const slot = agents[0]?.take(SIZE);
+      return slot ? { launch: [{ index: 0, slot, command: "work" }] } : { demand: { ...SIZE, count: 1 } };
+    },
+  };
+  const { term, workloads, launched, subscribe, offer } = await startTerm(eager);
+  await subscribe();
+  await workloads.put("/train", TRAIN);
+  await offer();
+  const task_id = { value: launched()[0]?.task_id.value ?? "" };
+  const refusal = {
+    state: "TASK_ERROR",
+    reason: "REASON_CONTAINER_LIMITATION",
+    message: "at the limit",
+  } as const;
+  await term.handle({ kind: "status", status: { task_id, ...refusal } });
+  await offer();
+  expect(workloads.current()[0]?.tasks).toMatchObject([
+    { phase: "lost", cause: "namespace-limit", message: "at the limit" },
+  ]);
+  expect(launched()).toHaveLength(1);
+});

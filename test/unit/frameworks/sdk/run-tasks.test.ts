@@ -3,7 +3,7 @@
 import { afterEach, expect, test } from "vitest";
 import type { SchedulerCall } from "../../../../src/contract/types.ts";
 import { Framework, runTasks, type TaskRequest } from "../../../../src/frameworks/sdk/index.ts";
-import { WARNING_DELAY_MS } from "../../../../src/frameworks/sdk/limits.ts";
+import { LIMIT_RETRY_MS, WARNING_DELAY_MS } from "../../../../src/frameworks/sdk/limits.ts";
 import { nodeClock } from "../../../../src/host/node/clock.ts";
 import { ScriptedMaster } from "./scripted-master.ts";
 
@@ -263,4 +263,27 @@ test("states pending tasks as demand, launches by priority, and uses no attempt 
   expect(accepts()).toEqual([["urgent", "a", "b"], ["b.2"]]);
   for (const id of ["a", "b.2", "urgent"]) sendUpdate(id, "TASK_FINISHED");
   expect((await outcome).map(({ attempts }) => attempts)).toEqual([1, 1, 1]);
+});
+
+test("a launch that is refused at a limit waits, and uses neither an attempt nor its id", async () => {
+  await setUp({ ...nodeClock, after: (ms, run) => nodeClock.after(ms === LIMIT_RETRY_MS ? 50 : ms, run) });
+  const reasons: string[] = [];
+  const outcome = runTasks(framework, [task("t")], {
+    attemptsMax: 1,
+    onWaiting: (_, why) => reasons.push(why),
+  });
+  const status = { task_id: { value: "t" }, state: "TASK_ERROR", reason: "REASON_CONTAINER_LIMITATION" };
+  for (const launches of [1, 2]) {
+    offer(1);
+    await master.until(() => accepts().length === launches);
+    master.sendRecord(
+      JSON.stringify({ type: "UPDATE", update: { status: { ...status, message: "at the limit" } } }),
+    );
+    await master.until(() => master.ofType("REVIVE").length === launches + 1);
+  }
+  offer(1);
+  await master.until(() => accepts().length === 3);
+  sendUpdate("t", "TASK_FINISHED");
+  expect(await outcome).toMatchObject([{ taskId: "t", attempts: 1, status: { state: "TASK_FINISHED" } }]);
+  expect(reasons).toEqual(["at the limit"]);
 });
