@@ -90,6 +90,12 @@ export const BENCHMARKS: readonly Benchmark[] = [
     tables: [],
   },
   {
+    name: "waiting",
+    about: "tepui queue with 100,000 waiting tasks",
+    seconds: 90,
+    tables: ["queue-listing"],
+  },
+  {
     name: "snapshots",
     nodeArgs: ["--max-old-space-size=14000", "bench/state/snapshots.ts"],
     about: "a state with one million tasks",

@@ -38,6 +38,7 @@ import {
 } from "./views/pending.ts";
 import { POOL_VIEWS } from "./views/pool/lists.ts";
 import { problemsView } from "./views/problems.ts";
+import { queueView } from "./views/queue/view.ts";
 import { roleRows } from "./views/roles.ts";
 import { searchObjects } from "./views/search.ts";
 import { serviceDetail, serviceRows } from "./views/services.ts";
@@ -149,6 +150,7 @@ const VIEW_NAMES = [
   "span",
   "whatif",
   "why",
+  "queue",
 ];
 /** Every path that `handleHistoryRequest` serves. */
 export const HISTORY_PATHS: readonly string[] = [
@@ -194,6 +196,13 @@ export async function handleHistoryRequest(
   if (view === "compare") return await compare(historyReader, filter, at, query, dependencies);
   if (view === "events") return await events(historyReader, query, dependencies);
   if (view === "why") return await explainAt(historyReader, at, query, dependencies);
+  if (view === "queue" && ids.length === 0) {
+    const { now, ...list } = query;
+    const timeOf = (state: ClusterState) => currentTime(state, at.kind === "wall" ? `${at.ms}` : now);
+    return await renderAt(historyReader, at, ({ state }) =>
+      queueView(state, timeOf(state), parseListQuery(list), dependencies.inflate),
+    );
+  }
   if (view === "whatif" && filter?.canViewAllWorkloads === false)
     return { status: 403, value: "whatif replays the whole cluster, and you may not view all of its tasks" };
   if (view === "whatif") return await whatifSince(historyReader, query, dependencies);

@@ -20,3 +20,5 @@ export {
   formatResourceRequest,
   type PendingWorkload,
 } from "./views/pending.ts";
+export type { QueuePage, QueueRow } from "./views/queue/model.ts";
+export { queueView } from "./views/queue/view.ts";

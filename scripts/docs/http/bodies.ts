@@ -67,6 +67,7 @@ import type { Page } from "../../../src/history/views/paginate.ts";
 import type { findPendingWorkload, pendingView } from "../../../src/history/views/pending.ts";
 import type { POOL_VIEWS } from "../../../src/history/views/pool/lists.ts";
 import type { problemsView } from "../../../src/history/views/problems.ts";
+import type { QueuePage } from "../../../src/history/views/queue/model.ts";
 import type { roleRows } from "../../../src/history/views/roles.ts";
 import type { searchObjects } from "../../../src/history/views/search.ts";
 import type { serviceDetail, serviceRows } from "../../../src/history/views/services.ts";
@@ -82,6 +83,7 @@ import type {
   OperatorAction,
   RevokedCertificate,
 } from "../../../src/state/model.ts";
+import type { WaitReport } from "../../../src/state/queue/report-model.ts";
 import type { Readable, WhyReport } from "../../../src/state/why.ts";
 
 type Returned<Render> = Render extends (...args: never[]) => infer Value ? NonNullable<Value> : never;
@@ -234,6 +236,8 @@ export interface Bodies {
   HistoryProblems: AtPosition<Returned<typeof problemsView>>;
   HistoryMasters: AtPosition<Returned<typeof mastersView>>;
   HistoryMaintenance: AtPosition<Returned<typeof maintenanceView>>;
+  HistoryQueue: AtPosition<QueuePage>;
+  NewTaskWait: { wait: WaitReport | null };
   HistoryPendingList: AtPosition<Returned<typeof pendingView>>;
   HistoryPending: AtPosition<Returned<typeof findPendingWorkload>>;
   HistorySearch: AtPosition<{ found: Returned<typeof searchObjects> }>;

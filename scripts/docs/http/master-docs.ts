@@ -99,6 +99,15 @@ export const CLUSTER_DOCS: RouteDocs = {
       responses: { 404: ["No such subject.", TEXT] },
     },
   ),
+  "GET /tepui/v1/wait": ok("Find out why a new task would wait", typed("NewTaskWait"), {
+    query: {
+      framework: [STRING, "The ID of the task's framework."],
+      role: [STRING, "The task's role. Default: `*`."],
+      needs: [STRING, "The task's resources, such as `cpus:2;mem:1024`."],
+    },
+    required: ["framework", "needs"],
+    responses: { 404: ["No such framework.", TEXT] },
+  }),
   "GET /tepui/v1/orders": ok("List recent operator actions", typed("AuditLog")),
   "GET /ui": ok("Get the web UI", content("text/html", STRING), { suffix: "/" }),
 };

@@ -96,7 +96,7 @@ import { statusReply } from "./tepui/status.ts";
 import { createTicket, createToken, listTokens, login, logout, revokeToken } from "./tepui/tokens.ts";
 import { cancelMove, moveVolume } from "./tepui/volume-moves.ts";
 import { createVolume, listVolumes, removeVolume, resizeVolume } from "./tepui/volumes.ts";
-import { whyReply } from "./tepui/why.ts";
+import { waitReply, whyReply } from "./tepui/why.ts";
 import { uiReply } from "./ui/files.ts";
 
 type Paths = typeof MASTER_PATHS;
@@ -143,6 +143,7 @@ export const PATH_HANDLERS: Readonly<Record<Exclude<PathName, CallPath>, Endpoin
   "GET /tepui/v1/members": listMembers,
   "POST /tepui/v1/members": changeMembers,
   "ANY /tepui/v1/why": whyReply,
+  "GET /tepui/v1/wait": waitReply,
   "GET /ui": uiReply,
   "GET /tepui/v1/history": historyReply,
   "GET /tepui/v1/accounting": accountingReply,

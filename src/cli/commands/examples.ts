@@ -352,6 +352,10 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ["Show which instances would move", "tepui rebalance --dry-run"],
     ["Spread one service again", "tepui rebalance web"],
   ],
+  queue: [
+    ["See what waits, why, and when it will start", "tepui queue"],
+    ["Follow one job", "tepui queue train --watch"],
+  ],
   why: [
     ["Explain why a service is not running", "tepui why web"],
     ["Explain why it was not running ten minutes ago", "tepui why web --at 10m"],

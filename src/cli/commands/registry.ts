@@ -240,6 +240,11 @@ export const COMMAND_GROUPS: readonly CommandGroup[] = [
         load: async () => (await import("./explain/why.ts")).whyCommand(),
       },
       {
+        name: "queue",
+        summary: "list the waiting work, and when it will start",
+        load: async () => (await import("./explain/queue.ts")).queueCommand(),
+      },
+      {
         name: "debug",
         summary: "step through a cluster's history",
         load: async () => (await import("./debug/debug.ts")).debugCommand(),

@@ -173,6 +173,7 @@ export const MASTER_PATHS = {
   "GET /tepui/v1/members": { servedBy: "leader", needs: ["get_endpoints"] },
   "POST /tepui/v1/members": { servedBy: "leader", needs: ["change_members"] },
   "ANY /tepui/v1/why": { servedBy: "leader", needs: ["view_roles"], requiresAllObjects: true },
+  "GET /tepui/v1/wait": { servedBy: "leader", needs: ["view_roles"], requiresAllObjects: true },
   /** The web UI's static files. The UI makes its API requests with the user's credentials. */
   "GET /ui": { servedBy: "each", isPublic: true, needs: [] },
   /** A path prefix: the cluster state at any log position. */

@@ -63,7 +63,7 @@ export function describeDiagnosis(diagnosis: Diagnosis): DiagnosisReport {
 }
 
 /** The masters have refused the launch for the namespace's number of tasks, addresses or ports, and it is repeated. */
-function isAtLimit(cause: Cause): boolean {
+export function isAtLimit(cause: Cause): boolean {
   return cause.kind === "launch-failure" && cause.cause === "namespace-limit";
 }
 

@@ -93,6 +93,12 @@ export function formatResourceRequest(needs: ResourceRequest): string {
 }
 
 function* pendingWorkloads(state: ClusterState, inflate: Inflate): Generator<PendingWorkload> {
+  yield* pendingFrameworks(state);
+  yield* pendingFromRows("service", serviceRows(state, inflate));
+  yield* pendingFromRows("job", jobRows(state, inflate));
+}
+
+export function* pendingFrameworks(state: ClusterState): Generator<PendingWorkload> {
   for (const framework of state.frameworks.values()) {
     const { id, spec } = framework;
     if (workloadsOf(spec).workloads !== undefined) continue;
@@ -103,8 +109,6 @@ function* pendingWorkloads(state: ClusterState, inflate: Inflate): Generator<Pen
     if (Object.keys(needs).length === 0 && !hasNoTasksOrFilters(state, framework)) continue;
     yield { kind: "framework", id, name: spec.name.replace(/^run /, ""), frameworkId: id, needs };
   }
-  yield* pendingFromRows("service", serviceRows(state, inflate));
-  yield* pendingFromRows("job", jobRows(state, inflate));
 }
 
 interface WorkloadRow {

@@ -29,12 +29,13 @@ export function* readRecords<Value>(
   store: string | Store,
   prefix: string,
   inflate: Inflate,
+  isWanted?: (key: string) => boolean,
 ): Generator<readonly [string, Value]> {
   const [kind = ""] = prefix.split("/");
   const fields = REQUIRED_FIELDS[kind] ?? [];
   const { entries = [] } = (typeof store === "string" ? findBuiltInStore(state, store) : store) ?? {};
   for (const [key, entry] of entries) {
-    if (!key.startsWith(prefix)) continue;
+    if (!key.startsWith(prefix) || isWanted?.(key) === false) continue;
     const value = readValue(entry, inflate);
     if (hasFields(value, fields)) yield [key.slice(prefix.length), value as Value];
   }

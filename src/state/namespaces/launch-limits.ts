@@ -2,8 +2,10 @@
 import { limitMessage } from "../../access/maxima.ts";
 import type { Event } from "../events.ts";
 import { agentOf, findTask } from "../lookups.ts";
+import type { ClusterState } from "../model.ts";
 import type { AttachContext } from "../network/attach.ts";
 import { pairsOf } from "../pairs.ts";
+import type { Demand } from "../preemption/model.ts";
 import { addResources, addressesOf, NOTHING_HELD, topLevelRole } from "./held.ts";
 import { NAMESPACE_AGENT_ADDRESSES_MAX } from "./limits.ts";
 import type { Held } from "./model.ts";
@@ -14,6 +16,8 @@ export interface LimitContext extends AttachContext {
   held: Readonly<Held>;
 }
 
+type RoleContext = Pick<LimitContext, "state" | "role">;
+
 /** The launch is valid, and may succeed later. */
 export interface LimitReached {
   readonly limitReached: string;
@@ -21,7 +25,7 @@ export interface LimitReached {
 
 export const ADDRESSES_REMEDY = "Stop tasks, free virtual addresses with `tepui network release`";
 
-export function hasLaunchLimits({ state, role }: LimitContext): boolean {
+export function hasLaunchLimits({ state, role }: RoleContext): boolean {
   return state.namespaces.size > 0 && state.namespaces.get(topLevelRole(role))?.policy.max !== undefined;
 }
 
@@ -37,7 +41,25 @@ export function holdWithinLimits(context: LimitContext, events: readonly Event[]
   return null;
 }
 
-function checkTasksAndPorts({ state, role }: LimitContext, inCall: Held, needed: Held): string | null {
+/** Returns the message with which the launch of the demand's next task, or of its gang, would be refused. */
+export function countLimitOf(state: ClusterState, { role, resources, gang, count }: Demand): string | null {
+  if (!hasLaunchLimits({ state, role })) return null;
+  const needed = { ...NOTHING_HELD, tasks: gang === undefined ? 1 : count };
+  addResources(needed, resources);
+  return checkTasksAndPorts({ state, role }, needed, needed);
+}
+
+/** Returns the message of a limit that has nothing left. A demand does not say if it needs addresses or dynamic ports. */
+export function exhaustedLimitOf(state: ClusterState, { role }: Demand): string | null {
+  const name = topLevelRole(role);
+  const maximum = state.namespaces.get(name)?.policy.max?.addresses;
+  if (maximum !== undefined && addressesUsedBy(state, name) >= maximum)
+    return limitMessage(name, "addresses", maximum, ADDRESSES_REMEDY);
+  const onePort = { ...NOTHING_HELD, hostPorts: 1 };
+  return checkTasksAndPorts({ state, role }, onePort, onePort);
+}
+
+function checkTasksAndPorts({ state, role }: RoleContext, inCall: Held, needed: Held): string | null {
   const name = topLevelRole(role);
   const { tasks, hostPorts } = state.namespaces.get(name)?.policy.max ?? {};
   const before = state.held.get(name) ?? NOTHING_HELD;

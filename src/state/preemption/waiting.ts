@@ -4,6 +4,7 @@ import { consumedQuota, type Resources } from "../../allocator/index.ts";
 import { type AgentId, compareText, type FrameworkId, type Millis, type RoleName } from "../../kernel/ids.ts";
 import { frameworkOf } from "../lookups.ts";
 import type { ClusterState, Framework } from "../model.ts";
+import { countLimitOf } from "../namespaces/launch-limits.ts";
 import type { Standing } from "../queue/model.ts";
 import { standingOf } from "../queue/order.ts";
 import { assignPreemptions, backoffOf, demandKey } from "./demands.ts";
@@ -21,7 +22,7 @@ export interface Waiting {
   readonly count: number;
   readonly heldOn: readonly AgentId[];
   readonly standing: Standing;
-  /** False without `--preemption`, and after failed launches. */
+  /** False without `--preemption`, after failed launches, and while the launch would be refused. */
   readonly mayPreempt: boolean;
   /** Set if this role's guarantee is reclaimed for a framework that has never sent REQUEST. */
   readonly reclaims?: RoleName;
@@ -55,7 +56,9 @@ export function toWaiting(
     heldOn,
     standing: standingOf(framework, demand, now),
     mayPreempt:
-      state.policy.preemption && launchBackoffOf(state.preemption, frameworkId, demand, now) === undefined,
+      state.policy.preemption &&
+      launchBackoffOf(state.preemption, frameworkId, demand, now) === undefined &&
+      countLimitOf(state, demand) === null,
   };
 }
 
@@ -89,7 +92,7 @@ export function* waitingGuarantees(state: ClusterState, now: Millis): Generator<
 }
 
 /** The lowest priority preempts nothing in its own role. */
-const ANY_TASK: Omit<Demand, "name" | "role"> = {
+export const ANY_TASK: Omit<Demand, "name" | "role"> = {
   resources: [],
   count: 1,
   priority: Number.MIN_SAFE_INTEGER,

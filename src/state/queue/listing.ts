@@ -3,13 +3,14 @@
 import type { Resources } from "../../allocator/index.ts";
 import type { FrameworkId, Millis, RoleName } from "../../kernel/ids.ts";
 import type { ClusterState } from "../model.ts";
+import { countLimitOf } from "../namespaces/launch-limits.ts";
 import { canViewWork, unfilteredState } from "../visibility/unfiltered.ts";
 import { toWallTime } from "../wall-time.ts";
+import { explainWait } from "./explain.ts";
 import { forecastStarts } from "./forecast.ts";
 import { REASON_WORK, REASONS_WORK_MAX } from "./limits.ts";
 import { inQueueOrder } from "./order.ts";
 import { QueueView } from "./reasons.ts";
-import { reportWait } from "./report.ts";
 import type { WaitReport } from "./report-model.ts";
 import { waitOf } from "./waits.ts";
 
@@ -35,7 +36,7 @@ export interface QueueEntry {
   readonly expectedStart: Millis | null;
 }
 
-const QUEUED: WaitReport = { kind: "queued", text: "other work is ahead of it" };
+export const QUEUED: WaitReport = { kind: "queued", text: "other work is ahead of it" };
 
 /**
  * @param state may be filtered for a user, who then gets only the entries and names that they may view
@@ -50,7 +51,11 @@ export function listQueue(state: ClusterState, now: Millis): readonly QueueEntry
   const queue = inQueueOrder(view.shares, all, (each) =>
     each.heldOn.length > 0 ? -1 : view.holds.of(each)?.id,
   );
-  const starts = forecastStarts(whole, now, queue);
+  const starts = forecastStarts(
+    whole,
+    now,
+    queue.filter(({ demand }) => countLimitOf(whole, demand) === null),
+  );
   let explained = 0;
   return queue.flatMap((waiting, index) => {
     const { framework, demand, key } = waiting;
@@ -72,7 +77,7 @@ export function listQueue(state: ClusterState, now: Millis): readonly QueueEntry
       timeLimitMs,
       waitingSince: toWallTime(whole, since),
       waitMs: Math.max(0, now - since),
-      reason: isExplained ? reportWait(state, view, waiting) : QUEUED,
+      reason: isExplained ? explainWait(state, view, waiting) : QUEUED,
       expectedStart: start === undefined ? null : toWallTime(whole, start),
     };
   });

@@ -2,7 +2,7 @@
 import type { FrameworkId, Millis, RoleName } from "../../kernel/ids.ts";
 
 export interface WaitReport {
-  /** See `WaitReason`. `queued`: the listing has not looked further. */
+  /** See `WaitReason`. `at-limit`: of its role or namespace. `queued`: the listing has not looked further. */
   readonly kind:
     | "starting"
     | "backs-off"
@@ -13,6 +13,7 @@ export interface WaitReport {
     | "too-large"
     | "over-limit"
     | "full"
+    | "at-limit"
     | "queued";
   /** For `holding` and `held`: when the holder starts at the latest, in wall-clock time. Null if that is unknown. */
   readonly startAt?: Millis | null;

@@ -123,6 +123,10 @@ export function masterPaths(work: Work): Probes {
     ...all("filtered", "GET /tepui/v1/committed, GET /tepui/v1/whoami, GET /tepui/v1/orders"),
     ...all("filtered", "GET /tepui/v1/networks, GET /tepui/v1/virtual-addresses, GET /tepui/v1/volumes"),
     "ANY /tepui/v1/why": { access: "other", suffixes: WHY_SUBJECTS.map((each) => `?subject=${each}`) },
+    "GET /tepui/v1/wait": {
+      access: "other",
+      suffixes: [`?framework=${work.frameworkId}&role=shop&needs=cpus:1000`],
+    },
     "GET /tepui/v1/accounting": {
       access: "filtered",
       suffixes: ["", "?by=user", "?by=job", `?by=job&namespace=${MARKER}`],

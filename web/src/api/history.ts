@@ -113,6 +113,7 @@ function limiterFor(queryKey: object): RefetchLimiter {
 const DEPENDENCIES: Readonly<Record<string, readonly string[]>> = {
   overview: ["cluster", "agents", "frameworks", "tasks", "offers"],
   waiting: ["agents", "frameworks", "tasks", "offers", "stores"],
+  queue: ["cluster", "agents", "frameworks", "tasks", "roles", "stores"],
   agents: ["cluster", "agents", "tasks", "maintenance"],
   frameworks: ["frameworks", "tasks", "offers"],
   tasks: ["tasks", "frameworks", "agents", "stores"],

@@ -78,7 +78,7 @@ const IDENTITY_COLUMNS: readonly Column<AgentRow>[] = [
     width: 1.1,
     render: ({ state, keptOut }) => <StateLabel name={state === "connected" ? (keptOut ?? state) : state} />,
   },
-  { field: "version", title: "Version", width: 0.7, isOptional: true, render: ({ version }) => version },
+  { field: "version", title: "Version", width: 0.8, isOptional: true, render: ({ version }) => version },
   {
     field: "tasks",
     title: "Tasks",
@@ -124,7 +124,7 @@ function agentColumns(samples: Usage["byAgent"] = {}): readonly Column<AgentRow>
     {
       field: "gpusUsed",
       title: "Allocated GPUs",
-      width: 1.5,
+      width: 1.4,
       isOptional: true,
       hasValue: ({ gpus }) => gpus > 0,
       render: ({ gpus, gpusUsed, gpuType }) =>

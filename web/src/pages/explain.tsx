@@ -17,7 +17,7 @@ import {
 } from "../format.ts";
 import { navigateTo, useUiLocation } from "../navigation.ts";
 import { type Diagnosis, displayLabel } from "./diagnosis.tsx";
-import { PendingList, type PendingView } from "./pending.tsx";
+import { QueueTable } from "./queue.tsx";
 import { describeFit, type ResourceFit } from "./resource-fit.ts";
 import { WhatIf } from "./what-if.tsx";
 
@@ -68,35 +68,9 @@ export function ExplainPage({ subject }: { readonly subject: string }) {
   const { needs = "", of = "" } = query;
   return (
     <section>
-      {subject === "" ? <PendingWorkloads /> : <Reports subject={subject} needs={needs} of={of} />}
+      {subject === "" ? <QueueTable /> : <Reports subject={subject} needs={needs} of={of} />}
       <ExplainForm subject={subject} needs={needs} />
     </section>
-  );
-}
-
-function PendingWorkloads() {
-  const { data, error } = useView<PendingView>("waiting");
-  return (
-    <>
-      <header className="list-header">
-        <h1>Pending workloads</h1>
-        <span className="count">{data === null ? "" : formatNumber(data.total)}</span>
-      </header>
-      <ErrorMessage error={error} />
-      {data?.total === 0 && (
-        <article>
-          <p className="empty">No pending workloads.</p>
-        </article>
-      )}
-      {data !== null && data.total > 0 && (
-        <article>
-          <PendingList rows={data.rows} />
-          {data.total > data.rows.length && (
-            <p className="muted">and {formatNumber(data.total - data.rows.length)} more</p>
-          )}
-        </article>
-      )}
-    </>
   );
 }
 

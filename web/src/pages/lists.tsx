@@ -7,7 +7,6 @@ import { type Column, Table } from "../components/table.tsx";
 import { formatCount, formatDateTime, formatMemory, formatNumber, formatTime } from "../format.ts";
 import { NAMESPACE_COLUMN, type TaskWorkload, WorkloadLink } from "../pool/links.tsx";
 import { type TaskOutcome, TaskState, taskName } from "../task/task-state.tsx";
-import type { PendingView } from "./pending.tsx";
 
 export const CPU_COLUMN: Column<{ readonly cpus: number }> = {
   field: "cpus",
@@ -46,7 +45,7 @@ const TASK_COLUMNS: readonly Column<TaskRow>[] = [
   {
     field: "id",
     title: "Task",
-    width: 2.5,
+    width: 2.3,
     render: (task) => (
       <Link page={`tasks/${encodeURIComponent(task.frameworkId)}/${encodeURIComponent(task.id)}`}>
         {taskName(task)}
@@ -87,7 +86,7 @@ const TASK_COLUMNS: readonly Column<TaskRow>[] = [
     field: "launchedAt",
     title: "Launched",
     isNumber: true,
-    width: 1.2,
+    width: 1.3,
     isOptional: true,
     render: ({ launchedAt }) => <time title={formatDateTime(launchedAt)}>{formatTime(launchedAt)}</time>,
   },
@@ -122,7 +121,7 @@ export function TaskList({
 }
 
 export function TasksPage() {
-  const { data } = useView<PendingView>("waiting");
+  const { data } = useView<{ total: number }>("queue", { limit: "0" });
   const total = data?.total ?? 0;
   return (
     <>

@@ -99,7 +99,7 @@ function PendingWorkloads() {
     <article className="wide alert">
       <h2>Pending workloads</h2>
       <PendingList rows={data.rows.slice(0, PENDING_ROWS_MAX)} />
-      {data.total > PENDING_ROWS_MAX && <Link page="why">View all {formatNumber(data.total)}</Link>}
+      <Link page="why">View the queue</Link>
     </article>
   );
 }

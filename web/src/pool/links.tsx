@@ -52,7 +52,7 @@ export const STATE_COLUMN: Column<{ readonly state: string }> = {
 export const NAMESPACE_COLUMN: Column<{ readonly namespace: string | null }> = {
   field: "namespace",
   title: "Namespace",
-  width: 1.1,
+  width: 1.2,
   isOptional: true,
   render: ({ namespace }) => namespace ?? NONE,
 };

@@ -3,12 +3,15 @@
 
 import { parseResources, type Resources } from "../../../allocator/index.ts";
 import { taskNameMatcher } from "../../../contract/codec/task-name.ts";
+import { validateRole } from "../../../contract/role-names.ts";
 import { isBuiltIn } from "../../../kernel/built-in/frameworks.ts";
-import { asId } from "../../../kernel/ids.ts";
+import { asId, type FrameworkId } from "../../../kernel/ids.ts";
 import { identifyStore } from "../../../state/built-in/principal.ts";
 import type { ClusterState } from "../../../state/model.ts";
+import { explainNewTask } from "../../../state/queue/explain.ts";
 import { visibleState } from "../../../state/read-filter.ts";
 import { canViewRole } from "../../../state/visibility/hidden-roles.ts";
+import { withOrigin } from "../../../state/visibility/unfiltered.ts";
 import { findSubjects, why, whyJson } from "../../../state/why.ts";
 import type { ApiContext } from "../../context.ts";
 import { statusToWire } from "../../convert/statuses.ts";
@@ -35,6 +38,25 @@ export async function whyReply(context: ApiContext, { query, principal }: PathRe
   const now = context.master.now();
   const reports = found.flatMap((each) => why(state, now, each, resources, statusToWire) ?? []);
   return legacyJson(`[${reports.map(whyJson).join(",")}]`, null);
+}
+
+/** GET /tepui/v1/wait?framework=…&role=…&needs=…: why a new task would wait. It costs much less than a report. */
+export function waitReply(context: ApiContext, { query, principal }: PathRequest): Reply {
+  const [frameworkId, role] = [asId<FrameworkId>(query.get("framework") ?? ""), query.get("role") ?? "*"];
+  const resources = parseNeeds(query.get("needs")) ?? [];
+  if (typeof resources === "string") return badRequest(`Invalid 'needs': ${resources}`);
+  if (resources.length === 0) return badRequest("Specify the task's resources: ?needs=cpus:1;mem:128");
+  const invalid = validateRole(role);
+  if (invalid !== null) return badRequest(invalid);
+  const state = context.master.state();
+  const { gate } = context;
+  if (!gate.canView(principal, { permission: "view_roles", object: { role } }))
+    return text(403, `You may not view role '${role}'`);
+  if (!state.frameworks.has(frameworkId)) return text(404, `No framework has the id '${frameworkId}'`);
+  // The reason names no other work, so that a framework can pass it on to its users.
+  const anonymous = withOrigin(state, { state, canViewWork: () => false });
+  const wait = explainNewTask(anonymous, context.master.now(), frameworkId, { role: asId(role), resources });
+  return legacyJson(JSON.stringify({ wait }), null);
 }
 
 /** Narrows the client's view, so that a framework can pass the report on to the members of a namespace. */

@@ -9,8 +9,10 @@ import {
   BUILT_IN_FRAMEWORKS,
   findDiagnoses,
   findPendingWorkloadByName,
+  findQueued,
   formatResourceRequest,
   type PendingWorkload,
+  type QueuePage,
 } from "../../../host/format/pending-workloads.ts";
 import { formatWhyReport } from "../../../host/format/why-report.ts";
 import { stateBefore } from "../../../host/log-tools/log-dir.ts";
@@ -18,6 +20,7 @@ import { historyQueryHelpers } from "../../../host/read-replica/query-helpers.ts
 import { asMillis, type Millis } from "../../../kernel/ids.ts";
 import type { ClusterState } from "../../../state/model.ts";
 import { isTerminal } from "../../../state/statuses.ts";
+import { toWallTime } from "../../../state/wall-time.ts";
 import { findSubjects, type Readable, type WhyReport, why, whyJson } from "../../../state/why.ts";
 import { RejectedError } from "../../client/http.ts";
 import { queryLeader, sendToLeader } from "../../client/masters.ts";
@@ -32,8 +35,10 @@ import { promptLine } from "../../output/confirm.ts";
 import { print, printJson, printNotice } from "../../output/terminal.ts";
 import { delayedRemovalsNotice } from "../cluster/delayed-removals.ts";
 import { fetchDiagnoses, linesWithStderr } from "./diagnosis.ts";
+import { expectedStartLines, tryFetchQueue } from "./queue.ts";
 
 const LEADER_TIMEOUT_MS = 10_000;
+const QUEUE_ROWS_MAX = 5;
 const BUILT_IN_FRAMEWORK_NAMES: readonly string[] = Object.values(BUILT_IN_FRAMEWORKS);
 
 class SubjectNotFoundError extends Error {}
@@ -92,25 +97,28 @@ async function explain(name: string, flags: WhyFlags): Promise<void> {
       throw error;
     },
   );
+  const filter = queueFilter(subject, diagnoses, reports);
+  const queue = filter && (await source.queue(filter));
+  const queued = queue === undefined || queue.total === 0 ? {} : { queue: queue.rows };
   if (diagnoses.length === 0) {
-    if (flags.json === true) return printJson(reports);
+    if (flags.json === true) return printJson(reports.map((report) => ({ ...report, ...queued })));
     const selected = await promptForMatch(subject, preferActive(reports));
-    return print(
-      joinReports(
-        selected.map((each) => [
-          ...waitingLines(subject, each),
-          ...formatWhyReport(each),
-          ...podLines(subject, each),
-        ]),
-      ),
-    );
+    const texts = selected.map((each) => [
+      ...waitingLines(subject, each),
+      ...formatWhyReport(each),
+      ...podLines(subject, each),
+    ]);
+    return print([...joinReports(texts), ...expectedStartLines(queue)]);
   }
   if (flags.json === true)
-    return printJson((reports.length === 0 ? [{}] : reports).map((report) => ({ ...report, diagnoses })));
+    return printJson(
+      (reports.length === 0 ? [{}] : reports).map((report) => ({ ...report, diagnoses, ...queued })),
+    );
   for (const diagnosis of diagnoses)
     print(
       flags.dataDir === undefined ? await linesWithStderr(diagnosis, flags.master) : reportLines(diagnosis),
     );
+  for (const line of expectedStartLines(queue)) print(`  ${line}`);
   // The allocator's report helps only when the diagnosis finds nothing but a missing offer.
   const showsOffers =
     flags.needs !== undefined || diagnoses.some(({ causes }) => causes[0]?.kind === "waiting-for-offer");
@@ -119,6 +127,25 @@ async function explain(name: string, flags: WhyFlags): Promise<void> {
   );
   if (relevant.length > 0) print(["", ...joinReports(relevant.map(formatWhyReport))]);
   await reportDelayedRemovals(diagnoses, flags);
+}
+
+type QueueFilter = Readonly<Record<string, string>>;
+
+/** Selects the subject's rows of the queue. Undefined unless it is one workload or framework that may be waiting. */
+function queueFilter(
+  subject: string,
+  diagnoses: readonly DiagnosisReport[],
+  reports: readonly Report[],
+): QueueFilter | undefined {
+  const [diagnosis, ...others] = diagnoses;
+  if (diagnosis !== undefined)
+    return others.length > 0 || diagnosis.causes.length === 0
+      ? undefined
+      : { kind: diagnosis.kind, workload: diagnosis.name };
+  const [report, ...rest] = preferActive(reports);
+  if (report?.demands === undefined || rest.length > 0) return undefined;
+  const isDemand = report.demands.some(({ name }) => name === subject);
+  return { frameworkId: report.framework.id, ...(isDemand && { workload: subject }) };
 }
 
 /** For a task that its framework has stated as demand, such as a Kubernetes pod, whose event has the same text. */
@@ -173,6 +200,7 @@ interface Source {
   diagnoses(name: string): Promise<readonly DiagnosisReport[]>;
   /** Returns null if nothing with this name is pending, or if that cannot be determined. */
   pendingWorkload(name: string): Promise<PendingWorkload | null>;
+  queue(filter: QueueFilter): Promise<QueuePage | undefined>;
 }
 
 /** A pending instance of a service or job is not a task yet, so the report is requested for its framework. */
@@ -245,6 +273,7 @@ function leaderSource({ master, at }: WhyFlags): Source {
       }
     },
     diagnoses: (name) => fetchDiagnoses(master, { search: name, ...atQuery }),
+    queue: (filter) => tryFetchQueue(master, { ...filter, ...atQuery, limit: `${QUEUE_ROWS_MAX}` }),
     pendingWorkload: (name) =>
       get(`history/waiting/${encodeURIComponent(name)}`, {}).then(
         (pending) => pending as PendingWorkload,
@@ -270,6 +299,7 @@ async function logSource(dataDirectory: string, at: LogPosition | undefined): Pr
       return reports.map((report) => JSON.parse(whyJson(report)) as Report);
     },
     diagnoses: async (name) => findDiagnoses(state, name),
+    queue: async (filter) => findQueued(state, toWallTime(state, now), filter, QUEUE_ROWS_MAX),
     pendingWorkload: async (name) => findPendingWorkloadByName(state, name),
   };
 }

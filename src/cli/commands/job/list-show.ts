@@ -23,6 +23,7 @@ import { table, truncateCell } from "../../output/table.ts";
 import { type Line, print, printJson } from "../../output/terminal.ts";
 import { watchSetting, withWatch } from "../../output/watch.ts";
 import { fetchCausesLine } from "../explain/diagnosis.ts";
+import { expectedStartLines, tryFetchQueue } from "../explain/queue.ts";
 import { configLines } from "../service/config-summary.ts";
 import { failureLines } from "./failures.ts";
 import { nextRunLinesOfResponse } from "./next-runs.ts";
@@ -34,6 +35,8 @@ const STATE_NAMES = {
   SUCCESS: "succeeded",
   FAILED: "failed",
 } as const;
+
+const QUEUED_RUNS_SHOWN_MAX = 5;
 
 const settings = [watchSetting, ...serviceSettings, jsonSetting];
 
@@ -106,7 +109,11 @@ function formatCommand({ run: { cmd, args = [], docker, ucr } }: JobView): strin
 async function show(name: string, flags: ServiceFlags & { readonly run?: string }): Promise<void> {
   const client = await createServicesClient(flags);
   const job = await fetchJob(client, name, flags.json);
-  if (flags.json === true) return printJson(job);
+  const isWaiting = job.activeRuns?.some(({ status, counts }) => status === "INITIAL" || counts?.waiting);
+  const queue = isWaiting
+    ? await tryFetchQueue(flags.master, { kind: "job", workload: job.id, limit: `${QUEUED_RUNS_SHOWN_MAX}` })
+    : undefined;
+  if (flags.json === true) return printJson({ ...job, ...(queue && { queue: queue.rows }) });
   const schedules = job.schedules.map((schedule) => [
     schedule.id,
     formatSchedule(schedule),
@@ -114,11 +121,11 @@ async function show(name: string, flags: ServiceFlags & { readonly run?: string 
     schedule.enabled ? formatTimestamp(schedule.nextRunAt) || "never" : "disabled",
   ]);
   const run = flags.run === undefined ? runsOf(job)[0] : selectRun(job, flags.run);
-  const isWaiting = job.activeRuns?.some(({ status, counts }) => status === "INITIAL" || counts?.waiting);
   const reason = isWaiting ? await fetchCausesLine(flags.master, "job", job.id) : undefined;
   print([
     ...jobsTable([job]),
     ...(reason === undefined ? [] : ["", `waiting: ${reason}`]),
+    ...expectedStartLines(queue),
     ...(schedules.length === 0
       ? []
       : ["", ...table(["SCHEDULE", "EXPRESSION", "TIME ZONE", "NEXT (UTC)"], schedules)]),

@@ -1,0 +1,128 @@
+// `tepui queue`: the waiting work in order, with the reason and the expected start of each.
+import { Command } from "commander";
+import type { QueuePage, QueueRow } from "../../../host/format/pending-workloads.ts";
+import { formatTimestamp } from "../../../kernel/timestamps.ts";
+import { RejectedError } from "../../client/http.ts";
+import { type ClusterTarget, clusterTarget, queryLeader } from "../../client/masters.ts";
+import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
+import { type NamespaceFlags, withNamespace } from "../../flags/namespace-scope.ts";
+import { type Setting, wholeNumber, withSettings } from "../../flags/settings.ts";
+import { table } from "../../output/table.ts";
+import { type Line, print, printJson } from "../../output/terminal.ts";
+import { watchSetting, withWatch } from "../../output/watch.ts";
+
+type Query = Readonly<Record<string, string>>;
+
+interface QueueFlags extends OperatorFlags, NamespaceFlags {
+  readonly limit: number;
+}
+
+const SETTINGS: readonly Setting[] = [
+  {
+    flags: "--limit <n>",
+    description: "show at most this many rows",
+    default: 100,
+    parse: wholeNumber(1, 1_000_000),
+    variable: "TEPUI_QUEUE_LIMIT",
+  },
+  watchSetting,
+];
+
+export function queueCommand(): Command {
+  const command = new Command("queue")
+    .description("list the waiting work in order, with the reason and the expected start of each")
+    .argument("[filter]", "list only work whose name, kind, role or reason contains this text");
+  withSettings(command, [...SETTINGS, ...operatorSettings]);
+  return withNamespace(command, undefined, "show only this namespace").action(withWatch(show));
+}
+
+async function show(search: string | undefined, flags: QueueFlags): Promise<void> {
+  const query = { ...(search && { search }), ...(flags.namespace && { namespace: flags.namespace }) };
+  const page = await fetchRows(clusterTarget(flags), query, flags.limit).catch((error: unknown) => {
+    throw error instanceof RejectedError
+      ? new RejectedError("the leader is too old to list the queue")
+      : error;
+  });
+  if (flags.json === true) printJson(page);
+  else print(page.total === 0 && search ? "No matching work is waiting." : queueLines(page));
+}
+
+/** The masters limit the rows of one response. */
+async function fetchRows(target: ClusterTarget, query: Query, limit: number): Promise<QueuePage> {
+  for (let rows: readonly QueueRow[] = []; ; ) {
+    const page = await fetchQueue(target, {
+      ...query,
+      offset: `${rows.length}`,
+      limit: `${limit - rows.length}`,
+    });
+    const { now, length, total } = page;
+    rows = rows.concat(page.rows);
+    if (page.rows.length === 0 || rows.length >= Math.min(limit, total)) return { now, length, total, rows };
+  }
+}
+
+async function fetchQueue(target: ClusterTarget, query: Query): Promise<QueuePage> {
+  return (await queryLeader(`/tepui/v1/history/queue?${new URLSearchParams(query)}`, target)) as QueuePage;
+}
+
+/** Undefined if the masters are too old or deny the request, so that commands can still print the rest. */
+export function tryFetchQueue(masters: readonly string[], query: Query): Promise<QueuePage | undefined> {
+  return fetchQueue({ masters, deadlineMs: performance.now() }, query).catch(() => undefined);
+}
+
+export function queueLines({ now, total, rows }: QueuePage): readonly Line[] {
+  if (total === 0) return ["No work is waiting."];
+  const cells = rows.map((row) => [
+    `${row.position ?? "-"}`,
+    row.name,
+    row.kind,
+    `${row.count ?? "-"}${row.isGang ? " (gang)" : ""}`,
+    formatResources(row.resources),
+    row.waitMs === null ? "-" : formatSpan(row.waitMs),
+    formatStart(row.expectedStart, now),
+    row.message,
+  ]);
+  const headers = ["POSITION", "NAME", "KIND", "TASKS", "EACH", "WAIT", "EXPECTED START", "REASON"];
+  const more =
+    total > rows.length ? [`and ${total - rows.length} more; raise --limit, or give a filter`] : [];
+  return [...table(headers, cells), ...more];
+}
+
+/** For `tepui why` and `tepui job show`. They explain work that should already have started in their own way. */
+export function expectedStartLines(page: QueuePage | undefined): readonly string[] {
+  if (page === undefined) return [];
+  const { now, length, rows } = page;
+  return rows
+    .filter(({ expectedStart }) => expectedStart !== null && !isDue(expectedStart, now))
+    .map(({ expectedStart, position, kind, name, id }) => {
+      const subject = kind === "job" ? `run ${id}` : name;
+      const time = `${formatTimestamp(expectedStart ?? now).slice(0, 19)}Z`;
+      return `expected start: ${time} (${formatStart(expectedStart, now)}); ${subject} is number ${position} of ${length} in the queue`;
+    });
+}
+
+function isDue(start: number, now: number): boolean {
+  return start - now < 1_000;
+}
+
+function formatStart(start: number | null, now: number): string {
+  if (start === null) return "unknown";
+  return isDue(start, now) ? "now" : `in ${formatSpan(start - now)}`;
+}
+
+/** The two largest units, as in `2h05m`. */
+function formatSpan(ms: number): string {
+  const seconds = Math.floor(ms / 1_000);
+  const [minutes, hours] = [Math.floor(seconds / 60), Math.floor(seconds / 3_600)];
+  const padded = (value: number) => `${value}`.padStart(2, "0");
+  if (minutes === 0) return `${seconds}s`;
+  if (hours === 0) return `${minutes}m${padded(seconds % 60)}s`;
+  return hours < 24
+    ? `${hours}h${padded(minutes % 60)}m`
+    : `${Math.floor(hours / 24)}d${padded(hours % 24)}h`;
+}
+
+function formatResources(resources: QueueRow["resources"]): string {
+  const amounts = Object.entries(resources).map(([name, amount]) => `${name}:${amount}`);
+  return amounts.join(";") || "-";
+}

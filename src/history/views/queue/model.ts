@@ -1,0 +1,37 @@
+// The rows of `tepui queue` and of the Pending page.
+import type { WaitReport } from "../../../state/queue/report-model.ts";
+import type { Page } from "../paginate.ts";
+
+/** Times are Unix milliseconds. */
+export type QueueRow = {
+  /** From 1, in the whole cluster's queue. Null if the framework has not stated the work as demand. */
+  readonly position: number | null;
+  readonly kind: "service" | "job" | "container" | "kubernetes" | "framework";
+  readonly name: string;
+  /** The name that `tepui why` reports: a job's id, and otherwise `name`. */
+  readonly workload: string;
+  /** The id of a job's run, or of another demand. */
+  readonly id: string | null;
+  readonly frameworkId: string | null;
+  readonly role: string;
+  /** The waiting tasks. Null if the framework does not state them. */
+  readonly count: number | null;
+  /** Of one task. Memory and disk are in MB. */
+  readonly resources: Readonly<Record<string, number>>;
+  readonly priority: number | null;
+  readonly isGang: boolean;
+  readonly waitingSince: number | null;
+  readonly waitMs: number | null;
+  /** `not-stated`: the work waits for something else than its turn, which `message` names. */
+  readonly reason: WaitReport["kind"] | "not-stated";
+  readonly message: string;
+  /** Of the next task, if no more work arrives and all tasks use their time limits. Null if it is unknown. */
+  readonly expectedStart: number | null;
+};
+
+export interface QueuePage extends Page<QueueRow> {
+  /** The time to which waits and expected starts refer. */
+  readonly now: number;
+  /** The last position, including work that the user may not view. */
+  readonly length: number;
+}

@@ -1,0 +1,72 @@
+// Lists the waiting work: the masters' queue in order, and then the work that its framework has not stated as demand.
+import { builtInKindOf } from "../../../kernel/built-in/frameworks.ts";
+import { jobName } from "../../../kernel/built-in/task-ids.ts";
+import type { FrameworkId, Millis } from "../../../kernel/ids.ts";
+import { frameworkOf } from "../../../state/lookups.ts";
+import type { ClusterState } from "../../../state/model.ts";
+import type { Demand } from "../../../state/preemption/model.ts";
+import { visibleDemands } from "../../../state/preemption/report.ts";
+import { listQueue, type QueueEntry } from "../../../state/queue/listing.ts";
+import { unfilteredState } from "../../../state/visibility/unfiltered.ts";
+import { type ListQuery, paginate } from "../paginate.ts";
+import { amountsOf } from "../pending.ts";
+import type { Inflate } from "../store-records.ts";
+import type { QueuePage, QueueRow } from "./model.ts";
+import { unstatedRows } from "./unstated.ts";
+
+const KINDS = { services: "service", jobs: "job", docker: "container", kubernetes: "kubernetes" } as const;
+
+/** @param now wall-clock time, not before the state's */
+export function queueView(state: ClusterState, now: number, query: ListQuery, inflate: Inflate): QueuePage {
+  const statements = [...unfilteredState(state).preemption.statements.values()];
+  const length = statements.reduce((all, { demands }) => all + demands.length, 0);
+  const stated = statements.flatMap(({ frameworkId }) =>
+    visibleDemands(state, frameworkId).map((demand) => ({
+      ...identify(state, frameworkId, demand),
+      id: demand.id ?? null,
+    })),
+  );
+  const unstated = unstatedRows({ state, now, inflate, stated });
+  // Every page of the web UI shows the total, which needs no forecast.
+  const isTotal = query.limit === 0 && !query.search && Object.keys(query.only ?? {}).length === 0;
+  if (isTotal) return { now, length, total: stated.length + unstated.length, rows: [] };
+  const entries = stated.length === 0 ? [] : listQueue(state, (state.time + now - state.wall) as Millis);
+  return { now, length, ...paginate([...entries.map((entry) => rowOf(state, entry)), ...unstated], query) };
+}
+
+function identify(
+  state: ClusterState,
+  frameworkId: FrameworkId,
+  { name, role }: Pick<Demand, "name" | "role">,
+): Pick<QueueRow, "kind" | "name" | "workload"> {
+  const builtIn = builtInKindOf(frameworkOf(unfilteredState(state), frameworkId).spec);
+  const kind = builtIn === undefined ? "framework" : KINDS[builtIn];
+  if (kind === "job") return { kind, name: jobName(name), workload: name };
+  const path = kind !== "container" ? name : role === "*" ? `/${name}` : `/${role}/${name}`;
+  const shown = path || (state.frameworks.get(frameworkId)?.spec.name ?? frameworkId);
+  return { kind, name: shown, workload: shown };
+}
+
+function rowOf(state: ClusterState, entry: QueueEntry): QueueRow {
+  const { position, id, frameworkId, role, count, priority, isGang, waitingSince, waitMs, reason } = entry;
+  // The forecast assumes that a framework launches what it is offered.
+  const isRefused = reason.kind === "backs-off" || reason.kind === "at-limit";
+  const isImmediate = (entry.expectedStart ?? Infinity) <= waitingSince + waitMs;
+  return {
+    position,
+    ...identify(state, frameworkId, entry),
+    id,
+    frameworkId,
+    role,
+    count,
+    resources: amountsOf(entry.resources),
+    priority,
+    isGang,
+    waitingSince: Math.round(waitingSince),
+    waitMs: Math.round(waitMs),
+    reason: reason.kind,
+    message: reason.text,
+    expectedStart:
+      entry.expectedStart === null || (isRefused && isImmediate) ? null : Math.round(entry.expectedStart),
+  };
+}

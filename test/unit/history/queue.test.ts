@@ -1,0 +1,104 @@
+// The rows of `tepui queue`, and the reason that a new task gets.
+import { expect, test } from "vitest";
+import { expectedStartLines, queueLines } from "../../../src/cli/commands/explain/queue.ts";
+import { queueView } from "../../../src/history/index.ts";
+import { asId, asMillis } from "../../../src/kernel/ids.ts";
+import { explainNewTask } from "../../../src/state/queue/explain.ts";
+import { createReadFilter } from "../../../src/state/read-filter.ts";
+import { scalars } from "../state/support/cluster.ts";
+import { createNamespace } from "../state/support/namespaces.ts";
+import { demand, PreemptingCluster } from "../state/support/preempting-cluster.ts";
+
+const HOUR_MS = 3_600_000;
+
+/** The namespace bank fills the only agent for an hour. */
+function fullCluster(max: object = {}, preemption = false) {
+  const cluster = new PreemptingCluster({ preemption });
+  cluster.do(createNamespace("bank"));
+  cluster.do(createNamespace("shop", { policy: { max } }));
+  const [bank, shop] = [cluster.team("bank"), cluster.team("shop")];
+  cluster.run(bank, cluster.cpuAgent(2), { a: 1, b: 1 }, { terms: { timeLimitMs: HOUR_MS } });
+  const view = (namespace?: string, limit = 100) => {
+    const state = createReadFilter(undefined, namespace)?.state(cluster.state) ?? cluster.state;
+    return queueView(state, state.wall + 90_000, { limit }, String);
+  };
+  return { cluster, bank, shop, view };
+}
+
+test("a namespace sees its position and start in the whole queue, and no other names", () => {
+  const { cluster, bank, shop, view } = fullCluster();
+  cluster.request(bank, { demands: [demand("bank", 2, { name: "secret", id: "1", timeLimitMs: HOUR_MS })] });
+  cluster.tick();
+  cluster.request(shop, { demands: [demand("shop", 1, { name: "sweep", count: 3 }), demand("shop", 9)] });
+  expect(view().rows.map(({ name }) => name)).toEqual(["secret", "sweep", "work"]);
+  const page = view("shop");
+  expect(JSON.stringify(page)).not.toMatch(/bank|secret/);
+  expect(queueLines(page).slice(1)).toEqual([
+    expect.stringMatching(/^2 +sweep +framework +3 +cpus:1 +1m30s +in 1h58m +\w/),
+    expect.stringMatching(/^3 +work .+ unknown +no eligible agent is large enough$/),
+  ]);
+  expect(expectedStartLines(page)).toEqual([
+    expect.stringMatching(/Z \(in 1h58m\); sweep is number 2 of 3 /),
+  ]);
+  expect(view("shop", 0)).toMatchObject({ total: 2, length: 3, rows: [] });
+});
+
+test("at the limit tasks, demand has that reason and no expected start, and kills nothing", () => {
+  for (const [tasks, victims] of [
+    [1, 1],
+    [0, 0],
+  ] as const) {
+    const { cluster, shop, view } = fullCluster({ tasks }, true);
+    expect(cluster.victimsFor(shop, demand("shop", 1))).toHaveLength(victims);
+    if (tasks === 0)
+      expect(view().rows).toMatchObject([
+        { reason: "at-limit", message: expect.stringContaining("limit tasks (0)"), expectedStart: null },
+      ]);
+  }
+});
+
+test("runs that are not stated as demand follow the queue, with their reason", () => {
+  const { cluster, view } = fullCluster();
+  const work = { role: "shop", cpus: 1, mem: 32, gpus: 0, priority: 0, instances: 2 };
+  const run = (id: string, createdAt: number, more: object = {}) => ({
+    id,
+    jobId: "shop.a",
+    work,
+    cause: {},
+    createdAt,
+    ...more,
+  });
+  const task = { index: 0, attempt: 1, state: "TASK_ERROR", phase: "waiting", retryAt: 1 };
+  const records = {
+    "run/new": run("new", 2),
+    "run/refused": run("refused", 1),
+    "task/refused/0": { ...task, cause: "namespace-limit", message: "too many" },
+    "run/serial": run("serial", 3, { work: { ...work, parallel: 1 } }),
+    "task/serial/0": { ...task, phase: "live" },
+    "run/ended": run("ended", 4, { end: {} }),
+  };
+  const put = Object.entries(records).map(([key, value]) => ({ key, value: JSON.stringify(value) }));
+  cluster.state.builtInPrincipal = "";
+  cluster.do({ kind: "change-store", store: { owner: "", name: "jobs" }, expect: [], put, deleted: [] });
+  expect(view().rows).toMatchObject([
+    { position: null, name: "/shop/a", id: "refused", count: 2, reason: "at-limit", message: "too many" },
+    { position: null, id: "new", reason: "not-stated" },
+  ]);
+});
+
+test("a new task learns whether it would wait, and at which limit", () => {
+  const { cluster, shop } = fullCluster();
+  const waitOf = (role: string, cpus = 1) =>
+    explainNewTask(cluster.state, asMillis(cluster.now), shop, {
+      role: asId(role),
+      resources: scalars({ cpus }),
+    });
+  expect([waitOf("shop")?.kind, waitOf("unused")?.kind, waitOf("shop", 3)?.kind]).toEqual([
+    "full",
+    "full",
+    "too-large",
+  ]);
+  cluster.cpuAgent(2);
+  cluster.quota("bank", {}, { cpus: 2 });
+  expect([waitOf("shop"), waitOf("bank")?.text]).toEqual([null, "role bank has cpus:2 of its limit cpus:2"]);
+});

@@ -1,0 +1,86 @@
+// The Pending page: the waiting work in order, with the reason and the expected start of each.
+import type { QueueRow } from "../../../src/history/views/queue/model.ts";
+import { Link } from "../components/link.tsx";
+import { type Column, Table } from "../components/table.tsx";
+import { formatCause, formatDuration, formatNumber, formatResources, formatTimestamp } from "../format.ts";
+import { useSelectedTime } from "../health/use-masters.ts";
+
+const SECOND_MS = 1_000;
+
+const COLUMNS: readonly Column<QueueRow>[] = [
+  { field: "name", title: "Workload", width: 3.5, render: (row) => <Workload row={row} /> },
+  {
+    field: "position",
+    title: "Position",
+    isNumber: true,
+    width: 1.2,
+    isOptional: true,
+    render: ({ position }) => (position === null ? "–" : formatNumber(position)),
+  },
+  { field: "waitMs", title: "Wait", isNumber: true, isOptional: true, render: (row) => <Wait row={row} /> },
+  { field: "expectedStart", title: "Expected start", width: 2, render: (row) => <Start row={row} /> },
+  {
+    field: "message",
+    title: "Reason",
+    width: 4.5,
+    render: ({ message }) => <div className="cell-text sentence">{formatCause(message)}</div>,
+  },
+];
+
+export function QueueTable() {
+  return (
+    <Table
+      title="Pending workloads"
+      path="queue"
+      columns={COLUMNS}
+      rowKey={({ position, kind, frameworkId, name, id }) => [position, kind, frameworkId, name, id].join()}
+      sort="position"
+      emptyMessage="No pending workloads."
+    />
+  );
+}
+
+function Workload({ row }: { readonly row: QueueRow }) {
+  const { kind, name, count, isGang, resources } = row;
+  const page = pageOf(row);
+  const each = formatResources(resources);
+  const needs = count === null || count === 1 ? each : `${formatNumber(count)} × ${each}`;
+  return (
+    <>
+      {page === undefined ? name : <Link page={page}>{name}</Link>}
+      <span className="cell-note">{[isGang ? `${kind}, gang` : kind, needs].filter(Boolean).join(": ")}</span>
+    </>
+  );
+}
+
+function pageOf({ kind, workload, frameworkId }: QueueRow): string | undefined {
+  if (kind === "service" || kind === "job") return `${kind}s/${encodeURIComponent(workload)}`;
+  const subject = kind === "kubernetes" ? workload : frameworkId;
+  return subject === null ? undefined : `why/${encodeURIComponent(subject)}`;
+}
+
+/** Advances between the responses of an idle cluster. */
+function useNow({ waitingSince, waitMs }: QueueRow): number {
+  return Math.max(useSelectedTime(SECOND_MS), (waitingSince ?? 0) + (waitMs ?? 0));
+}
+
+function Wait({ row }: { readonly row: QueueRow }) {
+  const now = useNow(row);
+  return row.waitingSince === null ? "–" : formatSeconds(now - row.waitingSince);
+}
+
+function Start({ row }: { readonly row: QueueRow }) {
+  const [now, start] = [useNow(row), row.expectedStart];
+  if (start === null) return <span className="muted">unknown</span>;
+  if (start - now < SECOND_MS) return "now";
+  return (
+    <>
+      in {formatSeconds(start - now)}
+      <span className="cell-note">{formatTimestamp(start)}</span>
+    </>
+  );
+}
+
+function formatSeconds(ms: number): string {
+  return formatDuration(ms - (ms % SECOND_MS));
+}
