@@ -135,7 +135,10 @@ export interface Container extends Skewed {
   readonly definition: ContainerDefinition;
   readonly endpoints: readonly Endpoint[];
   readonly status: ContainerStatus;
+  /** Set until the layer exists or the command runs. A `restart` comes from the restart policy. */
+  readonly goal?: "layer" | "start" | "restart";
   readonly exitCode: number;
+  /** With the goal `start`: why the start waits. */
   readonly error: string;
   readonly isOomKilled: boolean;
   /** `skewMs` applies to this time. */

@@ -127,6 +127,17 @@ export async function fetchWhy(
   throw new FrameworkError("refused", text, status);
 }
 
+/** Returns why a new task would wait. Null if it has room, or if the leader cannot tell. @throws FrameworkError */
+export async function fetchWait(
+  masters: readonly string[],
+  platform: Platform,
+  task: Readonly<Record<"framework" | "role" | "needs", string>>,
+): Promise<{ readonly kind: string; readonly text: string } | null> {
+  const path = `/tepui/v1/wait?${new URLSearchParams(task)}`;
+  const { status, text } = await query(masters, platform, {}, { method: "GET", path, mayBeMissing: true });
+  return status === 200 ? JSON.parse(text).wait : null;
+}
+
 /** Succeeds if the store does not exist. @throws FrameworkError */
 export async function removeStore(
   masters: readonly string[],

@@ -8,6 +8,7 @@ import { createContainer } from "./create.ts";
 import { listContainers, sizesOf } from "./list.ts";
 import { updateContainer } from "./update.ts";
 import { inspectView } from "./views.ts";
+import { waitWarnings } from "./wait-warning.ts";
 
 export const containerRoutes: readonly Route[] = [
   { method: "GET", path: "/containers/json", access: "view", handle: listContainers },
@@ -19,7 +20,10 @@ export const containerRoutes: readonly Route[] = [
 async function create({ engine, caller, query, json }: Call): Promise<Reply> {
   const options = { name: textParam(query, "name"), platform: textParam(query, "platform") };
   const { container, warnings } = await createContainer(engine, caller, await json(), options);
-  return { status: 201, body: { Id: container.id, Warnings: warnings } };
+  return {
+    status: 201,
+    body: { Id: container.id, Warnings: [...warnings, ...(await waitWarnings(engine, container))] },
+  };
 }
 
 async function inspect(call: Call): Promise<Reply> {

@@ -20,7 +20,17 @@ export function humanDuration(ms: number): string {
   return days < 730 ? `${Math.floor(days / 30)} months` : `${Math.floor(days / 365)} years`;
 }
 
+/** Returns why a start waits for resources, as in "waiting: …". Undefined in its first seconds, and if it does not wait. */
+export function waitReasonOf(container: Container | undefined): string | undefined {
+  return container?.goal === "start" && container.error !== "" ? container.error : undefined;
+}
+
 export function statusText(container: Container, now: number): string {
+  const text = stateText(container, now);
+  return waitReasonOf(container) === undefined ? text : `${text} (waiting; see tepui queue)`;
+}
+
+function stateText(container: Container, now: number): string {
   const { status, exitCode, health, startedAt = now, finishedAt = now } = container;
   switch (status) {
     case "running": {

@@ -13,8 +13,6 @@ import type { ContainerIndex } from "./container-index.ts";
 export interface Tracked extends Container {
   /** Numbers the tasks. */
   readonly launches: number;
-  /** Set until the layer exists or the command runs. A `restart` comes from the restart policy. */
-  readonly goal?: "layer" | "start" | "restart";
   /** The agent that has the layer, or may have it since a launch was sent there. */
   readonly home?: Home;
   /** The agent that still has the container's files, after its volumes have moved away. */

@@ -2,7 +2,7 @@
 import type { Container, Endpoint, Health, PublishedPort } from "../model.ts";
 import { assignAddresses } from "./addresses.ts";
 import { DOCKER_CONTAINERS_MAX } from "./limits.ts";
-import type { CoreState, Refusal, Stop, Tracked } from "./model.ts";
+import type { Refusal, Stop, Tracked } from "./model.ts";
 import { removeContainer } from "./removal.ts";
 import { call, changed, emit, type Step, save, track } from "./step.ts";
 import {
@@ -126,6 +126,9 @@ export interface StopRequest extends Pick<Stop, "cause" | "signal" | "graceSecon
 export function stopContainer(step: Step, container: Tracked, request: StopRequest): Progress {
   const { task, home } = container;
   if (!isActive(container)) return "unchanged";
+  // `docker run --rm` waits for the removal after its start has failed.
+  if (isQueuedStart(container) && container.definition.hostConfig.AutoRemove && request.cause !== "restart")
+    return cancelQueuedStart(step, container);
   if (task?.phase !== "running") {
     if (container.status === "restarting" && request.cause !== "kill") emit(step, container, "stop");
     return cancelGoal(step, container);
@@ -212,20 +215,19 @@ export function markQueued(step: Step, container: Tracked, reason: string | unde
   const wait = step.state.waiting.get(container.id);
   if (wait === undefined) return "unchanged";
   wait.isQueued = true;
-  const error = reason === undefined ? container.error : `waiting: ${reason}`;
+  const error = reason === undefined ? container.error || "waiting for resources" : `waiting: ${reason}`;
   if (container.goal === "start" && error !== container.error) save(step, container, { error });
   return "done";
 }
 
-/** Whether a start waits for resources, or to be repeated at a limit of its namespace. */
-export function isQueuedStart({ waiting }: CoreState, { id, goal, task, restartAt }: Tracked): boolean {
-  const isDelayed = task === undefined && restartAt !== undefined;
-  return goal === "start" && (isDelayed || waiting.get(id)?.isQueued === true);
+/** Whether a start waits for an offer, or to be repeated at a limit of its namespace. */
+export function isQueuedStart({ goal, task }: Tracked): boolean {
+  return goal === "start" && task === undefined;
 }
 
 /** Cancels a start that waits for resources, because its client has given up. */
 export function cancelQueuedStart(step: Step, container: Tracked): Progress {
-  const isQueued = isQueuedStart(step.state, container);
+  const isQueued = isQueuedStart(container);
   if (isQueued) failGoal(step, container, { ...STOPPED_WHILE_STARTING, exitCode: START_FAILED_EXIT_CODE });
   return isQueued ? "done" : "unchanged";
 }

@@ -93,12 +93,13 @@ export function failGoal(step: Step, container: Tracked, failure: StartFailure):
     return;
   }
   const retry = goal === "restart" && isTransient ? policyRestart(step, container, exitCode, 0) : undefined;
-  const failed = save(step, container, { exitCode, error: message, ...(retry ?? abandonGoal(container)) });
+  const failed = save(step, container, { ...(retry ?? abandonGoal(container)), exitCode, error: message });
   if (failed.goal === undefined && failed.definition.hostConfig.AutoRemove) removeContainer(step, failed);
 }
 
-export function abandonGoal({ status }: Container): Change<Tracked> {
+export function abandonGoal({ status, goal }: Container): Change<Tracked> {
   return {
+    ...(goal === "start" && { error: "" }),
     goal: undefined,
     restartAt: undefined,
     ports: [],

@@ -110,7 +110,7 @@ export class DockerContainers implements Containers {
 
   async cancelQueuedStart(id: string): Promise<boolean> {
     const container = this.#core.state.containers.get(id);
-    if (container === undefined || !operations.isQueuedStart(this.#core.state, container)) return false;
+    if (container === undefined || !operations.isQueuedStart(container)) return false;
     const { progress } = await this.#request(id, operations.cancelQueuedStart, {});
     return progress === "done";
   }

@@ -1,6 +1,7 @@
 // The routes that start, stop and remove containers.
 
 import { parseSignal } from "../../../contract/container-options/signals.ts";
+import { waitReasonOf } from "../containers/status.ts";
 import { SIGKILL } from "../core/transitions.ts";
 import type { StopOptions } from "../engine.ts";
 import { EngineError } from "../http/errors.ts";
@@ -49,12 +50,17 @@ async function start(call: Call, { id }: Container): Promise<Reply> {
   if (Object.keys(await call.json()).length > 0)
     throw new EngineError(400, "a start request takes no body; pass HostConfig when creating the container");
   // Otherwise the container would start hours after its client has given up.
-  const cancel = (): void => void engine.containers.cancelQueuedStart(id).catch(() => undefined);
+  const cancel = (): void => {
+    if (call.signal.aborted && waitReasonOf(engine.containers.get(id)) !== undefined)
+      engine.containers.cancelQueuedStart(id).catch(() => undefined);
+  };
   call.signal.addEventListener("abort", cancel);
+  const unwatch = engine.containers.watch((_before, after) => after?.id === id && cancel());
   try {
     return (await engine.containers.start(caller, id)) ? DONE : NOT_MODIFIED;
   } finally {
     call.signal.removeEventListener("abort", cancel);
+    unwatch();
   }
 }
 

@@ -15,6 +15,7 @@ import { DOCKER_STREAM_RETRY_MS, TERMINAL_SIZE_MAX } from "./limits.ts";
 import { streamParam } from "./logs.ts";
 import { type OutputQuery, readOutput, sourceOf } from "./output.ts";
 import { delay, isRunning, liveRun, nextRun, requireLiveRun } from "./runs.ts";
+import { attendWait } from "./waiting-start.ts";
 
 const BEGINNING = { stdout: 0, stderr: 0 } as const;
 
@@ -40,6 +41,8 @@ export async function attachContainer(call: Call): Promise<undefined> {
   const from = current === undefined || replays ? BEGINNING : await endOfOutput(call, container, current);
   const client = new HijackedClient(call, Tty, hasInput);
   const upcoming = current ?? (follows ? nextRun(engine, container, client.signal) : undefined);
+  const endWait =
+    current === undefined && follows ? attendWait(call, container, client, hasInput) : undefined;
   const attachment = { engine, container, client, stream: streamParam(query) };
   engine.events.emit(containerEvent(container, "attach"));
   try {
@@ -47,6 +50,7 @@ export async function attachContainer(call: Call): Promise<undefined> {
       if (run.taskId !== current?.taskId) await copyOutput(attachment, run, { follow: false });
     }
     const run = await upcoming;
+    endWait?.();
     if (run === undefined) return undefined;
     if (hasInput) copyInput(attachment, run, detachKeys).catch((error: unknown) => fail(client, error));
     // A replay starts wherever rotation has left it.
@@ -54,6 +58,7 @@ export async function attachContainer(call: Call): Promise<undefined> {
   } catch (error) {
     fail(client, error);
   } finally {
+    endWait?.();
     client.end();
   }
   return undefined;

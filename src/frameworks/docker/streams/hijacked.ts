@@ -43,6 +43,12 @@ export class HijackedClient {
     return send(this.#socket, encodeOutput(this.#hasTerminal, stream, bytes));
   }
 
+  /** Shows the input to a listener without consuming it. @returns a function that removes the listener */
+  peekInput(listener: (bytes: Buffer) => void): () => void {
+    this.#socket.on("data", listener);
+    return () => void this.#socket.off("data", listener);
+  }
+
   /** Passes the client's input on until it ends or, with a terminal, contains the detach keys. */
   async copyInput(
     forward: (bytes: Uint8Array) => Promise<void>,

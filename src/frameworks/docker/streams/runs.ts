@@ -46,11 +46,16 @@ export function nextRun(
     const unwatch = containers.watch((before, after) => {
       if ((after ?? before)?.id !== container.id) return;
       if (after !== undefined && after.startedAt !== container.startedAt) finish(after.runs.at(-1));
-      else if (after === undefined || (after.error !== "" && before?.error === "")) finish();
+      else if (after === undefined || hasFailedToStart(before, after)) finish();
     });
     if (signal.aborted) cancel();
     else signal.addEventListener("abort", cancel);
   });
+}
+
+/** While a start waits, the error is only the reason. */
+function hasFailedToStart(before: Container | undefined, after: Container): boolean {
+  return after.goal !== "start" && (before?.goal === "start" || (after.error !== "" && before?.error === ""));
 }
 
 /** Resolves early if the signal is aborted. */

@@ -39,8 +39,8 @@ test("a container that fits nowhere fails with the reason", async () => {
   expect(world.get("c")?.error).toBe("cannot place the container: too large");
 });
 
-test("a canceled start does not run later", async () => {
-  const world = await waitingStart(10, { lacksRoom: true });
+test.each([1, 10])("a start that is canceled after %i s does not run later", async (seconds) => {
+  const world = await waitingStart(seconds, { lacksRoom: true });
   void world.core.request("c", cancelQueuedStart);
   await world.advance(100);
   world.addAgent("a1");

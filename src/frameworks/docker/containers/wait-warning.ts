@@ -1,0 +1,21 @@
+// Warns at `create` that the start would wait. A start has no response body, so a detached client has no other way to learn it.
+import { fetchWait } from "../../runtime/master-queries.ts";
+import { roleOf } from "../core/step.ts";
+import type { EngineBase } from "../engine.ts";
+import type { Container } from "../model.ts";
+import { requestsOf } from "./task.ts";
+
+/** The start of such a container is refused with the reason. */
+const NEVER_FITS = ["too-large", "over-limit"];
+
+export async function waitWarnings(engine: EngineBase, container: Container): Promise<readonly string[]> {
+  const framework = engine.frameworkId();
+  if (framework === undefined) return [];
+  const { cpus, mem, gpus = 0 } = requestsOf(container);
+  const task = { framework, role: roleOf(container), needs: `cpus:${cpus};mem:${mem};gpus:${gpus}` };
+  const wait = await fetchWait(engine.masters, engine.platform, task).catch(() => null);
+  if (wait === null || NEVER_FITS.includes(wait.kind)) return [];
+  return [
+    `There is no room for the container now, so its start will wait: ${wait.text}. See tepui queue; Ctrl-C cancels the start.`,
+  ];
+}
