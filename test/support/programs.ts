@@ -163,6 +163,15 @@ export function ensureDockerClients(env = process.env): Promise<readonly string[
   );
 }
 
+/** Returns the prefix of a conda environment with PyTorch for CPUs, Dask, Spark 4 and Java. It takes over 2 GB. */
+export async function ensureGangPrograms(): Promise<string> {
+  const programs = ["torchrun", "dask", "spark-submit", "java"];
+  const packages = ["python=3.12", "pytorch=2.*=cpu_generic*", "distributed", "pyspark=4", "openjdk=17"];
+  const advice = "install micromamba, which provides PyTorch, Dask and Spark";
+  const [path = ""] = await ensureFromConda("distributed", programs, packages, advice, process.env, "");
+  return join(path, "../..");
+}
+
 /** Returns the path of buildx. */
 export async function ensureBuildx(env = process.env): Promise<string> {
   const advice = "put docker-buildx on the PATH";

@@ -172,9 +172,12 @@ function isLive({ state }: Process): boolean {
 
 function specOf({ name: hostname, cpus, rack }: AgentOptions): AgentSpec {
   const amounts = Object.entries({ cpus, mem: cpus * MEM_PER_CPU });
-  const resources = makeResources(
-    amounts.map(([name, amount]) => ({ name, meta: "", value: { kind: "scalar", millis: amount * 1_000 } })),
-  );
+  const resources = makeResources([
+    ...amounts.map(
+      ([name, amount]) => ({ name, meta: "", value: { kind: "scalar", millis: amount * 1_000 } }) as const,
+    ),
+    { name: "ports", meta: "", value: { kind: "ranges", ranges: [{ begin: 31_000, end: 32_000 }] } },
+  ]);
   assert(resources.ok, "an agent's resources are invalid");
   const attributes = rack === undefined ? {} : { rack };
   return { hostname, port: 5051, resources: resources.value, attributes, version: "1", wire: { hostname } };

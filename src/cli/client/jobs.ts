@@ -48,6 +48,7 @@ export interface RunSummary {
   readonly id: string;
   readonly createdAt: string;
   readonly counts?: TaskCounts;
+  readonly gang?: boolean;
   readonly failedIndices?: string;
   readonly failures?: readonly TaskView[];
   readonly preemptions?: number;

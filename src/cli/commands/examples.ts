@@ -80,6 +80,10 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
       "tepui job run --name hello -n 100 --parallel 10 --retries 2 -- ./work.sh",
     ],
     [
+      "Train with four tasks that start together",
+      "tepui job run train --gang -n 4 --gpus 1 --mem 8G --image trainer -- torchrun train.py",
+    ],
+    [
       "Schedule a job for 03:00 every day",
       "tepui job run --name nightly --cron '0 3 * * *' --timezone Europe/Berlin -- ./backup.sh",
     ],

@@ -43,6 +43,7 @@ export const containerSettings: readonly Setting[] = [
     "--stop-signal <signal>",
     "signal that stops the container, instead of the image's STOPSIGNAL",
   ),
+  parameterSetting("shm-size", "--shm-size <size>", "size of /dev/shm, such as 2G, instead of 64M"),
   repeatableSetting("cap-add", "--cap-add <capability>", "add a Linux capability"),
   repeatableSetting("cap-drop", "--cap-drop <capability>", "drop a Linux capability"),
   repeatableSetting(
@@ -74,6 +75,7 @@ export interface ContainerFlags extends GpuFlags {
   readonly entrypoint?: string;
   readonly pull?: boolean;
   readonly stopSignal?: string;
+  readonly shmSize?: string;
   readonly capAdd?: readonly string[];
   readonly capDrop?: readonly string[];
   readonly securityOpt?: readonly string[];
@@ -155,6 +157,7 @@ function toDockerParameters(flags: ContainerFlags): readonly Parameter[] {
     ["workdir", [flags.workdir]],
     ["entrypoint", [flags.entrypoint]],
     ["stop-signal", [flags.stopSignal]],
+    ["shm-size", [flags.shmSize]],
     ["cap-add", flags.capAdd],
     ["cap-drop", flags.capDrop],
     ["security-opt", flags.securityOpt],

@@ -33,6 +33,8 @@ const LABELS: Readonly<Record<Cause["kind"], string>> = {
   port: "port unavailable",
   network: "network unavailable",
   "insufficient-resources": "insufficient resources",
+  "gang-too-large": "cannot start",
+  "gang-over-limit": "cannot start",
   "agent-excluded": "agent excluded",
   "offers-declined": "offers declined",
   queue: "queue",
@@ -132,6 +134,12 @@ function formatCause(cause: Cause): string {
       return cause.isTooLarge
         ? `no agent has ${formatAmount(cause.resource, cause.needed)}; the largest has ${cause.available}`
         : `no agent has ${formatAmount(cause.resource, cause.needed)} free; the most is ${cause.available}`;
+    case "gang-too-large":
+      return cause.isOnOneAgent
+        ? `a named volume keeps the gang's ${cause.size} tasks on one agent, which can run at most ${cause.fitting}; use shared storage, or fewer or smaller tasks`
+        : `the gang has ${cause.size} tasks, and the eligible agents can run at most ${cause.fitting}; use fewer or smaller tasks, or add agents`;
+    case "gang-over-limit":
+      return formatGangLimit(cause);
     case "agent-excluded":
       return `the task would fit on ${cause.host}, which is ${cause.reason}`;
     case "offers-declined":
@@ -166,6 +174,16 @@ function formatQuota({ resource, needed, quota }: Extract<Cause, { kind: "quota"
   return quota.kind === "limit"
     ? `role ${quota.role} uses ${quota.consumed} of its limit of ${formatAmount(resource, quota.limit)}${shareNote(quota.share)}; ${need}`
     : `${need}, and the free resources are held for the guarantee of ${quota.roles.join(", ")}`;
+}
+
+function formatGangLimit({ resource, needed, quota }: Extract<Cause, { kind: "gang-over-limit" }>): string {
+  const { role, limit, share } = quota;
+  const remedy =
+    share === undefined ? "raise the limit" : `run: tepui namespace update ${role} --max share=100`;
+  return (
+    `the gang needs ${formatAmount(resource, needed)}, and role ${role} has a limit of ${limit}${shareNote(share)}; ` +
+    `use fewer or smaller tasks, or ask a cluster operator to ${remedy}`
+  );
 }
 
 function formatAgent({ id, host, state, since }: AbsentAgent): string {

@@ -1,6 +1,7 @@
 // Diagnoses the active runs of a job, with the same causes as a service.
 
 import type { Run, Task } from "../jobs/core/model.ts";
+import { isOnHostNetwork } from "../jobs/definitions/gangs.ts";
 import { jobUsesVolumeOptions, volumeRequestsOfJob } from "../jobs/definitions/volumes.ts";
 import { exclusiveVolumes, SHARING_HINT } from "../shared/definitions/one-writer.ts";
 import { networkNamesOf } from "../shared/placement/networks.ts";
@@ -63,12 +64,14 @@ function isPending({ run: { work, stopping }, tasks }: ActiveRun): boolean {
 }
 
 function requirementsOf({ jobId, work }: Run): Requirements {
-  const { role = "*", cpus, mem, disk, gpus, placement, networks } = work;
+  const { role = "*", cpus, mem, disk, gpus, placement, networks, gang, instances } = work;
+  const scalars = { cpus, mem, disk, gpus };
   return {
     role,
     acceptedRoles: [],
-    scalars: { cpus, mem, disk, gpus },
-    ports: [],
+    scalars,
+    ...(gang === true && { gang: { size: instances, scalars } }),
+    ports: gang === true && isOnHostNetwork(work) ? [0] : [],
     networks: networkNamesOf(networks),
     constraints: placement.constraints.map(({ attribute, operator, value = "" }) => [
       attribute,

@@ -69,6 +69,21 @@ export type PlacementCause =
       readonly available: number;
       readonly isTooLarge: boolean;
     }
+  /** The eligible agents could run only `fitting` of the gang's tasks, even if they were empty. */
+  | {
+      readonly kind: "gang-too-large";
+      readonly size: number;
+      readonly fitting: number;
+      /** A named volume keeps the gang on one agent. */
+      readonly isOnOneAgent: boolean;
+    }
+  /** The gang alone exceeds a quota limit. */
+  | {
+      readonly kind: "gang-over-limit";
+      readonly resource: string;
+      readonly needed: number;
+      readonly quota: Extract<QuotaBound, { readonly kind: "limit" }>;
+    }
   | { readonly kind: "named-volume"; readonly reason: string }
   | { readonly kind: "agent-excluded"; readonly host: string; readonly reason: string }
   | { readonly kind: "offers-declined"; readonly reasons: readonly string[] }
@@ -110,6 +125,12 @@ export interface AbsentAgent {
 /** Whether the cause is a normal phase of a launch rather than a problem. */
 export function isTransient({ kind }: Cause): boolean {
   return kind === "dependency" || kind === "starting" || kind === "waiting-for-offer";
+}
+
+/** Whether the work would not start even if all other tasks ended. */
+export function isPermanent(cause: Cause): boolean {
+  if (cause.kind === "insufficient-resources") return cause.isTooLarge;
+  return ["gang-too-large", "gang-over-limit", "constraint", "network"].includes(cause.kind);
 }
 
 /** Drops duplicates. Also drops transient causes, unless all causes are transient. */

@@ -4,6 +4,7 @@ import { WEB_PORTS } from "../../contract/host-ports.ts";
 import { NO_ROOM_FOR_VOLUMES, type VolumeRequest } from "../../contract/named-volumes.ts";
 import { canJoinNetwork } from "../../contract/offered-networks.ts";
 import type { Resource } from "../../contract/types.ts";
+import { maxOf, minOf } from "../../kernel/lists.ts";
 import { lacksVolumeOptions, TOO_OLD_FOR_VOLUME_OPTIONS } from "../../kernel/volumes/older-agents.ts";
 import type { AppDefinition } from "../services/definitions/types.ts";
 import type { Instance } from "../services/model.ts";
@@ -54,6 +55,8 @@ export interface Requirements {
   readonly excludedAgentId?: string | undefined;
   readonly namedVolumes?: readonly VolumeRequest[];
   readonly usesVolumeOptions?: boolean;
+  /** The tasks that start together, and the resources of each without those of new volumes. */
+  readonly gang?: { readonly size: number; readonly scalars: Readonly<Record<string, number>> };
   /** An instance with persistent volumes can only run on the agent that has them. */
   readonly resident?: { readonly instanceId: string; readonly place: Place };
 }
@@ -89,11 +92,46 @@ function agentCauses(requirements: Requirements, cluster: ClusterView): readonly
   if ("kind" in matching) return [matching];
   const eligible = filterByResources(matching, requirements, "total");
   if ("kind" in eligible) return [eligible];
+  const gang = gangCause(eligible, requirements, cluster);
+  if (gang !== undefined) return [gang];
   // The resources of a resident instance are reserved, so its quota is already charged for them.
   const quota = volumeAgent === undefined ? quotaCause(requirements, cluster) : undefined;
   return quota?.quota.kind === "limit"
     ? [quota]
     : explainEligibleAgents(eligible, requirements, cluster, quota);
+}
+
+/** Needs no stated demand, so it has the answer as soon as the run exists. */
+function gangCause(
+  eligible: readonly AgentView[],
+  requirements: Requirements,
+  cluster: ClusterView,
+): Cause | undefined {
+  const { gang, role, namedVolumes = [] } = requirements;
+  if (gang === undefined) return undefined;
+  const { size } = gang;
+  const needs = Object.entries(gang.scalars).filter(([, amount]) => amount > 0);
+  const totals = eligible.map(({ total }) => total.filter((each) => isUsable(each, requirements, "total")));
+  const counts = totals.map((total) =>
+    minOf(needs.map(([name, amount]) => Math.floor(millis(amountOf(total, name)) / millis(amount)))),
+  );
+  const isOnOneAgent = namedVolumes.length > 0;
+  const fitting = isOnOneAgent ? maxOf(counts) : counts.reduce((sum, count) => sum + count, 0);
+  if (fitting < size) return { kind: "gang-too-large", size, fitting, isOnOneAgent };
+  for (const [resource, amount] of needs) {
+    const needed = roundAmount(size * amount);
+    const quota = cluster.quotaBound(role, resource, needed);
+    if (quota?.kind !== "limit" || needed <= quota.limit) continue;
+    // Once the demand is stated, the share grows to what one agent has.
+    const mayGrow = quota.share !== undefined && resource !== "disk";
+    if (!(mayGrow && totals.some((total) => amountOf(total, resource) >= needed)))
+      return { kind: "gang-over-limit", resource, needed, quota };
+  }
+  return undefined;
+}
+
+function millis(amount: number): number {
+  return Math.round(amount * 1_000);
 }
 
 function explainEligibleAgents(
@@ -187,7 +225,7 @@ function amountOf(resources: readonly Resource[], name: string): number {
 
 /** Rounds to thousandths, the master's precision. */
 export function roundAmount(amount: number): number {
-  return Math.round(amount * 1_000) / 1_000;
+  return millis(amount) / 1_000;
 }
 
 function hasPort(resources: readonly Resource[], port: number, requested: readonly number[]): boolean {

@@ -4,6 +4,7 @@ import { pathOfJob } from "../../contract/auth/service-rules.ts";
 import { PRIORITY_LABEL } from "../../contract/priority-label.ts";
 import { DEMAND_LABEL, GANG_LABEL } from "../../contract/queue-labels.ts";
 import type { TaskInfo } from "../../contract/types.ts";
+import type { Address } from "../../kernel/address.ts";
 import { CREATOR_LABEL, WORKLOAD_LABEL, workloadLabel } from "../../kernel/declarations/workload.ts";
 import { type OfferConstraint, placementLabel } from "../sdk/index.ts";
 import type { Namespaces } from "../shared/definitions/namespaces.ts";
@@ -27,6 +28,7 @@ import { type FindSecret, type SecretOf, secretsOf } from "../shared/tasks/secre
 import type { PlaceTask, TaskToPlace } from "./core/ports.ts";
 import type { RunSpec } from "./definitions/types.ts";
 import { containerOfJob, volumeRequestsOfJob } from "./definitions/volumes.ts";
+import { gangVariables, takeGangAddress, withGangName } from "./gang-task.ts";
 
 /** Name of the jobs' store. */
 export const JOBS_STORE = "jobs";
@@ -47,15 +49,19 @@ export function newTaskPlacement(secret: FindSecret): PlaceTask {
     const pool = new ResourcePool(resources, preferPlainResources);
     const taken = takeScalars(pool, [runSpec], offer);
     if (typeof taken === "string") return { kind: "rejected" };
+    const member = runSpec.gang === true ? takeGangAddress(pool, request, place) : undefined;
+    if (member === null) return { kind: "rejected" };
+    const secretOf = secretsOf(runSpec.secrets, secret);
     const task: TaskInfo = {
-      ...taskOf(taskDefinitionOf(jobId, runSpec), request, place, secretsOf(runSpec.secrets, secret)),
+      ...taskOf(taskDefinitionOf(jobId, runSpec), request, place, secretOf, member?.address),
       agent_id: offer.agent_id,
-      resources: taken.flat(),
+      resources: [...taken.flat(), ...(member?.resources ?? [])],
     };
     return {
       kind: "placed",
       operations: [{ type: "LAUNCH", launch: { task_infos: [task] } }],
       remaining: { offer, resources: pool.resources },
+      ...(member && { address: member.address }),
     };
   };
 }
@@ -83,17 +89,19 @@ function taskOf(
   request: TaskToPlace,
   place: Place,
   secretOf: SecretOf,
+  gangAddress?: Address,
 ): Omit<TaskInfo, "agent_id"> {
   const { taskId, jobId, work: runSpec } = request;
   const { timeLimitSeconds, taskKillGracePeriodSeconds, priority } = runSpec;
+  const defaults = { ...variablesOf(request, place.host), ...gangVariables(request, gangAddress) };
   // The job's own variables take precedence.
-  const variables = Object.entries({ ...variablesOf(request, place.host), ...runSpec.env }).map(
-    ([name, value]) =>
-      typeof value === "string"
-        ? { name, value }
-        : ({ name, type: "SECRET", secret: secretOf(value.secret) } as const),
+  const variables = Object.entries({ ...defaults, ...runSpec.env }).map(([name, value]) =>
+    typeof value === "string"
+      ? { name, value }
+      : ({ name, type: "SECRET", secret: secretOf(value.secret) } as const),
   );
-  const container = containerInfoOf(definition, taskId, NO_PORTS, secretOf, JOBS_STORE);
+  const info = containerInfoOf(definition, taskId, NO_PORTS, secretOf, JOBS_STORE);
+  const container = withGangName(info, runSpec, gangAddress);
   const placement =
     volumeRequestsOfJob(jobId, runSpec).length === 0
       ? undefined

@@ -10,6 +10,7 @@ import {
 } from "../../allocator/index.ts";
 import { asId, type RoleName } from "../../kernel/ids.ts";
 import type { ClusterState } from "../model.ts";
+import { wholeOf } from "../preemption/demands.ts";
 import { unfilteredState } from "../visibility/unfiltered.ts";
 import { NOTHING_HELD, topLevelRole } from "./held.ts";
 
@@ -71,16 +72,16 @@ function partOf(name: string, total: number, percent: number): number {
 }
 
 /**
- * In a small cluster, the share can be less than one waiting task, which would then never start. The disk of a demand may
- * be for a volume, which the namespace would keep.
+ * In a small cluster, the share can be less than one waiting task, which would then never start. A gang counts as one task,
+ * so it cannot raise the share beyond one agent. The disk of a demand may be for a volume, which the namespace would keep.
  */
 function raiseToOneTask(state: ClusterState, all: ReadonlyMap<string, Map<string, number>>): void {
   const largest = new Map<string, number>();
   for (const { demands } of state.preemption.statements.values()) {
-    for (const { role, resources } of demands) {
-      const limits = all.get(topLevelRole(role));
+    for (const demand of demands) {
+      const limits = all.get(topLevelRole(demand.role));
       if (limits === undefined) continue;
-      for (const { name, value } of resources) {
+      for (const { name, value } of wholeOf(demand).resources) {
         if (value.kind !== "scalar" || name === "disk" || value.millis <= (limits.get(name) ?? Infinity))
           continue;
         const most = largest.get(name) ?? mostOnOneAgent(state, name);

@@ -68,14 +68,20 @@ export class Placement {
     return !this.#constraints.some((each) => this.#cache.excludes(each, slot));
   }
 
-  /** A task without GPUs leaves CPUs and memory for free GPUs, unless it would then fit on no agent. */
+  /** A task without GPUs leaves CPUs and memory for free GPUs, unless it or its gang would then never fit. */
   get leavesGpuReserve(): boolean {
-    this.#leavesGpuReserve ??=
-      gpusIn(this.#demand.resources) === 0 &&
-      [...this.#state.allocator.agents].some(
-        ([id, agent]) => this.fitsInto(withoutGpuReserve(agent.total, agent.total)) && this.allows(id, agent),
-      );
+    this.#leavesGpuReserve ??= gpusIn(this.#demand.resources) === 0 && this.#fitsBesideGpuReserves();
     return this.#leavesGpuReserve;
+  }
+
+  #fitsBesideGpuReserves(): boolean {
+    let missing = this.#demand.gang === undefined ? 1 : this.#demand.count;
+    for (const [id, agent] of this.#state.allocator.agents) {
+      const count = this.countIn(withoutGpuReserve(agent.total, agent.total));
+      if (count > 0 && this.allows(id, agent)) missing -= count;
+      if (missing <= 0) return true;
+    }
+    return false;
   }
 
   /** Returns the part of the agent's room that the task may take: `room` itself, unless it has free GPUs. */

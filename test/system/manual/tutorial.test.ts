@@ -47,6 +47,7 @@ test("the tutorial's service survives a killed leader, and the log replays the f
   const { code, stdout, stderr } = await machine.shell("bash tutorial.sh");
   expect(code, stdout + stderr).toBe(0);
   expect(stdout).toContain("hello\n".repeat(3));
+  expect(stdout).toContain("2 squared is 4\n");
   expect(stdout).toContain(`same tasks\n${"hola\n".repeat(3)}`);
   const [, killed] = /(m\d) exited unexpectedly \(SIGKILL\)/.exec(up.log()) ?? [];
   expect(stdout).toMatch(new RegExp(`^4\n.*^> LeaderElected (?!${killed}).*^${killed}\n3\n`, "ms"));

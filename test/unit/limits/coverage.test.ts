@@ -55,6 +55,7 @@ const TESTED_ELSEWHERE: Readonly<Record<string, string>> = {
   EXPANDED_CHARACTERS_MAX: "frameworks/docker/build/dockerfile.test.ts",
   DEMANDS_MAX: "api/scheduler/request.test.ts",
   DEMAND_NAME_CHARACTERS_MAX: "api/scheduler/request.test.ts",
+  GANG_PEERS_MAX: "frameworks/jobs/gangs.test.ts",
   GANG_TASKS_MAX: "api/scheduler/request.test.ts",
   BACKFILL_GRACE_SECONDS_MAX: "state/queue/gangs.test.ts",
   HOLDS_MAX: "state/queue/bounds.test.ts",

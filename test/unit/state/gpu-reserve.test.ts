@@ -76,3 +76,13 @@ test("a task that waits for the reserve says so, and a higher priority preempts 
   cluster.stopKilled();
   expect(keptIn(cluster.tick())).toBe(0);
 });
+
+test("a gang may use the reserve only if it would otherwise never fit", () => {
+  const heldFor = (count: number) => {
+    const { cluster, lab } = setUp();
+    cluster.request(lab, { demands: [demand("lab", 1, { id: "gang", count, gang: { colocateBy: null } })] });
+    cluster.tick();
+    return cluster.state.preemption.active.size;
+  };
+  expect([2, 3, 5].map(heldFor)).toEqual([2, 3, 0]);
+});

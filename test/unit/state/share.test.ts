@@ -83,3 +83,14 @@ test("at the share, a task waits with the reason, and one of higher priority pre
   expect(statusFields(cluster.accept(cluster.offersOf(shop), [urgent]))).toEqual([]);
   expect(cluster.liveTasks().map(({ id }) => id)).toContain("urgent");
 });
+
+test("a gang raises the share only if one agent could run it", () => {
+  const { cluster, shop } = setUp({ cpus: 9 });
+  cluster.cpuAgent(1);
+  const limitWith = (count: number) => {
+    const gang = demand("shop/batch", 1, { id: "gang", count, gang: { colocateBy: null } });
+    cluster.request(shop, { demands: [gang] });
+    return limitsOf(cluster.state, asId("shop")).get("cpus");
+  };
+  expect([10, 9].map(limitWith)).toEqual([8_000, 9_000]);
+});

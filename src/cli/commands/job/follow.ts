@@ -1,5 +1,6 @@
 // Follows a run until it finishes, and prints its output, its progress and why it waits.
 import { setTimeout as sleep } from "node:timers/promises";
+import { isPermanent } from "../../../frameworks/diagnosis/model.ts";
 import { EXIT } from "../../../host/exit-codes.ts";
 import { jobName } from "../../../kernel/built-in/task-ids.ts";
 import { taskEndOf } from "../../../kernel/declarations/launch-failure.ts";
@@ -38,6 +39,9 @@ export async function followRun(
   flags: FollowFlags,
   isNew: (task: ClusterTask) => boolean = () => true,
 ): Promise<void> {
+  const obstacle =
+    started.gang === true ? await fetchCausesLine(flags.master, "job", jobId, isPermanent) : undefined;
+  if (obstacle !== undefined) printNotice(`waiting: ${obstacle}`);
   if (flags.detach === true) return flags.json === true ? printJson(started) : print(started.id);
   const name = jobName(jobId);
   const onInterrupt = (): void => {
@@ -50,7 +54,7 @@ export async function followRun(
     master: flags.master,
     follow: () => latest.completedAt === null,
   }).catch((error: Error) => error);
-  void reportWaitingReason(jobId, flags.master, () => latest);
+  void reportWaitingReason(jobId, flags.master, () => latest, obstacle);
   const finished = await waitForRun(client, jobId, started.id, (run) => {
     const state = formatRunState(run);
     if (state !== lastPrinted) printNotice(`${name}: ${state}`);
@@ -70,8 +74,9 @@ async function reportWaitingReason(
   jobId: string,
   masters: readonly string[],
   latest: () => RunView,
+  printed: string | undefined,
 ): Promise<void> {
-  for (let lastPrinted = ""; ; ) {
+  for (let lastPrinted = printed; ; ) {
     await sleep(REASON_POLL_MS, undefined, { ref: false });
     const { status, counts, completedAt } = latest();
     if (completedAt !== null) return;

@@ -26,6 +26,7 @@ import { fetchCausesLine } from "../explain/diagnosis.ts";
 import { expectedStartLines, tryFetchQueue } from "../explain/queue.ts";
 import { configLines } from "../service/config-summary.ts";
 import { failureLines } from "./failures.ts";
+import { rankLines } from "./gang.ts";
 import { nextRunLinesOfResponse } from "./next-runs.ts";
 
 const STATE_NAMES = {
@@ -132,6 +133,7 @@ async function show(name: string, flags: ServiceFlags & { readonly run?: string 
     ...nextRunLinesOfResponse(job.schedules, Date.now()),
     ...configLines(job.run.configs),
     ...runsTable(job),
+    ...(run?.gang === true ? await rankLines(client, name, run.id) : []),
     ...(run?.failures === undefined ? [] : await failureLines(client, name, run, flags.master)),
   ]);
 }

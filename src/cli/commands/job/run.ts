@@ -9,7 +9,7 @@ import { createServicesClient } from "../../client/services.ts";
 import { containerSettings, validateContainerFlags } from "../../flags/container-flags.ts";
 import { toGpuConstraints } from "../../flags/gpu-flags.ts";
 import { parseSeconds } from "../../flags/health-flags.ts";
-import { withPositionalName } from "../../flags/namespace-scope.ts";
+import { qualifyPath, withPositionalName } from "../../flags/namespace-scope.ts";
 import { parseNetwork } from "../../flags/port-flags.ts";
 import { prioritySetting } from "../../flags/priority-flags.ts";
 import { toOption } from "../../flags/setting-values.ts";
@@ -25,8 +25,10 @@ import {
 import { print, printJson } from "../../output/terminal.ts";
 import type { Fields } from "../service/definition-files.ts";
 import { undefinedIfNotFound } from "../service/progress.ts";
+import { type NamespacedRunFlags, secretSetting } from "../task/run-namespace.ts";
 import { defineJob } from "./apply.ts";
 import { type FollowFlags, followSettings } from "./follow.ts";
+import { type GangFlags, gangSettings, toGangFields, validateGangFlags } from "./gang.ts";
 import { nextRunLinesOfResponse } from "./next-runs.ts";
 import { environmentOf, startRun } from "./start-retry.ts";
 
@@ -45,6 +47,7 @@ const definitionSettings: readonly Setting[] = [
     defaultText: "all",
     parse: wholeNumber(1, COUNT_MAX),
   },
+  ...gangSettings,
   { flags: "--image <image>", description: "Docker image name, or the path of an OCI archive on the agent" },
   { flags: "--cpus <n>", description: "CPUs per task", default: 0.1, parse: positiveNumber },
   {
@@ -62,6 +65,16 @@ const definitionSettings: readonly Setting[] = [
   {
     flags: "--time-limit <time>",
     description: "kill a task and count it as failed after this long, such as 10m",
+    parse: parseSeconds,
+  },
+  {
+    flags: "--backfill",
+    description: "also use resources that are held for other work, and be preempted when that work can start",
+  },
+  {
+    flags: "--grace-period <time>",
+    description: "time between SIGTERM and SIGKILL when a task is stopped or preempted, such as 1m",
+    defaultText: "the agent's",
     parse: parseSeconds,
   },
   { ...prioritySetting, default: 0 },
@@ -86,6 +99,7 @@ const definitionSettings: readonly Setting[] = [
   },
   // Job definitions have no fields for these two.
   ...containerSettings.filter(({ flags }) => !/^--(hostname|memory-limit) /.test(flags)),
+  secretSetting,
   {
     flags: "-u, --user <user>",
     description: "user to run as, in the image or, without an image, on the agent",
@@ -98,12 +112,14 @@ const settings: readonly Setting[] = [
   ...followSettings,
 ];
 
-interface RunFlags extends FollowFlags, WorkloadFlags {
+interface RunFlags extends FollowFlags, WorkloadFlags, GangFlags, Pick<NamespacedRunFlags, "envSecret"> {
   readonly name?: string;
   readonly instances: number;
   readonly parallel?: number;
   readonly retries?: number;
   readonly timeLimit?: number;
+  readonly backfill?: boolean;
+  readonly gracePeriod?: number;
   readonly priority: number;
   readonly role?: string;
   readonly network?: string;
@@ -128,7 +144,7 @@ async function run(args: readonly string[], flags: RunFlags, command: Command): 
     return command.error("error: --cron and --after cannot be used together");
   if (cron === undefined && command.getOptionValueSource("timezone") === "cli")
     return command.error("error: --timezone requires --cron");
-  const flagError = validateContainerFlags(flags);
+  const flagError = validateContainerFlags(flags) ?? validateGangFlags(flags);
   if (flagError !== null) return command.error(`error: ${flagError}`);
   const client = await createServicesClient(flags);
   const existing = await undefinedIfNotFound(client.get<JobView>(jobPath(name)));
@@ -204,9 +220,12 @@ function toRunSpec(args: readonly string[], flags: RunFlags): Partial<RunSpec> {
     value,
   }));
   return {
-    ...toWorkloadFields(args, flags),
+    ...withSecrets(toWorkloadFields(args, flags), flags),
+    ...toGangFields(flags),
     instances,
     priority,
+    ...(flags.backfill === true && { backfill: true }),
+    ...(flags.gracePeriod !== undefined && { taskKillGracePeriodSeconds: flags.gracePeriod }),
     ...(parallel === undefined ? {} : { parallel }),
     ...(role === undefined ? {} : { role }),
     ...(network === undefined ? {} : { networks: [toNetwork(network)] }),
@@ -219,5 +238,17 @@ function toRunSpec(args: readonly string[], flags: RunFlags): Partial<RunSpec> {
       : {
           docker: { ...toDockerSpec(image, flags), ...(flags.pull === true ? { forcePullImage: true } : {}) },
         }),
+  };
+}
+
+function withSecrets(run: Partial<RunSpec>, flags: RunFlags): Partial<RunSpec> {
+  const { envSecret } = flags;
+  if (envSecret === undefined) return run;
+  const references = envSecret.map(([variable]) => [variable, { secret: variable }]);
+  const sources = envSecret.map(([variable, name]) => [variable, { source: qualifyPath(name, flags) }]);
+  return {
+    ...run,
+    env: { ...run.env, ...Object.fromEntries(references) },
+    secrets: Object.fromEntries(sources),
   };
 }

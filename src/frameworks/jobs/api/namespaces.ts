@@ -6,6 +6,7 @@ import { type Namespaces, namespaceOf } from "../../shared/definitions/namespace
 import type { Rejection } from "../../shared/definitions/rejection.ts";
 import { withParameters } from "../core/parameters.ts";
 import type { RunningJobs } from "../core/ports.ts";
+import { checkGang } from "../definitions/gangs.ts";
 import { confinedRunSpec } from "../definitions/namespaces.ts";
 import { validationRejection } from "../definitions/parse.ts";
 import type { JobDefinition } from "../definitions/types.ts";
@@ -60,6 +61,8 @@ export function admitJob(
         : `got ${role}, expected ${namespace} or one of its child roles`;
     return invalid("/run/role", error);
   }
+  const gang = checkGang(id, run, namespaces);
+  if (gang !== undefined) return invalid(gang.path, gang.error);
   if (namespace === undefined) return ok(definition);
   if (isRedacted(run)) return invalid("/run", REDACTED_ERROR);
   const violation = checkJobPolicy(id, run, namespaces);

@@ -140,6 +140,7 @@ function renderSummary({ run, tasks }: RunState): object {
   const { counts, failedIndices, failures } = summarizeTasks(run, tasks.values());
   return {
     counts,
+    ...(run.work.gang === true && { gang: true }),
     ...(counts.failed === 0
       ? {}
       : { failedIndices, failures: failures.map((task) => renderTask(run, task)) }),

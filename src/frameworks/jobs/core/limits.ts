@@ -52,3 +52,5 @@ export const DECLINE_SECONDS = 300;
 export const DECLINE_VOLUME_SECONDS = 2;
 /** How long a task waits after its launch was refused at a limit of its namespace. This is not a failure. */
 export const NAMESPACE_LIMIT_RETRY_MS = 15_000;
+/** The largest gang whose tasks get the list of all peers. The lists of a larger one may not fit into a launch. */
+export const GANG_PEERS_MAX = 128;

@@ -5,6 +5,7 @@
 import { AcceptBudget } from "../../../contract/calls/accept.ts";
 import { type VolumeListing, VolumePlacement } from "../../../contract/named-volumes.ts";
 import type { Offer, OfferOperation } from "../../../contract/types.ts";
+import type { Address } from "../../../kernel/address.ts";
 import { withGpusLast } from "../../../kernel/agents/gpu-reserve.ts";
 import { assert } from "../../../kernel/assert.ts";
 import { groupBy, maxOf, pushAll } from "../../../kernel/lists.ts";
@@ -155,29 +156,42 @@ function launchNext(
   return undefined;
 }
 
-/** Launches all tasks or none, and fills one agent after the other. @returns the number of launches */
+/** Launches all tasks or none. @returns the number of launches */
 function launchGang(
   step: Step,
   runState: RunState,
   plans: readonly OfferPlan[],
   volumes: VolumePlacement,
 ): number {
-  const { run, tasks } = runState;
+  // Each task needs the addresses of all, which only their placement gives.
+  const draft = placeGang(step, runState, plans, volumes, []);
+  if (draft.length < runState.run.work.instances) return 0;
+  const peers = draft.flatMap(({ placement }) => placement.address ?? []);
+  for (const each of placeGang(step, runState, plans, volumes, peers)) record(step, runState, each, volumes);
+  return draft.length;
+}
+
+/** Fills one agent after the other. */
+function placeGang(
+  step: Step,
+  { run, tasks }: RunState,
+  plans: readonly OfferPlan[],
+  volumes: VolumePlacement,
+  peers: readonly Address[],
+): readonly Placed[] {
   const attempt = maxOf([...tasks.values()].map(attemptAfter), 1);
   const placed: Placed[] = [];
   for (const plan of plans) {
     let { remaining } = plan;
     while (placed.length < run.work.instances) {
       const id = nextId(run, placed.length, tasks.get(placed.length), attempt);
-      const placement = place(step, remaining, requestOf(step, run, id), volumes);
+      const placement = place(step, remaining, { ...requestOf(step, run, id), peers }, volumes);
       if (placement === undefined) break;
       placed.push({ id, plan, placement });
       remaining = placement.remaining;
     }
   }
-  if (placed.length < run.work.instances) return 0;
-  for (const each of placed) record(step, runState, each, volumes);
-  return placed.length;
+  return placed;
 }
 
 type AttemptId = Pick<Task, "index" | "attempt" | "idBase">;

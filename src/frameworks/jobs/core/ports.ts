@@ -3,6 +3,7 @@
 
 import type { VolumeListing } from "../../../contract/named-volumes.ts";
 import type { Offer, TaskStatus } from "../../../contract/types.ts";
+import type { Address } from "../../../kernel/address.ts";
 import type { Result } from "../../../kernel/result.ts";
 import type { UserRequest } from "../../../kernel/user-request.ts";
 import type { RuntimePorts, SchedulerAction } from "../../runtime/core.ts";
@@ -49,6 +50,8 @@ export interface TaskToPlace {
   readonly createdBy?: string | undefined;
   /** The job's `owner` label. */
   readonly owner?: string | undefined;
+  /** The addresses of a gang's tasks, by index. */
+  readonly peers?: readonly Address[];
 }
 
 export type TaskPlacement =
@@ -57,6 +60,8 @@ export type TaskPlacement =
       readonly kind: "placed";
       readonly operations: Extract<SchedulerAction, { kind: "accept" }>["operations"];
       readonly remaining: RemainingOffer;
+      /** Where the other tasks of its gang reach the task. */
+      readonly address?: Address;
     };
 
 export type JobsInput =

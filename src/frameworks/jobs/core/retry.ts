@@ -23,7 +23,7 @@ export function retryRun(
   if (!all && !hasFailures) return err({ kind: "cannot-retry", reason: `run ${runId} has no failed tasks` });
   // The tasks come first, because a crash between two transactions must not leave an active run with nothing to do.
   for (const task of [...runState.tasks.values()]) {
-    if (task.phase === "live" || (task.phase === "succeeded" && !all)) continue;
+    if (task.phase === "live" || (task.phase === "succeeded" && !all && work.gang !== true)) continue;
     if (task.phase !== "waiting" || end !== undefined) saveTask(step, runState, waitingAgain(task));
   }
   saveRun(step, runState, { ...run, work, launchBy: NO_DEADLINE, ...(idBase > 0 && { idBase }) });

@@ -113,10 +113,16 @@ function handleTerminalStatus(step: Step, runState: RunState, task: Task, status
     { ...before, state, ...messageField, ...endFields(status), endedAt: step.wallMs },
     step,
   );
-  if (state === "TASK_FINISHED") finishAttempt(step, runState, { ...ended, phase: "succeeded" });
+  if (state === "TASK_FINISHED") succeed(step, runState, ended);
   else if (runState.run.stopping !== undefined) finishAttempt(step, runState, { ...ended, phase: "stopped" });
   else if (runState.run.work.gang === true) breakGang(step, runState, ended, status);
   else finishAttempt(step, runState, afterFailure(step, runState, ended, status));
+}
+
+function succeed(step: Step, runState: RunState, ended: Task): void {
+  finishAttempt(step, runState, { ...ended, phase: "succeeded" });
+  if (runState.run.work.untilRank0 === true && ended.index === 0)
+    stopRun(step, runState, { outcome: "succeeded" });
 }
 
 /** The first task that ends decides whether the gang fails or starts again. The others are killed, and count nothing. */

@@ -179,6 +179,7 @@ const runSpec = object<RunSpec>({
   timeLimitSeconds: optional(positive),
   gang: optional(bool),
   colocateBy: optional(text({ minLength: 1, maxLength: DEMAND_NAME_CHARACTERS_MAX })),
+  untilRank0: optional(bool),
   backfill: optional(bool),
   priority: withDefault(integer(), 0),
   role: optional(text()),

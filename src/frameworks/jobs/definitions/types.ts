@@ -83,6 +83,8 @@ export interface RunSpec {
   readonly gang?: boolean;
   /** A gang prefers agents that agree in this: `zone`, `region`, `hostname`, or an attribute such as `rack`. */
   readonly colocateBy?: string;
+  /** A gang succeeds as soon as its task 0 does, and its other tasks are stopped. */
+  readonly untilRank0?: boolean;
   /** A task may use resources that are held for other work, and is then preempted when that work can start. */
   readonly backfill?: boolean;
   /** Higher priorities are launched first, are preempted last, and may preempt lower ones in their role. */

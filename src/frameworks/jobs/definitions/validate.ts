@@ -34,6 +34,7 @@ const RUN_SPEC_RULES: readonly Rule<RunSpec>[] = [
     "all tasks of a gang run at the same time",
   ],
   ["/colocateBy", ({ gang, colocateBy }) => gang !== true && colocateBy !== undefined, "needs gang"],
+  ["/untilRank0", ({ gang, untilRank0 }) => gang !== true && untilRank0 === true, "needs gang"],
   [
     "/taskKillGracePeriodSeconds",
     ({ backfill, taskKillGracePeriodSeconds = 0 }) =>

@@ -37,3 +37,16 @@ test("a redefined job keeps its schedules unless new ones are set", () => {
     toJobDefinition("a", ["true"], { ...runFlags, after: ["b"] }, { schedules }).schedules,
   ).toBeUndefined();
 });
+
+test("the flags of a gang become fields of the job", () => {
+  const common = { ...flags, master: [], instances: 4, priority: 0, timezone: "UTC", namespace: "lab" };
+  const gang = { gang: true, colocateBy: "rack", untilRank0: true, backfill: true };
+  const container = { image: "torch", shmSize: "2G", env: ["A=b"], envSecret: [["TOKEN", "hub"]] } as const;
+  expect(toJobDefinition("a", [], { ...common, ...gang, ...container, gracePeriod: 60 }).run).toMatchObject({
+    ...gang,
+    taskKillGracePeriodSeconds: 60,
+    docker: { parameters: [{ key: "shm-size", value: "2G" }] },
+    env: { A: "b", TOKEN: { secret: "TOKEN" } },
+    secrets: { TOKEN: { source: "lab/hub" } },
+  });
+});

@@ -1,0 +1,78 @@
+// Gives each task of a gang an address that is known before it starts, and tells it the addresses of the others.
+import { ALIAS_LABEL } from "../../contract/cluster-network.ts";
+import type { ContainerInfo, Resource } from "../../contract/types.ts";
+import { type Address, formatAddress } from "../../kernel/address.ts";
+import { seededRandom } from "../../kernel/random.ts";
+import type { Place } from "../shared/placement/place.ts";
+import type { ResourcePool } from "../shared/placement/resource-pool.ts";
+import { GANG_PEERS_MAX } from "./core/limits.ts";
+import type { TaskToPlace } from "./core/ports.ts";
+import { isOnHostNetwork } from "./definitions/gangs.ts";
+import type { RunSpec } from "./definitions/types.ts";
+
+/** PyTorch's default. A container with its own address has all ports to itself. */
+const CONTAINER_PORT = 29_500;
+
+export interface GangMember {
+  readonly address: Address;
+  /** Its host port, if it has one. */
+  readonly resources: readonly Resource[];
+}
+
+/**
+ * The result depends only on the arguments, because a gang is placed once to learn its addresses and again to launch it.
+ * Each launch gets other names and ports, so that a task that is left from an earlier one does not join it.
+ * @returns null if the agent has no free port
+ */
+export function takeGangAddress(pool: ResourcePool, request: TaskToPlace, place: Place): GangMember | null {
+  const { taskId, runId, attempt, index, work } = request;
+  if (!isOnHostNetwork(work)) {
+    const random = seededRandom(taskId);
+    const host = `rank-${index}-${random.uint32().toString(36)}${random.uint32().toString(36)}`;
+    return { address: { host, port: CONTAINER_PORT }, resources: [] };
+  }
+  const taken = pool.takePorts([0], () => seededRandom(`${runId}.${attempt}`).uint32() / 2 ** 32);
+  const [port] = taken?.hostPorts ?? [];
+  if (taken === null || port === undefined) return null;
+  return { address: { host: place.address ?? place.host, port }, resources: taken.resources };
+}
+
+/** The name is also the container's hostname, which programs such as Spark give to their peers. */
+export function withGangName(
+  container: ContainerInfo | undefined,
+  work: RunSpec,
+  address: Address | undefined,
+): ContainerInfo | undefined {
+  if (container === undefined || address === undefined || isOnHostNetwork(work)) return container;
+  const alias = { key: ALIAS_LABEL, value: address.host };
+  const network_infos = container.network_infos?.map((info) => ({
+    ...info,
+    labels: { labels: [...(info.labels?.labels ?? []), alias] },
+  }));
+  return { ...container, hostname: address.host, ...(network_infos && { network_infos }) };
+}
+
+/** PyTorch's `env://` initialization reads the first five. `torchrun` takes each option from PET_ and the option's name. */
+export function gangVariables(
+  { index, work: { instances, gpus }, peers = [] }: TaskToPlace,
+  own: Address | undefined,
+): Readonly<Record<string, string>> {
+  const [master] = peers;
+  if (master === undefined || own === undefined) return {};
+  return {
+    RANK: String(index),
+    // A task sees only its own GPUs.
+    LOCAL_RANK: "0",
+    WORLD_SIZE: String(instances),
+    MASTER_ADDR: master.host,
+    MASTER_PORT: String(master.port),
+    PET_NODE_RANK: String(index),
+    PET_NNODES: String(instances),
+    PET_NPROC_PER_NODE: String(Math.max(1, gpus)),
+    PET_MASTER_ADDR: master.host.includes(":") ? `[${master.host}]` : master.host,
+    PET_MASTER_PORT: String(master.port),
+    GANG_ADDR: own.host,
+    GANG_PORT: String(own.port),
+    ...(instances <= GANG_PEERS_MAX && { GANG_PEERS: peers.map(formatAddress).join() }),
+  };
+}
