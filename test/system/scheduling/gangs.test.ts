@@ -143,7 +143,7 @@ test("PyTorch resumes from its checkpoint after a killed rank, a restart of the 
     "gpu0",
   );
   expect(await progressOf(3)).toBeGreaterThan(second);
-  expect(await run("tepui job runs train")).toContain("2 preemptions");
+  expect(await run("tepui job runs train")).toContain("1 preemption");
 
   await run("tepui job stop train");
   const epochs = await run("tepui job logs train --task 0 | grep -c 'saved epoch'");
