@@ -92,7 +92,7 @@ export const BENCHMARKS: readonly Benchmark[] = [
   {
     name: "waiting",
     about: "tepui queue with 100,000 waiting tasks",
-    seconds: 90,
+    seconds: 200,
     tables: ["queue-listing"],
   },
   {

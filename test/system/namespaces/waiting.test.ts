@@ -73,6 +73,7 @@ test("the queue has positions, reasons and expected starts, also after a restart
   const sweep = rows.find(({ name }) => name === "/shop/sweep");
   expect(rows.map(({ position }) => position)).toEqual([2, 3]);
   expect(sweep).toMatchObject({ kind: "job", count: 3, resources: { cpus: 1 } });
+  expect(sweep?.reason).not.toBe("lasting-tasks");
   expect(((sweep?.expectedStart ?? 0) - now) / 600_000).toBeCloseTo(9, 0);
   expect(JSON.stringify(rows)).not.toMatch(/bank|second/);
   expect(await shop.run("tepui queue huge")).toMatch(

@@ -23,6 +23,7 @@ const COLUMNS: readonly Column<QueueRow>[] = [
     field: "message",
     title: "Reason",
     width: 4.5,
+    isOptional: true,
     render: ({ message }) => <div className="cell-text sentence">{formatCause(message)}</div>,
   },
 ];

@@ -6,7 +6,7 @@ import { frameworkOf } from "../../../state/lookups.ts";
 import type { ClusterState } from "../../../state/model.ts";
 import type { Demand } from "../../../state/preemption/model.ts";
 import { visibleDemands } from "../../../state/preemption/report.ts";
-import { listQueue, type QueueEntry } from "../../../state/queue/listing.ts";
+import { listQueue, QUEUED, type QueueEntry } from "../../../state/queue/listing.ts";
 import { unfilteredState } from "../../../state/visibility/unfiltered.ts";
 import { type ListQuery, paginate } from "../paginate.ts";
 import { amountsOf } from "../pending.ts";
@@ -48,7 +48,10 @@ function identify(
 }
 
 function rowOf(state: ClusterState, entry: QueueEntry): QueueRow {
-  const { position, id, frameworkId, role, count, priority, isGang, waitingSince, waitMs, reason } = entry;
+  const { position, id, frameworkId, role, count, priority, isGang, waitingSince, waitMs } = entry;
+  // No hold can be planned behind another one, but the forecast sees that the tasks in the way end.
+  const isBehind = entry.reason.kind === "lasting-tasks" && entry.expectedStart !== null;
+  const reason = isBehind ? QUEUED : entry.reason;
   // The forecast assumes that a framework launches what it is offered.
   const isRefused = reason.kind === "backs-off" || reason.kind === "at-limit";
   const isImmediate = (entry.expectedStart ?? Infinity) <= waitingSince + waitMs;
