@@ -43,11 +43,14 @@ export class AllocationSchedule {
     this.#allocate = allocate;
   }
 
-  /** Requests a cycle that starts no earlier than now. */
-  request(): void {
+  /**
+   * Requests a cycle that starts no earlier than now.
+   * @param gapMs how long a new cycle waits for further requests
+   */
+  request(gapMs = ALLOCATION_GAP_MS): void {
     if (this.#inProgress) this.#isRequested = true;
     else if (this.#timer === null)
-      this.#scheduleSlice(Math.max(ALLOCATION_GAP_MS, this.#pauseUntil - this.#clock.monotonicMs()));
+      this.#scheduleSlice(Math.max(gapMs, this.#pauseUntil - this.#clock.monotonicMs()));
   }
 
   onSliceDone({ tookMs, offers, isInProgress }: SliceResult): void {

@@ -2,6 +2,7 @@
 import type { Decision } from "../../state/decide.ts";
 import type { Event } from "../../state/events.ts";
 import { isTerminal } from "../../state/statuses.ts";
+import { ALLOCATION_GAP_MS, FREED_RESOURCES_GAP_MS } from "../limits.ts";
 
 const ALLOCATION_TRIGGERS: ReadonlySet<Event["kind"]> = new Set([
   "FrameworkSubscribed",
@@ -23,14 +24,23 @@ const ALLOCATION_TRIGGERS: ReadonlySet<Event["kind"]> = new Set([
   "VolumeReclaimed",
 ] satisfies Event["kind"][]);
 
+/** How long the cycle that these events trigger waits for further triggers, or null if they trigger none. */
+export function allocationGapMs(events: readonly Event[]): number | null {
+  if (events.some(endsTask)) return FREED_RESOURCES_GAP_MS;
+  return events.some(triggersAllocation) ? ALLOCATION_GAP_MS : null;
+}
+
+function endsTask(event: Event): boolean {
+  return event.kind === "TaskStatusUpdated" && isTerminal(event.latestState);
+}
+
 /**
  * A status update triggers a cycle only if it frees resources, and an ACCEPT only if it leaves resources unused and
  * unfiltered.
  */
 export function triggersAllocation(event: Event): boolean {
-  if (event.kind === "TaskStatusUpdated") return isTerminal(event.latestState);
   if (event.kind === "OffersAccepted") return event.refuseUntil === null && event.unused.length > 0;
-  return ALLOCATION_TRIGGERS.has(event.kind);
+  return endsTask(event) || ALLOCATION_TRIGGERS.has(event.kind);
 }
 
 /** Counts the offers in the decision for an `allocate` command. */

@@ -34,7 +34,7 @@ import type { Replica } from "../replica.ts";
 import { TimerGroup } from "../timers.ts";
 import type { Outcome } from "../types.ts";
 import { AllocationSchedule } from "./allocation-schedule.ts";
-import { countOffers, triggersAllocation } from "./allocation-triggers.ts";
+import { allocationGapMs, countOffers } from "./allocation-triggers.ts";
 import { DiskOutageGate } from "./disk-outage.ts";
 import { Pipeline } from "./pipeline.ts";
 
@@ -222,13 +222,14 @@ export class LeaderTerm {
 
   private onProposed(events: readonly Event[]): void {
     this.options.onProposed();
-    if (events.some(triggersAllocation)) this.requestCycle();
+    const gapMs = allocationGapMs(events);
+    if (gapMs !== null) this.requestCycle(gapMs);
   }
 
-  private requestCycle(): void {
+  private requestCycle(gapMs?: number): void {
     const { cycleTimes, master } = this.options;
     cycleTimes.recordRequest(master.clock.monotonicMs());
-    this.allocation.request();
+    this.allocation.request(gapMs);
   }
 
   private allocate(): void {

@@ -69,6 +69,12 @@ describe("allocation cycles", () => {
     expect(rig.slices).toEqual([500 + ALLOCATION_GAP_MS]);
   });
 
+  it("start after a shorter gap on request, but not during the pause after a cycle", () => {
+    const rig = new Rig(() => ({ ...quick, tookMs: 10 }));
+    rig.run(50, () => rig.schedule.request(3));
+    expect(rig.slices).toEqual([3, 3 + 10 * ALLOCATION_PAUSE_FACTOR]);
+  });
+
   it("pause for a multiple of their own duration", () => {
     const rig = new Rig(() => ({ ...quick, tookMs: 50 }));
     rig.run(10_000, () => rig.schedule.request());

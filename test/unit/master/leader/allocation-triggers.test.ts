@@ -1,8 +1,9 @@
-// Resources that an ACCEPT leaves unused are offered again immediately, unless they are filtered.
+// The events that trigger an allocation cycle, and how soon.
 import { expect, test } from "vitest";
 import { NO_RESOURCES, type Resources } from "../../../../src/allocator/resources/resources.ts";
 import { asId, asMillis } from "../../../../src/kernel/ids.ts";
-import { triggersAllocation } from "../../../../src/master/leader/allocation-triggers.ts";
+import { allocationGapMs, triggersAllocation } from "../../../../src/master/leader/allocation-triggers.ts";
+import { ALLOCATION_GAP_MS, FREED_RESOURCES_GAP_MS } from "../../../../src/master/limits.ts";
 import type { EventOf } from "../../../../src/state/events.ts";
 
 const rest: Resources = [{ name: "cpus", meta: "", value: { kind: "scalar", millis: 500 } }];
@@ -20,4 +21,13 @@ test("an ACCEPT triggers allocation if it leaves unfiltered resources", () => {
   expect(triggersAllocation(accepted)).toBe(true);
   expect(triggersAllocation({ ...accepted, unused: NO_RESOURCES })).toBe(false);
   expect(triggersAllocation({ ...accepted, refuseUntil: asMillis(5_000) })).toBe(false);
+});
+
+test("the end of a task triggers allocation sooner than other events", () => {
+  const update = (latestState: "TASK_RUNNING" | "TASK_FINISHED") =>
+    ({ kind: "TaskStatusUpdated", latestState }) as EventOf<"TaskStatusUpdated">;
+  const revived = { kind: "FrameworkRevived" } as EventOf<"FrameworkRevived">;
+  expect(allocationGapMs([update("TASK_RUNNING")])).toBeNull();
+  expect(allocationGapMs([update("TASK_RUNNING"), revived])).toBe(ALLOCATION_GAP_MS);
+  expect(allocationGapMs([revived, update("TASK_FINISHED")])).toBe(FREED_RESOURCES_GAP_MS);
 });
