@@ -21,6 +21,8 @@ export const VICTIMS_PER_PASS_MAX = 1_000;
 export const PASS_WORK_MAX = 25_000;
 /** The agents whose sums are read for one unit of work. */
 export const AGENTS_PER_WORK = 2;
+/** The tasks that are read to find out whether a demand could ever start outside the reserves for GPUs. */
+export const GPU_RESERVE_TASKS_READ_MAX = 2_000;
 /** The work of considering a task as a victim. */
 export const CANDIDATE_WORK = 4;
 /** A search that started nothing is repeated after one millisecond per this much work, within the bounds below. */

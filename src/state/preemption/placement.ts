@@ -22,9 +22,10 @@ import { CLUSTER_NETWORK, NETWORK_ATTRIBUTE } from "../../kernel/network-names.t
 import { gpusIn, withoutGpuReserve } from "../admission/gpu-reserve.ts";
 import { launchConditionOf } from "../health/launches.ts";
 import { isInMaintenanceWindow } from "../machines.ts";
-import type { ClusterState, Framework } from "../model.ts";
+import type { ClusterState, Framework, Task } from "../model.ts";
 import { hasJoined } from "../network/model.ts";
 import { agentPropertiesOf } from "../requirements.ts";
+import { GPU_RESERVE_TASKS_READ_MAX } from "./limits.ts";
 import type { Demand } from "./model.ts";
 
 export class Placement {
@@ -74,11 +75,20 @@ export class Placement {
     return this.#leavesGpuReserve;
   }
 
+  /** A task with a time limit returns the reserve, so it does not wait for tasks that may never end. */
   #fitsBesideGpuReserves(): boolean {
     let missing = this.#demand.gang === undefined ? 1 : this.#demand.count;
+    let unread = this.#demand.timeLimitMs === undefined ? 0 : GPU_RESERVE_TASKS_READ_MAX;
     for (const [id, agent] of this.#state.allocator.agents) {
-      const count = this.countIn(withoutGpuReserve(agent.total, agent.total));
-      if (count > 0 && this.allows(id, agent)) missing -= count;
+      const room = withoutGpuReserve(agent.total, agent.total);
+      if (!this.fitsInto(room) || !this.allows(id, agent)) continue;
+      const tasks = unread > 0 ? tasksOn(this.#state, id) : [];
+      unread -= tasks.length;
+      const lasting = tasks.filter(
+        ({ holdsResources, deadline, resources }) =>
+          holdsResources && deadline === undefined && gpusIn(resources) === 0,
+      );
+      missing -= this.countIn(without(room, sum(lasting.map(({ resources }) => resources))));
       if (missing <= 0) return true;
     }
     return false;
@@ -155,6 +165,12 @@ export class Placement {
     this.#isSubstitute.set(meta, isSubstitute);
     return isSubstitute;
   }
+}
+
+function tasksOn({ agents, frameworks }: ClusterState, agentId: AgentId): readonly Task[] {
+  return [...(agents.get(agentId)?.tasks ?? [])].flatMap(([frameworkId, ids]) =>
+    [...ids.keys()].flatMap((id) => frameworks.get(frameworkId)?.tasks.get(id) ?? []),
+  );
 }
 
 /** Offers carry this attribute, but it is not among the agent's own, which the constraint cache evaluates. */

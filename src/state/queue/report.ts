@@ -51,7 +51,7 @@ function describe(state: ClusterState, reason: WaitReason, isGang: boolean): Wai
     case "lasting-tasks":
       return {
         kind,
-        text: "nothing is held for it, because it needs the resources of tasks that may never end",
+        text: "nothing is held for it, because it needs resources that are held for other work, or those of tasks that may never end",
       };
     case "too-large":
       return {

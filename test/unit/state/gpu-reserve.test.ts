@@ -62,6 +62,17 @@ test("a task may use the reserve only if it would otherwise fit on no agent", ()
   expect(kept()).toBe(0);
 });
 
+test("a task with a time limit may use the reserve if the other agents' tasks may never end", () => {
+  const { cluster, agentId, lab, kept } = setUp();
+  const other = cluster.cpuAgent(4);
+  const wide = () => cluster.request(lab, { demands: [demand("lab", 4, { timeLimitMs: 15_000 })] });
+  wide();
+  expect(cluster.explain(lab)).toEqual({ kind: "fits", agentId: other });
+  cluster.run(lab, other, { service: 0.1 });
+  wide();
+  expect([kept(), cluster.explain(lab)]).toEqual([0, { kind: "fits", agentId }]);
+});
+
 test("a task that waits for the reserve says so, and a higher priority preempts instead of using it", () => {
   const { cluster, agentId, lab, keptIn } = setUp();
   cluster.run(lab, agentId, { a: 1, b: 1 });
