@@ -217,7 +217,7 @@ test("a database that both sides have changed is never merged, and every member 
     "first,remote 200",
   );
 
-  await run(`tepui docker upload ${directory}/data`);
+  await run(`tepui docker upload --yes ${directory}/data`);
   await sql(remote, insert("later"));
   await run(`tepui docker download --overwrite ${directory}/data`);
   expect(await rows(local)).toBe("first,later,local 300");

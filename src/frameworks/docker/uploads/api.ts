@@ -121,6 +121,8 @@ export interface MountState extends CopyState {
   readonly inner: readonly string[];
   /** Whether the volume exists on an agent. */
   readonly isPlaced: boolean;
+  /** A user has replaced the copy, so it takes no seed. */
+  readonly isReplaced?: true | undefined;
   /** Whether the copy began as this user's. */
   readonly isOwn: boolean;
   /** The running containers and services that mount the path, a part of it, or a directory that it is in. */

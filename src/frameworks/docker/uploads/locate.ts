@@ -43,10 +43,24 @@ export interface Located extends Match {
 export function findCopy(lookup: Lookup): Match {
   const best = bestMatch(lookup);
   const older = findOlder(lookup, best);
+  if (older === undefined && best !== undefined) checkProject(lookup, best);
   const found = older === undefined ? best : { copy: adopted(lookup, older), rest: "" };
   if (found === undefined)
     throw new EngineError(404, `none of your containers has mounted ${lookup.wanted.path}`);
   return found;
+}
+
+/** A command that replaces a copy or changes its kind must not guess among the copies of several projects. */
+function checkProject(lookup: Lookup, best: Match): void {
+  const { wanted } = lookup;
+  const named = projectOf(wanted);
+  const isNamed = named !== undefined && best.copy.origins.some(({ project }) => project === named);
+  if (isNamed || isSource(best.copy)) return;
+  const found = enclosing(allCopies(lookup), wanted).flatMap(({ copy, rest }) => {
+    const project = copy.origins.findLast((origin) => origin.project)?.project;
+    return rest === best.rest && !isSource(copy) && project ? [[project, copy.volume] as const] : [];
+  });
+  if (new Set(found.map(([project]) => project)).size > 1) throw ambiguous(wanted.path, found);
 }
 
 /** A small read-only file gets no copy of its own. */

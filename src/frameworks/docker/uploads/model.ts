@@ -19,6 +19,8 @@ export interface Copy {
   readonly reason: Reason;
   /** The first one has created it. */
   readonly origins: readonly Origin[];
+  /** A user has replaced it. That counts as its seed, even if it has no files. */
+  readonly isReplaced?: true;
 }
 
 export interface Uploads {

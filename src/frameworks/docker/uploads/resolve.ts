@@ -163,9 +163,12 @@ async function describeOthers(
   for (const copy of (isNew ? all.filter(isRelated) : duplicates).slice(0, RELATED_COPIES_MAX)) {
     if (!(await mayHaveChanges(engine, volumes.get(copy.volume)?.placed, copy.subpath))) continue;
     const [{ user = "", path = "" } = {}] = copy.origins;
-    const remedy = isSource(copy)
-      ? `. If they are the project's data, ${user || "their owner"} can run: tepui docker mounts ${shellWord(path)} --kind data`
-      : "";
+    const owner = user || "their owner";
+    // As data, the other copy would take the place of this source, and ignore its edits.
+    const advice = isSource(wanted)
+      ? `To get them, ${user === wanted.user ? "run" : `${owner} can run`}: tepui docker download ${shellWord(path)} DEST`
+      : `If they are the project's data, ${owner} can run: tepui docker mounts ${shellWord(path)} --kind data`;
+    const remedy = isSource(copy) ? `. ${advice}` : "";
     warnings.push(
       `${wanted.path} has another copy in the volume ${copy.volume}, with files of containers that this one does not get${remedy}`,
     );

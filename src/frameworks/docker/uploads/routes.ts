@@ -71,6 +71,7 @@ async function showState(call: Call): Promise<Reply> {
     root,
     inner,
     isPlaced: found !== undefined,
+    isReplaced: copy?.isReplaced,
     isOwn: isOwn(call, copy),
     users: runningUsers(call, volume, path),
   };
@@ -78,12 +79,16 @@ async function showState(call: Call): Promise<Reply> {
 }
 
 async function upload(call: Call): Promise<Reply> {
-  const { path, copy } = targetOf(call);
+  const { volume, path, copy } = targetOf(call);
   const mode = call.query.get("mode") ?? "";
   if (copy !== undefined && KINDS[copy.reason] === "data" && mode === "mirror")
     throw new EngineError(STALE_STATUS, "the copy has become data");
   if (copy !== undefined && !isSource(copy) && path !== copy.subpath && mode !== "rebase")
     throw new EngineError(409, "it is part of a larger copy, which is uploaded only as a whole");
+  if (copy?.isReplaced && mode === "seed") throw new EngineError(STALE_STATUS, "the copy has been replaced");
+  // Saved first, so that neither a crash nor a concurrent seed finds an empty copy without the mark.
+  if (copy !== undefined && !isSource(copy) && mode === "replace")
+    await saveCopy(call, { ...copy, volume, isReplaced: true });
   const result = (await json(
     await sendUpload(call, { path: UPLOAD_PATHS.copy, query: { mode } }),
   )) as UploadResult;
@@ -110,7 +115,7 @@ async function showOlderState(call: Call): Promise<Reply> {
   const state =
     (await readState<OlderState>(call, await findPlaced(call), { path: UPLOAD_PATHS.uploads })) ??
     NOTHING_FOR_OLDER;
-  const isClosed = isClosedToOlder(call) && state.hasFiles;
+  const isClosed = isClosedToOlder(call) && (state.hasFiles || targetOf(call).copy?.isReplaced);
   return { status: 200, body: isClosed ? { ...state, taskDirectories: [targetOf(call).path] } : state };
 }
 
@@ -118,7 +123,8 @@ async function uploadFromOlder(call: Call): Promise<undefined> {
   const state = isClosedToOlder(call)
     ? await readState<OlderState>(call, await findPlaced(call), { path: UPLOAD_PATHS.uploads })
     : undefined;
-  if (state?.hasFiles) throw new EngineError(409, "it is the project's data, which takes no uploads");
+  if (state !== undefined && (state.hasFiles || targetOf(call).copy?.isReplaced))
+    throw new EngineError(409, "it is the project's data, which takes no uploads");
   return await relay(call, await sendUpload(call, { path: UPLOAD_PATHS.uploads }));
 }
 

@@ -53,6 +53,8 @@ export async function absolutePath(path: string): Promise<string> {
 
 export interface Located extends VolumeUpload {
   readonly resolution: Resolution;
+  /** As the user has named it. */
+  readonly project: string | undefined;
 }
 
 /** @param chosen sets the kind, and creates the copy if there is none */
@@ -96,6 +98,7 @@ export async function locate(
     isFile,
     hidden: [],
     nested,
+    project,
     resolution: { ...resolution, Nested: inside },
   };
 }

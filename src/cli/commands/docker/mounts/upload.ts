@@ -1,15 +1,16 @@
 // `tepui docker upload`: replaces the cluster's copy of a bind mount with the local one.
 import type { Command } from "commander";
-import { STALE_STATUS } from "../../../../contract/uploads/api.ts";
+import { DIRECTORY, hasFiles, STALE_STATUS } from "../../../../contract/uploads/api.ts";
 import { EngineError } from "../../../../frameworks/docker/http/errors.ts";
-import { KINDS } from "../../../../frameworks/docker/uploads/api.ts";
+import { KINDS, type MountState } from "../../../../frameworks/docker/uploads/api.ts";
 import { shellWord } from "../../../../kernel/text/shell-word.ts";
-import { withSettings } from "../../../flags/settings.ts";
+import { type Setting, withSettings } from "../../../flags/settings.ts";
+import { confirm } from "../../../output/confirm.ts";
 import { print } from "../../../output/terminal.ts";
 import { rootOf } from "../proxy/copies/data.ts";
-import { readState, sendChanges } from "../proxy/copies/send.ts";
+import { originOf, readState, sendChanges } from "../proxy/copies/send.ts";
 import { viewOf } from "../proxy/copies/view.ts";
-import { namePaths } from "../proxy/copies/warnings.ts";
+import { nameKeys, namePaths } from "../proxy/copies/warnings.ts";
 import { PROXY_UPLOAD_ATTEMPTS_MAX } from "../proxy/limits.ts";
 import { uploadError } from "../proxy/upload.ts";
 import type { Workstation } from "../proxy/workstation.ts";
@@ -25,6 +26,18 @@ import {
   warn,
 } from "./locate.ts";
 
+interface UploadFlags extends MountFlags {
+  readonly yes?: boolean;
+}
+
+/** Decides whether the files that the text describes may be deleted. */
+type MayLose = (loss: string) => boolean | Promise<boolean>;
+
+const settings: readonly Setting[] = [
+  ...MOUNT_SETTINGS,
+  { flags: "--yes", description: "do not ask before deleting files that this machine has not downloaded" },
+];
+
 export function addUploadCommand(parent: Command): void {
   const command = parent
     .command("upload")
@@ -32,10 +45,10 @@ export function addUploadCommand(parent: Command): void {
       "replace the cluster's copy of a bind mount with this machine's, as a whole. What containers wrote there is deleted",
     )
     .argument("<path>", "the mount's source on this machine, or a path in a source");
-  withSettings(command, MOUNT_SETTINGS).action(async (path: string, flags: MountFlags) => {
+  withSettings(command, settings).action(async (path: string, flags: UploadFlags) => {
     const [session, source] = [await openSession(flags), await absolutePath(path)];
     const copy = await locate(session, source, flags.project);
-    const isReplaced = await replaceCopy(session, copy);
+    const isReplaced = await replaceCopy(session, copy, (loss) => flags.yes === true || ask(loss));
     await refreshProxy(session);
     for (const nested of copy.nested ?? [])
       warn(
@@ -49,11 +62,21 @@ export function addUploadCommand(parent: Command): void {
   });
 }
 
+async function ask(loss: string): Promise<boolean> {
+  if (!process.stdin.isTTY || !process.stdout.isTTY) return false;
+  warn(loss);
+  return await confirm("replace");
+}
+
 /** @returns false if the cluster has nothing to replace */
-export async function replaceCopy(workstation: Workstation, copy: Located): Promise<boolean> {
+export async function replaceCopy(
+  workstation: Workstation,
+  copy: Located,
+  mayLose: MayLose,
+): Promise<boolean> {
   for (let attempt = 1; ; attempt++) {
     try {
-      return await replaceOnce(workstation, copy);
+      return await replaceOnce(workstation, copy, mayLose);
     } catch (error) {
       if (
         !(error instanceof EngineError && error.status === STALE_STATUS) ||
@@ -64,7 +87,7 @@ export async function replaceCopy(workstation: Workstation, copy: Located): Prom
   }
 }
 
-async function replaceOnce(workstation: Workstation, copy: Located): Promise<boolean> {
+async function replaceOnce(workstation: Workstation, copy: Located, mayLose: MayLose): Promise<boolean> {
   const state = await readState(workstation, copy);
   if (state === undefined) throw olderCluster();
   const kind = KINDS[state.reason ?? "unknown"];
@@ -73,16 +96,59 @@ async function replaceOnce(workstation: Workstation, copy: Located): Promise<boo
       `it is part of a copy that is replaced only as a whole: tepui docker upload ${shellWord(rootOf(copy, state))}`,
     );
   if (!state.isPlaced) return false;
+  if (kind === "source" && (await replaceFile(workstation, copy, state))) return true;
   // The agent checks too, and knows the tasks of other frameworks.
   const users = state.users.map(({ name }) => name);
   if (users.length > 0) throw new Error(`running containers use it: ${namePaths(users)}. Stop them first`);
   const view = await viewOf(copy, kind, state.inner);
-  if (view.files.size === 0)
-    throw new Error("it does not exist. To empty the cluster's copy, create an empty directory there");
+  if (view.files.size === 0) throw new Error("it does not exist on this machine");
+  const loss = await describeLoss(workstation, copy, state);
+  if (loss !== undefined && !(await mayLose(loss)))
+    throw new Error(`${loss}. To replace it anyway, pass --yes`);
   await sendChanges(workstation, view, {
     mode: "replace",
     revision: state.revision,
     keys: [...view.files.keys()],
   });
   return true;
+}
+
+/** One file of a source, or its deletion, arrives like an edit, so containers may run. @returns false for anything else */
+async function replaceFile(workstation: Workstation, copy: Located, state: MountState): Promise<boolean> {
+  const { subpath, isFile } = copy;
+  const wasFile =
+    state.root !== subpath && state.versions.some(([key, digest]) => key === subpath && digest !== DIRECTORY);
+  if (!isFile && !wasFile) return false;
+  const view = await viewOf(copy, "source", state.inner);
+  if (!isFile && view.files.size > 0) return false;
+  const { conflicts } = await sendChanges(workstation, view, {
+    mode: "mirror",
+    revision: state.revision,
+    keys: [...view.files.keys()],
+    removed: isFile ? [] : [subpath],
+    overwrites: true,
+  });
+  return conflicts.length === 0;
+}
+
+/** @returns undefined if this machine has had all that the cluster's copy has */
+async function describeLoss(
+  workstation: Workstation,
+  copy: Located,
+  state: MountState,
+): Promise<string | undefined> {
+  const written = [...state.modified, ...state.added];
+  // Another machine's download makes the containers' files part of the baseline.
+  const isKnown =
+    KINDS[state.reason ?? "unknown"] === "source" ||
+    !hasFiles(state.versions) ||
+    (state.origins?.includes(await originOf(workstation, copy.source)) ?? state.isOwn);
+  if (written.length === 0 && isKnown) return undefined;
+  const files = state.versions.flatMap(([key, digest]) => (digest === DIRECTORY ? [] : key));
+  const what =
+    written.length > 0
+      ? `what containers have written, such as ${nameKeys(copy, written)}`
+      : `files that another machine has uploaded or downloaded, such as ${nameKeys(copy, files)}`;
+  const project = copy.project === undefined ? "" : ` --project ${shellWord(copy.project)}`;
+  return `the upload would delete ${what}. To save the cluster's copy first, run \`tepui docker download${project} ${shellWord(copy.source)} DEST\``;
 }

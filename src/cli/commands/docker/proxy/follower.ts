@@ -4,6 +4,7 @@ import { type FSWatcher, statSync, watch } from "node:fs";
 import type { Semaphore } from "../../../../frameworks/sdk/semaphore.ts";
 import type { Occasion } from "./copies/round.ts";
 import { isSameListing, type Listing, stampOf } from "./copies/scan.ts";
+import { ConflictError } from "./copies/source.ts";
 import { type Synced, syncCopy } from "./copies/sync.ts";
 import type { Notice } from "./copies/warnings.ts";
 import { PROXY_RESCAN_MS, PROXY_RETRY_MS, PROXY_UNWATCHED_RESCAN_MS } from "./limits.ts";
@@ -69,14 +70,15 @@ export class Follower {
       if ("volume" in upload) await this.#syncVolume(upload, occasion);
       else await sendSecretFile(this.#workstation.upstream, upload);
       const { notices = [] } = this.#last ?? {};
-      this.problem = notices.map(({ text }) => text).join(". ") || undefined;
+      this.problem = notices.flatMap(({ text, isNormal }) => (isNormal ? [] : text)).join(". ") || undefined;
       return notices;
     } catch (error) {
       const failure = uploadError(upload.source, error);
       [this.problem, this.#last] = [failure.message, undefined];
       // A conflict rarely ends by itself, and a local database would have it checked at every write.
       this.#dueIn(failure.status === 409 ? PROXY_RESCAN_MS : PROXY_RETRY_MS);
-      if (failure.status === 409) this.#pausedUntilMs = performance.now() + PROXY_RETRY_MS;
+      if (error instanceof ConflictError) this.#watch(error.view.files);
+      else if (failure.status === 409) this.#pausedUntilMs = performance.now() + PROXY_RETRY_MS;
       throw failure;
     }
   }

@@ -146,9 +146,12 @@ export class Desk {
     return Object.fromEntries(copies.map(({ path, kind }) => [path.replace(`${this.directory}/`, ""), kind]));
   }
 
-  async upload(relative: string): Promise<void> {
+  async upload(
+    relative: string,
+    { yes = true, project }: { yes?: boolean; project?: string } = {},
+  ): Promise<void> {
     const workstation = await openWorkstation(this.paths);
-    await replaceCopy(workstation, await locate(workstation, this.path(relative)));
+    await replaceCopy(workstation, await locate(workstation, this.path(relative), project), () => yes);
     await askProxy(this.paths, "POST");
   }
 

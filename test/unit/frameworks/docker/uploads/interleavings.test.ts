@@ -190,7 +190,7 @@ class Model {
     if (isReported || this.#hasJustFailed.has(desk)) this.#told.add(desk.directory + data);
     if (error !== undefined) {
       if (isReported) this.#hasJustFailed.add(desk);
-      if (!isInterrupted) expect(error, "a refusal names a remedy").toContain("tepui docker upload");
+      if (!isInterrupted) expect(error, "a refusal names a remedy").toMatch(/tepui docker (upload|download)/);
       if (error.includes("have both changed")) await this.#restoreSource(desk);
       return;
     }

@@ -1,6 +1,7 @@
 // Sources, data and undecided copies, from the proxy to the agent's directories.
 import { readFileSync, renameSync, statSync, writeFileSync } from "node:fs";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
+import { askProxy } from "../../../../../src/cli/commands/docker/proxy/control.ts";
 import { collectUnusedMirrors } from "../../../../../src/frameworks/docker/uploads/collect.ts";
 import { MIRROR_UNUSED_MS } from "../../../../../src/frameworks/docker/uploads/limits.ts";
 import { filesAt, type Site, startSite } from "./desk.ts";
@@ -73,7 +74,7 @@ describe("a source", () => {
       () => ann.restart(app),
     ])
       await expect(command()).rejects.toThrow(BOTH_COMMANDS);
-    expect(seen(app, "/src")).toEqual({ lock: "theirs", main: "1" });
+    expect(seen(app, "/src")).toEqual({ lock: "theirs", main: "2" });
     await ann.download("src/lock");
     ann.sh("echo more >> src/lock");
     await ann.restart(app);
@@ -83,6 +84,36 @@ describe("a source", () => {
     ann.sh("echo mine > src/lock");
     await ann.restart(app);
     expect(seen(app, "/src").lock).toBe("mine");
+  });
+
+  test("holds back only the files in conflict, which can be uploaded while containers run", async () => {
+    ann.sh(`${REPOSITORY}; mkdir src/old; echo 1 | tee src/old/a src/old/b`);
+    const app = await ann.run(["src:/src"]);
+    exec(app, "/src", "echo theirs | tee lock old/a");
+    ann.sh("echo mine > src/lock; rm -r src/old");
+    await expect(ann.restart(app)).rejects.toThrow("have both changed");
+    ann.sh("mkdir src/more");
+    await expect(ann.startStopped()).rejects.toThrow("have both changed");
+    ann.sh("echo 1 > src/more/new");
+    const expected = { lock: "theirs", main: "1", "more/new": "1", "old/a": "theirs" };
+    await vi.waitFor(() => expect(seen(app, "/src")).toEqual(expected), 4_000);
+    await expect(ann.startStopped()).rejects.toThrow("have both changed");
+    for (const file of ["src/lock", "src/old/a"]) await ann.upload(file, { yes: false });
+    await ann.startStopped();
+    expect(seen(app, "/src")).toEqual({ lock: "mine", main: "1", "more/new": "1" });
+  });
+
+  test("that has moved names the download of what containers wrote to the former mirror", async () => {
+    ann.sh(REPOSITORY);
+    exec(await ann.run(["src:/src"]), "/src", "echo 1 > state");
+    const former = ann.path("src");
+    renameSync(ann.directory, `${ann.directory}-moved`);
+    ann.directory += "-moved";
+    expect((await ann.run(["src:/src"])).Warnings).toEqual([
+      expect.stringContaining(`To get them, run: tepui docker download ${former} DEST`),
+    ]);
+    await ann.download(former, "saved");
+    expect(filesAt(ann.path("saved")).state).toBe("1");
   });
 
   test("leaves an ignored directory to the containers that have written there, without a refusal", async () => {
@@ -126,9 +157,7 @@ describe("a source", () => {
     exec(first, "/src", "echo 1 > state");
     const second = await bob.run(["src:/src"]);
     expect([seen(first, "/src").main, seen(second, "/src").main]).toEqual(["1", "bob"]);
-    expect(second.Warnings).toEqual([
-      expect.stringMatching(/ann can run: tepui docker mounts \S+ --kind data/),
-    ]);
+    expect(second.Warnings).toEqual([expect.stringMatching(/ann can run: tepui docker download \S+ DEST/)]);
     await ann.choose("src", "data");
     await expect(bob.restart(second)).rejects.toThrow("is data (chosen by a user)");
     await bob.restart(second);
@@ -243,6 +272,50 @@ describe("data", () => {
       expect.stringContaining("has another copy"),
     ]);
     await expect(ann.run(["data:/data"], null)).rejects.toThrow("the projects wiki, other have mounted");
+  });
+
+  test("that a teammate lacks is no problem, and an upload deletes it only with consent", async () => {
+    const db = await ann.run(["data:/data"]);
+    exec(db, "/data", "echo 1 > table");
+    await ann.remove(db);
+    const second = await bob.run(["data:/data"]);
+    expect(second.Warnings.join()).toContain("tepui docker download");
+    expect(second.Warnings.join()).not.toMatch(/delete|docker upload/);
+    expect((await askProxy(bob.paths))?.paths.map(({ problem }) => problem)).toEqual([undefined]);
+    await bob.remove(second);
+    bob.sh("mkdir data");
+    const upload = () => bob.upload("data", { yes: false });
+    await expect(upload()).rejects.toThrow(/containers have written.*data\/table.*docker download.*--yes/);
+    await ann.download("data");
+    await expect(upload()).rejects.toThrow(/another machine.*data\/table/);
+    await ann.upload("data", { yes: false });
+  });
+
+  test("that was replaced with an empty directory stays data, and is not seeded again", async () => {
+    const db = await ann.run(["data:/data"]);
+    exec(db, "/data", "echo 1 > table");
+    await ann.remove(db);
+    await ann.download("data");
+    await bob.remove(await bob.run(["data:/data"]));
+    bob.sh("mkdir data");
+    await bob.upload("data");
+    const next = await ann.run(["data:/data"]);
+    expect([seen(next, "/data"), await ann.kinds()]).toEqual([{}, { data: "data" }]);
+    expect(next.Warnings.join()).toContain("without your version");
+  });
+
+  test("of two projects is replaced, downloaded or given a kind only with the project's name", async () => {
+    await ann.remove(await ann.run(["data:/data"]));
+    for (const project of ["wiki", "other"]) await bob.remove(await bob.run(["data:/data"], project));
+    bob.sh("touch compose.yaml; mkdir data; echo 1 > data/table");
+    for (const command of [
+      () => bob.upload("data"),
+      () => bob.download("data"),
+      () => bob.choose("data", "data"),
+    ])
+      await expect(command()).rejects.toThrow("choose one with --project");
+    await bob.upload("data", { project: "wiki" });
+    expect(seen(await ann.run(["data:/data"]), "/data")).toEqual({ table: "1" });
   });
 
   test("of a stack is found from another checkout, and holds back an upload while the service runs", async () => {

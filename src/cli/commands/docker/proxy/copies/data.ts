@@ -28,7 +28,7 @@ export function hasTaskChanges({ modified, added }: MountState): boolean {
 }
 
 export function isSeeded(state: MountState): boolean {
-  return hasFiles(state.versions) || hasTaskChanges(state);
+  return state.isReplaced === true || hasFiles(state.versions) || hasTaskChanges(state);
 }
 
 /** The local path of the whole copy, for messages. */

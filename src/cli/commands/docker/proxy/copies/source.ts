@@ -4,8 +4,18 @@ import { DIRECTORY, isAtOrBelowAny, lineageOf } from "../../../../../contract/up
 import { EngineError } from "../../../../../frameworks/docker/http/errors.ts";
 import { ANY_NAME, ignoredAmong } from "./git.ts";
 import { isBareDirectory, type Round } from "./round.ts";
-import { localPathOf } from "./view.ts";
+import { localPathOf, type View } from "./view.ts";
 import { bothCommands, describeAbsent, kindCommand, type Notice, nameKeys, notUploaded } from "./warnings.ts";
+
+/** Both sides have changed some files. The others have arrived, and their edits must go on arriving. */
+export class ConflictError extends EngineError {
+  readonly view: View;
+
+  constructor(view: View, message: string) {
+    super(409, message);
+    this.view = view;
+  }
+}
 
 export async function mirrorSource(round: Round): Promise<readonly Notice[]> {
   const { view, state, reason, changed, withOtherMode, removed } = round;
@@ -18,13 +28,13 @@ export async function mirrorSource(round: Round): Promise<readonly Notice[]> {
   const isSent = (key: string) => !held.has(key) || (isChosen && held.get(key) === undefined);
   const changes = { keys: [...changed, ...withOtherMode].filter(isSent), removed: removed.filter(isSent) };
   const isDue = changes.keys.length + changes.removed.length > 0 && !isBareDirectory(round);
-  const conflicts = isDue ? await round.send({ mode: "mirror", ...changes, overwrites: isChosen }) : [];
+  const conflicts = isDue ? await sendIndependently(round, changes, isChosen) : [];
   const root = localPathOf(upload, upload.subpath);
   const remedy = (keys: readonly string[]) =>
     `${bothCommands(keys.length === 1 ? localPathOf(upload, keys[0] ?? "") : root)}${isChosen ? "" : `. To let your edits always win, run ${kindCommand(root, "source")}`}`;
   if (conflicts.length > 0)
-    throw new EngineError(
-      409,
+    throw new ConflictError(
+      view,
       `you and a container have both changed ${nameKeys(upload, conflicts)}. ${remedy(conflicts)}`,
     );
   const files = [...held.keys()].filter((key) => !isSent(key) && held.get(key) === undefined);
@@ -38,6 +48,24 @@ export async function mirrorSource(round: Round): Promise<readonly Notice[]> {
       : [{ text: `${describe(directories)}. ${bothCommands(localPathOf(upload, directories[0] ?? ""))}` }]),
     ...(await describeModified(round, new Set([...changes.keys, ...changes.removed]))),
   ];
+}
+
+/** The agent applies nothing of an upload that has a conflict, so the rest is sent again. @returns the conflicts */
+async function sendIndependently(
+  round: Round,
+  { keys, removed }: { readonly keys: readonly string[]; readonly removed: readonly string[] },
+  overwrites: boolean,
+): Promise<readonly string[]> {
+  const conflicts = await round.send({ mode: "mirror", keys, removed, overwrites });
+  const [held, parents] = [new Set(conflicts), new Set(conflicts.flatMap(lineageOf))];
+  // A conflict's directory must not be removed, or replaced by a file.
+  const isFree = (key: string) =>
+    !isAtOrBelowAny(key, held) &&
+    (!parents.has(key) || round.view.files.get(key)?.stats.isDirectory() === true);
+  const rest = { keys: keys.filter(isFree), removed: removed.filter(isFree) };
+  const count = rest.keys.length + rest.removed.length;
+  if (count === 0 || count === keys.length + removed.length) return conflicts;
+  return [...conflicts, ...(await sendIndependently(round, rest, overwrites))];
 }
 
 /** @returns the ignored paths that containers have written too, each with the directory that is theirs, if any */

@@ -12,6 +12,8 @@ const NAMED_PATHS_MAX = 5;
 
 export interface Notice {
   readonly text: string;
+  /** It describes a normal state, which is not listed as a problem. */
+  readonly isNormal?: true;
   /** Set if it is about a local change that has not arrived, which some command must report. */
   readonly change?: {
     readonly path: string;
@@ -80,9 +82,9 @@ export function describeAbsent(
   lost: readonly Version[] = [],
 ): Notice {
   const text =
-    `${source} ${files.size === 0 ? "does not exist" : "is empty"} on this machine, but the container gets the files of the cluster's copy. ` +
-    `To delete those, make it an empty directory and run \`tepui docker upload ${shellWord(source)}\`. They are in the volume ${volume}`;
-  return { text, ...(hasFiles(lost) && { change: { path: source, id: idOf(lost) } }) };
+    `${source} ${files.size === 0 ? "does not exist" : "is empty"} on this machine, so containers use the cluster's copy, in the volume ${volume}. ` +
+    `To get its files, run \`tepui docker download ${shellWord(source)}\``;
+  return hasFiles(lost) ? { text, change: { path: source, id: idOf(lost) } } : { text, isNormal: true };
 }
 
 /** Guesses from its name whether a missing source should be a file. */
