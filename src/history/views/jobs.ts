@@ -1,6 +1,6 @@
 // The job list and details views, read from the jobs framework's store.
 
-import type { Task as JobTask } from "../../frameworks/jobs/core/model.ts";
+import type { Run as JobRun, Task as JobTask } from "../../frameworks/jobs/core/model.ts";
 import { summarizeTasks } from "../../frameworks/jobs/core/summary.ts";
 import { jobName } from "../../kernel/built-in/task-ids.ts";
 import { groupBy } from "../../kernel/lists.ts";
@@ -70,6 +70,28 @@ export function* jobRows(state: ClusterState, inflate: Inflate): Generator<JobRo
 function runsByJob(state: ClusterState, inflate: Inflate): ReadonlyMap<string, readonly Run[]> {
   const all = [...readRecords<Run>(state, STORE, "run/", inflate)].map(([, run]) => run);
   return groupBy(all, ({ jobId }) => jobId);
+}
+
+/** The selected runs that have neither ended nor begun to stop. Only their tasks are decoded. */
+export function activeRuns(
+  state: ClusterState,
+  inflate: Inflate,
+  isSelected: (run: JobRun) => boolean,
+): readonly { readonly run: JobRun; readonly tasks: readonly JobTask[] }[] {
+  const active = new Map<string, { run: JobRun; tasks: JobTask[] }>();
+  for (const [id, run] of readRecords<JobRun>(state, STORE, "run/", inflate))
+    if (run.end === undefined && run.stopping === undefined && isSelected(run))
+      active.set(id, { run, tasks: [] });
+  const runOf = (key: string) => active.get(key.split("/").at(-2) ?? "");
+  for (const [key, task] of readRecords<JobTask>(
+    state,
+    STORE,
+    "task/",
+    inflate,
+    (each) => runOf(each) !== undefined,
+  ))
+    runOf(key)?.tasks.push(task);
+  return [...active.values()];
 }
 
 function jobRow(

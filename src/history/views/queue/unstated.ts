@@ -1,11 +1,11 @@
 // Finds the waiting work that is not in the masters' queue. A framework states no demand for work that waits for a volume or
 // for its next attempt, and no more than DEMANDS_MAX demands.
+
 import { causeLine, isAtLimit } from "../../../frameworks/diagnosis/format.ts";
 import type { Run, Task } from "../../../frameworks/jobs/core/model.ts";
 import { isBuiltIn, JOBS_FRAMEWORK } from "../../../kernel/built-in/frameworks.ts";
 import { jobName } from "../../../kernel/built-in/task-ids.ts";
 import { asId } from "../../../kernel/ids.ts";
-import { groupBy } from "../../../kernel/lists.ts";
 import { frameworkOf } from "../../../state/lookups.ts";
 import type { ClusterState } from "../../../state/model.ts";
 import { DEMANDS_MAX } from "../../../state/preemption/limits.ts";
@@ -13,10 +13,11 @@ import { visibleDemands } from "../../../state/preemption/report.ts";
 import { QUEUED } from "../../../state/queue/listing.ts";
 import { unfilteredState } from "../../../state/visibility/unfiltered.ts";
 import { serviceDiagnoser } from "../diagnoses.ts";
+import { activeRuns } from "../jobs.ts";
 import { pendingFrameworks } from "../pending.ts";
 import { containerRecords } from "../pool/container-records.ts";
 import { serviceRows } from "../services.ts";
-import { type Inflate, readRecords } from "../store-records.ts";
+import type { Inflate } from "../store-records.ts";
 import type { QueueRow } from "./model.ts";
 
 interface Context {
@@ -115,19 +116,11 @@ function runs({ state, now, inflate, stated }: Context): readonly QueueRow[] {
   const statedRuns = stated.filter(({ kind }) => kind === "job");
   // Older masters and frameworks record no id.
   const keys = new Set(statedRuns.map(({ id, workload }) => id ?? workload));
-  const active = new Map<string, Run>();
-  for (const [id, run] of readRecords<Run>(state, JOBS_FRAMEWORK, "run/", inflate))
-    if (run.end === undefined && run.stopping === undefined && !keys.has(id) && !keys.has(run.jobId))
-      active.set(id, run);
-  const runIdOf = (key: string) => key.split("/").at(-2) ?? "";
-  const tasks = groupBy(
-    readRecords<Task>(state, JOBS_FRAMEWORK, "task/", inflate, (key) => active.has(runIdOf(key))),
-    ([key]) => runIdOf(key),
-  );
+  const active = activeRuns(state, inflate, ({ id, jobId }) => !keys.has(id) && !keys.has(jobId));
   const usual = usualReason(state);
   const rows: QueueRow[] = [];
-  for (const [id, run] of active) {
-    const row = runRow(run, tasks.get(id)?.map(([, task]) => task) ?? [], now, usual);
+  for (const { run, tasks } of active) {
+    const row = runRow(run, tasks, now, usual);
     if (row !== undefined) rows.push(row);
   }
   return rows.sort((a, b) => (b.priority ?? 0) - (a.priority ?? 0) || (b.waitMs ?? 0) - (a.waitMs ?? 0));

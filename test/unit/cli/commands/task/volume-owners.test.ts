@@ -22,7 +22,7 @@ function check(name: string, owners: readonly string[]): Promise<void> {
 
 test("refuses a name that only another owner has, and says what to do", async () => {
   await expect(check("acme/dumps", ["services"])).rejects.toThrow(
-    /belongs to the services.*job run --name acme\.NAME -v dumps:PATH.*volume create acme\/dumps --owner/,
+    /belongs to the services.*job run --name \/acme\/NAME -v dumps:PATH.*volume create acme\/dumps --owner/,
   );
   await expect(check("acme/dumps", ["lee"])).rejects.toThrow('belongs to principal "lee"');
 });
