@@ -6,7 +6,12 @@ import { layerParameters } from "../../../contract/layers/request.ts";
 import { isOnAgent, namedVolume, type VolumeRequest } from "../../../contract/named-volumes.ts";
 import type { CommandInfo, ContainerInfo, Labels, TaskInfo } from "../../../contract/types.ts";
 import { CREATOR_LABEL, WORKLOAD_LABEL, workloadLabel } from "../../../kernel/declarations/workload.ts";
-import { clusterNetworkConstraints, gpuTypeConstraints, killPolicyWithGrace, placementLabel } from "../../sdk/index.ts";
+import {
+  clusterNetworkConstraints,
+  gpuTypeConstraints,
+  killPolicyWithGrace,
+  placementLabel,
+} from "../../sdk/index.ts";
 import type { Container, ContainerDefinition } from "../model.ts";
 import { pathOfContainer } from "../model.ts";
 import { taskNetworkFields } from "../networks/task-networks.ts";
