@@ -49,7 +49,7 @@ test.each(FILE_SYSTEMS.flatMap((from) => FILE_SYSTEMS.map((to) => [from, to])))(
 test.each([
   ["--no-acls", "attribute system.posix_acl"],
   ["'--filter=-x security.capability'", "data/program: attribute security.capability"],
-  ["--no-devices", "data/null: type c"],
+  ["--no-devices", "data/null: "],
   ["--no-specials", "data/"],
   ["--no-hard-links", "a hard link to"],
   ["--omit-link-times", "data/soft: type l"],
