@@ -141,7 +141,7 @@ test("Marathon's API reports input that it does not apply", async () => {
   expect((await call("POST", "/v2/apps?dryRun=true", app)).status).toBe(400);
   expect((await call("POST", "/v2/apps?force=yes", app)).text).toContain("force must be true or false");
   expect((await call("POST", "/v2/apps", { ...app, cpu: 2, mem: null })).warning).toContain("/cpu /mem");
-  const volumes = [{ name: "v", persistent: { size: "100" } }];
+  const volumes = [{ name: "v", persistent: { size: "large" } }];
   const containers = [{ name: "c", resources: {}, volumeMounts: [{ name: "v", mountPath: "v" }] }];
   expect((await call("POST", "/v2/pods", { id: "/p", containers, volumes })).text).toContain(
     "/persistent/size",
