@@ -1,9 +1,11 @@
 // A secured three-machine cluster of the previous release, with services, jobs, a secret and a persistent volume, is upgraded one
 // process at a time. Everything is created by that release's CLI, and no task restarts.
+
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { NO_DEADLINE_SECONDS } from "../../../src/frameworks/jobs/definitions/deadlines.ts";
 import { assertDefined } from "../../../src/kernel/assert.ts";
 import { FORMAT_VERSION } from "../../../src/state/format.ts";
 import type { Environment, Machine } from "../../machines/machine.ts";
@@ -52,6 +54,14 @@ async function runningTasks(): Promise<readonly string[]> {
   return tasks
     .flatMap(({ id, state }: Record<string, string>) => (state === "TASK_RUNNING" ? id : []))
     .sort();
+}
+
+/** The deadlines that the earlier release filled in failed runs that only waited. */
+function withoutDefaultDeadlines(stored: unknown): object {
+  const defaults: Record<string, number> = { maxLaunchDelay: 3_600, startingDeadlineSeconds: 900 };
+  return JSON.parse(JSON.stringify(stored), (key, value) =>
+    value === defaults[key] ? NO_DEADLINE_SECONDS : value,
+  );
 }
 
 async function definitions(): Promise<unknown> {
@@ -114,7 +124,7 @@ test(
       }
 
     await run("tepui job rm probe");
-    expect(await definitions()).toMatchObject(before.definitions as object);
+    expect(await definitions()).toMatchObject(withoutDefaultDeadlines(before.definitions));
     const log = () =>
       assertDefined(cluster.servers[0], "a server").run("tepui log cat --json /var/lib/tepui/master");
     await eventually("the format to be raised", async () =>
