@@ -151,25 +151,8 @@ async function run(
   command: Command,
   isOldAgent = false,
 ): Promise<void> {
-  if (flags.detach === true) command.error(`error: ${NO_DETACHING}`);
-  const flagError =
-    args.length === 0 && flags.image === undefined && flags.tty !== true
-      ? NO_COMMAND
-      : validateContainerFlags(flags);
-  if (flagError !== null) command.error(`error: ${flagError}`);
-  if (flags.tty === true && flags.interactive === true) assertTerminal();
-  const { cpus, mem, gpus, gpuType } = flags;
-  const needs = { cpus, mem, ...(gpus ? { gpus } : {}) };
-  const framework = new Framework({
-    masters: flags.master,
-    name: `run ${flags.name}`,
-    roles: [flags.role],
-    // Tells the master which resources the task is waiting for, so that `tepui why` can report them.
-    minimumOffers: { [flags.role]: [needs] },
-    ...(gpuType !== undefined && { offerConstraints: { [flags.role]: [gpuTypeConstraints(gpuType)] } }),
-    gpus: true,
-    failoverTimeoutSeconds: 0,
-  });
+  checkArguments(args, flags, command);
+  const framework = createFramework(flags);
   let isStopping = false;
   framework.on("disconnected", ({ reason }) => {
     if (!isStopping) printNotice(`disconnected from the master (${reason}); looking for the leader`);
@@ -184,10 +167,7 @@ async function run(
     });
   };
   const interruption = handleInterrupts(framework, taskId, teardown);
-  const waiting = new PendingNotices(
-    framework,
-    `cpus:${cpus};mem:${mem}${gpus ? `;gpus:${gpus}` : ""}${formatHostPorts(flags)}`,
-  );
+  const waiting = new PendingNotices(framework, formatNeeds(flags));
   const ports = new PortNotices();
   const isSession = flags.interactive === true || flags.tty === true;
   const session = isSession ? new RunSession(args, flags, isOldAgent) : null;
@@ -250,6 +230,36 @@ async function run(
     output.stop();
     await teardown();
   }
+}
+
+function checkArguments(args: readonly string[], flags: RunFlags, command: Command): void {
+  if (flags.detach === true) command.error(`error: ${NO_DETACHING}`);
+  const flagError =
+    args.length === 0 && flags.image === undefined && flags.tty !== true
+      ? NO_COMMAND
+      : validateContainerFlags(flags);
+  if (flagError !== null) command.error(`error: ${flagError}`);
+  if (flags.tty === true && flags.interactive === true) assertTerminal();
+}
+
+function createFramework(flags: RunFlags): Framework {
+  const { cpus, mem, gpus, gpuType } = flags;
+  const needs = { cpus, mem, ...(gpus ? { gpus } : {}) };
+  return new Framework({
+    masters: flags.master,
+    name: `run ${flags.name}`,
+    roles: [flags.role],
+    // Tells the master which resources the task is waiting for, so that `tepui why` can report them.
+    minimumOffers: { [flags.role]: [needs] },
+    ...(gpuType !== undefined && { offerConstraints: { [flags.role]: [gpuTypeConstraints(gpuType)] } }),
+    gpus: true,
+    failoverTimeoutSeconds: 0,
+  });
+}
+
+function formatNeeds(flags: RunFlags): string {
+  const { cpus, mem, gpus } = flags;
+  return `cpus:${cpus};mem:${mem}${gpus ? `;gpus:${gpus}` : ""}${formatHostPorts(flags)}`;
 }
 
 /** Returns null if the task has no terminal. */
