@@ -167,6 +167,8 @@ test("the web UI shows a cluster's pods two clicks from the overview", async () 
 });
 
 test("a pod that fits nowhere says why, and runs when there is room", async () => {
+  // The cluster has a second namespace by now, so the pod would wait at the share before it lacks room.
+  await asAdmin("tepui namespace update platform --max share=100");
   await run(FILL_AGENTS);
   const containers = [{ name: "large", image: "pause", resources: { requests: { cpu: "1500m" } } }];
   await run(`kubectl run large --image pause --overrides '${JSON.stringify({ spec: { containers } })}'`);
