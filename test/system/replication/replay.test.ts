@@ -68,7 +68,9 @@ test("recorded digests match the snapshots, and a master that lost its disk catc
   away.start();
   await waitUntilCaughtUp(cluster);
   await Promise.all([runTasks(framework, batch("killed", 10)), killLeader()]);
-  await makeEntries(framework, SNAPSHOT_INTERVAL);
+  // Ends well before the next snapshot, because one that is taken during the shutdown gets no digest in the log.
+  const { commitIndex } = await statusOf(await cluster.leader());
+  await makeEntries(framework, 2.25 * SNAPSHOT_INTERVAL - (commitIndex % SNAPSHOT_INTERVAL));
   const logs = await stopAndRead();
 
   const behind = logs.find(({ name }) => name === away.name);
