@@ -68,14 +68,17 @@ test("the queue has positions, reasons and expected starts, also after a restart
       await cluster.stop(server, daemon, "SIGKILL");
       await cluster.start(server, daemon);
     }
-  await expect.poll(() => queueOf(shop), POLL).toMatchObject({ length: 3, total: 2 });
-  const { now, rows } = await queueOf(shop);
-  const sweep = rows.find(({ name }) => name === "/shop/sweep");
-  expect(rows.map(({ position }) => position)).toEqual([2, 3]);
-  expect(sweep).toMatchObject({ kind: "job", count: 3, resources: { cpus: 1 } });
-  expect(sweep?.reason).not.toBe("lasting-tasks");
-  expect(((sweep?.expectedStart ?? 0) - now) / 600_000).toBeCloseTo(9, 0);
-  expect(JSON.stringify(rows)).not.toMatch(/bank|second/);
+  // The frameworks may state their demand before the agent has reconnected, and no start is expected until then.
+  await vi.waitFor(async () => {
+    const { length, total, now, rows } = await queueOf(shop);
+    expect({ length, total }).toEqual({ length: 3, total: 2 });
+    const sweep = rows.find(({ name }) => name === "/shop/sweep");
+    expect(rows.map(({ position }) => position)).toEqual([2, 3]);
+    expect(sweep).toMatchObject({ kind: "job", count: 3, resources: { cpus: 1 } });
+    expect(sweep?.reason).not.toBe("lasting-tasks");
+    expect(((sweep?.expectedStart ?? 0) - now) / 600_000).toBeCloseTo(9, 0);
+    expect(JSON.stringify(rows)).not.toMatch(/bank|second/);
+  }, POLL);
   expect(await shop.run("tepui queue huge")).toMatch(
     /\/shop\/huge +service .+ unknown +no eligible agent is large/,
   );
@@ -111,7 +114,10 @@ test("Docker's client says why it waits, can cancel, and gets only the container
     start("terminal", terminal("docker run -it --rm busybox sh", "terminal")),
     start(
       "detached",
-      'timeout --preserve-status -s INT 5 docker run -d --name detached busybox true; echo "code $?"',
+      // SIGALRM ends the timeout at once.
+      `timeout --preserve-status -s INT 100 docker run -d --name detached busybox true &
+      until docker ps -a | grep -q 'tepui queue) *detached' || ! kill -0 $!; do sleep 1; done
+      kill -ALRM $!; wait $!; echo "code $?"`,
     ),
     start("stopped", 'docker run --rm --name stopped busybox true; echo "code $?"'),
   ] as const;
