@@ -110,9 +110,11 @@ beforeAll(async () => {
         TEPUI_SECRET: "admin-secret",
         TEPUI_MASTER: site.cluster.apis.join(),
       };
-      expect(
-        await tepui(["namespace", "create", name, ...flags, "--allow", "host-network"], { env }),
-      ).toMatchObject({ code: 0 });
+      // The offers that a scheduler holds count toward the share, and it needs one from every agent.
+      const rules = ["--allow", "host-network", "--max", "share=100"];
+      expect(await tepui(["namespace", "create", name, ...flags, ...rules], { env })).toMatchObject({
+        code: 0,
+      });
       const scheduler = new ManualScheduler(site.cluster, { name, roles: [name] });
       schedulers.set(name, scheduler);
     }),
