@@ -135,6 +135,7 @@ async function diagnose(reports: readonly unknown[]): Promise<DemandDiagnosis> {
   return {
     reason: demandReason(report),
     isPreempting: demand.preemptionCount > 0 || demand.verdict.kind === "preempts",
+    hasRoom: demand.preemptions.some(({ phase }) => phase === "holding"),
     lacksRoom: lacksRoom(report),
   };
 }

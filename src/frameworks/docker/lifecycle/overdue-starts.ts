@@ -13,6 +13,8 @@ type Overdue = Extract<Notification, { readonly kind: "overdue" }>;
 export interface DemandDiagnosis {
   readonly reason?: string | undefined;
   readonly isPreempting?: boolean;
+  /** Whether free resources are held for it, so that it lacks only their offer. */
+  readonly hasRoom?: boolean;
   /** Whether it fits once other tasks have ended. */
   readonly lacksRoom?: boolean;
 }
@@ -32,6 +34,8 @@ export function overdueStartHandler(
     const diagnosis = await diagnose(container.name, container.namespace).catch((): DemandDiagnosis => ({}));
     inProgress.delete(id);
     if (core.state.waiting.get(id) !== wait) return;
+    // A slow offer is no reason to tell the client that the cluster is full.
+    if (diagnosis.hasRoom === true && overdue.reason === undefined) return;
     const lacksOnlyRoom = diagnosis.lacksRoom === true && overdue.reason === undefined;
     // A restart keeps waiting in any case. Both show the latest reason.
     const isQueued = (lacksOnlyRoom || overdue.isQueued === true) && container.goal !== "restart";

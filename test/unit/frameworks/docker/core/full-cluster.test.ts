@@ -34,6 +34,11 @@ test.each([{ lacksRoom: true }, { isPreempting: true }])(
   },
 );
 
+test("a start that lacks only the offer of its held resources reports no wait", async () => {
+  const world = await waitingStart(10, { hasRoom: true, isPreempting: true, lacksRoom: true });
+  expect(world.get("c")).toMatchObject({ goal: "start", error: "" });
+});
+
 test("a container that fits nowhere fails with the reason", async () => {
   const world = await waitingStart(10, { reason: "too large", lacksRoom: false });
   expect(world.get("c")?.error).toBe("cannot place the container: too large");
