@@ -9,6 +9,7 @@ import { reportAttachments } from "./networks/events.ts";
 import { DockerNetworks } from "./networks/networks.ts";
 import { type OpenClaims, PublishedPorts, type Publishing } from "./ports/ports.ts";
 import { ApiSockets, type ServeConnection } from "./socket/sockets.ts";
+import { trackAttachments } from "./streams/attachments.ts";
 import { ExecRegistry } from "./streams/execs.ts";
 import { ServiceContainers } from "./swarm/containers/task-containers.ts";
 import { followApps } from "./swarm/follow-apps.ts";
@@ -31,6 +32,7 @@ export function assemble(
 ): Engine {
   const engine = { ...base } as Engine;
   Object.assign(engine, {
+    attachments: trackAttachments(engine),
     containers: containersOf(engine),
     execs: new ExecRegistry(engine),
     images: createImages(engine),

@@ -56,6 +56,7 @@ export interface EngineBase {
 }
 
 export interface Engine extends EngineBase {
+  readonly attachments: Attachments;
   readonly containers: Containers;
   readonly execs: Execs;
   readonly images: Images;
@@ -90,6 +91,13 @@ export interface Events {
   listen(listener: (event: RecordedEvent) => void): () => void;
   /** The namespace's latest events of this term, oldest first. */
   recent(namespace: string): readonly RecordedEvent[];
+}
+
+export interface Attachments {
+  /** Registers a client that follows the container's current or next run. @returns a function to call when its output ends */
+  add(id: string): () => void;
+  /** Resolves when the attached clients have the output of the run that has exited. Undefined if they have it already. */
+  draining(id: string): Promise<unknown> | undefined;
 }
 
 export interface AgentSummary {

@@ -25,7 +25,7 @@ export const eventRoutes: readonly Route[] = [
 ];
 
 function streamEvents({
-  engine: { events, clock, namespaces },
+  engine: { attachments, events, clock, namespaces },
   caller,
   query,
   response,
@@ -38,10 +38,16 @@ function streamEvents({
     throw new EngineError(400, message);
   }
   const filters = filtersParam(query, FILTERS);
-  const send = (event: RecordedEvent): void => {
-    if (event.namespace !== caller.namespace || !matches(filters, event)) return;
+  const write = (event: RecordedEvent): void => {
     if (response.writableLength > EVENTS_UNREAD_BYTES_MAX) response.destroy();
     else response.write(`${JSON.stringify(viewOf(event, caller.isRedacted))}\n`);
+  };
+  let written: Promise<unknown> = Promise.resolve();
+  const send = (event: RecordedEvent): void => {
+    if (event.namespace !== caller.namespace || !matches(filters, event)) return;
+    // As in dockerd, `die` follows the container's output. Later events keep their order.
+    const output = event.action === "die" ? attachments.draining(event.id) : undefined;
+    written = Promise.all([written, output]).then(() => write(event));
   };
   response.writeHead(200, { "Content-Type": "application/json" }).flushHeaders();
   // Earlier events are those of a deleted namespace with the same name.
@@ -53,7 +59,7 @@ function streamEvents({
   const end = (): void => {
     stopListening();
     timer?.cancel();
-    response.end();
+    void written.then(() => response.end());
   };
   const timer =
     until === undefined ? undefined : clock.after(Math.min(Math.max(until - now, 0), UNTIL_MS_MAX), end);

@@ -20,7 +20,7 @@ export async function waitForContainer(call: Call, container: Container): Promis
       ? container
       : await nextEnd(call, container.id, condition === "removed");
   if (last === undefined) return undefined;
-  await engine.containers.settled(container.id);
+  await Promise.all([engine.containers.settled(container.id), engine.attachments.draining(container.id)]);
   const error = last.error === "" ? {} : { Error: { Message: last.error } };
   response.end(`${JSON.stringify({ ...error, StatusCode: last.exitCode })}\n`);
   return undefined;

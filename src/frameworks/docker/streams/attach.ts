@@ -43,6 +43,7 @@ export async function attachContainer(call: Call): Promise<undefined> {
   const upcoming = current ?? (follows ? nextRun(engine, container, client.signal) : undefined);
   const endWait =
     current === undefined && follows ? attendWait(call, container, client, hasInput) : undefined;
+  const endOutput = follows ? engine.attachments.add(container.id) : undefined;
   const attachment = { engine, container, client, stream: streamParam(query) };
   engine.events.emit(containerEvent(container, "attach"));
   try {
@@ -60,6 +61,7 @@ export async function attachContainer(call: Call): Promise<undefined> {
   } finally {
     endWait?.();
     client.end();
+    endOutput?.();
   }
   return undefined;
 }

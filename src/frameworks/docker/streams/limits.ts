@@ -8,6 +8,8 @@ export const DOCKER_INPUT_BUFFER_BYTES = 524_288;
 export const DOCKER_STREAM_RETRY_MS = 200;
 /** How long the agent of an exited container may be unreachable before the rest of its output is given up. */
 export const DOCKER_STREAM_GRACE_MS = 5_000;
+/** How long the report of a container's exit waits for attached clients to receive its output. */
+export const DOCKER_OUTPUT_DRAIN_MS = 5_000;
 /** How long a client may keep its side of a hijacked connection open after the output has ended. */
 export const DOCKER_HIJACK_LINGER_MS = 60_000;
 /** How long an exec that is not running can be started or inspected. */
