@@ -28,8 +28,8 @@ export const OWN_DIGESTS_MAX = 16;
 export const DEADLINE_CHECK_MS = 100;
 /** The delay between an allocation trigger and its cycle, which coalesces triggers. */
 export const ALLOCATION_GAP_MS = 20;
-/** That delay after a task has terminated. Its resources are idle meanwhile, which bounds the rate of short tasks. */
-export const FREED_RESOURCES_GAP_MS = 5;
+/** That delay after a task has terminated, whose resources are idle meanwhile, and after a REVIVE, whose work waits. */
+export const SHORT_ALLOCATION_GAP_MS = 5;
 /** The minimum pause between two slices of a cycle. */
 export const SLICE_GAP_MS = 5;
 /** The pause after a slice or cycle, as a multiple of its duration. */

@@ -2,7 +2,7 @@
 import type { Decision } from "../../state/decide.ts";
 import type { Event } from "../../state/events.ts";
 import { isTerminal } from "../../state/statuses.ts";
-import { ALLOCATION_GAP_MS, FREED_RESOURCES_GAP_MS } from "../limits.ts";
+import { ALLOCATION_GAP_MS, SHORT_ALLOCATION_GAP_MS } from "../limits.ts";
 
 const ALLOCATION_TRIGGERS: ReadonlySet<Event["kind"]> = new Set([
   "FrameworkSubscribed",
@@ -26,8 +26,12 @@ const ALLOCATION_TRIGGERS: ReadonlySet<Event["kind"]> = new Set([
 
 /** How long the cycle that these events trigger waits for further triggers, or null if they trigger none. */
 export function allocationGapMs(events: readonly Event[]): number | null {
-  if (events.some(endsTask)) return FREED_RESOURCES_GAP_MS;
+  if (events.some(isUrgent)) return SHORT_ALLOCATION_GAP_MS;
   return events.some(triggersAllocation) ? ALLOCATION_GAP_MS : null;
+}
+
+function isUrgent(event: Event): boolean {
+  return endsTask(event) || event.kind === "FrameworkRevived";
 }
 
 function endsTask(event: Event): boolean {

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { NO_RESOURCES, type Resources } from "../../../../src/allocator/resources/resources.ts";
 import { asId, asMillis } from "../../../../src/kernel/ids.ts";
 import { allocationGapMs, triggersAllocation } from "../../../../src/master/leader/allocation-triggers.ts";
-import { ALLOCATION_GAP_MS, FREED_RESOURCES_GAP_MS } from "../../../../src/master/limits.ts";
+import { ALLOCATION_GAP_MS, SHORT_ALLOCATION_GAP_MS } from "../../../../src/master/limits.ts";
 import type { EventOf } from "../../../../src/state/events.ts";
 
 const rest: Resources = [{ name: "cpus", meta: "", value: { kind: "scalar", millis: 500 } }];
@@ -23,11 +23,13 @@ test("an ACCEPT triggers allocation if it leaves unfiltered resources", () => {
   expect(triggersAllocation({ ...accepted, refuseUntil: asMillis(5_000) })).toBe(false);
 });
 
-test("the end of a task triggers allocation sooner than other events", () => {
+test("the end of a task and a REVIVE trigger allocation sooner than other events", () => {
   const update = (latestState: "TASK_RUNNING" | "TASK_FINISHED") =>
     ({ kind: "TaskStatusUpdated", latestState }) as EventOf<"TaskStatusUpdated">;
   const revived = { kind: "FrameworkRevived" } as EventOf<"FrameworkRevived">;
+  const registered = { kind: "AgentRegistered" } as EventOf<"AgentRegistered">;
   expect(allocationGapMs([update("TASK_RUNNING")])).toBeNull();
-  expect(allocationGapMs([update("TASK_RUNNING"), revived])).toBe(ALLOCATION_GAP_MS);
-  expect(allocationGapMs([revived, update("TASK_FINISHED")])).toBe(FREED_RESOURCES_GAP_MS);
+  expect(allocationGapMs([update("TASK_RUNNING"), registered])).toBe(ALLOCATION_GAP_MS);
+  expect(allocationGapMs([registered, update("TASK_FINISHED")])).toBe(SHORT_ALLOCATION_GAP_MS);
+  expect(allocationGapMs([registered, revived])).toBe(SHORT_ALLOCATION_GAP_MS);
 });
