@@ -16,8 +16,8 @@ const TASK_PAGES = [
     "containers",
     "fair-sharing",
   ],
-  ...["cluster-history", "monitoring", "using-the-cli", "troubleshooting", "authentication", "audit-log"],
-  ...["operations", "upgrading", "backup-and-recovery"],
+  ...["cluster-history", "monitoring", "using-the-cli", "troubleshooting", "authentication"],
+  ...["../reference/acls", "audit-log", "operations", "upgrading", "backup-and-recovery"],
 ];
 const FENCED = /^( *)```(\w*)\n(.*?)^\1```$/gms;
 

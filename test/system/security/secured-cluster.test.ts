@@ -105,8 +105,8 @@ test("an ingress without a credential exits with the reason", async () => {
 });
 
 test("the manual's rules keep two teams apart, and the audit log names who deleted a service", async () => {
-  const manual = await readFile(join(import.meta.dirname, "../../../docs/guides/authentication.md"), "utf8");
-  const rules = /### Limit users[^{]+(.+?)```/s.exec(manual)?.[1] ?? "";
+  const manual = await readFile(join(import.meta.dirname, "../../../docs/reference/acls.md"), "utf8");
+  const rules = /## Limit users[^{]+(.+?)```/s.exec(manual)?.[1] ?? "";
   for (const server of cluster.servers) {
     const settings = JSON.parse(await server.read("/etc/tepui-master/master.json"));
     await server.write("/etc/tepui-master/acls.json", rules);
