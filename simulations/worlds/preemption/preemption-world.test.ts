@@ -8,6 +8,7 @@ const TICKS = 2_000;
 test.each(["3"])("seed %s preempts tasks across leader changes and passes", async (seed) => {
   const { failure, counts } = await new PreemptionWorld(preemptionSwarm(seed, TICKS)).run();
   expect(failure, `npm run sim -- --world preemption --seed ${seed} --ticks ${TICKS}`).toBeNull();
+  expect(counts.instances).toBeGreaterThan(0);
   expect(counts.notified).toBeGreaterThan(0);
   expect(counts.terms).toBeGreaterThan(1);
 });

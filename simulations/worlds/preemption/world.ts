@@ -4,6 +4,7 @@ import { between, chance, pick, seededRandom } from "../../../src/kernel/random.
 import type { HistoryEntry } from "../../../src/master/types.ts";
 import { roleCommands } from "../../../src/testkit/roles.ts";
 import type { Incarnation } from "../../../src/testkit/virtual/event-loop.ts";
+import type { SimContainer } from "../../../src/testkit/virtual/sim-runtime.ts";
 import { Team } from "../../actors/team.ts";
 import { PreemptionLog } from "../../checkers/preemption/log.ts";
 import { whyNotReclaimed } from "../../checkers/preemption/reclaimed.ts";
@@ -16,7 +17,11 @@ import { User } from "../services/user.ts";
 import { BATCH_ROLE, type PreemptionOptions, SERVICES_ROLE } from "./options.ts";
 import { TeamMachine } from "./team-machine.ts";
 
-const APP = { role: SERVICES_ROLE, cpus: 1, upgradeStrategy: { minimumHealthCapacity: 0.5 } };
+const APP = {
+  role: SERVICES_ROLE,
+  cpus: 1,
+  upgradeStrategy: { minimumHealthCapacity: 0.5, maximumOverCapacity: 1 },
+};
 /** Covers reconnection after healing, and the backoff of demands whose offers were lost to faults. */
 const SETTLE_TICKS_MAX = 18_000;
 /** Preemption has stopped if there is none for this long. */
@@ -29,6 +34,7 @@ export class PreemptionWorld extends FrameworkWorld {
   readonly #log = new PreemptionLog();
   readonly #scaling: Incarnation = { name: "scaling", alive: true };
   #launched = 0;
+  #instances = 0;
 
   constructor(options: PreemptionOptions, print: Printer | null = null) {
     super(options, print);
@@ -44,6 +50,7 @@ export class PreemptionWorld extends FrameworkWorld {
       trace,
       machines,
       overrides: APP,
+      group: SERVICES_ROLE,
       random: seededRandom(`${options.seed} user`),
     });
   }
@@ -66,15 +73,17 @@ export class PreemptionWorld extends FrameworkWorld {
     await this.#settle();
     const teams = this.#teams.map(({ team }) => team);
     const notified = teams.reduce((sum, { preempted }) => sum + preempted, 0);
-    return this.result({ launched: this.#launched, preempted: this.#log.preempted, notified });
+    const { preempted } = this.#log;
+    return this.result({ launched: this.#launched, instances: this.#instances, preempted, notified });
   }
 
   protected committed(entry: HistoryEntry): void {
     this.#log.committed(entry, this.tick() * TICK_MS);
   }
 
-  protected containerStarted(): void {
+  protected containerStarted({ spec }: SimContainer): void {
     this.#launched += 1;
+    if (spec.environment.MARATHON_APP_ID !== undefined) this.#instances += 1;
   }
 
   /** Submits the quotas and weights until they are committed. */

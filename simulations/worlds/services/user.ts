@@ -8,6 +8,7 @@ import type { EventLoop, Incarnation } from "../../../src/testkit/virtual/event-
 import type { Range } from "../../../src/testkit/virtual/sim-disk.ts";
 import { COMMAND_VARIABLES } from "../../../src/testkit/virtual/sim-runtime.ts";
 import type { Trace } from "../../../src/testkit/virtual/trace.ts";
+import { type Check, CheckFailure, createCheck } from "../../checkers/check.ts";
 import type { ServicesMachine } from "./machine.ts";
 
 export interface DesiredApp {
@@ -23,7 +24,11 @@ export interface UserOptions {
   readonly machines: readonly ServicesMachine[];
   /** Replaces fields of every app definition. */
   readonly overrides?: object;
+  /** The top-level group of all apps, which allows them the role of its name. */
+  readonly group?: string;
 }
+
+const check: Check = createCheck("definitions-are-valid");
 
 const IDS = ["/shop/web", "/shop/cart", "/mail"];
 const INSTANCES_MAX = 8;
@@ -43,19 +48,21 @@ export class User {
   readonly desired = new Map<string, DesiredApp>();
   changes = 0;
   readonly #deps: UserOptions;
+  readonly #ids: readonly string[];
   readonly #life: Incarnation = { name: "user", alive: true };
   #isPending = false;
   #isStopped = false;
 
   constructor(deps: UserOptions) {
     this.#deps = deps;
+    this.#ids = IDS.map((id) => (deps.group === undefined ? id : `/${deps.group}${id}`));
   }
 
   start(): void {
     const { random } = this.#deps;
     this.#later(between(random, PAUSE_MS.low, PAUSE_MS.high), () => {
       if (this.#isStopped) return;
-      const id = pick(random, IDS);
+      const id = pick(random, this.#ids);
       this.#isPending = true;
       this.#request(id, this.#draw(id));
     });
@@ -100,7 +107,13 @@ export class User {
             this.#isPending = false;
             this.start();
           },
-          () => undefined,
+          (error: unknown) => {
+            // Any other error is the end of the process's term.
+            if (error instanceof CheckFailure)
+              this.#later(0, () => {
+                throw error;
+              });
+          },
         );
       });
     }
@@ -112,7 +125,7 @@ export class User {
   }
 
   async #change(services: Services, id: string, app: DesiredApp | null, force: boolean): Promise<boolean> {
-    services.rebalance(IDS, { dryRun: false }).catch(() => undefined);
+    services.rebalance(this.#ids, { dryRun: false }).catch(() => undefined);
     if (app === null) {
       const removed = await services.change(remove("app", id).change, { force });
       // The app may already have been removed by a request whose response was lost.
@@ -126,9 +139,12 @@ export class User {
       noHistory,
       defaultSettings,
     );
-    if (!edit.ok) throw new Error(JSON.stringify(edit.error));
-    const changed = await services.change(edit.value.change, { force });
-    return changed.ok;
+    const changed = edit.ok ? await services.change(edit.value.change, { force }) : edit;
+    if (changed.ok) return true;
+    const { error } = changed;
+    const isTemporary = error.kind === "locked" || error.status === 503;
+    check(isTemporary, "a definition was refused", () => ({ id, error }));
+    return false;
   }
 
   #later(ms: number, action: () => void): void {
