@@ -46,6 +46,7 @@ export const BUGS = {
   42: "smaller or younger work passes an entitled demand for ever",
   43: "resources stay held for demand that cannot start",
   44: "a part of a gang is preempted",
+  45: "backfill delays the demand for which resources are held",
   50: "the etcd adapter loses an acknowledged write, or serves a stale read",
   51: "the etcd adapter uses a revision again",
   52: "an etcd watch misses events",

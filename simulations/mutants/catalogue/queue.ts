@@ -39,4 +39,10 @@ export const QUEUE_MUTANTS: readonly Mutant[] = [
     "The tasks of a gang are preempted one by one.",
     edit("preemption/ledger", "if (task.terms?.gang === undefined) return undefined;", "return undefined;"),
   ),
+  mutant(
+    "45a",
+    1,
+    "Held resources are lent to any task that has a time limit.",
+    edit("queue/holds", "&& endsBy <= startAt;", "&& timeLimitMs !== undefined;"),
+  ),
 ];

@@ -8,6 +8,7 @@ import { EVENT_KINDS } from "../../../src/state/event-kinds/index.ts";
 import { digest } from "../../../src/state/snapshot.ts";
 import { roleCommands } from "../../../src/testkit/roles.ts";
 import { toCheckFailure } from "../../checkers/masters-stay-up.ts";
+import { checkBackfill } from "../../checkers/queue/backfill.ts";
 import {
   checkNothingHeld,
   checkNotStarved,
@@ -62,6 +63,7 @@ export class QueueWorld {
     this.#services = new QuickScheduler(cluster, SERVICES, { roles: [SERVICES_ROLE], random, latencyMs });
     cluster.listeners.push(this.#victims, {
       onEvent: (event) => {
+        checkBackfill(event);
         if (event.kind === "TaskLaunched") this.#launched++;
         if (event.kind === "HoldPlaced") this.#held++;
         const { text } = EVENT_KINDS[event.kind] as { text: (each: typeof event) => string };
