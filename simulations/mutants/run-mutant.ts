@@ -13,6 +13,8 @@ export type Outcome =
 
 /** A worker is killed this long after its budget expires. */
 const GRACE_MS = 60_000;
+/** Loading the sources takes longer than most searches. Node checks each cached module against the patched text. */
+const COMPILE_CACHE = fileURLToPath(new URL("../../node_modules/.cache/mutants", import.meta.url));
 
 /** @param budgetS seconds after which no further seed is tried */
 export async function runMutant(mutant: Mutant, budgetS: number): Promise<Outcome> {
@@ -33,6 +35,7 @@ function runWorker(args: readonly string[], budgetS: number): Promise<SearchResu
   const script = fileURLToPath(new URL("./worker.ts", import.meta.url));
   const child = spawn(process.execPath, ["--disable-warning=ExperimentalWarning", script, ...args], {
     stdio: ["ignore", "pipe", "pipe"],
+    env: { NODE_COMPILE_CACHE: COMPILE_CACHE, ...process.env },
   });
   let output = "";
   let stderr = "";
