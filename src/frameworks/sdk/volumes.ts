@@ -56,9 +56,12 @@ export class Volumes {
    * @param agent an id or a hostname, by default an agent with room for the volume's tasks
    */
   async move(name: string, agent?: string): Promise<VolumeMovePlan> {
-    return JSON.parse(
-      await this.#request("POST", { name }, JSON.stringify({ agent }), "volumes/move"),
-    ) as VolumeMovePlan;
+    const post = async (body: object) =>
+      JSON.parse(
+        await this.#request("POST", { name }, JSON.stringify(body), "volumes/move"),
+      ) as VolumeMovePlan;
+    // A retry without a target would move the volume again if the first move had ended meanwhile.
+    return await post({ agent: agent ?? (await post({ dryRun: true })).agentId });
   }
 
   /**

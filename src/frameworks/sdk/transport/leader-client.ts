@@ -1,5 +1,6 @@
-// Sends requests to the leading master, following redirects and retrying across failovers. Retries are safe because the
-// masters deduplicate store changes by id.
+// Sends requests to the leading master, following redirects and retrying across failovers. A request whose response is lost
+// may have taken effect, so callers must send only idempotent requests. The masters deduplicate store changes by id. Other
+// writes name the state that they want, and their retry can get 404 or 409 because the first attempt has succeeded.
 
 import { errorMessage } from "../../../kernel/errors.ts";
 import { resolvePlatform } from "../default-platform.ts";

@@ -1,8 +1,9 @@
-// When the leader-following client waits, and when it does not.
+// When the leader-following client waits, and what it repeats.
 import { expect, test } from "vitest";
 import { REDIRECTS_MAX } from "../../../../src/frameworks/sdk/limits.ts";
 import type { PlatformClock, Transport } from "../../../../src/frameworks/sdk/platform.ts";
 import { LeaderClient } from "../../../../src/frameworks/sdk/transport/leader-client.ts";
+import { Volumes } from "../../../../src/frameworks/sdk/volumes.ts";
 
 /** @param script a status, or the target of a redirect @returns the masters that were asked, and the backoffs */
 async function run(script: (number | string)[]): Promise<readonly string[]> {
@@ -46,4 +47,29 @@ test("follows a redirect at once, however long the election took", async () => {
 test("backs off from masters that redirect to each other", async () => {
   const steps = await run(Array.from({ length: REDIRECTS_MAX + 1 }, (_, i) => (i % 2 === 0 ? "b" : "a")));
   expect(steps.indexOf("wait")).toBe(REDIRECTS_MAX + 1);
+});
+
+test("moves a volume once if the response is lost and the move ends before the retry", async () => {
+  const locations = ["a1"];
+  const transport: Transport = {
+    async request({ body }) {
+      const other = locations.at(-1) === "a1" ? "a2" : "a1";
+      const { agent = other, dryRun = false } = JSON.parse(String(body));
+      if (!dryRun && agent !== locations.at(-1) && locations.push(agent) === 2)
+        throw new Error("connection reset");
+      return {
+        status: 200,
+        header: () => undefined,
+        read({ onBytes, onEnd }) {
+          onBytes(new TextEncoder().encode(JSON.stringify({ agentId: agent })));
+          onEnd(undefined);
+        },
+        close: () => undefined,
+      };
+    },
+    close: () => undefined,
+  };
+  const volumes = new Volumes({ masters: "m1:5050", platform: { connect: () => transport } });
+  expect(await volumes.move("data")).toEqual({ agentId: "a2" });
+  expect(locations).toEqual(["a1", "a2"]);
 });
