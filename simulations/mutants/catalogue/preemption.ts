@@ -25,7 +25,7 @@ export const PREEMPTION_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "28a",
-    2,
+    3,
     "The allocator offers freed resources to any framework.",
     edit("lending", "isOffered(state, each) ? [] : each.held", "[]"),
   ),
