@@ -19,12 +19,15 @@ const flooders = new Set<string>();
 let flooding: NodeJS.Timeout | undefined;
 
 let connection: Socket;
+const held = new Map<string, Socket>();
 
 const requests = {
   /** Responds to every `bytes` bytes of a connection with one byte. */
   async acknowledge({ port, bytes }: { readonly port: number; readonly bytes: number }) {
     const server = createServer((socket) =>
-      socket.on("data", () => socket.bytesRead % bytes === 0 && socket.write(".")),
+      socket
+        .on("error", () => undefined)
+        .on("data", () => socket.bytesRead % bytes === 0 && socket.write(".")),
     );
     await once(server.listen(port, "0.0.0.0"), "listening");
   },
@@ -35,6 +38,16 @@ const requests = {
     return await once(connection, "data", { signal: AbortSignal.timeout(timeoutMs) }).then(
       () => true,
       () => false,
+    );
+  },
+  /** Sends a byte to `acknowledge` on the connection with this name. Resolves to the response, an error code or "timeout". */
+  async write({ name, host, port, timeoutMs }: Target & { readonly name: string }): Promise<string> {
+    const socket = held.get(name) ?? createConnection({ host, port }).on("error", () => undefined);
+    held.set(name, socket);
+    socket.write("?");
+    return await once(socket, "data", { signal: AbortSignal.timeout(timeoutMs) }).then(
+      String,
+      ({ code }: { code: string }) => (code === "ABORT_ERR" ? "timeout" : code),
     );
   },
   /** Responds on TCP and UDP with the name and the client's address. */

@@ -37,6 +37,9 @@ const SLOT = "meta priority";
 
 const REJECT_LISTINGS = "ip saddr @namespaced ip daddr . tcp dport @listings reject with tcp reset";
 
+/** Resets a connection that was open before, and lets a new one retry. */
+const RESET_OLD = "tcp flags & (syn | ack) == ack reject with tcp reset";
+
 const TCP_IP_HEADERS_BYTES = 40;
 
 const SIGNATURE = ["set signature { type mark; }", "chain signature { }"];
@@ -236,6 +239,8 @@ function filter({ range, virtualRange, subnet, encryption }: Layout): readonly s
     `ip daddr ${virtualRange} meta l4proto tcp reject with tcp reset`,
     `ip daddr ${virtualRange} reject`,
   ];
+  // The first two addresses of an agent's subnet are its host's.
+  const containerBits = formatAddress(2 ** (32 - parseSubnet(subnet).prefix) - 2);
   const fromWireguard = [
     `iifname "${WIREGUARD_DEVICE}" ip daddr ${tunnelAddressOf(subnet)} ${IS_VXLAN} notrack accept`,
     `iifname "${WIREGUARD_DEVICE}" drop`,
@@ -282,6 +287,8 @@ function filter({ range, virtualRange, subnet, encryption }: Layout): readonly s
       "filter hook forward priority -10",
     ),
     chain("admit", [
+      // No container has the address, as after a reboot, so no other kernel would tell the client.
+      `ip saddr ${range} ip daddr ${subnet} oifname "${VXLAN_DEVICE}" ${RESET_OLD}`,
       "ct state invalid drop",
       `iifname "${VXLAN_DEVICE}" accept`,
       `${REQUESTED} ${virtualRange} goto isolate`,
@@ -296,6 +303,8 @@ function filter({ range, virtualRange, subnet, encryption }: Layout): readonly s
       // Containers on the default bridge can use the virtual addresses of the network `cluster`.
       `ip saddr != ${subnet} ip daddr @cluster accept`,
       "jump shared",
+      // Another network's container has taken the address. A connection from a host recovers with the host's next packet.
+      `ip daddr & ${containerBits} != 0.0.0.0 ${RESET_OLD}`,
       // Not a rejection: the destination may be so new that only the retransmission finds it in a set.
       "drop",
     ]),

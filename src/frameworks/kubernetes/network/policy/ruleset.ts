@@ -21,7 +21,7 @@ export interface PolicyState extends Peers {
   readonly local: readonly LocalEndpoint[];
 }
 
-type Addresses = Pick<DelegatedNetwork, "addresses" | "range">;
+type Addresses = Pick<DelegatedNetwork, "addresses" | "range" | "device">;
 
 /** One transaction. It flushes the table instead of deleting it, so that the hooks stay registered. */
 export function policyRuleset(network: Addresses, state: PolicyState): string {
@@ -38,14 +38,24 @@ export function policyRuleset(network: Addresses, state: PolicyState): string {
 }
 
 /** Marks the packets that the routing rules let through (see guard.ts). */
-function permit({ addresses, range }: Addresses, local: readonly LocalEndpoint[]): readonly string[] {
+function permit(
+  { addresses, range, device: tunnel }: Addresses,
+  local: readonly LocalEndpoint[],
+): readonly string[] {
   const devices = local.map(({ device }) => `"${device}"`);
   const skipUnknown = (field: string, device: string) =>
     [...inSet(`ip ${field}`, addresses), ...inSet(`${device} !=`, devices), "accept"].join(" ");
+  const mark = `meta mark set meta mark | ${POLICY_MARK}`;
   return [
     skipUnknown("saddr", "iifname"),
+    // An address that no pod has is routed to the tunnel. The agent's table then resets its old connections.
+    [
+      ...inSet("ip daddr", addresses),
+      `tcp flags & (syn | ack) == ack fib daddr oifname "${tunnel}"`,
+      mark,
+    ].join(" "),
     skipUnknown("daddr", "fib daddr oifname"),
-    ...["saddr", "daddr"].map((field) => `ip ${field} ${range} meta mark set meta mark | ${POLICY_MARK}`),
+    ...["saddr", "daddr"].map((field) => `ip ${field} ${range} ${mark}`),
   ];
 }
 
