@@ -18,7 +18,10 @@ beforeAll(async () => {
   const pause = `while [ $i = 3 ] && [ ! -e ${resumeFile} ]; do sleep 0.1; done`;
   const script = `i=0; while :; do i=$((i + 1)); echo "err $i" >&2; echo "line $i"; ${pause}; sleep 0.1; done`;
   web = startTepui(["run", ...master, "--name", "web", "--", script]);
-  await eventually("the task to write", () => web.stdout().includes("line 3\n"));
+  await eventually(
+    "the task to write",
+    () => web.stdout().includes("line 3\n") && web.stderr().includes("err 3\n"),
+  );
 });
 
 afterAll(async () => {

@@ -163,7 +163,7 @@ export class TaskLog {
     if (write() || (createIndex(indexPath) && write())) this.#records += 1;
   }
 
-  /** A plain process truncates its file with `echo >/dev/stdout`. */
+  /** A task can truncate the file in its sandbox. */
   #onTruncated(stream: LogStream): void {
     this.start[stream] = 0;
     this.#last = { ...this.#last, [stream]: 0 };

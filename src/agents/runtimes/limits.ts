@@ -41,6 +41,10 @@ export const SYSTEMD_TIMEOUT_MS = 60_000;
 export const OUTPUT_BLOCK_BYTES = 65_536;
 /** After a failed write, output is discarded for this long before the write is retried. */
 export const OUTPUT_RETRY_S = 1;
+/** How long the exit of a plain process waits for the end of its output before the agent inspects the copiers. */
+export const OUTPUT_EOF_WAIT_MS = 200;
+/** How long it waits for copiers that stay busy. */
+export const OUTPUT_COPY_TIMEOUT_MS = 10_000;
 /** Default limit on a container's processes and threads: enough for large services, but too few to exhaust the host. */
 export const CONTAINER_PIDS_MAX = 8_192;
 /** Timeout for connecting to containerd. */

@@ -81,6 +81,18 @@ export function describeRuntime(config: ConformanceCase): void {
       expect(await readOutput(spec, "stderr")).toBe("err\n");
     });
 
+    test.each(["its own", "another"])(
+      "keeps earlier output when the command reopens its streams as %s user",
+      async (kind) => {
+        const script = `echo 1; echo 2 >/dev/stdout; echo 3 >/proc/self/fd/1
+        echo a >&2; echo b >/dev/stderr; echo 4 | tee /dev/stderr`;
+        const spec = await shell(script, kind === "another" ? { user: config.otherUser.name } : {});
+        expect((await run(spec)).waitStatus).toBe(0);
+        expect(await readOutput(spec, "stdout")).toBe("1\n2\n3\n4\n");
+        expect(await readOutput(spec, "stderr")).toBe("a\nb\n4\n");
+      },
+    );
+
     test("gives a container a terminal that survives an agent restart and client disconnects", async () => {
       const script =
         'stty size; while read -r line; do echo "<$line>"; [ "$line" = end ] && { stty size; exit 6; }; done';
@@ -154,7 +166,9 @@ export function describeRuntime(config: ConformanceCase): void {
       test("allocates a resizable terminal", async () => {
         const outer = await shell("exec sleep 1000");
         await watched.runtime.launch(outer);
-        const script = "trap 'stty size; exit 5' WINCH; stty size; echo ready; while :; do sleep 0.1; done";
+        // stty(1) sets the rows and the columns separately, so the first signal can show only the former.
+        const script = `trap '[ "$(stty size)" = "44 102" ] && stty size && exit 5' WINCH
+          stty size; echo ready; while :; do sleep 0.1; done`;
         const session = await enter(outer, script, { rows: 33, columns: 101 });
         let seen = "";
         session.stdout.on("data", (bytes) => {

@@ -1,10 +1,11 @@
+import { execFileSync } from "node:child_process";
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { describeRuntime } from "./conformance.ts";
 import { makeRuntime } from "./make-runtime.ts";
-import { createWorkspace, startWatched } from "./support.ts";
+import { createWorkspace, readOutput, startWatched } from "./support.ts";
 
 const directory = await mkdtemp(join(tmpdir(), "tepui-process-"));
 
@@ -54,6 +55,29 @@ test("tasks and exec commands get default SIGINT and SIGPIPE handling, although 
     }
   }
   await runtime.remove(around.id);
+  await runtime.stop();
+  await workspace.remove();
+});
+
+test("a full disk drops output with a notice, and neither blocks nor kills the task or its cleanup", async () => {
+  const workspace = await createWorkspace();
+  const plan = { name: "process", directory: join(workspace.directory, "books"), address: "" } as const;
+  const { runtime, exitOf } = await startWatched(makeRuntime(plan));
+  const cleaned = join(workspace.directory, "cleaned");
+  const spec = await workspace.spec({
+    argv: ["/bin/sh", "-c", "head -c 3000000 /dev/zero && exit 5"],
+    executor: { cleanupCommand: `head -c 3000000 /dev/zero >&2 && echo yes >${cleaned}` },
+  });
+  execFileSync("mount", ["-t", "tmpfs", "-o", "size=1m", "tmpfs", spec.sandbox]);
+  try {
+    await runtime.launch(spec);
+    expect(await exitOf(spec.id)).toMatchObject({ waitStatus: 5 * 256 });
+    expect((await readOutput(spec, "stdout")).slice(-100)).toMatch(/bytes of output are missing here\]\n$/);
+    expect(await readFile(cleaned, "utf8")).toBe("yes\n");
+    await runtime.remove(spec.id);
+  } finally {
+    execFileSync("umount", ["--lazy", spec.sandbox]);
+  }
   await runtime.stop();
   await workspace.remove();
 });

@@ -7,6 +7,7 @@ import { dirname, join } from "node:path";
 import type { Clock, Logger } from "../../../kernel/ports.ts";
 import { CLEANUP_TIMEOUT_MS } from "../limits.ts";
 import { isAlive, readStat, sendSignal } from "../proc.ts";
+import { RUN_WITH_PIPES } from "./output-pipes.ts";
 import { type CommandOptions, commandLines, quote } from "./shim-script.ts";
 
 const SCRIPT = "cleanup.sh";
@@ -24,7 +25,8 @@ export async function saveCleanup(
   options: Omit<CommandOptions, "argv">,
 ): Promise<void> {
   // The executor's user opens the output files, because that user may have replaced them with symlinks.
-  const argv = ["/bin/sh", "-c", `cd ${quote(sandbox)} && command exec >>stdout 2>>stderr\n${command}`];
+  const redirect = `cd ${quote(sandbox)} && command exec >>stdout 2>>stderr`;
+  const argv = ["/bin/sh", "-c", `${redirect}\n${RUN_WITH_PIPES}`, "sh", command];
   const script = `${commandLines({ ...options, argv }).join("\n")}\n`;
   await writeFile(join(dir, SCRIPT), script, { mode: 0o600, flush: true });
   for (const path of [dir, dirname(dir)]) {

@@ -58,6 +58,7 @@ import {
 } from "./executor-files.ts";
 import { type ExitWatch, type WatchedTask, watchExit } from "./exit-watch.ts";
 import { networkPrefix } from "./network-prefix.ts";
+import { waitUntilCopied } from "./output-pipes.ts";
 import {
   EXEC_DIR,
   type LaunchRecord,
@@ -211,7 +212,8 @@ class ProcessRuntime implements Runtime {
     const withVariables = { ...spec, environment: this.#environmentOf(spec, delegation) };
     const command = this.#command(withVariables, state, program, identity, network);
     const dir = state.records.dirOf(spec.id);
-    const script = shimScript({ id: spec.id, dir, cgroups: ownCgroups(launch), ...command });
+    const hasOutputFiles = spec.io === undefined && spec.terminal === undefined;
+    const script = shimScript({ id: spec.id, dir, cgroups: ownCgroups(launch), hasOutputFiles, ...command });
     if (!(await state.records.create(spec.id, launch, script))) {
       throw new RuntimeFailure("launch-failed", `container ${spec.id} already exists`);
     }
@@ -360,7 +362,9 @@ class ProcessRuntime implements Runtime {
     const launch = known?.launch ?? (await state.records.readLaunch(id));
     if (launch?.bootId !== state.bootId) return [];
     const started = known?.started ?? (await state.records.readStarted(id));
-    if (started !== undefined) await this.#killAndWait(id, { launch, started });
+    if (started === undefined) return launch.cgroups;
+    await this.#killAndWait(id, { launch, started });
+    await this.#waitUntilCopied(id, started, state);
     return launch.cgroups;
   }
 
@@ -508,11 +512,17 @@ class ProcessRuntime implements Runtime {
       // Keep the cgroups until the exit is checkpointed, so that a restarted agent can still detect the OOM kill.
       const cgroups = outOfMemory ? task.launch.cgroups : removeEmptyCgroups(task.launch.cgroups);
       await this.#kill(id, { ...this.#processesOf(task), cgroups });
+      await this.#waitUntilCopied(id, task.started, state);
       if (this.#tasks.has(id)) this.#cleared.set(id, cgroups);
     }
     await this.#cleanups.run(state.records.dirOf(id), state.bootId);
     await waitUntilFlushed(state.records.dirOf(id), this.#clock);
     if (this.#state === state && this.#watches.has(id)) state.handler({ id, ...exit, outOfMemory });
+  }
+
+  #waitUntilCopied(id: ContainerId, { shim }: StartedRecord, { records }: RuntimeState): Promise<void> {
+    const copiers = () => this.#table.sessionMembers(shim.pid, shim.startTicks);
+    return waitUntilCopied(records.dirOf(id), copiers, this.#clock);
   }
 
   async #inspectTask(

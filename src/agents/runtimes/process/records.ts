@@ -7,6 +7,7 @@ import { join } from "node:path";
 import type { ContainerId } from "../../../kernel/ids.ts";
 import { asId } from "../../../kernel/ids.ts";
 import { type ProcessIdentity, parseStat, readStat } from "../proc.ts";
+import { OUTPUT_PIPES } from "./output-pipes.ts";
 
 export interface LaunchRecord {
   readonly version: 1;
@@ -42,7 +43,7 @@ const NO_EXIT_YET = "---\n";
 /** The directory for exec commands, next to the containers' directories. */
 export const EXEC_DIR = "inside";
 /** The files of a container without a terminal. */
-const FILES = ["launch.json", "run.sh", "started", "exit"];
+const FILES = ["launch.json", "run.sh", "started", "exit", ...OUTPUT_PIPES];
 const REMOVE_RETRIES = 5;
 const REMOVE_RETRY_MS = 20;
 

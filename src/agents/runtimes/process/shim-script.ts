@@ -4,6 +4,7 @@
 // cannot kill it.
 import type { TerminalSize } from "../../runtime.ts";
 import type { Account } from "../accounts.ts";
+import { pipeLines } from "./output-pipes.ts";
 
 export interface ShimOptions extends CommandOptions {
   /** Identifies the task in the shim's messages to the agent. */
@@ -11,6 +12,8 @@ export interface ShimOptions extends CommandOptions {
   /** The task's state directory, where the script writes `started` and `exit`. */
   readonly dir: string;
   readonly cgroups: readonly string[];
+  /** The shim's stdout and stderr are the sandbox's files, which the command must not get. */
+  readonly hasOutputFiles: boolean;
 }
 
 /** The settings with which a shell execs the command. */
@@ -50,19 +53,20 @@ const PLAIN_NAME = /^[A-Za-z_][A-Za-z0-9_]*$/;
  * command and the shim. Shells read one byte at a time (0.5 ms per line), so the lines, which the shim reads back, are
  * kept short, and the shim's own stat is not read. The command's start time serves as an upper bound for the shim's.
  */
-const RECORD_FUNCTION = `note() { echo "$1 $2 $3 $4 $5 $6${" 0".repeat(15)} \${22}"; echo "$$ (sh) S${" 0".repeat(18)} \${22}"; }`;
+const RECORD_FUNCTION = `record() { echo "$1 $2 $3 $4 $5 $6${" 0".repeat(15)} \${22}"; echo "$$ (sh) S${" 0".repeat(18)} \${22}"; }`;
 
 /** Returns the script. All values are quoted; the caller must have rejected NUL bytes. */
 export function shimScript(options: ShimOptions): string {
   const started = quote(`${options.dir}/started`);
   const exit = quote(`${options.dir}/exit`);
   return [
-    "trap : HUP INT TERM",
+    "trap : HUP INT PIPE TERM",
+    ...(options.hasOutputFiles ? pipeLines(quote(options.dir)) : []),
     RECORD_FUNCTION,
     "unset OLDPWD PWD SHLVL",
     "(",
     `read -r self </proc/self/stat || exit ${SHIM_FAILED_CODE}`,
-    `note $self >${started} || exit ${SHIM_FAILED_CODE}`,
+    `record $self >${started} || exit ${SHIM_FAILED_CODE}`,
     ...confinementLines(options),
     // The agent may have exited in the meantime.
     `trap '' PIPE`,
@@ -74,9 +78,10 @@ export function shimScript(options: ShimOptions): string {
     ...commandLines(options),
     ")",
     "code=$?",
+    // Lets the copiers finish while the exit is recorded.
+    ...(options.hasOutputFiles ? ["exec >/dev/null 2>&1"] : []),
     `read -r pid rest <${started} && kill -s KILL -- "-$pid" 2>/dev/null`,
     `printf '%03d\\n' "$code" 1<>${exit}`,
-    // Last, because the agent may be gone and the write can raise SIGPIPE.
     `{ echo "ended ${options.id} $code" >&${SHIM_STATUS_FD}; } 2>/dev/null`,
     "",
   ].join("\n");
