@@ -43,7 +43,7 @@ function run(name: string, flags: readonly string[], script: string) {
   return start("run", "--name", name, ...SMALL, ...flags, "--", "sh", "-c", script);
 }
 
-test.concurrent("retains 2 MB of 60 MB with max-size=1m and max-file=2, while tepui run prints all", async () => {
+test("retains 2 MB of 60 MB with max-size=1m and max-file=2, while tepui run prints all", async () => {
   const flags = [...image("container"), "--log-opt", "max-size=1m", "--log-opt", "max-file=2"];
   const line = `${"x".repeat(99)}\n`;
   const result = await run("big", flags, `yes ${line.trim()} | head -c 60000000`).ended;
