@@ -45,6 +45,7 @@ export class SimNode {
         isBound: ({ uid }) => api.request(life, () => api.pods.get(uid)?.spec.nodeName === name),
         evict: ({ uid }, grace) => api.request(life, () => api.disrupt(uid, grace, "its node evicted it")),
         delete: ({ uid }, grace) => api.request(life, () => api.disrupt(uid, grace, "its node deleted it")),
+        markDisrupted: async () => undefined,
         recordEvent: async () => undefined,
       },
     });

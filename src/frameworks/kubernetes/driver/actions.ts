@@ -1,6 +1,7 @@
 // The API calls for the core's actions.
 
 import { type KubernetesClient, podPath } from "../client/client.ts";
+import { type DisruptionCause, disruptionCondition, isDisrupted } from "../client/disruption.ts";
 import { eventOf } from "../client/events.ts";
 import type { Node, Pod } from "../client/types.ts";
 import type { Labels } from "../core/selectors.ts";
@@ -24,15 +25,17 @@ export async function removeOrphanLabel(client: KubernetesClient, { metadata }: 
   });
 }
 
+const NODE_LOST: DisruptionCause = { reason: "NodeLost", message: "The node's executor or agent is gone" };
+
 /** Does what Kubernetes' pod garbage collector would do a minute later. */
-export async function removePod(client: KubernetesClient, { metadata, status }: Pod): Promise<void> {
+export async function removePod(client: KubernetesClient, pod: Pod, wallMs: number): Promise<void> {
+  const { metadata, status } = pod;
   const { uid, resourceVersion } = metadata;
   if (status?.phase !== "Succeeded" && status?.phase !== "Failed") {
-    const cause = { reason: "NodeLost", message: "The node's executor or agent is gone" };
-    const conditions = [{ type: "DisruptionTarget", status: "True", ...cause }];
+    const condition = isDisrupted(pod) ? {} : { conditions: [disruptionCondition(NODE_LOST, wallMs)] };
     await client.request("PATCH", `${podPath(metadata)}/status`, {
       // The version keeps a pod that has just succeeded from being marked as failed.
-      body: { metadata: { resourceVersion }, status: { phase: "Failed", conditions, ...cause } },
+      body: { metadata: { resourceVersion }, status: { phase: "Failed", ...condition, ...NODE_LOST } },
       contentType: "application/strategic-merge-patch+json",
     });
   }

@@ -193,7 +193,8 @@ export class Driver implements RunningCore {
       else response?.reject(new Error(action.error));
     } else if (action.kind === "retry-pod")
       this.#call(action.kind, () => retryPod(client, action.pod, ports.clock.wallMs()));
-    else if (action.kind === "remove-pod") this.#call(action.kind, () => removePod(client, action.pod));
+    else if (action.kind === "remove-pod")
+      this.#call(action.kind, () => removePod(client, action.pod, ports.clock.wallMs()));
     else if (action.kind === "create-node")
       this.#call(action.kind, () => createNode(client, action.name, action.labels));
     else if (action.kind === "label-node")

@@ -1,6 +1,7 @@
 // The requests that a node makes about its own pods, with the rights of `system:node:NAME`.
 import type { PlatformClock } from "../../sdk/index.ts";
 import { hasStatus, type KubernetesClient, podPath, withQuery } from "../client/client.ts";
+import { disruptionCondition } from "../client/disruption.ts";
 import type { Pod } from "../client/types.ts";
 import type { PodApi, PodId } from "./pod-tasks.ts";
 
@@ -28,6 +29,15 @@ export function createPodApi(client: KubernetesClient, nodeName: string, clock: 
     },
     delete: (pod, graceSeconds) =>
       client.delete(podPath(pod), deleteOptions(pod, graceSeconds)).catch(ignoreGone),
+    async markDisrupted(pod, cause) {
+      const conditions = [disruptionCondition(cause, clock.wallMs())];
+      await client
+        .request("PATCH", `${podPath(pod)}/status`, {
+          body: { metadata: { uid: pod.uid }, status: { conditions } },
+          contentType: "application/strategic-merge-patch+json",
+        })
+        .catch(ignoreGone);
+    },
     async recordEvent({ namespace, name, uid }, reason, message) {
       const now = new Date(clock.wallMs()).toISOString();
       await client.create(`/api/v1/namespaces/${namespace}/events`, {

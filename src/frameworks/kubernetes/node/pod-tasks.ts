@@ -1,9 +1,11 @@
 // Ties each pod on a node to a task: the task ends when the pod has ended, a kill evicts the pod, and a pod without a task
 // is deleted. A task's terminal status frees its resources, so it is sent only after the pod's processes have exited.
+// A pod gets the condition `DisruptionTarget` before it is deleted, so that a Job can ignore its failure.
 import { type Deferred, deferred } from "../../../kernel/deferred.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import type { Logger } from "../../../kernel/ports.ts";
 import type { PlatformClock, PlatformTimer } from "../../sdk/index.ts";
+import { type DisruptionCause, isDisrupted } from "../client/disruption.ts";
 import type { Pod } from "../client/types.ts";
 import { isDaemon } from "../core/lookups.ts";
 import { BIND_TIMEOUT_MS, KUBELET_REPORT_MS, POD_GRACE_MS_DEFAULT, POD_RETRY_MS } from "./limits.ts";
@@ -21,6 +23,8 @@ export interface PodApi {
   /** Also rejects if a disruption budget refuses. */
   evict(pod: PodId, graceSeconds: number): Promise<void>;
   delete(pod: PodId, graceSeconds: number): Promise<void>;
+  /** Sets the condition `DisruptionTarget`. */
+  markDisrupted(pod: PodId, cause: DisruptionCause): Promise<void>;
   recordEvent(pod: PodId, reason: string, message: string): Promise<void>;
 }
 
@@ -42,7 +46,13 @@ interface Kill {
   /** Until then, a disruption budget can refuse the eviction. */
   readonly deleteAtMs: number;
   readonly deadlineMs: number;
+  readonly cause: DisruptionCause;
 }
+
+const NO_TASK: DisruptionCause = {
+  reason: "NoTask",
+  message: "The pod was deleted because it has no Tepui task on its node",
+};
 
 interface PodTask {
   readonly id: string;
@@ -86,13 +96,13 @@ export class PodTasks {
     this.#advance(task);
   }
 
-  /** A repeated kill can only shorten the grace period. */
-  kill(id: string, graceMs?: number): void {
+  /** A repeated kill can only shorten the grace period, and keeps the first cause. */
+  kill(id: string, graceMs?: number, cause = taskKilled(id)): void {
     const task = this.#tasks.get(id);
     if (task === undefined) return;
-    const kill = planKill(task, graceMs, this.#ports.clock.monotonicMs());
+    const kill = planKill(task, graceMs, task.kill?.cause ?? cause, this.#ports.clock.monotonicMs());
     if (task.kill === undefined && task.seen !== undefined)
-      this.#recordEvent(task.pod, "TaskKilled", `Tepui is killing the pod's task; see tepui why ${id}`);
+      this.#recordEvent(task.pod, "TaskKilled", cause.message);
     if (task.kill === undefined || kill.deadlineMs < task.kill.deadlineMs) task.kill = kill;
     this.#advance(task);
   }
@@ -104,7 +114,7 @@ export class PodTasks {
     const all = [...this.#tasks.values()];
     for (const tasks of [all.filter((task) => !isOfDaemonSet(task)), all.filter(isOfDaemonSet)]) {
       const remainingMs = graceMs && Math.max(0, graceMs - (clock.monotonicMs() - startMs));
-      for (const task of tasks) this.kill(task.id, remainingMs);
+      for (const task of tasks) this.kill(task.id, remainingMs, nodeStopped(task.id));
       await Promise.all(tasks.map((task) => task.ended.promise));
     }
   }
@@ -157,7 +167,7 @@ export class PodTasks {
       this.#endIfUnbound(task, { state: "TASK_FAILED", message: "The pod was not bound to the node" });
   }
 
-  #advanceKill(task: PodTask, { deleteAtMs, deadlineMs }: Kill): void {
+  #advanceKill(task: PodTask, { deleteAtMs, deadlineMs, cause }: Kill): void {
     const { api, clock } = this.#ports;
     const nowMs = clock.monotonicMs();
     const graceSeconds = Math.max(1, Math.floor(Math.min(podGraceMs(task), deadlineMs - nowMs) / 1000));
@@ -167,7 +177,11 @@ export class PodTasks {
     else if (task.seen === undefined) this.#endIfUnbound(task, killed("Killed before the pod was bound"));
     else if (task.seen.metadata.deletionTimestamp !== undefined) return;
     else if (nowMs >= deleteAtMs)
-      this.#request(`delete ${task.id}`, () => api.delete(task.pod, graceSeconds));
+      this.#request(`delete ${task.id}`, async () => {
+        await api.markDisrupted(task.pod, cause);
+        await api.delete(task.pod, graceSeconds);
+      });
+    // An eviction sets the condition itself, and the kubelet would undo a later change. The pod's event has the cause.
     else this.#request(`evict ${task.id}`, () => api.evict(task.pod, graceSeconds));
   }
 
@@ -199,15 +213,17 @@ export class PodTasks {
     const { uid, deletionGracePeriodSeconds } = pod.metadata;
     if (this.#taskCounts.has(uid) || hasEnded(pod)) return;
     this.#request(`remove ${uid}`, async () => {
-      await this.#ports.killProcesses(uid);
       // A finalizer can keep a deleted pod.
-      if (deletionGracePeriodSeconds === 0) return;
+      const isDeleted = deletionGracePeriodSeconds === 0;
+      try {
+        // First, because the kubelet reports the pod as failed as soon as its processes have exited.
+        if (!isDeleted && !isDisrupted(pod)) await this.#ports.api.markDisrupted(pod.metadata, NO_TASK);
+      } finally {
+        await this.#ports.killProcesses(uid);
+      }
+      if (isDeleted) return;
       await this.#ports.api.delete(pod.metadata, 0);
-      this.#recordEvent(
-        pod.metadata,
-        "NoTask",
-        "The pod was deleted because it has no Tepui task on its node",
-      );
+      this.#recordEvent(pod.metadata, NO_TASK.reason, NO_TASK.message);
     });
   }
 
@@ -230,12 +246,27 @@ export class PodTasks {
 }
 
 /** A disruption budget gets the time that the pod does not need to stop, and at least half. */
-function planKill(task: PodTask, requestedMs: number | undefined, nowMs: number): Kill {
+function planKill(
+  task: PodTask,
+  requestedMs: number | undefined,
+  cause: DisruptionCause,
+  nowMs: number,
+): Kill {
   const graceMs = requestedMs ?? task.graceMs ?? podGraceMs(task);
   return {
     deleteAtMs: nowMs + Math.max(graceMs - podGraceMs(task), graceMs / 2),
     deadlineMs: nowMs + graceMs,
+    cause,
   };
+}
+
+/** A KILL event has no reason, but the masters record it. */
+function taskKilled(id: string): DisruptionCause {
+  return { reason: "TaskKilled", message: `Tepui is killing the pod's task; see tepui why ${id}` };
+}
+
+function nodeStopped(id: string): DisruptionCause {
+  return { reason: "NodeStopped", message: `Tepui is stopping the pod's node; see tepui why ${id}` };
 }
 
 function podGraceMs({ seen }: PodTask): number {

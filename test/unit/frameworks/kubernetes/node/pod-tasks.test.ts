@@ -18,7 +18,13 @@ function pod(status: Pod["status"] = { phase: "Running" }, metadata: object = {}
 /** A node with the task `t`. `calls` has what reached the API server and the host, and `reports` the terminal statuses. */
 function node({ isBound = true } = {}) {
   const clock = new VirtualClock();
-  const world = { isReachable: true, hasBudget: false, isBound, exited: Promise.resolve() };
+  const world = {
+    isReachable: true,
+    hasBudget: false,
+    refusesStatus: false,
+    isBound,
+    exited: Promise.resolve(),
+  };
   const calls: string[] = [];
   const reports: string[] = [];
   const events: string[] = [];
@@ -37,6 +43,11 @@ function node({ isBound = true } = {}) {
           calls.push(`evict ${seconds}`);
         }),
       delete: ({ uid }, seconds) => respond(() => void calls.push(`delete ${uid} ${seconds}`)),
+      markDisrupted: (_, { reason }) =>
+        respond(() => {
+          if (world.refusesStatus) throw new Error("internal error");
+          calls.push(`mark ${reason}`);
+        }),
       recordEvent: (_, reason) => respond(() => void events.push(reason)),
     },
     killProcesses(uid) {
@@ -104,7 +115,30 @@ test.each([
   await clock.advance(row.deleteAtMs - 1);
   expect(calls).toEqual([]);
   await clock.advance(1);
-  expect(calls).toEqual([`delete u1 ${row.seconds}`]);
+  expect(calls).toEqual(["mark TaskKilled", `delete u1 ${row.seconds}`]);
+});
+
+test("a pod is not deleted without its condition, and a second kill keeps the first cause", async () => {
+  const { tasks, clock, world, calls } = node();
+  Object.assign(world, { hasBudget: true, refusesStatus: true });
+  void tasks.killAll(600_000);
+  tasks.kill("t", 10_000);
+  await clock.advance(6000);
+  expect(calls).toEqual([]);
+  world.refusesStatus = false;
+  await clock.advance(1000);
+  expect(calls).toEqual(["mark NodeStopped", "delete u1 3"]);
+});
+
+test("a pod that outlasts its grace period keeps its cause", async () => {
+  const { tasks, clock, calls } = node();
+  tasks.kill("t", 10_000);
+  const conditions = [{ type: "DisruptionTarget", status: "True", reason: "EvictionByEvictionAPI" }];
+  tasks.podChanged(pod({ phase: "Running", conditions }, TERMINATING));
+  await clock.advance(10_000 + KUBELET_REPORT_MS);
+  expect(calls.filter((call) => !call.startsWith("SIGKILL"))).toEqual([
+    "evict 10", "delete u1 0"
+  ]);
 });
 
 test("without an API server, the pod is killed at the earliest deadline and deleted later", async () => {
@@ -118,7 +152,7 @@ test("without an API server, the pod is killed at the earliest deadline and dele
   expect(reports).toEqual(["t TASK_KILLED The pod was killed at the end of its grace period"]);
   world.isReachable = true;
   await clock.advance(1000);
-  expect(calls).toContain("delete u1 0");
+  expect(calls.slice(-3)).toEqual(["mark NoTask", "SIGKILL u1", "delete u1 0"]);
 });
 
 test("a task whose pod is never bound fails, but only once the API server confirms it", async () => {
@@ -162,7 +196,15 @@ test("a pod without a task is killed and deleted, unless it has ended", async ()
   tasks.podChanged(pod({ phase: "Succeeded" }, { uid: "done" }));
   tasks.podChanged(pod({ phase: "Pending" }, { uid: "stray" }));
   await clock.advance(0);
-  expect([calls, events]).toEqual([["SIGKILL stray", "delete stray 0"], ["NoTask"]]);
+  expect([calls, events]).toEqual([["mark NoTask", "SIGKILL stray", "delete stray 0"], ["NoTask"]]);
+});
+
+test("a pod without a task is killed even if it cannot get its condition", async () => {
+  const { tasks, clock, world, calls } = node();
+  world.refusesStatus = true;
+  tasks.podChanged(pod(undefined, { uid: "stray" }));
+  await clock.advance(0);
+  expect(calls).toEqual(["SIGKILL stray"]);
 });
 
 test("killAll gives disruption budgets the node's grace period, and evicts DaemonSets' pods last", async () => {
