@@ -1,4 +1,6 @@
-// Admission policies that send every pod through the extender, so that no pod runs without a task of its size.
+// Admission policies that send every pod through the extender, so that no pod runs without a task of its size, and that
+// admit only the Nodes of Tepui's agents.
+import { validatingPolicy } from "../client/policies.ts";
 import type { Manifest } from "../client/types.ts";
 import { isAtLeast } from "../executors/versions.ts";
 import { FRAMEWORK_USER } from "../pki/identities.ts";
@@ -63,6 +65,18 @@ const schedulingPolicy = policyWithBinding(
   { validationActions: ["Deny"] },
 );
 
+/** The framework deletes a Node that has no executor. Only executors get certificates of the group `system:nodes`. */
+const nodesPolicy = validatingPolicy("tepui-nodes", "Deny", {
+  matchConstraints: { resourceRules: [rule("CREATE", "nodes")] },
+  validations: [
+    {
+      expression: `"system:nodes" in request.userInfo.groups || request.userInfo.username == "${FRAMEWORK_USER}"`,
+      message:
+        "only Tepui creates Nodes, because each node runs on an agent; add an agent to Tepui, and use tepui kubernetes upgrade --min-nodes to keep nodes running",
+    },
+  ],
+});
+
 /** Before that version, the API is beta, and it and its feature gate are off by default. */
 export function hasStableMutatingPolicies(version: string): boolean {
   return isAtLeast(version, "1.36");
@@ -78,6 +92,7 @@ export function admissionPolicies(version: string): readonly Manifest[] {
       policyWithBinding(api, "MutatingAdmissionPolicy", `tepui-${name}`, policy),
     ),
     ...schedulingPolicy,
+    ...nodesPolicy,
   ];
 }
 
