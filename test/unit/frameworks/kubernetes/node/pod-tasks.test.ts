@@ -136,9 +136,7 @@ test("a pod that outlasts its grace period keeps its cause", async () => {
   const conditions = [{ type: "DisruptionTarget", status: "True", reason: "EvictionByEvictionAPI" }];
   tasks.podChanged(pod({ phase: "Running", conditions }, TERMINATING));
   await clock.advance(10_000 + KUBELET_REPORT_MS);
-  expect(calls.filter((call) => !call.startsWith("SIGKILL"))).toEqual([
-    "evict 10", "delete u1 0"
-  ]);
+  expect(calls.filter((call) => !call.startsWith("SIGKILL"))).toEqual(["evict 10", "delete u1 0"]);
 });
 
 test("without an API server, the pod is killed at the earliest deadline and deleted later", async () => {
