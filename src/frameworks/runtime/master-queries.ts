@@ -9,7 +9,7 @@ import { USAGE_AGENTS_LISTED_MAX } from "../../contract/usage/limits.ts";
 import { FrameworkError } from "../sdk/errors.ts";
 import { type Identity, identityHeaders, identityTrust } from "../sdk/identity.ts";
 import type { Platform } from "../sdk/platform.ts";
-import { connectToLeader, LeaderClient } from "../sdk/transport/leader-client.ts";
+import { connectToLeader, LeaderClient, type Route } from "../sdk/transport/leader-client.ts";
 import { type Namespaces, NO_NAMESPACES } from "../shared/definitions/namespaces.ts";
 import { NAMESPACES_TIMEOUT_MS } from "./limits.ts";
 
@@ -189,6 +189,16 @@ async function query(
   identity: Identity,
   request: Parameters<LeaderClient["requestText"]>[0],
 ): ReturnType<LeaderClient["requestText"]> {
-  const client = connectToLeader({ ...identity, masters, platform });
+  const client = connectToLeader({ ...identity, masters, platform }, routeTo(masters, platform));
   return await client.requestText(request).finally(() => client.close());
+}
+
+/** By platform and list of masters. Without a route, every query would first wait for a listed master that is down. */
+const knownRoutes = new WeakMap<Platform, Map<string, Route>>();
+
+function routeTo(masters: readonly string[], platform: Platform): Route {
+  const routes = knownRoutes.get(platform) ?? new Map<string, Route>();
+  const route = routes.get(masters.join()) ?? { next: 0 };
+  knownRoutes.set(platform, routes.set(masters.join(), route));
+  return route;
 }

@@ -228,14 +228,15 @@ export class FrameworkRunner<Entry, Core> {
     { clock, write, fail }: Pick<AdoptionOptions, "clock" | "fail"> & Pick<StoreWriter, "write">,
   ) {
     if (restore === undefined) return undefined;
-    const { masters, platform } = this.#framework.scheduler;
+    const { scheduler } = this.#framework;
+    const platform = resolvePlatform(scheduler.platform);
     return new Adoption({
       clock,
       logger: this.#options.logger,
       restore,
       stored: entries,
       fail,
-      fetchInventory: (request) => fetchInventory(parseMasters(masters), resolvePlatform(platform), request),
+      fetchInventory: (request) => fetchInventory(parseMasters(scheduler.masters), platform, request),
       write: (writes) => write(writes.map((each) => [each])),
     });
   }

@@ -70,10 +70,10 @@ interface ConnectOptions extends Identity {
 }
 
 /** Returns a client with connections of its own. @throws Error if `masters` is empty or contains an invalid address */
-export function connectToLeader(options: ConnectOptions): LeaderClient {
+export function connectToLeader(options: ConnectOptions, route: Route = { next: 0 }): LeaderClient {
   const [masters, platform] = [parseMasters(options.masters), resolvePlatform(options.platform)];
   const [headers, transport] = [identityHeaders(options), platform.connect(identityTrust(options))];
-  return new LeaderClient({ masters, headers, transport, platform, timeoutMs: options.timeoutMs });
+  return new LeaderClient({ masters, headers, transport, platform, timeoutMs: options.timeoutMs, route });
 }
 
 export class LeaderClient {

@@ -6,6 +6,7 @@ import { setImmediate } from "node:timers/promises";
 import { expect, it, onTestFinished } from "vitest";
 import {
   fetchPrincipal,
+  fetchWait,
   fetchWhy,
   removeStore,
   resolvesSecrets,
@@ -75,4 +76,25 @@ it("does not retry the removal of a missing store, or why for an unknown subject
   const { address } = await responding(404, {});
   await expect(removeStore([address], resolvePlatform(), "gone")).resolves.toBeUndefined();
   expect(await fetchWhy([address], resolvePlatform(), "default/web", "shop")).toEqual([]);
+});
+
+it("queries remember the master that responded, until it fails", async () => {
+  const asked: string[] = [];
+  let down = "first";
+  const master = (name: string) =>
+    serve(({ socket }, response) => {
+      asked.push(name);
+      if (name === down) socket.destroy();
+      else response.end('{"wait": null}');
+    });
+  const masters = [(await master("first")).address, (await master("second")).address];
+  const platform = resolvePlatform();
+  const ask = () => fetchWait(masters, platform, { framework: "docker", role: "shop", needs: "cpus:1" });
+  await ask();
+  expect(asked.splice(0).at(0)).toBe("first");
+  await ask();
+  expect(asked.splice(0)).toEqual(["second"]);
+  down = "second";
+  await ask();
+  expect(asked.at(-1)).toBe("first");
 });
