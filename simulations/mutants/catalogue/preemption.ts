@@ -12,13 +12,13 @@ function mutant(id: string, seed: number, why: string, ...edits: readonly Edit[]
 export const PREEMPTION_MUTANTS: readonly Mutant[] = [
   mutant(
     "27a",
-    5,
+    8,
     "Victims are killed although the demand was withdrawn during their notice.",
     edit("advance", 'if (!isWanted) return "withdrawn";', ""),
   ),
   mutant(
     "27b",
-    8,
+    9,
     "Victims are killed although they free only a part of what the task needs.",
     edit("victims", "acceptsLess && chosen.length > 0", "chosen.length > 0"),
     edit("advance", "checkRoom(own, unused, victims.get(agentId) ?? []);", ""),
