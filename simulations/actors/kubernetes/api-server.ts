@@ -1,5 +1,5 @@
 // A model of the Kubernetes API: pods and Nodes, requests that can be lost, and watches that can lag.
-import type { Condition, Node, Pod } from "../../../src/frameworks/kubernetes/client/types.ts";
+import type { Condition, DaemonSet, Node, Pod } from "../../../src/frameworks/kubernetes/client/types.ts";
 import { hasEnded } from "../../../src/frameworks/kubernetes/core/lookups.ts";
 import type { KubernetesInput } from "../../../src/frameworks/kubernetes/core/model.ts";
 import type { Random } from "../../../src/kernel/ports.ts";
@@ -35,6 +35,8 @@ export class ApiServer {
   readonly pods = new Map<string, Pod>();
   /** By name. */
   readonly nodes = new Map<string, Node>();
+  /** They exist from the start, and never change. */
+  readonly daemonSets: DaemonSet[] = [];
   /** The probability that a request is lost, that a response is lost, and that a watch stalls. */
   faultProbability = 0;
   readonly #options: ApiServerOptions;

@@ -28,6 +28,8 @@ export class Controllers {
     this.#api = api;
     this.#random = random;
     this.#hasDaemonSet = hasDaemonSet;
+    const metadata = { name: DAEMON_SET.name, namespace: "default", uid: "d", resourceVersion: "" };
+    if (hasDaemonSet) api.daemonSets.push({ metadata, spec: { template: { spec: specOf(DAEMON_CPUS) } } });
     this.#deployments = podCpus.map((cpus, i) => {
       return { name: `web${i}`, cpus, priority: pick(random, [0, 0, 10]), replicas: 0 };
     });

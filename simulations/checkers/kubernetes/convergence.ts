@@ -28,12 +28,16 @@ export function whyReplicasDiffer(
 
 export function whyPodsWait(state: ClusterState, api: ApiServer): string | null {
   const agents = [...state.agents.values()].filter(({ connection }) => connection.kind === "connected");
+  const nodeCpus = api.daemonSets.reduce<number>(
+    (sum, { spec }) => sum + (sizeOf(spec.template.spec).scalars.cpus ?? 0),
+    NODE_RESOURCES.cpus,
+  );
   for (const pod of api.pods.values()) {
     if (pod.spec.nodeName !== undefined || hasEnded(pod)) continue;
     const fitting = agents.find((agent) => {
       const { hostname } = agent.spec;
       const hasNode = api.nodes.has(hostname);
-      const cpus = (sizeOf(pod.spec).scalars.cpus ?? 0) + (hasNode ? 0 : NODE_RESOURCES.cpus);
+      const cpus = (sizeOf(pod.spec).scalars.cpus ?? 0) + (hasNode ? 0 : nodeCpus);
       return (
         (hasNode || !isDaemon(pod)) &&
         allowsNode(pod, hostname, {}) &&

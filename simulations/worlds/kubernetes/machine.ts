@@ -5,6 +5,7 @@ import { KubernetesCore } from "../../../src/frameworks/kubernetes/core/core.ts"
 import { BUDGETS } from "../../../src/frameworks/kubernetes/core/demand.ts";
 import type { Entry, Input, KubernetesAction } from "../../../src/frameworks/kubernetes/core/model.ts";
 import { type ClusterSpec, frameworkNameOf } from "../../../src/frameworks/kubernetes/model.ts";
+import { NO_CLAIMS } from "../../../src/frameworks/kubernetes/storage/claims.ts";
 import type { RuntimePorts } from "../../../src/frameworks/runtime/core.ts";
 import type { BuiltInFramework } from "../../../src/frameworks/runtime/runner.ts";
 import { FrameworkRuntime } from "../../../src/frameworks/runtime/runtime.ts";
@@ -148,8 +149,10 @@ export class SimDriver implements Extender {
       act: (action) => this.#act(action),
       foreignAgents: () => [],
       volumesOf: () => ({ volumes: [], agentId: null }),
+      claimsOf: () => NO_CLAIMS,
       ownsPort: () => false,
     });
+    for (const daemonSet of api.daemonSets) this.input({ kind: "daemon-set", daemonSet });
     api.watch(life, (event) => this.input(event));
   }
 

@@ -12,6 +12,7 @@ import type { ClusterStatus, KubeconfigUser } from "./api/types.ts";
 import { type ClientCredentials, KubernetesClient } from "./client/client.ts";
 import { endpointsForPods } from "./control-plane/api-endpoints.ts";
 import type { CoreStatus } from "./core/status.ts";
+import type { PendingPods } from "./core/summary.ts";
 import { type Driver, startDriver } from "./driver/driver.ts";
 import { ApiServers } from "./hosting/api-servers.ts";
 import { Configurator } from "./hosting/configurator.ts";
@@ -36,6 +37,7 @@ export interface ActiveCluster {
   accept(endpoint: InternalEndpoint, socket: Socket): void;
   update(spec: ClusterSpec): void;
   status(): ClusterStatus;
+  pendingPods(): PendingPods;
   nodeAgents(): readonly string[];
   kubeconfig(user: KubeconfigUser, gateway: string): Promise<IssuedKubeconfig>;
 }
@@ -123,6 +125,7 @@ async function recover(context: TermContext): Promise<Recovered<ActiveCluster>> 
     claims,
     ready: Promise.all([apiServers.bootstrapped, storage.synced]),
     volumesOf: (pod) => storage.volumesOf(pod),
+    claimsOf: (pod) => storage.claimsOf(pod),
     explain: (demand) => context.explainDemand(frameworkNameOf(name), demand, spec().role),
   });
   const endpoints = new InternalEndpoints(tls, {
@@ -156,6 +159,7 @@ async function recover(context: TermContext): Promise<Recovered<ActiveCluster>> 
         const reasons = [status.reason ?? addOns.problem ?? loadBalancers.problem, nodeNetworks.warning()];
         return { ...status, reason: reasons.filter(Boolean).join("; ") || null };
       },
+      pendingPods: () => driver.pendingPods(),
       nodeAgents: () => driver.status().nodes.map(({ agentId }) => agentId),
       async kubeconfig({ principal, holder }, gateway) {
         const group = holder && (await grants.add(holder, clock.wallMs()));

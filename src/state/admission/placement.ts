@@ -26,6 +26,7 @@ export class TaskPlacement {
   readonly #state: ClusterState;
   readonly #users = new Map<string, User>();
   readonly #regexes = new RegexCache();
+  readonly #peersByLocation = new Map<string, number>();
   #evaluations = 0;
 
   constructor(state: ClusterState, tasks: readonly PlannedTask[]) {
@@ -49,8 +50,33 @@ export class TaskPlacement {
     return null;
   }
 
-  /** The number of volumes on the agent whose tasks are in a spread group with these. */
-  peersOn({ volumes = [] }: Agent): number {
+  /** The number of volumes whose tasks are in a spread group with these, on the agent or in its `spreadBy` location. */
+  peersOn(agent: Agent): number {
+    const location = this.#locationOf(agent);
+    if (location === undefined) return this.#countPeers(agent);
+    if (this.#peersByLocation.size === 0) this.#countPeersByLocation();
+    return this.#peersByLocation.get(location) ?? 0;
+  }
+
+  #countPeersByLocation(): void {
+    const sources = new Set([...this.#users.values()].map(({ task }) => task.agentId));
+    for (const agent of this.#state.agents.values()) {
+      const location = this.#locationOf(agent);
+      if (location === undefined) continue;
+      // The task's own volume leaves its agent.
+      const peers = Math.max(0, this.#countPeers(agent) - Number(sources.has(agent.id)));
+      this.#peersByLocation.set(location, (this.#peersByLocation.get(location) ?? 0) + peers);
+    }
+  }
+
+  #locationOf({ id, spec: { attributes } }: Agent): string | undefined {
+    const name = [...this.#users.values()].find(({ declared }) => declared?.spreadBy)?.declared?.spreadBy;
+    if (name === undefined) return undefined;
+    const own = name === "zone" || name === "region" ? agentPropertiesOf(this.#state, id)[name] : null;
+    return own ?? (Object.hasOwn(attributes, name) ? attributes[name] : undefined);
+  }
+
+  #countPeers({ volumes = [] }: Agent): number {
     const groups = this.#spreadGroups();
     if (groups.length === 0) return 0;
     return volumes.filter(({ named }) => {
@@ -62,8 +88,17 @@ export class TaskPlacement {
 
   /** Whether a task that moves would wait for as long as the source counts toward the spread of its group. */
   isSkewedBy(source: Agent, target: Agent): boolean {
-    const skew = this.peersOn(target) + 1 - (this.peersOn(source) - 1);
+    const remaining = this.peersOn(source) - Number(this.#locationOf(source) === undefined);
+    const skew = this.peersOn(target) + 1 - remaining;
     return [...this.#users.values()].some(({ declared }) => declared !== null && skew > declared.maxSkew);
+  }
+
+  #staysInPlace({ agentId }: PlannedTask, target: Agent): boolean {
+    const source = agentId === undefined ? undefined : this.#state.agents.get(agentId);
+    return (
+      target.id === agentId ||
+      (source !== undefined && this.#locationOf(source) === (this.#locationOf(target) ?? null))
+    );
   }
 
   #spreadGroups(): readonly string[] {
@@ -78,7 +113,7 @@ export class TaskPlacement {
       return "it is tied to another machine, for example by a bind mount";
     if (agent.id !== task.agentId && task.resources.some(({ meta }) => parseMeta(meta).disk?.persistence))
       return "it has a persistent volume on another machine";
-    if (declared.onePerAgent && agent.id !== task.agentId && this.peersOn(agent) > 0)
+    if (declared.onePerAgent && !this.#staysInPlace(task, agent) && this.peersOn(agent) > 0)
       return "another replica has its volume there, and they must be apart";
     const { frameworks, agents } = this.#state.allocator;
     const [framework, entry] = [frameworks.get(task.frameworkId), agents.get(agent.id)];

@@ -7,6 +7,7 @@ export interface DeclaredPlacement {
   readonly constraints: RoleConstraints;
   readonly agentIds: readonly unknown[] | undefined;
   readonly spreadGroup: string | undefined;
+  readonly spreadBy: string | undefined;
   readonly onePerAgent: boolean;
   readonly maxSkew: number;
   readonly ports: readonly number[] | undefined;
@@ -26,6 +27,7 @@ export function parsePlacement(text: string): DeclaredPlacement | null {
     constraints: constraints.length === 0 ? [[]] : constraints,
     agentIds,
     spreadGroup: typeof json.spreadGroup === "string" ? json.spreadGroup : undefined,
+    spreadBy: typeof json.spreadBy === "string" ? json.spreadBy : undefined,
     onePerAgent: json.onePerAgent === true,
     maxSkew: typeof json.maxSkew === "number" ? json.maxSkew : Number.POSITIVE_INFINITY,
     images: (Array.isArray(json.images) ? json.images : []).flatMap((image: unknown) =>

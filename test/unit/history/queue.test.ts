@@ -86,6 +86,38 @@ test("runs that are not stated as demand follow the queue, with their reason", (
   ]);
 });
 
+test("a pod has its cluster's reason, with or without demand, and only its namespace sees it", () => {
+  const { cluster, view } = fullCluster();
+  cluster.state.builtInPrincipal = "";
+  const frameworkId = cluster.subscribe({ name: "kubernetes-dev", roles: [asId("shop")] });
+  cluster.request(frameworkId, { demands: [demand("shop", 1, { name: "default/web" })] });
+  const pod = (name: string) => ({
+    name,
+    cpus: 1,
+    mem: 8,
+    priority: 0,
+    createdAt: null,
+    reason: `${name}'s`,
+  });
+  const publish = (summary: object) =>
+    cluster.do({
+      kind: "change-store",
+      store: { owner: "", name: "kubernetes" },
+      expect: [],
+      put: [{ key: "summary/dev", value: JSON.stringify(summary), declares: { paths: ["/shop/dev"] } }],
+      deleted: [],
+    });
+  publish({ minNodes: 0, addOns: [], store: null });
+  expect(view("shop").rows).toMatchObject([{ position: 1, kind: "kubernetes", name: "default/web" }]);
+  publish({ pendingPods: { listed: [pod("default/gated"), pod("default/web"), { name: 1 }], unlisted: 7 } });
+  expect(view("shop").rows).toMatchObject([
+    { position: 1, note: "default/web's", message: expect.stringMatching(/.; default.web's$/) },
+    { position: null, name: "default/gated", resources: { cpus: 1 }, message: "default/gated's" },
+    { position: null, name: "kubernetes-dev pods", count: 7 },
+  ]);
+  expect(view("bank").rows).toEqual([]);
+});
+
 test("a new task learns whether it would wait, and at which limit", () => {
   const { cluster, shop } = fullCluster();
   const waitOf = (role: string, cpus = 1) =>

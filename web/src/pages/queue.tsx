@@ -54,8 +54,10 @@ function Workload({ row }: { readonly row: QueueRow }) {
   );
 }
 
-function pageOf({ kind, workload, frameworkId }: QueueRow): string | undefined {
+function pageOf({ kind, workload, frameworkId, position }: QueueRow): string | undefined {
   if (kind === "service" || kind === "job") return `${kind}s/${encodeURIComponent(workload)}`;
+  // The masters know no more about such a pod than its row says.
+  if (kind === "kubernetes" && position === null) return undefined;
   const subject = kind === "kubernetes" ? workload : frameworkId;
   return subject === null ? undefined : `why/${encodeURIComponent(subject)}`;
 }

@@ -87,9 +87,12 @@ async function explain(name: string, flags: WhyFlags): Promise<void> {
   const source = flags.dataDir === undefined ? leaderSource(flags) : await logSource(flags.dataDir, flags.at);
   const subject = await resolveSubject(name, flags, source);
   let diagnoses = await source.diagnoses(subject);
+  const pods = diagnoses.length === 0 ? await pendingPods(subject, source) : [];
+  const unstated = pods.filter(({ position }) => position === null);
   const reports = await fetchReports(subject, flags.needs, source, diagnoses[0]).catch(
     async (error: unknown) => {
       if (!(error instanceof SubjectNotFoundError)) throw error;
+      if (unstated.length > 0) return [];
       // The subject may be a group.
       if (diagnoses.length === 0) diagnoses = await source.diagnoses(`${subject}/`);
       // The user may see a service without seeing its scheduler.
@@ -97,6 +100,9 @@ async function explain(name: string, flags: WhyFlags): Promise<void> {
       throw error;
     },
   );
+  // Ended tasks of that name belonged to earlier pods.
+  if (unstated.length > 0 && reports.every(({ task }) => task !== null && isTerminal(task.state)))
+    return flags.json === true ? printJson([{ queue: unstated }]) : print(podReasonLines(unstated));
   const filter = queueFilter(subject, diagnoses, reports);
   const queue = filter && (await source.queue(filter));
   const queued = queue === undefined || queue.total === 0 ? {} : { queue: queue.rows };
@@ -104,11 +110,11 @@ async function explain(name: string, flags: WhyFlags): Promise<void> {
     if (flags.json === true) return printJson(reports.map((report) => ({ ...report, ...queued })));
     const selected = await promptForMatch(subject, preferActive(reports));
     const texts = selected.map((each) => [
-      ...waitingLines(subject, each),
+      ...waitingLines(subject, each, pods),
       ...formatWhyReport(each),
       ...podLines(subject, each),
     ]);
-    return print([...joinReports(texts), ...expectedStartLines(queue)]);
+    return print([...podReasonLines(unstated), ...joinReports(texts), ...expectedStartLines(queue)]);
   }
   if (flags.json === true)
     return printJson(
@@ -149,9 +155,21 @@ function queueFilter(
 }
 
 /** For a task that its framework has stated as demand, such as a Kubernetes pod, whose event has the same text. */
-function waitingLines(subject: string, report: Report): readonly string[] {
-  const reason = report.demands?.[0]?.name === subject ? demandReason(report) : undefined;
-  return reason === undefined ? [] : [`${subject} is waiting: ${reason}.`, ""];
+function waitingLines(subject: string, report: Report, pods: QueuePage["rows"]): readonly string[] {
+  if (report.demands?.[0]?.name !== subject) return [];
+  const { note } = pods.find(({ frameworkId }) => frameworkId === report.framework.id) ?? {};
+  const reason = [demandReason(report), note].filter(Boolean).join("; ");
+  return reason === "" ? [] : [`${subject} is waiting: ${reason}.`, ""];
+}
+
+/** The queue also lists the pods that have neither a task nor demand. */
+async function pendingPods(subject: string, source: Source): Promise<QueuePage["rows"]> {
+  if (!/^[^/]+\/[^/]+$/.test(subject)) return [];
+  return (await source.queue({ kind: "kubernetes", workload: subject }))?.rows ?? [];
+}
+
+function podReasonLines(pods: QueuePage["rows"]): readonly string[] {
+  return pods.map(({ name, message }) => `${name} is waiting: ${message}.`);
 }
 
 /** A pod's task is TASK_RUNNING even while the pod's containers fail to start. */

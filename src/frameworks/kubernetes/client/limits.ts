@@ -13,3 +13,5 @@ export const WATCH_RETRY_MS_MAX = 2000;
 /** The backoff after a controller has failed to reconcile an object. */
 export const RECONCILE_RETRY_MS_MIN = 250;
 export const RECONCILE_RETRY_MS_MAX = 30_000;
+/** The terms into which the node affinities of a pod and its volumes are multiplied out. */
+export const NODE_TERMS_MAX = 32;

@@ -47,6 +47,7 @@ export interface Container {
   readonly ports?: readonly {
     readonly containerPort: number;
     readonly hostPort?: number;
+    readonly hostIP?: string;
     readonly protocol?: string;
   }[];
   /** `Always` makes an init container a sidecar. */
@@ -133,7 +134,8 @@ export interface Pod extends KubernetesObject {
     readonly tolerations?: readonly (Partial<Taint> & { readonly operator?: string })[];
     readonly priority?: number;
     readonly schedulerName?: string;
-    readonly schedulingGates?: readonly unknown[];
+    readonly schedulingGates?: readonly { readonly name: string }[];
+    readonly resourceClaims?: readonly unknown[];
     readonly terminationGracePeriodSeconds?: number;
     readonly volumes?: readonly {
       readonly name?: string;
@@ -151,6 +153,11 @@ export interface Pod extends KubernetesObject {
     readonly containerStatuses?: readonly ContainerStatus[];
     readonly conditions?: readonly Condition[];
   };
+}
+
+export interface DaemonSet extends KubernetesObject {
+  readonly metadata: Pod["metadata"];
+  readonly spec: { readonly template: Pick<Pod, "spec"> };
 }
 
 export interface Node extends KubernetesObject {

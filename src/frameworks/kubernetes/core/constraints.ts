@@ -3,25 +3,31 @@
 import { CLUSTER_NETWORK, NETWORK_ATTRIBUTE } from "../../../contract/cluster-network.ts";
 import type { OfferConstraint, TaskPlacement } from "../../sdk/pure.ts";
 import { matchesLabels } from "../client/label-selectors.ts";
+import type { NodeTerms } from "../client/node-terms.ts";
 import type { Pod, PodAffinityTerm } from "../client/types.ts";
+import { volumeTermsOf } from "./lookups.ts";
 import type { State } from "./model.ts";
 import { admits, userLabelsOf } from "./node-objects.ts";
 import { bindingsOf } from "./pod-size.ts";
-import { allowsNode, constraintsOf, HOSTNAME } from "./selectors.ts";
+import { allowsNode, constraintsOf, HOSTNAME, locationOf } from "./selectors.ts";
 
 export const ON_CLUSTER_NETWORK = { attribute: NETWORK_ATTRIBUTE, equals: CLUSTER_NETWORK };
 
-export function agentConstraintsOf(state: State, pod: Pod): readonly (readonly OfferConstraint[])[] {
-  const labelled = labelledNodesFor(state, pod);
-  const groups = [...constraintsOf(pod), ...(labelled.length === 0 ? [] : [[oneOf(labelled, "(?i)")]])];
+export function agentConstraintsOf(
+  state: State,
+  pod: Pod,
+  more: NodeTerms,
+): readonly (readonly OfferConstraint[])[] {
+  const labelled = labelledNodesFor(state, pod, more);
+  const groups = [...constraintsOf(pod, more), ...(labelled.length === 0 ? [] : [[oneOf(labelled, "(?i)")]])];
   return groups.map((group) => [...group, ON_CLUSTER_NETWORK]);
 }
 
 /** The Nodes that the pod may select by a user's label. The masters know only the agents' attributes. */
-export function labelledNodesFor(state: State, pod: Pod): readonly string[] {
-  if (constraintsOf(pod).some(({ length }) => length === 0)) return [];
+export function labelledNodesFor(state: State, pod: Pod, more: NodeTerms): readonly string[] {
+  if (constraintsOf(pod, more).some(({ length }) => length === 0)) return [];
   return [...state.nodeObjects].flatMap(([name, node]) =>
-    Object.keys(userLabelsOf(node)).length > 0 && allowsNode(pod, name, node.metadata.labels ?? {})
+    Object.keys(userLabelsOf(node)).length > 0 && allowsNode(pod, name, node.metadata.labels ?? {}, more)
       ? name
       : [],
   );
@@ -37,28 +43,43 @@ function patternOf(hostnames: readonly string[]): string {
 
 /** A volume that moves next to another replica's could leave its pod without a node that kube-scheduler accepts. */
 export function placementOf(state: State, pod: Pod): TaskPlacement {
-  const { namespace, ownerReferences: [owner] = [], labels = {} } = pod.metadata;
-  const apart = pod.spec.affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? [];
-  const separatesReplicas = ({ topologyKey, labelSelector }: PodAffinityTerm) =>
-    topologyKey === HOSTNAME && labelSelector !== undefined && matchesLabels(labelSelector, labels);
-  const onePerAgent = apart.some(separatesReplicas);
-  const { maxSkew } =
-    pod.spec.topologySpreadConstraints?.find(
-      (each) => each.whenUnsatisfiable === "DoNotSchedule" && separatesReplicas(each),
-    ) ?? {};
+  const { namespace, ownerReferences: [owner] = [] } = pod.metadata;
   // A cordon is likely to have ended by the time of a move, and a taint is not.
   const tainted = [...state.nodeObjects].flatMap(([name, node]) =>
     admits({ ...node, spec: { ...node.spec, unschedulable: false } }, pod) ? [] : name,
   );
   const avoided =
     tainted.length === 0 ? [] : [{ agent: "hostname", notMatches: `(?i)${patternOf(tainted)}` } as const];
-  const constraints = agentConstraintsOf(state, pod).map((group) => [...group, ...avoided]);
+  const constraints = agentConstraintsOf(state, pod, volumeTermsOf(state, pod)).map((group) => [
+    ...group,
+    ...avoided,
+  ]);
   const ports = bindingsOf(pod.spec).map(({ port }) => port);
   return {
     constraints,
     ports,
     images: imagesOf(pod),
-    ...(owner && { spreadGroup: `${namespace}/${owner.name}`, onePerAgent, ...(maxSkew && { maxSkew }) }),
+    ...(owner && { spreadGroup: `${namespace}/${owner.name}`, ...spreadOf(pod) }),
+  };
+}
+
+/** The masters follow one topology key: that of an anti-affinity, preferably a wide one, or else of the first spread. */
+function spreadOf({ metadata, spec }: Pod): Pick<TaskPlacement, "spreadBy" | "onePerAgent" | "maxSkew"> {
+  const separatesReplicas = ({ labelSelector }: PodAffinityTerm) =>
+    labelSelector !== undefined && matchesLabels(labelSelector, metadata.labels ?? {});
+  const apart = (spec.affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? []).filter(
+    separatesReplicas,
+  );
+  const spreads = (spec.topologySpreadConstraints ?? []).filter(
+    (each) => each.whenUnsatisfiable === "DoNotSchedule" && separatesReplicas(each),
+  );
+  const term = apart.find(({ topologyKey }) => topologyKey !== HOSTNAME) ?? apart[0] ?? spreads[0];
+  const key = term?.topologyKey ?? HOSTNAME;
+  const { maxSkew } = spreads.find(({ topologyKey }) => topologyKey === key) ?? {};
+  return {
+    onePerAgent: apart.length > 0,
+    ...(key !== HOSTNAME && { spreadBy: locationOf(key) }),
+    ...(maxSkew && { maxSkew }),
   };
 }
 

@@ -12,6 +12,8 @@ import { NODE_UNREACHABLE_MS, REPEAT_MS, REVIVE_INTERVAL_MS_MIN, REVIVE_REPEAT_M
 import { nameOfPod } from "./lookups.ts";
 import type { CorePorts, Entry, Input, State, Step } from "./model.ts";
 import { FRAMEWORK_KEY, nextTimerAt, runStep } from "./step.ts";
+import type { PendingPods } from "./summary.ts";
+import { pendingPodsOf } from "./waiting/reasons.ts";
 
 type Stored = readonly { readonly key: string; readonly value: string }[];
 
@@ -61,6 +63,10 @@ export class KubernetesCore {
     return demandOf({ state: this.state, ports: this.#ports, now: this.#ports.clock.monotonicMs() });
   }
 
+  pendingPods(): PendingPods {
+    return pendingPodsOf({ state: this.state, ports: this.#ports, now: this.#ports.clock.monotonicMs() });
+  }
+
   stop(cause?: Error): void {
     this.#driver.stop(cause);
   }
@@ -98,6 +104,8 @@ function restore(spec: ClusterSpec, stored: Stored, ports: CorePorts): State {
     offers: new Map(),
     listed: new Set(),
     nodeObjects: new Map(),
+    daemonSets: new Map(),
+    daemonRoom: new Map(),
     requestedAt: new Map(),
     pods: new Map(),
     pending: new Map(),

@@ -1,20 +1,33 @@
 // States waiting pods and replicas as demand. Each pod is stated by its name, so that `tepui why` finds it.
 import { DEMANDS_MAX, type Demand, type DisruptionBudgets } from "../../sdk/pure.ts";
+import { allOf } from "../client/node-terms.ts";
 import type { Node } from "../client/types.ts";
 import { frameworkNameOf } from "../model.ts";
 import { agentConstraintsOf, labelledNodesFor, ON_CLUSTER_NETWORK, oneOf } from "./constraints.ts";
 import { POD_NEW_NODE_DEMAND_MS } from "./limits.ts";
-import { executorsOf, isActive, missingNodes, nameOf, podNameOf, waitingPods } from "./lookups.ts";
+import {
+  createdAtOf,
+  executorsOf,
+  isActive,
+  isDaemon,
+  missingNodes,
+  nameOf,
+  podNameOf,
+  waitingPods,
+} from "./lookups.ts";
 import type { Executor, PendingPod, Step } from "./model.ts";
 import { admits, isCordoned } from "./node-objects.ts";
-import { sumOf } from "./pod-size.ts";
+import { NO_SIZE, sumOf } from "./pod-size.ts";
 import { missingReplicas } from "./replicas.ts";
-import { AGENT_ID, allowsNode } from "./selectors.ts";
-import { suitsNode } from "./sites.ts";
+import { AGENT_ID, allowsNode, HOSTNAME } from "./selectors.ts";
+import { siteOfNode, suitsNode } from "./sites.ts";
 import { EXECUTOR_SIZES, POD_TASK_PREFIX } from "./task-info.ts";
+import { commonDaemonsSize } from "./waiting/daemons.ts";
+import { PodAffinity } from "./waiting/pod-affinity.ts";
+import { nodesWith } from "./waiting/trials.ts";
 import { mayStartNode } from "./waiting-pods.ts";
 
-type Context = Pick<Step, "state" | "ports" | "now">;
+type Context = Pick<Step, "state" | "ports" | "now"> & { readonly affinity: PodAffinity };
 
 /** Only pods can be preempted. The node's executor applies Kubernetes' own disruption budgets. */
 export const BUDGETS: DisruptionBudgets = {
@@ -22,8 +35,9 @@ export const BUDGETS: DisruptionBudgets = {
   protectOtherTasks: true,
 };
 
-export function demandOf(context: Context): readonly Demand[] {
-  const { state, now } = context;
+export function demandOf(step: Omit<Context, "affinity">): readonly Demand[] {
+  const { state, now } = step;
+  const context = { ...step, affinity: new PodAffinity(state) };
   const nodes = executorsOf(state, "node").filter(isActive);
   const demands: Demand[] = [
     {
@@ -45,7 +59,7 @@ export function demandOf(context: Context): readonly Demand[] {
   for (const pending of waitingPods(state).slice(0, DEMANDS_MAX)) {
     const candidates = nodes.filter((node) => isCandidate(context, pending, node));
     if (candidates.length > 0) demands.push(demandOnNodes(context, pending, candidates));
-    if (!mayStartNode(context, pending) || nodes.some((node) => isUnusedBy(context, pending, node))) continue;
+    if (!mayStartNode(state, pending) || !wouldUseNewNode(context, pending, nodes)) continue;
     if (candidates.length === 0) demands.push(demandWithNode(context, pending, nodes));
     else if (now >= pending.since + POD_NEW_NODE_DEMAND_MS) longWaiting ??= pending;
   }
@@ -58,14 +72,25 @@ export function demandOf(context: Context): readonly Demand[] {
   return demands;
 }
 
-function isCandidate(context: Context, { pod, refusedOn = [] }: PendingPod, node: Executor): boolean {
-  return node.readySince === undefined ? suitsNode(context, pod, node) : refusedOn.includes(nameOf(node));
+function isCandidate(context: Context, pending: PendingPod, node: Executor): boolean {
+  const { pod, refusedOn = [], claims, trial } = pending;
+  if (node.readySince !== undefined) return refusedOn.includes(nameOf(node));
+  const isLikely = !trial.isDoubted || trial.verdicts.get(nameOf(node)) === "accepted";
+  return isLikely && claims.problem === undefined && suitsNode(context, pod, node);
 }
 
-/** kube-scheduler has rejected an empty node for a reason of its own, so the pod will start no other. */
-function isUnusedBy(context: Context, pending: PendingPod, node: Executor): boolean {
-  const isEmpty = node.idleSince !== undefined;
-  return isEmpty && !isCandidate(context, pending, node) && suitsNode(context, pending.pod, node);
+/** Not while kube-scheduler leaves an empty node unused, for a reason that may hold on any other. */
+function wouldUseNewNode(context: Context, pending: PendingPod, nodes: readonly Executor[]): boolean {
+  const { pod, trial } = pending;
+  if (trial.isDoubted)
+    return nodesWith(trial, "accepted").some((name) => nodes.every((node) => nameOf(node) !== name));
+  return !nodes.some(
+    (node) =>
+      node.idleSince !== undefined &&
+      !isCandidate(context, pending, node) &&
+      suitsNode(context, pod, node) &&
+      context.affinity.allows(pod, siteOfNode(context.state, node)),
+  );
 }
 
 function demandOnNodes(context: Context, pending: PendingPod, nodes: readonly Executor[]): Demand {
@@ -77,21 +102,30 @@ function demandOnNodes(context: Context, pending: PendingPod, nodes: readonly Ex
 }
 
 function demandWithNode(context: Context, pending: PendingPod, nodes: readonly Executor[]): Demand {
-  const { pod, size } = pending;
+  const { pod, size, claims, trial } = pending;
   const { agentId } = context.ports.volumesOf(pod);
-  const labelled = labelledNodesFor(context.state, pod);
+  // Agents with a node are excluded anyway.
+  const required = context.affinity
+    .requirementsOf(pod)
+    .filter(({ key, operator }) => key !== HOSTNAME || operator !== "NotIn");
+  const terms = allOf(claims.terms, [required]);
+  const labelled = labelledNodesFor(context.state, pod, terms);
   // `tepui why` names the excluded agents, so those that the constraints rule out are left to them.
   const isSelected = (node: Executor) =>
-    labelled.includes(nameOf(node)) || allowsNode(pod, node.record.hostname, node.record.labels);
+    labelled.includes(nameOf(node)) || allowsNode(pod, node.record.hostname, node.record.labels, terms);
   return {
     ...common(context, pending),
     ...(agentId === null ? {} : { agentId }),
-    resources: sumOf(size, EXECUTOR_SIZES.node).scalars,
-    constraints: agentConstraintsOf(context.state, pod),
+    resources: [size, EXECUTOR_SIZES.node, isDaemon(pod) ? NO_SIZE : commonDaemonsSize(context.state)].reduce(
+      sumOf,
+    ).scalars,
+    constraints: trial.isDoubted
+      ? [[oneOf(nodesWith(trial, "accepted"), "(?i)"), ON_CLUSTER_NETWORK]]
+      : agentConstraintsOf(context.state, pod, terms),
     excludedAgentIds: closedAgents(
       context,
       nodes.filter(isSelected),
-      (node) => !admits(node, pod) && allowsNode(pod, node.metadata.name, node.metadata.labels ?? {}),
+      (node) => !admits(node, pod) && allowsNode(pod, node.metadata.name, node.metadata.labels ?? {}, terms),
     ),
   };
 }
@@ -114,5 +148,13 @@ function closedAgents(
 
 function common(context: Context, { pod, size }: PendingPod): Omit<Demand, "resources"> {
   const ports = size.ports.filter((port) => !context.ports.ownsPort(port));
-  return { name: podNameOf(pod), ports, priority: pod.spec.priority ?? 0, preemptible: true };
+  // A pod keeps its place in the queue when its demand changes, as it does when its node starts.
+  const waitingSinceMs = createdAtOf(pod);
+  return {
+    name: podNameOf(pod),
+    ports,
+    priority: pod.spec.priority ?? 0,
+    preemptible: true,
+    ...(waitingSinceMs !== undefined && { waitingSinceMs }),
+  };
 }

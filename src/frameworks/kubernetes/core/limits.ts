@@ -57,9 +57,22 @@ export const NODE_UNUSED_MS_MIN = 30_000;
 export const CONTROLLERS_TAKEOVER_MS = 50_000;
 /** How long an upgrade waits for a new pod to become ready before it replaces the next node. */
 export const UPGRADE_POD_READY_MS = 120_000;
-/** The backoff of a pod that kube-scheduler did not place on an empty node, before it starts another. */
-export const NODE_BACKOFF_MS_MIN = 120_000;
-export const NODE_BACKOFF_MS_MAX = 3_600_000;
+/** kube-scheduler has rejected a node that it has left empty for this long while a pod waits. */
+export const NODE_TRIAL_MS = 15_000;
+/** The nodes that start together for such a pod. Twice as many may be unused at a time. */
+export const TRIAL_WAVE_NODES_MAX = 8;
+/** How often each agent is tried, and the pause after the last rejection. A change of the pod's claims starts over. */
+export const TRIAL_ROUNDS_MAX = 3;
+export const TRIAL_PAUSE_MS = 300_000;
+/** After this many retries that do not reach the extender, its last request for the pod is outdated. */
+export const POD_UNSEEN_RETRIES_MAX = 4;
+/** How long a ready node keeps room for a DaemonSet's pod that does not come. */
+export const DAEMON_WAIT_MS = 30_000;
+/** A pod's reason is published when it has waited this long, so that most pods cause no write. */
+export const POD_REASON_DELAY_MS = 3000;
+/** One pod's reason, and the published list of a cluster. Further pods are only counted. */
+export const POD_REASON_CHARACTERS_MAX = 600;
+export const POD_REASONS_CHARACTERS_MAX = 100_000;
 /** How long the pods of an unreachable agent are kept. */
 export const NODE_UNREACHABLE_MS = 60_000;
 /** How long a new node waits for the previous executor on its agent to terminate. */

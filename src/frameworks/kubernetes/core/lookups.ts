@@ -1,7 +1,9 @@
 // Questions about the core's state.
 
 import type { Resource } from "../../../contract/types.ts";
+import { parseTimestamp } from "../../../kernel/timestamps.ts";
 import { isInMaintenance } from "../../runtime/eligibility.ts";
+import { type NodeTerms, UNRESTRICTED } from "../client/node-terms.ts";
 import type { Node, Pod } from "../client/types.ts";
 import { nodeNameOf } from "../model.ts";
 import type { ExecutorKind } from "../protocol.ts";
@@ -48,6 +50,16 @@ export function podNameOf({ metadata }: Pod): string {
   return `${metadata.namespace}/${metadata.name}`;
 }
 
+/** In wall-clock time. */
+export function createdAtOf({ metadata }: Pod): number | undefined {
+  return parseTimestamp(metadata.creationTimestamp?.replace(/Z$/, ".000Z") ?? "") || undefined;
+}
+
+/** The node affinities of a pending pod's PersistentVolumes. */
+export function volumeTermsOf({ pending }: State, pod: Pod): NodeTerms {
+  return pending.get(pod.metadata.uid)?.claims.terms ?? UNRESTRICTED;
+}
+
 export function hasEnded({ status }: Pod): boolean {
   return status?.phase === "Succeeded" || status?.phase === "Failed";
 }
@@ -68,11 +80,15 @@ export function isWaiting(state: State, { pod, refusedOn }: PendingPod): boolean
   return !state.latestTasks.has(pod.metadata.uid) && (refusedOn !== undefined || isUnschedulable(pod));
 }
 
-/** By priority, then by age. */
+/** By priority, then DaemonSets' pods, then by age. */
 export function waitingPods(state: State): readonly PendingPod[] {
   return [...state.pending.values()]
     .filter((pending) => isWaiting(state, pending))
-    .sort((a, b) => (b.pod.spec.priority ?? 0) - (a.pod.spec.priority ?? 0));
+    .sort(
+      (a, b) =>
+        (b.pod.spec.priority ?? 0) - (a.pod.spec.priority ?? 0) ||
+        Number(isDaemon(b.pod)) - Number(isDaemon(a.pod)),
+    );
 }
 
 /** The Node for which a DaemonSet has created the pod. */

@@ -14,11 +14,11 @@ import type { OfferControl } from "../../runtime/offer-control.ts";
 import type { Reconciler } from "../../runtime/reconciler.ts";
 import type { Survivors } from "../../runtime/survivors.ts";
 import type { Place } from "../../shared/placement/place.ts";
-import type { Node, Pod } from "../client/types.ts";
+import type { DaemonSet, Node, Pod } from "../client/types.ts";
 import type { ClusterSpec } from "../model.ts";
 import type { ExecutorKind } from "../protocol.ts";
-import type { PodVolume } from "../storage/claims.ts";
-import type { PodSize } from "./pod-size.ts";
+import type { PodClaims, PodVolume } from "../storage/claims.ts";
+import type { PodSize, Size } from "./pod-size.ts";
 import type { Labels } from "./selectors.ts";
 
 /** A store key and its new value as JSON, or undefined to delete it. */
@@ -31,6 +31,7 @@ export interface CorePorts extends RuntimePorts<Entry> {
   foreignAgents(): readonly string[];
   /** The pod's named volumes, and their agent. */
   volumesOf(pod: Pod): { readonly volumes: readonly PodVolume[]; readonly agentId: string | null };
+  claimsOf(pod: Pod): PodClaims;
   /** Whether the cluster has claimed this host port in the port registry. */
   ownsPort(port: number): boolean;
 }
@@ -39,6 +40,7 @@ export type KubernetesInput =
   | { readonly kind: "spec"; readonly spec: ClusterSpec }
   | { readonly kind: "pod" | "pod-deleted"; readonly pod: Pod }
   | { readonly kind: "node" | "node-deleted"; readonly node: Node }
+  | { readonly kind: "daemon-set" | "daemon-set-deleted"; readonly daemonSet: DaemonSet }
   | { readonly kind: "survivors"; readonly survivors: Survivors }
   | { readonly kind: "listed"; readonly collection: "pods" | "nodes" }
   | ({ readonly kind: "filter" } & FilterRequest)
@@ -116,6 +118,8 @@ export interface Executor extends Observed {
   readySince?: number | undefined;
   /** Since when the node has had only DaemonSets' pods. */
   idleSince?: number | undefined;
+  /** Since when each DaemonSet has had no pod on the ready node. */
+  daemonsMissingSince?: ReadonlyMap<string, number>;
 }
 
 export interface PodTask extends Observed {
@@ -139,9 +143,24 @@ export interface PendingPod {
   retries: number;
   retryAt: number;
   retriedAt: number;
-  /** The number of empty nodes that kube-scheduler did not place it on. */
-  unusedNodes: number;
-  nextNodeAt: number;
+  /** When the extender last saw the pod. */
+  filteredAt?: number;
+  claims: PodClaims;
+  trial: Trial;
+}
+
+/** What kube-scheduler has made of the nodes that were tried for a pod. */
+export interface Trial {
+  /** By the node's name. On an accepted node, the pod lacked only resources. */
+  readonly verdicts: Map<string, "accepted" | "rejected">;
+  /** Whether a node that suits the pod by the core's rules may still be of no use. */
+  isDoubted: boolean;
+  /** The start of the round. */
+  since: number;
+  rounds: number;
+  nextRoundAt: number;
+  /** It runs even if it is idle, so that kube-scheduler gives its reason and notices when that is gone. */
+  keptNode?: Executor | undefined;
 }
 
 /** The latest offers of an agent. */
@@ -196,6 +215,10 @@ export interface State {
   readonly listed: Set<"pods" | "nodes">;
   /** By name. */
   readonly nodeObjects: Map<string, Node>;
+  /** The pod templates, by `NAMESPACE/NAME`. */
+  readonly daemonSets: Map<string, Pod>;
+  /** By agent id: what other pods must leave for the DaemonSets. */
+  readonly daemonRoom: Map<string, Size>;
   /** By UID, as are the next three. */
   readonly pods: Map<string, Pod>;
   readonly pending: Map<string, PendingPod>;
@@ -213,7 +236,7 @@ export interface State {
 /** The handling of one input. */
 export interface Step {
   readonly state: State;
-  readonly ports: Pick<CorePorts, "random" | "volumesOf" | "foreignAgents" | "ownsPort">;
+  readonly ports: Pick<CorePorts, "random" | "volumesOf" | "claimsOf" | "foreignAgents" | "ownsPort">;
   readonly now: number;
   readonly wallMs: number;
   readonly guard: Guard;

@@ -1,18 +1,16 @@
 // Keeps the cluster's minimum of nodes, and removes nodes that are idle, outdated or leaving.
-import { parseTimestamp } from "../../../kernel/timestamps.ts";
 import type { Pod } from "../client/types.ts";
 import { clearFailures, launchExecutor, recordFailure, stopExecutor } from "./executors.ts";
 import {
-  backoffMs,
   CONTROLLERS_TAKEOVER_MS,
-  NODE_BACKOFF_MS_MAX,
-  NODE_BACKOFF_MS_MIN,
   NODE_CLEANUP_TIMEOUT_MS,
   NODE_START_TIMEOUT_MS,
   NODE_UNUSED_MS_MIN,
+  TRIAL_WAVE_NODES_MAX,
   UPGRADE_POD_READY_MS,
 } from "./limits.ts";
 import {
+  createdAtOf,
   executorsOf,
   hasEnded,
   isActive,
@@ -91,16 +89,20 @@ function stopIfIdle(step: Step, node: Executor): void {
   const { state, now } = step;
   if (node.readySince === undefined) return;
   node.idleSince ??= now;
-  if (now < node.idleSince + state.spec.nodeIdleTimeoutMs) return;
+  if (now < node.idleSince + state.spec.nodeIdleTimeoutMs && !isInTheWay(state, node)) return;
   if (missingNodes(state) >= 0 && !isCordoned(state.nodeObjects.get(nameOf(node)))) return;
-  const unplaced = waitingPods(state).filter(({ pod }) => !isDaemon(pod) && suitsNode(step, pod, node));
-  if (unplaced.length > 0 && now < node.idleSince + NODE_UNUSED_MS_MIN) return;
-  for (const pending of unplaced) {
-    // If only resources were missing, a new node will help as soon as an offer fits.
-    if (pending.refusedOn?.includes(nameOf(node)) || now < pending.since + NODE_UNUSED_MS_MIN) continue;
-    pending.nextNodeAt = now + backoffMs(pending.unusedNodes++, NODE_BACKOFF_MS_MIN, NODE_BACKOFF_MS_MAX);
-  }
-  stopExecutor(step, node);
+  const waiting = waitingPods(state);
+  if (waiting.some(({ trial }) => trial.keptNode === node)) return;
+  const isAwaited = waiting.some(({ pod }) => !isDaemon(pod) && suitsNode(step, pod, node));
+  if (!isAwaited || now >= node.idleSince + NODE_UNUSED_MS_MIN) stopExecutor(step, node);
+}
+
+/** Whether the node was tried in vain, and so many are idle that the next trials would have to wait. */
+function isInTheWay(state: State, node: Executor): boolean {
+  const idle = executorsOf(state, "node").filter((each) => isActive(each) && each.idleSince !== undefined);
+  if (idle.length <= (state.spec.minNodes ?? 0) + TRIAL_WAVE_NODES_MAX) return false;
+  const name = nameOf(node);
+  return [...state.pending.values()].some(({ trial }) => trial.verdicts.get(name) === "rejected");
 }
 
 /** Waits until the previous node is gone and its pods run again, so that a broken version takes only one node. */
@@ -137,7 +139,7 @@ function areControllersRunning({ state, now }: Step): boolean {
 function isStarting({ wallMs }: Step, pod: Pod, nodeAgeMs: number): boolean {
   const isUnready =
     pod.status?.conditions?.some(({ type, status }) => type === "Ready" && status === "True") !== true;
-  const createdAt = parseTimestamp(pod.metadata.creationTimestamp?.replace(/Z$/, ".000Z") ?? "");
+  const createdAt = createdAtOf(pod) ?? 0;
   const isRecent = nodeAgeMs < UPGRADE_POD_READY_MS || wallMs < createdAt + UPGRADE_POD_READY_MS;
   return pod.spec.nodeName !== undefined && isUnready && isRecent && !hasEnded(pod);
 }

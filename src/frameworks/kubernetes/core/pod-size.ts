@@ -18,6 +18,22 @@ type Spec = Pod["spec"];
 
 const BYTES_PER_MB = 1024 * 1024;
 
+const KNOWN_RESOURCES = ["cpu", "memory", "ephemeral-storage", "nvidia.com/gpu", "amd.com/gpu"];
+
+export const NO_SIZE: Size = { scalars: {}, ports: [] };
+
+/** Whether the pod needs something that only a running node can show it has, such as a device plugin's resource. */
+export function needsUnknownResources({
+  containers,
+  initContainers = [],
+  resourceClaims = [],
+}: Spec): boolean {
+  const names = [...containers, ...initContainers].flatMap(({ resources }) =>
+    Object.keys({ ...resources?.requests, ...resources?.limits }),
+  );
+  return resourceClaims.length > 0 || names.some((name) => !KNOWN_RESOURCES.includes(name));
+}
+
 export function sizeOf(spec: Spec): PodSize {
   const cpus = roundUp(effective(spec, "cpu", requestOf)) || POD_CPUS_DEFAULT;
   const mem = toMb(effective(spec, "memory", requestOf)) || POD_MEM_MB_DEFAULT;
@@ -71,16 +87,21 @@ function effective(spec: Spec, name: string, read: Read, missing = 0): number {
   );
 }
 
+export const ALL_ADDRESSES = "0.0.0.0";
+
 export interface Binding {
   readonly port: number;
   readonly protocol: string;
+  readonly address: string;
 }
 
 /** The pod's host ports. */
 export function bindingsOf({ containers, initContainers = [] }: Spec): readonly Binding[] {
   return [...containers, ...initContainers.filter(isSidecar)]
     .flatMap(({ ports = [] }) => ports)
-    .flatMap(({ hostPort: port = 0, protocol = "TCP" }) => (port === 0 ? [] : { port, protocol }));
+    .flatMap(({ hostPort: port = 0, protocol = "TCP", hostIP: address = ALL_ADDRESSES }) =>
+      port === 0 ? [] : { port, protocol, address },
+    );
 }
 
 function isSidecar({ restartPolicy }: Container): boolean {

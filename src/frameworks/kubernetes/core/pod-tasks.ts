@@ -5,6 +5,7 @@ import { REPEAT_MS } from "./limits.ts";
 import { executorsOf, hasEnded, isUnschedulable, requestOffers } from "./lookups.ts";
 import type { PodTask, State, Step } from "./model.ts";
 import { sizeOf } from "./pod-size.ts";
+import { newTrial } from "./waiting/trials.ts";
 
 const LIVE_STATES: readonly TaskStatus["state"][] = [
   "TASK_STAGING",
@@ -18,7 +19,7 @@ export function isTerminal({ state }: TaskStatus): boolean {
   return !LIVE_STATES.includes(state);
 }
 
-export function onPod({ state, now }: Step, pod: Pod): void {
+export function onPod({ state, ports, now }: Step, pod: Pod): void {
   const { uid } = pod.metadata;
   state.pods.set(uid, pod);
   if (!awaitsBinding(pod)) {
@@ -34,8 +35,8 @@ export function onPod({ state, now }: Step, pod: Pod): void {
       pod,
       size: sizeOf(pod.spec),
       since: now,
-      unusedNodes: 0,
-      nextNodeAt: now,
+      claims: ports.claimsOf(pod),
+      trial: newTrial(pod, now),
       ...retry,
     });
   }

@@ -1,37 +1,30 @@
 // kube-scheduler weighs a pod's spread constraints and affinities only among the ready Nodes. This file tells which other
 // agent would serve them better, so that the pod waits for a node there. kube-scheduler still makes the choice.
-import { matchesLabels } from "../client/label-selectors.ts";
 import type { Pod, PodAffinityTerm } from "../client/types.ts";
 import { takeForPod } from "./host-ports.ts";
 import { OFFER_RECENT_MS, PREFERENCE_WAIT_MS } from "./limits.ts";
-import { executorsOf, freeOn, hasEnded, hasFailedOn, isActive } from "./lookups.ts";
+import { executorsOf, freeOn, hasFailedOn, isActive } from "./lookups.ts";
 import type { Executor, PendingPod, Step } from "./model.ts";
 import { sumOf } from "./pod-size.ts";
 import { preferenceFor } from "./selectors.ts";
 import { type Site, siteOfNode, suits, type VacantSite, vacantSites } from "./sites.ts";
 import { EXECUTOR_SIZES } from "./task-info.ts";
-
-/** The pods that a term selects. */
-interface Census {
-  /** The values of the term's topology key where they run. */
-  readonly domains: ReadonlySet<string | undefined>;
-  /** How many of them have no node yet. */
-  readonly unplaced: number;
-}
+import { PodAffinity, selects } from "./waiting/pod-affinity.ts";
 
 export function hasPreferences(pod: Pod): boolean {
   const preferred = pod.spec.affinity?.nodeAffinity?.preferredDuringSchedulingIgnoredDuringExecution ?? [];
   return preferred.length > 0 || avoidedBy(pod).length > 0;
 }
 
-/** Valid for one step, in which it counts the pods of each term once. */
+/** Valid for one step. */
 export class Preferences {
   readonly #step: Step;
-  readonly #censuses = new Map<string, Census>();
+  readonly #affinity: PodAffinity;
   #vacant: readonly VacantSite[] | undefined;
 
   constructor(step: Step) {
     this.#step = step;
+    this.#affinity = new PodAffinity(step.state);
   }
 
   /** Whether a node that is starting, or could start, would be better for the pod than the ready ones. */
@@ -39,7 +32,7 @@ export class Preferences {
     const { state, now } = this.#step;
     if (!hasPreferences(pending.pod) || now >= pending.since + PREFERENCE_WAIT_MS) return false;
     this.#vacant ??= vacantSites(this.#step, [...state.offers.values()]);
-    const vacant = now < pending.nextNodeAt ? [] : this.fitting(pending, this.#vacant);
+    const vacant = this.fitting(pending, this.#vacant);
     const starting = this.#nodes(pending, ({ readySince }) => readySince === undefined);
     const others = [...starting, ...vacant].filter(({ agentId }) => !hasFailedOn(state, "node", agentId));
     if (others.length === 0) return false;
@@ -55,21 +48,17 @@ export class Preferences {
   }
 
   /** The agents on which a new node could run the pod. Those that it prefers come first. */
-  fitting({ pod, size }: PendingPod, vacant: readonly VacantSite[]): readonly VacantSite[] {
+  fitting({ pod, size, trial }: PendingPod, vacant: readonly VacantSite[]): readonly VacantSite[] {
     const needed = sumOf(size, EXECUTOR_SIZES.node);
     return vacant
-      .filter((site) => suits(this.#step, pod, site) && this.meetsPodAffinity(pod, site))
+      .filter((site) => trial.verdicts.get(site.name) !== "rejected" && this.allows(pod, site))
       .filter(({ agentId, offers }) => takeForPod(this.#step, agentId, offers.free, pod, needed))
       .sort((a, b) => preferenceFor(pod, b.labels) - preferenceFor(pod, a.labels));
   }
 
-  meetsPodAffinity(pod: Pod, { labels }: Site): boolean {
-    const { podAffinity, podAntiAffinity } = pod.spec.affinity ?? {};
-    const isNear = (term: PodAffinityTerm) => this.#census(pod, term).domains.has(labels[term.topologyKey]);
-    const isFirst = (term: PodAffinityTerm) => this.#census(pod, term).domains.size === 0;
-    const near = podAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? [];
-    const apart = podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? [];
-    return near.every((term) => isNear(term) || isFirst(term)) && !apart.some(isNear);
+  /** By all rules that the core knows, apart from resources. */
+  allows(pod: Pod, site: Site): boolean {
+    return suits(this.#step, pod, site) && this.#affinity.allows(pod, site);
   }
 
   #nodes({ pod, size }: PendingPod, test: (node: Executor) => boolean): readonly Site[] {
@@ -86,7 +75,7 @@ export class Preferences {
   #improvesOn(pod: Pod, others: readonly Site[]): (site: Site) => boolean {
     const best = others.reduce((most, { labels }) => Math.max(most, preferenceFor(pod, labels)), 0);
     const tests = avoidedBy(pod).map((term) => {
-      const { domains, unplaced } = this.#census(pod, term);
+      const { domains, unplaced } = this.#affinity.census(pod, term);
       const isFree = (domain: string | undefined) => domain !== undefined && !domains.has(domain);
       const free = new Set(others.map(({ labels }) => labels[term.topologyKey]).filter(isFree));
       const isShort = free.size < (selects(term, pod, pod) ? unplaced : 1);
@@ -95,35 +84,6 @@ export class Preferences {
     });
     return (site) => preferenceFor(pod, site.labels) > best || tests.some((adds) => adds(site));
   }
-
-  #census(owner: Pod, term: PodAffinityTerm): Census {
-    const key = JSON.stringify([owner.metadata.namespace, term]);
-    const census = this.#censuses.get(key) ?? takeCensus(this.#step, owner, term);
-    this.#censuses.set(key, census);
-    return census;
-  }
-}
-
-function takeCensus({ state }: Step, owner: Pod, term: PodAffinityTerm): Census {
-  const sites = executorsOf(state, "node").map((node) => siteOfNode(state, node));
-  const domainByAgent = new Map(sites.map(({ agentId, labels }) => [agentId, labels[term.topologyKey]]));
-  const domains = new Set<string | undefined>();
-  let unplaced = 0;
-  for (const [uid, pod] of state.pods) {
-    if (hasEnded(pod) || pod.metadata.deletionTimestamp !== undefined || !selects(term, owner, pod)) continue;
-    const task = state.latestTasks.get(uid);
-    if (task !== undefined) domains.add(domainByAgent.get(task.agentId));
-    else if (state.pending.has(uid)) unplaced++;
-  }
-  domains.delete(undefined);
-  return { domains, unplaced };
-}
-
-/** The core does not watch Namespaces, so a namespace selector stands for all of them. */
-function selects(term: PodAffinityTerm, owner: Pod, { metadata }: Pod): boolean {
-  const { labelSelector, namespaceSelector, namespaces = [owner.metadata.namespace] } = term;
-  const isInNamespace = namespaceSelector !== undefined || namespaces.includes(metadata.namespace);
-  return isInNamespace && labelSelector !== undefined && matchesLabels(labelSelector, metadata.labels ?? {});
 }
 
 function avoidedBy({ spec }: Pod): readonly PodAffinityTerm[] {

@@ -1,6 +1,7 @@
 // The labels of an agent's node, and whether a pod's node selector and required node affinity allow that node.
 import type { OfferConstraint } from "../../sdk/pure.ts";
 import type { Place } from "../../shared/placement/place.ts";
+import { allOf, type NodeTerms, UNRESTRICTED } from "../client/node-terms.ts";
 import type { NodeSelectorRequirement, Pod } from "../client/types.ts";
 import { nodeNameOf } from "../model.ts";
 
@@ -34,16 +35,26 @@ export function nodeLabelsOf({ agentId, attributes, zone, region }: Place): Labe
   );
 }
 
-export function allowsNode(pod: Pod, hostname: string, labels: Labels): boolean {
+/** @param more what the pod's volumes or other pods require */
+export function allowsNode(
+  pod: Pod,
+  hostname: string,
+  labels: Labels,
+  more: NodeTerms = UNRESTRICTED,
+): boolean {
   const own = { ...labels, [HOSTNAME]: nodeNameOf(hostname) };
-  return termsOf(pod).some((term) => term.every((requirement) => isMet(requirement, own)));
+  return [termsOf(pod), more].every((terms) => terms.some((term) => meetsAll(term, own)));
+}
+
+export function meetsAll(requirements: readonly NodeSelectorRequirement[], labels: Labels): boolean {
+  return requirements.every((requirement) => isMet(requirement, labels));
 }
 
 /** The sum of the weights of the pod's preferred node affinities that the labels meet. */
 export function preferenceFor({ spec }: Pod, labels: Labels): number {
   const preferred = spec.affinity?.nodeAffinity?.preferredDuringSchedulingIgnoredDuringExecution ?? [];
   return preferred.reduce((sum, { weight, preference: { matchExpressions = [], matchFields = [] } }) => {
-    return [...matchExpressions, ...matchFields].every((each) => isMet(each, labels)) ? sum + weight : sum;
+    return meetsAll([...matchExpressions, ...matchFields], labels) ? sum + weight : sum;
   }, 0);
 }
 
@@ -53,13 +64,14 @@ function isMet(requirement: NodeSelectorRequirement, labels: Labels): boolean {
 }
 
 /** For the master's choice of an agent to preempt on, or to move a volume to. `Gt` and `Lt` only require the label. */
-export function constraintsOf(pod: Pod): readonly (readonly OfferConstraint[])[] {
-  return termsOf(pod).map((term) =>
+export function constraintsOf(pod: Pod, more: NodeTerms): readonly (readonly OfferConstraint[])[] {
+  return allOf(termsOf(pod), more).map((term) =>
     term.flatMap(({ key, operator, values = [] }): OfferConstraint | [] => {
       if (PLATFORM_LABEL.test(key)) return [];
       const agent = AGENT_FIELDS.get(key);
       const subject = agent === undefined ? { attribute: key } : { agent };
-      const regex = `(?i)${values.join("|").replaceAll(".", "\\.")}`;
+      // A Node's name is the hostname in lower case. Label values are case-sensitive.
+      const regex = `${agent === "hostname" ? "(?i)" : ""}(${values.join("|").replaceAll(".", "\\.")})`;
       if (operator === "In") return { ...subject, matches: regex };
       if (operator === "NotIn") return { ...subject, notMatches: regex };
       return { ...subject, exists: operator !== "DoesNotExist" };
@@ -67,8 +79,12 @@ export function constraintsOf(pod: Pod): readonly (readonly OfferConstraint[])[]
   );
 }
 
-/** A node must meet all requirements of one term. */
-function termsOf({ spec }: Pod): readonly (readonly NodeSelectorRequirement[])[] {
+/** The masters' name for a topology key. */
+export function locationOf(key: string): string {
+  return AGENT_FIELDS.get(key) ?? key;
+}
+
+function termsOf({ spec }: Pod): NodeTerms {
   const selector = Object.entries(spec.nodeSelector ?? {}).map(([key, value]) => {
     return { key, operator: "In", values: [value] };
   });

@@ -2,7 +2,7 @@
 import type { Node, Pod } from "../client/types.ts";
 import { nodeNameOf } from "../model.ts";
 import { offersForExecutor } from "./executors.ts";
-import { hasEnded, nameOf, nodesByName } from "./lookups.ts";
+import { hasEnded, nameOf, nodesByName, volumeTermsOf } from "./lookups.ts";
 import type { AgentOffers, Executor, State, Step } from "./model.ts";
 import { admits, isCustomized, looksReady, userLabelsOf } from "./node-objects.ts";
 import { allowsNode, HOSTNAME, type Labels, nodeLabelsOf } from "./selectors.ts";
@@ -46,10 +46,10 @@ export function vacantSites(step: Step, candidates?: readonly AgentOffers[]): re
   });
 }
 
-export function suits({ ports }: Context, pod: Pod, { agentId, name, labels, object }: Site): boolean {
+export function suits({ state, ports }: Context, pod: Pod, { agentId, name, labels, object }: Site): boolean {
   return (
     (ports.volumesOf(pod).agentId ?? agentId) === agentId &&
-    allowsNode(pod, name, labels) &&
+    allowsNode(pod, name, labels, volumeTermsOf(state, pod)) &&
     (object === undefined || admits(object, pod))
   );
 }

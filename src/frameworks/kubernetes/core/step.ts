@@ -22,6 +22,7 @@ import {
 } from "./pod-tasks.ts";
 import { convergeReplicas } from "./replicas.ts";
 import { podUidOf } from "./task-info.ts";
+import { onDaemonSet, reserveForDaemons } from "./waiting/daemons.ts";
 import { placeWaitingPods } from "./waiting-pods.ts";
 
 export const FRAMEWORK_KEY = "framework";
@@ -29,6 +30,7 @@ export const FRAMEWORK_KEY = "framework";
 export function runStep(step: Step, input: Input): void {
   const { state, now } = step;
   apply(step, input);
+  if (now >= state.tickAt || input.kind === "offers") reserveForDaemons(step);
   serveExtender(step);
   // Only a tick visits all pods, so that the cost of an event does not grow with the cluster.
   const isTick = now >= state.tickAt;
@@ -95,12 +97,19 @@ function apply(step: Step, input: Input): unknown {
       requestOffers(state);
       state.requestedAt.delete(input.node.metadata.uid);
       return state.nodeObjects.delete(input.node.metadata.name);
+    case "daemon-set":
+    case "daemon-set-deleted": {
+      const { size } = state.daemonSets;
+      onDaemonSet(state, input.daemonSet, input.kind === "daemon-set-deleted");
+      return state.daemonSets.size !== size && reserveForDaemons(step);
+    }
     case "listed":
       state.listed.add(input.collection);
       requestOffers(state);
       return tickNow(step);
     case "filter":
       state.filteredAt = now;
+      Object.assign(state.pending.get(input.pod.metadata.uid) ?? {}, { filteredAt: now });
       return state.filters.push({ ...input, size: sizeOf(input.pod.spec), since: now });
     case "bind":
       return state.binds.push({ ...input, deadline: now + BIND_OFFER_TIMEOUT_MS });

@@ -1,4 +1,4 @@
-// What a Kubernetes cluster publishes in the list of clusters, for the web UI and `tepui kubernetes status`.
+// What a Kubernetes cluster publishes in the list of clusters, for the web UI, `tepui kubernetes status`, `why` and `queue`.
 
 /** Followed by the cluster's name. */
 export const SUMMARY_KEY_PREFIX = "summary/";
@@ -19,6 +19,26 @@ export interface KubernetesSummary {
   readonly addOns: readonly string[];
   /** Null with an external etcd. */
   readonly store: StoreUsage | null;
+  /** Omitted if there are none. */
+  readonly pendingPods?: PendingPods;
+}
+
+/** The pods without a node whose demand does not tell the whole reason, or that have none. */
+export interface PendingPods {
+  readonly listed: readonly PodReason[];
+  /** How many more have no demand. */
+  readonly unlisted: number;
+}
+
+export interface PodReason {
+  /** `NAMESPACE/POD`. */
+  readonly name: string;
+  readonly cpus: number;
+  readonly mem: number;
+  readonly priority: number;
+  /** In Unix milliseconds. */
+  readonly createdAt: number | null;
+  readonly reason: string;
 }
 
 export function isStoreFull({ usedMb, quotaMb }: StoreUsage): boolean {
@@ -44,5 +64,18 @@ export function parseSummary(json: string): KubernetesSummary | undefined {
     return isValid ? { minNodes, addOns, store } : undefined;
   } catch {
     return undefined;
+  }
+}
+
+/** @param json a summary, which is untrusted */
+export function parsePendingPods(json: string): PendingPods {
+  try {
+    const { listed, unlisted } = JSON.parse(json).pendingPods;
+    const isValid = ({ name, reason, cpus, mem, priority, createdAt }: PodReason) =>
+      [name, reason].every((text) => typeof text === "string") &&
+      [cpus, mem, priority, createdAt ?? 0].every(Number.isFinite);
+    return { listed: listed.filter(isValid), unlisted: Number.isFinite(unlisted) ? unlisted : 0 };
+  } catch {
+    return { listed: [], unlisted: 0 };
   }
 }

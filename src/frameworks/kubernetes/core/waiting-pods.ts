@@ -13,8 +13,12 @@ import {
 } from "./limits.ts";
 import { executorsOf, freeOn, isActive, nameOfPod, needsNode, waitingPods } from "./lookups.ts";
 import type { Executor, PendingPod, State, Step } from "./model.ts";
+import { sumOf } from "./pod-size.ts";
 import { Preferences } from "./preferences.ts";
-import { type Site, siteOfNode, suits, type VacantSite, vacantSites } from "./sites.ts";
+import { type Site, siteOfNode, type VacantSite, vacantSites } from "./sites.ts";
+import { EXECUTOR_SIZES } from "./task-info.ts";
+import { commonDaemonsSize } from "./waiting/daemons.ts";
+import { recordVerdicts, refreshClaims, waveSize } from "./waiting/trials.ts";
 
 /** What a node has left after the waiting pods that are expected on it. */
 interface Room extends Site {
@@ -40,15 +44,23 @@ export function placeWaitingPods(step: Step): void {
     return true;
   }
   function findRoom(pending: PendingPod): void {
-    const mayStart = mayStartNode(step, pending);
+    refreshClaims(step, pending);
+    const mayStart = mayStartNode(state, pending);
+    const suitable = rooms.filter((room) => preferences.allows(pending.pod, room));
+    if (mayStart)
+      recordVerdicts(
+        step,
+        pending,
+        suitable.map(({ node }) => node),
+      );
     if (mayStart && startNode(pending, preferences.betterAgent(pending, vacant))) return;
     if (preferences.shouldWait(pending)) return;
-    const fitting = rooms.filter(
-      (room) => fits(step, pending, room) && preferences.meetsPodAffinity(pending.pod, room),
-    );
-    const room = retryOn(step, pending, fitting) ?? fitting.find(({ node }) => isUntried(step, node));
+    const fitting = suitable.filter((room) => fits(step, pending, room));
+    const room = retryOn(step, pending, fitting) ?? fitting.find((each) => isUntried(step, pending, each));
     if (room !== undefined) claim(step, room, pending);
-    else if (mayStart) startNode(pending, preferences.fitting(pending, vacant)[0]);
+    else if (mayStart)
+      for (const site of sitesToStart(step, pending, { preferences, suitable, vacant }))
+        startNode(pending, site);
   }
   for (const pending of waiting)
     step.guard(
@@ -57,13 +69,46 @@ export function placeWaitingPods(step: Step): void {
     );
 }
 
-export function mayStartNode({ state, now }: { state: State; now: number }, pending: PendingPod): boolean {
-  return needsNode(state, pending.pod) && now >= pending.nextNodeAt;
+export function mayStartNode(state: State, { pod, claims }: PendingPod): boolean {
+  return needsNode(state, pod) && claims.problem === undefined;
 }
 
-/** Whether the node is starting, new or empty. Another node would be no better for a pod that fits on it. */
-function isUntried({ now }: Pick<Step, "now">, { readySince = now, idleSince }: Executor): boolean {
-  return idleSince !== undefined || now < readySince + NODE_SETTLE_MS;
+interface Choices {
+  readonly preferences: Preferences;
+  /** The nodes that suit the pod. */
+  readonly suitable: readonly Room[];
+  readonly vacant: readonly VacantSite[];
+}
+
+/** Agents with room for the pod come first. On the others, a node shows whether a preemption would help. */
+function sitesToStart(step: Step, pending: PendingPod, choices: Choices): readonly VacantSite[] {
+  const { preferences, suitable, vacant } = choices;
+  const { pod, trial } = pending;
+  const fitting = preferences.fitting(pending, vacant);
+  if (!trial.isDoubted && (fitting.length > 0 || step.state.daemonRoom.size === 0))
+    return fitting.slice(0, 1);
+  const eligible = vacant.filter((site) => preferences.allows(pod, site));
+  const isUnknown = ({ name }: Site) => !trial.verdicts.has(name);
+  const unused = suitable.filter(({ node }) => node.readySince === undefined || node.idleSince !== undefined);
+  const cramped = (unused.some(isUnknown) ? [] : eligible).filter(
+    (site) =>
+      isUnknown(site) && !fitting.includes(site) && (trial.isDoubted || fitsDemand(step, pending, site)),
+  );
+  const sites = [...fitting, ...cramped].slice(0, waveSize(step.state, trial, unused.length));
+  return trial.isDoubted && sites.length + suitable.length === 0 ? eligible.slice(0, 1) : sites;
+}
+
+/** The masters may have preempted for the pod, without room for the DaemonSets that select this agent. */
+function fitsDemand(step: Step, { pod, size }: PendingPod, { agentId, offers }: VacantSite): boolean {
+  const needed = sumOf(size, EXECUTOR_SIZES.node);
+  return takeForPod(step, agentId, offers.free, pod, needed, commonDaemonsSize(step.state)) !== undefined;
+}
+
+/** Whether the node is starting, new or empty, and not rejected. Another would be no better for a pod that fits on it. */
+function isUntried({ now }: Step, { trial }: PendingPod, { name, node }: Room): boolean {
+  const { readySince = now, idleSince } = node;
+  const isFresh = idleSince !== undefined || now < readySince + NODE_SETTLE_MS;
+  return isFresh && trial.verdicts.get(name) !== "rejected";
 }
 
 /** kube-scheduler does not notice new offers, so it must be asked to try again. @returns the room that the pod will try */
@@ -86,7 +131,7 @@ function roomOf(step: Step, node: Executor): Room {
 }
 
 function fits(step: Step, { pod, size }: PendingPod, room: Room): boolean {
-  if (room.pods >= PODS_PER_NODE_MAX || !suits(step, pod, room)) return false;
+  if (room.pods >= PODS_PER_NODE_MAX) return false;
   return takeForPod(step, room.agentId, room.free, pod, size) !== undefined;
 }
 

@@ -10,12 +10,13 @@ import { Semaphore } from "../../sdk/index.ts";
 import type { Demand, DisruptionBudgets } from "../../sdk/pure.ts";
 import { hasStatus, type KubernetesClient } from "../client/client.ts";
 import { Informer } from "../client/informer.ts";
-import type { Node, Pod } from "../client/types.ts";
+import type { DaemonSet, Node, Pod } from "../client/types.ts";
 import { classify } from "../core/adoption.ts";
 import { KubernetesCore } from "../core/core.ts";
 import { BUDGETS } from "../core/demand.ts";
 import type { CorePorts, Entry, Input, KubernetesAction } from "../core/model.ts";
 import { type CoreStatus, statusOf, waitingPodsOf } from "../core/status.ts";
+import type { PendingPods } from "../core/summary.ts";
 import type { ClusterSpec } from "../model.ts";
 import type { ExecutorKind } from "../protocol.ts";
 import {
@@ -42,6 +43,7 @@ export interface DriverOptions extends Pick<HostPortClaimsOptions, "claims" | "o
   readonly client: KubernetesClient;
   readonly logger: Logger;
   readonly volumesOf: CorePorts["volumesOf"];
+  readonly claimsOf: CorePorts["claimsOf"];
   /** No node or pod is launched before it resolves: the bootstrap objects exist, and `volumesOf` knows all volumes. */
   readonly ready?: Promise<unknown>;
   /** The other cluster's name, for each agent that runs a node of another cluster. */
@@ -89,6 +91,7 @@ export class Driver implements RunningCore {
     this.#core = new KubernetesCore(spec, stored, {
       ...ports,
       volumesOf,
+      claimsOf: options.claimsOf,
       ownsPort: (port) => options.claims.has("pod", port),
       foreignAgents: () => [...(options.foreignNodes?.().keys() ?? [])],
       act: (action) => this.#act(action),
@@ -116,6 +119,10 @@ export class Driver implements RunningCore {
         },
         failed: (error) => logger.debug("cannot watch pods", { error: errorMessage(error) }),
       }),
+      new Informer<DaemonSet>(client, "/apis/apps/v1/daemonsets", {
+        changed: (daemonSet) => this.#input({ kind: "daemon-set", daemonSet }),
+        deleted: (daemonSet) => this.#input({ kind: "daemon-set-deleted", daemonSet }),
+      }),
       new Informer<Node>(client, "/api/v1/nodes", {
         changed: (node) => this.#input({ kind: "node", node }),
         deleted: (node) => this.#input({ kind: "node-deleted", node }),
@@ -135,6 +142,10 @@ export class Driver implements RunningCore {
 
   demand(): readonly Demand[] {
     return this.#core.demand();
+  }
+
+  pendingPods(): PendingPods {
+    return this.#core.pendingPods();
   }
 
   budgets(): DisruptionBudgets {

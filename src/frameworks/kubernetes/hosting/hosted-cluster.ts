@@ -72,7 +72,9 @@ export class HostedCluster {
     const store = spec.etcd === undefined ? this.active?.status().store : null;
     if (store === undefined) return;
     const summary = { minNodes: spec.minNodes ?? 0, addOns: Object.keys(spec.addOns ?? {}), store };
-    await this.#options.registry.publishSummary(spec, summary);
+    const pendingPods = this.active?.pendingPods();
+    const pods = pendingPods?.listed.length ? { pendingPods } : {};
+    await this.#options.registry.publishSummary(spec, { ...summary, ...pods });
   }
 
   /** Each step is idempotent, and the registry entry goes last, so a new leader starts over. */

@@ -1,6 +1,7 @@
 // How a PersistentVolume of the StorageClass `tepui` relates to a named volume, and how a pod's task mounts it.
 import { namedVolume } from "../../../contract/named-volumes.ts";
 import type { ContainerInfo } from "../../../contract/types.ts";
+import { type NodeTerms, UNRESTRICTED } from "../client/node-terms.ts";
 
 export const STORAGE_CLASS = "tepui";
 /** In the node executor's sandbox. The agent links the volumes of the pods' tasks here. */
@@ -15,6 +16,17 @@ export interface PodVolume {
   /** The last segment of the PersistentVolume's path. */
   readonly directory: string;
 }
+
+/** What the claims of a pod, of any class, require of its node. */
+export interface PodClaims {
+  readonly terms: NodeTerms;
+  /** Why no node can run the pod. */
+  readonly problem?: string;
+  /** Changes with the volumes that the pod could get. */
+  readonly version: string;
+}
+
+export const NO_CLAIMS: PodClaims = { terms: UNRESTRICTED, version: "" };
 
 /** `TaskInfo.container` of a pod's task. Tepui does not remove a volume while a task mounts it. */
 export function volumesContainer(volumes: readonly PodVolume[]): { readonly container?: ContainerInfo } {

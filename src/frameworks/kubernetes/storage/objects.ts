@@ -1,6 +1,6 @@
 // The Kubernetes objects of the StorageClass `tepui`.
 import { isDnsName } from "../../../contract/cluster-network.ts";
-import type { KubernetesObject, Manifest } from "../client/types.ts";
+import type { KubernetesObject, Manifest, NodeSelector } from "../client/types.ts";
 import { parseQuantity } from "../core/quantity.ts";
 import { type ClusterSpec, frameworkNameOf } from "../model.ts";
 import { NODE_VOLUMES, STORAGE_CLASS } from "./claims.ts";
@@ -36,9 +36,18 @@ export interface ProvisionedVolume extends KubernetesObject {
   readonly spec: {
     readonly claimRef?: { readonly namespace: string; readonly name: string; readonly uid?: string };
     readonly local?: { readonly path: string };
+    readonly accessModes?: readonly string[];
+    readonly capacity?: { readonly storage?: string };
+    readonly storageClassName?: string;
+    readonly nodeAffinity?: { readonly required?: NodeSelector };
     readonly persistentVolumeReclaimPolicy?: string;
   };
   readonly status?: { readonly phase?: string };
+}
+
+export interface StorageClass extends KubernetesObject {
+  readonly provisioner: string;
+  readonly volumeBindingMode?: string;
 }
 
 export const DEFAULT_STORAGE_CLASS: Manifest = {

@@ -11,7 +11,7 @@ import { Informer } from "../client/informer.ts";
 import { Reconciler } from "../client/reconciler.ts";
 import type { Pod } from "../client/types.ts";
 import { nodeNameOf } from "../model.ts";
-import { type PodVolume, STORAGE_CLASS } from "./claims.ts";
+import { type PodClaims, type PodVolume, STORAGE_CLASS } from "./claims.ts";
 import { followVolume } from "./moved-volumes.ts";
 import {
   AGENT_ANNOTATION,
@@ -27,12 +27,14 @@ import {
   persistentVolumeNameOf,
   persistentVolumeOf,
   SELECTED_NODE_ANNOTATION,
+  type StorageClass,
   sizeMbOf,
   VOLUME_ANNOTATION,
   type VolumeOwner,
   volumeNameOf,
   whyUnsupported,
 } from "./objects.ts";
+import { claimNamesOf, claimsOf } from "./pod-claims.ts";
 
 const CLASSES = "/apis/storage.k8s.io/v1/storageclasses";
 /** The key under which the volumes of waiting pods are compared with the masters' listing, and how often. */
@@ -65,6 +67,12 @@ export class Storage {
   readonly #reconciler: Reconciler;
   readonly #claims: Informer<Claim>;
   readonly #persistentVolumes: Informer<ProvisionedVolume>;
+  readonly #classes: Informer<StorageClass>;
+  readonly #byName = {
+    claims: new Map<string, Claim>(),
+    volumes: new Map<string, ProvisionedVolume>(),
+    classes: new Map<string, StorageClass>(),
+  };
   /** The PersistentVolumes that are not released, by `NAMESPACE/CLAIM`. */
   readonly #byClaim = new Map<string, ProvisionedVolume>();
   /** The PersistentVolumes of each pod that has waited since the last check, by the pod's UID. */
@@ -81,27 +89,44 @@ export class Storage {
       (key, error) => logger.warn("kubernetes.storage-failed", { key, error: errorMessage(error) }),
     );
     const changed = ({ metadata }: Claim | ProvisionedVolume) => this.#reconciler.add(metadata.uid);
-    this.#claims = new Informer<Claim>(client, "/api/v1/persistentvolumeclaims", { changed, deleted() {} });
+    const { claims, volumes, classes } = this.#byName;
+    this.#claims = new Informer<Claim>(client, "/api/v1/persistentvolumeclaims", {
+      changed(claim) {
+        claims.set(`${claim.metadata.namespace}/${claim.metadata.name}`, claim);
+        changed(claim);
+      },
+      deleted: ({ metadata }) => claims.delete(`${metadata.namespace}/${metadata.name}`),
+    });
+    this.#classes = new Informer<StorageClass>(client, CLASSES, {
+      changed: (each) => classes.set(each.metadata.name, each),
+      deleted: ({ metadata }) => classes.delete(metadata.name),
+    });
     let synced = () => {};
     this.synced = new Promise((resolve) => {
       synced = resolve;
     });
     this.#persistentVolumes = new Informer<ProvisionedVolume>(client, PERSISTENT_VOLUMES, {
       changed: (volume) => {
+        volumes.set(volume.metadata.name, volume);
         this.#index(volume, volume.status?.phase !== "Released");
         changed(volume);
       },
-      deleted: (volume) => this.#index(volume, false),
+      deleted: (volume) => {
+        volumes.delete(volume.metadata.name);
+        this.#index(volume, false);
+      },
       synced,
     });
     void this.synced.then(() => this.#reconciler.add(STORAGE_CLASS));
   }
 
-  volumesOf({ metadata, spec }: Pod): PodStorage {
-    const claims = (spec.volumes ?? []).flatMap(({ name, persistentVolumeClaim, ephemeral }) =>
-      ephemeral === undefined ? (persistentVolumeClaim?.claimName ?? []) : `${metadata.name}-${name}`,
-    );
-    const found = [...new Set(claims)].flatMap(
+  claimsOf(pod: Pod): PodClaims {
+    return claimsOf(pod, this.#byName);
+  }
+
+  volumesOf(pod: Pod): PodStorage {
+    const { metadata } = pod;
+    const found = claimNamesOf(pod).flatMap(
       (claim) => this.#byClaim.get(`${metadata.namespace}/${claim}`) ?? [],
     );
     if (found.length > 0) this.#await(metadata.uid, found);
@@ -115,7 +140,7 @@ export class Storage {
   }
 
   stop(): void {
-    for (const each of [this.#claims, this.#persistentVolumes, this.#reconciler]) each.stop();
+    for (const each of [this.#claims, this.#classes, this.#persistentVolumes, this.#reconciler]) each.stop();
     clearTimeout(this.#movesTimer);
   }
 

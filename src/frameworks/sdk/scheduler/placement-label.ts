@@ -10,6 +10,8 @@ export interface TaskPlacement {
   readonly agentIds?: readonly string[];
   /** The volumes of a framework's tasks with the same `spreadGroup` move to the agent that has the fewest of them. */
   readonly spreadGroup?: string;
+  /** Agents that agree in this count as one for the group: `zone`, `region`, or an attribute such as `rack`. Default: none. */
+  readonly spreadBy?: string;
   /** An agent must have no other volume of the `spreadGroup`. Default: false. */
   readonly onePerAgent?: boolean;
   /**

@@ -1,8 +1,13 @@
-// The lists of Kubernetes clusters and pods. They come from tasks and stated demand, because the history omits
+// The lists of Kubernetes clusters and pods. They come from tasks, stated demand and the clusters' summaries, because the history omits
 // Kubernetes' objects.
 
-import { parseSummary, SUMMARY_KEY_PREFIX } from "../../../frameworks/kubernetes/core/summary.ts";
-import { isKubernetes, KUBERNETES_STORE } from "../../../kernel/built-in/frameworks.ts";
+import {
+  type PendingPods,
+  parsePendingPods,
+  parseSummary,
+  SUMMARY_KEY_PREFIX,
+} from "../../../frameworks/kubernetes/core/summary.ts";
+import { isKubernetes, KUBERNETES_STORE, kubernetesClusterOf } from "../../../kernel/built-in/frameworks.ts";
 import { findBuiltInStore } from "../../../state/built-in/principal.ts";
 import type { ClusterState, Framework, Task } from "../../../state/model.ts";
 import { visibleDemands } from "../../../state/preemption/report.ts";
@@ -15,7 +20,6 @@ import { frameworkWorkload, namespaceOf, taskLink } from "./workloads.ts";
 const POD_DEMAND = /^(?:node for )?([^\s/]+\/[^\s/]+)$/;
 
 export function clusterRows(state: ClusterState) {
-  const registry = findBuiltInStore(state, KUBERNETES_STORE);
   return clustersOf(state).map((framework) => {
     const { name } = frameworkWorkload(framework);
     const running = [...framework.tasks.values()].filter((task) => task.state === "TASK_RUNNING");
@@ -34,7 +38,7 @@ export function clusterRows(state: ClusterState) {
       cpus,
       mem,
       pending: pendingPods(state, framework).size,
-      summary: parseSummary(registry?.entries.get(SUMMARY_KEY_PREFIX + name)?.value ?? "") ?? null,
+      summary: parseSummary(summaryOf(state, framework)) ?? null,
     };
   });
 }
@@ -54,23 +58,32 @@ export function podRows(state: ClusterState, inflate: Inflate) {
         const { agentId, launchedAt, resources } = task;
         const link = taskLink({ state, framework, task, inflate });
         const agent = state.agents.get(agentId)?.spec.hostname ?? null;
-        return { name: link.title, state: task.state, task: link, agentId, agent, launchedAt, resources };
+        const { cpus, mem } = amountsOf(resources);
+        return { name: link.title, state: task.state, task: link, agentId, agent, launchedAt, cpus, mem };
       });
-    const pending = [...pendingPods(state, framework)].map(([name, resources]) => ({
+    const pending = [...pendingPods(state, framework)].map(([name, { cpus, mem }]) => ({
       name,
       state: "pending",
-      resources,
+      cpus,
+      mem,
       task: null,
       agentId: null,
       agent: null,
       launchedAt: null,
     }));
     const latest = new Map([...launched, ...pending].map((pod) => [pod.name, pod]));
-    return [...latest.values()].map(({ resources, ...pod }) => {
-      const { cpus, mem } = amountsOf(resources);
-      return { ...common, ...pod, cpus, mem };
-    });
+    return [...latest.values()].map((pod) => ({ ...common, ...pod }));
   });
+}
+
+/** What each cluster has published about its pending pods. */
+export function podReasons(state: ClusterState): ReadonlyMap<Framework, PendingPods> {
+  return new Map(clustersOf(state).map((each) => [each, parsePendingPods(summaryOf(state, each))]));
+}
+
+function summaryOf(state: ClusterState, { spec }: Framework): string {
+  const key = SUMMARY_KEY_PREFIX + kubernetesClusterOf(spec);
+  return findBuiltInStore(state, KUBERNETES_STORE)?.entries.get(key)?.value ?? "";
 }
 
 function clustersOf({ frameworks }: ClusterState): readonly Framework[] {
@@ -84,11 +97,12 @@ function isKind({ id }: Task, kind: TaskKind): boolean {
 }
 
 /** Returns the resources that each pending pod waits for, by its name. */
-function pendingPods(state: ClusterState, { id }: Framework) {
-  return new Map(
-    visibleDemands(state, id).flatMap(({ name, resources }) => {
-      const [, pod] = POD_DEMAND.exec(name) ?? [];
-      return pod === undefined ? [] : [[pod, resources] as const];
-    }),
-  );
+function pendingPods(state: ClusterState, framework: Framework) {
+  const { listed } = parsePendingPods(summaryOf(state, framework));
+  const pods = new Map(listed.map(({ name, cpus, mem }) => [name, { cpus, mem }]));
+  for (const { name, resources } of visibleDemands(state, framework.id)) {
+    const [, pod] = POD_DEMAND.exec(name) ?? [];
+    if (pod !== undefined) pods.set(pod, amountsOf(resources));
+  }
+  return pods;
 }

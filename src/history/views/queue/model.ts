@@ -25,6 +25,8 @@ export type QueueRow = {
   /** `not-stated`: the work waits for something else than its turn, which `message` names. */
   readonly reason: WaitReport["kind"] | "not-stated";
   readonly message: string;
+  /** For a pod with a position: why kube-scheduler rejects the running nodes. `message` ends with it. */
+  readonly note?: string;
   /** Of the next task, if no more work arrives and all tasks use their time limits. Null if it is unknown. */
   readonly expectedStart: number | null;
 };

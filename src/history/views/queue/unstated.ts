@@ -3,11 +3,12 @@
 
 import { causeLine, isAtLimit } from "../../../frameworks/diagnosis/format.ts";
 import type { Run, Task } from "../../../frameworks/jobs/core/model.ts";
+import type { PendingPods } from "../../../frameworks/kubernetes/core/summary.ts";
 import { isBuiltIn, JOBS_FRAMEWORK } from "../../../kernel/built-in/frameworks.ts";
 import { jobName } from "../../../kernel/built-in/task-ids.ts";
 import { asId } from "../../../kernel/ids.ts";
 import { frameworkOf } from "../../../state/lookups.ts";
-import type { ClusterState } from "../../../state/model.ts";
+import type { ClusterState, Framework } from "../../../state/model.ts";
 import { DEMANDS_MAX } from "../../../state/preemption/limits.ts";
 import { visibleDemands } from "../../../state/preemption/report.ts";
 import { QUEUED } from "../../../state/queue/listing.ts";
@@ -25,6 +26,7 @@ interface Context {
   readonly now: number;
   readonly inflate: Inflate;
   readonly stated: readonly Pick<QueueRow, "kind" | "workload" | "id">[];
+  readonly pods: ReadonlyMap<Framework, PendingPods>;
 }
 
 type Reason = Pick<QueueRow, "reason" | "message">;
@@ -32,7 +34,13 @@ type Reason = Pick<QueueRow, "reason" | "message">;
 const NOT_STATED = "its framework has not queued it yet; see tepui why";
 
 export function unstatedRows(context: Context): readonly QueueRow[] {
-  return [...services(context), ...containers(context), ...frameworks(context), ...runs(context)];
+  return [
+    ...services(context),
+    ...containers(context),
+    ...pods(context),
+    ...frameworks(context),
+    ...runs(context),
+  ];
 }
 
 /** Lists every field, because spreading defaults is slow for 100,000 rows. */
@@ -91,6 +99,29 @@ function* containers(context: Context): Generator<QueueRow> {
         count: 1,
         message: error || NOT_STATED,
       });
+  }
+}
+
+function* pods({ state, now, pods: clusters }: Context): Generator<QueueRow> {
+  for (const [{ id: frameworkId, spec }, { listed, unlisted }] of clusters) {
+    const stated = new Set(visibleDemands(state, frameworkId).map(({ name }) => name));
+    const common = { kind: "kubernetes", frameworkId, role: spec.roles.join() } as const;
+    for (const { name, cpus, mem, priority, createdAt: waitingSince, reason: message } of listed) {
+      if (stated.has(name)) continue;
+      const waitMs = waitingSince === null ? null : Math.max(0, now - waitingSince);
+      yield rowOf({
+        ...common,
+        name,
+        count: 1,
+        resources: { cpus, mem },
+        priority,
+        waitingSince,
+        waitMs,
+        message,
+      });
+    }
+    const message = "too many pods are pending to list them all; see kubectl describe pod";
+    if (unlisted > 0) yield rowOf({ ...common, name: `${spec.name} pods`, count: unlisted, message });
   }
 }
 

@@ -10,6 +10,7 @@ import { listQueue, QUEUED, type QueueEntry } from "../../../state/queue/listing
 import { unfilteredState } from "../../../state/visibility/unfiltered.ts";
 import { type ListQuery, paginate } from "../paginate.ts";
 import { amountsOf } from "../pending.ts";
+import { podReasons } from "../pool/kubernetes.ts";
 import type { Inflate } from "../store-records.ts";
 import type { QueuePage, QueueRow } from "./model.ts";
 import { unstatedRows } from "./unstated.ts";
@@ -26,12 +27,23 @@ export function queueView(state: ClusterState, now: number, query: ListQuery, in
       id: demand.id ?? null,
     })),
   );
-  const unstated = unstatedRows({ state, now, inflate, stated });
+  const pods = podReasons(state);
+  const unstated = unstatedRows({ state, now, inflate, stated, pods });
   // Every page of the web UI shows the total, which needs no forecast.
   const isTotal = query.limit === 0 && !query.search && Object.keys(query.only ?? {}).length === 0;
   if (isTotal) return { now, length, total: stated.length + unstated.length, rows: [] };
   const entries = stated.length === 0 ? [] : listQueue(state, (state.time + now - state.wall) as Millis);
-  return { now, length, ...paginate([...entries.map((entry) => rowOf(state, entry)), ...unstated], query) };
+  const notes = new Map(
+    [...pods].flatMap(([{ id }, { listed }]) => listed.map(({ name, reason }) => [`${id} ${name}`, reason])),
+  );
+  const rows = entries.map((entry) =>
+    withNote(rowOf(state, entry), notes.get(`${entry.frameworkId} ${entry.name}`)),
+  );
+  return { now, length, ...paginate([...rows, ...unstated], query) };
+}
+
+function withNote(row: QueueRow, note: string | undefined): QueueRow {
+  return note === undefined ? row : { ...row, note, message: `${row.message}; ${note}` };
 }
 
 function identify(

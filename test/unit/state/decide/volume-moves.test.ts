@@ -212,6 +212,33 @@ test.each([false, true])(
   },
 );
 
+test("a volume that is spread over racks stays out of another replica's rack", () => {
+  const placement = { spreadGroup: "db", spreadBy: "rack", onePerAgent: true };
+  const cluster = new Cluster();
+  cluster.do({ kind: "raise-format", format: FORMAT_VERSION });
+  cluster.subscribe();
+  const inRack = (rack: string) => {
+    const agentId = cluster.agent(RESOURCES);
+    Object.assign(agentOf(cluster.state, agentId).spec, { attributes: { rack } });
+    return agentId;
+  };
+  const [source, peer, nextToPeer, nextToSource] = [inRack("1"), inRack("2"), inRack("2"), inRack("1")];
+  cluster.allocate();
+  for (const [name, agentId] of [
+    ["data", source],
+    ["peer", peer],
+  ] as const) {
+    const task = taskSpec(name, agentId, { volumes: [{ name, sizeMb: 1 }] });
+    const offers = [...cluster.state.offers.values()].filter((each) => each.agentId === agentId);
+    const labels = { labels: [placementLabel(placement)] };
+    cluster.accept(offers, [{ ...task, wire: { ...(task.wire as object), labels } }]);
+  }
+  const move = (agentId: AgentId | null) => ({ kind: "move-volume", ...DATA, agentId }) as const;
+  expect(JSON.stringify(cluster.try(move(nextToPeer)).decision)).toContain("they must be apart");
+  cluster.do(move(null));
+  expect(findNamedVolume(cluster.state, DATA)?.move?.other.agentId).toBe(nextToSource);
+});
+
 test.each([
   [1, true],
   [2, false],

@@ -153,16 +153,6 @@ describe("nodes", () => {
     expect(launchesOf(rig, "node")).toBe(0);
   });
 
-  test("start ever more rarely for pods that kube-scheduler places nowhere", async () => {
-    const rig = await started({ a: 4, b: 4, c: 4 });
-    rig.isFeasible = () => false;
-    for (const name of ["x", "y"]) rig.createPod(name, "1");
-    await rig.run(10_000);
-    expect(rig.core.demand().filter(({ count }) => count !== 0)).toEqual([]);
-    await rig.run(390_000);
-    expect(launchesOf(rig, "node")).toBe(2);
-  });
-
   test("are removed when only DaemonSets' pods are left", async () => {
     const rig = await withPod({ a: 4 });
     rig.createPod("daemon", "100m", {}, "DaemonSet");

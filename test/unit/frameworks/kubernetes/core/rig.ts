@@ -1,8 +1,10 @@
 // Runs the Kubernetes core in a test cluster, with small models of its executors and kube-scheduler, on a manual clock.
 
+import { requestCommand } from "../../../../../src/api/scheduler/request.ts";
 import type { TaskStatus } from "../../../../../src/contract/types.ts";
-import type { Node, Pod } from "../../../../../src/frameworks/kubernetes/client/types.ts";
+import type { DaemonSet, Node, Pod } from "../../../../../src/frameworks/kubernetes/client/types.ts";
 import { KubernetesCore } from "../../../../../src/frameworks/kubernetes/core/core.ts";
+import { BUDGETS } from "../../../../../src/frameworks/kubernetes/core/demand.ts";
 import type {
   CorePorts,
   Input,
@@ -12,15 +14,26 @@ import { admits, looksReady } from "../../../../../src/frameworks/kubernetes/cor
 import { allowsNode } from "../../../../../src/frameworks/kubernetes/core/selectors.ts";
 import { statusOf } from "../../../../../src/frameworks/kubernetes/core/status.ts";
 import type { ClusterSpec } from "../../../../../src/frameworks/kubernetes/model.ts";
+import type {
+  Claim,
+  ProvisionedVolume,
+  StorageClass,
+} from "../../../../../src/frameworks/kubernetes/storage/objects.ts";
+import { claimsOf } from "../../../../../src/frameworks/kubernetes/storage/pod-claims.ts";
 import type { SchedulerAction } from "../../../../../src/frameworks/runtime/core.ts";
 import { steadyClock } from "../../../../../src/frameworks/runtime/steady-time.ts";
+import { toRequestCall } from "../../../../../src/frameworks/sdk/scheduler/request-call.ts";
 import { seededRandom } from "../../../../../src/kernel/random.ts";
 import { ManualClock } from "../../../api/support/manual-clock.ts";
 import { TestCluster } from "../../support/cluster.ts";
 import type { AgentTask } from "../../support/scripted-agent.ts";
 
 const ROUND_MS = 50;
-const UNSCHEDULABLE = { conditions: [{ type: "PodScheduled", status: "False", reason: "Unschedulable" }] };
+const UNSCHEDULABLE = {
+  conditions: [{ type: "PodScheduled", status: "False", reason: "Unschedulable", message: "No node fits." }],
+};
+/** The controller is slower than kube-scheduler. */
+const DAEMON_DELAY_MS = 2000;
 const RUNNING = { phase: "Running", conditions: [{ type: "Ready", status: "True" }] } as const;
 const SPEC: ClusterSpec = {
   name: "dev",
@@ -47,6 +60,12 @@ export class Rig {
   /** kube-scheduler's own verdict. */
   isFeasible: (pod: Pod, node: string) => boolean = () => true;
   volumeAgent: string | null = null;
+  readonly storage = {
+    claims: new Map<string, Claim>(),
+    volumes: new Map<string, ProvisionedVolume>(),
+    classes: new Map<string, StorageClass>(),
+  };
+  readonly #daemonSets: DaemonSet[] = [];
   readonly ownedPorts = new Set<number>();
   losesAccepts = false;
   executorStartMs = 1000;
@@ -129,6 +148,43 @@ export class Rig {
     this.#queue.add(name);
   }
 
+  /** Its pods are created on the Nodes that become ready from now on, unless `hasController` is false. */
+  createDaemonSet(name: string, cpu: string, spec: Partial<Pod["spec"]> = {}, hasController = true): void {
+    const containers = [{ name: "main", resources: { requests: { cpu } } }];
+    const metadata = { name, namespace: "default", uid: name, resourceVersion: "1" };
+    const daemonSet = { metadata, spec: { template: { spec: { containers, ...spec } } } };
+    if (hasController) this.#daemonSets.push(daemonSet);
+    this.input({ kind: "daemon-set", daemonSet });
+  }
+
+  #createDaemonPods(node: string): void {
+    const nodeSelectorTerms = [{ matchFields: [{ key: "metadata.name", operator: "In", values: [node] }] }];
+    const affinity = {
+      nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } },
+    };
+    for (const { metadata, spec } of this.#daemonSets) {
+      const [uid, ownerReferences] = [
+        `${metadata.name}-${node}`,
+        [{ kind: "DaemonSet", name: metadata.name }],
+      ];
+      this.#putPod({
+        metadata: { ...metadata, name: uid, uid, ownerReferences },
+        spec: { ...spec.template.spec, affinity },
+      });
+      this.#queue.add(uid);
+    }
+  }
+
+  /** Sends the core's demand to the master, as the SDK does. */
+  stateDemand(): void {
+    const call = toRequestCall(this.core.demand(), BUDGETS, [this.spec.role], undefined);
+    for (const framework of this.cluster.state.frameworks.values()) {
+      const command = requestCommand(call, framework, this.cluster.state.policy.regexLimits);
+      if (!command.ok) throw new Error(command.error);
+      this.cluster.submit(command.value);
+    }
+  }
+
   deletePod(uid: string): void {
     const pod = this.pods.get(uid);
     this.pods.delete(uid);
@@ -161,6 +217,7 @@ export class Rig {
       ownsPort: (port) => this.ownedPorts.has(port),
       ...(this.restore && { restore: this.restore }),
       volumesOf: () => ({ volumes: [], agentId: this.volumeAgent }),
+      claimsOf: (pod) => claimsOf(pod, this.storage),
       persist: async (groups) => {
         for (const [key, value] of groups.flat()) {
           this.writes++;
@@ -242,6 +299,7 @@ export class Rig {
     const metadata = { name: task.agentId, uid: task.id, resourceVersion: "1", labels };
     const status = { conditions: [{ type: "Ready", status: "True" }] };
     this.#putNode({ metadata, ...this.nodes.get(task.agentId), status });
+    this.clock.after(DAEMON_DELAY_MS, () => this.#createDaemonPods(task.agentId));
     this.clock.after(this.nodeNoticeMs, () => {
       for (const uid of this.pods.keys()) this.#queue.add(uid);
     });

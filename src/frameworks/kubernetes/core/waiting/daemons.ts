@@ -1,0 +1,89 @@
+// Keeps room on each agent for the DaemonSets that have no pod there yet. Their controller creates the pods only when a
+// Node is ready, which is also when kube-scheduler places the pods that have waited for it.
+import { isPortInResources } from "../../../../contract/container-options/network-spec.ts";
+import type { Resource } from "../../../../contract/types.ts";
+import type { DaemonSet, Pod } from "../../client/types.ts";
+import { DAEMON_WAIT_MS } from "../limits.ts";
+import { daemonNodeOf, executorsOf, hasEnded, isActive } from "../lookups.ts";
+import type { State, Step } from "../model.ts";
+import { admits } from "../node-objects.ts";
+import { NO_SIZE, type Size, sizeOf, sumOf } from "../pod-size.ts";
+import { take } from "../resources.ts";
+import { allowsNode } from "../selectors.ts";
+import { type Site, siteOfNode, vacantSites } from "../sites.ts";
+import { EXECUTOR_SIZES } from "../task-info.ts";
+
+type Daemon = readonly [key: string, template: Pod];
+
+export function onDaemonSet({ daemonSets }: State, { metadata, spec }: DaemonSet, isDeleted: boolean): void {
+  const key = `${metadata.namespace}/${metadata.name}`;
+  if (isDeleted || metadata.deletionTimestamp !== undefined) daemonSets.delete(key);
+  else daemonSets.set(key, { metadata, spec: spec.template.spec });
+}
+
+export function reserveForDaemons(step: Step): void {
+  const { state, now } = step;
+  state.daemonRoom.clear();
+  if (state.daemonSets.size === 0) return;
+  const placed = placedDaemons(state);
+  for (const node of executorsOf(state, "node").filter(isActive)) {
+    const site = siteOfNode(state, node);
+    const missing = daemonsFor(state, site).filter(([key]) => !placed.has(`${key} ${site.name}`));
+    const known = node.readySince === undefined ? undefined : node.daemonsMissingSince;
+    node.daemonsMissingSince = new Map(missing.map(([key]) => [key, known?.get(key) ?? now]));
+    const awaited = missing.filter(([key]) => now < (known?.get(key) ?? now) + DAEMON_WAIT_MS);
+    reserve(state, site, state.offers.get(site.agentId)?.free ?? [], awaited);
+  }
+  for (const site of vacantSites(step, [...state.offers.values()]))
+    reserve(
+      state,
+      site,
+      take(site.offers.free, EXECUTOR_SIZES.node)?.remaining ?? [],
+      daemonsFor(state, site),
+    );
+}
+
+/** What the DaemonSets that select no particular Nodes will take on any new node. */
+export function commonDaemonsSize({ daemonSets }: State): Size {
+  return [...daemonSets.values()]
+    .filter((pod) => !pod.spec.nodeName && allowsNode(pod, "", {}))
+    .reduce((sum, { spec }) => sumOf(sum, { ...sizeOf(spec), ports: [] }), NO_SIZE);
+}
+
+function daemonsFor({ daemonSets }: State, { name, labels, object }: Site): readonly Daemon[] {
+  return [...daemonSets].filter(
+    ([, pod]) =>
+      (pod.spec.nodeName || name) === name &&
+      allowsNode(pod, name, labels) &&
+      (object === undefined || admits(object, pod)),
+  );
+}
+
+/** As `DAEMON_SET NODE`. Bound pods count without a task, because a new term learns of the tasks later. */
+function placedDaemons(state: State): ReadonlySet<string> {
+  const placed = new Set<string>();
+  for (const [uid, pod] of state.pods) {
+    const node = daemonNodeOf(state, pod);
+    if (node === undefined) continue;
+    const { namespace, deletionTimestamp, ownerReferences = [] } = pod.metadata;
+    const isBound = pod.spec.nodeName !== undefined && deletionTimestamp === undefined && !hasEnded(pod);
+    if (isBound || state.latestTasks.has(uid))
+      for (const { name } of ownerReferences) placed.add(`${namespace}/${name} ${node.metadata.name}`);
+  }
+  return placed;
+}
+
+/** A pod that does not fit anyway must not keep out the others. */
+function reserve(
+  state: State,
+  { agentId }: Site,
+  free: readonly Resource[],
+  daemons: readonly Daemon[],
+): void {
+  for (const [, { spec }] of daemons) {
+    const { scalars, ports } = sizeOf(spec);
+    const own = { scalars, ports: ports.filter((port) => isPortInResources(port, free)) };
+    const sum = sumOf(state.daemonRoom.get(agentId) ?? NO_SIZE, own);
+    if (take(free, sum) !== undefined) state.daemonRoom.set(agentId, sum);
+  }
+}

@@ -1,0 +1,69 @@
+// Why pods have no node, where the masters cannot tell that from the demand.
+import type { Pod } from "../../client/types.ts";
+import { demandOf } from "../demand.ts";
+import { POD_REASON_CHARACTERS_MAX, POD_REASON_DELAY_MS, POD_REASONS_CHARACTERS_MAX } from "../limits.ts";
+import { createdAtOf, executorsOf, hasEnded, isActive, isWaiting, nameOf, podNameOf } from "../lookups.ts";
+import type { PendingPod, State, Step } from "../model.ts";
+import { sizeOf } from "../pod-size.ts";
+import type { PendingPods, PodReason } from "../summary.ts";
+import { nodesWith } from "./trials.ts";
+
+export function pendingPodsOf(context: Pick<Step, "state" | "ports" | "now">): PendingPods {
+  const { state, now } = context;
+  const unbound = [...state.pods.values()].filter(
+    (pod) =>
+      !pod.spec.nodeName &&
+      !hasEnded(pod) &&
+      pod.metadata.deletionTimestamp === undefined &&
+      now >= (state.pending.get(pod.metadata.uid)?.since ?? Number.NEGATIVE_INFINITY) + POD_REASON_DELAY_MS,
+  );
+  const stated = new Set(unbound.length === 0 ? [] : demandOf(context).map(({ name }) => name));
+  const isStated = (pod: Pod) => stated.has(podNameOf(pod));
+  const ready = executorsOf(state, "node")
+    .filter((node) => isActive(node) && node.readySince !== undefined)
+    .map(nameOf);
+  const listed: PodReason[] = [];
+  let [characters, unlisted] = [0, 0];
+  for (const pod of [...unbound.filter((each) => !isStated(each)), ...unbound.filter(isStated)]) {
+    const pending = state.pending.get(pod.metadata.uid);
+    const lacksOnlyResources = ready.every((name) => pending?.refusedOn?.includes(name));
+    if (isStated(pod) && lacksOnlyResources) continue;
+    const row = characters < POD_REASONS_CHARACTERS_MAX ? rowOf(state, pod) : undefined;
+    if (row === undefined) unlisted += Number(!isStated(pod));
+    else characters += JSON.stringify(listed[listed.push(row) - 1]).length;
+  }
+  return { listed, unlisted };
+}
+
+function rowOf(state: State, pod: Pod): PodReason {
+  const pending = state.pending.get(pod.metadata.uid);
+  const { cpus = 0, mem = 0 } = (pending?.size ?? sizeOf(pod.spec)).scalars;
+  const reason = pending === undefined ? whyNotScheduled(pod) : whyPending(state, pending);
+  return {
+    name: podNameOf(pod),
+    cpus,
+    mem,
+    priority: pod.spec.priority ?? 0,
+    createdAt: createdAtOf(pod) ?? null,
+    reason: reason.slice(0, POD_REASON_CHARACTERS_MAX),
+  };
+}
+
+function whyNotScheduled({ spec: { schedulingGates = [], schedulerName } }: Pod): string {
+  return schedulingGates.length > 0
+    ? `its scheduling gates have not been removed: ${schedulingGates.map(({ name }) => name).join(", ")}`
+    : `it names the scheduler ${schedulerName}, and only default-scheduler can obtain resources for a pod`;
+}
+
+function whyPending(state: State, pending: PendingPod): string {
+  const { pod, claims, trial } = pending;
+  if (state.latestTasks.has(pod.metadata.uid)) return "it has its resources, and is being bound to its node";
+  const { message } = pod.status?.conditions?.find(({ type }) => type === "PodScheduled") ?? {};
+  const rejections = isWaiting(state, pending) ? nodesWith(trial, "rejected").length : 0;
+  const parts = [
+    claims.problem,
+    rejections > 0 && `Tepui has tried ${rejections === 1 ? "one empty node" : `${rejections} empty nodes`}`,
+    message && `kube-scheduler reports: ${message.replace(/\.$/, "")}`,
+  ];
+  return parts.filter(Boolean).join("; ") || "kube-scheduler has not placed it yet";
+}
