@@ -175,7 +175,7 @@ export class Rig {
     }
   }
 
-  /** Sends the core's demand to the master, as the SDK does. */
+  /** Sends the core's demand to the master, as the SDK does, and has the master serve its queue. */
   stateDemand(): void {
     const call = toRequestCall(this.core.demand(), BUDGETS, [this.spec.role], undefined);
     for (const framework of this.cluster.state.frameworks.values()) {
@@ -183,6 +183,7 @@ export class Rig {
       if (!command.ok) throw new Error(command.error);
       this.cluster.submit(command.value);
     }
+    for (const kind of ["advance-preemptions", "preempt"] as const) this.cluster.submit({ kind });
   }
 
   deletePod(uid: string): void {

@@ -120,7 +120,7 @@ describe("a pod that kube-scheduler rejects for a reason of its own", () => {
     rig.isFeasible = (_, node) => node === "c";
     rig.createPod("picky", "1");
     await rig.run(200_000);
-    expect([nodeLaunches(rig), rig.agentsOf("node")]).toEqual([["a", "b", "c"], ["a"]]);
+    expect([nodeLaunches(rig), rig.agentsOf("node").length]).toEqual([["a", "b", "c"], 1]);
     expect(demandOf(rig)).toMatchObject([
       { name: "default/picky", constraints: [[{ matches: "(?i)c" }, {}]] },
     ]);
