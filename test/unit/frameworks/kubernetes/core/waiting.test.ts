@@ -275,11 +275,19 @@ test("a large pod is first in the queue, and smaller ones do not get the resourc
     { position: 1, name: "default/large", resources: { cpus: 2 } },
     { position: 2, name: "default/small" },
   ]);
-  expect([...state.preemption.holds.values()].map(({ name }) => name)).toEqual(["default/large"]);
-  rig.deletePod("x");
-  await run(15);
-  expect(nodeOf(rig, "small")).toBeUndefined();
-  rig.deletePod("y");
+  // Pods that are older than the wait count as servers, so nothing is held until later ones have replaced them.
+  rig.createPod("second", "1");
+  await run(60);
+  for (const name of ["x", "y"]) {
+    rig.deletePod(name);
+    await run(4);
+  }
+  expect([...rig.cluster.state.preemption.holds.values()].map(({ name }) => name)).toEqual(["default/large"]);
+  rig.createPod("late", "1");
+  rig.deletePod("small");
+  await run(10);
+  expect(nodeOf(rig, "late")).toBeUndefined();
+  rig.deletePod("second");
   await run(5);
-  expect([nodeOf(rig, "large"), nodeOf(rig, "small")]).toEqual(["a", undefined]);
+  expect([nodeOf(rig, "large"), nodeOf(rig, "late")]).toEqual(["a", undefined]);
 });
