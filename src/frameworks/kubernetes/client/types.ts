@@ -165,5 +165,5 @@ export interface Node extends KubernetesObject {
     readonly unschedulable?: boolean;
     readonly taints?: readonly Taint[];
   };
-  readonly status?: { readonly conditions?: readonly Condition[] };
+  readonly status?: { readonly conditions?: readonly Condition[]; readonly allocatable?: ResourceList };
 }

@@ -30,7 +30,7 @@ export const FRAMEWORK_KEY = "framework";
 export function runStep(step: Step, input: Input): void {
   const { state, now } = step;
   apply(step, input);
-  if (now >= state.tickAt || input.kind === "offers") reserveForDaemons(step);
+  if (now >= state.tickAt || input.kind === "offers" || input.kind === "node") reserveForDaemons(step);
   serveExtender(step);
   // Only a tick visits all pods, so that the cost of an event does not grow with the cluster.
   const isTick = now >= state.tickAt;

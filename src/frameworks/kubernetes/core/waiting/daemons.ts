@@ -2,12 +2,14 @@
 // Node is ready, which is also when kube-scheduler places the pods that have waited for it.
 import { isPortInResources } from "../../../../contract/container-options/network-spec.ts";
 import type { Resource } from "../../../../contract/types.ts";
+import { amountsIn } from "../../../shared/placement/scalars.ts";
 import type { DaemonSet, Pod } from "../../client/types.ts";
 import { DAEMON_WAIT_MS } from "../limits.ts";
 import { daemonNodeOf, executorsOf, hasEnded, isActive } from "../lookups.ts";
 import type { State, Step } from "../model.ts";
 import { admits } from "../node-objects.ts";
 import { NO_SIZE, type Size, sizeOf, sumOf } from "../pod-size.ts";
+import { parseQuantity } from "../quantity.ts";
 import { take } from "../resources.ts";
 import { allowsNode } from "../selectors.ts";
 import { type Site, siteOfNode, vacantSites } from "../sites.ts";
@@ -33,6 +35,7 @@ export function reserveForDaemons(step: Step): void {
     node.daemonsMissingSince = new Map(missing.map(([key]) => [key, known?.get(key) ?? now]));
     const awaited = missing.filter(([key]) => now < (known?.get(key) ?? now) + DAEMON_WAIT_MS);
     reserve(state, site, state.offers.get(site.agentId)?.free ?? [], awaited);
+    reserveAllocatable(state, site);
   }
   for (const site of vacantSites(step, [...state.offers.values()]))
     reserve(
@@ -86,4 +89,24 @@ function reserve(
     const sum = sumOf(state.daemonRoom.get(agentId) ?? NO_SIZE, own);
     if (take(free, sum) !== undefined) state.daemonRoom.set(agentId, sum);
   }
+}
+
+/** An agent may offer more than its Node's allocatable, and kube-scheduler gives the DaemonSets none of that excess. */
+function reserveAllocatable(state: State, { agentId, object }: Site): void {
+  const [room, allocatable] = [state.daemonRoom.get(agentId), object?.status?.allocatable];
+  if (room === undefined || allocatable === undefined) return;
+  const used = [...state.latestTasks.values()]
+    .flatMap((task) => (task.agentId === agentId ? (state.pods.get(task.uid) ?? []) : []))
+    .reduce((sum, { spec }) => sumOf(sum, sizeOf(spec)), room);
+  const free = amountsIn(state.offers.get(agentId)?.free ?? []);
+  const excess = (name: "cpus" | "mem", total = Number.POSITIVE_INFINITY) => {
+    const left = total - (used.scalars[name] ?? 0);
+    return left < 0 ? 0 : Math.max(0, free[name] / 1000 - (room.scalars[name] ?? 0) - left);
+  };
+  const bytes = parseQuantity(allocatable.memory);
+  const scalars = {
+    cpus: excess("cpus", parseQuantity(allocatable.cpu)),
+    mem: excess("mem", bytes && bytes / 2 ** 20),
+  };
+  state.daemonRoom.set(agentId, sumOf(room, { scalars, ports: [] }));
 }

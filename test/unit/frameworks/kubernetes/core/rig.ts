@@ -67,6 +67,7 @@ export class Rig {
   };
   readonly #daemonSets: DaemonSet[] = [];
   readonly ownedPorts = new Set<number>();
+  allocatable: Record<string, string> = {};
   losesAccepts = false;
   executorStartMs = 1000;
   /** How long kube-scheduler takes to try its pods on a Node that has become ready. */
@@ -298,7 +299,7 @@ export class Rig {
     if (task.info.name !== "node") return;
     const { labels } = JSON.parse(Buffer.from(task.info.data ?? []).toString());
     const metadata = { name: task.agentId, uid: task.id, resourceVersion: "1", labels };
-    const status = { conditions: [{ type: "Ready", status: "True" }] };
+    const status = { conditions: [{ type: "Ready", status: "True" }], allocatable: this.allocatable };
     this.#putNode({ metadata, ...this.nodes.get(task.agentId), status });
     this.clock.after(DAEMON_DELAY_MS, () => this.#createDaemonPods(task.agentId));
     this.clock.after(this.nodeNoticeMs, () => {

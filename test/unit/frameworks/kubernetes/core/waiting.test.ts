@@ -171,6 +171,15 @@ describe("a DaemonSet", () => {
     expect(rig.status.pods.running).toBe(3 + 4 + 5 + 5);
   });
 
+  test("keeps its part of a Node's allocatable, if the agent offers more than that", async () => {
+    const rig = await started({ a: 8 });
+    rig.allocatable = { cpu: "2", memory: "4Gi" };
+    rig.createDaemonSet("logs", "800m", {}, false);
+    for (let i = 0; i < 4; i++) rig.createPod(`web-${i}`, "500m");
+    await rig.run(10_000);
+    expect(rig.status.pods.running).toBe(2);
+  });
+
   test("counts toward the demand for a new node, and no node starts that has no room for both", async () => {
     const rig = await started({ a: 2 });
     rig.createDaemonSet("logs", "800m");
