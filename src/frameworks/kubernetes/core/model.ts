@@ -159,6 +159,8 @@ export interface Trial {
   since: number;
   rounds: number;
   nextRoundAt: number;
+  /** When kube-scheduler was last asked for a verdict. */
+  askedAt?: number;
   /** It runs even if it is idle, so that kube-scheduler gives its reason and notices when that is gone. */
   keptNode?: Executor | undefined;
 }

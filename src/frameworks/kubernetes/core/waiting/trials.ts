@@ -2,6 +2,7 @@
 // rules for that pod: it tries the other agents' nodes, and preempts only where kube-scheduler has accepted the pod.
 import type { Pod } from "../../client/types.ts";
 import {
+  NODE_SETTLE_MS,
   NODE_TRIAL_MS,
   NODE_UNUSED_MS_MIN,
   POD_UNSEEN_RETRIES_MAX,
@@ -37,9 +38,23 @@ export function recordVerdicts(step: Step, pending: PendingPod, nodes: readonly 
   if (isOverturned) trial.isDoubted = needsUnknownResources(pod.spec);
   if (isOverturned || step.now >= trial.nextRoundAt) startRound(step, trial);
   for (const name of refusedOn) trial.verdicts.set(name, "accepted");
+  askForVerdict(step, pending, nodes);
   for (const node of nodes) if (isRejection(step, pending, node)) reject(step, trial, node);
   const kept = nodes.find(({ idleSince }) => idleSince === undefined) ?? nodes[0];
   trial.keptNode = trial.isDoubted ? kept : undefined;
+}
+
+/** A pod is otherwise retried only where it fits, and a new term does not know the earlier requests to the extender. */
+function askForVerdict({ now, actions }: Step, pending: PendingPod, nodes: readonly Executor[]): void {
+  const { pod, trial, refusedOn = [] } = pending;
+  const since = Math.max(trial.since, trial.askedAt ?? trial.since);
+  const isOpen = (node: Executor) =>
+    now >= Math.max(since, node.idleSince ?? now) + NODE_SETTLE_MS &&
+    !refusedOn.includes(nameOf(node)) &&
+    trial.verdicts.get(nameOf(node)) !== "rejected";
+  if (!nodes.some(isOpen)) return;
+  trial.askedAt = now;
+  actions.push({ kind: "retry-pod", pod });
 }
 
 function isRejection({ now }: Step, { trial, refusedOn, filteredAt }: PendingPod, node: Executor): boolean {

@@ -129,6 +129,15 @@ describe("a pod that kube-scheduler rejects for a reason of its own", () => {
     expect(nodeOf(rig, "picky")).toBe("c");
   });
 
+  test("is not one that lacked only resources before a failover", async () => {
+    const rig = await started({ a: 2 }, { minNodes: 1 });
+    rig.createPod("large", "2");
+    await rig.run(3000);
+    rig.failOver();
+    await rig.run(20_000);
+    expect(demandOf(rig).map(({ name }) => name)).toContain("default/large");
+  });
+
   test("has no demand at first if it needs a resource that only a node can report", async () => {
     const rig = await started({ a: 4 });
     rig.isFeasible = () => false;
