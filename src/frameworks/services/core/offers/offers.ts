@@ -97,10 +97,11 @@ export function handleOffers(core: Core, offers: readonly Offer[], listing?: Vol
   const isFromLeavingAgent = ({ remaining }: OfferPlan): boolean =>
     isAgentLeaving(core, remaining.offer.agent_id.value);
   const staying = plans.filter((offer) => !isFromLeavingAgent(offer));
-  const spreader = new SpreadOffers(core, plans);
+  const whole = withoutCutOffers(core, plans);
+  const spreader = new SpreadOffers(core, whole);
   const batch = { plans, staying, leaving: plans.filter(isFromLeavingAgent), spreader, volumes };
   const isComplete = placeAll(core, batch);
-  for (const { place, room, remaining } of plans)
+  for (const { place, room, remaining } of whole)
     core.agents.onOffer({ place, room, hasGpus: hasGpus(remaining.offer) });
   for (const offer of plans) if (!offer.budget.isFull) releaseOrphans(core, offer);
   const awaiting = plans.filter(({ role }) => spreader.waitingRoles.has(role));
@@ -108,11 +109,27 @@ export function handleOffers(core: Core, offers: readonly Offer[], listing?: Vol
   acceptOrDecline(core, plans, volumes.refuseSecondsMax, wanted);
 }
 
+/**
+ * A role's limit, such as a namespace's share, cuts the last offers of a batch. An offer that is too small for the queued
+ * instances therefore says nothing about an agent that had room for them, and the spread may wait for that agent.
+ */
+function withoutCutOffers(core: Core, plans: readonly OfferPlan[]): readonly OfferPlan[] {
+  if (core.launchQueue.size === 0 || plans.every(({ role }) => role === "*")) return plans;
+  const needs = leastNeeds(core, [...core.launchQueue.keys()]);
+  return plans.filter(
+    ({ role, place, room }) =>
+      role === "*" || mayFit(needs, room) || !mayFit(needs, core.agents.roomOf(place) ?? room),
+  );
+}
+
+function leastNeeds(core: Core, specIds: readonly string[]): Room {
+  return leastNeedsOf(specIds.flatMap((id) => [...(core.state.versions.get(id)?.values() ?? [])]));
+}
+
 /** The offers whose unused resources the next batch needs. */
 function stillWanted(core: Core, plans: readonly OfferPlan[]): Set<OfferPlan> {
   if (plans.length === 0) return new Set();
-  const specIds = [...core.launchQueue.keys(), ...core.everyAgentSpecs.keys()];
-  const needs = leastNeedsOf(specIds.flatMap((id) => [...(core.state.versions.get(id)?.values() ?? [])]));
+  const needs = leastNeeds(core, [...core.launchQueue.keys(), ...core.everyAgentSpecs.keys()]);
   // Only an ACCEPT without a filter makes the master allocate at once. A DECLINE does not.
   const lastAccepted = plans.findLast(({ operations }) => operations.length > 0);
   return new Set(plans.filter((plan) => plan === lastAccepted || mayFit(needs, plan.room)));

@@ -32,6 +32,10 @@ export class KnownAgents {
     this.#silentUntil.delete(agent.place.agentId);
   }
 
+  roomOf(place: Place): Room | undefined {
+    return this.#byZone.get(zoneOf(place))?.get(place.agentId)?.room;
+  }
+
   delete(place: Place): void {
     this.#byZone.get(zoneOf(place))?.delete(place.agentId);
   }

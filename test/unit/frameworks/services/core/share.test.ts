@@ -36,3 +36,19 @@ test.each([5, 10])(
   },
   60_000,
 );
+
+// The share of CPUs then runs out first, and the last agents are offered with hardly any.
+test.each([5, 10])(
+  "a service reaches each of %i agents while another team uses much memory",
+  async (agents) => {
+    const world = sharedWorld(agents);
+    const all = [...world.cluster.agents.keys()];
+    const mem = (limitsOf(world.cluster.state, asId("shop")).get("mem") ?? 0) / 1000 / 0.8 / agents / 4;
+    const labels = { TEPUI_EVERY_AGENT: "true" };
+    await world.change({ "/bank/cache": app({ id: "/bank/cache", role: "bank", cpus: 0.01, mem, labels }) });
+    await world.clock.advance(3 * SECOND);
+    expect(world.tasksOf("/bank/cache")).toHaveLength(agents);
+    expect((await deploy(world, "spread", { instances: agents })).sort()).toEqual(all);
+  },
+  60_000,
+);
