@@ -8,8 +8,8 @@ import { OUTPUT_COPY_TIMEOUT_MS, OUTPUT_EOF_WAIT_MS, SETTLE_POLL_MS } from "../l
 import { pause } from "../pause.ts";
 import type { ProcessStat } from "../proc.ts";
 
-/** The FIFOs in a task's state directory. */
-export const OUTPUT_PIPES = ["stdout", "stderr"];
+/** The FIFOs in a task's state directory. A search for the sandboxes' files must not find them: a reader would take output. */
+export const OUTPUT_PIPES = ["out.fifo", "err.fifo"];
 
 /**
  * Returns the lines that replace a shell's stdout and stderr with pipes that lead to them. The FIFOs' mode lets any user
