@@ -2,6 +2,7 @@
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { defineConfig } from "vitest/config";
+import { TEST_TIMEOUTS } from "./test/kubernetes/timeouts.ts";
 import { DurationRecorder, LongestFirst } from "./test/suites/durations.ts";
 import { FULL_ONLY } from "./test/suites/full-only.ts";
 import { ProgressReporter } from "./test/suites/progress.ts";
@@ -78,7 +79,9 @@ export default defineConfig({
           exclude: [...LOAD_TESTS, ...SKIPPED],
         },
       },
-      { test: { name: "kubernetes", include: ["test/kubernetes/**/*.test.ts"], ...AS_ROOT } },
+      {
+        test: { name: "kubernetes", include: ["test/kubernetes/**/*.test.ts"], ...AS_ROOT, ...TEST_TIMEOUTS },
+      },
       { test: { name: "docker", include: ["test/docker/**/*.test.ts"], ...AS_ROOT } },
       {
         test: {

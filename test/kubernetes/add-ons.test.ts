@@ -1,11 +1,12 @@
 // Services of the type LoadBalancer, and the add-ons with their real programs. The tests run in order, on one cluster.
 import { join } from "node:path";
-import { afterAll, beforeAll, beforeEach, expect, test, vi } from "vitest";
+import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
 import type { Environment } from "../machines/machine.ts";
 import { ADD_ON_FLAGS, storeAddOnImages } from "./add-on-images.ts";
 import { CREATE, type KubernetesSite, startKubernetesSite } from "./cluster.ts";
+import { WAIT_MS } from "./timeouts.ts";
 
-const POLL = { timeout: 120_000, interval: 1_000 };
+const POLL = { timeout: WAIT_MS, interval: 1_000 };
 const APPLY = `kubectl apply -f ${join(import.meta.dirname, "add-ons.yaml")} 2>&1`;
 const NGINX = "Welcome to nginx\n";
 const DIAGNOSE = `tepui kubernetes show dev; kubectl get nodes,pods,services,ingresses,hpa -A -o wide
@@ -13,8 +14,6 @@ const DIAGNOSE = `tepui kubernetes show dev; kubectl get nodes,pods,services,ing
 
 let site: KubernetesSite;
 let bank: Environment;
-
-vi.setConfig({ testTimeout: 280_000 });
 
 const run = (script: string) => site.run(script);
 const asBank = (script: string) => site.workstation.run(script, { env: bank });

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import type { VolumeInfo } from "../../src/contract/named-volumes.ts";
 import { CREATE, type KubernetesSite, startKubernetesSite } from "./cluster.ts";
+import { WAIT_MS } from "./timeouts.ts";
 
 const CLAIM = {
   apiVersion: "v1",
@@ -11,7 +12,7 @@ const CLAIM = {
   metadata: { name: "data" },
   spec: { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "10Mi" } } },
 };
-const POLL = { timeout: 90_000, interval: 1_000 };
+const POLL = { timeout: WAIT_MS, interval: 1_000 };
 
 let site: KubernetesSite;
 
@@ -34,8 +35,6 @@ const restic = (file: string) => `#!/bin/sh
 case "$*" in *tepui-data*consistency=*)
   grep -rlxE 'FROZEN|frozen 1' /sys/fs/cgroup --include freezer.state --include cgroup.events > ${file} 2> /dev/null;; esac
 exec /usr/bin/restic "$@"`;
-
-vi.setConfig({ testTimeout: 480_000 });
 
 beforeAll(async () => {
   site = await startKubernetesSite({ masters: 1 });

@@ -1,13 +1,13 @@
 // The guide's differences from other clusters, and what a pod learns of its removal. The tests run in order, on one cluster
 // whose only node is on the agent without the control plane.
-import { afterAll, beforeAll, beforeEach, expect, test, vi } from "vitest";
+import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
 import type { Pod } from "../../src/frameworks/kubernetes/client/types.ts";
 import { assertDefined } from "../../src/kernel/assert.ts";
 import type { Machine } from "../machines/machine.ts";
 import { CREATE, type KubernetesSite, startKubernetesSite } from "./cluster.ts";
+import { WAIT, WAIT_MS } from "./timeouts.ts";
 
-const POLL = { timeout: 90_000, interval: 1_000 };
-const WAIT = "--timeout=150s";
+const POLL = { timeout: WAIT_MS, interval: 1_000 };
 const AGENT_MB = 2048;
 const DONGLE = { "example.com/dongle": "1" };
 const DIAGNOSE =
@@ -15,8 +15,6 @@ const DIAGNOSE =
 
 let site: KubernetesSite;
 let host: Machine;
-
-vi.setConfig({ testTimeout: 280_000 });
 
 const run = (script: string) => site.run(script);
 const attempt = (script: string) => run(`${script} 2>&1 || true`);
@@ -60,7 +58,7 @@ beforeAll(async () => {
   );
   await create(pod("plain"));
   await run(`kubectl wait --for=condition=Ready pod/plain ${WAIT}`);
-}, 600_000);
+});
 
 beforeEach(({ onTestFailed }) =>
   onTestFailed(async () => void process.stderr.write(await attempt(`(${DIAGNOSE})`))),

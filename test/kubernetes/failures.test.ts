@@ -8,8 +8,8 @@ import { assertDefined } from "../../src/kernel/assert.ts";
 import type { Machine } from "../machines/machine.ts";
 import { startUnit } from "../machines/setup-cluster.ts";
 import { CREATE, type KubernetesSite, startKubernetesSite } from "./cluster.ts";
+import { WAIT, WAIT_MS } from "./timeouts.ts";
 
-const WAIT = "--timeout=150s";
 /** What a node has on its host. Its mounts end with its processes. */
 const NODE_TRACES = `{ ps -e -o args=; nft list tables; ip route; ip -brief link; } |
   grep -E '[k]ubelet |[k]ube-proxy|[c]oredns|[c]ontainerd-shim|^sleep 1d|[t]epui-kubernetes$|^10.96.0.0/16|^veth' || true`;
@@ -41,11 +41,9 @@ let site: KubernetesSite;
 /** The Deployment's pods after the previous test. */
 let pods: readonly Pod[];
 
-vi.setConfig({ testTimeout: 400_000 });
-
 const run = (script: string) => site.run(script);
 const asAdmin = (script: string) => site.workstation.run(script, { env: site.admin });
-const until = <Value>(check: () => Promise<Value>) => vi.waitFor(check, { timeout: 150_000, interval: 300 });
+const until = <Value>(check: () => Promise<Value>) => vi.waitFor(check, { timeout: WAIT_MS, interval: 300 });
 const onHost = (host: string, script: string) => machineOf(host).run(script);
 const firstPod = () => assertDefined(pods[0], "a pod");
 
@@ -135,7 +133,7 @@ beforeAll(async () => {
   site = await startKubernetesSite();
   await run(`${CREATE} --replicas 3; kubectl apply -f ${join(import.meta.dirname, "failures.yaml")}`);
   pods = await until(consistentPods);
-}, 600_000);
+});
 
 afterAll(() => site?.destroy());
 

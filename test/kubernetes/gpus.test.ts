@@ -5,8 +5,9 @@ import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { createClient, type DockerClient, installDockerCli } from "../docker/client.ts";
 import type { Site } from "../machines/site.ts";
 import { CREATE, type KubernetesSite, startKubernetesSite } from "./cluster.ts";
+import { WAIT_MS } from "./timeouts.ts";
 
-const POLL = { timeout: 90_000, interval: 1_000 };
+const POLL = { timeout: WAIT_MS, interval: 1_000 };
 const SPEC = {
   cdiVersion: "0.5.0",
   kind: "nvidia.com/gpu",
@@ -20,8 +21,6 @@ const SLEEP = "trap exit TERM; sleep 600 & wait";
 
 let site: KubernetesSite;
 let kim: DockerClient;
-
-vi.setConfig({ testTimeout: 180_000, hookTimeout: 180_000 });
 
 async function prepare(machines: Site, production: string): Promise<void> {
   await installDockerCli(machines);

@@ -1,7 +1,8 @@
 // A StatefulSet's claim follows its named volume through a drain.
-import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { afterAll, beforeAll, expect, test } from "vitest";
 import { assertDefined } from "../../src/kernel/assert.ts";
 import { CREATE, type KubernetesSite, startKubernetesSite } from "./cluster.ts";
+import { WAIT, WAIT_MS } from "./timeouts.ts";
 
 const CONTAINER = {
   name: "db",
@@ -20,11 +21,9 @@ const STATEFUL_SET = {
     volumeClaimTemplates: [{ metadata: { name: "data" }, spec: CLAIM }],
   },
 };
-const POLL = { timeout: 90_000, interval: 1_000 };
+const POLL = { timeout: WAIT_MS, interval: 1_000 };
 
 let site: KubernetesSite;
-
-vi.setConfig({ testTimeout: 280_000 });
 
 beforeAll(async () => {
   site = await startKubernetesSite({ masters: 1 });
@@ -50,7 +49,7 @@ test("the pod starts on the volume's new agent, with its data and its claim", as
   );
   const [tainted, target] = agents.map(({ hostname }) => hostname).filter((name) => name !== source);
   await site.run(`kubectl run pinned --image pause --overrides '{"spec": {"nodeName": "${tainted}"}}'
-    kubectl wait --for=condition=Ready pod/pinned --timeout=90s
+    kubectl wait --for=condition=Ready pod/pinned ${WAIT}
     kubectl taint node ${tainted} gpu=yes:NoSchedule; kubectl uncordon ${source}`);
   await expect.poll(log, POLL).toBe("started\n".repeat(2));
   const machine = assertDefined(

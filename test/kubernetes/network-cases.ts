@@ -4,11 +4,12 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import type { Environment } from "../machines/machine.ts";
 import type { KubernetesSite } from "./cluster.ts";
+import { WAIT, WAIT_MS } from "./timeouts.ts";
 
-const POLL = { timeout: 120_000, interval: 500 };
+const POLL = { timeout: WAIT_MS, interval: 500 };
 const MANIFEST = join(import.meta.dirname, "network.yaml");
 const ECHO = "echo.default.dev.platform.svc.mesos";
-const ROLLOUT = "kubectl rollout status statefulset/echo --timeout=120s";
+const ROLLOUT = `kubectl rollout status statefulset/echo ${WAIT}`;
 
 /** A shell script that prints each URL's response, or `failed`, in order. */
 function fetching(urls: readonly string[]): string {

@@ -1,13 +1,14 @@
 // NetworkPolicies, the Service `kube-dns` and the API server's endpoints, on hosts whose firewall drops what the manual does not
 // list. host-3 runs the agent of an older release. The tests share the cluster and run in order.
 import { join } from "node:path";
-import { afterAll, beforeAll, beforeEach, expect, test, vi } from "vitest";
+import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
 import { assertDefined } from "../../src/kernel/assert.ts";
 import type { Machine } from "../machines/machine.ts";
 import { commandOf, FORMAT_10_RELEASE, unpackVersion } from "../support/old-version.ts";
 import { CREATE, HOST_STATE, type KubernetesSite, startKubernetesSite } from "./cluster.ts";
+import { WAIT, WAIT_MS } from "./timeouts.ts";
 
-const POLL = { timeout: 45_000, interval: 500 };
+const POLL = { timeout: WAIT_MS, interval: 500 };
 const FIREWALL = `iptables -A INPUT -i lo -j ACCEPT
 iptables -A INPUT -m conntrack --ctstate ESTABLISHED,RELATED -j ACCEPT
 iptables -A INPUT -s 10.0.0.0/24 -p tcp -m multiport --dports 53,5050:5052,5059,8123,10250,31000:32000 -j ACCEPT
@@ -82,8 +83,6 @@ async function whileExecutorHangs(steps: () => Promise<void>): Promise<void> {
   await steps().finally(() => host(1).run(`kill -CONT ${pid}`));
 }
 
-vi.setConfig({ testTimeout: 150_000, hookTimeout: 400_000 });
-
 beforeAll(async () => {
   site = await startKubernetesSite({
     async prepare({ directory, servers, workstation }, production) {
@@ -111,7 +110,7 @@ beforeAll(async () => {
     pod("d", "client", 2, 8080, "other"),
   );
   await site.run(
-    "kubectl wait -A --all pods --for=condition=Ready --timeout=200s || { kubectl describe pods -A >&2; false; }",
+    `kubectl wait -A --all pods --for=condition=Ready ${WAIT} || { kubectl describe pods -A >&2; false; }`,
   );
   await readAddresses();
 });

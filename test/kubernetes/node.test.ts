@@ -6,16 +6,15 @@ import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import type { Pod } from "../../src/frameworks/kubernetes/client/types.ts";
 import { assertDefined } from "../../src/kernel/assert.ts";
 import { CREATE, type KubernetesSite, startKubernetesSite } from "./cluster.ts";
+import { WAIT_MS } from "./timeouts.ts";
 
-const POLL = { timeout: 90_000, interval: 500 };
+const POLL = { timeout: WAIT_MS, interval: 500 };
 const MB = 1024 * 1024;
 /** The volume is as large as the pod's limit, so dd's buffer makes the pod reach the limit first. */
 const FILL_VOLUME = "exec dd if=/dev/zero of=/memory/file bs=32M count=64";
 const NODE_PROGRAMS = "pgrep -f '[k]ubernetes-executor node$|/[k]ubelet |/[k]ube-proxy |[c]ontainerd.toml'";
 
 let site: KubernetesSite;
-
-vi.setConfig({ testTimeout: 240_000 });
 
 const run = (script: string) => site.run(script);
 const host = () => assertDefined(site.servers[0], "the agent's machine");
@@ -61,7 +60,7 @@ async function directoryWith(program: string, version: string): Promise<string> 
 
 beforeAll(async () => {
   site = await startKubernetesSite({ masters: 1, agents: 1 });
-}, 240_000);
+});
 
 afterAll(() => site?.destroy());
 

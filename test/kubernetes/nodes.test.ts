@@ -1,14 +1,12 @@
 // Nodes exist only while they are needed. These tests check that users of kubectl are not misled by that.
-import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { afterAll, beforeAll, expect, test } from "vitest";
 import { CREATE, type KubernetesSite, startKubernetesSite } from "./cluster.ts";
+import { WAIT, WAIT_MS } from "./timeouts.ts";
 
-const POLL = { timeout: 90_000, interval: 1_000 };
-const WAIT = "--timeout=90s";
+const POLL = { timeout: WAIT_MS, interval: 1_000 };
 const HOSTNAME = "kubernetes.io/hostname";
 
 let site: KubernetesSite;
-
-vi.setConfig({ testTimeout: 280_000 });
 
 const run = (script: string) => site.run(script);
 const lines = async (script: string) => (await run(script)).split("\n").filter(Boolean).sort();
@@ -87,7 +85,7 @@ test("a required spread gives each replica and its volume an agent", async () =>
   const extra = { replicas: 3, volumeClaimTemplates: [{ metadata: { name: "data" }, spec: claim }] };
   const volumeMounts = [{ name: "data", mountPath: "/data" }];
   await apply(workload("StatefulSet", "db", { topologySpreadConstraints }, { volumeMounts }, extra));
-  await run("kubectl rollout status statefulset/db --timeout=180s");
+  await run(`kubectl rollout status statefulset/db ${WAIT}`);
   expect(new Set(await nodesOf("db")).size).toBe(3);
   await removeAll();
 });

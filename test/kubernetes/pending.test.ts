@@ -1,15 +1,14 @@
 // Every pod runs or has a reason, although no node runs at first. The tests run in order.
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from "vitest";
 import { CREATE, type KubernetesSite, startKubernetesSite } from "./cluster.ts";
+import { WAIT, WAIT_MS } from "./timeouts.ts";
 
-const POLL = { timeout: 120_000, interval: 1_000 };
+const POLL = { timeout: WAIT_MS, interval: 1_000 };
 const DIAGNOSE =
   "tepui kubernetes show dev; tepui queue; kubectl get nodes,pods,pv,pvc -o wide; kubectl events | tail -20";
 const STORAGE = { storageClassName: "local", accessModes: ["ReadWriteOnce"] };
 
 let site: KubernetesSite;
-
-vi.setConfig({ testTimeout: 280_000 });
 
 const run = (script: string) => site.run(script);
 const why = (pod: string) => run(`tepui why default/${pod} || true`);
@@ -75,7 +74,7 @@ test("a local volume starts the node of its agent, and no other", async () => {
     }),
     object("PersistentVolumeClaim", "data", { ...STORAGE, resources: { requests: { storage: "1Mi" } } }),
   );
-  await run("kubectl wait --for=condition=Ready pod/db --timeout=120s");
+  await run(`kubectl wait --for=condition=Ready pod/db ${WAIT}`);
   expect(await run("kubectl get nodes -o name")).toBe("node/host-3\n");
 });
 

@@ -3,8 +3,9 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { assertDefined } from "../../src/kernel/assert.ts";
 import { CREATE, startKubernetesSite } from "./cluster.ts";
+import { WAIT, WAIT_MS } from "./timeouts.ts";
 
-const POLL = { timeout: 120_000, interval: 1_000 };
+const POLL = { timeout: WAIT_MS, interval: 1_000 };
 const SLEEP = `--image busybox -- sh -c 'trap exit TERM; sleep 1d & wait'`;
 const CREATE_API = `kubectl -n later create deployment api ${SLEEP}`;
 const POLICY = { apiVersion: "networking.k8s.io/v1", kind: "NetworkPolicy", metadata: { name: "deny" } };
@@ -22,14 +23,14 @@ test("a restore stops no pod and starts none, with or without a surviving API se
   await run(`${CREATE}
     kubectl create deployment web ${SLEEP}
     kubectl expose deployment web --port 80
-    kubectl rollout status deployment web --timeout=120s`);
+    kubectl rollout status deployment web ${WAIT}`);
   await agent.run(`sleep 1; tepui log export /var/lib/tepui/master ${backup}`);
   await run(`kubectl rollout restart deployment web
     kubectl run bare ${SLEEP}
     kubectl create namespace later
     ${CREATE_API}
     echo '${JSON.stringify(POLICY)}' | kubectl -n later create -f -
-    kubectl rollout status deployment web --timeout=60s`);
+    kubectl rollout status deployment web ${WAIT}`);
   await expect.poll(pods, POLL).toEqual(Array(3).fill(expect.stringMatching(/Running$/)));
   await expect.poll(processes, POLL).toMatch(/^(\d+\n){3}$/);
   const before = [await pods(), await processes()];
@@ -47,7 +48,7 @@ test("a restore stops no pod and starts none, with or without a surviving API se
     await expect.poll(pods, POLL).toEqual(before[0]);
     // This pod ends only after the controllers, the scheduler and the kubelet have seen the restored objects.
     await run(`kubectl create job probe --image busybox -- true
-      kubectl wait --for=condition=Complete job/probe --timeout=120s
+      kubectl wait --for=condition=Complete job/probe ${WAIT}
       kubectl delete job probe --cascade=foreground`);
     expect([await pods(), await processes()]).toEqual(before);
   }
@@ -69,7 +70,7 @@ test("a restore stops no pod and starts none, with or without a surviving API se
   const orphans = () => run("kubectl get pods -A -l tepui.io/orphan -o name");
   expect(await orphans()).toMatch(/^pod\/api-\S+\n$/);
   expect(await run("kubectl -n later get events")).toContain("Orphaned");
-  await run(`${CREATE_API}; kubectl -n later rollout status deployment api --timeout=60s`);
+  await run(`${CREATE_API}; kubectl -n later rollout status deployment api ${WAIT}`);
   await expect.poll(orphans, POLL).toBe("");
   expect([await pods(), await processes()]).toEqual(before);
-}, 600_000);
+});

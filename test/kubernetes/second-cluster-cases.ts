@@ -4,8 +4,9 @@ import { rename } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import type { KubernetesSite } from "./cluster.ts";
+import { WAIT_MS } from "./timeouts.ts";
 
-const POLL = { timeout: 120_000, interval: 500 };
+const POLL = { timeout: WAIT_MS, interval: 500 };
 
 const CLAIM = {
   apiVersion: "v1",

@@ -1,10 +1,11 @@
 // A chart with an Ingress, an autoscaler, a NetworkPolicy, a spread StatefulSet and a DaemonSet, through a drain of each machine.
 import { join } from "node:path";
-import { afterAll, beforeAll, beforeEach, expect, test, vi } from "vitest";
+import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
 import { ADD_ON_FLAGS, storeAddOnImages } from "./add-on-images.ts";
 import { CREATE, type KubernetesSite, startKubernetesSite } from "./cluster.ts";
+import { WAIT, WAIT_MS } from "./timeouts.ts";
 
-const POLL = { timeout: 150_000, interval: 2_000 };
+const POLL = { timeout: WAIT_MS, interval: 2_000 };
 const CURL = "curl -fsS -m 5";
 const DIAGNOSE =
   "tepui kubernetes show dev; tepui volume ls; kubectl get nodes,pods,hpa -A -o wide; kubectl events | tail -40";
@@ -14,8 +15,6 @@ const READ_REPLICAS = `address=$(kubectl get ingress web -o jsonpath='{.status.l
 let site: KubernetesSite;
 /** What the replicas wrote at their first start. */
 let data: string;
-
-vi.setConfig({ testTimeout: 400_000 });
 
 const run = (script: string) => site.run(script);
 const asAdmin = (script: string) => site.workstation.run(script, { env: site.admin });
@@ -62,7 +61,7 @@ beforeEach(({ onTestFailed }) =>
 afterAll(() => site?.destroy());
 
 test("the chart installs", async () => {
-  await run(`helm install shop ${join(import.meta.dirname, "shop")} --wait --timeout 240s`);
+  await run(`helm install shop ${join(import.meta.dirname, "shop")} --wait ${WAIT}`);
   await expectWorking(site.servers);
   data = await run(READ_REPLICAS);
 });

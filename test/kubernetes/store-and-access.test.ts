@@ -1,12 +1,13 @@
 // Claims, a full store, and the loss of the kubeconfig's machine. The tests run in order, on one cluster. The third server has
 // no agent, and starts as the leader of the services.
-import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { afterAll, beforeAll, expect, test } from "vitest";
 import { assertDefined } from "../../src/kernel/assert.ts";
 import { eventually } from "../support/cluster.ts";
 import { CREATE, type KubernetesSite, startKubernetesSite } from "./cluster.ts";
 import { testRevocation } from "./revocation-cases.ts";
+import { WAIT, WAIT_MS } from "./timeouts.ts";
 
-const POLL = { timeout: 90_000, interval: 1_000 };
+const POLL = { timeout: WAIT_MS, interval: 1_000 };
 const CURL = "curl -sSL --cacert $TEPUI_CA --oauth2-bearer $TEPUI_TOKEN";
 const MASTER = "https://10.0.0.1:5050";
 const IDLE = ["sh", "-c", "trap exit TERM; sleep 1d & wait"];
@@ -50,8 +51,6 @@ async function fill(name: string, count: number, bytes: number): Promise<string>
   await site.workstation.write(path, JSON.stringify({ apiVersion: "v1", kind: "List", items }));
   return await refusalOf(`kubectl create --validate=false -f ${path}`);
 }
-
-vi.setConfig({ testTimeout: 180_000, hookTimeout: 280_000 });
 
 beforeAll(async () => {
   site = await startKubernetesSite({ agents: 2 });
@@ -100,11 +99,11 @@ test("claims and classes that named volumes cannot satisfy are refused at once",
 
 test("a claim is held to its size, can be expanded, and admits one pod with ReadWriteOncePod", async () => {
   const write = (name: string, file: string) =>
-    run(`kubectl wait --for=condition=Ready pod/${name} --timeout=90s
+    run(`kubectl wait --for=condition=Ready pod/${name} ${WAIT}
       kubectl exec ${name} -- dd if=/dev/zero of=/data/${file} bs=1M count=30`);
   const events = (name: string) => run(`kubectl get events --field-selector involvedObject.name=${name}`);
   await run(create(claim("small", { accessModes: ["ReadWriteOncePod"] }), pod("first", "small")));
-  await run(`kubectl wait --for=condition=Ready pod/first --timeout=90s; ${create(pod("second", "small"))}`);
+  await run(`kubectl wait --for=condition=Ready pod/first ${WAIT}; ${create(pod("second", "small"))}`);
   await expect.poll(() => events("second"), POLL).toContain("ReadWriteOncePod");
   await write("first", "a");
   await expect.poll(() => run("kubectl get pods -o name"), POLL).not.toContain("pod/first");
@@ -112,7 +111,7 @@ test("a claim is held to its size, can be expanded, and admits one pod with Read
   expect(await run(`tepui why ${task}`)).toMatch(/default\.small.*10 MB/s);
 
   await run(`kubectl patch pvc small -p '{"spec": {"resources": {"requests": {"storage": "100Mi"}}}}'
-    kubectl wait --for=jsonpath={.status.capacity.storage}=100Mi pvc/small --timeout=30s`);
+    kubectl wait --for=jsonpath={.status.capacity.storage}=100Mi pvc/small ${WAIT}`);
   expect(JSON.parse(await run("tepui volume ls --json"))).toMatchObject([{ sizeMb: 100, isLimited: true }]);
   await write("second", "b");
 });
@@ -147,7 +146,7 @@ test("a full cluster replaces its control plane, its nodes and its pods", async 
   await run("kubectl delete pod second");
   expect(await fill("again", 60, 0)).toContain("have reached 64 MiB");
   await run("tepui kubernetes upgrade dev");
-  await run("kubectl delete pods --selector app=web; kubectl rollout status deployment web --timeout=90s");
+  await run(`kubectl delete pods --selector app=web; kubectl rollout status deployment web ${WAIT}`);
   expect(await port()).toMatch(/^\d+$/);
   expect(await port()).not.toBe(before);
   const connect = "echo | nc $KUBERNETES_SERVICE_HOST 443 && echo connected";

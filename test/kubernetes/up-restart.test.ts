@@ -6,8 +6,9 @@ import { assertDefined } from "../../src/kernel/assert.ts";
 import { createSite } from "../machines/site.ts";
 import { commandOf, unpackVersion } from "../support/old-version.ts";
 import { ensureKubernetes } from "../support/programs.ts";
+import { WAIT_MS } from "./timeouts.ts";
 
-const POLL = { timeout: 150_000, interval: 500 };
+const POLL = { timeout: WAIT_MS, interval: 500 };
 const DATABASE = `apiVersion: apps/v1
 kind: StatefulSet
 metadata: { name: db }
@@ -46,4 +47,4 @@ test("a StatefulSet finds its data after each Ctrl-C", async () => {
     await expect.poll(mark, POLL).toBe(`${[0, 1, 2].slice(0, run + 1).join(" ")}\n`);
     await up.stop("SIGINT");
   }
-}, 600_000);
+});

@@ -6,8 +6,9 @@ import { assertDefined } from "../../src/kernel/assert.ts";
 import { createSite } from "../machines/site.ts";
 import { ensureKubernetes } from "../support/programs.ts";
 import { HOST_STATE } from "./cluster.ts";
+import { WAIT, WAIT_MS } from "./timeouts.ts";
 
-const POLL = { timeout: 240_000, interval: 500 };
+const POLL = { timeout: WAIT_MS, interval: 500 };
 
 test("a pod reaches the API server and a Service by name, and Ctrl-C leaves nothing behind", async () => {
   const site = await createSite("up", 1);
@@ -28,7 +29,7 @@ test("a pod reaches the API server and a Service by name, and Ctrl-C leaves noth
   expect(up.log()).toContain("current context is now tepui-dev");
   await machine.run(`set -e
     kubectl run web --image nginx --port 80 --expose
-    kubectl wait --for=condition=Ready pod/web --timeout=120s`);
+    kubectl wait --for=condition=Ready pod/web ${WAIT}`);
   const fetch = (url: string) => machine.run(`kubectl exec web -- timeout 5 wget -O- ${url} 2>&1 || true`);
   await expect.poll(() => fetch("web"), POLL).toContain("Welcome to nginx");
   await expect.poll(() => fetch("kubernetes.default:443"), POLL).toContain("400 Bad Request");
@@ -37,4 +38,4 @@ test("a pod reaches the API server and a Service by name, and Ctrl-C leaves noth
   expect(up.log()).toContain("Stopped. No tasks are left running.");
   expect(await machine.run(HOST_STATE)).toBe(before);
   expect(await machine.run("kubectl config get-contexts -o name")).toBe("");
-}, 600_000);
+});

@@ -12,11 +12,10 @@ import { CREATE, HOST_STATE, type KubernetesSite, startKubernetesSite } from "./
 import { testNetworkAndVolumes } from "./network-cases.ts";
 import { testRevocation } from "./revocation-cases.ts";
 import { testSecondCluster, USE_SECOND } from "./second-cluster-cases.ts";
+import { WAIT, WAIT_MS } from "./timeouts.ts";
 
-const TIMEOUT_MS = 120_000;
-const WAIT = "--timeout=120s";
 const CURL = "curl -sS --cacert $TEPUI_CA --oauth2-bearer $TEPUI_TOKEN";
-const POLL = { timeout: TIMEOUT_MS, interval: 500 };
+const POLL = { timeout: WAIT_MS, interval: 500 };
 /** Each agent has 4 CPUs. */
 const FILL_AGENTS = "tepui service run hog --image nginx --instances 3 --cpus 2.6 --mem 32";
 
@@ -33,7 +32,7 @@ const run = (script: string) => site.run(script);
 const asAdmin = (script: string) => site.workstation.run(script, { env: site.admin });
 const hostStates = () => Promise.all(site.servers.map((server) => server.run(HOST_STATE)));
 const until = <Value>(description: string, probe: () => Promise<Value | false>) =>
-  eventually(description, probe, TIMEOUT_MS);
+  eventually(description, probe, WAIT_MS);
 
 async function pods(selector = ""): Promise<readonly Pod[]> {
   return JSON.parse(await run(`kubectl get pods --selector '${selector}' -o json`)).items;
@@ -103,7 +102,7 @@ test("helm installs and tests a chart with a Deployment and a Service", async ()
   await run(`helm install site ${join(import.meta.dirname, "chart")} --set greeting=Welcome --wait ${WAIT}`);
   expect(await run(`helm test site ${WAIT}`)).toMatch(/Phase: +Succeeded/);
   expect(await nodesOf("site")).toHaveLength(2);
-}, 300_000);
+});
 
 test("a NodePort, logs, exec and port-forward work", async () => {
   for (const { address } of await nodesOf("site"))
@@ -151,7 +150,7 @@ test("the web UI shows a cluster's pods two clicks from the overview", async () 
   const browser = await launchBrowser(launcher);
   onTestFinished(() => browser.close());
   const page = await browser.newPage({ ignoreHTTPSErrors: true });
-  page.setDefaultTimeout(TIMEOUT_MS / 2);
+  page.setDefaultTimeout(WAIT_MS / 2);
   const link = (name: string) => page.getByRole("link", { name, exact: true });
   await page.goto(`https://${site.servers[0]?.address}:5050/ui/`);
   await signIn(page, "", site.developer.TEPUI_TOKEN ?? "");
@@ -176,7 +175,7 @@ test("a pod that fits nowhere says why, and runs when there is room", async () =
   await until("the pod's event", async () => /in use by .*"marathon"/.test(await run(events)));
   expect(await run("tepui why default/large")).toContain("marathon");
   await run(`tepui service rm hog; kubectl wait --for=condition=Ready pod/large ${WAIT}`);
-}, 300_000);
+});
 
 test("the namespace cannot be removed, and other namespaces do not see the cluster", async () => {
   const { workstation } = site;
@@ -201,7 +200,7 @@ test("delete keeps the volumes, and gives the agents to another cluster", async 
   expect(await asAdmin("tepui state")).toMatch(/kim.*deleted Kubernetes.*\/platform\/dev/);
   await run(`${USE_SECOND}; kubectl wait --for=condition=Ready pod/blocked ${WAIT}`);
   expect(await volumeNames()).toEqual([expect.stringContaining("dev"), expect.stringContaining("second")]);
-}, 300_000);
+});
 
 test("delete --volumes leaves only another cluster's volumes, and unchanged hosts", async () => {
   const cgroups = await nodeCgroupsOf(
@@ -212,4 +211,4 @@ test("delete --volumes leaves only another cluster's volumes, and unchanged host
   await untilRemoved(cgroups);
   expect(await run("tepui ps --json")).toBe("[]\n");
   await expect.poll(volumeNames, POLL).toEqual([expect.stringContaining("dev")]);
-}, 300_000);
+});
