@@ -9,6 +9,8 @@ import { CONCURRENT_FILES } from "./workers.ts";
 const ROOT = join(import.meta.dirname, "../..");
 const DURATIONS_FILE = join(import.meta.dirname, "durations.json");
 const LONG_FILE_SECONDS = 400;
+/** Their clusters run Kubernetes, whose programs are busy even while a test waits. */
+const KUBERNETES_FILES = "test/{kubernetes,system/continuity}/**";
 
 /** Seconds by path. Deleted files are omitted. */
 export function recordedDurations(): Readonly<Record<string, number>> {
@@ -35,32 +37,35 @@ export class LongestFirst extends BaseSequencer {
     );
     const inGroup = (group: number) => sorted.filter((file) => groupOf(file) === group);
     const groups = [...new Set(sorted.map(groupOf))].sort((a, b) => a - b);
-    return groups.flatMap((group) => staggered(inGroup(group), seconds, CONCURRENT_FILES));
+    const isLarge = (file: TestSpecification) =>
+      seconds(file) >= LONG_FILE_SECONDS || matchesGlob(relative(ROOT, file.moduleId), KUBERNETES_FILES);
+    return groups.flatMap((group) => staggered(inGroup(group), seconds, isLarge, CONCURRENT_FILES));
   }
 }
 
 /**
- * Orders the files so that each long one starts about when the previous one ends. They have the largest clusters, and three of
- * those use two cores while they are idle, so their tests time out.
+ * Orders the files so that each large one starts about when the previous one ends. Three large clusters
+ * use two cores while they are idle, so their tests time out.
  */
 export function staggered<File>(
   files: readonly File[],
   seconds: (file: File) => number,
+  isLarge: (file: File) => boolean,
   workers: number,
 ): readonly File[] {
-  const short = files.filter((file) => seconds(file) < LONG_FILE_SECONDS);
+  const small = files.filter((file) => !isLarge(file));
   const order: File[] = [];
   let idleSeconds = 0;
-  for (const long of files.filter((file) => seconds(file) >= LONG_FILE_SECONDS)) {
-    order.push(long);
-    idleSeconds += seconds(long) * (workers - 1);
-    for (let next = short[0]; next !== undefined && idleSeconds > 0; next = short[0]) {
+  for (const large of files.filter(isLarge)) {
+    order.push(large);
+    idleSeconds += seconds(large) * (workers - 1);
+    for (let next = small[0]; next !== undefined && idleSeconds > 0; next = small[0]) {
       idleSeconds -= seconds(next);
       order.push(next);
-      short.shift();
+      small.shift();
     }
   }
-  return [...order, ...short];
+  return [...order, ...small];
 }
 
 /** Updates the file for each test file that passes. */
