@@ -46,7 +46,7 @@ describe("a misconfigured agent with a running task", () => {
     const copy = join(cluster.dataDirectory, "copy");
     const own = join(cluster.dataDirectory, "a1");
 
-    await cp(own, copy, { recursive: true, filter: (path) => !path.endsWith("lock") });
+    await copyWorkDir(own, copy);
     const duplicate = await tryAgent(copy, "cpus:4;mem:1024");
     expect(duplicate).toMatchObject({ code: 1, output: expect.stringMatching(/is a copy.* task "big"/) });
 
@@ -70,10 +70,7 @@ describe("a misconfigured agent with a running task", () => {
     await scheduler.until("healthy", "TASK_RUNNING");
     const [first = ""] = await agentIds(cluster);
     const copy = join(cluster.dataDirectory, "elsewhere");
-    await cp(join(cluster.dataDirectory, "a1"), copy, {
-      recursive: true,
-      filter: (path) => !path.endsWith("lock"),
-    });
+    await copyWorkDir(join(cluster.dataDirectory, "a1"), copy);
     await simulateOtherMachine(copy);
     const second = startAgent(copy, "cpus:1;mem:64");
     const ids = await eventually("both agents", async () => {
@@ -107,6 +104,11 @@ describe("a misconfigured agent with a running task", () => {
     return { child, ended };
   }
 });
+
+/** Node cannot copy FIFOs. */
+function copyWorkDir(from: string, to: string): Promise<void> {
+  return cp(from, to, { recursive: true, filter: (path) => !/(lock|\.fifo)$/.test(path) });
+}
 
 /** Rewrites the launch records as if they came from another machine, so that none of their processes is found. */
 async function simulateOtherMachine(dir: string): Promise<void> {
