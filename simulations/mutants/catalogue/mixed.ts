@@ -28,7 +28,7 @@ export const MIXED_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "36c",
-    6,
+    9,
     "A named volume that was created after the backup is not adopted, so an empty one takes its name.",
     edit(
       "state/restore/adopt-volumes",
@@ -68,7 +68,7 @@ export const MIXED_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "38a",
-    17,
+    23,
     "Backoffs and deadlines follow the wall clock.",
     edit("frameworks/runtime/steady-time", "Math.round(clock.monotonicMs() + offsetMs)", "clock.wallMs()"),
   ),
@@ -117,12 +117,12 @@ export const MIXED_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "41b",
-    16,
+    17,
     "A job's run that waits at its namespace's limit blocks the later runs of all namespaces.",
     edit(
       "frameworks/jobs/core/offers",
-      "if (used === undefined) break;",
-      "if (used === undefined) return true;",
+      "const waiting = sortedWaitingRuns(step.state);",
+      "const waiting = sortedWaitingRuns(step.state).slice(0, 1);",
     ),
   ),
 ];

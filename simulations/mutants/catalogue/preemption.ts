@@ -47,13 +47,13 @@ export const PREEMPTION_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "31a",
-    23,
+    31,
     "A new leader drops the holds of frameworks that have not resubscribed yet.",
     edit("advance", "demandKey !== null && !isAway &&", "demandKey !== null &&"),
   ),
   mutant(
     "32a",
-    2,
+    3,
     "A role's guarantee does not protect its tasks.",
     edit("claimant", 'lacking))) return "guarantee";', "lacking))) return null;"),
   ),
