@@ -67,11 +67,12 @@ async function runBlocks(
   return all.split(DONE);
 }
 
-/** Setup that the document does not have: the `tepui` command, cleanup of background jobs and a retry helper. */
+/** Setup outside the document's blocks: the `tepui` command, cleanup of background jobs, a retry helper and the jar. */
 const preparation = `
 tepui() { '${join(root, "bin/tepui.mjs")}' "$@"; }
 trap 'jobs -p | xargs -r kill' EXIT
 eventually() { for i in $(seq ${TIMEOUT_S}); do if "$@" 2> /dev/null; then return 0; fi; sleep 1; done; return 1; }
+ls '${root}'/clients/java/target/*-shaded-protobuf.jar > /dev/null 2>&1 || npm --prefix '${root}' run build:java
 [ -d '${PYTHON}' ] || python3 -m venv '${PYTHON}'
 hash -r # the shell remembers the python3 that made it`;
 
