@@ -107,10 +107,12 @@ function apply(step: Step, input: Input): unknown {
       state.listed.add(input.collection);
       requestOffers(state);
       return tickNow(step);
-    case "filter":
+    case "filter": {
       state.filteredAt = now;
-      Object.assign(state.pending.get(input.pod.metadata.uid) ?? {}, { filteredAt: now });
+      const pending = state.pending.get(input.pod.metadata.uid);
+      if (pending !== undefined) pending.filteredAt = now;
       return state.filters.push({ ...input, size: sizeOf(input.pod.spec), since: now });
+    }
     case "bind":
       return state.binds.push({ ...input, deadline: now + BIND_OFFER_TIMEOUT_MS });
     default:

@@ -28,9 +28,13 @@ export function pendingPodsOf(context: Pick<Step, "state" | "ports" | "now">): P
     const pending = state.pending.get(pod.metadata.uid);
     const lacksOnlyResources = ready.every((name) => pending?.refusedOn?.includes(name));
     if (isStated(pod) && lacksOnlyResources) continue;
-    const row = characters < POD_REASONS_CHARACTERS_MAX ? rowOf(state, pod) : undefined;
-    if (row === undefined) unlisted += Number(!isStated(pod));
-    else characters += JSON.stringify(listed[listed.push(row) - 1]).length;
+    if (characters >= POD_REASONS_CHARACTERS_MAX) {
+      unlisted += Number(!isStated(pod));
+      continue;
+    }
+    const row = rowOf(state, pod);
+    listed.push(row);
+    characters += JSON.stringify(row).length;
   }
   return { listed, unlisted };
 }
