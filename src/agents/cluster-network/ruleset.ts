@@ -50,7 +50,9 @@ export const DELETE_TABLE = `add table ${NFT_TABLE}\ndelete table ${NFT_TABLE}\n
 
 /** Replaces the table with one that has all rules and no elements. It forwards nothing before `setMark`. */
 export function ruleset(layout: Layout): string {
-  const parts = [sets(layout), translation(layout), failureDetection(layout), fences(), filter(layout)];
+  const parts = [sets, translation, failureDetection, fences, tunnel, filter, isolation].map((part) =>
+    part(layout),
+  );
   return `${DELETE_TABLE}table ${NFT_TABLE} {\n${parts.flat().join("\n")}\n}\n`;
 }
 
@@ -232,15 +234,8 @@ function fences(): readonly string[] {
   ];
 }
 
-/** The agent of the container that opens a connection enforces isolation, in the chain `shared` (see elements.ts). */
-function filter({ range, virtualRange, subnet, encryption }: Layout): readonly string[] {
-  // A virtual address that is still the destination has no backend.
-  const reject = [
-    `ip daddr ${virtualRange} meta l4proto tcp reject with tcp reset`,
-    `ip daddr ${virtualRange} reject`,
-  ];
-  // The first two addresses of an agent's subnet are its host's.
-  const containerBits = formatAddress(2 ** (32 - parseSubnet(subnet).prefix) - 2);
+/** Accepts the tunnel's packets only from peers. */
+function tunnel({ range, subnet, encryption }: Layout): readonly string[] {
   const fromWireguard = [
     `iifname "${WIREGUARD_DEVICE}" ip daddr ${tunnelAddressOf(subnet)} ${IS_VXLAN} notrack accept`,
     `iifname "${WIREGUARD_DEVICE}" drop`,
@@ -266,6 +261,16 @@ function filter({ range, virtualRange, subnet, encryption }: Layout): readonly s
     chain("permit", [], "filter hook prerouting priority 100"),
     // The inner packet is tracked. Tracking the outer one too would cost throughput and a second table entry.
     chain("tunnel_output", [`${IS_VXLAN} notrack`], "filter hook output priority -300"),
+  ];
+}
+
+function filter({ range, virtualRange }: Layout): readonly string[] {
+  // A virtual address that is still the destination has no backend.
+  const reject = [
+    `ip daddr ${virtualRange} meta l4proto tcp reject with tcp reset`,
+    `ip daddr ${virtualRange} reject`,
+  ];
+  return [
     chain("filter_output", ["jump fence", ...reject], "filter hook output priority -10"),
     chain(
       "filter_input",
@@ -286,6 +291,14 @@ function filter({ range, virtualRange, subnet, encryption }: Layout): readonly s
       ],
       "filter hook forward priority -10",
     ),
+  ];
+}
+
+/** The agent of the container that opens a connection enforces isolation, in the chain `shared` (see elements.ts). */
+function isolation({ range, virtualRange, subnet }: Layout): readonly string[] {
+  // The first two addresses of an agent's subnet are its host's.
+  const containerBits = formatAddress(2 ** (32 - parseSubnet(subnet).prefix) - 2);
+  return [
     chain("admit", [
       // No container has the address, as after a reboot, so no other kernel would tell the client.
       `ip saddr ${range} ip daddr ${subnet} oifname "${VXLAN_DEVICE}" ${RESET_OLD}`,
