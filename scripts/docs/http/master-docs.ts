@@ -325,6 +325,7 @@ export const VOLUME_DOCS: RouteDocs = {
     query: {
       owner: [STRING, "Only the volumes of this principal."],
       frameworkId: [STRING, "Only the volumes that this framework can mount."],
+      name: [STRING, "Only this volume, and nothing about agents."],
       shared: [STRING, "`true` adds the shared storage that tasks mount."],
     },
   }),
@@ -357,7 +358,11 @@ export const VOLUME_DOCS: RouteDocs = {
     responses: { 404: ["No such volume.", TEXT], 409: ["The volume has already switched.", TEXT] },
   }),
   "DELETE /tepui/v1/volumes": ok("Delete a named volume and its data", undefined, {
-    query: { name: [STRING, "`NAME` or `SCOPE/NAME`."], owner: VOLUME_OWNER },
+    query: {
+      name: [STRING, "`NAME` or `SCOPE/NAME`."],
+      owner: VOLUME_OWNER,
+      createdAt: [STRING, "Only if the volume has this `createdAt`. A retry then spares a new volume."],
+    },
     required: ["name"],
     responses: { 404: ["No such volume.", TEXT], 409: ["A task uses the volume.", TEXT] },
   }),

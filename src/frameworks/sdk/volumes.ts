@@ -97,7 +97,10 @@ export class Volumes {
 
   /** Deletes the volume and its data. Fails with status 409 while a task uses it, and 404 if it does not exist. */
   async remove(name: string): Promise<void> {
-    await this.#request("DELETE", { name });
+    const { volumes } = JSON.parse(await this.#request("GET", { name })) as VolumeListing;
+    // Older masters list all volumes. Without the condition, a retry could delete a new volume of the same name.
+    const volume = volumes.length === 1 ? volumes[0] : volumes.find((each) => each.name === name);
+    await this.#request("DELETE", { name, ...(volume && { createdAt: `${volume.createdAt}` }) });
   }
 
   /** Aborts the requests in flight. Optional: an idle client does not keep the process alive. */

@@ -34,7 +34,7 @@ import {
 import { endEvents } from "./moves/decide.ts";
 import { isMoving } from "./moves/model.ts";
 import { checkNamespaceVolumes, namespaceOfVolume } from "./namespaces.ts";
-import type { VolumeCommand, VolumeName } from "./types.ts";
+import type { RemoveVolume, VolumeCommand } from "./types.ts";
 
 type CreateVolume = Extract<VolumeCommand, { kind: "create-volume" }>;
 type ResizeVolume = Extract<VolumeCommand, { kind: "resize-volume" }>;
@@ -120,9 +120,11 @@ export function decideResizeVolume(state: ClusterState, command: ResizeVolume, {
 }
 
 /** The agent deletes the data when it is next connected. The data of a lost volume stays on its disk. */
-export function decideRemoveVolume(state: ClusterState, { owner, name }: VolumeName): Decision {
+export function decideRemoveVolume(state: ClusterState, { owner, name, createdAt }: RemoveVolume): Decision {
   const volume = findNamedVolume(state, { owner, name });
   if (volume === undefined) return rejected("volume-unknown", `Volume "${name}" does not exist`);
+  if (createdAt !== undefined && createdAt !== volume.createdAt)
+    return rejected("volume-unknown", `Volume "${name}" was removed, and a new volume has its name`);
   if (isBeingRestored(volume)) return conflict(beingRestoredText(volume));
   const isLost = persistentVolumeOf(state, volume) === undefined;
   const users = isLost ? [] : liveUsers(state, volume).map(({ taskId }) => taskId);

@@ -144,7 +144,13 @@ export type VolumeCommand =
       readonly agentId: AgentId | null;
     } & VolumeName)
   | ({ readonly kind: "resize-volume"; readonly sizeMb: number } & VolumeName)
-  | ({ readonly kind: "remove-volume" } & VolumeName);
+  | RemoveVolume;
+
+export interface RemoveVolume extends VolumeName {
+  readonly kind: "remove-volume";
+  /** A volume of this name that was created at another time stays. */
+  readonly createdAt?: number;
+}
 
 export interface ReclaimVolumes {
   readonly kind: "reclaim-volumes";

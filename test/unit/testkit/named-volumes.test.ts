@@ -1,6 +1,8 @@
 // Named volumes through the SDK, with real masters and agents in the simulator.
 import { expect, test } from "vitest";
+import { resolvePlatform } from "../../../src/frameworks/sdk/default-platform.ts";
 import { Framework, runTasks, Volumes } from "../../../src/frameworks/sdk/index.ts";
+import type { Platform } from "../../../src/frameworks/sdk/platform.ts";
 import { simulate } from "../../../src/testkit/index.ts";
 
 test("runTasks launches every task on the agent of its volume, also after that agent has lost power", async () => {
@@ -30,5 +32,34 @@ test("runTasks launches every task on the agent of its volume, also after that a
       hostname: "a3",
     });
     await expect(volumes.create("../cache")).rejects.toThrow("Invalid volume name");
+  });
+});
+
+test("a deletion whose response is lost spares a volume that got the name before the retry", async () => {
+  await simulate({ seed: 1, agents: 1 }, async (cluster) => {
+    const connection = cluster.connection();
+    const other = new Volumes(connection);
+    let isLost = true;
+    const connect: Platform["connect"] = (trust) => {
+      const transport = resolvePlatform(connection.platform).connect(trust);
+      return {
+        close: () => transport.close(),
+        async request(request) {
+          const response = await transport.request(request);
+          if (request.method !== "DELETE" || response.status !== 200 || !isLost) return response;
+          isLost = false;
+          response.close();
+          await other.create("data", { size: 200 });
+          throw new Error("connection reset");
+        },
+      };
+    };
+    const volumes = new Volumes({ ...connection, platform: { ...connection.platform, connect } });
+    await cluster.run("10 seconds");
+    await volumes.create("logs");
+    await volumes.create("data", { size: 100 });
+    await expect(volumes.remove("data")).rejects.toMatchObject({ status: 404 });
+    await volumes.remove("logs");
+    expect((await volumes.list()).volumes).toMatchObject([{ name: "data", sizeMb: 200 }]);
   });
 });

@@ -42,10 +42,9 @@ import type { PathRequest } from "../request.ts";
 
 /** The simulator serves these endpoints too. */
 
-export function listVolumes(
-  context: GatedContext,
-  { query, principal, target }: PathRequest,
-): Promise<Reply> {
+export function listVolumes(context: GatedContext, request: PathRequest): Promise<Reply> {
+  const { query, principal, target } = request;
+  if (query.has("name")) return listOneVolume(context, request);
   const state = context.master.state();
   const frameworkId = query.get("frameworkId");
   const framework = frameworkId === null ? null : state.frameworks.get(asId<FrameworkId>(frameworkId));
@@ -76,6 +75,20 @@ export function listVolumes(
     }),
   };
   return confirmReply(context, legacyJson(JSON.stringify(listing), null), target);
+}
+
+/** Resolves the name as the other requests do, and omits what the listing says about agents. */
+async function listOneVolume(context: GatedContext, request: PathRequest): Promise<Reply> {
+  const state = context.master.state();
+  const name = parseName(state, request.query.get("name") ?? "", request);
+  if ("status" in name) return name;
+  const volume = findNamedVolume(state, name);
+  const volumes =
+    volume !== undefined && canViewVolume(context, request.principal, volume)
+      ? [volumeInfo(state, volume, namespaceOfVolume(state, volume), context.moveProgress)]
+      : [];
+  const listing: VolumeListing = { volumes, unsupportedAgents: [] };
+  return await confirmReply(context, legacyJson(JSON.stringify(listing), null), request.target);
 }
 
 export function canViewVolume(
@@ -161,7 +174,11 @@ export async function removeVolume(context: GatedContext, request: PathRequest):
   if ("status" in volume) return volume;
   const denial = authorize(context, request.principal, volume, "remove");
   if (denial !== null) return denial;
-  const outcome = await context.master.submit({ kind: "remove-volume", ...volume });
+  const createdAt = request.query.get("createdAt")?.trim();
+  if (createdAt !== undefined && !/^\d+(\.\d+)?$/.test(createdAt))
+    return badRequest('"createdAt" must be the number in the list of volumes');
+  const condition = createdAt === undefined ? {} : { createdAt: Number(createdAt) };
+  const outcome = await context.master.submit({ kind: "remove-volume", ...volume, ...condition });
   return await replyToOutcome(context, outcome, empty(200), request.target);
 }
 
