@@ -111,14 +111,16 @@ export const PARTS = {
 export type Part = keyof typeof PARTS;
 
 /** A check that several parts share runs once. */
-export async function runChecks(guest: Guest, parts: readonly Part[]): Promise<void> {
+export async function runChecks(
+  guest: Guest,
+  parts: readonly Part[],
+  print: (line: string) => void,
+): Promise<void> {
   for (const [name, check] of new Map(parts.flatMap((part) => Object.entries(PARTS[part])))) {
     const start = performance.now();
-    process.stdout.write(`… ${name}\n`);
+    print(`… ${name}`);
     const measurement = await check(guest);
     const seconds = Math.round((performance.now() - start) / 1000);
-    process.stdout.write(
-      `  passed in ${seconds} s${typeof measurement === "string" ? `: ${measurement}` : ""}\n`,
-    );
+    print(`  passed in ${seconds} s${typeof measurement === "string" ? `: ${measurement}` : ""}`);
   }
 }

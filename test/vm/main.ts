@@ -1,8 +1,10 @@
 // `npm run test:vm` boots Debian 13 with the .deb and the user data that `tepui setup` writes, and checks what only a real kernel
-// and systemd can show. It needs root to build the image. TEPUI_TEST_KEEP=1 keeps the VMs' disks and console logs.
+// and systemd can show. It needs root to build the image. TEPUI_TEST_KEEP=1 keeps the VMs' disks and console logs,
+// and leaves a VM running if a check fails.
 import { mkdir, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { basename, join } from "node:path";
+import { inspect } from "node:util";
 import { Command, Option } from "commander";
 import { ensurePrograms } from "../support/programs.ts";
 import { PARTS, type Part, runChecks } from "./checks.ts";
@@ -20,18 +22,25 @@ const { only } = new Command("npm run test:vm --")
   .parse()
   .opts<{ only: readonly Part[] }>();
 
-async function runInVm(parts: readonly Part[], options: VmOptions): Promise<void> {
+const isKept = process.env.TEPUI_TEST_KEEP === "1";
+
+/** @returns whether all checks passed */
+async function runInVm(parts: readonly Part[], options: VmOptions): Promise<boolean> {
+  if (parts.length === 0) return true;
+  const print = (text: string) => void process.stdout.write(`${basename(options.dir)}: ${text}\n`);
   await mkdir(options.dir);
   const vm = await bootVm(options);
   const guest = new Guest(vm.guestAgentSocket);
   try {
-    await runChecks(guest, parts);
+    await runChecks(guest, parts, print);
   } catch (error) {
-    process.stderr.write(`${await guest.run(LOGS).catch(String)}\n`);
-    throw error;
-  } finally {
-    await vm.powerOff();
+    print(`FAILED: ${inspect(error)}\n${await guest.run(LOGS).catch(String)}`);
+    if (isKept) print(`still running until you press Ctrl-C; its guest agent is at ${vm.guestAgentSocket}`);
+    else await vm.powerOff();
+    return false;
   }
+  await vm.powerOff();
+  return true;
 }
 
 await ensurePrograms(["busybox", "mkfs.ext4", "mmdebstrap", "qemu-img", "qemu-system-x86_64", "xorrisofs"]);
@@ -40,17 +49,14 @@ try {
   process.stdout.write(`Building the image and the package in ${dir}\n`);
   const [image, isos] = await Promise.all([debianImage(), writeDisks(dir)]);
   const parts = ALL_PARTS.filter((part) => part !== "kubernetes" && only.includes(part));
-  if (parts.length > 0) await runInVm(parts, { image, dir: join(dir, "vm"), isos, hasVirtualClock: false });
-  // Kubernetes has a VM of its own, because its programs' fixed timeouts need the virtual clock.
-  if (only.includes("kubernetes")) {
-    const disks = [...isos, await writeKubernetesDisk(dir)];
-    await runInVm(["kubernetes"], {
-      image,
-      dir: join(dir, "kubernetes-vm"),
-      isos: disks,
-      hasVirtualClock: true,
-    });
-  }
+  const kubernetes = only.filter((part) => part === "kubernetes");
+  const disks = kubernetes.length === 0 ? [] : [...isos, await writeKubernetesDisk(dir)];
+  // Kubernetes has a VM of its own, because its programs' fixed timeouts need the virtual clock. An emulated VM uses one core.
+  const passed = await Promise.all([
+    runInVm(parts, { image, dir: join(dir, "vm"), isos, hasVirtualClock: false }),
+    runInVm(kubernetes, { image, dir: join(dir, "kubernetes-vm"), isos: disks, hasVirtualClock: true }),
+  ]);
+  process.exitCode = passed.every(Boolean) ? 0 : 1;
 } finally {
-  if (process.env.TEPUI_TEST_KEEP !== "1") await rm(dir, { recursive: true });
+  if (!isKept) await rm(dir, { recursive: true });
 }
