@@ -82,7 +82,8 @@ test("a load balancer respects the namespace's limit, a pod's host port, its sou
       env: site.admin,
     });
   const patch = (spec: object) => run(`kubectl patch service extra -p '${JSON.stringify({ spec })}'`);
-  const address = await addressOf("service/web");
+  // A load balancer has the address of every node, and a host port only that of its own.
+  const address = await run("kubectl get pods -l app=web -o jsonpath={.items[0].status.hostIP}");
   await limit(2);
   await expose("extra", 80);
   await expect.poll(() => eventsOf("extra"), POLL).toContain("limit published-ports (2)");

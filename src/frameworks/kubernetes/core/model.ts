@@ -145,6 +145,8 @@ export interface PendingPod {
   retriedAt: number;
   /** When the extender last saw the pod. */
   filteredAt?: number;
+  /** The node that had room for the pod while it was starting. */
+  expectedOn?: Executor;
   claims: PodClaims;
   trial: Trial;
 }

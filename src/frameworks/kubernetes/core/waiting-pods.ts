@@ -58,7 +58,7 @@ export function placeWaitingPods(step: Step): void {
     const fitting = suitable.filter((room) => fits(step, pending, room));
     const room = retryOn(step, pending, fitting) ?? fitting.find((each) => isUntried(step, pending, each));
     if (room !== undefined) claim(step, room, pending);
-    else if (mayStart)
+    else if (mayStart && !awaitsNode(pending, suitable))
       for (const site of sitesToStart(step, pending, { preferences, suitable, vacant }))
         startNode(pending, site);
   }
@@ -111,6 +111,11 @@ function isUntried({ now }: Step, { trial }: PendingPod, { name, node }: Room): 
   return isFresh && trial.verdicts.get(name) !== "rejected";
 }
 
+/** Its agent's offers may be late, rescinded or with another framework, which does not mean that the room is gone. */
+function awaitsNode({ expectedOn }: PendingPod, suitable: readonly Room[]): boolean {
+  return suitable.some(({ node }) => node === expectedOn && node.readySince === undefined);
+}
+
 /** kube-scheduler does not notice new offers, so it must be asked to try again. @returns the room that the pod will try */
 function retryOn({ now, actions }: Step, pending: PendingPod, fitting: readonly Room[]): Room | undefined {
   const { pod, refusedOn } = pending;
@@ -135,8 +140,10 @@ function fits(step: Step, { pod, size }: PendingPod, room: Room): boolean {
   return takeForPod(step, room.agentId, room.free, pod, size) !== undefined;
 }
 
-function claim(step: Step, room: Room, { pod, size }: PendingPod): Room {
-  room.free = takeForPod(step, room.agentId, room.free, pod, size)?.remaining ?? room.free;
+function claim(step: Step, room: Room, pending: PendingPod): Room {
+  const taken = takeForPod(step, room.agentId, room.free, pending.pod, pending.size);
+  if (taken !== undefined && room.node.readySince === undefined) pending.expectedOn = room.node;
+  room.free = taken?.remaining ?? room.free;
   room.pods++;
   return room;
 }

@@ -1,5 +1,6 @@
 // Pods that kube-scheduler does not place: their volumes, trials of other agents, their reasons, DaemonSets and holds.
 import { describe, expect, test } from "vitest";
+import type { Offer } from "../../../../../src/contract/types.ts";
 import type { Pod } from "../../../../../src/frameworks/kubernetes/client/types.ts";
 import { placementOf } from "../../../../../src/frameworks/kubernetes/core/constraints.ts";
 import {
@@ -308,4 +309,17 @@ test("a large pod is first in the queue, and smaller ones do not get the resourc
   rig.deletePod("second");
   await run(5);
   expect([nodeOf(rig, "large"), nodeOf(rig, "late")]).toEqual(["a", undefined]);
+});
+
+test("pods start no second node while the first one's agent is not offered", async () => {
+  const rig = new Rig({ a1: 4, a2: 4, a3: 4 });
+  await rig.run(5_000);
+  rig.executorStartMs = 30_000;
+  const handle = rig.core.handle.bind(rig.core);
+  const isWithoutNode = ({ agent_id }: Offer) => !rig.agentsOf("node").includes(agent_id.value);
+  rig.core.handle = (input) =>
+    handle(input.kind === "offers" ? { ...input, offers: input.offers.filter(isWithoutNode) } : input);
+  for (const name of ["web-1", "web-2"]) rig.createPod(name, "500m");
+  await rig.run(25_000);
+  expect(rig.agentsOf("node")).toHaveLength(1);
 });
