@@ -45,7 +45,8 @@ export class LongestFirst extends BaseSequencer {
 
 /**
  * Orders the files so that each large one starts about when the previous one ends. Three large clusters
- * use two cores while they are idle, so their tests time out.
+ * use two cores while they are idle, so their tests time out. If the small files are too few for that, each
+ * large one gets its share of them, so that the last large ones do not all run together.
  */
 export function staggered<File>(
   files: readonly File[],
@@ -55,10 +56,12 @@ export function staggered<File>(
 ): readonly File[] {
   const small = files.filter((file) => !isLarge(file));
   const order: File[] = [];
+  const total = (some: readonly File[]) => some.reduce((sum, file) => sum + seconds(file), 0);
+  const smallPerLarge = Math.min(workers - 1, total(small) / total(files.filter(isLarge)));
   let idleSeconds = 0;
   for (const large of files.filter(isLarge)) {
     order.push(large);
-    idleSeconds += seconds(large) * (workers - 1);
+    idleSeconds += seconds(large) * smallPerLarge;
     for (let next = small[0]; next !== undefined && idleSeconds > 0; next = small[0]) {
       idleSeconds -= seconds(next);
       order.push(next);
