@@ -17,7 +17,7 @@ export const FULL_ONLY: readonly string[] = [
 
   "test/docker/{buildkit,differential,networks,project,restore,shared-namespace,socket,storage,up-older-runs}.test.ts",
   "test/kubernetes/{add-ons,backed-up-claims,differences,failures,gpus,moved-claims,network-policy,node,nodes}.test.ts",
-  "test/kubernetes/{pending,restore,shop,store-and-access,up,up-restart,workloads}.test.ts",
+  "test/kubernetes/{pending,restore,shop,store-and-access,trials,up,up-restart,workloads}.test.ts",
   "test/system/{application,cloud,java,limits,load,network}/**",
   "test/system/agents/{draining,full-disk,hosted-runtime,kills,layers,misconfiguration,recovery,volumes}.test.ts",
   "test/system/cli/{addresses,operator-commands,shutdown,simulate,slow-servers,up-signals,workload-names}.test.ts",
