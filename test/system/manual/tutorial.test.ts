@@ -12,8 +12,9 @@ import { examplesIn, ROOT } from "./examples.ts";
 const TUTORIAL = "docs/start/tutorial.md";
 const NODE = [process.execPath, join(ROOT, "scripts/node24.mjs")];
 const START_TIMEOUT_MS = 100_000;
-/** A TypeScript block, and the file name at the end of the sentence before it. */
-const NAMED_BLOCK = /`([\w.-]+\.ts)`:\n\n(?:<!--[^\n]*-->\n)?```ts\n(.*?)^```$/gms;
+const FRAMEWORK_GUIDE = "docs/guides/writing-a-framework.md";
+/** A block of code, and the file name at the end of the sentence before it. */
+const NAMED_BLOCK = /`([\w.-]+\.(?:ts|mjs))`:\n\n(?:<!--[^\n]*-->\n)?```[jt]s\n(.*?)^```$/gms;
 
 const [start = "", ...steps] = examplesIn(TUTORIAL, await readFile(join(ROOT, TUTORIAL), "utf8")).flatMap(
   ({ commands }) => commands,
@@ -68,8 +69,20 @@ test("the README's scheduler runs its five tasks and exits", async () => {
   expect(output.match(/^square-\d.* TASK_FINISHED$/gm)).toHaveLength(5);
 });
 
+test("the guide's first framework runs the command that the guide submits", async () => {
+  await saveFilesOf(FRAMEWORK_GUIDE);
+  const [submit = ""] = /^curl -X PUT .+/m.exec(await readFile(join(ROOT, FRAMEWORK_GUIDE), "utf8")) ?? [];
+  const framework = machine.start("once", [...NODE, "once.mjs"]);
+  const isAccepted = async () => (await machine.shell(`${submit} --fail`)).code === 0;
+  await eventually("the workload to be accepted", isAccepted, START_TIMEOUT_MS, framework.log);
+  const hasFinished = async () =>
+    (await machine.run("curl localhost:8090/v1/workloads/hello")).includes('"finished"');
+  await eventually("its task to finish", hasFinished, START_TIMEOUT_MS, framework.log);
+  await framework.stop();
+});
+
 test("the guide's scheduler files pass their simulation test and launch three tasks", async () => {
-  await saveFilesOf("docs/guides/writing-a-framework.md");
+  await saveFilesOf(FRAMEWORK_GUIDE);
   expect(await machine.run(`${NODE.join(" ")} keep-running.test.ts`)).toContain("passed");
 
   const scheduler = machine.start("scheduler", [...NODE, "main.ts"]);
