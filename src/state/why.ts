@@ -99,7 +99,7 @@ export interface OfferView {
   readonly optimistic?: true;
 }
 
-type DecodeMessage = (status: TaskStatus) => { readonly message?: string };
+type DecodeMessage = (status: TaskStatus) => { readonly message?: string; readonly reason?: string };
 
 export interface TaskView {
   readonly id: TaskId;
@@ -119,6 +119,8 @@ export interface TaskView {
   readonly readiness?: "pending" | "unready";
   /** The message of its terminal status. */
   readonly message?: string;
+  /** It was killed while its agent was being drained or shut down. */
+  readonly wasDrained?: true;
 }
 
 export interface GroupView {
@@ -358,10 +360,11 @@ function taskView(state: ClusterState, framework: Framework, task: Task): TaskVi
   };
 }
 
-function endOf({ statuses }: Task, decode: DecodeMessage): Pick<TaskView, "message"> {
+function endOf({ statuses }: Task, decode: DecodeMessage): Pick<TaskView, "message" | "wasDrained"> {
   const last = statuses.at(-1);
-  const message = last !== undefined && isTerminal(last.state) ? decode(last).message : undefined;
-  return message ? { message } : {};
+  if (last === undefined || !isTerminal(last.state)) return {};
+  const { message, reason } = decode(last);
+  return { ...(message && { message }), ...(reason === "REASON_AGENT_DRAINING" && { wasDrained: true }) };
 }
 
 function groupView(framework: Framework, task: Task, size: number): GroupView {

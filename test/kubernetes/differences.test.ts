@@ -191,7 +191,9 @@ test("a Job that ignores disruptions survives a drain that overrides its budget"
     ["plain", "EvictionByEvictionAPI"],
   ] as const) {
     expect(await conditionOf(name, "DisruptionTarget")).toMatchObject({ status: "True", reason });
-    expect(await run(`kubectl events --for pod/${name}`)).toContain("Tepui is stopping the pod's node");
+    const events = await run(`kubectl events --for pod/${name}`);
+    const [, why = "false"] = /Tepui is stopping the pod's node; see (tepui why \S+)/.exec(events) ?? [];
+    expect(await run(why)).toContain("its agent was drained");
   }
   await expect.poll(() => attempt("kubectl get nodes -o name"), POLL).not.toContain(host.hostname);
 });

@@ -50,6 +50,7 @@ test("a gated pod and one without its claim have reasons, and start no node", as
   await create(workload("DaemonSet", "logs", "800m"), pod("db", { volumes }));
   await expect.poll(() => why("db"), POLL).toMatch(/^default.db is waiting: its claim data does not exist/);
   expect(await run("tepui queue")).toMatch(/default.gated +kubernetes .*scheduling gates.*example.com.quota/);
+  expect(await run("tepui kubernetes show dev")).toContain("0 running, 2 waiting");
   expect(await run("kubectl get nodes -o name")).toBe("");
 });
 
@@ -96,4 +97,5 @@ test("kube-scheduler's own reason is shown, also after a restart", async () => {
   await expect
     .poll(() => why("fpga"), POLL)
     .toMatch(/^default.fpga is waiting: .*Insufficient example.com.fpga/);
+  expect(await why("fpga")).not.toMatch(/preemption:|deallocate/);
 });

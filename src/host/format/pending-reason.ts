@@ -32,7 +32,7 @@ const CLOSED_TO_NODE =
   "has a Node that is cordoned, tainted or otherwise rejects the pod (see its event FailedScheduling), or belongs to another cluster (an agent can be a node of only one cluster)";
 const NO_NODE_MATCHES = {
   key: "constraints",
-  text: "no available agent on the cluster network matches its node selector or affinity",
+  text: "no available agent on the cluster network matches the node selector and affinities of the pod and its volumes",
 };
 
 /** The verdicts on stated demand that add nothing to the placement reason. */

@@ -69,6 +69,7 @@ function describeTask({ task, at }: Report): string[] {
     `Task ${task.id} is ${task.state} on ${where}, launched ${formatSpan(at - task.launchedAt)} ago: ${task.resources}.`,
   ];
   if (task.message !== undefined) lines.push(`  it ended with: ${task.message}`);
+  if (task.wasDrained) lines.push("  it was killed because its agent was drained or shut down");
   if (task.workload !== undefined)
     lines.push(`  it belongs to the ${task.workload.kind} ${task.workload.path}`);
   if (task.readiness !== undefined)

@@ -32,7 +32,7 @@ export type WaitReason =
   /** It gets no hold, because the tasks in its way may never end. */
   | { readonly kind: "lasting-tasks" }
   /** It would not fit into the agents that it may use, even if they were empty. */
-  | { readonly kind: "too-large" }
+  | { readonly kind: "too-large"; readonly hasAgent: boolean }
   | { readonly kind: "over-limit"; readonly role: RoleName; readonly resource: string }
   /** It waits for tasks to end. */
   | { readonly kind: "full" };
@@ -121,11 +121,13 @@ export class QueueView {
   #whyNoHold(waiting: Waiting): WaitReason {
     const { framework, demand } = waiting;
     const { placement } = this.searchFor(waiting);
-    let capacity = 0;
-    for (const [agentId, agent] of this.#state.allocator.agents)
-      if (capacity < unitOf(demand) && placement.allows(agentId, agent))
-        capacity += placement.countIn(agent.total);
-    if (capacity < unitOf(demand)) return { kind: "too-large" };
+    let [capacity, hasAgent] = [0, false];
+    for (const [agentId, agent] of this.#state.allocator.agents) {
+      if (capacity >= unitOf(demand) || !placement.allows(agentId, agent)) continue;
+      hasAgent = true;
+      capacity += placement.countIn(agent.total);
+    }
+    if (capacity < unitOf(demand)) return { kind: "too-large", hasAgent };
     const { debts } = new Claimant(this.shares, framework, wholeOf(demand));
     const debt = debts.find(({ cause, usageMax }) => cause === "limit" && usageMax < 0);
     if (debt !== undefined)

@@ -54,6 +54,7 @@ function describe(state: ClusterState, reason: WaitReason, isGang: boolean): Wai
         text: "nothing is held for it, because it needs resources that are held for other work, or those of tasks that may never end",
       };
     case "too-large":
+      if (!reason.hasAgent) return { kind, text: "no available agent meets its constraints" };
       return {
         kind,
         text: isGang

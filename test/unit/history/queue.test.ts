@@ -43,6 +43,12 @@ test("a namespace sees its position and start in the whole queue, and no other n
   expect(view("shop", 0)).toMatchObject({ total: 2, length: 3, rows: [] });
 });
 
+test("work that may use no agent is not called too large", () => {
+  const { cluster, shop, view } = fullCluster();
+  cluster.request(shop, { demands: [demand("shop", 1, { agentId: asId("gone") })] });
+  expect(view().rows).toMatchObject([{ message: "no available agent meets its constraints" }]);
+});
+
 test("at the limit tasks, demand has that reason and no expected start, and kills nothing", () => {
   for (const [tasks, victims] of [
     [1, 1],

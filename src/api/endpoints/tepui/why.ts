@@ -77,7 +77,7 @@ function notFoundMessage(state: ClusterState, subject: string): string {
     return `Framework '${owner}' has the workload ${path}, but neither runs nor waits for a task of it. Its own API shows the workload's state and error`;
   return state.allocator.roles.has(asId(subject)) && canViewRole(state, subject)
     ? `No framework is in role '${subject}'`
-    : `No service, job, framework, task or role is called '${subject}'${state.restore === undefined ? "" : ORPHANS_HINT}`;
+    : `No service, job, waiting pod, framework, task or role is called '${subject}'${state.restore === undefined ? "" : ORPHANS_HINT}`;
 }
 
 function frameworkDeclaring(state: ClusterState, path: string): string | undefined {

@@ -255,6 +255,9 @@ async function drain(agentName: string, flags: DrainFlags): Promise<void> {
 const NOWHERE_TO_GO =
   "the agent has volumes that cannot move, so nothing was stopped; --keep-volumes drains it and leaves all volumes on it";
 
+const NO_VOLUMES =
+  "The agent has no volumes. Data in its host directories, such as Kubernetes' hostPath and local volumes, stays on it.";
+
 const DRAIN_EFFECT =
   "The tasks of a volume restart when it moves. The agent's other tasks would be stopped, and services replace them.";
 
@@ -269,7 +272,7 @@ function printPlan(plan: DataPlan, agent: AgentRow | undefined, agentName: strin
     ...plan.stays,
   ];
   if (flags.json === true) printJson(plan);
-  else print([...(lines.length === 0 ? ["The agent has no volumes."] : lines), DRAIN_EFFECT]);
+  else print([...(lines.length === 0 ? [NO_VOLUMES] : lines), DRAIN_EFFECT]);
 }
 
 /** The agent is deactivated first, so that it gets no new volumes. If a move fails, its tasks must start there again. */

@@ -64,6 +64,11 @@ export function hasEnded({ status }: Pod): boolean {
   return status?.phase === "Succeeded" || status?.phase === "Failed";
 }
 
+/** Includes the pods that kube-scheduler does not look at, such as gated ones. */
+export function isUnbound(pod: Pod): boolean {
+  return !pod.spec.nodeName && !hasEnded(pod) && pod.metadata.deletionTimestamp === undefined;
+}
+
 export function isDaemon({ metadata }: Pod): boolean {
   return metadata.ownerReferences?.some(({ kind }) => kind === "DaemonSet") === true;
 }

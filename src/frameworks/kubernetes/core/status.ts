@@ -1,5 +1,5 @@
 // What the core reports about a cluster.
-import { executorsOf, podNameOf, waitingPods } from "./lookups.ts";
+import { executorsOf, isUnbound, podNameOf, waitingPods } from "./lookups.ts";
 import type { Executor, Failure, State } from "./model.ts";
 import { isControlPlaneUpToDate, missingReplicas } from "./replicas.ts";
 
@@ -41,7 +41,7 @@ export function statusOf(state: State): CoreStatus {
     nodes,
     pods: {
       running: [...state.latestTasks.values()].filter(({ isRunning }) => isRunning).length,
-      waiting: [...state.pending.keys()].filter((uid) => !state.latestTasks.has(uid)).length,
+      waiting: [...state.pods].filter(([uid, pod]) => isUnbound(pod) && !state.latestTasks.has(uid)).length,
     },
     failures: [...state.failures.values()]
       .filter(({ isSuperseded }) => !isSuperseded)

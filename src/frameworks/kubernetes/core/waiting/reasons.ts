@@ -2,19 +2,20 @@
 import type { Pod } from "../../client/types.ts";
 import { demandOf } from "../demand.ts";
 import { POD_REASON_CHARACTERS_MAX, POD_REASON_DELAY_MS, POD_REASONS_CHARACTERS_MAX } from "../limits.ts";
-import { createdAtOf, executorsOf, hasEnded, isActive, isWaiting, nameOf, podNameOf } from "../lookups.ts";
+import { createdAtOf, executorsOf, isActive, isUnbound, isWaiting, nameOf, podNameOf } from "../lookups.ts";
 import type { PendingPod, State, Step } from "../model.ts";
 import { sizeOf } from "../pod-size.ts";
 import type { PendingPods, PodReason } from "../summary.ts";
 import { nodesWith } from "./trials.ts";
 
+/** kube-scheduler appends what its own preemption could do, although the masters preempt for pods. */
+const POST_FILTER_RESULTS = /\. (no new claims to deallocate|preemption:|not found$).*/s;
+
 export function pendingPodsOf(context: Pick<Step, "state" | "ports" | "now">): PendingPods {
   const { state, now } = context;
   const unbound = [...state.pods.values()].filter(
     (pod) =>
-      !pod.spec.nodeName &&
-      !hasEnded(pod) &&
-      pod.metadata.deletionTimestamp === undefined &&
+      isUnbound(pod) &&
       now >= (state.pending.get(pod.metadata.uid)?.since ?? Number.NEGATIVE_INFINITY) + POD_REASON_DELAY_MS,
   );
   const stated = new Set(unbound.length === 0 ? [] : demandOf(context).map(({ name }) => name));
@@ -67,7 +68,7 @@ function whyPending(state: State, pending: PendingPod): string {
   const parts = [
     claims.problem,
     rejections > 0 && `Tepui has tried ${rejections === 1 ? "one empty node" : `${rejections} empty nodes`}`,
-    message && `kube-scheduler reports: ${message.replace(/\.$/, "")}`,
+    message && `kube-scheduler reports: ${message.replace(POST_FILTER_RESULTS, "").replace(/\.$/, "")}`,
   ];
   return parts.filter(Boolean).join("; ") || "kube-scheduler has not placed it yet";
 }
