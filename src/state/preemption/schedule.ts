@@ -60,5 +60,7 @@ export function nextSearchAt(now: Millis, work: number): number {
     Math.max(work / SEARCH_WORK_PER_PAUSE_MS, SEARCH_PAUSE_MS_MIN),
     SEARCH_PAUSE_MS_MAX,
   );
-  return Math.floor((now + pauseMs) / SEARCH_PAUSE_MS_MIN) * SEARCH_PAUSE_MS_MIN;
+  // A costly search gets its whole pause, which limits its share of the leader's time.
+  const round = pauseMs > SEARCH_PAUSE_MS_MIN ? Math.ceil : Math.floor;
+  return round((now + pauseMs) / SEARCH_PAUSE_MS_MIN) * SEARCH_PAUSE_MS_MIN;
 }
