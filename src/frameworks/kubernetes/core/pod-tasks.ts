@@ -2,7 +2,7 @@
 import type { TaskStatus } from "../../../contract/types.ts";
 import type { Pod } from "../client/types.ts";
 import { REPEAT_MS } from "./limits.ts";
-import { executorsOf, hasEnded, isUnschedulable, requestOffers } from "./lookups.ts";
+import { executorsOf, hasEnded, isUnbound, isUnschedulable, requestOffers } from "./lookups.ts";
 import type { PodTask, State, Step } from "./model.ts";
 import { sizeOf } from "./pod-size.ts";
 import { newTrial } from "./waiting/trials.ts";
@@ -111,7 +111,6 @@ function adopt(step: Step, uid: string, status: TaskStatus): PodTask | undefined
 }
 
 function awaitsBinding(pod: Pod): boolean {
-  const { nodeName = "", schedulerName = "default-scheduler", schedulingGates = [] } = pod.spec;
-  const isWanted = pod.metadata.deletionTimestamp === undefined && !hasEnded(pod);
-  return isWanted && nodeName === "" && schedulerName === "default-scheduler" && schedulingGates.length === 0;
+  const { schedulerName = "default-scheduler", schedulingGates = [] } = pod.spec;
+  return isUnbound(pod) && schedulerName === "default-scheduler" && schedulingGates.length === 0;
 }
