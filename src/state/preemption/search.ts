@@ -7,11 +7,11 @@ import {
   type Resources,
   without,
 } from "../../allocator/index.ts";
-import type { AgentId, FrameworkId, Millis, RoleName } from "../../kernel/ids.ts";
+import type { AgentId, FrameworkId, Millis, RoleName, TaskId } from "../../kernel/ids.ts";
 import { groupBy, pushAll } from "../../kernel/lists.ts";
 import { agentOf, frameworkOf, taskOf } from "../lookups.ts";
 import type { Framework, Task } from "../model.ts";
-import { pairsOf } from "../pairs.ts";
+import { pairsOf, setPair } from "../pairs.ts";
 import type { QueueHold } from "../queue/model.ts";
 import { agentsUsedBy } from "../queue/plan.ts";
 import { evictionOf } from "../queue/terms.ts";
@@ -298,24 +298,24 @@ export class Search {
     const { ledger } = this.#shares;
     const candidates: Candidate[] = [];
     const source = { ledger, agentId, reasonAgainst: (task: Task) => this.#reasonAgainst(task) };
-    const remote = this.claimant.debts.length === 0 ? [] : this.#evictableForQuota();
-    const elsewhere = groupBy(
-      remote.filter((task) => task.agentId !== agentId),
-      (task) => task.frameworkId,
-    );
-    const { tasks } = agentOf(ledger.state, agentId);
-    for (const frameworkId of new Set([...tasks.keys(), ...elsewhere.keys()])) {
+    for (const [frameworkId, taskIds] of this.#taskIdsFor(agentId)) {
       if (this.#options.hold === undefined && !this.#frameworks.has(frameworkId)) continue;
-      const taskIds = [
-        ...(tasks.get(frameworkId)?.keys() ?? []),
-        ...(elsewhere.get(frameworkId) ?? []).map(({ id }) => id),
-      ];
-      addCandidates(candidates, source, frameworkOf(ledger.state, frameworkId), taskIds);
-      this.work += taskIds.length;
+      addCandidates(candidates, source, frameworkOf(ledger.state, frameworkId), taskIds.keys());
+      this.work += taskIds.size;
     }
     this.work += CANDIDATE_WORK * (1 + candidates.length);
     this.hasCandidates ||= candidates.length > 0;
     return this.#stuck.includes(agentId) ? candidates.filter(({ reason }) => reason !== null) : candidates;
+  }
+
+  /** The agent's tasks, and those on other agents whose end would free quota. */
+  #taskIdsFor(agentId: AgentId): ReadonlyMap<FrameworkId, ReadonlyMap<TaskId, true>> {
+    const { tasks } = agentOf(this.#shares.ledger.state, agentId);
+    const evictable = this.claimant.debts.length === 0 ? [] : this.#evictableForQuota();
+    if (evictable.length === 0) return tasks;
+    const all = new Map([...tasks].map(([frameworkId, ids]) => [frameworkId, new Map(ids)]));
+    for (const { frameworkId, id } of evictable) setPair(all, frameworkId, id, true);
+    return all;
   }
 
   #reasonAgainst(task: Task): Reason | null {

@@ -65,8 +65,11 @@ export function taskCount({ victims }: Plan): number {
 
 /** Tasks that are being killed anyway come first, and then those that have to leave held resources. */
 function compareTiers(claimant: Claimant, a: Candidate, b: Candidate): number {
-  const costOf = ({ reason }: Candidate) => (reason === null ? 0 : isEviction(reason) ? 1 : 2);
   return costOf(a) - costOf(b) || claimant.compareRoles(a.role, b.role) || a.priority - b.priority;
+}
+
+function costOf({ reason }: Candidate): number {
+  return reason === null ? 0 : isEviction(reason) ? 1 : 2;
 }
 
 /** Leaves the ledger unchanged. */
