@@ -194,7 +194,7 @@ function summary({ agents, wanted }: Report): string {
   if (wanted === "") return `${headline}:`;
   const fitting = offered.filter(({ lacksFree }) => lacksFree === "").length;
   const largeEnough = agents.filter(({ lacksTotal }) => lacksTotal === "").length;
-  return `${headline}; ${wanted} fits ${fitting} of these offers, and ${largeEnough} ${largeEnough === 1 ? "agent if it were" : "agents if they were"} empty:`;
+  return `${headline}; ${wanted} fits ${fitting} of these offers, and ${largeEnough} ${largeEnough === 1 ? "agent is" : "agents are"} large enough:`;
 }
 
 export function describeAgent(agent: Agent, { at }: Report): string {

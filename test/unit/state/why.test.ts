@@ -37,7 +37,7 @@ describe("another role's guarantee", () => {
   it("can leave offers too small for a task, which do not count as fitting", () => {
     const { cluster, id } = withGuarantee(4);
     expect(textOf(cluster, id)).toContain(
-      "offer it 1 of 1 agents; cpus:2 fits 0 of these offers, and 1 agent if it were empty",
+      "offer it 1 of 1 agents; cpus:2 fits 0 of these offers, and 1 agent is large enough",
     );
   });
 });
