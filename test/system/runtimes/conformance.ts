@@ -141,6 +141,16 @@ export function describeRuntime(config: ConformanceCase): void {
         expect(await watched.runtime.inspect(outer.id, 0)).toBe("running");
       });
 
+      test("lets a process reopen its output streams", async () => {
+        const outer = await shell("exec sleep 1000");
+        await watched.runtime.launch(outer);
+        const session = await enter(outer, "echo 1; echo 2 >/dev/stdout; echo 3 | tee /dev/stderr");
+        const errors = session.stderr === null ? "" : text(session.stderr);
+        expect([await text(session.stdout), await errors]).toEqual(["1\n2\n3\n", "3\n"]);
+        expect(await watched.exitOf(session.id)).toMatchObject({ waitStatus: 0 });
+        await watched.runtime.remove(session.id);
+      });
+
       test("runs check commands with their output discarded, and can kill a slow one", async () => {
         const outer = await shell("exec sleep 1000", { environment: { PATH, NAME: "v" } });
         await watched.runtime.launch(outer);

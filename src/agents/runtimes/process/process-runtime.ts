@@ -212,8 +212,8 @@ class ProcessRuntime implements Runtime {
     const withVariables = { ...spec, environment: this.#environmentOf(spec, delegation) };
     const command = this.#command(withVariables, state, program, identity, network);
     const dir = state.records.dirOf(spec.id);
-    const hasOutputFiles = spec.io === undefined && spec.terminal === undefined;
-    const script = shimScript({ id: spec.id, dir, cgroups: ownCgroups(launch), hasOutputFiles, ...command });
+    const pipesOutput = spec.terminal === undefined && spec.io?.terminal == null;
+    const script = shimScript({ id: spec.id, dir, cgroups: ownCgroups(launch), pipesOutput, ...command });
     if (!(await state.records.create(spec.id, launch, script))) {
       throw new RuntimeFailure("launch-failed", `container ${spec.id} already exists`);
     }

@@ -12,8 +12,8 @@ export interface ShimOptions extends CommandOptions {
   /** The task's state directory, where the script writes `started` and `exit`. */
   readonly dir: string;
   readonly cgroups: readonly string[];
-  /** The shim's stdout and stderr are the sandbox's files, which the command must not get. */
-  readonly hasOutputFiles: boolean;
+  /** The shim's stdout and stderr are files, which reopening would truncate, or sockets, which cannot be reopened. */
+  readonly pipesOutput: boolean;
 }
 
 /** The settings with which a shell execs the command. */
@@ -61,7 +61,7 @@ export function shimScript(options: ShimOptions): string {
   const exit = quote(`${options.dir}/exit`);
   return [
     "trap : HUP INT PIPE TERM",
-    ...(options.hasOutputFiles ? pipeLines(quote(options.dir)) : []),
+    ...(options.pipesOutput ? pipeLines(quote(options.dir)) : []),
     RECORD_FUNCTION,
     "unset OLDPWD PWD SHLVL",
     "(",
@@ -79,7 +79,7 @@ export function shimScript(options: ShimOptions): string {
     ")",
     "code=$?",
     // Lets the copiers finish while the exit is recorded.
-    ...(options.hasOutputFiles ? ["exec >/dev/null 2>&1"] : []),
+    ...(options.pipesOutput ? ["exec >/dev/null 2>&1"] : []),
     `read -r pid rest <${started} && kill -s KILL -- "-$pid" 2>/dev/null`,
     `printf '%03d\\n' "$code" 1<>${exit}`,
     `{ echo "ended ${options.id} $code" >&${SHIM_STATUS_FD}; } 2>/dev/null`,

@@ -36,10 +36,10 @@ function clockWithoutTimeout(): Clock {
 }
 
 /** Resolves when the agent would report the exit. */
-async function run(command: string, hasOutputFiles = true): Promise<void> {
+async function run(command: string, pipesOutput = true): Promise<void> {
   const script = join(dir, "run.sh");
   const argv = ["/bin/sh", "-c", command];
-  writeFileSync(script, shimScript({ ...OPTIONS, id: "c1", dir, cgroups: [], hasOutputFiles, argv }));
+  writeFileSync(script, shimScript({ ...OPTIONS, id: "c1", dir, cgroups: [], pipesOutput, argv }));
   await new Promise((onExit, reject) => {
     const launcher = new ShimLauncher({ setsid: "setsid", clock: nodeClock, onExit });
     onTestFinished(() => launcher.stop());

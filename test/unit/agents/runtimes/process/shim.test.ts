@@ -19,7 +19,7 @@ describe("shimScript", () => {
     id: "c1",
     dir: "/records/it's",
     oomScoreAdj: 100,
-    hasOutputFiles: true,
+    pipesOutput: true,
     cgroups: ["/sys/fs/cgroup/cpu/tepui/a"],
     setsid: "/usr/bin/setsid",
     env: "/usr/bin/env",
