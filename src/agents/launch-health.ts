@@ -2,13 +2,10 @@
 // be wrong. It only starts a probe, which launches a container that no user has defined.
 import { DISK_FULL_BYTES } from "../contract/limits.ts";
 import type { DiskStatus } from "../contract/metrics/disk-pressure.ts";
-import { errorMessage } from "../kernel/errors.ts";
+import { errorMessage, mentionsFullDisk } from "../kernel/errors.ts";
 import type { Clock, Logger, Timer } from "../kernel/ports.ts";
 import { LAUNCH_DISK_FRACTION_MIN, LAUNCH_PROBE_INTERVAL_MS } from "./limits.ts";
 import type { RuntimeFailureCode } from "./runtime.ts";
-
-/** containerd and runc pass on only the text of ENOSPC. */
-const NO_SPACE = /no space left on device/i;
 
 export interface LaunchHealthOptions {
   readonly clock: Clock;
@@ -36,7 +33,7 @@ export class LaunchHealth {
     const isFull =
       disk != null && disk.freeBytes < Math.min(DISK_FULL_BYTES, disk.sizeBytes * LAUNCH_DISK_FRACTION_MIN);
     // A probe can fail before the next measurement of the disk.
-    return isFull || NO_SPACE.test(this.#probeError ?? "") ? "its disk is full" : this.#probeError;
+    return isFull || mentionsFullDisk(this.#probeError ?? "") ? "its disk is full" : this.#probeError;
   }
 
   onLaunchFailed(code: RuntimeFailureCode): void {

@@ -14,6 +14,11 @@ export function isDiskFull(error: unknown): boolean {
   return hasCode(error, "ENOSPC", "EDQUOT");
 }
 
+/** Other programs, such as containerd and runc, pass on only the text of ENOSPC. */
+export function mentionsFullDisk(text: string): boolean {
+  return /no space left on device/i.test(text);
+}
+
 /** The stack trace if there is one, otherwise the message. */
 export function errorStack(error: unknown): string {
   return error instanceof Error ? (error.stack ?? error.message) : String(error);

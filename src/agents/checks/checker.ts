@@ -1,7 +1,7 @@
 // Runs the checks that are due: command checks in a debug container inside the task's container, HTTP and TCP checks
 // over the network. Each outcome becomes a supervisor input.
 
-import { errorMessage } from "../../kernel/errors.ts";
+import { errorMessage, mentionsFullDisk } from "../../kernel/errors.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
 import type { Clock } from "../../kernel/ports.ts";
 import { describeWaitStatus } from "../../kernel/wait-status.ts";
@@ -157,7 +157,8 @@ export class Checker {
 
   async #launchFailureOutcome({ exit }: CallReply, text: string): Promise<CheckOutcome> {
     if (exit?.failure === "command-not-found") return { kind: "command", exitCode: NOT_FOUND_CODE };
-    if (exit === undefined || exit.failure === "unavailable") return { kind: "skipped", why: text };
+    if (exit === undefined || exit.failure === "unavailable" || mentionsFullDisk(text))
+      return { kind: "skipped", why: text };
     await this.#delayFailure();
     return { kind: "nothing", why: text };
   }

@@ -2,7 +2,7 @@
 // exit is persisted before the task is deleted, so that it can be reported again after a restart.
 
 import { constants } from "node:os";
-import { join, resolve } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { status } from "@grpc/grpc-js";
 import { asId, type ContainerId } from "../../../kernel/ids.ts";
 import type { Clock, Logger, Timer } from "../../../kernel/ports.ts";
@@ -226,6 +226,8 @@ class ContainerdRuntime implements Runtime {
       execs: new ExecProcesses({
         session,
         dir: join(directory, "pipes"),
+        // Usually in /run, where `ctr` also keeps its FIFOs.
+        spareDir: join(dirname(address), "tepui-pipes"),
         recordsDir: join(directory, "inside"),
         clock,
         logger,

@@ -5,6 +5,7 @@ import { mkdir, readdir, readFile, rm, unlink, writeFile } from "node:fs/promise
 import { join } from "node:path";
 import { PassThrough, type Readable } from "node:stream";
 import { capabilitiesOf, withAllCapabilities } from "../../../contract/container-options/capabilities.ts";
+import { errorMessage, isDiskFull, mentionsFullDisk } from "../../../kernel/errors.ts";
 import type { ContainerId } from "../../../kernel/ids.ts";
 import type { Clock, Logger } from "../../../kernel/ports.ts";
 import { assertUser } from "../../policy/host-checks.ts";
@@ -60,6 +61,8 @@ export interface ExecProcessesOptions {
   readonly session: Session;
   /** Absolute path of the directory for FIFOs. */
   readonly dir: string;
+  /** Takes the FIFOs while the disk of `dir` is full, so that a user can enter a container to free space. */
+  readonly spareDir: string;
   /** Absolute path of the directory that records running processes, so that they can be killed after an agent crash. */
   readonly recordsDir: string;
   readonly clock: Clock;
@@ -109,7 +112,7 @@ export class ExecProcesses {
     const { id, io } = spec;
     const terminal = io?.terminal ?? null;
     const process = await this.#processOf(spec, containerId);
-    const pipes = io === undefined ? NO_PIPES : await createPipes(this.#pipesOf(id), terminal !== null);
+    const pipes = io === undefined ? NO_PIPES : await this.#createPipes(id, terminal !== null);
     const exited = new AbortController();
     if (io !== undefined) this.#streams.add(id, this.#openStreams(pipes, containerId, id, exited.signal));
     const running: ExecState = {
@@ -121,7 +124,7 @@ export class ExecProcesses {
     };
     this.#running.set(id, running);
     try {
-      await writeFile(join(this.#options.recordsDir, id), containerId);
+      await this.#record(id, containerId);
       const processRef = { containerId, execId: id };
       const value = { typeUrl: PROCESS_TYPE, value: Buffer.from(JSON.stringify(process)) };
       await connection.call(execProcess, {
@@ -170,7 +173,8 @@ export class ExecProcesses {
     this.#streams.get(id)?.stdin.destroy();
     this.#streams.release(id);
     if (running?.isDeleted === false) await this.killAndDelete(id, running.containerId);
-    if (running?.hasPipes !== false) await removePipes(this.#pipesOf(id));
+    if (running?.hasPipes !== false)
+      for (const dir of [this.#options.dir, this.#options.spareDir]) await removePipes(join(dir, id));
     await unlink(join(this.#options.recordsDir, id)).catch(() => undefined);
   }
 
@@ -196,8 +200,20 @@ export class ExecProcesses {
     await ignoreNotFound(this.#options.session.connection.call(deleteProcess, { containerId, execId }));
   }
 
-  #pipesOf(id: ContainerId): string {
-    return join(this.#options.dir, id);
+  async #createPipes(id: ContainerId, hasTerminal: boolean): Promise<NamedPipes> {
+    try {
+      return await createPipes(join(this.#options.dir, id), hasTerminal);
+    } catch (error) {
+      if (!mentionsFullDisk(errorMessage(error))) throw error;
+      return await createPipes(join(this.#options.spareDir, id), hasTerminal);
+    }
+  }
+
+  /** The record only serves a restarted agent, so a full disk must not fail a health check. */
+  async #record(id: ContainerId, containerId: ContainerId): Promise<void> {
+    await writeFile(join(this.#options.recordsDir, id), containerId).catch((error: unknown) => {
+      if (!isDiskFull(error)) throw error;
+    });
   }
 
   #openStreams(

@@ -191,7 +191,8 @@ function script(id: ContainerId, command: ExecCommand, recordFile: string): stri
   return [
     "{ (",
     `read -r self </proc/self/stat ${orFail}`,
-    `printf '%s\\n' "$self" >>${quote(recordFile)} ${orFail}`,
+    // The record only serves a restarted agent, so a full disk must not fail a health check.
+    `printf '%s\\n' "$self" >>${quote(recordFile)}`,
     ...confinementLines(command),
     `cd ${quote(command.sandbox)} ${orFail}`,
     `echo "begun ${id} \${self%% *}" >&3`,
