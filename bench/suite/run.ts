@@ -73,7 +73,9 @@ export async function runBenchmark(benchmark: Benchmark, options: RunOptions): P
     const reason = await runProgram(benchmark, file, options);
     options.signal.throwIfAborted();
     if (reason !== null) return { kind: "failed", reason };
-    return parseTables(await readFile(file, "utf8").catch(() => ""));
+    const text = await readFile(file, "utf8").catch(() => "");
+    const expectsNone = text === "" && benchmark.tables.length === 0;
+    return expectsNone ? { kind: "measured", tables: [] } : parseTables(text);
   } finally {
     await rm(directory, { recursive: true });
   }

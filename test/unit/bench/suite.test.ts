@@ -155,6 +155,16 @@ describe("running a benchmark", () => {
     expect(await run(script)).toEqual(failed(reason));
   });
 
+  test("accepts no table from a benchmark that has none by default", async () => {
+    const options = {
+      directory: temporaryDirectory(),
+      timeoutMs: 60_000,
+      signal: new AbortController().signal,
+    };
+    const outcome = await runBenchmark({ ...benchmark("a"), tables: [], nodeArgs: ["-e", "0"] }, options);
+    expect(outcome).toEqual({ kind: "measured", tables: [] });
+  });
+
   test("stops it after the timeout", async () => {
     expect(await run("setTimeout(() => 0, 600_000)", 1)).toEqual(failed("timed out"));
   });
