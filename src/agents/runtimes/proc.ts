@@ -7,7 +7,7 @@ import { setImmediate as nextTick, setTimeout as pause } from "node:timers/promi
 
 /** Minimum interval between scans of /proc, so that a thousand tasks exiting together share a few scans. */
 const SCAN_INTERVAL_MS_MIN = 100;
-/** The interval is also at least this multiple of the previous scan's duration. */
+/** The interval is also at least this multiple of the previous scan's CPU time. */
 const SCAN_INTERVAL_FACTOR = 2;
 /** Processes read per event-loop tick, which takes a few milliseconds. */
 const STATS_PER_TICK = 200;
@@ -130,14 +130,13 @@ export class ProcessTable {
 
   #scan(): Promise<ReadonlyMap<number, readonly ProcessStat[]>> {
     this.#next = null;
-    const startedMs = performance.now();
-    const scan = liveProcesses(this.#canSkip).then(bySession);
+    const scan = liveProcesses(this.#canSkip);
     // Callers that arrive in the meantime share the next scan.
     this.#last = scan
-      .catch(() => undefined)
-      .then(() => Math.max(SCAN_INTERVAL_MS_MIN, SCAN_INTERVAL_FACTOR * (performance.now() - startedMs)))
+      .catch(() => ({ busyMs: 0 }))
+      .then(({ busyMs }) => Math.max(SCAN_INTERVAL_MS_MIN, SCAN_INTERVAL_FACTOR * busyMs))
       .then((delayMs) => pause(delayMs, undefined, { ref: false }));
-    return scan;
+    return scan.then(({ live }) => bySession(live));
   }
 }
 
@@ -201,15 +200,22 @@ export async function runningArguments(): Promise<ReadonlySet<string>> {
   return new Set(lines.flatMap((line) => line.split("\0")));
 }
 
-async function liveProcesses(canSkip: (pid: number) => boolean): Promise<readonly ProcessStat[]> {
+/** @returns also the CPU time of the scan, without the other work that the event loop did meanwhile */
+async function liveProcesses(
+  canSkip: (pid: number) => boolean,
+): Promise<{ readonly live: readonly ProcessStat[]; readonly busyMs: number }> {
   const live: ProcessStat[] = [];
   const ids = (await processIds()).filter((pid) => !canSkip(pid));
-  for (const [index, pid] of ids.entries()) {
-    if (index % STATS_PER_TICK === 0) await nextTick();
-    const stat = statOf(pid);
-    if (stat !== undefined && !hasExited(stat)) live.push(stat);
+  let busyMs = 0;
+  for (let at = 0; at < ids.length; at += STATS_PER_TICK) {
+    await nextTick();
+    const before = process.cpuUsage();
+    for (const stat of ids.slice(at, at + STATS_PER_TICK).map(statOf))
+      if (stat !== undefined && !hasExited(stat)) live.push(stat);
+    const { user, system } = process.cpuUsage(before);
+    busyMs += (user + system) / 1_000;
   }
-  return live;
+  return { live, busyMs };
 }
 
 /** Changes with every boot. */
