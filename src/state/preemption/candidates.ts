@@ -1,5 +1,5 @@
 // Lists the possible victims on an agent.
-import { add, NO_RESOURCES, type Resources } from "../../allocator/index.ts";
+import { add, NO_RESOURCES, type Resources, sum } from "../../allocator/index.ts";
 import type { AgentId, Millis, TaskId } from "../../kernel/ids.ts";
 import { groupBy } from "../../kernel/lists.ts";
 import { findExecutor } from "../lookups.ts";
@@ -33,16 +33,14 @@ export function addCandidates(
   framework: Framework,
   taskIds: Iterable<TaskId>,
 ): void {
-  let gangs: Set<readonly Task[]> | undefined;
+  const gangs = new Set<readonly Task[]>();
   const addUnit = (unit: readonly Task[], isAlone: boolean) => {
     const [first] = unit;
     const reason = first === undefined ? null : source.reasonAgainst(first);
     if (first === undefined || reason === null) return;
     const gang = source.ledger.gangOf(framework, first);
-    if (gang !== undefined) {
-      if (gangs?.has(gang) === true) return;
-      gangs = (gangs ?? new Set()).add(gang);
-    }
+    if (gang !== undefined && gangs.has(gang)) return;
+    if (gang !== undefined) gangs.add(gang);
     const tasks = gang === undefined ? unit : [...new Set([...unit, ...gang])];
     const candidate = candidateOf(source, framework, { first, tasks, reason, isAlone });
     if (candidate !== null) candidates.push(candidate);
@@ -84,13 +82,13 @@ function candidateOf(
   const isFreed = executor?.holdsResources === true && executor.role === role;
   const ofExecutor = isFreed ? executor.resources : NO_RESOURCES;
   const total = add(resourcesOf(tasks), ofExecutor);
-  const isLocal = (task: Task) => task.agentId === agentId;
+  const local = tasks.filter((task) => task.agentId === agentId);
   return {
     frameworkId: framework.id,
     role,
     tasks,
     executorId: isFreed ? executor.id : null,
-    resources: tasks.every(isLocal) ? total : add(resourcesOf(tasks.filter(isLocal)), ofExecutor),
+    resources: local.length === tasks.length ? total : add(resourcesOf(local), ofExecutor),
     total,
     gangSize: terms?.gang === undefined ? 0 : tasks.length,
     reason: tasks.every((task) => task.kill !== null) ? null : reason,
@@ -100,7 +98,7 @@ function candidateOf(
 }
 
 function resourcesOf(tasks: readonly Task[]): Resources {
-  return tasks.reduce((all, task) => add(all, task.resources), NO_RESOURCES);
+  return sum(tasks.map((task) => task.resources));
 }
 
 /** Returns one victim for each agent. @param agentId the agent that was searched */
