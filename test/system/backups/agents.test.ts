@@ -192,14 +192,17 @@ test("masters that are restored from an older backup list and restore the newer 
 
 test("a prune applies the retention after a killed agent has removed its lock, and a damaged backup replaces nothing", async () => {
   const restic = "restic -r repository -p password --no-cache";
+  // Until it is complete, a lock has a temporary name, which restic ignores.
+  const locks = async () =>
+    (await readdir(join(directory, "repository/locks"))).filter((name) => !name.includes("-tmp-"));
   await sh(`head -c 3000000 /dev/urandom > ${await dataOf("live")}/noise; touch bin/slow`);
   await cli("volume backup live --detach");
-  await expect.poll(() => sh("ls repository/locks"), POLL).not.toBe("");
+  await expect.poll(locks, POLL).not.toEqual([]);
   await cluster.agents[0]?.stop("SIGKILL");
   await cli("volume backup live --cancel");
   await sh("rm bin/slow");
   cluster.agents[0]?.start();
-  await expect.poll(() => sh("ls repository/locks"), POLL).toBe("");
+  await expect.poll(locks, POLL).toEqual([]);
   await cli("volume backup live --keep 1");
   await cli("volume repository --prune");
   const names = JSON.parse(await sh(`${restic} snapshots --json --tag tepui-data`)).map(

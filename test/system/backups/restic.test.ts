@@ -153,7 +153,7 @@ describe.each(Object.entries(VERSIONS))("%s restic", (_, find) => {
     await once(server.stderr, "data");
     const location = `s3:http://${address}/backups`;
     await vi.waitFor(() => openRepository(agentOf(location).restic), POLL);
-    const locks = () => sh(`ls ${store}/backups/locks 2> /dev/null || true`);
+    const locks = () => sh(`ls ${store}/backups/locks 2> /dev/null | grep -Ex '[0-9a-f]{64}' || true`);
     // In another PID namespace, as on another machine with this hostname, restic would take it for dead.
     const env = {
       ...process.env,
