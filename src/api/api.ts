@@ -28,6 +28,8 @@ import { MoveProgressReports } from "./agents/move-progress.ts";
 import { AgentSessions } from "./agents/sessions.ts";
 import type { SocketConnection } from "./agents/socket-connection.ts";
 import { acceptUpgrade, isAgentConnection, rejectUpgrade, serveWithoutUpgrade } from "./agents/upgrade.ts";
+import { CatchUp } from "./auth/catch-up.ts";
+import { withCatchUp } from "./auth/caught-up-gate.ts";
 import { ALLOW_ALL_GATE, requestsForAll, whenAuthenticated } from "./auth/gate.ts";
 import { createVolumeBackups } from "./backups/volume-backups.ts";
 import type { BaseContext } from "./base-context.ts";
@@ -257,12 +259,14 @@ class HttpApi implements Api {
     const backupCounts = () => volumeBackups.scheduler.counts();
     const metrics = new MasterMetrics({ ...options, context: base, backlog, operatorStreams, backupCounts });
     const admission = new Admission(base, storeKeys.box);
+    const leaderCommit = new LeaderCommit({ ...base, trust });
+    const catchUp = new CatchUp(base, leaderCommit);
     return {
       ...base,
       admission,
       restoreAdmission: new RestoreAdmission(base, admission),
       volumeBackups,
-      reads: new Reads(base, options.lists ?? null, new LeaderCommit({ ...base, trust })),
+      reads: new Reads(base, options.lists ?? null, leaderCommit),
       imageHolders: new ImageHolders(base),
       usageAgents: new UsageAgents(clock),
       usageCache: new UsageCache(clock),
@@ -273,7 +277,8 @@ class HttpApi implements Api {
       verbosity: options.verbosity ?? FIXED_VERBOSITY,
       files: combineFileSources(logFile === null ? [] : [singleFileSource(MASTER_LOG_PATH, logFile)]),
       logFile,
-      gate: options.gate ?? ALLOW_ALL_GATE,
+      gate: options.gate === undefined ? ALLOW_ALL_GATE : withCatchUp(options.gate, catchUp),
+      catchUp,
       insecureReason: options.insecureReason ?? null,
       expiries: options.expiries ?? (() => []),
       backup: options.backup ?? (() => null),

@@ -60,7 +60,7 @@ function createSubscriber({ context, streams, format, response, principal }: Ope
       const needsAuthentication = reads.allowsFollowerRead || isMember(principal);
       const identity = needsAuthentication ? await gate.authenticate(response.req, false) : null;
       if (identity?.ok === true && rightsOf(identity.value) !== rightsOf(principal)) return false;
-      return (identity?.ok !== false || identity.error.status !== 401) && (await reads.isCaughtUp());
+      return (identity?.ok !== false || identity.error.status === 429) && (await reads.isCaughtUp());
     },
   };
   return subscriber;

@@ -45,6 +45,9 @@ export function clusterTarget(flags: {
   return { ...scope, masters: flags.master, deadlineMs: performance.now() + flags.timeout * 1_000 };
 }
 
+/** A master responds, but needs a leader to verify the token. */
+class UnverifiedError extends Error {}
+
 /** The status of the first master that responds. @throws AccessDeniedError, or Error if no master responds */
 export async function fetchAnyStatus(masters: readonly string[]): Promise<MasterStatus> {
   const mastersByFailure = new Map<string, string[]>();
@@ -78,6 +81,7 @@ export async function fetchAnyStatus(masters: readonly string[]): Promise<Master
     done.abort();
   }
   const reasons = [...mastersByFailure].map(([reason, failed]) => `${failed.join(", ")}: ${reason}`);
+  if (reasons.some((reason) => reason.includes("HTTP 503"))) throw new UnverifiedError(reasons.join("; "));
   const hint = reasons.some((reason) => reason.includes("ECONNREFUSED"))
     ? "check that one has started, or "
     : "";
@@ -109,7 +113,11 @@ export function leaderApi(status: MasterStatus): string | null {
 export function findLeader({ masters, deadlineMs }: ClusterTarget): Promise<string> {
   return retryUntil(deadlineMs, async () => {
     const startMs = performance.now();
-    const status = await fetchAnyStatus(masters);
+    const status = await fetchAnyStatus(masters).catch((error: Error) => {
+      if (error instanceof UnverifiedError) return new Retry(error.message);
+      throw error;
+    });
+    if (status instanceof Retry) return status;
     const timeoutMs = Math.max(MEMBER_TIMEOUT_MS, MEMBER_TIMEOUT_FACTOR * (performance.now() - startMs));
     const candidates = new Set([
       leaderApi(status) ?? "",

@@ -49,7 +49,7 @@ export interface MastersContact {
   readonly agentId: () => string | null;
   /** `host:port` of each. */
   readonly addresses: readonly string[];
-  /** Tried first, because followers learn of a new token slightly later. Null while the agent is disconnected. */
+  /** Tried first, because a follower must ask it about a new token. Null while the agent is disconnected. */
   readonly leader: () => string | null;
   /** Whether the cluster had a namespace when the agent last heard from a master. */
   readonly hasNamespaces?: () => boolean;

@@ -19,6 +19,7 @@ import type { ClusterState } from "../../../state/model.ts";
 import { visibleState } from "../../../state/read-filter.ts";
 import { findAnyFramework, frameworkAclObject, roleOfTask } from "../../../state/visibility/acl-objects.ts";
 import { findSubjects } from "../../../state/why.ts";
+import { NOT_CAUGHT_UP } from "../../auth/catch-up.ts";
 import { type ApiContext, confirmReply } from "../../context.ts";
 import { badRequest, legacyJson, type Reply, text } from "../../http/reply.ts";
 import { isString, parseJsonFields } from "../json-body.ts";
@@ -33,7 +34,7 @@ export async function whoAmI(
   { principal: client, query }: PathRequest,
   { request }: { readonly request: IncomingMessage },
 ): Promise<Reply> {
-  const { gate } = context;
+  const { gate, catchUp } = context;
   const [name, holder] = [query.get("principal"), query.get("holder")];
   if (name === null && holder === null)
     return json({
@@ -44,7 +45,9 @@ export async function whoAmI(
   if (denial !== null) return denial;
   const other = parseHolder(holder === null ? { name, role: query.get("role") } : parseJsonFields(holder));
   if (other === null) return badRequest("The role is unknown");
-  return json(describePrincipal(gate, await gate.refresh(other), true));
+  // The agent ends the sessions of a holder whose token or membership this master has not heard of.
+  const isKnown = holder === null ? await catchUp.hasRecovered() : await catchUp.isCurrent();
+  return isKnown ? json(describePrincipal(gate, await gate.refresh(other), true)) : NOT_CAUGHT_UP;
 }
 
 function webUiContext(
