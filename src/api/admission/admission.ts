@@ -45,7 +45,8 @@ interface Ports {
 interface Link {
   /** Null if the agent is too old. Only the masters' state decides about it. */
   readonly send: ((frame: AdmissionQueryFrame) => void) | null;
-  readonly waiting: Map<number, (verdict: AgentVerdict) => void>;
+  /** Created for the first query, because a new leader connects all agents at once. */
+  waiting: Map<number, (verdict: AgentVerdict) => void> | null;
 }
 
 const NO_RESPONSE: AgentVerdict = { status: "pending", reason: "has not responded to the check" };
@@ -62,16 +63,16 @@ export class Admission {
   }
 
   connect(agentId: AgentId, send: Link["send"]): void {
-    this.#links.set(agentId, { send, waiting: new Map() });
+    this.#links.set(agentId, { send, waiting: null });
   }
 
   disconnect(agentId: AgentId): void {
-    for (const finish of this.#links.get(agentId)?.waiting.values() ?? []) finish(NO_RESPONSE);
+    for (const finish of this.#links.get(agentId)?.waiting?.values() ?? []) finish(NO_RESPONSE);
     this.#links.delete(agentId);
   }
 
   receive(agentId: AgentId, result: AdmissionResultFrame): void {
-    this.#links.get(agentId)?.waiting.get(result.id)?.(result);
+    this.#links.get(agentId)?.waiting?.get(result.id)?.(result);
   }
 
   /**
@@ -116,10 +117,11 @@ export class Admission {
       if (link?.send == null) return resolve(link ? { status: "passed", reason: "" } : NO_RESPONSE);
       const finish = (result: AgentVerdict): void => {
         timer.cancel();
-        link.waiting.delete(id);
+        link.waiting?.delete(id);
         resolve(result);
       };
       const timer = this.#context.clock.after(ADMISSION_RESPONSE_TIMEOUT_MS, () => finish(NO_RESPONSE));
+      link.waiting ??= new Map();
       link.waiting.set(id, finish);
       link.send({ kind: "admission-query", id, ports: [], bytes: 0, images: [], measured: [], ...query });
     });

@@ -16,7 +16,8 @@ export interface BackupFeatures {
 
 interface Link extends BackupFeatures {
   readonly send: (frame: BackupJobFrame) => void;
-  readonly pending: Map<string, (result: BackupJobResult | null) => void>;
+  /** Created for the first job, because a new leader connects all agents at once. */
+  pending: Map<string, (result: BackupJobResult | null) => void> | null;
 }
 
 export class BackupAgents {
@@ -29,11 +30,11 @@ export class BackupAgents {
 
   connect(agentId: AgentId, { takesBackups, checksBackups }: BackupFeatures, send: Link["send"]): void {
     this.disconnect(agentId);
-    this.#links.set(agentId, { takesBackups, checksBackups, send, pending: new Map() });
+    this.#links.set(agentId, { takesBackups, checksBackups, send, pending: null });
   }
 
   disconnect(agentId: AgentId): void {
-    for (const finish of this.#links.get(agentId)?.pending.values() ?? []) finish(null);
+    for (const finish of this.#links.get(agentId)?.pending?.values() ?? []) finish(null);
     this.#links.delete(agentId);
   }
 
@@ -64,6 +65,7 @@ export class BackupAgents {
     const { hostname } = this.#context.master.state().agents.get(agentId)?.spec ?? {};
     const result = await new Promise<BackupJobResult | null>((resolve) => {
       if (!link.takesBackups) return resolve({ error: "its version does not support backups" });
+      link.pending ??= new Map();
       link.pending.set(job.id, resolve);
       link.send({ kind: "backup-job", ...job });
     });
