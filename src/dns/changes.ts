@@ -6,7 +6,8 @@ export type ZoneChange =
   /** Starts a full sync, which ends with `complete`. The previous zone is served until then. */
   | { readonly kind: "begin" }
   | { readonly kind: "complete" }
-  | { readonly kind: "masters"; readonly masters: readonly MasterAddress[] }
+  /** `isOutdated` is true while the zone may lack names, because its master has not applied its log since it started. */
+  | { readonly kind: "masters"; readonly masters: readonly MasterAddress[]; readonly isOutdated?: boolean }
   /** The address is null if the agent is gone. */
   | { readonly kind: "agent"; readonly id: string; readonly address: HostPort | null }
   /** The name is as in the log, such as `db.shop.svc`. The address is null once it is released. */

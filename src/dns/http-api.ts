@@ -56,7 +56,7 @@ function replyTo(options: HttpApiOptions, { method, url = "/" }: IncomingMessage
   const route = version === "v1" && rest.length === 0 ? ROUTES[routeName] : undefined;
   if (route === undefined || name === null || route.takesName !== (name !== ""))
     return errorReply(404, `${url} not found; available paths: ${DNS_HTTP_PATHS.join(", ")}`);
-  if (route.needsCluster && !options.authority.isReady())
+  if (route.needsCluster && (!options.authority.isReady() || options.authority.isOutdated?.() === true))
     return errorReply(503, "this master has not loaded the cluster state yet");
   return { status: 200, body: route.handle(options, name) };
 }

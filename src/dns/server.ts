@@ -96,6 +96,7 @@ function createAuthority(
     find: (name) => zone.find(name),
     findVip: (name) => zone.findVip(name),
     isReady: () => zone.isComplete(),
+    isOutdated: () => zone.isOutdated(),
     serial() {
       if (zone.changes() !== seen) serial = Math.max(serial, Math.floor(Date.now() / 1_000));
       seen = zone.changes();

@@ -35,6 +35,8 @@ export interface ZoneAuthority {
   addresses(): readonly string[];
   /** Whether the cluster state has been loaded. */
   isReady(): boolean;
+  /** Whether a name that the zone lacks may exist. Resolvers try another server after SERVFAIL, but not after NXDOMAIN. */
+  isOutdated?(): boolean;
   /** Whether queries for other domains are forwarded. */
   readonly forwards: boolean;
 }
@@ -130,6 +132,7 @@ function resolve(question: Question, name: string | null, authority: ZoneAuthori
   if (name === null || !isInternet) return { ...none, rcode: RCODE.refused };
   if (!authority.isReady()) return { ...none, rcode: RCODE.serverFailure };
   const { records, exists } = name === "" ? { records: [], exists: true } : lookUp(name, authority);
+  if (!exists && authority.isOutdated?.() === true) return { ...none, rcode: RCODE.serverFailure };
   const ownName = question.name;
   const apex = name === "" ? apexRecords(ownName, authority) : [];
   const all = [...apex, ...records.map((record) => answerOf(record, ownName, authority))];

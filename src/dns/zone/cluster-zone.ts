@@ -42,6 +42,10 @@ export class ClusterZone {
     return this.#isComplete;
   }
 
+  isOutdated(): boolean {
+    return this.#current.isOutdated;
+  }
+
   apply(change: ZoneChange): void {
     if (change.kind === "begin") {
       this.#next?.close();
@@ -107,6 +111,7 @@ interface FrameworkEntry extends TaskContext {
 const NO_ADDRESSES: readonly string[] = [];
 
 class ZoneGeneration {
+  isOutdated = false;
   readonly zone = new Zone();
   readonly virtualAddresses = new VirtualAddressRecords(this.zone);
   readonly #hosts: HostCache;
@@ -128,7 +133,10 @@ class ZoneGeneration {
     else if (change.kind === "virtual-address") this.virtualAddresses.set(change.name, change.address);
     else if (change.kind === "agent") this.#applyAgent(change.id, change.address);
     else if (change.kind === "framework") this.#applyFramework(change.id, change.info);
-    else this.#applyMasters(change.masters);
+    else {
+      this.isOutdated = change.isOutdated === true;
+      this.#applyMasters(change.masters);
+    }
   }
 
   listed(): readonly ListedFramework[] {

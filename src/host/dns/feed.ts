@@ -49,10 +49,13 @@ class Feed {
   #masters = "";
   #namespaces = "";
   #isStopped = false;
+  readonly #lastIndexAtStart: number;
+  #hasRecovered = false;
 
   constructor(master: Master, send: (changes: readonly ZoneChange[]) => Promise<void>) {
     this.#master = master;
     this.#send = send;
+    this.#lastIndexAtStart = master.status().lastIndex;
     this.#pollTimer = setInterval(() => this.#poll(), POLL_MS).unref();
     this.#poll();
   }
@@ -123,11 +126,19 @@ class Feed {
 
   #mastersChange(): ZoneChange {
     this.#masters = this.#mastersText();
-    return { kind: "masters", masters: this.#masterAddresses() };
+    return { kind: "masters", masters: this.#masterAddresses(), isOutdated: this.#isOutdated() };
   }
 
   #mastersText(): string {
-    return JSON.stringify(this.#masterAddresses());
+    return JSON.stringify([this.#masterAddresses(), this.#isOutdated()]);
+  }
+
+  /** A restarted master has only its last snapshot until a leader tells it what is committed. */
+  #isOutdated(): boolean {
+    const { appliedIndex, lastIndex } = this.#master.status();
+    // The leader may have truncated the log.
+    this.#hasRecovered ||= appliedIndex >= Math.max(1, Math.min(this.#lastIndexAtStart, lastIndex));
+    return !this.#hasRecovered;
   }
 
   /** Sorted by id. */

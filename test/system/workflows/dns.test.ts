@@ -5,6 +5,8 @@ import { type DnsPorts, findDnsPorts } from "../../../src/host/daemons/local-clu
 import { eventually, freePorts, startTestCluster, type TestCluster } from "../../support/cluster.ts";
 import { startTepui, tepui } from "../../support/tepui.ts";
 
+const POLL = { timeout: 30_000, interval: 100 };
+
 let cluster: TestCluster;
 let ports: readonly DnsPorts[];
 
@@ -46,4 +48,17 @@ test("every master resolves a task's name until the task terminates, including a
   task.child.kill("SIGINT");
   await task.ended;
   await all(left, "ENOTFOUND");
+});
+
+test("a restarted master denies no name until it has applied its log", async () => {
+  const names = ["slave.mesos", "none.mesos"];
+  const results = () => Promise.all(names.map((name) => resolve(0, name)));
+  await expect.poll(results, POLL).toEqual(["127.0.0.1", "ENOTFOUND"]);
+  await Promise.all(cluster.masters.map((master) => master.stop("SIGKILL")));
+  cluster.masters[0]?.start();
+  await expect.poll(() => resolve(0, "master.mesos"), POLL).toContain("127.0.0.1");
+  expect(await results()).toEqual(["ESERVFAIL", "ESERVFAIL"]);
+  expect((await fetch(`http://127.0.0.1:${ports[0]?.http}/v1/hosts/slave.mesos`)).status).toBe(503);
+  cluster.masters[1]?.start();
+  await expect.poll(results, POLL).toEqual(["127.0.0.1", "ENOTFOUND"]);
 });

@@ -33,7 +33,7 @@ function stateOf(...tasks: readonly string[]) {
 function masterOf(state: () => object, onWatch: (watcher: (event: Event) => void) => void): Master {
   const master = {
     state,
-    status: () => ({ leader: "m1" }),
+    status: () => ({ leader: "m1", appliedIndex: 1, lastIndex: 1 }),
     members: () => [{ id: "m1", apiAddress: "10.0.0.1:5050" }],
     watch(watcher: (event: Event) => void) {
       onWatch(watcher);
