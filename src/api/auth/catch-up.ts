@@ -1,5 +1,5 @@
-// Tells whether a master's state is recent enough to judge a client. A restarted master has only its last snapshot until a
-// leader tells it what is committed, and any follower can lag.
+// Tells whether a master's state is recent enough to judge a client.
+import { createRecoveryCheck } from "../../master/recovery.ts";
 import type { BaseContext } from "../base-context.ts";
 import { text } from "../http/reply.ts";
 import { CATCH_UP_POLL_MS, CATCH_UP_TIMEOUT_MS } from "../limits.ts";
@@ -16,13 +16,13 @@ type CatchUpContext = Pick<BaseContext, "master" | "clock" | "isLeading">;
 export class CatchUp {
   readonly #context: CatchUpContext;
   readonly #commit: Pick<LeaderCommit, "commitIndexWithin">;
-  readonly #lastIndexAtStart: number;
+  readonly #hasAppliedOwnLog: () => boolean;
   #wasCurrent = false;
 
   constructor(context: CatchUpContext, commit: Pick<LeaderCommit, "commitIndexWithin">) {
     this.#context = context;
     this.#commit = commit;
-    this.#lastIndexAtStart = context.master.status().lastIndex;
+    this.#hasAppliedOwnLog = createRecoveryCheck(context.master);
   }
 
   /** Whether the state is known to have been current at some time since the start. */
@@ -42,8 +42,7 @@ export class CatchUp {
 
   /** Without a leader, it suffices that the master has applied the log that it started with. */
   async hasRecovered(): Promise<boolean> {
-    if (this.wasCurrent || (await this.isCurrent())) return true;
-    return this.#context.master.status().appliedIndex >= Math.max(1, this.#lastIndexAtStart);
+    return this.wasCurrent || (await this.isCurrent()) || this.#hasAppliedOwnLog();
   }
 
   async #hasApplied(index: number): Promise<boolean> {

@@ -8,6 +8,7 @@ import type { FrameworkAddress, MasterAddress, RunningTask, ZoneChange } from ".
 import { workloadsOf } from "../../kernel/built-in/frameworks.ts";
 import { type EncodedMessage, toEncodedMessage } from "../../kernel/encoded-message.ts";
 import type { AgentId, FrameworkId, TaskId } from "../../kernel/ids.ts";
+import { createRecoveryCheck } from "../../master/recovery.ts";
 import type { Master } from "../../master/types.ts";
 import type { Event } from "../../state/events.ts";
 import type { ClusterState, Framework, Task, TaskStatus } from "../../state/model.ts";
@@ -49,13 +50,12 @@ class Feed {
   #masters = "";
   #namespaces = "";
   #isStopped = false;
-  readonly #lastIndexAtStart: number;
-  #hasRecovered = false;
+  readonly #hasRecovered: () => boolean;
 
   constructor(master: Master, send: (changes: readonly ZoneChange[]) => Promise<void>) {
     this.#master = master;
     this.#send = send;
-    this.#lastIndexAtStart = master.status().lastIndex;
+    this.#hasRecovered = createRecoveryCheck(master);
     this.#pollTimer = setInterval(() => this.#poll(), POLL_MS).unref();
     this.#poll();
   }
@@ -126,19 +126,11 @@ class Feed {
 
   #mastersChange(): ZoneChange {
     this.#masters = this.#mastersText();
-    return { kind: "masters", masters: this.#masterAddresses(), isOutdated: this.#isOutdated() };
+    return { kind: "masters", masters: this.#masterAddresses(), isOutdated: !this.#hasRecovered() };
   }
 
   #mastersText(): string {
-    return JSON.stringify([this.#masterAddresses(), this.#isOutdated()]);
-  }
-
-  /** A restarted master has only its last snapshot until a leader tells it what is committed. */
-  #isOutdated(): boolean {
-    const { appliedIndex, lastIndex } = this.#master.status();
-    // The leader may have truncated the log.
-    this.#hasRecovered ||= appliedIndex >= Math.max(1, Math.min(this.#lastIndexAtStart, lastIndex));
-    return !this.#hasRecovered;
+    return JSON.stringify([this.#masterAddresses(), this.#hasRecovered()]);
   }
 
   /** Sorted by id. */
