@@ -61,6 +61,11 @@ export function authenticate(
   );
 }
 
+/** A browser's sign-in dialog sends only Basic: a token is accepted as the password, with any user name. */
+export function tokenIn(credential: HeaderCredential): string {
+  return credential.kind === "basic" ? credential.secret.trim() : credential.token;
+}
+
 function authenticateLocally(
   authenticator: Authenticator,
   credential: HeaderCredential,
@@ -73,10 +78,9 @@ function authenticateLocally(
       credential.secret,
       digest,
     );
-    // A browser's sign-in dialog sends only Basic: a token is accepted as the password, with any user name.
-    if (principal !== null || !isToken(credential.secret.trim())) return principal;
+    if (principal !== null || !isToken(tokenIn(credential))) return principal;
   }
-  const token = credential.kind === "basic" ? credential.secret.trim() : credential.token;
+  const token = tokenIn(credential);
   return token.startsWith("tepui_")
     ? authenticateToken(token, (id) => authenticator.findToken(id), digest)
     : authenticator.verifyJwt(token);

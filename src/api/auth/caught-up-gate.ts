@@ -1,5 +1,6 @@
 // Wraps a gate so that an outdated state neither rejects a valid token nor overlooks a namespace's confinement of a member.
 import type { IncomingMessage } from "node:http";
+import { tokenIn } from "../../access/authenticator.ts";
 import { canBeConfined } from "../../access/memberships.ts";
 import { isToken } from "../../access/tokens.ts";
 import { parseAuthorization } from "../../contract/auth/authorization-header.ts";
@@ -39,9 +40,7 @@ export function withCatchUp(gate: Gate, catchUp: CatchUp): Gate {
 function isRejectedToken(identity: Identity, { headers }: IncomingMessage): boolean {
   if (identity.ok || identity.error.status !== 401) return false;
   const credential = parseAuthorization(headers.authorization ?? "");
-  return (
-    credential !== null && isToken(credential.kind === "basic" ? credential.secret.trim() : credential.token)
-  );
+  return credential !== null && isToken(tokenIn(credential));
 }
 
 function dependsOnMemberships(identity: Identity, { url = "/", method = "GET" }: IncomingMessage): boolean {

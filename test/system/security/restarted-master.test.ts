@@ -71,7 +71,7 @@ test("the CLI waits for a leader that can verify its token", async () => {
   await expect.poll(async () => (await get("whoami", "lee")).json(), POLL).toMatchObject({ role: "member" });
 }, 90_000);
 
-test("every master accepts a token as soon as it exists, and rejects an unknown one", async () => {
+test("with a leader, every master accepts a new token, and responds to an unknown one with 401, not 503", async () => {
   await waitUntilCaughtUp(cluster);
   const fresh = (await run("tokens create una --role viewer")).stdout.trim();
   for (const api of cluster.apis) {
