@@ -45,7 +45,10 @@ export interface QueueHold {
   readonly startAt: Millis | null;
   /** It also waits for tasks without a time limit, so it may start later. */
   readonly isOpenEnded: boolean;
-  /** The role is at its limit. Until it has room, the hold keeps only quota, and leaves the agents to other roles. */
+  /**
+   * The role is at its limit, or the free resources are needed for other roles' guarantees. Until that changes, the hold
+   * keeps only quota, and leaves the agents to other roles.
+   */
   readonly awaitsQuota: boolean;
 }
 

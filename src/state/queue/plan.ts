@@ -22,6 +22,7 @@ import { AGENTS_PER_WORK, PASS_WORK_MAX } from "../preemption/limits.ts";
 import type { Demand } from "../preemption/model.ts";
 import type { Placement } from "../preemption/placement.ts";
 import { type Shares, topOf } from "../preemption/shares.ts";
+import { unreserved, withholdsGuarantee } from "./guarantees.ts";
 import { OPEN_ENDED_TIMEOUT_MS_MIN, TIME_LIMIT_HORIZON_MS } from "./limits.ts";
 import type { PlanCursor, QueueHold } from "./model.ts";
 import type { Occupancy, Occupant } from "./occupancy.ts";
@@ -96,13 +97,17 @@ export class Planner {
     if (slots === null) return null;
     const moments = [...paid, ...slots];
     const startAt = maxOf(moments.map(({ knownAt }) => knownAt));
+    const parts = [...groupBy(slots, ({ agentId }) => agentId)]
+      .map(([agentId, own]) => ({ agentId, resources: sum(own.map(({ resources }) => resources)) }))
+      .sort((a, b) => (a.agentId < b.agentId ? -1 : 1));
+    const { shares, claimant, seniors } = this.#request;
     return {
-      parts: [...groupBy(slots, ({ agentId }) => agentId)]
-        .map(([agentId, own]) => ({ agentId, resources: sum(own.map(({ resources }) => resources)) }))
-        .sort((a, b) => (a.agentId < b.agentId ? -1 : 1)),
+      parts,
       startAt: startAt === NO_TIME ? null : (startAt as Millis),
       isOpenEnded: moments.some(({ isOpenEnded }) => isOpenEnded),
-      awaitsQuota: this.#request.claimant.debts.some(({ cause }) => cause === "limit"),
+      awaitsQuota:
+        claimant.debts.some(({ cause }) => cause === "limit") ||
+        withholdsGuarantee(shares, claimant, parts, seniors),
     };
   }
 
@@ -198,13 +203,7 @@ export class Planner {
       const top = topOf(role);
       const isCapped = scope === null && top !== topOf(demand.role);
       const left = isCapped ? (surplus.get(top) ?? shares.surplus(top, resource)) : Number.POSITIVE_INFINITY;
-      const freed = Math.min(
-        left,
-        scalarOf(
-          resources.filter(({ meta }) => meta === ""),
-          resource,
-        ),
-      );
+      const freed = Math.min(left, unreserved(resources, resource));
       surplus.set(top, left - freed);
       missing -= freed;
       if (missing <= 0) return moment;
