@@ -3,7 +3,7 @@
 // Each format only adds to the previous one, so no migration is needed.
 
 /** The newest format. The cluster switches to it once all masters can read it. */
-export const FORMAT_VERSION = 12;
+export const FORMAT_VERSION = 13;
 
 /** The oldest supported format. Formats 1 and 2 were never released. */
 export const OLDEST_FORMAT_WRITTEN = 3;
