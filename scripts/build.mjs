@@ -1,7 +1,8 @@
 // `npm run build [DIR]`: builds dist/ as it is published: the CLI and the libraries, bundled into a few files for a
 // fast start, with types and data files. With DIR, it builds there, without types. Plain JavaScript,
 // because an install from a git URL builds with any Node version.
-import { cpSync, existsSync, readdirSync, rmSync } from "node:fs";
+import { spawnSync } from "node:child_process";
+import { cpSync, existsSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { buildUi } from "./build-ui.mjs";
 import { bundle, source, writeLicenses, writeTypes } from "./bundling.mjs";
@@ -29,10 +30,18 @@ function copyJavaDrivers() {
   if (jars.length === 0) console.error("skipping the Java drivers; build them with npm run build:java");
 }
 
+/** Empty if unknown. For an install from a git URL, npm may unpack the sources without their repository. */
+function commit() {
+  if (!existsSync(join(root, ".git"))) return /#([0-9a-f]{40})$/.exec(process.env.npm_package_resolved ?? "")?.[1] ?? "";
+  const { status, stdout } = spawnSync("git", ["-C", root, "rev-parse", "HEAD"], { encoding: "utf8" });
+  return status === 0 ? stdout : "";
+}
+
 rmSync(dist, { recursive: true, force: true });
 if (dist === published) writeTypes(LIBRARIES, dist);
 const modules = await bundle(LIBRARIES, dist, DAEMONS);
 writeLicenses(modules, dist);
+writeFileSync(join(dist, "COMMIT"), commit());
 copyJavaDrivers();
 cpSync(join(source, "contract", "proto"), join(dist, "contract", "proto"), { recursive: true });
 await buildUi(join(dist, "ui"));

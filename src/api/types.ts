@@ -238,7 +238,7 @@ export interface Advertised {
   readonly port: number;
   /** A second port for browsers, which block some ports. It serves the same as `port`. */
   readonly uiPort?: number;
-  /** Tepui's own version, such as `0.1.0`. */
+  /** Tepui's own version and commit, such as `0.13.0+1a2b3c4d`. */
   readonly version: string;
   readonly build?: {
     /** Seconds since the Unix epoch. */

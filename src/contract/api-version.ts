@@ -4,7 +4,7 @@ import type { VersionInfo } from "./types.ts";
 
 export const MESOS_VERSION = "1.11.0";
 
-/** @param tepuiVersion such as `0.1.0` */
+/** @param tepuiVersion such as `0.13.0+1a2b3c4d` */
 export function toVersionInfo(tepuiVersion: string): VersionInfo {
   return { version: MESOS_VERSION, git_tag: `tepui-${tepuiVersion}` };
 }

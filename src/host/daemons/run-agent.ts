@@ -59,7 +59,7 @@ import { readMachineIdentity } from "../node/machine-identity.ts";
 import { nodeRandom } from "../node/random.ts";
 import { openSteadyClock } from "../node/steady-clock.ts";
 import { type ApiTls, type OpenTls, openApiTls } from "../tls/api-tls.ts";
-import { packageVersion } from "../version.ts";
+import { buildVersion } from "../version.ts";
 import { findRestartConflict } from "./restart-check.ts";
 
 export {
@@ -210,7 +210,7 @@ export async function runAgent(config: AgentConfig): Promise<RunningAgent> {
     transfers,
     agent,
     logs,
-    version: packageVersion(),
+    version: buildVersion(),
     logger: config.logger,
     host: config.listenHost,
     port: config.port,
@@ -336,7 +336,7 @@ function buildAgent(
     probes: networkProbes,
     logger: config.logger,
     masters: config.masters,
-    version: packageVersion(),
+    version: buildVersion(),
     settings: {
       info: {
         hostname: config.hostname ?? machine.hostname,

@@ -62,7 +62,7 @@ import { requireAllTlsPaths, type TlsPaths } from "../tls/files.ts";
 import { rejectRevokedServers } from "../tls/revoked-servers.ts";
 import { openSigner } from "../tls/signer.ts";
 import { uiFiles } from "../ui-files.ts";
-import { packageVersion } from "../version.ts";
+import { buildVersion } from "../version.ts";
 import { checkOwnAddress } from "./address-check.ts";
 import { type ConsensusLink, startConsensus } from "./consensus-link.ts";
 import { openFailureCounts, recordFailure } from "./failure-counts.ts";
@@ -361,7 +361,7 @@ function buildApi(config: MasterConfig, parts: ApiParts): Api {
     advertised: {
       id: randomUUID(),
       ...address,
-      version: packageVersion(),
+      version: buildVersion(),
       ...(config.uiPort === undefined ? {} : { uiPort: config.uiPort }),
       ...(config.settings.domain === undefined ? {} : { domain: config.settings.domain }),
       ...(config.dnsDomain === undefined ? {} : { dnsDomain: config.dnsDomain }),
@@ -416,7 +416,7 @@ async function startDnsIfEnabled(
   if (dns == null) return null;
   const containerRange = (master.state().network.allocation ?? config.settings.network)?.range;
   const hosts = await addressesToListenOn({ listenHost, advertisedHost, containerRange });
-  const settings = { ...dns, hosts, allowedHosts, version: packageVersion() };
+  const settings = { ...dns, hosts, allowedHosts, version: buildVersion() };
   return startDns({ settings, logging }, master, logger);
 }
 

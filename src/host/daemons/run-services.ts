@@ -54,7 +54,7 @@ import { SparePort } from "../net/spare-port.ts";
 import { nodeClock } from "../node/clock.ts";
 import { nodeRandom } from "../node/random.ts";
 import { type ApiTls, openApiTls } from "../tls/api-tls.ts";
-import { packageVersion } from "../version.ts";
+import { buildVersion } from "../version.ts";
 
 export interface ServicesConfig {
   /** `host:port` of any or all masters. */
@@ -151,7 +151,7 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
     secretStore: store,
     leadership: { now: () => leadership.now(), abdicate: () => leadership.abdicate() },
     settings: definitions,
-    serverInfo: { version: packageVersion(), masters },
+    serverInfo: { version: buildVersion(), masters },
     clock: nodeClock,
     logger,
     authorizer,

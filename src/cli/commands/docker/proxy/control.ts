@@ -6,7 +6,7 @@ import { dirname, join } from "node:path";
 import { json } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { launcherCommand } from "../../../../host/launcher.ts";
-import { packageVersion } from "../../../../host/version.ts";
+import { buildVersion } from "../../../../host/version.ts";
 import { type IncomingMessage, request } from "../../../../http/node-http.ts";
 import { hasCode } from "../../../../kernel/errors.ts";
 import { PROXY_CONNECT_TIMEOUT_MS, PROXY_START_TIMEOUT_MS, SOCKET_PATH_BYTES_MAX } from "./limits.ts";
@@ -77,7 +77,7 @@ export async function askProxy({ socket }: ProxyPaths, method = "GET"): Promise<
 export async function ensureProxy(config: string, name: string): Promise<ProxyStatus> {
   const paths = proxyPaths(config, name);
   const running = await askProxy(paths, "POST");
-  if (running?.version === packageVersion() && running.protocol === PROXY_PROTOCOL) return running;
+  if (running?.version === buildVersion() && running.protocol === PROXY_PROTOCOL) return running;
   await stopProxy(paths);
   await prepareDirectory(paths);
   const log = await open(paths.log, "w", 0o600);

@@ -6,7 +6,7 @@ import type { IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
 import { EngineRequest, responseOnReleased } from "../../../../frameworks/docker/http/hijack.ts";
 import { Semaphore } from "../../../../frameworks/sdk/semaphore.ts";
-import { packageVersion } from "../../../../host/version.ts";
+import { buildVersion } from "../../../../host/version.ts";
 import { Server } from "../../../../http/node-http.ts";
 import { CONTROL_PATH, PROXY_PROTOCOL, type ProxyPaths, type ProxyStatus } from "./control.ts";
 import { lstatIfPresent } from "./copies/scan.ts";
@@ -39,7 +39,7 @@ export async function startProxy(paths: ProxyPaths): Promise<RunningProxy> {
   const { upstream } = workstation;
   const tracker = new Tracker(workstation, paths.containers);
   const reports = new Reports(paths.reports);
-  const version = packageVersion();
+  const version = buildVersion();
   const agentPaths = new Set<string>();
   const planning = new Semaphore(1);
   async function control({ request, response }: Call): Promise<void> {
