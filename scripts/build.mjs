@@ -32,7 +32,8 @@ function copyJavaDrivers() {
 
 /** Empty if unknown. For an install from a git URL, npm may unpack the sources without their repository. */
 function commit() {
-  if (!existsSync(join(root, ".git"))) return /#([0-9a-f]{40})$/.exec(process.env.npm_package_resolved ?? "")?.[1] ?? "";
+  if (!existsSync(join(root, ".git")))
+    return /#([0-9a-f]{40})$/.exec(process.env.npm_package_resolved ?? "")?.[1] ?? "";
   const { status, stdout } = spawnSync("git", ["-C", root, "rev-parse", "HEAD"], { encoding: "utf8" });
   return status === 0 ? stdout : "";
 }

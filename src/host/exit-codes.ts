@@ -10,7 +10,7 @@ export const EXIT = {
   /** The command failed. */
   failed: 1,
   usage: 2,
-  /** The log is corrupt and cannot be repaired safely. */
+  /** The log is corrupt and cannot be repaired safely, or needs a newer release. */
   logDamaged: 70,
   /** A write or sync failed, so the content of the disk is unknown. */
   diskFailed: 71,

@@ -1,6 +1,7 @@
 // Connects the log, Raft and the state: applies committed entries, takes snapshots, and leads when elected
 // (leader/leader-term.ts). All I/O is injected, so the simulator runs the same code. Streams, HTTP and wire formats are
 // in src/api.
+
 import { WORK_PER_CYCLE_MAX } from "../allocator/constraints/limits.ts";
 import { ConstraintCache } from "../allocator/index.ts";
 import { InvariantError } from "../kernel/assert.ts";
@@ -34,6 +35,7 @@ import { CycleTimes } from "./metrics/cycle-times.ts";
 import type { MasterMetrics, MemberMetrics } from "./metrics/types.ts";
 import type { DeciderOptions, FatalCause, MasterOptions } from "./options.ts";
 import { createReplica, type Replica, type ReplicaTuning } from "./replica.ts";
+import { NewerFormatError } from "./storage/unwrap-decoded.ts";
 import type { EffectSink, HistoryEntry, Master, MasterStatus, Outcome } from "./types.ts";
 
 export type { FatalCause, MasterMember, MasterOptions } from "./options.ts";
@@ -131,6 +133,7 @@ class MasterLoop implements Master {
       events: this.replica.state().eventCount,
       groupId: raft.groupId,
       impediment: raft.impediment,
+      commonFormat: raft.commonFormat,
       archive: raft.archive,
       members: this.membership.view(),
     };
@@ -248,7 +251,11 @@ class MasterLoop implements Master {
   private applyCommitted(entries: readonly Entry[]): void {
     const committed = entries.at(-1)?.index;
     if (this.rebuilding || committed === undefined) return;
-    for (const entry of entries) this.applyEntry(entry);
+    try {
+      for (const entry of entries) this.applyEntry(entry);
+    } catch (error) {
+      this.rethrow(error);
+    }
     this.onCommitted(committed);
   }
 
@@ -280,8 +287,18 @@ class MasterLoop implements Master {
   }
 
   private async restore(index: LogIndex, chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    this.replica.reset(index, await restoreState(chunks, this.options.clock));
+    try {
+      this.replica.reset(index, await restoreState(chunks, this.options.clock));
+    } catch (error) {
+      this.rethrow(error);
+    }
     this.checkpoints.onRestored(index);
+  }
+
+  /** A log of a newer release is not a bug, so the master stops with advice instead of a stack trace. */
+  private rethrow(error: unknown): never {
+    if (error instanceof NewerFormatError) this.fatal(error.message, "outdated");
+    throw error;
   }
 
   /** Warns at most once. */

@@ -77,5 +77,7 @@ export type FatalCause =
   | "disk"
   /** This member's state differs from the leader's. */
   | "diverged"
+  /** The log has a newer format than this release reads. */
+  | "outdated"
   /** An assertion failed. */
   | "bug";

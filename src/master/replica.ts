@@ -1,13 +1,12 @@
 // One replica of the cluster state. Applies entries, takes checkpoints at the same indexes as all other replicas, and
 // compares their digests. On the leader, the pipeline applies events before they commit.
 
-import { assert, InvariantError } from "../kernel/assert.ts";
+import { assert } from "../kernel/assert.ts";
 import { asIndex, type LogIndex, type Millis } from "../kernel/ids.ts";
 import type { Clock, HashFactory } from "../kernel/ports.ts";
-import type { Result } from "../kernel/result.ts";
 import { isInternalEntry } from "../raft/index.ts";
 import { type SnapshotWalk, startSnapshotWalk } from "../state/checkpoint/walk.ts";
-import { type DecodeError, decodeEntry } from "../state/codec.ts";
+import { decodeEntry } from "../state/codec.ts";
 import type { Event } from "../state/events.ts";
 import { evolveAll } from "../state/evolve.ts";
 import type { ClusterState } from "../state/model.ts";
@@ -16,6 +15,7 @@ import { CheckpointSchedule } from "./checkpoints/schedule.ts";
 import { ClusterClock } from "./cluster-clock.ts";
 import { OWN_DIGESTS_MAX, SNAPSHOT_INTERVAL_ENTRIES } from "./limits.ts";
 import { ClusterCounts } from "./metrics/cluster-counts.ts";
+import { unwrapDecoded } from "./storage/unwrap-decoded.ts";
 
 /** The state at one index, encoded incrementally while the replica keeps applying entries. */
 export interface Checkpoint {
@@ -221,10 +221,4 @@ export function createReplica(
       return newest === undefined ? null : { index: newest[0], digest: newest[1] };
     },
   };
-}
-
-/** An undecodable entry comes from a newer version or another program. Skipping it would lose data. */
-function unwrapDecoded<Value>(result: Result<Value, DecodeError>): Value {
-  if (!result.ok) throw new InvariantError(result.error.message);
-  return result.value;
 }

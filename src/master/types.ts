@@ -106,6 +106,8 @@ export interface MasterStatus {
   readonly groupId: GroupId | null;
   /** Why this master cannot campaign and how to fix that, or null if it can. */
   readonly impediment: string | null;
+  /** The newest log format that all members have announced to this master. */
+  readonly commonFormat: number;
   /** The health of the log archive, or null without an archive. */
   readonly archive: ArchiveHealth | null;
   readonly members: readonly MemberView[];

@@ -2,8 +2,11 @@
 // format from OLDEST_FORMAT_WRITTEN to FORMAT_VERSION and uses the cluster's active format (ClusterState.format).
 // Each format only adds to the previous one, so no migration is needed.
 
-/** The newest format. The cluster switches to it once all masters can read it. */
+/** The newest format. A new cluster starts with it, and an upgraded one gets it from `tepui upgrade finalize`. */
 export const FORMAT_VERSION = 13;
+
+/** The format of the previous release, to which a cluster can return until its upgrade is finalized. */
+export const ROLLBACK_FORMAT = 12;
 
 /** The oldest supported format. Formats 1 and 2 were never released. */
 export const OLDEST_FORMAT_WRITTEN = 3;

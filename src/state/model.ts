@@ -56,7 +56,7 @@ export interface ClusterState {
   time: Millis;
   /** The leader's wall-clock time at the latest entry, for display. May jump in either direction. */
   wall: WallMillis;
-  /** The active format for entries and snapshots. It is raised once all masters can read a newer one. */
+  /** The active format for entries and snapshots. It never decreases. */
   format: number;
   /** Number of events applied since the start of the log, plus the revisions that restores have skipped. */
   eventCount: number;

@@ -11,6 +11,7 @@ import type {
   VolumeBackupStatus,
 } from "../../../src/contract/backups/views.ts";
 import type { ReencryptionResult, StoreKeysView } from "../../../src/contract/calls/store-keys.ts";
+import type { UpgradeView } from "../../../src/contract/calls/upgrade.ts";
 import type { NetworkMembership } from "../../../src/contract/cluster-network.ts";
 import type { VolumeInfo, VolumeListing, VolumeMovePlan } from "../../../src/contract/named-volumes.ts";
 import type {
@@ -113,6 +114,7 @@ export interface Bodies {
   MembershipResult: Bodies["Members"] | { leader: string };
   CommitIndex: { index: number };
   StoreKeyIds: { self: string; keys: string[] };
+  UpgradeView: UpgradeView;
   StoreKeysView: StoreKeysView;
   ReencryptionResult: ReencryptionResult;
   WhyReports: Readable<WhyReport>[];

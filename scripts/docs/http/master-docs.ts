@@ -160,6 +160,15 @@ export const ACCESS_DOCS: RouteDocs = {
       responses: { 409: ["A master lacks the key, does not respond, or runs an older release.", TEXT] },
     },
   ),
+  "GET /tepui/v1/upgrade": ok(
+    "Get the log format, and the versions of agents and services processes",
+    typed("UpgradeView"),
+  ),
+  "POST /tepui/v1/upgrade": ok("Finalize an upgrade", typed("UpgradeView"), {
+    description:
+      "This cannot be undone. With `?force=true`, older agents and services processes do not prevent it.",
+    responses: { 409: ["A process runs an older release, or a master does not respond.", TEXT] },
+  }),
   "GET /tepui/v1/certificates": ok("List known and revoked certificates", typed("CertificateList")),
   "POST /tepui/v1/certificates": ok("Sign or renew an agent's certificate", TEXT, {
     description:

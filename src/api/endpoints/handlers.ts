@@ -94,6 +94,7 @@ import {
 import { reachabilityReply } from "./tepui/reachability.ts";
 import { statusReply } from "./tepui/status.ts";
 import { createTicket, createToken, listTokens, login, logout, revokeToken } from "./tepui/tokens.ts";
+import { finalizeUpgrade, getUpgrade } from "./tepui/upgrade.ts";
 import { cancelMove, moveVolume } from "./tepui/volume-moves.ts";
 import { createVolume, listVolumes, removeVolume, resizeVolume } from "./tepui/volumes.ts";
 import { waitReply, whyReply } from "./tepui/why.ts";
@@ -142,6 +143,8 @@ export const PATH_HANDLERS: Readonly<Record<Exclude<PathName, CallPath>, Endpoin
   "GET /tepui/v1/reachability": reachabilityReply,
   "GET /tepui/v1/members": listMembers,
   "POST /tepui/v1/members": changeMembers,
+  "GET /tepui/v1/upgrade": getUpgrade,
+  "POST /tepui/v1/upgrade": finalizeUpgrade,
   "ANY /tepui/v1/why": whyReply,
   "GET /tepui/v1/wait": waitReply,
   "GET /ui": uiReply,

@@ -218,7 +218,12 @@ async function watch(
   const { master, watchers } = context;
   const { stores, eventCount } = master.state();
   const store = findStore(stores, options.name);
-  const watcher = watchers.add(storeIdOf(store ?? options.name), options.reader, options.response);
+  const watcher = watchers.add(
+    storeIdOf(store ?? options.name),
+    options.reader,
+    options.response,
+    query.get("client-version"),
+  );
   if (watcher === null) return text(503, "Too many store watches (STORE_WATCHERS_MAX)");
   const isConfirmed = master.confirmRead();
   const isRecent = after !== null && Number(after) >= stores.forgotten && Number(after) <= eventCount;

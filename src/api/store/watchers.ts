@@ -12,7 +12,14 @@ import { entryJson, type StoreReader } from "./views.ts";
 
 type WatchersContext = BaseContext & { readonly backlog: Backlog };
 
+interface WatchClient {
+  readonly address: string;
+  /** Null if the client reports none. */
+  readonly version: string | null;
+}
+
 export interface Watcher {
+  readonly client: WatchClient;
   readonly storeId: string;
   readonly reader: StoreReader;
   readonly stream: EventStream;
@@ -33,10 +40,16 @@ export class StoreWatchers {
   }
 
   /** Starts buffering changes for a new watcher. Returns null if there are too many watchers. */
-  add(storeId: string, reader: StoreReader, response: ServerResponse): Watcher | null {
+  add(
+    storeId: string,
+    reader: StoreReader,
+    response: ServerResponse,
+    version: string | null,
+  ): Watcher | null {
     if (this.#count >= STORE_WATCHERS_MAX) return null;
     const { backlog, limits, logger } = this.#context;
     const watcher: Watcher = {
+      client: { address: response.socket?.remoteAddress?.replace(/^::ffff:/, "") ?? "", version },
       storeId,
       reader,
       stream: new EventStream({
@@ -88,6 +101,12 @@ export class StoreWatchers {
       else if (watcher.buffered === null) this.#send(watcher, change, lines);
       else watcher.buffered.push(change);
     }
+  }
+
+  /** The clients that watch exactly this prefix. */
+  clientsOf(storeId: string, prefix: string): readonly WatchClient[] {
+    const watchers = [...(this.#byStore.get(storeId) ?? [])];
+    return watchers.filter(({ reader }) => reader.prefix === prefix).map(({ client }) => client);
   }
 
   endAll(): void {

@@ -268,6 +268,9 @@ export const MASTER_PATHS = {
   /** The store keys of all masters. POST re-encrypts the secrets with the newest key. */
   "GET /tepui/v1/store-keys": { servedBy: "leader", needs: ["get_endpoints"] },
   "POST /tepui/v1/store-keys": { servedBy: "leader", needs: ["change_members"] },
+  /** The log format and the processes' versions. POST finalizes an upgrade. */
+  "GET /tepui/v1/upgrade": { servedBy: "leader", needs: ["get_endpoints"] },
+  "POST /tepui/v1/upgrade": { servedBy: "leader", needs: ["change_members"] },
   /** Agents upgrade this request to their protocol connection. */
   "ANY /tepui/v1/agent": { servedBy: "each", needs: ["register_agents"] },
 } as const satisfies Readonly<Record<`${PathMethod} /${string}`, PathSpec>>;

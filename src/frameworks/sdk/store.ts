@@ -38,6 +38,8 @@ export interface StoreOptions extends Identity {
    * the store is retained.
    */
   readonly frameworkId?: string;
+  /** The version of this program, which its watches report to the leader. */
+  readonly clientVersion?: string;
   /** How long a call is retried until a leader responds, in milliseconds. Default: one minute. */
   readonly timeoutMs?: number;
   /** @deprecated Use `timeoutMs`. */
@@ -71,13 +73,15 @@ type WatchLine =
 export class Store implements KeyStore {
   readonly #path: string;
   readonly #ownerQuery: Readonly<Record<string, string>>;
+  readonly #versionQuery: Readonly<Record<string, string>>;
   readonly #frameworkId: string | undefined;
   readonly #platform: Platform;
   readonly #client: LeaderClient;
 
   /** @throws Error if `masters` is empty or contains an invalid address */
   constructor(options: StoreOptions) {
-    const { name, owner, frameworkId } = options;
+    const { name, owner, frameworkId, clientVersion } = options;
+    this.#versionQuery = clientVersion === undefined ? {} : { "client-version": clientVersion };
     this.#ownerQuery = owner === undefined ? {} : { owner };
     this.#path = `/tepui/v1/stores/${encodeURIComponent(name)}`;
     this.#frameworkId = frameworkId;
@@ -197,7 +201,7 @@ export class Store implements KeyStore {
     signal: AbortSignal | undefined,
   ): Promise<LineReader | undefined> {
     const since = after === undefined ? {} : { after: `${after}` };
-    const path = this.#pathWith({ watch: "", prefix, ...since });
+    const path = this.#pathWith({ watch: "", prefix, ...since, ...this.#versionQuery });
     const request = { method: "GET", path, isStream: true, isSlow: true } as const;
     try {
       const response = await this.#client.request(signal === undefined ? request : { ...request, signal });

@@ -9,7 +9,7 @@ export const FAILURES_FILE = "failures.json";
 /** The fixed file size. Bytes. */
 const FILE_BYTES = 128;
 
-export type FailureCounts = Readonly<Record<FatalCause, number>>;
+export type FailureCounts = Readonly<Record<Exclude<FatalCause, "outdated">, number>>;
 
 /** Returns the recorded counts. Creates the file if necessary. */
 export function openFailureCounts(dir: string): FailureCounts {
@@ -21,7 +21,7 @@ export function openFailureCounts(dir: string): FailureCounts {
 }
 
 /** Synchronous, because the process exits right afterwards. Never throws. */
-export function recordFailure(dir: string, cause: FatalCause): void {
+export function recordFailure(dir: string, cause: keyof FailureCounts): void {
   const before = read(dir);
   if (before === null) return;
   try {

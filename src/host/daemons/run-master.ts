@@ -422,9 +422,14 @@ async function startDnsIfEnabled(
 
 /** Exits without cleanup, because the failure may have left any state behind. The log's crash recovery handles that. */
 function exitOnFatalError({ dataDirectory }: MasterConfig, reason: string, cause: FatalCause): void {
-  recordFailure(dataDirectory, cause);
+  if (cause !== "outdated") recordFailure(dataDirectory, cause);
   process.stderr.write(`tepui: this master must stop: ${reason}\n`);
   process.exit(FATAL_EXIT_CODES[cause]);
 }
 
-const FATAL_EXIT_CODES = { disk: EXIT.diskFailed, diverged: EXIT.diverged, bug: EXIT.bug } as const;
+const FATAL_EXIT_CODES = {
+  disk: EXIT.diskFailed,
+  diverged: EXIT.diverged,
+  outdated: EXIT.logDamaged,
+  bug: EXIT.bug,
+} as const;

@@ -92,7 +92,8 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
   let leadership: Leadership = { now: () => ({}), abdicate: () => undefined };
   let jobs: { readonly core: RunningJobs | undefined } | undefined;
   const platform = resolvePlatform();
-  const store = new Store({ masters, name: SERVICES_STORE });
+  const version = buildVersion();
+  const store = new Store({ masters, name: SERVICES_STORE, clientVersion: version });
   const namespaces = new NamespaceCache({
     fetch: namespacesFetcher(masters, platform),
     clock: nodeClock,
@@ -151,7 +152,7 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
     secretStore: store,
     leadership: { now: () => leadership.now(), abdicate: () => leadership.abdicate() },
     settings: definitions,
-    serverInfo: { version: buildVersion(), masters },
+    serverInfo: { version, masters },
     clock: nodeClock,
     logger,
     authorizer,

@@ -35,6 +35,7 @@ const ACTION_TEXTS: Readonly<Record<string, string>> = {
   MaintenanceScheduled: "scheduled maintenance of",
   MaintenanceStarted: "started maintenance of",
   MaintenanceStopped: "stopped maintenance of",
+  FormatRaised: "finalized the upgrade to log",
   WeightsUpdated: "set the weight of",
   QuotasUpdated: "set the quota of",
   NetworkCreated: "created network",

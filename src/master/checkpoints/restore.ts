@@ -1,23 +1,22 @@
 // Restores the cluster state from a snapshot, yielding to the event loop regularly.
-import { InvariantError } from "../../kernel/assert.ts";
+
 import type { Clock } from "../../kernel/ports.ts";
 import { concatChunks } from "../../state/checkpoint/concat.ts";
-import { createSnapshotDecoder, type SnapshotDecoder } from "../../state/checkpoint/decoder.ts";
+import { createSnapshotDecoder } from "../../state/checkpoint/decoder.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { YIELD_AFTER_MS, YIELD_AFTER_STEPS } from "../limits.ts";
 import { decodeMembership, MEMBERSHIP_BYTES_MAX } from "../storage/membership-header.ts";
+import { unwrapDecoded } from "../storage/unwrap-decoded.ts";
 
-/** @throws InvariantError if the snapshot needs a newer version of Tepui */
+/** @throws NewerFormatError if the snapshot needs a newer version of Tepui */
 export async function restoreState(chunks: AsyncIterable<Uint8Array>, clock: Clock): Promise<ClusterState> {
   const decoder = createSnapshotDecoder();
   const budget = new YieldBudget(clock);
   for await (const chunk of skipMembershipHeader(chunks)) {
     decoder.push(chunk);
-    while (decodeStep(decoder)) await budget.step();
+    while (unwrapDecoded(decoder.step())) await budget.step();
   }
-  const state = decoder.end();
-  if (!state.ok) throw new InvariantError(state.error.message);
-  return state.value;
+  return unwrapDecoded(decoder.end());
 }
 
 /**
@@ -43,12 +42,6 @@ export class YieldBudget {
     this.#startedMs = this.#clock.monotonicMs();
     this.#steps = 0;
   }
-}
-
-function decodeStep(decoder: SnapshotDecoder): boolean {
-  const step = decoder.step();
-  if (!step.ok) throw new InvariantError(step.error.message);
-  return step.value;
 }
 
 /** Yields a snapshot's content without its membership header. */

@@ -17,10 +17,10 @@ import { ENTRY_BYTES_MAX, UNCOMMITTED_BYTES_MAX } from "../../raft/index.ts";
 import type { Command, Context } from "../../state/commands.ts";
 import { dueAgents } from "../../state/decide/agents/removal-rate.ts";
 import { hasExpired } from "../../state/decide/deadlines.ts";
+import { automaticFormat } from "../../state/decide/format.ts";
 import { type Decision, decide } from "../../state/decide.ts";
 import type { Effect } from "../../state/effects.ts";
 import type { Event } from "../../state/events.ts";
-import { FORMAT_VERSION } from "../../state/format.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { type Policy, policyChanges } from "../../state/policy.ts";
 import { ELECTION_AGENT_WAIT_MS } from "../../state/preemption/limits.ts";
@@ -187,11 +187,12 @@ export class LeaderTerm {
     this.policy = policy;
   }
 
-  /** Upgrades the format version once every member supports it. */
+  /** Raises the format as far as every member reads it, and no rollback depends on it. */
   private raiseFormat(): void {
     const { format } = this.state();
-    if (format === FORMAT_VERSION) return;
-    const readable = this.options.commonFormat();
+    const wanted = automaticFormat(this.state());
+    if (format >= wanted) return;
+    const readable = Math.min(wanted, this.options.commonFormat());
     if (readable <= format) return;
     this.submitInternal({ kind: "raise-format", format: readable });
     // The old format may have been unable to record some settings.
@@ -222,6 +223,8 @@ export class LeaderTerm {
 
   private onProposed(events: readonly Event[]): void {
     this.options.onProposed();
+    // The operator has finalized an upgrade, and the new format may record more settings.
+    if (events.some(({ kind }) => kind === "FormatRaised")) this.policy = null;
     const gapMs = allocationGapMs(events);
     if (gapMs !== null) this.requestCycle(gapMs);
   }

@@ -1,11 +1,18 @@
-// Raises the log format during a rolling upgrade, once the last old master is gone. Until then, commands whose events
-// an old master cannot read are rejected.
+// Raises the log format after an upgrade. Until then, commands whose events an older master cannot read are rejected.
 
 import { EVENT_KINDS } from "../event-kinds/index.ts";
-import { FORMAT_VERSION } from "../format.ts";
+import { FORMAT_VERSION, OLDEST_FORMAT_WRITTEN, ROLLBACK_FORMAT } from "../format.ts";
 import type { ClusterState } from "../model.ts";
 import { recordsOnUpgrade } from "../upgrade/records.ts";
 import { accepted, type Decision, rejected } from "./decision.ts";
+
+/**
+ * The newest format to which a leader raises a cluster without the operator. Every log starts in the oldest format, so
+ * a cluster in that format is taken for a new one.
+ */
+export function automaticFormat({ format }: ClusterState): number {
+  return format === OLDEST_FORMAT_WRITTEN ? FORMAT_VERSION : ROLLBACK_FORMAT;
+}
 
 /**
  * @param format the newest format that all masters can read. The format is never lowered, so an older master cannot
@@ -24,7 +31,9 @@ export function enforceFormat({ format }: ClusterState, decision: Decision): Dec
   let readable = format;
   for (const event of decision.events) {
     if (event.kind === "FormatRaised") readable = event.format;
-    if (EVENT_KINDS[event.kind].since > readable) return mastersTooOld();
+    const { since } = EVENT_KINDS[event.kind];
+    if (since > readable)
+      return since > ROLLBACK_FORMAT ? rejected("masters-too-old", NOT_FINALIZED) : mastersTooOld();
   }
   return decision;
 }
@@ -34,3 +43,4 @@ export function mastersTooOld(): Decision {
 }
 
 const TOO_OLD = "The cluster has a master of an older version: upgrade all masters first";
+const NOT_FINALIZED = "This needs the new log format: finish the upgrade with tepui upgrade finalize";

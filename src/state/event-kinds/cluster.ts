@@ -47,6 +47,7 @@ export const CLUSTER_EVENTS = {
     preserve: preserveNothing,
     effects: noEffects,
     text: (e) => `format ${e.format}`,
+    subjects: (e) => [`format ${e.format}`],
   },
   PolicyChanged: {
     since: 3,

@@ -3,11 +3,23 @@
 import { DOCKER_FRAMEWORK, JOBS_FRAMEWORK, SERVICES_FRAMEWORK } from "../../kernel/built-in/frameworks.ts";
 import type { ChangeStore } from "../commands.ts";
 import type { ClusterState } from "../model.ts";
-import { findStore } from "../stores.ts";
+import { findStore, storeIdOf } from "../stores.ts";
+
+export const SERVICES_LEASE_KEY = "lease";
+
+/** The store that has the lease of the services processes. */
+export function servicesStoreId({ stores, builtInPrincipal = "" }: ClusterState): string {
+  const name = { owner: builtInPrincipal, name: SERVICES_FRAMEWORK };
+  return storeIdOf(findStore(stores, name) ?? name);
+}
 
 /** Whether a services process from before log format 11 acquires the lease. Later ones always use the store's reserve. */
 function isOlderLeaseWrite({ store, put, usesReserve }: ChangeStore): boolean {
-  return usesReserve !== true && store.name === SERVICES_FRAMEWORK && put.some(({ key }) => key === "lease");
+  return (
+    usesReserve !== true &&
+    store.name === SERVICES_FRAMEWORK &&
+    put.some(({ key }) => key === SERVICES_LEASE_KEY)
+  );
 }
 
 /** Returns the refusal, or null. */

@@ -14,6 +14,8 @@ import type { PathRequest } from "../request.ts";
 export interface MasterStatusView {
   readonly self: string;
   readonly version: string;
+  /** The log format that the cluster writes. */
+  readonly format: number;
   readonly role: string;
   readonly term: number;
   /** The leader and the `host:port` of its API, or null if no leader is known. */
@@ -58,6 +60,7 @@ function statusView(context: ApiContext): MasterStatusView {
   return {
     self: status.self,
     version: context.advertised().version,
+    format: context.master.state().format,
     role: status.role,
     term: status.term,
     leader: leader === null ? null : { id: leader, apiAddress: context.memberApiAddress(leader) },

@@ -165,6 +165,7 @@ export class LocalMaster implements Master {
       events: this.cluster.eventCount,
       groupId: GROUP,
       impediment: null,
+      commonFormat: FORMAT_VERSION,
       archive: null,
       members: this.members(),
     };
