@@ -1,15 +1,15 @@
 // Kills the leader of a large cluster, and measures the time until the first launch and until all agents are back.
-import { readFileSync } from "node:fs";
+
 import { cp } from "node:fs/promises";
 import { join, resolve } from "node:path";
+import { AGENTS_SHARE_MAX } from "../../src/http/connections/limits.ts";
+import { connections } from "../../src/http/connections/process-pool.ts";
 import { type BenchCluster, startBenchCluster } from "../pipeline/cluster.ts";
 import { parseOptions, report, selectParts } from "../suite/benchmark.ts";
 import { type Cell, cost, reference } from "../suite/table.ts";
 import type { Transport } from "./dialer.ts";
 import { type Measurement, measureFailover, type Workload } from "./failover.ts";
 
-/** Open files that a process needs besides the agents' sockets. */
-const SPARE_FILES = 1_000;
 const PRELOAD = new URL("./master-preload.ts", import.meta.url);
 const LABELS = { multiplexed: "multiplexed", sockets: "one TCP socket each" } as const;
 
@@ -25,10 +25,7 @@ const options = parseOptions(
 );
 
 function workloads(): readonly Workload[] {
-  const openFilesMax = Number(
-    /Max open files\s+(\d+)/.exec(readFileSync("/proc/self/limits", "latin1"))?.[1],
-  );
-  const socketsMax = Math.min(options.agents, openFilesMax - SPARE_FILES);
+  const socketsMax = Math.min(options.agents, Math.floor(connections.usage().filesMax * AGENTS_SHARE_MAX));
   const only = options.only || (socketsMax === options.agents ? "sockets" : "multiplexed");
   return [...selectParts<Transport>(only, ["multiplexed", "sockets"])].map((transport) => ({
     transport,

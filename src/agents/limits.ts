@@ -108,8 +108,6 @@ export const IMMEDIATE_REDIRECTS_MAX = 3;
 /** A connection to a master is closed if more unsent bytes are buffered. */
 export const CONNECTION_BUFFERED_BYTES_MAX = 64 * 1024 * 1024;
 
-/** Maximum number of HTTP connections, including idle ones; an executor uses two. Further connections get a 503. */
-export const AGENT_CONNECTIONS_MAX = 20_000;
 /** Maximum body size of one call. */
 export const REQUEST_BYTES_MAX = 8 * 1024 * 1024;
 /** Number of completed frameworks that are listed (Mesos: 50). The oldest is removed first. */

@@ -9,6 +9,9 @@ import { hasLostMembership, hasLostRights, holderOf } from "../access/holder.ts"
 import { parsePrincipal } from "../access/principal.ts";
 import { peerCertificate } from "../contract/auth/request-credential.ts";
 import { MASTER_PATHS } from "../contract/calls/master-calls.ts";
+import { LISTEN_BACKLOG } from "../http/connections/limits.ts";
+import { ownerOfClient } from "../http/connections/owners.ts";
+import { connections } from "../http/connections/process-pool.ts";
 import { listenAlso } from "../http/extra-port.ts";
 import { combineFileSources, singleFileSource } from "../http/file-source.ts";
 import { MemberThrottle, RETRY_AFTER_SECONDS } from "../http/member-throttle.ts";
@@ -142,7 +145,7 @@ class HttpApi implements Api {
   private listenOnApiPort(host: string, port: number): ReturnType<Api["listen"]> {
     return new Promise((resolve, reject) => {
       this.server.once("error", reject);
-      this.server.listen(port, host, limits.LISTEN_BACKLOG, () => {
+      this.server.listen(port, host, LISTEN_BACKLOG, () => {
         this.server.off("error", reject);
         this.server.on("error", (error) =>
           this.context.logger.error("http server error", { error: error.message }),
@@ -308,7 +311,6 @@ class HttpApi implements Api {
   private createServer(tls: TlsPort | undefined): Server {
     const server = createHttpServer(
       {
-        connections: { name: "CONNECTIONS_MAX", max: limits.CONNECTIONS_MAX },
         shouldUpgradeCallback: (request) => isAgentConnection(request) || isSessionUpgrade(request),
         tls,
       },
@@ -343,6 +345,8 @@ class HttpApi implements Api {
         ? this.context.gate.authorize(identity.value, requestsForAll(MASTER_PATHS["ANY /tepui/v1/agent"]))
         : identity.error;
       if (rejection !== null) rejectUpgrade(socket, `${rejection.status} ${STATUS_CODES[rejection.status]}`);
+      else if (!connections.keepForAgent(socket))
+        rejectUpgrade(socket, "503 Too Many Agents For The Limit On Open Files");
       else this.connect(socket, head, this.certificateName(request));
     });
   }
@@ -381,8 +385,11 @@ class HttpApi implements Api {
       else {
         const isPublic = isPublicRoute(routed.route, request.method);
         whenAuthenticated(this.context.gate, request, isPublic, onError, (identity) => {
-          if (!identity.ok) this.reply(response, identity.error);
-          else this.admit({ request, response, principal: identity.value }, routed, onError);
+          if (!identity.ok) return this.reply(response, identity.error);
+          const principal = identity.value;
+          if (principal !== null || !isPublic)
+            connections.assign(request.socket, ownerOfClient(principal?.name, principal));
+          this.admit({ request, response, principal }, routed, onError);
         });
       }
     } catch (error) {
@@ -417,6 +424,7 @@ class HttpApi implements Api {
       );
     }
     if (route === "scheduler") {
+      connections.expectPair(request.socket);
       this.scheduler.handle(request, response, principal, onError);
       return;
     }

@@ -16,13 +16,6 @@ export const UNMEASURED_BODY_BYTES_MAX = 64 * 1024;
 export const STATUS_BYTES_MAX = 1024 * 1024;
 /** The length that such a message is truncated to. */
 export const STATUS_TEXT_CHARACTERS_MAX = 64 * 1024;
-/** Open HTTP connections, including idle ones. Further connections get a 503. */
-export const CONNECTIONS_MAX = 60_000;
-/**
- * Connections that wait to be accepted; the kernel caps it at net.core.somaxconn. With Node's default of 511, the kernel
- * drops connection attempts after a failover, and each drop costs the client at least a second.
- */
-export const LISTEN_BACKLOG = 4_096;
 
 /** The interval between HEARTBEAT events on a stream. */
 export const HEARTBEAT_INTERVAL_MS = 15_000;

@@ -5,7 +5,7 @@ import { type AllowedHost, createOriginGuard } from "../http/origin-guard.ts";
 import { collectBody } from "../http/request-body.ts";
 import { createHttpServer } from "../http/server.ts";
 import { tryDecodeUri } from "../kernel/uri.ts";
-import { DNS_HTTP_BODY_BYTES_MAX, DNS_HTTP_CONNECTIONS_MAX } from "./limits.ts";
+import { DNS_HTTP_BODY_BYTES_MAX } from "./limits.ts";
 import type { ZoneAuthority } from "./protocol/responses.ts";
 import type { ClusterZone } from "./zone/cluster-zone.ts";
 import { joinLabels, type ZoneRecord } from "./zone/records.ts";
@@ -27,8 +27,7 @@ const CHUNK_CHARACTERS_MIN = 32_768;
 
 export function createHttpApi(options: HttpApiOptions): Server {
   const guard = createOriginGuard({ own: () => [], allowed: options.allowedHosts });
-  const connections = { name: "DNS_HTTP_CONNECTIONS_MAX", max: DNS_HTTP_CONNECTIONS_MAX };
-  return createHttpServer({ connections }, (request, response) => {
+  return createHttpServer({}, (request, response) => {
     const rejection = guard(request.headers);
     collectBody(request, DNS_HTTP_BODY_BYTES_MAX, ({ kind }) => {
       if (kind === "too-large") send(response, errorReply(413, TOO_LARGE));

@@ -14,8 +14,6 @@ export const TCP_MESSAGE_BYTES_MAX = 65_535;
 /** Address records that accompany SRV answers. Clients query the others themselves. */
 export const ADDITIONAL_RECORDS_MAX = 100;
 
-/** Concurrent TCP connections. Further ones are closed immediately. */
-export const TCP_CONNECTIONS_MAX = 1_000;
 /** The idle timeout of a TCP connection. Milliseconds. */
 export const TCP_IDLE_MS_MAX = 10_000;
 
@@ -39,8 +37,6 @@ export const SYSTEM_SERVERS_REFRESH_MS = 30_000;
 /** How often host names are resolved again. Milliseconds. */
 export const HOST_LOOKUP_INTERVAL_MS = 30_000;
 
-/** Connections to the HTTP API, including idle ones. Further ones get a 503. */
-export const DNS_HTTP_CONNECTIONS_MAX = 200;
 /** The HTTP API needs no request body; a larger one is a 413. Bytes. */
 export const DNS_HTTP_BODY_BYTES_MAX = 64 * 1024;
 /** The interval between attempts to bind a port that was unavailable. */

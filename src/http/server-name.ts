@@ -1,8 +1,6 @@
 // Reads the server name (SNI) of a TLS connection without consuming its bytes (RFC 8446, 4.1.2; RFC 6066, 3).
 import type { Socket } from "node:net";
 
-/** From the first byte of a TLS connection to the end of its ClientHello. */
-const CLIENT_HELLO_TIMEOUT_MS = 30_000;
 const HANDSHAKE_RECORD = 0x16;
 const RECORD_HEADER_BYTES = 5;
 /** The record header, the handshake header, the version and the random value. */
@@ -12,18 +10,13 @@ const SERVER_NAME_EXTENSION = 0;
 /** @param onName receives null for another protocol, and for TLS without a server name */
 export function peekServerName(socket: Socket, onName: (name: string | null) => void): void {
   let bytes = Buffer.alloc(0);
-  let timer: NodeJS.Timeout | undefined;
   const destroy = () => socket.destroy();
   const onReadable = () => {
     const chunk = socket.read() as Buffer | null;
     if (chunk === null) return;
     bytes = Buffer.concat([bytes, chunk]);
     const isTls = bytes[0] === HANDSHAKE_RECORD;
-    if (isTls && !hasWholeRecord(bytes)) {
-      timer ??= setTimeout(destroy, CLIENT_HELLO_TIMEOUT_MS).unref();
-      return;
-    }
-    clearTimeout(timer);
+    if (isTls && !hasWholeRecord(bytes)) return;
     socket.off("readable", onReadable).off("end", destroy).unshift(bytes);
     onName(isTls ? serverNameIn(bytes) : null);
   };

@@ -1,6 +1,7 @@
 // The HTTP server behind every port, with the limits that they share. Mesos clients keep connections open for their
-// next call and treat a closed connection as a server failure. So idle connections stay open, even before their first
-// request, and timeouts apply only once a request has started to arrive.
+// next call and treat a closed connection as a server failure. So after its first request, an idle connection stays open
+// unless the pool needs its room, and timeouts apply only once the next request has started to arrive.
+
 import type { ServerOptions } from "node:http";
 import { Socket } from "node:net";
 import {
@@ -12,13 +13,14 @@ import {
 import { hasCode } from "../kernel/errors.ts";
 import { addCaReport } from "./ca-report.ts";
 import { coalesceWrites } from "./coalesce-writes.ts";
+import type { Protocol } from "./connections/pool.ts";
+import { connections } from "./connections/process-pool.ts";
 import { IncomingMessage, Server, ServerResponse, STATUS_CODES } from "./node-http.ts";
 
 const HTTPS_ONLY =
   "this port accepts HTTPS only: use https://, or for Tepui's own programs set TEPUI_CA to the cluster's CA certificate file\n";
 
 export interface HttpServerOptions extends Pick<ServerOptions, "shouldUpgradeCallback" | "IncomingMessage"> {
-  readonly connections: ConnectionLimit;
   /** Replaces both request timeouts, for tests. Milliseconds. */
   readonly timeoutMs?: number;
   /** Whether the connection's current request is exempt from the request timeout. By default none is. */
@@ -27,20 +29,10 @@ export interface HttpServerOptions extends Pick<ServerOptions, "shouldUpgradeCal
   readonly tls?: TlsPort | undefined;
 }
 
-/** Further connections get a 503 that names the limit. */
-interface ConnectionLimit {
-  readonly name: string;
-  readonly max: number;
-}
-
 /** How often requests are checked for timeouts; with Node's default a 408 would be up to 30 s late. Milliseconds. */
 const TIMEOUT_CHECK_MS = 1_000;
-/** Connections over the limit that may be receiving their 503 at once. Further ones are closed without a response. */
-const REJECTED_CONNECTIONS_MAX = 1_000;
 /** How long to keep reading from a rejected client, so that it sees the response. Milliseconds. */
 const REJECTED_LINGER_MS = 1_000;
-/** On a TLS port, the handshake timeout of a rejected connection. The handshake must precede the 503. Milliseconds. */
-const REJECTED_HANDSHAKE_MS = 10_000;
 
 export interface TlsAcceptor {
   /** Called for each incoming connection. */
@@ -58,7 +50,7 @@ export interface TlsPort {
 }
 
 export function createHttpServer(
-  { connections, isLongLived = () => false, tls, timeoutMs, ...options }: HttpServerOptions,
+  { isLongLived = () => false, tls, timeoutMs, ...options }: HttpServerOptions,
   handle: (request: IncomingMessage, response: ServerResponse) => void,
 ): Server {
   const server = new HttpServer(
@@ -82,34 +74,26 @@ export function createHttpServer(
       handle(request, response);
     },
   );
-  server.maxConnections = connections.max + REJECTED_CONNECTIONS_MAX;
   server.isLongLived = isLongLived;
-  server.limit = connections;
   if (tls !== undefined) server.secure(tls);
   return server;
 }
 
 /**
  * Node times a connection's first request from the moment of connecting. This server ignores that timeout if no byte
- * has arrived, so the connection stays open and its first request is timed from its first byte, like any other. It also
- * enforces the connection limit and accepts TLS.
+ * has arrived, because the pool decides how long an unused connection stays open. It also accepts TLS.
  */
 class HttpServer extends Server {
   isLongLived: (socket: Socket) => boolean = () => false;
-  limit: ConnectionLimit = { name: "", max: Number.POSITIVE_INFINITY };
   readonly #rejected = new WeakSet<Socket>();
-  #open = 0;
-  #tls: { readonly port: TlsPort; readonly acceptor: TlsAcceptor; readonly overflow: TlsAcceptor } | null =
-    null;
+  #tls: { readonly port: TlsPort; readonly acceptor: TlsAcceptor } | null = null;
 
   secure(port: TlsPort): void {
-    const acceptor = port.open((socket) => void super.emit("connection", socket));
-    this.#tls = { port, acceptor, overflow: port.open((socket) => this.#rejectOverflow(socket)) };
+    this.#tls = { port, acceptor: port.open((socket) => this.#serve(socket)) };
   }
 
   override closeAllConnections(): void {
     this.#tls?.acceptor.close();
-    this.#tls?.overflow.close();
     super.closeAllConnections();
   }
 
@@ -118,40 +102,26 @@ class HttpServer extends Server {
       if (!this.#ignoresTimeout(details)) this.#reject(details);
       return true;
     }
-    if (event === "connection" && details[0] instanceof Socket && !this.#admit(details[0])) return true;
-    if (this.#tls !== null && this.#interceptForTls(this.#tls, event, details)) return true;
+    const [first, second] = details;
+    if (event === "connection" && first instanceof Socket) {
+      connections.admit(first);
+      if (this.#tls === null) this.#serve(first);
+      else this.#tls.acceptor.accept(first);
+      return true;
+    }
+    if (first instanceof IncomingMessage) {
+      if (this.#tls !== null && requiresTls(this.#tls.port, first)) {
+        rejectPlain(second);
+        return true;
+      }
+      connections.onRequest(first.socket);
+    }
     return super.emit(event as string, ...details);
   }
 
-  #interceptForTls(
-    { port, acceptor }: { readonly port: TlsPort; readonly acceptor: TlsAcceptor },
-    event: string | symbol,
-    [first, second]: readonly unknown[],
-  ): boolean {
-    if (event === "connection" && first instanceof Socket) acceptor.accept(first);
-    else if (first instanceof IncomingMessage && requiresTls(port, first)) rejectPlain(second);
-    else return false;
-    return true;
-  }
-
-  #admit(socket: Socket): boolean {
-    if (this.#open < this.limit.max) {
-      this.#open += 1;
-      socket.once("close", () => {
-        this.#open -= 1;
-      });
-      return true;
-    }
-    if (this.#tls === null) this.#rejectOverflow(socket);
-    else {
-      destroyAfter(socket, REJECTED_HANDSHAKE_MS);
-      this.#tls.overflow.accept(socket);
-    }
-    return false;
-  }
-
-  #rejectOverflow(socket: Socket): void {
-    endWith(socket, 503, `Connection limit of ${this.limit.max} reached (${this.limit.name})`);
+  #serve(socket: Socket): void {
+    connections.setProtocol(socket, httpProtocol(socket));
+    super.emit("connection", socket);
   }
 
   #reject([error, socket]: readonly unknown[]): void {
@@ -187,20 +157,30 @@ function isResponding(socket: Socket): boolean {
   return response instanceof ServerResponse && response.headersSent;
 }
 
-function endWith(socket: Socket, status: number, text: string): void {
+function httpProtocol(socket: Socket & { parser?: unknown; _httpMessage?: unknown }): Protocol {
+  return {
+    // Node removes the parser from an upgraded connection.
+    isIdle: () => socket.parser != null && socket._httpMessage == null,
+    explain(reason, message) {
+      if (socket.writable) socket.write(lastResponse(reason === "timeout" ? 408 : 503, message));
+    },
+  };
+}
+
+function lastResponse(status: number, text: string): string {
   const head = [
     `HTTP/1.1 ${status} ${STATUS_CODES[status]}`,
     "Connection: close",
     "Content-Type: text/plain; charset=utf-8",
     `Content-Length: ${Buffer.byteLength(text)}`,
   ];
-  socket.on("error", () => socket.destroy());
-  socket.resume().end(`${head.join("\r\n")}\r\n\r\n${text}`);
-  destroyAfter(socket, REJECTED_LINGER_MS);
+  return `${head.join("\r\n")}\r\n\r\n${text}`;
 }
 
-function destroyAfter(socket: Socket, delayMs: number): void {
-  const end = setTimeout(() => socket.destroy(), delayMs);
+function endWith(socket: Socket, status: number, text: string): void {
+  socket.on("error", () => socket.destroy());
+  socket.resume().end(lastResponse(status, text));
+  const end = setTimeout(() => socket.destroy(), REJECTED_LINGER_MS);
   socket.once("close", () => clearTimeout(end));
 }
 

@@ -1,14 +1,15 @@
 // The TCP proxy of the ingress, Docker's published ports and API, Kubernetes' gateway and forwarders, and the agents'
 // tunnel. Each of them only chooses the target.
+
 import { once } from "node:events";
 import { connect, createServer, type ListenOptions, type Server, type Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { TCP_KEEPALIVE_DELAY_MS } from "../contract/limits.ts";
 import type { Address } from "../kernel/address.ts";
 import { setConnectTimeout } from "./connect-timeout.ts";
+import { ownerOfPorts } from "./connections/owners.ts";
+import { connections } from "./connections/process-pool.ts";
 
-/** Concurrent connections per port. Further connections are closed immediately. */
-const PROXY_CONNECTIONS_MAX = 10_000;
 /** After this time, the next target is tried. */
 export const DIAL_TIMEOUT_MS = 3_000;
 /** After one side has closed, the other has this long to read what was already received for it. */
@@ -20,20 +21,22 @@ const SOCKET_OPTIONS = { allowHalfOpen: true, noDelay: true, keepAlive: true } a
 /**
  * Proxies each client to the stream that `connectFor` returns, and disconnects it if there is none.
  * Rejects with Node's error, such as EADDRINUSE. Established connections outlive the server's `close`.
+ * @param namespaceOf the namespace toward whose share the port's connections count
  */
 export async function listenAndProxy(
   address: ListenOptions,
   connectFor: (client: Socket) => Promise<Duplex | undefined>,
+  namespaceOf?: () => string | undefined,
 ): Promise<Server> {
   const options = { ...SOCKET_OPTIONS, keepAliveInitialDelay: TCP_KEEPALIVE_DELAY_MS, pauseOnConnect: true };
   const server = createServer(options, (client) => {
     client.on("error", () => client.destroy());
+    connections.admit(client, ownerOfPorts(namespaceOf?.()));
     connectFor(client).then(
       (upstream) => splice(client, upstream),
       () => client.destroy(),
     );
   });
-  server.maxConnections = PROXY_CONNECTIONS_MAX;
   await once(server.listen(address), "listening");
   // A failed accept concerns only that connection.
   return server.on("error", () => undefined);

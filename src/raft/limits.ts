@@ -67,8 +67,6 @@ export const APPLY_ENTRIES_MAX = 1024;
 export const APPLY_BYTES_MAX = 256 * KIB;
 /** The time spent applying entries before yielding to the event loop. */
 export const APPLY_SLICE_MS = 8;
-/** Connections that have not completed the handshake. Further ones are closed immediately. */
-export const UNIDENTIFIED_CONNECTIONS_MAX = 64;
 /** The initial and maximum reconnect backoff. */
 export const RECONNECT_MS_MIN = 20;
 export const RECONNECT_MS_MAX = 1000;

@@ -1,7 +1,9 @@
 // The agent's metrics endpoints, in Mesos' and Prometheus' formats, including machine metrics.
+
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { diskSpace, machineLoad, machinePrometheusMetrics } from "../../contract/metrics/machine.ts";
 import { validateMetricsTimeout } from "../../contract/metrics/timeout.ts";
+import { connectionMetrics } from "../../http/connections/metrics.ts";
 import { respondJson, sendText, writeResponseHead } from "../../http/responses.ts";
 import { mesosMetrics } from "../views/mesos-metrics.ts";
 import { agentMetrics } from "../views/prometheus-metrics.ts";
@@ -35,6 +37,7 @@ export async function metricsText(
   const { contentType, text } = await metricsRenderer.render([
     ...agentMetrics(agent.state, { version, isRegistered }),
     callTimes.metric(),
+    ...connectionMetrics(),
     ...machinePrometheusMetrics(machineLoad(), await diskSpace(workDirectory)),
   ]);
   const body = Buffer.from(text);

@@ -5,6 +5,9 @@ import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import type { AddressInfo, Socket } from "node:net";
 import { AGENT_PATHS, type AgentPathSpec } from "../../contract/calls/agent-calls.ts";
 import { AGENT_IMAGES_PATH } from "../../contract/images/api.ts";
+import { LISTEN_BACKLOG } from "../../http/connections/limits.ts";
+import { ownerOfClient } from "../../http/connections/owners.ts";
+import { connections } from "../../http/connections/process-pool.ts";
 import { MemberThrottle, RETRY_AFTER_SECONDS } from "../../http/member-throttle.ts";
 import { OpenResponses } from "../../http/open-responses.ts";
 import { createOriginGuard, type OriginGuard } from "../../http/origin-guard.ts";
@@ -13,7 +16,6 @@ import { methodNotAllowed, PATH_NOT_FOUND, RECOVERING, sendText } from "../../ht
 import { matchRoute } from "../../http/routes.ts";
 import { createHttpServer } from "../../http/server.ts";
 import { serveImages } from "../images/endpoint.ts";
-import { AGENT_CONNECTIONS_MAX } from "../limits.ts";
 import { VOLUME_COPY_PATH } from "../volumes/moves/peer.ts";
 import { type AgentApi, type AgentHttpOptions, apiForClient, createAgentApi } from "./api.ts";
 import { type AgentRealm, authenticate } from "./auth.ts";
@@ -31,8 +33,6 @@ export interface AgentHttp {
   close(): Promise<void>;
 }
 
-const connections = { name: "AGENT_CONNECTIONS_MAX", max: AGENT_CONNECTIONS_MAX };
-
 /** Rejects if the address cannot be listened on. */
 export async function startAgentHttp(options: AgentHttpOptions): Promise<AgentHttp> {
   const { ownNames = [], allowedHosts = [] } = options;
@@ -45,7 +45,6 @@ export async function startAgentHttp(options: AgentHttpOptions): Promise<AgentHt
     policyOf: (name) => api.agent.state.policies.get(name)?.policy,
   });
   const limits = {
-    connections,
     isLongLived: (socket: Socket) => untimedSockets.has(socket),
     tls: options.tls,
     shouldUpgradeCallback: (request: IncomingMessage) =>
@@ -78,7 +77,7 @@ function disableTimeout(untimedSockets: WeakSet<Socket>, request: IncomingMessag
 function listen(server: Server, options: AgentHttpOptions): Promise<void> {
   return new Promise((resolve, reject) => {
     server.once("error", reject);
-    server.listen(options.port, options.host, () => {
+    server.listen(options.port, options.host, LISTEN_BACKLOG, () => {
       server.off("error", reject);
       server.on("error", (error) => options.logger.error("agent.http", { reason: error.message }));
       resolve();
@@ -131,6 +130,9 @@ async function route(
     return;
   }
   const principal = authenticated?.value.principal;
+  if (principal != null || !isPublic(api, path))
+    connections.assign(request.socket, ownerOfClient(principal?.name, principal));
+  if (path === EXECUTOR_PATH) connections.expectPair(request.socket);
   const refusal = await throttle.admit(principal, response);
   if (refusal !== null) {
     sendText(response.setHeader("Retry-After", RETRY_AFTER_SECONDS), { status: 429, text: refusal });

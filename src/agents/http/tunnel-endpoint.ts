@@ -1,7 +1,12 @@
 // Connects a client to a port of a container, for hosts that have no route to the container, or to its Docker socket.
+
 import type { IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
+import type { AclObject } from "../../access/actions.ts";
+import { namespaceNameOf } from "../../access/namespaces.ts";
+import { ownerOfPorts } from "../../http/connections/owners.ts";
+import { connections } from "../../http/connections/process-pool.ts";
 import { ServerResponse } from "../../http/node-http.ts";
 import { connectToPort, SOCKET_ACCEPT_WAIT_MS, SOCKET_PROTOCOL } from "../../http/port-connection.ts";
 import { sendText } from "../../http/responses.ts";
@@ -36,9 +41,11 @@ export async function serveTunnel(api: AgentApi, request: IncomingMessage, respo
     query.get("protocol"),
   ];
   const container = api.agent.state.containers.get(asId(id));
-  const object = container === undefined ? { id } : containerSubject(api.agent.state, container);
+  const object: AclObject = container === undefined ? { id } : containerSubject(api.agent.state, container);
   const denial = api.client?.authorize([{ permission: "attach_containers_input", object }]) ?? null;
   if (denial !== null) return sendText(response, denial);
+  // The services open a tunnel for every client of a container, so tunnels must not take the room that is kept for them.
+  connections.assign(request.socket, ownerOfPorts(namespaceNameOf(object.role ?? "")));
   if (upgrades.has(response) && protocol === SOCKET_PROTOCOL)
     return await serveSocket(api, id, request, response);
   const isPort = Number.isInteger(port) && port > 0 && port <= 65_535;

@@ -1,8 +1,11 @@
 // POST /tepui/v1/images on an agent: carries out the transfer that a master's ticket describes.
+
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { pipeline } from "node:stream/promises";
 import { type SavedImage, TICKET_HEADER, type TransferLine } from "../../contract/images/api.ts";
 import type { ImageTicket } from "../../contract/images/tickets.ts";
+import { sharedOwner } from "../../http/connections/owners.ts";
+import { connections } from "../../http/connections/process-pool.ts";
 import { writeResponseHead } from "../../http/responses.ts";
 import { errorMessage } from "../../kernel/errors.ts";
 import { isMessageObject } from "../../kernel/is-object.ts";
@@ -39,6 +42,7 @@ export async function serveImages(
   try {
     if (ticket === undefined || local === undefined)
       throw new ImageRefusal(403, "The request needs a current image ticket for this agent, from a master");
+    connections.assign(request.socket, sharedOwner("image transfers"));
     onAuthorized();
     await transfer(
       { ...endpoint, local, response, ...(await readOptions(prepend(new Uint8Array(), body))) },

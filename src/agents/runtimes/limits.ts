@@ -139,7 +139,5 @@ export const STORAGE_FILL_TIMEOUT_MS = 600_000;
 /** Timeout for detaching a mount. */
 export const UNMOUNT_TIMEOUT_MS = 10_000;
 
-/** The connections to one container's Docker socket. Further ones are closed immediately. */
-export const SOCKET_CONNECTIONS_MAX = 200;
 /** How long such a connection waits for the framework, for example during a failover. */
 export const SOCKET_CLIENT_WAIT_MS_MAX = 60_000;

@@ -1,6 +1,9 @@
 // Holds the connections to a container's Docker socket until its framework collects them.
+
 import type { Server, Socket } from "node:net";
-import { SOCKET_CLIENT_WAIT_MS_MAX, SOCKET_CONNECTIONS_MAX } from "./limits.ts";
+import { sharedOwner } from "../../http/connections/owners.ts";
+import { connections } from "../../http/connections/process-pool.ts";
+import { SOCKET_CLIENT_WAIT_MS_MAX } from "./limits.ts";
 
 export class SocketListener {
   readonly #server: Server;
@@ -9,9 +12,12 @@ export class SocketListener {
   readonly #queued = new Map<Socket, NodeJS.Timeout>();
   readonly #waiters: ((client: Socket | undefined) => void)[] = [];
 
-  constructor(server: Server) {
-    this.#server = server.on("error", () => undefined).on("connection", (client) => this.#add(client));
-    server.maxConnections = SOCKET_CONNECTIONS_MAX;
+  constructor(server: Server, containerId: string) {
+    this.#server = server.on("error", () => undefined);
+    server.on("connection", (client) => {
+      connections.admit(client, sharedOwner("Docker sockets"), containerId);
+      this.#add(client);
+    });
   }
 
   /** Resolves to undefined if the signal is aborted or the container ends first. */

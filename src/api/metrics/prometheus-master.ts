@@ -3,6 +3,7 @@
 import { backupMetrics } from "../../contract/metrics/backup-status.ts";
 import { machinePrometheusMetrics } from "../../contract/metrics/machine.ts";
 import { counter, gauge, histogram, type MetricFamily } from "../../contract/metrics/metric.ts";
+import { connectionMetrics } from "../../http/connections/metrics.ts";
 import type { MemberMetrics } from "../../master/metrics/types.ts";
 import { byLabel } from "./prometheus-cluster.ts";
 import type { MetricsSample } from "./sample.ts";
@@ -18,6 +19,7 @@ export function masterMetrics(sample: MetricsSample): readonly MetricFamily[] {
     expiryMetric(sample),
     ...backupMetrics(sample.backup),
     ...volumeBackupMetrics(sample),
+    ...connectionMetrics(),
     ...machinePrometheusMetrics(sample.machine, sample.disk),
   ];
 }

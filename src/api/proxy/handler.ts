@@ -1,10 +1,13 @@
 // /tepui/v1/pass/…: the web UI talks only to the master that served it, which proxies requests to the leader, the
 // agents and the services. The upstream authorizes each request by the client's Authorization header or, on agents, by
 // a ticket.
+
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Principal } from "../../contract/auth/permissions.ts";
 import { WEB_UI_HEADER } from "../../contract/auth/web-ui.ts";
 import type { AgentCallName } from "../../contract/calls/agent-calls.ts";
+import { sharedOwner } from "../../http/connections/owners.ts";
+import { connections } from "../../http/connections/process-pool.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
 import type { ApiContext } from "../context.ts";
 import type { EndpointHandler, PathRequest } from "../endpoints/request.ts";
@@ -124,6 +127,7 @@ export const downloadReply: EndpointHandler = ({ downloads, date }, { rest }, { 
   const file = downloads.take(rest.slice(1));
   if (file === undefined)
     return text(404, "This download link was used or has expired: download the file again");
+  connections.assign(response.req.socket, sharedOwner("downloads of the web UI"));
   relayResponse(file, response, date());
   return null;
 };

@@ -8,6 +8,8 @@ import { type Duplex, pipeline } from "node:stream";
 import type { WebSocket, WebSocketServer } from "ws";
 import type { Principal } from "../../contract/auth/permissions.ts";
 import { requestCluster } from "../../http/client.ts";
+import { sharedOwner } from "../../http/connections/owners.ts";
+import { connections } from "../../http/connections/process-pool.ts";
 import { rejectUpgrade } from "../agents/upgrade.ts";
 import { legacyJson, type Reply, text } from "../http/reply.ts";
 import { NamespaceSlots } from "../namespace-slots.ts";
@@ -100,6 +102,7 @@ export class TerminalSessions {
       rejectUpgrade(socket, "404 Not Found");
       return;
     }
+    connections.assign(socket, sharedOwner("terminals of the web UI"));
     const { server, streamOf } = this.#ws;
     socket.once("close", () => session.output.destroy());
     server.handleUpgrade(request, socket, Buffer.from(head), (webSocket) =>

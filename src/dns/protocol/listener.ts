@@ -1,10 +1,12 @@
 // The UDP and TCP sockets of a DNS server. An address that cannot be bound is reported and retried.
+
 import { createSocket, type RemoteInfo, type Socket as UdpSocket } from "node:dgram";
 import { createServer, type Server, type Socket } from "node:net";
+import { connections } from "../../http/connections/process-pool.ts";
 import { frameTcpMessage, TcpMessageReader } from "../../http/tcp-framing.ts";
 import { type Address, formatAddress, ipVersionOf } from "../../kernel/address.ts";
 import type { Transport } from "../forwarding/forwarder.ts";
-import { TCP_CONNECTIONS_MAX, TCP_IDLE_MS_MAX } from "../limits.ts";
+import { TCP_IDLE_MS_MAX } from "../limits.ts";
 import { Bindings } from "./bindings.ts";
 
 /**
@@ -51,13 +53,13 @@ export interface SocketPair {
 
 /** Rejects unless both the UDP and the TCP port can be bound. */
 export async function openBoth(host: string, port: number, respond: Respond): Promise<SocketPair> {
-  const connections = new Set<Socket>();
-  const tcp = await openTcp(host, port, respond, connections);
+  const clients = new Set<Socket>();
+  const tcp = await openTcp(host, port, respond, clients);
   const bound = tcp.address();
   const address = { host, port: bound !== null && typeof bound === "object" ? bound.port : port };
   const closeTcp = () => {
     tcp.close();
-    for (const connection of connections) connection.destroy();
+    for (const connection of clients) connection.destroy();
   };
   const udp = await openUdp(address, respond).catch((error: unknown) => {
     closeTcp();
@@ -102,13 +104,13 @@ function trySending(socket: UdpSocket, response: Buffer, { port, address }: Remo
   }
 }
 
-function openTcp(host: string, port: number, respond: Respond, connections: Set<Socket>): Promise<Server> {
+function openTcp(host: string, port: number, respond: Respond, clients: Set<Socket>): Promise<Server> {
   const server = createServer((connection) => {
-    connections.add(connection);
-    connection.once("close", () => connections.delete(connection));
+    connections.admit(connection);
+    clients.add(connection);
+    connection.once("close", () => clients.delete(connection));
     serve(connection, respond);
   });
-  server.maxConnections = TCP_CONNECTIONS_MAX;
   return new Promise((resolve, reject) => {
     server.once("error", reject);
     server.listen(port, host, () => {
@@ -129,6 +131,7 @@ function serve(connection: Socket, respond: Respond): void {
     else if (connection.writable) connection.write(frameTcpMessage(response));
   };
   const messages = new TcpMessageReader((message) => {
+    connections.onRequest(connection);
     connection.pause();
     queue = queue.then(() => reply(message)).then(() => void connection.resume());
   });

@@ -128,7 +128,7 @@ async function recover(context: TermContext): Promise<Recovered<ActiveCluster>> 
     claimsOf: (pod) => storage.claimsOf(pod),
     explain: (demand) => context.explainDemand(frameworkNameOf(name), demand, spec().role),
   });
-  const endpoints = new InternalEndpoints(tls, {
+  const endpoints = new InternalEndpoints(name, tls, {
     etcd: (socket) => (etcd === undefined ? socket.destroy() : etcd.accept(socket)),
     extender: (socket) => driver.acceptExtender(socket),
   });

@@ -1,6 +1,9 @@
 // The consensus thread handles a master's heartbeats, votes and log, independently of the load on the main thread.
 // consensus-link.ts starts it, and it exits with the process.
+
 import { parentPort, workerData } from "node:worker_threads";
+import { THREAD_POOL_SHARE } from "../../http/connections/limits.ts";
+import { connections } from "../../http/connections/process-pool.ts";
 import { assert } from "../../kernel/assert.ts";
 import type { Disk, Logger } from "../../kernel/ports.ts";
 import type { Channel } from "../../master/consensus/channel.ts";
@@ -29,6 +32,7 @@ const channel: Channel<ToDecider, ToMember> = {
 async function open(config: ConsensusConfig): Promise<StartupResult> {
   const { self, members, joining, clusterName, archive } = config;
   const logger = await createLogger(config.logging);
+  connections.configure({ logger, share: THREAD_POOL_SHARE });
   const own = members.find(({ id }) => id === self);
   assert(own !== undefined, "the member list must include this master", { self });
   const { raftAddress } = own;

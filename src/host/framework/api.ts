@@ -1,4 +1,5 @@
 // Serves the HTTP API of a user's framework on a real port.
+
 import type { Workloads } from "../../frameworks/custom/framework.ts";
 import type { AnyCore } from "../../frameworks/custom/model.ts";
 import { mountWorkloadRoutes } from "../../frameworks/custom/routes.ts";
@@ -9,6 +10,7 @@ import { ApiServer } from "../../frameworks/shared/api/server.ts";
 import { createMasterAuthorizer } from "../../frameworks/shared/auth/master-authorizer.ts";
 import type { NamespaceCache } from "../../frameworks/shared/caches/namespace-cache.ts";
 import { trustFromEnvironment, withoutCertificate } from "../../http/client.ts";
+import { connections } from "../../http/connections/process-pool.ts";
 import { formatAddress } from "../../kernel/address.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import { reachableHost } from "../net/reachable-host.ts";
@@ -29,6 +31,7 @@ interface Dependencies {
 export async function serveApi(options: ApiOptions, dependencies: Dependencies) {
   const { listen = "127.0.0.1", hostname = reachableHost(listen) } = options;
   const { core, masters, platform, logger, namespaces, runtime } = dependencies;
+  connections.configure({ logger });
   const tls = await openApiTls({ paths: options.tls ?? {}, isOptional: false }, logger);
   const trust = tls === null ? null : (trustFromEnvironment() ?? {});
   const server = new ApiServer({

@@ -1,7 +1,10 @@
 // Implements the Network port between masters with length-prefixed frames over TCP (4 bytes, big-endian). An oversized
 // frame, or a peer that stops reading, closes the connection.
+
 import { createConnection, createServer, type Server, type Socket } from "node:net";
 import { createFrameReader, encodeFrame, frameLength } from "../../api/agents/frames.ts";
+import { reservedOwner } from "../../http/connections/owners.ts";
+import { connections } from "../../http/connections/process-pool.ts";
 import { type Address, formatAddress, parseAddress } from "../../kernel/address.ts";
 import type { Connection, ConnectionHandler, Listener, Network } from "../../kernel/ports.ts";
 
@@ -13,9 +16,6 @@ export const FRAME_BYTES_MAX = 64 * 1024 * 1024;
 export const UNSENT_BYTES_MAX = 256 * 1024 * 1024;
 /** The connect timeout. Milliseconds. */
 export const DIAL_TIMEOUT_MS = 2_000;
-
-/** Concurrent connections per listener. Further ones are closed immediately. */
-export const SOCKETS_MAX = 512;
 
 export const tcpNetwork: Network = {
   dial(address, handler) {
@@ -77,6 +77,8 @@ export function acceptSocket(
   accept: (connection: Connection) => ConnectionHandler,
   peerNames?: () => readonly string[],
 ): void {
+  // With TLS, only a master can send data. Raft closes the connection unless a valid handshake follows.
+  socket.once("data", () => connections.assign(socket, reservedOwner("masters")));
   let handler: ConnectionHandler | undefined;
   const connection = frameConnection(socket, () => handler);
   handler = accept(peerNames === undefined ? connection : { ...connection, peerNames });
@@ -88,8 +90,9 @@ export function acceptSocket(
 export function listenOn(server: Server, address: string): Promise<Listener> {
   const { host, port } = parseAddressOrThrow(address);
   const sockets = new Set<Socket>();
-  server.maxConnections = SOCKETS_MAX;
-  server.on("connection", (socket: Socket) => {
+  // First, because TLS takes over the socket.
+  server.prependListener("connection", (socket: Socket) => {
+    connections.admit(socket);
     sockets.add(socket);
     socket.once("close", () => sockets.delete(socket));
   });

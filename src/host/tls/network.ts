@@ -1,7 +1,9 @@
 // The masters' network with mutual authentication: frames over TLS 1.3, with certificates signed by the Raft CA. Raft
 // requires a member's id to be the certificate's common name or one of its DNS names. Host names are not checked, so
 // that a member can move.
+
 import { connect, createServer, type TLSSocket } from "node:tls";
+import { throttledWarnings } from "../../http/throttled-warnings.ts";
 import { parseAddress } from "../../kernel/address.ts";
 import type { Logger, Network } from "../../kernel/ports.ts";
 import { acceptSocket, dialedConnection, failedDial, listenOn } from "../net/tcp-network.ts";
@@ -29,8 +31,10 @@ export function createTlsNetwork(files: Pick<LiveTlsFiles, "current" | "onChange
       const options = { ...settings, requestCert: true, handshakeTimeout: TLS_HANDSHAKE_TIMEOUT_MS };
       const server = createServer(options, (socket) => acceptSocket(socket, accept, () => peerNames(socket)));
       files.onChange((renewed) => server.setSecureContext(tlsOptions(renewed)));
-      server.on("tlsClientError", (error, socket) => {
-        logger.warn("raft.unknown-peer", { from: socket.remoteAddress, reason: error.message });
+      const warn = throttledWarnings(logger, () => performance.now());
+      server.on("tlsClientError", (error: NodeJS.ErrnoException, socket) => {
+        const from = socket.remoteAddress;
+        warn(`${from} ${error.code}`, "raft.unknown-peer", { from, reason: error.message });
         // Node leaves the socket open after a handshake timeout.
         socket.destroy();
       });

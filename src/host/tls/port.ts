@@ -11,8 +11,6 @@ import { certificateDigest, isIssuedBy, parseBundle } from "./certificates.ts";
 import type { TlsFiles } from "./files.ts";
 import type { LiveTlsFiles } from "./live-files.ts";
 
-/** A connection is closed if its TLS handshake takes longer. */
-const TLS_HANDSHAKE_TIMEOUT_MS = 30_000;
 /** The first byte of every TLS connection: the record type of a handshake. */
 const HANDSHAKE_RECORD = 0x16;
 
@@ -94,11 +92,7 @@ function reportCas(all: readonly TlsFiles[]): CaReport {
 
 /** A client certificate is optional. If present, it identifies the client. */
 function tlsServer(files: LiveTlsFiles, serve: (socket: Socket) => void, logger: Logger): Server {
-  const options = {
-    requestCert: true,
-    rejectUnauthorized: false,
-    handshakeTimeout: TLS_HANDSHAKE_TIMEOUT_MS,
-  };
+  const options = { requestCert: true, rejectUnauthorized: false };
   const server = createServer({ ...options, ...contextOf(files.current()) }, serve);
   files.onChange((renewed) => server.setSecureContext(contextOf(renewed)));
   server.on("tlsClientError", (error: Error, socket: TLSSocket) => {
@@ -112,7 +106,7 @@ function contextOf({ cert, key, ca }: TlsFiles): SecureContextOptions {
   return { cert, key, ca, minVersion: "TLSv1.2" };
 }
 
-/** Peeks at the first byte without consuming it. An idle connection stays open until the peer closes it. */
+/** Peeks at the first byte without consuming it. */
 function peekFirstByte(socket: Socket, onFirstByte: (first: number) => void): void {
   const end = () => socket.destroy();
   const onReadable = () => {

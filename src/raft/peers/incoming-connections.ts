@@ -8,7 +8,6 @@ import {
   HANDSHAKE_BYTES_MAX,
   HANDSHAKE_TIMEOUT_MS,
   PEER_BUFFER_BYTES_MAX,
-  UNIDENTIFIED_CONNECTIONS_MAX,
 } from "../limits.ts";
 import type { Message } from "../messages.ts";
 import { decodeMessage } from "./codec.ts";
@@ -98,7 +97,7 @@ export class IncomingConnections {
   }
 
   accept(connection: Connection): ConnectionHandler {
-    if (this.stopped || this.unidentified.size >= UNIDENTIFIED_CONNECTIONS_MAX) {
+    if (this.stopped) {
       connection.close();
       return { frameBytesMax: () => 0, onFrame: () => undefined, onClose: () => undefined };
     }

@@ -1,24 +1,15 @@
-// Limits on connections and streams. Most connections are in memory, to stay below the file descriptor limit.
+// Limits on streams and requests. The connections are in memory, to stay below the file descriptor limit.
 import { once } from "node:events";
 import { request } from "node:http";
-import { type AddressInfo, Server, Socket } from "node:net";
+import { Server } from "node:net";
 import { type Duplex, duplexPair } from "node:stream";
-import { connect as connectTls } from "node:tls";
 import { afterEach, expect, test, vi } from "vitest";
-import { findLimit } from "../../../scripts/limits.ts";
-import { startAgentHttp } from "../../../src/agents/http/server.ts";
 import { OPERATOR_STREAMS_MAX, STORE_WATCHERS_MAX } from "../../../src/api/limits.ts";
-import { startDnsServer } from "../../../src/dns/server.ts";
 import { createServicesApi } from "../../../src/frameworks/services/api/server.ts";
 import { defaultSettings } from "../../../src/frameworks/services/definitions/index.ts";
 import { EVENT_STREAMS_MAX, SERVICES_REQUESTS_MAX } from "../../../src/frameworks/shared/api/limits.ts";
 import { nodeClock } from "../../../src/host/node/clock.ts";
-import { createTlsPort } from "../../../src/host/tls/port.ts";
-import { createCa, issueCertificate } from "../../../src/http/ca.ts";
-import { createHttpServer } from "../../../src/http/server.ts";
 import { silentLogger } from "../../../src/kernel/ports.ts";
-import { staticTlsFiles } from "../../support/certificates.ts";
-import { Rig } from "../../unit/agents/rig/rig.ts";
 import { startApi } from "../../unit/api/support/fixture.ts";
 import { FakeLeadership, FakeServices, stateOf } from "../../unit/frameworks/services/api/fake-services.ts";
 
@@ -48,67 +39,6 @@ async function startServices(): Promise<void> {
   cleanups.push(() => api.close());
   await api.listen(HOST, 0);
 }
-
-async function startAgent(): Promise<void> {
-  const agent = await new Rig().startAgent();
-  const http = await startAgentHttp({
-    agent,
-    version: "",
-    logger: silentLogger,
-    host: HOST,
-    port: 0,
-    workDirectory: "",
-  });
-  cleanups.push(() => http.close());
-}
-
-async function startDns(): Promise<void> {
-  const settings = { hosts: [HOST], port: 0, httpPort: 0, domain: "mesos", ttl: 5, version: "1" };
-  const server = await startDnsServer(
-    { ...settings, ipSources: [], forwarders: [], allowedHosts: [] },
-    () => undefined,
-  );
-  cleanups.push(() => server.close());
-}
-
-async function firstBytes(socket: Socket): Promise<string> {
-  cleanups.unshift(() => socket.destroy());
-  socket.write(`GET /ping HTTP/1.1\r\nHost: ${HOST}\r\n\r\n`);
-  return String((await once(socket, "data"))[0]);
-}
-
-test.each([
-  ["CONNECTIONS_MAX", "api", () => startApi()],
-  ["AGENT_CONNECTIONS_MAX", "agents", startAgent],
-  ["SERVICES_CONNECTIONS_MAX", "frameworks/shared/api", startServices],
-  ["DNS_HTTP_CONNECTIONS_MAX", "dns", startDns],
-])("%s", async (name, module, start) => {
-  const server = await serverOf(start);
-  for (let left = await findLimit(module, name); left > 1; left--) server.emit("connection", new Socket());
-  const connect = () => new Socket().connect((server.address() as AddressInfo).port, HOST);
-  expect(await firstBytes(connect())).toMatch(/^HTTP\/1.1 (200|404)/);
-  expect(await firstBytes(connect())).toMatch(new RegExp(`^HTTP/1.1 503 .*\\(${name}\\)`, "s"));
-});
-
-test("a TLS port also reports its connection limit by name", async () => {
-  const authority = await createCa("test", Date.now());
-  const { cert, key } = await issueCertificate(authority, { name: "m1", hosts: [HOST] }, Date.now());
-  const files = staticTlsFiles({
-    cert: Buffer.from(cert),
-    key: Buffer.from(key),
-    ca: Buffer.from(authority.cert),
-  });
-  const tls = createTlsPort({ files, logger: silentLogger });
-  const server = createHttpServer({ connections: { name: "ONE", max: 1 }, tls }, (_, response) =>
-    response.end(),
-  );
-  cleanups.push(() => server.close().closeAllConnections());
-  await once(server.listen(0, HOST), "listening");
-  const connect = () =>
-    connectTls({ host: HOST, port: (server.address() as AddressInfo).port, ca: authority.cert });
-  expect(await firstBytes(connect())).toContain("200 OK");
-  expect(await firstBytes(connect())).toMatch(/503 .*\(ONE\)/s);
-});
 
 function connectInMemory(server: Server): Duplex {
   const [near, far] = duplexPair();

@@ -97,15 +97,23 @@ async function checkPort({ offset, path, body, tls }: (typeof CASES)[number]): P
   const head = `POST ${path} HTTP/1.1\r\nHost: ${HOST}\r\nContent-Type: application/json\r\n`;
   const filled = (bytes: number) =>
     `GET /ping HTTP/1.1\r\nHost: ${HOST}\r\nConnection: close\r\nX-Fill: ${"x".repeat(bytes)}\r\n\r\n`;
-  const late = Promise.all([send(head), send(`${head}Content-Length: 9\r\n\r\n{`)]);
+  const unused = Promise.all([send(""), send(head)]);
+  const late = Promise.all([
+    send(`GET /ping HTTP/1.1\r\nHost: ${HOST}\r\n\r\n${head}`),
+    send(`${head}Content-Length: 9\r\n\r\n{`),
+  ]);
 
   expect(await send(filled(REQUEST_HEAD_BYTES_MAX - 200))).toMatch(/^HTTP\/1.1 (200|404)/);
   expect(await send(filled(REQUEST_HEAD_BYTES_MAX))).toMatch(/^HTTP\/1.1 431 .*\(REQUEST_HEAD_BYTES_MAX\)/s);
   const tooLarge = await send(`${head}Content-Length: ${(await findLimit(body[0], body[1])) + 1}\r\n\r\n{`);
   expect(tooLarge).toMatch(new RegExp(`^HTTP/1.1 413 .*\\(${body[1]}\\)`, "s"));
+  const [silent, unfinished] = await unused;
+  // Before its first byte, a port that may have TLS does not know the connection's protocol.
+  expect(silent).toMatch(/^$|^HTTP\/1.1 408 /);
+  expect(unfinished).toMatch(/^HTTP\/1.1 408 .* 30 s \(FIRST_REQUEST_TIMEOUT_MS\)/s);
   for (const response of await late)
     expect(response).toMatch(
-      /^HTTP\/1.1 408 .* 30 s for the headers \(REQUEST_HEAD_TIMEOUT_MS\).* 60 s for the whole request \(REQUEST_TIMEOUT_MS\)/s,
+      /HTTP\/1.1 408 .* 30 s for the headers \(REQUEST_HEAD_TIMEOUT_MS\).* 60 s for the whole request \(REQUEST_TIMEOUT_MS\)/s,
     );
 }
 

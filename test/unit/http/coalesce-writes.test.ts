@@ -11,7 +11,7 @@ const GET = "GET / HTTP/1.1\r\nHost: here\r\n";
 /** Pipelines one request per body, the last with `Connection: close`. The server responds in reverse order. */
 async function exchange(bodies: readonly (string | Buffer)[]) {
   const responses: ServerResponse[] = [];
-  const server = createHttpServer({ connections: { name: "CONNECTIONS_MAX", max: 1 } }, (_, response) => {
+  const server = createHttpServer({}, (_, response) => {
     if (responses.push(response) < bodies.length) return;
     for (const [i, each] of [...responses.entries()].reverse()) each.end(bodies[i]);
   });

@@ -14,9 +14,8 @@ afterEach(() => {
   for (const server of servers.splice(0)) server.close().closeAllConnections();
 });
 
-async function startServer(connectionsMax: number): Promise<() => Promise<Socket>> {
-  const connections = { name: "CONNECTIONS_MAX", max: connectionsMax };
-  const server = createHttpServer({ timeoutMs: 100, connections }, (request, response) => {
+async function startServer(): Promise<() => Promise<Socket>> {
+  const server = createHttpServer({ timeoutMs: 100 }, (request, response) => {
     request.resume().once("end", () => response.end("served"));
   });
   servers.push(server.listen(0, "127.0.0.1"));
@@ -35,7 +34,7 @@ async function responseTo(socket: Socket, text: string): Promise<string> {
 }
 
 test("keeps idle connections open before and after requests, and times out incomplete requests", async () => {
-  const open = await startServer(10);
+  const open = await startServer();
   const unused = await open();
   const used = await open();
   expect(await responseTo(used, GET)).not.toMatch(/^keep-alive:/im);
@@ -50,20 +49,13 @@ test("keeps idle connections open before and after requests, and times out incom
   );
 });
 
-test("limits the number of connections, and rejects malformed requests", async () => {
-  const open = await startServer(1);
-  const first = await open();
-  const second = await open();
-  expect(await responseTo(second, GET)).toMatch(/503 Service Unavailable.*\(CONNECTIONS_MAX\)$/s);
-  await once(second, "close");
-  expect(await responseTo(first, "hello\r\n\r\n")).toContain("400 Bad Request");
-  // A slot is free again once the server has seen the first connection close.
-  let response = "";
-  while (!response.includes("served")) response = await responseTo(await open(), GET);
+test("rejects malformed requests", async () => {
+  const open = await startServer();
+  expect(await responseTo(await open(), "hello\r\n\r\n")).toContain("400 Bad Request");
 });
 
 test("names the exceeded limit in the error response", async () => {
-  const open = await startServer(10);
+  const open = await startServer();
   const long = `GET / HTTP/1.1\r\nX-Fill: ${"x".repeat(33_000)}\r\n\r\n`;
   expect(await responseTo(await open(), long)).toMatch(/431 .* 32768 bytes \(REQUEST_HEAD_BYTES_MAX\)$/s);
   expect(await responseTo(await open(), "GET /")).toMatch(/408 .*\(REQUEST_HEAD_TIMEOUT_MS\)/s);

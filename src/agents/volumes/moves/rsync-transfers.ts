@@ -10,6 +10,8 @@ import { join, resolve } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { promisify } from "node:util";
 import type { Trust } from "../../../http/client.ts";
+import { reservedOwner } from "../../../http/connections/owners.ts";
+import { connections } from "../../../http/connections/process-pool.ts";
 import { sendText } from "../../../http/responses.ts";
 import { findProgram } from "../../runtimes/programs.ts";
 import { LargeFileCopies, serveChangedBlocks } from "./large-files.ts";
@@ -80,6 +82,7 @@ export class RsyncTransfers implements VolumeTransfers {
     if (!existsSync(volume.hasData ? join(dir, "data") : dir))
       return sendText(response, { status: 409, text: `The volume's data is missing in ${dir}` });
     const socket = keepAlive(request.socket, shared.signal);
+    connections.assign(socket, reservedOwner("volume moves"));
     response.detachSocket(socket);
     socket.write("HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n");
     if (query.get("read") === "rsync") serveRsync(socket, join(this.#workDirectory, CONFIG_FILE), dir);

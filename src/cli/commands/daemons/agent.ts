@@ -1,4 +1,5 @@
 // `tepui agent`: runs an agent.
+
 import { setTimeout as sleep } from "node:timers/promises";
 import { Command, InvalidArgumentError } from "commander";
 import { configuredResources, parseAttributes } from "../../../host/config/agent-resources.ts";
@@ -19,6 +20,7 @@ import { withRenewal } from "../../../host/tls/agent-renewal.ts";
 import { MastersUnavailable } from "../../../host/tls/certificate-requests.ts";
 import { parseInvitation } from "../../../host/tls/invitation.ts";
 import { type Joined, joinWithInvitation } from "../../../host/tls/join.ts";
+import { connections } from "../../../http/connections/process-pool.ts";
 import { parseAllowedHosts } from "../../../http/origin-guard.ts";
 import type { Logger } from "../../../kernel/ports.ts";
 import {
@@ -244,6 +246,7 @@ async function run(flags: AgentFlags): Promise<void> {
     name: `agent ${flags.port}`,
     pretty: flags.logFormat === "text",
   });
+  connections.configure({ logger });
   const runtime = await resolveRuntime(flags.runtime);
   if (flags.runtime === "auto" && runtime === "process")
     logger.warn("this agent cannot run images", { reason: "that needs containerd and root" });

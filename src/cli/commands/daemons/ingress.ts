@@ -1,5 +1,6 @@
 // `tepui ingress`: a load balancer that forwards ports on this host, or on every agent, to the healthy instances of
 // services.
+
 import { setTimeout as sleep } from "node:timers/promises";
 import { Command } from "commander";
 import { Ingress } from "../../../frameworks/services/ingress/ingress.ts";
@@ -13,6 +14,7 @@ import {
 import type { LogLevel } from "../../../host/logging/levels.ts";
 import { createLogger } from "../../../host/logging/pino-logger.ts";
 import { AUTHORITY_PATH, fetchText, tryEachMaster } from "../../../host/tls/certificate-requests.ts";
+import { connections } from "../../../http/connections/process-pool.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { AccessDeniedError } from "../../client/http.ts";
 import { createServicesClient } from "../../client/services.ts";
@@ -59,6 +61,7 @@ async function run(flags: IngressFlags): Promise<void> {
     name: "ingress",
     pretty: flags.logFormat === "text",
   });
+  connections.configure({ logger });
   const ingress = new Ingress(flags.listen, logger);
   void untilStopped().then(() => process.exit());
   if (process.env.TEPUI_CA?.includes("-----BEGIN ") && flags.services === undefined)

@@ -1,8 +1,10 @@
 // `tepui kubernetes-executor KIND`: the processes that agents run for a Kubernetes cluster.
+
 import { PRIVATE_DIR_VARIABLE } from "../../../contract/executor-labels.ts";
 import { runExecutor } from "../../../frameworks/kubernetes/executors/run-executor.ts";
 import { EXIT } from "../../../host/exit-codes.ts";
 import { createLogger } from "../../../host/logging/pino-logger.ts";
+import { connections } from "../../../http/connections/process-pool.ts";
 import { assertDefined } from "../../../kernel/assert.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import type { Logger } from "../../../kernel/ports.ts";
@@ -38,6 +40,7 @@ const KINDS = new Map<string, (logger: Logger) => Promise<void>>([
 /** Exits explicitly, because watches and timers may still be open. */
 export async function runKubernetesExecutor(kind = ""): Promise<never> {
   const logger = await createLogger({ level: "info", name: kind, pretty: false });
+  connections.configure({ logger });
   try {
     const run = KINDS.get(kind);
     if (run === undefined) throw new Error(`the kind must be one of ${[...KINDS.keys()].join(", ")}`);

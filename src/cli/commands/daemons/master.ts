@@ -10,6 +10,7 @@ import { createLogger, type LoggingOptions } from "../../../host/logging/pino-lo
 import { createVerbosity } from "../../../host/logging/verbosity.ts";
 import { nodeClock } from "../../../host/node/clock.ts";
 import type { TlsPaths } from "../../../host/tls/files.ts";
+import { connections } from "../../../http/connections/process-pool.ts";
 import { parseAllowedHosts } from "../../../http/origin-guard.ts";
 import { asId, type MemberId } from "../../../kernel/ids.ts";
 import { BYTES_PER_MB } from "../../../kernel/text/sizes.ts";
@@ -237,6 +238,7 @@ async function run(flags: MasterFlags): Promise<void> {
     pretty: flags.logFormat === "text",
   };
   const logger = await createLogger(logging);
+  connections.configure({ logger });
   logger.info("v8 settings", { flags: process.execArgv.join(" ") });
   const master = await runMaster({
     self: asId<MemberId>(flags.id.trim()),

@@ -1,4 +1,5 @@
 // `tepui services`: runs the scheduler for services and jobs, which serves Marathon's REST API.
+
 import { Command, InvalidArgumentError } from "commander";
 import { parsePortRanges } from "../../../frameworks/docker/ports/ranges.ts";
 import { defaultSettings, type Feature } from "../../../frameworks/services/definitions/index.ts";
@@ -13,6 +14,7 @@ import type { LogLevel } from "../../../host/logging/levels.ts";
 import { createLogger } from "../../../host/logging/pino-logger.ts";
 import { createVerbosity } from "../../../host/logging/verbosity.ts";
 import { nodeClock } from "../../../host/node/clock.ts";
+import { connections } from "../../../http/connections/process-pool.ts";
 import { type AllowedHost, parseAllowedHosts } from "../../../http/origin-guard.ts";
 import { DEFAULT_PORTS } from "../../../kernel/address.ts";
 import {
@@ -158,6 +160,7 @@ async function run(flags: ServicesFlags): Promise<void> {
   const shutdown = watchShutdown();
   const isText = flags.logFormat === "text";
   const logger = await createLogger({ level: flags.logLevel, name: "services", pretty: isText });
+  connections.configure({ logger });
   const allowedHosts: readonly AllowedHost[] = parseAllowedHosts(flags.allowedHosts ?? []);
   const services = await runServices({
     masters: flags.master,

@@ -1,5 +1,8 @@
 // The Engine API in one services process. The leader serves connections, and a standby passes them to the leader.
+
 import type { AddressInfo, Server, Socket } from "node:net";
+import { ownerOfClient, sharedOwner } from "../../../http/connections/owners.ts";
+import { connections } from "../../../http/connections/process-pool.ts";
 import type { TlsPort } from "../../../http/server.ts";
 import { peekServerName } from "../../../http/server-name.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
@@ -134,6 +137,7 @@ export class DockerApi implements CertificateIssuer {
   }
 
   #track(socket: Socket): Socket {
+    connections.admit(socket);
     this.#sockets.add(socket);
     return socket.on("error", () => socket.destroy()).once("close", () => this.#sockets.delete(socket));
   }
@@ -178,14 +182,23 @@ export class DockerApi implements CertificateIssuer {
         return this.serve(socket, active, (access) => authorize(this.#options, client, access));
       const leader = isForwarded ? undefined : otherLeader();
       try {
-        if (leader !== undefined)
-          return await (await this.#loadTls()).endpoint.forward(socket, client, leader);
+        if (leader !== undefined) return await this.#forward(socket, client, leader);
       } catch (error) {
         reason = `the leader at ${leader} does not serve it (${errorMessage(error)}). Every services process needs --docker-port`;
       }
       if (clock.monotonicMs() >= deadline) return this.#serveUnavailable(socket, reason);
       await new Promise<void>((resolve) => clock.after(DOCKER_LEADER_POLL_MS, resolve));
     }
+  }
+
+  /** The leader enforces the deadline for the first request, and authorizes each one. */
+  async #forward(socket: Socket, client: Client, leader: string): Promise<void> {
+    await (await this.#loadTls()).endpoint.forward(socket, client, leader);
+    const owner = await authorize(this.#options, client, "view").then(
+      ({ principal, rights }) => ownerOfClient(principal, rights?.client),
+      () => sharedOwner("unauthorized Docker clients"),
+    );
+    connections.assign(socket, owner);
   }
 
   /** Serves a connection whose client is identified, until the term ends. */

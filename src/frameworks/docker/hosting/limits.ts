@@ -3,7 +3,7 @@
 /** How long a new connection waits for a leader. Its requests then get a 503. */
 export const DOCKER_LEADER_WAIT_MS_MAX = 10_000;
 export const DOCKER_LEADER_POLL_MS = 100;
-/** For clients, and for a standby's connection to the leader. */
+/** For a standby's connection to the leader. */
 export const DOCKER_HANDSHAKE_TIMEOUT_MS = 5_000;
 /** A client certificate expires earlier if the cluster certificate that it stands for does. */
 export const DOCKER_CERTIFICATE_DAYS = 365;

@@ -4,8 +4,7 @@ import { lstat, unlink } from "node:fs/promises";
 import { connect, createServer, type Server, type Socket } from "node:net";
 import { TCP_KEEPALIVE_DELAY_MS } from "../../../contract/limits.ts";
 import { errorMessage, hasCode } from "../../../kernel/errors.ts";
-import { DOCKER_CONNECTIONS_MAX } from "../http/limits.ts";
-import { DOCKER_HANDSHAKE_TIMEOUT_MS, SOCKET_PATH_BYTES_MAX } from "./limits.ts";
+import { SOCKET_PATH_BYTES_MAX } from "./limits.ts";
 
 const TLS_HANDSHAKE_RECORD = 0x16;
 const OWNER_ONLY_UMASK = 0o177;
@@ -55,8 +54,6 @@ export async function listenOnPort(
     keepAliveInitialDelay: TCP_KEEPALIVE_DELAY_MS,
   };
   const server = createServer(options, accept);
-  // The HTTP server counts a connection only after its handshake.
-  server.maxConnections = 2 * DOCKER_CONNECTIONS_MAX;
   await once(server.listen(port, host), "listening").catch((error: unknown) => {
     if (!hasCode(error, "EADDRINUSE")) throw error;
     throw new Error(`port ${port} for the Docker API is in use; choose another with --docker-port`);
@@ -64,17 +61,14 @@ export async function listenOnPort(
   return server;
 }
 
-/** Responds to plain HTTP with an error, and closes a connection that sends nothing. */
+/** Responds to plain HTTP with an error. */
 export function requireTls(socket: Socket, onTls: () => void): void {
-  const timer = setTimeout(() => socket.destroy(), DOCKER_HANDSHAKE_TIMEOUT_MS);
-  socket.once("close", () => clearTimeout(timer));
   socket.once("readable", () => {
     const bytes = socket.read() as Buffer | null;
     if (bytes?.[0] !== TLS_HANDSHAKE_RECORD) {
       socket.resume().end(`HTTP/1.0 400 Bad Request\r\nContent-Type: text/plain\r\n\r\n${HTTPS_ONLY}`);
       return;
     }
-    clearTimeout(timer);
     socket.unshift(bytes);
     onTls();
   });

@@ -39,7 +39,6 @@ export class TlsEndpoint {
         ...files,
         requestCert: true,
         rejectUnauthorized: true,
-        handshakeTimeout: DOCKER_HANDSHAKE_TIMEOUT_MS,
       },
       (socket) => void this.#identify(socket).catch(() => socket.destroy()),
     );

@@ -2,6 +2,8 @@
 
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
+import { ownerOfClient } from "../../../http/connections/owners.ts";
+import { connections } from "../../../http/connections/process-pool.ts";
 import { MemberThrottle, RETRY_AFTER_SECONDS } from "../../../http/member-throttle.ts";
 import { OpenResponses } from "../../../http/open-responses.ts";
 import { whenSafeToRespond } from "../../../http/request-body.ts";
@@ -15,7 +17,7 @@ import type { Caller } from "./caller.ts";
 import { EngineError } from "./errors.ts";
 import { EngineRequest, hijack, readReleasedBody, responseOnReleased } from "./hijack.ts";
 import { parseJsonBody, readRequestBody } from "./json-body.ts";
-import { DOCKER_CONNECTIONS_MAX, DOCKER_THROTTLE_WAIT_MS_MAX } from "./limits.ts";
+import { DOCKER_THROTTLE_WAIT_MS_MAX } from "./limits.ts";
 import type { Reply, Route } from "./route.ts";
 import { createRouter, type Router } from "./router.ts";
 import { API_VERSION, splitVersion } from "./versions.ts";
@@ -65,8 +67,7 @@ export class EngineServer {
       policyOf: (name) => options.namespaces?.current.policies.get(name),
       waitMsMax: DOCKER_THROTTLE_WAIT_MS_MAX,
     });
-    const connections = { name: "DOCKER_CONNECTIONS_MAX", max: DOCKER_CONNECTIONS_MAX };
-    this.#http = createHttpServer({ connections, IncomingMessage: EngineRequest }, (request, response) => {
+    this.#http = createHttpServer({ IncomingMessage: EngineRequest }, (request, response) => {
       void this.#handle({ request, response, isReleased: false, signal: abortedOnClose(response) });
     });
     this.#http.on("upgrade", (request: IncomingMessage, socket: Socket, head: Buffer) => {
@@ -112,6 +113,7 @@ export class EngineServer {
     const { version, path } = splitVersion(fullPath);
     const { route, params } = this.#router(request.method ?? "GET", path);
     const caller = await session.authorize(route.access);
+    connections.assign(request.socket, ownerOfClient(caller.principal, caller.rights?.client));
     const refusal = await this.#throttle.admit(caller.rights?.client, response);
     if (refusal !== null)
       return { status: 429, headers: { "Retry-After": RETRY_AFTER_SECONDS }, body: { message: refusal } };

@@ -10,6 +10,8 @@ import type { Dial } from "./dialer.ts";
 import { FAILED_BACKEND_MS, NO_BACKEND_WAIT_MS } from "./limits.ts";
 
 export class Backends {
+  /** Undefined until a record has the port. */
+  namespace: string | undefined;
   readonly #dial: Dial;
   readonly #clock: PlatformClock;
   readonly #changes = new EventEmitter().setMaxListeners(0);

@@ -8,7 +8,7 @@ import { Backends } from "./backends.ts";
 import type { Dial } from "./dialer.ts";
 import { LISTEN_RETRY_MS } from "./limits.ts";
 import { listen, type StopListening } from "./listeners.ts";
-import { addressOf, type HostPort, PORTS_TABLE, type PortRecord } from "./model.ts";
+import { addressOf, type HostPort, namespaceOfRecord, PORTS_TABLE, type PortRecord } from "./model.ts";
 
 export interface ForwarderOptions {
   readonly dial: Dial;
@@ -88,6 +88,7 @@ export class PortForwarder {
       const listener = this.#listeners.get(keyOf(port)) ?? this.#open(port);
       if (listener.owner === undefined) this.#retry(listener, true);
       listener.owner = owner;
+      listener.backends.namespace = namespaceOfRecord(owner);
       listener.backends.set(port, record.backends);
     }
   }

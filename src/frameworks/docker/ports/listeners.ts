@@ -1,7 +1,10 @@
 // Listens on one published port, and proxies its TCP connections or UDP flows to the backends.
+
 import { createSocket, type RemoteInfo, type Socket as UdpSocket } from "node:dgram";
 import { once } from "node:events";
 import { PassThrough } from "node:stream";
+import { ownerOfPorts } from "../../../http/connections/owners.ts";
+import { connections } from "../../../http/connections/process-pool.ts";
 import { DATAGRAM_BUFFER_BYTES_MAX } from "../../../http/port-connection.ts";
 import { frameTcpMessage, TcpMessageReader } from "../../../http/tcp-framing.ts";
 import { listenAndProxy } from "../../../http/tcp-proxy.ts";
@@ -25,7 +28,11 @@ export async function listen(port: HostPort, backends: Backends): Promise<StopLi
 
 async function listenTcp(host: string, port: HostPort, backends: Backends): Promise<StopListening> {
   const address = { host, port: port.hostPort, ipv6Only: port.hostIp === "::" };
-  const server = await listenAndProxy(address, async (client) => (await backends.connect(client))?.stream);
+  const server = await listenAndProxy(
+    address,
+    async (client) => (await backends.connect(client))?.stream,
+    () => backends.namespace,
+  );
   return () => void server.close();
 }
 
@@ -74,6 +81,7 @@ async function listenUdp(address: string, port: HostPort, backends: Backends): P
 
 function openFlow(socket: UdpSocket, { address, port }: RemoteInfo, backends: Backends): Flow {
   const outgoing = new PassThrough();
+  connections.admit(outgoing, ownerOfPorts(backends.namespace), address);
   const close = (): void => void outgoing.destroy();
   const flow: Flow = { outgoing, idle: setTimeout(close, UDP_FLOW_IDLE_MS) };
   outgoing.once("close", () => clearTimeout(flow.idle));

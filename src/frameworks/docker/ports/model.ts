@@ -17,6 +17,10 @@ export function recordKeyOf(namespace: string, owner: string): string {
   return `${PORTS_TABLE}/${namespace}/${owner}`;
 }
 
+export function namespaceOfRecord(key: string): string | undefined {
+  return key.split("/")[1];
+}
+
 export function addressOf({ hostIp, hostPort }: HostPort): string {
   return `${hostIp.includes(":") ? `[${hostIp}]` : hostIp || "0.0.0.0"}:${hostPort}`;
 }

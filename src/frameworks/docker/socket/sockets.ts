@@ -1,6 +1,9 @@
 // Serves the Engine API on the Docker sockets of containers and tasks. The agent listens, and this process collects each
 // connection from it. A container therefore holds no credential, and its access ends with its task.
+
 import type { Socket } from "node:net";
+import { UNAUTHENTICATED } from "../../../http/connections/owners.ts";
+import { connections } from "../../../http/connections/process-pool.ts";
 import { acceptSocketClient } from "../../sdk/agent/index.ts";
 import { Rights } from "../../shared/auth/rights.ts";
 import type { Engine } from "../engine.ts";
@@ -8,7 +11,7 @@ import type { Caller } from "../http/caller.ts";
 import { EngineError } from "../http/errors.ts";
 import { type Container, pathOfContainer } from "../model.ts";
 import { delay, type LiveRun, liveRun } from "../streams/runs.ts";
-import { NAMESPACE_SOCKET_CONNECTIONS_MAX, SOCKET_RETRY_MS } from "./limits.ts";
+import { SOCKET_RETRY_MS } from "./limits.ts";
 
 /** `authorize` is called for each request, and throws an EngineError to refuse it. */
 export type ServeConnection = (socket: Socket, engine: Engine, authorize: () => Caller) => void;
@@ -22,8 +25,6 @@ export class ApiSockets {
   readonly #engine: Engine;
   readonly #serve: ServeConnection;
   readonly #served = new Map<string, Served>();
-  /** By namespace. */
-  readonly #connections = new Map<string, number>();
 
   constructor(engine: Engine, serve: ServeConnection) {
     this.#engine = engine;
@@ -57,36 +58,23 @@ export class ApiSockets {
 
   async #accept(container: Container, run: LiveRun, signal: AbortSignal): Promise<void> {
     const { agentClient, clock } = this.#engine;
-    const { namespace } = container;
     const sockets = new Set<Socket>();
     signal.addEventListener("abort", () => {
       for (const socket of sockets) socket.destroy();
     });
     while (!signal.aborted) {
-      const isFull = (this.#connections.get(namespace) ?? 0) >= NAMESPACE_SOCKET_CONNECTIONS_MAX;
-      const socket = isFull
-        ? undefined
-        : await acceptSocketClient(agentClient, run.agentAddress, run.containerId, signal).catch(
-            () => undefined,
-          );
+      const socket = await acceptSocketClient(agentClient, run.agentAddress, run.containerId, signal).catch(
+        () => undefined,
+      );
       if (signal.aborted) socket?.destroy();
       else if (socket === undefined) await delay(clock, SOCKET_RETRY_MS, signal);
       else if (socket !== null && !socket.destroyed) {
-        this.#count(namespace, 1);
         sockets.add(socket);
-        socket.once("close", () => {
-          sockets.delete(socket);
-          this.#count(namespace, -1);
-        });
+        socket.once("close", () => sockets.delete(socket));
+        connections.admit(socket, UNAUTHENTICATED, pathOfContainer(container));
         this.#serve(socket, this.#engine, () => this.#callerOf(container, run));
       }
     }
-  }
-
-  #count(namespace: string, delta: number): void {
-    const count = (this.#connections.get(namespace) ?? 0) + delta;
-    if (count === 0) this.#connections.delete(namespace);
-    else this.#connections.set(namespace, count);
   }
 
   #callerOf(container: Container, { ipAddress }: LiveRun): Caller {

@@ -1,6 +1,9 @@
 // Routes the TLS connections of the services port by their server name. `api.NAME.kubernetes.tepui` is passed through
 // to an API server. The leader terminates the cluster's other names. Everything else reaches the services API.
+
 import type { Socket } from "node:net";
+import { sharedOwner } from "../../../http/connections/owners.ts";
+import { connections } from "../../../http/connections/process-pool.ts";
 import type { TlsPort } from "../../../http/server.ts";
 import { peekServerName } from "../../../http/server-name.ts";
 import { connectToFirst, dial, inTurn, splice, withoutHalfClose } from "../../../http/tcp-proxy.ts";
@@ -21,11 +24,13 @@ const SERVER_NAME = /^(api|etcd|extender)\.([^.]+)\.kubernetes\.tepui$/;
 
 /** @param port undefined if the services API has no TLS */
 export function withGateway(port: TlsPort | undefined, routes: GatewayRoutes): TlsPort {
-  let connections = 0;
+  let turn = 0;
   const route = (socket: Socket, endpoint: string, cluster: string): void => {
     if (endpoint === "api") {
+      // The API server authenticates the client, and has its own deadline for the first request.
+      connections.assign(socket, sharedOwner(`clients of Kubernetes cluster ${cluster}`));
       routes.onPassedThrough?.(cluster, socket);
-      void passThrough(socket, inTurn(routes.apiServersOf(cluster), connections++));
+      void passThrough(socket, inTurn(routes.apiServersOf(cluster), turn++));
     } else routes.accept(cluster, endpoint as InternalEndpoint, socket);
   };
   return {

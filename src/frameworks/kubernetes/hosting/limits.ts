@@ -1,7 +1,5 @@
 // Timeouts of the gateway and of the clusters' life cycle. Milliseconds.
 
-/** From the end of a TLS connection's ClientHello to the end of its handshake. */
-export const GATEWAY_HANDSHAKE_TIMEOUT_MS = 30_000;
 /** For a connection to one API server, before the gateway tries the next. */
 export const GATEWAY_CONNECT_TIMEOUT_MS = 2_000;
 /** Before a failed step of a deletion is repeated. */

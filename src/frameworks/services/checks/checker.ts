@@ -1,6 +1,7 @@
 // Runs the health and readiness checks of running tasks and reports the results to the core. Probes are jittered, so
 // that ten thousand tasks cause a steady load instead of bursts.
 
+import { throttledWarnings, type Warn } from "../../../http/throttled-warnings.ts";
 import { formatAddress } from "../../../kernel/address.ts";
 import { minOf } from "../../../kernel/lists.ts";
 import type { Logger, Random, Timer } from "../../../kernel/ports.ts";
@@ -11,7 +12,6 @@ import { steadySince } from "../core/core.ts";
 import type { Input } from "../core/inputs.ts";
 import type { LiveState, RunningServices } from "../core/ports.ts";
 import type { Instance, InstanceTask, RunSpec } from "../model.ts";
-import { throttledWarnings, type Warn } from "../throttled-warnings.ts";
 import { HealthTracker, type Verdict } from "./health-tracker.ts";
 import {
   CHANGE_BATCH_MS,

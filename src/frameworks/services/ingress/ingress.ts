@@ -2,10 +2,10 @@
 import type { Server, Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { connectToFirst, listenAndProxy } from "../../../http/tcp-proxy.ts";
+import { throttledWarnings, type Warn } from "../../../http/throttled-warnings.ts";
 import { formatAddress } from "../../../kernel/address.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import type { Logger } from "../../../kernel/ports.ts";
-import { throttledWarnings, type Warn } from "../throttled-warnings.ts";
 import { ENDED_TASK_IDLE_MS, INGRESS_POLL_MS, INGRESS_ROUNDS } from "./limits.ts";
 import { TargetPool } from "./pool.ts";
 import type { LiveTasks, Target, Targets } from "./targets.ts";
@@ -70,7 +70,11 @@ export class Ingress {
     pool.setTargets(targets);
     // `reusePort` lets a replacement ingress start before this one exits.
     const address = { host: this.#host, port, reusePort: true };
-    const server = listenAndProxy(address, (client) => this.#connect(client, port, pool)).then(
+    const server = listenAndProxy(
+      address,
+      (client) => this.#connect(client, port, pool),
+      () => pool.namespace,
+    ).then(
       (opened) => {
         this.#logger.info("ingress.port-opened", { port, instances: targets.length });
         return opened;

@@ -1,6 +1,8 @@
 // The targets of one port. A target is ejected after a failed connection and probed in the background, so that no
 // client waits for it again.
+
 import type { Socket } from "node:net";
+import { namespaceNameOf } from "../../../contract/auth/namespaces.ts";
 import { dial, inTurn } from "../../../http/tcp-proxy.ts";
 import { formatAddress } from "../../../kernel/address.ts";
 import { INGRESS_PROBE_MS } from "./limits.ts";
@@ -15,6 +17,10 @@ export class TargetPool {
 
   get size(): number {
     return this.#targets.length;
+  }
+
+  get namespace(): string {
+    return namespaceNameOf(this.#targets[0]?.task?.appId ?? "");
   }
 
   setTargets(targets: readonly Target[]): void {

@@ -4,9 +4,7 @@
 export const SERVICES_BODY_BYTES_MAX = 16 * 1024 * 1024;
 /** The JSON values in a request of a namespace's member. All teams wait while one request is validated. */
 export const MEMBER_BODY_VALUES_MAX = 50_000;
-/** Includes idle connections. Further connections get a 503. */
-export const SERVICES_CONNECTIONS_MAX = 10_000;
-/** Concurrent requests, excluding event streams. Further requests get a 503. */
+/** Concurrent requests, excluding event streams. Further requests get a 503 unless they are authenticated. */
 export const SERVICES_REQUESTS_MAX = 1_000;
 /** Rendering a long response yields to the event loop after this time. */
 export const RESPONSE_SLICE_MS = 10;

@@ -4,6 +4,9 @@ import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import type { AddressInfo, Socket } from "node:net";
 import { describeCertificateFault } from "../../../contract/auth/request-credential.ts";
 import type { Trust } from "../../../http/client.ts";
+import { LISTEN_BACKLOG } from "../../../http/connections/limits.ts";
+import { ownerOfClient } from "../../../http/connections/owners.ts";
+import { connections } from "../../../http/connections/process-pool.ts";
 import { MemberThrottle, RETRY_AFTER_SECONDS } from "../../../http/member-throttle.ts";
 import { type AllowedHost, createOriginGuard, type OriginGuard } from "../../../http/origin-guard.ts";
 import { readBody } from "../../../http/request-body.ts";
@@ -93,17 +96,14 @@ export class ApiServer {
       policyOf: (name) => options.namespaces?.current.policies.get(name),
     });
     this.#guard = createOriginGuard({ own: () => [leader().address ?? ""], allowed: allowedHosts });
-    this.#server = createHttpServer(
-      { connections: { name: "SERVICES_CONNECTIONS_MAX", max: limits.SERVICES_CONNECTIONS_MAX }, tls },
-      (request, response) => void this.#handle(request, response),
-    );
+    this.#server = createHttpServer({ tls }, (request, response) => void this.#handle(request, response));
   }
 
   /** Rejects if the port is in use. */
   listen(host: string, port: number): Promise<{ readonly host: string; readonly port: number }> {
     return new Promise((resolve, reject) => {
       this.#server.once("error", reject);
-      this.#server.listen(port, host, () => {
+      this.#server.listen(port, host, LISTEN_BACKLOG, () => {
         this.#server.off("error", reject);
         this.#server.on("error", (error) =>
           this.#options.logger.error("http server", { error: error.message }),
@@ -157,7 +157,10 @@ export class ApiServer {
     const target = targetOf(request);
     if (target === null) return message(400, "The path has invalid percent-encoding");
     if (target.path === "/ping") return pong(request);
-    if (this.traffic.active - (this.#options.stream?.openCount() ?? 0) > limits.SERVICES_REQUESTS_MAX)
+    if (this.#gate === null) connections.assign(request.socket, ownerOfClient(null, null));
+    const isBusy =
+      this.traffic.active - (this.#options.stream?.openCount() ?? 0) > limits.SERVICES_REQUESTS_MAX;
+    if (isBusy && !(await this.#admitWhileBusy(request, response)))
       return message(
         503,
         `Too many concurrent requests: the limit is ${limits.SERVICES_REQUESTS_MAX} (SERVICES_REQUESTS_MAX)`,
@@ -197,6 +200,7 @@ export class ApiServer {
         // The leader would see no certificate, and advise the client to log in.
         const refusal = await this.#refusalOfCertificate(request);
         if (refusal !== undefined) return refusal;
+        void this.#identify(request);
         const proxied = await proxyRequest(request, response, { to: address, trust, body });
         if (proxied.kind === "responded") return null;
         failure = message(502, `The leader at ${address} did not respond: ${proxied.reason}`);
@@ -245,7 +249,23 @@ export class ApiServer {
     return admission?.kind === "rejected" && admission.reply.status === 401 ? admission.reply : undefined;
   }
 
-  async #refusalAtLimit({ client }: Rights, response: ServerResponse): Promise<Reply | undefined> {
+  /** Anyone can leave requests unfinished, so these must not keep out a client with a credential. */
+  async #admitWhileBusy(request: IncomingMessage, response: ServerResponse): Promise<boolean> {
+    const rights = await this.#identify(request);
+    return rights?.principal != null && (await this.#refusalAtLimit(rights, response)) === undefined;
+  }
+
+  /** Finds the connection's owner for a request that this process has not authorized. Never rejects. */
+  async #identify(request: IncomingMessage): Promise<Rights | undefined> {
+    const { socket } = request;
+    const admission = await this.#gate?.admit(request, "view", true).catch(() => undefined);
+    if (admission?.kind !== "admitted") return undefined;
+    connections.assign(socket, ownerOfClient(admission.rights.principal, admission.rights.client));
+    return admission.rights;
+  }
+
+  async #refusalAtLimit({ principal, client }: Rights, response: ServerResponse): Promise<Reply | undefined> {
+    connections.assign(response.req.socket, ownerOfClient(principal, client));
     const refusal = await this.#throttle.admit(client, response);
     return refusal === null
       ? undefined

@@ -46,7 +46,7 @@ interface MastersVerdict {
   /** Per-path rules, for `view_services` and `change_services`. Older masters do not send them. */
   readonly services?: readonly ServiceRule[];
   readonly memberships?: readonly Membership[];
-  /** The cluster-wide role of a client with memberships. */
+  /** The client's cluster-wide role. */
   readonly role?: string | null | undefined;
   readonly holder?: string;
 }

@@ -83,6 +83,6 @@ function parseVerdict(
   const identity = JSON.stringify([name, role, memberships]);
   const principal =
     typeof name === "string" ? { name, identity, ...(holder === undefined ? {} : { holder }) } : {};
-  const member = memberships === undefined ? {} : { memberships, role };
+  const member = memberships === undefined ? { role } : { memberships, role };
   return { status, isAllowed: isAllowed === true, reason: String(reason), ...principal, ...rules, ...member };
 }

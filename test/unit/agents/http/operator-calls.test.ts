@@ -306,7 +306,6 @@ describe("streaming calls", () => {
     const server = createHttpServer(
       {
         timeoutMs: 100,
-        connections: { name: "CONNECTIONS_MAX", max: 10 },
         isLongLived: (socket) => longLived.has(socket),
       },
       (incoming, response) => void serveCall(echo, api, incoming, response),

@@ -7,7 +7,6 @@ import {
   HANDSHAKE_TIMEOUT_MS,
   NON_MEMBER_CONNECTIONS_MAX,
   NON_MEMBER_IDLE_MS,
-  UNIDENTIFIED_CONNECTIONS_MAX,
 } from "../../../../src/raft/limits.ts";
 import type { Message } from "../../../../src/raft/messages.ts";
 import { decodeMessage, encodeMessage } from "../../../../src/raft/peers/codec.ts";
@@ -498,11 +497,11 @@ it("invalid, partial and missing handshakes are limited and disconnected", async
     "the peer has this member's name",
     "not a Raft handshake",
   ]);
-  for (let i = 0; i < UNIDENTIFIED_CONNECTIONS_MAX + 3; i++) dial(null);
+  for (let i = 0; i < 100; i++) dial(null);
   await clock.advance(20);
-  expect(closed).toBe(bad.length + 3);
+  expect(closed).toBe(bad.length);
   await clock.advance(HANDSHAKE_TIMEOUT_MS);
-  expect(closed).toBe(bad.length + 3 + UNIDENTIFIED_CONNECTIONS_MAX);
+  expect(closed).toBe(bad.length + 100);
   await one.peers.stop();
 });
 

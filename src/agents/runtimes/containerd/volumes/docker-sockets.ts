@@ -75,7 +75,7 @@ export class DockerSockets {
       const server = createServer({ allowHalfOpen: true });
       const temporary = `/proc/self/fd/${directory.fd}/${randomUUID()}`;
       await once(server.listen(temporary), "listening");
-      this.#listeners.set(id, new SocketListener(server));
+      this.#listeners.set(id, new SocketListener(server, id));
       // Only the agent can enter the directory, and the container may run as any user.
       await chmod(temporary, 0o666);
       await rename(temporary, path);

@@ -1,7 +1,9 @@
 // Serves `/metrics` as Marathon's JSON and `/metrics/prometheus` as text. Both use Marathon's metric names, so existing
 // dashboards work.
+
 import { PrometheusRenderer } from "../../../../contract/metrics/exposition.ts";
 import { counter, gauge, type MetricFamily } from "../../../../contract/metrics/metric.ts";
+import { connectionMetrics } from "../../../../http/connections/metrics.ts";
 import { json, type Reply } from "../../../shared/api/reply.ts";
 import type { ApiContext } from "../context.ts";
 
@@ -29,6 +31,7 @@ export async function getPrometheusMetrics(context: ApiContext): Promise<Reply> 
   const metrics: readonly MetricFamily[] = [
     ...Object.entries(gauges).map(([name, value]) => gauge(prometheusName(name), name, value)),
     ...Object.entries(counters).map(([name, value]) => counter(prometheusName(name), name, value)),
+    ...connectionMetrics(),
   ];
   const { contentType, text } = await renderer.render(metrics);
   return { status: 200, content: { kind: "text", type: contentType, text } };

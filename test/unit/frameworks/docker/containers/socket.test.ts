@@ -1,13 +1,14 @@
 // What a bind mount of Docker's socket becomes, who may request it, and which rights its connections have.
+
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
 import type { ServiceRule } from "../../../../../src/access/service-rules.ts";
-import { SOCKET_CONNECTIONS_MAX } from "../../../../../src/agents/runtimes/limits.ts";
 import { SocketListener } from "../../../../../src/agents/runtimes/socket-listener.ts";
 import { authorizeSocket } from "../../../../../src/frameworks/docker/socket/mounts.ts";
 import { Rights } from "../../../../../src/frameworks/shared/auth/rights.ts";
 import { createRejection } from "../../../../../src/frameworks/shared/definitions/rejection.ts";
+import { limitOpenFiles } from "../../../../support/connections.ts";
 import { AGENT_ADDRESS, testEngine } from "./engine.ts";
 
 const BIND = { HostConfig: { Binds: ["/var/run/docker.sock:/var/run/docker.sock:ro"] } };
@@ -56,7 +57,7 @@ test("a user whom ACL rules restrict within the namespace gets no socket", async
 async function listen() {
   const server = createServer();
   await once(server.listen(0, "127.0.0.1"), "listening");
-  const listener = new SocketListener(server);
+  const listener = new SocketListener(server, "c1");
   onTestFinished(() => listener.close());
   const dial = async (): Promise<Socket> => {
     const client = connect((server.address() as AddressInfo).port, "127.0.0.1").on("error", () => undefined);
@@ -77,10 +78,12 @@ test("the agent gives a connection to the newest waiter, and ends both with the 
   expect(await older).toBeUndefined();
 });
 
-test("the agent holds SOCKET_CONNECTIONS_MAX connections until the framework collects them", async () => {
+test("the agent holds the sockets' share of connections until the framework collects them", async () => {
+  const share = limitOpenFiles() / 8;
   const { listener, dial } = await listen();
-  for (let count = 0; count < SOCKET_CONNECTIONS_MAX; count++) await dial();
-  await once(await dial(), "close");
-  for (let count = 0; count < SOCKET_CONNECTIONS_MAX; count++)
+  const evicted = once(await dial(), "close");
+  for (let count = 0; count < share; count++) await dial();
+  await evicted;
+  for (let count = 0; count < share; count++)
     expect(await listener.accept(new AbortController().signal)).toBeDefined();
 });

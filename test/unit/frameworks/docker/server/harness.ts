@@ -124,7 +124,7 @@ export async function createCluster() {
       otherLeader: () => leader,
       hosts: () => ["127.0.0.1"],
     });
-    const options = { connections: { name: "", max: 100 }, tls: api.sharePort(undefined) };
+    const options = { tls: api.sharePort(undefined) };
     const services = createHttpServer(options, (_request, response) => response.end("services"));
     onTestFinished(() => {
       api.close();

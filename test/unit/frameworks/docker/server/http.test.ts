@@ -1,18 +1,12 @@
 // Routing, versions, bodies and hijacking of the Engine API's server.
 import { once } from "node:events";
 import { stat, writeFile } from "node:fs/promises";
-import { Socket } from "node:net";
+import type { Socket } from "node:net";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
-import { expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import { listenOnSocket } from "../../../../../src/frameworks/docker/hosting/listeners.ts";
-import {
-  DOCKER_CONNECTIONS_MAX,
-  DOCKER_JSON_BYTES_MAX,
-} from "../../../../../src/frameworks/docker/http/limits.ts";
-import { EngineServer } from "../../../../../src/frameworks/docker/http/server.ts";
-import { nodeClock } from "../../../../../src/host/node/clock.ts";
-import { silentLogger } from "../../../../../src/kernel/ports.ts";
+import { DOCKER_JSON_BYTES_MAX } from "../../../../../src/frameworks/docker/http/limits.ts";
 import { call, createCluster, readResponse, requestText } from "./harness.ts";
 
 const UPGRADE = ["Connection: Upgrade", "Upgrade: tcp"];
@@ -107,20 +101,6 @@ test("connections close when the term ends", async () => {
 test("a request that ends the term gets a response before its connection closes", async () => {
   const { local } = (await createCluster()).leader;
   expect(await call(local(), "POST /end-term")).toEqual(failure(500, "the framework failed"));
-});
-
-test("a connection beyond DOCKER_CONNECTIONS_MAX gets a 503", () => {
-  const server = new EngineServer({ routes: [], clock: nodeClock, logger: silentLogger });
-  // Unconnected sockets need no file descriptors.
-  const session = { engine: vi.fn(), authorize: vi.fn() };
-  const open = (socket = new Socket()) => server.serve(socket, session);
-  for (let i = 1; i < DOCKER_CONNECTIONS_MAX; i++) open();
-  const responses = [new Socket(), new Socket()].map((socket) => {
-    const end = vi.spyOn(socket, "end").mockReturnThis();
-    open(socket);
-    return end.mock.calls[0]?.[0];
-  });
-  expect(responses).toEqual([undefined, expect.stringMatching(/503.*DOCKER_CONNECTIONS_MAX/s)]);
 });
 
 test("the socket is private, and replaces no live socket and no other file", async () => {

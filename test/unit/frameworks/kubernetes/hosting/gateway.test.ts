@@ -22,9 +22,7 @@ const tls = withGateway(undefined, {
   apiServersOf: (cluster) => (cluster === "dev" ? apiServers : []),
   accept: (_cluster, _endpoint, socket) => etcd.emit("connection", socket),
 });
-const gateway = createHttpServer({ connections: { name: "", max: 100 }, tls }, (_, response) =>
-  response.end("services"),
-);
+const gateway = createHttpServer({ tls }, (_, response) => response.end("services"));
 let port: number;
 
 async function listen(server: Server): Promise<number> {

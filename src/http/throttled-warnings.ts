@@ -1,5 +1,5 @@
 // Rate-limits warnings about failures that repeat with every probe or connection.
-import type { Logger } from "../../kernel/ports.ts";
+import type { Logger } from "../kernel/ports.ts";
 
 /** Each key is logged at most once per interval. */
 const WARNING_INTERVAL_MS = 60_000;
