@@ -1,6 +1,7 @@
 // The state machine of one health check of one task. It performs no I/O.
 import { healthOfCheck } from "../core/tasks/health.ts";
 import type { InstanceTask } from "../model.ts";
+import { SILENT_HOST_GRACE_MS } from "./limits.ts";
 import type { ProbeResult } from "./prober.ts";
 import type { HealthProbe } from "./probes.ts";
 
@@ -16,6 +17,7 @@ export class HealthTracker {
   /** True once the check has passed. Until then the task is probed more often. */
   hasPassed: boolean;
   #failures: number;
+  #silentSince: number | undefined;
 
   /** @param startedAt in steady time */
   constructor(task: InstanceTask, probe: HealthProbe, startedAt: number) {
@@ -33,9 +35,16 @@ export class HealthTracker {
     if (cause === undefined) {
       this.hasPassed = true;
       this.#failures = 0;
+      this.#silentSince = undefined;
       return { kind: "healthy" };
     }
     if (!this.hasPassed && nowMs < this.#startedAt + graceMs) return { kind: "ignored" };
+    if (this.hasPassed && result.kind === "failed" && result.isHostSilent) {
+      this.#silentSince ??= nowMs;
+      // In a partition, the kill would arrive only after the repair, when the task is healthy again.
+      if (nowMs < this.#silentSince + SILENT_HOST_GRACE_MS)
+        return { kind: "unhealthy", cause, shouldKill: false };
+    }
     this.#failures++;
     return { kind: "unhealthy", cause, shouldKill: failuresMax > 0 && this.#failures >= failuresMax };
   }

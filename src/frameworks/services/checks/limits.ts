@@ -19,3 +19,5 @@ export const RESPONSE_BYTES_MAX = 64 * 1024;
 export const STATUS_LINE_CHARACTERS_MAX = 1_024;
 /** How long DNS lookups of agent hostnames are cached. */
 export const DNS_CACHE_MS = 10_000;
+/** Probes of a silent host kill no task for this long. By default, the masters mark a silent agent unreachable sooner. */
+export const SILENT_HOST_GRACE_MS = 120_000;

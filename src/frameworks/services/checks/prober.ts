@@ -11,10 +11,12 @@ import type { Probe } from "./probes.ts";
 export type ProbeResult =
   | { readonly kind: "connected" }
   | { readonly kind: "status"; readonly status: number }
-  | { readonly kind: "failed"; readonly error: string };
+  /** `isHostSilent`: the host neither accepted nor refused the connection. */
+  | { readonly kind: "failed"; readonly error: string; readonly isHostSilent?: true };
 
 export type Prober = (probe: Probe) => Promise<ProbeResult>;
 
+const NO_ROUTE_CODES: ReadonlySet<string | undefined> = new Set(["EHOSTUNREACH", "ENETUNREACH", "ETIMEDOUT"]);
 const STATUS_LINE = /^HTTP\/\d(?:\.\d)? (\d{3})/;
 
 /** Creates a prober that uses real sockets and caches DNS lookups of agent hostnames. */
@@ -42,13 +44,18 @@ function sendProbe(probe: Probe, address: string): Promise<ProbeResult> {
   const { port, protocol, timeoutMs } = probe;
   return new Promise((resolve) => {
     const socket = connect({ host: address, port });
-    const timer = setTimeout(() => close(`no response within ${timeoutMs / 1_000} s`), timeoutMs);
-    const close = (reason: string): void => {
+    const timer = setTimeout(
+      () => close(`no response within ${timeoutMs / 1_000} s`, socket.connecting),
+      timeoutMs,
+    );
+    const close = (reason: string, isHostSilent = false): void => {
       clearTimeout(timer);
       socket.destroy();
-      resolve({ kind: "failed", error: reason });
+      resolve({ kind: "failed", error: reason, ...(isHostSilent && { isHostSilent }) });
     };
-    socket.on("error", (error) => close(error.message));
+    socket.on("error", ({ message, code }: NodeJS.ErrnoException) =>
+      close(message, NO_ROUTE_CODES.has(code)),
+    );
     if (protocol === "TCP") {
       socket.once("connect", () => {
         resolve({ kind: "connected" });

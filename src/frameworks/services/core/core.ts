@@ -56,6 +56,9 @@ export interface Core {
   readonly readyCounts: Map<PathId, number>;
   /** Ids of instances that have tasks, by agent. */
   readonly instancesByAgent: Map<string, Set<string>>;
+  /** The instances that were expunged as unreachable and may return, by id, and their ids by run spec. */
+  readonly expunged: Map<string, Instance>;
+  readonly expungedOf: Map<PathId, Set<string>>;
   /** The last address written to the instances of each agent. */
   readonly agentAddresses: Map<string, string>;
   readonly autoscalers: Map<PathId, Autoscaler>;
@@ -141,6 +144,8 @@ export function newCore(random: Random, placement: Core["placement"]): Core {
     namespaces: NO_NAMESPACES,
     readyCounts: new Map(),
     instancesByAgent: new Map(),
+    expunged: new Map(),
+    expungedOf: new Map(),
     agentAddresses: new Map(),
     autoscalers: new Map(),
     agents: new KnownAgents(),

@@ -106,3 +106,6 @@ export const CHECKS_IN_FLIGHT_MAX = 16;
 export const CHECK_BEFORE_CHANGE_MS_MAX = 15_000;
 /** The run specs of one deployment for which the reason of a hold is recorded. */
 export const HELD_SPECS_RECORDED_MAX = 32;
+
+/** A service remembers this many expunged instances more than its instance count. Older ones are killed if they return. */
+export const EXPUNGED_SURPLUS_MAX = 16;

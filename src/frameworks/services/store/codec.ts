@@ -25,6 +25,7 @@ const PLAIN_KINDS: ReadonlySet<string> = new Set([
   "group",
   "wanted",
   "instance",
+  "expunged",
   "delay",
   "failure",
   "autoscaler",

@@ -18,6 +18,7 @@ export function declarationOf(entry: StateEntry): Declaration {
   // Every reader needs the framework's id, to find the tasks.
   if (entry.kind === "framework" || entry.value === undefined) return { paths: [] };
   if (entry.kind === "instance") return instanceDeclaration(entry.value, entry.spec);
+  if (entry.kind === "expunged") return { paths: [entry.value.specId] };
   if (entry.kind === "deployment") return deploymentDeclaration(entry.value);
   if (entry.kind === "wanted") return { paths: [entry.id], ...declareObject("service", entry.id) };
   if (entry.kind !== "spec") return { paths: [entry.id] };

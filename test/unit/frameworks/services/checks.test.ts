@@ -7,9 +7,11 @@ import { afterEach, expect, test } from "vitest";
 import { DEFAULT_WORKLOAD_POLICY } from "../../../../src/access/workload-policy.ts";
 import { steadyClock } from "../../../../src/frameworks/runtime/steady-time.ts";
 import { Checker } from "../../../../src/frameworks/services/checks/checker.ts";
+import { HealthTracker } from "../../../../src/frameworks/services/checks/health-tracker.ts";
 import {
   CONCURRENT_PROBES_MAX,
   NAMESPACE_PROBES_MAX,
+  SILENT_HOST_GRACE_MS,
 } from "../../../../src/frameworks/services/checks/limits.ts";
 import { createProber, type ProbeResult } from "../../../../src/frameworks/services/checks/prober.ts";
 import type { Probe } from "../../../../src/frameworks/services/checks/probes.ts";
@@ -58,6 +60,22 @@ test("a TCP probe succeeds if the port accepts a connection", async () => {
   expect(await prober({ ...local, port, protocol: "TCP" })).toEqual({ kind: "connected" });
   await new Promise((resolve) => void server.close(resolve));
   expect(await prober({ ...local, port, protocol: "TCP" })).toMatchObject({ kind: "failed" });
+});
+
+test("a silent host makes a task unhealthy at once, and kills it only after the masters' timeout", () => {
+  const timing = { intervalMs: 1_000, graceMs: 0, failuresMax: 1, ignores1xx: false };
+  const probe = { ...local, ...timing, port: 80, protocol: "TCP", check: 0 } as const;
+  const tracker = new HealthTracker({ id: "task", hostPorts: [], ipAddresses: [] }, probe, 0);
+  const silent = { kind: "failed", error: "timeout", isHostSilent: true } as const;
+  for (const start of [0, 10 * SILENT_HOST_GRACE_MS]) {
+    tracker.record({ kind: "connected" }, start);
+    const verdicts = [0, SILENT_HOST_GRACE_MS - 1, SILENT_HOST_GRACE_MS].map((ms) =>
+      tracker.record(silent, start + ms),
+    );
+    expect(verdicts).toMatchObject(
+      [false, false, true].map((shouldKill) => ({ kind: "unhealthy", shouldKill })),
+    );
+  }
 });
 
 const [up, down]: readonly ProbeResult[] = [

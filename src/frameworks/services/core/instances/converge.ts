@@ -29,6 +29,7 @@ import {
 import { checkMoves } from "../spread/moves.ts";
 import { markHealthy, wasHealthy } from "../state/healthy-versions.ts";
 import { resetStaleDelay } from "./backoff.ts";
+import { pruneExpunged } from "./expunged.ts";
 import {
   createInstance,
   hasVolumes,
@@ -64,6 +65,7 @@ function converge(core: Core, specId: PathId): void {
   const { spec } = target;
   trackEveryAgentSpec(core, specId, spec);
   forgetOutcomes(core, specId, spec);
+  pruneExpunged(core, specId);
   core.state.deferred.delete(specId);
   if (spec === undefined || instanceCountOf(spec) === 0) retireAll(core, specId);
   else if (isOnEveryAgent(spec)) convergeEveryAgent(core, spec, target.isReplacing);

@@ -21,7 +21,8 @@ export function inKillOrder<Item extends Instance>(
   staying: readonly Instance[] = [],
 ): readonly Item[] {
   const sign = isOldestFirst(spec) ? 1 : -1;
-  const rank = (each: Instance): number => (isIdle(each) ? 0 : isReady(core, each) ? 2 : 1);
+  const rank = (each: Instance): number =>
+    isIdle(each) ? 0 : isReady(core, each) ? 3 : hasBeenHealthy(each) ? 2 : 1;
   const keys = instances.map((each) => ({ each, rank: rank(each), age: sign * launchedAt(each), peers: 0 }));
   keys.sort((a, b) => a.rank - b.rank || a.age - b.age);
   const fields = fieldsWith(spec, ["GROUP_BY"]);
@@ -39,6 +40,13 @@ export function inKillOrder<Item extends Instance>(
     sortByGroups((place) => [zoneOf(place)]);
   }
   return keys.map(({ each }) => each);
+}
+
+/** An instance that returns from a partition has failed its latest checks, and passes the next one. */
+function hasBeenHealthy({ condition, tasks }: Instance): boolean {
+  return (
+    condition === "Running" && Object.values(tasks).every(({ health }) => health?.firstSuccess !== undefined)
+  );
 }
 
 type GroupsOf = (place: Place) => readonly string[];

@@ -6,7 +6,8 @@ import type { Instance } from "../../model.ts";
 import { type Core, specOf, steadySince } from "../core.ts";
 import { KILL_RETRY_MS } from "../limits.ts";
 import { unreachableTimeoutsOf } from "../run-spec.ts";
-import { graceMsOf, hasVolumes, killTasks, putInstance, removeInstance } from "./instances.ts";
+import { expungeInstance } from "./expunged.ts";
+import { graceMsOf, hasVolumes, killTasks, putInstance } from "./instances.ts";
 import { shutdownDelayMs } from "./shutdown-delay.ts";
 
 const NEVER = Number.POSITIVE_INFINITY;
@@ -46,7 +47,7 @@ function applyUnreachableStrategy(core: Core, instance: Instance): number {
   const isInactive = instance.condition === "UnreachableInactive";
   const lostAt = isInactive ? steadySince(instance) - inactiveAfterMs : steadySince(instance);
   if (core.nowMs >= lostAt + expungeAfterMs) {
-    removeInstance(core, instance, "Gone");
+    expungeInstance(core, instance);
     return NEVER;
   }
   if (isInactive) return lostAt + expungeAfterMs;

@@ -26,6 +26,8 @@ export type StateEntry =
       readonly value: Instance | undefined;
       readonly spec?: RunSpec | undefined;
     }
+  /** An instance that was expunged as unreachable, and may return. */
+  | { readonly kind: "expunged"; readonly id: string; readonly value: Instance | undefined }
   /** The run specs in `before` and `after` have their own `spec` entries, so only their versions need to be stored. */
   | { readonly kind: "deployment"; readonly id: string; readonly value: Deployment | undefined }
   | { readonly kind: "autoscaler"; readonly id: PathId; readonly value: Autoscaler | undefined }

@@ -6,6 +6,7 @@ import type { Deployment, RunSpec } from "../../model.ts";
 import { restorePolicies } from "../autoscaling/records.ts";
 import { type Core, persist } from "../core.ts";
 import { resumeDeployment } from "../deployments/deployments.ts";
+import { indexExpunged } from "../instances/expunged.ts";
 import { addIndexes } from "../instances/instances.ts";
 import { roleOf, versionOf } from "../run-spec.ts";
 import type { StateEntry } from "./entries.ts";
@@ -21,6 +22,7 @@ export function load(core: Core, entries: Iterable<StateEntry>): void {
     else if (entry.kind === "spec") specs.push([entry.id, entry.version, entry.value]);
     else if (entry.kind === "wanted") desiredVersions.set(entry.id, entry.value);
     else if (entry.kind === "instance") core.state.putInstance(entry.value);
+    else if (entry.kind === "expunged") indexExpunged(core, entry.value);
     else if (entry.kind === "deployment") deployments.push(entry.value);
     else if (entry.kind === "delay") core.state.delays.set(entry.id, entry.value);
     else if (entry.kind === "autoscaler") core.autoscalers.set(entry.id, entry.value);
@@ -39,7 +41,8 @@ export function load(core: Core, entries: Iterable<StateEntry>): void {
     core.offerControl.addRole(roleOf(spec));
   }
   for (const instance of core.state.instances.values()) addIndexes(core, instance);
-  for (const id of [...core.state.specs.keys(), ...core.state.instancesOf.keys()]) core.dirty.add(id);
+  for (const id of [...core.state.specs.keys(), ...core.state.instancesOf.keys(), ...core.expungedOf.keys()])
+    core.dirty.add(id);
 }
 
 function loadVersions(

@@ -8,7 +8,10 @@ import { isIdle } from "../instances/instances.ts";
 /** Sends the RECONCILE calls that are due at the end of a core step. */
 export function flushReconciliation(core: Core): void {
   const { reconciler, state } = core;
-  const allTasks = () => [...state.instances.values()].filter((each) => !isIdle(each)).flatMap(activeTasks);
+  const allTasks = () =>
+    [...state.instances.values(), ...core.expunged.values()]
+      .filter((each) => !isIdle(each))
+      .flatMap(activeTasks);
   for (const call of reconciler.flush(allTasks, core.nowMs)) sendCall(core, call);
   core.timers.add(reconciler.dueAt);
 }

@@ -7,6 +7,7 @@ import { isTerminal } from "../../../../kernel/task-states.ts";
 import type { Condition, Instance, InstanceTask, IpAddress } from "../../model.ts";
 import { type Core, emitEvent, sendCall, specOf } from "../core.ts";
 import { delayLaunches } from "../instances/backoff.ts";
+import { handleExpungedStatus, targetFor } from "../instances/expunged.ts";
 import { recordFailure } from "../instances/failures.ts";
 import {
   hasVolumes,
@@ -74,6 +75,7 @@ const PRE_RUNNING_STATES: ReadonlySet<string | undefined> = new Set([
 ]);
 
 export function handleStatusUpdate(core: Core, status: TaskStatus): void {
+  if (core.expunged.size > 0 && handleExpungedStatus(core, status)) return;
   const taskId = status.task_id.value;
   const found = findTask(core, taskId);
   if (found === undefined || isIdle(found.instance)) killUnknownTask(core, status);
@@ -93,7 +95,7 @@ function relaunch(core: Core, taskId: string): void {
   killInstance(core, instance, instance.goal);
 }
 
-/** Kills a task whose instance was expunged or requeued. Tasks whose ids are not instance task ids are ignored. */
+/** Kills a task whose instance was removed or requeued. Tasks whose ids are not instance task ids are ignored. */
 function killUnknownTask(core: Core, { task_id, state, agent_id }: TaskStatus): void {
   const isGone =
     isTerminal(state) || state === "TASK_UNREACHABLE" || state === "TASK_UNKNOWN" || state === "TASK_KILLING";
@@ -160,7 +162,7 @@ function updateCondition(core: Core, instance: Instance, status: TaskStatus): vo
   const isKilling = instance.condition === "Killing" && active !== "Unreachable";
   const condition = isKilling ? "Killing" : active;
   const since = condition === instance.condition ? instance.since : sinceOf(core, status);
-  if (condition === "Unreachable" && instance.condition === "UnreachableInactive") return;
+  if (instance.condition === "UnreachableInactive" && staysInactive(core, instance, condition)) return;
   const next = { ...instance, condition, since };
   // The task is already being killed, so no kill is due yet.
   if (active === "Killing" && !core.lastCallAt.has(instance.id)) core.lastCallAt.set(instance.id, core.nowMs);
@@ -171,6 +173,15 @@ function updateCondition(core: Core, instance: Instance, status: TaskStatus): vo
   else if (isDrained(instance, status) && !runsAtMostOnce(specOf(core, instance)))
     putInstance(core, { ...next, goal: "Decommissioned" });
   else putInstance(core, next);
+}
+
+/** A pod's tasks return one by one. An instance of a version that an update has replaced is killed. */
+function staysInactive(core: Core, instance: Instance, condition: Condition): boolean {
+  if (condition === "Unreachable") putInstance(core, instance);
+  else if (targetFor(core, instance) === undefined)
+    killInstance(core, { ...instance, condition }, "Decommissioned");
+  else return false;
+  return true;
 }
 
 /** `unreachable_time` is on the master's clock, so only its distance from the update's timestamp counts. */

@@ -202,10 +202,11 @@ describe("an instance on an unreachable agent", () => {
     return world;
   }
 
-  test("is replaced immediately if the unreachable strategy allows it, and killed if it returns", async () => {
+  test("is replaced immediately if the unreachable strategy allows it, and killed if it returns later", async () => {
     const world = await withUnreachableAgent({ inactiveAfterSeconds: 0, expungeAfterSeconds: 0 });
     const [old, next] = world.tasksOf("/web");
     expect(next?.state).toBe("TASK_RUNNING");
+    await world.clock.advance(10 * SECOND);
     world.cluster.reconnectAgent(old?.agentId ?? "");
     await world.clock.advance(SECOND);
     expect(world.tasksOf("/web")).toEqual([next]);

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { volumeRequests } from "../../../../../src/contract/named-volumes.ts";
 import { upgradeStrategyOf } from "../../../../../src/frameworks/services/core/run-spec.ts";
 import { Requests } from "../definitions/samples.ts";
-import { deployed, instancesOf, SECOND, taskIdsOf } from "./scenario.ts";
+import { deployed, instancesOf, SECOND, sendStatus, taskIdsOf } from "./scenario.ts";
 import { World } from "./world.ts";
 
 const DB = "/shop/db";
@@ -110,6 +110,26 @@ test.each([
   await deployed(db({ ...fields, env: { V: "2" } }, [volume("pgdata", mode)]), world);
   expect(seen.most).toBe(2);
 });
+
+test.each([false, true])(
+  "a returning writer is killed only if a replacement was launched: %s",
+  async (isLaunched) => {
+    const world = await deployed(
+      db({ unreachableStrategy: { inactiveAfterSeconds: 0, expungeAfterSeconds: 0 } }),
+      new World({ agents: 1 }),
+    );
+    const [old = ""] = taskIdsOf(world, DB);
+    world.behave = () => ["TASK_STARTING"];
+    // A listing without the volume's users lets the replacement start.
+    if (isLaunched) world.cluster.volumeListing = "stale";
+    await sendStatus(world, old, "TASK_UNREACHABLE");
+    await world.clock.advance(20 * SECOND);
+    expect(taskIdsOf(world, DB)).toHaveLength(isLaunched ? 2 : 1);
+    await sendStatus(world, old, "TASK_RUNNING");
+    await world.clock.advance(20 * SECOND);
+    expect(taskIdsOf(world, DB).map((id) => id === old)).toEqual([!isLaunched]);
+  },
+);
 
 test("a drain does not move the instance, which returns with its agent", async () => {
   const world = await deployed(db());
