@@ -9,7 +9,7 @@ import { toSteady, withSkew } from "../../runtime/steady-time.ts";
 import type { RestartSpec, RunSpec } from "../definitions/types.ts";
 import { LOST_LAUNCHES_MAX, NAMESPACE_LIMIT_RETRY_MS, UNREACHABLE_MS_MAX } from "./limits.ts";
 import type { JobsState, RunState, Task } from "./model.ts";
-import { finishAttempt, isEnding, killTasks, stopRun } from "./runs.ts";
+import { finishAttempt, isEnding, killTasks, refreshWaiting, stopRun } from "./runs.ts";
 import { parseTaskId, type Step, saveTask, setAlarm, taskIdOf } from "./step.ts";
 
 const SECOND_MS = 1_000;
@@ -27,9 +27,9 @@ const LOST_STATES: ReadonlySet<string> = new Set([
 export function handleStatusUpdate(step: Step, status: TaskStatus): void {
   const taskId = status.task_id.value;
   step.state.reconciler.confirm(taskId);
-  const found = findTask(step, taskId);
+  const found = withReturned(step, findTask(step, taskId), status);
   const isFinished = isTerminal(status.state) || status.state === "TASK_UNKNOWN";
-  if (found === undefined) {
+  if (found?.task.phase !== "live") {
     if (!isFinished && status.state !== "TASK_UNREACHABLE") step.actions.push(killAction(status));
     return;
   }
@@ -42,12 +42,32 @@ export function handleStatusUpdate(step: Step, status: TaskStatus): void {
   }
 }
 
-/** Matches only the latest attempt, and only while it is live. */
-function findTask({ state }: Step, taskId: string): { runState: RunState; task: Task } | undefined {
+interface Found {
+  readonly runState: RunState;
+  readonly task: Task;
+}
+
+/** An attempt that was given up as unreachable continues if it returns before its place is taken or its run ends. */
+function withReturned(step: Step, found: Found | undefined, { state }: TaskStatus): Found | undefined {
+  if (found?.task.state !== "TASK_LOST" || state === "TASK_LOST" || state === "TASK_UNREACHABLE")
+    return found;
+  const { runState } = found;
+  const { end, stopping, work } = runState.run;
+  const hasRoom = isTerminal(state) || runState.live < (work.parallel ?? work.instances);
+  if (end !== undefined || stopping !== undefined || work.gang === true || !hasRoom) return found;
+  const { message: _message, endedAt: _endedAt, retryAt: _retryAt, ...rest } = found.task;
+  const task: Task = { ...rest, phase: "live", state: "TASK_UNREACHABLE" };
+  saveTask(step, runState, task);
+  refreshWaiting(step, runState);
+  return { runState, task };
+}
+
+/** Matches only the latest attempt. */
+function findTask({ state }: Step, taskId: string): Found | undefined {
   const parsed = parseTaskId(taskId);
   const runState = parsed && state.runs.get(parsed.runId);
   const task = parsed && runState?.tasks.get(parsed.index);
-  if (runState === undefined || task?.phase !== "live" || taskIdOf(runState.run, task) !== taskId)
+  if (runState === undefined || task === undefined || taskIdOf(runState.run, task) !== taskId)
     return undefined;
   return { runState, task };
 }
@@ -67,6 +87,7 @@ function updateTaskState(step: Step, runState: RunState, task: Task, { state }: 
 }
 
 function markUnreachable(step: Step, runState: RunState, task: Task): void {
+  if (isOverdue(step, task)) giveUp(step, runState, task);
   if (task.unreachableSince !== undefined) return;
   const lost = { ...task, state: "TASK_UNREACHABLE", unreachableSince: step.nowMs };
   saveTask(step, runState, lost);
@@ -84,11 +105,19 @@ export function setUnreachableAlarm(
   setAlarm(state, { at, kind: "unreachable", runId: run.id, index });
 }
 
-/** Marks the task as lost after the unreachable timeout. It is killed if it reappears. */
+/** Asks the masters first, because the agent may have returned while the scheduler was down or disconnected. */
 export function handleUnreachableTimeout(step: Step, runState: RunState, task: Task): void {
-  const { phase, unreachableSince } = task;
-  if (phase !== "live" || unreachableSince === undefined) return;
-  if (step.nowMs < unreachableSince + UNREACHABLE_MS_MAX) return;
+  if (task.phase !== "live" || !isOverdue(step, task)) return;
+  const ref = { taskId: taskIdOf(runState.run, task), agentId: task.agentId };
+  step.state.reconciler.request(ref);
+  step.state.reconciler.expect(ref, step.nowMs);
+}
+
+function isOverdue({ nowMs }: Step, { unreachableSince }: Task): boolean {
+  return unreachableSince !== undefined && nowMs >= unreachableSince + UNREACHABLE_MS_MAX;
+}
+
+function giveUp(step: Step, runState: RunState, task: Task): void {
   const minutes = Math.round(UNREACHABLE_MS_MAX / 60 / SECOND_MS);
   const message = `the agent was unreachable for ${minutes} min`;
   handleTerminalStatus(step, runState, task, {

@@ -13,7 +13,14 @@ import {
   NODE_UNREACHABLE_MS,
   REPEAT_MS,
 } from "./limits.ts";
-import { failureKey, heldOffers, isMaintenanceNear, requestOffers } from "./lookups.ts";
+import {
+  executorsOf,
+  failureKey,
+  heldOffers,
+  isActive,
+  isMaintenanceNear,
+  requestOffers,
+} from "./lookups.ts";
 import type { AgentOffers, Executor, ExecutorRecord, State, Step } from "./model.ts";
 import { forgetPodTask, isTerminal } from "./pod-tasks.ts";
 import { cpusOf, take } from "./resources.ts";
@@ -121,13 +128,23 @@ export function superviseExecutors(step: Step): void {
   const { state, now } = step;
   for (const [agentId, { until }] of state.terminating) if (now >= until) state.terminating.delete(agentId);
   for (const executor of state.executors.values()) {
-    const { record, unreachableSince = now } = executor;
-    if (now >= unreachableSince + NODE_UNREACHABLE_MS) forgetExecutor(step, executor);
+    const { record } = executor;
+    if (isGivenUp(step, executor)) forgetExecutor(step, executor);
     else if (record.goal === "running" && isMaintenanceNear(step, record.agentId))
       setGoal(step, executor, "leaving");
     else if (record.goal === "stopping" && now >= executor.repeatAt) stopExecutor(step, executor);
   }
   releaseVacatedAgents(step);
+}
+
+/** An unreachable replica is kept until its replacement is healthy, because it may return sooner. */
+function isGivenUp({ state, now }: Step, { record, isConfirmed, unreachableSince = now }: Executor): boolean {
+  if (now < unreachableSince + NODE_UNREACHABLE_MS) return false;
+  // The agent may have returned while the framework was disconnected.
+  if (!state.isSubscribed || !isConfirmed) return false;
+  if (record.kind === "node" || record.goal === "stopping") return true;
+  const healthy = executorsOf(state, "control-plane").filter((each) => isActive(each) && each.isHealthy);
+  return healthy.length >= state.spec.replicas;
 }
 
 export function recordFailure(

@@ -213,11 +213,35 @@ describe("an unreachable task", () => {
     await core.status(taskId, "TASK_UNREACHABLE");
     expect(core.runs()[0]?.end).toBeUndefined();
     await core.clock.advance(1);
+    await core.status(taskId, "TASK_UNREACHABLE");
     expect(core.runs()[0]?.end).toMatchObject({
       outcome: "failed",
       message: expect.stringContaining(" 5 min"),
     });
   });
+
+  it("continues if the masters report at the timeout that it has returned", async () => {
+    const { core, taskId } = await startRun();
+    await core.status(taskId, "TASK_UNREACHABLE");
+    await core.clock.advance(UNREACHABLE_MS_MAX);
+    expect(core.sent("reconcile")).toMatchObject([{ tasks: [{ taskId }] }]);
+    await core.status(taskId, "TASK_RUNNING");
+    expect([core.runs()[0]?.end, core.sent("kill")]).toEqual([undefined, []]);
+  });
+
+  it.each<TaskState>(["TASK_RUNNING", "TASK_FINISHED"])(
+    "is taken back as %s before its retry",
+    async (state) => {
+      const { core, taskId } = await startRun({ restart: RESTART_ON_FAILURE });
+      await core.status(taskId, "TASK_UNREACHABLE");
+      await core.clock.advance(UNREACHABLE_MS_MAX);
+      await core.status(taskId, "TASK_UNREACHABLE");
+      await core.status(taskId, state);
+      expect([await core.launch(), core.sent("kill")]).toEqual([[], []]);
+      await core.status(taskId, "TASK_FINISHED");
+      expect(core.runs()[0]?.end?.outcome).toBe("succeeded");
+    },
+  );
 
   it.each([false, true])(
     "gets a new timeout after it returned; unreachable again: %s",

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { JobsWorld, job, RESTART_ON_FAILURE, schedule } from "./world.ts";
+import { JobsWorld, job, schedule } from "./world.ts";
 
 it("a run waits for the list of volumes, and then runs all tasks on its volume's agent", async () => {
   const world = new JobsWorld();
@@ -37,15 +37,17 @@ it.each([
   expect(Math.max(...counts)).toBe(most);
 });
 
-it("a retry waits until the attempt that was given up as unreachable has exited", async () => {
+it("a new run waits until the attempt that was given up as unreachable has exited", async () => {
   const world = new JobsWorld({ agents: 1, behave: () => ({ seconds: 100_000 }) });
   world.cluster.createVolume("shop/data", "a0");
-  void world.jobs?.define(job("shop.dump", { run: { ...WRITER, restart: RESTART_ON_FAILURE } }), "create");
+  void world.jobs?.define(job("shop.dump", { run: WRITER }), "create");
   void world.jobs?.start("shop.dump");
   await world.advance(10);
   world.cluster.isLost = ({ kind }) => kind === "kill";
   world.partitionAgent("a0", 1_800);
-  await world.advance(1_830);
+  await world.advance(1_790);
+  void world.jobs?.start("shop.dump");
+  await world.advance(40);
   const [first] = world.cluster.alive();
   expect(world.launches).toHaveLength(1);
   world.cluster.setTaskState(first?.id ?? "", "TASK_KILLED");

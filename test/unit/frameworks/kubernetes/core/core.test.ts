@@ -66,6 +66,20 @@ describe("the control plane", () => {
     expect(rig.agentsOf("control-plane")).toHaveLength(1);
   });
 
+  test.each<Record<string, number>>([{ a: 8 }, { a: 8, b: 4 }])(
+    "gives up an unreachable replica only for a healthy one: %j",
+    async (agents) => {
+      const rig = await started(agents);
+      const ids = () => rig.status.replicas.map(({ executorId }) => executorId);
+      const [first] = ids();
+      rig.cluster.disconnectAgent("a");
+      await rig.run(90_000);
+      rig.cluster.reconnectAgent("a");
+      await rig.run(3000);
+      expect(ids().map((id) => id === first)).toEqual([!("b" in agents)]);
+    },
+  );
+
   test("is upgraded without losing a ready replica, before the nodes, which go one at a time", async () => {
     const rig = await started({ a: 4, b: 4, c: 4 }, { replicas: 3 });
     for (const name of ["x", "y", "z"]) rig.createPod(name, "2");
@@ -182,7 +196,7 @@ describe("nodes", () => {
     expect([rig.pods.size, rig.nodes.size]).toEqual([0, 0]);
     rig.cluster.reconnectAgent("a");
     await rig.run(200);
-    expect(rig.cluster.alive().length).toBe(0);
+    expect([rig.cluster.alive().length, rig.agentsOf("control-plane")]).toEqual([1, ["a"]]);
   });
 
   test.each(["a drain", "maintenance"])("leave their agent for %s, as do replicas", async (cause) => {
