@@ -16,6 +16,7 @@ import { QUEUE_TICKS, queueSwarm } from "./worlds/queue/options.ts";
 import { QueueWorld } from "./worlds/queue/world.ts";
 import { DEFAULT_TICKS, raftSwarm } from "./worlds/raft/options.ts";
 import { RaftWorld } from "./worlds/raft/world.ts";
+import { REPAIRS_TICKS, RepairsWorld, repairsSwarm } from "./worlds/repairs/world.ts";
 import { SERVICES_TICKS, servicesSwarm } from "./worlds/services/options.ts";
 import { ServicesWorld } from "./worlds/services/world.ts";
 
@@ -24,7 +25,8 @@ const HELP = `Usage: npm run sim -- [options]
   --ticks N     length of the fault phase, in ticks of ${TICK_MS} ms of virtual time (default: derived from the seed)
   --runs N      number of consecutive seeds: S, S+1, … (default: 1)
   --world W     cluster: a whole cluster; raft: Raft members with register clients; services: a cluster
-                that runs the services framework; preemption: roles that compete for a full cluster;
+                that runs the services framework; repairs: services through long outages of agents and of the
+                leader's API; preemption: roles that compete for a full cluster;
                 kubernetes: the Kubernetes framework with a model of Kubernetes; mixed: all four
                 frameworks, with namespaces, volumes and a restore; backups: backups, moves and restores
                 of volumes, with a model of restic; queue: teams, services and gangs that wait for a full
@@ -48,6 +50,7 @@ const WORLDS = [
   "cluster",
   "raft",
   "services",
+  "repairs",
   "preemption",
   "kubernetes",
   "mixed",
@@ -59,6 +62,7 @@ type AnyWorld =
   | World
   | RaftWorld
   | ServicesWorld
+  | RepairsWorld
   | PreemptionWorld
   | KubernetesWorld
   | MixedWorld
@@ -106,6 +110,7 @@ async function main(): Promise<number> {
 function createWorld(seed: string, { ticks, bench, world, verbose }: Arguments): AnyWorld {
   const printer = verbose ? print : null;
   if (world === "raft") return new RaftWorld(raftSwarm(seed, ticks ?? DEFAULT_TICKS), printer);
+  if (world === "repairs") return new RepairsWorld(repairsSwarm(seed, ticks ?? REPAIRS_TICKS), printer);
   if (world === "services") return new ServicesWorld(servicesSwarm(seed, ticks ?? SERVICES_TICKS), printer);
   if (world === "preemption")
     return new PreemptionWorld(preemptionSwarm(seed, ticks ?? PREEMPTION_TICKS), printer);
@@ -195,6 +200,7 @@ function flagOf(world: AnyWorld): string {
   if (world instanceof BackupsWorld) return " --world backups";
   if (world instanceof QueueWorld) return " --world queue";
   if (world instanceof MixedWorld) return " --world mixed";
+  if (world instanceof RepairsWorld) return " --world repairs";
   return world instanceof RaftWorld ? " --world raft" : " --world services";
 }
 

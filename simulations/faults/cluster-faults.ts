@@ -5,6 +5,7 @@ import { below, between, chance, pick, seededRandom } from "../../src/kernel/ran
 import type { AgentMachine } from "../../src/testkit/machines/agent-machine.ts";
 import type { Machine } from "../../src/testkit/machines/machine.ts";
 import type { MasterMachine } from "../../src/testkit/machines/master-machine.ts";
+import { apiAddressesOf } from "../../src/testkit/machines/ports.ts";
 import type { EventLoop, Incarnation } from "../../src/testkit/virtual/event-loop.ts";
 import type { Range } from "../../src/testkit/virtual/sim-disk.ts";
 import type { SimNetwork } from "../../src/testkit/virtual/sim-network.ts";
@@ -89,6 +90,7 @@ export class Faults {
       "agent-paused": () => this.#pause(this.#pick(agents)),
       "framework-crashes": () => this.#down(frameworks, (machine) => machine.kill()),
       "master-isolated": () => this.#isolate(this.#pick(masters)),
+      "leader-api-blocked": () => this.#blockLeaderApi(),
       "masters-split": () => this.#split(),
       "one-way-cut": () => this.#cutOneWay(),
       "agent-cut-off": () => this.#isolate(this.#pick(agents)),
@@ -240,6 +242,14 @@ export class Faults {
 
   #isolate(machine: Machine): void {
     for (const other of this.#deps.masters) if (other !== machine) this.#cutBothWays(machine, other);
+  }
+
+  #blockLeaderApi(): void {
+    const { masters, network, trace, options } = this.#deps;
+    const leader = masters.find(({ master }) => master?.status().ready === true);
+    if (leader === undefined) return;
+    trace.line("network", `blocked the API of ${leader.name}`);
+    this.#later(options.cutMs, network.block(apiAddressesOf(leader.name)));
   }
 
   #split(): void {

@@ -99,6 +99,7 @@ export abstract class FrameworkWorld {
 
   protected abstract committed(entry: HistoryEntry): void;
   protected abstract containerStarted(container: SimContainer): void;
+  protected containerSignalled(_container: SimContainer): void {}
 
   protected async boot(): Promise<void> {
     for (const machine of [...this.masters, ...this.agents, ...this.frameworks]) machine.start();
@@ -157,7 +158,7 @@ export abstract class FrameworkWorld {
         this.trace.line(container.machine, `started ${container.taskId}`);
         this.verdict.guard(() => this.containerStarted(container));
       },
-      signalled: () => undefined,
+      signalled: (container) => this.verdict.guard(() => this.containerSignalled(container)),
       ended: ({ machine, taskId }, cause) => this.trace.line(machine, `ended ${taskId} ${cause}`),
       removed: () => undefined,
     };

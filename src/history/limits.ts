@@ -41,3 +41,6 @@ export const DEPLOYMENT_STUCK_MS = 10 * 60 * 1_000;
 export const EXPIRY_CRITICAL_MS = 2 * 24 * 60 * 60 * 1_000;
 /** A built-in framework that stays disconnected for this long is down. A failover of a master or of the services is quicker. */
 export const FRAMEWORK_DOWN_MS = 20_000;
+
+/** The loss of most agents is a problem after this long, because every failover disconnects them briefly. */
+export const AGENTS_LOST_LISTED_MS = 30_000;

@@ -44,6 +44,15 @@ export const LOG_RETRY_MS = 5;
 export const TRANSFER_TIMEOUT_MS = 3_000;
 /** The interval for polling a leadership transfer. */
 export const TRANSFER_POLL_MS = 20;
+
+/** A leader transfers leadership once most agents have been disconnected for this long. A restart takes less. */
+export const AGENTS_LOST_MS = 15_000;
+/** The same after an election, because agents take up to 20 s to notice that the previous leader is silent. */
+export const AGENTS_AWAITED_MS = 27_000;
+/** Both waits end within this share of `--agent-reconnect-timeout`. */
+export const AGENTS_LOST_TIMEOUT_SHARE_MAX = 0.9;
+/** Longer than leadership takes to go around all masters of the largest cluster. */
+export const TRANSFER_ROUND_MS = 1_800_000;
 /** The limit on committed entries in transit from the Raft thread to the main thread. */
 export const ENTRIES_IN_TRANSIT_BYTES_MAX = 4 * 1024 * 1024;
 /** The Raft thread sends committed entries to the main thread at most this often, unless they are large. */

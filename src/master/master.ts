@@ -21,6 +21,7 @@ import { type OpenedMember, openMember } from "./consensus/member.ts";
 import type { ToDecider, ToMember } from "./consensus/messages.ts";
 import { snapshotInterval } from "./consensus/raft-options.ts";
 import { type Decider, RemoteMember } from "./consensus/remote-member.ts";
+import { AgentLossGuard } from "./leader/agent-loss.ts";
 import { LeaderTerm } from "./leader/leader-term.ts";
 import { METRICS_TIMEOUT_MS } from "./limits.ts";
 import {
@@ -74,6 +75,7 @@ class MasterLoop implements Master {
   private readonly membership: Members;
   private readonly replica: Replica;
   private readonly constraintCache: ConstraintCache = new ConstraintCache({ workMax: WORK_PER_CYCLE_MAX });
+  private readonly agentLoss: AgentLossGuard;
   private readonly cycleTimes: CycleTimes = new CycleTimes();
   private readonly checkpoints: Checkpoints;
   private sink: EffectSink | null = null;
@@ -97,6 +99,11 @@ class MasterLoop implements Master {
     this.checkpoints = this.createCheckpoints(opened.snapshotIndex);
     this.node = new RemoteMember(channel, opened.status, this.decider());
     const tickMs = options.tuning?.raft?.tickMs ?? DEFAULT_TUNING.tickMs;
+    this.agentLoss = new AgentLossGuard({
+      ...options,
+      members: () => this.members(),
+      transfer: (to) => this.transferLeadership(to),
+    });
     this.membership = new Members(this.node, options.members, options.clock, tickMs);
   }
 
@@ -337,6 +344,7 @@ class MasterLoop implements Master {
       replica: this.replica,
       constraintCache: this.constraintCache,
       cycleTimes: this.cycleTimes,
+      agentLoss: this.agentLoss,
       acceptsProposals: () => this.node.acceptsProposals(),
       commonFormat: () => this.node.status().commonFormat,
       members: () => this.members(),

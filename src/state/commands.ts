@@ -99,6 +99,8 @@ export interface AgentRemovalLimit {
   readonly intervalMs: number;
   /** With `mass-loss`, the limit applies only while most agents are lost. */
   readonly scope: "always" | "mass-loss";
+  /** The leader has lost most agents, and marks none unreachable for now. */
+  readonly isPaused?: true;
 }
 
 export type Command = CommandBody & {

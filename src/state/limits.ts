@@ -37,6 +37,12 @@ export const MASS_LOSS_AGENTS_MIN = 3;
 /** How long an agent counts toward a mass loss after it was marked unreachable. */
 export const MASS_LOSS_WINDOW_MS = 60 * 60 * 1_000;
 
+/** The fewest disconnected agents that pause removals. They must also be the majority. */
+export const REMOVAL_PAUSE_AGENTS_MIN = 2;
+
+/** How long removals pause while some agents are connected. A Kubernetes pod tolerates an unreachable node as long. */
+export const REMOVAL_PAUSE_MS = 300_000;
+
 /** The default interval between agent removals during a mass loss. */
 export const MASS_LOSS_REMOVAL_INTERVAL_MS = 10_000;
 

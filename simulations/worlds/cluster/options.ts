@@ -49,6 +49,7 @@ export const FAULT_KINDS = [
   "clock-stepped",
   "master-busy",
   "master-disk-rolled-back",
+  "leader-api-blocked",
 ] as const;
 export type FaultKind = (typeof FAULT_KINDS)[number];
 
@@ -255,7 +256,8 @@ function swarmDisk(random: Random): DiskFaults {
 function swarmFaults(random: Random, busy: Random, rollback: Random): SimOptions["faultEveryMs"] {
   const rates: Partial<Record<FaultKind, number>> = {};
   for (const kind of FAULT_KINDS) {
-    if (kind === "master-busy" || kind === "master-disk-rolled-back") continue;
+    if (kind === "master-busy" || kind === "master-disk-rolled-back" || kind === "leader-api-blocked")
+      continue;
     if (chance(random, 1 / 2)) rates[kind] = pick(random, [3_000, 10_000, 30_000, 60_000]);
   }
   if (chance(busy, 1 / 2)) rates["master-busy"] = pick(busy, [300, 3_000, 30_000]);

@@ -68,6 +68,13 @@ export class User {
     });
   }
 
+  /** Makes this one change, and no random ones. */
+  deployOnly(id: string, app: DesiredApp): void {
+    this.stop();
+    this.#isPending = true;
+    this.#request(id, app);
+  }
+
   /** Stops making new changes. */
   stop(): void {
     this.#isStopped = true;

@@ -9,8 +9,10 @@ import { asId } from "../../kernel/ids.ts";
 import type { BuiltInFramework } from "../../state/built-in/health.ts";
 import { builtInFrameworks } from "../../state/built-in/health.ts";
 import { claimConflicts } from "../../state/claims/conflicts.ts";
+import { lostMajority } from "../../state/health/agent-loss.ts";
 import { describeCondition } from "../../state/health/conditions.ts";
 import { imagesOf } from "../../state/images/catalog.ts";
+import { REMOVAL_PAUSE_AGENTS_MIN } from "../../state/limits.ts";
 import type { Agent, ClusterState } from "../../state/model.ts";
 import {
   isBeingRestored,
@@ -21,6 +23,7 @@ import {
 import { NETWORK_TURNED_OFF } from "../../state/network/model.ts";
 import { AWAITS_AGENTS, isRestoring, RESTORED_IMAGES_OWNER } from "../../state/restore/model.ts";
 import {
+  AGENTS_LOST_LISTED_MS,
   DEPLOYMENT_STUCK_MS,
   EXPIRY_CRITICAL_MS,
   FRAMEWORK_DOWN_MS,
@@ -48,6 +51,7 @@ const KINDS = {
   "store-full": ["frameworks", "owners have a full store"],
   "kubernetes-store-full": ["kubernetes", "Kubernetes clusters are short of space for objects"],
   "store-key-missing": ["masters", "masters lack a store key"],
+  "most-agents-lost": ["agents", "losses of most agents are ongoing"],
   "agent-unreachable": ["agents", "agents are unreachable"],
   "disk-full": ["agents", "agents have a full disk"],
   "cannot-launch": ["agents", "agents cannot launch tasks"],
@@ -117,6 +121,7 @@ export function problemsView(
     ...secondServicesProblems(state),
     ...fullStoreProblems(state),
     ...kubernetesStoreProblems(state),
+    ...lostMajorityProblems(state, wallMs),
     ...absentAgentProblems(state),
     ...diskProblems(state),
     ...launchProblems(state),
@@ -171,6 +176,15 @@ function schedulerProblems(down: readonly BuiltInFramework[], isAnyConnected: bo
     id,
     ...(downSince === null ? {} : { since: downSince }),
   }));
+}
+
+function lostMajorityProblems(state: ClusterState, wallMs: number): readonly Problem[] {
+  const loss = lostMajority(state, ({ since }) => Math.abs(wallMs - since) >= AGENTS_LOST_LISTED_MS);
+  if (loss === undefined || loss.lost < REMOVAL_PAUSE_AGENTS_MIN || isRestoring(state)) return [];
+  const text =
+    `${loss.lost} of ${loss.total} agents are disconnected, so the masters may be cut off, and by default they delay replacements. ` +
+    "Check that agents can reach the masters' API, or run `tepui agents mark-gone` for those that will not return.";
+  return [{ kind: "most-agents-lost", severity: "critical", text, view: "agents" }];
 }
 
 function absentAgentProblems(state: ClusterState): readonly Problem[] {

@@ -33,6 +33,7 @@ import type { DeciderOptions } from "../options.ts";
 import type { Replica } from "../replica.ts";
 import { TimerGroup } from "../timers.ts";
 import type { Outcome } from "../types.ts";
+import type { AgentLossGuard } from "./agent-loss.ts";
 import { AllocationSchedule } from "./allocation-schedule.ts";
 import { allocationGapMs, countOffers } from "./allocation-triggers.ts";
 import { DiskOutageGate } from "./disk-outage.ts";
@@ -44,6 +45,7 @@ export interface LeaderTermOptions {
   readonly replica: Replica;
   readonly constraintCache: ConstraintCache;
   readonly cycleTimes: CycleTimes;
+  readonly agentLoss: AgentLossGuard;
   /** False while Raft does not accept proposals. */
   acceptsProposals(): boolean;
   members(): readonly MemberView[];
@@ -90,6 +92,7 @@ export class LeaderTerm {
 
   /** Commits the `LeaderElected` event, then starts accepting commands. */
   start(): void {
+    this.options.agentLoss.startTerm(this.state(), this.options.replica.now());
     this.pipeline.submit(this.leadCommand(), (outcome) => {
       if (outcome.kind === "done" && this.phase === "starting") this.startLeading();
     });
@@ -259,12 +262,12 @@ export class LeaderTerm {
   }
 
   private context(now: Millis, wall: WallMillis): Context {
-    const { constraintCache, master } = this.options;
-    const { settings, random } = master;
+    const { constraintCache, master, agentLoss } = this.options;
+    const { random } = master;
     return {
       now,
       wall,
-      settings,
+      settings: agentLoss.settingsAt(now),
       constraintCache,
       cycles: this.cycles,
       searches: this.searches,
@@ -275,8 +278,10 @@ export class LeaderTerm {
   }
 
   private expire(): void {
-    const { master, replica } = this.options;
-    const [state, now, limit] = [this.state(), replica.now(), master.settings.agentRemovalLimit];
+    const { agentLoss, replica } = this.options;
+    const [state, now] = [this.state(), replica.now()];
+    agentLoss.observe(state, now);
+    const limit = agentLoss.settingsAt(now).agentRemovalLimit;
     this.recordDelayedRemovals(dueAgents(state, now, limit).delayed);
     if (hasExpired(state, now, limit)) this.submitInternal({ kind: "expire" });
   }

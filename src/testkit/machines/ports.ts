@@ -8,3 +8,8 @@ export const FRAMEWORK_PORT = 5060;
 export const SDK_PORT = 5061;
 export const STORE_PORT = 5062;
 export const RAFT_PORT = 5070;
+
+/** Together they stand for port 5050 of a real master. */
+export function apiAddressesOf(host: string): readonly string[] {
+  return [AGENT_PORT, FRAMEWORK_PORT, SDK_PORT, STORE_PORT].map((port) => `${host}:${port}`);
+}

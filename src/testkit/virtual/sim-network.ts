@@ -26,6 +26,8 @@ interface Endpoint {
   readonly host: string;
   readonly life: Incarnation;
   readonly peerHost: string;
+  /** The address of the listener. */
+  readonly address: string;
   peer: Endpoint | null;
   handler: ConnectionHandler;
   state: "opening" | "open" | "closed";
@@ -60,6 +62,8 @@ export class SimNetwork {
   readonly #cut = new Set<string>();
   /** Sets of hosts that are partitioned from all others, in both directions. */
   readonly #partitions = new Set<ReadonlySet<string>>();
+  /** The addresses of listeners behind a firewall that drops their packets. */
+  readonly #blocked = new Set<string>();
   /** Latency factor by path. */
   readonly #slow = new Map<string, number>();
   readonly #offlineHosts = new Set<string>();
@@ -103,6 +107,15 @@ export class SimNetwork {
     };
   }
 
+  /** Drops the packets of these listeners' connections. @returns a function that ends the block */
+  block(addresses: readonly string[]): () => void {
+    for (const address of addresses) this.#blocked.add(address);
+    return () => {
+      for (const address of addresses) this.#blocked.delete(address);
+      this.#resume(({ address }) => addresses.includes(address));
+    };
+  }
+
   slow(from: string, to: string, factor: number): void {
     if (factor === 1) this.#slow.delete(`${from}>${to}`);
     else this.#slow.set(`${from}>${to}`, factor);
@@ -111,6 +124,7 @@ export class SimNetwork {
   healAll(): void {
     this.#cut.clear();
     this.#partitions.clear();
+    this.#blocked.clear();
     this.#slow.clear();
     this.#resume(() => true);
   }
@@ -157,7 +171,7 @@ export class SimNetwork {
     const { loop } = this.#deps;
     const address = this.aliases.get(dialed) ?? dialed;
     const peerHost = hostOf(address);
-    const endpoint = this.#newEndpoint(host, life, peerHost, handler);
+    const endpoint = this.#newEndpoint(host, life, peerHost, address, handler);
     loop.schedule(this.#latency(host, peerHost), this.#network, () => this.#arriveAt(address, endpoint));
     loop.schedule(DIAL_TIMEOUT_US, life, () => {
       if (endpoint.state === "opening") this.#failDial(endpoint, "connect timed out");
@@ -191,14 +205,14 @@ export class SimNetwork {
     if (dialer.state === "closed") return;
     const { loop } = this.#deps;
     const { host, peerHost } = dialer;
-    if (this.#isCut(host, peerHost) || this.#offlineHosts.has(peerHost)) return;
+    if (this.#drops(dialer)) return;
     const port = this.#ports.get(address);
     if (port === undefined) {
       const refuse = (): void => this.#failDial(dialer, "connection refused", true);
       if (!this.#isCut(peerHost, host)) loop.schedule(this.#latency(peerHost, host), dialer.life, refuse);
       return;
     }
-    const acceptor = this.#newEndpoint(port.host, port.life, host, silent);
+    const acceptor = this.#newEndpoint(port.host, port.life, host, address, silent);
     acceptor.state = "open";
     acceptor.peer = dialer;
     dialer.peer = acceptor;
@@ -227,11 +241,18 @@ export class SimNetwork {
     };
   }
 
-  #newEndpoint(host: string, life: Incarnation, peerHost: string, handler: ConnectionHandler): Endpoint {
+  #newEndpoint(
+    host: string,
+    life: Incarnation,
+    peerHost: string,
+    address: string,
+    handler: ConnectionHandler,
+  ): Endpoint {
     const endpoint: Endpoint = {
       host,
       life,
       peerHost,
+      address,
       peer: null,
       handler,
       state: "opening",
@@ -271,7 +292,7 @@ export class SimNetwork {
       loop.schedule(pausedUntil - loop.now, this.#network, () => this.#arrive(from));
       return;
     }
-    if (this.#isCut(from.host, from.peerHost) || this.#offlineHosts.has(from.peerHost)) {
+    if (this.#drops(from)) {
       this.#stall(from);
       return;
     }
@@ -364,6 +385,10 @@ export class SimNetwork {
 
   #closePorts(life: Incarnation): void {
     for (const [address, port] of [...this.#ports]) if (port.life === life) this.#ports.delete(address);
+  }
+
+  #drops({ host, peerHost, address }: Endpoint): boolean {
+    return this.#isCut(host, peerHost) || this.#offlineHosts.has(peerHost) || this.#blocked.has(address);
   }
 
   #isCut(from: string, to: string): boolean {

@@ -6,6 +6,7 @@ export function delayedRemovalsNotice(metrics: string): string | undefined {
   if (count === undefined) return undefined;
   return (
     `timed-out agents that are not marked unreachable yet because of --agent-removal-rate-limit: ${count}. ` +
-    "If many agents are disconnected, the masters may be the ones that are cut off"
+    "If many agents are disconnected, the masters may be the ones that are cut off. " +
+    "The tasks of these agents are not replaced yet; for an agent that will not return, run tepui agents mark-gone"
   );
 }

@@ -107,7 +107,8 @@ export const settings: readonly Setting[] = [
     flags: "--agent-removal-rate-limit <agents/duration>",
     description:
       "maximum rate at which agents are marked unreachable, such as 1/10mins, or none; the default is 1/10secs, " +
-      "and applies only while at least three agents and more than half of all agents are lost",
+      "and applies only while at least three agents and more than half of all agents are lost; " +
+      "by default, removals also pause for five minutes when most agents disconnect at once",
   },
   {
     flags: "--framework-reconnect-timeout <seconds>",

@@ -23,13 +23,13 @@ export interface DueAgents {
 export function dueAgents(state: ClusterState, now: Millis, limit: AgentRemovalLimit | undefined): DueAgents {
   const expired: AgentId[] = [];
   for (const [id, deadline] of state.absentAgents) if (deadline <= now) expired.push(id);
-  if (expired.length === 0 || limit === undefined || !applies(state, now, limit))
+  if (expired.length === 0 || limit === undefined || !(limit.isPaused || applies(state, now, limit)))
     return { due: expired, delayed: 0, isLimited: false };
   let permits = Math.min(
     Math.floor((now - lastRemovalAt(state)) / limit.intervalMs),
     Math.ceil(AGENT_REMOVAL_BURST_MS / limit.intervalMs),
   );
-  const due = expired.filter((id) => isUnreachable(state, id) || permits-- > 0);
+  const due = expired.filter((id) => isUnreachable(state, id) || (!limit.isPaused && permits-- > 0));
   return { due, delayed: expired.length - due.length, isLimited: true };
 }
 
