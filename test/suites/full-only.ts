@@ -22,7 +22,7 @@ export const FULL_ONLY: readonly string[] = [
   "test/system/agents/{draining,full-disk,hosted-runtime,kills,layers,misconfiguration,recovery,volumes}.test.ts",
   "test/system/cli/{addresses,operator-commands,shutdown,simulate,slow-servers,up-signals,workload-names}.test.ts",
   "test/system/containers/{cluster-network,firewall,networks,nft-versions,old-connections,pods,proxy,termination}.test.ts",
-  "test/system/continuity/{all-events,new-cluster}.test.ts",
+  "test/system/continuity/{all-events,new-cluster,repairs}.test.ts",
   "test/system/doctor/**",
   "test/system/images/cluster-images.test.ts",
   "test/system/logs/{cluster,old-agent}.test.ts",
