@@ -2,3 +2,6 @@
 // of seconds: its framework receives TASK_RUNNING with REASON_AGENT_DRAINING, starts a replacement elsewhere, and kills
 // this task once the replacement works.
 export const HANDOVER_LABEL = "TEPUI_HANDOVER_SECONDS";
+
+/** Declares that a task ends by itself, so that `tepui agents drain --wait` waits for it before it drains the agent. */
+export const BATCH_LABEL = { key: "TEPUI_BATCH", value: "true" } as const;

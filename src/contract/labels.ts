@@ -75,6 +75,7 @@ const LABELS = {
   TEPUI_RESTART_WINDOW_SECONDS: on(["service"], seconds),
   TEPUI_CONCURRENCY: on(["service"], count),
   TEPUI_PRIORITY: on(["service"], int32),
+  TEPUI_BATCH: on(["service"], flag),
   TEPUI_HANDOVER_SECONDS: on(["service", "container"], seconds),
   TEPUI_IMAGE_HEALTHCHECK: on(["service", "container"], flag),
   TEPUI_UNHANDLED_SIGNAL_GRACE_SECONDS: on(["service", "container"], seconds),

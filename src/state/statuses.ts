@@ -64,7 +64,7 @@ export function masterStatus(parts: MasterStatus, wall: WallMillis): TaskStatus 
 /** Builds a master-generated status for a known task. */
 export function statusOfTask(
   task: Task,
-  parts: Pick<MasterStatus, "state" | "reason" | "message" | "unreachableSince">,
+  parts: Pick<MasterStatus, "state" | "reason" | "message" | "cause" | "unreachableSince">,
   wall: WallMillis,
 ): TaskStatus {
   return masterStatus(

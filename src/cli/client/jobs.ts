@@ -52,6 +52,7 @@ export interface RunSummary {
   readonly failedIndices?: string;
   readonly failures?: readonly TaskView[];
   readonly preemptions?: number;
+  readonly drains?: number;
   readonly message?: string;
 }
 

@@ -178,6 +178,7 @@ export function taskInfoOf(
     healthCheck,
     killGraceSeconds,
     timeLimitSeconds,
+    batch: launch.batch,
     gangId: launch.gang === true ? path : undefined,
     demandId: hasDemandId(step.state.demands.get(path)) ? path : undefined,
     namedVolumes,

@@ -169,7 +169,7 @@ export interface WaitingTasks
 export interface Launch
   extends Pick<
     TaskRequest,
-    "command" | "image" | "environment" | "healthCheck" | "killGraceSeconds" | "timeLimitSeconds"
+    "command" | "image" | "environment" | "healthCheck" | "killGraceSeconds" | "timeLimitSeconds" | "batch"
   > {
   /** The task's position in the workload, from 0 to 499. */
   readonly index: number;

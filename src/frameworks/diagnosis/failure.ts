@@ -25,7 +25,7 @@ export function failureCause(
   return {
     kind: isImage ? "image-pull" : isLaunch ? "launch-failure" : "crash-loop",
     message: message || state,
-    exitCode: cause === "signaled" || cause === "killed" ? null : exitCode,
+    exitCode: cause === "signaled" || cause === "killed" || cause === "agent-drained" ? null : exitCode,
     ...(cause && { cause }),
     ...details,
   };

@@ -28,6 +28,8 @@ export type EndCause =
   /** The agent stopped the command. */
   | "killed"
   | "volume-moved"
+  /** Its agent was drained, or taken down for maintenance. */
+  | "agent-drained"
   /** The command failed while one of its volumes was full. */
   | "volume-full"
   /** The command failed after it had reached its limit of processes. */
@@ -70,7 +72,9 @@ export function launchFailureCode(status: LaunchFailureSource): LaunchFailureCod
 /** Returns how a task ended, from its terminal status or from a record that has kept this result. */
 export function taskEndOf(status: EndSource): TaskEnd {
   const { state = "", message = "" } = status;
-  const declared = status.cause ?? labelOf(status, CAUSE_LABEL);
+  const isDrained = status.reason === "REASON_AGENT_DRAINING";
+  const recorded = status.cause ?? labelOf(status, CAUSE_LABEL);
+  const declared = isDrained && recorded !== "volume-moved" ? "agent-drained" : recorded;
   const failure = declared === undefined ? launchFailureCode(status) : undefined;
   if (failure !== undefined) return { cause: failure };
   const isAtLimit = isAtNamespaceLimit({ ...status, state });

@@ -49,6 +49,12 @@ export function AgentActions({ id, host, tasks, isDeactivated }: AgentActionsPro
             ? "The agent has no tasks."
             : `This kills ${formatCount(tasks, "task")}. Frameworks can launch replacements on other agents.`}
         </p>
+        {tasks > 0 && (
+          <p>
+            The tasks of jobs are queued again. To let them finish, drain with the CLI and its{" "}
+            <code>--wait</code> flag.
+          </p>
+        )}
         <p>The agent receives no new tasks until it is reactivated.</p>
       </Action>
     </>

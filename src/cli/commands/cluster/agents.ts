@@ -2,6 +2,7 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { Command, InvalidArgumentError } from "commander";
+import type { MaintenanceSchedule } from "../../../contract/types.ts";
 import { formatAddress } from "../../../kernel/address.ts";
 import { GPU_TYPE_ATTRIBUTE } from "../../../kernel/agents/gpu-type.ts";
 import { RejectedError } from "../../client/http.ts";
@@ -13,12 +14,12 @@ import { table } from "../../output/table.ts";
 import { type Line, print, printJson, printNotice } from "../../output/terminal.ts";
 import { watchSetting, withWatch } from "../../output/watch.ts";
 import { delayedRemovalsNotice } from "./delayed-removals.ts";
+import { batchPlanLines, batchTasksOn, type TasksState, waitForBatchTasks } from "./drain-batch.ts";
 import {
   type DataPlan,
   type DrainedAgent,
   moveData,
   planData,
-  type Restart,
   STARTS_AFTER_DRAIN,
   waitForRestart,
 } from "./drain-volumes.ts";
@@ -30,10 +31,9 @@ const POLL_MS = 250;
 const NO_DATA: DataPlan = { moves: [], stays: [], obstacles: [] };
 
 /** The fields of the `/state` response that this command reads. */
-export interface AgentsState {
+export interface AgentsState extends TasksState {
   readonly slaves: readonly AgentRow[];
   readonly unreachable_slaves?: number;
-  readonly frameworks: readonly { readonly tasks: readonly { readonly slave_id: string }[] }[];
 }
 
 export interface AgentRow extends DrainedAgent {
@@ -70,20 +70,24 @@ const drainSettings: readonly Setting[] = [
   ...operatorSettings,
   {
     flags: "--max-grace <seconds>",
-    description: "upper limit on each task's kill grace period",
+    description: "upper limit on each task's kill grace period, and on the wait for batch tasks",
     parse: parseSeconds,
   },
   { flags: "--mark-gone", description: "mark the agent as permanently gone once it is drained" },
   {
     flags: "--wait <seconds>",
-    description: "wait up to this long for the drain to finish",
+    description:
+      "give jobs and other batch tasks this long to finish, then wait up to this long for the drain",
     parse: parseSeconds,
   },
   {
     flags: "--keep-volumes",
     description: "leave the volumes on the agent and stop their tasks, as for a reboot",
   },
-  { flags: "--dry-run", description: "only check the moves, and list the data that would stay" },
+  {
+    flags: "--dry-run",
+    description: "only check the moves, and list the batch tasks and the data that would stay",
+  },
 ];
 
 export function agentsCommand(): Command {
@@ -230,18 +234,23 @@ export function formatAgentState(agent: AgentRow, now: number): string {
   return drain.state === "DRAINED" ? "drained" : `draining for ${seconds} s${gone}`;
 }
 
-async function drain(agentName: string, flags: DrainFlags): Promise<void> {
-  const { maxGrace, markGone = false, wait } = flags;
-  const deadlineMs = wait === undefined ? undefined : performance.now() + wait * 1_000;
-  const state = await fetchAgentsState(flags);
+async function drain(agentName: string, given: DrainFlags): Promise<void> {
+  const { maxGrace, markGone = false, wait } = given;
+  const state = await fetchAgentsState(given);
+  // Once the masters have responded, an election must not end the wait.
+  const flags = { ...given, timeout: Math.max(given.timeout, wait ?? 0) };
   const agent = state.slaves.find(({ id }) => id === resolveAgentId(agentName, state));
-  const plan = agent === undefined ? NO_DATA : await planData(agent, flags, deadlineMs);
-  if (flags.dryRun === true) printPlan(plan, agent, agentName, flags);
+  if (agent !== undefined) await requireUnscheduled(agent, flags);
+  const plan = agent === undefined ? NO_DATA : await planData(agent, flags, deadlineOf(flags));
+  const batchTasks = batchTasksOn(agent?.id ?? "", state);
+  if (flags.dryRun === true) printPlan({ ...plan, batchTasks }, agent, agentName, flags);
   else for (const line of plan.stays) printNotice(line);
   if (plan.obstacles.length > 0) throw new Error(NOWHERE_TO_GO);
   if (flags.dryRun === true) return;
-  const restarts =
-    agent !== undefined && plan.moves.length > 0 ? await moveVolumes(agent, plan, flags, deadlineMs) : [];
+  const { restarts, deadlineMs } =
+    agent !== undefined && (batchTasks.length > 0 || plan.moves.length > 0)
+      ? await prepareDrain(agent, batchTasks.length > 0 ? undefined : plan, flags)
+      : { restarts: [], deadlineMs: deadlineOf(flags) };
   const grace = maxGrace === undefined ? {} : { max_grace_period: toDuration(maxGrace) };
   const fields = { ...grace, ...(markGone ? { mark_gone: true } : {}) };
   const agentId = await updateAgent("DRAIN_AGENT", agentName, fields, flags, true);
@@ -261,7 +270,12 @@ const NO_VOLUMES =
 const DRAIN_EFFECT =
   "The tasks of a volume restart when it moves. The agent's other tasks would be stopped, and services replace them.";
 
-function printPlan(plan: DataPlan, agent: AgentRow | undefined, agentName: string, flags: DrainFlags): void {
+function printPlan(
+  plan: DataPlan & { readonly batchTasks: readonly string[] },
+  agent: AgentRow | undefined,
+  agentName: string,
+  flags: DrainFlags,
+): void {
   if (agent === undefined)
     throw new Error(`agent "${agentName}" not found or unreachable; see ${LIST_COMMAND}`);
   const lines = [
@@ -272,21 +286,53 @@ function printPlan(plan: DataPlan, agent: AgentRow | undefined, agentName: strin
     ...plan.stays,
   ];
   if (flags.json === true) printJson(plan);
-  else print([...(lines.length === 0 ? [NO_VOLUMES] : lines), DRAIN_EFFECT]);
+  else
+    print([
+      ...batchPlanLines(plan.batchTasks, batchSecondsOf(flags)),
+      ...(lines.length === 0 ? [NO_VOLUMES] : lines),
+      DRAIN_EFFECT,
+    ]);
 }
 
-/** The agent is deactivated first, so that it gets no new volumes. If a move fails, its tasks must start there again. */
-async function moveVolumes(
-  agent: AgentRow,
-  plan: DataPlan,
-  flags: DrainFlags,
-  deadlineMs = Infinity,
-): Promise<readonly Restart[]> {
+function deadlineOf({ wait }: DrainFlags): number | undefined {
+  return wait === undefined ? undefined : performance.now() + wait * 1_000;
+}
+
+function batchSecondsOf({ wait = 0, maxGrace = wait }: DrainFlags): number {
+  return Math.min(wait, maxGrace);
+}
+
+/** The masters would refuse DRAIN_AGENT only after the wait and the moves. */
+async function requireUnscheduled({ hostname, pid = "" }: AgentRow, flags: OperatorFlags): Promise<void> {
+  const { windows = [] } = (await queryLeader("/maintenance/schedule", clusterTarget(flags)).catch(
+    () => ({}),
+  )) as MaintenanceSchedule;
+  const machines = windows.flatMap(({ machine_ids = [] }) => machine_ids);
+  if (
+    machines.some((id) => id.hostname?.toLowerCase() === hostname.toLowerCase() && pid.includes(`@${id.ip}:`))
+  )
+    throw new Error(
+      `agent ${hostname} is part of a maintenance schedule; remove it from the schedule to drain it`,
+    );
+}
+
+/**
+ * The agent is deactivated first, so that it gets no new tasks or volumes. Batch tasks come before the moves, which would
+ * stop them or their databases. If a move fails, its tasks must start on the agent again.
+ * @param known undefined if the agent has batch tasks, which may create and delete volumes
+ */
+async function prepareDrain(agent: AgentRow, known: DataPlan | undefined, flags: DrainFlags) {
   await updateAgent("DEACTIVATE_AGENT", agent.id, {}, flags, true);
+  const fetchTasks = async () => batchTasksOn(agent.id, await fetchAgentsState(flags));
+  if (agent.drain_info === undefined) await waitForBatchTasks(fetchTasks, batchSecondsOf(flags));
+  const deadlineMs = deadlineOf(flags);
   try {
-    return await moveData(plan, flags, deadlineMs);
+    const plan = known ?? (await planData(agent, flags, deadlineMs));
+    for (const line of plan.obstacles) printNotice(line);
+    if (plan.obstacles.length > 0) throw new Error(NOWHERE_TO_GO);
+    return { restarts: await moveData(plan, flags, deadlineMs), deadlineMs };
   } catch (error) {
-    const undoes = !agent.deactivated && performance.now() < deadlineMs;
+    const undoes = !agent.deactivated && performance.now() < (deadlineMs ?? Infinity);
     if (undoes) await updateAgent("REACTIVATE_AGENT", agent.id, {}, flags, false).catch(() => undefined);
     printNotice("the agent was not drained; --keep-volumes drains it without moving its volumes");
     throw error;

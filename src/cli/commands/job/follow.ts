@@ -57,6 +57,8 @@ export async function followRun(
   void reportWaitingReason(jobId, flags.master, () => latest, obstacle);
   const finished = await waitForRun(client, jobId, started.id, (run) => {
     const state = formatRunState(run);
+    if ((run.drains ?? 0) > (latest.drains ?? 0))
+      printNotice(`${name}: an agent was drained, so its tasks are queued again`);
     if (state !== lastPrinted) printNotice(`${name}: ${state}`);
     [lastPrinted, latest] = [state, run];
   });

@@ -176,10 +176,12 @@ function runRow(run: ListedRun): readonly string[] {
   ];
 }
 
-function formatNotes({ message, preemptions = 0 }: RunSummary): string {
+function formatNotes({ message, preemptions = 0, drains = 0 }: RunSummary): string {
   const preempted =
     preemptions === 0 ? [] : [`${preemptions} ${preemptions === 1 ? "preemption" : "preemptions"}`];
-  return [...(message === undefined ? [] : [message]), ...preempted].join("; ");
+  const drained =
+    drains === 0 ? [] : [`${drains} ${drains === 1 ? "attempt" : "attempts"} requeued by a drain`];
+  return [...(message === undefined ? [] : [message]), ...preempted, ...drained].join("; ");
 }
 
 export function formatRunState({ status, counts }: RunView): string {

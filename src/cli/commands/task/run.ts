@@ -219,7 +219,7 @@ async function run(
       onUpdate(outcome.status, output);
     const code = (await session?.code()) ?? null;
     // A session prints no status updates, and would otherwise end without a reason.
-    if (session?.hasStarted === true && outcome?.status.reason === "REASON_CONTAINER_PREEMPTED")
+    if (session?.hasStarted === true && outcome !== undefined && isEvicted(outcome.status))
       onUpdate(outcome.status, output);
     process.exitCode = code ?? (outcome === undefined ? EXIT.failed : exitCode(outcome.status));
   } catch (error) {
@@ -320,9 +320,14 @@ function handleInterrupts(
   };
 }
 
+function isEvicted(status: TaskStatus): boolean {
+  return status.reason === "REASON_CONTAINER_PREEMPTED" || taskEndOf(status).cause === "agent-drained";
+}
+
 function onUpdate(update: TaskStatus, output: TaskOutput): void {
   const detail = update.message === undefined ? "" : `: ${update.message}`;
-  printNotice(`${update.state}${formatHealth(update)}${detail}`);
+  const drained = taskEndOf(update).cause === "agent-drained" ? " (its agent was drained)" : "";
+  printNotice(`${update.state}${formatHealth(update)}${detail}${drained}`);
   if (!hasEnded(update)) output.follow();
 }
 
@@ -346,6 +351,7 @@ function toTaskRequest(id: string, args: readonly string[], flags: RunFlags): Ta
     ...(flags.gpus === undefined ? {} : { gpus: flags.gpus }),
     ...(flags.gpuType === undefined ? {} : { gpuType: flags.gpuType }),
     priority: flags.priority,
+    batch: true,
     command: args.length === 1 && only !== undefined && flags.entrypoint === undefined ? only : args,
     ...(flags.image === undefined ? {} : { image: flags.image }),
     ...toPortFields(flags),

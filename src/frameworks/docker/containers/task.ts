@@ -2,6 +2,7 @@
 
 import { SHARED_PREFIX } from "../../../contract/container-options/network-spec.ts";
 import { RUN_OPTIONS_PARAMETER } from "../../../contract/container-options/run-options.ts";
+import { BATCH_LABEL } from "../../../contract/handover-label.ts";
 import { layerParameters } from "../../../contract/layers/request.ts";
 import { isOnAgent, namedVolume, type VolumeRequest } from "../../../contract/named-volumes.ts";
 import type { CommandInfo, ContainerInfo, Labels, TaskInfo } from "../../../contract/types.ts";
@@ -151,12 +152,19 @@ function terminalOf({ config, hostConfig }: ContainerDefinition): Pick<Container
   return { tty_info: rows > 0 && columns > 0 ? { window_size: { rows, columns } } : {} };
 }
 
+/** Compose's services have no restart policy by default either, but they do not end by themselves. */
+function isOneOff({ definition: { config, hostConfig } }: Launchable): boolean {
+  const isRestarted = ["always", "unless-stopped"].includes(hostConfig.RestartPolicy.Name);
+  return !isRestarted && config.Labels["com.docker.compose.oneoff"] !== "False";
+}
+
 function labelsOf(container: Launchable): Labels {
   const { id, createdBy, definition } = container;
   const { Labels: labels } = definition.config;
   const entries = Object.entries({
     [WORKLOAD_LABEL]: workloadLabel({ kind: "container", path: pathOfContainer(container) }).value,
     [CREATOR_LABEL]: createdBy ?? undefined,
+    [BATCH_LABEL.key]: isOneOff(container) ? BATCH_LABEL.value : undefined,
     "tepui.docker.container": id,
     "tepui.docker.created-by": createdBy ?? undefined,
     "com.docker.compose.project": labels["com.docker.compose.project"],

@@ -114,7 +114,7 @@ function renderFinishedRun(runState: RunState, hasTasks: boolean): object {
     finishedAt: timeOrNull(end?.at),
     tasks: hasTasks ? tasksOf(runState).map((task) => taskIdOf(runState.run, task)) : [],
     ...renderSummary(runState),
-    ...preemptionsOf(runState),
+    ...interruptionsOf(runState),
     ...(end?.message === undefined ? {} : { message: end.message }),
   };
 }
@@ -131,7 +131,7 @@ export function renderRun(runState: RunState, hasTasks: boolean): object {
     completedAt: timeOrNull(end?.at),
     tasks: hasTasks ? tasksOf(runState).map((task) => renderTask(runState.run, task)) : [],
     ...renderSummary(runState),
-    ...preemptionsOf(runState),
+    ...interruptionsOf(runState),
     ...(result?.message === undefined ? {} : { message: result.message }),
   };
 }
@@ -147,9 +147,13 @@ function renderSummary({ run, tasks }: RunState): object {
   };
 }
 
-function preemptionsOf({ tasks }: RunState): object {
-  const preemptions = [...tasks.values()].reduce((sum, task) => sum + (task.preemptions ?? 0), 0);
-  return preemptions === 0 ? {} : { preemptions };
+function interruptionsOf({ tasks }: RunState): object {
+  let [preemptions, drains] = [0, 0];
+  for (const task of tasks.values()) {
+    preemptions += task.preemptions ?? 0;
+    drains += task.drains ?? 0;
+  }
+  return { ...(preemptions > 0 && { preemptions }), ...(drains > 0 && { drains }) };
 }
 
 function tasksOf({ tasks }: RunState): readonly Task[] {

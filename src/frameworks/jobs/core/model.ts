@@ -116,6 +116,8 @@ export interface Task extends Skewed, TaskEnd {
   readonly lost: number;
   /** The attempts that were preempted. Absent if there were none. */
   readonly preemptions?: number;
+  /** The attempts that a drain ended. Absent if there were none. */
+  readonly drains?: number;
   readonly phase: TaskPhase;
   /** The Mesos task state of the latest attempt. */
   readonly state: string;

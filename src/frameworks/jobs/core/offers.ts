@@ -276,6 +276,7 @@ function newLaunchedTask(
     failures: previous?.failures ?? 0,
     lost: previous?.lost ?? 0,
     ...(previous?.preemptions === undefined ? {} : { preemptions: previous.preemptions }),
+    ...(previous?.drains === undefined ? {} : { drains: previous.drains }),
     phase: "live",
     state: "TASK_STAGING",
     agentId: agent_id.value,

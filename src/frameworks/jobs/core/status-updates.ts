@@ -2,7 +2,7 @@
 // restart policy.
 
 import type { TaskStatus } from "../../../contract/types.ts";
-import { endFields, isAtNamespaceLimit } from "../../../kernel/declarations/launch-failure.ts";
+import { endFields, isAtNamespaceLimit, taskEndOf } from "../../../kernel/declarations/launch-failure.ts";
 import { maxOf } from "../../../kernel/lists.ts";
 import { isTerminal } from "../../../kernel/task-states.ts";
 import { toSteady, withSkew } from "../../runtime/steady-time.ts";
@@ -14,6 +14,7 @@ import { parseTaskId, type Step, saveTask, setAlarm, taskIdOf } from "./step.ts"
 
 const SECOND_MS = 1_000;
 const UNSTARTED = { isUnstarted: true } as const;
+const DRAINED = { cause: "agent-drained" } as const;
 
 /** Terminal states caused by the agent or the cluster rather than by the task. */
 const LOST_STATES: ReadonlySet<string> = new Set([
@@ -77,13 +78,19 @@ function killAction({ task_id, agent_id }: TaskStatus) {
   return { kind: "kill", taskId: task_id.value, ...agent } as const;
 }
 
-function updateTaskState(step: Step, runState: RunState, task: Task, { state }: TaskStatus): void {
+function updateTaskState(step: Step, runState: RunState, task: Task, status: TaskStatus): void {
+  const { state } = status;
   if (task.state === state && task.unreachableSince === undefined) return;
   // TASK_RUNNING follows as soon as this update is acknowledged, so a write would only delay it.
   if (state === "TASK_STARTING" && task.state === "TASK_STAGING") return;
   const { unreachableSince: _, ...rest } = task;
   const started = state === "TASK_RUNNING" ? { startedAt: task.startedAt ?? step.wallMs } : {};
-  saveTask(step, runState, { ...rest, state, ...started });
+  saveTask(step, runState, {
+    ...rest,
+    state,
+    ...started,
+    ...(state === "TASK_KILLING" && taskEndOf(status)),
+  });
 }
 
 function markUnreachable(step: Step, runState: RunState, task: Task): void {
@@ -136,16 +143,34 @@ function handleTerminalStatus(step: Step, runState: RunState, task: Task, status
     ...before
   } = task;
   const { state } = status;
-  const message = messageOf(status, runState.run.work);
+  const drainedHost = drainedHostOf(runState, task, status);
+  const message =
+    drainedHost === undefined ? messageOf(status, runState.run.work) : `agent ${drainedHost} was drained`;
   const messageField = message === undefined || message === "" ? {} : { message };
   const ended = withSkew(
-    { ...before, state, ...messageField, ...endFields(status), endedAt: step.wallMs },
+    {
+      ...before,
+      state,
+      ...messageField,
+      ...endFields(status),
+      ...(drainedHost !== undefined && DRAINED),
+      endedAt: step.wallMs,
+    },
     step,
   );
   if (state === "TASK_FINISHED") succeed(step, runState, ended);
   else if (runState.run.stopping !== undefined) finishAttempt(step, runState, { ...ended, phase: "stopped" });
   else if (runState.run.work.gang === true) breakGang(step, runState, ended, status);
   else finishAttempt(step, runState, afterFailure(step, runState, ended, status));
+}
+
+/** A gang's task can fail because it has lost a drained peer, even before that peer has exited. */
+function drainedHostOf(runState: RunState, task: Task, status: TaskStatus): string | undefined {
+  if (status.state === "TASK_FINISHED" || runState.run.stopping !== undefined) return undefined;
+  if (taskEndOf(status).cause === DRAINED.cause) return task.host;
+  if (runState.run.work.gang !== true) return undefined;
+  const peers = [...runState.tasks.values()];
+  return peers.find(({ phase, cause }) => phase === "live" && cause === DRAINED.cause)?.host;
 }
 
 function succeed(step: Step, runState: RunState, ended: Task): void {
@@ -193,7 +218,9 @@ function afterFailure({ nowMs, wallMs }: Step, { run }: RunState, task: Task, st
     const lost = task.lost + 1;
     return { ...task, ...UNSTARTED, lost, phase: lost < LOST_LAUNCHES_MAX ? "waiting" : "failed" };
   }
-  const isLost = LOST_STATES.has(status.state) || status.reason === "REASON_AGENT_DRAINING";
+  if (task.cause === DRAINED.cause)
+    return { ...task, drains: (task.drains ?? 0) + 1, lost: 0, phase: "waiting" };
+  const isLost = LOST_STATES.has(status.state);
   const failures = task.failures + (isLost ? 0 : 1);
   // A retry cannot change the workload policy.
   const isRefused = status.reason === "REASON_TASK_UNAUTHORIZED" && task.cause === "workload-policy";

@@ -136,6 +136,7 @@ export interface Pod extends KubernetesObject {
     readonly schedulerName?: string;
     readonly schedulingGates?: readonly { readonly name: string }[];
     readonly resourceClaims?: readonly unknown[];
+    readonly restartPolicy?: string;
     readonly terminationGracePeriodSeconds?: number;
     readonly volumes?: readonly {
       readonly name?: string;

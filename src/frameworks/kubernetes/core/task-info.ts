@@ -1,7 +1,7 @@
 // Builds the tasks of control plane replicas, nodes and pods.
 
 import { TASK_CGROUP_LABEL } from "../../../contract/executor-labels.ts";
-import { HANDOVER_LABEL } from "../../../contract/handover-label.ts";
+import { BATCH_LABEL, HANDOVER_LABEL } from "../../../contract/handover-label.ts";
 import { PRIORITY_LABEL } from "../../../contract/priority-label.ts";
 import type { ExecutorInfo, KillPolicy, Resource, TaskInfo } from "../../../contract/types.ts";
 import { creatorLabels } from "../../../kernel/declarations/workload.ts";
@@ -104,6 +104,7 @@ export function podTaskOf(
     { key: PRIORITY_LABEL, value: String(priority) },
     clusterLabel(state.spec),
     ...creatorLabels(creatorOf(state.spec, pod)),
+    ...((pod.spec.restartPolicy ?? "Always") === "Always" ? [] : [BATCH_LABEL]),
   ];
   return {
     ...taskOn(node, id, { kind: "pod", namespace, name, uid }, resources),

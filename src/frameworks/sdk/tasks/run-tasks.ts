@@ -3,7 +3,7 @@
 import { VolumePlacement } from "../../../contract/named-volumes.ts";
 import type { Offer, OfferOperation, TaskInfo, TaskStatus } from "../../../contract/types.ts";
 import { filterSecondsFor } from "../../../kernel/agents/gpu-reserve.ts";
-import { isAtNamespaceLimit } from "../../../kernel/declarations/launch-failure.ts";
+import { isAtNamespaceLimit, taskEndOf } from "../../../kernel/declarations/launch-failure.ts";
 import { toError } from "../../../kernel/errors.ts";
 import { groupBy } from "../../../kernel/lists.ts";
 import { isTerminal } from "../../../kernel/task-states.ts";
@@ -49,7 +49,7 @@ export interface TaskOutcome {
 export interface RunTasksOptions {
   /** The maximum number of attempts for a task that fails or is lost. Default: 3. */
   readonly attemptsMax?: number;
-  /** Whether a preempted task is relaunched without using an attempt. If false, it counts as failed. Default: true. */
+  /** Whether a preempted or drained task is relaunched without using an attempt. If false, it counts as failed. Default: true. */
   readonly relaunchPreempted?: boolean;
   /**
    * Filter duration for offers that fit no task, in seconds. An agent is offered again earlier if more of its resources
@@ -321,7 +321,8 @@ class TaskRun {
     this.running.delete(taskId);
     const isLost = isLostLaunch(status) && task.lost < LOST_LAUNCHES_MAX;
     const isPreempted =
-      status.reason === "REASON_CONTAINER_PREEMPTED" && this.options.relaunchPreempted !== false;
+      (status.reason === "REASON_CONTAINER_PREEMPTED" || taskEndOf(status).cause === "agent-drained") &&
+      this.options.relaunchPreempted !== false;
     const attempts = isLost || isPreempted ? task.attempts - 1 : task.attempts;
     if (status.state !== "TASK_FINISHED" && attempts < (this.options.attemptsMax ?? 3)) {
       this.pending.push({

@@ -1,5 +1,6 @@
 // A task description for framework authors, and its conversion to a Mesos TaskInfo.
 
+import { BATCH_LABEL } from "../../../contract/handover-label.ts";
 import {
   isOnAgent,
   namedVolume,
@@ -94,6 +95,8 @@ export interface TaskRequest {
   readonly gangId?: string;
   /** The agent kills the task after it has run for this long. It then ends as TASK_FAILED. */
   readonly timeLimitSeconds?: number;
+  /** The task ends by itself, so `tepui agents drain --wait` waits for it. Default: true with a time limit or in a gang. */
+  readonly batch?: boolean;
   /** What the task belongs to. `tepui why`, the web UI and the history name the task after it. */
   readonly workload?: Workload;
 }
@@ -174,6 +177,8 @@ function labelFields({
   createdBy,
   demandId,
   gangId,
+  timeLimitSeconds,
+  batch = timeLimitSeconds !== undefined || gangId !== undefined,
 }: TaskRequest): Pick<TaskInfo, "labels"> {
   const labels = [
     ...(priority === 0 ? [] : [{ key: PRIORITY_LABEL, value: String(priority) }]),
@@ -181,6 +186,7 @@ function labelFields({
     ...creatorLabels(createdBy),
     ...(demandId === undefined ? [] : [{ key: DEMAND_LABEL, value: demandId }]),
     ...(gangId === undefined ? [] : [{ key: GANG_LABEL, value: gangId }]),
+    ...(batch ? [BATCH_LABEL] : []),
   ];
   return labels.length === 0 ? {} : { labels: { labels } };
 }

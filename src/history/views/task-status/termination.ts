@@ -42,7 +42,6 @@ const REASONS: Readonly<Record<string, string>> = {
   REASON_MAX_COMPLETION_TIME_REACHED: "time limit exceeded",
   REASON_TASK_INVALID: "invalid task",
   REASON_TASK_UNAUTHORIZED: "not authorized",
-  REASON_AGENT_DRAINING: "agent drained",
   REASON_AGENT_REMOVED: "agent removed",
   REASON_AGENT_REMOVED_BY_OPERATOR: "agent removed",
 };
@@ -54,7 +53,10 @@ export function describeTermination(state: string, fields: StatusFields): Termin
   const isFailure = state !== "TASK_FINISHED" && state !== "TASK_KILLED";
   const { cause, exitCode = null } = taskEndOf(fields);
   // The records of services and jobs have no reason.
-  const named = REASONS[reason] ?? (launchFailureCode(fields) === undefined ? null : "launch failed");
+  const named =
+    cause === "agent-drained"
+      ? "agent drained"
+      : (REASONS[reason] ?? (launchFailureCode(fields) === undefined ? null : "launch failed"));
   const byCode = exitCode === null || state === "TASK_KILLED" ? null : `exit code ${exitCode}`;
   return { isFailure, exitCode, ...(cause && { cause }), reason: named ?? byCode, message };
 }

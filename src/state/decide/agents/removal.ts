@@ -81,10 +81,10 @@ function findTaskToTerminate(
 function lostTaskStatus(
   framework: Framework,
   { cause, message }: RemovalNotice,
-): Pick<MasterStatus, "state" | "reason" | "message"> {
+): Pick<MasterStatus, "state" | "reason" | "message" | "cause"> {
   const state = cause === "unregistered" ? "TASK_LOST" : orLost(framework, "TASK_GONE_BY_OPERATOR");
   const reason = state === "TASK_LOST" ? "AGENT_REMOVED" : "AGENT_REMOVED_BY_OPERATOR";
-  return { state, reason, message };
+  return { state, reason, message, ...(cause === "maintenance" && { cause: "agent-drained" }) };
 }
 
 /** Counts the agent's tasks and executors. */

@@ -150,8 +150,11 @@ describe("a retry", () => {
     ["TASK_LOST", { reason: "REASON_INVALID_OFFERS" }, "TASK_STAGING", true],
     ["TASK_LOST", {}, "TASK_STAGING", false],
     ["TASK_UNKNOWN", {}, "TASK_RUNNING", false],
+    ["TASK_GONE_BY_OPERATOR", {}, "TASK_RUNNING", false],
+    ["TASK_GONE_BY_OPERATOR", { reason: "REASON_AGENT_DRAINING" }, "TASK_RUNNING", true],
+    ["TASK_KILLED", { reason: "REASON_AGENT_DRAINING" }, "TASK_RUNNING", true],
   ])(
-    "with the policy NEVER happens only if nothing ran: %s %j after %s",
+    "with the policy NEVER happens only if nothing ran or after a drain: %s %j after %s",
     async (state, overrides, before, isRetried) => {
       const { core, taskId } = await startRun();
       await core.status(taskId, before);
