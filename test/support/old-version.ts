@@ -8,8 +8,10 @@ import { promisify } from "node:util";
 import { launcherCommand } from "../../src/host/launcher.ts";
 
 export const CHECKOUT = join(import.meta.dirname, "../..");
-/** The release that users upgrade from. It has log format 11. */
-export const PREVIOUS_RELEASE = "c7780866";
+/** The release that users upgrade from. It has log format 12. */
+export const PREVIOUS_RELEASE = "f4763dd8";
+/** It stores the passwords of shared storage in clear text, and a namespace's tokens have plain principals. */
+export const FORMAT_11_RELEASE = "c7780866";
 /** It has no NetworkPolicies, subpaths or namespace limits, and its `setup` schedules no backups. */
 export const FORMAT_10_RELEASE = "15205896";
 const run = promisify(execFile);

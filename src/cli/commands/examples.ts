@@ -20,6 +20,8 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   "rotate ca": [["Add new CAs that all machines trust", "tepui rotate ca production trust"]],
   "rotate store-key": [["Add a new store key", "tepui rotate store-key production add"]],
   "store reencrypt": [["Re-encrypt the secrets after a new store key was added", "tepui store reencrypt"]],
+  "upgrade check": [["Show the versions and the remaining steps", "tepui upgrade check"]],
+  "upgrade finalize": [["Finalize once every process runs the new release", "tepui upgrade finalize"]],
   join: [["Join with the invitation in a file", "tepui join - < invitation"]],
   simulate: [["Simulate 20 agents at ten times real speed", "tepui simulate --agents 20 --speed 10"]],
   master: [

@@ -285,6 +285,11 @@ export const COMMAND_GROUPS: readonly CommandGroup[] = [
         load: async () => (await import("./install/setup.ts")).setupCommand(),
       },
       {
+        name: "upgrade",
+        summary: "check and finalize an upgrade of the cluster",
+        load: async () => (await import("./upgrade/upgrade.ts")).upgradeCommand(),
+      },
+      {
         name: "rotate",
         summary: "replace a cluster's store key or CAs",
         load: async () => (await import("./install/rotate.ts")).rotateCommand(),

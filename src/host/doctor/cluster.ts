@@ -1,4 +1,5 @@
 // Evaluates what the masters and agents of a cluster report.
+import type { ProcessVersion } from "../../contract/calls/upgrade.ts";
 import type { ProbeResult } from "../../http/reachability.ts";
 import { groupBy } from "../../kernel/lists.ts";
 import type { Result } from "../../kernel/result.ts";
@@ -26,12 +27,17 @@ export interface ProcessReport {
     | undefined;
 }
 
-export function checkProcesses(reports: readonly ProcessReport[], nowMs: number): readonly Finding[] {
+/** @param listed also has the processes without a report: services, the ingress, and agents that were not probed */
+export function checkProcesses(
+  reports: readonly ProcessReport[],
+  nowMs: number,
+  listed: readonly ProcessVersion[] = [],
+): readonly Finding[] {
   const clocks = reports.flatMap(({ name, probe }) =>
     probe.kind === "up" && probe.offset !== null ? { name, ...probe.offset } : [],
   );
   return [
-    ...checkVersions(reports),
+    ...checkVersions(reports, listed),
     ...checkReachability(reports),
     ...checkSkew(clocks),
     ...checkServedCertificates(reports, nowMs),
@@ -54,23 +60,25 @@ function skipped(
   );
 }
 
-function checkVersions(reports: readonly ProcessReport[]): readonly Finding[] {
+function checkVersions(
+  reports: readonly ProcessReport[],
+  listed: readonly ProcessVersion[],
+): readonly Finding[] {
   const versionOf = ({ version, metrics }: ProcessReport) =>
     version ??
     (metrics.ok ? /^tepui_(?:agent|master)_info\{.*version="([^"]*)"/m.exec(metrics.value)?.[1] : undefined);
-  const known = reports.filter((report) => versionOf(report) !== undefined);
-  const versions = [...groupBy(known, versionOf)].map(
-    ([version, group]) => `${version} on ${listNames(group.map(({ name }) => name))}`,
+  const known = [
+    ...reports.map((report) => ({ name: report.name, version: versionOf(report) })),
+    ...listed.map(({ kind, name, version }) => ({ name: `${kind} ${name}`, version })),
+  ].filter(({ version }) => version != null);
+  const versions = [...groupBy(known, ({ version }) => version)].map(
+    ([version, group]) => `${version} on ${listNames([...new Set(group.map(({ name }) => name))])}`,
   );
-  const unknown = skipped(
-    "versions",
-    "cannot read the version of",
-    reports.filter((each) => !known.includes(each)),
-    "metrics",
-  );
+  const unread = reports.filter((report) => !known.some(({ name }) => name === report.name));
+  const unknown = skipped("versions", "cannot read the version of", unread, "metrics");
   if (versions.length < 2)
     return [...versions.map((text) => finding("versions", "ok", `version ${text}`)), ...unknown];
-  const fix = "Finish the upgrade: the masters one at a time, then the agents.";
+  const fix = "Finish the upgrade; tepui upgrade check lists the steps.";
   return [finding("versions", "warning", `the versions differ: ${versions.join("; ")}`, { fix }), ...unknown];
 }
 

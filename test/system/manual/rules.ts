@@ -50,7 +50,7 @@ export const RULES: readonly Rule[] = [
   { command: /^tepui tokens create .*--namespace/, on: "up", skip: NO_AUTHENTICATION },
   { command: /^tepui (master|agent) [^#]*…/, skip: "a fragment of a server's command line" },
   { command: /^tepui rotate /, skip: "needs its files copied between the steps; rotation.test.ts runs it" },
-  { command: /^tepui store reencrypt/, admin: true },
+  { command: /^tepui (store reencrypt|upgrade)/, admin: true },
   { command: /login --sso/, skip: "needs an identity provider and a browser; sign-in.test.ts has both" },
   { command: /^tepui (login|certificates|agents release) /, on: "up", skip: NO_AUTHENTICATION },
   { command: /^tepui members (add|remove) /, on: "up", skip: "needs a fourth machine" },

@@ -9,7 +9,7 @@ import { type DockerCluster, startDockerCluster } from "../../docker/cluster.ts"
 import type { Environment, Machine } from "../../machines/machine.ts";
 import { launcherScript } from "../../machines/site.ts";
 import { eventually, TEPUI_COMMAND } from "../../support/cluster.ts";
-import { commandOf, PREVIOUS_RELEASE, unpackVersion } from "../../support/old-version.ts";
+import { commandOf, FORMAT_11_RELEASE, unpackVersion } from "../../support/old-version.ts";
 
 vi.setConfig({ testTimeout: 300_000 });
 
@@ -55,7 +55,7 @@ async function expectKept(): Promise<void> {
 
 beforeAll(async () => {
   directory = await mkdtemp(join(tmpdir(), "tepui-upgrade-identity-"));
-  const command = commandOf(await unpackVersion(PREVIOUS_RELEASE, directory));
+  const command = commandOf(await unpackVersion(FORMAT_11_RELEASE, directory));
   cluster = await startDockerCluster({ command, agents: 1 });
   await asAdmin(`tepui namespace create bank ${ALLOWED}`);
   old = {

@@ -9,7 +9,7 @@ import { createClient, type DockerClient, installDockerCli } from "../../docker/
 import { type SetupCluster, startSetupCluster } from "../../machines/setup-cluster.ts";
 import { launcherScript } from "../../machines/site.ts";
 import { eventually, TEPUI_COMMAND } from "../../support/cluster.ts";
-import { CHECKOUT, commandOf, PREVIOUS_RELEASE, unpackVersion } from "../../support/old-version.ts";
+import { CHECKOUT, commandOf, FORMAT_11_RELEASE, unpackVersion } from "../../support/old-version.ts";
 
 vi.setConfig({ testTimeout: 200_000, hookTimeout: 200_000 });
 
@@ -54,7 +54,7 @@ async function restart(daemon: "master" | "services" | "agent", command: readonl
 
 beforeAll(async () => {
   directory = await mkdtemp(join(tmpdir(), "tepui-upgrade-passwords-"));
-  previous = commandOf(await unpackVersion(PREVIOUS_RELEASE, directory));
+  previous = commandOf(await unpackVersion(FORMAT_11_RELEASE, directory));
   cluster = await startSetupCluster({ command: previous, prepare: installDockerCli, masters: 1, agents: 1 });
   await cluster.workstation.run("tepui namespace create shop --allow shared-storage=nas", {
     env: cluster.admin,

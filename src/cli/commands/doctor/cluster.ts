@@ -17,13 +17,14 @@ import {
 import { trustFromEnvironment } from "../../../http/client.ts";
 import { PROBED_AGENTS_MAX, type ReachabilityReport } from "../../../http/reachability.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
-import { err, ok } from "../../../kernel/result.ts";
+import { err, ok, type Result } from "../../../kernel/result.ts";
 import { credentialsFor } from "../../client/agents.ts";
 import { AccessDeniedError } from "../../client/http.ts";
 import type { MasterStatus } from "../../client/master-status.ts";
 import { fetchAnyStatus, fetchMemberStatus } from "../../client/masters.ts";
 import type { AgentRow } from "../cluster/agents.ts";
 import { delayedRemovalsNotice } from "../cluster/delayed-removals.ts";
+import { type ClusterVersions, fetchVersions } from "../upgrade/versions.ts";
 import { checkNamespaceLimits } from "./namespaces.ts";
 import { checkProduction } from "./production.ts";
 import { collectProduction } from "./production-report.ts";
@@ -31,6 +32,7 @@ import { checkQuorum } from "./quorum.ts";
 import { read } from "./read.ts";
 import { checkStoreKeys } from "./store-keys.ts";
 import { checkTokenPrincipals } from "./tokens.ts";
+import { checkFinalization } from "./upgrade.ts";
 
 /** Long enough for an election that is in progress. */
 const ELECTION_WAIT_MS = 2_000;
@@ -91,6 +93,7 @@ export async function checkCluster(
       return collect(target, "/tepui/v1/agent/reachability");
     }),
   ]);
+  const versions = await listVersions(leaderApi);
   const findings = [
     ...checkQuorum(members, statuses),
     ...agents.findings,
@@ -105,7 +108,8 @@ export async function checkCluster(
       ? []
       : await adviseOnLimits(leaderApi, agents.probed, production !== undefined)),
     ...(leaderApi === undefined ? [] : checkTokenPrincipals(await read(leaderApi, "/tepui/v1/tokens"))),
-    ...checkProcesses(reports, Date.now()),
+    ...checkProcesses(reports, Date.now(), versions.ok ? versions.value.processes : []),
+    ...checkFinalization(versions),
     ...own,
     // Without a leader, the quorum check has already failed.
     ...(production === undefined || leaderApi === undefined
@@ -117,6 +121,12 @@ export async function checkCluster(
         })),
   ];
   return listed.ok ? { findings, problems: [...listed.value, ...backupProblems(statuses)] } : { findings };
+}
+
+async function listVersions(leader: string | undefined): Promise<Result<ClusterVersions, string>> {
+  if (leader === undefined) return err("no leader responds");
+  const target = { masters: [leader], deadlineMs: performance.now() + ELECTION_WAIT_MS };
+  return await fetchVersions(target).then(ok, (error: unknown) => err(errorMessage(error)));
 }
 
 /** Only the production checklist requires namespaces. */

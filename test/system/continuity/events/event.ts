@@ -1,9 +1,11 @@
 // What an event is, and the steps that several events share.
+
 import { expect } from "vitest";
 import type { Daemon } from "../../../../src/host/setup/units.ts";
 import { assertDefined } from "../../../../src/kernel/assert.ts";
 import type { Random } from "../../../../src/kernel/ports.ts";
 import type { Machine } from "../../../machines/machine.ts";
+import type { SetupCluster } from "../../../machines/setup-cluster.ts";
 import type { Cluster } from "../cluster.ts";
 import { type Probe, recovered, type Selector } from "../probe.ts";
 import { clusterReport } from "../reports.ts";
@@ -20,13 +22,13 @@ export type Event = ((world: World) => Promise<Selector>) | ((world: World) => P
 /** The services have 8080 if an earlier release set the cluster up. */
 const PORTS = { master: "5050", services: "5059 or sport = 8080", agent: "5051" } as const;
 
-export async function startAndWait(cluster: Cluster, machine: Machine, daemon: Daemon): Promise<void> {
+export async function startAndWait(cluster: SetupCluster, machine: Machine, daemon: Daemon): Promise<void> {
   await cluster.start(machine, daemon);
   const isListening = `ss -Hltn sport = ${PORTS[daemon]} | grep -q .`;
   await machine.run(`timeout 100 sh -c 'until ${isListening}; do sleep 0.3; done'`);
 }
 
-export async function restart(cluster: Cluster, machine: Machine, daemon: Daemon): Promise<void> {
+export async function restart(cluster: SetupCluster, machine: Machine, daemon: Daemon): Promise<void> {
   await cluster.stop(machine, daemon);
   await startAndWait(cluster, machine, daemon);
 }

@@ -69,6 +69,7 @@ export const upgrade: Event = async ({ cluster, probe }) => {
       await restart(cluster, server, daemon);
       await recovered(() => cluster.shop.run("tepui service ls"));
     }
+  await recovered(() => cluster.asAdmin("tepui upgrade finalize --yes"));
   const leader = await findLeader(cluster);
   const raised = new RegExp(`FormatRaised.*\\b${FORMAT_VERSION}\\b`);
   await recovered(async () =>

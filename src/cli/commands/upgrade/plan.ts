@@ -1,0 +1,75 @@
+// The steps that remain until a cluster runs this release, in order.
+import { type ProcessVersion, readsFormat } from "../../../contract/calls/upgrade.ts";
+import { errorMessage } from "../../../kernel/errors.ts";
+import { FORMAT_VERSION, OLDEST_FORMAT_WRITTEN } from "../../../state/format.ts";
+import { RELEASE_STEPS, type ReleaseStep } from "./release-steps.ts";
+import type { Survey } from "./survey.ts";
+import type { ClusterVersions } from "./versions.ts";
+
+export interface Step {
+  readonly text: string;
+  /** The processes or objects that the step concerns. */
+  readonly subjects: readonly string[];
+  /** Why it is unknown whether the step applies. */
+  readonly unchecked?: string;
+}
+
+const ROLLING_STEPS: Readonly<Record<ProcessVersion["kind"], string>> = {
+  master:
+    "Upgrade the masters, one at a time. After each, wait until tepui members list shows that it has caught up.",
+  services: "Upgrade the services processes, one at a time.",
+  agent: "Upgrade the agents. Their tasks keep running.",
+  ingress: "Run tepui ingress --everywhere to restart the ingress with the new release.",
+};
+const EXPORT = "On a master, export the log: tepui log export /var/lib/tepui/master FILE";
+const FINALIZE = "When you no longer want to roll back, export the log and run tepui upgrade finalize.";
+
+/** @param from the format at which the upgrade began */
+export async function planUpgrade(
+  versions: ClusterVersions,
+  from: number,
+  survey: Survey,
+): Promise<readonly Step[]> {
+  const { format, processes } = versions;
+  const silent = processes
+    .filter(({ version }) => version === null)
+    .map(({ kind, name }) => `${kind} ${name}`);
+  const hasBegun = processes.some(({ version }) => readsFormat(version, FORMAT_VERSION));
+  return [
+    ...stepIf(silent, "Start or remove the processes that do not respond."),
+    ...stepIf(!hasBegun, EXPORT),
+    ...(await releaseSteps("before", from, survey)),
+    ...rollingSteps(versions),
+    ...(await releaseSteps("after", from, survey)),
+    ...stepIf(format > OLDEST_FORMAT_WRITTEN && format < FORMAT_VERSION, FINALIZE),
+  ];
+}
+
+function rollingSteps({ processes, isComplete }: ClusterVersions): readonly Step[] {
+  const older = processes.filter(({ version }) => version !== null && !readsFormat(version, FORMAT_VERSION));
+  return Object.entries(ROLLING_STEPS).flatMap(([kind, text]) => {
+    const isUnlisted = !isComplete && (kind === "services" || kind === "agent");
+    return stepIf(isUnlisted || older.filter((each) => each.kind === kind).map(({ name }) => name), text);
+  });
+}
+
+/** A step whose check fails is kept, because leaving it out could lose data. */
+async function releaseSteps(
+  when: ReleaseStep["when"],
+  from: number,
+  survey: Survey,
+): Promise<readonly Step[]> {
+  const steps = RELEASE_STEPS.filter((step) => step.when === when && from < step.since).map(
+    ({ text, find }) =>
+      find(survey).then(
+        (found) => stepIf(found, text),
+        (error: unknown) => [{ text, subjects: [], unchecked: errorMessage(error) }],
+      ),
+  );
+  return (await Promise.all(steps)).flat();
+}
+
+function stepIf(found: readonly string[] | boolean, text: string): readonly Step[] {
+  if (typeof found === "boolean") return found ? [{ text, subjects: [] }] : [];
+  return found.length > 0 ? [{ text, subjects: found }] : [];
+}

@@ -1,0 +1,158 @@
+// What each release asks of the operator beyond the rolling upgrade, and how to tell whether a cluster is affected.
+// docs/reference/older-releases.md gives the reasons, and the changes that a cluster's state does not reveal.
+import type { Mounts, Survey, Workload } from "./survey.ts";
+
+export interface ReleaseStep {
+  /** The step applies to an upgrade from a format below this one. */
+  readonly since: number;
+  readonly when: "before" | "after";
+  readonly text: string;
+  /** The names of the affected objects, or whether the cluster as a whole is affected. */
+  find(survey: Survey): Promise<readonly string[] | boolean>;
+}
+
+/** The masters do not know which volumes hold bind mounts. A namesake only causes needless advice. */
+const UPLOAD_VOLUME = /upload_/;
+const SMB_TYPES: readonly (string | undefined)[] = ["cifs", "smb3"];
+
+export const RELEASE_STEPS: readonly ReleaseStep[] = [
+  {
+    since: 7,
+    when: "before",
+    text: 'Read "Upgrade from log format 6 or older" in docs/reference/older-releases.md: it concerns settings files, ACLs and firewalls, which this command cannot read.',
+    find: async () => true,
+  },
+  {
+    since: 7,
+    when: "before",
+    text: "Until all services processes are upgraded, do not delete these services, because an older process deletes their volumes.",
+    find: (survey) =>
+      workloads(survey, (each) => mountsOf(each).some(({ persistent }) => persistent !== undefined)),
+  },
+  {
+    since: 7,
+    when: "after",
+    text: "Rotate these secrets, because older logs and backups have them in clear text.",
+    find: ({ secrets }) => names(secrets),
+  },
+  {
+    since: 11,
+    when: "after",
+    text: "Enable scheduled backups of the masters; tepui doctor cluster prints the steps.",
+    find: async ({ hasScheduledBackups }) => !(await hasScheduledBackups()),
+  },
+  {
+    since: 11,
+    when: "after",
+    text: "Run tepui kubernetes upgrade NAME for these clusters. Their NetworkPolicies take effect on the new nodes.",
+    find: ({ kubernetes }) => names(kubernetes),
+  },
+  {
+    since: 11,
+    when: "after",
+    text: "Set limits for these namespaces, which have none; tepui doctor cluster prints the commands.",
+    find: ({ namespaces }) => names(namespaces),
+  },
+  {
+    since: 11,
+    when: "after",
+    text: "Run tepui volume resize to hold these volumes to their size, and restart their tasks before you move them.",
+    find: ({ volumes }) => names(volumes),
+  },
+  {
+    since: 12,
+    when: "before",
+    text: "If several tasks of these workloads write to one volume on purpose, add the label TEPUI_SHARED_VOLUMES=true.",
+    find: (survey) => workloads(survey, mayAddWriter),
+  },
+  {
+    since: 12,
+    when: "before",
+    text: 'Check the TEPUI_* labels of these workloads: "5m" will mean five minutes, and "yes" will mean true.',
+    find: (survey) => workloads(survey, hasReinterpretedLabel),
+  },
+  {
+    since: 12,
+    when: "before",
+    text: "Install the package attr on the agents, which need it to move and back up volumes.",
+    find: async ({ volumes }) => (await volumes()).length > 0,
+  },
+  {
+    since: 12,
+    when: "after",
+    text: "Run tepui volume repository --check, because an earlier release could corrupt the repository. Load the new alerts.yml, which reports such damage.",
+    find: async ({ repository }) => (await repository()) !== null,
+  },
+  {
+    since: 12,
+    when: "after",
+    text: "Run tepui doctor cluster, and replace those of these tokens that it names. A new token of a namespace has the principal NAMESPACE:NAME.",
+    find: async ({ tokens }) =>
+      (await tokens()).flatMap(({ principal, namespace }) =>
+        namespace === undefined || principal.startsWith(`${namespace}:`)
+          ? []
+          : `${principal} in ${namespace}`,
+      ),
+  },
+  {
+    since: 12,
+    when: "after",
+    text: "Change the passwords of the SMB shares, because older logs and backups have them in clear text.",
+    find: async (survey) => [
+      ...(await survey.sharedStorage()).flatMap(({ name, type }) => (SMB_TYPES.includes(type) ? name : [])),
+      ...(await workloads(survey, (each) =>
+        mountsOf(each).some(({ driverOptions }) => SMB_TYPES.includes(driverOptions?.type)),
+      )),
+    ],
+  },
+  {
+    since: 12,
+    when: "after",
+    text: "These jobs will wait for resources without a deadline. To keep the former default, set maxLaunchDelay or startingDeadlineSeconds and apply them again.",
+    find: (survey) => workloads(survey, hasFormerDefaultDeadline),
+  },
+  {
+    since: 13,
+    when: "after",
+    text: "Users of Docker's bind mounts: upgrade the CLI and run tepui docker proxy. Only .tepuiignore keeps files out of a mount, so copy to it the lines of .dockerignore for files that must stay local.",
+    find: async ({ volumes }) => (await names(volumes)).filter((name) => UPLOAD_VOLUME.test(name)),
+  },
+];
+
+async function names(list: () => Promise<readonly { readonly name: string }[]>): Promise<readonly string[]> {
+  return (await list()).map(({ name }) => name);
+}
+
+async function workloads(
+  { apps, jobs }: Survey,
+  isAffected: (workload: Workload) => boolean,
+): Promise<readonly string[]> {
+  return [...(await apps()), ...(await jobs())].filter(isAffected).map(({ id }) => id);
+}
+
+function mountsOf({ container, run }: Workload): NonNullable<Mounts["volumes"]> {
+  return (container ?? run)?.volumes ?? [];
+}
+
+function mayAddWriter(workload: Workload): boolean {
+  const { autoscaling, schedules = [], labels } = workload;
+  const overlaps =
+    autoscaling !== undefined || schedules.some(({ concurrencyPolicy }) => concurrencyPolicy === "ALLOW");
+  const writes = mountsOf(workload).some(
+    ({ name, mode, driverOptions }) => name !== undefined && mode !== "RO" && driverOptions === undefined,
+  );
+  return overlaps && writes && labels?.TEPUI_SHARED_VOLUMES === undefined;
+}
+
+function hasReinterpretedLabel({ labels = {} }: Workload): boolean {
+  return Object.entries(labels).some(
+    ([key, value]) => key.startsWith("TEPUI_") && /^\s*(yes|on|[\d.]+ ?[a-z]+)\s*$/i.test(value),
+  );
+}
+
+function hasFormerDefaultDeadline({ run, schedules = [] }: Workload): boolean {
+  return (
+    run?.maxLaunchDelay === 3_600 ||
+    schedules.some(({ startingDeadlineSeconds }) => startingDeadlineSeconds === 900)
+  );
+}

@@ -1,0 +1,87 @@
+// Reads what a cluster uses, so that `tepui upgrade check` can leave out the steps for everything else. Each list is
+// requested at most once, and only if a step needs it.
+import { BACKUP_PATHS, type BackupRepositoryInfo } from "../../../contract/backups/views.ts";
+import { SERVICES_FRAMEWORK } from "../../../kernel/built-in/frameworks.ts";
+import { clusterTarget, fetchAnyStatus } from "../../client/masters.ts";
+import { createServicesClient, NotFoundError } from "../../client/services.ts";
+import type { OperatorFlags } from "../../flags/client-settings.ts";
+import { KUBERNETES_PATH } from "../kubernetes/client.ts";
+import { readIfServed } from "./versions.ts";
+
+interface Named {
+  readonly name: string;
+}
+
+export interface Mounts {
+  readonly volumes?: readonly {
+    readonly name?: string;
+    readonly mode?: string;
+    readonly persistent?: object;
+    readonly driverOptions?: { readonly type?: string };
+  }[];
+}
+
+/** The fields of an app or a job that steps depend on, as every release's API shows them. */
+export interface Workload {
+  readonly id: string;
+  readonly labels?: Readonly<Record<string, string>>;
+  readonly autoscaling?: object;
+  readonly container?: Mounts;
+  readonly run?: Mounts & { readonly maxLaunchDelay?: number };
+  readonly schedules?: readonly {
+    readonly concurrencyPolicy?: string;
+    readonly startingDeadlineSeconds?: number;
+  }[];
+}
+
+type List<Item> = () => Promise<readonly Item[]>;
+
+export interface Survey {
+  readonly apps: List<Workload>;
+  readonly jobs: List<Workload>;
+  readonly secrets: List<Named>;
+  readonly kubernetes: List<Named>;
+  readonly volumes: List<Named>;
+  readonly sharedStorage: List<Named & { readonly type: string }>;
+  readonly namespaces: List<Named>;
+  readonly tokens: List<{ readonly principal: string; readonly namespace?: string }>;
+  readonly repository: () => Promise<string | null>;
+  readonly hasScheduledBackups: () => Promise<boolean>;
+}
+
+export function surveyCluster(flags: OperatorFlags): Survey {
+  const fromLeader = <Body>(path: string) => readIfServed<Body>(clusterTarget(flags), path);
+  const list = <Item>(read: typeof fromLeader, path: string, key: string): List<Item> =>
+    once(async () => (await read<Record<string, readonly Item[]>>(path))?.[key] ?? []);
+  const frameworks = list<Named>(fromLeader, "/state-summary", "frameworks");
+  const client = once(() => createServicesClient(flags));
+  const fromServices = async <Body>(path: string): Promise<Body | null> => {
+    if (!(await frameworks()).some(({ name }) => name === SERVICES_FRAMEWORK)) return null;
+    return await (await client()).get<Body>(path).catch((error: unknown) => {
+      if (error instanceof NotFoundError) return null;
+      throw error;
+    });
+  };
+  return {
+    apps: list(fromServices, "/v2/apps", "apps"),
+    jobs: once(async () => (await fromServices<readonly Workload[]>("/v1/jobs?embed=schedules")) ?? []),
+    secrets: list(fromServices, "/v2/secrets", "secrets"),
+    kubernetes: list(fromServices, KUBERNETES_PATH, "clusters"),
+    volumes: list(fromLeader, "/tepui/v1/volumes", "volumes"),
+    sharedStorage: list(fromLeader, "/tepui/v1/volumes?shared=true", "shared"),
+    namespaces: list(fromLeader, "/tepui/v1/namespaces", "namespaces"),
+    tokens: list(fromLeader, "/tepui/v1/tokens", "tokens"),
+    repository: once(
+      async () => (await fromLeader<BackupRepositoryInfo>(BACKUP_PATHS.repository))?.location ?? null,
+    ),
+    hasScheduledBackups: async () => (await fetchAnyStatus(flags.master)).backup != null,
+  };
+}
+
+function once<Value>(load: () => Promise<Value>): () => Promise<Value> {
+  let result: Promise<Value> | undefined;
+  return () => {
+    result ??= load();
+    return result;
+  };
+}
