@@ -207,6 +207,7 @@ export const STORE_DOCS: RouteDocs = {
           watch: [STRING, "If present, the response is a stream of changes, one JSON object per line."],
           after: [INTEGER, "With `watch`, resumes after this revision."],
           time: [STRING, "Without `watch`, adds `clusterTimeMs`, the reading of the cluster clock."],
+          format: [STRING, "Without `watch`, adds `logFormat`, the cluster's active log format."],
         },
       },
     ),

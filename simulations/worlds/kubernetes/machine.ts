@@ -1,10 +1,12 @@
 // A machine that runs the Kubernetes framework's core and etcd adapter on the production runtime. `SimDriver` replaces driver/.
+
 import type { Pod } from "../../../src/frameworks/kubernetes/client/types.ts";
 import { classify } from "../../../src/frameworks/kubernetes/core/adoption.ts";
 import { KubernetesCore } from "../../../src/frameworks/kubernetes/core/core.ts";
 import { BUDGETS } from "../../../src/frameworks/kubernetes/core/demand.ts";
 import type { Entry, Input, KubernetesAction } from "../../../src/frameworks/kubernetes/core/model.ts";
 import { type ClusterSpec, frameworkNameOf } from "../../../src/frameworks/kubernetes/model.ts";
+import { CORE_RECORDS, encodeEntry } from "../../../src/frameworks/kubernetes/records/executors.ts";
 import { NO_CLAIMS } from "../../../src/frameworks/kubernetes/storage/claims.ts";
 import type { RuntimePorts } from "../../../src/frameworks/runtime/core.ts";
 import type { BuiltInFramework } from "../../../src/frameworks/runtime/runner.ts";
@@ -101,7 +103,8 @@ export function simulatedKubernetes(options: FrameworkOptions): BuiltInFramework
     store: new Store({ masters, name, platform }),
     scheduler: { masters, name, platform, user: "root" },
     isTiedToStore: true,
-    encode: (entry) => entry,
+    records: CORE_RECORDS,
+    encode: encodeEntry,
     async recover(stored, ports, term) {
       const adapter = await etcd.startTerm(ports.clock, term);
       const spec = options.spec();

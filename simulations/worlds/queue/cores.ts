@@ -66,10 +66,12 @@ export const SERVICES: CoreKind<StateEntry, ServicesCore> = {
   name: SERVICES_FRAMEWORK,
   keyOf: (entry) => encodeEntry(entry)[0],
   start(ports, entries) {
-    const stored = entries.map(encodeEntry).flatMap(([key, written]) => {
-      const value = typeof written === "string" ? written : written?.value;
-      return value === undefined ? [] : { key, value, version: 1 };
-    });
+    const stored = entries
+      .map((entry) => encodeEntry(entry))
+      .flatMap(([key, written]) => {
+        const value = typeof written === "string" ? written : written?.value;
+        return value === undefined ? [] : { key, value, version: 1 };
+      });
     const checkReplacement = replacementChecker(
       { check: async () => ({ status: "passed", reason: "" }) },
       noSecret,

@@ -198,7 +198,14 @@ async function listEntries(
       : keys.flatMap((key) => entriesFor(key)?.get(key) ?? []);
   const isConfirmed = master.confirmRead();
   const time = query.has("time") ? `"clusterTimeMs":${master.now()},` : "";
-  const pieces = await encodeEntries(`{${listingHead(master.state(), time)}`, entries, "]}", reader, clock);
+  const format = query.has("format") ? `"logFormat":${master.state().format},` : "";
+  const pieces = await encodeEntries(
+    `{${listingHead(master.state(), time + format)}`,
+    entries,
+    "]}",
+    reader,
+    clock,
+  );
   return (await isConfirmed) ? longLegacyJson({ pieces, backlog }, jsonp) : unconfirmedReply(context, target);
 }
 

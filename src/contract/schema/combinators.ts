@@ -12,6 +12,11 @@ export interface Schema<Value> {
 export interface Issues {
   readonly violations: Violation[];
   readonly ignoredFields: IgnoredField[];
+  /**
+   * The value comes from a store, so only its types are checked: the release that accepted it may have had other limits.
+   * The reader keeps the value as it is, and no violation may quote it.
+   */
+  readonly isStored?: boolean;
 }
 
 export interface Violation {
@@ -29,8 +34,8 @@ export interface IgnoredField {
 
 export const NULL_NUMBER = "is null: give a number, or leave the field out";
 
-export function newIssues(): Issues {
-  return { violations: [], ignoredFields: [] };
+export function newIssues(isStored = false): Issues {
+  return { violations: [], ignoredFields: [], isStored };
 }
 
 export function fail(issues: Issues, path: string, error: string): undefined {
@@ -48,6 +53,7 @@ export function text(rules: TextRules = {}): Schema<string> {
   return {
     read(json, path, issues) {
       if (typeof json !== "string") return fail(issues, path, "error.expected.jsstring");
+      if (issues.isStored) return json;
       const before = issues.violations.length;
       if (json.length < (rules.minLength ?? 0)) fail(issues, path, "error.minLength");
       if (json.length > (rules.maxLength ?? Number.POSITIVE_INFINITY)) fail(issues, path, "error.maxLength");
@@ -79,6 +85,8 @@ export interface NumberRules {
 export function double(rules: NumberRules = {}): Schema<number> {
   return {
     read(json, path, issues) {
+      // A release that accepted 1e999 has stored null.
+      if (issues.isStored && (json === null || typeof json === "number")) return json ?? 0;
       // JSON has no NaN or Infinity: they would be sent or stored as null, which means the default.
       if (typeof json !== "number" || !Number.isFinite(json))
         return fail(issues, path, "error.expected.jsnumber");
@@ -92,6 +100,7 @@ export function integer(rules: NumberRules & { readonly long?: boolean } = {}): 
   return {
     read(json, path, issues) {
       if (typeof json !== "number") return fail(issues, path, "error.expected.jsnumber");
+      if (issues.isStored) return json;
       if (rules.long === true) {
         if (!Number.isSafeInteger(json)) return fail(issues, path, "error.expected.long");
       } else if (json !== Math.trunc(json) || Math.abs(json + 0.5) > 2 ** 31) {
@@ -124,6 +133,7 @@ const rfc3339 = /^\d{4}-\d\d-\d\dT\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:\d\d)$/;
 export const timestamp: Schema<string> = {
   read(json, path, issues) {
     if (typeof json !== "string") return fail(issues, path, "error.expected.date");
+    if (issues.isStored) return json;
     const at = rfc3339.test(json) ? Date.parse(json) : Number.NaN;
     return Number.isNaN(at)
       ? fail(issues, path, "error.expected.date.isoformat")
@@ -139,7 +149,7 @@ export function list<Item>(
   return {
     read(json, path, issues) {
       if (!Array.isArray(json)) return fail(issues, path, "error.expected.jsarray");
-      if (json.length < (rules.min ?? 0)) return fail(issues, path, "error.minLength");
+      if (!issues.isStored && json.length < (rules.min ?? 0)) return fail(issues, path, "error.minLength");
       const items = json.map((each: unknown, index) => item.read(each, `${path}(${index})`, issues));
       const read = items.filter((each) => each !== undefined);
       if (read.length < items.length) return undefined;
@@ -161,7 +171,7 @@ export function dictionary<Value>(
       if (!isObject(json)) return fail(issues, path, "error.expected.jsobject");
       const before = issues.violations.length;
       const entries = Object.entries(json).map(([name, each]) => {
-        if (!key.test(name)) fail(issues, `${path}/${name}`, "error.pattern");
+        if (!issues.isStored && !key.test(name)) fail(issues, `${path}/${name}`, "error.pattern");
         return [name, value.read(each, `${path}/${name}`, issues)] as const;
       });
       return issues.violations.length === before ? ownEntries(entries) : undefined;
@@ -222,7 +232,12 @@ export function object(
   return {
     read(json, path, issues) {
       if (!isObject(json))
-        return notAnObject(json, path, issues, rules.terseErrors === true ? [] : requiredNames);
+        return notAnObject(
+          json,
+          path,
+          issues,
+          rules.terseErrors === true || issues.isStored ? [] : requiredNames,
+        );
       const before = issues.violations.length;
       for (const name of Object.keys(json)) {
         if (!Object.hasOwn(fields, name)) issues.ignoredFields.push({ path, name, known });
@@ -259,7 +274,7 @@ function readField(
 ): unknown {
   const value = Object.hasOwn(json, name) ? json[name] : undefined;
   const isRequired = field.kind === "required" && rules.partial !== true;
-  if (rules.exact === true && (value !== undefined || isRequired))
+  if ((rules.exact === true || issues.isStored) && (value !== undefined || isRequired))
     return field.schema.read(value, `${path}/${name}`, issues);
   if (value === undefined && isRequired) {
     const undefinedOn = `'${name}' is undefined on object: ${JSON.stringify(json)}`;
@@ -289,7 +304,7 @@ export function union<Types extends readonly unknown[]>(
       const earlier: Violation[] = [];
       for (const schema of schemas) {
         for (const violation of last.violations) earlier.push(violation);
-        last = newIssues();
+        last = newIssues(issues.isStored);
         const value = schema.read(json, path, last);
         if (value === undefined) continue;
         // An invalid persistent volume must not pass as an ephemeral one with an unknown field.

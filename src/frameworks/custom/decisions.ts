@@ -74,7 +74,7 @@ function askCore(step: Step, workload: WorkloadRecord, plans: readonly AgentPlan
   return {
     ...decision,
     ...(demand && { demand: { ...demand, namedVolumes: volumesOf(workload, demand).filter(isOnAgent) } }),
-    state: state === undefined ? workload.progress.state : asStored(state, "state"),
+    state: state === undefined ? workload.progress.state : asStored(state, "state", step.core.storedState),
     kill: new Set(kill.map(({ id }) => id)),
     launch: launch.map((each) => checkLaunch(step, workload, each, claims)),
   };

@@ -1,4 +1,5 @@
 // Plugs a user's core into the runtime that the built-in frameworks use.
+
 import { VolumePlacement } from "../../contract/named-volumes.ts";
 import { err, type Result } from "../../kernel/result.ts";
 import type { UserRequest } from "../../kernel/user-request.ts";
@@ -6,6 +7,7 @@ import type { RuntimePorts, SchedulerAction } from "../runtime/core.ts";
 import { StepDriver } from "../runtime/driver.ts";
 import { OfferControl } from "../runtime/offer-control.ts";
 import { Reconciler } from "../runtime/reconciler.ts";
+import type { Quarantine } from "../runtime/records/quarantine.ts";
 import type { BuiltInFramework } from "../runtime/runner.ts";
 import type { SchedulerSettings } from "../runtime/scheduler.ts";
 import type { KeyStore } from "../sdk/index.ts";
@@ -14,10 +16,11 @@ import { createRejection, type Rejection } from "../shared/definitions/rejection
 import { OFFER_REFUSE_SECONDS, TASK_RETRY_MS } from "./limits.ts";
 import { type AnyCore, type FrameworkState, roleOf, type Step, type StoredEntry, viewOf } from "./model.ts";
 import { demandOf, needsVolumes } from "./offers.ts";
+import { recordsOf } from "./records.ts";
 import { putWorkload, removeWorkload } from "./requests.ts";
 import { finishStep, handleInput, type Input, nextWakeMs, onTimer } from "./steps.ts";
-import { decodeWorkloads, encode } from "./store.ts";
-import { adopt, classify } from "./tasks.ts";
+import { decodeWorkloads, encode, ownersOf } from "./store.ts";
+import { adopt, classify, parseTaskId } from "./tasks.ts";
 import type { ManagedWorkload, WorkloadSpec } from "./types.ts";
 
 export type AnyWorkload = ManagedWorkload<WorkloadSpec, unknown>;
@@ -28,6 +31,8 @@ export interface Workloads {
   current(): readonly AnyWorkload[];
   /** Resolves when the workloads that it returns are persisted. */
   list(isWanted: (path: string) => boolean): Promise<readonly AnyWorkload[]>;
+  /** @throws RequestError if the workload is quarantined */
+  checkReadable(path: string): void;
   put(path: string, spec: WorkloadSpec, audit?: UserRequest): Promise<Result<number, Rejection>>;
   remove(path: string, audit?: UserRequest): Promise<boolean>;
 }
@@ -46,20 +51,27 @@ type Driver = StepDriver<Step, Input, StoredEntry, SchedulerAction>;
 
 export function customFramework(options: CustomFrameworkOptions): BuiltInFramework<StoredEntry, Workloads> {
   const { core, store, scheduler, namespaces } = options;
+  const records = recordsOf(core);
   return {
     store,
     scheduler: { ...scheduler, name: core.name },
-    encode,
+    records,
+    ownership: () => ({
+      ownersOf,
+      ownerOfTask: (id) => parseTaskId(id).path,
+      describe: (path) => `the ${core.kind} ${path}`,
+    }),
+    encode: (entry, format) => encode(records, entry, format),
     async recover(stored, ports) {
       await namespaces.ready;
-      const state = newState(decodeWorkloads(stored), namespaces.current);
+      const state = newState(decodeWorkloads(records, stored), namespaces.current);
       if (state.workloads.size === 0) state.offerControl.addRole(await firstRoleOf(options));
       const driver = newDriver(options, state, ports);
       const unwatch = namespaces.watch((next) =>
         driver.post((step) => handleInput(step, { kind: "namespaces", namespaces: next })),
       );
       return {
-        core: workloadsOf(options, state, driver),
+        core: workloadsOf(options, state, driver, ports.quarantine),
         roles: state.offerControl.roles,
         handle: (input) => driver.handle(input),
         adopter: {
@@ -132,22 +144,32 @@ function workloadsOf(
   { core, denialOf }: CustomFrameworkOptions,
   state: FrameworkState,
   driver: Driver,
+  quarantine: Quarantine | undefined,
 ): Workloads {
   const matching = (isWanted: (path: string) => boolean) =>
     [...state.workloads.values()]
       .filter(({ path }) => isWanted(path))
       .sort((a, b) => (a.path < b.path ? -1 : 1))
       .map(viewOf);
+  const checkReadable = (path: string): void => {
+    const refusal = quarantine?.refusalFor(path);
+    if (refusal !== undefined) throw refusal;
+  };
   return {
+    checkReadable,
     current: () => matching(() => true),
     list: (isWanted) => driver.run(() => matching(isWanted)),
     async put(path, spec, audit) {
+      checkReadable(path);
       const role = roleOf(state, path);
       const denial = await denialOf(role);
       if (denial !== undefined)
         return err(createRejection(403, `${core.name} cannot use the role ${role}: ${denial}`));
       return await driver.run((step) => putWorkload(step, path, spec), { audit, addsDataTo: role });
     },
-    remove: (path, audit) => driver.run((step) => removeWorkload(step, path), { audit }),
+    async remove(path, audit) {
+      checkReadable(path);
+      return await driver.run((step) => removeWorkload(step, path), { audit });
+    },
   };
 }

@@ -23,7 +23,7 @@ export function parseSpec(core: AnyCore, path: string, body: unknown): Result<Wo
       throw new Error(
         `a path such as /shop/train has up to ${MANAGED_PATH_CHARACTERS_MAX} lowercase letters, digits, dashes and slashes`,
       );
-    const spec = asStored(core.parse(body) ?? null, "spec");
+    const spec = asStored(core.parse(body) ?? null, "spec", core.storedSpec);
     if (!isObject(spec)) throw new Error("the spec must be an object");
     if (typeof (spec.user ?? "") !== "string" || spec.user === null) throw new Error("user must be a string");
     if (isRedacted(spec)) throw new Error(REDACTED_ERROR);

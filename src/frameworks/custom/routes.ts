@@ -43,6 +43,7 @@ async function list({ workloads, rights }: Context): Promise<Reply> {
 async function get({ core, workloads, rights, path }: Context): Promise<Reply> {
   const rejection = rights?.checkView(path);
   if (rejection !== undefined) return errorReply(rejection);
+  workloads.checkReadable(path);
   const [workload] = await workloads.list((other) => other === path);
   return workload === undefined ? notFound(core, path) : json(render(workload, rights));
 }

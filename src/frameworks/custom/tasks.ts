@@ -24,7 +24,7 @@ export function newTaskId({ path, definition }: WorkloadRecord, index: number, r
   return [path.slice(1).replaceAll("/", "_"), index, definition.version, randomUuid(random)].join(".");
 }
 
-function parseTaskId(id: string) {
+export function parseTaskId(id: string): { path: string; index: number; version: number } {
   const [name = "", index, version] = id.split(".");
   return { path: `/${name.replaceAll("_", "/")}`, index: Number(index), version: Number(version) };
 }

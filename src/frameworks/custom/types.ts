@@ -25,6 +25,24 @@ export interface Core<Spec extends WorkloadSpec, State> {
    * for its demand, and when a new leader starts. If it throws, only this workload stops making progress.
    */
   decide(workload: ManagedWorkload<Spec, State>, context: DecisionContext): Decision<State>;
+  /** Validates and migrates the specs that a new leader reads from the store. Default: they are not checked. */
+  readonly storedSpec?: StoredForm<Spec>;
+  /** The same for the states. */
+  readonly storedState?: StoredForm<State>;
+}
+
+/**
+ * How a core's specs or states are stored. A workload with an invalid one, or with one of a higher version, is quarantined:
+ * its tasks keep running, its records stay as they are, and `tepui doctor` lists it.
+ */
+export interface StoredForm<Value> {
+  /** The version to store, from 1 on. Values that were stored without a `StoredForm` have version 1. */
+  readonly version: number;
+  /**
+   * Validates a stored value of this or a lower version, and returns it in the current form.
+   * @throws Error if it is invalid. The message should name the field.
+   */
+  read(value: unknown, version: number): Value;
 }
 
 /** The result of `Core.uses`. */

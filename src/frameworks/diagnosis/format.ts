@@ -28,6 +28,7 @@ const LABELS: Readonly<Record<Cause["kind"], string>> = {
   starting: "starting",
   "claim-conflict": "conflict",
   "update-held": "update held back",
+  "unreadable-record": "unreadable record",
   quota: "quota",
   constraint: "constraint",
   port: "port unavailable",
@@ -111,6 +112,7 @@ function formatCause(cause: Cause): string {
       return cause.reason;
     case "claim-conflict":
     case "update-held":
+    case "unreadable-record":
     case "container-state":
       return cause.message;
     case "run-failed":

@@ -4,6 +4,7 @@
 import type { ImageDetails } from "../../contract/images/api.ts";
 import type { Logger, Random } from "../../kernel/ports.ts";
 import type { UserRequest } from "../../kernel/user-request.ts";
+import type { Quarantine } from "../runtime/records/quarantine.ts";
 import type { SteadyClock } from "../runtime/steady-time.ts";
 import type { Survivor } from "../runtime/survivors.ts";
 import type { AgentClient } from "../sdk/agent/index.ts";
@@ -47,12 +48,14 @@ export interface EngineBase {
   readonly signal: AbortSignal;
   /** Undefined until the framework has subscribed for the first time. */
   frameworkId(): string | undefined;
+  /** The namespaces whose objects the engine lacks although they exist. */
+  readonly quarantine?: Quarantine | undefined;
   /** The running tasks of containers that were lost in a restore. */
   orphans(): readonly Survivor[];
   /** Resolves when the containers that were created again have their tasks. */
   adoptOrphans(): Promise<void>;
   /** Returns the persistent objects of one kind, such as `networks`. */
-  table<Value>(kind: string): Table<Value>;
+  table<Value>(kind: TableName): Table<Value>;
 }
 
 export interface Engine extends EngineBase {
@@ -66,6 +69,18 @@ export interface Engine extends EngineBase {
   readonly services: SwarmServices;
   readonly tasks: TaskContainers;
 }
+
+/** Each has a schema in `records/tables.ts`. */
+export type TableName =
+  | "builds"
+  | "configs"
+  | "networks"
+  | "nodes"
+  | "ports"
+  | "removed-networks"
+  | "secrets"
+  | "services"
+  | "volumes";
 
 /** JSON values in the store under `KIND/NAMESPACE/KEY`. Reads see a write at once. */
 export interface Table<Value> {

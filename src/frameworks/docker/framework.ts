@@ -28,6 +28,7 @@ import { OrphanedLayers } from "./lifecycle/orphaned-layers.ts";
 import { type DiagnoseDemand, overdueStartHandler } from "./lifecycle/overdue-starts.ts";
 import { taskBuilder } from "./lifecycle/task-builder.ts";
 import type { OpenClaims, Publishing } from "./ports/ports.ts";
+import { DOCKER_RECORDS, dockerOwnership, encodeEntry } from "./records/layout.ts";
 import type { ServeConnection } from "./socket/sockets.ts";
 import { cachedAgents, successorsIn } from "./state/agents.ts";
 import { openTables } from "./state/tables.ts";
@@ -60,11 +61,9 @@ export function dockerFramework(options: DockerFrameworkOptions): BuiltInFramewo
       name: DOCKER_FRAMEWORK,
       info: { ...options.scheduler.info, labels: { labels: [RUN_OPTIONS_PARAMETER] } },
     },
-    encode: ([key, value, isSecret, declares]) => {
-      const json = JSON.stringify(value);
-      if (isSecret === true) return [key, { value: json, secret: true, ...(declares && { declares }) }];
-      return [key, declares === undefined ? json : { value: json, declares }];
-    },
+    records: DOCKER_RECORDS,
+    ownership: dockerOwnership,
+    encode: encodeEntry,
     async recover(entries, ports, term) {
       await options.namespaces.ready;
       // Before the core learns that a container's agent is gone, and gives up its layer.
@@ -109,9 +108,10 @@ function startTerm(
     events: createEventLog(clock),
     agents: cachedAgents(() => fetchAgents(masters, platform), clock),
     signal: term.signal,
+    quarantine: ports.quarantine,
     checkRoom: (namespace) => core.checkRoom(namespace),
     frameworkId: () => core.state.frameworkId,
-    table: openTables(tables, write),
+    table: openTables(DOCKER_RECORDS, tables, write),
     orphans,
     adoptOrphans,
     fail,

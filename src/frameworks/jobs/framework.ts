@@ -6,6 +6,7 @@ import type { KeyStore } from "../sdk/index.ts";
 import type { NamespaceCache } from "../shared/caches/namespace-cache.ts";
 import type { SecretCache } from "../shared/caches/secret-cache.ts";
 import type { RunningJobs } from "./core/ports.ts";
+import { JOBS_RECORDS } from "./core/records.ts";
 import { startJobs } from "./core/start.ts";
 import {
   declarationOf,
@@ -14,6 +15,7 @@ import {
   storeKeyOf,
   storeValueOf,
 } from "./core/store-entries.ts";
+import { jobsOwnership } from "./ownership.ts";
 import { constraintsOfJob, newTaskPlacement } from "./place-task.ts";
 import { createCalendar } from "./schedule/calendar.ts";
 
@@ -36,9 +38,13 @@ export function jobsFramework({
   return {
     store,
     scheduler: { ...scheduler, name: FRAMEWORK_NAME },
-    encode: (entry) => [
+    records: JOBS_RECORDS,
+    ownership: jobsOwnership,
+    encode: (entry, format) => [
       storeKeyOf(entry),
-      entry.value === undefined ? undefined : { value: storeValueOf(entry), declares: declarationOf(entry) },
+      entry.value === undefined
+        ? undefined
+        : { value: storeValueOf(entry, format), declares: declarationOf(entry) },
     ],
     async recover(stored, ports) {
       await Promise.all([secrets.ready, namespaces.ready]);
@@ -49,7 +55,7 @@ export function jobsFramework({
           place: newTaskPlacement(secrets.find),
           constraintsOf: constraintsOfJob,
         },
-        stored.flatMap(({ key, value }) => parseStoreEntry(key, JSON.parse(value)) ?? []),
+        stored.flatMap(({ key, value }) => parseStoreEntry(key, value) ?? []),
       );
       const unwatch = namespaces.watch(
         (next) => void jobs.handle({ kind: "namespaces", namespaces: next }).catch(() => undefined),

@@ -2,6 +2,7 @@
 
 import type { Socket } from "node:net";
 import type { RuntimePorts } from "../runtime/core.ts";
+import { describeRecord, RecordError } from "../runtime/records/codec.ts";
 import type { BuiltInFramework, Recovered, Term } from "../runtime/runner.ts";
 import type { KeyWrite } from "../runtime/store-writer.ts";
 import { Networks, Store, type StoreEntry, Volumes } from "../sdk/index.ts";
@@ -27,7 +28,8 @@ import { followNodeNetworks } from "./network/node-networks.ts";
 import { PortClaims } from "./network/port-claims.ts";
 import { ServiceNames } from "./network/service-names.ts";
 import { type IssuedKubeconfig, issueKubeconfig } from "./pki/kubeconfig.ts";
-import { frameworkCredentials, gatewayTlsOptions, loadOrCreatePki } from "./pki/pki.ts";
+import { frameworkCredentials, gatewayTlsOptions, loadOrCreatePki, PKI, PKI_KEY } from "./pki/pki.ts";
+import { CORE_RECORDS, encodeEntry } from "./records/executors.ts";
 import { readCache } from "./restore/api-cache.ts";
 import { startEtcd } from "./restore/start-etcd.ts";
 import { Storage } from "./storage/storage.ts";
@@ -68,7 +70,8 @@ export function kubernetesFramework(
     scheduler: { masters, name, gpus: true },
     // Tasks are useless without the certificates and objects of their own cluster.
     isTiedToStore: true,
-    encode: (entry) => entry,
+    records: { ...CORE_RECORDS, [PKI_KEY]: PKI },
+    encode: encodeEntry,
     recover: (stored, ports, term) => recover({ ...options, spec, store, stored, ports, term }),
   };
 }
@@ -80,7 +83,9 @@ async function recover(context: TermContext): Promise<Recovered<ActiveCluster>> 
   const credentials = await frameworkCredentials(pki, clock.wallMs());
   const tls = await gatewayTlsOptions(pki, name, clock.wallMs());
   const metricsTls = await metricsTlsOf(pki, clock.wallMs());
-  const etcd = await etcdOf(context, credentials, () => driver.status());
+  const etcd = await etcdOf(context, credentials, () => driver.status()).catch((error: unknown) => {
+    throw error instanceof RecordError ? new Error(describeRecord(dataStoreOf(name), error)) : error;
+  });
   let servers: readonly string[] = [];
   const client = new KubernetesClient({ servers: () => servers, credentials: () => credentials });
   const [volumes, networks] = [new Volumes({ masters }), new Networks({ masters })];

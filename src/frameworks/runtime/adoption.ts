@@ -1,6 +1,7 @@
 // Keeps a restore from killing tasks. A core kills the tasks and destroys the volumes that it does not know, so after a
 // restore it hears nothing from an agent until it has adopted what that agent holds. This happens once per agent:
 // whatever the core does not know later is a real stray.
+
 import { type Inventory, type InventoryRequest, unpack } from "../../contract/calls/inventory.ts";
 import { messageTypes } from "../../contract/message-types.ts";
 import type { TaskStatus } from "../../contract/types.ts";
@@ -9,6 +10,8 @@ import { isTerminal } from "../../kernel/task-states.ts";
 import type { StoreEntry, StoreListing } from "../sdk/index.ts";
 import type { RunningCore, SchedulerInput } from "./core.ts";
 import { AGENTS_RETURN_MS_MAX, AGENTS_RETURN_POLL_MS, ORPHAN_RETRY_MS } from "./limits.ts";
+import { decodeRecord, encodeRecord } from "./records/codec.ts";
+import { RUNTIME_RECORDS } from "./records/runtime-records.ts";
 import type { KeyWrite } from "./store-writer.ts";
 import {
   type Adopter,
@@ -59,12 +62,15 @@ export class Adoption {
     const { restore, stored } = options;
     const revision = String(restore.revision);
     this.#options = options;
-    const isNew = stored.find(({ key }) => key === RESTORE_KEY)?.value !== revision;
+    const isNew = isNewlyRestored({ restore, entries: stored });
     const { at, backupAt } = restore;
     this.restore = { counterBase: counterBaseOf(restore.revision), at, backupAt, isNew };
     for (const { key, value } of stored) {
       if (key.startsWith(FINDING_PREFIX))
-        this.#findings.set(key.slice(FINDING_PREFIX.length), JSON.parse(value));
+        this.#findings.set(
+          key.slice(FINDING_PREFIX.length),
+          decodeRecord(RUNTIME_RECORDS.survivor, { key, value }),
+        );
       else if (key.startsWith(INSPECTED_PREFIX) && value === revision)
         this.#inspected.add(key.slice(INSPECTED_PREFIX.length));
     }
@@ -260,7 +266,8 @@ export class Adoption {
     else logger.warn("adopted a task whose definition the backup lacks", fields);
     const record = { ...finding, agentId: task.agent.agent_id.value };
     this.#findings.set(taskId, record);
-    return [[FINDING_PREFIX + taskId, JSON.stringify(record)]];
+    const key = FINDING_PREFIX + taskId;
+    return [[key, encodeRecord(RUNTIME_RECORDS.survivor, key, record)]];
   }
 
   /** A definition that launches nothing, such as a job's, causes no input. */
@@ -283,4 +290,12 @@ function parseAgent({ offer, tasks, finished = [] }: Inventory["agents"][number]
     ...(executor === undefined ? {} : { executor: unpack(messageTypes.ExecutorInfo, executor) }),
   });
   return { agent, tasks: tasks.map(parseTask), finished: finished.map(parseTask) };
+}
+
+/** Whether the framework has yet to adjust its store to a restore. */
+export function isNewlyRestored({ restore, entries }: Omit<StoreListing, "revision">): boolean {
+  return (
+    restore !== undefined &&
+    entries.find(({ key }) => key === RESTORE_KEY)?.value !== String(restore.revision)
+  );
 }

@@ -1,5 +1,6 @@
 // Keeps a framework's published ports and host names in the masters' registry, as one store entry per workload. A request
 // takes its claims before it changes anything, so the masters decide every race.
+
 import { withinLimits } from "../../kernel/declarations/entry.ts";
 import { errorMessage } from "../../kernel/errors.ts";
 import type { Clock, Logger, Timer } from "../../kernel/ports.ts";
@@ -7,6 +8,8 @@ import { FrameworkError, type KeyStore, type StoreChange, type StoreEntry } from
 import type { ClaimRegistry, WorkloadClaims } from "./claim-registry.ts";
 import { RequestError } from "./errors.ts";
 import { CLAIMS_PER_CHANGE_MAX, CLAIMS_SYNC_MS, CLAIMS_WATCH_RETRY_MS } from "./limits.ts";
+import { decodeRecord, tryDecode } from "./records/codec.ts";
+import { RUNTIME_RECORDS } from "./records/runtime-records.ts";
 import { TERM_KEY } from "./store-writer.ts";
 
 const KEY_PREFIX = "claims";
@@ -44,7 +47,7 @@ export class Claims implements ClaimRegistry {
 
   /** The ports that the store has for a workload, for a framework that learns of its work only later. */
   storedPorts(path: string): readonly string[] {
-    return JSON.parse(this.#stored.get(KEY_PREFIX + path) ?? "{}").ports ?? [];
+    return tryDecode(RUNTIME_RECORDS.claims, this.#stored.get(KEY_PREFIX + path) ?? undefined)?.ports ?? [];
   }
 
   stop(): void {
@@ -126,7 +129,12 @@ export class Claims implements ClaimRegistry {
       const paths = [key.slice(KEY_PREFIX.length)];
       return value === undefined
         ? []
-        : [[key, { value, declares: { paths, ...JSON.parse(value) } }] as const];
+        : [
+            [
+              key,
+              { value, declares: { paths, ...decodeRecord(RUNTIME_RECORDS.claims, { key, value }) } },
+            ] as const,
+          ];
     });
     const deleted = entries.flatMap(([key, value]) => (value === undefined ? key : []));
     const change = { expect: this.#fence, put: Object.fromEntries(put), delete: deleted, useReserve: true };
@@ -165,7 +173,7 @@ export async function followPortClaims(
           event.kind === "listing" ? [event.entries, [...keys]] : [event.put, event.deleted];
         for (const key of deleted) keys.delete(key);
         for (const { key, value } of put)
-          if (JSON.parse(value).ports?.includes(`${port}`)) keys.add(key);
+          if (tryDecode(RUNTIME_RECORDS.claims, value)?.ports.includes(`${port}`)) keys.add(key);
           else keys.delete(key);
         report(keys.size > 0);
       }

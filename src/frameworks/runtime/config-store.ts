@@ -1,12 +1,15 @@
 // Stores each config file once, under its digest, however many versions, runs and instances use it. Stored definitions
 // and tasks carry only the key, so scaling a service or starting a run does not copy the file into the log again.
+
 import { createHash } from "node:crypto";
 import { chargedNamespace, chargeTo } from "../../kernel/declarations/entry.ts";
 import { isObject } from "../../kernel/is-object.ts";
 import type { StoreEntry } from "../sdk/index.ts";
+import { parseStored } from "./records/codec.ts";
 import type { StoreWrite } from "./store-writer.ts";
 
 const KEY_PREFIX = "config/";
+const FILE_KEYS = /config\/[0-9a-f]{64}/g;
 
 /** Quotes inside JSON strings are escaped, so this matches only a field. */
 const CONFIGS_FIELD = '"configs":[';
@@ -39,6 +42,8 @@ function bytesOf({ content, encoding }: Content): Buffer {
 export class ConfigStore {
   /** The other entries of the store, with their config files inlined. */
   readonly entries: readonly StoreEntry[];
+  /** By key: why the config files of an entry are not inlined. */
+  readonly errors: Map<string, string> = new Map();
   readonly #stored: Set<string>;
   /** The keys of the files that each entry refers to. */
   readonly #references = new Map<string, readonly string[]>();
@@ -86,16 +91,18 @@ export class ConfigStore {
   }
 
   #inline(entry: StoreEntry, files: ReadonlyMap<string, string>): StoreEntry {
-    if (entry.secret === true || !entry.value.includes('"contentKey":') || !hasConfigs(entry.value))
-      return entry;
-    const keys: string[] = [];
+    if (entry.secret === true || !entry.value.includes('"contentKey":')) return entry;
+    // The files of an unreadable entry must stay too, so the text is searched.
+    const keys = entry.value.match(FILE_KEYS) ?? [];
     this.#references.set(entry.key, keys);
+    // A record that an operator has corrected may have other white space.
+    const hasFiles = hasConfigs(entry.value) || keys.some((key) => files.has(key));
+    if (!hasFiles || parseStored(entry.value) === undefined) return entry;
     const value = mapConfigs(entry.value, ({ contentKey, ...rest }: Reference) => {
       const quoted = files.get(contentKey);
-      if (quoted === undefined)
-        throw new Error(`store key "${entry.key}" refers to the missing key "${contentKey}"`);
-      keys.push(contentKey);
-      return { ...rest, content: Buffer.from(quoted, "base64").toString(rest.encoding ?? "utf8") };
+      if (quoted === undefined) this.errors.set(entry.key, `refers to the missing key "${contentKey}"`);
+      const encoding = rest.encoding === "base64" ? "base64" : "utf8";
+      return { ...rest, content: Buffer.from(quoted ?? "", "base64").toString(encoding) };
     });
     return { ...entry, value };
   }

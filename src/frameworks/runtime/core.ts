@@ -5,6 +5,7 @@ import type { InverseOffer, Offer, OfferOperation, TaskStatus } from "../../cont
 import type { Random } from "../../kernel/ports.ts";
 import type { UserRequest } from "../../kernel/user-request.ts";
 import type { Demand, DisruptionBudgets, PreemptionNotice } from "../sdk/scheduler/demand.ts";
+import type { Quarantine } from "./records/quarantine.ts";
 import type { SteadyClock } from "./steady-time.ts";
 import type { Adopter, Restore } from "./survivors.ts";
 
@@ -23,6 +24,12 @@ export interface RuntimePorts<Entry> {
   refreshDemand?(): void;
   /** Set if the masters have ever been restored from a backup. */
   readonly restore?: Restore;
+  /** Set if the core has recovered without some owners' records. It must refuse requests about those owners. */
+  readonly quarantine?: Quarantine | undefined;
+  /** The cluster's log format, as far as a record version depends on it. It rises when an upgrade is finalized. */
+  logFormat?(): number;
+  /** Throws if `persist` would refuse the entry. */
+  checkEntry?(entry: Entry): void;
   /** For the step driver. Absent in unit tests. */
   readonly supervisor?: Supervisor;
 }

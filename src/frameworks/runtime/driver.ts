@@ -200,6 +200,9 @@ export class StepDriver<Step, Input extends Kinded, Entry, Effect> {
     const step = core.begin(now, this.#guard, user);
     apply(step);
     const outputs = core.finish(step);
+    // A write that fails later cannot be blamed on its input.
+    if (this.#supervisor.isWary())
+      for (const entry of outputs.flatMap(({ entries }) => entries)) this.#ports.checkEntry?.(entry);
     if (--this.#stepsUntilCheck <= 0)
       this.#stepsUntilCheck = (core.check?.() ?? 0) / CHECKED_RECORDS_PER_STEP;
     this.#setTimer(core.wakeInMs(now));

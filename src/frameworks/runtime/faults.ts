@@ -1,5 +1,6 @@
 // The failures of one framework under one leader, and what it has set aside because of them. A new leader starts
 // afresh, because it may run a version without the bug.
+
 import type { Clock } from "../../kernel/ports.ts";
 import {
   FAILED_WRITE_LISTED_MS,
@@ -10,14 +11,43 @@ import {
   RESTART_DELAY_MS_MAX,
   SET_ASIDE_MAX,
 } from "./limits.ts";
+import { encodeRecord, type RecordType, recordType } from "./records/codec.ts";
+import type { Unreadable } from "./records/quarantine.ts";
+import { list, number, record, string, strings } from "./records/schemas.ts";
 
 /** Holds a `FaultRecord` as JSON, for the problem list. The name is part of the stored format. */
 export const FAULTS_KEY = "runtime/faults";
 
 export interface FaultRecord {
   /** `until`: when the problem list stops showing it, in wall time. */
-  readonly last: Fault & { readonly until: number };
+  readonly last?: Fault & { readonly until: number };
   readonly setAside: readonly Required<Fault>[];
+  readonly unreadable?: readonly UnreadableFault[];
+}
+
+export interface UnreadableFault extends Unreadable {
+  /** What is quarantined because of the record. Absent if the whole framework is suspended. */
+  readonly owners?: readonly string[];
+}
+
+export const FAULTS: RecordType<FaultRecord> = recordType(
+  record<FaultRecord>(
+    { setAside: list(record({ at: number, error: string, name: string }, {})) },
+    {
+      last: record({ at: number, error: string, until: number }, { name: string }),
+      unreadable: list(record({ key: string, reason: string }, { owners: strings })),
+    },
+  ),
+);
+
+/** Returns the value of `FAULTS_KEY`, or undefined if there is nothing to report. */
+export function encodeFaults(
+  failures: FaultRecord | undefined,
+  found: readonly UnreadableFault[],
+): string | undefined {
+  if (found.length === 0) return failures && encodeRecord(FAULTS, FAULTS_KEY, failures);
+  const unreadable = found.map((each) => ({ ...each, reason: each.reason.slice(0, FAULT_CHARACTERS_MAX) }));
+  return encodeRecord(FAULTS, FAULTS_KEY, { setAside: [], ...failures, unreadable });
 }
 
 export interface Fault {

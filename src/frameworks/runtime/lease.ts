@@ -2,6 +2,7 @@
 // Standby processes probe the leader. If a probe fails, a standby writes a challenge key, which a live leader deletes. If the
 // challenge times out by the standby's own clock, the standby takes the lease. All of the leader's writes are conditional on the
 // lease's version, so deposing a live leader is safe.
+
 import type { Clock, Timer } from "../../kernel/ports.ts";
 import type { KeyStore, StoreChange, StoreWatchEvent } from "../sdk/index.ts";
 import {
@@ -12,6 +13,8 @@ import {
   RELEASE_TIMEOUT_MS,
   STORE_RETRY_MS,
 } from "./limits.ts";
+import { encodeRecord, recordType, tryDecode } from "./records/codec.ts";
+import { record, string } from "./records/schemas.ts";
 
 export const LEASE_KEY = "lease";
 const CHALLENGE_KEY = "lease/doubt";
@@ -25,6 +28,8 @@ interface Holder {
   /** `host:port` of the holder's API. */
   readonly address: string;
 }
+
+const HOLDER = recordType(record<Holder>({ id: string, address: string }, {}));
 
 export interface LeaseOptions {
   readonly store: KeyStore;
@@ -124,7 +129,8 @@ export class Lease {
   /** @param probeDelayMs delay of the next probe, if another process holds the lease */
   #evaluate(probeDelayMs: number): void {
     const lease = this.#lease;
-    const holder = lease === undefined ? undefined : parseHolder(lease.text);
+    // An unreadable lease is challenged like that of a dead holder. A live holder clears the challenge.
+    const holder = tryDecode(HOLDER, lease?.text);
     const wasHeld = this.#isHeld;
     const isOurs = holder !== undefined && holder.id === this.#ownId;
     if (wasHeld && !isOurs) this.#lose();
@@ -211,7 +217,11 @@ export class Lease {
     const { newId, address } = this.#options;
     const holder: Holder = { id: newId(), address };
     this.#ownId = holder.id;
-    await this.#change({ expect, put: { [LEASE_KEY]: JSON.stringify(holder) }, delete: [CHALLENGE_KEY] });
+    await this.#change({
+      expect,
+      put: { [LEASE_KEY]: encodeRecord(HOLDER, LEASE_KEY, holder) },
+      delete: [CHALLENGE_KEY],
+    });
   }
 
   #lose(): void {
@@ -241,16 +251,5 @@ export class Lease {
       const timer = this.#options.clock.after(ms, end);
       signal.addEventListener("abort", end);
     });
-  }
-}
-
-/** Undefined for an invalid value, which is then challenged like the lease of a dead holder. */
-function parseHolder(text: string): Holder | undefined {
-  try {
-    const holder = JSON.parse(text) as Partial<Holder> | null;
-    const { id, address } = holder ?? {};
-    return id === undefined || address === undefined ? undefined : { id, address };
-  } catch {
-    return undefined;
   }
 }

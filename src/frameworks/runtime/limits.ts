@@ -34,6 +34,10 @@ export const FAILURE_MEMORY_MS = 600_000;
 export const FAILED_WRITE_LISTED_MS = 30_000;
 /** Names that one framework sets aside. Further ones keep failing. */
 export const SET_ASIDE_MAX = 100;
+/** With unreadable records of more owners, the cause is probably the process, so the whole framework is suspended. */
+export const QUARANTINED_OWNERS_MAX = 10;
+/** The unreadable records of one store that are listed as problems. The others follow as these are repaired. */
+export const UNREADABLE_LISTED_MAX = 20;
 /** The stored part of a failure's name and message. */
 export const FAULT_CHARACTERS_MAX = 500;
 /** The filter for offers that are set aside. */

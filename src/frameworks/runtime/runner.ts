@@ -4,24 +4,19 @@
 import { errorMessage, errorStack, toError } from "../../kernel/errors.ts";
 import type { Clock, Logger, Random, Timer } from "../../kernel/ports.ts";
 import { resolvePlatform } from "../sdk/default-platform.ts";
-import {
-  Framework,
-  FrameworkError,
-  type KeyStore,
-  type StoreEntry,
-  type StoreListing,
-} from "../sdk/index.ts";
+import { Framework, FrameworkError, type StoreEntry, type StoreListing } from "../sdk/index.ts";
 import { parseMasters } from "../sdk/transport/master-addresses.ts";
 import { Adoption, type AdoptionOptions } from "./adoption.ts";
-import { ConfigStore } from "./config-store.ts";
 import type { RunningCore, RuntimePorts, Supervisor } from "./core.ts";
-import { RequestError } from "./errors.ts";
-import { FAULTS_KEY, Faults } from "./faults.ts";
+import { RequestError, stepFailed } from "./errors.ts";
+import { encodeFaults, FAULTS_KEY, Faults } from "./faults.ts";
 import { STORE_RECHECK_MS } from "./limits.ts";
 import { fetchInventory } from "./master-queries.ts";
-import { withRedactedForm } from "./redacted-writes.ts";
+import { decodeRecord, describeRecord, RecordError } from "./records/codec.ts";
+import { RUNTIME_RECORDS } from "./records/runtime-records.ts";
+import { type StoreLayout, TermRecords } from "./records/term-records.ts";
 import { Scheduler, type SchedulerSettings } from "./scheduler.ts";
-import { LeaseLost, type StoreWrite, StoreWriter } from "./store-writer.ts";
+import { LeaseLost, StoreWriter } from "./store-writer.ts";
 import type { Survivor } from "./survivors.ts";
 import { openTermClock } from "./term-clock.ts";
 
@@ -29,12 +24,10 @@ import { openTermClock } from "./term-clock.ts";
 const FRAMEWORK_ID_KEY = "framework";
 
 /** Everything that a built-in framework supplies to the runtime. */
-export interface BuiltInFramework<Entry, Core> {
-  readonly store: KeyStore;
+export interface BuiltInFramework<Entry, Core> extends StoreLayout<Entry> {
   readonly scheduler: SchedulerSettings;
   /** A new store is a new framework, even if a restore has left tasks of a framework with the same name. */
   readonly isTiedToStore?: true;
-  encode(entry: Entry): StoreWrite;
   /** Called at the start of every term. @param stored the whole store, including keys that are not the core's */
   recover(stored: readonly StoreEntry[], ports: RuntimePorts<Entry>, term: Term): Promise<Recovered<Core>>;
 }
@@ -81,7 +74,8 @@ export class FrameworkRunner<Entry, Core> {
   readonly #options: RunnerOptions;
   /** Undefined while this process is not the leader. */
   #attempt: Attempt | undefined;
-  #term: { readonly core: Core; stop(): Promise<void> } | undefined;
+  /** It has no core while unreadable records suspend the framework. */
+  #term: { readonly core: Core | undefined; stop(): Promise<void> } | undefined;
   #faults: Faults;
   #error: string | undefined;
   #restart: Timer | undefined;
@@ -134,9 +128,15 @@ export class FrameworkRunner<Entry, Core> {
     const localClock = guardedClock(this.#options.clock, supervisor.onException);
     const { clock, saveOffset } = await openTermClock(localClock, store, writer);
     const listing = await store.list();
-    await this.#saveFaults(listing, writer);
-    const configs = new ConfigStore(listing.entries.filter(({ key }) => key !== FAULTS_KEY));
-    const { entries } = configs;
+    const records = await this.#openRecords(listing, writer);
+    const { entries, quarantine, unreadable } = records;
+    const recheck = (): void => void this.#recheck(attempt, records, writer).catch(() => undefined);
+    if (unreadable[0] !== undefined && quarantine === undefined) {
+      const cancel = repeat(clock, recheck);
+      this.#term = { core: undefined, stop: async () => cancel() };
+      this.#error = describeRecord(settings.name, unreadable[0]);
+      return;
+    }
     const fail = (error: unknown): void => this.#fail(attempt, error);
     const write = this.#writeOrFail(attempt, writer);
     const adoption = this.#adoptionOf(listing, { clock: localClock, write, fail });
@@ -147,7 +147,10 @@ export class FrameworkRunner<Entry, Core> {
       clock,
       random,
       supervisor,
-      persist: (groups, onBehalfOf) => write(this.#encode(groups, configs), onBehalfOf),
+      persist: (groups, onBehalfOf) => write(records.encodeGroups(groups), onBehalfOf),
+      quarantine,
+      logFormat: () => records.format,
+      checkEntry: (entry) => void records.encode(entry),
       send: (action) => scheduler?.send(action),
       refreshDemand: () => scheduler?.refreshDemand(),
       ...(adoption && { restore: adoption.restore }),
@@ -158,7 +161,7 @@ export class FrameworkRunner<Entry, Core> {
       orphans: () => adoption?.orphans ?? [],
       adoptOrphans: async () => await adoption?.adoptOrphans(),
     });
-    const stopRechecking = recheckSpace(clock, writer);
+    const stopRechecking = repeat(clock, recheck);
     const stop = (): void => {
       stopRechecking();
       adoption?.stop();
@@ -173,7 +176,7 @@ export class FrameworkRunner<Entry, Core> {
       settings,
       frameworkId,
       roles: recovered.roles,
-      core,
+      core: records.shield(core),
       logger,
       onFatal: (error) => void forgetRemovedId(error, writer).then(() => fail(error)),
       onException: supervisor.onException,
@@ -199,6 +202,11 @@ export class FrameworkRunner<Entry, Core> {
   #writeOrFail(attempt: Attempt, writer: StoreWriter): StoreWriter["write"] {
     return (groups, onBehalfOf) =>
       writer.write(groups, onBehalfOf).catch((error: unknown) => {
+        if (error instanceof RecordError) {
+          this.#onException(attempt, error, undefined);
+          attempt.writeError ??= stepFailed();
+          throw attempt.writeError;
+        }
         attempt.writeError ??= toError(error);
         this.#fail(attempt, error);
         throw error;
@@ -215,12 +223,24 @@ export class FrameworkRunner<Entry, Core> {
     };
   }
 
-  /** Precedes the recovery, which may fail too. The record only informs, so the term starts even without it. */
-  async #saveFaults({ entries }: StoreListing, writer: StoreWriter): Promise<void> {
-    const record = this.#faults.record;
-    const json = record && JSON.stringify(record);
-    if (json !== entries.find(({ key }) => key === FAULTS_KEY)?.value)
+  /** Saves the faults before the recovery, which may fail too. They only inform, so the term starts even without them. */
+  async #openRecords(listing: StoreListing, writer: StoreWriter): Promise<TermRecords<Entry>> {
+    const store = this.#framework.scheduler.name;
+    const records = new TermRecords(store, this.#framework, listing);
+    for (const each of records.unreadable) this.#options.logger.error(describeRecord(store, each));
+    const json = encodeFaults(this.#faults.record, records.unreadable);
+    if (json !== listing.entries.find(({ key }) => key === FAULTS_KEY)?.value)
       await writer.write([[[FAULTS_KEY, json]]]).catch(() => undefined);
+    await records.refreshFormat();
+    return records;
+  }
+
+  /** Notices what others have changed: free space, a finalized upgrade or a repaired record. */
+  async #recheck(attempt: Attempt, records: TermRecords<Entry>, writer: StoreWriter): Promise<void> {
+    void writer.recheckSpace();
+    await records.refreshFormat();
+    if ((await records.isRepaired()) && !attempt.isOver)
+      this.#endAndRestart(attempt, new Error("it is reading a repaired record"));
   }
 
   #adoptionOf(
@@ -244,17 +264,10 @@ export class FrameworkRunner<Entry, Core> {
   async #frameworkIdOf(entries: readonly StoreEntry[], adoption: Adoption | undefined, attempt: Attempt) {
     const { scheduler, isTiedToStore } = this.#framework;
     const stored = entries.find(({ key }) => key === FRAMEWORK_ID_KEY);
-    const frameworkId = stored === undefined ? undefined : (JSON.parse(stored.value) as string);
+    const frameworkId = stored && decodeRecord(RUNTIME_RECORDS.framework, stored);
     if (adoption === undefined || (frameworkId === undefined && isTiedToStore)) return frameworkId;
     const framework = frameworkId === undefined ? { name: scheduler.name } : { frameworkId };
     return await adoption.awaitAgents(framework, () => attempt.isOver);
-  }
-
-  /** Lazy, so that a large write does not block the event loop for all of its store changes at once. */
-  *#encode(groups: readonly (readonly Entry[])[], configs: ConfigStore): Iterable<readonly StoreWrite[]> {
-    for (const group of groups)
-      for (const writes of configs.split(group.map((entry) => this.#framework.encode(entry))))
-        yield writes.map(withRedactedForm);
   }
 
   async #stopTerm(): Promise<void> {
@@ -317,9 +330,9 @@ async function forgetRemovedId({ reason }: FrameworkError, writer: StoreWriter):
 }
 
 /** @returns the function that stops the checks */
-function recheckSpace(clock: Clock, writer: StoreWriter): () => void {
+function repeat(clock: Clock, recheck: () => void): () => void {
   const check = (): void => {
-    void writer.recheckSpace();
+    recheck();
     timer = clock.after(STORE_RECHECK_MS, check);
   };
   let timer = clock.after(STORE_RECHECK_MS, check);
@@ -346,7 +359,7 @@ export async function tearDown(
 ): Promise<void> {
   const storedId = await store.get(FRAMEWORK_ID_KEY);
   if (storedId === undefined) return;
-  const frameworkId = JSON.parse(storedId.value) as string;
+  const frameworkId = decodeRecord(RUNTIME_RECORDS.framework, storedId);
   const framework = new Framework({ ...scheduler, frameworkId, roles, suppressedRoles: roles });
   try {
     await framework.on("error", () => undefined).start();

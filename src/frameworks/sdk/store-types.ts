@@ -15,6 +15,8 @@ export interface KeyStore {
   list(prefix?: string): Promise<StoreListing>;
   /** Returns the masters' cluster clock in milliseconds, if it is available. */
   clusterTimeMs?(): Promise<number | undefined>;
+  /** Returns the cluster's active log format, if it is available. */
+  logFormat?(): Promise<number | undefined>;
   /** Applies a transaction atomically and exactly once, even across a master failover. */
   change(change: StoreChange): Promise<Result<StoreChanged, StoreRejection>>;
   /**

@@ -110,6 +110,15 @@ export class Store implements KeyStore {
     return (JSON.parse(text) as { readonly clusterTimeMs?: number }).clusterTimeMs;
   }
 
+  /**
+   * Returns the cluster's active log format, which rises when an upgrade is finalized. Returns undefined from masters that
+   * support no format after 12.
+   */
+  async logFormat(): Promise<number | undefined> {
+    const text = await this.#readText({ key: "", format: "" });
+    return (JSON.parse(text) as { readonly logFormat?: number }).logFormat;
+  }
+
   /** Applies a transaction atomically and exactly once. A failed precondition or size limit is returned, not thrown. */
   async change({ onBehalfOf = [], ...change }: StoreChange): Promise<Result<StoreChanged, StoreRejection>> {
     const { expect, put, delete: deleted } = change;

@@ -19,7 +19,9 @@ import type { PlaceInstance, Services } from "./interfaces.ts";
 import { replacementChecker } from "./placement/admission.ts";
 import { knownAgentsOf } from "./placement/listed-agents.ts";
 import { withPolicyCheck } from "./placement/policy.ts";
-import { decodeEntries, encodeEntry } from "./store/codec.ts";
+import { decodeEntries, encodeEntry, inflate } from "./store/codec.ts";
+import { quarantinedPorts, SERVICES_OWNERSHIP } from "./store/ownership.ts";
+import { SERVICES_RECORDS } from "./store/records.ts";
 import { pollUsage, type UsagePollerOptions } from "./usage-poller.ts";
 
 /** Mesos-DNS and load balancers look for this name. */
@@ -48,6 +50,9 @@ export function servicesFramework(options: ServicesFrameworkOptions): BuiltInFra
   return {
     store,
     scheduler: { ...options.scheduler, name: FRAMEWORK_NAME },
+    records: SERVICES_RECORDS,
+    inflate,
+    ownership: () => SERVICES_OWNERSHIP,
     encode: encodeEntry,
     async recover(stored, ports) {
       const [principal] = await Promise.all([options.fetchPrincipal(), secrets.ready, namespaces.ready]);
@@ -55,6 +60,7 @@ export function servicesFramework(options: ServicesFrameworkOptions): BuiltInFra
         {
           ...ports,
           place,
+          reservedPorts: quarantinedPorts(ports.quarantine),
           checkReplacement,
           secret: secrets.find,
           namespaces: namespaces.current,
@@ -110,7 +116,7 @@ export function servicesFramework(options: ServicesFrameworkOptions): BuiltInFra
       });
       const roles = [...services.state().desired.specs.values()].map(({ definition }) => definition.role);
       return {
-        core: Object.assign(services, { claims, refreshAgents }),
+        core: Object.assign(services, { claims, refreshAgents, quarantine: ports.quarantine }),
         roles: [...new Set(["*", ...roles])],
         handle: (input) => services.handle(input),
         adopter: services.adopter,

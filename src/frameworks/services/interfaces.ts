@@ -5,6 +5,7 @@ import type { OfferOperation } from "../../contract/types.ts";
 import type { Result } from "../../kernel/result.ts";
 import type { UserRequest } from "../../kernel/user-request.ts";
 import type { ClaimRegistry } from "../runtime/claim-registry.ts";
+import type { Quarantine } from "../runtime/records/quarantine.ts";
 import type { Now } from "../runtime/steady-time.ts";
 import type { AdmissionVerdict } from "../sdk/pure.ts";
 import type { PathId } from "../shared/definitions/types.ts";
@@ -16,6 +17,8 @@ import type { DesiredState, Instance, InstanceTask, RejectReason, RunSpec, Servi
 export interface Services {
   /** The registry of published ports and host names. Absent if the core runs without masters. */
   readonly claims?: ClaimRegistry | undefined;
+  /** The services that `state` lacks although they exist. */
+  readonly quarantine?: Quarantine | undefined;
   /** Absent if the core runs without masters. */
   readonly checkReplacement?: CheckReplacement | undefined;
   /** Returns an immutable snapshot. */

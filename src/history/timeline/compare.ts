@@ -1,6 +1,6 @@
 // The `compare` view: what differs between two states of the cluster.
 
-import { fromStoredJob, type StoredJob } from "../../frameworks/jobs/definitions/stored.ts";
+import { fromStoredJob } from "../../frameworks/jobs/definitions/stored.ts";
 import { redacted } from "../../frameworks/shared/auth/redaction.ts";
 import { isDocker, workloadsOf } from "../../kernel/built-in/frameworks.ts";
 import { isDeepEqual } from "../../kernel/deep-equal.ts";
@@ -29,14 +29,12 @@ export interface Inventory {
 }
 
 export function takeInventory(state: ClusterState, inflate: Inflate): Inventory {
-  const specs = new Map(readRecords<{ definition: object }>(state, "marathon", "spec/", inflate));
-  const services = [...readRecords<string>(state, "marathon", "wanted/", inflate)].flatMap(
-    ([id, version]) => {
-      const value = specs.get(`${id}@${version}`)?.definition;
-      return value === undefined ? [] : [{ subject: atPath("service", id).subject, value }];
-    },
-  );
-  const jobs = [...readRecords<StoredJob>(state, "jobs", "job/", inflate)].map(([id, value]) => ({
+  const specs = new Map(readRecords(state, "marathon", "spec/", inflate));
+  const services = [...readRecords(state, "marathon", "wanted/", inflate)].flatMap(([id, version]) => {
+    const value = specs.get(`${id}@${version}`)?.definition;
+    return value === undefined ? [] : [{ subject: atPath("service", id).subject, value }];
+  });
+  const jobs = [...readRecords(state, "jobs", "job/", inflate)].map(([id, value]) => ({
     subject: ownedJob(id).subject,
     value: fromStoredJob(value),
   }));

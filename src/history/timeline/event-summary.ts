@@ -1,5 +1,7 @@
 // Describes a raw event for people: with names instead of ids, and without JSON.
+
 import { describeEvent } from "../../debugger/index.ts";
+import { parseStored } from "../../frameworks/runtime/records/codec.ts";
 import { asId } from "../../kernel/ids.ts";
 import { isObject } from "../../kernel/is-object.ts";
 import { formatUserRequest } from "../../kernel/user-request.ts";
@@ -7,7 +9,6 @@ import type { Event, StoreChanged } from "../../state/events.ts";
 import type { ClusterState, Opaque, TaskStatus } from "../../state/model.ts";
 import type { StoreValue } from "../../state/stores.ts";
 import { findAnyFramework } from "../../state/visibility/acl-objects.ts";
-import { parseRecord } from "./subjects.ts";
 
 /** The id of a framework, an agent or an offer, which starts with the cluster's id. */
 const GENERATED_ID = /\b[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}-([OS]?\d+)\b/g;
@@ -45,7 +46,7 @@ function storeText({ store, put, deleted, onBehalfOf = [] }: StoreChanged): stri
 }
 
 function valueText({ key, value, secret, redacted }: StoreValue): string {
-  const record = parseRecord<unknown>(secret === true ? redacted : value);
+  const record = parseStored(secret === true ? (redacted ?? "") : value);
   const fields = isObject(record)
     ? SHOWN_FIELDS.filter((name) => ["string", "number"].includes(typeof record[name])).map(
         (name) => `${name} ${record[name]}`,

@@ -1,13 +1,13 @@
-// The marks of services: deployments, autoscaling, crashes, and instances that are replaced because their agent is unreachable.
-
+import { tryDecode } from "../../frameworks/runtime/records/codec.ts";
 import { VERSIONS_MAX } from "../../frameworks/services/core/limits.ts";
-import type { Autoscaler, Deployment, Instance, TaskFailure } from "../../frameworks/services/model.ts";
+import type { Instance } from "../../frameworks/services/model.ts";
+import { SERVICES_RECORDS } from "../../frameworks/services/store/records.ts";
 import { isDeepEqual } from "../../kernel/deep-equal.ts";
 import { asId } from "../../kernel/ids.ts";
 import { formatCount } from "../../kernel/text/format-count.ts";
 import type { MarkContent } from "./model.ts";
 import type { KeyChange, StoreChange } from "./store-change.ts";
-import { atPath, parseRecord } from "./subjects.ts";
+import { atPath } from "./subjects.ts";
 
 interface Definition {
   readonly instances?: number;
@@ -46,10 +46,15 @@ function versionMark(
     action,
     detail,
   });
-  const [oldVersion, version] = [parseRecord<string>(before), parseRecord<string>(after)];
+  const [oldVersion, version] = [
+    tryDecode(SERVICES_RECORDS.wanted, before),
+    tryDecode(SERVICES_RECORDS.wanted, after),
+  ];
   if (version === undefined) return mark("deleted");
-  const definitionOf = (text: string | undefined) =>
-    parseRecord<{ definition: Definition }>(text)?.definition;
+  const definitionOf = (text: string | undefined): Definition | undefined => {
+    const spec = tryDecode(SERVICES_RECORDS.spec, text);
+    return spec && { ...spec.definition };
+  };
   const next = definitionOf(change.after(`spec/${id}@${version}`));
   if (oldVersion === undefined) return mark("created", next && summaryOf(next));
   const old = definitionOf(change.before(`spec/${id}@${oldVersion}`));
@@ -68,7 +73,9 @@ function versionMark(
 }
 
 function autoscalingMark({ id, before, after }: KeyChange): MarkContent | null {
-  const [old, next] = [before, after].map((text) => parseRecord<Autoscaler>(text)?.decisions.at(-1));
+  const [old, next] = [before, after].map((text) =>
+    tryDecode(SERVICES_RECORDS.autoscaler, text)?.decisions.at(-1),
+  );
   if (next === undefined || isDeepEqual(old, next)) return null;
   const action = `autoscaled from ${next.from} to ${next.to}`;
   return { ...atPath("service", id), kind: "deployment", severity: "neutral", action, detail: next.reason };
@@ -107,10 +114,10 @@ const FAILURES = new Map([
 ]);
 
 function failureMark({ id, before, after }: KeyChange): MarkContent | null {
-  const failure = parseRecord<TaskFailure & { readonly neverStarted?: true }>(after);
+  const failure = tryDecode(SERVICES_RECORDS.failure, after);
   const action = FAILURES.get(failure?.state ?? "");
   if (failure === undefined || action === undefined) return null;
-  if (parseRecord<TaskFailure>(before)?.taskId === failure.taskId) return null;
+  if (tryDecode(SERVICES_RECORDS.failure, before)?.taskId === failure.taskId) return null;
   const { taskId, agentId, host, message, neverStarted } = failure;
   return {
     ...atPath("service", id),
@@ -127,7 +134,10 @@ function replacementMark(change: StoreChange, { before, after }: KeyChange): Mar
   // This avoids parsing the instances of reachable agents, which are nearly all.
   const [, agentId = ""] = /"agentId":"([^"]+)"/.exec(before ?? "") ?? [];
   if (change.state.agents.get(asId(agentId))?.connection.kind !== "unreachable") return null;
-  const [old, next] = [parseRecord<Instance>(before), parseRecord<Instance>(after)];
+  const [old, next] = [
+    tryDecode(SERVICES_RECORDS.instance, before),
+    tryDecode(SERVICES_RECORDS.instance, after),
+  ];
   const isCounted = (instance: Instance | undefined): boolean =>
     instance?.goal === "Running" &&
     instance.condition !== "UnreachableInactive" &&
@@ -148,7 +158,7 @@ function replacementMark(change: StoreChange, { before, after }: KeyChange): Mar
 
 /** A deployment is also deleted when it is canceled or superseded. */
 function completionMarks(change: StoreChange, { before, after }: KeyChange): readonly MarkContent[] {
-  const deployment = after === undefined ? parseRecord<Deployment>(before) : undefined;
+  const deployment = after === undefined ? tryDecode(SERVICES_RECORDS.deployment, before) : undefined;
   const actions = deployment?.steps.flat().filter(({ action }) => !action.startsWith("Stop")) ?? [];
   const isCompleted = (id: string): boolean =>
     change.after(`wanted/${id}`) !== undefined &&

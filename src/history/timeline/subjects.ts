@@ -1,6 +1,6 @@
-// Names the objects that marks are about, and says who may view them.
-
 import { taskAclObject } from "../../access/workloads.ts";
+import { CONTAINER_RECORDS, type StoredDefinition } from "../../frameworks/docker/records/containers.ts";
+import { tryDecode } from "../../frameworks/runtime/records/codec.ts";
 import { DOCKER_FRAMEWORK, isBuiltIn, isDocker, workloadsOf } from "../../kernel/built-in/frameworks.ts";
 import { jobIdOf, pathOfJob } from "../../kernel/built-in/task-ids.ts";
 import { asId } from "../../kernel/ids.ts";
@@ -62,9 +62,12 @@ export function ownerOfTask(state: ClusterState, framework: Framework, task: Tas
 
 function findContainer(state: ClusterState, id: string): Owned | undefined {
   const entries = findBuiltInStore(state, DOCKER_FRAMEWORK)?.entries;
-  const container = parseRecord<ContainerName>(entries?.get(`container-state/${id}`)?.value);
+  const container = tryDecode(
+    CONTAINER_RECORDS["container-state"],
+    entries?.get(`container-state/${id}`)?.value,
+  );
   const entry = entries?.get(`container/${id}`);
-  const stored = parseRecord<StoredContainer>(entry && shownValue(entry));
+  const stored = tryDecode(CONTAINER_RECORDS.container, entry && shownValue(entry));
   return container === undefined ? undefined : ownedContainer(id, container, stored);
 }
 
@@ -73,33 +76,16 @@ export interface ContainerName {
   readonly name: string;
 }
 
-export interface StoredContainer {
-  readonly definition?: {
-    readonly isInternal?: true;
-    readonly config?: { readonly Image?: string; readonly Labels?: Readonly<Record<string, string>> };
-  };
-}
-
 export function ownedContainer(
   id: string,
   { namespace, name }: ContainerName,
-  stored: StoredContainer | undefined,
+  stored: StoredDefinition | undefined,
 ): Owned {
   const prefix = namespace === "" ? "" : `${namespace}/`;
-  const project = stored?.definition?.config?.Labels?.["com.docker.compose.project"];
+  const project = stored?.definition.config.Labels["com.docker.compose.project"];
   return {
     ...atPath("container", `/${prefix}${name}`, id),
     parent:
       project === undefined ? undefined : { type: "project", id: prefix + project, name: prefix + project },
   };
-}
-
-/** Returns undefined for a value that is missing, compressed or not JSON. */
-export function parseRecord<Value>(text: string | undefined): Value | undefined {
-  if (text === undefined || text.startsWith('{"deflated":')) return undefined;
-  try {
-    return (JSON.parse(text) ?? undefined) as Value | undefined;
-  } catch {
-    return undefined;
-  }
 }

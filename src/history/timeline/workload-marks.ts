@@ -1,9 +1,12 @@
 // The marks of jobs, Docker containers and Kubernetes clusters.
-import type { Tracked } from "../../frameworks/docker/core/model.ts";
-import type { Run } from "../../frameworks/jobs/core/model.ts";
+
+import { CONTAINER_RECORDS, type StoredState } from "../../frameworks/docker/records/containers.ts";
+import { JOBS_RECORDS } from "../../frameworks/jobs/core/records.ts";
+import { REGISTRY_RECORDS } from "../../frameworks/kubernetes/records/registry.ts";
+import { tryDecode } from "../../frameworks/runtime/records/codec.ts";
 import type { MarkContent } from "./model.ts";
 import type { KeyChange, StoreChange } from "./store-change.ts";
-import { atPath, ownedContainer, ownedJob, parseRecord, type StoredContainer } from "./subjects.ts";
+import { atPath, ownedContainer, ownedJob } from "./subjects.ts";
 
 type Content = Pick<MarkContent, "action"> & Partial<MarkContent>;
 
@@ -23,7 +26,7 @@ const CAUSES = { request: "", schedule: " on schedule", dependencies: " after it
 const OUTCOMES = { succeeded: "success", failed: "critical", stopped: "neutral" } as const;
 
 function runMark({ id, before, after }: KeyChange): MarkContent | null {
-  const run = parseRecord<Run>(after);
+  const run = tryDecode(JOBS_RECORDS.run, after);
   if (run === undefined) return null;
   const content = { ...ownedJob(run.jobId), kind: "job", names: [id] } as const;
   const { end, cause, createdAt } = run;
@@ -31,7 +34,7 @@ function runMark({ id, before, after }: KeyChange): MarkContent | null {
     return before === undefined
       ? { ...content, severity: "neutral", action: `run started${CAUSES[cause.kind]}` }
       : null;
-  if (parseRecord<Run>(before)?.end !== undefined) return null;
+  if (tryDecode(JOBS_RECORDS.run, before)?.end !== undefined) return null;
   return {
     ...content,
     kind: end.outcome === "failed" ? "failure" : "job",
@@ -43,17 +46,20 @@ function runMark({ id, before, after }: KeyChange): MarkContent | null {
 
 export function containerMarks(change: StoreChange): readonly MarkContent[] {
   return change.changes("container-state/").flatMap(({ id, before, after }) => {
-    const [old, next] = [parseRecord<Tracked>(before), parseRecord<Tracked>(after)];
+    const [old, next] = [
+      tryDecode(CONTAINER_RECORDS["container-state"], before),
+      tryDecode(CONTAINER_RECORDS["container-state"], after),
+    ];
     const [container, content] = [next ?? old, containerContent(old, next)];
     if (container === undefined || content === null) return [];
     const key = `container/${id}`;
-    const stored = parseRecord<StoredContainer>(change.after(key) ?? change.before(key));
-    if (stored?.definition?.isInternal === true) return [];
+    const stored = tryDecode(CONTAINER_RECORDS.container, change.after(key) ?? change.before(key));
+    if (stored?.definition.isInternal === true) return [];
     return {
       ...ownedContainer(id, container, stored),
       kind: "container",
       severity: "neutral",
-      detail: old === undefined ? stored?.definition?.config?.Image : undefined,
+      detail: old === undefined ? stored?.definition.config.Image : undefined,
       names: container.home === undefined ? [] : [container.home.hostname],
       ...content,
       action: `container ${content.action}`,
@@ -61,7 +67,7 @@ export function containerMarks(change: StoreChange): readonly MarkContent[] {
   });
 }
 
-function containerContent(old: Tracked | undefined, next: Tracked | undefined): Content | null {
+function containerContent(old: StoredState | undefined, next: StoredState | undefined): Content | null {
   if (old === undefined) return { action: "created" };
   if (next === undefined) return old.status === "removing" ? null : { action: "removed" };
   if (next.status === "removing" && old.status !== "removing") return { action: "removed" };
@@ -75,21 +81,22 @@ function containerContent(old: Tracked | undefined, next: Tracked | undefined): 
   return null;
 }
 
-function exitContent({ exitCode, isOomKilled, error }: Tracked, isStoppedByUser: boolean): Content | null {
+function exitContent(
+  { exitCode, isOomKilled, error }: StoredState,
+  isStoppedByUser: boolean,
+): Content | null {
   if (isStoppedByUser) return null;
   const action = isOomKilled ? "ran out of memory" : `exited with code ${exitCode}`;
   const isFailure = exitCode !== 0 || isOomKilled;
   return isFailure ? { kind: "failure", severity: "critical", action, detail: error } : { action };
 }
 
-interface ClusterRecord {
-  readonly spec: { readonly name: string; readonly role: string; readonly generation: number };
-  readonly deletion?: object;
-}
-
 export function kubernetesMarks(change: StoreChange): readonly MarkContent[] {
   return change.changes("cluster/").flatMap(({ before, after }) => {
-    const [old, next] = [parseRecord<ClusterRecord>(before), parseRecord<ClusterRecord>(after)];
+    const [old, next] = [
+      tryDecode(REGISTRY_RECORDS.cluster, before),
+      tryDecode(REGISTRY_RECORDS.cluster, after),
+    ];
     if (next === undefined) return [];
     const { name, role, generation } = next.spec;
     const path = role === "*" ? name : `/${role}/${name}`;

@@ -1,13 +1,13 @@
 // The definition of a job, or of one version of a service.
 
 import { renderDefinition } from "../../frameworks/jobs/api/render.ts";
-import { fromStoredJob, type StoredJob } from "../../frameworks/jobs/definitions/stored.ts";
+import { fromStoredJob } from "../../frameworks/jobs/definitions/stored.ts";
 import type { JobDefinition } from "../../frameworks/jobs/definitions/types.ts";
 import { createCalendar } from "../../frameworks/jobs/schedule/calendar.ts";
 import { redacted } from "../../frameworks/shared/auth/redaction.ts";
 import { pathOfJob } from "../../kernel/built-in/task-ids.ts";
 import type { ClusterState } from "../../state/model.ts";
-import { type Inflate, readRecords } from "./store-records.ts";
+import { type Inflate, readRecord } from "./store-records.ts";
 
 interface DefinitionQuery {
   /** A service's id starts with a slash, and a job's does not. */
@@ -20,16 +20,14 @@ interface DefinitionQuery {
 /** Returns null for an unknown id or version. */
 export function definitionView(state: ClusterState, query: DefinitionQuery, inflate: Inflate): object | null {
   const { id, isRedacted } = query;
-  const read = <Value>(store: string, key: string): Value | undefined =>
-    [...readRecords<Value>(state, store, key, inflate)].find(([rest]) => rest === "")?.[1];
   if (!id.startsWith("/")) {
-    const job = read<StoredJob>("jobs", `job/${id}`);
+    const job = readRecord(state, "jobs", `job/${id}`, inflate);
     if (job === undefined) return null;
     const definition = toVisible(renderDefinition(fromStoredJob(job)), isRedacted(pathOfJob(id)));
     return { definition, nextRunAt: nextRunOf(job, state.wall) };
   }
-  const version = query.version ?? read<string>("marathon", `wanted/${id}`);
-  const spec = read<{ readonly definition: object }>("marathon", `spec/${id}@${version}`);
+  const version = query.version ?? readRecord(state, "marathon", `wanted/${id}`, inflate);
+  const spec = readRecord(state, "marathon", `spec/${id}@${version}`, inflate);
   return spec === undefined ? null : { definition: toVisible(spec.definition, isRedacted(id)) };
 }
 

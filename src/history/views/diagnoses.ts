@@ -6,21 +6,16 @@ import { type DiagnosisReport, describeDiagnosis } from "../../frameworks/diagno
 import { diagnoseJob } from "../../frameworks/diagnosis/job.ts";
 import type { Diagnosis } from "../../frameworks/diagnosis/model.ts";
 import { canSpread, diagnoseService, type Environment } from "../../frameworks/diagnosis/service.ts";
-import type { Run, Task } from "../../frameworks/jobs/core/model.ts";
-import type {
-  Autoscaler,
-  Delay,
-  Deployment,
-  Instance,
-  RunSpec,
-  TaskFailure,
-} from "../../frameworks/services/model.ts";
+import type { Instance } from "../../frameworks/services/model.ts";
+import type { StoredDeployment } from "../../frameworks/services/store/records.ts";
 import { groupBy } from "../../kernel/lists.ts";
+import { findBuiltInStore } from "../../state/built-in/principal.ts";
 import { claimConflicts } from "../../state/claims/conflicts.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { createDiagnosisEnvironment } from "./cluster-view.ts";
 import { preemptionDiagnoser } from "./preemption-causes.ts";
 import { type Inflate, readRecord, readRecords } from "./store-records.ts";
+import { unreadableDiagnoser } from "./unreadable-records.ts";
 
 /** One step of a deployment can have thousands of services. */
 const AWAITED_LISTED_MAX = 10;
@@ -32,13 +27,14 @@ const SPREAD_MATCHES_MAX = 200_000;
  * Reads the store once. @returns a function that diagnoses a service by ID, or returns undefined for an unknown service
  */
 export function serviceDiagnoser(state: ClusterState, inflate: Inflate) {
-  const read = <Value>(prefix: string) => new Map(readRecords<Value>(state, "marathon", prefix, inflate));
-  const [specs, desiredVersions] = [read<RunSpec>("spec/"), read<string>("wanted/")];
-  const [failures, delays] = [read<TaskFailure>("failure/"), read<Delay>("delay/")];
-  const autoscalers = read<Autoscaler>("autoscaler/");
-  const instances = groupBy(read<Instance>("instance/").values(), ({ specId }) => specId);
-  const deployments = new Map<string, Deployment>();
-  for (const deployment of read<Deployment>("deployment/").values())
+  const read = <Prefix extends string>(prefix: Prefix) =>
+    new Map(readRecords(state, "marathon", prefix, inflate));
+  const [specs, desiredVersions] = [read("spec/"), read("wanted/")];
+  const [failures, delays] = [read("failure/"), read("delay/")];
+  const autoscalers = read("autoscaler/");
+  const instances = groupBy(read("instance/").values(), ({ specId }) => specId);
+  const deployments = new Map<string, StoredDeployment>();
+  for (const deployment of read("deployment/").values())
     for (const { specId } of deployment.steps.flat()) deployments.set(specId, deployment);
   const cluster = createDiagnosisEnvironment(state, "marathon");
   const withPreemption = preemptionDiagnoser(state, "services");
@@ -71,26 +67,30 @@ export function serviceDiagnoser(state: ClusterState, inflate: Inflate) {
     awaitedBy.set(deployment, names);
     return names;
   };
-  return (id: string) => diagnose(id, { ...cluster, awaited });
+  const orUnreadable = unreadableDiagnoser(state, "marathon");
+  const entries = findBuiltInStore(state, "marathon")?.entries;
+  return (name: string) =>
+    entries?.has(`wanted/${name}`)
+      ? orUnreadable(name, { kind: "service", name }, diagnose(name, { ...cluster, awaited }))
+      : undefined;
 }
 
 /** The services whose instances all run on one agent, although another agent could run one of them. */
 export function unspreadServices(state: ClusterState, inflate: Inflate) {
   if (state.agents.size < 2) return [];
-  const values = <Value>(prefix: string) =>
-    [...readRecords<Value>(state, "marathon", prefix, inflate)].map(([, each]) => each);
+  const values = <Prefix extends string>(prefix: Prefix) =>
+    [...readRecords(state, "marathon", prefix, inflate)].map(([, each]) => each);
   const deploying = new Set(
-    values<Deployment>("deployment/").flatMap(({ steps }) => steps.flat().map(({ specId }) => specId)),
+    values("deployment/").flatMap(({ steps }) => steps.flat().map(({ specId }) => specId)),
   );
-  const live = values<Instance>("instance/").filter(({ goal }) => goal === "Running");
+  const live = values("instance/").filter(({ goal }) => goal === "Running");
   const environment = createDiagnosisEnvironment(state, "marathon");
   return [...groupBy(live, ({ specId }) => specId)]
     .filter(([id, instances]) => !deploying.has(id) && shareAgent(instances))
     .slice(0, SPREAD_MATCHES_MAX / state.agents.size)
     .flatMap(([id, instances]) => {
-      const specAt = (version = "") =>
-        readRecord<RunSpec>(state, "marathon", `spec/${id}@${version}`, inflate);
-      const spec = specAt(readRecord<string>(state, "marathon", `wanted/${id}`, inflate));
+      const specAt = (version = "") => readRecord(state, "marathon", `spec/${id}@${version}`, inflate);
+      const spec = specAt(readRecord(state, "marathon", `wanted/${id}`, inflate));
       const isUnspread = spec !== undefined && canSpread({ spec, specAt, instances }, environment);
       return isUnspread ? [{ id, count: instances.length, host: instances[0]?.place?.host }] : [];
     });
@@ -116,16 +116,17 @@ function conflictDiagnoser(state: ClusterState) {
 }
 
 export function jobDiagnosis(state: ClusterState, id: string, inflate: Inflate): DiagnosisReport | undefined {
-  const read = <Value>(prefix: string) => new Map(readRecords<Value>(state, "jobs", prefix, inflate));
-  if (!read("job/").has(id)) return undefined;
-  const jobRuns = [...read<Run>("run/").values()].filter(({ jobId }) => jobId === id);
+  const read = <Prefix extends string>(prefix: Prefix) =>
+    new Map(readRecords(state, "jobs", prefix, inflate));
+  if (!findBuiltInStore(state, "jobs")?.entries.has(`job/${id}`)) return undefined;
+  const jobRuns = [...read("run/").values()].filter(({ jobId }) => jobId === id);
   const last = jobRuns.toSorted((a, b) => (a.end?.at ?? 0) - (b.end?.at ?? 0)).at(-1);
   const runs = jobRuns
-    // Any client may write to a store of this name.
-    .filter(({ end, work }) => end === undefined && work.placement !== undefined)
-    .map((run) => ({ run, tasks: [...read<Task>(`task/${run.id}/`).values()] }));
+    .filter(({ end }) => end === undefined)
+    .map((run) => ({ run, tasks: [...read(`task/${run.id}/`).values()] }));
   const diagnosis = diagnoseJob(id, runs, last, createDiagnosisEnvironment(state, "jobs"));
-  return describeDiagnosis(preemptionDiagnoser(state, "jobs")(diagnosis));
+  const report = describeDiagnosis(preemptionDiagnoser(state, "jobs")(diagnosis));
+  return unreadableDiagnoser(state, "jobs")(id, report, report);
 }
 
 function containerDiagnoses(
@@ -134,14 +135,16 @@ function containerDiagnoses(
   inflate: Inflate,
 ): readonly DiagnosisReport[] {
   const withConflicts = conflictDiagnoser(state);
+  const orUnreadable = unreadableDiagnoser(state, "docker");
   const pathOf = ({ namespace }: ContainerState, name: string) =>
     namespace === "" ? `/${name}` : `/${namespace}/${name}`;
-  return [...readRecords<ContainerState>(state, "docker", "container-state/", inflate)]
+  return [...readRecords(state, "docker", "container-state/", inflate)]
     .filter(([, each]) => isSelected(pathOf(each, each.name)))
     .slice(0, CONTAINERS_LISTED_MAX)
-    .map(([id, each]) =>
-      describeDiagnosis(withConflicts(diagnoseContainer(pathOf(each, each.name), each), pathOf(each, id))),
-    );
+    .flatMap(([id, each]) => {
+      const diagnosis = withConflicts(diagnoseContainer(pathOf(each, each.name), each), pathOf(each, id));
+      return orUnreadable(each.namespace, diagnosis, describeDiagnosis(diagnosis)) ?? [];
+    });
 }
 
 /**

@@ -1,10 +1,10 @@
 // The failures that the framework runtime records in a framework's store, and full stores.
 
 import { isStoreFull, storeWarningOf } from "../../frameworks/kubernetes/core/summary.ts";
-import { FAULTS_KEY, type Fault, type FaultRecord } from "../../frameworks/runtime/faults.ts";
+import { FAULTS, FAULTS_KEY, type Fault } from "../../frameworks/runtime/faults.ts";
 import { FAULT_CHARACTERS_MAX, SET_ASIDE_MAX } from "../../frameworks/runtime/limits.ts";
+import { tryDecode } from "../../frameworks/runtime/records/codec.ts";
 import { SERVICES_FRAMEWORK } from "../../kernel/built-in/frameworks.ts";
-import { isObject } from "../../kernel/is-object.ts";
 import { kubernetesStoreUsage } from "../../state/built-in/objects.ts";
 import { builtInPrincipalOf } from "../../state/built-in/principal.ts";
 import type { ClusterState } from "../../state/model.ts";
@@ -12,8 +12,8 @@ import { isFull, storeIdOf } from "../../state/stores.ts";
 
 export function faultProblems({ stores }: ClusterState, wallMs: number) {
   return [...stores.all.values()].flatMap(({ name: framework, entries }) => {
-    const record = parseRecord(entries.get(FAULTS_KEY)?.value);
-    if (record === undefined) return [];
+    const record = tryDecode(FAULTS, entries.get(FAULTS_KEY)?.value);
+    if (record?.last === undefined) return [];
     const { last, setAside } = record;
     const problem = <Kind extends string>(kind: Kind, { at, error }: Fault, predicate: string) => {
       const text = `Framework ${framework} ${predicate}: ${error.slice(0, FAULT_CHARACTERS_MAX).replace(/\.$/, "")}.`;
@@ -59,25 +59,4 @@ export function secondServicesProblems(state: ClusterState) {
     const text = `A services process runs as the principal ${principal}, so it counts as an ordinary framework: the built-in frameworks have the principal ${builtInPrincipalOf(state)}.`;
     return { kind: "second-services", severity: "warning", text, view: "frameworks", id } as const;
   });
-}
-
-/** Any client of a store can write the key. */
-function parseRecord(json: string | undefined): FaultRecord | undefined {
-  try {
-    const record = json === undefined ? undefined : (JSON.parse(json) as FaultRecord);
-    return record !== undefined &&
-      [record.last, ...record.setAside].every(isFault) &&
-      Array.isArray(record.setAside)
-      ? record
-      : undefined;
-  } catch {
-    return undefined;
-  }
-}
-
-function isFault(value: unknown): boolean {
-  if (!isObject(value)) return false;
-  return (
-    typeof value.at === "number" && typeof value.error === "string" && typeof (value.name ?? "") === "string"
-  );
 }

@@ -55,12 +55,10 @@ type Task = Pick<JobTask, "index" | "attempt" | "idBase" | "phase" | "state" | "
 export type JobRow = ReturnType<typeof jobRow>;
 
 export function* jobRows(state: ClusterState, inflate: Inflate): Generator<JobRow> {
-  const progress = new Map(readRecords<Progress>(state, STORE, "progress/", inflate));
+  const progress = new Map(readRecords(state, STORE, "progress/", inflate));
   const runs = runsByJob(state, inflate);
-  const placed = new Set(
-    [...readRecords<Task>(state, STORE, "task/", inflate)].map(([key]) => key.split("/")[0]),
-  );
-  for (const [id, job] of readRecords<Definition>(state, STORE, "job/", inflate)) {
+  const placed = new Set([...readRecords(state, STORE, "task/", inflate)].map(([key]) => key.split("/")[0]));
+  for (const [id, job] of readRecords(state, STORE, "job/", inflate)) {
     const jobRuns = runs.get(id) ?? [];
     const isWaiting = jobRuns.some((run) => run.end === undefined && !placed.has(run.id));
     yield { ...jobRow(job, progress.get(id), jobRuns), ...(isWaiting ? { state: "waiting" } : {}) };
@@ -68,7 +66,7 @@ export function* jobRows(state: ClusterState, inflate: Inflate): Generator<JobRo
 }
 
 function runsByJob(state: ClusterState, inflate: Inflate): ReadonlyMap<string, readonly Run[]> {
-  const all = [...readRecords<Run>(state, STORE, "run/", inflate)].map(([, run]) => run);
+  const all = [...readRecords(state, STORE, "run/", inflate)].map(([, run]) => run);
   return groupBy(all, ({ jobId }) => jobId);
 }
 
@@ -79,17 +77,11 @@ export function activeRuns(
   isSelected: (run: JobRun) => boolean,
 ): readonly { readonly run: JobRun; readonly tasks: readonly JobTask[] }[] {
   const active = new Map<string, { run: JobRun; tasks: JobTask[] }>();
-  for (const [id, run] of readRecords<JobRun>(state, STORE, "run/", inflate))
+  for (const [id, run] of readRecords(state, STORE, "run/", inflate))
     if (run.end === undefined && run.stopping === undefined && isSelected(run))
       active.set(id, { run, tasks: [] });
   const runOf = (key: string) => active.get(key.split("/").at(-2) ?? "");
-  for (const [key, task] of readRecords<JobTask>(
-    state,
-    STORE,
-    "task/",
-    inflate,
-    (each) => runOf(each) !== undefined,
-  ))
+  for (const [key, task] of readRecords(state, STORE, "task/", inflate, (each) => runOf(each) !== undefined))
     runOf(key)?.tasks.push(task);
   return [...active.values()];
 }
@@ -139,10 +131,8 @@ export function jobDetail(state: ClusterState, id: string, inflate: Inflate, has
   const runs = [...(runsByJob(state, inflate).get(id) ?? [])]
     .sort((a, b) => b.createdAt - a.createdAt)
     .slice(0, RUNS_LISTED_MAX);
-  const tasks = groupBy(readRecords<Task>(state, STORE, "task/", inflate), ([key]) => key.split("/")[0]);
-  const [frameworkId] = [...readRecords<string>(state, STORE, "framework", inflate)].map(
-    ([, value]) => value,
-  );
+  const tasks = groupBy(readRecords(state, STORE, "task/", inflate), ([key]) => key.split("/")[0]);
+  const [frameworkId] = [...readRecords(state, STORE, "framework", inflate)].map(([, value]) => value);
   return {
     ...row,
     frameworkId: frameworkId ?? null,

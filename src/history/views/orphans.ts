@@ -1,8 +1,7 @@
 // What still runs or exists after a restore although the backup lacks its definition, and what an operator can do about it.
 
 import type { Orphan, OrphansView } from "../../frameworks/diagnosis/orphans.ts";
-import { FINDING_PREFIX, type Finding, RESTORE_KEY } from "../../frameworks/runtime/survivors.ts";
-import type { Instance } from "../../frameworks/services/model.ts";
+import { FINDING_PREFIX, RESTORE_KEY } from "../../frameworks/runtime/survivors.ts";
 import { isKubernetes, kubernetesClusterOf } from "../../kernel/built-in/frameworks.ts";
 import { asId, type TaskId } from "../../kernel/ids.ts";
 import type { ClusterState, Framework } from "../../state/model.ts";
@@ -43,11 +42,10 @@ export function findOrphans(state: ClusterState, inflate: Inflate): readonly Orp
 function tasksOf(state: ClusterState, { spec, tasks }: Framework, inflate: Inflate): readonly Orphan[] {
   const store = findStore(state.stores, { owner: spec.principal ?? "", name: spec.name });
   if (store === undefined) return [];
-  return [...readRecords<Finding>(state, store, FINDING_PREFIX, inflate)].flatMap(([id, finding]) => {
+  return [...readRecords(state, store, FINDING_PREFIX, inflate)].flatMap(([id, finding]) => {
     const task = tasks.get(asId<TaskId>(id));
     if (task === undefined || (finding.state !== "orphan" && finding.state !== "changed")) return [];
     const { kind, owner } = finding;
-    if (typeof kind !== "string" || typeof owner !== "string") return [];
     return {
       type: "task",
       id,
@@ -62,7 +60,7 @@ function tasksOf(state: ClusterState, { spec, tasks }: Framework, inflate: Infla
 }
 
 function volumesOf(state: ClusterState, inflate: Inflate): readonly Orphan[] {
-  const instances = readRecords<Instance>(state, BUILT_IN_FRAMEWORKS.service, "instance/", inflate);
+  const instances = readRecords(state, BUILT_IN_FRAMEWORKS.service, "instance/", inflate);
   return [...instances].flatMap(([, { specId, volumeRole, goal, tasks, place }]) => {
     const isUnused = volumeRole !== undefined && goal === "Stopped" && Object.keys(tasks).length === 0;
     return (isUnused ? (place?.volumes ?? []) : []).map(({ persistenceId: id }) => ({

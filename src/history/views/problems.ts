@@ -2,7 +2,6 @@
 // because the log does not know when there is no leader.
 
 import { causeLine, type DiagnosisReport } from "../../frameworks/diagnosis/format.ts";
-import type { Deployment } from "../../frameworks/services/model.ts";
 import { SERVICES_FRAMEWORK } from "../../kernel/built-in/frameworks.ts";
 import { jobName } from "../../kernel/built-in/task-ids.ts";
 import { asId } from "../../kernel/ids.ts";
@@ -41,10 +40,12 @@ import { jobRows } from "./jobs.ts";
 import { expiriesAt } from "./masters.ts";
 import { findOrphans } from "./orphans.ts";
 import { type Inflate, readRecords } from "./store-records.ts";
+import { unreadableProblems } from "./unreadable-records.ts";
 
 /** In display order. Each has the list that shows all of its problems, and the plural for counting them. */
 const KINDS = {
   "scheduler-down": ["frameworks", "built-in frameworks are disconnected"],
+  "unreadable-record": ["frameworks", "stored records are unreadable"],
   "framework-failed": ["frameworks", "frameworks have failed recently"],
   "set-aside": ["frameworks", "inputs are set aside"],
   "second-services": ["frameworks", "services processes have another principal"],
@@ -117,6 +118,7 @@ export function problemsView(
       down,
       builtIn.some(({ framework }) => framework.connection.kind === "connected"),
     ),
+    ...unreadableProblems(state),
     ...faultProblems(state, wallMs),
     ...secondServicesProblems(state),
     ...fullStoreProblems(state),
@@ -335,12 +337,7 @@ function storeKeyProblems(state: ClusterState): readonly Problem[] {
 /** Each service has at most one problem: a failure also explains why its deployment is stuck. */
 function serviceProblems(state: ClusterState, wallMs: number, inflate: Inflate): readonly Problem[] {
   const stuckSince = new Map<string, number>();
-  for (const [, { steps, step, startedAt }] of readRecords<Deployment>(
-    state,
-    "marathon",
-    "deployment/",
-    inflate,
-  ))
+  for (const [, { steps, step, startedAt }] of readRecords(state, "marathon", "deployment/", inflate))
     if (wallMs - startedAt >= DEPLOYMENT_STUCK_MS)
       for (const { specId } of steps[step] ?? []) stuckSince.set(specId, startedAt);
   return diagnoseByName(state, "", inflate).flatMap(

@@ -5,7 +5,6 @@ import type { DiagnosisReport } from "../../frameworks/diagnosis/format.ts";
 import { isTransient } from "../../frameworks/diagnosis/model.ts";
 import { isServing } from "../../frameworks/services/core/instances/serving.ts";
 import { exclusiveVolumesOf } from "../../frameworks/services/definitions/mounted-volumes.ts";
-import type { RunSpec, Instance as StoredInstance } from "../../frameworks/services/model.ts";
 import { readLabel } from "../../frameworks/shared/definitions/labels.ts";
 import { asId } from "../../kernel/ids.ts";
 import { groupBy } from "../../kernel/lists.ts";
@@ -83,20 +82,18 @@ const FAILING: ReadonlySet<string | undefined> = new Set([
 ]);
 
 export function* serviceRows(state: ClusterState, inflate: Inflate): Generator<ServiceRow> {
-  const specs = new Map(readRecords<Spec>(state, STORE, "spec/", inflate));
+  const specs = new Map(readRecords(state, STORE, "spec/", inflate));
   const instances = instancesBySpec(state, inflate);
-  const deployments = [...readRecords<Deployment>(state, STORE, "deployment/", inflate)].map(
-    ([, each]) => each,
-  );
+  const deployments = [...readRecords(state, STORE, "deployment/", inflate)].map(([, each]) => each);
   const diagnose = serviceDiagnoser(state, inflate);
-  for (const [id, version] of readRecords<string>(state, STORE, "wanted/", inflate)) {
+  for (const [id, version] of readRecords(state, STORE, "wanted/", inflate)) {
     const spec = specs.get(`${id}@${version}`);
     if (spec !== undefined) yield serviceRow(spec, instances.get(id) ?? [], deployments, diagnose(id));
   }
 }
 
 function instancesBySpec(state: ClusterState, inflate: Inflate): ReadonlyMap<string, readonly Instance[]> {
-  const all = [...readRecords<Instance>(state, STORE, "instance/", inflate)].map(([, instance]) => instance);
+  const all = [...readRecords(state, STORE, "instance/", inflate)].map(([, instance]) => instance);
   return groupBy(all, ({ specId }) => specId);
 }
 
@@ -223,13 +220,9 @@ export function serviceDetail(state: ClusterState, id: string, inflate: Inflate)
   const row = [...serviceRows(state, inflate)].find((each) => each.id === id);
   if (row === undefined) return null;
   const instances = instancesBySpec(state, inflate).get(id) ?? [];
-  const [frameworkId] = [...readRecords<string>(state, STORE, "framework", inflate)].map(
-    ([, value]) => value,
-  );
-  const [failure] = [...readRecords<object>(state, STORE, `failure/${id}`, inflate)].filter(
-    ([rest]) => rest === "",
-  );
-  const { definition } = readRecord<RunSpec>(state, STORE, `spec/${id}@${row.version}`, inflate) ?? {};
+  const [frameworkId] = [...readRecords(state, STORE, "framework", inflate)].map(([, value]) => value);
+  const [failure] = [...readRecords(state, STORE, `failure/${id}`, inflate)].filter(([rest]) => rest === "");
+  const { definition } = readRecord(state, STORE, `spec/${id}@${row.version}`, inflate) ?? {};
   const hasNamedNetwork = (definition?.networks ?? []).some(({ name }) => name !== undefined);
   const taskIds = instances.flatMap(({ tasks }) => Object.values(tasks).map((task) => task.id));
   return {
@@ -248,10 +241,10 @@ export function serviceDetail(state: ClusterState, id: string, inflate: Inflate)
     })),
     updated: instances.filter((each) => isUpdated(each, row.version)).length,
     notShown: Math.max(0, instances.length - INSTANCES_LISTED_MAX),
-    deployments: [...readRecords<Deployment>(state, STORE, "deployment/", inflate)]
+    deployments: [...readRecords(state, STORE, "deployment/", inflate)]
       .filter(([, deployment]) => affectsService(deployment, id))
       .map(([, deployment]) => deploymentRow(deployment)),
-    versions: [...readRecords<Spec>(state, STORE, `spec/${id}@`, inflate)]
+    versions: [...readRecords(state, STORE, `spec/${id}@`, inflate)]
       .map(([, spec]) => versionRow(spec))
       .reverse(),
     lastFailure: failure?.[1] ?? null,
@@ -260,13 +253,8 @@ export function serviceDetail(state: ClusterState, id: string, inflate: Inflate)
 
 /** Whether the instance runs and has passed all health and readiness checks of its version. */
 function isInstanceServing(state: ClusterState, id: string, inflate: Inflate): boolean {
-  const instance = readRecord<StoredInstance>(state, STORE, `instance/${id}`, inflate);
-  const spec = readRecord<RunSpec>(
-    state,
-    STORE,
-    `spec/${instance?.specId}@${instance?.specVersion}`,
-    inflate,
-  );
+  const instance = readRecord(state, STORE, `instance/${id}`, inflate);
+  const spec = readRecord(state, STORE, `spec/${instance?.specId}@${instance?.specVersion}`, inflate);
   return instance !== undefined && (spec === undefined || isServing(spec, instance));
 }
 

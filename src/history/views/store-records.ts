@@ -1,76 +1,76 @@
 // Reads the records that the services and jobs frameworks persist in their stores. This works at any point in time and
 // needs no running scheduler.
 
+import { CONTAINER_RECORDS } from "../../frameworks/docker/records/containers.ts";
+import { JOBS_RECORDS } from "../../frameworks/jobs/core/records.ts";
+import {
+  type Inflate,
+  type RecordType,
+  type RecordTypes,
+  tryDecode,
+  typeOfKey,
+} from "../../frameworks/runtime/records/codec.ts";
+import { RUNTIME_RECORDS } from "../../frameworks/runtime/records/runtime-records.ts";
+import { SERVICES_RECORDS } from "../../frameworks/services/store/records.ts";
 import { hidePasswordsInJson } from "../../kernel/volumes/passwords.ts";
 import { findBuiltInStore } from "../../state/built-in/principal.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { type Store, type StoredEntry, shownValue } from "../../state/stores.ts";
 
-/** Decompresses a large value, which its writer deflated and encoded in base64. */
-export type Inflate = (packed: string) => string;
+export type { Inflate };
 
-/** The required fields of a value, by key prefix. Other clients can store unrelated values under such keys. */
-const REQUIRED_FIELDS: Readonly<Record<string, readonly string[]>> = {
-  spec: ["definition"],
-  instance: ["specId", "tasks"],
-  deployment: ["steps"],
-  autoscaler: ["policy", "decisions"],
-  job: ["dependencies", "schedules", "run"],
-  run: ["jobId", "work", "cause"],
-  "container-state": ["namespace", "name", "status", "error", "runs", "ports"],
-  task: ["attempt", "state"],
+const TYPES = {
+  marathon: { ...RUNTIME_RECORDS, ...SERVICES_RECORDS },
+  jobs: { ...RUNTIME_RECORDS, ...JOBS_RECORDS },
+  docker: { ...RUNTIME_RECORDS, ...CONTAINER_RECORDS },
 };
-/** Caches parsed values. Store entries are immutable. */
-const parsedValues = new WeakMap<StoredEntry, unknown>();
 
-/** Yields the values whose keys have the prefix, each with the rest of its key. */
-export function* readRecords<Value>(
+/** The store of any other framework has only the runtime's records. */
+type TypesOf<Name> = Name extends keyof typeof TYPES ? (typeof TYPES)[Name] : typeof RUNTIME_RECORDS;
+type KindOf<Key> = Key extends `${infer Kind}/${string}` ? Kind : Key;
+type ValueOf<Name, Key> =
+  TypesOf<Name> extends { readonly [Kind in KindOf<Key> & string]: RecordType<infer Value> }
+    ? Value
+    : unknown;
+
+/** Caches validated values. Store entries are immutable. */
+const values = new WeakMap<StoredEntry, unknown>();
+
+/** Yields the valid values whose keys have the prefix, each with the rest of its key. */
+export function* readRecords<Name extends string | Store, Prefix extends string>(
   state: ClusterState,
-  store: string | Store,
-  prefix: string,
+  store: Name,
+  prefix: Prefix,
   inflate: Inflate,
   isWanted?: (key: string) => boolean,
-): Generator<readonly [string, Value]> {
-  const [kind = ""] = prefix.split("/");
-  const fields = REQUIRED_FIELDS[kind] ?? [];
-  const { entries = [] } = (typeof store === "string" ? findBuiltInStore(state, store) : store) ?? {};
+): Generator<readonly [string, ValueOf<Name, Prefix>]> {
+  const { name = "", entries = [] } =
+    (typeof store === "string" ? findBuiltInStore(state, store) : store) ?? {};
   for (const [key, entry] of entries) {
     if (!key.startsWith(prefix) || isWanted?.(key) === false) continue;
-    const value = readValue(entry, inflate);
-    if (hasFields(value, fields)) yield [key.slice(prefix.length), value as Value];
+    const value = readValue(name, entry, inflate);
+    if (value !== undefined) yield [key.slice(prefix.length), value as ValueOf<Name, Prefix>];
   }
 }
 
 /** Returns undefined if the key has no valid value. */
-export function readRecord<Value>(
+export function readRecord<Name extends string, Key extends string>(
   state: ClusterState,
-  store: string,
-  key: string,
+  store: Name,
+  key: Key,
   inflate: Inflate,
-): Value | undefined {
+): ValueOf<Name, Key> | undefined {
   const entry = findBuiltInStore(state, store)?.entries.get(key);
-  const value = entry && readValue(entry, inflate);
-  return hasFields(value, REQUIRED_FIELDS[key.split("/")[0] ?? ""] ?? []) ? (value as Value) : undefined;
+  return entry && (readValue(store, entry, inflate) as ValueOf<Name, Key> | undefined);
 }
 
-function hasFields(value: unknown, fields: readonly string[]): boolean {
-  if (value === undefined || value === null) return false;
-  return fields.every((field) => typeof value === "object" && field in value);
-}
-
-/** Returns undefined if the value cannot be parsed. */
-function readValue(entry: StoredEntry, inflate: Inflate): unknown {
-  if (!parsedValues.has(entry)) parsedValues.set(entry, parseValue(shownValue(entry), inflate));
-  return parsedValues.get(entry);
-}
-
-/** Earlier releases stored passwords without a redacted form. */
-function parseValue(text: string, inflate: Inflate): unknown {
-  try {
-    const value: unknown = JSON.parse(hidePasswordsInJson(text));
-    const isCompressed = typeof value === "object" && value !== null && "deflated" in value;
-    return isCompressed ? JSON.parse(hidePasswordsInJson(inflate(String(value.deflated)))) : value;
-  } catch {
-    return undefined;
-  }
+function readValue(store: string, entry: StoredEntry, inflate: Inflate): unknown {
+  if (values.has(entry)) return values.get(entry);
+  const types: Readonly<Record<string, RecordTypes>> = TYPES;
+  const type = typeOfKey(types[store] ?? RUNTIME_RECORDS, entry.key);
+  // Earlier releases stored passwords without a redacted form.
+  const text = hidePasswordsInJson(shownValue(entry));
+  const value = type && tryDecode(type, text, (packed) => hidePasswordsInJson(inflate(packed)));
+  values.set(entry, value);
+  return value;
 }

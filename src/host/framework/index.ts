@@ -8,6 +8,7 @@ export type {
   ManagedWorkload,
   OfferedAgent,
   Slot,
+  StoredForm,
   Task,
   TaskPhase,
   TaskResources,

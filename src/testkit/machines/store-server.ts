@@ -142,7 +142,8 @@ export class StoreServer {
     const entries =
       keys.length === 0 ? matchingEntries(stored, reader) : keys.flatMap((key) => stored?.get(key) ?? []);
     const time = query.has("time") ? `"clusterTimeMs":${master.now()},` : "";
-    const listing = `${listingHead(master.state(), time)}${entries.map((each) => entryJson(each, reader)).join(",")}]}`;
+    const format = query.has("format") ? `"logFormat":${master.state().format},` : "";
+    const listing = `${listingHead(master.state(), time + format)}${entries.map((each) => entryJson(each, reader)).join(",")}]}`;
     if (!query.has("watch")) {
       reply(connection, [200, `{${listing}`]);
       return;

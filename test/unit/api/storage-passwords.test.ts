@@ -1,4 +1,5 @@
 // The password of shared storage on its way to the log: in a framework's records, and in a task.
+
 import { expect, test } from "vitest";
 import { encryptedValues } from "../../../src/api/store-keys/encrypted-values.ts";
 import { namedVolume } from "../../../src/contract/named-volumes.ts";
@@ -9,6 +10,7 @@ import { encodeValue } from "../../../src/frameworks/services/store/codec.ts";
 import { readRecord } from "../../../src/history/views/store-records.ts";
 import { createSecretBox } from "../../../src/host/auth/store-key.ts";
 import { hidePasswordsInJson } from "../../../src/kernel/volumes/passwords.ts";
+import { completeRecord } from "../../records/complete.ts";
 import { call, subscribe } from "./support/client.ts";
 import { AGENT_INFO, FakeAgent } from "./support/fake-agent.ts";
 import { startApi } from "./support/fixture.ts";
@@ -18,9 +20,8 @@ const SHARE = { type: "cifs", device: "//nas/media" };
 const KEY = "spec//shop/web@1";
 
 function specWith(o: string, padding = 0) {
-  return {
-    definition: { cmd: " ".repeat(padding), container: { volumes: [{ driverOptions: { ...SHARE, o } }] } },
-  };
+  const volumes = [{ name: "share", containerPath: "/share", driverOptions: { ...SHARE, o } }];
+  return completeRecord("spec", { definition: { cmd: " ".repeat(padding), container: { volumes } } });
 }
 
 async function start(options: Parameters<typeof startApi>[2]) {

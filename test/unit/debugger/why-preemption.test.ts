@@ -1,4 +1,5 @@
 // Tests how `why` explains both sides of preemption, and what it hides from a member of one namespace.
+
 import { describe, expect, test } from "vitest";
 import type { Principal } from "../../../src/access/principal.ts";
 import { reportLines } from "../../../src/frameworks/diagnosis/format.ts";
@@ -11,6 +12,7 @@ import { asId } from "../../../src/kernel/ids.ts";
 import type { ClusterState } from "../../../src/state/model.ts";
 import { visibleState } from "../../../src/state/read-filter.ts";
 import { findSubjects, type Readable, type WhyReport, why, whyJson } from "../../../src/state/why.ts";
+import { completeRecord } from "../../records/complete.ts";
 import { scalars } from "../state/support/cluster.ts";
 import { demand } from "../state/support/preempting-cluster.ts";
 import { WaitingCluster } from "./waiting-cluster.ts";
@@ -55,7 +57,10 @@ function victimOf({ state }: WaitingCluster): string {
 function storeService(cluster: WaitingCluster, id: string, role: string, instances: number): void {
   const definition = { id, version: "v1", cpus: 1, mem: 64, instances, role };
   const records = { [`wanted/${id}`]: "v1", [`spec/${id}@v1`]: { kind: "app", definition } };
-  const put = Object.entries(records).map(([key, value]) => ({ key, value: JSON.stringify(value) }));
+  const put = Object.entries(records).map(([key, value]) => ({
+    key,
+    value: JSON.stringify(completeRecord(key, value)),
+  }));
   cluster.do({ kind: "change-store", store: { owner: "", name: "marathon" }, expect: [], put, deleted: [] });
 }
 

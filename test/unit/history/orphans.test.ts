@@ -1,10 +1,12 @@
 // What a restore has kept without its definition appears in the problem list.
+
 import { expect, test } from "vitest";
 import { findOrphans, orphansView } from "../../../src/history/views/orphans.ts";
 import { problemsView } from "../../../src/history/views/problems.ts";
 import { createClusterState } from "../../../src/state/initial-state.ts";
 import type { ClusterState, Framework } from "../../../src/state/model.ts";
 import type { StoredEntry } from "../../../src/state/stores.ts";
+import { completeRecord } from "../../records/complete.ts";
 
 function addFramework(
   state: ClusterState,
@@ -26,7 +28,8 @@ function addFramework(
   } as unknown as Framework;
   state.frameworks.set(framework.id, framework);
   const entries = Object.entries(stored).map(
-    ([key, value]) => [key, { value: JSON.stringify(value) } as StoredEntry] as const,
+    ([key, value]) =>
+      [key, { key, value: JSON.stringify(completeRecord(key, value)) } as StoredEntry] as const,
   );
   state.stores.all.set(`${principal}/${name}`, {
     owner: principal,

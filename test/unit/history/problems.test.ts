@@ -15,6 +15,7 @@ import { CONDITIONS_SINCE, type Condition } from "../../../src/state/health/type
 import { NETWORK_TURNED_OFF } from "../../../src/state/network/model.ts";
 import { masterProblems } from "../../../web/src/health/master-problems.ts";
 import { liveMasters, type MasterStatus, recordedMasters } from "../../../web/src/health/masters.ts";
+import { completeRecord } from "../../records/complete.ts";
 import { app } from "../frameworks/services/placement/samples.ts";
 import { Cluster, scalars } from "../state/support/cluster.ts";
 import { joinNetwork, networkReport } from "../state/support/network.ts";
@@ -263,7 +264,8 @@ test.each([
 ])("a service with %j on one agent is a problem only if it could spread", (fields, expected) => {
   const cluster = new Cluster();
   const agentId = cluster.agent(scalars({ cpus: 4, mem: 256 }));
-  const put = (key: string, value: unknown) => store(cluster, "marathon", key, "", JSON.stringify(value));
+  const put = (key: string, value: unknown) =>
+    store(cluster, "marathon", key, "", JSON.stringify(completeRecord(key, value)));
   put(
     "spec//web@1",
     app({

@@ -1,10 +1,12 @@
 // The rows of `tepui queue`, and the reason that a new task gets.
+
 import { expect, test } from "vitest";
 import { expectedStartLines, queueLines } from "../../../src/cli/commands/explain/queue.ts";
 import { queueView } from "../../../src/history/index.ts";
 import { asId, asMillis } from "../../../src/kernel/ids.ts";
 import { explainNewTask } from "../../../src/state/queue/explain.ts";
 import { createReadFilter } from "../../../src/state/read-filter.ts";
+import { completeRecord } from "../../records/complete.ts";
 import { scalars } from "../state/support/cluster.ts";
 import { createNamespace } from "../state/support/namespaces.ts";
 import { demand, PreemptingCluster } from "../state/support/preempting-cluster.ts";
@@ -83,7 +85,10 @@ test("runs that are not stated as demand follow the queue, with their reason", (
     "task/serial/0": { ...task, phase: "live" },
     "run/ended": run("ended", 4, { end: {} }),
   };
-  const put = Object.entries(records).map(([key, value]) => ({ key, value: JSON.stringify(value) }));
+  const put = Object.entries(records).map(([key, value]) => ({
+    key,
+    value: JSON.stringify(completeRecord(key, value)),
+  }));
   cluster.state.builtInPrincipal = "";
   cluster.do({ kind: "change-store", store: { owner: "", name: "jobs" }, expect: [], put, deleted: [] });
   expect(view().rows).toMatchObject([
@@ -110,12 +115,20 @@ test("a pod has its cluster's reason, with or without demand, and only its names
       kind: "change-store",
       store: { owner: "", name: "kubernetes" },
       expect: [],
-      put: [{ key: "summary/dev", value: JSON.stringify(summary), declares: { paths: ["/shop/dev"] } }],
+      put: [
+        {
+          key: "summary/dev",
+          value: JSON.stringify(completeRecord("summary", summary)),
+          declares: { paths: ["/shop/dev"] },
+        },
+      ],
       deleted: [],
     });
   publish({ minNodes: 0, addOns: [], store: null });
   expect(view("shop").rows).toMatchObject([{ position: 1, kind: "kubernetes", name: "default/web" }]);
-  publish({ pendingPods: { listed: [pod("default/gated"), pod("default/web"), { name: 1 }], unlisted: 7 } });
+  publish({ pendingPods: { listed: [{ name: 1 }], unlisted: 7 } });
+  expect(view("shop").rows).toHaveLength(1);
+  publish({ pendingPods: { listed: [pod("default/gated"), pod("default/web")], unlisted: 7 } });
   expect(view("shop").rows).toMatchObject([
     { position: 1, note: "default/web's", message: expect.stringMatching(/.; default.web's$/) },
     { position: null, name: "default/gated", resources: { cpus: 1 }, message: "default/gated's" },

@@ -1,4 +1,5 @@
 // Tests the timeline, the readable events and the comparison of two points in time.
+
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -21,6 +22,7 @@ import { encodeEntry } from "../../../src/state/codec.ts";
 import { FORMAT_VERSION } from "../../../src/state/format.ts";
 import type { Reader } from "../../../src/state/read-filter.ts";
 import { createClusterState } from "../../../src/state/snapshot.ts";
+import { completeRecord } from "../../records/complete.ts";
 import { demand, PreemptingCluster } from "../state/support/preempting-cluster.ts";
 
 type Timeline = Awaited<ReturnType<typeof timelineView>>;
@@ -61,7 +63,7 @@ function write(cluster: PreemptingCluster, name: string, values: object, request
     store: { owner: "services", name },
     expect: [],
     put: entries.flatMap(([key, value]) =>
-      value === undefined ? [] : { key, value: JSON.stringify(value) },
+      value === undefined ? [] : { key, value: JSON.stringify(completeRecord(key, value)) },
     ),
     deleted: entries.flatMap(([key, value]) => (value === undefined ? key : [])),
     ...(request && {

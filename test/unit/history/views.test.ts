@@ -1,4 +1,5 @@
 // Tests the history views and the change notifications that the web UI uses.
+
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -20,6 +21,7 @@ import { asId, asTerm } from "../../../src/kernel/ids.ts";
 import { encodeEntry } from "../../../src/state/codec.ts";
 import { FORMAT_VERSION } from "../../../src/state/format.ts";
 import { createClusterState } from "../../../src/state/snapshot.ts";
+import { completeRecord } from "../../records/complete.ts";
 import { Cluster, scalars, taskSpec } from "../state/support/cluster.ts";
 import { demand } from "../state/support/preempting-cluster.ts";
 
@@ -56,7 +58,10 @@ function putRecords(cluster: Cluster, name: string, values: Readonly<Record<stri
     kind: "change-store",
     store: { owner: "", name },
     expect: [],
-    put: Object.entries(values).map(([key, value]) => ({ key, value: JSON.stringify(value) })),
+    put: Object.entries(values).map(([key, value]) => ({
+      key,
+      value: JSON.stringify(completeRecord(key, value)),
+    })),
     deleted: [],
   });
 }
@@ -175,7 +180,9 @@ test("reads services and jobs from their stores, compressed or not", async () =>
       condition: "Scheduled",
       goal: "Running",
     },
-    "deployment/d1": { deflated: deflateRawSync(JSON.stringify(deployment)).toString("base64") },
+    "deployment/d1": {
+      deflated: deflateRawSync(JSON.stringify(completeRecord("deployment", deployment))).toString("base64"),
+    },
   });
   const run = { cmd: "true", cpus: 1, mem: 32, instances: 1 };
   putRecords(cluster, "jobs", {

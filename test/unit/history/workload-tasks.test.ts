@@ -1,4 +1,5 @@
 // Tests why tasks terminated, and the tasks that the views list for a service or job.
+
 import { expect, test } from "vitest";
 import { WORKLOAD_TASKS_MAX } from "../../../src/history/limits.ts";
 import { jobDetail } from "../../../src/history/views/jobs.ts";
@@ -7,6 +8,7 @@ import { taskDetail } from "../../../src/history/views/tasks.ts";
 import { historyQueryHelpers as decoders } from "../../../src/host/read-replica/query-helpers.ts";
 import { FORMAT_VERSION } from "../../../src/state/format.ts";
 import type { TaskStateName } from "../../../src/state/model.ts";
+import { completeRecord } from "../../records/complete.ts";
 import { Cluster, scalars, taskSpec } from "../state/support/cluster.ts";
 
 const INSTANCE = "shop_web.instance-0123abcd-0000-0000-0000-000000000000";
@@ -23,7 +25,10 @@ function setUp(name: string, ids: readonly string[]) {
     ids.map((id) => taskSpec(id, agentId, { cpus: 1, resources })),
   );
   const store = (values: Readonly<Record<string, unknown>>) => {
-    const put = Object.entries(values).map(([key, value]) => ({ key, value: JSON.stringify(value) }));
+    const put = Object.entries(values).map(([key, value]) => ({
+      key,
+      value: JSON.stringify(completeRecord(key, value)),
+    }));
     cluster.do({ kind: "change-store", store: { owner: "", name }, expect: [], put, deleted: [] });
   };
   const lease = [{ key: "lease", value: "{}" }];
@@ -96,7 +101,13 @@ test("finds a job's failed task after the masters have dropped it", () => {
   store({
     "job/report": { dependencies: [], schedules: [], run: {} },
     "run/r1": { id: "r1", jobId: "report", work: {}, cause: {} },
-    "task/r1/0": { index: 0, attempt: 2, state: "TASK_FAILED", message: "Command exited with status 1" },
+    "task/r1/0": {
+      index: 0,
+      attempt: 2,
+      phase: "failed",
+      state: "TASK_FAILED",
+      message: "Command exited with status 1",
+    },
   });
   expect(workload("report")?.lastFailure).toMatchObject({
     id: "report_r1.0.2",

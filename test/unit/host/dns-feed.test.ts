@@ -1,13 +1,16 @@
 // The feed from a master's state to the DNS zone.
+
 import { setImmediate } from "node:timers/promises";
 import { expect, test } from "vitest";
 import { ClusterZone } from "../../../src/dns/zone/cluster-zone.ts";
+import type { Instance } from "../../../src/frameworks/services/model.ts";
 import { encodeValue } from "../../../src/frameworks/services/store/codec.ts";
 import { startDnsFeed } from "../../../src/host/dns/feed.ts";
 import { HealthFeed } from "../../../src/host/dns/health-feed.ts";
 import type { Master } from "../../../src/master/types.ts";
 import type { Event } from "../../../src/state/events.ts";
 import type { ClusterState } from "../../../src/state/model.ts";
+import { completeRecord } from "../../records/complete.ts";
 
 /** A minimal state with the fields that the feed reads. */
 function stateOf(...tasks: readonly string[]) {
@@ -69,12 +72,23 @@ test("the zone follows state changes and state replacement", async () => {
   // In the services framework's store format.
   const store = { owner: "", name: "marathon" };
   const spec = { kind: "app", definition: { healthChecks: [{ protocol: "HTTP" }] } };
-  const checked = encodeValue({ kind: "spec", id: "/api", version: "1", value: spec as never });
+  const checked = encodeValue({
+    kind: "spec",
+    id: "/api",
+    version: "1",
+    value: completeRecord("spec", spec),
+  });
   state.stores.all.set("/marathon", { ...store, entries: new Map([["spec//api@1", { value: checked }]]) });
   const reportHealth = (isHealthy?: boolean): void => {
     const health = isHealthy === undefined ? {} : { health: { isHealthy, consecutiveFailures: 1 } };
     const tasks = { _app: { id: "api", hostPorts: [], ipAddresses: [], ...health } };
-    const value = { id: "i", specId: "/api", specVersion: "1", condition: "Running", tasks } as never;
+    const value = completeRecord<Instance>("instance", {
+      id: "i",
+      specId: "/api",
+      specVersion: "1",
+      condition: "Running",
+      tasks,
+    });
     const put = [{ key: "instance/i", value: encodeValue({ kind: "instance", id: "i", value }) }];
     emit({ kind: "StoreChanged", store, put, deleted: [] });
   };
@@ -88,7 +102,13 @@ test("the zone follows state changes and state replacement", async () => {
 
   // This version has no health checks of its own, but its image has one.
   const tasks = { _app: { id: "api", hostPorts: [], ipAddresses: [], hasImageCheck: true } };
-  const value = { id: "i", specId: "/api", specVersion: "2", condition: "Running", tasks } as never;
+  const value = completeRecord<Instance>("instance", {
+    id: "i",
+    specId: "/api",
+    specVersion: "2",
+    condition: "Running",
+    tasks,
+  });
   const put = [{ key: "instance/i", value: encodeValue({ kind: "instance", id: "i", value }) }];
   emit({ kind: "StoreChanged", store, put, deleted: [] });
   await expect.poll(() => zone.find("api.marathon").records[0]?.isHealthPending).toBe(true);

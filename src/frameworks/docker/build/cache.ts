@@ -7,7 +7,7 @@ import { scopeOf } from "../images/catalog.ts";
 import type { Dockerfile, Instruction } from "./dockerfile.ts";
 import type { BuildOptions } from "./options.ts";
 
-interface CachedBuild {
+export interface CachedBuild {
   readonly key: string;
   readonly imageId: string;
   readonly builtAt: number;

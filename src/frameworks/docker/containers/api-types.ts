@@ -73,7 +73,7 @@ export interface HostConfig {
   readonly AutoRemove: boolean;
   readonly NetworkMode: string;
   readonly RestartPolicy: RestartPolicy;
-  readonly PortBindings: Readonly<Record<string, readonly PortBinding[]>>;
+  readonly PortBindings: Readonly<Record<string, readonly PortBinding[] | null>>;
   readonly PublishAllPorts: boolean;
   readonly Binds?: readonly string[];
   readonly Mounts?: readonly MountRequest[];

@@ -7,7 +7,9 @@ import {
   needsVolumeOptions,
 } from "../../../kernel/declarations/entry.ts";
 import { declareObject } from "../../../kernel/declarations/objects.ts";
+import { decodeRecord, type RecordType, type StoredText } from "../../runtime/records/codec.ts";
 import { pathOfContainer, usesVolumeOptions } from "../model.ts";
+import { CONTAINER_RECORDS } from "../records/containers.ts";
 import type { Leftover, Tracked } from "./model.ts";
 
 /** An undefined value deletes the key. */
@@ -54,17 +56,21 @@ export function leftoverEntry(id: string, leftover: Leftover | undefined): Entry
   return [LEFTOVER_PREFIX + id, leftover];
 }
 
-/** @param entries the whole store, with values as JSON */
-export function parseStore(entries: readonly { readonly key: string; readonly value: string }[]): Stored {
-  const values = new Map(entries.map(({ key, value }) => [key, value]));
-  const parse = <Value>(key: string): Value => JSON.parse(values.get(key) ?? "null") as Value;
-  const keysOf = (prefix: string) => [...values.keys()].filter((key) => key.startsWith(prefix));
+/** @param entries the whole store @throws RecordError */
+export function parseStore(entries: readonly StoredText[]): Stored {
+  const byKey = new Map(entries.map((entry) => [entry.key, entry]));
+  const all = <Value>(prefix: string, type: RecordType<Value>) =>
+    entries.filter(({ key }) => key.startsWith(prefix)).map((entry) => decodeRecord(type, entry));
+  const framework = byKey.get(FRAMEWORK_KEY);
   return {
-    frameworkId: parse<string | null>(FRAMEWORK_KEY) ?? undefined,
-    containers: keysOf(STATE_PREFIX)
-      .map((key) => parse<Tracked>(key))
-      .map((state) => ({ ...state, ...parse<object>(DEFINITION_PREFIX + state.id) }))
+    frameworkId: framework && decodeRecord(CONTAINER_RECORDS.framework, framework),
+    containers: all(STATE_PREFIX, CONTAINER_RECORDS["container-state"])
+      .flatMap((state) => {
+        const definition = byKey.get(DEFINITION_PREFIX + state.id);
+        // Only an operator who gives up an unreadable container removes one key without the other.
+        return definition ? { ...state, ...decodeRecord(CONTAINER_RECORDS.container, definition) } : [];
+      })
       .sort((a, b) => a.createdAt - b.createdAt),
-    leftovers: keysOf(LEFTOVER_PREFIX).map((key) => parse<Leftover>(key)),
+    leftovers: all(LEFTOVER_PREFIX, CONTAINER_RECORDS["removed-container"]),
   };
 }

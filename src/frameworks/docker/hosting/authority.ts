@@ -1,7 +1,10 @@
 // The framework's certificate authority. A client certificate carries its holder's namespace and encrypted credential,
 // so it needs no record in the store and is valid only for as long as the masters accept that credential.
+
 import { createCipheriv, createDecipheriv, randomBytes, X509Certificate } from "node:crypto";
 import { createCa, issueCertificate, type KeyPair, signRequest } from "../../../http/ca.ts";
+import { decodeRecord, encodeRecord, type RecordType, recordType } from "../../runtime/records/codec.ts";
+import { record, string } from "../../runtime/records/schemas.ts";
 import type { KeyStore } from "../../sdk/index.ts";
 import type { ClientCredential } from "../../shared/auth/gate.ts";
 import { DAY_MS, DOCKER_CERTIFICATE_DAYS } from "./limits.ts";
@@ -23,6 +26,10 @@ export interface Authority {
   readonly grantKey: string;
 }
 
+export const AUTHORITY: RecordType<Authority> = recordType(
+  record({ ca: record({ cert: string, key: string }, {}), grantKey: string }, {}),
+);
+
 /** What a client certificate stands for. */
 export interface Grant {
   readonly namespace: string;
@@ -33,14 +40,14 @@ export interface Grant {
 /** @throws Error if the store rejects the keys, for example because the masters cannot encrypt them */
 export async function loadOrCreateAuthority(store: KeyStore, nowMs: number): Promise<Authority> {
   const entry = await store.get(STORE_KEY);
-  if (entry !== undefined) return JSON.parse(entry.value) as Authority;
+  if (entry !== undefined) return decodeRecord(AUTHORITY, entry);
   const authority: Authority = {
     ca: await createCa("tepui-docker", nowMs),
     grantKey: randomBytes(KEY_BYTES).toString("base64"),
   };
   const result = await store.change({
     expect: { [STORE_KEY]: 0 },
-    put: { [STORE_KEY]: { value: JSON.stringify(authority), secret: true } },
+    put: { [STORE_KEY]: { value: encodeRecord(AUTHORITY, STORE_KEY, authority), secret: true } },
     useReserve: true,
   });
   if (result.ok) return authority;

@@ -118,6 +118,8 @@ export class EngineServer {
     if (refusal !== null)
       return { status: 429, headers: { "Retry-After": RETRY_AFTER_SECONDS }, body: { message: refusal } };
     const engine = session.engine();
+    const quarantined = engine.quarantine?.refusalFor(caller.namespace);
+    if (quarantined !== undefined) throw quarantined;
     if (route.addsData) engine.checkRoom(caller.namespace);
     let body: Promise<Uint8Array> | undefined;
     const bytes = () => (body ??= isReleased ? readReleasedBody(request) : readRequestBody(request));

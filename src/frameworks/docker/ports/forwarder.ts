@@ -1,14 +1,23 @@
 // The published ports of one services process. A standby follows the store, and the leader its own changes, which are
 // ahead of the store. The listeners outlive a leadership term.
+
 import { errorMessage } from "../../../kernel/errors.ts";
 import type { Logger } from "../../../kernel/ports.ts";
+import { tryDecode } from "../../runtime/records/codec.ts";
 import type { KeyStore, PlatformClock, StoreWatchEvent } from "../../sdk/index.ts";
 import type { PublishedPort } from "../model.ts";
 import { Backends } from "./backends.ts";
 import type { Dial } from "./dialer.ts";
 import { LISTEN_RETRY_MS } from "./limits.ts";
 import { listen, type StopListening } from "./listeners.ts";
-import { addressOf, type HostPort, namespaceOfRecord, PORTS_TABLE, type PortRecord } from "./model.ts";
+import {
+  addressOf,
+  type HostPort,
+  namespaceOfRecord,
+  PORT_RECORD,
+  PORTS_TABLE,
+  type PortRecord,
+} from "./model.ts";
 
 export interface ForwarderOptions {
   readonly dial: Dial;
@@ -140,7 +149,11 @@ export class PortForwarder {
     const [put, deleted] = event.kind === "listing" ? [event.entries, []] : [event.put, event.deleted];
     if (event.kind === "listing") this.#stored.clear();
     for (const key of deleted) this.#stored.delete(key);
-    for (const { key, value } of put) this.#stored.set(key, JSON.parse(value) as PortRecord);
+    for (const { key, value } of put) {
+      // The leader reports an unreadable record. Its ports stay as they are.
+      const record = tryDecode(PORT_RECORD, value) ?? this.#records.get(key);
+      if (record !== undefined) this.#stored.set(key, record);
+    }
     if (this.#term?.aborted === false) return;
     if (event.kind === "listing") this.#replaceAll(this.#stored);
     else for (const key of [...deleted, ...put.map((each) => each.key)]) this.set(key, this.#stored.get(key));

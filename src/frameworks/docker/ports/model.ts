@@ -1,6 +1,10 @@
 // The stored record of published ports.
+
+import { type RecordType, recordType } from "../../runtime/records/codec.ts";
+import { list, record, string } from "../../runtime/records/schemas.ts";
 import type { PortBackend } from "../engine.ts";
 import type { PublishedPort } from "../model.ts";
+import { publishedPort } from "../records/containers.ts";
 
 export const PORTS_TABLE = "ports";
 
@@ -9,6 +13,17 @@ export interface PortRecord {
   readonly ports: readonly PublishedPort[];
   readonly backends: readonly PortBackend[];
 }
+
+export interface OwnedRecord extends PortRecord {
+  readonly namespace: string;
+  readonly owner: string;
+}
+
+const backend = record<PortBackend>({ agentAddress: string, containerId: string, ipAddress: string }, {});
+
+export const PORT_RECORD: RecordType<OwnedRecord> = recordType(
+  record({ namespace: string, owner: string, ports: list(publishedPort), backends: list(backend) }, {}),
+);
 
 export type HostPort = Pick<PublishedPort, "protocol" | "hostIp" | "hostPort">;
 

@@ -1,4 +1,5 @@
 // Allocates host ports. All namespaces share them, since they are ports of the API's hosts.
+
 import { isDeepStrictEqual } from "node:util";
 import { errorMessage, hasCode } from "../../../kernel/errors.ts";
 import type { WorkloadClaims } from "../../runtime/claim-registry.ts";
@@ -10,7 +11,7 @@ import { EngineError } from "../http/errors.ts";
 import type { PublishedPort } from "../model.ts";
 import type { PortForwarder } from "./forwarder.ts";
 import { DYNAMIC_PORT_ATTEMPTS_MAX, NAMESPACE_PUBLISHED_PORTS_MAX } from "./limits.ts";
-import { addressOf, type HostPort, overlap, PORTS_TABLE, type PortRecord, recordKeyOf } from "./model.ts";
+import { addressOf, type HostPort, type OwnedRecord, overlap, PORTS_TABLE, recordKeyOf } from "./model.ts";
 import { dynamicRanges, type PortPolicy } from "./policy.ts";
 
 /** Keeps the error short. */
@@ -18,11 +19,6 @@ const REFUSED_PORTS_LISTED_MAX = 5;
 
 export interface Publishing extends PortPolicy {
   readonly forwarder: PortForwarder;
-}
-
-interface OwnedRecord extends PortRecord {
-  readonly namespace: string;
-  readonly owner: string;
 }
 
 /** The state of one reservation. */

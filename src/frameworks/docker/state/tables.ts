@@ -1,9 +1,16 @@
 // The persistent objects of the Docker framework other than containers: JSON values under `KIND/NAMESPACE/KEY`.
 
+import { assertDefined } from "../../../kernel/assert.ts";
 import { chargeTo, type Declaration } from "../../../kernel/declarations/entry.ts";
 import type { ObjectKind } from "../../../kernel/declarations/objects.ts";
 import { declareObject } from "../../../kernel/declarations/objects.ts";
 import type { UserRequest } from "../../../kernel/user-request.ts";
+import {
+  decodeRecord,
+  encodeRecord,
+  type RecordType,
+  type RecordTypes,
+} from "../../runtime/records/codec.ts";
 import type { StoreEntry } from "../../sdk/index.ts";
 import type { Entry } from "../core/store-entries.ts";
 import type { Table } from "../engine.ts";
@@ -15,12 +22,14 @@ type Write = (entry: Entry, request: UserRequest | undefined) => Promise<void>;
 
 /** Returns the function that opens a table. A table is parsed when it is first opened. */
 export function openTables(
+  types: RecordTypes,
   stored: readonly StoreEntry[],
   write: Write,
 ): <Value>(kind: string) => Table<Value> {
   const tables = new Map<string, Table<unknown>>();
   return <Value>(kind: string) => {
-    const table = tables.get(kind) ?? openTable(kind, stored, write);
+    const table =
+      tables.get(kind) ?? openTable(kind, assertDefined(types[kind], "a table has a schema"), stored, write);
     tables.set(kind, table);
     return table as Table<Value>;
   };
@@ -51,14 +60,19 @@ function objectOf(table: string, key: string, value: unknown): Declaration {
   return declareObject(kind, kind === "docker-network" ? (value as { readonly name: string }).name : key);
 }
 
-function openTable(kind: string, stored: readonly StoreEntry[], write: Write): Table<unknown> {
+function openTable(
+  kind: string,
+  type: RecordType<unknown>,
+  stored: readonly StoreEntry[],
+  write: Write,
+): Table<unknown> {
   const namespaces = new Map<string, Map<string, unknown>>();
   const set = (namespace: string, key: string, value: unknown): void =>
     void namespaces.set(namespace, (namespaces.get(namespace) ?? new Map()).set(key, value));
   for (const { key, value } of stored) {
     if (!key.startsWith(`${kind}/`)) continue;
     const [namespace = "", ...rest] = key.slice(kind.length + 1).split("/");
-    set(namespace, rest.join("/"), JSON.parse(value));
+    set(namespace, rest.join("/"), decodeRecord(type, { key, value }));
   }
   const list = (namespace: string) => [...(namespaces.get(namespace)?.values() ?? [])];
   return {
@@ -69,6 +83,8 @@ function openTable(kind: string, stored: readonly StoreEntry[], write: Write): T
       const storeKey = `${kind}/${namespace}/${key}`;
       if (storeKey.length > KEY_CHARACTERS_MAX) throw new EngineError(400, "the name is too long");
       checkStoredSize(value);
+      // An invalid record fails only this request. In a write, it would end the term.
+      encodeRecord(type, storeKey, value);
       set(namespace, key, value);
       const declares = {
         ...chargeTo(namespace).declares,

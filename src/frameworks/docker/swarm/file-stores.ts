@@ -43,7 +43,7 @@ export function secretPathOf(namespace: string, name: string): string {
 }
 
 /** `version` is that of the value, which `tepui secret set` may have replaced since. */
-type SecretRecord = StoredFile & { readonly version?: number };
+export type SecretRecord = StoredFile & { readonly version?: number };
 /** `isRestored`: a restore has given the value a new version without changing it. */
 type ListedSecret = { readonly name: string; readonly version: number; readonly isRestored?: true };
 

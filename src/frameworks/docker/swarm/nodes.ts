@@ -7,7 +7,7 @@ import type { Call, Reply } from "../http/route.ts";
 import { findByReference, matchesPrefixes, timeOf } from "./find.ts";
 import { DOWN_NODE_RETENTION_MS } from "./limits.ts";
 
-interface Node extends AgentSummary {
+export interface Node extends AgentSummary {
   readonly name: string;
   readonly createdAt: number;
   /** When the masters stopped listing the agent. */

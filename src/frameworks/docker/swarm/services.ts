@@ -57,6 +57,8 @@ export class DockerServices implements SwarmServices {
       const { config, digest } = await prepareApp({ ...change, engine: this.#engine }, revision);
       const warnings = stackOf(spec) === "" ? [] : (change.warnings ?? []);
       const stale = this.#records.get(namespace, name);
+      const refusal = stale && this.#engine.servicesApi.services()?.quarantine?.refusalFor(stale.appId);
+      if (refusal !== undefined) throw refusal;
       if (stale !== undefined) await this.#forget(stale);
       try {
         const ports = await this.#engine.ports.reserve(namespace, id, portRequestsOf(spec));
@@ -130,6 +132,7 @@ export class DockerServices implements SwarmServices {
 
   async #synchronize(record: ServiceRecord): Promise<void> {
     const { namespace, name, previous, update } = record;
+    if (this.#engine.servicesApi.services()?.quarantine?.refusalFor(record.appId) !== undefined) return;
     const service = serviceOf(record, this.#state());
     if (service === undefined) return await this.#forget(record).then(() => this.#emit("remove", record));
     void this.#engine.tasks.refresh(service);

@@ -69,6 +69,9 @@ export function mountJobRoutes(current: () => RunningJobs | undefined): readonly
     const { rights, namespaces } = scope;
     const rejection = rights && checkTarget(rights, route, request);
     if (rejection !== undefined) return errorReply(rejection);
+    const { id = "" } = request.params;
+    const refusal = core.quarantine?.refusalFor(id);
+    if (refusal !== undefined && (rights?.mayView(pathOfJob(id)) ?? true)) throw refusal;
     const jobs = namespacedJobs(core, namespaces);
     try {
       return await route.handle(rights === undefined ? jobs : restrictedJobs(jobs, rights), request, scope);

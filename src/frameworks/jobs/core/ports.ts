@@ -7,6 +7,7 @@ import type { Address } from "../../../kernel/address.ts";
 import type { Result } from "../../../kernel/result.ts";
 import type { UserRequest } from "../../../kernel/user-request.ts";
 import type { RuntimePorts, SchedulerAction } from "../../runtime/core.ts";
+import type { Quarantine } from "../../runtime/records/quarantine.ts";
 import type { Adopter } from "../../runtime/survivors.ts";
 import type { Demand, OfferConstraint } from "../../sdk/pure.ts";
 import type { Namespaces } from "../../shared/definitions/namespaces.ts";
@@ -77,6 +78,8 @@ export type JobsInput =
 
 /** The jobs core on the leader. A write resolves after it has been persisted. */
 export interface RunningJobs {
+  /** The jobs that `state` lacks although they exist. */
+  readonly quarantine?: Quarantine | undefined;
   /** Callers must not modify the result. */
   state(): JobsState;
   handle(input: JobsInput): Promise<void>;

@@ -63,6 +63,7 @@ export function startJobs(ports: JobsPorts, entries: Iterable<JobsStoreEntry>): 
   driver.post((step) => (isNew ? adjustToRestore(step, counterBase) : undefined));
   return {
     state: () => state,
+    quarantine: ports.quarantine,
     adopter: {
       classify: (task) => classify(state, task),
       adopt: (survivors) => driver.run((step) => adopt(step, survivors, counterBase)),
@@ -70,8 +71,11 @@ export function startJobs(ports: JobsPorts, entries: Iterable<JobsStoreEntry>): 
     handle: (input) => driver.handle(input),
     needsVolumes: () => needsVolumes(state),
     demand: () => demandOf(state, ports),
-    define: (definition, mode) =>
-      driver.run((step) => defineJob(step, definition, mode), addsTo(definition.id)),
+    define(definition, mode) {
+      const refusal = ports.quarantine?.refusalFor(definition.id);
+      if (refusal !== undefined) return Promise.reject(refusal);
+      return driver.run((step) => defineJob(step, definition, mode), addsTo(definition.id));
+    },
     remove: (id, { stopRuns = false } = {}) => driver.run((step) => removeJob(step, id, stopRuns)),
     start: (id, parameters) => driver.run((step) => startJob(step, id, parameters), addsTo(id)),
     retry: ({ id, jobId }, retry) =>

@@ -3,10 +3,12 @@
 import { pathOfJob } from "../../../contract/auth/service-rules.ts";
 import { type Declaration, digestsIn, needsVolumeOptions } from "../../../kernel/declarations/entry.ts";
 import { declareObject } from "../../../kernel/declarations/objects.ts";
-import { fromStoredJob, type StoredJob, toStoredJob } from "../definitions/stored.ts";
+import { decodeRecord, encodeRecord } from "../../runtime/records/codec.ts";
+import { fromStoredJob, toStoredJob } from "../definitions/stored.ts";
 import type { JobDefinition } from "../definitions/types.ts";
 import { jobUsesVolumeOptions } from "../definitions/volumes.ts";
 import type { JobProgress, Run, Task } from "./model.ts";
+import { JOBS_RECORDS } from "./records.ts";
 
 /** An entry whose `value` is undefined deletes its key. */
 export type JobsStoreEntry =
@@ -28,8 +30,9 @@ export function storeKeyOf(entry: JobsStoreEntry): string {
   return `${entry.kind}/${entry.id}`;
 }
 
-export function storeValueOf(entry: JobsStoreEntry): string {
-  return JSON.stringify(entry.kind === "job" && entry.value ? toStoredJob(entry.value) : entry.value);
+export function storeValueOf(entry: JobsStoreEntry, format?: number): string {
+  const value = entry.kind === "job" && entry.value ? toStoredJob(entry.value) : entry.value;
+  return encodeRecord<unknown>(JOBS_RECORDS[entry.kind], storeKeyOf(entry), value, format);
 }
 
 /** A task's entry is reached only through its run, so it needs no path. */
@@ -51,21 +54,26 @@ export function declarationOf(entry: JobsStoreEntry): Declaration {
 
 /**
  * Returns undefined for an unknown key.
- * @param value parsed JSON; it is not validated, because only this framework writes to the store
+ * @throws RecordError
  */
-export function parseStoreEntry(key: string, value: unknown): JobsStoreEntry | undefined {
+export function parseStoreEntry(key: string, value: string): JobsStoreEntry | undefined {
   const [kind, id = "", index = ""] = key.split("/");
   switch (kind) {
     case "framework":
-      return { kind, value: value as string };
+      return { kind, value: decodeRecord(JOBS_RECORDS[kind], { key, value }) };
     case "job":
-      return { kind, id, value: fromStoredJob(value as StoredJob) };
+      return { kind, id, value: fromStoredJob(decodeRecord(JOBS_RECORDS[kind], { key, value })) };
     case "progress":
-      return { kind, id, value: value as JobProgress };
+      return { kind, id, value: decodeRecord(JOBS_RECORDS[kind], { key, value }) };
     case "run":
-      return { kind, id, value: value as Run };
+      return { kind, id, value: decodeRecord(JOBS_RECORDS[kind], { key, value }) };
     case "task":
-      return { kind, runId: id, index: Number(index), value: value as Task };
+      return {
+        kind,
+        runId: id,
+        index: Number(index),
+        value: decodeRecord(JOBS_RECORDS[kind], { key, value }),
+      };
     default:
       return undefined;
   }

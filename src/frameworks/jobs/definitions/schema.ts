@@ -152,7 +152,7 @@ const constraint = object<JobConstraint>({
   value: optional(text()),
 });
 
-const runSpec = object<RunSpec>({
+export const runSpec = object<RunSpec>({
   cmd: optional(nonEmptyText),
   args: optional(list(text())),
   cpus: withDefault(double({ min: 0.01 }), 1),

@@ -3,8 +3,10 @@
 import { StepDriver } from "../../runtime/driver.ts";
 import { OfferControl } from "../../runtime/offer-control.ts";
 import { Reconciler } from "../../runtime/reconciler.ts";
+import { decodeRecord } from "../../runtime/records/codec.ts";
 import type { Demand } from "../../sdk/pure.ts";
 import type { ClusterSpec } from "../model.ts";
+import { CORE_RECORDS } from "../records/executors.ts";
 import { demandOf } from "./demand.ts";
 import { addExecutor, EXECUTOR_KEY_PREFIX } from "./executors.ts";
 import { checkInvariants } from "./invariants.ts";
@@ -116,8 +118,9 @@ function restore(spec: ClusterSpec, stored: Stored, ports: CorePorts): State {
     binds: [],
   };
   for (const { key, value } of stored) {
-    if (key === FRAMEWORK_KEY) state.frameworkId = JSON.parse(value);
-    else if (key.startsWith(EXECUTOR_KEY_PREFIX)) addExecutor(state, JSON.parse(value), now);
+    if (key === FRAMEWORK_KEY) state.frameworkId = decodeRecord(CORE_RECORDS.framework, { key, value });
+    else if (key.startsWith(EXECUTOR_KEY_PREFIX))
+      addExecutor(state, decodeRecord(CORE_RECORDS.executor, { key, value }), now);
   }
   return state;
 }

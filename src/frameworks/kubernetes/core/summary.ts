@@ -53,29 +53,3 @@ export function storeWarningOf(usage: StoreUsage): string | null {
     ? null
     : `is nearly full (${size}): delete unused objects, such as old Helm releases`;
 }
-
-/** The value is untrusted: any client with write access to the store can set it. */
-export function parseSummary(json: string): KubernetesSummary | undefined {
-  try {
-    const { minNodes, addOns, store } = JSON.parse(json);
-    const numbers = store === null ? [minNodes] : [minNodes, store.usedMb, store.quotaMb];
-    const isValid =
-      numbers.every(Number.isFinite) && addOns.every((name: unknown) => typeof name === "string");
-    return isValid ? { minNodes, addOns, store } : undefined;
-  } catch {
-    return undefined;
-  }
-}
-
-/** @param json a summary, which is untrusted */
-export function parsePendingPods(json: string): PendingPods {
-  try {
-    const { listed, unlisted } = JSON.parse(json).pendingPods;
-    const isValid = ({ name, reason, cpus, mem, priority, createdAt }: PodReason) =>
-      [name, reason].every((text) => typeof text === "string") &&
-      [cpus, mem, priority, createdAt ?? 0].every(Number.isFinite);
-    return { listed: listed.filter(isValid), unlisted: Number.isFinite(unlisted) ? unlisted : 0 };
-  } catch {
-    return { listed: [], unlisted: 0 };
-  }
-}

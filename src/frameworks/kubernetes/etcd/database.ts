@@ -1,5 +1,8 @@
 // The single writer of a cluster's objects. A write is applied in memory at once, so that later transactions see it,
 // and is committed to the store with the other writes of its batch. Reads and watches see only committed revisions.
+
+import { decodeRecord, recordType } from "../../runtime/records/codec.ts";
+import { number } from "../../runtime/records/schemas.ts";
 import type { SteadyClock } from "../../runtime/steady-time.ts";
 import { StoreWriter } from "../../runtime/store-writer.ts";
 import type { KeyStore } from "../../sdk/index.ts";
@@ -54,7 +57,7 @@ export class Database {
     const reserved = entries.find(({ key }) => key === RESERVED_KEY);
     // A watch resumes at the revision after the last one that it saw. That one must be compacted too, so that the
     // client lists again.
-    const next = reserved === undefined ? 1 : Number(reserved.value) + 2;
+    const next = reserved === undefined ? 1 : decodeRecord(recordType(number), reserved) + 2;
     // Clients may have seen revisions that a backup lacks, but none as high as the restore's.
     const restored = restore?.revision ?? 0;
     const revision = Math.max(next, restored);

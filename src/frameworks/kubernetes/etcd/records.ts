@@ -6,7 +6,9 @@
 //
 // DATA is base64. Chunks are written before the record that refers to them and deleted with it, so a crash can leave
 // only unreferenced chunks, which the next adapter deletes.
+
 import { deflateRawSync, inflateRawSync } from "node:zlib";
+import { RecordError } from "../../runtime/records/codec.ts";
 import type { StoreWrite } from "../../runtime/store-writer.ts";
 import type { StoreEntry } from "../../sdk/index.ts";
 import { CHUNK_CHARACTERS_MAX, COMPRESSED_BYTES_MIN } from "./limits.ts";
@@ -25,7 +27,7 @@ export class Records {
   /** The chunk keys of the objects that have any. */
   readonly #chunks = new Map<string, readonly string[]>();
 
-  /** Returns the stored objects, and the deletions of unreferenced chunks. */
+  /** Returns the stored objects, and the deletions of unreferenced chunks. @throws RecordError */
   load(entries: readonly StoreEntry[]): { kvs: KeyValue[]; cleanup: WriteGroups } {
     const chunks = new Map(
       entries.filter(({ key }) => key.startsWith(CHUNK)).map(({ key, value }) => [key, value]),
@@ -62,15 +64,20 @@ export class Records {
 
   #decode(name: string, record: string, chunks: ReadonlyMap<string, string>): KeyValue {
     const [createRevision, modRevision, version, lease, encoding, count, first] = record.split(" ");
+    const invalid = (error: string) => new RecordError(OBJECT + name, `is invalid: ${error}`);
+    for (const [field, text] of Object.entries({ createRevision, modRevision, version, lease, count }))
+      if (!text || !Number.isFinite(Number(text))) throw invalid(`${field} must be a number`);
+    if (encoding !== "identity" && encoding !== "deflate")
+      throw invalid("encoding must be identity or deflate");
+    if (Number(count) > chunks.size) throw invalid("its data is incomplete");
     const keys = chunkKeys(Number(modRevision), Number(count));
     const parts = [first, ...keys.map((key) => chunks.get(key))];
-    if (parts.includes(undefined)) throw new Error(`The stored Kubernetes object ${name} is incomplete`);
+    if (parts.includes(undefined)) throw invalid("its data is incomplete");
     if (keys.length > 0) this.#chunks.set(name, keys);
     const data = Buffer.from(parts.join(""), "base64");
     return {
       key: Buffer.from(name, "latin1"),
-      // The copy releases zlib's larger output buffer.
-      value: encoding === "deflate" ? Buffer.from(inflateRawSync(data)) : data,
+      value: encoding === "deflate" ? decompress(OBJECT + name, data) : data,
       createRevision: Number(createRevision),
       modRevision: Number(modRevision),
       version: Number(version),
@@ -92,4 +99,13 @@ function compress(value: Buffer): { encoding: "identity" | "deflate"; data: stri
   return deflated.length < value.length
     ? { encoding: "deflate", data: deflated.toString("base64") }
     : { encoding: "identity", data: value.toString("base64") };
+}
+
+function decompress(key: string, data: Buffer): Buffer {
+  try {
+    // The copy releases zlib's larger output buffer.
+    return Buffer.from(inflateRawSync(data));
+  } catch {
+    throw new RecordError(key, "is invalid: its data cannot be decompressed");
+  }
 }

@@ -14,11 +14,12 @@ import { pathOfCluster } from "../api/authorization.ts";
 import { findConflict } from "../api/conflicts.ts";
 import type { ApiFailure, ClusterStatus, KubeconfigUser, KubernetesClusters } from "../api/types.ts";
 import type { ClusterSpec } from "../model.ts";
+import type { ClusterRecord } from "../records/registry.ts";
 import type { GatewayRoutes, InternalEndpoint } from "./gateway.ts";
 import { GatewayList } from "./gateway-list.ts";
 import type { HostedCluster } from "./hosted-cluster.ts";
 import type { HostingOptions } from "./options.ts";
-import { type ClusterRecord, REGISTRY_STORE, Registry } from "./registry.ts";
+import { REGISTRY_STORE, Registry } from "./registry.ts";
 
 type Audit = readonly UserRequest[];
 
@@ -138,7 +139,12 @@ export class Clusters implements KubernetesClusters, GatewayRoutes, LeaderTask {
 
   #openClaims(): Promise<Claims> {
     const { clock, logger } = this.#options;
-    const inUse = () => this.#registry.clusters.map(({ spec }) => nodePortsOf(spec));
+    const inUse = () => {
+      // This fails the creation of a cluster, and keeps all claims as they are.
+      const { unknownRanges, clusters } = this.#registry;
+      if (unknownRanges !== undefined) throw unknownRanges;
+      return clusters.map(({ spec }) => nodePortsOf(spec));
+    };
     const options = { store: this.#store, clock, logger, hasNamespaces: () => true, inUse };
     this.#claims ??= this.#store.list().then(
       ({ entries }) => new Claims({ ...options, stored: entries }),
@@ -192,6 +198,7 @@ export class Clusters implements KubernetesClusters, GatewayRoutes, LeaderTask {
     for (const [name, hosted] of this.#hosted)
       if (this.#registry.find(name) === undefined && this.#hosted.delete(name)) void hosted.stop();
     if (this.#leaseVersion === undefined) return;
+    this.#registry.reportUnreadable().catch(() => undefined);
     if (this.#claims !== undefined || this.#registry.clusters.length > 0)
       void this.#openClaims().then(
         (claims) => claims.sync(),

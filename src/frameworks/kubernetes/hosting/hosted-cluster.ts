@@ -9,10 +9,10 @@ import { Networks, Volumes } from "../../sdk/index.ts";
 import { type ActiveCluster, dataStoreOf, kubernetesFramework } from "../cluster.ts";
 import { frameworkNameOf } from "../model.ts";
 import { releaseServiceNames } from "../network/service-names.ts";
+import type { ClusterRecord } from "../records/registry.ts";
 import { removeClusterVolumes } from "../storage/storage.ts";
 import { CLUSTER_RETRY_MS, SUMMARY_CHECK_MS } from "./limits.ts";
 import type { ClusterOptions } from "./options.ts";
-import type { ClusterRecord } from "./registry.ts";
 
 export class HostedCluster {
   /** What a deletion in progress waits for. */

@@ -1,4 +1,3 @@
-// Ties each kubeconfig to the rights of the user who requested it. One binding lists a group for each holder.
 import { hash } from "node:crypto";
 import { REVOCATION_CHECK_MS } from "../../../http/open-responses.ts";
 import type { Clock, Timer } from "../../../kernel/ports.ts";
@@ -7,8 +6,8 @@ import type { KubernetesClient } from "../client/client.ts";
 import { grantsBinding } from "../control-plane/rbac.ts";
 import { GRANT_GROUP_PREFIX } from "../pki/identities.ts";
 import { DAY_MS, KUBECONFIG_DAYS } from "../pki/limits.ts";
+import type { Grant, Grants } from "../records/registry.ts";
 import { KUBECONFIG_HOLDERS_MAX } from "./limits.ts";
-import type { Grant, Grants } from "./registry.ts";
 
 export interface KubeconfigGrantsOptions {
   readonly clock: Clock;

@@ -5,39 +5,31 @@ import { declareGauges, declareObject } from "../../../kernel/declarations/objec
 import type { Clock } from "../../../kernel/ports.ts";
 import type { UserRequest } from "../../../kernel/user-request.ts";
 import { RequestError } from "../../runtime/errors.ts";
-import { STORE_RETRY_MS } from "../../runtime/limits.ts";
+import { encodeFaults, FAULTS_KEY } from "../../runtime/faults.ts";
+import { STORE_RETRY_MS, UNREADABLE_LISTED_MAX } from "../../runtime/limits.ts";
+import {
+  describeRecord,
+  encodeRecord,
+  splitKey,
+  tryDecode,
+  UNKNOWN_FORMAT,
+} from "../../runtime/records/codec.ts";
+import { REMEDY_HINT, type Unreadable } from "../../runtime/records/quarantine.ts";
+import { findUnreadable, formatFor } from "../../runtime/records/term-records.ts";
 import type { KeyStore, StoreChange, StoreEntry, StoreWatchEvent } from "../../sdk/index.ts";
 import { pathOfCluster } from "../api/authorization.ts";
 import type { KubernetesSummary } from "../core/summary.ts";
 import { SUMMARY_KEY_PREFIX } from "../core/summary.ts";
 import type { ClusterSpec } from "../model.ts";
+import {
+  type ClusterRecord,
+  type Grants,
+  REGISTRY_RECORDS,
+  type RegistryRecords,
+} from "../records/registry.ts";
 
 export const REGISTRY_STORE = "kubernetes";
 const CLUSTER_PREFIX = "cluster/";
-const API_SERVERS_PREFIX = "api-servers/";
-const GATEWAYS_PREFIX = "gateways/";
-const KUBECONFIG_PREFIX = "kubeconfig/";
-const GRANTS_PREFIX = "grants/";
-
-export interface ClusterRecord {
-  readonly spec: ClusterSpec;
-  /** Set once the deletion has started. */
-  readonly deletion?: { readonly volumes: boolean };
-}
-
-/** The right of one user or token to use its kubeconfigs. */
-export interface Grant {
-  readonly id: string;
-  /** See `Rights.holder`. */
-  readonly holder: object;
-  readonly expiresAtMs: number;
-}
-
-export interface Grants {
-  readonly valid: readonly Grant[];
-  /** Counts the grants that have ended before their expiry. */
-  readonly revocations: number;
-}
 
 export interface RegistryOptions {
   readonly store: KeyStore;
@@ -51,6 +43,8 @@ export class Registry {
   readonly #stopping: AbortController = new AbortController();
   readonly #entries = new Map<string, StoreEntry>();
   #revision = -1;
+  #format: number = UNKNOWN_FORMAT;
+  #unreadable: readonly Unreadable[] = [];
 
   constructor(options: RegistryOptions) {
     this.#options = options;
@@ -63,35 +57,57 @@ export class Registry {
 
   get clusters(): readonly ClusterRecord[] {
     const keys = [...this.#entries.keys()].filter((key) => key.startsWith(CLUSTER_PREFIX));
-    return keys.sort().flatMap((key) => this.#get<ClusterRecord>(key) ?? []);
+    return keys.sort().flatMap((key) => this.find(key.slice(CLUSTER_PREFIX.length)) ?? []);
+  }
+
+  /** Set while the address ranges or ports of some cluster are unknown, so that none may be given away. */
+  get unknownRanges(): RequestError | undefined {
+    return this.#refusal((key) => ["cluster", "claims"].includes(splitKey(key)[0]));
+  }
+
+  /** Lists the unreadable records as problems. Only the leader may call it, because a standby may be of another release. */
+  async reportUnreadable(): Promise<void> {
+    const listed = this.#unreadable.slice(0, UNREADABLE_LISTED_MAX);
+    const value = encodeFaults(
+      undefined,
+      listed.map(({ key, reason }) => ({ key, reason, owners: [splitKey(key)[1]] })),
+    );
+    const stored = this.#entries.get(FAULTS_KEY);
+    if (value === stored?.value) return;
+    const change = value === undefined ? { delete: [FAULTS_KEY] } : { put: { [FAULTS_KEY]: value } };
+    await this.#options.store.change({
+      ...change,
+      expect: { [FAULTS_KEY]: stored?.version ?? 0 },
+      useReserve: true,
+    });
   }
 
   find(name: string): ClusterRecord | undefined {
-    return this.#get(CLUSTER_PREFIX + name);
+    return this.#get("cluster", name);
   }
 
   apiServersOf(name: string): readonly string[] {
-    return this.#get(API_SERVERS_PREFIX + name) ?? [];
+    return this.#get("api-servers", name) ?? [];
   }
 
   /** `host:port` of the services processes that have served the cluster. */
   gatewaysOf(name: string): readonly string[] {
-    return this.#get(GATEWAYS_PREFIX + name) ?? [];
+    return this.#get("gateways", name) ?? [];
   }
 
   /** @returns false if another process has changed the list */
   setGateways(name: string, gateways: readonly string[]): Promise<boolean> {
-    const key = GATEWAYS_PREFIX + name;
+    const key = `gateways/${name}`;
     const expect = { [key]: this.#entries.get(key)?.version ?? 0 };
-    return this.#change(name, { put: { [key]: JSON.stringify(gateways) }, expect });
+    return this.#set("gateways", name, gateways, { expect });
   }
 
   grantsOf(name: string): Grants {
-    return this.#get(GRANTS_PREFIX + name) ?? { valid: [], revocations: 0 };
+    return this.#get("grants", name) ?? { valid: [], revocations: 0 };
   }
 
   setGrants(name: string, grants: Grants): Promise<boolean> {
-    return this.#change(name, { put: { [GRANTS_PREFIX + name]: JSON.stringify(grants) } });
+    return this.#set("grants", name, grants);
   }
 
   /** Watches the store until `stop`. */
@@ -115,7 +131,7 @@ export class Registry {
   /** @returns false if the cluster has changed in the meantime */
   put(record: ClusterRecord, onBehalfOf: readonly UserRequest[]): Promise<boolean> {
     const { name, role, etcd } = record.spec;
-    const value = JSON.stringify(record);
+    const value = this.#encode("cluster", name, record);
     const declares = { ...chargeTo(role).declares, ...declareObject("kubernetes-cluster", name) };
     const put = {
       [CLUSTER_PREFIX + name]: { value, declares, ...(etcd?.key !== undefined && { secret: true as const }) },
@@ -124,12 +140,12 @@ export class Registry {
   }
 
   setApiServers(name: string, servers: readonly string[]): Promise<boolean> {
-    return this.#change(name, { put: { [API_SERVERS_PREFIX + name]: JSON.stringify(servers) } });
+    return this.#set("api-servers", name, servers);
   }
 
   /** Writes only a change. The declaration lets the namespace's members see the summary. */
   async publishSummary(spec: ClusterSpec, summary: KubernetesSummary): Promise<void> {
-    const [key, value] = [SUMMARY_KEY_PREFIX + spec.name, JSON.stringify(summary)];
+    const [key, value] = [SUMMARY_KEY_PREFIX + spec.name, this.#encode("summary", spec.name, summary)];
     if (this.find(spec.name) === undefined || this.#entries.get(key)?.value === value) return;
     const { store } = summary;
     const declares = {
@@ -144,18 +160,11 @@ export class Registry {
 
   /** An audit entry needs a change of the store. */
   recordKubeconfig(name: string, user: string, onBehalfOf: readonly UserRequest[]): Promise<boolean> {
-    return this.#change(name, { put: { [KUBECONFIG_PREFIX + name]: JSON.stringify(user) }, onBehalfOf });
+    return this.#set("kubeconfig", name, user, { onBehalfOf });
   }
 
   remove(name: string): Promise<boolean> {
-    const keys = [
-      CLUSTER_PREFIX,
-      API_SERVERS_PREFIX,
-      GATEWAYS_PREFIX,
-      KUBECONFIG_PREFIX,
-      GRANTS_PREFIX,
-      SUMMARY_KEY_PREFIX,
-    ].map((prefix) => prefix + name);
+    const keys = Object.keys(REGISTRY_RECORDS).map((kind) => `${kind}/${name}`);
     return this.#change(name, { delete: keys });
   }
 
@@ -163,6 +172,9 @@ export class Registry {
   async #change(name: string, change: StoreChange): Promise<boolean> {
     const { store } = this.#options;
     const key = CLUSTER_PREFIX + name;
+    const keys = [key, ...Object.keys(change.put ?? {}), ...(change.delete ?? [])];
+    const refusal = this.#refusal((each) => keys.includes(each));
+    if (refusal !== undefined) throw refusal;
     const expect = { ...change.expect, [key]: this.#entries.get(key)?.version ?? 0 };
     const result = await store.change({ useReserve: true, ...change, expect });
     if (!result.ok && result.error.kind === "too-large") throw new RequestError(507, result.error.message);
@@ -171,6 +183,7 @@ export class Registry {
   }
 
   async #read(): Promise<void> {
+    this.#format = await formatFor(this.#options.store, REGISTRY_RECORDS);
     const listing = await this.#options.store.list();
     if (listing.revision > this.#revision) this.#apply({ kind: "listing", ...listing });
   }
@@ -183,11 +196,34 @@ export class Registry {
     else for (const key of event.deleted) this.#entries.delete(key);
     for (const entry of event.kind === "listing" ? event.entries : event.put)
       this.#entries.set(entry.key, entry);
+    this.#unreadable = findUnreadable(REGISTRY_RECORDS, [...this.#entries.values()]);
     this.#options.onChange();
   }
 
-  #get<Value>(key: string): Value | undefined {
-    const entry = this.#entries.get(key);
-    return entry === undefined ? undefined : (JSON.parse(entry.value) as Value);
+  #refusal(isAffected: (key: string) => boolean): RequestError | undefined {
+    const record = this.#unreadable.find(({ key }) => isAffected(key));
+    return record && new RequestError(500, `${describeRecord(REGISTRY_STORE, record)}. ${REMEDY_HINT}`);
+  }
+
+  /** An unreadable record counts as missing, so its cluster is not served. The cluster's tasks keep running. */
+  #get<Kind extends keyof RegistryRecords>(kind: Kind, name: string): RegistryRecords[Kind] | undefined {
+    return tryDecode(REGISTRY_RECORDS[kind], this.#entries.get(`${kind}/${name}`)?.value);
+  }
+
+  #encode<Kind extends keyof RegistryRecords>(
+    kind: Kind,
+    name: string,
+    value: RegistryRecords[Kind],
+  ): string {
+    return encodeRecord(REGISTRY_RECORDS[kind], `${kind}/${name}`, value, this.#format);
+  }
+
+  #set<Kind extends keyof RegistryRecords>(
+    kind: Kind,
+    name: string,
+    value: RegistryRecords[Kind],
+    change: StoreChange = {},
+  ): Promise<boolean> {
+    return this.#change(name, { ...change, put: { [`${kind}/${name}`]: this.#encode(kind, name, value) } });
   }
 }

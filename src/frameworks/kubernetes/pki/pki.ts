@@ -1,8 +1,11 @@
 // A Kubernetes cluster's certificate authorities and service account key, and the framework's own certificates.
+
 import { generateKeyPair, X509Certificate } from "node:crypto";
 import type { TlsOptions } from "node:tls";
 import { promisify } from "node:util";
 import { createCa, issueCertificate, type KeyPair, type Subject } from "../../../http/ca.ts";
+import { decodeRecord, encodeRecord, type RecordType, recordType } from "../../runtime/records/codec.ts";
+import { record, string } from "../../runtime/records/schemas.ts";
 import type { KeyStore } from "../../sdk/index.ts";
 import { serverNameOf } from "../model.ts";
 import { FRAMEWORK_USER } from "./identities.ts";
@@ -22,9 +25,15 @@ export interface Pki {
   readonly serviceAccountKey: string;
 }
 
+const keyPair = record<KeyPair>({ cert: string, key: string }, {});
+
+export const PKI: RecordType<Pki> = recordType(
+  record({ clusterCa: keyPair, gatewayCa: keyPair, frontProxyCa: keyPair, serviceAccountKey: string }, {}),
+);
+
 export async function loadPki(store: KeyStore): Promise<Pki | undefined> {
   const entry = await store.get(PKI_KEY);
-  return entry === undefined ? undefined : (JSON.parse(entry.value) as Pki);
+  return entry && decodeRecord(PKI, entry);
 }
 
 /** @throws Error if the store rejects the keys, for example because the masters cannot encrypt them */
@@ -34,7 +43,7 @@ export async function loadOrCreatePki(store: KeyStore, cluster: string, nowMs: n
   const pki = await createPki(cluster, nowMs);
   const result = await store.change({
     expect: { [PKI_KEY]: 0 },
-    put: { [PKI_KEY]: { value: JSON.stringify(pki), secret: true } },
+    put: { [PKI_KEY]: { value: encodeRecord(PKI, PKI_KEY, pki), secret: true } },
     useReserve: true,
   });
   if (result.ok) return pki;

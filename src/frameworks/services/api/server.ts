@@ -35,7 +35,7 @@ export interface ServicesApiOptions
 /** The API for other frameworks of this process. */
 export interface LocalServicesApi {
   /** Undefined unless the services are active in this process. */
-  services(): Pick<Services, "state" | "listen"> | undefined;
+  services(): Pick<Services, "quarantine" | "state" | "listen"> | undefined;
   /** Validates, authorizes and audits the request like one over HTTP. */
   request(request: LocalRequest): Promise<Reply>;
 }
@@ -57,6 +57,10 @@ export function createServicesApi(options: ServicesApiOptions): ServicesApi {
     const { rights } = scope;
     const rejection = rights && checkTarget(rights, route, request);
     if (rejection !== undefined) return errorReply(rejection);
+    const path = `/${request.params.id ?? ""}`;
+    const refusal = core.quarantine?.refusalFor(path);
+    if (refusal !== undefined && (rights?.mayView(path) ?? true))
+      return message(refusal.status, refusal.message);
     const services = rights === undefined ? core : new RestrictedServices(core, rights);
     return route.handle({ ...processContext(scope), services }, request);
   };

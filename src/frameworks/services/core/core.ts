@@ -27,7 +27,7 @@ import { TimerQueue } from "./timer-queue.ts";
 export interface Core {
   readonly state: MutableState;
   readonly random: Random;
-  readonly placement: Pick<CorePorts, "place" | "secret" | "principal" | "checkReplacement">;
+  readonly placement: Pick<CorePorts, "place" | "secret" | "principal" | "checkReplacement" | "quarantine">;
   restore?: Restore | undefined;
   /** The time of the current core step: see `Now`. */
   nowMs: number;

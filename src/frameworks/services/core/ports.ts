@@ -13,6 +13,8 @@ import type { Input } from "./inputs.ts";
 import type { StateEntry } from "./state/entries.ts";
 
 export interface CorePorts extends RuntimePorts<StateEntry> {
+  /** Service ports that are never assigned. */
+  readonly reservedPorts?: readonly number[];
   readonly place: PlaceInstance;
   readonly secret: FindSecret;
   readonly principal?: string;

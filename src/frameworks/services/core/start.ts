@@ -52,6 +52,7 @@ import { startMoves } from "./spread/moves.ts";
 import { planRebalance } from "./spread/rebalance.ts";
 import { keyOf, type StateEntry } from "./state/entries.ts";
 import { load } from "./state/load.ts";
+import { checkQuarantine } from "./state/quarantine.ts";
 import { finishStep, handleInput } from "./step.ts";
 
 export const startServices: StartServices = (ports, entries) => new CoreServices(ports, entries);
@@ -74,6 +75,7 @@ class CoreServices implements RunningServices {
     this.checkReplacement = ports.checkReplacement;
     this.core = Object.assign(core, ports.clock.now(), { restore: ports.restore });
     core.namespaces = ports.namespaces ?? core.namespaces;
+    core.servicePorts.reserve(ports.reservedPorts ?? []);
     load(core, adjustToRestore(core, entries));
     this.driver = new StepDriver<Core, Input, StateEntry, Action>(
       {
@@ -121,6 +123,7 @@ class CoreServices implements RunningServices {
       try {
         outcome = change(desired, version);
         if (!outcome.ok) return undefined;
+        if (this.ports.quarantine) checkQuarantine(this.ports.quarantine, desired, outcome.value);
         // Comparing all definitions is slow, so it is done only while some store is full.
         if (this.driver.lacksRoom()) {
           const grown = pathsWithMoreWork(desired, outcome.value, options);

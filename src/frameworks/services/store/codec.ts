@@ -3,6 +3,7 @@
 import { deflateRawSync, inflateRawSync } from "node:zlib";
 import { hidePasswordsInJson } from "../../../kernel/volumes/passwords.ts";
 import { hasConfigs } from "../../runtime/config-store.ts";
+import { decodeRecord, encodeRecord, splitKey, typeOfKey } from "../../runtime/records/codec.ts";
 import type { StoreWrite } from "../../runtime/store-writer.ts";
 import type { StoreEntry } from "../../sdk/index.ts";
 import type { PathId } from "../../shared/definitions/types.ts";
@@ -11,35 +12,18 @@ import { keyOf } from "../core/state/entries.ts";
 import type { Deployment, RunSpec } from "../model.ts";
 import { declarationOf } from "./declarations.ts";
 import { UNCOMPRESSED_CHARACTERS_MAX } from "./limits.ts";
+import { SERVICES_RECORDS, type StoredDeployment, type Versions } from "./records.ts";
 
-/** The version of each app or pod, or null if it does not exist. The definitions are stored under their own keys. */
-type Versions = Readonly<Record<PathId, string | null>>;
-
-type StoredDeployment = Omit<Deployment, "before" | "after"> & {
-  readonly before: Versions;
-  readonly after: Versions;
-};
-
-/** Kinds whose key is `<kind>/<id>` and whose value needs no conversion. */
-const PLAIN_KINDS: ReadonlySet<string> = new Set([
-  "group",
-  "wanted",
-  "instance",
-  "expunged",
-  "delay",
-  "failure",
-  "autoscaler",
-]);
-
-export function encodeEntry(entry: StateEntry): StoreWrite {
-  const value = encodeValue(entry);
+export function encodeEntry(entry: StateEntry, format?: number): StoreWrite {
+  const value = encodeValue(entry, format);
   return [keyOf(entry), value === undefined ? undefined : { value, declares: declarationOf(entry) }];
 }
 
 /** Returns undefined if the key is to be deleted. */
-export function encodeValue(entry: StateEntry): string | undefined {
+export function encodeValue(entry: StateEntry, format?: number): string | undefined {
   if (entry.value === undefined) return undefined;
-  const text = JSON.stringify(entry.kind === "deployment" ? withVersions(entry.value) : entry.value);
+  const value = entry.kind === "deployment" ? withVersions(entry.value) : entry.value;
+  const text = encodeRecord<unknown>(SERVICES_RECORDS[entry.kind], keyOf(entry), value, format);
   // The runtime moves config files to keys of their own and hides passwords, and must be able to find them.
   if (text.length <= UNCOMPRESSED_CHARACTERS_MAX || hasConfigs(text) || hidePasswordsInJson(text) !== text)
     return text;
@@ -65,19 +49,22 @@ function toVersions(specs: Deployment["before"]): Versions {
 
 /**
  * @param entries the whole store; keys that are not the core's are skipped
- * @throws Error that names the key of an invalid value
+ * @throws RecordError
  */
 export function decodeEntries(entries: readonly StoreEntry[]): readonly StateEntry[] {
   const specs = new Map<string, RunSpec>();
-  for (const { key, value } of entries) if (key.startsWith("spec/")) specs.set(key, decodeValue(key, value));
-  return entries.flatMap(({ key, value }) => {
-    const [kind = ""] = key.split("/", 1);
-    const id = key.slice(kind.length + 1);
-    if (kind === "framework") return { kind, value: decodeValue<string>(key, value) };
-    if (kind === "spec") return specEntry(id, specs.get(key));
-    if (kind === "deployment") return { kind, id, value: withSpecs(decodeValue(key, value), specs) };
-    // The cast is safe because this module wrote the value under this kind of key.
-    return PLAIN_KINDS.has(kind) ? ({ kind, id, value: decodeValue(key, value) } as StateEntry) : [];
+  for (const entry of entries)
+    if (entry.key.startsWith("spec/"))
+      specs.set(entry.key, decodeRecord(SERVICES_RECORDS.spec, entry, inflate));
+  return entries.flatMap((entry) => {
+    const [kind, id] = splitKey(entry.key);
+    if (kind === "framework") return { kind, value: decodeRecord(SERVICES_RECORDS[kind], entry) };
+    if (kind === "spec") return specEntry(id, specs.get(entry.key));
+    if (kind === "deployment")
+      return { kind, id, value: withSpecs(decodeRecord(SERVICES_RECORDS[kind], entry, inflate), specs) };
+    const type = typeOfKey(SERVICES_RECORDS, kind);
+    // The compiler cannot see that the kind has selected the value's schema.
+    return type === undefined ? [] : ({ kind, id, value: decodeRecord(type, entry, inflate) } as StateEntry);
   });
 }
 
@@ -101,12 +88,6 @@ function resolveSpecs(versions: Versions, specs: ReadonlyMap<string, RunSpec>): 
   return found;
 }
 
-function decodeValue<Value>(key: string, text: string): Value {
-  try {
-    const value = JSON.parse(text) as Value | CompressedValue;
-    if (typeof value !== "object" || value === null || !("deflated" in value)) return value as Value;
-    return JSON.parse(inflateRawSync(Buffer.from(value.deflated, "base64")).toString("utf8")) as Value;
-  } catch {
-    throw new Error(`the value of store key "${key}" is not valid JSON`);
-  }
+export function inflate(packed: string): string {
+  return inflateRawSync(Buffer.from(packed, "base64")).toString("utf8");
 }

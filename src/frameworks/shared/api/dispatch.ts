@@ -132,7 +132,10 @@ async function callHandler(
 }
 
 export function notActive(framework: string): Reply {
-  return message(503, `The ${framework} framework has not started on the leader yet`);
+  return message(
+    503,
+    `The ${framework} framework has not started on the leader yet. If that lasts, tepui doctor shows the cause`,
+  );
 }
 
 /** The response to a method that no route of the path has. */

@@ -25,10 +25,14 @@ const fields = object<ConfigFile>(
 );
 
 export const configFiles = list<ConfigFile>({
-  read: (json, path, issues) =>
-    isObject(json) && json.file !== undefined
-      ? fail(issues, `${path}/file`, "is read only by the CLI; send the file as content")
-      : fields.read(json, path, issues),
+  read(json, path, issues) {
+    if (!isObject(json)) return fields.read(json, path, issues);
+    // The store has the content under another key, which the masters' views do not read.
+    if (issues.isStored) return fields.read({ content: json.contentKey, ...json }, path, issues);
+    return json.file === undefined
+      ? fields.read(json, path, issues)
+      : fail(issues, `${path}/file`, "is read only by the CLI; send the file as content");
+  },
 });
 
 export function sizeOfConfig({ content, encoding }: ConfigFile): number {

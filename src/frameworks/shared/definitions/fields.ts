@@ -10,6 +10,7 @@ export const nonEmptyText = text({ minLength: 1 });
 export function size(number: Schema<number>, unitBytes: number): Schema<number> {
   return {
     read(json, path, issues) {
+      if (issues.isStored) return number.read(json, path, issues);
       const amount = typeof json === "string" ? parseSize(json, unitBytes) : json;
       if (amount === undefined) return fail(issues, path, "must be a number or a size, such as 512M or 4G");
       return number.read(amount, path, issues);

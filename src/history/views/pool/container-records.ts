@@ -1,33 +1,29 @@
-// Reads Docker's containers from the store of their framework, which also has the stopped ones.
-
-import type { Tracked } from "../../../frameworks/docker/core/model.ts";
 import { DEFINITION_PREFIX, STATE_PREFIX } from "../../../frameworks/docker/core/store-entries.ts";
+import type { StoredState } from "../../../frameworks/docker/records/containers.ts";
 import { DOCKER_FRAMEWORK } from "../../../kernel/built-in/frameworks.ts";
 import type { ClusterState } from "../../../state/model.ts";
 import { unfilteredState } from "../../../state/visibility/unfiltered.ts";
 import { type Inflate, readRecord, readRecords } from "../store-records.ts";
 
-type StoredState = Omit<Tracked, "definition" | "endpoints">;
 export type ContainerRecord = NonNullable<ReturnType<typeof withDefinition>>;
 
 export function* containerRecords(state: ClusterState, inflate: Inflate): Generator<ContainerRecord> {
-  for (const [id, stored] of readRecords<StoredState>(state, DOCKER_FRAMEWORK, STATE_PREFIX, inflate)) {
+  for (const [id, stored] of readRecords(state, DOCKER_FRAMEWORK, STATE_PREFIX, inflate)) {
     const record = withDefinition(state, { ...stored, id }, inflate);
     if (record !== undefined && !record.isInternal) yield record;
   }
 }
 
 export function findContainer(state: ClusterState, id: string, inflate: Inflate) {
-  const stored = readRecord<StoredState>(state, DOCKER_FRAMEWORK, STATE_PREFIX + id, inflate);
+  const stored = readRecord(state, DOCKER_FRAMEWORK, `${STATE_PREFIX}${id}`, inflate);
   return stored && withDefinition(state, stored, inflate);
 }
 
 /** The read filter removes definitions, because they have environment values. Only these fields may be shown. */
 function withDefinition(state: ClusterState, stored: StoredState, inflate: Inflate) {
-  const key = DEFINITION_PREFIX + stored.id;
-  const record = readRecord<Tracked>(unfilteredState(state), DOCKER_FRAMEWORK, key, inflate);
-  // Any client may write to a store of this name.
-  if (record?.definition?.config === undefined) return undefined;
+  const key = `${DEFINITION_PREFIX}${stored.id}` as const;
+  const record = readRecord(unfilteredState(state), DOCKER_FRAMEWORK, key, inflate);
+  if (record === undefined) return undefined;
   const { config, imageId, mounts, isInternal = false } = record.definition;
   return {
     ...stored,

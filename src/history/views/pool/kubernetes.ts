@@ -2,11 +2,12 @@
 // Kubernetes' objects.
 
 import {
+  type KubernetesSummary,
   type PendingPods,
-  parsePendingPods,
-  parseSummary,
   SUMMARY_KEY_PREFIX,
 } from "../../../frameworks/kubernetes/core/summary.ts";
+import { REGISTRY_RECORDS } from "../../../frameworks/kubernetes/records/registry.ts";
+import { tryDecode } from "../../../frameworks/runtime/records/codec.ts";
 import { isKubernetes, KUBERNETES_STORE, kubernetesClusterOf } from "../../../kernel/built-in/frameworks.ts";
 import { findBuiltInStore } from "../../../state/built-in/principal.ts";
 import type { ClusterState, Framework, Task } from "../../../state/model.ts";
@@ -38,7 +39,7 @@ export function clusterRows(state: ClusterState) {
       cpus,
       mem,
       pending: pendingPods(state, framework).size,
-      summary: parseSummary(summaryOf(state, framework)) ?? null,
+      summary: settingsOf(state, framework),
     };
   });
 }
@@ -78,12 +79,25 @@ export function podRows(state: ClusterState, inflate: Inflate) {
 
 /** What each cluster has published about its pending pods. */
 export function podReasons(state: ClusterState): ReadonlyMap<Framework, PendingPods> {
-  return new Map(clustersOf(state).map((each) => [each, parsePendingPods(summaryOf(state, each))]));
+  return new Map(
+    clustersOf(state).map((each) => [
+      each,
+      summaryOf(state, each)?.pendingPods ?? { listed: [], unlisted: 0 },
+    ]),
+  );
 }
 
-function summaryOf(state: ClusterState, { spec }: Framework): string {
+function summaryOf(state: ClusterState, { spec }: Framework) {
   const key = SUMMARY_KEY_PREFIX + kubernetesClusterOf(spec);
-  return findBuiltInStore(state, KUBERNETES_STORE)?.entries.get(key)?.value ?? "";
+  return tryDecode(
+    REGISTRY_RECORDS.summary,
+    findBuiltInStore(state, KUBERNETES_STORE)?.entries.get(key)?.value,
+  );
+}
+
+function settingsOf(state: ClusterState, framework: Framework): KubernetesSummary | null {
+  const summary = summaryOf(state, framework);
+  return summary ? { minNodes: summary.minNodes, addOns: summary.addOns, store: summary.store } : null;
 }
 
 function clustersOf({ frameworks }: ClusterState): readonly Framework[] {
@@ -98,7 +112,7 @@ function isKind({ id }: Task, kind: TaskKind): boolean {
 
 /** Returns the resources that each pending pod waits for, by its name. */
 function pendingPods(state: ClusterState, framework: Framework) {
-  const { listed } = parsePendingPods(summaryOf(state, framework));
+  const { listed } = summaryOf(state, framework)?.pendingPods ?? { listed: [], unlisted: 0 };
   const pods = new Map(listed.map(({ name, cpus, mem }) => [name, { cpus, mem }]));
   for (const { name, resources } of visibleDemands(state, framework.id)) {
     const [, pod] = POD_DEMAND.exec(name) ?? [];

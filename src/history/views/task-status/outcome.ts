@@ -2,7 +2,7 @@
 // too.
 
 import { instanceIdOf } from "../../../frameworks/services/core/tasks/find-task.ts";
-import type { Instance, TaskFailure } from "../../../frameworks/services/model.ts";
+import type { TaskFailure } from "../../../frameworks/services/model.ts";
 import { workloadsOf } from "../../../kernel/built-in/frameworks.ts";
 import { jobIdOf } from "../../../kernel/built-in/task-ids.ts";
 import { declaredReadiness } from "../../../state/declarations/readiness.ts";
@@ -26,17 +26,17 @@ export function ownerOf(state: ClusterState, framework: Framework, task: Task): 
 
 export function outcomeOf(state: ClusterState, framework: Framework, task: Task, decoders: Decoders) {
   const owner = ownerOf(state, framework, task);
-  const read = <Value>(key: string) =>
-    owner?.startsWith("/") ? readRecord<Value>(state, "marathon", key, decoders.inflate) : undefined;
+  const read = <Key extends string>(key: Key) =>
+    owner?.startsWith("/") ? readRecord(state, "marathon", key, decoders.inflate) : undefined;
   if (task.state === "TASK_RUNNING") {
-    const tasks = Object.values(read<Instance>(`instance/${instanceIdOf(task.id)}`)?.tasks ?? {});
+    const tasks = Object.values(read(`instance/${instanceIdOf(task.id)}`)?.tasks ?? {});
     const isFailing =
       owner === null
         ? declaredReadiness(state, framework, task) === "unready"
         : tasks.some(({ id, health }) => id === task.id && health?.isHealthy === false);
     return { isUnhealthy: isFailing || task.isUnhealthy === true, termination: null };
   }
-  const failure = task.state === "TASK_KILLED" ? read<TaskFailure>(`failure/${owner}`) : undefined;
+  const failure = task.state === "TASK_KILLED" ? read(`failure/${owner}`) : undefined;
   const termination =
     failure?.taskId === task.id ? recordedTermination(failure) : terminationOf(task, decoders.decodeStatus);
   return { isUnhealthy: false, termination };

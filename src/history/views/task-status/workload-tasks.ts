@@ -1,6 +1,4 @@
-// The current and previous tasks of a service or job, with their sandboxes, and its last failure.
-import type { Task as JobTask, Run } from "../../../frameworks/jobs/core/model.ts";
-import type { Instance, TaskFailure } from "../../../frameworks/services/model.ts";
+import type { TaskFailure } from "../../../frameworks/services/model.ts";
 import { isTerminal } from "../../../kernel/task-states.ts";
 import type { ClusterState, Framework, Task } from "../../../state/model.ts";
 import { WORKLOAD_TASKS_MAX } from "../../limits.ts";
@@ -56,7 +54,7 @@ export function workloadTasks(
   const { store, restarts } = workload;
   const prefix = workload.prefix + idPartOf(selection);
   const records = workload.records.filter((each) => prefix === workload.prefix || each.id.startsWith(prefix));
-  const frameworkId = readRecord<string>(state, store, "framework", decoders.inflate) ?? "";
+  const frameworkId = readRecord(state, store, "framework", decoders.inflate) ?? "";
   const framework = [...state.frameworks.values()].find((each) => each.id === frameworkId);
   const retained = framework === undefined ? [] : tasksOf(framework, prefix);
   const rows = (tasks: readonly Task[]) =>
@@ -95,9 +93,9 @@ function findService(state: ClusterState, id: string, { inflate }: Decoders): Wo
   const store = "marathon";
   if (readRecord(state, store, `wanted/${id}`, inflate) === undefined) return null;
   const prefix = `${id.slice(1).replaceAll("/", "_")}.instance-`;
-  const failure = readRecord<TaskFailure>(state, store, `failure/${id}`, inflate);
+  const failure = readRecord(state, store, `failure/${id}`, inflate);
   let restarts = 0;
-  for (const [, { incarnation }] of readRecords<Instance>(state, store, `instance/${prefix}`, inflate))
+  for (const [, { incarnation }] of readRecords(state, store, `instance/${prefix}`, inflate))
     restarts += Math.max(0, incarnation - 1);
   return { store, prefix, restarts, records: failure === undefined ? [] : [failureRecord(failure)] };
 }
@@ -111,9 +109,9 @@ function findJob(state: ClusterState, id: string, { inflate }: Decoders): Worklo
   const store = "jobs";
   // Only the job's record is subject to the read filter, so this check also guards its runs.
   if (readRecord(state, store, `job/${id}`, inflate) === undefined) return null;
-  const runs = new Map(readRecords<Run>(state, store, "run/", inflate));
+  const runs = new Map(readRecords(state, store, "run/", inflate));
   const records: TaskRecord[] = [];
-  for (const [key, task] of readRecords<JobTask>(state, store, "task/", inflate)) {
+  for (const [key, task] of readRecords(state, store, "task/", inflate)) {
     const run = runs.get(key.slice(0, key.indexOf("/")));
     if (run?.jobId !== id || task.phase === "live") continue;
     const { agentId, host, endedAt = task.launchedAt } = task;

@@ -1,4 +1,5 @@
 // Runs `tepui why` against a stub master that diagnoses the records of a services store.
+
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
@@ -7,6 +8,7 @@ import { whyCommand } from "../../../../src/cli/commands/explain/why.ts";
 import { captureOutput } from "../../../../src/cli/output/terminal.ts";
 import { findDiagnoses } from "../../../../src/host/format/pending-workloads.ts";
 import { FORMAT_VERSION } from "../../../../src/state/format.ts";
+import { completeRecord } from "../../../records/complete.ts";
 import { app, VERSION } from "../../frameworks/services/placement/samples.ts";
 import { Cluster, scalars } from "../../state/support/cluster.ts";
 
@@ -16,7 +18,10 @@ function clusterWith(records: (agentId: string) => object) {
   const cluster = new Cluster();
   cluster.do({ kind: "raise-format", format: FORMAT_VERSION });
   const agentId = cluster.agent(scalars({ cpus: 2, mem: 4096 }));
-  const put = Object.entries(records(agentId)).map(([key, value]) => ({ key, value: JSON.stringify(value) }));
+  const put = Object.entries(records(agentId)).map(([key, value]) => ({
+    key,
+    value: JSON.stringify(completeRecord(key, value)),
+  }));
   cluster.do({ kind: "change-store", store: { owner: "", name: "marathon" }, expect: [], put, deleted: [] });
   return { cluster, agentId };
 }

@@ -14,6 +14,7 @@ import { NAMESPACE_PUBLISHED_PORTS_MAX } from "../../../../src/frameworks/docker
 import { PORTS_TABLE } from "../../../../src/frameworks/docker/ports/model.ts";
 import { PublishedPorts } from "../../../../src/frameworks/docker/ports/ports.ts";
 import { parsePortRanges } from "../../../../src/frameworks/docker/ports/ranges.ts";
+import { TABLE_RECORDS } from "../../../../src/frameworks/docker/records/tables.ts";
 import { openTables } from "../../../../src/frameworks/docker/state/tables.ts";
 import { followPortClaims } from "../../../../src/frameworks/runtime/claims.ts";
 import { AgentClient } from "../../../../src/frameworks/sdk/agent/client.ts";
@@ -25,6 +26,7 @@ import { SparePort } from "../../../../src/host/net/spare-port.ts";
 import { nodeClock } from "../../../../src/host/node/clock.ts";
 import { nodeRandom } from "../../../../src/host/node/random.ts";
 import { silentLogger } from "../../../../src/kernel/ports.ts";
+import { completeRecord } from "../../../records/complete.ts";
 import { MemoryStore } from "../../../support/memory-store.ts";
 import { Rig } from "../../agents/rig/rig.ts";
 
@@ -48,7 +50,7 @@ function startProcess(store: MemoryStore, spare?: ForwarderOptions["spare"]) {
   void forwarder.follow(store, stopped.signal);
   onTestFinished(() => stopped.abort());
   async function lead(allowed = "1024-65535"): Promise<PublishedPorts> {
-    const table = openTables((await store.list()).entries, async ([key, value]) => {
+    const table = openTables(TABLE_RECORDS, (await store.list()).entries, async ([key, value]) => {
       await store.change(value === undefined ? { delete: [key] } : { put: { [key]: JSON.stringify(value) } });
     });
     const publishing = {
@@ -252,7 +254,7 @@ test("a standby gives its spare port up too, and so does a process whose service
     [services, "claims/shop/web", { ports: [`${port}`] }],
   ] as const) {
     await expect.poll(isApi).toBe(true);
-    await store.change({ put: { [key]: JSON.stringify(value) } });
+    await store.change({ put: { [key]: JSON.stringify(completeRecord(key, value)) } });
     await expect.poll(isApi).toBe(false);
     await store.change({ delete: [key] });
   }

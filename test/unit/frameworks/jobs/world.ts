@@ -103,7 +103,7 @@ export class JobsWorld {
     const incarnation: Incarnation = { name: "process", alive: true };
     this.process = incarnation;
     const clock = { ...this.clockOf(incarnation), wallMs: () => asMillis(Math.floor(this.nowMs())) };
-    const entries = [...this.store].flatMap(([key, text]) => parseStoreEntry(key, JSON.parse(text)) ?? []);
+    const entries = [...this.store].flatMap(([key, text]) => parseStoreEntry(key, text) ?? []);
     const ports = {
       clock: steadyClock(clock, START_MS + clock.monotonicMs()),
       random: this.random,

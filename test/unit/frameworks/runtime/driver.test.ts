@@ -39,6 +39,7 @@ async function setUp() {
     {
       store,
       scheduler: { name: "toy", masters: master.address },
+      records: {},
       encode: (entry) => entry,
       async recover(_stored, ports) {
         const hosts: string[] = [];

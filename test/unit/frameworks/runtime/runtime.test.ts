@@ -23,6 +23,7 @@ async function toyFramework(name: string) {
   const framework: BuiltInFramework<KeyWrite, ToyCore> = {
     store,
     scheduler: { name, masters: master.address },
+    records: {},
     encode: (entry) => entry,
     async recover(stored, ports) {
       let count = Number(stored.find(({ key }) => key === "count")?.value ?? 0);

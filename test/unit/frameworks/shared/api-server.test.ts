@@ -45,7 +45,10 @@ it("serves one framework while another is not active", async () => {
   expect(await get("/red")).toEqual([200, "red core"]);
   expect(await get("/blue")).toEqual([
     503,
-    { message: "The blue framework has not started on the leader yet" },
+    {
+      message:
+        "The blue framework has not started on the leader yet. If that lasts, tepui doctor shows the cause",
+    },
   ]);
   expect(await get("/green")).toEqual([404, { message: "URI not found" }]);
 });

@@ -156,6 +156,7 @@ function placeAll(core: Core, batch: Batch): boolean {
 function releaseOrphans(core: Core, plan: OfferPlan): void {
   const agentId = plan.remaining.offer.agent_id.value;
   const { operations, remaining } = release(plan.remaining, (id) => {
+    if (core.placement.quarantine?.refusalForTask(id) !== undefined) return true;
     const place = core.state.instances.get(id)?.place;
     const isInUse = place?.agentId === agentId && place.volumes.length > 0;
     if (!isInUse) core.orphanedVolumes.delete(id);

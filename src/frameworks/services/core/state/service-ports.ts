@@ -11,7 +11,11 @@ export class ServicePorts {
   private lowest = SERVICE_PORT_MIN;
 
   use(spec: RunSpec): void {
-    for (const port of servicePortsOf(spec)) this.refCounts.set(port, (this.refCounts.get(port) ?? 0) + 1);
+    this.reserve(servicePortsOf(spec));
+  }
+
+  reserve(ports: readonly number[]): void {
+    for (const port of ports) this.refCounts.set(port, (this.refCounts.get(port) ?? 0) + 1);
   }
 
   free(spec: RunSpec): void {

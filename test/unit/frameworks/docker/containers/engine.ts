@@ -1,4 +1,5 @@
 // An engine with real volumes and tables, for tests of create requests. The cluster behind it is fixed.
+
 import { DEFAULT_WORKLOAD_POLICY, type WorkloadPolicy } from "../../../../../src/access/workload-policy.ts";
 import { parseContainerOptions } from "../../../../../src/contract/container-options/container-options.ts";
 import type { VolumeInfo } from "../../../../../src/contract/named-volumes.ts";
@@ -8,9 +9,12 @@ import type { Engine, NewContainer } from "../../../../../src/frameworks/docker/
 import type { Caller } from "../../../../../src/frameworks/docker/http/caller.ts";
 import type { Call } from "../../../../../src/frameworks/docker/http/route.ts";
 import type { Container } from "../../../../../src/frameworks/docker/model.ts";
+import { CONTAINER_RECORDS } from "../../../../../src/frameworks/docker/records/containers.ts";
+import { TABLE_RECORDS } from "../../../../../src/frameworks/docker/records/tables.ts";
 import { openTables } from "../../../../../src/frameworks/docker/state/tables.ts";
 import { volumeRoutes } from "../../../../../src/frameworks/docker/volumes/routes.ts";
 import { DockerVolumes } from "../../../../../src/frameworks/docker/volumes/volumes.ts";
+import { encodeRecord } from "../../../../../src/frameworks/runtime/records/codec.ts";
 
 export const AGENT_ADDRESS = "192.0.2.7";
 const IMAGE = { Cmd: ["serve"], Env: ["PATH=/bin", "MODE=image"], Labels: { from: "image" } };
@@ -33,7 +37,7 @@ export function testEngine({ policy, address = "192.0.2.99", named = [] }: Optio
     clock: { wallMs: () => 0 },
     orphans: () => [],
     events: { emit: () => undefined },
-    table: openTables([], async () => undefined),
+    table: openTables(TABLE_RECORDS, [], async () => undefined),
     namespaces: { current: { policies }, refresh: async () => undefined },
     agents: {
       list: async () => [
@@ -51,6 +55,7 @@ export function testEngine({ policy, address = "192.0.2.99", named = [] }: Optio
       list: () => containers,
       find: (_: string, id: string) => containers.find((each) => each.id === id),
       async create({ namespace }: Caller, given: NewContainer) {
+        encodeRecord(CONTAINER_RECORDS.container, given.id, given);
         const state = { name: "web", createdAt: 0, createdBy: "ann", status: "created", ports: [], runs: [] };
         containers.push({ ...state, ...given, namespace } as unknown as Container);
         return containers.at(-1);

@@ -1,6 +1,8 @@
 // The Docker core after its store was restored from a backup.
+
 import { expect, test } from "vitest";
 import { withRestoredVersions } from "../../../../../src/frameworks/docker/swarm/restored-versions.ts";
+import { completeRecord } from "../../../../records/complete.ts";
 import { RESTORE, replaceAll, survivorOf } from "../../runtime/survivors.ts";
 import { DockerWorld } from "./world.ts";
 
@@ -17,7 +19,12 @@ async function restore(world: DockerWorld, backup: ReadonlyMap<string, string>, 
   world.cluster.calls.length = 0;
   const { adopter } = world.failOverFramework(RESTORE);
   const tasks = [...world.tasks].map(([value, { agentId }]) =>
-    survivorOf({ name, task_id: { value }, agent_id: { value: agentId } }),
+    survivorOf({
+      name,
+      task_id: { value },
+      agent_id: { value: agentId },
+      container: { type: "DOCKER", docker: { image: "busybox" } },
+    }),
   );
   const live = new Set(world.tasks.keys());
   const states = tasks.map((task) => adopter.classify(task, live).state);
@@ -70,7 +77,11 @@ test("a container that takes the id of an orphan that has ended reuses no task i
 
 test("the versions of services, secrets and configs continue above the lost ones", () => {
   const keys = ["services//web", "secrets//key", "configs//conf", "networks//net"];
-  const entries = keys.map((key) => ({ key, value: '{"index":3}', version: 1 }));
+  const entries = keys.map((key) => ({
+    key,
+    value: JSON.stringify(completeRecord(key, { index: 3 })),
+    version: 1,
+  }));
   const written: string[] = [];
   const restored = withRestoredVersions(entries, RESTORE, ([key]) => written.push(key));
   const { counterBase: base } = RESTORE;

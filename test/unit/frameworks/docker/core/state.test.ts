@@ -8,6 +8,8 @@ import { CONTAINER_NAME_CHARACTERS_MAX } from "../../../../../src/frameworks/doc
 import { generateName, parseContainerName } from "../../../../../src/frameworks/docker/lifecycle/names.ts";
 import { DOCKER_OBJECT_CHARACTERS_MAX } from "../../../../../src/frameworks/docker/state/limits.ts";
 import { openTables } from "../../../../../src/frameworks/docker/state/tables.ts";
+import { recordType } from "../../../../../src/frameworks/runtime/records/codec.ts";
+import { string } from "../../../../../src/frameworks/runtime/records/schemas.ts";
 import { diagnoseByName } from "../../../../../src/history/views/diagnoses.ts";
 import { seededRandom } from "../../../../../src/kernel/random.ts";
 import { FORMAT_VERSION } from "../../../../../src/state/format.ts";
@@ -28,13 +30,17 @@ test("names are limited to CONTAINER_NAME_CHARACTERS_MAX, and generated ones are
 
 test("a table reads back what it wrote, and refuses more than DOCKER_OBJECT_CHARACTERS_MAX", async () => {
   const written: Entry[] = [];
-  const table = openTables([], async (entry) => void written.push(entry))<string>("notes");
+  const table = openTables(
+    { notes: recordType(string) },
+    [],
+    async (entry) => void written.push(entry),
+  )<string>("notes");
   const largest = "x".repeat(DOCKER_OBJECT_CHARACTERS_MAX - 2);
   await table.put("", "a/b", "outside");
   await table.put("shop", "large", largest);
   await expect(table.put("shop", "large", `${largest}x`)).rejects.toMatchObject({ status: 413 });
   const stored = written.map(([key, value]) => ({ key, value: JSON.stringify(value), version: 1 }));
-  const reopened = openTables(stored, async () => undefined)<string>("notes");
+  const reopened = openTables({ notes: recordType(string) }, stored, async () => undefined)<string>("notes");
   expect([reopened.get("", "a/b"), reopened.list("shop")]).toEqual(["outside", [largest]]);
 });
 

@@ -15,6 +15,8 @@ import { forgetLeftover } from "../../../../../src/frameworks/docker/core/remova
 import { containerIdOf } from "../../../../../src/frameworks/docker/core/step.ts";
 import { type Entry, parseStore } from "../../../../../src/frameworks/docker/core/store-entries.ts";
 import type { ContainerDefinition, Endpoint } from "../../../../../src/frameworks/docker/model.ts";
+import type { StoredDefinition } from "../../../../../src/frameworks/docker/records/containers.ts";
+import { encodeEntry } from "../../../../../src/frameworks/docker/records/layout.ts";
 import type { SchedulerAction } from "../../../../../src/frameworks/runtime/core.ts";
 import { steadyClock } from "../../../../../src/frameworks/runtime/steady-time.ts";
 import type { Restore } from "../../../../../src/frameworks/runtime/survivors.ts";
@@ -22,6 +24,7 @@ import { asMillis } from "../../../../../src/kernel/ids.ts";
 import type { Clock, Timer } from "../../../../../src/kernel/ports.ts";
 import { below, chance, seededRandom } from "../../../../../src/kernel/random.ts";
 import { EventLoop, type Incarnation } from "../../../../../src/testkit/virtual/event-loop.ts";
+import { completeRecord } from "../../../../records/complete.ts";
 import { TestCluster } from "../../support/cluster.ts";
 import { type AgentTask, scalar } from "../../support/scripted-agent.ts";
 
@@ -127,8 +130,14 @@ export class DockerWorld {
       hostConfig,
       mounts: [],
       networkContainerId,
-    } as unknown as ContainerDefinition;
-    const record = { id, namespace, name: id, createdBy: null, definition, endpoints };
+    };
+    const record = {
+      id,
+      namespace,
+      name: id,
+      createdBy: null,
+      ...completeRecord<StoredDefinition>("container", { definition, endpoints }),
+    };
     const launches = spec.launches ?? 0;
     return ignorable(this.core.run((step) => operations.createContainer(step, { ...record, launches })));
   }
@@ -283,6 +292,7 @@ export class DockerWorld {
   }
 
   #persist(entries: readonly Entry[], process: Incarnation): Promise<void> {
+    for (const entry of entries) encodeEntry(entry);
     return new Promise((resolve) => {
       this.#later(below(this.#random, 10), process, () => {
         for (const [key, value] of entries)

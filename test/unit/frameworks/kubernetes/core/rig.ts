@@ -14,6 +14,7 @@ import { admits, looksReady } from "../../../../../src/frameworks/kubernetes/cor
 import { allowsNode } from "../../../../../src/frameworks/kubernetes/core/selectors.ts";
 import { statusOf } from "../../../../../src/frameworks/kubernetes/core/status.ts";
 import type { ClusterSpec } from "../../../../../src/frameworks/kubernetes/model.ts";
+import { encodeEntry } from "../../../../../src/frameworks/kubernetes/records/executors.ts";
 import type {
   Claim,
   ProvisionedVolume,
@@ -221,7 +222,7 @@ export class Rig {
       volumesOf: () => ({ volumes: [], agentId: this.volumeAgent }),
       claimsOf: (pod) => claimsOf(pod, this.storage),
       persist: async (groups) => {
-        for (const [key, value] of groups.flat()) {
+        for (const [key, value] of groups.flat().map((entry) => encodeEntry(entry))) {
           this.writes++;
           if (value === undefined) this.store.delete(key);
           else this.store.set(key, value);

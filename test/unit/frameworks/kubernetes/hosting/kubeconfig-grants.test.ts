@@ -2,8 +2,8 @@
 import { expect, test } from "vitest";
 import { KubeconfigGrants } from "../../../../../src/frameworks/kubernetes/hosting/kubeconfig-grants.ts";
 import { KUBECONFIG_HOLDERS_MAX } from "../../../../../src/frameworks/kubernetes/hosting/limits.ts";
-import type { Grants } from "../../../../../src/frameworks/kubernetes/hosting/registry.ts";
 import { DAY_MS, KUBECONFIG_DAYS } from "../../../../../src/frameworks/kubernetes/pki/limits.ts";
+import type { Grants } from "../../../../../src/frameworks/kubernetes/records/registry.ts";
 import { VirtualClock } from "../../../raft/support/virtual-clock.ts";
 
 function setUp() {

@@ -17,6 +17,7 @@ import type {
 } from "../../../../../src/frameworks/services/interfaces.ts";
 import type { DesiredState, RunSpec } from "../../../../../src/frameworks/services/model.ts";
 import { newPlacement } from "../../../../../src/frameworks/services/placement/place-instance.ts";
+import { encodeValue } from "../../../../../src/frameworks/services/store/codec.ts";
 import type { PathId } from "../../../../../src/frameworks/shared/definitions/types.ts";
 import { asMillis } from "../../../../../src/kernel/ids.ts";
 import { seededRandom } from "../../../../../src/kernel/random.ts";
@@ -200,7 +201,8 @@ export class World {
 
   private write(entries: readonly StateEntry[]): void {
     for (const entry of entries) {
-      if (entry.value === undefined) this.store.delete(keyOf(entry));
+      // Encoding validates the record.
+      if (encodeValue(entry) === undefined) this.store.delete(keyOf(entry));
       else this.store.set(keyOf(entry), entry);
     }
   }

@@ -1,0 +1,233 @@
+// The schemas of the services' records.
+import { type RecordTypes, recordType } from "../../runtime/records/codec.ts";
+import {
+  boolean,
+  code,
+  constant,
+  definition,
+  dictionary,
+  flag,
+  list,
+  nullable,
+  number,
+  record,
+  string,
+  stringMap,
+  strings,
+  variants,
+} from "../../runtime/records/schemas.ts";
+import type { PathId } from "../../shared/definitions/types.ts";
+import type { Place } from "../../shared/placement/place.ts";
+import { storedAppSchema } from "../definitions/schema/app.ts";
+import { autoscaling } from "../definitions/schema/common.ts";
+import { storedPodSchema } from "../definitions/schema/pod.ts";
+import type {
+  Autoscaler,
+  Delay,
+  Deployment,
+  DeploymentAction,
+  Group,
+  Health,
+  ImagePolicy,
+  Instance,
+  InstanceTask,
+  RunSpec,
+  TaskFailure,
+} from "../model.ts";
+
+/** The version of each app or pod, or null if it does not exist. The definitions are stored under their own keys. */
+export type Versions = Readonly<Record<PathId, string | null>>;
+
+export type StoredDeployment = Omit<Deployment, "before" | "after"> & {
+  readonly before: Versions;
+  readonly after: Versions;
+};
+
+const app = definition(storedAppSchema, [
+  "backoffFactor",
+  "backoffSeconds",
+  "cpus",
+  "disk",
+  "executor",
+  "gpus",
+  "instances",
+  "killSelection",
+  "labels",
+  "maxLaunchDelaySeconds",
+  "mem",
+  "networks",
+  "requirePorts",
+  "role",
+  "unreachableStrategy",
+  "upgradeStrategy",
+  "version",
+  "versionInfo",
+]);
+const pod = definition(storedPodSchema, ["executorResources", "role", "scaling", "scheduling", "version"]);
+
+const versionFields = {
+  deletedAt: string,
+  wasHealthy: flag,
+  imagePolicy: record<ImagePolicy>({}, { hasImageDefaults: flag, pulls: flag, digests: stringMap }),
+  createdBy: string,
+};
+
+const spec = variants<RunSpec>({
+  app: record({ definition: app }, versionFields),
+  pod: record({ definition: pod }, { ...versionFields, lastConfigChangeAt: string }),
+});
+
+const place = record<Place>(
+  {
+    agentId: string,
+    host: string,
+    attributes: list(record({ name: string, text: string }, {})),
+    volumes: list(record({ persistenceId: string, containerPath: string }, {})),
+  },
+  { address: string, region: string, zone: string, isDraining: flag },
+);
+
+const health = record<Health>(
+  { isHealthy: boolean, consecutiveFailures: number },
+  { firstSuccess: number, lastSuccess: number, lastFailure: number, lastFailureCause: string },
+);
+
+const task = record<InstanceTask>(
+  {
+    id: string,
+    hostPorts: list(number),
+    ipAddresses: list(record({ ipAddress: string, protocol: constant("IPv4", "IPv6") }, {})),
+  },
+  {
+    state: string,
+    message: string,
+    stagedAt: number,
+    startedAt: number,
+    containerId: string,
+    health,
+    hasImageCheck: flag,
+    checks: list(nullable(health)),
+    isReady: boolean,
+    isVersionLost: flag,
+    cause: code(),
+    exitCode: number,
+  },
+);
+
+const instance = record<Instance>(
+  {
+    id: string,
+    specId: string,
+    specVersion: string,
+    incarnation: number,
+    condition: constant(
+      "Scheduled",
+      "Provisioned",
+      "Staging",
+      "Starting",
+      "Running",
+      "Killing",
+      "Unreachable",
+      "UnreachableInactive",
+      "Finished",
+      "Failed",
+      "Killed",
+      "Error",
+      "Dropped",
+      "Gone",
+      "Unknown",
+    ),
+    goal: constant("Running", "Stopped", "Decommissioned"),
+    since: number,
+    tasks: dictionary(task),
+  },
+  {
+    skewMs: number,
+    idBase: number,
+    volumeRole: string,
+    isReplaced: flag,
+    isMoving: flag,
+    outcome: constant("complete", "failed", "restarting"),
+    restarts: record({ version: string, count: number }, { times: list(number) }),
+    place,
+  },
+);
+
+const action = record<DeploymentAction>(
+  {
+    action: constant(
+      "StartApplication",
+      "StopApplication",
+      "ScaleApplication",
+      "RestartApplication",
+      "StartPod",
+      "StopPod",
+      "ScalePod",
+      "RestartPod",
+    ),
+    specId: string,
+  },
+  {},
+);
+
+const versions = dictionary(nullable(string));
+const deployment = record<StoredDeployment>(
+  {
+    id: string,
+    version: string,
+    steps: list(list(action)),
+    step: number,
+    startedAt: number,
+    before: versions,
+    after: versions,
+  },
+  { skewMs: number, held: dictionary(record({ isRefused: boolean, reason: string }, {})) },
+);
+
+const autoscaler = record<Autoscaler>(
+  {
+    policy: autoscaling,
+    version: string,
+    lower: list(record({ count: number, since: number }, {})),
+    decisions: list(record({ at: number, from: number, to: number, reason: string }, {})),
+  },
+  { status: string },
+);
+
+type StoredFailure = TaskFailure & { readonly neverStarted?: true };
+const failure = record<StoredFailure>(
+  {
+    taskId: string,
+    agentId: string,
+    host: string,
+    state: string,
+    message: string,
+    specVersion: string,
+    at: number,
+  },
+  { skewMs: number, cause: code(), exitCode: number, launchFailure: code(), neverStarted: flag },
+);
+
+export const SERVICES_RECORDS: RecordTypes<{
+  framework: string;
+  group: Group;
+  spec: RunSpec;
+  wanted: string;
+  instance: Instance;
+  expunged: Instance;
+  deployment: StoredDeployment;
+  autoscaler: Autoscaler;
+  delay: Delay;
+  failure: StoredFailure;
+}> = {
+  framework: recordType(string),
+  group: recordType(record({ id: string, dependencies: strings, version: string }, { enforceRole: boolean })),
+  spec: recordType(spec),
+  wanted: recordType(string),
+  instance: recordType(instance),
+  expunged: recordType(instance),
+  deployment: recordType(deployment),
+  autoscaler: recordType(autoscaler),
+  delay: recordType(record({ specVersion: string, ms: number, until: number }, { skewMs: number })),
+  failure: recordType(failure),
+};

@@ -1,0 +1,71 @@
+// The records that frameworks report as unreadable: as problems, and as the diagnosis of the workloads that they affect.
+
+import { type DiagnosisReport, describeDiagnosis } from "../../frameworks/diagnosis/format.ts";
+import type { Diagnosis } from "../../frameworks/diagnosis/model.ts";
+import { FAULTS, FAULTS_KEY, type UnreadableFault } from "../../frameworks/runtime/faults.ts";
+import { FAULT_CHARACTERS_MAX, UNREADABLE_LISTED_MAX } from "../../frameworks/runtime/limits.ts";
+import { describeRecord, tryDecode } from "../../frameworks/runtime/records/codec.ts";
+import { includes, REMEDY_HINT } from "../../frameworks/runtime/records/quarantine.ts";
+import { shellWord } from "../../kernel/text/shell-word.ts";
+import { findBuiltInStore, isBuiltInStore } from "../../state/built-in/principal.ts";
+import type { ClusterState } from "../../state/model.ts";
+import type { Store } from "../../state/stores.ts";
+import { unfilteredState } from "../../state/visibility/unfiltered.ts";
+
+function unreadableIn(store: Store | undefined): readonly UnreadableFault[] {
+  const { unreadable = [] } = tryDecode(FAULTS, store?.entries.get(FAULTS_KEY)?.value) ?? {};
+  return unreadable.slice(0, UNREADABLE_LISTED_MAX).filter(({ key }) => store?.entries.has(key));
+}
+
+/** Any client can report such records in its own store, so only those of the built-in frameworks are critical. */
+export function unreadableProblems(state: ClusterState) {
+  return [...state.stores.all.values()].flatMap((store) =>
+    unreadableIn(store).map(({ key, reason, owners }) => {
+      const cause = describeRecord(store.name, { key, reason: reason.slice(0, FAULT_CHARACTERS_MAX) });
+      const names = owners?.join(", ").slice(0, FAULT_CHARACTERS_MAX) || "some of its work";
+      const effect = owners === undefined ? "is suspended" : `has quarantined ${names}`;
+      const remedy = `run a release that reads the record, or correct it with ${putCommand(store, key)}`;
+      const text = `Framework ${store.name} ${effect}, because ${cause}; its tasks keep running: ${remedy}.`;
+      const severity = isBuiltInStore(state, store) ? "critical" : "warning";
+      return { kind: "unreadable-record", severity, text, view: "frameworks" } as const;
+    }),
+  );
+}
+
+function putCommand({ name, owner, entries }: Store, key: string): string {
+  const flags = [
+    ...(owner === "" ? [] : ["--owner", owner]),
+    ...(entries.get(key)?.secret ? ["--secret"] : []),
+  ];
+  return `tepui store put ${[name, key, ...flags].map(shellWord).join(" ")}`;
+}
+
+/**
+ * The framework does nothing for such a workload, so this cause replaces all others.
+ * @returns a function for the workloads that the reader may view
+ */
+export function unreadableDiagnoser(state: ClusterState, store: string) {
+  const records = unreadableIn(findBuiltInStore(unfilteredState(state), store));
+  const visible = findBuiltInStore(state, store)?.entries;
+  return (
+    owner: string,
+    subject: Pick<Diagnosis, "kind" | "name">,
+    report: DiagnosisReport | undefined,
+  ): DiagnosisReport | undefined => {
+    const record = records.find(({ owners }) => owners?.some((each) => includes(each, owner)) ?? true);
+    if (record === undefined) return report;
+    const cause = visible?.has(record.key)
+      ? describeRecord(store, record)
+      : `a record in the store ${store} is unreadable`;
+    const effect = record.owners === undefined ? "Its framework is suspended" : "It is quarantined";
+    const message = `${effect}, because ${cause}. Its tasks keep running. ${REMEDY_HINT}`;
+    const diagnosis = describeDiagnosis({
+      wanted: 0,
+      running: 0,
+      ...report,
+      ...subject,
+      causes: [{ kind: "unreadable-record", message }],
+    });
+    return { ...diagnosis, summary: `The ${subject.kind} ${subject.name} is not being managed.` };
+  };
+}
