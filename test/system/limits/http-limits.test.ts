@@ -93,11 +93,15 @@ async function responseTo(socket: Socket, request: string): Promise<string> {
 
 async function checkPort({ offset, path, body, tls }: (typeof CASES)[number]): Promise<void> {
   const address = { host: HOST, port: base + offset };
-  const send = (text: string) => responseTo(tls ? connectTls({ ...address, ca }) : connect(address), text);
+  const send = (text: string, localAddress = HOST) => {
+    const options = { ...address, localAddress, ca };
+    return responseTo(tls ? connectTls(options) : connect(options), text);
+  };
   const head = `POST ${path} HTTP/1.1\r\nHost: ${HOST}\r\nContent-Type: application/json\r\n`;
   const filled = (bytes: number) =>
     `GET /ping HTTP/1.1\r\nHost: ${HOST}\r\nConnection: close\r\nX-Fill: ${"x".repeat(bytes)}\r\n\r\n`;
-  const unused = Promise.all([send(""), send(head)]);
+  // From another address, because a client of the executor API may keep a second connection unused.
+  const unused = Promise.all([send("", "127.0.0.2"), send(head, "127.0.0.2")]);
   const late = Promise.all([
     send(`GET /ping HTTP/1.1\r\nHost: ${HOST}\r\n\r\n${head}`),
     send(`${head}Content-Length: 9\r\n\r\n{`),

@@ -31,9 +31,9 @@ beforeAll(async () => {
   await server(0).run(`for port in 5050 5051 5059; do
     prlimit --nofile=${OPEN_FILES} --pid $(ss -Hltnp sport = :$port | grep -oPm1 'pid=\\K\\d+') || exit; done`);
   // BusyBox has no program that opens many connections.
-  await server(1).run(`mkdir -m 777 ${TOOLS} && cp /bin/bash $(ldd /bin/bash | grep -o '/[^ ]*') ${TOOLS}`);
+  await server(1).run(`mkdir ${TOOLS} && cp /bin/bash $(ldd /bin/bash | grep -o '/[^ ]*') ${TOOLS}`);
   await asAdmin(
-    `tepui namespace create shop --allow host-mounts=${TOOLS} && tepui agents deactivate ${server(0).address}`,
+    `tepui namespace create shop --allow host-mounts=${TOOLS} && tepui agents deactivate ${server(0).hostname}`,
   );
 });
 

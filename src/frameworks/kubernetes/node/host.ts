@@ -65,7 +65,9 @@ export async function cleanUpNode(privateDir: string): Promise<void> {
 
 /** The lock sends each client the name of its holder. */
 async function acquireLock(holder: string): Promise<boolean> {
-  const server = createServer((socket) => socket.on("error", () => socket.destroy()).end(holder)).unref();
+  const server = createServer((socket) =>
+    socket.on("error", () => socket.destroy()).end(holder, () => socket.destroy()),
+  ).unref();
   for (let waitedMs = 0; waitedMs < HOST_LOCK_TIMEOUT_MS; waitedMs += HOST_POLL_MS) {
     if (await listen(server, { path: LOCK })) return true;
     await sleep(HOST_POLL_MS);
