@@ -165,3 +165,6 @@ export const ADMISSION_LOOKUP_TIMEOUT_MS = 60_000;
 /** The former ids that an agent declares. The latest ones are kept. */
 export const FORMER_IDS_MAX = 100;
 export const RETAINED_VOLUMES_PER_FRAME_MAX = 500;
+
+/** How long an agent that stops keeps carrying connections to its containers' ports. Milliseconds. */
+export const TUNNEL_DRAIN_MS_MAX = 2_000;

@@ -24,7 +24,7 @@ import { executorEndpoint, hasTokenlessExecutors } from "./executor-endpoint.ts"
 import { PATH_HANDLERS } from "./legacy-endpoints.ts";
 import { operatorEndpoint } from "./operator-calls.ts";
 import { permissionsForPath } from "./required-permissions.ts";
-import { responseToUpgrade } from "./tunnel-endpoint.ts";
+import { closeUpgraded, responseToUpgrade } from "./tunnel-endpoint.ts";
 
 export interface AgentHttp {
   /** The bound port. */
@@ -89,7 +89,7 @@ function close(server: Server, tunnels: ReadonlySet<Socket>): Promise<void> {
   return new Promise((resolve) => {
     server.close(() => resolve());
     server.closeAllConnections();
-    for (const socket of tunnels) socket.destroy();
+    for (const socket of tunnels) closeUpgraded(socket);
   });
 }
 

@@ -13,6 +13,7 @@ import { sendText } from "../../http/responses.ts";
 import { splice } from "../../http/tcp-proxy.ts";
 import { errorMessage } from "../../kernel/errors.ts";
 import { asId } from "../../kernel/ids.ts";
+import { TUNNEL_DRAIN_MS_MAX } from "../limits.ts";
 import type { AgentApi } from "./api.ts";
 import { containerSubject } from "./subjects.ts";
 
@@ -20,6 +21,13 @@ const EXPECTED =
   "Expecting 'container', 'port' and 'protocol' (tcp or udp) in query, and the headers 'Connection: Upgrade' and 'Upgrade: tcp'";
 
 const upgrades = new WeakSet<ServerResponse>();
+const portTunnels = new WeakSet<Socket>();
+
+/** For an agent that stops. A connection to a container's port first gets time to finish its request. */
+export function closeUpgraded(socket: Socket): void {
+  if (portTunnels.has(socket)) setTimeout(() => socket.destroy(), TUNNEL_DRAIN_MS_MAX).unref();
+  else socket.destroy();
+}
 
 /** Lets an upgrade request pass through the same authentication as any other. */
 export function responseToUpgrade(request: IncomingMessage, socket: Socket, head: Buffer): ServerResponse {
@@ -55,6 +63,7 @@ export async function serveTunnel(api: AgentApi, request: IncomingMessage, respo
   const address = container?.exit === undefined && container?.networks?.[0]?.ip_addresses?.[0]?.ip_address;
   if (!address)
     return sendText(response, { status: 404, text: `No running container ${id} has its own network` });
+  portTunnels.add(request.socket);
   try {
     switchTo(await connectToPort(address, port, protocol), request, response);
   } catch (error) {

@@ -6,8 +6,13 @@ import { connectToFirst, inTurn } from "../../../http/tcp-proxy.ts";
 import type { PlatformClock } from "../../sdk/index.ts";
 import type { PortBackend } from "../engine.ts";
 import type { PublishedPort } from "../model.ts";
-import type { Dial } from "./dialer.ts";
-import { FAILED_BACKEND_MS, NO_BACKEND_WAIT_MS } from "./limits.ts";
+import { AgentUnavailable, type Dial } from "./dialer.ts";
+import {
+  AGENT_RESTART_RETRY_MS,
+  AGENT_RESTART_WAIT_MS,
+  FAILED_BACKEND_MS,
+  NO_BACKEND_WAIT_MS,
+} from "./limits.ts";
 
 export class Backends {
   /** Undefined until a record has the port. */
@@ -46,11 +51,23 @@ export class Backends {
       const signal = AbortSignal.timeout(NO_BACKEND_WAIT_MS);
       await once(this.#changes, "available", { signal }).catch(() => undefined);
     }
-    return await connectToFirst(client, this.#candidates(), async (backend) => {
+    const deadline = this.#clock.monotonicMs() + AGENT_RESTART_WAIT_MS;
+    for (;;) {
+      const errors: unknown[] = [];
+      const connection = await this.#tryEach(client, errors);
+      const mayRecover = errors.some((error) => error instanceof AgentUnavailable);
+      if (connection !== undefined || !mayRecover || this.#clock.monotonicMs() >= deadline) return connection;
+      await new Promise<void>((resolve) => this.#clock.after(AGENT_RESTART_RETRY_MS, resolve));
+    }
+  }
+
+  #tryEach(client: Pick<Duplex, "destroyed">, errors: unknown[]): ReturnType<Backends["connect"]> {
+    return connectToFirst(client, this.#candidates(), async (backend) => {
       const { containerId } = backend;
       try {
         return { stream: await this.#dial(backend, this.#port), containerId };
-      } catch {
+      } catch (error) {
+        errors.push(error);
         this.#failed.set(containerId, this.#clock.monotonicMs() + FAILED_BACKEND_MS);
         return undefined;
       }

@@ -3,13 +3,17 @@ import { readFileSync } from "node:fs";
 import { endianness, networkInterfaces } from "node:os";
 import type { Duplex } from "node:stream";
 import { connectToPort } from "../../../http/port-connection.ts";
-import { type AgentClient, openTunnel } from "../../sdk/agent/index.ts";
+import { errorMessage, hasCode } from "../../../kernel/errors.ts";
+import { type AgentClient, AgentError, openTunnel } from "../../sdk/agent/index.ts";
 import type { PlatformClock } from "../../sdk/index.ts";
 import type { PortBackend } from "../engine.ts";
 import type { PublishedPort } from "../model.ts";
 import { ROUTES_CACHE_MS } from "./limits.ts";
 
 export type Dial = (backend: PortBackend, port: PublishedPort) => Promise<Duplex>;
+
+/** The agent that would carry the connection is down or still starting. Its container may well be running. */
+export class AgentUnavailable extends Error {}
 
 interface Host {
   readonly addresses: ReadonlySet<string>;
@@ -25,8 +29,18 @@ export function createDialer(agents: AgentClient, clock: PlatformClock): Dial {
       cache = { host: readHost(), untilMs: now + ROUTES_CACHE_MS };
     return hasRoute(cache.host, backend)
       ? connectToPort(backend.ipAddress, port, protocol)
-      : openTunnel(agents, backend.agentAddress, { container: backend.containerId, port, protocol });
+      : openTunnel(agents, backend.agentAddress, { container: backend.containerId, port, protocol }).catch(
+          classify,
+        );
   };
+}
+
+function classify(error: unknown): never {
+  const isUnavailable =
+    error instanceof AgentError
+      ? error.status === 503
+      : hasCode(error, "ECONNREFUSED", "ECONNRESET", "EPIPE");
+  throw isUnavailable ? new AgentUnavailable(errorMessage(error)) : error;
 }
 
 /** The default bridges of all agents may have the same subnet, so a route to it proves nothing. */

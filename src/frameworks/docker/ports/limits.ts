@@ -13,6 +13,9 @@ export const LISTEN_RETRY_MS = 1_000;
 export const FAILED_BACKEND_MS = 5_000;
 /** How long a connection waits for a port's first backend, as while its container starts. */
 export const NO_BACKEND_WAIT_MS = 4_000;
+/** How long a connection through an agent waits for the agent to restart, and the interval between its attempts. */
+export const AGENT_RESTART_WAIT_MS = 30_000;
+export const AGENT_RESTART_RETRY_MS = 250;
 /** UDP clients of one port. A further client replaces the one that has been idle longest. */
 export const UDP_FLOWS_MAX = 1_000;
 /** How long a UDP client may be idle before responses no longer reach it. */

@@ -6,7 +6,7 @@ import { type AddressInfo, connect, createServer } from "node:net";
 import { text } from "node:stream/consumers";
 import { expect, onTestFinished, test } from "vitest";
 import type { Agent } from "../../../../src/agents/agent-types.ts";
-import { startAgentHttp } from "../../../../src/agents/http/server.ts";
+import { type AgentHttp, startAgentHttp } from "../../../../src/agents/http/server.ts";
 import type { PublishedPort } from "../../../../src/frameworks/docker/model.ts";
 import { createDialer } from "../../../../src/frameworks/docker/ports/dialer.ts";
 import { type ForwarderOptions, PortForwarder } from "../../../../src/frameworks/docker/ports/forwarder.ts";
@@ -64,7 +64,7 @@ function startProcess(store: MemoryStore, spare?: ForwarderOptions["spare"]) {
 }
 
 /** The backends have no route, so connections take the tunnel. */
-async function startAgent() {
+async function startAgent(onStarted?: (http: AgentHttp) => void, port = 0) {
   const { state } = await new Rig().startAgent();
   const containers = new Map(
     CONTAINERS.map((ip_address) => [
@@ -78,10 +78,11 @@ async function startAgent() {
     version: "",
     logger: silentLogger,
     host: HOST,
-    port: 0,
+    port,
     workDirectory: "/",
   });
   onTestFinished(() => http.close());
+  onStarted?.(http);
   return CONTAINERS.map((containerId) => ({
     agentAddress: `${HOST}:${http.port}`,
     containerId,
@@ -126,6 +127,32 @@ test("connections take turns among the backends that accept them, and survive a 
   expect(new Set(responses)).toEqual(new Set(["127.0.0.2 1", "127.0.0.4 1"]));
   await ports.release("shop", "shop");
   expect(await send(port)).toBe("ECONNREFUSED");
+});
+
+test("an agent that restarts finishes the request that it carries, and the next request waits for it", async () => {
+  const agents: AgentHttp[] = [];
+  const [ports, backends] = [
+    await startProcess(new MemoryStore()).lead(),
+    await startAgent((http) => agents.push(http)),
+  ];
+  const echo = createServer((socket) => socket.pipe(socket)).listen(0, "127.0.0.2");
+  onTestFinished(() => void echo.close());
+  await once(echo, "listening");
+  const port = await reserve(ports, "shop", { containerPort: (echo.address() as AddressInfo).port });
+  await ports.setBackends("shop", "shop", backends.slice(0, 1));
+  const carried = connect(port, HOST);
+  carried.write("a");
+  await once(carried, "readable");
+  const stopped = agents[0]?.close();
+  expect(await text(carried.end("b"))).toBe("ab");
+  await stopped;
+  // Shows when the first attempt has failed.
+  const dying = createServer((socket) => socket.resetAndDestroy()).listen(agents[0]?.port, HOST);
+  const next = text(connect(port, HOST).end("c"));
+  await once(dying, "connection");
+  await once(dying.close(), "close");
+  await startAgent(undefined, agents[0]?.port);
+  expect(await next).toBe("c");
 });
 
 test("a UDP client gets the responses to its own datagrams", async () => {
