@@ -6,6 +6,7 @@ import { connect, createServer, type ListenOptions, type Server, type Socket } f
 import type { Duplex } from "node:stream";
 import { TCP_KEEPALIVE_DELAY_MS } from "../contract/limits.ts";
 import type { Address } from "../kernel/address.ts";
+import { type Binder, NEW_SOCKETS } from "./binder.ts";
 import { setConnectTimeout } from "./connect-timeout.ts";
 import { ownerOfPorts } from "./connections/owners.ts";
 import { connections } from "./connections/process-pool.ts";
@@ -24,7 +25,7 @@ const SOCKET_OPTIONS = { allowHalfOpen: true, noDelay: true, keepAlive: true } a
  * @param namespaceOf the namespace toward whose share the port's connections count
  */
 export async function listenAndProxy(
-  address: ListenOptions,
+  { binder = NEW_SOCKETS, ...address }: ListenOptions & { readonly binder?: Binder },
   connectFor: (client: Socket) => Promise<Duplex | undefined>,
   namespaceOf?: () => string | undefined,
 ): Promise<Server> {
@@ -37,7 +38,7 @@ export async function listenAndProxy(
       () => client.destroy(),
     );
   });
-  await once(server.listen(address), "listening");
+  await binder.tcp(server, address);
   // A failed accept concerns only that connection.
   return server.on("error", () => undefined);
 }

@@ -1,10 +1,11 @@
 // The UDP and TCP sockets of a DNS server. An address that cannot be bound is reported and retried.
 
-import { createSocket, type RemoteInfo, type Socket as UdpSocket } from "node:dgram";
+import type { RemoteInfo, Socket as UdpSocket } from "node:dgram";
 import { createServer, type Server, type Socket } from "node:net";
+import { type Binder, NEW_SOCKETS } from "../../http/binder.ts";
 import { connections } from "../../http/connections/process-pool.ts";
 import { frameTcpMessage, TcpMessageReader } from "../../http/tcp-framing.ts";
-import { type Address, formatAddress, ipVersionOf } from "../../kernel/address.ts";
+import { type Address, formatAddress } from "../../kernel/address.ts";
 import type { Transport } from "../forwarding/forwarder.ts";
 import { TCP_IDLE_MS_MAX } from "../limits.ts";
 import { Bindings } from "./bindings.ts";
@@ -52,19 +53,26 @@ export interface SocketPair {
 }
 
 /** Rejects unless both the UDP and the TCP port can be bound. */
-export async function openBoth(host: string, port: number, respond: Respond): Promise<SocketPair> {
+export async function openBoth(
+  host: string,
+  port: number,
+  respond: Respond,
+  binder: Binder = NEW_SOCKETS,
+): Promise<SocketPair> {
   const clients = new Set<Socket>();
-  const tcp = await openTcp(host, port, respond, clients);
+  const tcp = createTcpServer(respond, clients);
+  await binder.tcp(tcp, { host, port });
   const bound = tcp.address();
   const address = { host, port: bound !== null && typeof bound === "object" ? bound.port : port };
   const closeTcp = () => {
     tcp.close();
     for (const connection of clients) connection.destroy();
   };
-  const udp = await openUdp(address, respond).catch((error: unknown) => {
+  const udp = await binder.udp(address).catch((error: unknown) => {
     closeTcp();
     throw error;
   });
+  serveUdp(udp, respond);
   return {
     address,
     close: () => {
@@ -74,26 +82,14 @@ export async function openBoth(host: string, port: number, respond: Respond): Pr
   };
 }
 
-function openUdp({ host, port }: Address, respond: Respond): Promise<UdpSocket> {
-  const socket = createSocket(ipVersionOf(host) === 6 ? "udp6" : "udp4");
+function serveUdp(socket: UdpSocket, respond: Respond): void {
   const reply = async (message: Buffer, from: RemoteInfo): Promise<void> => {
     const response = await respond(message, "udp", from.address);
     // The client or this socket may be gone by now.
     if (response !== null) trySending(socket, response, from);
   };
   socket.on("message", (message, from) => void reply(message, from));
-  return new Promise((resolve, reject) => {
-    const fail = (error: Error): void => {
-      socket.close();
-      reject(error);
-    };
-    socket.once("error", fail);
-    socket.bind(port, host, () => {
-      socket.off("error", fail);
-      socket.on("error", () => undefined);
-      resolve(socket);
-    });
-  });
+  socket.on("error", () => undefined);
 }
 
 function trySending(socket: UdpSocket, response: Buffer, { port, address }: RemoteInfo): void {
@@ -104,21 +100,14 @@ function trySending(socket: UdpSocket, response: Buffer, { port, address }: Remo
   }
 }
 
-function openTcp(host: string, port: number, respond: Respond, clients: Set<Socket>): Promise<Server> {
+function createTcpServer(respond: Respond, clients: Set<Socket>): Server {
   const server = createServer((connection) => {
     connections.admit(connection);
     clients.add(connection);
     connection.once("close", () => clients.delete(connection));
     serve(connection, respond);
   });
-  return new Promise((resolve, reject) => {
-    server.once("error", reject);
-    server.listen(port, host, () => {
-      server.off("error", reject);
-      server.on("error", () => undefined);
-      resolve(server);
-    });
-  });
+  return server.on("error", () => undefined);
 }
 
 /** Handles one query at a time. The connection is paused meanwhile. */
