@@ -19,6 +19,8 @@ after_install() {
 
 stop_units() {
   if_systemd stop $UNITS
+  # Without its control socket, the proxy of Docker's published ports exits.
+  rm -rf /run/tepui-services
 }
 
 # Disables the units whose files are gone.

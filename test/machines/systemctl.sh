@@ -20,6 +20,7 @@ start() {
   [ -z "$user" ] || as_user=(setpriv --reuid "$user" --regid "$user" --init-groups --no-new-privs
     --inh-caps "$capabilities" --ambient-caps "$capabilities" --bounding-set "$capabilities")
   for dir in $(values StateDirectory); do mkdir -p "/var/lib/$dir"; [ -z "$user" ] || chown -R "$user:" "/var/lib/$dir"; done
+  for dir in $(values RuntimeDirectory); do install -d -o "${user:-root}" "/run/$dir"; done
   cd "$(values WorkingDirectory)"
   values ExecStartPre | while read -r command; do xargs env <<<"${command#+}"; done
   (

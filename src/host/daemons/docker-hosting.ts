@@ -12,19 +12,20 @@ import {
 } from "../../frameworks/docker/framework.ts";
 import { DockerApi, type DockerListeners } from "../../frameworks/docker/hosting/docker-api.ts";
 import type { DemandDiagnosis } from "../../frameworks/docker/lifecycle/overdue-starts.ts";
-import { createDialer } from "../../frameworks/docker/ports/dialer.ts";
-import { type ForwarderOptions, PortForwarder } from "../../frameworks/docker/ports/forwarder.ts";
+import type { ForwarderOptions } from "../../frameworks/docker/ports/forwarder.ts";
 import { engineRoutes } from "../../frameworks/docker/routes.ts";
 import { systemRoutes } from "../../frameworks/docker/system/routes.ts";
 import { fetchWhy } from "../../frameworks/runtime/master-queries.ts";
 import type { FrameworkRuntime } from "../../frameworks/runtime/runtime.ts";
-import { connectToAgents } from "../../frameworks/sdk/agent/connect.ts";
 import { Store } from "../../frameworks/sdk/index.ts";
 import { type Authorizer, Gate } from "../../frameworks/shared/auth/gate.ts";
 import type { PortRange } from "../../frameworks/shared/placement/port-ranges.ts";
 import { isDocker } from "../../kernel/built-in/frameworks.ts";
 import type { Readable, WhyReport } from "../../state/why.ts";
+import type { CompanionPlace } from "../companion/attach.ts";
 import { nodeClock } from "../node/clock.ts";
+import { attachPortProxy } from "../published-ports/proxy-client.ts";
+import { startForwarder } from "../published-ports/start-forwarder.ts";
 import type { LiveTlsFiles } from "../tls/live-files.ts";
 import { packageVersion } from "../version.ts";
 
@@ -40,6 +41,8 @@ export interface DockerHostingOptions
   readonly tlsFiles: LiveTlsFiles | undefined;
   readonly authorizer: Authorizer;
   readonly spare: ForwarderOptions["spare"];
+  /** If undefined, this process serves the published ports itself, and they close with it. */
+  readonly portProxy: CompanionPlace | undefined;
 }
 
 type Runtime = Pick<FrameworkRuntime<unknown, unknown>, "add" | "leader">;
@@ -54,12 +57,11 @@ export interface DockerHosting {
   stop(): void;
 }
 
-export function hostDocker(options: DockerHostingOptions): DockerHosting {
-  const { masters, platform, logger, namespaces, listenHost } = options;
+export async function hostDocker(options: DockerHostingOptions): Promise<DockerHosting> {
+  const { masters, platform, logger, namespaces, listenHost, spare, portProxy } = options;
   const store = new Store({ masters, name: DOCKER_STORE });
   const stopped = new AbortController();
-  const dial = createDialer(connectToAgents({ masters, platform }), nodeClock);
-  const forwarder = new PortForwarder({ dial, clock: nodeClock, logger, spare: options.spare });
+  const proxy = portProxy && (await attachPortProxy({ ...portProxy, masters, logger, spare }));
   let runner: { readonly core: Engine | undefined } | undefined;
   let otherLeader = (): string | undefined => undefined;
   const api = new DockerApi({
@@ -86,6 +88,7 @@ export function hostDocker(options: DockerHostingOptions): DockerHosting {
         const addresses = [address, ...masters, ...agents.map((agent) => agent.address)];
         return [api.port ?? 0, ...addresses.map((each) => Number(each.split(":").at(-1)))];
       };
+      const forwarder = proxy ?? startForwarder(masters, stopped.signal, { logger, spare });
       const publishing = { forwarder, allowed: options.publishedPorts, ownPorts };
       const diagnoseDemand = async (name: string, namespace: string) =>
         diagnose(await fetchWhy(masters, platform, name, namespace));
@@ -105,7 +108,6 @@ export function hostDocker(options: DockerHostingOptions): DockerHosting {
       );
       otherLeader = () => (runtime.leader === address ? undefined : runtime.leader);
       await api.listen(listenHost, options.listeners);
-      void forwarder.follow(store, stopped.signal);
     },
     stop() {
       stopped.abort();

@@ -2,6 +2,7 @@
 // certificates, and starts their REST API.
 
 import { randomUUID } from "node:crypto";
+import { resolve } from "node:path";
 import { namespaceNameOf } from "../../access/namespaces.ts";
 import type { BuilderImages } from "../../frameworks/docker/build/routes.ts";
 import { mountDockerRoutes } from "../../frameworks/docker/hosting/certificate-route.ts";
@@ -71,6 +72,8 @@ export interface ServicesConfig {
   readonly docker?: DockerListeners & { readonly builderImages: BuilderImages };
   /** The host ports that Docker's containers and Kubernetes' load balancers may publish. */
   readonly publishedPorts?: readonly PortRange[] | undefined;
+  /** With it, Docker's published ports stay open while this process restarts. */
+  readonly runtimeDirectory?: string | undefined;
   readonly apiTls: ApiTls;
   readonly allowedHosts: readonly AllowedHost[];
   readonly verbosity: Verbosity;
@@ -119,7 +122,7 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
       explainDemand(await fetchWhy(masters, platform, demand, namespaceNameOf(role)), framework),
   });
   const advertisedHost = config.advertisedHost ?? reachableHost(config.listenHost);
-  const { listenHost: host, sparePort: port } = config;
+  const { listenHost: host, sparePort: port, runtimeDirectory: directory } = config;
   const spare =
     port && port !== config.port
       ? new SparePort({ host, port, logger, accept: (socket) => api.accept(socket) })
@@ -127,7 +130,9 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
   const setClaimed = spare?.addPublisher();
   const docker =
     config.docker &&
-    (await import("./docker-hosting.ts")).hostDocker({
+    (await (
+      await import("./docker-hosting.ts")
+    ).hostDocker({
       masters,
       platform,
       logger,
@@ -140,8 +145,11 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
       publishedPorts,
       listenHost: config.listenHost,
       tlsFiles: tls?.files,
+      portProxy: directory
+        ? { directory: resolve(directory, "port-proxy"), daemonAddress: { host, port: config.port } }
+        : undefined,
       spare: spare && { port: spare.port, setPublished: spare.addPublisher() },
-    });
+    }));
   const api: ServicesApi = createServicesApi({
     otherRoutes: [
       ...mountJobRoutes(() => jobs?.core),

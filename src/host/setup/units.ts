@@ -67,6 +67,12 @@ ${SANDBOX}`,
 # The credentials with which the services authenticate to the masters.
 Environment=${SERVICES_VARIABLES}
 ${GRANT_ACCESS}
+# The proxy of Docker's published ports outlives this process, and the next one finds it in the runtime directory.
+KillMode=process
+RuntimeDirectory=tepui-services
+RuntimeDirectoryMode=0700
+RuntimeDirectoryPreserve=yes
+Environment=TEPUI_RUNTIME_DIRECTORY=/run/tepui-services
 # For Docker's published ports below 1024.
 AmbientCapabilities=CAP_NET_BIND_SERVICE
 CapabilityBoundingSet=CAP_NET_BIND_SERVICE

@@ -84,6 +84,11 @@ export const settings: readonly Setting[] = [
       "serve Docker's Engine API on this Unix socket, which grants this process's user all of its permissions",
   },
   {
+    flags: "--runtime-directory <dir>",
+    description:
+      "keep Docker's published ports open during restarts, in a separate process whose control socket is in this directory",
+  },
+  {
     flags: "--enable-features <list>",
     description:
       "comma-separated features that definitions may use: gpu_resources, secrets (both enabled by default)",
@@ -115,6 +120,7 @@ export interface ServicesFlags extends TlsSettings {
   readonly dockerPort?: number;
   readonly dockerSocket?: string;
   readonly dockerPublishedPorts?: readonly PortRange[];
+  readonly runtimeDirectory?: string;
   readonly enableFeatures?: ReadonlySet<Feature>;
   readonly disableFeatures?: ReadonlySet<Feature>;
   readonly mesosRole: string;
@@ -187,6 +193,7 @@ async function run(flags: ServicesFlags): Promise<void> {
           },
         }),
     publishedPorts: flags.dockerPublishedPorts,
+    runtimeDirectory: flags.runtimeDirectory,
     apiTls: toApiTls(flags),
     allowedHosts,
     verbosity: createVerbosity(logger.setLevel, flags.logLevel, nodeClock),

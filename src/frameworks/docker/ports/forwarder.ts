@@ -1,6 +1,7 @@
 // The published ports of one services process. A standby follows the store, and the leader its own changes, which are
 // ahead of the store. The listeners outlive a leadership term.
 
+import type { Binder } from "../../../http/binder.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import type { Logger } from "../../../kernel/ports.ts";
 import { tryDecode } from "../../runtime/records/codec.ts";
@@ -25,6 +26,9 @@ export interface ForwarderOptions {
   readonly logger: Logger;
   /** A TCP port on which this process listens itself until a container publishes it. */
   readonly spare?: { readonly port: number; setPublished(isPublished: boolean): Promise<void> } | undefined;
+  readonly binder?: Binder;
+  /** Called when all ports have been replaced, and each is open or has failed. */
+  readonly onListening?: () => void;
 }
 
 interface Listener {
@@ -83,6 +87,11 @@ export class PortForwarder {
     this.#close(port, undefined);
   }
 
+  /** For the claims of a services process that has died. */
+  unclaimAll(): void {
+    for (const { port } of this.#listeners.values()) this.unclaim(port);
+  }
+
   /** A port that is in use on this host is retried in the background. */
   set(owner: string, record: PortRecord | undefined): void {
     const kept = new Set(record?.ports.map(keyOf));
@@ -104,7 +113,9 @@ export class PortForwarder {
 
   #open(port: PublishedPort): Listener {
     const backends = new Backends(port, this.#options.dial, this.#options.clock);
-    const listening = this.#closing.then(() => this.#reportSpare(port)).then(() => listen(port, backends));
+    const listening = this.#closing
+      .then(() => this.#reportSpare(port))
+      .then(() => listen(port, backends, this.#options.binder));
     const listener = { port, backends, listening };
     this.#listeners.set(keyOf(port), listener);
     return listener;
@@ -125,7 +136,7 @@ export class PortForwarder {
       if (isFirst) logger.warn("docker.port-not-opened", { port: keyOf(port), error: errorMessage(error) });
       clock.after(LISTEN_RETRY_MS, () => {
         if (this.#listeners.get(keyOf(port)) !== listener) return;
-        listener.listening = listen(port, backends);
+        listener.listening = listen(port, backends, this.#options.binder);
         this.#retry(listener, false);
       });
     });
@@ -143,6 +154,8 @@ export class PortForwarder {
     for (const owner of this.#records.keys()) if (!records.has(owner)) this.set(owner, undefined);
     for (const [owner, record] of records) this.set(owner, record);
     this.#closing = this.#closing.then(() => this.#reportSpare());
+    const opening = [...this.#listeners.values()].map(({ listening }) => listening);
+    void Promise.allSettled(opening).then(this.#options.onListening);
   }
 
   #apply(event: StoreWatchEvent): void {

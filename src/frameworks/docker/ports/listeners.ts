@@ -1,8 +1,8 @@
 // Listens on one published port, and proxies its TCP connections or UDP flows to the backends.
 
-import { createSocket, type RemoteInfo, type Socket as UdpSocket } from "node:dgram";
-import { once } from "node:events";
+import type { RemoteInfo, Socket as UdpSocket } from "node:dgram";
 import { PassThrough } from "node:stream";
+import { type Binder, NEW_SOCKETS } from "../../../http/binder.ts";
 import { ownerOfPorts } from "../../../http/connections/owners.ts";
 import { connections } from "../../../http/connections/process-pool.ts";
 import { DATAGRAM_BUFFER_BYTES_MAX } from "../../../http/port-connection.ts";
@@ -17,17 +17,26 @@ import type { HostPort } from "./model.ts";
 export type StopListening = () => void;
 
 /** Rejects with Node's error, such as EADDRINUSE. */
-export async function listen(port: HostPort, backends: Backends): Promise<StopListening> {
+export async function listen(
+  port: HostPort,
+  backends: Backends,
+  binder = NEW_SOCKETS,
+): Promise<StopListening> {
   const listenOn = port.protocol === "tcp" ? listenTcp : listenUdp;
-  if (port.hostIp !== "") return await listenOn(port.hostIp, port, backends);
-  return await listenOn("::", port, backends).catch((error: unknown) => {
+  if (port.hostIp !== "") return await listenOn(port.hostIp, port, backends, binder);
+  return await listenOn("::", port, backends, binder).catch((error: unknown) => {
     if (hasCode(error, "EADDRINUSE") || hasCode(error, "EACCES")) throw error;
-    return listenOn("0.0.0.0", port, backends);
+    return listenOn("0.0.0.0", port, backends, binder);
   });
 }
 
-async function listenTcp(host: string, port: HostPort, backends: Backends): Promise<StopListening> {
-  const address = { host, port: port.hostPort, ipv6Only: port.hostIp === "::" };
+async function listenTcp(
+  host: string,
+  port: HostPort,
+  backends: Backends,
+  binder: Binder,
+): Promise<StopListening> {
+  const address = { host, port: port.hostPort, ipv6Only: port.hostIp === "::", binder };
   const server = await listenAndProxy(
     address,
     async (client) => (await backends.connect(client))?.stream,
@@ -43,16 +52,13 @@ interface Flow {
   containerId?: string;
 }
 
-async function listenUdp(address: string, port: HostPort, backends: Backends): Promise<StopListening> {
-  const socket = createSocket({
-    type: address.includes(":") ? "udp6" : "udp4",
-    ipv6Only: port.hostIp === "::",
-  });
-  socket.bind({ address, port: port.hostPort });
-  await once(socket, "listening").catch((error: unknown) => {
-    socket.close();
-    throw error;
-  });
+async function listenUdp(
+  address: string,
+  port: HostPort,
+  backends: Backends,
+  binder: Binder,
+): Promise<StopListening> {
+  const socket = await binder.udp({ host: address, port: port.hostPort, ipv6Only: port.hostIp === "::" });
   /** In the order of their last use. */
   const flows = new Map<string, Flow>();
   socket.on("error", () => undefined);

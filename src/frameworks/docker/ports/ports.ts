@@ -18,7 +18,7 @@ import { dynamicRanges, type PortPolicy } from "./policy.ts";
 const REFUSED_PORTS_LISTED_MAX = 5;
 
 export interface Publishing extends PortPolicy {
-  readonly forwarder: PortForwarder;
+  readonly forwarder: Pick<PortForwarder, "lead" | "claim" | "unclaim" | "set">;
 }
 
 /** The state of one reservation. */
