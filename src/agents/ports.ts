@@ -118,6 +118,8 @@ export interface DnsServers {
   searchDomains?(scope: string | null): readonly string[];
   /** Resumes serving DNS on these gateways, which containers from an earlier agent process are configured to use. */
   resume(gateways: readonly string[]): Promise<void>;
+  /** Whether the gateway is also served while the agent is down, so that a container needs no other server. */
+  outlivesAgent?(gateway: string): boolean;
   /** Stops serving an address that the host is about to lose. */
   release?(address: string): void;
 }

@@ -32,7 +32,7 @@ import { hasTable } from "./inspection.ts";
 import { Journal, type NetworkFrame } from "./journal.ts";
 import type { Layout } from "./layout.ts";
 import { HANDSHAKE_POLL_MS, REMOVAL_ATTEMPTS_MAX, REMOVAL_RETRY_MS, VXLAN_DEVICE } from "./limits.ts";
-import { readLocalMembers } from "./local-members.ts";
+import { loadLocalMembers } from "./local-members.ts";
 import {
   findMissingRequirement,
   findRouteCollision,
@@ -94,8 +94,7 @@ export class ClusterNetwork implements ClusterNetworkLink {
   static async open(options: ClusterNetworkOptions): Promise<ClusterNetwork> {
     const network = new ClusterNetwork(options);
     await network.#journal.load();
-    for (const [owner, [address, infos, scope]] of await readLocalMembers(options.networksDir))
-      network.table.setLocal(address, infos, scope, owner);
+    await loadLocalMembers(network.table, options.networksDir);
     await network.repair();
     return network;
   }

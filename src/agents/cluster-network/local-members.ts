@@ -8,6 +8,7 @@ import type { TaskScope } from "../../kernel/namespaced-names.ts";
 import { type NetworkRecord, readRecord, recordedOwners } from "../networks/records.ts";
 import { addressesIn } from "../networks/results.ts";
 import { CNI_NETWORK } from "./layout.ts";
+import type { NetworkTable } from "./table.ts";
 
 type LocalMembership = readonly [
   address: string,
@@ -39,15 +40,13 @@ export function membershipsOf(record: NetworkRecord | null): readonly LocalMembe
   return [[address, infos, record.scope]];
 }
 
-/** Reads the memberships of an earlier agent process's containers. */
-export async function readLocalMembers(
-  networksDir: string,
-): Promise<readonly (readonly [owner: string, LocalMembership])[]> {
+/** Adds the containers of an earlier agent process to the table. */
+export async function loadLocalMembers(table: NetworkTable, networksDir: string): Promise<void> {
   const owners = await recordedOwners(networksDir);
   const records = await Promise.all(
     owners.map((owner) => readRecord(join(networksDir, owner)).catch(() => null)),
   );
-  return owners.flatMap((owner, i) =>
-    membershipsOf(records[i] ?? null).map((each) => [owner, each] as const),
-  );
+  for (const [i, owner] of owners.entries())
+    for (const [address, infos, scope] of membershipsOf(records[i] ?? null))
+      table.setLocal(address, infos, scope, owner);
 }

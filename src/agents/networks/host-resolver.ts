@@ -48,7 +48,10 @@ export class HostResolver {
   async #write(): Promise<string | null> {
     const servers = await this.#servers.serve([this.#address]);
     if (servers.length === 0) return null;
-    const text = hostNetworkResolvConf(await readFile("/etc/resolv.conf", "utf8"), servers);
+    const hostFile = await readFile("/etc/resolv.conf", "utf8");
+    const text = this.#servers.outlivesAgent?.(this.#address)
+      ? overrideResolvConf(hostFile, { nameservers: [this.#address] })
+      : hostNetworkResolvConf(hostFile, servers);
     if (text === (await readFile(this.#file, "utf8").catch(() => null))) return this.#file;
     // Replace by rename, so that running containers keep the file that they have mounted.
     await writeFile(`${this.#file}.new`, text, { mode: 0o644 });

@@ -500,9 +500,11 @@ class CniNetworks implements HostNetworks {
       shared.map(({ request }) => request.info),
       record.scope,
     );
-    // The masters do not know a namespace's names, and musl accepts the first NXDOMAIN from any server.
+    // The masters know neither aliases nor a namespace's names, and musl accepts the first NXDOMAIN from any server.
+    const omitsMasters =
+      namespace !== undefined || gateways.some((each) => this.#nameServers?.outlivesAgent?.(each));
     const nameservers =
-      isMember && namespace !== undefined ? servers.filter((each) => gateways.includes(each)) : servers;
+      isMember && omitsMasters ? servers.filter((each) => gateways.includes(each)) : servers;
     const search = isMember ? this.#nameServers?.searchDomains?.(scope) : [];
     if (nameservers.length > 0) record.nameServers = nameservers;
     const settings = needsServers ? { ...dns, nameservers } : dns;

@@ -34,6 +34,10 @@ export function whyDisabled({ ip, masters, networks }: AgentAddresses): string |
     : null;
 }
 
+export function networkDirectories(workDirectory: string) {
+  return { dir: join(workDirectory, "cluster-network"), networksDir: join(workDirectory, "networks") };
+}
+
 export function openClusterNetwork(
   agent: AgentAddresses & { readonly workDirectory: string; readonly logger: Logger },
 ): Promise<ClusterNetwork> {
@@ -41,8 +45,7 @@ export function openClusterNetwork(
   const disabled = whyDisabled(agent) ?? (process.getuid?.() === 0 ? null : "the agent does not run as root");
   if (disabled !== null) logger.info("cluster-network.disabled", { reason: disabled });
   return ClusterNetwork.open({
-    dir: join(workDirectory, "cluster-network"),
-    networksDir: join(workDirectory, "networks"),
+    ...networkDirectories(workDirectory),
     address: agent.ip,
     disabled,
     cniConfigurations: networks.configurations,

@@ -44,14 +44,16 @@ import { warnIfInsecure } from "../auth/insecure-warning.ts";
 import { agentResources } from "../config/agent-resources.ts";
 import { domainInfo } from "../config/domain.ts";
 import { openClusterImages } from "../containers/cluster-images.ts";
-import { openClusterNetwork } from "../containers/cluster-network.ts";
+import { networkDirectories, openClusterNetwork } from "../containers/cluster-network.ts";
 import { findGpus, type Gpus, NO_GPUS, withGpuType } from "../containers/gpus.ts";
 import { type ImageGcOptions, startImageCollector } from "../containers/image-collector.ts";
 import { openContainerDnsRelay } from "../dns/container-relay.ts";
+import type { RelayPlace } from "../dns/relay-client.ts";
 import { listeningSockets } from "../doctor/sockets.ts";
 import { EXIT } from "../exit-codes.ts";
 import { launcherCommand } from "../launcher.ts";
 import { lockDir, warnIfNoFlock } from "../lock/dir-lock.ts";
+import { isLoopback } from "../net/host-ip.ts";
 import { createUpgradeDialer } from "../net/upgrade-dialer.ts";
 import { nodeClock } from "../node/clock.ts";
 import { createNodeDisk } from "../node/disk.ts";
@@ -167,6 +169,7 @@ export async function runAgent(config: AgentConfig): Promise<RunningAgent> {
     join(workDirectory, "names.json"),
     clusterNetwork.table,
     config.logger,
+    relayPlace(config, workDirectory),
   );
   const hostResolver = new HostResolver(join(workDirectory, "resolv.conf"), dnsRelay);
   await hostResolver.resume();
@@ -203,6 +206,7 @@ export async function runAgent(config: AgentConfig): Promise<RunningAgent> {
     networks,
     onDnsConfig: (contact) => dnsRelay.configure(contact),
     isDnsBlocked: () => dnsRelay.isBlocked(),
+    onLeft: () => dnsRelay.close(false),
     onRevoked: access.onRevoked,
   });
   const http = await startAgentHttp({
@@ -241,14 +245,21 @@ export async function runAgent(config: AgentConfig): Promise<RunningAgent> {
       stopImageCollector();
       stopFirewallMonitor();
       expiries.stop();
-      dnsRelay.close();
       access.stop();
       await stop(agent, http);
+      dnsRelay.close(agent.state.containers.size > 0);
       await clusterNetwork.close();
       await lock.release();
     },
     shutdown: () => shutdown(agent, http).then(lock.release),
   };
+}
+
+/** An agent on the loopback interface is for development, and leaves no process of its own behind. */
+function relayPlace({ listenHost: host, port }: AgentConfig, workDirectory: string): RelayPlace | undefined {
+  if (isLoopback(host) || process.getuid?.() !== 0) return undefined;
+  const settings = networkDirectories(workDirectory);
+  return { directory: join(workDirectory, "dns-relay"), daemonAddress: { host, port }, settings };
 }
 
 const NO_AUTHENTICATION = { readonly: false, readwrite: false, executor: false };
@@ -298,11 +309,22 @@ interface AgentParts
   readonly machineIdentity: MachineIdentity;
   readonly knownIds: readonly string[] | undefined;
   readonly steadyMs: () => number;
+  /** Called before the exit of an agent that has killed its tasks. */
+  readonly onLeft: () => void;
 }
 
 function buildAgent(
   config: AgentConfig,
-  { machine, gpus, workDirectory, machineIdentity: identity, knownIds, steadyMs, ...parts }: AgentParts,
+  {
+    machine,
+    gpus,
+    workDirectory,
+    machineIdentity: identity,
+    knownIds,
+    steadyMs,
+    onLeft,
+    ...parts
+  }: AgentParts,
 ): Agent {
   const resources = agentResources(machine, config.resources);
   const attributes = withGpuType(config.attributes, gpus);
@@ -359,6 +381,7 @@ function buildAgent(
     onExit: ({ reason, failed, refused }) => {
       if (refused === true) config.logger.error("agent rejected by the master", { reason });
       else config.logger.info("agent stopped", { reason });
+      if (!failed && refused !== true) onLeft();
       process.exit(failed ? EXIT.diskFailed : refused === true ? EXIT.failed : EXIT.done);
     },
   });

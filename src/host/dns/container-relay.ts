@@ -1,7 +1,7 @@
 // A DNS relay for containers that have their own network. They query port 53 of their gateway, which is an address of
 // this machine. The agent resolves the names of the cluster network itself. It forwards other queries for the cluster's
 // domain to the masters, and the rest to the machine's resolvers. The masters therefore need not listen on port 53, and
-// see no external queries.
+// see no external queries. Where possible, a process that outlives the agent has the sockets (see dns-relay.ts).
 
 import { lookup, Resolver } from "node:dns/promises";
 import { readFile, rename, writeFile } from "node:fs/promises";
@@ -11,17 +11,16 @@ import { isInSubnet } from "../../agents/networks/default-bridge.ts";
 import type { DnsServers } from "../../agents/ports.ts";
 import type { DnsContact } from "../../contract/agent-protocol.ts";
 import { searchDomains } from "../../contract/cluster-network.ts";
-import { Forwarder } from "../../dns/forwarding/forwarder.ts";
-import { LoopSafeForwarder } from "../../dns/forwarding/loop-safe-forwarder.ts";
-import { systemNameServers } from "../../dns/forwarding/system-servers.ts";
 import { Bindings } from "../../dns/protocol/bindings.ts";
 import { openBoth, type SocketPair } from "../../dns/protocol/listener.ts";
-import { type Address, ipVersionOf, parseAddress } from "../../kernel/address.ts";
+import { ipVersionOf } from "../../kernel/address.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import { isLoopback } from "../net/host-ip.ts";
-import { relayResponder } from "./relay-responder.ts";
+import { lookUpForClient, type NameQuery } from "./network-names.ts";
+import { RelayClient, type RelayPlace } from "./relay-client.ts";
+import { type RelaySources, relayResponder } from "./relay-responder.ts";
+import { DNS_PORT, relayUpstreams, serversOf } from "./relay-upstreams.ts";
 
-const DNS_PORT = 53;
 /** The limit of resolv.conf(5). */
 const SERVERS_MAX = 3;
 const PROBE_TIMEOUT_MS = 1_000;
@@ -31,31 +30,36 @@ export interface ContainerDnsRelay extends DnsServers {
   configure(contact: DnsContact | null): void;
   /** Whether another program holds port 53 of an address that containers query. */
   isBlocked(): boolean;
-  close(): void;
+  /** @param hasContainers whether the relay's process keeps running */
+  close(hasContainers: boolean): void;
 }
 
-/** @param file persists the DNS settings, so that they are available before the agent reregisters */
+/**
+ * @param file persists the DNS settings, so that they are available before the agent reregisters
+ * @param place of the relay's process; if undefined, the agent has the sockets itself
+ */
 export async function openContainerDnsRelay(
   file: string,
   table: NetworkTable,
   logger: Logger,
+  place: RelayPlace | undefined,
 ): Promise<ContainerDnsRelay> {
   const saved = await readFile(file, "utf8").then(
     (text) => JSON.parse(text) as DnsContact,
     () => null,
   );
-  return new Relay(file, saved, table, logger);
+  const relay = new Relay(file, saved, table, logger);
+  if (place !== undefined) await relay.useProcess(place);
+  return relay;
 }
 
 class Relay implements ContainerDnsRelay {
   readonly #file: string;
   readonly #table: NetworkTable;
   readonly #logger: Logger;
-  readonly #masters = new Forwarder(() => this.#servers());
-  readonly #others = new LoopSafeForwarder(
-    systemNameServers(() => []),
-    (upstream) => this.#logger.warn("dns.forwarding-loop", { upstream }),
-  );
+  readonly #lookUp = (query: NameQuery) => lookUpForClient(this.#table, query);
+  readonly #sources: RelaySources;
+  #process: RelayClient | undefined;
   readonly #bindings = new Bindings(
     (gateway) => this.#listen(gateway),
     (gateway, reason) => void this.#onBindFailure(gateway, reason),
@@ -73,7 +77,22 @@ class Relay implements ContainerDnsRelay {
     this.#contact = contact;
     this.#isEnabled = contact !== null;
     this.#logger = logger;
+    this.#sources = { ...relayUpstreams(() => this.#contact, logger), lookUp: this.#lookUp };
     void this.#findListings();
+  }
+
+  async useProcess(place: RelayPlace): Promise<void> {
+    this.#process = new RelayClient({
+      ...place,
+      logger: this.#logger,
+      methods: { lookUp: this.#lookUp },
+      contact: () => this.#contact,
+      onLost: (gateways) => {
+        for (const gateway of gateways) this.#bindings.remove(gateway);
+        void this.resume(gateways);
+      },
+    });
+    await this.#process.resume();
   }
 
   configure(contact: DnsContact | null): void {
@@ -81,6 +100,7 @@ class Relay implements ContainerDnsRelay {
     if (contact === null || JSON.stringify(contact) === JSON.stringify(this.#contact)) return;
     this.#contact = contact;
     void this.#findListings();
+    void this.#process?.configure();
     this.#saved = this.#saved.then(() => this.#save(contact));
   }
 
@@ -95,7 +115,7 @@ class Relay implements ContainerDnsRelay {
       gateways.map(async (gateway) => ((await this.#open(gateway)) ? [gateway] : [])),
     );
     // Fallbacks for when the agent is down.
-    const masters = (this.#isEnabled ? this.#servers() : [])
+    const masters = (this.#isEnabled ? serversOf(this.#contact) : [])
       .filter(({ host, port }) => port === DNS_PORT && ipVersionOf(host) !== null && !isLoopback(host))
       .map(({ host }) => host);
     return [...new Set([...own.flat(), ...masters])].slice(0, SERVERS_MAX);
@@ -107,28 +127,27 @@ class Relay implements ContainerDnsRelay {
 
   release(address: string): void {
     this.#bindings.remove(address);
+    void this.#process?.release(address);
+  }
+
+  outlivesAgent(gateway: string): boolean {
+    return this.#process?.serves(gateway) === true;
   }
 
   isBlocked(): boolean {
     return this.#bindings.failed.some((gateway) => !this.#shared.has(gateway) && isOwnAddress(gateway));
   }
 
-  close(): void {
+  close(hasContainers: boolean): void {
     this.#bindings.close();
-  }
-
-  #servers(): readonly Address[] {
-    return (this.#contact?.servers ?? []).flatMap((text) => {
-      const address = parseAddress(text, DNS_PORT);
-      return address.ok ? [address.value] : [];
-    });
+    this.#process?.close(hasContainers);
   }
 
   async #findListings(): Promise<void> {
     const port = this.#contact?.httpPort;
     if (port === undefined) return;
     const found = await Promise.all(
-      this.#servers().map(({ host }) => lookup(host, { all: true, family: 4 }).catch(() => [])),
+      serversOf(this.#contact).map(({ host }) => lookup(host, { all: true, family: 4 }).catch(() => [])),
     );
     const hosts = found
       .flat()
@@ -153,10 +172,10 @@ class Relay implements ContainerDnsRelay {
     );
   }
 
-  #listen(gateway: string): Promise<SocketPair> {
-    const forwarders = { masters: this.#masters, others: this.#others };
-    const sources = { ...forwarders, table: this.#table, domain: () => this.#contact?.domain };
-    return openBoth(gateway, DNS_PORT, relayResponder(sources, gateway));
+  async #listen(gateway: string): Promise<Pick<SocketPair, "close">> {
+    // Only `release` closes the sockets of the relay's process.
+    if (await this.#process?.open(gateway)) return { close: () => undefined };
+    return await openBoth(gateway, DNS_PORT, relayResponder(this.#sources, gateway));
   }
 
   /** Agents on one machine can share a bridge, but only one of them is on the cluster network. */

@@ -22,6 +22,23 @@ export interface NameLookup {
   readonly isFallback?: true;
 }
 
+/** See `lookUpNetworkName`. */
+export interface NameQuery {
+  readonly name: string;
+  readonly client: string;
+}
+
+/** All that a response needs from the table. */
+export interface ClientLookup {
+  readonly found: NameLookup | null;
+  /** Queries to public name servers could carry data out of the client's internal network. */
+  readonly isInternal: boolean;
+}
+
+export function lookUpForClient(table: NetworkTable, { name, client }: NameQuery): ClientLookup {
+  return { found: lookUpNetworkName(table, name, client), isInternal: table.isInternal(client) };
+}
+
 /**
  * @param name in lower case, without a trailing dot
  * @param client the address that the query came from

@@ -1,18 +1,17 @@
 // Responds to one query of a container: from the agent's table, from the masters, or from the host's name servers.
 import { setTimeout as sleep } from "node:timers/promises";
 import { encode } from "dns-packet";
-import type { NetworkTable } from "../../agents/cluster-network/table.ts";
 import { VIP_DOMAIN } from "../../contract/cluster-network.ts";
-import type { Forwarder, Transport } from "../../dns/forwarding/forwarder.ts";
+import { type Forwarder, isServerFailure, type Transport } from "../../dns/forwarding/forwarder.ts";
 import { decodeDnsMessage } from "../../dns/protocol/decode-message.ts";
 import type { Respond } from "../../dns/protocol/listener.ts";
 import { respondToQuery, serverFailureResponse } from "../../dns/protocol/responses.ts";
 import { addressRecords } from "../../dns/zone/records.ts";
 import { ipVersionOf } from "../../kernel/address.ts";
 import { isLoopback } from "../net/host-ip.ts";
-import { lookUpNetworkName } from "./network-names.ts";
+import type { ClientLookup, NameQuery } from "./network-names.ts";
 
-/** How long a query to the masters is retried, to ride out a leader election. */
+/** How long a query to the masters is retried, to ride out a restart. */
 const RETRY_TIMEOUT_MS = 4_000;
 const RETRY_DELAY_MS = 200;
 /** How long a name of the table waits for the host's name servers, which may be unreachable. */
@@ -20,7 +19,7 @@ const PUBLIC_NAME_TIMEOUT_MS = 1_000;
 const TTL_SECONDS = 5;
 
 export interface RelaySources {
-  readonly table: NetworkTable;
+  lookUp(query: NameQuery): ClientLookup | Promise<ClientLookup>;
   /** The domain that the masters serve; undefined if they have never served DNS. */
   domain(): string | undefined;
   readonly masters: Pick<Forwarder, "forward">;
@@ -33,11 +32,9 @@ export function relayResponder(sources: RelaySources, gateway: string): Respond 
     const query = decodeDnsMessage(message);
     if (query === null) return null;
     const name = query.questions?.[0]?.name.toLowerCase() ?? "";
-    const found = lookUpNetworkName(sources.table, name, client);
+    const { found, isInternal } = await sources.lookUp({ name, client });
     const domain = sources.domain();
     const isForMasters = domain !== undefined && (isInDomain(name, domain) || isInDomain(name, VIP_DOMAIN));
-    // Queries to public name servers could carry data out of an internal network.
-    const isInternal = sources.table.isInternal(client);
     // The service /mesos/leader must not replace leader.mesos.
     if (found !== null && !(found.isFallback && isForMasters)) {
       const publicResponse =
@@ -87,7 +84,9 @@ async function askMasters(
   const deadline = performance.now() + RETRY_TIMEOUT_MS;
   do {
     const response = await masters.forward(message, transport);
-    if (response !== null) return isLoopback(gateway) ? response : rewriteLoopback(response, gateway);
+    // A master that has just started responds with SERVFAIL, after which resolvers give up at once.
+    if (response !== null && !isServerFailure(response))
+      return isLoopback(gateway) ? response : rewriteLoopback(response, gateway);
     await sleep(RETRY_DELAY_MS);
   } while (performance.now() < deadline);
   return serverFailureResponse(message);

@@ -69,6 +69,8 @@ test("a master that starts first leaves the containers' name server to the agent
     async () => (await request(31_080, "cgi-bin/dns")) || undefined,
   );
   await Promise.all([cluster.stop(host, "agent"), cluster.stop(host, "master")]);
+  // The agent's DNS relay exits too, as at a reboot.
+  await host.run(`rm -r ${workDir}/dns-relay; while ss -lunH sport = 53 | grep -q .; do sleep 0.1; done`);
   await cluster.start(host, "master");
   const listeners = async () => (await host.run("ss -lunH sport = 53")).match(/[\d.]+(?=:53 )/g)?.sort();
   await expect.poll(listeners, POLL).toEqual([host.address, "127.0.0.1"]);

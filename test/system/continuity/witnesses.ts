@@ -8,6 +8,7 @@ export interface Witness {
   /** `NAMESPACE/WORKLOAD` */
   readonly name: string;
   readonly machine: Machine;
+  readonly pid: string;
   readonly address: string;
   /** Changes when the container restarts. */
   readonly id: string;
@@ -44,6 +45,7 @@ async function inspect(machine: Machine, pid: string): Promise<Witness | undefin
   return {
     name,
     machine,
+    pid,
     address,
     id: `${name} on ${machine.hostname}, process ${pid} since ${startTime}`,
     run: (script) =>

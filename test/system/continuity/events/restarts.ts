@@ -6,7 +6,7 @@ import { FORMAT_VERSION } from "../../../../src/state/format.ts";
 import { FORMAT_10_RELEASE } from "../../../support/old-version.ts";
 import { recovered } from "../probe.ts";
 import { NO_BACKUPS, NO_LIMITS } from "../reports.ts";
-import { findWitnesses, only } from "../witnesses.ts";
+import { findWitnesses, named, only, visit, type Witness } from "../witnesses.ts";
 import {
   type Event,
   expectReport,
@@ -41,8 +41,9 @@ export const failOver: Event = async ({ cluster }) => {
 
 /** Each machine starts with another daemon of the cycle. The cycle and its reverse make all six orders. */
 export function restartEverything(cycle: readonly Daemon[], signal: NodeJS.Signals): Event {
-  return async ({ cluster, random }) => {
+  return async ({ cluster, probe, random }) => {
     await Promise.all(DAEMONS.map((daemon) => stopAll(cluster, daemon, signal)));
+    await expectNamesWithoutDaemons(probe.witnesses);
     const shift = below(random, cycle.length);
     for (const step of cycle.keys()) {
       const starts = cluster.servers.map((server, at) =>
@@ -51,6 +52,13 @@ export function restartEverything(cycle: readonly Daemon[], signal: NodeJS.Signa
       await Promise.all(starts);
     }
   };
+}
+
+async function expectNamesWithoutDaemons(witnesses: readonly Witness[]): Promise<void> {
+  expect(await visit(only(witnesses, "shop/web"), ["db", "primary"])).toEqual(["shop/db", "shop/db"]);
+  expect(await visit(only(witnesses, "bank/ledger"), ["app.bank.svc.mesos"])).toEqual(["bank/app"]);
+  for (const outsider of named(witnesses, "bank/app"))
+    expect(await outsider.run("nslookup -type=a db.shop.svc.mesos 2>&1 || true")).toContain("NXDOMAIN");
 }
 
 export const reboot: Event = async ({ cluster, random }) => {

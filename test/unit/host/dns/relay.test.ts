@@ -8,7 +8,8 @@ import { withSearchDomains } from "../../../../src/agents/networks/resolv-conf.t
 import { searchDomains } from "../../../../src/contract/cluster-network.ts";
 import type { NetworkInfo } from "../../../../src/contract/types.ts";
 import { startDnsListener } from "../../../../src/dns/protocol/listener.ts";
-import { lookUpNetworkName } from "../../../../src/host/dns/network-names.ts";
+import { serverFailureResponse } from "../../../../src/dns/protocol/responses.ts";
+import { lookUpForClient, lookUpNetworkName } from "../../../../src/host/dns/network-names.ts";
 import { relayResponder } from "../../../../src/host/dns/relay-responder.ts";
 
 const CLIENTS = {
@@ -74,7 +75,7 @@ async function relayFor(client: keyof typeof CLIENTS) {
   const masters = upstream("masters", "leader.mesos", "10.0.0.1", asked);
   const others = upstream("host", "example.com", "192.0.2.1", asked);
   const respond = relayResponder(
-    { table: filledTable(), domain: () => "mesos", masters, others },
+    { lookUp: (query) => lookUpForClient(filledTable(), query), domain: () => "mesos", masters, others },
     "127.0.0.1",
   );
   const listener = await startDnsListener(["127.0.0.1"], 0, respond, (_, reason) => expect.fail(reason));
@@ -115,6 +116,19 @@ test.each([
   const { resolver, asked } = await relayFor(client);
   const result = await resolver.resolve4(name).then(String, (error: NodeJS.ErrnoException) => error.code);
   expect([result, asked]).toEqual([expected, upstreams]);
+});
+
+test("a query waits for a master that has just started", async () => {
+  const ready = upstream("masters", "leader.mesos", "10.0.0.1", []);
+  const query = encode({ type: "query", questions: [{ type: "A", name: "leader.mesos" }] });
+  const early = [null, serverFailureResponse(query)];
+  const masters = {
+    forward: async () => (early.length > 0 ? (early.shift() ?? null) : ready.forward(query)),
+  };
+  const lookUp = () => ({ found: null, isInternal: false });
+  const respond = relayResponder({ lookUp, domain: () => "mesos", masters, others: ready }, "127.0.0.1");
+  const response = await respond(query, "udp", CLIENTS.host);
+  expect(response && decode(response).answers).toMatchObject([{ data: "10.0.0.1" }]);
 });
 
 test("a service has no IPv6 address, but its name exists", async () => {
