@@ -36,6 +36,7 @@ const PACKAGES = {
   mmdebstrap: "mmdebstrap",
   mount: "mount",
   munged: "munge",
+  "musl-gcc": "musl-tools",
   mvn: "maven",
   nft: "nftables",
   nginx: "nginx",
