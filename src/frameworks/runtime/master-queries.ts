@@ -9,6 +9,7 @@ import { USAGE_AGENTS_LISTED_MAX } from "../../contract/usage/limits.ts";
 import { FrameworkError } from "../sdk/errors.ts";
 import { type Identity, identityHeaders, identityTrust } from "../sdk/identity.ts";
 import type { Platform } from "../sdk/platform.ts";
+import { neverRetry } from "../sdk/transport/deletion.ts";
 import { connectToLeader, LeaderClient, type Route } from "../sdk/transport/leader-client.ts";
 import { type Namespaces, NO_NAMESPACES } from "../shared/definitions/namespaces.ts";
 import { NAMESPACES_TIMEOUT_MS } from "./limits.ts";
@@ -138,14 +139,20 @@ export async function fetchWait(
   return status === 200 ? JSON.parse(text).wait : null;
 }
 
-/** Succeeds if the store does not exist. @throws FrameworkError */
+/** Succeeds if the store does not exist. The caller retries, for as long as it is the leader. @throws FrameworkError */
 export async function removeStore(
   masters: readonly string[],
   platform: Platform,
   name: string,
 ): Promise<void> {
   const path = `${STORES.path}/${encodeURIComponent(name)}`;
-  const { status, text } = await query(masters, platform, {}, { method: "DELETE", path, mayBeMissing: true });
+  const request = {
+    method: "DELETE",
+    path,
+    mayBeMissing: true,
+    beforeRetry: neverRetry(`store ${name}`),
+  } as const;
+  const { status, text } = await query(masters, platform, {}, request);
   if (status >= 300 && status !== 404) throw new FrameworkError("refused", text, status);
 }
 

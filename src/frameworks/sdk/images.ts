@@ -1,4 +1,5 @@
 // The client of the cluster's images. It does not need a subscribed framework.
+
 import type { Readable } from "node:stream";
 import type {
   AddedImage,
@@ -13,6 +14,7 @@ import type { Trust } from "../../http/client.ts";
 import { FrameworkError } from "./errors.ts";
 import { type Identity, identityTrust } from "./identity.ts";
 import type { Platform } from "./platform.ts";
+import { type BeforeRetry, retryWhileSame } from "./transport/deletion.ts";
 import { readResult, startTransfer } from "./transport/image-transfer.ts";
 import { connectToLeader, type LeaderClient } from "./transport/leader-client.ts";
 
@@ -139,12 +141,15 @@ export class Images {
 
   /** Removes a tag and keeps the image. */
   async untag(tag: string, scope: ImageScope = {}): Promise<void> {
-    await this.#request("DELETE", "/tags", scope, { tag });
+    await this.#request("DELETE", "/tags", await this.#guarded(tag, scope), { tag });
   }
 
   /** Removes an image with all its tags, and frees the agents' disks. Fails with 409 while a task runs it, unless forced. */
   async remove(reference: string, options: ImageScope & { readonly force?: boolean } = {}): Promise<void> {
-    await this.#request("DELETE", "", options, { reference, force: `${options.force === true}` });
+    await this.#request("DELETE", "", await this.#guarded(reference, options), {
+      reference,
+      force: `${options.force === true}`,
+    });
   }
 
   /**
@@ -200,10 +205,16 @@ export class Images {
     return (await this.#request<{ added: AddedImage[] }>("POST", "", scope, {}, { receipt })).added;
   }
 
+  /** A tag may move to another image before a deletion is retried. */
+  async #guarded(reference: string, scope: ImageScope) {
+    const identify = async () => (await this.inspect(reference, scope)).id;
+    return { ...scope, beforeRetry: await retryWhileSame(`image ${reference}`, identify) };
+  }
+
   async #request<Response>(
     method: "GET" | "POST" | "PUT" | "DELETE",
     path: string,
-    { namespace, owner, user, signal }: ImageScope,
+    { namespace, owner, user, signal, beforeRetry }: ImageScope & { readonly beforeRetry?: BeforeRetry },
     parameters: Readonly<Record<string, string>> = {},
     body?: object,
   ): Promise<Response> {
@@ -215,6 +226,7 @@ export class Images {
       method,
       path: `/tepui/v1/images${path}?${query}`,
       mayBeMissing: true,
+      beforeRetry,
       ...(signal === undefined ? {} : { signal }),
       ...(body === undefined ? {} : { body: JSON.stringify(body) }),
     });

@@ -1,4 +1,5 @@
 // The client of the masters' namespaces. It does not need a subscribed framework.
+
 import type {
   MemberRole,
   NamespaceChanges,
@@ -7,6 +8,7 @@ import type {
 } from "../../contract/namespace-listing.ts";
 import type { Identity } from "./identity.ts";
 import type { Platform } from "./platform.ts";
+import { retryWhileSame } from "./transport/deletion.ts";
 import { connectToLeader, type LeaderClient } from "./transport/leader-client.ts";
 import { type ResourceRequest, requestResource } from "./transport/resource-request.ts";
 
@@ -55,7 +57,12 @@ export class Namespaces {
 
   /** Deletes a namespace with its quotas and tokens. Fails with status 409 unless it is empty. */
   async remove(name: string): Promise<void> {
-    await this.#request("DELETE", [name]);
+    const beforeRetry = await retryWhileSame(
+      `namespace ${name}`,
+      async () => (await this.get(name)).since ?? 0,
+    );
+    const resource = `namespaces/${encodeURIComponent(name)}`;
+    await requestResource(this.#client, { method: "DELETE", resource, query: {}, beforeRetry });
   }
 
   /**

@@ -1,8 +1,10 @@
 // The client of the masters' named networks and virtual addresses. It does not need a subscribed framework.
+
 import type { NetworkMembership, VirtualPort } from "../../contract/cluster-network.ts";
 import type { NetworkListing, VirtualAddressInfo } from "../../contract/network-listing.ts";
 import type { Identity } from "./identity.ts";
 import type { Platform } from "./platform.ts";
+import { retryWhileSame } from "./transport/deletion.ts";
 import { connectToLeader, type LeaderClient } from "./transport/leader-client.ts";
 import { requestResource } from "./transport/resource-request.ts";
 
@@ -43,7 +45,16 @@ export class Networks {
 
   /** Deletes a named network. Fails with status 409 while a task is on it, and 404 if it does not exist. */
   async remove(name: string): Promise<void> {
-    await this.#request("DELETE", "networks", { name });
+    const beforeRetry = await retryWhileSame(
+      `network ${name}`,
+      async () => (await this.list()).networks.find((each) => each.name === name)?.createdAt,
+    );
+    await requestResource(this.#client, {
+      method: "DELETE",
+      resource: "networks",
+      query: { name },
+      beforeRetry,
+    });
   }
 
   /**
@@ -79,7 +90,18 @@ export class Networks {
    * @param name the service name, the DNS name or the address
    */
   async release(name: string): Promise<void> {
-    await this.#request("DELETE", "virtual-addresses", { name });
+    const isNamed = (each: VirtualAddressInfo) =>
+      [each.name, each.dnsName, each.address].includes(name) || each.name === `${name}.svc`;
+    // An address has no ID, and a new one may get the same number.
+    const beforeRetry = await retryWhileSame(`virtual address ${name}`, async () =>
+      JSON.stringify((await this.addresses()).find(isNamed)),
+    );
+    await requestResource(this.#client, {
+      method: "DELETE",
+      resource: "virtual-addresses",
+      query: { name },
+      beforeRetry,
+    });
   }
 
   /** Aborts the requests in flight. Optional: an idle client does not keep the process alive. */
@@ -88,7 +110,7 @@ export class Networks {
   }
 
   #request(
-    method: "GET" | "POST" | "PUT" | "DELETE",
+    method: "GET" | "POST" | "PUT",
     resource: string,
     query: Record<string, string> = {},
     body?: string,

@@ -1,7 +1,9 @@
 // The client of the masters' named volumes. It does not need a subscribed framework.
+
 import type { VolumeInfo, VolumeListing, VolumeMovePlan } from "../../contract/named-volumes.ts";
 import type { Identity } from "./identity.ts";
 import type { Platform } from "./platform.ts";
+import { neverRetry } from "./transport/deletion.ts";
 import { connectToLeader, type LeaderClient } from "./transport/leader-client.ts";
 import { requestResource } from "./transport/resource-request.ts";
 
@@ -100,7 +102,13 @@ export class Volumes {
     const { volumes } = JSON.parse(await this.#request("GET", { name })) as VolumeListing;
     // Older masters list all volumes. Without the condition, a retry could delete a new volume of the same name.
     const volume = volumes.length === 1 ? volumes[0] : volumes.find((each) => each.name === name);
-    await this.#request("DELETE", { name, ...(volume && { createdAt: `${volume.createdAt}` }) });
+    await requestResource(this.#client, {
+      method: "DELETE",
+      resource: "volumes",
+      query: { name, ...(volume && { createdAt: `${volume.createdAt}` }), ...this.#owner },
+      // A client may have the right to delete a volume that it may not view.
+      beforeRetry: volume === undefined ? neverRetry(`volume ${name}`) : undefined,
+    });
   }
 
   /** Aborts the requests in flight. Optional: an idle client does not keep the process alive. */
@@ -109,7 +117,7 @@ export class Volumes {
   }
 
   #request(
-    method: "GET" | "POST" | "PUT" | "DELETE",
+    method: "GET" | "POST" | "PUT",
     query: Record<string, string>,
     body?: string,
     resource = "volumes",

@@ -35,31 +35,36 @@ test("runTasks launches every task on the agent of its volume, also after that a
   });
 });
 
-test("a deletion whose response is lost spares a volume that got the name before the retry", async () => {
-  await simulate({ seed: 1, agents: 1 }, async (cluster) => {
-    const connection = cluster.connection();
-    const other = new Volumes(connection);
-    let isLost = true;
-    const connect: Platform["connect"] = (trust) => {
-      const transport = resolvePlatform(connection.platform).connect(trust);
-      return {
-        close: () => transport.close(),
-        async request(request) {
-          const response = await transport.request(request);
-          if (request.method !== "DELETE" || response.status !== 200 || !isLost) return response;
-          isLost = false;
-          response.close();
-          await other.create("data", { size: 200 });
-          throw new Error("connection reset");
-        },
+test.each(["listed", "unlisted"])(
+  "a lost deletion of a %s volume spares one that got the name before the retry",
+  async (kind) => {
+    await simulate({ seed: 1, agents: 1 }, async (cluster) => {
+      const connection = cluster.connection();
+      const other = new Volumes(connection);
+      let isLost = true;
+      const connect: Platform["connect"] = (trust) => {
+        const transport = resolvePlatform(connection.platform).connect(trust);
+        return {
+          close: () => transport.close(),
+          async request(request) {
+            const response = await transport.request(request);
+            if (request.method !== "DELETE" || response.status === 307 || !isLost) return response;
+            isLost = false;
+            response.close();
+            await other.create("data", { size: 200 });
+            throw new Error("connection reset");
+          },
+        };
       };
-    };
-    const volumes = new Volumes({ ...connection, platform: { ...connection.platform, connect } });
-    await cluster.run("10 seconds");
-    await volumes.create("logs");
-    await volumes.create("data", { size: 100 });
-    await expect(volumes.remove("data")).rejects.toMatchObject({ status: 404 });
-    await volumes.remove("logs");
-    expect((await volumes.list()).volumes).toMatchObject([{ name: "data", sizeMb: 200 }]);
-  });
-});
+      const volumes = new Volumes({ ...connection, platform: { ...connection.platform, connect } });
+      await cluster.run("10 seconds");
+      await volumes.create("logs");
+      if (kind === "listed") await volumes.create("data", { size: 100 });
+      await expect(volumes.remove("data")).rejects.toMatchObject(
+        kind === "listed" ? { status: 404 } : { message: expect.stringContaining("still exists") },
+      );
+      await volumes.remove("logs");
+      expect((await volumes.list()).volumes).toMatchObject([{ name: "data", sizeMb: 200 }]);
+    });
+  },
+);

@@ -51,12 +51,14 @@ export interface LeaderRequest
   readonly isSlow?: boolean;
   /** A 404 response means that the object does not exist, and is not retried. */
   readonly mayBeMissing?: boolean;
+  /** Called before the request is sent again after an attempt that may have taken effect. It rejects to prevent that. */
+  readonly beforeRetry?: (() => Promise<void>) | undefined;
 }
 
 /** The response of the last master that was asked, or why there is none. A problem may be gone at the next attempt. */
 export type Attempt = { readonly master: string } & (
   | { readonly response: TransportResponse }
-  | { readonly response?: undefined; readonly problem: string }
+  | { readonly response?: undefined; readonly problem: string; readonly status?: number }
 );
 
 const TOO_MANY_REQUESTS = 429;
@@ -89,15 +91,18 @@ export class LeaderClient {
    * Returns the leader's response. Its body can still be truncated by a failover.
    * @throws FrameworkError "connection-lost" if no leader responds in time, "stopped" if the signal is aborted
    */
-  async request(request: LeaderRequest): Promise<TransportResponse> {
+  async request({ beforeRetry, ...request }: LeaderRequest): Promise<TransportResponse> {
     const { clock } = this.#options.platform;
     const deadline = clock.monotonicMs() + (this.#options.timeoutMs ?? STORE_TIMEOUT_MS);
+    let mayBeApplied = false;
     for (let failures = 0; ; failures++) {
       const attempt = await this.attempt(request);
       if (attempt.response !== undefined) return attempt.response;
       if (request.signal?.aborted === true) throw new FrameworkError("stopped", "the request was aborted");
       if (clock.monotonicMs() >= deadline) throw new FrameworkError("connection-lost", attempt.problem);
       await this.backOff(failures, request.signal);
+      mayBeApplied ||= attempt.status === undefined || attempt.status === 503;
+      if (mayBeApplied && beforeRetry !== undefined) await beforeRetry();
     }
   }
 
@@ -108,6 +113,7 @@ export class LeaderClient {
       const text = await readWholeBody(response, this.#options.platform.clock, STORE_IDLE_TIMEOUT_MS);
       if (text !== null) return { status: response.status, text };
       await this.backOff(failures, request.signal);
+      if (request.beforeRetry !== undefined) await request.beforeRetry();
     }
   }
 
@@ -167,7 +173,7 @@ export class LeaderClient {
         response.status === 404
           ? "runs an older release that has no key-value store"
           : `responded with ${response.status} ${text}`;
-      return { master, problem: `${master} ${detail}`.trimEnd(), leader };
+      return { master, problem: `${master} ${detail}`.trimEnd(), status: response.status, leader };
     } catch (error) {
       this.#replaceLeader(master, undefined);
       return { master, problem: errorMessage(error) };

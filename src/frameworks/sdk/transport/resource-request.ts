@@ -1,21 +1,22 @@
 // Requests to the masters' resources below /tepui/v1, such as networks and volumes.
 import { FrameworkError } from "../errors.ts";
-import type { LeaderClient } from "./leader-client.ts";
+import type { LeaderClient, LeaderRequest } from "./leader-client.ts";
 
-export interface ResourceRequest {
+export interface ResourceRequest extends Pick<LeaderRequest, "beforeRetry"> {
   readonly method: "GET" | "POST" | "PUT" | "DELETE";
   readonly resource: string;
   readonly query: Record<string, string>;
-  readonly body: string | undefined;
+  readonly body?: string | undefined;
 }
 
 /** @returns the response's body @throws FrameworkError unless the status is 200 */
 export async function requestResource(
   client: LeaderClient,
-  { method, resource, query, body }: ResourceRequest,
+  { method, resource, query, body, beforeRetry }: ResourceRequest,
 ): Promise<string> {
   const { status, text } = await client.requestText({
     method,
+    beforeRetry,
     path: `/tepui/v1/${resource}?${new URLSearchParams(query)}`,
     mayBeMissing: method === "DELETE" || resource === "task-networks",
     ...(body === undefined ? {} : { body }),
