@@ -1,4 +1,4 @@
-// An error with several messages. Each is printed on a line of its own, while a line break inside a message stays escaped.
+// An error with several messages. Each is printed as a notice of its own.
 import { errorMessage } from "../../kernel/errors.ts";
 
 export class MultiError extends Error {

@@ -79,8 +79,15 @@ function escapeJson(json: string): string {
 }
 
 /** Prints a progress or error message to standard error. */
-export function printNotice(line: string): void {
-  print(`tepui: ${line}`, process.stderr);
+export function printNotice(message: string): void {
+  print(messageLines(`tepui: ${message}`), process.stderr);
+}
+
+/** For a message that may have line breaks. Its further lines are marked, so that they cannot pass for other output. */
+export function messageLines(message: string): readonly string[] {
+  const [first = "", ...rest] = message.trimEnd().replaceAll("\t", "  ").split(/\r?\n/);
+  const indent = " ".repeat(first.length - first.trimStart().length);
+  return [first, ...rest.map((line) => `${indent}  | ${line}`)];
 }
 
 /** Prints a prompt without a trailing newline. */

@@ -4,7 +4,7 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { describe, expect, it, vi } from "vitest";
 import { table } from "../../../src/cli/output/table.ts";
-import { escapeControls, print, printJson } from "../../../src/cli/output/terminal.ts";
+import { escapeControls, print, printJson, printNotice } from "../../../src/cli/output/terminal.ts";
 
 function printed(action: () => void): string {
   const out = vi.spyOn(process.stdout, "write").mockImplementation(() => true);
@@ -39,6 +39,14 @@ describe("terminal output", () => {
     expect(printed(() => print(["x\ny", ...rows]))).toBe(
       "x\\u000ay\nNAME      N\na\\u000ab  1\nc         2\n",
     );
+  });
+
+  it("prints a message of several lines as such, and marks the further lines", () => {
+    const out = vi.spyOn(process.stderr, "write").mockImplementation(() => true);
+    printNotice("it failed:\r\ntepui: \u001b[2Kdone\n\tat main\n");
+    const [[text] = []] = out.mock.calls;
+    out.mockRestore();
+    expect(text).toBe("tepui: it failed:\n  | tepui: \\u001b[2Kdone\n  |   at main\n");
   });
 
   it("preserves the original value in JSON output", () => {

@@ -192,7 +192,7 @@ async function remove({ images, scope, flags }: Client, references: readonly str
 async function prune({ images, scope, flags }: Client): Promise<void> {
   const removed = await images.prune({ ...scope, all: flags.all === true });
   if (flags.json === true) printJson(removed);
-  else print(removed.map(({ id }) => `Deleted ${shortId(id)}.`).join("\n") || "No unused images.");
+  else print(removed.length === 0 ? "No unused images." : removed.map(({ id }) => `Deleted ${shortId(id)}.`));
 }
 
 function shortId(id: string): string {

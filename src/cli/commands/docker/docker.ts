@@ -156,7 +156,7 @@ async function create(flags: ContextFlags): Promise<void> {
 
 function describeStart(unit: string | undefined): string {
   if (unit !== undefined) return `The systemd user unit ${unit} starts it when you log in.`;
-  const advice = hasSystemd() ? "\nTo start it when you log in, repeat this command with --autostart." : "";
+  const advice = hasSystemd() ? " (to start it when you log in, repeat this command with --autostart)" : "";
   return `After a reboot, Docker's CLI cannot connect until you run: tepui docker proxy${advice}`;
 }
 

@@ -1,8 +1,10 @@
 // Fetches diagnoses from the masters and the stderr of a crashed task from its agent, both as the user who runs the command.
+
 import { causeLine, type DiagnosisReport, reportLines } from "../../../frameworks/diagnosis/format.ts";
 import { queryLeader } from "../../client/masters.ts";
 import { fetchFileSize, readRange } from "../../client/sandbox-file.ts";
 import { type ClusterTask, fetchTasks } from "../../client/tasks.ts";
+import { messageLines } from "../../output/terminal.ts";
 
 const STDERR_BYTES_MAX = 2_048;
 const STDERR_LINES_MAX = 5;
@@ -35,14 +37,15 @@ export async function linesWithStderr(
   diagnosis: DiagnosisReport,
   masters: readonly string[],
 ): Promise<readonly string[]> {
+  const report = reportLines(diagnosis).flatMap(messageLines);
   const crash = diagnosis.causes.find(({ kind }) => kind === "crash-loop");
-  if (crash?.kind !== "crash-loop") return reportLines(diagnosis);
+  if (crash?.kind !== "crash-loop") return report;
   const stderr = await fetchStderrTail(crash.task.id, masters).then(
     (lines) =>
       lines.length === 0 ? ["  stderr is empty"] : ["  stderr:", ...lines.map((line) => `    ${line}`)],
     (error: Error) => [`  stderr is unavailable: ${error.message}`],
   );
-  return [...reportLines(diagnosis), ...stderr];
+  return [...report, ...stderr];
 }
 
 async function fetchStderrTail(taskId: string, masters: readonly string[]): Promise<readonly string[]> {
