@@ -167,6 +167,31 @@ test("docker run shares a source between users, follows no link in it, and sees 
   );
 });
 
+test(".dockerignore does not apply to a mount, and tepui docker mounts shows what .tepuiignore omits", async () => {
+  const list = (
+    name: string,
+  ) => `mkdir -p ~/${name}/tests; cd ~/${name}; touch .env tests/a; echo '*' > .dockerignore
+    docker run --rm -v $PWD:/app:ro busybox sh -c 'cd /app; find . -type f | sort'`;
+  await expectOnBoth(list("built"), ["./.dockerignore", "./.env", "./tests/a"]);
+  const output = await run(
+    `mkdir ~/own; printf 'tests\\n.env' > ~/own/.tepuiignore; ${list("own")}; tepui docker mounts`,
+  );
+  expect(output).toMatch(
+    /^.\/.dockerignore\n.\/.tepuiignore\nPATH.*own\/.tepuiignore omits .env, tests\/\n/s,
+  );
+});
+
+test("two CI runners with one token and one path each run their own checkout", async () => {
+  const token = await cluster.member("ci", "shop", "developer");
+  const [first, second] = [await cluster.connect("ci1", token), await cluster.connect("ci2", token)];
+  const directory = join(cluster.workstation.home, "builds");
+  for (const [commit, runner] of [first, second, first, second].entries()) {
+    const job = `mkdir -p ${directory}; cd ${directory}; echo ${commit} > main
+      docker run --rm -v $PWD:/src busybox cat /src/main`;
+    expect(await runner.run(job)).toBe(`${commit}\n`);
+  }
+});
+
 test("a stack's bind mounts are uploaded before its tasks start, and follow edits", async () => {
   const service = `{ image: busybox, init: true, ports: ["8080:80"], volumes: ["./www:/www:ro", "./start:/start:ro"], command: "sh /start" }`;
   await run(`mkdir -p ~/site/www; cd ~/site; echo first > www/index.html; echo 'exec httpd -f -p 80 -h /www' > start

@@ -1,4 +1,4 @@
-// Bind mounts during and after an upgrade, with the proxy, the Docker API and the agent of the previous release in this process.
+// Bind mounts during and after an upgrade, with the proxy, the Docker API and the agent of earlier releases in this process.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -21,14 +21,21 @@ const BINDS = ["src:/src", "data/db:/data", "seeded:/seeded", "app.db:/app.db"];
 
 const sources = mkdtempSync(join(tmpdir(), "older-"));
 let older: typeof CURRENT & { readonly startProxy: typeof startProxy };
+/** The release that applied .dockerignore to mounts. */
+let previous: typeof older;
 let site: Site;
 
-beforeAll(async () => {
-  await unpackVersion("c7780866", sources, ["src", "package.json"]);
-  older = Object.assign(
+async function load(commit: string): Promise<typeof older> {
+  const directory = mkdtempSync(join(sources, commit));
+  await unpackVersion(commit, directory, ["src", "package.json"]);
+  return Object.assign(
     {},
-    ...(await Promise.all(MODULES.map((path) => import(join(sources, "src", path))))),
+    ...(await Promise.all(MODULES.map((path) => import(join(directory, "src", path))))),
   );
+}
+
+beforeAll(async () => {
+  [older, previous] = [await load("c7780866"), await load("f4763dd8")];
 });
 afterAll(() => rmSync(sources, { recursive: true }));
 beforeEach(async () => {
@@ -37,12 +44,12 @@ beforeEach(async () => {
 });
 afterEach(() => site.close());
 
-type Release = "older" | "current";
+type Release = "older" | "previous" | "current";
 
 async function use(desk: Desk, proxy: Release, api: Release, agent = api): Promise<void> {
-  const releases = { older, current: CURRENT };
+  const releases = { older, previous, current: CURRENT };
   Object.assign(site.cluster, { api: releases[api], agent: releases[agent] });
-  await desk.restartProxy(proxy === "older" ? older.startProxy : undefined);
+  await desk.restartProxy(proxy === "current" ? undefined : releases[proxy].startProxy);
 }
 
 async function runAndWrite(desk: Desk) {
@@ -125,4 +132,35 @@ test("an older proxy gets the project's data and cannot change it, and an older 
   expect(seen(await bob.run(["data/db:/data"]), "/data")).toEqual({ table: "theirs" });
   await use(ann, "older", "older");
   expectContent(await ann.run(BINDS));
+});
+
+test.each([".env\\nsrc\\nseeded", "*"])(
+  "the files that .dockerignore omitted as %s survive a download, and then arrive",
+  async (list) => {
+    const { ann, exec, seen } = site;
+    ann.sh(`echo 1 > .env; printf '${list}' > .dockerignore`);
+    await use(ann, "previous", "previous");
+    const app = await ann.run([".:/app"]);
+    expect(seen(app, "/app")[".env"]).toBeUndefined();
+    exec(app, "/app", "mkdir src; echo built > src/main.o");
+    await ann.remove(app);
+    const expected = { ".env": "1", "src/main": "1", "src/main.o": "built", "seeded/table": "1" };
+    await use(ann, "previous", "current");
+    await ann.download(".");
+    expect(filesAt(ann.directory)).toMatchObject(expected);
+    for (const release of ["current", "previous"] as const) {
+      await use(ann, release, release);
+      expect(seen(await ann.run([".:/app"]), "/app")).toMatchObject(expected);
+    }
+  },
+);
+
+test("a private copy stays with its machine after a rollback", async () => {
+  const { ann, bob, seen } = site;
+  bob.sh("echo bob > seeded/table; touch compose.yaml");
+  for (const release of ["current", "previous", "current"] as const) {
+    for (const desk of [ann, bob]) await use(desk, release, release);
+    const apps = [await ann.run(["seeded:/data"]), await bob.run(["seeded:/data"], null)];
+    expect(apps.map((app) => seen(app, "/data").table)).toEqual(["1", "bob"]);
+  }
 });

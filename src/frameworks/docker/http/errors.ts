@@ -3,8 +3,8 @@
 export class EngineError extends Error {
   readonly status: number;
 
-  constructor(status: number, message: string) {
-    super(message);
+  constructor(status: number, message: string, options?: ErrorOptions) {
+    super(message, options);
     this.name = "EngineError";
     this.status = status;
   }

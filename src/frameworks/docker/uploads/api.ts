@@ -69,6 +69,8 @@ export interface ClientPath {
   readonly Reason?: Reason;
   /** The service and the target. A stack has no directory by which other machines could find its data. */
   readonly Slot?: string | undefined;
+  /** The path needs a copy for this machine alone. */
+  readonly IsPrivate?: boolean;
 }
 
 export interface ResolveRequest {
@@ -123,6 +125,10 @@ export interface MountState extends CopyState {
   readonly isPlaced: boolean;
   /** A user has replaced the copy, so it takes no seed. */
   readonly isReplaced?: true | undefined;
+  /** The baseline may have what containers wrote. */
+  readonly isDownloaded?: true | undefined;
+  /** A Compose project or a stack has mounted it. Absent from an older cluster, which has no private copies. */
+  readonly isOfProject?: boolean;
   /** Whether the copy began as this user's. */
   readonly isOwn: boolean;
   /** The running containers and services that mount the path, a part of it, or a directory that it is in. */

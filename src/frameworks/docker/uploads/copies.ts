@@ -18,12 +18,21 @@ export function recordOf({ engine, caller }: Store, volume: string): VolumeRecor
 export function allCopies({ engine, caller }: Store): readonly PlacedCopy[] {
   const records = engine.table<VolumeRecord>("volumes").list(caller.namespace);
   return records.flatMap(({ name, uploads }) =>
-    (uploads?.copies ?? []).map((copy) => ({ ...copy, volume: name })),
+    (uploads?.copies ?? []).map((copy) => ({ ...fromStored(copy), volume: name })),
   );
 }
 
 export function copiesIn(store: Store, volume: string): readonly Copy[] {
-  return recordOf(store, volume)?.uploads?.copies ?? [];
+  return recordOf(store, volume)?.uploads?.copies.map(fromStored) ?? [];
+}
+
+/** A private copy is stored as a mirror. It is collected like one, and the release with log format 12 keeps it to its machine. */
+function toStored({ isPrivate, ...copy }: Copy): Copy {
+  return isPrivate && copy.reason === "unknown" ? { ...copy, reason: "tracked", isPrivate } : copy;
+}
+
+function fromStored({ isPrivate, ...copy }: Copy): Copy {
+  return isPrivate && copy.reason === "tracked" ? { ...copy, reason: "unknown", isPrivate } : copy;
 }
 
 /** The innermost copy that the subpath is in. */
@@ -53,11 +62,12 @@ export function saveCopy(
 export async function saveCopies(
   store: Store,
   name: string,
-  copies: readonly Copy[],
+  given: readonly Copy[],
   labels: VolumeSpec["labels"] = {},
 ): Promise<void> {
   const { engine, caller } = store;
   const record = recordOf(store, name) ?? { name, labels, options: {}, createdAt: engine.clock.wallMs() };
+  const copies = given.map(toStored);
   const { nowMs } = engine.clock.now();
   const isFresh = record.uploads !== undefined && nowMs - record.uploads.usedAtMs < MIRROR_COLLECTION_MS;
   if (isFresh && JSON.stringify(copies) === JSON.stringify(record.uploads.copies)) return;

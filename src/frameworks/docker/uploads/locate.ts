@@ -6,6 +6,7 @@ import { allCopies, copiesIn, copyAt, recordOf, type Store, saveCopies, saveCopy
 import {
   absorbs,
   enclosing,
+  isOfOneMachine,
   isSource,
   type Match,
   originOf,
@@ -79,7 +80,8 @@ export async function ensureCopy(lookup: Lookup): Promise<Located> {
     const path = wanted.path.slice(0, wanted.path.length - older.rest.length);
     return await save(lookup, adopted(lookup, older), labelsOf({ ...originOf(wanted), path }));
   }
-  if (best === undefined) return await createVolume(lookup);
+  if (best === undefined || (wanted.isPrivate && !isOfOneMachine(best.copy)))
+    return await createVolume(lookup);
   const { copy, rest } = best;
   if (rest === "") return await reuse(lookup, copy);
   if (absorbs(copy, wanted.reason, originOf(wanted))) return { ...(await save(lookup, copy)), rest };
@@ -129,7 +131,13 @@ async function createVolume(lookup: Lookup): Promise<Located> {
   let volume = volumeName(origin, type === "file");
   for (let count = 1; volumes.has(volume) || recordOf(lookup, volume) !== undefined; count++)
     volume = volumeName(origin, type === "file", [origin.machine, count]);
-  const copy = { volume, subpath: UPLOAD_ROOT, reason: wanted.reason, origins: [origin] };
+  const copy = {
+    volume,
+    subpath: UPLOAD_ROOT,
+    reason: wanted.reason,
+    origins: [origin],
+    ...(wanted.isPrivate && { isPrivate: true as const }),
+  };
   return {
     ...(await save(lookup, copy, { ...labelsOf(origin), [UPLOAD_LABELS.version]: "2" })),
     isNew: true,

@@ -12,6 +12,7 @@ export interface Wanted extends Origin {
   readonly reason: Reason;
   /** The project is used only to find copies. */
   readonly isGuessed: boolean;
+  readonly isPrivate: boolean;
 }
 
 export interface Match {
@@ -22,6 +23,10 @@ export interface Match {
 
 export function isSource({ reason }: { readonly reason: Reason }): boolean {
   return KINDS[reason] === "source";
+}
+
+export function isOfOneMachine(copy: Copy): boolean {
+  return isSource(copy) || copy.isPrivate === true;
 }
 
 export function projectOf({ project, isGuessed }: Wanted): string | undefined {
@@ -76,9 +81,11 @@ function matchesOf(
 function pairsOf(copy: Copy, wanted: Wanted): readonly Pair[] {
   const { user, machine, project, path, real, direct } = wanted;
   const isOwn = (origin: Origin) =>
-    origin.user === user && (isSource(copy) ? origin.machine === machine : !isOfOtherProject(copy, wanted));
+    origin.user === user &&
+    (!isOfOneMachine(copy) || origin.machine === machine) &&
+    (isSource(copy) || !isOfOtherProject(copy, wanted));
   const shared = copy.origins.filter(
-    (origin) => !isSource(copy) && project !== undefined && origin.project === project,
+    (origin) => !isOfOneMachine(copy) && project !== undefined && origin.project === project,
   );
   return [
     ...copy.origins.filter(isOwn).map((origin) => ({ asked: real, known: origin.real, direct: real.length })),
@@ -103,11 +110,12 @@ export function placesOf({ path, directory, slot }: Origin, wanted: Origin): rea
 }
 
 /** Decides among copies of the same path. */
-export function rankOf({ reason, origins }: Copy, wanted: Wanted): number {
+export function rankOf({ reason, origins, isPrivate }: Copy, wanted: Wanted): number {
   const isOfProject = origins.some(
     ({ project, user }) => project === projectOf(wanted) && (project !== undefined || user === wanted.user),
   );
-  if (KINDS[reason] === "source") return (reason === "chosen-source" ? 32 : 8) + (isOfProject ? 1 : 0);
+  if (KINDS[reason] === "source" || isPrivate)
+    return (reason === "chosen-source" ? 32 : 8) + (isOfProject ? 1 : 0);
   const isMounted = origins.some(({ user }) => user === wanted.user);
   const isCreator = origins[0]?.user === wanted.user;
   return (

@@ -21,6 +21,10 @@ export interface Copy {
   readonly origins: readonly Origin[];
   /** A user has replaced it. That counts as its seed, even if it has no files. */
   readonly isReplaced?: true;
+  /** A download has made what containers wrote a part of its baseline. */
+  readonly isDownloaded?: true;
+  /** An undecided copy of one machine, whose files differed from the shared copy before any container wrote to that. */
+  readonly isPrivate?: true;
 }
 
 export interface Uploads {

@@ -25,6 +25,7 @@ const PATH = objectOf({
   Direct: honored(integer),
   Reason: honored(text),
   Slot: honored(text),
+  IsPrivate: honored(flag),
 });
 const REQUEST = objectOf({
   Machine: honored(text),
@@ -83,6 +84,7 @@ function wantedOf({ caller }: Call, request: Partial<ResolveRequest>, path: Clie
     project,
     directory,
     isGuessed,
+    isPrivate: path.IsPrivate === true,
     slot,
     path: Source,
     real: Real,
@@ -159,8 +161,13 @@ async function describeOthers(
   const duplicates = enclosing(all, wanted).flatMap((each) =>
     each.rest === "" && !isSource(each.copy) ? each.copy : [],
   );
+  // The containers of a project may have last run with the private copy of another member.
+  const others = all.filter((copy) => copy.isPrivate && project !== undefined && isRelated(copy));
   const warnings: string[] = [];
-  for (const copy of (isNew ? all.filter(isRelated) : duplicates).slice(0, RELATED_COPIES_MAX)) {
+  for (const copy of (isNew ? all.filter(isRelated) : [...duplicates, ...others]).slice(
+    0,
+    RELATED_COPIES_MAX,
+  )) {
     if (!(await mayHaveChanges(engine, volumes.get(copy.volume)?.placed, copy.subpath))) continue;
     const [{ user = "", path = "" } = {}] = copy.origins;
     const owner = user || "their owner";

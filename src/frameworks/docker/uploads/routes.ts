@@ -72,6 +72,8 @@ async function showState(call: Call): Promise<Reply> {
     inner,
     isPlaced: found !== undefined,
     isReplaced: copy?.isReplaced,
+    isDownloaded: copy?.isDownloaded,
+    isOfProject: copy?.origins.some(({ project }) => project !== undefined) ?? false,
     isOwn: isOwn(call, copy),
     users: runningUsers(call, volume, path),
   };
@@ -89,6 +91,8 @@ async function upload(call: Call): Promise<Reply> {
   // Saved first, so that neither a crash nor a concurrent seed finds an empty copy without the mark.
   if (copy !== undefined && !isSource(copy) && mode === "replace")
     await saveCopy(call, { ...copy, volume, isReplaced: true });
+  if (copy !== undefined && !isSource(copy) && mode === "rebase")
+    await saveCopy(call, { ...copy, volume, isDownloaded: true });
   const result = (await json(
     await sendUpload(call, { path: UPLOAD_PATHS.copy, query: { mode } }),
   )) as UploadResult;

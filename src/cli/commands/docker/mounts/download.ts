@@ -1,5 +1,6 @@
 // `tepui docker download`: copies the cluster's version of a bind mount to this machine. It replaces a destination as a whole,
 // and keeps the former one beside it.
+
 import { access, constants, mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import type { Command } from "commander";
@@ -36,6 +37,7 @@ import {
   refreshProxy,
   warn,
 } from "./locate.ts";
+import { formerlyOmitted, NO_LIMITS } from "./omitted.ts";
 import { swap } from "./swap.ts";
 
 interface DownloadFlags extends MountFlags {
@@ -231,12 +233,23 @@ async function localOnly(
   const kept = skipped.filter((rest) => lstatIfPresent(real + rest) !== undefined);
   try {
     const list = ignoreListOf(outer, real);
-    await scan(real, "", (rest, isDirectory) => {
-      const isRepository = list !== undefined && basename(rest) === ".git";
-      const isLocal = isKeepFile(rest) || (rest !== "" && list?.ignores(rest.slice(1), isDirectory) === true);
-      if (isRepository || (isLocal && isEmpty(fresh + rest))) kept.push(rest);
-      return isRepository || isLocal;
-    });
+    const uploaded = new Set(outer.state?.versions.map(([key]) => key.slice(outer.subpath.length)));
+    // No release has uploaded anything with an invalid list.
+    const wasOmitted = list && (await formerlyOmitted(real, fresh, uploaded).catch(() => undefined));
+    await scan(
+      real,
+      "",
+      (rest, isDirectory) => {
+        const isRepository = list !== undefined && basename(rest) === ".git";
+        const isLocal =
+          isKeepFile(rest) ||
+          wasOmitted?.(rest, isDirectory) === true ||
+          (rest !== "" && list?.ignores(rest.slice(1), isDirectory) === true);
+        if (isRepository || (isLocal && isEmpty(fresh + rest))) kept.push(rest);
+        return isRepository || isLocal;
+      },
+      NO_LIMITS,
+    );
   } catch {
     // What cannot be read stays in the former directory.
   }

@@ -1,14 +1,18 @@
 // `tepui docker mounts`: shows and sets whether the workstation or the cluster is right about a bind mount.
+
 import type { Command } from "commander";
 import { isAtOrBelow } from "../../../../contract/uploads/api.ts";
 import { EngineError } from "../../../../frameworks/docker/http/errors.ts";
 import { type CopyInfo, KINDS, UPLOAD_ROUTES } from "../../../../frameworks/docker/uploads/api.ts";
+import { errorMessage } from "../../../../kernel/errors.ts";
 import { type Setting, withSettings } from "../../../flags/settings.ts";
 import { table } from "../../../output/table.ts";
 import { print, printJson } from "../../../output/terminal.ts";
+import { resolveLinks } from "../proxy/binds.ts";
 import { askProxy } from "../proxy/control.ts";
+import { IGNORE_FILE } from "../proxy/copies/ignore.ts";
 import { readState } from "../proxy/copies/send.ts";
-import { bothCommands, REASON_TEXTS } from "../proxy/copies/warnings.ts";
+import { bothCommands, namePaths, REASON_TEXTS } from "../proxy/copies/warnings.ts";
 import type { Workstation } from "../proxy/workstation.ts";
 import {
   absolutePath,
@@ -21,6 +25,7 @@ import {
   type Session,
   warn,
 } from "./locate.ts";
+import { omittedPaths } from "./omitted.ts";
 
 interface MountsFlags extends MountFlags {
   readonly kind?: "source" | "data";
@@ -90,6 +95,15 @@ function listCopies({ upstream }: Workstation): Promise<readonly CopyInfo[]> {
     );
 }
 
+function findOmitted(path: string): Promise<readonly string[]> {
+  return resolveLinks(path)
+    .then(omittedPaths)
+    .catch((error: unknown) => {
+      warn(`cannot tell what the upload of ${path} omits: ${errorMessage(error)}`);
+      return [];
+    });
+}
+
 async function show(
   session: Session,
   source: string | undefined,
@@ -106,7 +120,13 @@ async function show(
           .filter((copy) => project === undefined || copy.project === project)
           .toSorted((a, b) => a.path.localeCompare(b.path))
       : enclosing.toSorted((a, b) => b.subpath.length - a.subpath.length).slice(0, 1);
-  if (json === true) return printJson(copies);
+  const omitted = new Map<string, readonly string[]>();
+  for (const { path, kind } of copies)
+    if (kind !== "data" && !omitted.has(path)) omitted.set(path, await findOmitted(path));
+  if (json === true)
+    return printJson(
+      copies.map((copy) => ({ ...copy, omitted: copy.kind === "data" ? [] : omitted.get(copy.path) })),
+    );
   const rows = copies.map(({ path, kind, reason, project: name, user, volume }) => [
     path,
     kind,
@@ -120,6 +140,9 @@ async function show(
       ? "No bind mounts."
       : `${source} is in the volume ${found.volume}, and gets a kind when a container is next created with it.`;
   print(rows.length === 0 ? none : table(["PATH", "KIND", "REASON", "PROJECT", "USER", "VOLUME"], rows));
+  for (const [path, names] of omitted)
+    if (names.length > 0)
+      print(`${path}/${IGNORE_FILE} omits ${source === undefined ? namePaths(names) : names.join(", ")}`);
   const { paths = [] } = (await askProxy(session.paths)) ?? {};
   const problems = paths.flatMap(({ volume, problem }) =>
     copies.some((copy) => copy.volume === volume) ? (problem ?? []) : [],

@@ -1,13 +1,15 @@
 // Creates a container or a service whose bind mounts are uploaded.
+
 import type { IncomingMessage } from "node:http";
 import type { UploadedMount } from "../../../../frameworks/docker/uploads/api.ts";
 import { pushAll } from "../../../../kernel/lists.ts";
 import { bindsOf, fieldsOf, type LocalBind, lookUp } from "./binds.ts";
 import type { Occasion } from "./copies/round.ts";
 import { type Synced, syncCopy } from "./copies/sync.ts";
-import { looksLikeFile } from "./copies/warnings.ts";
+import { looksLikeFile, type Notice } from "./copies/warnings.ts";
 import { type Call, readObject, relay, respond, send } from "./forward.ts";
 import { type Plan, planMounts, removeNewVolumes, type Scope } from "./plan.ts";
+import { withPrivateCopies } from "./private-copies.ts";
 import { type Upload, uploadError, type VolumeUpload } from "./upload.ts";
 import { readJson } from "./upstream.ts";
 
@@ -65,8 +67,9 @@ export function sendWithUploads(
   bodyOf: (plan: Plan) => Uint8Array | Promise<Uint8Array>,
 ): Promise<{ readonly plan: Plan; readonly received: IncomingMessage }> {
   const { upstream, planning } = call;
-  return planning.run(async () => {
+  const attempt = async (notices: readonly Notice[]) => {
     const plan = await planMounts(call, binds, scope);
+    pushAll(plan.notices, notices);
     let body: Uint8Array;
     try {
       // Compose stops the container that this one replaces only after it has been created.
@@ -79,7 +82,8 @@ export function sendWithUploads(
     const received = await send(call, body);
     if (!isSuccess(received)) await removeNewVolumes(upstream, plan);
     return { plan, received };
-  });
+  };
+  return planning.run(() => withPrivateCopies(call, scope, attempt));
 }
 
 async function check(call: Call, plan: Plan, upload: VolumeUpload, { service }: Scope): Promise<void> {

@@ -1,5 +1,6 @@
 // Before a container starts, its mounts are resolved again and its copies are brought up to date. A refusal leaves a running
 // container as it is.
+
 import { existsSync } from "node:fs";
 import { EngineError } from "../../../../frameworks/docker/http/errors.ts";
 import { UPLOAD_ROUTES } from "../../../../frameworks/docker/uploads/api.ts";
@@ -9,6 +10,7 @@ import type { Notice } from "./copies/warnings.ts";
 import { uploadsOf, withoutContent } from "./create.ts";
 import type { Call } from "./forward.ts";
 import { planMounts } from "./plan.ts";
+import { withPrivateCopies } from "./private-copies.ts";
 import type { Tracked } from "./tracker.ts";
 import { uploadError } from "./upload.ts";
 
@@ -30,8 +32,10 @@ export async function prepareStart(call: Call, reference: string, isRestart: boo
   if (tracked === undefined) return reports.check(found === undefined ? [] : describeForeign(found));
   try {
     const isRunning = async () => !isRestart && (await inspect())?.State.Running === true;
-    await call.planning.run(() => resolveAgain(call, id, tracked, isRunning));
-    const notices = await tracker.sync(id, { purpose: "start", container: id });
+    const notices = await withPrivateCopies(call, tracked.request?.scope ?? {}, async () => {
+      await call.planning.run(() => resolveAgain(call, id, tracker.get(id) ?? tracked, isRunning));
+      return await tracker.sync(id, { purpose: "start", container: id });
+    });
     const current = tracker.get(id);
     if (current !== undefined) tracker.set(id, { ...current, isStarted: true });
     reports.check(notices);

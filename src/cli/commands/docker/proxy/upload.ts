@@ -49,5 +49,5 @@ export async function currentPath({ source, real }: LocalPath, isFile: boolean):
 /** Clients take a 404 for a missing image or container. */
 export function uploadError(source: string, error: unknown): EngineError {
   const status = error instanceof EngineError && error.status !== 404 ? error.status : 400;
-  return new EngineError(status, `cannot upload ${source}: ${errorMessage(error)}`);
+  return new EngineError(status, `cannot upload ${source}: ${errorMessage(error)}`, { cause: error });
 }

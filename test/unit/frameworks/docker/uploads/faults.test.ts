@@ -174,7 +174,7 @@ test.each([
   ["*\\n!src\\nsrc/*.md", ["a", "src/a.md"], ["src", "src/a.ts"]],
   ["docs\\n!docs/api/keep", ["docs/a", "docs/other/"], ["docs/", "docs/api/", "docs/api/keep"]],
 ])("the ignore list %j", (list, ignored, kept) => {
-  site.ann.sh(`printf '${list}' > .dockerignore`);
+  site.ann.sh(`printf '${list}' > .tepuiignore`);
   const { ignores } = readIgnoreList(site.ann.directory);
   expect(
     [...ignored, ...kept].filter((path) => ignores(path.replace(/\/$/, ""), path.endsWith("/"))),

@@ -197,22 +197,22 @@ describe("a source", () => {
     },
   );
 
-  test.each([".dockerignore", ".tepuiignore"])(
-    "leaves out what %s lists, unless that is mounted itself",
-    async (file) => {
-      ann.sh(
-        `${REPOSITORY}; mkdir -p node_modules/a dist; touch node_modules/a/b dist/c; printf '.*\\r\\n**/node_modules\\r\\ndist\\r\\n' > ${file}`,
-      );
-      const app = await ann.run([".:/app"]);
-      expect(Object.keys(seen(app, "/app"))).toEqual(["src/lock", "src/main"]);
-      expect(app.Warnings).toEqual(
-        file === ".tepuiignore" ? [] : [expect.stringMatching(/^.dockerignore keeps .*node_modules/)],
-      );
-      expect(seen(await ann.run(["dist:/www:ro"]), "/www")).toEqual({ c: "" });
-      await ann.download(".");
-      expect(ann.sh("git ls-files src; ls node_modules/a")).toBe("src/lock\nsrc/main\nb\n");
-    },
-  );
+  test.each([".env", "src", "*"])("has what .dockerignore lists as %s", async (pattern) => {
+    ann.sh(`${REPOSITORY}; echo 1 > .env; echo '${pattern}' > .dockerignore`);
+    expect(seen(await ann.run([".:/app"]), "/app")).toMatchObject({ ".env": "1", "src/main": "1" });
+  });
+
+  test("leaves out what .tepuiignore lists, unless that is mounted itself", async () => {
+    ann.sh(
+      `${REPOSITORY}; mkdir -p node_modules/a dist; touch node_modules/a/b dist/c; printf '.*\\r\\n**/node_modules\\r\\ndist\\r\\n' > .tepuiignore`,
+    );
+    const app = await ann.run([".:/app"]);
+    expect(Object.keys(seen(app, "/app"))).toEqual(["src/lock", "src/main"]);
+    expect(app.Warnings).toEqual([]);
+    expect(seen(await ann.run(["dist:/www:ro"]), "/www")).toEqual({ c: "" });
+    await ann.download(".");
+    expect(ann.sh("git ls-files src; ls node_modules/a")).toBe("src/lock\nsrc/main\nb\n");
+  });
 });
 
 describe("a mounted symlink", () => {
@@ -401,6 +401,46 @@ describe("an undecided copy", () => {
     expect([seen(first, "/data").table, seen(second, "/data").table]).toEqual(["ann", "1"]);
   });
 
+  test("that no container has written gives way to a private copy for docker run, which is never merged either", async () => {
+    for (const desk of [ann, bob]) desk.sh(`${DATABASE}; touch compose.yaml`);
+    const [first, second] = [await ann.run(["data:/data"]), await bob.run(["data:/data"], null)];
+    ann.sh("echo ann > data/table");
+    await ann.restart(first);
+    await bob.restart(second);
+    expect([seen(first, "/data").table, seen(second, "/data").table]).toEqual(["ann", "1"]);
+    exec(second, "/data", "echo theirs > table");
+    bob.sh("echo mine > data/index");
+    await expect(bob.restart(second)).rejects.toThrow("never merged");
+    bob.sh("echo 1 > data/index");
+    await bob.run(["data:/data"]);
+    expect((await ann.create(["data:/data"])).Warnings.join()).toContain("has another copy");
+  });
+
+  test("that a container has written refuses other files also after a download, until those become a source", async () => {
+    for (const desk of [ann, bob]) desk.sh(`${DATABASE}; touch compose.yaml`);
+    const [first, second] = [await ann.run(["data:/data"]), await bob.run(["data:/data"], null)];
+    exec(first, "/data", "echo theirs > table");
+    for (const { Id } of [first, second]) cluster.stop(Id);
+    await ann.download("data");
+    await expect(bob.start(second)).rejects.toThrow("comes from another machine");
+    await bob.choose("data", "source");
+    await Promise.all([ann.start(first), bob.start(second)]);
+    expect([seen(first, "/data").table, seen(second, "/data").table]).toEqual(["theirs", "1"]);
+  });
+
+  test("that another machine fills between create and start is not used, and the private copy is collected", async () => {
+    ann.sh("echo ann > main");
+    bob.sh("echo bob > main; touch compose.yaml");
+    const [first, second] = [await ann.create([".:/src"]), await bob.create([".:/src"], null)];
+    await ann.start(first);
+    await bob.start(second);
+    expect([seen(first, "/src").main, seen(second, "/src").main]).toEqual(["ann", "bob"]);
+    await bob.remove(second);
+    cluster.nowMs += MIRROR_UNUSED_MS;
+    await collectUnusedMirrors(cluster.engine);
+    expect(cluster.volumes).toHaveLength(1);
+  });
+
   test("that refuses a start removes the container of docker run --rm, for which the CLI waits", async () => {
     ann.sh(DATABASE);
     const db = await ann.run(["data:/data"]);
@@ -433,7 +473,7 @@ describe("one local path is one copy", () => {
   );
 
   test("if the outer directory ignores the inner one, and is downloaded", async () => {
-    ann.sh(`${DATABASE}; echo data > .dockerignore`);
+    ann.sh(`${DATABASE}; echo data > .tepuiignore`);
     const db = await ann.run(["data:/data"]);
     exec(db, "/data", "echo theirs > table");
     await ann.remove(await ann.run([".:/app"]));

@@ -23,6 +23,16 @@ import {
   REASON_TEXTS,
 } from "./warnings.ts";
 
+/** The local files differ from a copy that other machines share, and to which no container has written. */
+export class SharedCopyError extends EngineError {
+  readonly upload: VolumeUpload;
+
+  constructor(upload: VolumeUpload, problem: string) {
+    super(409, inDoubt(upload.source, problem).message);
+    this.upload = upload;
+  }
+}
+
 export function hasTaskChanges({ modified, added }: MountState): boolean {
   return modified.length + added.length > 0;
 }
@@ -70,12 +80,12 @@ export async function followUndecided(round: Round): Promise<readonly Notice[]> 
     return await refuse(
       `you have changed ${nameKeys(upload, keys)}, containers have changed ${nameKeys(upload, [...state.modified, ...state.added])}`,
     );
+  const foreign = `its copy comes from another machine or directory, it differs in ${nameKeys(upload, keys)}`;
+  if (keys.length > 0 && isWhole && needsOwnCopy(state, isOrigin)) throw new SharedCopyError(upload, foreign);
   if (!isOrigin || !isWhole) {
     // With the same files, this machine's edits may follow too.
     if (keys.length === 0 && isWhole) await round.send({ mode: "mirror", keys: [] });
-    return await refuse(
-      `the project's copy comes from another machine or directory, it differs in ${nameKeys(upload, keys)}`,
-    );
+    return await refuse(foreign);
   }
   const count = state.versions.filter(([, digest]) => digest !== DIRECTORY).length;
   if (
@@ -85,6 +95,12 @@ export async function followUndecided(round: Round): Promise<readonly Notice[]> 
     return await refuse(`you have deleted ${removed.length} of its ${count} files, it may be data`);
   if (removed.length > 0) await sleep(PROXY_DELETION_DELAY_MS);
   return await sendWhole(round, "mirror");
+}
+
+/** Outside a project, a machine that had the same files as others must not change them for their containers. */
+function needsOwnCopy({ origins = [], isOfProject, isDownloaded }: MountState, isOrigin: boolean): boolean {
+  if (isOfProject === undefined || isDownloaded) return false;
+  return !isOrigin || (origins.length > 1 && !isOfProject);
 }
 
 async function sendWhole(round: Round, mode: "seed" | "mirror"): Promise<readonly Notice[]> {

@@ -3,8 +3,7 @@ import { readFileSync } from "node:fs";
 import { posix } from "node:path";
 import { ifMissing } from "../binds.ts";
 
-export const OWN_IGNORE_FILE = ".tepuiignore";
-const IGNORE_FILES = [OWN_IGNORE_FILE, ".dockerignore"];
+export const IGNORE_FILE = ".tepuiignore";
 
 interface Pattern {
   readonly isException: boolean;
@@ -13,27 +12,20 @@ interface Pattern {
 }
 
 export interface IgnoreList {
-  readonly file: string | undefined;
   /** A directory is kept if an exception may apply to something in it. */
   ignores(relative: string, isDirectory: boolean): boolean;
 }
 
 /** @param kept a relative path that is never ignored */
-export function readIgnoreList(directory: string, kept?: string): IgnoreList {
-  for (const file of IGNORE_FILES) {
-    const text = readIfPresent(`${directory}/${file}`);
-    if (text === undefined) continue;
-    const lines = text.split("\n").map((line) => line.trim());
-    const exceptions = kept === undefined ? [] : [`!${kept.replace(/[*?[\\]/g, "\\$&")}`];
-    const patterns = [...lines.filter((line) => line !== "" && !line.startsWith("#")), ...exceptions].map(
-      (line) => parse(file, line),
-    );
-    return {
-      file,
-      ignores: (relative, isDirectory) => isIgnored(patterns, relative.split("/"), isDirectory),
-    };
-  }
-  return { file: undefined, ignores: () => false };
+export function readIgnoreList(directory: string, kept?: string, file = IGNORE_FILE): IgnoreList {
+  const text = readIfPresent(`${directory}/${file}`);
+  if (text === undefined) return { ignores: () => false };
+  const lines = text.split("\n").map((line) => line.trim());
+  const exceptions = kept === undefined ? [] : [`!${kept.replace(/[*?[\\]/g, "\\$&")}`];
+  const patterns = [...lines.filter((line) => line !== "" && !line.startsWith("#")), ...exceptions].map(
+    (line) => parse(file, line),
+  );
+  return { ignores: (relative, isDirectory) => isIgnored(patterns, relative.split("/"), isDirectory) };
 }
 
 function readIfPresent(path: string): string | undefined {

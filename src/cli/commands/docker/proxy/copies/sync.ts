@@ -7,7 +7,6 @@ import { PROXY_UPLOAD_ATTEMPTS_MAX } from "../limits.ts";
 import { currentPath, type VolumeUpload } from "../upload.ts";
 import type { Workstation } from "../workstation.ts";
 import { describeData, followUndecided, hasTaskChanges, isSeeded, rootOf, seedData } from "./data.ts";
-import { OWN_IGNORE_FILE } from "./ignore.ts";
 import { observe } from "./observe.ts";
 import { syncWithOlderCluster } from "./older-cluster.ts";
 import type { Occasion, Round } from "./round.ts";
@@ -15,7 +14,7 @@ import { ChangedError } from "./scan.ts";
 import { readState, sendChanges } from "./send.ts";
 import { mirrorSource } from "./source.ts";
 import { modeOf, type View, viewOf, visibleState } from "./view.ts";
-import { inDoubt, type Notice, namePaths } from "./warnings.ts";
+import { inDoubt, type Notice } from "./warnings.ts";
 
 export interface Synced {
   readonly notices: readonly Notice[];
@@ -78,13 +77,7 @@ async function syncOnce(workstation: Workstation, upload: VolumeUpload, occasion
       ? inDoubt(root, `your files ${why}. Containers have changed theirs`)
       : error;
   }
-  const { view } = round;
-  return {
-    notices: [...(await RULES[kind](round)), ...(hadFiles ? [] : describeIgnored(view))],
-    view,
-    isFollowed,
-    hadFiles,
-  };
+  return { notices: await RULES[kind](round), view: round.view, isFollowed, hadFiles };
 }
 
 async function roundOf(
@@ -109,14 +102,4 @@ async function roundOf(
       : (await sendChanges(workstation, view, { ...changes, revision: state.revision, skipped, container }))
           .conflicts;
   return { ...occasion, ...differences, workstation, view, state, reason, send };
-}
-
-/** A list that was written for builds may leave out what the container needs. */
-function describeIgnored({ ignoreFile, ignored }: View): readonly Notice[] {
-  if (ignored.length === 0 || ignoreFile === OWN_IGNORE_FILE) return [];
-  return [
-    {
-      text: `${ignoreFile} keeps ${namePaths(ignored)} out of the upload. To choose otherwise, put a ${OWN_IGNORE_FILE} beside it`,
-    },
-  ];
 }

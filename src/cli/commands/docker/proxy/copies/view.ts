@@ -12,15 +12,12 @@ export interface View {
   readonly isSkipped: IsSkipped;
   /** The paths in the volume that are left out, other than by the ignore list. */
   readonly skipped: readonly string[];
-  readonly ignoreFile: string | undefined;
-  /** The local paths that the list has kept out. */
-  readonly ignored: readonly string[];
   again(): Promise<View>;
 }
 
 /** Data is uploaded whole. @param inner the paths in the volume that belong to other copies */
 export async function viewOf(upload: VolumeUpload, kind: CopyKind, inner: readonly string[]): Promise<View> {
-  const { source, real, subpath, hidden, nested = [], mounted, isFile } = upload;
+  const { real, subpath, hidden, nested = [], mounted, isFile } = upload;
   const skipped = new Set([
     ...inner,
     ...[...nested, ...(kind === "data" ? [] : hidden)].map((path) => `${subpath}/${path}`),
@@ -28,12 +25,11 @@ export async function viewOf(upload: VolumeUpload, kind: CopyKind, inner: readon
   const list = kind === "data" || isFile ? undefined : readIgnoreList(real, mounted);
   const isIgnored: IsSkipped = (key, isDirectory) =>
     key !== subpath && list?.ignores(key.slice(subpath.length + 1), isDirectory) === true;
-  const ignored: string[] = [];
-  const files = await scan(real, subpath, (key, isDirectory) => {
-    if (!isIgnored(key, isDirectory)) return skipped.has(key);
-    ignored.push(source + key.slice(subpath.length));
-    return true;
-  });
+  const files = await scan(
+    real,
+    subpath,
+    (key, isDirectory) => isIgnored(key, isDirectory) || skipped.has(key),
+  );
   if (files.get(subpath)?.stats.isFile() === !isFile)
     throw new Error(
       `it is a ${isFile ? "directory" : "file"} now, but the container mounts a ${isFile ? "file" : "directory"}. ${RESTART_ADVICE}`,
@@ -44,8 +40,6 @@ export async function viewOf(upload: VolumeUpload, kind: CopyKind, inner: readon
     files,
     isSkipped: (key, isDirectory) => isAtOrBelowAny(key, skipped) || isIgnored(key, isDirectory),
     skipped: [...skipped],
-    ignoreFile: list?.file,
-    ignored,
     again: () => viewOf(upload, kind, inner),
   };
 }
