@@ -1,8 +1,11 @@
 // Checks the backups of volumes: every listed backup restores, a retention removes only what the volume's own rules
 // allow and never its last good backup, only a lock's owner removes it, and a volume has one writer.
-import { backupsAmong, type Snapshot } from "../../src/agents/backups/repository.ts";
+
+import { backupsAmong, type Snapshot, toListing } from "../../src/agents/backups/repository.ts";
+import { listingOf, selectBackup } from "../../src/api/backups/choice.ts";
 import { backupIdOf, numberTag, tagValue } from "../../src/contract/backups/tags.ts";
 import type { ClusterState } from "../../src/state/model.ts";
+import { findNamedVolume } from "../../src/state/named-volumes/model.ts";
 import type { AgentMachine } from "../../src/testkit/machines/agent-machine.ts";
 import type { ModelLock, ModelRepository, ModelSnapshot } from "../worlds/backups/repository.ts";
 import { type Check, createCheck } from "./check.ts";
@@ -15,13 +18,17 @@ const checkWriters: Check = createCheck("one-writer");
 const nameOf = (backup: Snapshot) => tagValue(backup, "name") ?? "";
 
 function backupsIn(snapshots: Iterable<ModelSnapshot>): readonly Snapshot[] {
+  return backupsAmong(parsed(snapshots));
+}
+
+function parsed(snapshots: Iterable<ModelSnapshot>): readonly Snapshot[] {
   const all = [...snapshots].map(({ id, time, hostname, tags }) => ({
     id,
     at: Date.parse(time),
     series: hostname,
     tags,
   }));
-  return backupsAmong(all.sort((a, b) => a.at - b.at));
+  return all.sort((a, b) => a.at - b.at);
 }
 
 /** What `tepui volume backups` shows. */
@@ -54,6 +61,32 @@ export function checkListedBackups(
     );
     checkListed(!isDamageKnown || repository.isReadable(data), "a listed backup is damaged", details);
   }
+}
+
+/** @param record of a backup of which a snapshot file is truncated */
+export function checkNoFallback(repository: ModelRepository, state: ClusterState, record: Snapshot): void {
+  const name = nameOf(record);
+  const unreadable = new Set([...repository.truncated].map((id) => backupIdOf({ id, tags: [] })));
+  const listing = listingOf(
+    state,
+    toListing(parsed(repository.select([`--tag=name=${name}`])), unreadable, true),
+    () => true,
+  );
+  const { newest } = findNamedVolume(state, { owner: "", name })?.backups ?? {};
+  const chosen = selectBackup(listing, { name, newest, command: "", wallMs: 0 });
+  // The masters have reported no later backup than their newest.
+  if (!chosen.ok || chosen.value.id === newest?.backupId) return;
+  checkListed(chosen.value.at >= (numberTag(record, "at") ?? 0), "a restore skips a damaged backup", () => ({
+    chosen,
+    record,
+  }));
+}
+
+export function checkDamageIsReal({ wasDamaged }: ModelRepository, { backupRepository }: ClusterState): void {
+  const { damage } = backupRepository ?? {};
+  checkListed(wasDamaged || damage === undefined, "an intact repository counts as damaged", () => ({
+    damage,
+  }));
 }
 
 export class RetentionRules {

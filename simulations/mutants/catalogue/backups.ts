@@ -56,6 +56,22 @@ export const BACKUP_MUTANTS: readonly Mutant[] = [
     "const readsBack = damage !== undefined;",
     "const readsBack = false;",
   ]),
+  mutant("63c", 1, "A restore takes the backup before a damaged one.", "api/backups/choice", [
+    "if (doubt === undefined) return ok(chosen);",
+    "return ok(chosen);",
+  ]),
+  mutant("63d", 1, "The blobs of a truncated pack are not looked up in the index.", "agents/backups/check", [
+    "blobs.add(id);",
+    "void id;",
+  ]),
+  mutant("63e", 1, "A denied request counts as damage.", "agents/backups/check", [
+    "error !== undefined && !hasPassed",
+    "false",
+  ]),
+  mutant("63f", 1, "A snapshot that restic has skipped counts as absent.", "agents/backups/restic", [
+    "this.#checkComplete(findings, options);",
+    "",
+  ]),
   mutant("64a", 1, "An agent takes every lock that is in its way for abandoned.", "agents/backups/locks", [
     "own.includes(lock.hostname) || this.#isExpired(lock)",
     "true",

@@ -30,7 +30,7 @@ const PLAIN_TEXT: SecretBox = {
 
 export class BackupMachines implements SimulatedBackups, Storage {
   readonly random: Random;
-  readonly faults = { stall: 0, slowUpload: 0, unreadableFile: 0 };
+  readonly faults = { stall: 0, slowUpload: 0, unreadableFile: 0, denial: 0 };
   readonly repositories = new Map<string, ModelRepository>();
   /** By volume, the write from which it is empty. */
   readonly emptiedAt = new Map<string, number>();

@@ -1,4 +1,5 @@
 // The users and the operator of the backups world, and the faults that only this world has.
+import type { Snapshot } from "../../../src/agents/backups/repository.ts";
 import { backupIdOf } from "../../../src/contract/backups/tags.ts";
 import { assertDefined } from "../../../src/kernel/assert.ts";
 import type { Random } from "../../../src/kernel/ports.ts";
@@ -22,6 +23,7 @@ const CLOCK_STEPS_MINUTES = [-40, -10, 0, 10, 40];
 
 export class BackupOperator {
   readonly rules = new RetentionRules(KEPT);
+  readonly truncated: { readonly repository: ModelRepository; readonly record: Snapshot }[] = [];
   readonly #world: ClusterWorld;
   readonly #machines: BackupMachines;
   readonly #random: Random;
@@ -108,8 +110,24 @@ export class BackupOperator {
     },
     damage: () => {
       const blobs = [...this.repository().blobs].filter(([name]) => !name.startsWith("/"));
-      if (blobs.length > 0 && between(this.#random, 1, 3) === 1)
-        pick(this.#random, blobs)[1].isDamaged = true;
+      if (blobs.length === 0 || between(this.#random, 1, 3) > 1) return;
+      const isTruncated = between(this.#random, 1, 2) === 1;
+      Object.assign(pick(this.#random, blobs)[1], { isDamaged: true }, isTruncated && { isTruncated });
+      this.repository().wasDamaged = true;
+    },
+    truncateSnapshot: (name, state) => {
+      const repository = this.repository();
+      const record = listedBackups(repository, state, name).at(-1);
+      // A running prune has read the snapshots already, and counts on this backup.
+      const isPruning = state.backupRepository?.pruning !== undefined;
+      if (record === undefined || isPruning || between(this.#random, 1, 3) > 1) return;
+      const halves = [record.id, backupIdOf(record).padEnd(64, "0")];
+      for (const id of pick(this.#random, [halves, halves.slice(1), halves.slice(0, 1)])) {
+        repository.snapshots.delete(id);
+        repository.truncated.add(id);
+      }
+      repository.wasDamaged = true;
+      this.truncated.push({ repository, record });
     },
     relocate: () => between(this.#random, 1, 4) === 1 && this.setRepository(),
     stepClock: () => {

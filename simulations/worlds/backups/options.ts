@@ -36,6 +36,7 @@ export function backupsSwarm(seed: string, ticks: number): BackupsOptions {
       stall: pick(random, [0, 0, 0.01]),
       slowUpload: pick(random, [0, 0, 0.05]),
       unreadableFile: pick(random, [0, 0.2]),
+      denial: pick(seededRandom(`denials ${seed}`), [0, 0.3]),
     },
     variety: pick(random, [0.3, 0.6, 1]),
     losesMoveTarget: chance(random, 0.3),

@@ -29,12 +29,18 @@ export interface Blob {
   /** Each blob is a pack of its own. */
   readonly pack: string;
   isDamaged: boolean;
+  /** It is damaged, and its pack has lost its header. */
+  isTruncated?: true;
 }
 
 export class ModelRepository {
   readonly snapshots = new Map<string, ModelSnapshot>();
   readonly blobs = new Map<string, Blob>();
   readonly locks = new Map<string, ModelLock>();
+  /** The IDs of the snapshots whose files are truncated. They are not among `snapshots`. */
+  readonly truncated = new Set<string>();
+  /** A fault has damaged some file, which a prune may have deleted since. */
+  wasDamaged = false;
 
   find(id: string): ModelSnapshot | undefined {
     return this.snapshots.get(id.padEnd(64, "0"));

@@ -3,7 +3,7 @@ import { RESTIC_STALL_MS } from "../../../src/agents/backups/limits.ts";
 import type { Invocation, ResticOutput, ResticProgram } from "../../../src/agents/backups/ports.ts";
 import { groupBy } from "../../../src/kernel/lists.ts";
 import type { Clock, Random } from "../../../src/kernel/ports.ts";
-import { between, chance } from "../../../src/kernel/random.ts";
+import { between, chance, pick } from "../../../src/kernel/random.ts";
 import {
   type Content,
   type ModelLock,
@@ -15,12 +15,15 @@ import {
 const STALE_MS = 30 * 60_000;
 const S3_SKEW_MS_MAX = 15 * 60_000;
 const REFRESH_MS = 5 * 60_000;
+const INDEX = "f".repeat(64);
+const INVALID = "invalid data returned";
+const DENIED = "Access Denied.";
 
 /** What all machines share. */
 export interface Storage {
   readonly random: Random;
-  /** Of each step, and of a backup's upload. */
-  readonly faults: { stall: number; slowUpload: number };
+  /** Of each step, of a backup's upload, and of a 403 for one file of a list or a check. */
+  readonly faults: { stall: number; slowUpload: number; denial: number };
   repository(location: string): ModelRepository;
   /** 64 hexadecimal digits, of which the first eight are unique. */
   nextId(): string;
@@ -84,20 +87,46 @@ class Run {
         args.includes("--dry-run") ? this.#plan(args) : this.#locked(true, () => this.#forget(ids)),
       prune: () => this.#locked(true, () => this.#prune()),
       check: () => this.#check(valuesOf(args, "--read-data-subset")[0] ?? "1/1"),
-      find: () => this.#find(ids),
+      find: () => this.#find(ids, args.includes("--pack")),
       restore: () => this.#read(ids[0] ?? ""),
       dump: () => this.#read(ids[0] ?? ""),
       unlock: () => this.#unlock(),
-      snapshots: () => this.#print(JSON.stringify(repository.select(args))),
+      snapshots: () => this.#print(JSON.stringify(this.#load(args))),
       stats: () =>
         this.#print(JSON.stringify({ total_size: repository.find(ids[0] ?? "")?.content?.bytes ?? 0 })),
-      list: () => this.#print([...repository.locks.keys()].join("\n")),
+      list: () => this.#print(args[1] === "index" ? INDEX : [...repository.locks.keys()].join("\n")),
       cat: () =>
-        this.#print(
-          JSON.stringify(repository.locks.get(ids[0] ?? "") ?? this.#exit(1, "Fatal: no such lock")),
-        ),
+        args[1] === "index"
+          ? this.#printIndex()
+          : this.#print(
+              JSON.stringify(repository.locks.get(ids[0] ?? "") ?? this.#exit(1, "Fatal: no such lock")),
+            ),
     };
     await (commands[args[0] ?? ""] ?? (() => this.#exit(1, "Fatal: unknown command")))();
+  }
+
+  /** restic skips the snapshots that it cannot load, and exits with 0. */
+  #load(args: readonly string[]): readonly ModelSnapshot[] {
+    const selected = this.#repository.select(args);
+    const denied = this.#deny(selected);
+    const skip = (id: string, cause: string) =>
+      this.#warn(0, `Ignoring "${id}": failed to load snapshot: ${cause}`);
+    for (const id of this.#repository.truncated) skip(id, INVALID);
+    if (denied !== undefined) skip(denied.id, DENIED);
+    return selected.filter((each) => each !== denied);
+  }
+
+  #deny<File>(files: readonly File[]): File | undefined {
+    const { random, faults } = this.#storage;
+    return files.length > 0 && faults.denial > 0 && chance(random, faults.denial)
+      ? pick(random, files)
+      : undefined;
+  }
+
+  /** A blob has the ID of its pack. */
+  #printIndex(): void {
+    const packs = [...this.#repository.blobs.values()].map(({ pack: id }) => ({ id, blobs: [{ id }] }));
+    this.#print(JSON.stringify({ packs }));
   }
 
   /** A killed process leaves its lock. */
@@ -123,6 +152,9 @@ class Run {
   /** Reuses stored data without reading it. */
   async #backUp(args: readonly string[]): Promise<void> {
     const { random, faults, read, nextId } = this.#storage;
+    const seeksParent = !args.includes("--force") && valuesOf(args, "--parent").length === 0;
+    if (seeksParent && this.#repository.truncated.size > 0)
+      return this.#warn(1, `Error loading snapshot: ${INVALID}`);
     const time = this.#now();
     const content = args.at(-1) === "data" ? read(this.#invocation.cwd ?? "") : undefined;
     const blobs = content?.blobs ?? [`${args.at(-1)}`];
@@ -150,7 +182,7 @@ class Run {
 
   #plan(args: readonly string[]): void {
     const last = Number(valuesOf(args, "--keep-last")[0]);
-    const series = groupBy(this.#repository.select(args), ({ hostname }) => hostname).values();
+    const series = groupBy(this.#load(args), ({ hostname }) => hostname).values();
     this.#print(
       JSON.stringify([...series].map((all) => ({ keep: all.slice(-last), remove: all.slice(0, -last) }))),
     );
@@ -164,6 +196,8 @@ class Run {
   }
 
   async #prune(): Promise<void> {
+    if (this.#repository.truncated.size > 0)
+      return this.#warn(1, `Fatal: failed loading snapshot: ${INVALID}`);
     const unused = this.#repository.unusedBlobs();
     await this.#step(5_000);
     for (const name of unused) this.#repository.blobs.delete(name);
@@ -173,15 +207,27 @@ class Run {
     await this.#step(5_000);
     const [part = 1, parts = 1] = subset.split("/").map(Number);
     const isRead = (pack: string) => Number.parseInt(pack.slice(0, 8), 16) % parts === part - 1;
-    const damaged = [...this.#repository.blobs.values()].filter(
-      ({ pack, isDamaged }) => isDamaged && isRead(pack),
-    );
-    for (const { pack } of damaged) this.#warn(1, `pack ${pack} contains 1 errors`);
-    if (damaged.length > 0) this.#warn(1, "Fatal: repository contains errors");
+    const blobs = [...this.#repository.blobs.values()];
+    const denied = this.#deny(blobs);
+    for (const blob of blobs) {
+      const { pack, isDamaged, isTruncated } = blob;
+      if (isTruncated) this.#warn(1, `pack ${pack}: unexpected file size: got 1, expected 2`);
+      else if (blob === denied) {
+        this.#warn(1, `Load(<data/${pack.slice(0, 10)}>, 2, 0) failed: ${DENIED}`);
+        this.#warn(1, `pack ${pack} failed to download: ${DENIED}`);
+      } else if (isDamaged && isRead(pack)) this.#warn(1, `pack ${pack} contains 1 errors`);
+    }
+    if (this.#repository.truncated.size > 0) this.#warn(1, `error: failed to load snapshot: ${INVALID}`);
+    if (this.#output.code !== 0) this.#warn(1, "Fatal: repository contains errors");
   }
 
-  #find(packs: readonly string[]): void {
+  #find(packs: readonly string[], readsHeaders: boolean): void {
     const { snapshots, blobs } = this.#repository;
+    if (
+      readsHeaders &&
+      [...blobs.values()].some(({ pack, isTruncated }) => isTruncated && packs.includes(pack))
+    )
+      this.#exit(1, "header is larger than file");
     for (const { id, blobs: names } of snapshots.values())
       if (names.some((name) => packs.includes(blobs.get(name)?.pack ?? "")))
         this.#invocation.onOutput?.(` ... in snapshot ${id.slice(0, 8)} (2030-01-01 00:00:00)`);
@@ -189,6 +235,8 @@ class Run {
 
   async #read(id: string): Promise<void> {
     await this.#step(3_000);
+    if (this.#repository.truncated.has(id.padEnd(64, "0")))
+      this.#exit(1, `Fatal: failed to find snapshot: ${INVALID}`);
     const snapshot =
       this.#repository.find(id) ?? this.#exit(1, `Fatal: no matching ID found for prefix "${id}"`);
     if (!this.#repository.isReadable(snapshot)) this.#exit(1, "Fatal: ciphertext verification failed");

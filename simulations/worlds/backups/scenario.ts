@@ -9,7 +9,14 @@ import type { ClusterState } from "../../../src/state/model.ts";
 import { findNamedVolume } from "../../../src/state/named-volumes/model.ts";
 import type { Cluster } from "../../../src/testkit/types.ts";
 import type { ClusterWorld } from "../../../src/testkit/world.ts";
-import { checkListedBackups, checkOneWriter, checkUnlock, listedBackups } from "../../checkers/backups.ts";
+import {
+  checkDamageIsReal,
+  checkListedBackups,
+  checkNoFallback,
+  checkOneWriter,
+  checkUnlock,
+  listedBackups,
+} from "../../checkers/backups.ts";
 import { CheckFailure } from "../../checkers/check.ts";
 import { checkState } from "../../checkers/nothing-twice.ts";
 import { VolumeWrites } from "../../checkers/volume-moves.ts";
@@ -136,7 +143,7 @@ export class Scenario {
       this.#operator.act(actions);
       await this.#cluster.run(between(this.#random, 500, 10_000));
     }
-    Object.assign(this.#machines.faults, { stall: 0, slowUpload: 0, unreadableFile: 0 });
+    Object.assign(this.#machines.faults, { stall: 0, slowUpload: 0, unreadableFile: 0, denial: 0 });
     for (const { oscillator } of this.#world.agents) oscillator.wallOffsetMs = 0;
   }
 
@@ -203,6 +210,10 @@ export class Scenario {
     if (state === undefined) return;
     checkState(state);
     checkListedBackups(this.#operator.repository(), state, isDamageKnown);
+    const current = this.#machines.repository(state.backupRepository?.location ?? "");
+    checkDamageIsReal(current, state);
+    for (const { repository, record } of this.#operator.truncated)
+      if (repository === current) checkNoFallback(repository, state, record);
     // A leader that is cut off may not know of a restore yet.
     const states = this.#world.masters.flatMap(({ master }) => master?.state() ?? []);
     const [newest] = states.sort((a, b) => b.eventCount - a.eventCount);

@@ -129,7 +129,7 @@ export class BackupJobs {
       case "open":
         return (await openRepository(restic)) ? { isNew: true } : {};
       case "list":
-        return { snapshots: await listSnapshots(restic, job.tags) };
+        return await listSnapshots(restic, job.tags);
       case "measure":
         return { bytes: await measureSnapshots(restic, job.tags) };
       case "prune":

@@ -8,6 +8,8 @@ export const RESTIC_RUN_MS_MAX = 48 * 3_600_000;
 export const RESTIC_OUTPUT_BYTES_MAX = 64 * 1024 * 1024;
 /** How much of restic's error output is kept, from its end. */
 export const RESTIC_ERROR_BYTES_MAX = 16 * 1024;
+/** The damaged files, and the failed requests, that are remembered from one run of restic. */
+export const RESTIC_FINDINGS_MAX = 100_000;
 /** How often a job starts while the repository is locked or the volume's tasks change, and the delay in between. */
 export const BACKUP_ATTEMPTS_MAX = 8;
 export const BACKUP_ATTEMPT_DELAY_MS = 2_000;

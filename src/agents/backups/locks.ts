@@ -4,11 +4,13 @@
 // 30 minutes old by its own clock, and those of its hostname whose process it cannot signal, which includes live ones of
 // other users and machines. So each process gets a hostname of its own, and `unlock` runs only if all that it would remove
 // is known to be abandoned. A lock that appears meanwhile cannot look old, because S3 refuses a clock that is 15 minutes off.
+
 import { partition } from "../../kernel/lists.ts";
 import type { Clock, Random } from "../../kernel/ports.ts";
 import { randomUuid } from "../../kernel/random.ts";
 import { LOCK_EXPIRY_MS, LOCK_UNCHANGED_MS_MIN } from "./limits.ts";
 import type { Invocation, LockPorts, ResticOutput } from "./ports.ts";
+import { listFiles } from "./repository.ts";
 import { QUERY, type Restic } from "./restic.ts";
 
 /** No process that takes a lock has it. */
@@ -111,8 +113,7 @@ export class LockTracker {
 
   /** Null if a lock cannot be read. */
   async #readLocks(restic: Restic): Promise<readonly Lock[] | null> {
-    const list = async () =>
-      (await restic.run(["list", "locks", "--no-lock"], QUERY)).stdout.match(/^[0-9a-f]{64}$/gm) ?? [];
+    const list = () => listFiles(restic, "locks");
     const locks = new Map<string, Lock>();
     const unread: string[] = [];
     for (const id of await list()) {

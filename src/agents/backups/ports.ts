@@ -13,6 +13,8 @@ export interface Invocation {
   /** These get each line instead of the result. Null discards the output. */
   readonly onOutput?: ((line: string) => void) | null;
   readonly onError?: (line: string) => void;
+  /** Whether a line of the error output shows that restic is not stalled. */
+  readonly isProgress?: (line: string) => boolean;
 }
 
 export interface ResticOutput {

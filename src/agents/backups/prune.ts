@@ -16,6 +16,7 @@ export async function pruneRepository(
   restic: Restic,
   { groups, deletedIds, keptIds = [] }: Extract<BackupJob, { do: "prune" }>,
 ): Promise<void> {
+  // This fails if a snapshot is unreadable. The other half of its backup would otherwise look like waste.
   const snapshots = await readSnapshots(restic, []);
   const deleted = new Set(deletedIds);
   const backups = backupsAmong(snapshots).filter((each) => !deleted.has(backupIdOf(each)));

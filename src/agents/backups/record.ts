@@ -5,7 +5,7 @@ import { errorMessage } from "../../kernel/errors.ts";
 import type { BackupSize } from "../../kernel/volumes/backup-policy.ts";
 import type { Backup } from "./context.ts";
 import type { Capture, Fingerprint } from "./ports.ts";
-import { backupsAmong, readSnapshots, type Snapshot, sizeOf } from "./repository.ts";
+import { backupsAmong, readIntactSnapshots, type Snapshot, sizeOf } from "./repository.ts";
 import type { Restic } from "./restic.ts";
 import { savedId } from "./save.ts";
 
@@ -26,7 +26,8 @@ export async function recordBackup(
     ...Object.entries(digests).map(([kind, digest]) => `${DIGEST_PREFIX}${kind}=${digest}`),
   ];
   // The tags are the record. Its only content is an empty device file, which restic does not read.
-  const args = ["backup", `--host=${series}`, `--tag=${tags.join()}`, "/dev/null"];
+  // With --force, restic looks for no parent, which fails if any snapshot is damaged.
+  const args = ["backup", "--force", `--host=${series}`, `--tag=${tags.join()}`, "/dev/null"];
   savedId(restic, await restic.withRetries(() => restic.run(args)));
   return { backupId: snapshotId, bytes, pausedMs, ...(previous !== undefined && { previous }) };
 }
@@ -46,7 +47,7 @@ async function findPrevious(
   ignoredIds: readonly string[],
 ): Promise<BackupSize | undefined> {
   const ignored = new Set(ignoredIds);
-  const backups = backupsAmong(await readSnapshots(restic, [`--host=${series}`]));
+  const backups = backupsAmong(await readIntactSnapshots(restic, [`--host=${series}`]));
   const newest = backups.findLast((each) => !ignored.has(backupIdOf(each)));
   if (newest === undefined) return undefined;
   // An unreadable earlier backup must not prevent a new one.
@@ -54,9 +55,9 @@ async function findPrevious(
   return { backupId, bytes: await bytesOf(restic, backupId, newest).catch(() => 0) };
 }
 
-/** Undefined for a backup of an earlier release. */
+/** Undefined for a backup of an earlier release, and if the record is damaged. */
 export async function findRecord(restic: Restic, backupId: string): Promise<Snapshot | undefined> {
-  return (await readSnapshots(restic, [`--tag=data=${backupId}`]))[0];
+  return (await readIntactSnapshots(restic, [`--tag=data=${backupId}`]))[0];
 }
 
 export async function bytesOf(restic: Restic, backupId: string, record?: Snapshot): Promise<number> {

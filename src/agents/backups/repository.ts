@@ -1,7 +1,14 @@
 // Opens the repository, and lists and measures its backups.
-import { BACKUPS_LISTED_MAX, type ResticSnapshot } from "../../contract/backups/frames.ts";
+
+import {
+  BACKUPS_LISTED_MAX,
+  type ResticSnapshot,
+  type SnapshotListing,
+} from "../../contract/backups/frames.ts";
 import { backupIdOf, DATA_TAG, VOLUME_TAG } from "../../contract/backups/tags.ts";
 import { errorMessage } from "../../kernel/errors.ts";
+import { DAMAGED_BACKUPS_MAX } from "../../kernel/volumes/backup-policy.ts";
+import { Findings } from "./findings.ts";
 import { RESTIC_ARGUMENTS_MAX } from "./limits.ts";
 import { QUERY, type Restic, type RunOptions } from "./restic.ts";
 
@@ -43,23 +50,58 @@ export async function readSnapshots(
     .sort((a, b) => a.at - b.at);
 }
 
+/** Leaves out the damaged ones, so that they affect no other backup. */
+export function readIntactSnapshots(
+  restic: Restic,
+  filters: readonly string[],
+  signal?: AbortSignal,
+): Promise<readonly Snapshot[]> {
+  return readSnapshots(restic, filters, { ...(signal && { signal }), findings: new Findings() });
+}
+
+export async function listFiles(restic: Restic, kind: "locks" | "index"): Promise<readonly string[]> {
+  return (await restic.run(["list", kind, "--no-lock"], QUERY)).stdout.match(/^[0-9a-f]{64}$/gm) ?? [];
+}
+
 /** The records whose data is among the snapshots, and the backups of earlier releases. */
 export function backupsAmong(snapshots: readonly Snapshot[]): readonly Snapshot[] {
   const stored = new Set(snapshots.map(({ id }) => backupIdOf({ id, tags: [] })));
   return snapshots.filter((each) => each.tags.includes(VOLUME_TAG) && stored.has(backupIdOf(each)));
 }
 
-export async function listSnapshots(
-  restic: Restic,
-  tags: readonly string[],
-): Promise<readonly ResticSnapshot[]> {
+export async function listSnapshots(restic: Restic, tags: readonly string[]): Promise<SnapshotListing> {
   const isOfVolumes = tags.includes(VOLUME_TAG);
   const tagLists = isOfVolumes ? [tags, dataTags(tags)] : [tags];
   const filters = tagLists.map((each) => `--tag=${each.join()}`);
-  const snapshots = await readSnapshots(restic, filters, QUERY);
-  return (isOfVolumes ? backupsAmong(snapshots) : snapshots)
-    .slice(-BACKUPS_LISTED_MAX)
-    .map(({ id, at, tags }) => ({ id, at, tags }));
+  const findings = new Findings();
+  const all = await readSnapshots(restic, filters, { ...QUERY, findings });
+  return toListing(all, findings.damagedSnapshots, isOfVolumes);
+}
+
+export function toListing(
+  all: readonly Snapshot[],
+  unreadable: ReadonlySet<string>,
+  isOfVolumes: boolean,
+): SnapshotListing {
+  const newest = (some: readonly Snapshot[], count: number) =>
+    some.slice(Math.max(0, some.length - count)).map(({ id, at, tags }) => ({ id, at, tags }));
+  const snapshots = newest(isOfVolumes ? backupsAmong(all) : all, BACKUPS_LISTED_MAX);
+  return {
+    snapshots,
+    unpaired: newest(unpairedAmong(all, unreadable), BACKUPS_LISTED_MAX - snapshots.length),
+    unreadableIds: [...unreadable].slice(0, DAMAGED_BACKUPS_MAX),
+  };
+}
+
+/** The records whose data's snapshot is unreadable, and the data whose record may be. */
+function unpairedAmong(snapshots: readonly Snapshot[], unreadable: ReadonlySet<string>): readonly Snapshot[] {
+  const recorded = new Set(snapshots.filter(({ tags }) => tags.includes(VOLUME_TAG)).map(backupIdOf));
+  const mayLackRecord = [...unreadable].some((id) => !recorded.has(id));
+  return snapshots.filter((each) =>
+    each.tags.includes(DATA_TAG)
+      ? mayLackRecord && !recorded.has(backupIdOf(each))
+      : unreadable.has(backupIdOf(each)),
+  );
 }
 
 export function dataTags(recordTags: readonly string[]): readonly string[] {
@@ -68,15 +110,16 @@ export function dataTags(recordTags: readonly string[]): readonly string[] {
 
 /** @returns the bytes of the snapshots' data, with equal data counted once */
 export function measureSnapshots(restic: Restic, tags: readonly string[]): Promise<number> {
-  return sizeOf(restic, "raw-data", [`--tag=${tags.join()}`]);
+  return sizeOf(restic, "raw-data", [`--tag=${tags.join()}`], { findings: new Findings() });
 }
 
 export async function sizeOf(
   restic: Restic,
   mode: "raw-data" | "restore-size",
   selection: readonly string[],
+  options: RunOptions = {},
 ): Promise<number> {
-  const stats = await restic.json<{ total_size: number }>(["stats", `--mode=${mode}`, ...selection]);
+  const stats = await restic.json<{ total_size: number }>(["stats", `--mode=${mode}`, ...selection], options);
   return stats?.total_size ?? 0;
 }
 

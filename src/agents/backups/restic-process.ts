@@ -79,11 +79,19 @@ export class ResticProcesses implements ResticProgram {
       killTimer ??= this.#clock.after(graceMs, () => child.kill("SIGKILL"));
     };
     signal.addEventListener("abort", end);
-    const watchdog = watchProgress(child, this.#clock, () => {
-      isStalled = true;
-      end();
-    });
-    const output = collectOutput(child, invocation);
+    const watch = () =>
+      watchProgress(child, this.#clock, () => {
+        isStalled = true;
+        end();
+      });
+    let watchdog = watch();
+    const onError = (line: string) => {
+      invocation.onError?.(line);
+      if (invocation.isProgress?.(line) !== true) return;
+      watchdog.cancel();
+      watchdog = watch();
+    };
+    const output = collectOutput(child, { ...invocation, onError });
     const [code] = await once(child, "close").finally(() => {
       signal.removeEventListener("abort", end);
       watchdog.cancel();

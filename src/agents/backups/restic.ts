@@ -1,7 +1,10 @@
 // Runs restic 0.14 or newer on one repository, and turns its failures into errors.
+
 import type { RepositoryAccess } from "../../contract/backups/frames.ts";
 import type { Clock } from "../../kernel/ports.ts";
+import { damagedSnapshotsText } from "../../kernel/volumes/backup-texts.ts";
 import { pause } from "../runtimes/pause.ts";
+import { Findings } from "./findings.ts";
 import {
   BACKUP_ATTEMPT_DELAY_MS,
   BACKUP_ATTEMPTS_MAX,
@@ -20,6 +23,16 @@ export class TransientError extends Error {}
 
 class LockedError extends TransientError {}
 
+/** restic has failed, or has skipped a part of its work. */
+export class ResticError extends Error {
+  readonly findings: Findings;
+
+  constructor(message: string, findings: Findings) {
+    super(message);
+    this.findings = findings;
+  }
+}
+
 export interface ResticOptions {
   readonly program: ResticProgram;
   readonly repository: RepositoryAccess;
@@ -34,6 +47,8 @@ export interface RunOptions extends Partial<Omit<Invocation, "args" | "repositor
   readonly timeoutMs?: number;
   /** An exit code that counts as a success, besides 0. */
   readonly toleratedCode?: number;
+  /** Gets the error output. The caller then handles damaged snapshots, which otherwise fail the command. */
+  readonly findings?: Findings;
 }
 
 export class Restic {
@@ -50,7 +65,7 @@ export class Restic {
   /** @throws TransientError if the repository is locked, or Error with restic's message */
   async run(args: readonly string[], options: RunOptions = {}): Promise<ResticOutput> {
     const { clock, program, repository, locks } = this.#options;
-    const { timeoutMs = RESTIC_RUN_MS_MAX } = options;
+    const { timeoutMs = RESTIC_RUN_MS_MAX, findings = new Findings() } = options;
     const timeout = new AbortController();
     const signal = AbortSignal.any([
       this.#options.signal,
@@ -59,16 +74,37 @@ export class Restic {
     ]);
     signal.throwIfAborted();
     const timer = clock.after(timeoutMs, () => timeout.abort());
-    const invocation = { ...options, args, repository, signal };
+    const onError = (line: string) => {
+      findings.add(messageOf(line));
+      options.onError?.(line);
+    };
+    // restic 0.14 retries each read of a damaged pack for a minute.
+    const isProgress = (line: string) => findings.isAboutDamagedPack(line);
+    const invocation = { ...options, args, repository, signal, onError, isProgress };
     const takesLock = LOCKING_COMMANDS.includes(args[0] ?? "") && !args.includes("--no-lock");
     const running = takesLock && locks !== undefined ? locks.run(invocation) : program.run(invocation);
     const output = await running.finally(() => timer.cancel());
-    if (output.code === 0 || output.code === options.toleratedCode) return output;
+    if (output.code === 0 || output.code === options.toleratedCode) {
+      this.#checkComplete(findings, options);
+      return output;
+    }
     const cause = this.describe(output);
     if (timeout.signal.aborted)
       throw new Error(`restic did not finish within ${timeoutMs / 1_000} s: ${cause}`);
     signal.throwIfAborted();
-    throw output.stderr.includes(LOCKED) ? new LockedError(cause) : new Error(cause);
+    throw output.stderr.includes(LOCKED) ? new LockedError(cause) : new ResticError(cause, findings);
+  }
+
+  #checkComplete(findings: Findings, options: RunOptions): void {
+    const { omission, damagedSnapshots } = findings;
+    if (omission !== undefined) throw this.accessError(omission);
+    if (damagedSnapshots.size > 0 && options.findings === undefined)
+      throw new ResticError(damagedSnapshotsText([...damagedSnapshots]), findings);
+  }
+
+  /** @param line of restic's error output */
+  accessError(line: string): Error {
+    return new Error(`cannot access the repository: ${this.describe({ code: 1, stdout: "", stderr: line })}`);
   }
 
   /** restic 0.19.0 prints its progress before the result. */

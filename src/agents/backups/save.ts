@@ -1,9 +1,9 @@
 // Has restic save a snapshot of a volume's data, and decides whether it is complete.
-import { PRECOPY_TAG, VOLUME_TAG } from "../../contract/backups/tags.ts";
+import { DATA_TAG, PRECOPY_TAG, VOLUME_TAG } from "../../contract/backups/tags.ts";
 import type { Backup } from "./context.ts";
 import type { ResticOutput } from "./ports.ts";
-import { dataTags } from "./repository.ts";
-import type { Restic, RunOptions } from "./restic.ts";
+import { dataTags, readIntactSnapshots } from "./repository.ts";
+import { type Restic, ResticError, type RunOptions } from "./restic.ts";
 
 /** restic saved a snapshot, but could not read all files. */
 const INCOMPLETE = 3;
@@ -12,15 +12,36 @@ const OMISSION = /^error|can not obtain extended attribute/;
 const VANISHED = /: no such file or directory$/;
 
 /** It has the owner's tags, because it counts toward the limit `backups` until a prune. */
-export async function savePrecopy({ restic, series, tags }: Backup, options: RunOptions): Promise<void> {
-  const own = tags.map((tag) => (tag === VOLUME_TAG ? PRECOPY_TAG : tag));
-  const args = ["backup", `--host=${series}`, `--tag=${own.join()}`, "data"];
-  await restic.run(args, { ...options, toleratedCode: INCOMPLETE });
+export async function savePrecopy(backup: Backup, options: RunOptions): Promise<void> {
+  await saveSnapshot(
+    backup,
+    backup.tags.map((tag) => (tag === VOLUME_TAG ? PRECOPY_TAG : tag)),
+    options,
+  );
+}
+
+/** restic's own search for the parent fails if any snapshot in the repository is damaged. */
+async function saveSnapshot(
+  { restic, series }: Backup,
+  tags: readonly string[],
+  options: RunOptions,
+): Promise<ResticOutput> {
+  const args = ["backup", `--host=${series}`, `--tag=${tags.join()}`];
+  const save = (flags: readonly string[]) =>
+    restic.run([...args, ...flags, "data"], { ...options, toleratedCode: INCOMPLETE });
+  try {
+    return await save([]);
+  } catch (error) {
+    if (!(error instanceof ResticError && error.findings.showsDamage())) throw error;
+    const filters = [`--host=${series}`, `--tag=${DATA_TAG}`, `--tag=${PRECOPY_TAG}`];
+    const parent = (await readIntactSnapshots(restic, filters, options.signal)).at(-1);
+    return await save([parent === undefined ? "--force" : `--parent=${parent.id}`]);
+  }
 }
 
 /** @returns the snapshot's ID */
 export async function saveData(backup: Backup, method: string, options: RunOptions): Promise<string> {
-  const { restic, series, record } = backup;
+  const { restic, record } = backup;
   const tags = [...(record === undefined ? backup.tags : dataTags(backup.tags)), `consistency=${method}`];
   let [omission, hasVanished] = ["", false];
   const onError = (line: string) => {
@@ -28,8 +49,7 @@ export async function saveData(backup: Backup, method: string, options: RunOptio
     if (method === "none" && VANISHED.test(line)) hasVanished = true;
     else if (OMISSION.test(line)) omission ||= line;
   };
-  const args = ["backup", `--host=${series}`, `--tag=${tags.join()}`, "data"];
-  const output = await restic.run(args, { ...options, toleratedCode: INCOMPLETE, onError });
+  const output = await saveSnapshot(backup, tags, { ...options, onError });
   const id = savedId(restic, output);
   if (omission === "" && (output.code === 0 || hasVanished)) return id;
   const cause = restic.describe({ ...output, stderr: omission || output.stderr });

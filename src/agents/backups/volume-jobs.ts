@@ -7,7 +7,7 @@ import { ENTRY_BYTES } from "../files/limits.ts";
 import { toIncomingVolume, toVolume } from "../sandboxes/destinations.ts";
 import type { Destination } from "../sandboxes/disk-room.ts";
 import { findVolumes, NAMED_VOLUMES_ROLE } from "../volumes/volumes.ts";
-import { showsDamage } from "./check.ts";
+import { isCausedByDamage } from "./check.ts";
 import { type Backup, type BackupHost, type JobContext, waitUntil } from "./context.ts";
 import { bytesOf, differencesFrom, findRecord, recordBackup } from "./record.ts";
 import { runCommand } from "./users.ts";
@@ -74,7 +74,7 @@ async function restore(
     return differences === undefined ? {} : { differences };
   } catch (cause) {
     const error = errorMessage(cause);
-    return showsDamage(error) ? { error, damagedIds: [backupId] } : { error };
+    return (await isCausedByDamage(restic, cause)) ? { error, damagedIds: [backupId] } : { error };
   }
 }
 

@@ -3,7 +3,7 @@ import type {
   BackupJob,
   BackupJobResult,
   RepositoryAccess,
-  ResticSnapshot,
+  SnapshotListing,
 } from "../../contract/backups/frames.ts";
 import { randomUuid } from "../../kernel/random.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
@@ -32,14 +32,16 @@ export class BackupCatalog {
     repository: RepositoryAccess,
     tags: readonly string[],
     client: string,
-  ): Promise<Result<readonly ResticSnapshot[], Reply>> {
+  ): Promise<Result<SnapshotListing, Reply>> {
     if (this.#waiting.has(client) || this.#waiting.size >= BACKUP_LISTS_RUNNING_MAX)
       return err(text(429, "Too many lists of backups are being read", ["Retry-After", "1"]));
     this.#waiting.add(client);
     const result = await this.#ask(repository, { do: "list", tags }).finally(() =>
       this.#waiting.delete(client),
     );
-    return result.ok ? ok(result.value.snapshots ?? []) : result;
+    if (!result.ok) return result;
+    const { snapshots = [], unpaired = [], unreadableIds = [] } = result.value;
+    return ok({ snapshots, unpaired, unreadableIds });
   }
 
   async #ask(repository: RepositoryAccess, job: BackupJob): Promise<Result<BackupJobResult, Reply>> {

@@ -24,7 +24,7 @@ export async function getBackupRepository(
   const tags = [MASTER_BACKUP_TAG, `cluster=${state.clusterId}`];
   const uploads = await context.volumeBackups.catalog.list(access.value, tags, `masters:${principal?.name}`);
   if (!uploads.ok) return uploads.error;
-  const info = { ...repositoryInfo(context), mastersBackedUpAt: uploads.value.at(-1)?.at ?? null };
+  const info = { ...repositoryInfo(context), mastersBackedUpAt: uploads.value.snapshots.at(-1)?.at ?? null };
   return legacyJson(JSON.stringify(info), null);
 }
 

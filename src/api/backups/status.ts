@@ -7,12 +7,17 @@ import { hasFences } from "../../state/network/fences.ts";
 import type { ApiContext } from "../context.ts";
 import { legacyJson, type Reply, text } from "../http/reply.ts";
 
-export function statusReply({ master, volumeBackups }: ApiContext, { owner, name }: VolumeName): Reply {
+export function statusReply(
+  { master, volumeBackups }: ApiContext,
+  { owner, name }: VolumeName,
+  more: Pick<VolumeBackupStatus, "chosenBackup"> = {},
+): Reply {
   const state = master.state();
   const volume = findNamedVolume(state, { owner, name });
   if (volume === undefined) return text(404, `Volume "${name}" does not exist`);
   const { backups, restore, hostname, verification } = volume;
   const status: VolumeBackupStatus = {
+    ...more,
     name,
     owner,
     hostname,

@@ -81,6 +81,8 @@ export class BackupUploads {
     // With the upload's time, an old backup of a restarted master would become restic's `latest`.
     const time = new Date(writtenAt).toISOString().slice(0, 19).replace("T", " ");
     const flags = [
+      // The search for a parent fails if any snapshot is damaged.
+      "--force",
       `--host=${master.status().self}`,
       `--tag=${MASTER_BACKUP_TAG},cluster=${state.clusterId}`,
       `--time=${time}`,

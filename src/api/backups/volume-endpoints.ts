@@ -2,26 +2,25 @@
 
 import { BACKUP_ID_CHARACTERS, VOLUME_TAG } from "../../contract/backups/tags.ts";
 import type { VolumeBackupInfo, VolumeBackupListing } from "../../contract/backups/views.ts";
-import { partition } from "../../kernel/lists.ts";
 import { namespacesOfOwner } from "../../kernel/namespaced-names.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
-import { formatTimestamp } from "../../kernel/timestamps.ts";
 import { sizeDropText } from "../../kernel/volumes/backup-texts.ts";
-import { backupDueAt } from "../../state/backups/model.ts";
+import { backupDueAt, NO_REPOSITORY } from "../../state/backups/model.ts";
 import { isBuiltInPrincipal } from "../../state/built-in/principal.ts";
 import type { ClusterState } from "../../state/model.ts";
-import { findNamedVolume } from "../../state/named-volumes/model.ts";
+import { findNamedVolume, volumeStatus } from "../../state/named-volumes/model.ts";
 import type { VolumeName } from "../../state/named-volumes/types.ts";
 import { type ApiContext, confirmReply } from "../context.ts";
 import { isString, parseJsonFields } from "../endpoints/json-body.ts";
 import type { PathRequest } from "../endpoints/request.ts";
 import { authorize, canViewVolume, findAgent, parseName } from "../endpoints/tepui/volumes.ts";
 import { badRequest, forbidden, legacyJson, type Reply, text } from "../http/reply.ts";
+import { type Listing, listingOf, type Selection, selectBackup } from "./choice.ts";
 import { parsePolicyChanges } from "./input.ts";
 import { openAccess } from "./secrets.ts";
 import { statusReply } from "./status.ts";
 import { submit } from "./submit.ts";
-import { backupOf, effectiveOwner, nameTag } from "./tags.ts";
+import { effectiveOwner, nameTag } from "./tags.ts";
 
 /** `…/status` responds from the state, and everything else from the repository. */
 export async function getVolumeBackups(context: ApiContext, request: PathRequest): Promise<Reply> {
@@ -76,19 +75,15 @@ export async function verifyVolumeBackup(context: ApiContext, request: PathReque
   if (!isString(id)) return badRequest('"id" must be a string');
   if (findNamedVolume(context.master.state(), volume) === undefined)
     return text(404, `Volume "${volume.name}" does not exist. A restore verifies a backup too`);
-  const listed = await listBackups(context, request, volume, false);
-  if (!listed.ok) return listed.error;
-  const wanted = id.trim().toLowerCase();
-  const { backups, damaged } = listed.value;
-  const backup =
-    wanted === "" ? backups.at(-1) : [...backups, ...damaged].find((each) => wanted.startsWith(each.id));
-  if (backup === undefined) return text(404, `Volume "${volume.name}" has no backup ${wanted}`.trim());
+  const command = `tepui volume backups ${volume.name} --verify`;
+  const backup = await findBackup(context, request, volume, { id: id.trim() || undefined, command }, false);
+  if (!backup.ok) return backup.error;
   if (hasLostNamespace(context, request, volume))
     return forbidden(`You may not back up volume "${volume.name}"`);
   return await submit(
     context,
     request,
-    { kind: "verify-volume-backup", ...volume, backupId: backup.id },
+    { kind: "verify-volume-backup", ...volume, backupId: backup.value.id },
     statusReply,
   );
 }
@@ -121,7 +116,7 @@ export async function restoreVolume(context: ApiContext, request: PathRequest): 
   if (skipsCheck && agentId === null) return badRequest('"skipCheck" needs an "agent"');
   const backup = await chooseBackup(context, request, volume, fields);
   if (!backup.ok) return backup.error;
-  const { id: backupId, sizeMb, isLimited } = backup.value;
+  const { id: backupId, at, sizeMb, isLimited } = backup.value;
   const agentIds = context.volumeBackups.agents.capable().filter((id) => id === (agentId ?? id));
   const restore = { backupId, sizeMb, isLimited, replaces: fields.replace === true, agentIds, skipsCheck };
   const wanted = { kind: "restore-volume", ...volume, ...restore, isAgentNamed: agentId !== null } as const;
@@ -129,7 +124,8 @@ export async function restoreVolume(context: ApiContext, request: PathRequest): 
   if (hasLostNamespace(context, request, volume))
     return forbidden(`You may not restore volume "${volume.name}"`);
   if (typeof command === "string") return await confirmReply(context, text(409, command), request.target);
-  return await submit(context, request, command, statusReply);
+  const chosenBackup = { at, ageMs: context.clock.wallMs() - at };
+  return await submit(context, request, command, () => statusReply(context, volume, { chosenBackup }));
 }
 
 /** Reading a list takes time, in which the namespace may have been deleted and created again. */
@@ -193,7 +189,7 @@ async function chooseBackup(
   context: ApiContext,
   request: PathRequest,
   volume: VolumeName,
-  { from = volume.name, at, id, replace }: Readonly<Record<string, unknown>>,
+  { from = volume.name, at, id, replace, agent }: Readonly<Record<string, unknown>>,
 ): Promise<Result<VolumeBackupInfo, Reply>> {
   if (
     !isString(from) ||
@@ -211,30 +207,53 @@ async function chooseBackup(
     );
   const denial = authorize(context, request.principal, source, "restore");
   if (denial !== null) return err(denial);
-  const listed = await listBackups(context, request, source, isAny);
-  if (!listed.ok) return listed;
-  const { damaged } = listed.value;
-  // A backup that counts as damaged may still restore, so the user may try it.
-  const backups = [...listed.value.backups, ...(id === undefined ? [] : damaged)];
-  const wanted = id?.trim().toLowerCase();
-  const chosen = backups.findLast(
-    (each) => each.at <= Number(at ?? Infinity) && (wanted?.startsWith(each.id) ?? true),
+  const command = [
+    `tepui volume restore ${volume.name}`,
+    ...(source.name === volume.name ? [] : [`--from ${source.name}`]),
+    ...(isString(agent) ? [`--agent ${agent}`] : []),
+    replace === true ? "--replace --id" : "--id",
+  ].join(" ");
+  const chosen = await findBackup(
+    context,
+    request,
+    source,
+    { id, at: Number(at ?? Infinity), command },
+    isAny,
   );
   const drop = findNamedVolume(state, source)?.backups?.drop;
-  if (chosen !== undefined && drop !== undefined && replace === true && (id ?? at) === undefined)
-    return err(
-      text(409, `${sizeDropText(source.name, drop)} To use the newest backup, pass --id ${chosen.id}.`),
-    );
-  if (chosen !== undefined) return ok(chosen);
-  const oldest = backups[0]?.at;
-  const which =
-    wanted !== undefined
-      ? ` ${wanted}`
-      : oldest === undefined
-        ? ""
-        : ` that old: its oldest is from ${formatTimestamp(oldest)}`;
-  const others = damaged.length === 0 ? "" : `. ${damaged.length} are damaged: see \`tepui volume backups\``;
-  return err(text(404, `Volume "${source.name}" has no backup${which}${others}`));
+  if (!chosen.ok || drop === undefined || replace !== true || (id ?? at) !== undefined) return chosen;
+  return err(
+    text(409, `${sizeDropText(source.name, drop)} To use the newest backup, pass --id ${chosen.value.id}.`),
+  );
+}
+
+async function findBackup(
+  context: ApiContext,
+  request: PathRequest,
+  source: VolumeName,
+  wanted: Pick<Selection, "id" | "at" | "command">,
+  includesForeign: boolean,
+): Promise<Result<VolumeBackupInfo, Reply>> {
+  const state = context.master.state();
+  const volume = findNamedVolume(state, source);
+  const newest = volume?.backups?.newest;
+  const status = volume && volumeStatus(state, volume);
+  // Without any backup, the user needs the other remedies for an unavailable volume.
+  const remedy =
+    status !== undefined && "reason" in status && newest === undefined ? `. ${status.reason}` : "";
+  if (state.backupRepository === undefined) return err(text(409, NO_REPOSITORY + remedy));
+  const listed = await listBackups(context, request, source, includesForeign);
+  if (!listed.ok) return listed;
+  const chosen = selectBackup(listed.value, {
+    ...wanted,
+    name: source.name,
+    newest,
+    wallMs: context.clock.wallMs(),
+  });
+  if (chosen.ok) return chosen;
+  return err(
+    text(chosen.error.status, chosen.error.message + (listed.value.backups.length === 0 ? remedy : "")),
+  );
 }
 
 async function listBackups(
@@ -242,7 +261,7 @@ async function listBackups(
   request: PathRequest,
   volume: VolumeName | undefined,
   includesForeign: boolean,
-): Promise<Result<Required<VolumeBackupListing>, Reply>> {
+): Promise<Result<Listing, Reply>> {
   const { master, secrets, volumeBackups } = context;
   const { principal } = request;
   if (includesForeign && !isAdmin(context, request))
@@ -260,11 +279,7 @@ async function listBackups(
     (!backup.isForeign &&
       canViewVolume(context, principal, backup) &&
       (volume === undefined || backup.owner === effectiveOwner(state, volume)));
-  const damagedIds = new Set(master.state().backupRepository?.damage?.backupIds);
-  const all = snapshots.value.map((each) => backupOf(state, each));
-  const listed = all.filter((backup) => !deleted.has(backup.id) && isListed(backup));
-  const [damaged, backups] = partition(listed, ({ id }) => damagedIds.has(id));
-  return ok({ backups, damaged });
+  return ok(listingOf(master.state(), snapshots.value, (each) => !deleted.has(each.id) && isListed(each)));
 }
 
 function isAdmin({ gate }: ApiContext, { principal }: PathRequest): boolean {

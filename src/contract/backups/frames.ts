@@ -101,12 +101,20 @@ export interface ResticSnapshot {
   readonly tags: readonly string[];
 }
 
-export interface BackupJobResult {
+/** Older agents send only `snapshots`. */
+export interface SnapshotListing {
+  /** Oldest first. */
+  readonly snapshots: readonly ResticSnapshot[];
+  /** The readable halves of the backups whose other snapshot may be unreadable. */
+  readonly unpaired: readonly ResticSnapshot[];
+  /** The damaged snapshot files of the whole repository. Their tags are unknown. */
+  readonly unreadableIds: readonly string[];
+}
+
+export interface BackupJobResult extends Partial<SnapshotListing> {
   readonly error?: string;
   readonly backupId?: string;
   readonly bytes?: number;
-  /** Oldest first. */
-  readonly snapshots?: readonly ResticSnapshot[];
   /** The repository did not exist. */
   readonly isNew?: boolean;
   readonly pausedMs?: number;
@@ -128,6 +136,8 @@ export function isBackupResult({
   backupId,
   bytes = 0,
   snapshots = [],
+  unpaired = [],
+  unreadableIds = [],
   pausedMs = 0,
   previous = { backupId: "", bytes: 0 },
   damagedIds = [],
@@ -140,14 +150,15 @@ export function isBackupResult({
     Number.isFinite(each.at) &&
     Array.isArray(each.tags) &&
     each.tags.every((tag) => typeof tag === "string");
+  const isIdList = (ids: unknown) =>
+    Array.isArray(ids) &&
+    ids.length <= DAMAGED_BACKUPS_MAX &&
+    ids.every((each) => typeof each === "string" && each.length === BACKUP_ID_CHARACTERS);
   return (
     isMessageObject(previous) &&
     [id, error ?? "", backupId ?? "", previous.backupId, differences].every(isShort) &&
     [bytes, pausedMs, previous.bytes].every(Number.isSafeInteger) &&
-    Array.isArray(damagedIds) &&
-    damagedIds.length <= DAMAGED_BACKUPS_MAX &&
-    damagedIds.every((each) => typeof each === "string" && each.length === BACKUP_ID_CHARACTERS) &&
-    Array.isArray(snapshots) &&
-    snapshots.every(isSnapshot)
+    [damagedIds, unreadableIds].every(isIdList) &&
+    [snapshots, unpaired].every((list) => Array.isArray(list) && list.every(isSnapshot))
   );
 }

@@ -59,6 +59,8 @@ export interface VolumeBackupListing {
   readonly backups: readonly VolumeBackupInfo[];
   /** Those that need damaged data of the repository. They are not among `backups`. */
   readonly damaged?: readonly VolumeBackupInfo[];
+  /** The IDs of the repository's damaged snapshot files, which may belong to any volume. */
+  readonly unreadableIds?: readonly string[];
 }
 
 /** A job that is due. */
@@ -107,6 +109,8 @@ export interface VolumeBackupStatus {
   readonly activity?: BackupActivity;
   /** Set if the last attempt failed. */
   readonly failure: { readonly at: number; readonly error: string } | null;
+  /** Only in the response that starts a restore: the time of the backup's data, and its age on the leader's clock. */
+  readonly chosenBackup?: { readonly at: number; readonly ageMs: number };
   readonly restore: {
     readonly phase: "running" | "failed" | "done";
     readonly backupId: string;

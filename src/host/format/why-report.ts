@@ -4,6 +4,7 @@
 import { isBuiltIn } from "../../kernel/built-in/frameworks.ts";
 import { pushAll } from "../../kernel/lists.ts";
 import { isTerminal } from "../../kernel/task-states.ts";
+import { formatSpan } from "../../kernel/text/span.ts";
 import { victimText } from "../../state/preemption/report-text.ts";
 import { AWAITS_AGENTS } from "../../state/restore/model.ts";
 import type { Readable, WhyReport } from "../../state/why.ts";
@@ -397,13 +398,6 @@ function truncateLines(lines: readonly string[]): string[] {
 
 function percent(part: number): string {
   return `${(part * 100).toFixed(1)} %`;
-}
-
-function formatSpan(ms: number): string {
-  const seconds = Math.max(0, ms) / 1_000;
-  if (seconds < 120) return `${seconds.toFixed(seconds < 10 ? 1 : 0)} s`;
-  const minutes = seconds / 60;
-  return minutes < 120 ? `${Math.round(minutes)} min` : `${Math.round(minutes / 60)} h`;
 }
 
 function formatTime(ms: number): string {

@@ -9,7 +9,7 @@ import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { captureVolume } from "../../../src/agents/backups/capture.ts";
-import { checkRepository, showsDamage } from "../../../src/agents/backups/check.ts";
+import { checkRepository, isCausedByDamage } from "../../../src/agents/backups/check.ts";
 import type { Backup } from "../../../src/agents/backups/context.ts";
 import { createBackupHost } from "../../../src/agents/backups/host.ts";
 import { RESTIC_STALL_MS } from "../../../src/agents/backups/limits.ts";
@@ -124,8 +124,8 @@ describe.each(Object.entries(VERSIONS))("%s restic", (_, find) => {
     const part = (Number.parseInt(pack.slice(-64, -62), 16) % 2) + 1;
     expect(await checkRepository(restic, `${3 - part}/2`)).toEqual({});
     expect(await checkRepository(restic, `${part}/2`)).toMatchObject({ damagedIds: [bad] });
-    const failure = await restoreToScratch(restic, volume, bad, 0).catch((error: Error) => error.message);
-    expect(showsDamage(`${failure}`), `${failure}`).toBe(true);
+    const failure = await restoreToScratch(restic, volume, bad, 0).catch((error: Error) => error);
+    expect(await isCausedByDamage(restic, failure), `${failure}`).toBe(true);
     await rm(pack);
     expect(await checkRepository(restic, `${3 - part}/2`)).toMatchObject({ damagedIds: [bad] });
     expect(await restoreToScratch(restic, volume, good, 0)).toMatchObject({ bytes: 4 });
@@ -133,7 +133,7 @@ describe.each(Object.entries(VERSIONS))("%s restic", (_, find) => {
 
     await pruneRepository(restic, { do: "prune", groups: [], deletedIds: [bad] });
     expect(await checkRepository(restic, null)).toEqual({});
-    expect((await listSnapshots(restic, [VOLUME_TAG])).map(backupIdOf)).toEqual([good]);
+    expect((await listSnapshots(restic, [VOLUME_TAG])).snapshots.map(backupIdOf)).toEqual([good]);
   });
 
   test("an agent removes the lock of its own killed restic from S3, and leaves a live one of its machine", async () => {

@@ -9,7 +9,7 @@ import { print, printJson, printNotice } from "../../output/terminal.ts";
 import { NAME_HELP, normalize, OWNER_HELP, type VolumeFlags, volumeQuery } from "../cluster/volume-names.ts";
 import { runBackups } from "./list.ts";
 import { parseDuration, parseInterval, parseRetention } from "./policy.ts";
-import { warnOfOldTask } from "./restore-notices.ts";
+import { printBackupAge, warnOfOldTask } from "./restore-notices.ts";
 import { awaitStatus, printPolicy, warnOfDrop, warnOfPause } from "./status.ts";
 
 interface BackupFlags extends VolumeFlags {
@@ -190,16 +190,19 @@ async function restoreVolume(name: string, flags: RestoreFlags): Promise<void> {
   const started = await (cancel
     ? sendChange<VolumeBackupStatus>(flags, "DELETE", path)
     : sendChange<VolumeBackupStatus>(flags, "POST", path, { at, id, from, agent, replace, skipCheck }));
-  const { backupId, hostname } = started.restore ?? {};
+  const { chosenBackup, restore } = started;
+  const { backupId, hostname } = restore ?? {};
   if (json !== true)
     print(
       cancel
         ? "Canceled the restore."
         : `Restoring volume ${started.name} from backup ${backupId} on ${hostname}.`,
     );
+  if (json !== true) printBackupAge(started);
   warnOfOldTask(started);
   if (id === undefined && !cancel) warnOfDrop(started);
-  if (started.isRepositoryDamaged && id === undefined && !cancel)
+  // Only a leader of an earlier release skips a damaged backup.
+  if (started.isRepositoryDamaged && chosenBackup === undefined && id === undefined && !cancel)
     printNotice(
       "The repository is damaged, so a newer backup may have been skipped: see tepui volume backups",
     );
@@ -209,7 +212,7 @@ async function restoreVolume(name: string, flags: RestoreFlags): Promise<void> {
       : await awaitStatus(flags, query, "restore", (each) => each.restore?.phase !== "running");
   const { phase, error } = status.restore ?? {};
   if (phase === "failed" && !cancel) throw new Error(`the restore failed, and changed no data: ${error}`);
-  printRestored(status, json === true);
+  printRestored({ ...status, ...(chosenBackup && { chosenBackup }) }, json === true);
 }
 
 function printRestored(status: VolumeBackupStatus, json: boolean): void {

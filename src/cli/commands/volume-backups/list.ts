@@ -6,7 +6,7 @@ import {
   type VolumeBackupListing,
   type VolumeBackupStatus,
 } from "../../../contract/backups/views.ts";
-import { formatSize } from "../../../kernel/volumes/backup-texts.ts";
+import { damagedSnapshotsText, formatSize } from "../../../kernel/volumes/backup-texts.ts";
 import { RejectedError } from "../../client/http.ts";
 import { readRepository, sendChange } from "../../client/volume-backups.ts";
 import { isInScope } from "../../flags/namespace-scope.ts";
@@ -40,6 +40,8 @@ async function list(name: string | undefined, flags: ListFlags): Promise<void> {
   const [backups, damaged] = [listing.backups.filter(isShown), listing.damaged?.filter(isShown) ?? []];
   if (damaged.length > 0)
     printNotice(`These backups need damaged data, and are not listed: ${damaged.map(describe).join(", ")}`);
+  if (listing.unreadableIds?.length)
+    printNotice(`The list may be incomplete, because ${damagedSnapshotsText(listing.unreadableIds)}.`);
   if (flags.json === true) return printJson(backups);
   if (name === undefined) return printBackups(backups);
   const status = await awaitStatus(flags, query, "backup", () => true).catch((error: unknown) => {

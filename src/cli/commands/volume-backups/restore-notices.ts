@@ -1,6 +1,14 @@
-// What `tepui volume restore` says about a volume whose agent is absent.
+// What `tepui volume restore` says about its backup, and about a volume whose agent is absent.
+
 import type { VolumeBackupStatus } from "../../../contract/backups/views.ts";
-import { printNotice } from "../../output/terminal.ts";
+import { backupTimeText } from "../../../kernel/volumes/backup-texts.ts";
+import { print, printNotice } from "../../output/terminal.ts";
+
+export function printBackupAge({ chosenBackup }: VolumeBackupStatus): void {
+  if (chosenBackup === undefined) return;
+  const { at, ageMs } = chosenBackup;
+  print(`The backup is ${backupTimeText(at, at + ageMs)}. Later writes are not restored.`);
+}
 
 /** Call when the restore has started, so that the user can still stop the old task, or cancel. */
 export function warnOfOldTask({ restore }: VolumeBackupStatus): void {
