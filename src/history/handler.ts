@@ -109,7 +109,14 @@ const VIEWS: Readonly<
   offers: (state, query) => paginate(offerRows(state), query),
   services: (state, query, inflate) => paginate(serviceRows(state, inflate), query),
   jobs: (state, query, inflate) => paginate(jobRows(state, inflate), query),
-  diagnoses: (state, { search = "" }, inflate) => ({ diagnoses: diagnoseByName(state, search, inflate) }),
+  diagnoses: (state, { search = "", only }, inflate) => ({
+    diagnoses: diagnoseByName(
+      state,
+      search,
+      inflate,
+      only?.now === undefined ? undefined : currentTime(state, only.now),
+    ),
+  }),
   maintenance: maintenanceView,
   masters: (state, { only }) => mastersView(state, currentTime(state, only?.now)),
   // Without the client's time, a grace period would never end in an idle cluster.

@@ -31,6 +31,7 @@ import type {
   Task,
   TaskStatus,
 } from "./model.ts";
+import { unavailableReasons } from "./named-volumes/model.ts";
 import {
   DEMANDS_EXPLAINED_MAX,
   PREEMPTIONS_LISTED_MAX,
@@ -121,6 +122,8 @@ export interface TaskView {
   readonly message?: string;
   /** It was killed while its agent was being drained or shut down. */
   readonly wasDrained?: true;
+  /** While its agent is absent: the state of each of its named volumes, with the remedies. */
+  readonly volumeProblems?: readonly string[];
 }
 
 export interface GroupView {
@@ -284,6 +287,7 @@ export function why(
         : {
             ...taskView(state, framework, task),
             ...endOf(task, decode),
+            ...volumeProblemsOf(state, framework, task, now),
             ...(group === undefined ? {} : { group }),
           },
     wanted: needs,
@@ -335,6 +339,18 @@ function connectionOf(state: ClusterState, { connection }: Framework): Connectio
 
 function tasksOf(framework: Framework): readonly Task[] {
   return [...framework.tasks.values(), ...framework.unreachableTasks.values(), ...framework.completedTasks];
+}
+
+function volumeProblemsOf(state: ClusterState, framework: Framework, task: Task, now: Millis) {
+  if (state.agents.get(task.agentId)?.connection.kind === "connected") return {};
+  // The read filter removes the users of the volumes that it leaves.
+  const volumes = [...unfilteredState(state).namedVolumes.values()].filter(
+    ({ id, users }) =>
+      state.namedVolumes.has(id) &&
+      users.some(({ frameworkId, taskId }) => frameworkId === framework.id && taskId === task.id),
+  );
+  const volumeProblems = unavailableReasons(state, volumes, toWallTime(state, now));
+  return volumeProblems.length === 0 ? {} : { volumeProblems };
 }
 
 function taskView(state: ClusterState, framework: Framework, task: Task): TaskView {

@@ -8,19 +8,17 @@ import { type AgentView, type ClusterView, placementCauses } from "../../framewo
 import type { Environment } from "../../frameworks/diagnosis/service.ts";
 import { placeOf } from "../../frameworks/shared/placement/place-of.ts";
 import { asId } from "../../kernel/ids.ts";
-import { prefixOf } from "../../kernel/namespaced-names.ts";
 import { withVolumeAttribute } from "../../kernel/volumes/older-agents.ts";
-import { builtInPrincipalOf } from "../../state/built-in/principal.ts";
 import { launchConditionOf } from "../../state/health/launches.ts";
 import { isInMaintenanceWindow } from "../../state/machines.ts";
 import type { Agent, ClusterState, Offer } from "../../state/model.ts";
 import { scarceRoomOn } from "../../state/named-volumes/agent-share.ts";
-import { findNamedVolume, volumeStatus } from "../../state/named-volumes/model.ts";
-import { findNamespaceVolume } from "../../state/named-volumes/namespaces.ts";
+import { volumeStatus } from "../../state/named-volumes/model.ts";
 import { topLevelRole } from "../../state/namespaces/held.ts";
 import { findReachedLimit } from "../../state/namespaces/share.ts";
 import { networkAttributesOf } from "../../state/network/offer-attributes.ts";
 import { visibleRoleName, withoutHiddenReservations } from "../../state/visibility/hidden-roles.ts";
+import { findMountedVolume } from "./pool/volume-causes.ts";
 
 const MILLIS = 1_000;
 
@@ -28,7 +26,6 @@ export function createDiagnosisEnvironment(state: ClusterState, frameworkName: s
   const schedulers = [...state.frameworks.values()].filter(
     ({ spec }) => spec.name === frameworkName && !spec.isNamesake,
   );
-  const owner = builtInPrincipalOf(state);
   let agents: readonly AgentView[] | undefined;
   const view: ClusterView = {
     agents: () => {
@@ -42,9 +39,7 @@ export function createDiagnosisEnvironment(state: ClusterState, frameworkName: s
     },
     quotaBound: (role, resource, amount) => quotaBound(state, role, resource, Math.round(amount * MILLIS)),
     volume(name) {
-      const volume = state.namespaces.has(prefixOf(name))
-        ? findNamespaceVolume(state, name)
-        : findNamedVolume(state, { owner: owner ?? "", name });
+      const volume = findMountedVolume(state, name);
       return volume && { ...volume, ...volumeStatus(state, volume) };
     },
     lacksVolumeRoom(agentId, role, count) {

@@ -6,6 +6,8 @@ import { type DiagnosisReport, describeDiagnosis } from "../../frameworks/diagno
 import { diagnoseJob } from "../../frameworks/diagnosis/job.ts";
 import type { Diagnosis } from "../../frameworks/diagnosis/model.ts";
 import { canSpread, diagnoseService, type Environment } from "../../frameworks/diagnosis/service.ts";
+import { volumeRequestsOfJob } from "../../frameworks/jobs/definitions/volumes.ts";
+import { volumeRequestsOf } from "../../frameworks/services/core/run-spec.ts";
 import type { Instance } from "../../frameworks/services/model.ts";
 import type { StoredDeployment } from "../../frameworks/services/store/records.ts";
 import { groupBy } from "../../kernel/lists.ts";
@@ -13,6 +15,8 @@ import { findBuiltInStore } from "../../state/built-in/principal.ts";
 import { claimConflicts } from "../../state/claims/conflicts.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { createDiagnosisEnvironment } from "./cluster-view.ts";
+import { mountedVolumes } from "./pool/container-records.ts";
+import { withVolumeCauses } from "./pool/volume-causes.ts";
 import { preemptionDiagnoser } from "./preemption-causes.ts";
 import { type Inflate, readRecord, readRecords } from "./store-records.ts";
 import { unreadableDiagnoser } from "./unreadable-records.ts";
@@ -26,7 +30,7 @@ const SPREAD_MATCHES_MAX = 200_000;
 /**
  * Reads the store once. @returns a function that diagnoses a service by ID, or returns undefined for an unknown service
  */
-export function serviceDiagnoser(state: ClusterState, inflate: Inflate) {
+export function serviceDiagnoser(state: ClusterState, inflate: Inflate, wallMs?: number) {
   const read = <Prefix extends string>(prefix: Prefix) =>
     new Map(readRecords(state, "marathon", prefix, inflate));
   const [specs, desiredVersions] = [read("spec/"), read("wanted/")];
@@ -50,7 +54,8 @@ export function serviceDiagnoser(state: ClusterState, inflate: Inflate) {
     );
     const autoscaler = autoscalers.get(id);
     const autoscaling = autoscaler && { autoscaling: autoscalingLines(autoscaler) };
-    return describeDiagnosis({ ...withConflicts(withPreemption(diagnosis), id), ...autoscaling });
+    const withVolumes = withVolumeCauses(state, withPreemption(diagnosis), volumeRequestsOf(spec), wallMs);
+    return describeDiagnosis({ ...withConflicts(withVolumes, id), ...autoscaling });
   };
   const awaitedBy = new Map<object, readonly string[]>();
   // The store does not record which services have completed the current step, so their diagnoses decide.
@@ -115,7 +120,12 @@ function conflictDiagnoser(state: ClusterState) {
   };
 }
 
-export function jobDiagnosis(state: ClusterState, id: string, inflate: Inflate): DiagnosisReport | undefined {
+export function jobDiagnosis(
+  state: ClusterState,
+  id: string,
+  inflate: Inflate,
+  wallMs?: number,
+): DiagnosisReport | undefined {
   const read = <Prefix extends string>(prefix: Prefix) =>
     new Map(readRecords(state, "jobs", prefix, inflate));
   if (!findBuiltInStore(state, "jobs")?.entries.has(`job/${id}`)) return undefined;
@@ -125,7 +135,11 @@ export function jobDiagnosis(state: ClusterState, id: string, inflate: Inflate):
     .filter(({ end }) => end === undefined)
     .map((run) => ({ run, tasks: [...read(`task/${run.id}/`).values()] }));
   const diagnosis = diagnoseJob(id, runs, last, createDiagnosisEnvironment(state, "jobs"));
-  const report = describeDiagnosis(preemptionDiagnoser(state, "jobs")(diagnosis));
+  const { work } = runs[0]?.run ?? last ?? {};
+  const volumes = work === undefined ? [] : volumeRequestsOfJob(id, work);
+  const report = describeDiagnosis(
+    withVolumeCauses(state, preemptionDiagnoser(state, "jobs")(diagnosis), volumes, wallMs),
+  );
   return unreadableDiagnoser(state, "jobs")(id, report, report);
 }
 
@@ -133,6 +147,7 @@ function containerDiagnoses(
   state: ClusterState,
   isSelected: (path: string) => boolean,
   inflate: Inflate,
+  wallMs: number | undefined,
 ): readonly DiagnosisReport[] {
   const withConflicts = conflictDiagnoser(state);
   const orUnreadable = unreadableDiagnoser(state, "docker");
@@ -142,7 +157,13 @@ function containerDiagnoses(
     .filter(([, each]) => isSelected(pathOf(each, each.name)))
     .slice(0, CONTAINERS_LISTED_MAX)
     .flatMap(([id, each]) => {
-      const diagnosis = withConflicts(diagnoseContainer(pathOf(each, each.name), each), pathOf(each, id));
+      const own = withConflicts(diagnoseContainer(pathOf(each, each.name), each), pathOf(each, id));
+      const diagnosis = withVolumeCauses(
+        state,
+        own,
+        mountedVolumes(state, each.namespace, id, inflate),
+        wallMs,
+      );
       return orUnreadable(each.namespace, diagnosis, describeDiagnosis(diagnosis)) ?? [];
     });
 }
@@ -150,21 +171,23 @@ function containerDiagnoses(
 /**
  * Diagnoses the service, the job and the container with this name. With an empty name, returns all services whose diagnosis has a
  * cause. A name that ends in a slash is a group, and returns all of its services and its first containers.
+ * @param wallMs the current time, for the ages of backups
  */
 export function diagnoseByName(
   state: ClusterState,
   name: string,
   inflate: Inflate,
+  wallMs?: number,
 ): readonly DiagnosisReport[] {
-  const diagnose = serviceDiagnoser(state, inflate);
+  const diagnose = serviceDiagnoser(state, inflate, wallMs);
   const path = name.startsWith("/") ? name : `/${name}`;
   if (path.endsWith("/")) {
     const ids = [...readRecords(state, "marathon", "wanted/", inflate)].map(([id]) => id);
     const all = ids.filter((id) => id.startsWith(path)).flatMap((id) => diagnose(id) ?? []);
     if (name === "") return all.filter(({ causes }) => causes.length > 0);
-    return [...all, ...containerDiagnoses(state, (each) => each.startsWith(path), inflate)];
+    return [...all, ...containerDiagnoses(state, (each) => each.startsWith(path), inflate, wallMs)];
   }
-  const both = [diagnose(path), jobDiagnosis(state, name, inflate)];
-  const containers = containerDiagnoses(state, (each) => each === path, inflate);
+  const both = [diagnose(path), jobDiagnosis(state, name, inflate, wallMs)];
+  const containers = containerDiagnoses(state, (each) => each === path, inflate, wallMs);
   return [...both.filter((each) => each !== undefined), ...containers];
 }

@@ -15,8 +15,12 @@ export function findPendingWorkloadByName(state: ClusterState, name: string): Pe
   return findPendingWorkload(state, name, historyQueryHelpers.inflate);
 }
 
-export function findDiagnoses(state: ClusterState, name: string): ReturnType<typeof diagnoseByName> {
-  return diagnoseByName(state, name, historyQueryHelpers.inflate);
+export function findDiagnoses(
+  state: ClusterState,
+  name: string,
+  wallMs?: number,
+): ReturnType<typeof diagnoseByName> {
+  return diagnoseByName(state, name, historyQueryHelpers.inflate, wallMs);
 }
 
 /** @param now wall-clock time */

@@ -77,6 +77,7 @@ function describeTask({ task, at }: Report): string[] {
     lines.push(`  its framework reports that it is not ready${task.readiness === "pending" ? " yet" : ""}`);
   if (task.group !== undefined) lines.push(groupText(task.group));
   if (task.agentConnection !== "connected") lines.push(`  its agent is ${task.agentConnection}`);
+  for (const problem of task.volumeProblems ?? []) lines.push(`  ${problem}`);
   if (task.preempted !== undefined) lines.push(`  it ${victimText(task.preempted)}`);
   else if (task.killAsked) lines.push("  its framework has requested a kill");
   if (task.unacknowledged !== null) {

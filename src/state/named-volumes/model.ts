@@ -1,6 +1,8 @@
 // Named volumes: persistent volumes that the master reserves and creates for a principal. The record outlives the
 // volume's agent, so that a lost volume is never replaced by an empty one.
+
 import { isTerminal } from "../../kernel/task-states.ts";
+import { backupTimeText } from "../../kernel/volumes/backup-texts.ts";
 import { findExecutor, findTask } from "../lookups.ts";
 import type { Agent, AgentVolume, ClusterState } from "../model.ts";
 import type { NamedVolume, VolumeName, VolumePlace, VolumeUser } from "./types.ts";
@@ -82,41 +84,52 @@ export function replacesAbsentCopy(state: ClusterState, volume: NamedVolume): bo
   return isBeingRestored(volume) && !isPlaceholder(volume) && !isConnected;
 }
 
-export function volumeStatus(state: ClusterState, volume: NamedVolume): VolumeStatus {
+/** The masters record only the newest backup, and forget that if it is deleted or damaged. */
+function backupAdvice(
+  { backupRepository }: ClusterState,
+  { name, backups }: NamedVolume,
+  wallMs?: number,
+): string {
+  if (backupRepository === undefined) return "It has no backup, because the cluster has no backup repository";
+  if (backups?.newest === undefined)
+    return `It has no recorded backup; \`tepui volume backups ${name}\` searches the repository`;
+  return `Its last backup is ${backupTimeText(backups.newest.at, wallMs)}. To restore that, without the later writes, run \`tepui volume restore ${name}\``;
+}
+
+/** @param wallMs the current time, for the age of the last backup */
+export function volumeStatus(state: ClusterState, volume: NamedVolume, wallMs?: number): VolumeStatus {
   const { name, agentId, hostname } = volume;
   const where = `Volume "${name}" is on agent ${hostname} (${agentId})`;
-  const restore =
-    volume.backups?.newest === undefined
-      ? ""
-      : `To restore its last backup, without the later writes, run \`tepui volume restore ${name}\`. `;
-  const startOver = `${restore}To start again with an empty volume, run \`tepui volume rm ${name}\``;
+  const restore = () => backupAdvice(state, volume, wallMs);
+  const startOver = () =>
+    `${restore()}. To start again with an empty volume, run \`tepui volume rm ${name}\``;
   if (isBeingRestored(volume)) return { status: "unavailable", reason: beingRestoredText(volume) };
   if (isPlaceholder(volume)) {
     const cause = `Volume "${name}" has no data, because its restore failed: ${volume.restore?.error}`;
-    return { status: "lost", reason: `${cause}. Restore it again. ${startOver}` };
+    return { status: "lost", reason: `${cause}. Restore it again. ${startOver()}` };
   }
   const agent = state.agents.get(agentId);
   if (agent === undefined || persistentVolumeOf(state, volume) === undefined) {
     const data = `Its data may still be in ${dataPathOf(volume)} in that agent's work directory`;
     if (state.goneAgents.get(agentId)?.cause === "unregistered") {
-      const remedy = `Start the agent again with that directory, and the volume returns. If the directory is gone: ${startOver}`;
+      const remedy = `Start the agent again with that directory, and the volume returns. If the directory is gone: ${startOver()}`;
       return { status: "lost", reason: `${where}, which was removed from the cluster. ${data}. ${remedy}` };
     }
     const tasks = agent === undefined ? ", and its tasks may still run there" : "";
     return {
       status: "lost",
-      reason: `${where}, which was removed from the cluster. ${data}${tasks}. ${startOver}`,
+      reason: `${where}, which was removed from the cluster. ${data}${tasks}. ${startOver()}`,
     };
   }
   const { kind } = agent.connection;
   if (successorOf(state, agent) !== undefined) {
     const cause = `which is ${kind}: it has lost its work directory and registered under a new ID`;
     const remedy = `Restore that directory, or give the data up: run \`tepui agents mark-gone ${agentId}\` and \`tepui volume rm ${name}\``;
-    return { status: "unavailable", reason: `${where}, ${cause}. ${remedy}` };
+    return { status: "unavailable", reason: `${where}, ${cause}. ${remedy}. ${restore()}` };
   }
   if (kind !== "connected") {
-    const reason = `${where}, which is ${kind}. Its tasks may still run there. Bring the agent back. If it will not return, make sure that they have stopped, and mark it gone. ${restore}`;
-    return { status: "unavailable", reason: reason.trimEnd() };
+    const reason = `${where}, which is ${kind}. Its tasks may still run there. Bring the agent back. If it will not return, make sure that they have stopped, and mark it gone with \`tepui agents mark-gone ${agentId}\`. ${startOver()}`;
+    return { status: "unavailable", reason };
   }
   const { move } = volume;
   if (move !== undefined && (move.phase !== "copying" || agent.deactivation !== undefined)) {
@@ -132,4 +145,16 @@ export function volumeStatus(state: ClusterState, volume: NamedVolume): VolumeSt
         status: "unavailable",
         reason: `${where}, which is deactivated or drained. Reactivate the agent, or run \`tepui volume move ${name}\``,
       };
+}
+
+/** Why each volume that is not available cannot be mounted, with the remedies. */
+export function unavailableReasons(
+  state: ClusterState,
+  volumes: readonly NamedVolume[],
+  wallMs?: number,
+): readonly string[] {
+  return volumes.flatMap((volume) => {
+    const status = volumeStatus(state, volume, wallMs);
+    return status.status === "available" ? [] : status.reason;
+  });
 }

@@ -191,7 +191,10 @@ test("16 damaged bytes are found, their backups are not listed, and a new reposi
   await expect(run("tepui volume backup pgdata")).rejects.toThrow("cannot be read from it");
   expect(await run("tepui volume backups pgdata")).toContain(`are not listed: ${bad}`);
   expect((await listed()).at(-1)?.id).toBe(good);
-  await expectWholeFrom(good);
+  await expect(run("tepui volume restore copy --from pgdata")).rejects.toThrow(
+    new RegExp(`${bad} .* is damaged.*--id ${good}`),
+  );
+  await expectWholeFrom(good, `--id ${good}`);
 
   // While no backup can start, the new repository stays empty.
   await run("tepui volume backup pgdata --command 'until [ -e $PGDATA/go ]; do sleep 0.2; done'");

@@ -89,7 +89,8 @@ test("Postgres returns from its last backup after its machine is destroyed", asy
 
   const lost = await machineOfVolume();
   await lost.powerOff();
-  await vi.waitFor(() => run(RESTORE), POLL);
+  await expect.poll(() => run("tepui why db"), POLL).toMatch(/ old\).*tepui volume restore shop\/pgdata/);
+  expect(await vi.waitFor(() => run(RESTORE), POLL)).toMatch(/The backup is from .* old\)/);
   expect(await machineOfVolume()).not.toBe(lost);
   const rows = await vi.waitFor(count, POLL);
   expect(rows).toBeGreaterThanOrEqual(committed);

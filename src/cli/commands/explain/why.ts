@@ -32,7 +32,7 @@ import { type NamespaceFlags, withNamespace } from "../../flags/namespace-scope.
 import { parseRequirements } from "../../flags/resource-amounts.ts";
 import { type Setting, withSettings } from "../../flags/settings.ts";
 import { promptLine } from "../../output/confirm.ts";
-import { print, printJson, printNotice } from "../../output/terminal.ts";
+import { messageLines, print, printJson, printNotice } from "../../output/terminal.ts";
 import { delayedRemovalsNotice } from "../cluster/delayed-removals.ts";
 import { fetchDiagnoses, linesWithStderr } from "./diagnosis.ts";
 import { expectedStartLines, tryFetchQueue } from "./queue.ts";
@@ -111,7 +111,7 @@ async function explain(name: string, flags: WhyFlags): Promise<void> {
     const selected = await promptForMatch(subject, preferActive(reports));
     const texts = selected.map((each) => [
       ...waitingLines(subject, each, pods),
-      ...formatWhyReport(each),
+      ...formatWhyReport(each).flatMap(messageLines),
       ...podLines(subject, each),
     ]);
     return print([...podReasonLines(unstated), ...joinReports(texts), ...expectedStartLines(queue)]);
@@ -273,6 +273,8 @@ async function promptForMatch(subject: string, reports: readonly Report[]): Prom
 function leaderSource({ master, at }: WhyFlags): Source {
   const atQuery =
     at === undefined ? {} : { at: at.kind === "index" ? `${at.index}` : new Date(at.ms).toISOString() };
+  // The master takes the later of this and the time of the state.
+  const now = at === undefined ? Date.now() : at.kind === "index" ? 0 : at.ms;
   const get = (path: string, query: Readonly<Record<string, string>>) => {
     const target = { masters: master, deadlineMs: performance.now() + LEADER_TIMEOUT_MS };
     return queryLeader(`/tepui/v1/${path}?${new URLSearchParams({ ...query, ...atQuery })}`, target);
@@ -290,7 +292,7 @@ function leaderSource({ master, at }: WhyFlags): Source {
         throw new SubjectNotFoundError(`${error.message}; see tepui state`, { cause: error });
       }
     },
-    diagnoses: (name) => fetchDiagnoses(master, { search: name, ...atQuery }),
+    diagnoses: (name) => fetchDiagnoses(master, { search: name, now: `${now}`, ...atQuery }),
     queue: (filter) => tryFetchQueue(master, { ...filter, ...atQuery, limit: `${QUEUE_ROWS_MAX}` }),
     pendingWorkload: (name) =>
       get(`history/waiting/${encodeURIComponent(name)}`, {}).then(
@@ -316,7 +318,7 @@ async function logSource(dataDirectory: string, at: LogPosition | undefined): Pr
       );
       return reports.map((report) => JSON.parse(whyJson(report)) as Report);
     },
-    diagnoses: async (name) => findDiagnoses(state, name),
+    diagnoses: async (name) => findDiagnoses(state, name, toWallTime(state, now)),
     queue: async (filter) => findQueued(state, toWallTime(state, now), filter, QUEUE_ROWS_MAX),
     pendingWorkload: async (name) => findPendingWorkloadByName(state, name),
   };

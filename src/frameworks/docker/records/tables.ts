@@ -45,7 +45,10 @@ const origin = record<Origin>(
   { project: string, directory: string, slot: string },
 );
 
-const copy = record<Copy>({ subpath: string, reason: code(), origins: list(origin) }, { isReplaced: flag });
+const copy = record<Copy>(
+  { subpath: string, reason: code(), origins: list(origin) },
+  { isReplaced: flag, isDownloaded: flag, isPrivate: flag },
+);
 
 const volume = record<VolumeRecord>(
   { name: string, labels: stringMap, options: stringMap, createdAt: number },

@@ -39,6 +39,8 @@ export interface PodReason {
   /** In Unix milliseconds. */
   readonly createdAt: number | null;
   readonly reason: string;
+  /** Its named volumes, whose state the masters know. */
+  readonly volumes?: readonly string[];
 }
 
 export function isStoreFull({ usedMb, quotaMb }: StoreUsage): boolean {

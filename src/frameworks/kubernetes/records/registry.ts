@@ -68,7 +68,7 @@ const grant = record<Grant>({ id: string, holder: anyObject, expiresAtMs: number
 
 const pod = record<PodReason>(
   { name: string, cpus: number, mem: number, priority: number, createdAt: nullable(number), reason: string },
-  {},
+  { volumes: strings },
 );
 
 const summary = record<KubernetesSummary>(

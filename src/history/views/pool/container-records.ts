@@ -1,5 +1,6 @@
 import { DEFINITION_PREFIX, STATE_PREFIX } from "../../../frameworks/docker/core/store-entries.ts";
 import type { StoredState } from "../../../frameworks/docker/records/containers.ts";
+import { clusterVolumeName } from "../../../frameworks/docker/volumes/names.ts";
 import { DOCKER_FRAMEWORK } from "../../../kernel/built-in/frameworks.ts";
 import type { ClusterState } from "../../../state/model.ts";
 import { unfilteredState } from "../../../state/visibility/unfiltered.ts";
@@ -17,6 +18,14 @@ export function* containerRecords(state: ClusterState, inflate: Inflate): Genera
 export function findContainer(state: ClusterState, id: string, inflate: Inflate) {
   const stored = readRecord(state, DOCKER_FRAMEWORK, `${STATE_PREFIX}${id}`, inflate);
   return stored && withDefinition(state, stored, inflate);
+}
+
+/** By the masters' names, including the copies of bind mounts. */
+export function mountedVolumes(state: ClusterState, namespace: string, id: string, inflate: Inflate) {
+  const record = readRecord(unfilteredState(state), DOCKER_FRAMEWORK, `${DEFINITION_PREFIX}${id}`, inflate);
+  return (record?.definition.mounts ?? []).flatMap(({ Name }) =>
+    Name ? { name: clusterVolumeName(namespace, Name) } : [],
+  );
 }
 
 /** The read filter removes definitions, because they have environment values. Only these fields may be shown. */

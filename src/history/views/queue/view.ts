@@ -1,4 +1,6 @@
 // Lists the waiting work: the masters' queue in order, and then the work that its framework has not stated as demand.
+
+import type { PendingPods } from "../../../frameworks/kubernetes/core/summary.ts";
 import { builtInKindOf } from "../../../kernel/built-in/frameworks.ts";
 import { jobName } from "../../../kernel/built-in/task-ids.ts";
 import type { FrameworkId, Millis } from "../../../kernel/ids.ts";
@@ -11,6 +13,7 @@ import { unfilteredState } from "../../../state/visibility/unfiltered.ts";
 import { type ListQuery, paginate } from "../paginate.ts";
 import { amountsOf } from "../pending.ts";
 import { podReasons } from "../pool/kubernetes.ts";
+import { absentVolumeReasons } from "../pool/volume-causes.ts";
 import type { Inflate } from "../store-records.ts";
 import type { QueuePage, QueueRow } from "./model.ts";
 import { unstatedRows } from "./unstated.ts";
@@ -27,7 +30,9 @@ export function queueView(state: ClusterState, now: number, query: ListQuery, in
       id: demand.id ?? null,
     })),
   );
-  const pods = podReasons(state);
+  const pods = new Map(
+    [...podReasons(state)].map(([cluster, pending]) => [cluster, withVolumeReasons(state, pending, now)]),
+  );
   const unstated = unstatedRows({ state, now, inflate, stated, pods });
   // Every page of the web UI shows the total, which needs no forecast.
   const isTotal = query.limit === 0 && !query.search && Object.keys(query.only ?? {}).length === 0;
@@ -40,6 +45,14 @@ export function queueView(state: ClusterState, now: number, query: ListQuery, in
     withNote(rowOf(state, entry), notes.get(`${entry.frameworkId} ${entry.name}`)),
   );
   return { now, length, ...paginate([...rows, ...unstated], query) };
+}
+
+function withVolumeReasons(state: ClusterState, pods: PendingPods, now: number): PendingPods {
+  const listed = pods.listed.map((pod) => ({
+    ...pod,
+    reason: [pod.reason, ...absentVolumeReasons(state, pod.volumes ?? [], now)].join(". "),
+  }));
+  return { ...pods, listed };
 }
 
 function withNote(row: QueueRow, note: string | undefined): QueueRow {

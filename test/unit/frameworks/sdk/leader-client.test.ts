@@ -1,9 +1,13 @@
 // When the leader-following client waits, and what it repeats.
+
 import { expect, test } from "vitest";
+import { Images } from "../../../../src/frameworks/sdk/images.ts";
 import { REDIRECTS_MAX } from "../../../../src/frameworks/sdk/limits.ts";
+import { Namespaces } from "../../../../src/frameworks/sdk/namespaces.ts";
+import { Networks } from "../../../../src/frameworks/sdk/networks.ts";
 import type { PlatformClock, Transport } from "../../../../src/frameworks/sdk/platform.ts";
 import { LeaderClient } from "../../../../src/frameworks/sdk/transport/leader-client.ts";
-import { Volumes } from "../../../../src/frameworks/sdk/volumes.ts";
+import { Volumes, type VolumesOptions } from "../../../../src/frameworks/sdk/volumes.ts";
 
 /** @param script a status, or the target of a redirect @returns the masters that were asked, and the backoffs */
 async function run(script: (number | string)[]): Promise<readonly string[]> {
@@ -72,4 +76,36 @@ test("moves a volume once if the response is lost and the move ends before the r
   const volumes = new Volumes({ masters: "m1:5050", platform: { connect: () => transport } });
   expect(await volumes.move("data")).toEqual({ agentId: "a2" });
   expect(locations).toEqual(["a1", "a2"]);
+});
+
+test.each<[string, (options: VolumesOptions) => Promise<void>]>([
+  ["a namespace", (options) => new Namespaces(options).remove("x")],
+  ["a network", (options) => new Networks(options).remove("x")],
+  ["a virtual address", (options) => new Networks(options).release("x")],
+  ["an image", (options) => new Images(options).remove("x")],
+  ["a tag", (options) => new Images(options).untag("x")],
+])("repeats the deletion of %s only while the name means the same object", async (_, remove) => {
+  let deletions = 0;
+  const transport: Transport = {
+    async request({ method }) {
+      if (method === "DELETE" && ++deletions <= 2) throw new Error("connection reset");
+      // The second attempt takes effect, and another client uses the name again.
+      const id = deletions < 2 ? 1 : 2;
+      const object = { name: "x", id, since: id, createdAt: id, address: id };
+      return {
+        status: 200,
+        header: () => undefined,
+        read({ onBytes, onEnd }) {
+          onBytes(Buffer.from(JSON.stringify({ ...object, networks: [object], addresses: [object] })));
+          onEnd(undefined);
+        },
+        close: () => undefined,
+      };
+    },
+    close: () => undefined,
+  };
+  await expect(remove({ masters: "m1:5050", platform: { connect: () => transport } })).rejects.toMatchObject({
+    status: 404,
+  });
+  expect(deletions).toBe(2);
 });

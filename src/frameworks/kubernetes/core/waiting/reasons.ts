@@ -12,7 +12,7 @@ import { nodesWith } from "./trials.ts";
 const POST_FILTER_RESULTS = /\. (no new claims to deallocate|preemption:|not found$).*/s;
 
 export function pendingPodsOf(context: Pick<Step, "state" | "ports" | "now">): PendingPods {
-  const { state, now } = context;
+  const { state, now, ports } = context;
   const unbound = [...state.pods.values()].filter(
     (pod) =>
       isUnbound(pod) &&
@@ -28,12 +28,13 @@ export function pendingPodsOf(context: Pick<Step, "state" | "ports" | "now">): P
   for (const pod of [...unbound.filter((each) => !isStated(each)), ...unbound.filter(isStated)]) {
     const pending = state.pending.get(pod.metadata.uid);
     const lacksOnlyResources = ready.every((name) => pending?.refusedOn?.includes(name));
-    if (isStated(pod) && lacksOnlyResources) continue;
+    const volumes = pending === undefined ? [] : ports.volumesOf(pod).volumes.map(({ name }) => name);
+    if (isStated(pod) && lacksOnlyResources && volumes.length === 0) continue;
     if (characters >= POD_REASONS_CHARACTERS_MAX) {
       unlisted += Number(!isStated(pod));
       continue;
     }
-    const row = rowOf(state, pod);
+    const row = { ...rowOf(state, pod), ...(volumes.length > 0 && { volumes }) };
     listed.push(row);
     characters += JSON.stringify(row).length;
   }

@@ -1,0 +1,49 @@
+// Adds the remedies for unavailable named volumes to the diagnosis of any kind of workload.
+import type { Diagnosis } from "../../../frameworks/diagnosis/model.ts";
+import { prefixOf } from "../../../kernel/namespaced-names.ts";
+import { builtInPrincipalOf } from "../../../state/built-in/principal.ts";
+import type { ClusterState } from "../../../state/model.ts";
+import { findNamedVolume, unavailableReasons } from "../../../state/named-volumes/model.ts";
+import { findNamespaceVolume } from "../../../state/named-volumes/namespaces.ts";
+import type { NamedVolume } from "../../../state/named-volumes/types.ts";
+
+/** The volume that a built-in framework means by the name. */
+export function findMountedVolume(state: ClusterState, name: string): NamedVolume | undefined {
+  return state.namespaces.has(prefixOf(name))
+    ? findNamespaceVolume(state, name)
+    : findNamedVolume(state, { owner: builtInPrincipalOf(state) ?? "", name });
+}
+
+/** Only of the volumes whose agent is absent. A drain or a move is no problem for a task that still runs. */
+export function absentVolumeReasons(
+  state: ClusterState,
+  names: readonly string[],
+  wallMs: number | undefined,
+): readonly string[] {
+  const volumes = [...new Set(names)]
+    .flatMap((name) => findMountedVolume(state, name) ?? [])
+    .filter(({ agentId }) => state.agents.get(agentId)?.connection.kind !== "connected");
+  return unavailableReasons(state, volumes, wallMs);
+}
+
+export function withVolumeCauses(
+  state: ClusterState,
+  diagnosis: Diagnosis,
+  volumes: readonly { readonly name: string }[],
+  wallMs: number | undefined,
+): Diagnosis {
+  if (volumes.length === 0 || diagnosis.wanted === 0) return diagnosis;
+  const reasons = absentVolumeReasons(
+    state,
+    volumes.map(({ name }) => name),
+    wallMs,
+  );
+  if (reasons.length === 0) return diagnosis;
+  const others = diagnosis.causes.filter(
+    ({ kind }) => kind !== "named-volume" && kind !== "waiting-for-offer",
+  );
+  return {
+    ...diagnosis,
+    causes: [...others, ...reasons.map((reason) => ({ kind: "named-volume", reason }) as const)],
+  };
+}

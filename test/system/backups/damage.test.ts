@@ -1,0 +1,5 @@
+// Damage and failed access, as a recent restic reports them.
+import { ensureNewRestic } from "../../support/programs.ts";
+import { defineDamageTests } from "./damage-cases.ts";
+
+defineDamageTests(ensureNewRestic);
