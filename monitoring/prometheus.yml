@@ -1,4 +1,5 @@
 # Example Prometheus configuration. Replace the targets with your hosts. The alerts and the dashboard rely on the job names.
+# With the cluster's DNS, this follows replaced masters: dns_sd_configs: [{ names: [master.mesos], type: A, port: 5050 }]
 global:
   scrape_interval: 15s
 

@@ -78,6 +78,8 @@ export interface AgentOptions {
   readonly logger: Logger;
   /** `host:port` of every master. Not empty. */
   readonly masters: readonly string[];
+  /** Called with the members that the leader at `from` reports. */
+  readonly onMasters?: (members: readonly string[], from: string) => void;
   /** Tepui's version, reported to the master. */
   readonly version: string;
   /** Issues the authentication token for a container's executor. If omitted, executors get no token. */

@@ -109,6 +109,11 @@ const isPolicy: Check = (value) =>
   [value.capabilities, value.hostMounts, value.registries].every(isStrings);
 const isNamespacePolicy: Check = (value) => isObject(value) && isString(value.name) && isPolicy(value.policy);
 
+const memberFields: Readonly<Record<string, Check>> = {
+  masters: (value) => value === undefined || isStrings(value),
+  names: (value) =>
+    value === undefined || (isObject(value) && isString(value.domain) && isStrings(value.servers)),
+};
 const taskFields = { frameworkId: isString, taskId: isString };
 const executorFields = { frameworkId: isString, executorId: isString };
 
@@ -120,8 +125,7 @@ const toAgentFields: Readonly<Record<string, Readonly<Record<string, Check>>>> =
     registration: isOptionalNumber,
     reconnectDelayMs: isOptionalNumber,
     drain: (value) => value === undefined || isDrainConfig(value),
-    names: (value) =>
-      value === undefined || (isObject(value) && isString(value.domain) && isStrings(value.servers)),
+    ...memberFields,
     policies: (value) => value === undefined || (Array.isArray(value) && value.every(isNamespacePolicy)),
   },
   redirect: {
@@ -185,7 +189,7 @@ const toAgentFields: Readonly<Record<string, Readonly<Record<string, Check>>>> =
   "backup-job": { id: isString, repository: isObject, job: isObject },
   "inventory-request": { knownImages: isStrings },
   "register-request": {},
-  ping: { silenceMsMax: isOptionalNumber },
+  ping: { ...memberFields, silenceMsMax: isOptionalNumber },
 };
 
 function isOptionalScope(value: unknown): boolean {

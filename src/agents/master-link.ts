@@ -2,6 +2,7 @@
 // backoff. Only the latest connection is used; frames from older ones are ignored.
 
 import type {
+  DnsContact,
   FromAgent,
   NamespaceAgentUsage,
   RegisterAgent,
@@ -34,8 +35,11 @@ import type { MasterFrame } from "./supervisor/effects.ts";
 const LEGACY_REJECTION_PATTERN = /^Agent \S+ came back with |^The cluster (has \d+ agents|cannot count)/;
 
 export interface MasterLinkOptions {
-  /** `host:port` of every master, tried in turn. Not empty. */
+  /** `host:port` of every master, tried in turn. Not empty. `onMasters` may update it in place. */
   readonly masters: readonly string[];
+  /** Called with the members that the leader at `from` reports. */
+  readonly onMasters?: (members: readonly string[], from: string) => void;
+  readonly onDnsConfig?: (contact: DnsContact) => void;
   /** Dials masters. */
   readonly network: Pick<Network, "dial">;
   readonly clock: Clock;
@@ -236,7 +240,10 @@ export class MasterLink {
   }
 
   #handleFrame(frame: FromMaster): void {
+    if ((frame.kind === "ping" || frame.kind === "registered") && frame.masters !== undefined)
+      this.#options.onMasters?.(frame.masters, this.#address ?? "");
     if (frame.kind === "ping") {
+      if (frame.names !== undefined) this.#options.onDnsConfig?.(frame.names);
       this.#onPing(frame.silenceMsMax);
       return;
     }

@@ -9,6 +9,7 @@ import { hasLostMembership, hasLostRights, holderOf } from "../access/holder.ts"
 import { parsePrincipal } from "../access/principal.ts";
 import { peerCertificate } from "../contract/auth/request-credential.ts";
 import { MASTER_PATHS } from "../contract/calls/master-calls.ts";
+import { MASTERS_HEADER } from "../contract/known-masters.ts";
 import { LISTEN_BACKLOG } from "../http/connections/limits.ts";
 import { ownerOfClient } from "../http/connections/owners.ts";
 import { connections } from "../http/connections/process-pool.ts";
@@ -104,6 +105,7 @@ class HttpApi implements Api {
   private readonly openResponses: OpenResponses;
   private readonly throttle: MemberThrottle;
   private advertised: Advertised;
+  private readonly reportedMasters = new WeakMap<object, string>();
   private leading = false;
 
   constructor(options: ApiOptions) {
@@ -378,6 +380,7 @@ class HttpApi implements Api {
   private handle(request: IncomingMessage, response: ServerResponse): void {
     const onError = (error: unknown): void => this.handleError(request, response, error);
     try {
+      this.reportMasters(request, response);
       const rejection = this.originGuard(request.headers);
       const routed = rejection === null ? findRoute(request.url ?? "/") : null;
       if (rejection !== null) this.reply(response, forbidden(rejection));
@@ -395,6 +398,14 @@ class HttpApi implements Api {
     } catch (error) {
       onError(error);
     }
+  }
+
+  /** Only once per connection and list, to keep the other responses short. */
+  private reportMasters({ socket }: IncomingMessage, response: ServerResponse): void {
+    const masters = this.advertised.masters?.();
+    if (!masters || this.reportedMasters.get(socket) === masters) return;
+    this.reportedMasters.set(socket, masters);
+    response.setHeader(MASTERS_HEADER, masters);
   }
 
   private admit(exchange: PathExchange, routed: RouteMatch<Route>, onError: (error: unknown) => void): void {

@@ -249,6 +249,8 @@ export interface Advertised {
   readonly domain?: { readonly region: string; readonly zone: string };
   /** The DNS server that agents are told to use for task names. Absent if this master does not serve DNS. */
   readonly dns?: () => DnsContact;
+  /** The value of MASTERS_HEADER, or "" if the members are not known. */
+  readonly masters?: () => string;
   /** The domain of service names, which agents serve even if the masters serve no DNS. */
   readonly dnsDomain?: string;
   /** The cluster network's ranges in this master's flags. Absent if they turn it off. */

@@ -224,6 +224,8 @@ export type ToAgent =
       readonly drain?: DrainRequest;
       /** Absent if the master serves no DNS or is an older release. */
       readonly names?: DnsContact;
+      /** `host:port` of the members' APIs. */
+      readonly masters?: readonly string[];
       /** The workload policies of all namespaces. Absent if there are none. */
       readonly policies?: readonly NamespacePolicy[];
       /** The master supports `images-held` and `image-wanted` frames. */
@@ -297,7 +299,13 @@ export type ToAgent =
   /** The agent cannot resume, and must send `register` on this connection. */
   | { readonly kind: "register-request" }
   /** `silenceMsMax` replaces the one of `registered`. Requires `takesPingIntervals`. */
-  | { readonly kind: "ping"; readonly silenceMsMax?: number };
+  | {
+      readonly kind: "ping";
+      readonly silenceMsMax?: number;
+      /** This and `names` replace those of `registered` after a membership change. */
+      readonly masters?: readonly string[];
+      readonly names?: DnsContact;
+    };
 
 /**
  * All persistent volumes that the agent should have. Sent on every registration, and to an agent without

@@ -62,3 +62,10 @@ export const THROTTLE_POLL_MS = 100;
 export const THROTTLED_RETRY_MS_MAX = 20_000;
 /** The pause between those attempts. */
 export const THROTTLED_RETRY_MS = 1_000;
+
+/** How many reported addresses of masters a client keeps. */
+export const KNOWN_MASTERS_MAX = 32;
+/** How long a master reuses the list of members that it reports to clients. Milliseconds. */
+export const MASTERS_REPORT_CACHE_MS = 200;
+/** How often the ingress and the local proxies for Docker and Kubernetes ask for the members. Milliseconds. */
+export const MASTERS_POLL_MS = 5_000;

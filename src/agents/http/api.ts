@@ -43,7 +43,7 @@ export interface AgentHttpOptions {
   readonly logFile?: string;
   /** The configured addresses of the agent and its masters, as `host` or `host:port`. */
   readonly ownNames?: readonly string[];
-  /** `host:port` of the configured masters. */
+  /** `host:port` of the known masters. */
   readonly masters?: readonly string[];
   /** Additional hosts that are accepted in the Host and Origin headers: `--allowed-hosts`. */
   readonly allowedHosts?: readonly AllowedHost[];

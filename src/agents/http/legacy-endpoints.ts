@@ -4,6 +4,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { isMember } from "../../access/workloads.ts";
 import { MESOS_VERSION } from "../../contract/api-version.ts";
 import type { AgentPath } from "../../contract/calls/agent-calls.ts";
+import { MASTERS_HEADER } from "../../contract/known-masters.ts";
 import { systemStats } from "../../contract/metrics/system-stats.ts";
 import { handleFilesRequest } from "../../http/files.ts";
 import { EMPTY_OK, respondJson, sendText } from "../../http/responses.ts";
@@ -27,7 +28,10 @@ type PathHandler = (
 ) => void | Promise<void>;
 
 export const PATH_HANDLERS: Readonly<Record<AgentPath, PathHandler>> = {
-  "/health": (_api, _request, response) => sendText(response, EMPTY_OK),
+  "/health": ({ masters }, _request, response) => {
+    if (masters !== undefined) response.setHeader(MASTERS_HEADER, masters.join());
+    sendText(response, EMPTY_OK);
+  },
   "/version": json(() => ({ version: MESOS_VERSION })),
   "/flags": json(({ flags }) => ({ flags })),
   "/state": json((api) => {

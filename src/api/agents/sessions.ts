@@ -81,6 +81,8 @@ interface Session {
   timer: Timer | null;
   /** Set in the `registered` phase. */
   pinger: Pinger<Session> | null;
+  /** The members that the agent was last told of. */
+  masters: string;
   takesPingIntervals: boolean;
   readonly liveness: LivenessProbe;
   /** Identifies the agent's process. Null for older agents. */
@@ -163,6 +165,7 @@ export class AgentSessions {
       agentId: null,
       timer: null,
       pinger: null,
+      masters: "",
       takesPingIntervals: false,
       liveness: new LivenessProbe(),
       instance: null,
@@ -432,8 +435,18 @@ export class AgentSessions {
   private sendPing(session: Session, silenceMsMax: number | null = null): void {
     session.liveness.recordPing();
     session.launches?.flush();
-    if (silenceMsMax === null) this.writeFrame(session, this.pingFrame);
-    else this.write(session, { kind: "ping", silenceMsMax });
+    const changes = session.phase === "registered" ? this.changedMasters(session) : undefined;
+    if (silenceMsMax === null && changes === undefined) this.writeFrame(session, this.pingFrame);
+    else this.write(session, { kind: "ping", ...(silenceMsMax !== null && { silenceMsMax }), ...changes });
+  }
+
+  /** The members are also the DNS servers. */
+  private changedMasters(session: Session) {
+    const advertised = this.context.advertised();
+    const masters = advertised.masters?.();
+    if (!masters || masters === session.masters) return undefined;
+    session.masters = masters;
+    return { masters: masters.split(","), ...(advertised.dns && { names: advertised.dns() }) };
   }
 
   private onPong(
@@ -569,6 +582,7 @@ export class AgentSessions {
       ...(names === undefined ? {} : { names: names() }),
       ...(this.images === undefined ? {} : { takesImages: true }),
       ...(this.usage === undefined ? {} : { takesUsage: true }),
+      ...this.changedMasters(session),
       takesRetained: true,
       ...(session.takesPolicies && policies.length > 0 ? { policies } : {}),
     });

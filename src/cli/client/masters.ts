@@ -1,5 +1,7 @@
 // Requests to masters: finds the leader, and retries while the cluster elects a new one.
+
 import { setTimeout as sleep } from "node:timers/promises";
+import { currentMembers, knownMasters } from "../../contract/known-masters.ts";
 import {
   AccessDeniedError,
   displayUrl,
@@ -50,11 +52,17 @@ class UnverifiedError extends Error {}
 
 /** The status of the first master that responds. @throws AccessDeniedError, or Error if no master responds */
 export async function fetchAnyStatus(masters: readonly string[]): Promise<MasterStatus> {
+  const known = knownMasters(masters);
   const mastersByFailure = new Map<string, string[]>();
   const done = new AbortController();
   const pending = new Set<Promise<MasterStatus | undefined>>();
   const attempt = (master: string): void => {
-    const status = fetchStatus(master, { ...ANY_STATUS_TIMEOUTS, signal: done.signal }).catch(
+    const status = fetchStatus(master, { ...ANY_STATUS_TIMEOUTS, signal: done.signal }).then(
+      (result) => {
+        const { self, leader, members } = result;
+        known.learn(currentMembers(members, self, leader?.id), master);
+        return result;
+      },
       (error: Error) => {
         if (error instanceof AccessDeniedError) throw error;
         // Without the address, masters that fail in the same way share one entry.
@@ -70,7 +78,7 @@ export async function fetchAnyStatus(masters: readonly string[]): Promise<Master
     pending.add(status);
   };
   try {
-    for (const untried = [...masters]; untried.length + pending.size > 0; ) {
+    for (const untried = [...known.addresses]; untried.length + pending.size > 0; ) {
       const next = untried.shift();
       if (next !== undefined) attempt(next);
       const hedge = untried.length === 0 ? [] : [sleep(HEDGE_MS, undefined, { ref: false })];
@@ -121,7 +129,7 @@ export function findLeader({ masters, deadlineMs }: ClusterTarget): Promise<stri
     const timeoutMs = Math.max(MEMBER_TIMEOUT_MS, MEMBER_TIMEOUT_FACTOR * (performance.now() - startMs));
     const candidates = new Set([
       leaderApi(status) ?? "",
-      ...masters,
+      ...knownMasters(masters).addresses,
       ...status.members.map(({ apiAddress }) => apiAddress),
     ]);
     candidates.delete("");

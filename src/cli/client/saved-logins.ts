@@ -1,7 +1,10 @@
 // The tokens that `tepui login` saves, one per cluster, in a file that only the user can read.
+
 import { mkdir, readFile, rename, writeFile } from "node:fs/promises";
 import { homedir } from "node:os";
 import { dirname, join } from "node:path";
+import { isLocal } from "../../contract/known-masters.ts";
+import { rememberMasters } from "../../host/net/saved-masters.ts";
 
 export interface Login {
   /** `host:port` of the cluster's masters. */
@@ -19,6 +22,9 @@ type Logins = Readonly<Record<string, Login>>;
 export async function useLogin(masters: readonly string[]): Promise<void> {
   // Later requests of this command, such as those for agent tickets, read the masters from here.
   process.env.TEPUI_MASTER = masters.join(",");
+  // A local address may lead to another cluster tomorrow, and a task must not write to its agent's home directory.
+  if (!masters.some(isLocal) && process.env.MESOS_SANDBOX === undefined)
+    rememberMasters(masters, configDirectory());
   const { TEPUI_TOKEN, TEPUI_PRINCIPAL, TEPUI_CERT, TEPUI_CA } = process.env;
   const hasCredential = Boolean(TEPUI_TOKEN || TEPUI_PRINCIPAL || TEPUI_CERT);
   if (hasCredential && TEPUI_CA) return;
@@ -56,9 +62,12 @@ export async function saveLogin(cluster: string, login: Login | null): Promise<v
   await rename(partial, file);
 }
 
+export function configDirectory(): string {
+  return join(process.env.XDG_CONFIG_HOME || join(homedir(), ".config"), "tepui");
+}
+
 export function loginsFile(): string {
-  const dir = process.env.XDG_CONFIG_HOME || join(homedir(), ".config");
-  return join(dir, "tepui", "logins.json");
+  return join(configDirectory(), "logins.json");
 }
 
 /** @throws Error if the file is not valid JSON */

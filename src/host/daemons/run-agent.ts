@@ -32,6 +32,7 @@ import { createHostVolumes } from "../../agents/volumes/host-volumes.ts";
 import { openRsyncTransfers } from "../../agents/volumes/moves/rsync-transfers.ts";
 import { Quotas } from "../../agents/volumes/quotas.ts";
 import type { LogRotation } from "../../contract/container-options/log-options.ts";
+import { knownMasters } from "../../contract/known-masters.ts";
 import { createDiskGauge } from "../../contract/metrics/disk-pressure.ts";
 import type { Attribute } from "../../contract/types.ts";
 import type { AllowedHost } from "../../http/origin-guard.ts";
@@ -219,7 +220,7 @@ export async function runAgent(config: AgentConfig): Promise<RunningAgent> {
     host: config.listenHost,
     port: config.port,
     workDirectory,
-    masters: config.masters,
+    masters: knownMasters(config.masters).addresses,
     ownNames: [machine.hostname, config.hostname ?? "", config.ip ?? "", ...config.masters].filter(Boolean),
     allowedHosts: config.allowedHosts ?? [],
     ...(access.access === null ? {} : { access: access.access }),
@@ -276,7 +277,7 @@ async function openAccess(
   return await openAgentAccess(
     { paths: {}, ...access, requiresAuthentication },
     {
-      addresses: masters,
+      addresses: knownMasters(masters).addresses,
       agentId: () => status().agentId,
       hasNamespaces: () => agent().state.policies.size > 0,
       leader: () => (status().link.registered ? status().link.master : null),
@@ -357,7 +358,8 @@ function buildAgent(
     }),
     probes: networkProbes,
     logger: config.logger,
-    masters: config.masters,
+    masters: knownMasters(config.masters).addresses,
+    onMasters: (members, from) => knownMasters(config.masters).learn(members, from),
     version: buildVersion(),
     settings: {
       info: {

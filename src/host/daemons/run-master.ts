@@ -15,6 +15,7 @@ import {
   type SecretBox,
   withRateLimits,
 } from "../../api/index.ts";
+import { MASTER_DNS_NAMES } from "../../contract/known-masters.ts";
 import type { BackupStatus } from "../../contract/metrics/backup-status.ts";
 import { createDiskGauge } from "../../contract/metrics/disk-pressure.ts";
 import type { Trust } from "../../http/client.ts";
@@ -48,6 +49,7 @@ import { EXIT } from "../exit-codes.ts";
 import { lockDir, warnIfNoFlock } from "../lock/dir-lock.ts";
 import type { LoggingOptions } from "../logging/pino-logger.ts";
 import { resolveHostIp } from "../net/host-ip.ts";
+import { reportedMasters } from "../net/reported-masters.ts";
 import { parseAddressOrThrow } from "../net/tcp-network.ts";
 import { startNetworkFeed } from "../network/feed.ts";
 import { nodeClock } from "../node/clock.ts";
@@ -306,7 +308,7 @@ async function openCertificateSigner(
     master()
       .members()
       .flatMap(({ apiAddress }) => (apiAddress ? [parseAddressOrThrow(apiAddress).host] : []));
-  return await openSigner(signingKey, tls.files, hosts);
+  return await openSigner(signingKey, tls.files, () => [...hosts(), ...MASTER_DNS_NAMES]);
 }
 
 interface ApiParts {
@@ -366,6 +368,7 @@ function buildApi(config: MasterConfig, parts: ApiParts): Api {
       ...(config.settings.domain === undefined ? {} : { domain: config.settings.domain }),
       ...(config.dnsDomain === undefined ? {} : { dnsDomain: config.dnsDomain }),
       ...(config.settings.network === undefined ? {} : { network: config.settings.network }),
+      masters: reportedMasters(master, nodeClock),
       ...(dns == null ? {} : { dns: () => dnsContact(dns, master, address.host) }),
     },
     memberApiAddress: (id) => master.members().find((member) => member.id === id)?.apiAddress || null,

@@ -1,6 +1,7 @@
 // Generates the settings, certificates and systemd units for each machine of a new secured cluster.
 
 import { INSTALLED_AGENT_PORTS } from "../../contract/host-ports.ts";
+import { MASTER_DNS_NAMES } from "../../contract/known-masters.ts";
 import { issueCertificate, type KeyPair } from "../../http/ca.ts";
 import { type Address, DEFAULT_PORTS, formatAddress } from "../../kernel/address.ts";
 import { BACKUP_COUNT_DEFAULT, BACKUP_INTERVAL_SECONDS_DEFAULT } from "../backups/limits.ts";
@@ -80,7 +81,7 @@ export async function masterFiles(
   nowMs: number,
 ): Promise<Files> {
   const { name, address } = machine;
-  const hosts = [...new Set([address.host, ...LOOPBACK_HOSTS])];
+  const hosts = [...new Set([address.host, ...LOOPBACK_HOSTS, ...MASTER_DNS_NAMES])];
   const [tls, services, raft] = await Promise.all([
     issueCertificate(cluster, { name, hosts }, nowMs),
     // The same name on all machines, so that one principal owns the stores.

@@ -1,5 +1,7 @@
 // An agent's requests to the masters for its certificate and the CAs.
+
 import { rename, writeFile } from "node:fs/promises";
+import { KnownMasters, knownMasters } from "../../contract/known-masters.ts";
 import { resolvePlatform } from "../../frameworks/sdk/default-platform.ts";
 import type { TransportResponse } from "../../frameworks/sdk/platform.ts";
 import { readWholeBody } from "../../frameworks/sdk/transport/body.ts";
@@ -46,7 +48,7 @@ export async function tryEachMaster(
   attempt: (master: string) => Promise<string>,
 ): Promise<string> {
   const failures: unknown[] = [];
-  for (const master of masters) {
+  for (const master of [...knownMasters(masters).addresses]) {
     try {
       return await attempt(master);
     } catch (error) {
@@ -74,7 +76,9 @@ export async function fetchText(master: string, path: string, spec: RequestSpec)
   const { trust, headers = {}, body, skipsVerification, localAddress } = spec;
   const connection = { localAddress, rejectUnauthorized: skipsVerification !== true };
   const [transport, platform] = [openTransport(trust, connection), resolvePlatform()];
-  const client = new LeaderClient({ masters: [master], headers, transport, platform });
+  // The response may be unverified, so other clients must not learn from it.
+  const known = new KnownMasters([master]);
+  const client = new LeaderClient({ masters: [master], known, headers, transport, platform });
   const request = body === undefined ? ({ method: "GET" } as const) : ({ method: "POST", body } as const);
   const attempt = await client.attempt({
     ...request,

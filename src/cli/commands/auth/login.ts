@@ -1,7 +1,9 @@
 // `tepui login` and `tepui logout`. A login saves a revocable, expiring token and never the password.
+
 import { Command } from "commander";
 import type { Membership } from "../../../access/namespaces.ts";
 import { isToken } from "../../../access/tokens.ts";
+import { knownMasters } from "../../../contract/known-masters.ts";
 import { trustFromEnvironment } from "../../../http/client.ts";
 import { AccessDeniedError, request, requestJson } from "../../client/http.ts";
 import { fetchAnyStatus, findLeader, leaderApi } from "../../client/masters.ts";
@@ -104,7 +106,9 @@ async function promptForCredential(principal: string | undefined): Promise<Crede
 /** Returns an ID token from the OpenID Connect provider. */
 async function signInWithProvider(flags: LoginFlags): Promise<string> {
   // Every master serves the provider's settings without authentication.
-  const responses = flags.master.map((master) => requestJson(`http://${master}/tepui/v1/sign-in`));
+  const responses = knownMasters(flags.master).addresses.map((master) =>
+    requestJson(`http://${master}/tepui/v1/sign-in`),
+  );
   const { issuer, client_id, client_secret, redirect_port, scopes } = (await Promise.any(responses).catch(
     throwFirstError,
   )) as {

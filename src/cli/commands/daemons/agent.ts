@@ -15,6 +15,7 @@ import type { LogLevel } from "../../../host/logging/levels.ts";
 import { createLogger } from "../../../host/logging/pino-logger.ts";
 import { createVerbosity } from "../../../host/logging/verbosity.ts";
 import { advertisedIp } from "../../../host/net/host-ip.ts";
+import { rememberMasters } from "../../../host/net/saved-masters.ts";
 import { nodeClock } from "../../../host/node/clock.ts";
 import { withRenewal } from "../../../host/tls/agent-renewal.ts";
 import { MastersUnavailable } from "../../../host/tls/certificate-requests.ts";
@@ -253,6 +254,7 @@ async function run(flags: AgentFlags): Promise<void> {
   const fetcherCache = toFetcherCache(flags);
   const joined = flags.join === undefined ? null : await joinWithRetries(flags.join, flags, logger, shutdown);
   const masters = joined?.masters ?? flags.master;
+  rememberMasters(masters, flags.workDir);
   const ip = await advertisedIp(flags.ip, flags.listen);
   const tls = { ...toApiTls(flags), ...(joined && { paths: joined.tls }) };
   const agent = await runAgent({

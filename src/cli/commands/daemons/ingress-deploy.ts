@@ -1,17 +1,19 @@
 // `tepui ingress --everywhere`: deploys the ingress as a service with one instance on every agent. On a secured cluster the
 // instances authenticate with a read-only token, which the definition refers to as a secret.
 
+import { knownMasters } from "../../../contract/known-masters.ts";
 import { EVERY_AGENT_LABEL } from "../../../frameworks/services/core/run-spec.ts";
+import { INGRESS_STOP_SECONDS } from "../../../frameworks/services/ingress/limits.ts";
 import { launcherCommand } from "../../../host/launcher.ts";
 import { trustFromEnvironment } from "../../../http/client.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { request } from "../../client/http.ts";
+import { INGRESS_HEALTH_CHECK, INGRESS_ID } from "../../client/ingress.ts";
 import { clusterTarget, queryLeader, sendToLeader } from "../../client/masters.ts";
 import { createServicesClient, type ServicesClient } from "../../client/services.ts";
 import type { OperatorFlags, ServiceFlags } from "../../flags/client-settings.ts";
 import { applyItems } from "../service/apply.ts";
 
-const ID = "/ingress";
 const PRINCIPAL = "tepui-ingress";
 const SECRET = "ingress/token";
 /** A secret can be replaced without restarting the tasks. */
@@ -35,12 +37,16 @@ export async function deployIngress(flags: EverywhereFlags): Promise<void> {
   const isCaSecret = ca !== undefined && tokenId !== undefined && services === undefined;
   if (isCaSecret) await client.send("PUT", `/v2/secrets/${CA_SECRET}`, { value: String(ca) });
   const addressArgs =
-    services === undefined ? ["--master", master.join(",")] : ["--services", services.join(",")];
+    services === undefined
+      ? ["--master", knownMasters(master).addresses.join(",")]
+      : ["--services", services.join(",")];
   const body = {
-    id: ID,
+    id: INGRESS_ID,
     args: [...launcherCommand(), "ingress", "--listen", listen, ...addressArgs],
     cpus: 0.1,
     mem: 128,
+    healthChecks: [INGRESS_HEALTH_CHECK],
+    taskKillGracePeriodSeconds: INGRESS_STOP_SECONDS + 1,
     labels: { [EVERY_AGENT_LABEL]: "true", ...(tokenId === undefined ? {} : { [TOKEN_LABEL]: tokenId }) },
     env: {
       ...(ca === undefined ? {} : { TEPUI_CA: isCaSecret ? { secret: "ca" } : String(ca) }),
@@ -69,7 +75,8 @@ async function isSecured({ master, services }: ServiceFlags): Promise<boolean> {
   // Any probe from this process would present the client certificate, so assume that the cluster is secured.
   if (trustFromEnvironment()?.cert !== undefined) return true;
   const paths =
-    services?.map((address) => `${address}/v2/apps`) ?? master.map((address) => `${address}/tepui/v1/status`);
+    services?.map((address) => `${address}/v2/apps`) ??
+    knownMasters(master).addresses.map((address) => `${address}/tepui/v1/status`);
   const responses = await Promise.all(
     paths.map((path) => request(`http://${path}`, { credentials: {} }).catch(() => null)),
   );

@@ -1,22 +1,35 @@
 // `tepui ingress`: a load balancer that forwards ports on this host, or on every agent, to the healthy instances of
 // services.
 
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Command } from "commander";
+import { knownMasters } from "../../../contract/known-masters.ts";
 import { Ingress } from "../../../frameworks/services/ingress/ingress.ts";
-import { INGRESS_CA_POLL_MS, INGRESS_POLL_MS } from "../../../frameworks/services/ingress/limits.ts";
+import {
+  INGRESS_CA_POLL_MS,
+  INGRESS_POLL_MS,
+  INGRESS_START_MS_MAX,
+  INGRESS_STOP_SECONDS,
+} from "../../../frameworks/services/ingress/limits.ts";
 import {
   INGRESS_PATH,
   type IngressApp,
   liveTasksOf,
   targetsOf,
 } from "../../../frameworks/services/ingress/targets.ts";
+import { EXIT } from "../../../host/exit-codes.ts";
 import type { LogLevel } from "../../../host/logging/levels.ts";
 import { createLogger } from "../../../host/logging/pino-logger.ts";
 import { AUTHORITY_PATH, fetchText, tryEachMaster } from "../../../host/tls/certificate-requests.ts";
+import { buildVersion } from "../../../host/version.ts";
+import { trustFromEnvironment } from "../../../http/client.ts";
 import { connections } from "../../../http/connections/process-pool.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
+import { keepRefreshing, refreshMasters } from "../../client/follow-masters.ts";
 import { AccessDeniedError } from "../../client/http.ts";
+import { READY_FILE, VERSION_FILE } from "../../client/ingress.ts";
 import { createServicesClient } from "../../client/services.ts";
 import { type ServiceFlags, serviceSettings } from "../../flags/client-settings.ts";
 import { logSettings, parseHostFlag } from "../../flags/common-settings.ts";
@@ -63,17 +76,31 @@ async function run(flags: IngressFlags): Promise<void> {
   });
   connections.configure({ logger });
   const ingress = new Ingress(flags.listen, logger);
-  void untilStopped().then(() => process.exit());
+  let [hasRoutes, isStopping] = [false, false];
+  void untilStopped().then(async () => {
+    isStopping = true;
+    await Promise.race([ingress.drain(), sleep(INGRESS_STOP_SECONDS * 1_000)]);
+    process.exit();
+  });
+  // The definitions of earlier releases have no health check.
+  void sleep(INGRESS_START_MS_MAX, undefined, { ref: false }).then(() => {
+    if (hasRoutes || process.env.MESOS_SANDBOX === undefined) return;
+    logger.error("ingress.no-routes", { masters: knownMasters(flags.master).addresses.join() });
+    process.exit(EXIT.failed);
+  });
+  await writeToSandbox(VERSION_FILE, buildVersion());
+  if (flags.services === undefined) await followMasters(flags.master);
   if (process.env.TEPUI_CA?.includes("-----BEGIN ") && flags.services === undefined)
     void followCa(flags.master);
-  let hasRoutes = false;
   for (;;) {
     try {
       const client = await createServicesClient(flags);
       for (;;) {
         const { apps } = await client.get<{ readonly apps: readonly IngressApp[] }>(INGRESS_PATH);
+        if (isStopping) return;
         ingress.setTargets(targetsOf(apps));
         ingress.disconnectEndedTasks(liveTasksOf(apps));
+        if (!hasRoutes) await writeToSandbox(READY_FILE, "");
         hasRoutes = true;
         await sleep(INGRESS_POLL_MS);
       }
@@ -85,6 +112,20 @@ async function run(flags: IngressFlags): Promise<void> {
       await sleep(INGRESS_POLL_MS);
     }
   }
+}
+
+/** A full disk must not stop the ingress. */
+async function writeToSandbox(name: string, text: string): Promise<void> {
+  const sandbox = process.env.MESOS_SANDBOX;
+  if (sandbox !== undefined) await writeFile(join(sandbox, name), text).catch(() => undefined);
+}
+
+/** A task asks its agent, because all the masters in its definition may have been replaced. */
+async function followMasters(seeds: readonly string[]): Promise<void> {
+  const known = knownMasters(seeds);
+  const agent = [process.env.MESOS_AGENT_ENDPOINT ?? []].flat();
+  await refreshMasters(known, trustFromEnvironment(), agent);
+  void keepRefreshing(() => refreshMasters(known, trustFromEnvironment(), [...agent, ...known.addresses]));
 }
 
 /** A task has the CA in its environment rather than in a file, so it gets the CAs of a rotation from the masters. */

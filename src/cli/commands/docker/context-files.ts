@@ -6,7 +6,7 @@ import { dirname, join, resolve } from "node:path";
 import { hasCode } from "../../../kernel/errors.ts";
 import { isObject } from "../../../kernel/is-object.ts";
 import { type ProxyPaths, proxyDirectory, proxyPaths } from "./proxy/control.ts";
-import { SERVER_FILE } from "./proxy/upstream.ts";
+import { MASTERS_FILE, SERVER_FILE } from "./proxy/upstream.ts";
 
 /** Marks the contexts that this command may replace and remove. */
 const DESCRIPTION_PREFIX = "Tepui";
@@ -16,6 +16,8 @@ export interface DockerContext {
   readonly description: string;
   /** `tcp://host:port` */
   readonly host: string;
+  /** Lets the proxy find another server after that of `host` has been replaced. */
+  readonly masters?: readonly string[];
   /** PEM. */
   readonly files: Readonly<Record<"ca" | "cert" | "key", string>>;
   /** Makes Docker's CLI connect to the local proxy, which then has the files and the host. */
@@ -49,11 +51,12 @@ export async function isProxied(config: string, name: string): Promise<boolean |
 
 export async function writeContext(
   config: string,
-  { name, description, host, files, proxy }: DockerContext,
+  { name, description, host, masters = [], files, proxy }: DockerContext,
 ): Promise<void> {
   const directory = proxy?.certificates ?? certificateDirectory(config, name);
   for (const [file, pem] of Object.entries(files)) await write(join(directory, `${file}.pem`), pem);
   if (proxy !== undefined) await write(join(directory, SERVER_FILE), host.replace("tcp://", ""));
+  if (proxy !== undefined) await write(join(directory, MASTERS_FILE), masters.join());
   const meta = {
     Name: name,
     Metadata: { Description: `${DESCRIPTION_PREFIX}: ${description}` },

@@ -129,6 +129,7 @@ async function create(flags: ContextFlags): Promise<void> {
     name,
     description,
     host,
+    masters: flags.master,
     files: { ca: issued.ca, cert: issued.certificate, key },
     proxy,
   });

@@ -1,15 +1,19 @@
 // Adds a cluster to the user's kubeconfig: through a local forwarder if several services processes can serve it.
+
 import { randomInt } from "node:crypto";
 import { rm } from "node:fs/promises";
 import { LAUNCHER } from "../../../host/launcher.ts";
+import { trustFromEnvironment } from "../../../http/client.ts";
 import { listenAndProxy } from "../../../http/tcp-proxy.ts";
 import { assertDefined } from "../../../kernel/assert.ts";
+import { configDirectory } from "../../client/saved-logins.ts";
 import type { IssuedConfig, PlainKubeconfig } from "./client.ts";
 import { EXEC_API, type ForwarderFile, LOOPBACK, PLUGIN_COMMAND } from "./forwarder.ts";
 import { forwarderPathOf, mergeKubeconfig, writePrivately } from "./kubeconfig-file.ts";
 import { FORWARDER_PORT_ATTEMPTS_MAX, FORWARDER_PORT_MAX, FORWARDER_PORT_MIN } from "./limits.ts";
 
 export interface ContextFlags {
+  readonly master: readonly string[];
   readonly server?: string;
   readonly direct?: boolean;
 }
@@ -18,10 +22,10 @@ export interface ContextFlags {
 export async function addContext(
   path: string,
   { config, gateways }: IssuedConfig,
-  { server, direct }: ContextFlags,
+  { master, server, direct }: ContextFlags,
 ): Promise<readonly string[]> {
   const isForwarded = gateways.length > 1 && server === undefined && direct !== true;
-  await mergeKubeconfig(path, isForwarded ? await toForwarded(path, config, gateways) : config);
+  await mergeKubeconfig(path, isForwarded ? await toForwarded(path, config, gateways, master) : config);
   const selected = `kubectl's current context is now ${config["current-context"]}, in ${path}.`;
   if (!isForwarded) {
     await rm(forwarderPathOf(path, config["current-context"]), { force: true });
@@ -33,7 +37,12 @@ export async function addContext(
   ];
 }
 
-async function toForwarded(path: string, config: PlainKubeconfig, gateways: readonly string[]) {
+async function toForwarded(
+  path: string,
+  config: PlainKubeconfig,
+  gateways: readonly string[],
+  seeds: readonly string[],
+) {
   const { user } = assertDefined(config.users[0], "the kubeconfig's user");
   const [file, port] = [forwarderPathOf(path, config["current-context"]), await findFreePort()];
   const content: ForwarderFile = {
@@ -44,6 +53,7 @@ async function toForwarded(path: string, config: PlainKubeconfig, gateways: read
         ...gateways,
       ]),
     ],
+    masters: { seeds, directory: configDirectory(), ca: trustFromEnvironment()?.ca?.toString() },
     cert: atob(user["client-certificate-data"]),
     key: atob(user["client-key-data"]),
   };

@@ -29,6 +29,12 @@ export const PLUGIN_COMMAND = "kubernetes-credential";
 export interface ForwarderFile {
   /** `host:port` of the services processes. */
   readonly gateways: readonly string[];
+  /** Finds the services processes of later masters. Absent in the files of earlier releases. */
+  readonly masters?: {
+    readonly seeds: readonly string[];
+    readonly directory: string;
+    readonly ca: string | undefined;
+  };
   /** PEM. */
   readonly cert: string;
   readonly key: string;
@@ -77,10 +83,11 @@ async function startForwarder(path: string, port: number): Promise<void> {
 
 /** Returns when the file is gone, or when no client has connected for a while. */
 async function runForwarder(path: string, port: number): Promise<void> {
-  const { gateways } = await read(path);
+  const first = await read(path);
+  const targetsOf = await followGateways(first);
   const forwarder = await forward(
     { host: LOOPBACK, port },
-    gateways,
+    targetsOf(first),
     FORWARDER_RETRY_MS,
     FORWARDER_RESPONSE_TIMEOUT_MS,
   );
@@ -88,9 +95,26 @@ async function runForwarder(path: string, port: number): Promise<void> {
     await sleep(FORWARDER_CHECK_MS);
     const file = await read(path).catch(() => undefined);
     if (file === undefined) break;
-    forwarder.setTargets(file.gateways);
+    forwarder.setTargets(targetsOf(file));
   }
   await forwarder.close();
+}
+
+async function followGateways({
+  masters,
+}: ForwarderFile): Promise<(file: ForwarderFile) => readonly string[]> {
+  if (masters === undefined) return ({ gateways }) => gateways;
+  const { besideMasters, keepRefreshing, refreshMasters } = await import("../../client/follow-masters.ts");
+  const { rememberMasters } = await import("../../../host/net/saved-masters.ts");
+  const { seeds, directory, ca } = masters;
+  const known = rememberMasters(seeds, directory);
+  void keepRefreshing(() => refreshMasters(known, ca === undefined ? null : { ca }));
+  return ({ gateways }) => {
+    const first = besideMasters(seeds, gateways[0] ?? "");
+    if (!gateways.some((gateway) => first.includes(gateway))) return gateways;
+    const current = besideMasters(known.addresses, gateways[0] ?? "");
+    return current.join() === first.join() ? gateways : [...new Set([...current, ...gateways])];
+  };
 }
 
 async function read(path: string): Promise<ForwarderFile> {

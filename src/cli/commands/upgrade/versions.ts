@@ -7,6 +7,7 @@ import {
 import { compareText } from "../../../kernel/ids.ts";
 import { OLDEST_FORMAT_WRITTEN } from "../../../state/format.ts";
 import { expectOk, Retry } from "../../client/http.ts";
+import { fetchIngressVersions } from "../../client/ingress.ts";
 import {
   type ClusterTarget,
   fetchAnyStatus,
@@ -40,7 +41,7 @@ export async function fetchVersions(target: ClusterTarget): Promise<ClusterVersi
   return {
     format: view?.format ?? (await probeFormat(target)),
     isComplete: view !== null,
-    processes: [...(await fetchMasters(target)), ...others],
+    processes: [...(await fetchMasters(target)), ...others, ...(await fetchIngressVersions(target))],
   };
 }
 

@@ -165,6 +165,7 @@ export class Subscription {
     const { master, headers, batcher } = stream;
     const request = { master, method: "POST", path: SCHEDULER_PATH, headers, ...content } as const;
     const response = await this.requestWithinRate({ ...request, ...timeoutFields(CALL_TIMEOUT_MS) });
+    this.client.learnMasters(master, response);
     const bytesMax = batcher === null ? undefined : EVENT_BYTES_MAX;
     const text = await readResponseText(response, this.options.platform.clock, bytesMax);
     return { status: response.status, text };

@@ -2,6 +2,7 @@
 // may have taken effect, so callers must send only idempotent requests. The masters deduplicate store changes by id. Other
 // writes name the state that they want, and their retry can get 404 or 409 because the first attempt has succeeded.
 
+import { type KnownMasters, knownMasters, MASTERS_HEADER } from "../../../contract/known-masters.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { resolvePlatform } from "../default-platform.ts";
 import { FrameworkError } from "../errors.ts";
@@ -37,6 +38,8 @@ export interface LeaderClientOptions {
   readonly timeoutMs?: number | undefined;
   /** Clients that share a route find the leader only once, which is slow while some masters are down. */
   readonly route?: Route;
+  /** Default: shared with the other clients of `masters`. */
+  readonly known?: KnownMasters;
 }
 
 export interface Route {
@@ -81,10 +84,12 @@ export function connectToLeader(options: ConnectOptions, route: Route = { next: 
 export class LeaderClient {
   readonly #options: LeaderClientOptions;
   readonly #route: Route;
+  readonly #known: KnownMasters;
 
   constructor(options: LeaderClientOptions) {
     this.#options = options;
     this.#route = options.route ?? { next: 0 };
+    this.#known = options.known ?? knownMasters(options.masters);
   }
 
   /**
@@ -120,7 +125,7 @@ export class LeaderClient {
   /** Exponential backoff with jitter. It grows once per round of all masters, so that a new leader is found quickly. */
   backOff(failures: number, signal?: AbortSignal): Promise<void> {
     const { clock, random } = this.#options.platform;
-    const round = Math.floor(failures / this.#options.masters.length);
+    const round = Math.floor(failures / this.#known.addresses.length);
     const maxDelayMs = Math.min(BACKOFF_MS_MIN * BACKOFF_FACTOR ** round, BACKOFF_MS_MAX);
     return new Promise((resolve) => {
       const finish = (): void => {
@@ -135,7 +140,7 @@ export class LeaderClient {
 
   /** Asks the last known leader, or else the next master, and follows its redirects. Never rejects. */
   async attempt(request: LeaderRequest): Promise<Attempt> {
-    const { masters } = this.#options;
+    const masters = this.#known.addresses;
     let master = this.#route.leader ?? masters[this.#route.next++ % masters.length] ?? "";
     // During an election, masters may redirect to each other.
     for (let redirects = 0; ; redirects++) {
@@ -143,6 +148,11 @@ export class LeaderClient {
       if (attempt.leader === undefined || redirects === REDIRECTS_MAX) return attempt;
       master = attempt.leader;
     }
+  }
+
+  /** Notes the members that the response of a master reports. */
+  learnMasters(master: string, response: TransportResponse): void {
+    this.#known.learnFromHeader(response.header(MASTERS_HEADER), master);
   }
 
   close(): void {
@@ -162,6 +172,7 @@ export class LeaderClient {
         headers: { ...headers, ...type },
         ...timeoutFields(isSlow ? CALL_TIMEOUT_MS : REQUEST_TIMEOUT_MS),
       });
+      this.learnMasters(master, response);
       if (!RETRYABLE_STATUSES.has(response.status) || (mayBeMissing && response.status === 404)) {
         this.#route.leader = master;
         return { master, response };

@@ -64,6 +64,12 @@ export class Ingress {
     this.setTargets(new Map());
   }
 
+  /** Stops listening, and resolves when the established connections have ended. Do not set targets afterwards. */
+  async drain(): Promise<void> {
+    const servers = await Promise.all([...this.#listeners.values()].map(({ server }) => server));
+    await Promise.all(servers.map((server) => server && new Promise((resolve) => server.close(resolve))));
+  }
+
   /** If the port is in use, the next update retries it. */
   #listen(port: number, targets: readonly Target[]): void {
     const pool = new TargetPool();

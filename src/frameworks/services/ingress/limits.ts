@@ -10,3 +10,9 @@ export const INGRESS_PROBE_MS = 1_000;
 export const INGRESS_CA_POLL_MS = 5_000;
 /** A connection to a task that has ended is closed once it has been idle for this long. */
 export const ENDED_TASK_IDLE_MS = 2_000;
+/** An ingress task that has no routes after this long exits, so that it is listed as failing. */
+export const INGRESS_START_MS_MAX = 30_000;
+/** How long one health check waits for the first routes. */
+export const INGRESS_CHECK_WAIT_SECONDS = 10;
+/** How long a stopping ingress waits for its connections to end. */
+export const INGRESS_STOP_SECONDS = 10;

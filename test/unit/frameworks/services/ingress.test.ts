@@ -70,6 +70,21 @@ test("balances round-robin, skips dead instances and logs them once", async () =
   expect(logged).toEqual([{ event: "ingress.connect-failed", port, address: `${HOST}:${dead.port}`, error }]);
 });
 
+test("a stopping ingress refuses new connections and completes the established ones", async () => {
+  const [ingress, port] = [new Ingress(HOST, silentLogger), await freePort()];
+  const backend = createServer();
+  ingress.setTargets(new Map([[port, [{ host: HOST, port: await listening(backend) }]]]));
+  const pending = sendRequest(port);
+  const [, response] = await once(backend, "request");
+  const onDrained = vi.fn();
+  const drained = ingress.drain().then(onDrained);
+  await expect(fetch(`http://${HOST}:${port}`)).rejects.toThrow();
+  expect(onDrained).not.toHaveBeenCalled();
+  response.end("late");
+  expect(await pending).toBe("late");
+  await drained;
+});
+
 test("sends no client to an instance whose connection failed until a probe reaches it", async () => {
   const ingress = new Ingress(HOST, silentLogger);
   cleanups.push(() => ingress.close());

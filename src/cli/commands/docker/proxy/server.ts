@@ -8,6 +8,7 @@ import { EngineRequest, responseOnReleased } from "../../../../frameworks/docker
 import { Semaphore } from "../../../../frameworks/sdk/semaphore.ts";
 import { buildVersion } from "../../../../host/version.ts";
 import { Server } from "../../../../http/node-http.ts";
+import { keepRefreshing } from "../../../client/follow-masters.ts";
 import { CONTROL_PATH, PROXY_PROTOCOL, type ProxyPaths, type ProxyStatus } from "./control.ts";
 import { lstatIfPresent } from "./copies/scan.ts";
 import { type Call, respond, respondError, tunnel } from "./forward.ts";
@@ -74,6 +75,7 @@ export async function startProxy(paths: ProxyPaths): Promise<RunningProxy> {
   await chmod(paths.socket, 0o600);
   const { ino } = lstatIfPresent(paths.socket) ?? {};
   const ended = new AbortController();
+  void keepRefreshing(() => upstream.followMasters(), ended.signal);
   const timers = [
     setInterval(() => (lstatIfPresent(paths.socket)?.ino === ino ? tracker.tick() : close()), PROXY_TICK_MS),
     setInterval(() => void tracker.forgetRemoved().catch(() => undefined), PROXY_RESCAN_MS),

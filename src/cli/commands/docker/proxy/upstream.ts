@@ -1,6 +1,7 @@
 // The proxy's connections to the cluster's Docker API.
+
 import { once } from "node:events";
-import { readFile } from "node:fs/promises";
+import { readFile, rename, writeFile } from "node:fs/promises";
 import type { ClientRequest, IncomingMessage, OutgoingHttpHeaders } from "node:http";
 import type { Agent } from "node:https";
 import { join } from "node:path";
@@ -9,11 +10,16 @@ import { pipeline } from "node:stream/promises";
 import { type ConnectionOptions, connect, createSecureContext, type TLSSocket } from "node:tls";
 import { TCP_KEEPALIVE_DELAY_MS } from "../../../../contract/limits.ts";
 import { EngineError } from "../../../../frameworks/docker/http/errors.ts";
+import { rememberMasters } from "../../../../host/net/saved-masters.ts";
+import { parseAddressOrThrow } from "../../../../host/net/tcp-network.ts";
 import { https } from "../../../../http/client.ts";
 import { setConnectTimeout } from "../../../../http/connect-timeout.ts";
 import { readBody } from "../../../../http/request-body.ts";
+import { dial } from "../../../../http/tcp-proxy.ts";
 import { DEFAULT_PORTS, parseAddress } from "../../../../kernel/address.ts";
 import { errorMessage } from "../../../../kernel/errors.ts";
+import { besideMasters, refreshMasters } from "../../../client/follow-masters.ts";
+import { configDirectory } from "../../../client/saved-logins.ts";
 import {
   PROXY_CONNECT_TIMEOUT_MS,
   PROXY_IDLE_CONNECTION_MS,
@@ -23,6 +29,8 @@ import {
 
 /** In the directory with the certificates: `host:port`. */
 export const SERVER_FILE = "server";
+/** In the same directory: the masters with which the context was created. Earlier releases wrote none. */
+export const MASTERS_FILE = "masters";
 
 interface OwnRequest {
   readonly query?: Readonly<Record<string, string>>;
@@ -73,6 +81,23 @@ export class Upstream {
       keepAlive: true,
       timeout: PROXY_IDLE_CONNECTION_MS,
     });
+  }
+
+  /** Changes to the server of a current master, if its own is down and its machine runs no master any more. */
+  async followMasters(): Promise<void> {
+    const [server, file] = [this.#server, join(this.#directory, SERVER_FILE)];
+    const seeds = await readFile(join(this.#directory, MASTERS_FILE), "utf8").catch(() => "");
+    if (seeds === "") return;
+    const known = rememberMasters(seeds.split(","), configDirectory());
+    await refreshMasters(known, { ca: await readFile(join(this.#directory, "ca.pem"), "utf8") });
+    const servers = besideMasters(known.members, server);
+    if (servers.length === 0 || servers.includes(server) || (await isListening(server))) return;
+    for (const next of servers) {
+      if (!(await isListening(next)) || this.#server !== server) continue;
+      await writeFile(`${file}.partial`, next, { mode: 0o600 });
+      await rename(`${file}.partial`, file);
+      return await this.reload();
+    }
   }
 
   /** For a hijacked stream. */
@@ -126,6 +151,13 @@ export class Upstream {
       `the request to ${this.#server} failed: ${errorMessage(error)}. If that machine is down, run tepui docker context --server HOST`,
     );
   }
+}
+
+function isListening(server: string): Promise<boolean> {
+  return dial(parseAddressOrThrow(server)).then(
+    (socket) => Boolean(socket.destroy()),
+    () => false,
+  );
 }
 
 function prepare(socket: TLSSocket): void {

@@ -1,0 +1,61 @@
+// The files in which an ingress task reports its version and readiness, and their readers.
+
+import { type ProcessVersion, UNNUMBERED_RELEASE } from "../../contract/calls/upgrade.ts";
+import { Semaphore } from "../../frameworks/sdk/semaphore.ts";
+import { INGRESS_CHECK_WAIT_SECONDS } from "../../frameworks/services/ingress/limits.ts";
+import { compareText } from "../../kernel/ids.ts";
+import { AccessDeniedError } from "./http.ts";
+import type { ClusterTarget } from "./masters.ts";
+import { FileNotFoundError, readRange } from "./sandbox-file.ts";
+import { type ClusterTask, displayName, fetchTasks } from "./tasks.ts";
+
+export const INGRESS_ID = "/ingress";
+/** Written to the sandbox at the start. */
+export const VERSION_FILE = "ingress.version";
+/** Written to the sandbox with the first routes. */
+export const READY_FILE = "ingress.ready";
+const VERSION_BYTES_MAX = 100;
+const READS_AT_ONCE_MAX = 64;
+
+/**
+ * The programs of earlier releases write neither file, and pass after the wait. The check kills nothing, because an
+ * ingress without routes exits by itself.
+ */
+export const INGRESS_HEALTH_CHECK = {
+  protocol: "COMMAND",
+  command: {
+    value: `cd "$MESOS_SANDBOX"; for i in $(seq ${INGRESS_CHECK_WAIT_SECONDS}); do [ -e ${READY_FILE} ] && exit; sleep 1; done; [ ! -e ${VERSION_FILE} ]`,
+  },
+  delaySeconds: 0,
+  gracePeriodSeconds: 0,
+  intervalSeconds: 2 * INGRESS_CHECK_WAIT_SECONDS,
+  timeoutSeconds: 2 * INGRESS_CHECK_WAIT_SECONDS - 1,
+  maxConsecutiveFailures: 0,
+};
+
+/** The running instances of the ingress whose sandboxes the user may read. */
+export async function fetchIngressVersions(target: ClusterTarget): Promise<readonly ProcessVersion[]> {
+  const tasks = (await fetchTasks(target).catch(() => [])).filter(
+    (task) => task.state === "TASK_RUNNING" && displayName(task, task.framework.name) === INGRESS_ID,
+  );
+  const permits = new Semaphore(READS_AT_ONCE_MAX);
+  const versions = await Promise.all(tasks.map((task) => permits.run(() => readVersion(task))));
+  return versions.flat().sort((a, b) => compareText(a.name, b.name));
+}
+
+async function readVersion({ agent, sandbox }: ClusterTask): Promise<readonly ProcessVersion[]> {
+  const instance = { kind: "ingress", name: agent.hostname } as const;
+  if (!agent.address) return [{ ...instance, version: null }];
+  try {
+    const bytes = await readRange(
+      { agent: agent.address, path: sandbox },
+      VERSION_FILE,
+      0,
+      VERSION_BYTES_MAX,
+    );
+    return [{ ...instance, version: Buffer.from(bytes).toString() }];
+  } catch (error) {
+    if (error instanceof AccessDeniedError) return [];
+    return [{ ...instance, version: error instanceof FileNotFoundError ? UNNUMBERED_RELEASE : null }];
+  }
+}
