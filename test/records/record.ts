@@ -45,12 +45,13 @@ try {
   const hasDocker = existsSync(join(sources, "src/frameworks/docker"));
   const flags = hasDocker ? ["--docker", "--docker-socket", new URL(UP_SOCKET).pathname] : [];
   const up = machine.start("up", ["tepui", "up", "--masters", "1", "--agents", "1", ...flags]);
-  await eventually("the jobs API", () => machine.run("curl -sf 127.0.0.1:8080/v1/jobs"), 60_000, up.log);
+  const api = `127.0.0.1:${hasDocker ? 5059 : 8080}`;
+  await eventually("the jobs API", () => machine.run(`curl -sf ${api}/v1/jobs`), 60_000, up.log);
   const watches = STORES.map((store) => ({
     store,
     curl: machine.start(store, ["curl", "-sN", `127.0.0.1:5050/tepui/v1/stores/${store}?watch`]),
   }));
-  const client = await createClient(machine, "user", "127.0.0.1", { DOCKER_HOST: UP_SOCKET });
+  const client = await createClient(machine, "user", "127.0.0.1", { DOCKER_HOST: UP_SOCKET, API: api });
   const { stdout, stderr } = await client.shell(
     await readFile(join(import.meta.dirname, "workloads.sh"), "utf8"),
   );

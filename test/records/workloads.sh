@@ -1,5 +1,6 @@
 # Makes a `tepui up` cluster write its kinds of records. A request that an older release refuses is skipped.
-api() { curl -sS -o /tmp/response -w "%{http_code} $1 $2\n" -X "$1" -H 'Content-Type: application/json' "127.0.0.1:8080$2" -d "${3:-}"; }
+api() { curl -sS -o /tmp/response -w "%{http_code} $1 $2\n" -X "$1" -H 'Content-Type: application/json' "$API$2" -d "${3:-}"; }
+docker() { timeout 20 docker "$@"; }
 SIZE='"cpus":0.02,"mem":32'
 
 api POST /v2/groups '{"id":"/shop","apps":[

@@ -21,7 +21,7 @@ export const ETCD_MUTANTS: readonly Mutant[] = [
     "A new term continues after the newest stored object, although a deletion had a later revision.",
     edit(
       "etcd/database",
-      "Number(reserved.value) + 2;",
+      "decodeRecord(recordType(number), reserved) + 2;",
       "Math.max(1, ...kvs.map(({ modRevision }) => modRevision));",
     ),
   ),

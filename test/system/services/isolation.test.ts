@@ -1,4 +1,5 @@
 // One services process runs all four frameworks. A bug in one of them, or a full store, must leave the others serving.
+
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { request } from "node:http";
 import { tmpdir } from "node:os";
@@ -14,6 +15,7 @@ import { Store } from "../../../src/frameworks/sdk/index.ts";
 import type { Problem } from "../../../src/history/views/problems.ts";
 import { launcherCommand } from "../../../src/host/launcher.ts";
 import { issueCertificate } from "../../../src/http/ca.ts";
+import { FORMAT_VERSION } from "../../../src/state/format.ts";
 import { STORE_VALUE_CHARACTERS_MAX } from "../../../src/state/limits.ts";
 import { eventually, getJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";
 import { connectTo, type EtcdClient } from "../../support/etcd-client.ts";
@@ -181,6 +183,17 @@ test("recovery discards the changes of a failed step", async () => {
   await expect(call("GET", "/v1/jobs/poison")).rejects.toThrow(/^404/);
   await expect(call("GET", "/configs/poison")).rejects.toThrow(/^404/);
 });
+
+test("an unreadable Kubernetes cluster is a problem, and no other one gets its ranges", async () => {
+  const store = new Store({ masters: cluster.apis, name: "kubernetes" });
+  expect(await store.logFormat()).toBe(FORMAT_VERSION);
+  const valid = (await store.get("cluster/dev"))?.value ?? "";
+  await store.change({ put: { "cluster/dev": '{"recordVersion":2}' } });
+  await untilProblem(/^unreadable-record .*"cluster\/dev" in the store kubernetes is from a newer release/);
+  await expect(call("POST", "/v2/kubernetes", { name: "other" })).rejects.toThrow(/^500 .*newer release/);
+  await store.change({ put: { "cluster/dev": valid } });
+  await untilServing("kubernetes-dev");
+}, 60_000);
 
 test("a full store refuses new work in each API, and allows deletions and the replacement of a task", async () => {
   for (const name of FRAMEWORKS) await create[name]("old");
