@@ -39,14 +39,20 @@ const WEB = service(
 
 beforeAll(async () => {
   cluster = await startCluster();
+});
+
+afterAll(() => cluster?.destroy());
+
+test("the workloads start on host-2", async () => {
   const { shop, asAdmin } = cluster;
   await asAdmin("tepui agents deactivate host-1; tepui agents deactivate host-3");
   await Promise.all([
     kubernetes(cluster).deploy(),
     apply(shop, WEB),
     shop.run(`tepui docker context
-      docker run -d busybox ${command("shop/container")}
-      docker service create -d --name swarm --constraint node.hostname==host-2 busybox ${command("shop/swarm")}
+      docker network create own; docker run -d --network own busybox ${command("shop/container")}
+      docker network create -d overlay mesh
+      docker service create -d --name swarm --network mesh --constraint node.hostname==host-2 busybox ${command("shop/swarm")}
       tepui service run db -v rows:/data --image busybox --network cluster -- ${command("shop/db")}
       tepui job run --detach --name long --image busybox --network cluster -- ${command("shop/job")}`),
   ]);
@@ -57,8 +63,6 @@ beforeAll(async () => {
   await expect.poll(failedRequests, POLL).toBe("");
 });
 
-afterAll(() => cluster?.destroy());
-
 /** Requests the service through the ingress of each machine. */
 function failedRequests(): Promise<string> {
   const request = (address: string) =>
@@ -67,7 +71,7 @@ function failedRequests(): Promise<string> {
 }
 
 async function expectToServeUntil(endMs: number): Promise<void> {
-  for (; performance.now() < endMs; await sleep(500)) expect(await failedRequests()).toBe("");
+  for (; performance.now() < endMs; await sleep(500)) expect.soft(await failedRequests()).toBe("");
 }
 
 async function fromLeader(path: string) {

@@ -5,7 +5,7 @@ import { deployed, failOver, instancesOf, running, SECOND, taskIdsOf, web, webPo
 import { World } from "./world.ts";
 
 const AT_ONCE = { unreachableStrategy: { inactiveAfterSeconds: 0, expungeAfterSeconds: 0 } };
-const INACTIVE = { unreachableStrategy: { inactiveAfterSeconds: 0, expungeAfterSeconds: 600 } };
+const INACTIVE = { unreachableStrategy: { inactiveAfterSeconds: 5, expungeAfterSeconds: 600 } };
 const containers = ["a", "b"].map((name) => ({
   name,
   resources: { cpus: 0.1, mem: 32, disk: 0, gpus: 0 },
