@@ -5,6 +5,7 @@ import { isTerminal } from "../../kernel/task-states.ts";
 import { backupTimeText } from "../../kernel/volumes/backup-texts.ts";
 import { findExecutor, findTask } from "../lookups.ts";
 import type { Agent, AgentVolume, ClusterState } from "../model.ts";
+import { unfilteredState } from "../visibility/unfiltered.ts";
 import type { NamedVolume, VolumeName, VolumePlace, VolumeUser } from "./types.ts";
 
 export const NAMED_VOLUMES_SINCE = 8;
@@ -85,12 +86,10 @@ export function replacesAbsentCopy(state: ClusterState, volume: NamedVolume): bo
 }
 
 /** The masters record only the newest backup, and forget that if it is deleted or damaged. */
-function backupAdvice(
-  { backupRepository }: ClusterState,
-  { name, backups }: NamedVolume,
-  wallMs?: number,
-): string {
-  if (backupRepository === undefined) return "It has no backup, because the cluster has no backup repository";
+function backupAdvice(state: ClusterState, { name, backups }: NamedVolume, wallMs?: number): string {
+  // The read filter hides the repository from members.
+  if (unfilteredState(state).backupRepository === undefined)
+    return "The cluster has no backup repository to restore it from";
   if (backups?.newest === undefined)
     return `It has no recorded backup; \`tepui volume backups ${name}\` searches the repository`;
   return `Its last backup is ${backupTimeText(backups.newest.at, wallMs)}. To restore that, without the later writes, run \`tepui volume restore ${name}\``;

@@ -15,7 +15,7 @@ export async function withPrivateCopies<Result>(
   { Project }: ProjectScope,
   attempt: (notices: readonly Notice[]) => Promise<Result>,
 ): Promise<Result> {
-  // The members of a project share its containers, which must get the same data whoever starts them.
+  // The members of a project share its containers, which must get the same data for every member.
   if (Project !== undefined) return await attempt([]);
   const notices = new Map<string, Notice>();
   for (;;) {
