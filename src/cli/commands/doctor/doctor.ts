@@ -6,7 +6,7 @@ import { groupBy } from "../../../kernel/lists.ts";
 import { jsonSetting, servicesSetting } from "../../flags/client-settings.ts";
 import { mastersSetting } from "../../flags/common-settings.ts";
 import { type Setting, withSettings } from "../../flags/settings.ts";
-import { print, printJson } from "../../output/terminal.ts";
+import { messageLines, print, printJson } from "../../output/terminal.ts";
 import { CHECKLIST, enforceChecklist } from "./checklist.ts";
 import type { ClusterReport } from "./cluster.ts";
 
@@ -103,7 +103,7 @@ async function run(scope: Scope | undefined, flags: DoctorFlags, command: Comman
   if (flags.json === true) return printJson({ counts, findings, problems: cluster?.problems });
   for (const each of SCOPES) {
     const lines = findings.filter((found) => found.scope === each).flatMap(formatFinding);
-    if (lines.length > 0) print([each === "host" ? "Host" : "Cluster", ...lines, ""]);
+    if (lines.length > 0) print([each === "host" ? "Host" : "Cluster", ...lines.flatMap(messageLines), ""]);
   }
   print(
     `Failures: ${counts.failure}, warnings: ${counts.warning}, skipped: ${counts.skipped}, passed: ${counts.ok}`,

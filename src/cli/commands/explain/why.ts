@@ -122,7 +122,9 @@ async function explain(name: string, flags: WhyFlags): Promise<void> {
     );
   for (const diagnosis of diagnoses)
     print(
-      flags.dataDir === undefined ? await linesWithStderr(diagnosis, flags.master) : reportLines(diagnosis),
+      flags.dataDir === undefined
+        ? await linesWithStderr(diagnosis, flags.master)
+        : reportLines(diagnosis).flatMap(messageLines),
     );
   for (const line of expectedStartLines(queue)) print(`  ${line}`);
   // The allocator's report helps only when the diagnosis finds nothing but a missing offer.

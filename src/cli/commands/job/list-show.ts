@@ -20,7 +20,7 @@ import { jsonSetting, type ServiceFlags, serviceSettings } from "../../flags/cli
 import { isInScope } from "../../flags/namespace-scope.ts";
 import { withSettings } from "../../flags/settings.ts";
 import { table, truncateCell } from "../../output/table.ts";
-import { type Line, print, printJson } from "../../output/terminal.ts";
+import { type Line, messageLines, print, printJson } from "../../output/terminal.ts";
 import { watchSetting, withWatch } from "../../output/watch.ts";
 import { fetchCausesLine } from "../explain/diagnosis.ts";
 import { expectedStartLines, tryFetchQueue } from "../explain/queue.ts";
@@ -125,7 +125,7 @@ async function show(name: string, flags: ServiceFlags & { readonly run?: string 
   const reason = isWaiting ? await fetchCausesLine(flags.master, "job", job.id) : undefined;
   print([
     ...jobsTable([job]),
-    ...(reason === undefined ? [] : ["", `waiting: ${reason}`]),
+    ...(reason === undefined ? [] : ["", ...messageLines(`waiting: ${reason}`)]),
     ...expectedStartLines(queue),
     ...(schedules.length === 0
       ? []
