@@ -37,7 +37,7 @@ export const BACKUP_MUTANTS: readonly Mutant[] = [
     "byRules.get(JSON.stringify(keep)) ??",
     "[...byRules.values()][0] ??",
   ]),
-  mutant("61c", 5, "The backup before a sharp drop in size is not kept.", "kernel/volumes/backup-policy", [
+  mutant("61c", 7, "The backup before a sharp drop in size is not kept.", "kernel/volumes/backup-policy", [
     "return bytesAfter < bytesBefore / 2 &&",
     "return false &&",
   ]),
@@ -52,11 +52,11 @@ export const BACKUP_MUTANTS: readonly Mutant[] = [
     'if (omission === "" && (output.code === 0 || hasVanished)) return id;',
     "return id;",
   ]),
-  mutant("63b", 15, "A backup into a damaged repository is not read back.", "api/backups/work", [
+  mutant("63b", 50, "A backup into a damaged repository is not read back.", "api/backups/work", [
     "const readsBack = damage !== undefined;",
     "const readsBack = false;",
   ]),
-  mutant("63c", 1, "A restore takes the backup before a damaged one.", "api/backups/choice", [
+  mutant("63c", 6, "A restore takes the backup before a damaged one.", "api/backups/choice", [
     "if (doubt === undefined) return ok(chosen);",
     "return ok(chosen);",
   ]),
@@ -64,11 +64,11 @@ export const BACKUP_MUTANTS: readonly Mutant[] = [
     "blobs.add(id);",
     "void id;",
   ]),
-  mutant("63e", 1, "A denied request counts as damage.", "agents/backups/check", [
+  mutant("63e", 2, "A denied request counts as damage.", "agents/backups/check", [
     "error !== undefined && !hasPassed",
     "false",
   ]),
-  mutant("63f", 1, "A snapshot that restic has skipped counts as absent.", "agents/backups/restic", [
+  mutant("63f", 19, "A snapshot that restic has skipped counts as absent.", "agents/backups/restic", [
     "this.#checkComplete(findings, options);",
     "",
   ]),

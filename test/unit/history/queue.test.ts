@@ -10,6 +10,7 @@ import { completeRecord } from "../../records/complete.ts";
 import { scalars } from "../state/support/cluster.ts";
 import { createNamespace } from "../state/support/namespaces.ts";
 import { demand, PreemptingCluster } from "../state/support/preempting-cluster.ts";
+import { SET_REPOSITORY } from "../state/support/volume-backups.ts";
 
 const HOUR_MS = 3_600_000;
 
@@ -135,6 +136,17 @@ test("a pod has its cluster's reason, with or without demand, and only its names
     { position: null, name: "kubernetes-dev pods", count: 7 },
   ]);
   expect(view("bank").rows).toEqual([]);
+
+  const [volume, agentId] = [
+    { owner: "namespace:shop", name: "shop/rows" },
+    cluster.agent(scalars({ disk: 9 })),
+  ];
+  cluster.try({ kind: "create-namespace", name: "shop", members: [], policy: {}, quota: null, force: true });
+  cluster.do({ kind: "create-volume", ...volume, sizeMb: 1, agentId });
+  cluster.do(SET_REPOSITORY);
+  cluster.disconnectAgent(agentId);
+  publish({ pendingPods: { listed: [{ ...pod("default/web"), volumes: [volume.name] }], unlisted: 0 } });
+  expect(view("shop").rows[0]?.note).toMatch(/disconnected.*tepui volume backups shop.rows/);
 });
 
 test("a new task learns whether it would wait, and at which limit", () => {
