@@ -35,8 +35,8 @@ export interface Authenticator {
   verifyJwt(token: string): Promise<Principal | null>;
   /** An optional fallback for credentials that are not known locally. */
   authenticateRemotely?(credential: HeaderCredential): Promise<Principal | null>;
-  /** Adds the memberships to a principal that was authenticated locally. */
-  withMemberships?(principal: Principal): Principal | Promise<Principal>;
+  /** Adds the memberships to a principal that was authenticated locally. Returns null if its certificate is revoked. */
+  withMemberships?(principal: Principal): Principal | null | Promise<Principal | null>;
 }
 
 /**
@@ -48,17 +48,25 @@ export function authenticate(
   credential: PresentedCredential,
 ): Principal | null | Promise<Principal | null> {
   const complete = (principal: Principal | null) =>
-    principal === null ? null : (authenticator.withMemberships?.(principal) ?? principal);
-  if (credential.kind === "certificate")
-    return authenticator.isCertificateValid(credential)
-      ? complete(parsePrincipal(credential.name, credential.role))
-      : null;
+    principal === null ? null : completePrincipal(authenticator, principal);
+  if (credential.kind === "certificate") {
+    if (!authenticator.isCertificateValid(credential)) return null;
+    const principal = parsePrincipal(credential.name, credential.role);
+    return complete(principal && { ...principal, certificateId: credential.id });
+  }
   const local = authenticateLocally(authenticator, credential);
   const found = local instanceof Promise ? local.then(complete) : complete(local);
   if (authenticator.authenticateRemotely === undefined) return found;
   return Promise.resolve(found).then(
     (principal) => principal ?? authenticator.authenticateRemotely?.(credential) ?? null,
   );
+}
+
+export function completePrincipal(
+  { withMemberships }: Authenticator,
+  principal: Principal,
+): Principal | null | Promise<Principal | null> {
+  return withMemberships === undefined ? principal : withMemberships(principal);
 }
 
 /** A browser's sign-in dialog sends only Basic: a token is accepted as the password, with any user name. */

@@ -3,11 +3,11 @@
 import { isAtLeast } from "./namespaces.ts";
 import { type MemberClaims, type Principal, parsePrincipal } from "./principal.ts";
 
-/** Has no secret, and proves nothing. Its rights end with the token `parentTokenId`. */
+/** Has no secret, and proves nothing. Its rights end with the token `parentTokenId` or the certificate. */
 export type Holder = Pick<Principal, "name" | "role"> & Omit<MemberClaims, "isForCertificate">;
 
 export function holderOf(principal: Principal): Holder {
-  const { name, role, groups = [], hasDefaultRole, tokenNamespace } = principal;
+  const { name, role, groups = [], hasDefaultRole, tokenNamespace, certificateId } = principal;
   const parentTokenId = lastingTokenOf(principal);
   return {
     name,
@@ -16,6 +16,7 @@ export function holderOf(principal: Principal): Holder {
     ...(hasDefaultRole === undefined ? {} : { hasDefaultRole }),
     ...(tokenNamespace === undefined ? {} : { tokenNamespace }),
     ...(parentTokenId === undefined ? {} : { parentTokenId }),
+    ...(certificateId === undefined ? {} : { certificateId }),
   };
 }
 
@@ -27,7 +28,7 @@ function lastingTokenOf({ tokenId, parentTokenId, onlyAt, isForCertificate }: Pr
 
 /** Returns null unless the value is a holder's JSON. */
 export function parseHolder(value: unknown): Holder | null {
-  const { name, role, groups, hasDefaultRole, tokenNamespace, parentTokenId } = Object(value);
+  const { name, role, groups, hasDefaultRole, tokenNamespace, parentTokenId, certificateId } = Object(value);
   const principal = typeof name === "string" ? parsePrincipal(name, role) : null;
   if (principal === null) return null;
   return holderOf({
@@ -36,6 +37,7 @@ export function parseHolder(value: unknown): Holder | null {
     ...(hasDefaultRole === true ? { hasDefaultRole } : {}),
     ...(typeof tokenNamespace === "string" ? { tokenNamespace } : {}),
     ...(typeof parentTokenId === "string" ? { parentTokenId } : {}),
+    ...(typeof certificateId === "string" ? { certificateId } : {}),
   });
 }
 

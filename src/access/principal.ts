@@ -39,6 +39,8 @@ export interface Principal {
   readonly parentTokenId?: string;
   /** The token or ticket stands in for a client certificate, which a master cannot forward. */
   readonly isForCertificate?: true;
+  /** The client certificate that was presented, or that requested the presented token. */
+  readonly certificateId?: string;
   /** On an agent: how the masters describe the client, for asking about it later. See holder.ts. */
   readonly holder?: string;
   /** Set if the client presented the token that the agent issued to an executor. */
@@ -71,5 +73,5 @@ export function createPrincipal(name: string, role: string | null): Principal {
 /** What a token records, besides the name and the role, so that masters can look up its memberships. */
 export type MemberClaims = Pick<
   Principal,
-  "groups" | "hasDefaultRole" | "tokenNamespace" | "parentTokenId" | "isForCertificate"
+  "groups" | "hasDefaultRole" | "tokenNamespace" | "parentTokenId" | "isForCertificate" | "certificateId"
 >;

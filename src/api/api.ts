@@ -6,7 +6,7 @@ import type { AddressInfo, Server as TcpServer } from "node:net";
 import { hostname } from "node:os";
 import type { Duplex } from "node:stream";
 import { hasLostMembership, hasLostRights, holderOf } from "../access/holder.ts";
-import { parsePrincipal } from "../access/principal.ts";
+import { type Principal, parsePrincipal } from "../access/principal.ts";
 import { peerCertificate } from "../contract/auth/request-credential.ts";
 import { MASTER_PATHS } from "../contract/calls/master-calls.ts";
 import { MASTERS_HEADER } from "../contract/known-masters.ts";
@@ -32,9 +32,10 @@ import { MoveProgressReports } from "./agents/move-progress.ts";
 import { AgentSessions } from "./agents/sessions.ts";
 import type { SocketConnection } from "./agents/socket-connection.ts";
 import { acceptUpgrade, isAgentConnection, rejectUpgrade, serveWithoutUpgrade } from "./agents/upgrade.ts";
-import { CatchUp } from "./auth/catch-up.ts";
-import { withCatchUp } from "./auth/caught-up-gate.ts";
+import { dependsOnState, mayDiagnose, withCurrentState } from "./auth/current-gate.ts";
 import { ALLOW_ALL_GATE, requestsForAll, whenAuthenticated } from "./auth/gate.ts";
+import { withRateLimits } from "./auth/rate-limited-gate.ts";
+import { StateAge } from "./auth/state-age.ts";
 import { createVolumeBackups } from "./backups/volume-backups.ts";
 import type { BaseContext } from "./base-context.ts";
 import type { ApiContext } from "./context.ts";
@@ -212,6 +213,8 @@ class HttpApi implements Api {
 
   onLeading(term: Term): void {
     this.leading = true;
+    // These agents were authenticated on a state of any age.
+    for (const connection of this.upgraded) connection.destroy();
     this.context.storeKeys.reset();
     this.health?.start();
     this.context.volumeBackups.scheduler.start();
@@ -265,7 +268,8 @@ class HttpApi implements Api {
     const metrics = new MasterMetrics({ ...options, context: base, backlog, operatorStreams, backupCounts });
     const admission = new Admission(base, storeKeys.box);
     const leaderCommit = new LeaderCommit({ ...base, trust });
-    const catchUp = new CatchUp(base, leaderCommit);
+    const stateAge = new StateAge(base, leaderCommit);
+    const gate = options.gate === undefined ? ALLOW_ALL_GATE : withCurrentState(options.gate, stateAge, base);
     return {
       ...base,
       admission,
@@ -282,8 +286,8 @@ class HttpApi implements Api {
       verbosity: options.verbosity ?? FIXED_VERBOSITY,
       files: combineFileSources(logFile === null ? [] : [singleFileSource(MASTER_LOG_PATH, logFile)]),
       logFile,
-      gate: options.gate === undefined ? ALLOW_ALL_GATE : withCatchUp(options.gate, catchUp),
-      catchUp,
+      gate: options.rateLimiter === undefined ? gate : withRateLimits(gate, options.rateLimiter, clock),
+      stateAge,
       insecureReason: options.insecureReason ?? null,
       expiries: options.expiries ?? (() => []),
       backup: options.backup ?? (() => null),
@@ -346,11 +350,19 @@ class HttpApi implements Api {
       const rejection = identity.ok
         ? this.context.gate.authorize(identity.value, requestsForAll(MASTER_PATHS["ANY /tepui/v1/agent"]))
         : identity.error;
+      const agent = identity.ok ? identity.value : null;
+      if (agent?.tokenId !== undefined)
+        this.openResponses.watchConnection(request.socket, this.tokenCheck(agent));
       if (rejection !== null) rejectUpgrade(socket, `${rejection.status} ${STATUS_CODES[rejection.status]}`);
       else if (!connections.keepForAgent(socket))
         rejectUpgrade(socket, "503 Too Many Agents For The Limit On Open Files");
       else this.connect(socket, head, this.certificateName(request));
     });
+  }
+
+  /** A closure of the upgrade handler would retain the request. */
+  private tokenCheck(agent: Principal): () => Promise<boolean> {
+    return async () => (await this.context.gate.refresh(holderOf(agent))) === null;
   }
 
   /** The session id serves as the credential: only the browser tab that launched the session knows it. */
@@ -431,7 +443,7 @@ class HttpApi implements Api {
       // A framework may have switched to another token, and its tasks can depend on its subscription.
       const hasLost = route === "scheduler" ? hasLostMembership : hasLostRights;
       this.openResponses.watch(response, async () =>
-        hasLost(principal, await this.context.gate.refresh(holderOf(principal))),
+        hasLost(principal, await this.refresh(principal, request)),
       );
     }
     if (route === "scheduler") {
@@ -448,6 +460,15 @@ class HttpApi implements Api {
         if (reply !== null) this.reply(response, reply);
       })
       .catch(onError);
+  }
+
+  /** Rejects if the state is too old to tell. A leader without a quorum steps down before that matters. */
+  private async refresh(principal: Principal, request: IncomingMessage): Promise<Principal | null> {
+    const { gate, stateAge } = this.context;
+    const mustConfirm =
+      !this.leading && dependsOnState(principal) && !mayDiagnose(principal, request, stateAge);
+    if (mustConfirm && !(await stateAge.confirm())) throw new Error("the state is outdated");
+    return await gate.refresh(holderOf(principal));
   }
 
   /** Logs an internal error and responds with 500. Only that request fails. */

@@ -13,8 +13,8 @@ import type { Outcome } from "../master/types.ts";
 import type { Rejection } from "../state/commands.ts";
 import type { Expiry } from "../state/health/expiries.ts";
 import type { RestoreAdmission } from "./admission/restores.ts";
-import type { CatchUp } from "./auth/catch-up.ts";
 import type { CallObserver, Gate } from "./auth/gate.ts";
+import type { StateAge } from "./auth/state-age.ts";
 import type { VolumeBackupParts } from "./backups/volume-backups.ts";
 import type { BaseContext } from "./base-context.ts";
 import type { LiveUpdates } from "./endpoints/ui/live-updates.ts";
@@ -55,7 +55,7 @@ export interface ApiContext extends BaseContext {
   readonly logFile: string | null;
   /** Authenticates and authorizes requests. */
   readonly gate: Gate;
-  readonly catchUp: CatchUp;
+  readonly stateAge: StateAge;
   /** Why unauthenticated clients have full access, or null if they do not. */
   readonly insecureReason: string | null;
   /** Certificates and tokens that expire soon. */

@@ -2,7 +2,6 @@
 
 export { createApi } from "./api.ts";
 export { createAccessGate } from "./auth/access-gate.ts";
-export { withRateLimits } from "./auth/rate-limited-gate.ts";
 export { type AgentLink, AgentLinks } from "./network/agent-links.ts";
 export { parseWeights } from "./operator/weights.ts";
 export type { SecretBox } from "./store/secrets.ts";

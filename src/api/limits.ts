@@ -174,6 +174,7 @@ export const REENCRYPTION_REQUEST_MS = 3_000;
 /** The masters read a compressed store value up to this size. */
 export const INFLATED_VALUE_BYTES_MAX = 16 * 1024 * 1024;
 
-/** How long a follower waits to reach the leader's commit index before it judges a credential. */
-export const CATCH_UP_TIMEOUT_MS = 2_000;
+/** How long a request waits for a master to confirm its state. Longer than an election, shorter than an agent's timeout. */
+export const CATCH_UP_TIMEOUT_MS = 4_000;
+export const CATCH_UP_RETRY_MS = 100;
 export const CATCH_UP_POLL_MS = 10;

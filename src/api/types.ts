@@ -1,5 +1,6 @@
 // The interfaces between the API and the composition root.
 
+import type { RateLimiter } from "../access/rate-limits.ts";
 import type { DnsContact } from "../contract/agent-protocol.ts";
 import type { Chunks } from "../contract/codec/composer.ts";
 import type { BackupStatus } from "../contract/metrics/backup-status.ts";
@@ -178,6 +179,7 @@ export interface ApiOptions {
   readonly logFile?: string | null;
   /** Authenticates and authorizes requests. Without it, every request is allowed. */
   readonly gate?: Gate;
+  readonly rateLimiter?: RateLimiter | undefined;
   readonly observeCall?: CallObserver;
   /** For metrics: the main thread's monitor and the directory of the log. */
   readonly threadMonitor?: ThreadMonitor;

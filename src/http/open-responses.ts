@@ -1,44 +1,60 @@
-// Ends the streams and sessions of clients that have lost their rights.
+// Ends the streams and sessions of clients whose rights have ended, or can no longer be confirmed.
 import type { ServerResponse } from "node:http";
 import type { Socket } from "node:net";
+import { REVOCATION_CHECK_MS, STREAM_UNCONFIRMED_MS_MAX } from "../contract/auth/limits.ts";
 
-/** With the ten seconds for which verdicts are cached, a session ends within 20 s. */
-export const REVOCATION_CHECK_MS = 4_000;
+/** Time is counted in rounds, so that a pause of this process does not end every stream before it is checked. */
+const UNCONFIRMED_ROUNDS_MAX = STREAM_UNCONFIRMED_MS_MAX / REVOCATION_CHECK_MS;
 
 interface Timers {
   after(delayMs: number, action: () => void): unknown;
 }
 
+/** Rejects if no current master can tell. */
+type RevocationCheck = () => boolean | Promise<boolean>;
+
 interface Watched {
-  readonly response: ServerResponse;
-  /** If it rejects, the response stays open: sessions outlive the masters. */
-  isRevoked(): boolean | Promise<boolean>;
+  /** Undefined for a whole connection. */
+  readonly response: ServerResponse | undefined;
+  readonly isRevoked: RevocationCheck;
+  confirmedRound: number;
 }
 
 /** Every request passes through, and nearly all end at once, so a request costs no timer and no listener. */
 export class OpenResponses {
   readonly #clock: Timers;
   readonly #bySocket = new Map<Socket, Watched[]>();
+  #round = 0;
 
   constructor(clock: Timers) {
     this.#clock = clock;
   }
 
-  watch(response: ServerResponse, isRevoked: Watched["isRevoked"]): void {
+  /** @param outlivesMasters only a confirmed revocation ends the response */
+  watch(response: ServerResponse, isRevoked: RevocationCheck, outlivesMasters = false): void {
+    const confirmedRound = outlivesMasters ? Number.POSITIVE_INFINITY : this.#round;
+    this.#add(response.req.socket, { response, isRevoked, confirmedRound });
+  }
+
+  watchConnection(socket: Socket, isRevoked: RevocationCheck): void {
+    this.#add(socket, { response: undefined, isRevoked, confirmedRound: this.#round });
+  }
+
+  #add(socket: Socket, watched: Watched): void {
     if (this.#bySocket.size === 0) this.#checkLater();
-    const { socket } = response.req;
     // A pipelined request must not hide the stream before it.
     const open = this.#bySocket.get(socket)?.filter(isOpen) ?? [];
-    open.push({ response, isRevoked });
+    open.push(watched);
     this.#bySocket.set(socket, open);
   }
 
   #checkLater(): void {
     this.#clock.after(REVOCATION_CHECK_MS, () => {
+      this.#round++;
       for (const [socket, all] of this.#bySocket) {
         const open = socket.destroyed ? [] : all.filter(isOpen);
         if (open.length === 0) this.#bySocket.delete(socket);
-        for (const each of open) check(socket, each).catch(() => undefined);
+        for (const each of open) check(socket, each, this.#round).catch(() => undefined);
       }
       if (this.#bySocket.size > 0) this.#checkLater();
     });
@@ -46,9 +62,11 @@ export class OpenResponses {
 }
 
 function isOpen({ response }: Watched): boolean {
-  return !response.writableEnded;
+  return response?.writableEnded !== true;
 }
 
-async function check(socket: Socket, watched: Watched): Promise<void> {
-  if ((await watched.isRevoked()) && isOpen(watched)) socket.destroy();
+async function check(socket: Socket, watched: Watched, round: number): Promise<void> {
+  const mustEnd = round - watched.confirmedRound >= UNCONFIRMED_ROUNDS_MAX || (await watched.isRevoked());
+  if (!mustEnd) watched.confirmedRound = Math.max(round, watched.confirmedRound);
+  else if (isOpen(watched)) socket.destroy();
 }

@@ -135,7 +135,7 @@ class MasterLoop implements Master {
       leader: raft.leader,
       ready: this.term?.isLeading === true,
       commitIndex: raft.commit,
-      appliedIndex: raft.applied,
+      appliedIndex: this.rebuilding ? this.replica.index() : raft.applied,
       lastIndex: raft.last,
       events: this.replica.state().eventCount,
       groupId: raft.groupId,

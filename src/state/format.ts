@@ -97,3 +97,6 @@ export const ACCOUNTING_SINCE = 12;
 
 /** The first format with the queue: the order of demand, holds, backfill, gangs and tasks' time limits. */
 export const QUEUE_SINCE = 12;
+
+/** The first format in which a token records the certificate that requested it. */
+export const TOKEN_CERTIFICATES_SINCE = 13;

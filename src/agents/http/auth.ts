@@ -27,6 +27,7 @@ export interface AgentAccess {
   admit(
     credential: RequestCredential,
     isAuthRequired: boolean,
+    worksWithoutMasters?: (principal: Principal) => boolean,
   ): AuthenticationResult | Promise<AuthenticationResult>;
   acls(): Acls | null;
   /** Whether an admitted principal has lost rights since. Rejects if no master can tell. */
@@ -78,9 +79,9 @@ export class ApiClient {
   }
 }
 
-const NO_MASTER_REACHABLE: TextResponse = {
+export const NO_MASTER_REACHABLE: TextResponse = {
   status: 503,
-  text: "Cannot authenticate the request: no master is reachable",
+  text: "Cannot authenticate the request: no master is reachable that has a quorum",
 };
 
 export async function authenticate(
@@ -88,11 +89,14 @@ export async function authenticate(
   request: IncomingMessage,
   realm: AgentRealm,
   isPublic: boolean,
+  worksWithoutMasters: (principal: Principal) => boolean,
 ): Promise<Result<ApiClient, TextResponse>> {
   const isAuthRequired = access.requiresAuthentication[realm] && !isPublic;
-  const admission = await Promise.resolve(access.admit(requestCredential(request), isAuthRequired)).catch(
-    () => null,
-  );
+  // A health check must not wait for the masters.
+  const credential = isPublic && realm !== "executor" ? "missing" : requestCredential(request);
+  const admission = await Promise.resolve(
+    access.admit(credential, isAuthRequired, worksWithoutMasters),
+  ).catch(() => null);
   if (admission === null) return err(NO_MASTER_REACHABLE);
   if (admission.isAccepted) return ok(new ApiClient(access, admission.principal));
   return err({

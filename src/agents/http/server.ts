@@ -3,6 +3,7 @@
 
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import type { AddressInfo, Socket } from "node:net";
+import type { Principal } from "../../access/principal.ts";
 import { AGENT_PATHS, type AgentPathSpec } from "../../contract/calls/agent-calls.ts";
 import { AGENT_IMAGES_PATH } from "../../contract/images/api.ts";
 import { LISTEN_BACKLOG } from "../../http/connections/limits.ts";
@@ -16,15 +17,17 @@ import { methodNotAllowed, PATH_NOT_FOUND, RECOVERING, sendText } from "../../ht
 import { matchRoute } from "../../http/routes.ts";
 import { createHttpServer } from "../../http/server.ts";
 import { serveImages } from "../images/endpoint.ts";
+import { ImageRefusal } from "../images/local-images.ts";
 import { VOLUME_COPY_PATH } from "../volumes/moves/peer.ts";
 import { type AgentApi, type AgentHttpOptions, apiForClient, createAgentApi } from "./api.ts";
-import { type AgentRealm, authenticate } from "./auth.ts";
+import { type AgentRealm, authenticate, NO_MASTER_REACHABLE } from "./auth.ts";
 import { serveCall } from "./call-endpoint.ts";
 import { executorEndpoint, hasTokenlessExecutors } from "./executor-endpoint.ts";
 import { PATH_HANDLERS } from "./legacy-endpoints.ts";
 import { operatorEndpoint } from "./operator-calls.ts";
 import { permissionsForPath } from "./required-permissions.ts";
 import { closeUpgraded, responseToUpgrade } from "./tunnel-endpoint.ts";
+import { worksWithoutMasters } from "./without-masters.ts";
 
 export interface AgentHttp {
   /** The bound port. */
@@ -113,7 +116,10 @@ async function route(
   }
   // A master has authorized the request, and its ticket is the only credential.
   if (path === AGENT_IMAGES_PATH && api.clusterImages !== undefined)
-    return await serveImages(api.clusterImages, request, response, () => api.disableTimeout(request));
+    return await serveImages(api.clusterImages, request, response, async (client) => {
+      if (client !== undefined) await admitBearer(api, open, client, response);
+      api.disableTimeout(request);
+    });
   if (path === VOLUME_COPY_PATH && api.transfers !== undefined)
     return await api.transfers.serve(request, response);
   // Authentication needs the executor's record, and an executor that is rejected exits.
@@ -121,10 +127,11 @@ async function route(
     sendText(response, RECOVERING);
     return;
   }
+  const isExempt = (client: Principal) => worksWithoutMasters(api.agent.state, path, request, client);
   const authenticated =
     api.access === undefined
       ? null
-      : await authenticate(api.access, request, realmOf(path, request), isPublic(api, path));
+      : await authenticate(api.access, request, realmOf(path, request), isPublic(api, path), isExempt);
   if (authenticated?.ok === false) {
     sendText(response, authenticated.error);
     return;
@@ -139,11 +146,25 @@ async function route(
     return;
   }
   if (principal?.holder !== undefined)
-    open.watch(response, () => api.access?.isRevoked?.(principal) ?? false);
+    open.watch(response, () => api.access?.isRevoked?.(principal) ?? false, isExempt(principal));
   const clientApi = authenticated === null ? api : apiForClient(api, authenticated.value);
   if (path === EXECUTOR_PATH) await serveCall(executorEndpoint, clientApi, request, response);
   else if (path === OPERATOR_PATH) await serveCall(operatorEndpoint, clientApi, request, response);
   else await servePath(clientApi, path, request, response);
+}
+
+/** An image ticket ends with the rights of the client that requested it. @throws ImageRefusal */
+async function admitBearer(
+  { access }: AgentApi,
+  open: OpenResponses,
+  client: Principal,
+  response: ServerResponse,
+): Promise<void> {
+  const isRevoked = async () => (await access?.isRevoked?.(client)) === true;
+  const verdict = await isRevoked().catch(() => null);
+  if (verdict === null) throw new ImageRefusal(503, NO_MASTER_REACHABLE.text);
+  if (verdict) throw new ImageRefusal(403, "The client that requested this image ticket has lost its rights");
+  open.watch(response, isRevoked);
 }
 
 const EXECUTOR_PATH = "/api/v1/executor";

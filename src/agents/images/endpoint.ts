@@ -29,12 +29,12 @@ interface Transfer extends ImageEndpoint {
 
 type TicketFor<Action> = ImageTicket & { readonly action: Action };
 
-/** @param onAuthorized called once the ticket is verified */
+/** @param admit called once the ticket is verified; rejects with an ImageRefusal */
 export async function serveImages(
   endpoint: ImageEndpoint,
   request: IncomingMessage,
   response: ServerResponse,
-  onAuthorized: () => void,
+  admit: (client: ImageTicket["client"]) => Promise<void>,
 ): Promise<void> {
   const { local } = endpoint.images;
   const ticket = endpoint.images.verifyTicket(String(request.headers[TICKET_HEADER]));
@@ -43,7 +43,7 @@ export async function serveImages(
     if (ticket === undefined || local === undefined)
       throw new ImageRefusal(403, "The request needs a current image ticket for this agent, from a master");
     connections.assign(request.socket, sharedOwner("image transfers"));
-    onAuthorized();
+    await admit(ticket.client);
     await transfer(
       { ...endpoint, local, response, ...(await readOptions(prepend(new Uint8Array(), body))) },
       ticket,

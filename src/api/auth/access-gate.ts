@@ -1,7 +1,7 @@
 // The gate of a secured master: applies the authenticator and authorizer of src/access to HTTP requests.
 import type { IncomingMessage } from "node:http";
 import type { Acls } from "../../access/acls.ts";
-import type { Authenticator } from "../../access/authenticator.ts";
+import { type Authenticator, completePrincipal } from "../../access/authenticator.ts";
 import { authorize, isAllowedForAll, isVisible } from "../../access/authorizer.ts";
 import {
   type AuthenticationResult,
@@ -48,7 +48,7 @@ export function createAccessGate({ authenticator, acls, requiresAuthentication }
     async refresh(holder) {
       const { parentTokenId } = holder;
       if (parentTokenId !== undefined && authenticator.findToken(parentTokenId) === null) return null;
-      return (await authenticator.withMemberships?.(holder)) ?? holder;
+      return await completePrincipal(authenticator, holder);
     },
     authorize(principal, requests) {
       const denial = findDenial(acls(), principal, requests);

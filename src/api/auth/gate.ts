@@ -26,7 +26,7 @@ export interface Gate {
    * @param isPublic whether the endpoint needs no authentication
    */
   authenticate(request: IncomingMessage, isPublic: boolean): Identity | Promise<Identity>;
-  /** Returns the holder with its present memberships, or null if its token is no longer valid. */
+  /** Returns the holder with its present memberships, or null if its token or certificate is no longer valid. */
   refresh(holder: Holder): Promise<Principal | null>;
   /** Returns the error response if any request is not authorized, otherwise null. */
   authorize(principal: Principal | null, requests: readonly RequiredPermission[]): Reply | null;

@@ -1,5 +1,7 @@
 // Authorizes transfers with tickets, and registers what an agent's receipt confirms. Image data never passes through
 // a master.
+import { holderOf } from "../../access/holder.ts";
+import { createPrincipal, type Principal } from "../../access/principal.ts";
 import { normalizeReference } from "../../contract/container-options/image-reference.ts";
 import type { AddedImage, SavedImage } from "../../contract/images/api.ts";
 import { ARCHIVE_IMAGES_MAX, TICKET_BASES_MAX, TICKET_TAGS_MAX } from "../../contract/images/limits.ts";
@@ -22,9 +24,13 @@ import { findImage, restrictionOf } from "./lookup.ts";
 const NO_AGENT =
   "No connected agent supports cluster images. They need an up-to-date agent that uses containerd";
 
-export function issueImageTicket(context: ApiContext, request: PathRequest): Reply {
-  const scope = authorizeImages(context, request, "change");
+type TicketContext = ApiContext & Pick<ImageTicket, "client">;
+
+export function issueImageTicket(api: ApiContext, request: PathRequest): Reply {
+  const scope = authorizeImages(api, request, "change");
   if ("status" in scope) return scope;
+  const context =
+    request.principal === null ? api : { ...api, client: clientOf(request.principal, scope.owner) };
   if (context.master.state().format < IMAGES_SINCE)
     return text(409, "Cluster images need all masters to be upgraded");
   const { action, reference, references, tags, bases = [] } = parseJsonFields(request.body);
@@ -36,7 +42,22 @@ export function issueImageTicket(context: ApiContext, request: PathRequest): Rep
   return badRequest('"action" must be pull, look-up, push, fetch, load, import or save');
 }
 
-function ticketToPull(context: ApiContext, owner: string, action: "pull" | "look-up", given: unknown): Reply {
+/** What an agent needs to ask whether the client still has its rights on the owner's images. */
+function clientOf(principal: Principal, owner: string): Principal {
+  const { name, role = null, memberships = [] } = principal;
+  return {
+    ...createPrincipal(name, role),
+    memberships: memberships.filter(({ namespace }) => namespacesOfOwner(owner).includes(namespace)),
+    holder: JSON.stringify(holderOf(principal)),
+  };
+}
+
+function ticketToPull(
+  context: TicketContext,
+  owner: string,
+  action: "pull" | "look-up",
+  given: unknown,
+): Reply {
   if (!isString(given)) return badRequest('"reference" must be a string');
   const name = parseImageName(given);
   if (!name.ok) return badRequest(name.error);
@@ -49,7 +70,12 @@ function ticketToPull(context: ApiContext, owner: string, action: "pull" | "look
   );
 }
 
-function ticketToRead(context: ApiContext, owner: string, action: "push" | "fetch", given: unknown): Reply {
+function ticketToRead(
+  context: TicketContext,
+  owner: string,
+  action: "push" | "fetch",
+  given: unknown,
+): Reply {
   if (!isString(given)) return badRequest('"reference" must be a string');
   const image = requestedImage(context, owner, given);
   if ("status" in image) return image;
@@ -64,7 +90,7 @@ function ticketToRead(context: ApiContext, owner: string, action: "push" | "fetc
 }
 
 function ticketToLoad(
-  context: ApiContext,
+  context: TicketContext,
   owner: string,
   action: "load" | "import",
   given: unknown,
@@ -89,7 +115,7 @@ function ticketToLoad(
   return grant(context, { action, owner, tags, bases }, [...earlier, ...bases]);
 }
 
-function ticketToSave(context: ApiContext, owner: string, references: unknown): Reply {
+function ticketToSave(context: TicketContext, owner: string, references: unknown): Reply {
   if (!isStrings(references) || references.length === 0) return badRequest('"references" must list an image');
   if (references.length > ARCHIVE_IMAGES_MAX)
     return badRequest(`An archive can have at most ${ARCHIVE_IMAGES_MAX} images (ARCHIVE_IMAGES_MAX)`);
@@ -105,7 +131,7 @@ function ticketToSave(context: ApiContext, owner: string, references: unknown): 
 }
 
 function grant(
-  { imageHolders }: ApiContext,
+  { imageHolders, client }: TicketContext,
   ticket: ImageTicket,
   related: readonly string[],
   more = {},
@@ -113,7 +139,7 @@ function grant(
   const agent = imageHolders.choose(related);
   return agent === undefined
     ? text(409, NO_AGENT)
-    : json({ ...imageHolders.ticketFor(agent, ticket), ...more });
+    : json({ ...imageHolders.ticketFor(agent, { ...ticket, ...(client && { client }) }), ...more });
 }
 
 /**

@@ -1,5 +1,7 @@
 // Lets a follower fetch the leader's commit index. A response that includes that entry is as fresh as the leader's own.
+
 import type { BaseContext } from "../base-context.ts";
+import { CATCH_UP_RETRY_MS } from "../limits.ts";
 import { sendUpstream, type Upstream } from "../proxy/relay.ts";
 import { resolveUpstream, type UpstreamContext } from "../proxy/upstreams.ts";
 
@@ -44,12 +46,18 @@ export class LeaderCommit {
   }
 
   async #fetch(): Promise<void> {
-    const { clock } = this.#options;
+    const { clock, master } = this.#options;
     const requestedAt = clock.monotonicMs();
     const leader = resolveUpstream(this.#options, "leader", "");
     if (!leader.ok) return;
     const abort = new AbortController();
-    const timer = clock.after(TIMEOUT_MS, () => abort.abort());
+    const asked = master.status().leader;
+    // A leader whose host is down never responds, and must not delay the request to its successor.
+    const check = (): void => {
+      if (master.status().leader !== asked || clock.monotonicMs() >= requestedAt + TIMEOUT_MS) abort.abort();
+      else timer = clock.after(CATCH_UP_RETRY_MS, check);
+    };
+    let timer = clock.after(CATCH_UP_RETRY_MS, check);
     const index = await fetchCommitIndex(leader.value, abort.signal);
     timer.cancel();
     if (index !== null) this.#cached = { index, requestedAt };

@@ -34,10 +34,14 @@ export class Tickets {
   }
 
   forCertificate(principal: Principal, nowMs: number): Promise<AuthorizationHeader> {
-    return this.#cached(JSON.stringify([principal.name, principal.role]), nowMs, async () => {
-      const reply = await this.#tokenFor(principal);
-      return reply.status === 200 ? ok(bearerHeader(String(reply.body))) : err(reply);
-    });
+    return this.#cached(
+      JSON.stringify([principal.name, principal.role, principal.certificateId]),
+      nowMs,
+      async () => {
+        const reply = await this.#tokenFor(principal);
+        return reply.status === 200 ? ok(bearerHeader(String(reply.body))) : err(reply);
+      },
+    );
   }
 
   async #cached(

@@ -1,10 +1,17 @@
 // Tickets and receipts: JSON signed with the key that an agent process shares with the leader. They work the same
 // whatever authentication the cluster uses, and agents need no rights on each other.
+
 import { createHmac, timingSafeEqual } from "node:crypto";
+import type { Principal } from "../auth/permissions.ts";
 import { IMAGE_TICKET_MS } from "./limits.ts";
 
+export type ImageTicket = ImageAction & {
+  /** Who requested the ticket. Absent for another agent, and without authentication. */
+  readonly client?: Principal;
+};
+
 /** What the bearer may do on one agent. */
-export type ImageTicket =
+type ImageAction =
   | { readonly action: "pull" | "look-up"; readonly owner: string; readonly reference: string }
   | {
       readonly action: "load" | "import";

@@ -4,6 +4,7 @@
 import { readFile, writeFile } from "node:fs/promises";
 import type { IncomingMessage } from "node:http";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import type { Authenticator } from "../../access/authenticator.ts";
 import { executorClaims, principalFromClaims } from "../../access/claims.ts";
 import { authenticateRequest } from "../../access/gate.ts";
@@ -14,10 +15,13 @@ import type { ServiceRule, ServiceRules } from "../../access/service-rules.ts";
 import type { AgentOptions } from "../../agents/agent-types.ts";
 import type { AgentAccess } from "../../agents/http/auth.ts";
 import { formatAuthorization } from "../../contract/auth/authorization-header.ts";
+import { ACCESS_HEDGE_MS, ACCESS_LOOKUPS_MAX } from "../../contract/auth/limits.ts";
 import { AGENT_ID_HEADER } from "../../contract/auth/request-credential.ts";
 import { requestCluster, type Trust } from "../../http/client.ts";
+import { hedge } from "../../http/hedge.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import { watchFile } from "../config/watched-file.ts";
+import { nodeClock } from "../node/clock.ts";
 import type { RevocableTlsPort } from "../tls/port.ts";
 import { rejectRevokedServers } from "../tls/revoked-servers.ts";
 import { type AccessPaths, digest, watchAccessFiles } from "./access-files.ts";
@@ -81,14 +85,17 @@ export async function openAgentAccess(
     const trusted = masters.trust();
     return trusted === null ? null : { ...trusted, checkServerIdentity };
   };
+  const contact = { ...masters, trust };
+  // Separate, so that a flood of unknown credentials does not end the sessions of known clients.
+  const askAsClient = createWhoamiClient(contact);
+  const ask = createWhoamiClient(contact);
   const authenticateRemotely = withPrincipalCache((header) =>
-    askMasters({ ...masters, trust }, { path: WHOAMI_PATH, authorization: header }),
+    askAsClient({ path: WHOAMI_PATH, authorization: header }),
   );
   const authorization = () =>
     credentialFile === null ? undefined : formatAuthorization(credentialFile.content());
-  const lookUp = withPrincipalCache((path) =>
-    askMasters({ ...masters, trust }, { path, authorization: authorization() }),
-  );
+  const lookUp = withPrincipalCache((path) => ask({ path, authorization: authorization() }));
+  const confirm = createLocalConfirmation(lookUp, () => masters.hasNamespaces?.() === true);
   const authenticator: Authenticator = {
     digest,
     credentials: files.credentials,
@@ -100,16 +107,16 @@ export async function openAgentAccess(
         (await verifyJwt(token, executorKey)) ?? (key === null ? null : await verifyJwt(token, key));
       return claims === null ? null : principalFromClaims(claims);
     }),
-    withMemberships: (principal) =>
-      masters.hasNamespaces?.() === true && dependsOnMemberships(principal)
-        ? withMemberships(principal, lookUp)
-        : principal,
     authenticateRemotely: (presented) => authenticateRemotely(formatAuthorization(presented)),
   };
   const isConfigured = Object.keys(paths).length > 0 || Object.values(requiresAuthentication).includes(true);
   const access: AgentAccess = {
     requiresAuthentication,
-    admit: (presented, isRequired) => authenticateRequest(authenticator, presented, isRequired),
+    admit(presented, isRequired, worksWithoutMasters) {
+      const withMemberships = (principal: Principal) =>
+        confirm(principal, worksWithoutMasters?.(principal) === true);
+      return authenticateRequest({ ...authenticator, withMemberships }, presented, isRequired);
+    },
     acls: files.acls,
     isRevoked: (principal) => isRevoked(principal, lookUp),
   };
@@ -142,38 +149,59 @@ async function loadOrCreateKey(path: string): Promise<JwtKey> {
   return key;
 }
 
-/** Administrators and operators keep their access to an agent while no master is reachable. */
+type LookUp = ReturnType<typeof withPrincipalCache>;
+
+/** Returns a function that asks the masters about a principal that the agent has authenticated itself. */
+function createLocalConfirmation(lookUp: LookUp, hasNamespaces: () => boolean) {
+  let isCutOff = false;
+  return async (principal: Principal, worksWithoutMasters: boolean): Promise<Principal | null> => {
+    const isRevocable = principal.certificateId !== undefined;
+    if (!isRevocable && !(hasNamespaces() && dependsOnMemberships(principal))) return principal;
+    // The leader also sends revocations to its agents, so frequent scrapes and connections need no requests.
+    if (worksWithoutMasters && !(hasNamespaces() && canBeConfined(principal))) return principal;
+    const confirmed = withMemberships(principal, lookUp).then((found) => {
+      isCutOff = false;
+      return found;
+    });
+    if (!worksWithoutMasters)
+      return await (isRevocable || canBeConfined(principal) ? confirmed : confirmed.catch(() => principal));
+    const found = await Promise.race([
+      confirmed.catch(() => undefined),
+      sleep(isCutOff ? 0 : ACCESS_HEDGE_MS),
+    ]);
+    isCutOff = found === undefined;
+    return found === undefined ? principal : found;
+  };
+}
+
+/** Administrators and operators in the agent's own files keep their access while no master is reachable. */
 function dependsOnMemberships({ role, executor }: Principal): boolean {
   return executor === undefined && role !== "admin" && role !== "operator" && role !== "agent";
 }
 
-/** Rejects if the principal may be confined and no master says whether it is. */
-async function withMemberships(
-  principal: Principal,
-  lookUp: (path: string) => Promise<Principal | null>,
-): Promise<Principal> {
+/** Returns null if the principal's certificate is revoked. Rejects if no master can tell. */
+async function withMemberships(principal: Principal, lookUp: LookUp): Promise<Principal | null> {
+  const { name, role, certificateId: certificate } = principal;
   const query = new URLSearchParams({
-    principal: principal.name,
-    ...(principal.role === undefined ? {} : { role: principal.role }),
+    principal: name,
+    ...(role && { role }),
+    ...(certificate && { certificate }),
   });
-  const found = await lookUp(`${WHOAMI_PATH}?${query}`).catch(() => null);
-  if (found?.name !== principal.name) {
-    if (canBeConfined(principal))
-      throw new Error(`no master reported the memberships of '${principal.name}'`);
-    return principal;
-  }
+  const found = await lookUp(`${WHOAMI_PATH}?${query}`);
+  if (found === null) return null;
+  // A master from before namespaces describes the agent instead.
+  if (found.name !== name) return principal;
   // The masters' ACLs do not apply to clients that the agent authenticates itself.
   const { serviceRules: _serviceRules, ...identity } = found;
   return { ...principal, ...identity };
 }
 
-async function isRevoked(
-  principal: Principal,
-  lookUp: (path: string) => Promise<Principal | null>,
-): Promise<boolean> {
-  const { holder, name } = principal;
+async function isRevoked(principal: Principal, lookUp: LookUp): Promise<boolean> {
+  const { holder, name, memberships } = principal;
   if (holder === undefined) return false;
-  const now = await lookUp(`${WHOAMI_PATH}?${new URLSearchParams({ holder })}`);
+  // A response from before the client gained a membership would look like its loss.
+  const key = JSON.stringify([holder, memberships]);
+  const now = await lookUp(`${WHOAMI_PATH}?${new URLSearchParams({ holder })}`, key);
   // An older master describes the agent instead.
   return (now === null || now.name === name) && hasLostRights(principal, now);
 }
@@ -183,18 +211,21 @@ interface WhoamiRequest {
   readonly authorization: string | undefined;
 }
 
-/** Rejects if no master responds. */
-async function askMasters(masters: MastersContact, whoami: WhoamiRequest): Promise<Principal | null> {
-  let lastError: unknown = new Error("no masters are configured");
-  const leader = masters.leader();
-  for (const master of new Set([...(leader === null ? [] : [leader]), ...masters.addresses])) {
-    try {
-      return await askMaster(master, whoami, masters);
-    } catch (error) {
-      lastError = error;
-    }
-  }
-  throw lastError;
+/** The returned function rejects if no master with a current state responds. */
+function createWhoamiClient(masters: MastersContact): (whoami: WhoamiRequest) => Promise<Principal | null> {
+  let inFlight = 0;
+  let lastToRespond: string | null = null;
+  return async (whoami) => {
+    const all = [masters.leader(), lastToRespond, ...masters.addresses].filter((each) => each !== null);
+    if (all.length === 0) throw new Error("no masters are configured");
+    if (inFlight >= ACCESS_LOOKUPS_MAX) throw new Error("too many requests wait for the masters");
+    inFlight++;
+    return await hedge(nodeClock, ACCESS_HEDGE_MS, [...new Set(all)], async (master) => {
+      const principal = await askMaster(master, whoami, masters);
+      lastToRespond = master;
+      return principal;
+    }).finally(() => inFlight--);
+  };
 }
 
 function askMaster(

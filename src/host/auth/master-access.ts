@@ -66,7 +66,10 @@ export function createMasterAuthenticator(
       // A ticket ends with the token that requested it.
       return parent === undefined || findValidToken(master, parent) !== null ? token : null;
     },
-    withMemberships: (principal) => addMemberships(withoutReservedName(master.state(), principal)),
+    withMemberships: (principal) =>
+      master.state().revokedCertificates.has(principal.certificateId ?? "")
+        ? null
+        : addMemberships(withoutReservedName(master.state(), principal)),
     isCertificateValid: createCertificateCheck(master),
     verifyJwt: withJwtCache(async (token) => {
       const key = files.jwtKey();

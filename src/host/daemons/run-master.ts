@@ -13,7 +13,6 @@ import {
   createAccessGate,
   createApi,
   type SecretBox,
-  withRateLimits,
 } from "../../api/index.ts";
 import { MASTER_DNS_NAMES } from "../../contract/known-masters.ts";
 import type { BackupStatus } from "../../contract/metrics/backup-status.ts";
@@ -351,7 +350,8 @@ function buildApi(config: MasterConfig, parts: ApiParts): Api {
   });
   const isRateLimited = config.access?.paths.rateLimits !== undefined;
   return createApi({
-    gate: isRateLimited ? withRateLimits(gate, new RateLimiter(access.rateLimits), nodeClock) : gate,
+    gate,
+    rateLimiter: isRateLimited ? new RateLimiter(access.rateLimits) : undefined,
     insecureReason: insecureWarning(exposure),
     expiries: expiries.expiringSoon,
     backup: parts.backup,

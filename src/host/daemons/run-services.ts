@@ -117,6 +117,7 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
       config.docker?.port ?? 0,
       ...[address, ...masters].map((each) => Number(each.split(":").at(-1))),
     ],
+    isCurrent: () => gate.isCurrent(),
     isRevoked: (holder, path) => gate.isRevoked(holder, path),
     explainDemand: async (framework, demand, role) =>
       explainDemand(await fetchWhy(masters, platform, demand, namespaceNameOf(role)), framework),

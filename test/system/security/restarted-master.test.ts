@@ -58,6 +58,7 @@ test("nor does it give a member the rights of the whole cluster, or tell an agen
   expect(await statusFor("whoami", "lee")).toBe(503);
   expect(await statusFor("history", "lee")).toBe(503);
   expect(await statusFor("status", "lee")).toBe(200);
+  expect(await statusFor("../../metrics", "lee")).toBe(503);
   expect(await statusFor("whoami?principal=lee", "agents")).toBe(503);
   const holder = JSON.stringify({ name: "vera", role: "viewer", parentTokenId: token.split("_")[1] });
   expect(await statusFor(`whoami?${new URLSearchParams({ holder })}`, "agents")).toBe(503);

@@ -64,7 +64,7 @@ test.each([
   ["a ticket", bearer(TICKET.text), { name: "kim", tokenId: TICKET.id, onlyAt: "a1" }],
   ["a JWT", bearer("a.signed.jwt"), { name: "lee" }],
   ["a JWT as the password", basic("lee", "a.signed.jwt"), null],
-  ["a certificate", certificate("valid"), { name: "a1", role: "agent" }],
+  ["a certificate", certificate("valid"), { name: "a1", role: "agent", certificateId: "valid" }],
   ["a revoked certificate", certificate("revoked"), null],
 ])("resolves %s", async (_, credential, expected) => {
   expect(await authenticate(local, credential)).toStrictEqual(expected);

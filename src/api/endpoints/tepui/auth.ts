@@ -19,22 +19,22 @@ import type { ClusterState } from "../../../state/model.ts";
 import { visibleState } from "../../../state/read-filter.ts";
 import { findAnyFramework, frameworkAclObject, roleOfTask } from "../../../state/visibility/acl-objects.ts";
 import { findSubjects } from "../../../state/why.ts";
-import { NOT_CAUGHT_UP } from "../../auth/catch-up.ts";
+import { NOT_CAUGHT_UP } from "../../auth/state-age.ts";
 import { type ApiContext, confirmReply } from "../../context.ts";
 import { badRequest, legacyJson, type Reply, text } from "../../http/reply.ts";
 import { isString, parseJsonFields } from "../json-body.ts";
 import type { PathRequest } from "../request.ts";
 
 /**
- * With `principal` and `role`, an agent asks about a client that it has authenticated itself. With `holder`, it asks
- * about the client of an open session.
+ * With `principal`, `role` and `certificate`, an agent asks about a client that it has authenticated itself. With
+ * `holder`, it asks about the client of an open session.
  */
 export async function whoAmI(
   context: ApiContext,
   { principal: client, query }: PathRequest,
   { request }: { readonly request: IncomingMessage },
 ): Promise<Reply> {
-  const { gate, catchUp } = context;
+  const { gate, stateAge } = context;
   const [name, holder] = [query.get("principal"), query.get("holder")];
   if (name === null && holder === null)
     return json({
@@ -43,10 +43,14 @@ export async function whoAmI(
     });
   const denial = gate.authorize(client, [{ permission: "register_agents", object: {} }]);
   if (denial !== null) return denial;
-  const other = parseHolder(holder === null ? { name, role: query.get("role") } : parseJsonFields(holder));
+  const other = parseHolder(
+    holder === null
+      ? { name, role: query.get("role"), certificateId: query.get("certificate") }
+      : parseJsonFields(holder),
+  );
   if (other === null) return badRequest("The role is unknown");
   // The agent ends the sessions of a holder whose token or membership this master has not heard of.
-  const isKnown = holder === null ? await catchUp.hasRecovered() : await catchUp.isCurrent();
+  const isKnown = await stateAge.confirm(holder === null ? undefined : 0);
   return isKnown ? json(describePrincipal(gate, await gate.refresh(other), true)) : NOT_CAUGHT_UP;
 }
 

@@ -1,6 +1,7 @@
 // GET /tepui/v1/status, used by `tepui state`: this master's own view of itself and the Raft group. Every master serves
 // it without confirmation from the others.
 
+import { canBeConfined } from "../../../access/memberships.ts";
 import { isMember } from "../../../access/workloads.ts";
 import type { BackupStatus } from "../../../contract/metrics/backup-status.ts";
 import type { DiskStatus } from "../../../contract/metrics/disk-pressure.ts";
@@ -49,8 +50,9 @@ export interface MasterStatusView {
 }
 
 export function statusReply(context: ApiContext, { principal }: PathRequest): Reply {
-  // Expiries name other principals.
-  const hidden = isMember(principal) ? { expiries: [] } : {};
+  // Expiries name other principals. A restarted master does not know yet who is a member.
+  const isInDoubt = principal !== null && canBeConfined(principal) && !context.stateAge.wasCurrent;
+  const hidden = isMember(principal) || isInDoubt ? { expiries: [] } : {};
   return legacyJson(JSON.stringify({ ...statusView(context), ...hidden }), null);
 }
 

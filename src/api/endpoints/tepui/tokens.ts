@@ -13,7 +13,12 @@ import { generateToken } from "../../../access/tokens.ts";
 import { DEFAULT_PORTS, parseAddress } from "../../../kernel/address.ts";
 import { namespacePrincipal } from "../../../kernel/namespaced-names.ts";
 import type { CreateToken } from "../../../state/commands.ts";
-import { CERTIFICATES_SINCE, NAMESPACES_SINCE, TOKEN_ORIGINS_SINCE } from "../../../state/format.ts";
+import {
+  CERTIFICATES_SINCE,
+  NAMESPACES_SINCE,
+  TOKEN_CERTIFICATES_SINCE,
+  TOKEN_ORIGINS_SINCE,
+} from "../../../state/format.ts";
 import { LOGIN_TTL_MS } from "../../../state/health/limits.ts";
 import type { AccessToken, ClusterState } from "../../../state/model.ts";
 import { CLUSTER_WIDE, findCollisions, formerPrincipalsOf } from "../../../state/upgrade/token-principals.ts";
@@ -164,15 +169,15 @@ export async function createTicket(
  * @param context must not record the principal on commands: the client did not request this token, so it is not an
  * operator action
  */
-export async function issueProxyToken(
-  context: BaseContext,
-  { name: principal, role }: Principal,
-): Promise<Reply> {
+export async function issueProxyToken(context: BaseContext, client: Principal): Promise<Reply> {
+  const { name: principal, role } = client;
   const isMarked = context.master.state().format >= TOKEN_ORIGINS_SINCE;
   const identity: TokenIdentity = {
     principal,
     role: role ?? null,
-    ...(isMarked && { claims: { isForCertificate: true } }),
+    ...(isMarked && {
+      claims: { isForCertificate: true, ...certificateClaim(context.master.state(), client) },
+    }),
   };
   return await issueToken(context, { ...identity, lifeMs: TICKET_TTL_MS }, "/");
 }
@@ -233,8 +238,13 @@ function identityOf(state: ClusterState, client: Principal): TokenIdentity {
     ...(hasDefaultRole === undefined ? {} : { hasDefaultRole }),
     ...(tokenNamespace === undefined ? {} : { tokenNamespace }),
     ...(isForCertificate ? { isForCertificate } : hasParent && { parentTokenId: tokenId }),
+    ...certificateClaim(state, client),
   };
   return { principal, role, ...(Object.keys(claims).length === 0 ? {} : { claims }) };
+}
+
+function certificateClaim({ format }: ClusterState, { certificateId }: Principal): MemberClaims {
+  return certificateId === undefined || format < TOKEN_CERTIFICATES_SINCE ? {} : { certificateId };
 }
 
 function groupsToRecord({ namespaces }: ClusterState, groups: readonly string[]): readonly string[] {

@@ -85,7 +85,7 @@ export function tokensCommand(): Command {
   withSettings(
     command
       .command("revoke")
-      .description("revoke tokens; takes effect immediately on masters and within ten seconds on agents")
+      .description("revoke tokens; takes effect everywhere within ten seconds")
       .argument("<id...>", "a token id from `tepui tokens list`, or the token itself")
       .action(revoke),
     operatorSettings,

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { Command } from "commander";
 import { trustFromEnvironment } from "../../../http/client.ts";
-import { clusterTarget, fetchMemberStatus } from "../../client/masters.ts";
+import { clusterTarget, fetchAnyStatus, fetchMemberStatus } from "../../client/masters.ts";
 import {
   changeMembers,
   fetchMembers,
@@ -104,7 +104,18 @@ export function membersCommand(): Command {
 
 async function list(flags: Flags): Promise<void> {
   const timeout = Math.min(flags.timeout, LIST_TIMEOUT_SECONDS);
-  await printMembers(await fetchMembers(clusterTarget({ ...flags, timeout })), flags);
+  const view = await fetchMembers(clusterTarget({ ...flags, timeout })).catch(async (error: unknown) => {
+    if (flags.json !== true) await printWithoutLeader(flags).catch(() => undefined);
+    throw error;
+  });
+  await printMembers(view, flags);
+}
+
+/** The members as any master knows them, which shows those that are missing from the quorum. */
+async function printWithoutLeader(flags: Flags): Promise<void> {
+  const status = await fetchAnyStatus(flags.master);
+  const members = status.members.map((member) => ({ raftAddress: "", ...member, progress: null }));
+  await printMembers({ ...status, leader: "", members }, flags);
 }
 
 async function add(id: string, raft: string, api: string, flags: AddFlags): Promise<void> {

@@ -125,7 +125,8 @@ export class EngineServer {
     const bytes = () => (body ??= isReleased ? readReleasedBody(request) : readRequestBody(request));
     if (isReleased && request.headers["content-length"] !== undefined) await bytes();
     if (signal.aborted) return undefined;
-    if (caller.rights !== null) this.#open.watch(response, () => isDenied(session, route));
+    if (caller.rights !== null)
+      this.#open.watch(response, () => isDenied(session, route), caller.principal === null);
     return await route.handle({
       engine,
       caller,
@@ -141,10 +142,11 @@ export class EngineServer {
   }
 }
 
+/** Rejects if the masters cannot tell. */
 async function isDenied(session: Session, { access }: Route): Promise<boolean> {
   return await session.authorize(access).then(
     () => false,
-    (error: unknown) => error instanceof EngineError && error.status < 500,
+    (error: unknown) => (error instanceof EngineError && error.status < 500) || Promise.reject(error),
   );
 }
 

@@ -2,6 +2,7 @@
 
 import type { Socket } from "node:net";
 import { isDeepStrictEqual } from "node:util";
+import { OpenResponses } from "../../../http/open-responses.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { err, ok } from "../../../kernel/result.ts";
 import type { UserRequest } from "../../../kernel/user-request.ts";
@@ -33,6 +34,7 @@ export class Clusters implements KubernetesClusters, GatewayRoutes, LeaderTask {
   readonly #hosted = new Map<string, HostedCluster>();
   /** The connections that this process passes on to API servers, with their cluster's revocations when they began. */
   readonly #connections = new Map<Socket, { readonly name: string; readonly revocations: number }>();
+  readonly #open: OpenResponses;
   #leaseVersion: number | undefined;
   /** Serializes the API's changes, whose checks span all clusters. */
   #changes: Promise<unknown> = Promise.resolve();
@@ -40,6 +42,7 @@ export class Clusters implements KubernetesClusters, GatewayRoutes, LeaderTask {
   constructor(options: HostingOptions) {
     const { masters, clock, logger } = options;
     this.#options = options;
+    this.#open = new OpenResponses(clock);
     this.#store = new Store({ masters, name: REGISTRY_STORE });
     this.#registry = new Registry({
       store: this.#store,
@@ -89,9 +92,17 @@ export class Clusters implements KubernetesClusters, GatewayRoutes, LeaderTask {
     return this.#registry.apiServersOf(name);
   }
 
-  onPassedThrough(name: string, socket: Socket): void {
+  /** An API server that is cut off from its storage goes on deciding by the bindings that it has cached. */
+  async admit(name: string, socket: Socket): Promise<boolean> {
+    const { isCurrent } = this.#options;
+    if (!(await isCurrent()) || socket.destroyed) return false;
+    this.#open.watchConnection(socket, async () => {
+      if (await isCurrent()) return false;
+      throw new Error("the masters cannot tell");
+    });
     this.#connections.set(socket, { name, revocations: this.#registry.grantsOf(name).revocations });
     socket.once("close", () => this.#connections.delete(socket));
+    return true;
   }
 
   /** Kubernetes authorizes a watch or a shell only once, and the gateway cannot tell whose a connection is. */

@@ -15,7 +15,8 @@ export type InternalEndpoint = "etcd" | "extender";
 export interface GatewayRoutes {
   /** `host:port` of the cluster's API servers. */
   apiServersOf(cluster: string): readonly string[];
-  onPassedThrough?(cluster: string, socket: Socket): void;
+  /** Whether to pass the connection on to an API server. */
+  admit?(cluster: string, socket: Socket): Promise<boolean>;
   /** Takes over a connection before its TLS handshake. */
   accept(cluster: string, endpoint: InternalEndpoint, socket: Socket): void;
 }
@@ -25,12 +26,12 @@ const SERVER_NAME = /^(api|etcd|extender)\.([^.]+)\.kubernetes\.tepui$/;
 /** @param port undefined if the services API has no TLS */
 export function withGateway(port: TlsPort | undefined, routes: GatewayRoutes): TlsPort {
   let turn = 0;
-  const route = (socket: Socket, endpoint: string, cluster: string): void => {
+  const route = async (socket: Socket, endpoint: string, cluster: string): Promise<void> => {
     if (endpoint === "api") {
       // The API server authenticates the client, and has its own deadline for the first request.
       connections.assign(socket, sharedOwner(`clients of Kubernetes cluster ${cluster}`));
-      routes.onPassedThrough?.(cluster, socket);
-      void passThrough(socket, inTurn(routes.apiServersOf(cluster), turn++));
+      if ((await routes.admit?.(cluster, socket)) === false) socket.destroy();
+      else await passThrough(socket, inTurn(routes.apiServersOf(cluster), turn++));
     } else routes.accept(cluster, endpoint as InternalEndpoint, socket);
   };
   return {
@@ -45,7 +46,7 @@ export function withGateway(port: TlsPort | undefined, routes: GatewayRoutes): T
           peekServerName(socket, (name) => {
             const [, endpoint, cluster] = SERVER_NAME.exec(name ?? "") ?? [];
             if (endpoint === undefined || cluster === undefined) acceptor.accept(socket);
-            else route(socket, endpoint, cluster);
+            else void route(socket, endpoint, cluster);
           });
         },
         close() {

@@ -1,5 +1,5 @@
 import { hash } from "node:crypto";
-import { REVOCATION_CHECK_MS } from "../../../http/open-responses.ts";
+import { REVOCATION_CHECK_MS } from "../../../contract/auth/limits.ts";
 import type { Clock, Timer } from "../../../kernel/ports.ts";
 import { RequestError } from "../../runtime/errors.ts";
 import type { KubernetesClient } from "../client/client.ts";

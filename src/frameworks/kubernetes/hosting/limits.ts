@@ -6,7 +6,7 @@ export const GATEWAY_CONNECT_TIMEOUT_MS = 2_000;
 export const CLUSTER_RETRY_MS = 1_000;
 /** How long a bootstrap fails before the status shows the error. */
 export const BOOTSTRAP_QUIET_MS = 60_000;
-/** The users and tokens that hold valid kubeconfigs of one cluster. The masters are asked about each every ten seconds. */
+/** The users and tokens that hold valid kubeconfigs of one cluster. The masters are asked about each every few seconds. */
 export const KUBECONFIG_HOLDERS_MAX = 500;
 /** Between two comparisons of a cluster's summary with the published one. */
 export const SUMMARY_CHECK_MS = 2_000;

@@ -16,6 +16,8 @@ export interface HostingOptions {
   readonly publishedPorts: readonly PortRange[];
   /** The configured ports of this process and the masters. */
   ownPorts(): readonly number[];
+  /** See `Gate.isCurrent`. */
+  isCurrent(): Promise<boolean>;
   /** See `Gate.isRevoked`. */
   isRevoked(holder: object, path: string): Promise<boolean>;
   /** The reason that `tepui why` gives for a framework's demand, if it knows one. */

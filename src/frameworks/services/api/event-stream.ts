@@ -31,14 +31,16 @@ export function eventStreamHandler(services: Services, events: EventHub, open: O
       Connection: "close",
     });
     response.flushHeaders();
-    open.watch(response, async () => {
+    const isRevoked = async (): Promise<boolean> => {
       const now = await admit();
-      if (now?.kind !== "admitted") return now !== undefined && now.reply.status < 500;
+      if (now?.kind === "rejected" && now.reply.status >= 500) throw new Error("the masters cannot tell");
+      if (now?.kind !== "admitted") return now !== undefined;
       if (rights === undefined) return !now.rights.mayViewAll;
       // A member's stream follows changes of membership.
       rights = now.rights;
       return false;
-    });
+    };
+    open.watch(response, isRevoked, (admission?.rights.principal ?? null) === null);
     const filter: EventFilter | undefined = rights && ((event) => eventForMember(event, rights as Rights));
     events.attach(services, response, clientIpOf(request), query.getAll("event_type"), filter);
     return null;

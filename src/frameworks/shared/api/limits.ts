@@ -21,8 +21,6 @@ export const LEADER_WAIT_MS_MAX = 5_000;
 export const LEADER_POLL_MS = 50;
 /** Connect timeout for proxying to the leader. */
 export const PROXY_CONNECT_TIMEOUT_MS = 5_000;
-/** How long authorization verdicts are cached, and therefore how long a revoked token can still work. */
-export const VERDICT_CACHE_MS = 10_000;
 /** Maximum number of cached verdicts. */
 export const VERDICTS_MAX = 10_000;
 /** Timeout of an authorization request to the masters. */

@@ -2,6 +2,7 @@
 // request is allowed.
 
 import type { IncomingMessage } from "node:http";
+import { ACCESS_CACHE_MS, ACCESS_HEDGE_MS } from "../../../contract/auth/limits.ts";
 import type { Membership } from "../../../contract/auth/namespaces.ts";
 import {
   describeCertificateFault,
@@ -11,7 +12,7 @@ import {
 import type { ServiceRule } from "../../../contract/auth/service-rules.ts";
 import { RequestError } from "../../runtime/errors.ts";
 import type { PlatformClock } from "../../sdk/platform.ts";
-import { VERDICT_CACHE_MS, VERDICTS_MAX } from "../api/limits.ts";
+import { VERDICTS_MAX } from "../api/limits.ts";
 import { message, type Reply } from "../api/reply.ts";
 import { createRejection, type Rejection } from "../definitions/rejection.ts";
 import { parseForwarded } from "./forwarded-certificate.ts";
@@ -84,7 +85,8 @@ export class Gate {
   readonly #authorizer: Authorizer;
   readonly #clock: PlatformClock;
   readonly #framework: string | null;
-  readonly #cache = new Map<string, { readonly verdict: MastersVerdict; readonly until: number }>();
+  readonly #cache = new Map<string, { readonly verdict: Promise<MastersVerdict>; until: number }>();
+  #isAnonymous = false;
 
   /** @param framework rights on this registered framework apply to all paths; null requires them on every framework */
   constructor(authorizer: Authorizer, clock: PlatformClock, framework: string | null = "marathon") {
@@ -177,6 +179,15 @@ export class Gate {
     return admission.kind === "rejected" ? admission.reply.status < 500 : !admission.rights.mayChange(path);
   }
 
+  /** Whether this process would have learned of a revocation, or the cluster is known to have no authentication. */
+  async isCurrent(): Promise<boolean> {
+    const asking = this.#cachedVerdict({ isOwn: true }, [PATH_ACTIONS.view]).then(({ status, name }) => {
+      if (status < 500) this.#isAnonymous = status === 200 && name === undefined;
+      return status === 200;
+    });
+    return this.#isAnonymous || (await asking);
+  }
+
   async #verdict(credential: ClientCredential, permission: Permission): Promise<Verdict> {
     const failed = (reply: Reply): Verdict => ({ principal: null, rejection: reply, denial: "", rules: [] });
     let principal: string | null = null;
@@ -222,10 +233,12 @@ export class Gate {
     const now = this.#clock.monotonicMs();
     const cached = this.#cache.get(key);
     if (cached !== undefined && cached.until > now) return cached.verdict;
-    const verdict = await this.#authorizer(credential, action);
-    if (![200, 400, 401].includes(verdict.status)) return verdict;
     if (this.#cache.size >= VERDICTS_MAX) this.#cache.clear();
-    this.#cache.set(key, { verdict, until: now + VERDICT_CACHE_MS });
+    // The checks of all open streams share a request, but later ones do not wait for one that hangs.
+    const entry = { verdict: this.#authorizer(credential, action), until: now + ACCESS_HEDGE_MS };
+    this.#cache.set(key, entry);
+    const verdict = await entry.verdict;
+    entry.until = [200, 400, 401].includes(verdict.status) ? now + ACCESS_CACHE_MS : now;
     return verdict;
   }
 }

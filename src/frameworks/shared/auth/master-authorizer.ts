@@ -1,16 +1,19 @@
 // Sends authorization requests to the leading master, with the client's credential. During a failover, a request waits
 // for the new leader.
+import { ACCESS_HEDGE_MS } from "../../../contract/auth/limits.ts";
 import type { Membership } from "../../../contract/auth/namespaces.ts";
 import type { ServiceRule } from "../../../contract/auth/service-rules.ts";
 import { withoutCertificate } from "../../../http/client.ts";
+import { hedge } from "../../../http/hedge.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { type Identity, identityHeaders, identityTrust } from "../../sdk/identity.ts";
 import type { Platform } from "../../sdk/platform.ts";
-import { LeaderClient } from "../../sdk/transport/leader-client.ts";
+import { LeaderClient, type Route } from "../../sdk/transport/leader-client.ts";
 import { VERDICT_TIMEOUT_MS } from "../api/limits.ts";
 import type { Authorizer } from "./gate.ts";
 
 const PATH = "/tepui/v1/can-i";
+const HEDGES = VERDICT_TIMEOUT_MS / ACCESS_HEDGE_MS - 1;
 
 /**
  * @param masters `host:port` of each master
@@ -25,7 +28,7 @@ export function createMasterAuthorizer(
   // No client certificate: a request with the client's header must not be authenticated as this process.
   const anonymous = platform.connect(trust && withoutCertificate(trust));
   const authenticated = platform.connect(trust);
-  const route = { next: 0 };
+  let known: Route = { next: 0 };
   return async ({ authorization, certificate, holder, isOwn = false }, words) => {
     const as = holder === undefined ? certificate : { holder };
     const usesOwn = isOwn || as !== undefined;
@@ -35,17 +38,19 @@ export function createMasterAuthorizer(
         ? {}
         : { Authorization: authorization };
     const transport = usesOwn ? authenticated : anonymous;
-    const client = new LeaderClient({
-      masters,
-      headers,
-      transport,
-      platform,
-      timeoutMs: VERDICT_TIMEOUT_MS,
-      route,
-    });
+    const body = JSON.stringify({ words, as, withHolder: true });
+    const deadline = platform.clock.monotonicMs() + VERDICT_TIMEOUT_MS;
+    const ask = async (route: Route) => {
+      const timeoutMs = deadline - platform.clock.monotonicMs();
+      const client = new LeaderClient({ masters, headers, transport, platform, timeoutMs, route });
+      const response = await client.requestText({ method: "POST", path: PATH, body });
+      known = route;
+      return response;
+    };
+    // The other masters may redirect to a lost leader until they have elected the next.
+    const routes = [known, ...Array.from({ length: HEDGES }, (_, i) => ({ next: known.next + i + 1 }))];
     try {
-      const body = JSON.stringify({ words, as, withHolder: true });
-      const { status, text } = await client.requestText({ method: "POST", path: PATH, body });
+      const { status, text } = await hedge(platform.clock, ACCESS_HEDGE_MS, routes, ask);
       return parseVerdict(status, text, certificate?.name);
     } catch (error) {
       const reason = errorMessage(error);

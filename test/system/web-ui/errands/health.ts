@@ -1,6 +1,8 @@
 // Is the cluster healthy?
+
 import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
+import { ACCESS_STATE_AGE_MS_MAX } from "../../../../src/contract/auth/limits.ts";
 import type { Daemon } from "../../../machines/machine.ts";
 import { startUnit } from "../../../machines/setup-cluster.ts";
 import { eventually } from "../../../support/cluster.ts";
@@ -74,6 +76,7 @@ async function masterOutage(site: ErrandSite): Promise<void> {
   await problemsOn(page)
     .getByText(/Quorum is lost: 1 of 3/)
     .waitFor();
+  await page.waitForTimeout(ACCESS_STATE_AGE_MS_MAX);
   await page.reload();
   await masterOn(page, "m1")
     .getByText(/free of/)

@@ -1,4 +1,5 @@
 // Authorization on the agent: a framework can view and modify only its own objects.
+
 import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -7,7 +8,9 @@ import { parseAcls } from "../../../../src/access/acls.ts";
 import { authenticateRequest } from "../../../../src/access/gate.ts";
 import { createPrincipal, type Principal } from "../../../../src/access/principal.ts";
 import { startAgentHttp } from "../../../../src/agents/http/server.ts";
+import { worksWithoutMasters } from "../../../../src/agents/http/without-masters.ts";
 import { formatAuthorization } from "../../../../src/contract/auth/authorization-header.ts";
+import { TUNNEL_PATH } from "../../../../src/http/port-connection.ts";
 import { silentLogger } from "../../../../src/kernel/ports.ts";
 import { call, sendRequest } from "../../api/support/client.ts";
 import { FRAMEWORK, framework, Rig, runCommand, settings } from "../rig/rig.ts";
@@ -160,4 +163,17 @@ test("shows a role's reservations only to principals that may view the role", as
   });
   const { text } = await sendRequest(port, { path: "/state", headers: authHeaders("own") });
   expect([text.includes('"eng"'), text.includes('"bank"')]).toEqual([true, false]);
+});
+
+test("only a framework's tunnel to its own container works without masters", async () => {
+  const rig = new Rig();
+  const agent = await rig.startAgent();
+  await rig.run({ ...runCommand("t", "sleep 9"), framework: { ...framework, principal: "own" } });
+  const request = { url: `/?container=${[...agent.state.containers.keys()][0]}` } as never;
+  const works = (path: string, name: string, role: string) =>
+    worksWithoutMasters(agent.state, path, request, createPrincipal(name, role));
+  expect(works(TUNNEL_PATH, "own", "framework")).toBe(true);
+  expect(works(TUNNEL_PATH, "own", "member")).toBe(false);
+  expect(works(TUNNEL_PATH, "other", "admin")).toBe(false);
+  expect(works("/api/v1", "own", "framework")).toBe(false);
 });

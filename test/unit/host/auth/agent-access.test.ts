@@ -1,5 +1,5 @@
 import { mkdtemp, rm, stat } from "node:fs/promises";
-import { createServer } from "node:http";
+import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -88,3 +88,44 @@ test.each([
     expect(await verdict?.catch(() => "unknown")).toBe(expected);
   },
 );
+
+/** An agent in a cluster with namespaces, whose masters respond as given. */
+async function agentWith(...handlers: RequestListener[]) {
+  const dir = await mkdtemp(join(tmpdir(), "tepui-agent-asks-"));
+  const servers = handlers.map((handler) => createServer(handler));
+  for (const server of servers) await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+  onTestFinished(async () => {
+    for (const server of servers) server.close().closeAllConnections();
+    await rm(dir, { recursive: true });
+  });
+  const addresses = servers.map((server) => `127.0.0.1:${(server.address() as AddressInfo).port}`);
+  const { access } = await openAgentAccess(
+    { paths: {}, requiresAuthentication: { readonly: true, readwrite: true, executor: true } },
+    { addresses, leader: () => null, agentId: () => null, trust: () => null, hasNamespaces: () => true },
+    dir,
+    silentLogger,
+  );
+  return (role: string, worksWithoutMasters = false) =>
+    access?.admit(
+      { kind: "certificate", id: "c1", name: "kim", role, expiresAt: 0 },
+      true,
+      () => worksWithoutMasters,
+    );
+}
+
+const outdated: RequestListener = (_request, response) => response.writeHead(503).end();
+
+test("an agent that has missed the revocation of a certificate learns of it from a current master", async () => {
+  const admit = await agentWith(outdated, ({ url }, response) =>
+    response.end(JSON.stringify({ name: url?.includes("certificate=c1") ? null : "kim" })),
+  );
+  expect(await admit("admin")).toMatchObject({ isAccepted: false });
+});
+
+test("without a current master, a certificate is accepted only for what must work without masters", async () => {
+  const admit = await agentWith(outdated);
+  for (const role of ["admin", "framework"]) {
+    await expect(admit(role)).rejects.toThrow("503");
+    expect(await admit(role, true)).toMatchObject({ principal: { role } });
+  }
+});

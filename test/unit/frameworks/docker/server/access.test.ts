@@ -5,10 +5,10 @@ import { connect } from "node:net";
 import { text } from "node:stream/consumers";
 import { connect as connectTls } from "node:tls";
 import { expect, test, vi } from "vitest";
+import { ACCESS_CACHE_MS, REVOCATION_CHECK_MS } from "../../../../../src/contract/auth/limits.ts";
 import { DOCKER_ROUTES } from "../../../../../src/frameworks/docker/hosting/certificate-route.ts";
 import type { CertificateIssuer } from "../../../../../src/frameworks/docker/hosting/issuer.ts";
 import { DOCKER_LEADER_WAIT_MS_MAX } from "../../../../../src/frameworks/docker/hosting/limits.ts";
-import { VERDICT_CACHE_MS } from "../../../../../src/frameworks/shared/api/limits.ts";
 import type { ApiRequest } from "../../../../../src/frameworks/shared/api/request.ts";
 import { createCa, issueCertificate } from "../../../../../src/http/ca.ts";
 import { call, createCluster, readResponse, requestText } from "./harness.ts";
@@ -57,9 +57,24 @@ test("revoking the credential ends access and closes open streams", async () => 
   stream.write(requestText("POST /exec/a/start"));
   await once(stream, "readable");
   members.delete("kim");
-  clock.advance(VERDICT_CACHE_MS);
+  clock.advance(ACCESS_CACHE_MS + REVOCATION_CHECK_MS);
   expect(await text(stream)).toMatch(/\{\}$/);
   expect(await call(open(), "GET /things/a")).toEqual(refusal(403, "no longer valid"));
+});
+
+test("a stream ends when the masters can no longer confirm its client", async () => {
+  const { certificateFor, members, clock } = await createCluster();
+  const { open } = await certificateFor(KIM);
+  const stream = open();
+  stream.write(requestText("POST /exec/a/start"));
+  await once(stream, "readable");
+  members.clear();
+  for (let ms = 0; ms < 20_000; ms += REVOCATION_CHECK_MS) {
+    clock.advance(REVOCATION_CHECK_MS);
+    await new Promise(setImmediate);
+  }
+  expect(await text(stream)).toMatch(/\{\}$/);
+  expect(await call(open(), "GET /things/a")).toEqual(refusal(503, "no leader"));
 });
 
 test("a certificate expires with the cluster certificate for which it stands", async () => {

@@ -81,10 +81,11 @@ class ManualClock implements Clock {
   }
 }
 
-/** A token is `NAME`, and a member of `shop` with the role in `members`. */
+/** A token is `NAME`, and a member of `shop` with the role in `members`. Without members, the masters are down. */
 function mastersWith(members: ReadonlyMap<string, "developer" | "viewer">): Authorizer {
   return async ({ authorization, certificate }, [action]) => {
     const name = authorization ?? certificate?.name ?? "";
+    if (members.size === 0) return { status: 503, isAllowed: false, reason: "no leader" };
     const role = members.get(name);
     if (role === undefined) return { status: 401, isAllowed: false, reason: "unknown token" };
     const hasRule = action === "view_services" || (action === "change_services" && role === "developer");
