@@ -13,6 +13,7 @@ import { eventually } from "../support/cluster.ts";
 import { commandOf, unpackVersion } from "../support/old-version.ts";
 
 const STORES = ["marathon", "jobs", "docker", "kubernetes", "kubernetes-dev"];
+const PEM = /-----BEGIN [^"]*?-----END [A-Z ]+-----/g;
 
 /** One record is kept for each combination of fields and types. */
 function shapeOf({ key, value }: StoredText): string {
@@ -32,7 +33,11 @@ function linesOf(store: string, watched: string): readonly string[] {
     entries.map((each) => [each.key.startsWith("config/") ? each.key : shapeOf(each), each]),
   );
   return [...distinct.values()].map(({ key, value }) =>
-    JSON.stringify({ store, key, value: key === "pki" ? value.replace(/:"[^"]*"/g, ':"removed"') : value }),
+    JSON.stringify({
+      store,
+      key,
+      value: key === "pki" ? value.replace(/:"[^"]*"/g, ':"removed"') : value.replace(PEM, "removed"),
+    }),
   );
 }
 

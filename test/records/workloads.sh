@@ -36,7 +36,6 @@ if [ -S "${DOCKER_HOST#unix://}" ]; then
   docker run --rm --mount type=volume,target=/data busybox false
   curl -sS --unix-socket "${DOCKER_HOST#unix://}" -H 'Content-Type: application/json' localhost/containers/create \
     -d '{"Image":"busybox","Cmd":["true"],"HostConfig":{"PortBindings":{"80/tcp":null}}}'
-  printf 'FROM busybox\nLABEL a=b\n' | docker build -
   echo a | docker secret create key -
   echo b | docker config create settings -
   docker service create -d --name api --secret key --config settings -p 8082:80 --limit-memory 64m --stop-grace-period 0s busybox sleep 600
