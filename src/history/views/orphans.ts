@@ -1,9 +1,11 @@
 // What still runs or exists after a restore although the backup lacks its definition, and what an operator can do about it.
 
 import type { Orphan, OrphansView } from "../../frameworks/diagnosis/orphans.ts";
+import { STATE_PREFIX } from "../../frameworks/docker/core/store-entries.ts";
 import { FINDING_PREFIX, RESTORE_KEY } from "../../frameworks/runtime/survivors.ts";
 import { isKubernetes, kubernetesClusterOf } from "../../kernel/built-in/frameworks.ts";
 import { asId, type TaskId } from "../../kernel/ids.ts";
+import { findBuiltInStore } from "../../state/built-in/principal.ts";
 import type { ClusterState, Framework } from "../../state/model.ts";
 import { findStore } from "../../state/stores.ts";
 import { BUILT_IN_FRAMEWORKS } from "./pending.ts";
@@ -11,10 +13,12 @@ import { type Inflate, readRecord, readRecords } from "./store-records.ts";
 
 export function orphansView(state: ClusterState, inflate: Inflate): OrphansView {
   const { container: docker } = BUILT_IN_FRAMEWORKS;
+  // The keys decide, because a container with an unreadable record still owns its layer.
+  const keys = [...(findBuiltInStore(state, docker)?.entries.keys() ?? [])];
   const containers =
     readRecord(state, docker, "framework", inflate) === undefined
       ? null
-      : [...readRecords(state, docker, "container-state/", inflate)].map(([id]) => id);
+      : keys.flatMap((key) => (key.startsWith(STATE_PREFIX) ? key.slice(STATE_PREFIX.length) : []));
   return { orphans: findOrphans(state, inflate), pending: pendingFrameworks(state, inflate), containers };
 }
 
@@ -80,8 +84,9 @@ function volumesOf(state: ClusterState, inflate: Inflate): readonly Orphan[] {
 function lostCluster(state: ClusterState, framework: Framework, inflate: Inflate): readonly Orphan[] {
   const { id, spec, connection, tasks, registeredAt } = framework;
   const isAbandoned = connection.kind === "disconnected" && connection.since === registeredAt;
-  if (!isAbandoned || tasks.size === 0 || readRecord(state, spec.name, "framework", inflate) === id)
-    return [];
+  const storedId = readRecord(state, spec.name, "framework", inflate);
+  const isUnreadable = storedId === undefined && findBuiltInStore(state, spec.name)?.entries.has("framework");
+  if (!isAbandoned || tasks.size === 0 || storedId === id || isUnreadable) return [];
   const owner = kubernetesClusterOf(spec);
   const remove = `tepui frameworks teardown ${id}`;
   return [

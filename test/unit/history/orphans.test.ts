@@ -71,3 +71,11 @@ test("the view names the frameworks that have not looked for orphans since the l
   addFramework(state, "docker", "t3", { framework: "f3", restore: 3 });
   expect(orphansView(state, String).pending.toSorted()).toEqual(["docker", "marathon"]);
 });
+
+test("an unreadable record makes no orphan of a container's layer or of a Kubernetes cluster", () => {
+  const state = Object.assign(createClusterState(), { restore: { revision: 1, at: 1, backupAt: 0 } });
+  addFramework(state, "marathon", "t1", {});
+  addFramework(state, "docker", "t2", { framework: "f", "container-state/c": { recordVersion: 9 } });
+  addFramework(state, "kubernetes-dev", "t3", { framework: { recordVersion: 9 } }, 5);
+  expect(orphansView(state, String)).toMatchObject({ containers: ["c"], orphans: [] });
+});
