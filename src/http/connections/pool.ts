@@ -1,5 +1,5 @@
 // Divides a thread's open files among the connections of all its listeners. A new connection is always accepted, because
-// its source says little: a container's connections have the address of its host. Instead, whoever holds the most
+// its source says little: a container's connections have the address of its host. Instead, the largest owner
 // loses one. See "Connections" in docs/internals/design.md.
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
