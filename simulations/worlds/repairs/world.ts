@@ -1,8 +1,9 @@
 // The repairs world: two apps that nobody changes, the settings of `tepui setup`, and long faults that stop no container.
 // Its invariant is that the cluster stops no instance that an app still needs.
-import { parseAgentRemovalLimit } from "../../../src/host/config/agent-removal-limit.ts";
+
 import { seededRandom } from "../../../src/kernel/random.ts";
 import type { HistoryEntry } from "../../../src/master/types.ts";
+import { MASS_LOSS_REMOVAL_INTERVAL_MS } from "../../../src/state/limits.ts";
 import type { SimNetwork } from "../../../src/testkit/virtual/sim-network.ts";
 import type { SimContainer } from "../../../src/testkit/virtual/sim-runtime.ts";
 import { type Check, createCheck } from "../../checkers/check.ts";
@@ -35,7 +36,7 @@ export function repairsSwarm(seed: string, ticks: number): SimOptions {
     settings: {
       frameworkReconnectMs: 600_000,
       agentReconnectMs: 30_000,
-      agentRemovalLimit: parseAgentRemovalLimit(undefined),
+      agentRemovalLimit: { intervalMs: MASS_LOSS_REMOVAL_INTERVAL_MS, scope: "mass-loss" },
     },
     workload: { ...options.workload, launchFailure: 0 },
   };
