@@ -2,6 +2,7 @@
 // services.
 
 import { writeFile } from "node:fs/promises";
+import { networkInterfaces } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Command } from "commander";
@@ -9,6 +10,8 @@ import { knownMasters } from "../../../contract/known-masters.ts";
 import { Ingress } from "../../../frameworks/services/ingress/ingress.ts";
 import {
   INGRESS_CA_POLL_MS,
+  INGRESS_HANDOVER_MS,
+  INGRESS_OWN_ADDRESSES_MAX,
   INGRESS_POLL_MS,
   INGRESS_START_MS_MAX,
   INGRESS_STOP_SECONDS,
@@ -75,7 +78,7 @@ async function run(flags: IngressFlags): Promise<void> {
     pretty: flags.logFormat === "text",
   });
   connections.configure({ logger });
-  const ingress = new Ingress(flags.listen, logger);
+  const ingress = new Ingress(flags.listen, logger, addressesWithin(flags.listen));
   let [hasRoutes, isStopping] = [false, false];
   void untilStopped().then(async () => {
     isStopping = true;
@@ -100,7 +103,7 @@ async function run(flags: IngressFlags): Promise<void> {
         if (isStopping) return;
         ingress.setTargets(targetsOf(apps));
         ingress.disconnectEndedTasks(liveTasksOf(apps));
-        if (!hasRoutes) await writeToSandbox(READY_FILE, "");
+        if (!hasRoutes) void sleep(INGRESS_HANDOVER_MS).then(() => writeToSandbox(READY_FILE, ""));
         hasRoutes = true;
         await sleep(INGRESS_POLL_MS);
       }
@@ -112,6 +115,15 @@ async function run(flags: IngressFlags): Promise<void> {
       await sleep(INGRESS_POLL_MS);
     }
   }
+}
+
+/** Empty unless the host is a wildcard address. */
+function addressesWithin(host: string): readonly string[] {
+  return Object.values(networkInterfaces())
+    .flatMap((addresses) => addresses ?? [])
+    .filter(({ family, scopeid }) => (host === "::" ? !scopeid : host === "0.0.0.0" && family === "IPv4"))
+    .map(({ address }) => address)
+    .slice(0, INGRESS_OWN_ADDRESSES_MAX);
 }
 
 /** A full disk must not stop the ingress. */

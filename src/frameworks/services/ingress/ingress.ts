@@ -11,19 +11,25 @@ import { TargetPool } from "./pool.ts";
 import type { LiveTasks, Target, Targets } from "./targets.ts";
 
 interface Listener {
-  /** Undefined if the port could not be opened. */
-  readonly server: Promise<Server | undefined>;
+  /** Empty if the port could not be opened. */
+  readonly servers: Promise<readonly Server[]>;
   readonly pool: TargetPool;
 }
 
 export class Ingress {
   readonly #host: string;
+  readonly #ownAddresses: readonly string[];
   readonly #logger: Logger;
   readonly #warn: Warn;
   readonly #listeners = new Map<number, Listener>();
   readonly #upstreams = new Map<Socket, NonNullable<Target["task"]>>();
 
-  constructor(host: string, logger: Logger) {
+  /**
+   * @param ownAddresses addresses within the wildcard `host` that get a socket of their own. Linux prefers such a socket,
+   * so an ingress from before 0.13, which cuts its connections when it stops, gets no new ones while it is replaced.
+   */
+  constructor(host: string, logger: Logger, ownAddresses: readonly string[] = []) {
+    this.#ownAddresses = ownAddresses;
     this.#host = host;
     this.#logger = logger;
     this.#warn = throttledWarnings(logger, () => performance.now());
@@ -31,9 +37,9 @@ export class Ingress {
 
   /** Updates the listening ports and their targets. Established connections are not affected. */
   setTargets(targets: Targets): void {
-    for (const [port, { pool, server }] of this.#listeners) {
+    for (const [port, { pool, servers }] of this.#listeners) {
       if (targets.has(port)) continue;
-      void server.then((opened) => opened?.close());
+      void servers.then(closeAll);
       pool.setTargets([]);
       this.#listeners.delete(port);
       this.#logger.info("ingress.port-closed", { port });
@@ -66,8 +72,7 @@ export class Ingress {
 
   /** Stops listening, and resolves when the established connections have ended. Do not set targets afterwards. */
   async drain(): Promise<void> {
-    const servers = await Promise.all([...this.#listeners.values()].map(({ server }) => server));
-    await Promise.all(servers.map((server) => server && new Promise((resolve) => server.close(resolve))));
+    await Promise.all([...this.#listeners.values()].map(({ servers }) => servers.then(closeAll)));
   }
 
   /** If the port is in use, the next update retries it. */
@@ -75,23 +80,25 @@ export class Ingress {
     const pool = new TargetPool();
     pool.setTargets(targets);
     // `reusePort` lets a replacement ingress start before this one exits.
-    const address = { host: this.#host, port, reusePort: true };
-    const server = listenAndProxy(
-      address,
-      (client) => this.#connect(client, port, pool),
-      () => pool.namespace,
-    ).then(
-      (opened) => {
+    const open = (host: string) =>
+      listenAndProxy(
+        { host, port, reusePort: true },
+        (client) => this.#connect(client, port, pool),
+        () => pool.namespace,
+      );
+    const servers = open(this.#host).then(
+      async (opened) => {
         this.#logger.info("ingress.port-opened", { port, instances: targets.length });
-        return opened;
+        const own = await Promise.all(this.#ownAddresses.map((host) => open(host).catch(() => [])));
+        return [opened, ...own.flat()];
       },
       (error: unknown) => {
         this.#warn(`listen ${port}`, "ingress.port-not-opened", { port, error: errorMessage(error) });
         if (this.#listeners.get(port)?.pool === pool) this.#listeners.delete(port);
-        return undefined;
+        return [];
       },
     );
-    this.#listeners.set(port, { server, pool });
+    this.#listeners.set(port, { servers, pool });
   }
 
   #track(upstream: Socket, { task }: Target): Socket {
@@ -118,4 +125,9 @@ export class Ingress {
     this.#warn(`none ${port}`, "ingress.no-instance", { port, instances: pool.size });
     return undefined;
   }
+}
+
+/** Resolves when their connections have ended. */
+async function closeAll(servers: readonly Server[]): Promise<void> {
+  await Promise.all(servers.map((server) => new Promise((resolve) => server.close(resolve))));
 }

@@ -16,3 +16,7 @@ export const INGRESS_START_MS_MAX = 30_000;
 export const INGRESS_CHECK_WAIT_SECONDS = 10;
 /** How long a stopping ingress waits for its connections to end. */
 export const INGRESS_STOP_SECONDS = 10;
+/** How long a new ingress serves before it reports that it is ready, so that its predecessor's requests can end. */
+export const INGRESS_HANDOVER_MS = 3_000;
+/** How many of the host's addresses get a socket of their own for each port. */
+export const INGRESS_OWN_ADDRESSES_MAX = 8;
