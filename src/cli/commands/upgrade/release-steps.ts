@@ -1,5 +1,6 @@
 // What each release asks of the operator beyond the rolling upgrade, and how to tell whether a cluster is affected.
 // docs/reference/older-releases.md gives the reasons, and the changes that a cluster's state does not reveal.
+import { DOCKER_FRAMEWORK } from "../../../kernel/built-in/frameworks.ts";
 import type { Mounts, Survey, Workload } from "./survey.ts";
 
 export interface ReleaseStep {
@@ -110,6 +111,13 @@ export const RELEASE_STEPS: readonly ReleaseStep[] = [
     when: "after",
     text: "These jobs will wait for resources without a deadline. To keep the former default, set maxLaunchDelay or startingDeadlineSeconds and apply them again.",
     find: (survey) => workloads(survey, hasFormerDefaultDeadline),
+  },
+  {
+    since: 13,
+    when: "before",
+    text: 'If tepui-services.service comes from tepui setup and not from a package, add the lines under "Units from tepui setup" in docs/guides/upgrading.md. They keep Docker\'s published ports open during restarts.',
+    find: async ({ frameworks }) =>
+      (await frameworks()).some(({ name, TASK_RUNNING }) => name === DOCKER_FRAMEWORK && TASK_RUNNING > 0),
   },
   {
     since: 13,

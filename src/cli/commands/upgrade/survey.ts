@@ -44,6 +44,7 @@ export interface Survey {
   readonly volumes: List<Named>;
   readonly sharedStorage: List<Named & { readonly type: string }>;
   readonly namespaces: List<Named>;
+  readonly frameworks: List<Named & { readonly TASK_RUNNING: number }>;
   readonly tokens: List<{ readonly principal: string; readonly namespace?: string }>;
   readonly repository: () => Promise<string | null>;
   readonly hasScheduledBackups: () => Promise<boolean>;
@@ -53,7 +54,7 @@ export function surveyCluster(flags: OperatorFlags): Survey {
   const fromLeader = <Body>(path: string) => readIfServed<Body>(clusterTarget(flags), path);
   const list = <Item>(read: typeof fromLeader, path: string, key: string): List<Item> =>
     once(async () => (await read<Record<string, readonly Item[]>>(path))?.[key] ?? []);
-  const frameworks = list<Named>(fromLeader, "/state-summary", "frameworks");
+  const frameworks: Survey["frameworks"] = list(fromLeader, "/state-summary", "frameworks");
   const client = once(() => createServicesClient(flags));
   const fromServices = async <Body>(path: string): Promise<Body | null> => {
     if (!(await frameworks()).some(({ name }) => name === SERVICES_FRAMEWORK)) return null;
@@ -70,6 +71,7 @@ export function surveyCluster(flags: OperatorFlags): Survey {
     volumes: list(fromLeader, "/tepui/v1/volumes", "volumes"),
     sharedStorage: list(fromLeader, "/tepui/v1/volumes?shared=true", "shared"),
     namespaces: list(fromLeader, "/tepui/v1/namespaces", "namespaces"),
+    frameworks,
     tokens: list(fromLeader, "/tepui/v1/tokens", "tokens"),
     repository: once(
       async () => (await fromLeader<BackupRepositoryInfo>(BACKUP_PATHS.repository))?.location ?? null,
