@@ -1,4 +1,5 @@
 // Controls the port proxy from the services process, and starts a new one if it dies.
+import { knownMasters } from "../../contract/known-masters.ts";
 import type { PublishedPort } from "../../frameworks/docker/model.ts";
 import type { ForwarderOptions } from "../../frameworks/docker/ports/forwarder.ts";
 import { LISTEN_RETRY_MS } from "../../frameworks/docker/ports/limits.ts";
@@ -23,7 +24,7 @@ export async function attachPortProxy(options: ProxyOptions): Promise<Forwarder 
 }
 
 function attach({ masters, spare, ...options }: ProxyOptions): Promise<Channel<ProxyMethods> | undefined> {
-  const settings: ProxySettings = { masters, sparePort: spare?.port };
+  const settings: ProxySettings = { masters: knownMasters(masters).addresses, sparePort: spare?.port };
   const methods: ServicesMethods = { setSparePublished: (isPublished) => spare?.setPublished(isPublished) };
   const entry = new URL("./port-proxy.ts", import.meta.url);
   return attachCompanion<ProxyMethods>({ ...options, entry, settings, methods }).catch(
