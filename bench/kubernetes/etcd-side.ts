@@ -109,6 +109,7 @@ async function startControlPlane(machine: Machine, members: readonly Machine[], 
     address,
     apiPort: API_PORT,
     extenderPort: 0,
+    guardPort: 0,
   };
   const files = { ...(await filesOf(machine, "control-plane", pki)), ...configurationFiles(replica) };
   const { extenders: _extenders, ...scheduler } = JSON.parse(files["scheduler.json"] ?? "");

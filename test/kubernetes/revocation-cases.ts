@@ -22,4 +22,23 @@ export function testRevocation(site: () => KubernetesSite): void {
     expect((await workstation.shell("kubectl get namespaces", { env })).stderr).toContain("Forbidden");
     expect(await run("kubectl get namespaces")).toContain("kube-system");
   });
+
+  test("an API server without the masters serves its caches to no kubeconfig, even on its own port", async () => {
+    const { run, masters, stop, start } = site();
+    const address = "{.endpoints[0].addresses[0]}:{.ports[0].port}";
+    const servers = await run(
+      `kubectl get endpointslices -l kubernetes.io/service-name=kubernetes -o jsonpath='{range .items[*]}${address} {end}'`,
+    );
+    await run("tepui kubernetes kubeconfig dev > direct.yaml");
+    const read = () =>
+      run(
+        `kubectl --kubeconfig direct.yaml --server https://${servers.split(" ")[0]} get --raw '/api/v1/namespaces?resourceVersion=0' 2>&1 || true`,
+      );
+    expect(await read()).toContain("kube-system");
+    for (const machine of masters.slice(0, 2)) await stop(machine, "master");
+    await expect.poll(read, POLL).toContain("cannot tell whether the kubeconfig is revoked");
+    for (const machine of masters.slice(0, 2)) await start(machine, "master");
+    await expect.poll(read, POLL).toContain("kube-system");
+    await expect.poll(() => run("kubectl get namespaces"), POLL).toContain("kube-system");
+  });
 }

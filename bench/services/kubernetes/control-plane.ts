@@ -41,6 +41,7 @@ const REPLICA: Replica = {
   address: "127.0.0.1",
   apiPort: 6443,
   extenderPort: 0,
+  guardPort: 0,
 };
 
 export interface ControlPlane {

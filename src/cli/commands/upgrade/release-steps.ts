@@ -44,8 +44,8 @@ export const RELEASE_STEPS: readonly ReleaseStep[] = [
   },
   {
     since: 11,
-    when: "after",
-    text: "Run tepui kubernetes upgrade NAME for these clusters. Their NetworkPolicies take effect on the new nodes.",
+    when: "before",
+    text: "Review the NetworkPolicies of these Kubernetes clusters, because the new nodes enforce them.",
     find: ({ kubernetes }) => names(kubernetes),
   },
   {
@@ -124,6 +124,12 @@ export const RELEASE_STEPS: readonly ReleaseStep[] = [
     when: "after",
     text: "Users of Docker's bind mounts: upgrade the CLI and run tepui docker proxy. Only .tepuiignore keeps files out of a mount, so copy to it the lines of .dockerignore for files that must stay local.",
     find: async ({ volumes }) => (await names(volumes)).filter((name) => UPLOAD_VOLUME.test(name)),
+  },
+  {
+    since: 13,
+    when: "after",
+    text: "Run tepui kubernetes upgrade NAME once for these clusters, which replaces their API servers and nodes. An older API server that is cut off accepts revoked kubeconfigs.",
+    find: ({ kubernetes }) => names(kubernetes),
   },
 ];
 

@@ -1,4 +1,5 @@
 // The executor of a control plane replica: kube-apiserver, kube-controller-manager and kube-scheduler.
+
 import type { TaskInfo } from "../../../contract/types.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import type { PlatformTimer } from "../../sdk/index.ts";
@@ -9,9 +10,10 @@ import { installedNodePrograms, missingNodePrograms } from "../executors/program
 import type { ExecutorContext, ExecutorDefinition, ExecutorHandlers } from "../executors/run-executor.ts";
 import type { ProgramExit } from "../executors/supervisor.ts";
 import { readVersions, requireVersions, versionProblems } from "../executors/versions.ts";
-import { CONTROL_PLANE_PROGRAMS } from "../model.ts";
+import { CONTROL_PLANE_PROGRAMS, serverNameOf } from "../model.ts";
 import { delegatedNetwork } from "../network/pod-network.ts";
 import type { Configure } from "../protocol.ts";
+import { startAccessGuard } from "./access-guard.ts";
 import {
   ETCD_CONNECT_MS_MAX,
   READINESS_POLL_MS,
@@ -42,14 +44,23 @@ async function start(context: Context): Promise<ExecutorHandlers> {
   // TLS passes through both forwarders, so they give other processes on the host no access.
   const etcd = await forward({ path: etcdSocketOf(spec.name) }, [], ETCD_CONNECT_MS_MAX);
   const extender = await forward({ host: "127.0.0.1", port: 0 });
-  const replica = { spec, version, address, apiPort, directory: pkiDir, extenderPort: extender.port };
+  const guard = await startAccessGuard(context.executor.clock, () => programs.getsRevocations());
+  const replica = {
+    spec,
+    version,
+    address,
+    apiPort,
+    directory: pkiDir,
+    extenderPort: extender.port,
+    guardPort: guard.port,
+  };
   const forwarders: Forwarder[] = [etcd, extender];
   // Pods cannot reach a loopback address.
   const hostAddress = isLoopback(address) ? delegatedNetwork(process.env).hostAddress : undefined;
   if (hostAddress !== undefined)
     forwarders.push(await forward({ host: hostAddress, port: apiPort }, [localApiServerOf(replica)]));
   await writePrivateFiles(pkiDir, configurationFiles(replica));
-  const programs = new ControlPlanePrograms(context, replica);
+  const programs: ControlPlanePrograms = new ControlPlanePrograms(context, replica);
   let missing = await missingNodePrograms(spec.programs, process.env);
   const problemsOfNode = async () =>
     versionProblems(await readVersions(await installedNodePrograms(spec.programs, process.env)));
@@ -84,7 +95,7 @@ async function start(context: Context): Promise<ExecutorHandlers> {
       programs.stop();
       // The scheduler releases its lease as it exits, which needs the API server and its storage.
       await context.supervisor.stopAll();
-      await Promise.all(forwarders.map((forwarder) => forwarder.close()));
+      await Promise.all([guard, ...forwarders].map((each) => each.close()));
     },
   };
 }
@@ -94,7 +105,8 @@ class ControlPlanePrograms {
   readonly #context: Context;
   readonly #replica: Replica;
   readonly #client: KubernetesClient;
-  #files: Configure["files"] = {};
+  readonly #viaGateway: KubernetesClient;
+  #configuration: Configure | undefined;
   #state: "unconfigured" | "waiting" | "ready" | "stopped" = "unconfigured";
   #wasReady = false;
   #timer: PlatformTimer | undefined;
@@ -102,17 +114,24 @@ class ControlPlanePrograms {
   constructor(context: Context, replica: Replica) {
     this.#context = context;
     this.#replica = replica;
-    const file = (name: string) => this.#files[name] ?? "";
-    this.#client = new KubernetesClient({
-      servers: () => [localApiServerOf(replica)],
-      credentials: () => ({ ca: file("ca.crt"), cert: file("scheduler.crt"), key: file("scheduler.key") }),
+    const file = (name: string) => this.#configuration?.files[name] ?? "";
+    const credentials = () => ({
+      ca: file("ca.crt"),
+      cert: file("scheduler.crt"),
+      key: file("scheduler.key"),
+    });
+    this.#client = new KubernetesClient({ servers: () => [localApiServerOf(replica)], credentials });
+    this.#viaGateway = new KubernetesClient({
+      servers: () => [this.#configuration?.gateway ?? []].flat(),
+      credentials,
+      serverName: serverNameOf("api", replica.spec.name),
     });
     context.supervisor.onExit((exit) => this.#onExit(exit));
   }
 
   async configure(configuration: Configure): Promise<void> {
     if (this.#state === "stopped") return;
-    this.#files = configuration.files;
+    this.#configuration = configuration;
     await this.#run("kube-apiserver", apiServerArgs(this.#replica, configuration));
     if (this.#state === "unconfigured") this.#awaitReadiness();
   }
@@ -121,6 +140,18 @@ class ControlPlanePrograms {
     this.#state = "stopped";
     this.#timer?.cancel();
     this.#client.close();
+    this.#viaGateway.close();
+  }
+
+  /**
+   * A read without a resource version goes to the storage, and the etcd adapter confirms it with the masters. An external
+   * etcd says nothing about them, but the gateway passes connections on only while it reaches them.
+   */
+  async getsRevocations(): Promise<boolean> {
+    if (!(await this.#responds(this.#client, "/api/v1/namespaces/default"))) return false;
+    return (
+      this.#configuration?.etcdServers === undefined || (await this.#responds(this.#viaGateway, "/version"))
+    );
   }
 
   #run(name: Name, args: readonly string[]): Promise<void> {
@@ -146,7 +177,7 @@ class ControlPlanePrograms {
   }
 
   async #probe(): Promise<void> {
-    const isReady = await this.#isReady();
+    const isReady = await this.#responds(this.#client, "/readyz");
     if (this.#state === "stopped") return;
     if (!isReady) return this.#awaitReadiness();
     this.#state = "ready";
@@ -156,12 +187,12 @@ class ControlPlanePrograms {
     await this.#run("kube-scheduler", schedulerArgs(this.#replica));
   }
 
-  async #isReady(): Promise<boolean> {
+  async #responds(client: KubernetesClient, path: string): Promise<boolean> {
     try {
-      (await this.#client.open("GET", "/readyz", { timeoutMs: READINESS_TIMEOUT_MS })).resume();
+      (await client.open("GET", path, { timeoutMs: READINESS_TIMEOUT_MS })).resume();
       return true;
     } catch (error) {
-      this.#context.logger.debug("the API server is not ready", { reason: errorMessage(error) });
+      this.#context.logger.debug("the API server is not ready", { path, reason: errorMessage(error) });
       return false;
     }
   }

@@ -24,3 +24,7 @@ export const ELECTION_RETRY_SECONDS = 2;
 export const START_FAILURES_MAX = 3;
 /** How long the API server's connection to the etcd adapter waits for a framework leader. gRPC gives up after this long. */
 export const ETCD_CONNECT_MS_MAX = 20_000;
+/** How long kubeconfigs are accepted after the start of a probe that found the API server connected. */
+export const GUARD_CONFIRMED_MS = 5_000;
+/** How long their requests wait for such a probe. It outlasts a failover of the framework. */
+export const GUARD_WAIT_MS = 20_000;

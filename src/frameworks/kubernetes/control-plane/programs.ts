@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { formatAddress, ipVersionOf } from "../../../kernel/address.ts";
 import { serverNameOf } from "../model.ts";
 import { CLUSTER_DOMAIN } from "../network/pod-network.ts";
-import { FRONT_PROXY_USER } from "../pki/identities.ts";
+import { FRONT_PROXY_USER, GRANT_GROUP_PREFIX } from "../pki/identities.ts";
 import type { Configure, ExecutorData } from "../protocol.ts";
 import { BETA_POLICY_API, hasStableMutatingPolicies } from "./admission.ts";
 import {
@@ -42,6 +42,8 @@ export interface Replica {
   readonly apiPort: number;
   /** The loopback port of the forwarder to the extender. */
   readonly extenderPort: number;
+  /** The loopback port of the access guard. */
+  readonly guardPort: number;
 }
 
 type Flags = Readonly<Record<string, string | number | boolean>>;
@@ -76,7 +78,7 @@ export function apiServerArgs(replica: Replica, configuration: Configure): strin
     "tls-private-key-file": file("api-server.key"),
     "client-ca-file": file("ca.crt"),
     "anonymous-auth": false,
-    "authorization-mode": "Node,RBAC",
+    "authorization-config": file("authorization.json"),
     "enable-admission-plugins": "NodeRestriction",
     ...(hasStableMutatingPolicies(replica.version) ? {} : BETA_POLICY_FLAGS),
     "allow-privileged": true,
@@ -154,6 +156,35 @@ export function configurationFiles(replica: Replica): Record<string, string> {
     "controller-manager.kubeconfig": JSON.stringify(kubeconfigOf(replica, "controller-manager")),
     "scheduler.kubeconfig": JSON.stringify(kubeconfigOf(replica, "scheduler")),
     "scheduler.json": JSON.stringify(schedulerConfiguration(replica)),
+    "authorization.json": JSON.stringify(authorizationConfiguration(replica)),
+    "guard.kubeconfig": JSON.stringify(
+      kubeconfig("guard", { server: `http://127.0.0.1:${replica.guardPort}` }, {}),
+    ),
+  };
+}
+
+/** Only kubeconfigs that Tepui can revoke pass the guard, so nodes and pods do not depend on it. */
+function authorizationConfiguration({ directory }: Replica): object {
+  const webhook = {
+    connectionInfo: { type: "KubeConfigFile", kubeConfigFile: join(directory, "guard.kubeconfig") },
+    matchConditions: [
+      { expression: `request.groups.exists(name, name.startsWith('${GRANT_GROUP_PREFIX}'))` },
+    ],
+    matchConditionSubjectAccessReviewVersion: "v1",
+    subjectAccessReviewVersion: "v1",
+    failurePolicy: "Deny",
+    // The most that Kubernetes allows.
+    timeout: "30s",
+    unauthorizedTTL: "1s",
+  };
+  return {
+    apiVersion: "apiserver.config.k8s.io/v1",
+    kind: "AuthorizationConfiguration",
+    authorizers: [
+      { type: "Node", name: "node" },
+      { type: "Webhook", name: "tepui", webhook },
+      { type: "RBAC", name: "rbac" },
+    ],
   };
 }
 
@@ -164,11 +195,18 @@ function kubeconfigOf(replica: Replica, name: string): object {
     "tls-server-name": serverNameOf("api", replica.spec.name),
     "certificate-authority": file("ca.crt"),
   };
+  return kubeconfig(name, cluster, {
+    "client-certificate": file(`${name}.crt`),
+    "client-key": file(`${name}.key`),
+  });
+}
+
+function kubeconfig(name: string, cluster: object, user: object): object {
   return {
     apiVersion: "v1",
     kind: "Config",
     clusters: [{ name, cluster }],
-    users: [{ name, user: { "client-certificate": file(`${name}.crt`), "client-key": file(`${name}.key`) } }],
+    users: [{ name, user }],
     contexts: [{ name, context: { cluster: name, user: name } }],
     "current-context": name,
   };

@@ -21,6 +21,7 @@ const REPLICA = {
   address: "192.0.2.1",
   apiPort: 31_000,
   extenderPort: 40_000,
+  guardPort: 40_001,
 };
 const configuration = await configure(pki, "control-plane");
 
