@@ -52,7 +52,7 @@ export const BACKUP_MUTANTS: readonly Mutant[] = [
     'if (omission === "" && (output.code === 0 || hasVanished)) return id;',
     "return id;",
   ]),
-  mutant("63b", 50, "A backup into a damaged repository is not read back.", "api/backups/work", [
+  mutant("63b", 79, "A backup into a damaged repository is not read back.", "api/backups/work", [
     "const readsBack = damage !== undefined;",
     "const readsBack = false;",
   ]),

@@ -69,7 +69,7 @@ beforeAll(async () => {
 
 afterAll(() => site?.destroy());
 
-test.concurrent.each([
+test.each([
   ["db", "rows"],
   ["long", "results"],
   ["app", "notes"],
@@ -77,7 +77,7 @@ test.concurrent.each([
   expectRemedy(subject, `platform/${volume}`),
 );
 
-test.concurrent("so does why for a pod that ran there, and for one that waits for the claim", async () => {
+test("so does why for a pod that ran there, and for one that waits for the claim", async () => {
   await expectRemedy("default/first", claim);
   await apply(pod("second"));
   await expectRemedy("default/second", claim);
