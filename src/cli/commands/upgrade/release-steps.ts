@@ -131,6 +131,15 @@ export const RELEASE_STEPS: readonly ReleaseStep[] = [
     text: "Run tepui kubernetes upgrade NAME once for these clusters, which replaces their API servers and nodes. An older API server that is cut off accepts revoked kubeconfigs.",
     find: ({ kubernetes }) => names(kubernetes),
   },
+  {
+    since: 13,
+    when: "after",
+    text: "These routers know only one machine's address. Before you replace masters, renew the certificates with tepui setup DIR --renew, and use the host master.mesos in TRAEFIK_PROVIDERS_HTTP_ENDPOINT.",
+    find: (survey) =>
+      workloads(survey, ({ env }) =>
+        /^https:\/\/(?!master\.mesos)/.test(String(env?.TRAEFIK_PROVIDERS_HTTP_ENDPOINT)),
+      ),
+  },
 ];
 
 async function names(list: () => Promise<readonly { readonly name: string }[]>): Promise<readonly string[]> {

@@ -25,6 +25,7 @@ export interface Mounts {
 export interface Workload {
   readonly id: string;
   readonly labels?: Readonly<Record<string, string>>;
+  readonly env?: Readonly<Record<string, unknown>>;
   readonly autoscaling?: object;
   readonly container?: Mounts;
   readonly run?: Mounts & { readonly maxLaunchDelay?: number };
