@@ -74,6 +74,11 @@ export function tokenIn(credential: HeaderCredential): string {
   return credential.kind === "basic" ? credential.secret.trim() : credential.token;
 }
 
+/** The cluster's state knows nothing of these, so an open stream authenticates them again. */
+export function isPasswordOrJwt(credential: PresentedCredential | string): credential is HeaderCredential {
+  return typeof credential !== "string" && credential.kind !== "certificate" && !isToken(tokenIn(credential));
+}
+
 function authenticateLocally(
   authenticator: Authenticator,
   credential: HeaderCredential,

@@ -4,11 +4,18 @@ import { isAtLeast } from "./namespaces.ts";
 import { type MemberClaims, type Principal, parsePrincipal } from "./principal.ts";
 
 /** Has no secret, and proves nothing. Its rights end with the token `parentTokenId` or the certificate. */
-export type Holder = Pick<Principal, "name" | "role"> & Omit<MemberClaims, "isForCertificate">;
+export type Holder = Pick<Principal, "name" | "role"> &
+  Omit<MemberClaims, "isForCertificate"> & {
+    /** A ticket that no token requested. The master that issued it knows which credential did. */
+    readonly ticketId?: string;
+  };
 
 export function holderOf(principal: Principal): Holder {
   const { name, role, groups = [], hasDefaultRole, tokenNamespace, certificateId } = principal;
   const parentTokenId = lastingTokenOf(principal);
+  const isOwnTicket =
+    principal.onlyAt !== undefined && parentTokenId === undefined && !principal.isForCertificate;
+  const ticketId = isOwnTicket ? principal.tokenId : undefined;
   return {
     name,
     ...(role === undefined ? {} : { role }),
@@ -17,6 +24,7 @@ export function holderOf(principal: Principal): Holder {
     ...(tokenNamespace === undefined ? {} : { tokenNamespace }),
     ...(parentTokenId === undefined ? {} : { parentTokenId }),
     ...(certificateId === undefined ? {} : { certificateId }),
+    ...(ticketId === undefined ? {} : { ticketId }),
   };
 }
 
@@ -28,10 +36,11 @@ function lastingTokenOf({ tokenId, parentTokenId, onlyAt, isForCertificate }: Pr
 
 /** Returns null unless the value is a holder's JSON. */
 export function parseHolder(value: unknown): Holder | null {
-  const { name, role, groups, hasDefaultRole, tokenNamespace, parentTokenId, certificateId } = Object(value);
+  const { name, role, groups, hasDefaultRole, tokenNamespace, parentTokenId, certificateId, ticketId } =
+    Object(value);
   const principal = typeof name === "string" ? parsePrincipal(name, role) : null;
   if (principal === null) return null;
-  return holderOf({
+  const holder = holderOf({
     ...principal,
     ...(Array.isArray(groups) ? { groups: groups.map(String) } : {}),
     ...(hasDefaultRole === true ? { hasDefaultRole } : {}),
@@ -39,6 +48,7 @@ export function parseHolder(value: unknown): Holder | null {
     ...(typeof parentTokenId === "string" ? { parentTokenId } : {}),
     ...(typeof certificateId === "string" ? { certificateId } : {}),
   });
+  return typeof ticketId === "string" ? { ...holder, ticketId } : holder;
 }
 
 /** @param now null if the holder's token is no longer valid */

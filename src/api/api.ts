@@ -5,7 +5,7 @@ import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import type { AddressInfo, Server as TcpServer } from "node:net";
 import { hostname } from "node:os";
 import type { Duplex } from "node:stream";
-import { hasLostMembership, hasLostRights, holderOf } from "../access/holder.ts";
+import { hasLostRights, holderOf } from "../access/holder.ts";
 import { type Principal, parsePrincipal } from "../access/principal.ts";
 import { peerCertificate } from "../contract/auth/request-credential.ts";
 import { MASTER_PATHS } from "../contract/calls/master-calls.ts";
@@ -439,13 +439,11 @@ class HttpApi implements Api {
   ): void {
     const { request, response, principal } = exchange;
     const { route, rest } = routed;
-    if (principal !== null) {
-      // A framework may have switched to another token, and its tasks can depend on its subscription.
-      const hasLost = route === "scheduler" ? hasLostMembership : hasLostRights;
-      this.openResponses.watch(response, async () =>
-        hasLost(principal, await this.refresh(principal, request)),
+    if (principal !== null)
+      this.openResponses.watch(
+        response,
+        () => this.frameworks.mustEnd(response) ?? this.isRevoked(principal, request),
       );
-    }
     if (route === "scheduler") {
       connections.expectPair(request.socket);
       this.scheduler.handle(request, response, principal, onError);
@@ -463,12 +461,13 @@ class HttpApi implements Api {
   }
 
   /** Rejects if the state is too old to tell. A leader without a quorum steps down before that matters. */
-  private async refresh(principal: Principal, request: IncomingMessage): Promise<Principal | null> {
+  private async isRevoked(principal: Principal, request: IncomingMessage): Promise<boolean> {
     const { gate, stateAge } = this.context;
+    if (await gate.hasLostCredential?.(principal, request)) return true;
     const mustConfirm =
       !this.leading && dependsOnState(principal) && !mayDiagnose(principal, request, stateAge);
     if (mustConfirm && !(await stateAge.confirm())) throw new Error("the state is outdated");
-    return await gate.refresh(holderOf(principal));
+    return hasLostRights(principal, await gate.refresh(holderOf(principal)));
   }
 
   /** Logs an internal error and responds with 500. Only that request fails. */

@@ -178,3 +178,9 @@ export const INFLATED_VALUE_BYTES_MAX = 16 * 1024 * 1024;
 export const CATCH_UP_TIMEOUT_MS = 4_000;
 export const CATCH_UP_RETRY_MS = 100;
 export const CATCH_UP_POLL_MS = 10;
+/** A failover timeout that leaves an operator the time to give a framework a new credential. */
+export const SAFE_FAILOVER_TIMEOUT_MS = 86_400_000;
+/** The events kept for a suspended subscription. Agents retry later updates, and reconciliation finds the rest. */
+export const SUSPENDED_EVENTS_MAX = 1_000;
+/** The tickets for which a master remembers the password or JSON Web Token that requested them. */
+export const TICKET_ORIGINS_MAX = 10_000;

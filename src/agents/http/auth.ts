@@ -1,7 +1,8 @@
 // Authentication and authorization of requests to the agent. Without access rules, every request is allowed.
-import type { IncomingMessage } from "node:http";
+import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Acls } from "../../access/acls.ts";
 import type { AclObject } from "../../access/actions.ts";
+import { isPasswordOrJwt } from "../../access/authenticator.ts";
 import { isAllowedForAll, isVisible } from "../../access/authorizer.ts";
 import {
   type AuthenticationResult,
@@ -13,6 +14,7 @@ import type { Principal } from "../../access/principal.ts";
 import { filterResponse } from "../../access/response-filter.ts";
 import { isMember } from "../../access/workloads.ts";
 import { requestCredential } from "../../contract/auth/request-credential.ts";
+import type { OpenResponses } from "../../http/open-responses.ts";
 import type { TextResponse } from "../../http/responses.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
 import type { AgentState } from "../views/agent-state.ts";
@@ -77,6 +79,27 @@ export class ApiClient {
     };
     return filterResponse(viewer, response, name) as Body;
   }
+}
+
+/** Ends the response when the client loses its rights, its password or its JSON Web Token. */
+export function watchClient(
+  access: AgentAccess,
+  open: OpenResponses,
+  response: ServerResponse,
+  principal: Principal,
+  worksWithoutMasters: (principal: Principal) => boolean,
+): void {
+  if (principal.executor !== undefined) return;
+  const [hasHolder, isExempt] = [principal.holder !== undefined, worksWithoutMasters(principal)];
+  if (hasHolder) open.watch(response, () => access.isRevoked?.(principal) ?? false, isExempt);
+  const credential = requestCredential(response.req);
+  if (!isPasswordOrJwt(credential)) return;
+  const hasLostCredential = async (): Promise<boolean> => {
+    const now = await access.admit(credential, true, worksWithoutMasters);
+    return !now.isAccepted || now.principal?.role !== principal.role;
+  };
+  // The holder's check detects an outage. This one also fails during a flood of unknown credentials.
+  open.watch(response, hasLostCredential, isExempt || hasHolder);
 }
 
 export const NO_MASTER_REACHABLE: TextResponse = {

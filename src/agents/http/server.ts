@@ -20,7 +20,7 @@ import { serveImages } from "../images/endpoint.ts";
 import { ImageRefusal } from "../images/local-images.ts";
 import { VOLUME_COPY_PATH } from "../volumes/moves/peer.ts";
 import { type AgentApi, type AgentHttpOptions, apiForClient, createAgentApi } from "./api.ts";
-import { type AgentRealm, authenticate, NO_MASTER_REACHABLE } from "./auth.ts";
+import { type AgentRealm, authenticate, NO_MASTER_REACHABLE, watchClient } from "./auth.ts";
 import { serveCall } from "./call-endpoint.ts";
 import { executorEndpoint, hasTokenlessExecutors } from "./executor-endpoint.ts";
 import { PATH_HANDLERS } from "./legacy-endpoints.ts";
@@ -145,8 +145,8 @@ async function route(
     sendText(response.setHeader("Retry-After", RETRY_AFTER_SECONDS), { status: 429, text: refusal });
     return;
   }
-  if (principal?.holder !== undefined)
-    open.watch(response, () => api.access?.isRevoked?.(principal) ?? false, isExempt(principal));
+  if (principal != null && api.access !== undefined)
+    watchClient(api.access, open, response, principal, isExempt);
   const clientApi = authenticated === null ? api : apiForClient(api, authenticated.value);
   if (path === EXECUTOR_PATH) await serveCall(executorEndpoint, clientApi, request, response);
   else if (path === OPERATOR_PATH) await serveCall(operatorEndpoint, clientApi, request, response);

@@ -1,7 +1,12 @@
 // The gate of a secured master: applies the authenticator and authorizer of src/access to HTTP requests.
 import type { IncomingMessage } from "node:http";
 import type { Acls } from "../../access/acls.ts";
-import { type Authenticator, completePrincipal } from "../../access/authenticator.ts";
+import {
+  type Authenticator,
+  authenticate,
+  completePrincipal,
+  isPasswordOrJwt,
+} from "../../access/authenticator.ts";
 import { authorize, isAllowedForAll, isVisible } from "../../access/authorizer.ts";
 import {
   type AuthenticationResult,
@@ -16,6 +21,7 @@ import { err, ok } from "../../kernel/result.ts";
 import { findEndpoint, findRoute } from "../endpoints/routes.ts";
 import { type Reply, text } from "../http/reply.ts";
 import type { Gate, Identity } from "./gate.ts";
+import { TicketOrigins } from "./ticket-origins.ts";
 
 /** Mesos' HTTP authentication realms, plus one for registering agents. */
 export type Realm = "readonly" | "readwrite" | "frameworks" | "agents";
@@ -31,6 +37,7 @@ const ANONYMOUS: Identity = ok(null);
 
 export function createAccessGate({ authenticator, acls, requiresAuthentication }: AccessRules): Gate {
   const isAuthenticationOff = !Object.values(requiresAuthentication).includes(true);
+  const ticketOrigins = new TicketOrigins(authenticator);
   return {
     isSecured: requiresAuthentication.readwrite,
     authenticate(request, isPublic) {
@@ -46,9 +53,20 @@ export function createAccessGate({ authenticator, acls, requiresAuthentication }
       return result instanceof Promise ? result.then(finish) : finish(result);
     },
     async refresh(holder) {
-      const { parentTokenId } = holder;
+      const { parentTokenId, ticketId } = holder;
+      if (ticketId !== undefined && (await ticketOrigins.hasEnded(ticketId))) return null;
       if (parentTokenId !== undefined && authenticator.findToken(parentTokenId) === null) return null;
       return await completePrincipal(authenticator, holder);
+    },
+    async hasLostCredential({ role }, request) {
+      const credential = requestCredential(request);
+      if (!isPasswordOrJwt(credential)) return false;
+      const now = await authenticate(authenticator, credential);
+      return now === null || now.role !== role;
+    },
+    bindTicket(ticketId, request) {
+      const credential = requestCredential(request);
+      if (isPasswordOrJwt(credential)) ticketOrigins.add(ticketId, credential);
     },
     authorize(principal, requests) {
       const denial = findDenial(acls(), principal, requests);

@@ -28,6 +28,10 @@ export interface Gate {
   authenticate(request: IncomingMessage, isPublic: boolean): Identity | Promise<Identity>;
   /** Returns the holder with its present memberships, or null if its token or certificate is no longer valid. */
   refresh(holder: Holder): Promise<Principal | null>;
+  /** Whether the request's password or JSON Web Token no longer gives the principal its role. Not rate limited. */
+  hasLostCredential?(principal: Principal, request: IncomingMessage): Promise<boolean>;
+  /** Makes `refresh` refuse the ticket's holder once the request's password or JSON Web Token is invalid. */
+  bindTicket?(ticketId: string, request: IncomingMessage): void;
   /** Returns the error response if any request is not authorized, otherwise null. */
   authorize(principal: Principal | null, requests: readonly RequiredPermission[]): Reply | null;
   /** Whether a list may include the object for this principal. */

@@ -162,6 +162,12 @@ export class SchedulerEndpoint {
     const rejection =
       checkStreamId(framework, exchange.request.headers[STREAM_ID_HEADER]) ??
       checkPrincipal(exchange.principal, framework?.spec.principal ?? null);
+    if (rejection === null && framework !== undefined)
+      this.sessions.renew(
+        frameworkId,
+        exchange,
+        () => this.authorizeRoles(exchange, framework.spec.wire as unknown as FrameworkInfo) === null,
+      );
     if (rejection !== null) this.replyLater(exchange, confirmReply(this.context, rejection, exchange.target));
     else if (call.type === "UPDATE_FRAMEWORK" && call.update_framework !== undefined) {
       const denial = this.authorizeRoles(exchange, call.update_framework.framework_info);
@@ -359,7 +365,7 @@ export class SchedulerEndpoint {
     // Mesos' clients get Mesos' headers.
     const takesBatches =
       exchange.request.headers[BATCHES_HEADER] !== undefined && !isMember(exchange.principal);
-    return { streamId, stream, takesBatches, ...options };
+    return { streamId, stream, response: exchange.response, caller: exchange, takesBatches, ...options };
   }
 
   private reply(exchange: Exchange, reply: Reply): void {

@@ -1,6 +1,9 @@
 // The event streams of frameworks. A subscription waits under its stream id until the effect of its commit binds it to
 // the framework. A broken stream is reported to the cluster; a stream that the cluster itself ends is not.
 
+import type { IncomingMessage, ServerResponse } from "node:http";
+import { hasLostMembership, holderOf } from "../../access/holder.ts";
+import type { Principal } from "../../access/principal.ts";
 import { CALL_BATCHES_HEADER } from "../../contract/calls/call-batch.ts";
 import { messageTypes } from "../../contract/message-types.ts";
 import type { SchedulerEvent } from "../../contract/types.ts";
@@ -14,9 +17,18 @@ import { CONTENT_TYPES, encodeAsRecord, type Format } from "../http/formats.ts";
 import { FRAMEWORK_STREAMS_MAX, HEARTBEAT_INTERVAL_MS } from "../limits.ts";
 import { masterInfo } from "../master-info.ts";
 import { errorEvent, HEARTBEAT, schedulerEvent, subscribedEvent } from "./events.ts";
+import { endWouldKillTasks, Suspension } from "./suspension.ts";
 import { updateRecord } from "./update-record.ts";
 
+interface Caller {
+  readonly request: IncomingMessage;
+  readonly principal: Principal | null;
+}
+
 export interface Subscription {
+  readonly response: ServerResponse;
+  /** The call that presented the framework's latest credential. */
+  caller: Caller;
   readonly streamId: StreamId;
   readonly stream: EventStream;
   readonly format: Format;
@@ -30,6 +42,7 @@ export interface Subscription {
 interface BoundSubscription extends Subscription {
   readonly frameworkId: FrameworkId;
   heartbeat: Timer | null;
+  suspension: Suspension | null;
 }
 
 export class FrameworkSessions {
@@ -38,6 +51,7 @@ export class FrameworkSessions {
   private readonly pending = new Map<StreamId, Subscription>();
   private readonly byStream = new Map<StreamId, BoundSubscription>();
   private readonly byFramework = new Map<FrameworkId, BoundSubscription>();
+  private readonly streamIds = new WeakMap<ServerResponse, StreamId>();
 
   constructor(context: ApiContext, takesRunOptions: (agentId: AgentId) => boolean) {
     this.context = context;
@@ -52,6 +66,7 @@ export class FrameworkSessions {
   /** Call before submitting the command, because the effect may arrive before the outcome. */
   addPending(subscription: Subscription): void {
     this.pending.set(subscription.streamId, subscription);
+    this.streamIds.set(subscription.response, subscription.streamId);
   }
 
   /** Discards a pending subscription that was rejected or whose client disconnected. */
@@ -73,6 +88,11 @@ export class FrameworkSessions {
     }
     const bound = this.byFramework.get(frameworkId);
     if (bound === undefined || bound.stream.isClosed) return;
+    if (bound.suspension !== null) {
+      // Executors' messages are unreliable by contract, and can be large.
+      if (!isRetry(event) && event.kind !== "message") bound.suspension.withhold(event);
+      return;
+    }
     if (isRetry(event) && bound.stream.isBehind) return;
     const record =
       passThroughRecord(event, bound.format) ??
@@ -82,6 +102,57 @@ export class FrameworkSessions {
       );
     if (isReconciliation(event)) bound.stream.sendRequested(record);
     else bound.stream.send(record);
+  }
+
+  /**
+   * Makes the subscription depend on the credential of a call on its stream, and lifts a suspension.
+   * @param maySubscribe whether the caller is authorized for the framework's roles
+   */
+  renew(frameworkId: FrameworkId, caller: Caller, maySubscribe: () => boolean): void {
+    const bound = this.byFramework.get(frameworkId);
+    if (bound === undefined || (bound.suspension === null && hasSameCredential(bound.caller, caller))) return;
+    const {
+      caller: { principal },
+      suspension,
+    } = bound;
+    if ((principal !== null && hasLostMembership(principal, caller.principal)) || !maySubscribe()) return;
+    bound.caller = caller;
+    bound.suspension = null;
+    for (const event of suspension?.lift() ?? []) this.deliver(frameworkId, event);
+  }
+
+  /** Checks a subscription's latest credential. Returns undefined for any other response. */
+  mustEnd(response: ServerResponse): Promise<boolean> | false | undefined {
+    const streamId = this.streamIds.get(response);
+    if (streamId === undefined) return undefined;
+    const bound = this.byStream.get(streamId);
+    return bound !== undefined && this.endsOrSuspends(bound);
+  }
+
+  /** Returns true if the stream must end. */
+  private async endsOrSuspends(bound: BoundSubscription): Promise<boolean> {
+    const { gate, master, logger } = this.context;
+    const { caller, frameworkId, streamId } = bound;
+    const { principal, request } = caller;
+    if (principal === null) return false;
+    const now = await gate.refresh(holderOf(principal));
+    const isInvalid = now === null || (await gate.hasLostCredential?.(principal, request));
+    const framework = master.state().frameworks.get(frameworkId);
+    const isCurrent =
+      framework?.connection.kind === "connected" && framework.connection.streamId === streamId;
+    if (!isCurrent || bound.caller !== caller) return false;
+    if (hasLostMembership(principal, now)) return true;
+    if (!isInvalid) {
+      // The password may be back in the credentials file.
+      this.renew(frameworkId, caller, () => true);
+      return false;
+    }
+    if (!endWouldKillTasks(framework)) return true;
+    if (bound.suspension === null)
+      logger.warn("framework suspended until it sends a call with a valid credential", { frameworkId });
+    bound.suspension ??= new Suspension(master, frameworkId);
+    bound.suspension.releaseOffers(framework);
+    return false;
   }
 
   /** Ends a stream on the cluster's behalf, after an ERROR event if there is a message. */
@@ -127,7 +198,7 @@ export class FrameworkSessions {
       this.reportDisconnected(frameworkId, streamId);
       return;
     }
-    const bound: BoundSubscription = { ...subscription, frameworkId, heartbeat: null };
+    const bound: BoundSubscription = { ...subscription, frameworkId, heartbeat: null, suspension: null };
     this.byStream.set(streamId, bound);
     this.byFramework.set(frameworkId, bound);
     this.open(subscription, subscribedEvent(frameworkId, masterInfo(this.context.advertised())));
@@ -160,6 +231,14 @@ export class FrameworkSessions {
   private reportDisconnected(frameworkId: FrameworkId, streamId: StreamId): void {
     void this.context.master.submit({ kind: "disconnect-framework", frameworkId, streamId });
   }
+}
+
+function hasSameCredential(a: Caller, b: Caller): boolean {
+  return (
+    a.request.headers.authorization === b.request.headers.authorization &&
+    a.principal?.certificateId === b.principal?.certificateId &&
+    a.principal?.role === b.principal?.role
+  );
 }
 
 function recordOf(event: SchedulerEvent, { format }: BoundSubscription): Uint8Array {

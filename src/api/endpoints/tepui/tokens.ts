@@ -1,6 +1,7 @@
 // /tepui/v1/login, /tokens and /tickets: issues, lists and revokes tokens. Used by `tepui login` and `tepui tokens`.
 
 import { createHash } from "node:crypto";
+import type { IncomingMessage } from "node:http";
 import { TOKEN_GROUPS_MAX } from "../../../access/limits.ts";
 import { isMemberRole, MEMBER_ROLES } from "../../../access/namespaces.ts";
 import {
@@ -149,6 +150,7 @@ function collisionsIn({
 export async function createTicket(
   context: ApiContext,
   { body, principal: client, target }: PathRequest,
+  { request }: { readonly request: IncomingMessage },
 ): Promise<Reply> {
   // The principal may be known only to the agent. The 404 makes the client present its original credential there.
   if (client === null) return text(404, "The request is not authenticated");
@@ -161,6 +163,7 @@ export async function createTicket(
     context,
     { ...identityOf(context.master.state(), client), lifeMs: TICKET_TTL_MS, onlyAt },
     target,
+    (id) => context.gate.bindTicket?.(id, request),
   );
 }
 
@@ -255,9 +258,15 @@ function groupsToRecord({ namespaces }: ClusterState, groups: readonly string[])
   return usable.toSorted((a, b) => Number(inUse.has(b)) - Number(inUse.has(a))).slice(0, TOKEN_GROUPS_MAX);
 }
 
-async function issueToken(context: BaseContext, request: TokenRequest, target: string): Promise<Reply> {
+async function issueToken(
+  context: BaseContext,
+  request: TokenRequest,
+  target: string,
+  onId?: (id: string) => void,
+): Promise<Reply> {
   const { principal, role, lifeMs, memberRole, ...scope } = request;
   const { id, hash, text: token } = generateToken(context.random, sha256);
+  onId?.(id);
   const membership = memberRole === undefined ? {} : { memberRole };
   const outcome = await context.master.submit({
     kind: "create-token",

@@ -183,7 +183,7 @@ test("a ticket identifies its holder to one agent, and masters reject it", async
   expect(JSON.parse((await whoAmIFor({ "tepui-agent": agentId })).text)).toEqual({
     name: "kim",
     role: null,
-    holder: '{"name":"kim"}',
+    holder: JSON.stringify({ name: "kim", ticketId: JSON.parse(response.text).id }),
   });
   for (const other of ["another", ""])
     expect([other, (await whoAmIFor({ "tepui-agent": other })).status]).toEqual([other, 401]);

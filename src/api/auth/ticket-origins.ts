@@ -1,0 +1,44 @@
+// The passwords and JSON Web Tokens that requested tickets. Only the issuing master knows them: a password's hash in the
+// log, or in a holder that agents receive, would allow guessing the password offline.
+import { type Authenticator, authenticate, type HeaderCredential } from "../../access/authenticator.ts";
+import { TICKET_ORIGINS_MAX } from "../limits.ts";
+
+type ValidityCheck = () => Promise<boolean>;
+
+export class TicketOrigins {
+  readonly #authenticator: Authenticator;
+  /** By ticket id, least recently used first. The checks of an open session keep its entry. */
+  readonly #checks = new Map<string, ValidityCheck>();
+
+  constructor(authenticator: Authenticator) {
+    this.#authenticator = authenticator;
+  }
+
+  add(ticketId: string, credential: HeaderCredential): void {
+    this.#checks.set(
+      ticketId,
+      credential.kind === "basic"
+        ? this.#passwordCheck(credential.principal)
+        : async () => (await authenticate(this.#authenticator, credential)) !== null,
+    );
+    const [oldest = ""] = this.#checks.keys();
+    if (this.#checks.size > TICKET_ORIGINS_MAX) this.#checks.delete(oldest);
+  }
+
+  async hasEnded(ticketId: string): Promise<boolean> {
+    const isValid = this.#checks.get(ticketId);
+    if (isValid === undefined) return false;
+    this.#checks.delete(ticketId);
+    this.#checks.set(ticketId, isValid);
+    return !(await isValid());
+  }
+
+  /** Retains only the hash. */
+  #passwordCheck(name: string): ValidityCheck {
+    const before = this.#authenticator.credentials().get(name);
+    return async () => {
+      const now = this.#authenticator.credentials().get(name);
+      return now !== undefined && now.hash === before?.hash && now.role === before.role;
+    };
+  }
+}
