@@ -53,8 +53,9 @@ export function createAccessGate({ authenticator, acls, requiresAuthentication }
       return result instanceof Promise ? result.then(finish) : finish(result);
     },
     async refresh(holder) {
-      const { parentTokenId, ticketId } = holder;
-      if (ticketId !== undefined && (await ticketOrigins.hasEnded(ticketId))) return null;
+      const { parentTokenId, ticketId, certificateId } = holder;
+      if (ticketId !== undefined && certificateId === undefined && (await ticketOrigins.hasEnded(ticketId)))
+        return null;
       if (parentTokenId !== undefined && authenticator.findToken(parentTokenId) === null) return null;
       return await completePrincipal(authenticator, holder);
     },

@@ -27,7 +27,8 @@ export class TicketOrigins {
 
   async hasEnded(ticketId: string): Promise<boolean> {
     const isValid = this.#checks.get(ticketId);
-    if (isValid === undefined) return false;
+    // Another master has issued it. Nobody can vouch for its sessions, so they last only as long as the ticket.
+    if (isValid === undefined) return this.#authenticator.findToken(ticketId) === null;
     this.#checks.delete(ticketId);
     this.#checks.set(ticketId, isValid);
     return !(await isValid());
