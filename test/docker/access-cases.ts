@@ -57,6 +57,8 @@ export function accessCases(current: () => DockerCluster): void {
     await workstation.run(`tepui tokens revoke ${token.TEPUI_TOKEN?.split("_")[1]}`, { env: admin });
     const isRefused = async () => (await rex.shell("docker ps")).stderr.includes("is no longer valid");
     await eventually("the token's access to end", isRefused, REVOCATION_TIMEOUT_MS);
+    // After a refused ping, a client may use its own version.
+    expect((await rex.shell("DOCKER_API_VERSION=1.50 docker ps")).stderr).toContain("is no longer valid");
     await rex.run("tepui docker context --remove");
     expect(await rex.run("docker context ls -q; docker context show; find ~/.docker -name '*.pem'")).toBe(
       "default\ndefault\n",

@@ -48,7 +48,7 @@ export function clusterTarget(flags: {
 }
 
 /** A master responds, but needs a leader to verify the token. */
-class UnverifiedError extends Error {}
+export class UnverifiedError extends Error {}
 
 /** The status of the first master that responds. @throws AccessDeniedError, or Error if no master responds */
 export async function fetchAnyStatus(masters: readonly string[]): Promise<MasterStatus> {

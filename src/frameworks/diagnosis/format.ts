@@ -107,7 +107,7 @@ function formatCause(cause: Cause): string {
     case "agent-unreachable":
       return `${formatAgent(cause.agent)}; ${cause.taskIds.length === 0 ? "the task would fit there" : "the state of its tasks is unknown"}`;
     case "volume-agent-absent":
-      return `${formatAgent(cause.agent)}, and it holds the persistent volume`;
+      return `${formatAgent(cause.agent)}, and it holds the volume`;
     case "named-volume":
       return cause.reason;
     case "claim-conflict":

@@ -61,6 +61,7 @@ const KINDS = {
   "volume-backup-stale": ["volumes", "volumes have no recent backup"],
   "network-broken": ["agents", "agents have left the cluster network"],
   "network-encryption": ["agents", "changes of the network's encryption are incomplete"],
+  "volume-unavailable": ["services", "services wait for a volume on an absent agent"],
   "crash-loop": ["services", "services are in a crash loop"],
   "launch-failure": ["services", "services cannot launch"],
   unhealthy: ["services", "services are unhealthy"],
@@ -361,6 +362,12 @@ function failureProblem({ name, causes, running }: DiagnosisReport): Problem | n
         "launch-failure",
         running === 0 ? "critical" : "warning",
         `cannot launch: ${cause.message}`,
+      );
+    if (cause.kind === "volume-agent-absent" && cause.agent.state === "unreachable")
+      return problem(
+        "volume-unavailable",
+        running === 0 ? "critical" : "warning",
+        `waits for its volume on the unreachable agent ${cause.agent.host}: see \`tepui why ${name}\``,
       );
     // Without a message, the check is still in its grace period.
     if (cause.kind === "health-check" && cause.message !== null)

@@ -69,7 +69,12 @@ function checkVersions(
     (metrics.ok ? /^tepui_(?:agent|master)_info\{.*version="([^"]*)"/m.exec(metrics.value)?.[1] : undefined);
   const known = [
     ...reports.map((report) => ({ name: report.name, version: versionOf(report) })),
-    ...listed.map(({ kind, name, version }) => ({ name: `${kind} ${name}`, version })),
+    // The leader's record of an agent that has just restarted is outdated.
+    ...listed
+      .map(({ kind, name, version }) => ({ name: `${kind} ${name}`, version }))
+      .filter(
+        ({ name }) => !reports.some((report) => report.name === name && versionOf(report) !== undefined),
+      ),
   ].filter(({ version }) => version != null);
   const versions = [...groupBy(known, ({ version }) => version)].map(
     ([version, group]) => `${version} on ${listNames([...new Set(group.map(({ name }) => name))])}`,

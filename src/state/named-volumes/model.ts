@@ -127,7 +127,7 @@ export function volumeStatus(state: ClusterState, volume: NamedVolume, wallMs?: 
     return { status: "unavailable", reason: `${where}, ${cause}. ${remedy}. ${restore()}` };
   }
   if (kind !== "connected") {
-    const reason = `${where}, which is ${kind}. Its tasks may still run there. Bring the agent back. If it will not return, make sure that they have stopped, and mark it gone with \`tepui agents mark-gone ${agentId}\`. ${startOver()}`;
+    const reason = `${where}, which is ${kind}. Its tasks may still run there. Bring the agent back. If it will not return, make sure that they have stopped, and have an operator of the cluster mark it gone with \`tepui agents mark-gone ${agentId}\`. ${startOver()}`;
     return { status: "unavailable", reason };
   }
   const { move } = volume;

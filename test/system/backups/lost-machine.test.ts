@@ -83,6 +83,12 @@ test("so does why for a pod that ran there, and for one that waits for the claim
   await expectRemedy("default/second", claim);
 });
 
+test("doctor lists the service that waits for its volume", async () => {
+  await expect
+    .poll(() => asAdmin("tepui doctor cluster || true"), POLL)
+    .toContain("platform/db waits for its volume on the unreachable agent host-3");
+});
+
 test("without a backup, both commands say so and name the other remedies", async () => {
   const remedy = /mark-gone.*no recorded backup.*tepui volume rm platform\/scratch/;
   expect(await run("tepui why long")).toMatch(remedy);

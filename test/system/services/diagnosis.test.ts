@@ -228,7 +228,7 @@ test("reports a lost agent as soon as the master notices", async () => {
     await expectEveryClient("web", "agent unreachable", /has been (disconnected|unreachable)/);
     expect(await cli("service", "show", "web")).not.toContain("healthy");
     expect(await cli("service", "ls", "web")).toMatch(/^\/web +0\/1 +0\/1 /m);
-    await expectEveryClient("data/db", "volume unavailable", /holds the persistent volume/);
+    await expectEveryClient("data/db", "volume unavailable", /holds the volume/);
     await eventually(
       "the agent to be listed",
       async () => / unreachable /.test(await cli("agents", "list")),

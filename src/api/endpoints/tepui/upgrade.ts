@@ -16,8 +16,9 @@ import type { PathRequest } from "../request.ts";
 const RECONNECTION_MS = 6_000;
 const NAMES_MAX = 10;
 
-export function getUpgrade(context: ApiContext, { target, principal }: PathRequest): Promise<Reply> {
-  return confirmReply(context, viewReply(context, isMember(principal) ? [] : processesOf(context)), target);
+export async function getUpgrade(context: ApiContext, { target, principal }: PathRequest): Promise<Reply> {
+  if (isMember(principal)) return text(403, "The state of an upgrade requires a cluster-wide role");
+  return await confirmReply(context, viewReply(context), target);
 }
 
 /** With `force`, older agents and services processes do not count. Older masters always do, because they would stop. */
@@ -28,7 +29,7 @@ export async function finalizeUpgrade(context: ApiContext, request: PathRequest)
     checkMasters(context) ?? (request.query.get("force") === "true" ? null : checkProcesses(context));
   if (refusal !== null) return await confirmReply(context, refusal, request.target);
   const outcome = await master.submit({ kind: "raise-format", format: FORMAT_VERSION });
-  return await replyToOutcome(context, outcome, viewReply(context, processesOf(context)), request.target);
+  return await replyToOutcome(context, outcome, viewReply(context), request.target);
 }
 
 function checkMasters({ master }: ApiContext): Reply | null {
@@ -48,9 +49,14 @@ function checkMasters({ master }: ApiContext): Reply | null {
 function checkProcesses(context: ApiContext): Reply | null {
   const older = processesOf(context).filter(({ version }) => !readsFormat(version, FORMAT_VERSION));
   if (older.length > 0) {
-    const names = older.slice(0, NAMES_MAX).map(({ kind, name }) => `${kind} ${name}`);
+    const names = older
+      .slice(0, NAMES_MAX)
+      .map(({ kind, name, version }) => `${kind} ${name}${version === null ? " (unreachable)" : ""}`);
     const more = older.length > NAMES_MAX ? ` and ${older.length - NAMES_MAX} more` : "";
-    return text(409, `These processes run an older release: ${names.join(", ")}${more}. Upgrade them first`);
+    return text(
+      409,
+      `These processes may run an older release: ${names.join(", ")}${more}. Upgrade them first`,
+    );
   }
   const ledMs = Math.abs(context.clock.wallMs() - (context.master.state().leader?.electedAt ?? 0));
   return ledMs < RECONNECTION_MS
@@ -61,22 +67,28 @@ function checkProcesses(context: ApiContext): Reply | null {
 /** Standby services processes register nowhere, but those of every release watch the lease. */
 function processesOf({ master, watchers }: ApiContext): readonly ProcessVersion[] {
   const state = master.state();
-  const services = watchers
-    .clientsOf(servicesStoreId(state), SERVICES_LEASE_KEY)
-    .map(
-      ({ address, version }): ProcessVersion => ({
-        kind: "services",
-        name: address,
-        version: version ?? UNNUMBERED_RELEASE,
-      }),
-    );
+  const services = watchers.clientsOf(servicesStoreId(state), SERVICES_LEASE_KEY).map(
+    ({ address, version }): ProcessVersion => ({
+      kind: "services",
+      name: address,
+      version: version ?? UNNUMBERED_RELEASE,
+    }),
+  );
   const agents = [...state.agents.values()].map(
-    ({ spec }): ProcessVersion => ({ kind: "agent", name: spec.hostname, version: spec.version }),
+    ({ spec, connection }): ProcessVersion => ({
+      kind: "agent",
+      name: spec.hostname,
+      version: connection.kind === "unreachable" ? null : spec.version,
+    }),
   );
   return [...services, ...agents];
 }
 
-function viewReply({ master }: ApiContext, processes: readonly ProcessVersion[]): Reply {
-  const view: UpgradeView = { format: master.state().format, newestFormat: FORMAT_VERSION, processes };
+function viewReply(context: ApiContext): Reply {
+  const view: UpgradeView = {
+    format: context.master.state().format,
+    newestFormat: FORMAT_VERSION,
+    processes: processesOf(context),
+  };
   return legacyJson(JSON.stringify(view), null);
 }

@@ -21,7 +21,7 @@ import { err, ok, type Result } from "../../../kernel/result.ts";
 import { credentialsFor } from "../../client/agents.ts";
 import { AccessDeniedError } from "../../client/http.ts";
 import type { MasterStatus } from "../../client/master-status.ts";
-import { fetchAnyStatus, fetchMemberStatus } from "../../client/masters.ts";
+import { fetchAnyStatus, fetchMemberStatus, UnverifiedError } from "../../client/masters.ts";
 import type { AgentRow } from "../cluster/agents.ts";
 import { delayedRemovalsNotice } from "../cluster/delayed-removals.ts";
 import { type ClusterVersions, fetchVersions } from "../upgrade/versions.ts";
@@ -165,7 +165,9 @@ async function explainNoStatus(masters: readonly string[], error: Error): Promis
     return unreachableFinding(failed, "failure");
   });
   const fix =
-    "Check TEPUI_MASTER, and set TEPUI_CA if the cluster uses TLS. No other cluster check could run.";
+    error instanceof UnverifiedError
+      ? "The masters have no quorum; running tasks are not affected. Ask an admin to run tepui doctor cluster."
+      : "Check TEPUI_MASTER, and set TEPUI_CA if the cluster uses TLS. No other cluster check could run.";
   return [finding("quorum", "failure", error.message, { fix }), ...(await Promise.all(causes)).flat()];
 }
 

@@ -16,7 +16,7 @@ export interface Step {
 
 const ROLLING_STEPS: Readonly<Record<ProcessVersion["kind"], string>> = {
   master:
-    "Upgrade the masters, one at a time. After each, wait until tepui members list shows that it has caught up.",
+    "Upgrade the masters, one at a time. After each, wait until tepui members list shows it as replicating.",
   services: "Upgrade the services processes, one at a time.",
   agent: "Upgrade the agents. Their tasks keep running.",
   ingress: "Run tepui ingress --everywhere to restart the ingress with the new release.",

@@ -110,7 +110,7 @@ export class EngineServer {
     const session = this.#sessions.get(request.socket);
     if (session === undefined) throw new Error("the connection has no session");
     const fullPath = pathOf(request);
-    const { version, path } = splitVersion(fullPath);
+    const { version, path } = await splitVersionFor(session, fullPath);
     const { route, params } = this.#router(request.method ?? "GET", path);
     const caller = await session.authorize(route.access);
     connections.assign(request.socket, ownerOfClient(caller.principal, caller.rights?.client));
@@ -139,6 +139,16 @@ export class EngineServer {
       json: async () => parseJsonBody(request, await bytes()),
       hijack: (type) => hijack(request, response, type),
     });
+  }
+}
+
+/** A client whose ping was refused has negotiated no version. The reason for that refusal is the error that it needs. */
+async function splitVersionFor(session: Session, fullPath: string): Promise<ReturnType<typeof splitVersion>> {
+  try {
+    return splitVersion(fullPath);
+  } catch (error) {
+    await session.authorize("view");
+    throw error;
   }
 }
 

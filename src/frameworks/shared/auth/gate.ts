@@ -221,7 +221,10 @@ export class Gate {
   async #checkRunAs(credential: ClientCredential, user: string): Promise<Rejection | undefined> {
     const { status, isAllowed, reason } = await this.#cachedVerdict(credential, ["run_tasks", user]);
     if (status !== 200)
-      return createRejection(503, `Cannot check the run_tasks permission with the masters: ${reason}`);
+      return createRejection(
+        503,
+        `Cannot check the run_tasks permission with the masters: ${reason}. They may have no quorum; running tasks are not affected`,
+      );
     const hint = user === "root" ? '. A definition without "user" runs as root' : "";
     return isAllowed
       ? undefined
