@@ -1,6 +1,8 @@
 // Drains agents that run batch tasks.
+
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { eventually, postJson, startTestCluster, type TestCluster } from "../support/cluster.ts";
 import { startTepui } from "../support/tepui.ts";
@@ -47,10 +49,15 @@ test("batch tasks finish before the drain, across an interrupted command and a r
   const drain = await startWaitingDrain();
   const leader = await cluster.leader();
   await leader.stop("SIGKILL");
+  // Longer than the drain's poll interval.
+  await sleep(1_500);
   leader.start();
   await cluster.leader();
   await writeFile(file("array.end"), "");
-  expect(await drain.ended).toMatchObject({ code: 0, stdout: expect.stringContaining("drained") });
+  expect(await drain.ended, drain.stderr()).toMatchObject({
+    code: 0,
+    stdout: expect.stringContaining("drained"),
+  });
   expect([(await job.ended).code, await starts("array")]).toEqual([0, 2]);
 });
 

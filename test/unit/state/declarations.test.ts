@@ -143,8 +143,10 @@ describe.each([10, FORMAT_VERSION])("in format %i", (format) => {
       return [...new HealthFeed().fullSync(cluster.state)].filter((change) => change !== null);
     };
     expect(pendingWith({})).toMatchObject([{ pendingTasks: ["t"], unreadyTasks: [] }]);
-    expect(pendingWith({ health: { isHealthy: false } })).toMatchObject([{ unreadyTasks: ["t"] }]);
-    expect(pendingWith({ health: { isHealthy: true } })).toEqual([]);
+    expect(pendingWith({ health: { isHealthy: false, consecutiveFailures: 1 } })).toMatchObject([
+      { unreadyTasks: ["t"] },
+    ]);
+    expect(pendingWith({ health: { isHealthy: true, consecutiveFailures: 0 } })).toEqual([]);
     const entries = cluster.state.stores.all.get("/marathon")?.entries;
     expect(entries?.get("instance/i")?.declares !== undefined).toBe(format === FORMAT_VERSION);
   });

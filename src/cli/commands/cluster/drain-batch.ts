@@ -6,6 +6,7 @@ import { labelTextsOf, readLabel } from "../../../contract/labels.ts";
 import type { Label } from "../../../contract/types.ts";
 import { parseWorkload, WORKLOAD_LABEL } from "../../../kernel/declarations/workload.ts";
 import { isTerminal } from "../../../kernel/task-states.ts";
+import { AccessDeniedError } from "../../client/http.ts";
 import { printNotice } from "../../output/terminal.ts";
 
 const POLL_MS = 1_000;
@@ -58,7 +59,10 @@ export async function waitForBatchTasks(
     );
   while (tasks.length > 0 && performance.now() < deadlineMs) {
     await sleep(POLL_MS);
-    tasks = await fetchTasks();
+    // A cluster's only master refuses connections while it restarts.
+    tasks = await fetchTasks().catch((error: unknown) =>
+      error instanceof AccessDeniedError ? Promise.reject(error) : tasks,
+    );
   }
   if (tasks.length > 0) printNotice(`stopping ${formatTasks(tasks)}; the tasks of jobs are queued again`);
 }
