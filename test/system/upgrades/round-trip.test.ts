@@ -211,7 +211,7 @@ test("the previous release takes over again", async () => {
 test("the final upgrade is finalized by an admin", async () => {
   await losesNoRequest(async () => {
     await install("current");
-    await expect(run("tepui upgrade finalize --yes")).rejects.toThrow(/not authorized|permission|rights/i);
+    await expect(run("tepui upgrade finalize --yes")).rejects.toThrow("cluster-wide role");
     await asAdmin("tepui upgrade finalize --yes --timeout 60");
     await run("tepui service scale web 3");
   });

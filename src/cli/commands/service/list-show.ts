@@ -92,7 +92,13 @@ function appRow(app: AppView, diagnosis: DiagnosisReport | undefined): readonly 
 }
 
 function formatStatus(diagnosis: DiagnosisReport | undefined): string {
-  return diagnosis?.causes.map(displayLabel).join(", ") ?? "";
+  const causes = diagnosis?.causes ?? [];
+  // Beside an absent agent, the volume's own cause only adds the remedies.
+  const isAbsent = causes.some(({ kind }) => kind === "volume-agent-absent");
+  return causes
+    .filter(({ kind }) => !isAbsent || kind !== "named-volume")
+    .map(displayLabel)
+    .join(", ");
 }
 
 /** Tasks on absent agents, which the scheduler may still report as running and healthy. */
