@@ -100,7 +100,9 @@ test("the check lists only the steps for what the cluster uses", async () => {
   expect(await run("upgrade check --from-format 11")).toContain("/labeled");
 });
 
-test("the finalization waits for every process, and an export leads back", async ({ onTestFinished }) => {
+test("the finalization waits for every process, and an export allows a rollback", async ({
+  onTestFinished,
+}) => {
   const previous = await installVersion(PREVIOUS_RELEASE);
   await start(PREVIOUS_RELEASE, 3);
   const flags = [

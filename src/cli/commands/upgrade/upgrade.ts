@@ -94,7 +94,7 @@ function rollbackText(format: number): string {
   if (format > ROLLBACK_FORMAT) return "Earlier releases cannot read it.";
   return format === ROLLBACK_FORMAT
     ? "Until you finalize the upgrade, you can roll back to the previous release."
-    : "The format rises with the last master; after that, only an export leads back to the cluster's current release.";
+    : "The format rises with the last master; after that, a rollback needs an export from the cluster's current release.";
 }
 
 function stepLines({ text, subjects, unchecked }: Step, index: number): readonly string[] {
