@@ -107,7 +107,8 @@ export interface ListRequest {
 
 /** The details of this master that responses include. */
 export interface OwnMasterInfo {
-  readonly advertised: Omit<Advertised, "dns">;
+  /** Without the functions, which cannot be sent to another thread. */
+  readonly advertised: Omit<Advertised, "dns" | "masters">;
   /** Wall-clock time. */
   readonly startedAt: number;
   readonly flags: Readonly<Record<string, string>>;

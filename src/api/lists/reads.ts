@@ -147,7 +147,7 @@ export class Reads {
 
   #ownInfo(): OwnMasterInfo {
     const { startedAt, flags } = this.#context;
-    const { dns: _, ...advertised } = this.#context.advertised();
+    const { dns: _dns, masters: _masters, ...advertised } = this.#context.advertised();
     return { advertised, startedAt, flags };
   }
 
