@@ -279,6 +279,7 @@ class HttpApi implements Api {
       imageHolders: new ImageHolders(base),
       usageAgents: new UsageAgents(clock),
       usageCache: new UsageCache(clock),
+      announceMasters: () => this.agents.announceMasters(),
       ownCertificate: () => options.ownCertificate?.() ?? null,
       agentLinks: options.agentLinks ?? new AgentLinks(),
       backlog,
@@ -413,7 +414,8 @@ class HttpApi implements Api {
   }
 
   /** Only once per connection and list, to keep the other responses short. */
-  private reportMasters({ socket }: IncomingMessage, response: ServerResponse): void {
+  private reportMasters({ socket, headers }: IncomingMessage, response: ServerResponse): void {
+    if (headers[MASTERS_HEADER] === undefined) return;
     const masters = this.advertised.masters?.();
     if (!masters || this.reportedMasters.get(socket) === masters) return;
     this.reportedMasters.set(socket, masters);

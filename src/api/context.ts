@@ -38,6 +38,8 @@ import type { UsageCache } from "./usage/cache.ts";
 
 export interface ApiContext extends BaseContext {
   readonly agentLinks: AgentLinks;
+  /** Sends the members to the agents that have an older list. */
+  announceMasters(): void;
   readonly imageHolders: ImageHolders;
   readonly usageAgents: UsageAgents;
   readonly usageCache: UsageCache;

@@ -3,7 +3,10 @@
 import { DEFAULT_PORTS, parseAddress } from "../kernel/address.ts";
 import { KNOWN_MASTERS_MAX } from "./limits.ts";
 
-/** A response header with the comma-separated `host:port` of the members' APIs. */
+/**
+ * A response header with the comma-separated `host:port` of the members' APIs. Only a request that has this header gets
+ * it, so that Mesos' clients get Mesos' headers.
+ */
 export const MASTERS_HEADER = "tepui-masters";
 
 /** DNS resolves these to the current masters, and the certificates from `tepui setup` cover them. */

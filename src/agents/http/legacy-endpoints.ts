@@ -28,8 +28,9 @@ type PathHandler = (
 ) => void | Promise<void>;
 
 export const PATH_HANDLERS: Readonly<Record<AgentPath, PathHandler>> = {
-  "/health": ({ masters }, _request, response) => {
-    if (masters !== undefined) response.setHeader(MASTERS_HEADER, masters.join());
+  "/health": ({ masters }, { headers }, response) => {
+    if (masters !== undefined && headers[MASTERS_HEADER] !== undefined)
+      response.setHeader(MASTERS_HEADER, masters.join());
     sendText(response, EMPTY_OK);
   },
   "/version": json(() => ({ version: MESOS_VERSION })),

@@ -440,6 +440,12 @@ export class AgentSessions {
     else this.write(session, { kind: "ping", ...(silenceMsMax !== null && { silenceMsMax }), ...changes });
   }
 
+  announceMasters(): void {
+    const masters = this.context.advertised().masters?.();
+    for (const session of this.byConnection.values())
+      if (masters && session.phase === "registered" && session.masters !== masters) this.sendPing(session);
+  }
+
   /** The members are also the DNS servers. */
   private changedMasters(session: Session) {
     const advertised = this.context.advertised();

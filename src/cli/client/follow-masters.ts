@@ -15,7 +15,11 @@ export async function refreshMasters(
 ): Promise<void> {
   for (const source of [...sources]) {
     const header = await new Promise((resolve, reject) => {
-      const options = { agent: false, signal: AbortSignal.timeout(MASTERS_POLL_MS) };
+      const options = {
+        agent: false,
+        headers: { [MASTERS_HEADER]: "1" },
+        signal: AbortSignal.timeout(MASTERS_POLL_MS),
+      };
       requestCluster(`http://${source}/health`, options, undefined, trust)
         .once("response", (response) => resolve(response.resume().headers[MASTERS_HEADER]))
         .on("error", reject)

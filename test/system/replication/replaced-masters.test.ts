@@ -70,7 +70,6 @@ test("agents, the ingress and clients find a master that none of their settings 
   await followSteps(cluster, await asAdmin("tepui setup production --masters 10.0.0.3"));
   await succeeds("curl -fsS --cacert $TEPUI_CA https://10.0.0.3:5050/version");
   await asAdmin("tepui members add m2 10.0.0.3:5052 10.0.0.3:5050 --promote");
-  await succeeds("curl -sSi --cacert $TEPUI_CA https://10.0.0.2:5051/health | grep 10.0.0.3:5050");
   await succeeds("grep 10.0.0.3 masters-*.json");
   await asAdmin("tepui members remove m1");
   await cluster.stop(server(1), "services");

@@ -33,6 +33,8 @@ export async function changeMembers(
   if (principal !== null) logger.info("membership change requested", { ...change, by: principal.name });
   const refusal = await checkStoreKeys(context, change);
   if (refusal !== null) return json(refusal, 409);
+  // An agent learns of a new member with its next ping, and the master that it knows may be gone by then.
+  context.announceMasters();
   if (change.kind === "transfer")
     return replyToTransfer(context, await master.transferLeadership(change.to), target);
   return replyToChange(context, await master.changeMembers(change), target);

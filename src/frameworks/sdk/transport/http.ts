@@ -1,5 +1,7 @@
 // The HTTP transport to the masters: keep-alive connections for calls, and a dedicated connection for each stream.
+
 import type { IncomingMessage, RequestOptions } from "node:http";
+import { MASTERS_HEADER } from "../../../contract/known-masters.ts";
 import { https, requestCluster, type Trust } from "../../../http/client.ts";
 import { setConnectTimeout } from "../../../http/connect-timeout.ts";
 import { Agent } from "../../../http/node-http.ts";
@@ -53,7 +55,8 @@ function send(
       reject(new FrameworkError("connection-lost", address.error));
       return;
     }
-    const { method, headers, signal } = request;
+    const { method, signal } = request;
+    const headers = { ...request.headers, [MASTERS_HEADER]: "1" };
     const options = { ...connection, method, headers, ...(signal === undefined ? {} : { signal }) };
     const outgoing = requestCluster(
       `http://${formatAddress(address.value)}${path}`,
