@@ -125,7 +125,7 @@ test(
 
     await run("tepui job rm probe");
     expect(await definitions()).toMatchObject(withoutDefaultDeadlines(before.definitions));
-    await eventually("the finalization", () => run("tepui upgrade finalize --yes"));
+    await eventually("the finalization", () => run("tepui upgrade finalize --yes", cluster.admin));
     const log = () =>
       assertDefined(cluster.servers[0], "a server").run("tepui log cat --json /var/lib/tepui/master");
     await eventually("the format to be raised", async () =>
