@@ -8,7 +8,7 @@ import { detectHierarchies, removeCgroups } from "../../../src/agents/runtimes/c
 import { type Controller, parseCgroupMounts } from "../../../src/agents/runtimes/cgroups/mounts.ts";
 import { cpuShares, cpuWeight } from "../../../src/agents/runtimes/cgroups/settings.ts";
 import type { TaskInfo } from "../../../src/frameworks/sdk/index.ts";
-import { buildVersion } from "../../../src/host/version.ts";
+import { packageVersion } from "../../../src/host/version.ts";
 import { assertDefined } from "../../../src/kernel/assert.ts";
 import { eventually, postJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";
 import { ManualScheduler, offeredAmount } from "../../support/manual-scheduler.ts";
@@ -102,7 +102,7 @@ function untilRemoved({ TEPUI_CGROUP, TEPUI_PRIVATE_DIR }: Report): Promise<bool
 
 test("SIGKILL of the executor kills its delegated cgroup, and the cleanup runs before its task fails", async () => {
   const report = await launch("killed.own", 32);
-  expect(report.version).toBe(buildVersion());
+  expect(report.version).toBe(packageVersion());
   expect(limit(report, "pids", "pids.max")).toBe(20_000);
   // One process per hierarchy, outside the executor's session and its other cgroups.
   const exits = mounts.map((mount) => {
