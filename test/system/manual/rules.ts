@@ -51,6 +51,9 @@ export const RULES: readonly Rule[] = [
   { command: /^tepui (master|agent) [^#]*…/, skip: "a fragment of a server's command line" },
   { command: /^tepui rotate /, skip: "needs its files copied between the steps; rotation.test.ts runs it" },
   { command: /^tepui (store reencrypt|upgrade)/, admin: true },
+  { command: /record\.json$/, skip: "needs a damaged record; docker/stored-records.test.ts repairs some" },
+  // Earlier examples leave batch tasks that never end.
+  { command: /^tepui agents drain .*--wait 600/, fill: [/--wait 600/, "--wait 600 --max-grace 5"] },
   { command: /login --sso/, skip: "needs an identity provider and a browser; sign-in.test.ts has both" },
   { command: /^tepui (login|certificates|agents release) /, on: "up", skip: NO_AUTHENTICATION },
   { command: /^tepui members (add|remove) /, on: "up", skip: "needs a fourth machine" },

@@ -79,7 +79,7 @@ async function install(user: string, ...sources: readonly string[]): Promise<voi
 
 /**
  * Returns a hash of each installed file, excluding runtime caches and the Java drivers, which are included only if they
- * were built.
+ * were built. The commit differs too, because the test makes a repository of its own.
  */
 async function contentOf(user: string): Promise<ReadonlyMap<string, string>> {
   const installed = join(user, "node_modules", "tepui");
@@ -88,7 +88,7 @@ async function contentOf(user: string): Promise<ReadonlyMap<string, string>> {
     .filter((each) => each.isFile())
     .map(({ parentPath, name }) => relative(installed, join(parentPath, name)));
   const contents = paths
-    .filter((path) => !/^dist\/(\.cache|java)\//.test(path))
+    .filter((path) => !/^dist\/(\.cache\/|java\/|COMMIT$)/.test(path))
     .map(async (path) => {
       const bytes = await readFile(join(installed, path));
       return [path, createHash("sha256").update(bytes).digest("hex")] as const;
@@ -178,6 +178,8 @@ describe("installed from the packed archive", () => {
   test("installing from a git URL gives identical files", async () => {
     const byGit = await projectWith(await repository());
     expect(await contentOf(byGit)).toEqual(await contentOf(user));
+    const { stdout: commit } = await run("git", ["-C", join(dir, "repository"), "rev-parse", "HEAD"]);
+    expect(await readFile(join(byGit, "node_modules/tepui/dist/COMMIT"), "utf8")).toContain(commit.trim());
   }, 400_000);
 
   test("contains no sources, tests or recordings", async () => {
