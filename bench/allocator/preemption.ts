@@ -3,8 +3,8 @@ import { asId, asMillis, type FrameworkId, type TaskId } from "../../src/kernel/
 import { decide } from "../../src/state/decide.ts";
 import type { Event } from "../../src/state/events.ts";
 import { evolve } from "../../src/state/evolve.ts";
-import type { Request } from "../../src/state/preemption/model.ts";
-import { SearchSchedule } from "../../src/state/preemption/schedule.ts";
+import type { Request } from "../../src/state/scheduling/model.ts";
+import { SearchSchedule } from "../../src/state/scheduling/schedule.ts";
 import { agentSpec, scalars, statusOf } from "../../test/unit/state/support/cluster.ts";
 import { demand, PreemptingCluster } from "../../test/unit/state/support/preempting-cluster.ts";
 import { parseOptions, report } from "../suite/benchmark.ts";

@@ -1,7 +1,7 @@
 // Runs the jobs of a trace as gangs of one-CPU tasks, with the real allocator, queue and jobs core, in virtual time.
 import { assert } from "../../src/kernel/assert.ts";
 import { seededRandom } from "../../src/kernel/random.ts";
-import { listQueue } from "../../src/state/queue/listing.ts";
+import { listQueue } from "../../src/state/scheduling/reports/listing.ts";
 import { addAgents } from "../worlds/queue/agent.ts";
 import { QuickCluster } from "../worlds/queue/cluster.ts";
 import { JOBS, workloadOfTask } from "../worlds/queue/cores.ts";

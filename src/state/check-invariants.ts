@@ -50,7 +50,7 @@ import { checkNamespaces } from "./namespaces/invariants.ts";
 import { checkNetwork } from "./network/invariants.ts";
 import { countPairs, pairsOf } from "./pairs.ts";
 import { DEFAULT_POLICY, policyChanges, withChanges } from "./policy.ts";
-import { checkPreemption } from "./preemption/invariants.ts";
+import { checkPreemption } from "./scheduling/log/invariants.ts";
 import { SECRET_STORE } from "./secrets/store.ts";
 import { isTerminal } from "./statuses.ts";
 import { changeSize, entrySize, storeIdOf } from "./stores.ts";

@@ -46,10 +46,10 @@ import type { NamespaceCommand } from "./namespaces/types.ts";
 import type { NetworkCommand, NetworkRequest } from "./network/commands.ts";
 import type { AgentNetworkReport, NetworkRanges } from "./network/model.ts";
 import type { Policy } from "./policy.ts";
-import type { PreemptionCommand } from "./preemption/model.ts";
-import type { SearchSchedule } from "./preemption/schedule.ts";
-import type { TaskTerms } from "./queue/model.ts";
 import type { Inventory } from "./restore/inventory.ts";
+import type { PreemptionCommand } from "./scheduling/model.ts";
+import type { TaskTerms } from "./scheduling/queue-model.ts";
+import type { SearchSchedule } from "./scheduling/schedule.ts";
 import type { ReencryptSecret } from "./secrets/types.ts";
 import type { StoreName, StoreValue } from "./stores.ts";
 

@@ -68,11 +68,11 @@ import { decideNamespace } from "./namespaces/decide.ts";
 import { decideNetwork } from "./network/decide.ts";
 import { withLiftedFences } from "./network/fences.ts";
 import { withNetworkReport } from "./network/subnets.ts";
-import { decideAdvancePreemptions } from "./preemption/advance.ts";
-import { decideRequest } from "./preemption/request.ts";
-import { decidePreempt } from "./preemption/start.ts";
 import { allocateOptions } from "./requirements.ts";
 import { isRestoring } from "./restore/model.ts";
+import { decideRequest } from "./scheduling/demand/request.ts";
+import { decideAdvancePreemptions } from "./scheduling/grants/advance.ts";
+import { decidePreempt } from "./scheduling/pass.ts";
 import { decideReencryptSecret } from "./secrets/reencryption.ts";
 import { decideRoutedChange } from "./upgrade/secrets.ts";
 

@@ -42,9 +42,9 @@ import type { VolumeEvent } from "./named-volumes/types.ts";
 import type { NamespaceEvent } from "./namespaces/event-types.ts";
 import type { NetworkEvent } from "./network/events.ts";
 import type { RecordedPolicy } from "./policy.ts";
-import type { PreemptionEvent } from "./preemption/model.ts";
-import type { QueueEvent, TaskTerms } from "./queue/model.ts";
 import type { RestoreEvent } from "./restore/types.ts";
+import type { PreemptionEvent } from "./scheduling/model.ts";
+import type { QueueEvent, TaskTerms } from "./scheduling/queue-model.ts";
 import type { SecretReencrypted } from "./secrets/types.ts";
 import type { StoreName, StoreValue } from "./stores.ts";
 

@@ -5,7 +5,7 @@ import { OLDEST_FORMAT_WRITTEN } from "./format.ts";
 import type { ClusterState } from "./model.ts";
 import { createNetworkState } from "./network/model.ts";
 import { DEFAULT_POLICY } from "./policy.ts";
-import { createPreemptionState } from "./preemption/model.ts";
+import { createPreemptionState } from "./scheduling/model.ts";
 import { createStores } from "./stores.ts";
 
 export function createClusterState(): ClusterState {

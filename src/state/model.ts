@@ -38,9 +38,9 @@ import type { NamedVolume } from "./named-volumes/types.ts";
 import type { DeletedNamespace, Held } from "./namespaces/model.ts";
 import type { NetworkState, TaskNetwork } from "./network/model.ts";
 import type { Policy } from "./policy.ts";
-import type { PreemptedFor, PreemptionState } from "./preemption/model.ts";
-import type { Grant, TaskDeadline, TaskTerms } from "./queue/model.ts";
 import type { InventoryStatus, Restore } from "./restore/types.ts";
+import type { PreemptedFor, PreemptionState } from "./scheduling/model.ts";
+import type { Grant, TaskDeadline, TaskTerms } from "./scheduling/queue-model.ts";
 import type { Stores } from "./stores.ts";
 
 /** A message that the state carries but does not interpret: plain data in its wire shape, with bytes as Uint8Array. */

@@ -12,8 +12,8 @@ import { type AgentId, asId, type FrameworkId, type Millis, type RoleName } from
 import { agentsToAvoid } from "./health/launches.ts";
 import type { AgentSpec, ClusterState, Framework } from "./model.ts";
 import { shareLimitsOf } from "./namespaces/share.ts";
-import { holdsOf, lendingOf } from "./preemption/lending.ts";
-import { allocatorHoldsOf } from "./queue/withheld.ts";
+import { holdsOf, lendingOf } from "./scheduling/shares/lending.ts";
+import { allocatorHoldsOf } from "./scheduling/shares/withheld.ts";
 
 /**
  * Returns the options for an allocation cycle: the logged policy and the frameworks' requirements. The random seed is

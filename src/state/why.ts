@@ -32,6 +32,8 @@ import type {
   TaskStatus,
 } from "./model.ts";
 import { unavailableReasons } from "./named-volumes/model.ts";
+import { allocateOptions } from "./requirements.ts";
+import { isRestoring } from "./restore/model.ts";
 import {
   DEMANDS_EXPLAINED_MAX,
   PREEMPTIONS_LISTED_MAX,
@@ -40,10 +42,8 @@ import {
   reportVictim,
   reportVictimsAmong,
   visibleDemands,
-} from "./preemption/report.ts";
-import type { DemandReport, HoldReport, VictimReport } from "./preemption/report-model.ts";
-import { allocateOptions } from "./requirements.ts";
-import { isRestoring } from "./restore/model.ts";
+} from "./scheduling/reports/report.ts";
+import type { DemandReport, HoldReport, VictimReport } from "./scheduling/reports/report-model.ts";
 import { isTerminal } from "./statuses.ts";
 import { groupOf } from "./task-groups.ts";
 import { withoutHiddenNames } from "./visibility/hidden-roles.ts";

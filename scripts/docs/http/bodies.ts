@@ -84,7 +84,7 @@ import type {
   OperatorAction,
   RevokedCertificate,
 } from "../../../src/state/model.ts";
-import type { WaitReport } from "../../../src/state/queue/report-model.ts";
+import type { WaitReport } from "../../../src/state/scheduling/reports/queue-report-model.ts";
 import type { Readable, WhyReport } from "../../../src/state/why.ts";
 
 type Returned<Render> = Render extends (...args: never[]) => infer Value ? NonNullable<Value> : never;

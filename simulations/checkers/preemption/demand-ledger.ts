@@ -1,7 +1,7 @@
 // Derives the number of waiting tasks from the REQUEST calls and launches in the log, independently of the master's count.
 import type { FrameworkId } from "../../../src/kernel/ids.ts";
 import type { EventOf, TaskLaunched } from "../../../src/state/events.ts";
-import type { Budget, Demand, Preemption } from "../../../src/state/preemption/model.ts";
+import type { Budget, Demand, Preemption } from "../../../src/state/scheduling/model.ts";
 import { cpusOf } from "./usage.ts";
 
 interface Statement {

@@ -5,7 +5,7 @@ import type { HistoryEntry } from "../../../src/master/types.ts";
 import type { Event, TaskLaunched } from "../../../src/state/events.ts";
 import { evolve } from "../../../src/state/evolve.ts";
 import type { ClusterState, Task } from "../../../src/state/model.ts";
-import type { Outcome, Preemption } from "../../../src/state/preemption/model.ts";
+import type { Outcome, Preemption } from "../../../src/state/scheduling/model.ts";
 import { createClusterState } from "../../../src/state/snapshot.ts";
 import { type Check, createCheck } from "../check.ts";
 import { DemandLedger } from "./demand-ledger.ts";

@@ -2,7 +2,7 @@
 import type { Edit, Mutant } from "../mutant.ts";
 
 function edit(file: string, old: string, replacement: string): Edit {
-  return { file: `src/state/preemption/${file}.ts`, old, new: replacement };
+  return { file: `src/state/scheduling/${file}.ts`, old, new: replacement };
 }
 
 function mutant(id: string, seed: number, why: string, ...edits: readonly Edit[]): Mutant {
@@ -14,33 +14,33 @@ export const PREEMPTION_MUTANTS: readonly Mutant[] = [
     "27a",
     8,
     "Victims are killed although the demand was withdrawn during their notice.",
-    edit("advance", 'if (!isWanted) return "withdrawn";', ""),
+    edit("grants/advance", 'if (!isWanted) return "withdrawn";', ""),
   ),
   mutant(
     "27b",
     9,
     "Victims are killed although they free only a part of what the task needs.",
-    edit("victims", "acceptsLess && chosen.length > 0", "chosen.length > 0"),
-    edit("advance", "checkRoom(own, unused, victims.get(agentId) ?? []);", ""),
+    edit("victims/victims", "acceptsLess && chosen.length > 0", "chosen.length > 0"),
+    edit("grants/advance", "checkRoom(own, unused, victims.get(agentId) ?? []);", ""),
   ),
   mutant(
     "28a",
     3,
     "The allocator offers freed resources to any framework.",
-    edit("lending", "isOffered(state, each) ? [] : each.held", "[]"),
+    edit("shares/lending", "isOffered(state, each) ? [] : each.held", "[]"),
   ),
   mutant(
     "29a",
     11,
     "A role below its fair share preempts even if that leaves the victim's role with a lower share.",
-    edit("claimant", '/ other.weight ? "share" : null', "/ other.weight ? null : null"),
+    edit("shares/claimant", '/ other.weight ? "share" : null', "/ other.weight ? null : null"),
   ),
   mutant(
     "30a",
     8,
     "A guarantee entitles a role to preempt only while the role uses none of it.",
     edit(
-      "claimant",
+      "shares/claimant",
       "if (node.role === null || resource === undefined)",
       "if (node.role === null || resource === undefined || node.allocated.get(resource))",
     ),
@@ -49,18 +49,18 @@ export const PREEMPTION_MUTANTS: readonly Mutant[] = [
     "31a",
     31,
     "A new leader drops the holds of frameworks that have not resubscribed yet.",
-    edit("advance", "demandKey !== null && !isAway &&", "demandKey !== null &&"),
+    edit("grants/advance", "demandKey !== null && !isAway &&", "demandKey !== null &&"),
   ),
   mutant(
     "32a",
     3,
     "A role's guarantee does not protect its tasks.",
-    edit("claimant", 'lacking))) return "guarantee";', "lacking))) return null;"),
+    edit("shares/claimant", 'lacking))) return "guarantee";', "lacking))) return null;"),
   ),
   mutant(
     "32b",
     1,
     "A budget allows one victim too many.",
-    edit("budgets", ">= counter.minHealthy", ">= counter.minHealthy - 1"),
+    edit("shares/budgets", ">= counter.minHealthy", ">= counter.minHealthy - 1"),
   ),
 ];

@@ -2,7 +2,7 @@
 import type { Edit, Mutant } from "../mutant.ts";
 
 function edit(file: string, old: string, replacement: string): Edit {
-  return { file: `src/state/${file}.ts`, old, new: replacement };
+  return { file: `src/state/scheduling/${file}.ts`, old, new: replacement };
 }
 
 function mutant(id: string, seed: number, why: string, ...edits: readonly Edit[]): Mutant {
@@ -15,34 +15,34 @@ export const QUEUE_MUTANTS: readonly Mutant[] = [
     1,
     "Victims are killed for a part of a gang.",
     edit(
-      "queue/room",
+      "victims/room",
       "!isGang || freed.length === missing",
       "!isGang || freed.length === missing || freed.length > 0",
     ),
-    edit("preemption/advance", "own.length === count", "own.length > 0"),
+    edit("grants/advance", "own.length === count", "own.length > 0"),
   ),
   mutant(
     "42a",
     1,
     "A blocked demand gets no hold.",
-    edit("queue/holds", "|| demand.wait === undefined) return;", "|| demand.count > 0) return;"),
+    edit("holds/holds", "|| demand.wait === undefined) return;", "|| demand.count > 0) return;"),
   ),
   mutant(
     "43a",
     2,
     "A hold waits for ever for a task that has no time limit.",
-    edit("queue/plan", "? halfWaitMs : timeoutMs)) return null;", "? halfWaitMs : Infinity)) return null;"),
+    edit("holds/plan", "? halfWaitMs : timeoutMs)) return null;", "? halfWaitMs : Infinity)) return null;"),
   ),
   mutant(
     "44a",
     1,
     "The tasks of a gang are preempted one by one.",
-    edit("preemption/ledger", "if (task.terms?.gang === undefined) return undefined;", "return undefined;"),
+    edit("shares/ledger", "if (task.terms?.gang === undefined) return undefined;", "return undefined;"),
   ),
   mutant(
     "45a",
     1,
     "Held resources are lent to any task that has a time limit.",
-    edit("queue/holds", "&& endsBy <= startAt;", "&& timeLimitMs !== undefined;"),
+    edit("holds/holds", "&& endsBy <= startAt;", "&& timeLimitMs !== undefined;"),
   ),
 ];

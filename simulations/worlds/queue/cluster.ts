@@ -17,8 +17,8 @@ import { evolve } from "../../../src/state/evolve.ts";
 import { FORMAT_VERSION } from "../../../src/state/format.ts";
 import type { ClusterState } from "../../../src/state/model.ts";
 import { type Policy, policyOf } from "../../../src/state/policy.ts";
-import { SearchSchedule } from "../../../src/state/preemption/schedule.ts";
-import { hasPreemptionWork } from "../../../src/state/preemption/start.ts";
+import { hasPreemptionWork } from "../../../src/state/scheduling/pass.ts";
+import { SearchSchedule } from "../../../src/state/scheduling/schedule.ts";
 import { createClusterState, decodeSnapshot, encodeSnapshot } from "../../../src/state/snapshot.ts";
 import { EventLoop, type Incarnation } from "../../../src/testkit/virtual/event-loop.ts";
 

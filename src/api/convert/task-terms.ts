@@ -1,8 +1,8 @@
 // Reads what a task declares to the queue: its demand, its gang and its time limit.
 import { DEMAND_LABEL, GANG_LABEL } from "../../contract/queue-labels.ts";
 import type { DurationInfo, TaskInfo } from "../../contract/types.ts";
-import { DEMAND_NAME_CHARACTERS_MAX } from "../../state/preemption/limits.ts";
-import type { TaskTerms } from "../../state/queue/model.ts";
+import { DEMAND_NAME_CHARACTERS_MAX } from "../../state/scheduling/limits.ts";
+import type { TaskTerms } from "../../state/scheduling/queue-model.ts";
 
 const NS_PER_MS = 1_000_000;
 

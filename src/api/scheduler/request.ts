@@ -10,10 +10,10 @@ import {
   BUDGET_PREFIXES_MAX,
   DEMAND_NAME_CHARACTERS_MAX,
   DEMANDS_MAX,
+  GANG_TASKS_MAX,
   STATEMENT_BYTES_MAX,
-} from "../../state/preemption/limits.ts";
-import type { Budget, RequestedDemand } from "../../state/preemption/model.ts";
-import { GANG_TASKS_MAX } from "../../state/queue/limits.ts";
+} from "../../state/scheduling/limits.ts";
+import type { Budget, RequestedDemand } from "../../state/scheduling/model.ts";
 import { constraintListFromWire } from "../convert/constraints.ts";
 import { allocationRoles, resourcesFromWire } from "../convert/resources.ts";
 import { durationMs } from "../convert/task-terms.ts";

@@ -4,9 +4,9 @@ import type { AgentId, FrameworkId, Millis, RoleName } from "../../kernel/ids.ts
 import { groupBy } from "../../kernel/lists.ts";
 import type { ClusterState, Offer } from "../../state/model.ts";
 import { networkAttributesOf } from "../../state/network/offer-attributes.ts";
-import { allowsAgent, demandKey, isSameWork } from "../../state/preemption/demands.ts";
-import type { Demand } from "../../state/preemption/model.ts";
 import { agentPropertiesOf } from "../../state/requirements.ts";
+import { allowsAgent, demandKey, isSameWork } from "../../state/scheduling/demand/demands.ts";
+import type { Demand } from "../../state/scheduling/model.ts";
 import { TASKS_TRIED_PER_OFFER_MAX } from "./limits.ts";
 import { keyOf, type RecordedTask } from "./recording.ts";
 

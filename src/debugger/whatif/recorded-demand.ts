@@ -3,8 +3,8 @@
 
 import type { FrameworkId, Millis } from "../../kernel/ids.ts";
 import { groupBy, pushAll } from "../../kernel/lists.ts";
-import { demandKey, demandsMatching, type Launch } from "../../state/preemption/demands.ts";
-import type { Demand } from "../../state/preemption/model.ts";
+import { demandKey, demandsMatching, type Launch } from "../../state/scheduling/demand/demands.ts";
+import type { Demand } from "../../state/scheduling/model.ts";
 import { DEMAND_GAP_MS_MAX, WAITS_PER_DEMAND_MAX } from "./limits.ts";
 
 /** The time that one task spent in its framework's demand. */

@@ -8,8 +8,8 @@ import type { EventOf } from "../../state/events.ts";
 import { evolve } from "../../state/evolve.ts";
 import { PREEMPTION_SINCE, QUEUE_SINCE } from "../../state/format.ts";
 import type { ClusterState } from "../../state/model.ts";
-import type { Request } from "../../state/preemption/model.ts";
-import { hasPreemptionWork } from "../../state/preemption/start.ts";
+import type { Request } from "../../state/scheduling/model.ts";
+import { hasPreemptionWork } from "../../state/scheduling/pass.ts";
 import { PREEMPTION_IDLE_AFTER_MS, PREEMPTION_PASS_MS } from "./limits.ts";
 import type { PendingTasks } from "./pending-tasks.ts";
 

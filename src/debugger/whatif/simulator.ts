@@ -18,7 +18,7 @@ import type { Event } from "../../state/events.ts";
 import { evolve } from "../../state/evolve.ts";
 import { agentOf } from "../../state/lookups.ts";
 import type { ClusterState, Offer } from "../../state/model.ts";
-import { SearchSchedule } from "../../state/preemption/schedule.ts";
+import { SearchSchedule } from "../../state/scheduling/schedule.ts";
 import { Lifecycle } from "./lifecycle.ts";
 import {
   IDLE_CYCLES_MAX,

@@ -4,7 +4,7 @@ import { isTerminal } from "../../kernel/task-states.ts";
 import { formatCount } from "../../kernel/text/format-count.ts";
 import type { Event, EventOf, TaskRef } from "../../state/events.ts";
 import type { ClusterState, Task } from "../../state/model.ts";
-import { preemptionMessage } from "../../state/preemption/status.ts";
+import { preemptionMessage } from "../../state/scheduling/grants/status.ts";
 import { frameworkAclObject } from "../../state/visibility/acl-objects.ts";
 import type { NamedWork } from "../../state/visibility/unfiltered.ts";
 import type { MarkContent } from "./model.ts";

@@ -5,7 +5,7 @@ import { causeLine } from "../../frameworks/diagnosis/format.ts";
 import { workloadsOf } from "../../kernel/built-in/frameworks.ts";
 import { asId, type FrameworkId } from "../../kernel/ids.ts";
 import type { ClusterState, Framework } from "../../state/model.ts";
-import { reportDemand, visibleDemands } from "../../state/preemption/report.ts";
+import { reportDemand, visibleDemands } from "../../state/scheduling/reports/report.ts";
 import { diagnoseByName } from "./diagnoses.ts";
 import { jobRows } from "./jobs.ts";
 import { serviceRows } from "./services.ts";

@@ -10,8 +10,8 @@ import {
   reportHolds,
   reportVictimsAmong,
   workloadIndex,
-} from "../../state/preemption/report.ts";
-import { victimText } from "../../state/preemption/report-text.ts";
+} from "../../state/scheduling/reports/report.ts";
+import { victimText } from "../../state/scheduling/reports/report-text.ts";
 
 /** Reads the scheduler's demand and victims once. @returns a function that completes a diagnosis */
 export function preemptionDiagnoser(

@@ -3,8 +3,8 @@
 import { type AgentVerdict, parseResources, type Resources, scalarOf } from "../../allocator/index.ts";
 import { asId, type Millis } from "../../kernel/ids.ts";
 import type { ClusterState } from "../../state/model.ts";
-import { visibleDemands } from "../../state/preemption/report.ts";
-import { victimText } from "../../state/preemption/report-text.ts";
+import { visibleDemands } from "../../state/scheduling/reports/report.ts";
+import { victimText } from "../../state/scheduling/reports/report-text.ts";
 import {
   type AgentView,
   type Readable,

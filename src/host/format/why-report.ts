@@ -5,8 +5,8 @@ import { isBuiltIn } from "../../kernel/built-in/frameworks.ts";
 import { pushAll } from "../../kernel/lists.ts";
 import { isTerminal } from "../../kernel/task-states.ts";
 import { formatSpan } from "../../kernel/text/span.ts";
-import { victimText } from "../../state/preemption/report-text.ts";
 import { AWAITS_AGENTS } from "../../state/restore/model.ts";
+import { victimText } from "../../state/scheduling/reports/report-text.ts";
 import type { Readable, WhyReport } from "../../state/why.ts";
 import { formatOperatorAction } from "./operator-action.ts";
 

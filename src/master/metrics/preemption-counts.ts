@@ -1,7 +1,7 @@
 // Counts preemptions by outcome, and their victims by reason, since the process started.
 import type { Event } from "../../state/events.ts";
 import type { ClusterState } from "../../state/model.ts";
-import type { Outcome, Reason } from "../../state/preemption/model.ts";
+import type { Outcome, Reason } from "../../state/scheduling/model.ts";
 
 export class PreemptionCounts {
   readonly ended: Record<Outcome, number> = {

@@ -13,8 +13,8 @@ import type { AgentId, FrameworkId } from "../../kernel/ids.ts";
 import { agentOf, frameworkOf } from "../lookups.ts";
 import type { ClusterState, Offer } from "../model.ts";
 import type { TextAttribute } from "../network/offer-attributes.ts";
-import type { Demand } from "../preemption/model.ts";
-import { Placement } from "../preemption/placement.ts";
+import { Placement } from "../scheduling/demand/placement.ts";
+import type { Demand } from "../scheduling/model.ts";
 import { gpusIn, reservePerGpu, withoutGpuReserve } from "./gpu-reserve.ts";
 
 /** The demands for which one batch of offers reads all agents. */

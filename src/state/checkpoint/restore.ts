@@ -26,7 +26,7 @@ import { namespaceReaders } from "../namespaces/snapshot.ts";
 import { networkReaders } from "../network/snapshot.ts";
 import { setPair } from "../pairs.ts";
 import { type RecordedPolicy, withChanges } from "../policy.ts";
-import { preemptionReaders } from "../preemption/snapshot.ts";
+import { preemptionReaders } from "../scheduling/log/snapshot.ts";
 import { allocatorReaders } from "./allocator-restore.ts";
 import { addEntries, addKeys, type Draft, type Entries, requireParent, type UnitReader } from "./draft.ts";
 import { storeReaders } from "./store-units.ts";

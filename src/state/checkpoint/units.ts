@@ -10,7 +10,7 @@ import type { Agent, ClusterState, Framework, Task, TaskStatus } from "../model.
 import { namespaceUnits } from "../namespaces/snapshot.ts";
 import { networkUnits } from "../network/snapshot.ts";
 import { DEFAULT_POLICY, type Policy, policyChanges } from "../policy.ts";
-import { preemptionUnits } from "../preemption/snapshot.ts";
+import { preemptionUnits } from "../scheduling/log/snapshot.ts";
 import { allocatorAgentUnits, allocatorUnits, liveValue } from "./allocator-units.ts";
 import { type BeforeImages, SECTIONS } from "./before-images.ts";
 import { entriesOf, executorsOf, itemsOf, keyPairsOf, keysOf, valuesOf } from "./copy.ts";

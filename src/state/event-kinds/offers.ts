@@ -19,7 +19,7 @@ import { agentOf, frameworkOf } from "../lookups.ts";
 import { findMaintenance } from "../machines.ts";
 import type { ClusterState, Offer } from "../model.ts";
 import { networkAttributesOf } from "../network/offer-attributes.ts";
-import { withGrantOnWallClock } from "../queue/events.ts";
+import { withGrantOnWallClock } from "../scheduling/log/queue-events.ts";
 import type { EventKinds } from "./event-kind.ts";
 import { noEffects, toFramework } from "./receivers.ts";
 import { refuseUntilOnWallClock, untilText } from "./texts.ts";

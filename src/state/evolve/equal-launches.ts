@@ -3,7 +3,7 @@
 import { allocateTo, multiply, type Resources } from "../../allocator/index.ts";
 import type { Event, TaskLaunched } from "../events.ts";
 import type { ClusterState } from "../model.ts";
-import { hasDemand } from "../preemption/evolve.ts";
+import { hasDemand } from "../scheduling/log/evolve.ts";
 
 /** Fewer launches take no fewer steps when they are allocated together. */
 const EQUAL_LAUNCHES_MIN = 3;

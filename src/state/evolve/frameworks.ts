@@ -20,7 +20,7 @@ import { frameworkOf } from "../lookups.ts";
 import type { ClusterState, Framework, OfferConstraints } from "../model.ts";
 import { forgetFencesOfFramework } from "../network/fences.ts";
 import { evictOldest, pairsOf } from "../pairs.ts";
-import { dropDemand, dropDemandOutside } from "../preemption/evolve.ts";
+import { dropDemand, dropDemandOutside } from "../scheduling/log/evolve.ts";
 import { isTerminal, statusOfTask } from "../statuses.ts";
 import { removeExecutor } from "./executors.ts";
 import {

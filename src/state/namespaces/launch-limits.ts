@@ -5,7 +5,7 @@ import { agentOf, findTask } from "../lookups.ts";
 import type { ClusterState } from "../model.ts";
 import type { AttachContext } from "../network/attach.ts";
 import { pairsOf } from "../pairs.ts";
-import type { Demand } from "../preemption/model.ts";
+import type { Demand } from "../scheduling/model.ts";
 import { addResources, addressesOf, NOTHING_HELD, topLevelRole } from "./held.ts";
 import { NAMESPACE_AGENT_ADDRESSES_MAX } from "./limits.ts";
 import type { Held } from "./model.ts";

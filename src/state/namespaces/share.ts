@@ -10,7 +10,7 @@ import {
 } from "../../allocator/index.ts";
 import { asId, type RoleName } from "../../kernel/ids.ts";
 import type { ClusterState } from "../model.ts";
-import { wholeOf } from "../preemption/demands.ts";
+import { wholeOf } from "../scheduling/demand/demands.ts";
 import { unfilteredState } from "../visibility/unfiltered.ts";
 import { NOTHING_HELD, topLevelRole } from "./held.ts";
 

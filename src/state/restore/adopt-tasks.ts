@@ -6,7 +6,7 @@ import { FRAMEWORKS_MAX, TASKS_AT_ONCE_MAX, TASKS_PER_FRAMEWORK_MAX } from "../l
 import { after, findExecutor, findTask, frameworkOf } from "../lookups.ts";
 import type { Task, TaskStateName, TaskStatus } from "../model.ts";
 import { pairsOf } from "../pairs.ts";
-import { adoptedTerms } from "../queue/terms.ts";
+import { adoptedTerms } from "../scheduling/demand/terms.ts";
 import { isTerminal, masterStatus, orLost, sentState, statusOfTask } from "../statuses.ts";
 import { withKnownVolumes } from "../volumes.ts";
 import { adoptNetworks } from "./adopt-network.ts";

@@ -9,7 +9,7 @@ import type { StartedExecutor, TaskRef } from "../events.ts";
 import type { AgentVolume, FrameworkSpec, TaskStateName, TaskStatus } from "../model.ts";
 import type { NetworkRequest } from "../network/commands.ts";
 import type { Membership } from "../network/model.ts";
-import type { TaskTerms } from "../queue/model.ts";
+import type { TaskTerms } from "../scheduling/queue-model.ts";
 
 export interface Inventory {
   readonly subnet: string | null;

@@ -3,7 +3,7 @@ import { contains, without } from "../../../src/allocator/index.ts";
 import { asId, type FrameworkId } from "../../../src/kernel/ids.ts";
 import { FORMAT_VERSION } from "../../../src/state/format.ts";
 import type { Offer } from "../../../src/state/model.ts";
-import type { Demand, Request } from "../../../src/state/preemption/model.ts";
+import type { Demand, Request } from "../../../src/state/scheduling/model.ts";
 import { Cluster, scalars, taskSpec } from "../state/support/cluster.ts";
 
 const TICK_MS = 250;

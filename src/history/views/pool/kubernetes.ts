@@ -11,7 +11,7 @@ import { tryDecode } from "../../../frameworks/runtime/records/codec.ts";
 import { isKubernetes, KUBERNETES_STORE, kubernetesClusterOf } from "../../../kernel/built-in/frameworks.ts";
 import { findBuiltInStore } from "../../../state/built-in/principal.ts";
 import type { ClusterState, Framework, Task } from "../../../state/model.ts";
-import { visibleDemands } from "../../../state/preemption/report.ts";
+import { visibleDemands } from "../../../state/scheduling/reports/report.ts";
 import { amountsOf } from "../amounts.ts";
 import type { Inflate } from "../store-records.ts";
 import { frameworkUsage } from "../usage.ts";

@@ -2,9 +2,9 @@
 // name of the other side.
 import type { ClusterState } from "../../../state/model.ts";
 import { namespaceOfTask } from "../../../state/network/task-namespace.ts";
-import type { Reason } from "../../../state/preemption/model.ts";
-import { reportVictim } from "../../../state/preemption/report.ts";
-import { amountText } from "../../../state/preemption/status.ts";
+import { amountText } from "../../../state/scheduling/grants/status.ts";
+import type { Reason } from "../../../state/scheduling/model.ts";
+import { reportVictim } from "../../../state/scheduling/reports/report.ts";
 import { findAnyFramework, roleOfTask } from "../../../state/visibility/acl-objects.ts";
 import { unfilteredState } from "../../../state/visibility/unfiltered.ts";
 import type { Inflate } from "../store-records.ts";

@@ -1,5 +1,5 @@
 // The rows of `tepui queue` and of the Pending page.
-import type { WaitReport } from "../../../state/queue/report-model.ts";
+import type { WaitReport } from "../../../state/scheduling/reports/queue-report-model.ts";
 import type { Page } from "../paginate.ts";
 
 /** Times are Unix milliseconds. */

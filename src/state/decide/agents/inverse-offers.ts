@@ -8,7 +8,7 @@ import { INVERSE_OFFERS_MAX, INVERSE_OFFERS_TRACKED_MAX, OFFERS_PER_CALL_MAX } f
 import { isConnected } from "../../lookups.ts";
 import type { ClusterState } from "../../model.ts";
 import { countPairs, pairsOf } from "../../pairs.ts";
-import { acceptedNotices } from "../../preemption/advance.ts";
+import { acceptedNotices } from "../../scheduling/grants/advance.ts";
 import { accepted, type Decision, partiallyAccepted } from "../decision.ts";
 import { connectedFramework } from "../frameworks.ts";
 import { refuseUntil } from "../offers/accept.ts";

@@ -23,8 +23,8 @@ import { findExecutor } from "../../lookups.ts";
 import type { Opaque } from "../../model.ts";
 import type { LimitContext } from "../../namespaces/launch-limits.ts";
 import { filledExecutor, filledTask, opaqueEqual } from "../../opaque.ts";
-import type { Grant } from "../../queue/model.ts";
-import { recordedTerms } from "../../queue/terms.ts";
+import { recordedTerms } from "../../scheduling/demand/terms.ts";
+import type { Grant } from "../../scheduling/queue-model.ts";
 import { withKnownVolumes } from "../../volumes.ts";
 
 /** Mutable state of an ACCEPT while its operations are decided. */

@@ -5,9 +5,9 @@ import {
   BUDGET_PREFIXES_MAX,
   DEMAND_NAME_CHARACTERS_MAX,
   DEMANDS_MAX,
+  GANG_TASKS_MAX,
   STATEMENT_BYTES_MAX,
-} from "../../../../src/state/preemption/limits.ts";
-import { GANG_TASKS_MAX } from "../../../../src/state/queue/limits.ts";
+} from "../../../../src/state/scheduling/limits.ts";
 import { call, subscribe } from "../support/client.ts";
 import { FakeAgent } from "../support/fake-agent.ts";
 import { startApi } from "../support/fixture.ts";

@@ -7,8 +7,8 @@ import {
   FIRST_REQUEST_WAIT_MS,
   ORDINARY_OFFER_WAIT_MS,
   PASS_WORK_MAX,
-} from "../../../../src/state/preemption/limits.ts";
-import { SearchSchedule } from "../../../../src/state/preemption/schedule.ts";
+} from "../../../../src/state/scheduling/limits.ts";
+import { SearchSchedule } from "../../../../src/state/scheduling/schedule.ts";
 import { scalars } from "../support/cluster.ts";
 import { demand, PreemptingCluster } from "../support/preempting-cluster.ts";
 

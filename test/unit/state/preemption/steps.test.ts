@@ -4,13 +4,13 @@ import { statusToWire } from "../../../../src/api/convert/statuses.ts";
 import { encodeStatus } from "../../../../src/contract/codec/encoded-status.ts";
 import { asId } from "../../../../src/kernel/ids.ts";
 import { FORMAT_VERSION } from "../../../../src/state/format.ts";
-import { demandsMatching, type Launch } from "../../../../src/state/preemption/demands.ts";
+import { demandsMatching, type Launch } from "../../../../src/state/scheduling/demand/demands.ts";
 import {
   HOLD_TIMEOUT_MS,
   PREEMPTION_BACKOFF_MS_MIN,
   VICTIM_STOP_TIMEOUT_MS,
-} from "../../../../src/state/preemption/limits.ts";
-import { hasPreemptionWork } from "../../../../src/state/preemption/start.ts";
+} from "../../../../src/state/scheduling/limits.ts";
+import { hasPreemptionWork } from "../../../../src/state/scheduling/pass.ts";
 import {
   agentMessages,
   Cluster,

@@ -2,9 +2,8 @@
 import { expect, it } from "vitest";
 import { asMillis } from "../../../../src/kernel/ids.ts";
 import { QUEUE_SINCE } from "../../../../src/state/format.ts";
-import { DEMANDS_MAX } from "../../../../src/state/preemption/limits.ts";
-import { HOLDS_MAX, HOLDS_PER_TOP_ROLE_MAX } from "../../../../src/state/queue/limits.ts";
-import { listQueue } from "../../../../src/state/queue/listing.ts";
+import { DEMANDS_MAX, HOLDS_MAX, HOLDS_PER_TOP_ROLE_MAX } from "../../../../src/state/scheduling/limits.ts";
+import { listQueue } from "../../../../src/state/scheduling/reports/listing.ts";
 import { Cluster, scalars, taskSpec } from "../support/cluster.ts";
 import { demand, PreemptingCluster } from "../support/preempting-cluster.ts";
 

@@ -1,6 +1,6 @@
 // No demand starves, and demand that cannot start keeps nothing from the others.
 import { describe, expect, it } from "vitest";
-import { OPEN_ENDED_TIMEOUT_MS_MIN } from "../../../../src/state/queue/limits.ts";
+import { OPEN_ENDED_TIMEOUT_MS_MIN } from "../../../../src/state/scheduling/limits.ts";
 import { FOREVER, Lab } from "./lab.ts";
 
 describe("a 3-CPU task beside a stream of 1-CPU tasks", () => {

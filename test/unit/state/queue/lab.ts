@@ -6,7 +6,7 @@ import { QuickScheduler } from "../../../../simulations/worlds/queue/scheduler.t
 import { seededRandom } from "../../../../src/kernel/random.ts";
 import { checkInvariants } from "../../../../src/state/check-invariants.ts";
 import type { Event } from "../../../../src/state/events.ts";
-import { listQueue, type QueueEntry } from "../../../../src/state/queue/listing.ts";
+import { listQueue, type QueueEntry } from "../../../../src/state/scheduling/reports/listing.ts";
 import { roleCommands } from "../../../../src/testkit/roles.ts";
 import type { RoleSpec } from "../../../../src/testkit/types.ts";
 

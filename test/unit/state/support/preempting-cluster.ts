@@ -12,8 +12,8 @@ import type { Effect } from "../../../../src/state/effects.ts";
 import { FORMAT_VERSION } from "../../../../src/state/format.ts";
 import type { Offer, Task } from "../../../../src/state/model.ts";
 import type { Policy } from "../../../../src/state/policy.ts";
-import { explainDemand } from "../../../../src/state/preemption/explain.ts";
-import type { Demand, DemandVerdict, Request } from "../../../../src/state/preemption/model.ts";
+import type { Demand, DemandVerdict, Request } from "../../../../src/state/scheduling/model.ts";
+import { explainDemand } from "../../../../src/state/scheduling/reports/explain.ts";
 import { Cluster, scalars, type TaskOverrides, taskSpec } from "./cluster.ts";
 
 type Amounts = Readonly<Record<string, number>>;

@@ -1,7 +1,7 @@
 // Random and scripted commands for stated demand and preemption.
 import { asId } from "../../../../src/kernel/ids.ts";
 import { FORMAT_VERSION } from "../../../../src/state/format.ts";
-import { hasPreemptionWork } from "../../../../src/state/preemption/start.ts";
+import { hasPreemptionWork } from "../../../../src/state/scheduling/pass.ts";
 import { type Cluster, statusOf, taskSpec } from "./cluster.ts";
 import { demand } from "./preempting-cluster.ts";
 

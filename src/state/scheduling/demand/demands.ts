@@ -1,0 +1,97 @@
+// Relates demands to launches, backoffs and preemptions in progress.
+import { multiply, type Resources, scalarOf } from "../../../allocator/index.ts";
+import type { AgentId, FrameworkId, RoleName } from "../../../kernel/ids.ts";
+import { groupBy } from "../../../kernel/lists.ts";
+import type { Backoff, Demand, Preemption, PreemptionState, Statement } from "../model.ts";
+
+/** Every pass needs the key of every demand, and demands are immutable. */
+const KEYS = new WeakMap<Demand, string>();
+
+/** Identifies a demand across statements, in which its count and its excluded agents change. */
+export function demandKey(demand: Demand): string {
+  const known = KEYS.get(demand);
+  if (known !== undefined) return known;
+  const { role, name, priority, resources, id } = demand;
+  const amounts = resources.map((each) => [each.name, each.meta, Object.values(each.value)[1]]);
+  const key = JSON.stringify([role, name, priority, amounts, ...(id === undefined ? [] : [id])]);
+  KEYS.set(demand, key);
+  return key;
+}
+
+/** Returns a gang as one task with the resources of all. */
+export function wholeOf(demand: Demand, count: number = demand.count): Demand {
+  return demand.gang === undefined ? demand : { ...demand, resources: multiply(demand.resources, count) };
+}
+
+export function allowsAgent({ agentId, excludedAgentIds }: Demand, id: AgentId): boolean {
+  return (agentId === null || agentId === id) && !excludedAgentIds.includes(id);
+}
+
+export function isSameWork(a: Pick<Demand, "role" | "name">, b: Pick<Demand, "role" | "name">): boolean {
+  return a.role === b.role && a.name === b.name;
+}
+
+export function backoffOf(
+  statement: Statement | undefined,
+  demand: Pick<Demand, "role" | "name">,
+): Backoff | undefined {
+  return statement?.backoffs.find((backoff) => isSameWork(backoff, demand));
+}
+
+/** Returns the preemptions that serve each demand: at most one per task, oldest first. */
+export function assignPreemptions({
+  statements,
+  active,
+}: PreemptionState): ReadonlyMap<Demand, readonly Preemption[]> {
+  const assigned = new Map<Demand, Preemption[]>();
+  const indexes = new Map<FrameworkId, ReadonlyMap<string | null, readonly Demand[]>>();
+  for (const preemption of active.values()) {
+    const { frameworkId, agentId, outcome } = preemption;
+    if (outcome !== null) continue;
+    const byKey = indexes.get(frameworkId) ?? groupBy(statements.get(frameworkId)?.demands ?? [], demandKey);
+    indexes.set(frameworkId, byKey);
+    const demand = byKey
+      .get(preemption.demandKey)
+      ?.find((each) => (assigned.get(each)?.length ?? 0) < each.count && allowsAgent(each, agentId));
+    if (demand === undefined) continue;
+    const others = assigned.get(demand);
+    if (others === undefined) assigned.set(demand, [preemption]);
+    else others.push(preemption);
+  }
+  return assigned;
+}
+
+/** A task, or a task group, with the executor that it starts. */
+export interface Launch {
+  readonly frameworkId: FrameworkId;
+  readonly role: RoleName;
+  readonly agentId: AgentId;
+  readonly resources: Resources;
+  readonly priority: number;
+  readonly demandId?: string | undefined;
+}
+
+/**
+ * Yields the demands that the launch names or satisfies exactly or, if there are none, those that it exceeds. Only scalars
+ * are compared. Lazy, because every launch asks for the first of up to DEMANDS_MAX.
+ */
+export function* demandsMatching({ demands }: Pick<Statement, "demands">, launch: Launch): Iterable<Demand> {
+  const smaller: Demand[] = [];
+  let hasExact = false;
+  const named = launch.demandId === undefined ? undefined : demands.find(({ id }) => id === launch.demandId);
+  if (named !== undefined) return yield named;
+  for (const demand of demands) {
+    if (demand.id !== undefined || demand.role !== launch.role || demand.priority !== launch.priority)
+      continue;
+    if (!coversScalars(launch.resources, demand.resources) || !allowsAgent(demand, launch.agentId)) continue;
+    if (coversScalars(demand.resources, launch.resources)) {
+      hasExact = true;
+      yield demand;
+    } else smaller.push(demand);
+  }
+  if (!hasExact) yield* smaller;
+}
+
+function coversScalars(a: Resources, b: Resources): boolean {
+  return b.every(({ name }) => scalarOf(a, name) >= scalarOf(b, name));
+}

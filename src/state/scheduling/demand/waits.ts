@@ -1,0 +1,53 @@
+// Records how long each demand has waited. A statement replaces all demands, so their records are carried over.
+import type { Millis } from "../../../kernel/ids.ts";
+import type { Context } from "../../commands.ts";
+import { QUEUE_SINCE } from "../../format.ts";
+import type { ClusterState } from "../../model.ts";
+import type { Demand, RequestedDemand, Statement } from "../model.ts";
+import type { Wait } from "../queue-model.ts";
+import { demandKey } from "./demands.ts";
+
+/** An older format cannot record a gang, and would preempt for a part of it. Such demand waits for the upgrade. */
+export function recordedDemands(
+  { format }: ClusterState,
+  known: Statement | undefined,
+  requested: readonly RequestedDemand[],
+  { now, wall }: Context,
+): readonly Demand[] {
+  if (format < QUEUE_SINCE) return requested.filter(({ gang }) => gang === undefined).map(withoutQueueFields);
+  const earlier = [...(known?.dropped ?? []).map(({ demand }) => demand), ...(known?.demands ?? [])];
+  const waits = new Map(earlier.map((demand) => [demandKey(demand), demand.wait]));
+  return requested.map(({ waitingSince = wall, ...demand }, index) => {
+    const since = (now - Math.max(0, wall - waitingSince)) as Millis;
+    const wait = waits.get(demandKey(demand)) ?? { since, statedAt: now, index, launchedAt: null };
+    return { ...demand, wait };
+  });
+}
+
+export function withoutQueueFields(demand: RequestedDemand): Demand {
+  const {
+    id: _id,
+    gang: _gang,
+    timeLimitMs: _limit,
+    backfill: _backfill,
+    waitingSince: _since,
+    wait: _wait,
+    ...rest
+  } = demand;
+  return rest;
+}
+
+/** Demand that was stated before the upgrade to format 12 has no record until its next statement. */
+export function waitOf({ wait }: Demand, now: Millis): Wait {
+  return wait ?? { since: now, statedAt: now, index: 0, launchedAt: null };
+}
+
+/** Since when the master has seen the demand make no progress. */
+export function stalledAt(demand: Demand, now: Millis): Millis {
+  const { statedAt, launchedAt } = waitOf(demand, now);
+  return launchedAt ?? statedAt;
+}
+
+export function hasLaunchedWithin({ wait }: Demand, ms: number, now: Millis): boolean {
+  return wait?.launchedAt != null && now - wait.launchedAt < ms;
+}

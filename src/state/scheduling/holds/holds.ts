@@ -1,0 +1,295 @@
+// The holds during one pass: whom each of them binds, whose turn it is to get one, and the events that change them.
+//
+// A role has one hold for each set of agents. Holds are served oldest first, and a role's next hold is the youngest, so
+// roles take turns, and no two holds wait for each other.
+import type { ConstraintCache } from "../../../allocator/index.ts";
+import type { AgentId, Millis } from "../../../kernel/ids.ts";
+import { maxOf, minOf } from "../../../kernel/lists.ts";
+import type { Context } from "../../commands.ts";
+import { QUEUE_SINCE } from "../../format.ts";
+import { after } from "../../lookups.ts";
+import type { ClusterState } from "../../model.ts";
+import { opaqueEqual } from "../../opaque.ts";
+import { wholeOf } from "../demand/demands.ts";
+import { Placement } from "../demand/placement.ts";
+import { hasLaunchedWithin, stalledAt } from "../demand/waits.ts";
+import {
+  AGENTS_PER_WORK,
+  BACKFILL_MARGIN_MS,
+  DISCONNECTED_HOLD_MS,
+  DISTANT_START_MS,
+  HOLDS_MAX,
+  HOLDS_PER_TOP_ROLE_MAX,
+  RIVALRY_MS,
+  RIVALS_MAX,
+} from "../limits.ts";
+import type { Preemption } from "../model.ts";
+import type { PlanCursor, QueueEvent, QueueHold } from "../queue-model.ts";
+import { Claimant } from "../shares/claimant.ts";
+import { Occupancy } from "../shares/occupancy.ts";
+import { compareInRole, hasFairShare } from "../shares/order.ts";
+import { type Shares, topOf } from "../shares/shares.ts";
+import { type Waiting, waitingKey } from "../shares/waiting.ts";
+import { Withheld } from "../shares/withheld.ts";
+import { type HoldPlan, Planner } from "./plan.ts";
+
+/** What one demand may use of the held resources. */
+export interface Access {
+  /** The holds that it must leave alone. */
+  readonly withheld: Withheld;
+  /** Set if it may use others only because its time limit ends before this time. */
+  readonly until: Millis | null;
+}
+
+/** Returns the holds whose demand has launched a task, is gone, or backs off. */
+export function staleHolds(
+  state: ClusterState,
+  waiting: readonly Waiting[],
+  now: Millis,
+): readonly QueueHold[] {
+  const { holds, statements } = state.preemption;
+  if (holds.size === 0) return [];
+  const turns = new Map(waiting.map(({ key, standing }) => [key, standing.turn]));
+  const mayReturn = ({ frameworkId, key }: QueueHold) =>
+    statements
+      .get(frameworkId)
+      ?.dropped?.some(
+        ({ demand, at }) => now - at < DISCONNECTED_HOLD_MS && waitingKey(frameworkId, demand) === key,
+      );
+  return [...holds.values()].filter((hold) =>
+    turns.has(hold.key) ? turns.get(hold.key) !== hold.standing.turn : mayReturn(hold) !== true,
+  );
+}
+
+export class Holds {
+  readonly events: QueueEvent[] = [];
+  work = 0;
+  readonly #shares: Shares;
+  readonly #context: Pick<Context, "now" | "wall">;
+  readonly #cache: ConstraintCache;
+  readonly #waiting: readonly Waiting[];
+  readonly #occupancy: Occupancy;
+  readonly #byKey: Map<string, QueueHold>;
+  /** The demands that have started tasks in this pass. */
+  readonly #served = new Set<Waiting>();
+  /** By the ids of the holds. */
+  readonly #withheld = new Map<string, Withheld>();
+  readonly #usable = new Map<Waiting, readonly AgentId[]>();
+  readonly #claimants = new Map<Waiting, Claimant>();
+  #rivals: readonly Waiting[] | undefined;
+
+  /** @param waiting all waiting demands */
+  constructor(
+    shares: Shares,
+    context: Pick<Context, "now" | "wall">,
+    cache: ConstraintCache,
+    waiting: readonly Waiting[],
+  ) {
+    const { state, victims } = shares.ledger;
+    this.#shares = shares;
+    this.#context = context;
+    this.#cache = cache;
+    this.#waiting = waiting;
+    this.#occupancy = new Occupancy(state, context.now, victims);
+    this.#byKey = new Map([...state.preemption.holds.values()].map((hold) => [hold.key, hold]));
+    for (const hold of staleHolds(state, waiting, context.now)) this.#release(hold);
+  }
+
+  of({ key }: Waiting): QueueHold | undefined {
+    return this.#byKey.get(key);
+  }
+
+  /** What ordinary offers leave out. */
+  get all(): Withheld {
+    return this.#withheldBy([...this.#byKey.values()]);
+  }
+
+  get none(): Withheld {
+    return this.#withheldBy([]);
+  }
+
+  get youngestId(): number {
+    return maxOf([...this.#byKey.values()].map(({ id }) => id));
+  }
+
+  accessOf(waiting: Waiting): Access {
+    const { timeLimitMs } = waiting.demand;
+    const endsBy = after(this.#context.now, (timeLimitMs ?? Number.POSITIVE_INFINITY) + BACKFILL_MARGIN_MS);
+    const seniors = this.seniorsOf(waiting);
+    const lends = ({ startAt }: QueueHold) => startAt !== null && endsBy <= startAt;
+    const until = minOf(seniors.filter(lends).flatMap(({ startAt }) => startAt ?? []));
+    return {
+      withheld: this.#withheldBy(seniors.filter((hold) => !lends(hold))),
+      until: Number.isFinite(until) ? (until as Millis) : null,
+    };
+  }
+
+  /** Returns the holds that the demand does not pass. */
+  seniorsOf(waiting: Waiting): readonly QueueHold[] {
+    const ownId = this.of(waiting)?.id ?? Number.POSITIVE_INFINITY;
+    return [...this.#byKey.values()].filter((hold) => hold.id < ownId && !this.#passes(waiting, hold));
+  }
+
+  /** The demand's turn is over. */
+  onStarted(waiting: Waiting, started: readonly Preemption[]): void {
+    for (const preemption of started) this.#occupancy.add(preemption);
+    this.#served.add(waiting);
+    this.#claimants.clear();
+    this.#changed();
+    const hold = this.of(waiting);
+    if (hold !== undefined) this.#release(hold);
+  }
+
+  /** Places, moves or releases the hold of a demand that is blocked. */
+  renew(waiting: Waiting, cursor: PlanCursor): void {
+    const { key, framework, demand, standing } = waiting;
+    if (this.#shares.ledger.state.format < QUEUE_SINCE || demand.wait === undefined) return;
+    const previous = this.of(waiting);
+    const plan = this.#hasRoomFor(waiting) ? this.plan(waiting, cursor, this.#excludedFor(waiting)) : null;
+    if (plan === "undecided") return;
+    if (plan === null) {
+      if (previous !== undefined) this.#release(previous);
+      return;
+    }
+    const hold: QueueHold = {
+      id: previous?.id ?? this.#nextId(),
+      key,
+      frameworkId: framework.id,
+      role: demand.role,
+      name: demand.name,
+      standing,
+      isGuaranteed: this.#claimantOf(waiting).rights.isGuaranteed,
+      stalledAt: stalledAt(demand, this.#context.now),
+      timeLimitMs: demand.timeLimitMs ?? null,
+      ...plan,
+    };
+    if (opaqueEqual(hold, previous)) return;
+    this.#byKey.set(key, hold);
+    this.events.push({ kind: "HoldPlaced", hold });
+    this.#changed();
+  }
+
+  /** @returns "undecided" while the demand's constraints are still being evaluated */
+  plan(waiting: Waiting, cursor: PlanCursor, excluded: ReadonlySet<AgentId>): HoldPlan | null | "undecided" {
+    const { framework, demand } = waiting;
+    const { state } = this.#shares.ledger;
+    if (excluded.size === state.allocator.agents.size) return null;
+    const previous = this.of(waiting);
+    const placement = new Placement(state, framework, demand, this.#cache);
+    const planner = new Planner({
+      shares: this.#shares,
+      occupancy: this.#occupancy,
+      placement,
+      demand,
+      claimant: this.#claimantOf(waiting),
+      holdId: previous?.id ?? this.#nextId(),
+      seniors: this.seniorsOf(waiting),
+      excluded,
+      previous,
+      cursor,
+      wall: this.#context.wall,
+    });
+    const plan = planner.plan();
+    this.work += planner.work;
+    return placement.isBehind ? "undecided" : plan;
+  }
+
+  /** Returns the demands that go first on the agents that they can use, so that this one gets no hold there. */
+  rivalsOf(waiting: Waiting): readonly Waiting[] {
+    const { role, priority } = waiting.demand;
+    const { ledger } = this.#shares;
+    this.#rivals ??= this.#waiting.filter(
+      (each) =>
+        this.of(each) !== undefined ||
+        this.#served.has(each) ||
+        each.heldOn.length > 0 ||
+        hasLaunchedWithin(each.demand, RIVALRY_MS, this.#context.now),
+    );
+    const goesFirst = (other: Waiting): boolean => {
+      const { demand } = other;
+      if (demand.role === role)
+        return (
+          demand.priority > priority || (this.of(other) !== undefined && compareInRole(other, waiting) < 0)
+        );
+      const isAhead =
+        hasFairShare(this.#shares, role, demand.role) && ledger.compareShares(demand.role, role) < 0;
+      return isAhead && this.of(waiting) === undefined;
+    };
+    this.work += this.#rivals.length / AGENTS_PER_WORK;
+    return this.#rivals.filter(goesFirst).slice(0, RIVALS_MAX);
+  }
+
+  #excludedFor(waiting: Waiting): ReadonlySet<AgentId> {
+    const excluded = new Set<AgentId>();
+    for (const rival of this.rivalsOf(waiting)) {
+      if (excluded.size === this.#shares.ledger.state.allocator.agents.size) break;
+      for (const agentId of this.#usableBy(rival)) excluded.add(agentId);
+    }
+    this.work += excluded.size / AGENTS_PER_WORK;
+    return excluded;
+  }
+
+  #usableBy(waiting: Waiting): readonly AgentId[] {
+    const known = this.#usable.get(waiting);
+    if (known !== undefined) return known;
+    const { state } = this.#shares.ledger;
+    const placement = new Placement(state, waiting.framework, waiting.demand, this.#cache);
+    const usable = [...state.allocator.agents].flatMap(([agentId, agent]) =>
+      placement.fitsInto(agent.total) && placement.allows(agentId, agent) ? agentId : [],
+    );
+    this.#usable.set(waiting, usable);
+    return usable;
+  }
+
+  #hasRoomFor(waiting: Waiting): boolean {
+    if (this.of(waiting) === undefined && this.#byKey.size >= HOLDS_MAX) return false;
+    const top = topOf(waiting.demand.role);
+    return this.seniorsOf(waiting).filter(({ role }) => topOf(role) === top).length < HOLDS_PER_TOP_ROLE_MAX;
+  }
+
+  #passes(waiting: Waiting, hold: QueueHold): boolean {
+    const { demand, standing } = waiting;
+    if (demand.role === hold.role) return compareInRole(waiting, hold) < 0;
+    if (!hold.isGuaranteed) {
+      if (standing.isEssential && !hold.standing.isEssential) return true;
+      if (
+        this.#shares.ledger.state.allocator.quotas.size > 0 &&
+        this.#claimantOf(waiting).rights.isGuaranteed
+      )
+        return true;
+    }
+    const { now } = this.#context;
+    const isDistant = (hold.startAt ?? now) - now > Math.max(DISTANT_START_MS, now - hold.stalledAt);
+    return isDistant && !hasFairShare(this.#shares, demand.role, hold.role);
+  }
+
+  #claimantOf(waiting: Waiting): Claimant {
+    const claimant =
+      this.#claimants.get(waiting) ??
+      new Claimant(this.#shares, waiting.framework, wholeOf(waiting.demand), { isHolder: true });
+    this.#claimants.set(waiting, claimant);
+    return claimant;
+  }
+
+  #withheldBy(holds: readonly QueueHold[]): Withheld {
+    const ids = holds.map(({ id }) => id).join();
+    const withheld = this.#withheld.get(ids) ?? new Withheld(this.#occupancy, holds);
+    this.#withheld.set(ids, withheld);
+    return withheld;
+  }
+
+  #nextId(): number {
+    return this.#shares.ledger.state.eventCount + this.events.length;
+  }
+
+  #release({ id, key }: QueueHold): void {
+    this.#byKey.delete(key);
+    this.events.push({ kind: "HoldReleased", id });
+    this.#changed();
+  }
+
+  #changed(): void {
+    this.#withheld.clear();
+    this.#rivals = undefined;
+  }
+}

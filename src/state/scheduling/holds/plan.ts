@@ -1,0 +1,288 @@
+// Finds where and when a blocked demand can start, from the time limits of what runs.
+//
+// A task without a limit may end at any time, or never. The plan counts on it only while it is younger than the
+// hold's timeout, which grows with the wait. A hold therefore outlasts any stream of tasks that end, and is not kept
+// for long by one that does not.
+import {
+  type AllocatorState,
+  add,
+  exclusiveOf,
+  isInRoleSubtree,
+  type Resources,
+  scalarOf,
+  sum,
+  without,
+} from "../../../allocator/index.ts";
+import type { AgentId, Millis, RoleName } from "../../../kernel/ids.ts";
+import { groupBy, maxOf, pushAll } from "../../../kernel/lists.ts";
+import type { Framework } from "../../model.ts";
+import type { Placement } from "../demand/placement.ts";
+import { stalledAt } from "../demand/waits.ts";
+import {
+  AGENTS_PER_WORK,
+  OPEN_ENDED_TIMEOUT_MS_MIN,
+  PASS_WORK_MAX,
+  TIME_LIMIT_HORIZON_MS,
+} from "../limits.ts";
+import type { Demand } from "../model.ts";
+import type { PlanCursor, QueueHold } from "../queue-model.ts";
+import type { Claimant, Debt } from "../shares/claimant.ts";
+import { protectsOtherTasks } from "../shares/lending.ts";
+import type { Occupancy, Occupant } from "../shares/occupancy.ts";
+import { runsServices } from "../shares/order.ts";
+import { type Shares, topOf } from "../shares/shares.ts";
+import { unreserved, withholdsGuarantee } from "./guarantees.ts";
+
+export type HoldPlan = Pick<QueueHold, "parts" | "startAt" | "isOpenEnded" | "awaitsQuota">;
+
+export interface PlanRequest {
+  readonly shares: Shares;
+  readonly occupancy: Occupancy;
+  readonly placement: Placement;
+  readonly demand: Demand;
+  /** Of all tasks that the hold is for. */
+  readonly claimant: Claimant;
+  readonly holdId: number;
+  /** The holds that go first. */
+  readonly seniors: readonly QueueHold[];
+  readonly excluded: ReadonlySet<AgentId>;
+  readonly previous: QueueHold | undefined;
+  readonly cursor: PlanCursor;
+  readonly wall: Millis;
+}
+
+/** When something is expected. `knownAt` is the latest time limit on the way there. */
+interface Moment {
+  readonly at: number;
+  readonly knownAt: number;
+  readonly isOpenEnded: boolean;
+}
+
+/** Room for one task. */
+interface Slot extends Moment {
+  readonly agentId: AgentId;
+  readonly resources: Resources;
+  /** The occupants that must end first. */
+  readonly blockers: number;
+}
+
+const NO_TIME = Number.NEGATIVE_INFINITY;
+const FREE: Moment = { at: -2, knownAt: NO_TIME, isOpenEnded: false };
+const ON_EVICTION: Moment = { ...FREE, at: -1 };
+
+export class Planner {
+  work = 0;
+  readonly #request: PlanRequest;
+  readonly #now: Millis;
+  readonly #count: number;
+  readonly #held: ReadonlySet<AgentId>;
+  readonly #seniors: ReadonlyMap<
+    AgentId,
+    readonly { readonly hold: QueueHold; readonly resources: Resources }[]
+  >;
+
+  constructor(request: PlanRequest) {
+    const { demand, occupancy, previous, seniors } = request;
+    this.#request = request;
+    this.#now = occupancy.now;
+    this.#count = demand.gang === undefined ? 1 : demand.count;
+    this.#held = new Set(previous?.parts.map(({ agentId }) => agentId));
+    const parts = seniors.flatMap((hold) =>
+      hold.awaitsQuota ? [] : hold.parts.map((part) => ({ ...part, hold })),
+    );
+    this.#seniors = groupBy(parts, ({ agentId }) => agentId);
+  }
+
+  /** Returns null if the demand is not expected to start. */
+  plan(): HoldPlan | null {
+    const paid = this.#request.claimant.debts.map((debt) => this.#whenPaid(debt));
+    if (!paid.every((moment) => moment !== null) || !this.#fitsBesideGuarantees()) return null;
+    const slots = this.#choose(this.#findSlots());
+    if (slots === null) return null;
+    const moments = [...paid, ...slots];
+    const startAt = maxOf(moments.map(({ knownAt }) => knownAt));
+    const parts = [...groupBy(slots, ({ agentId }) => agentId)]
+      .map(([agentId, own]) => ({ agentId, resources: sum(own.map(({ resources }) => resources)) }))
+      .sort((a, b) => (a.agentId < b.agentId ? -1 : 1));
+    const { shares, claimant, seniors } = this.#request;
+    return {
+      parts,
+      startAt: startAt === NO_TIME ? null : (startAt as Millis),
+      isOpenEnded: moments.some(({ isOpenEnded }) => isOpenEnded),
+      awaitsQuota:
+        claimant.debts.some(({ cause }) => cause === "limit") ||
+        withholdsGuarantee(shares, claimant, parts, seniors),
+    };
+  }
+
+  /** If the start is known, the slots that come last are chosen, which leaves the most to other demand until then. */
+  #choose(slots: Slot[]): readonly Slot[] | null {
+    const isHeld = ({ agentId }: Slot) => Number(this.#held.has(agentId));
+    const earliest = slots
+      .sort((a, b) => a.at - b.at || isHeld(b) - isHeld(a) || a.blockers - b.blockers)
+      .slice(0, this.#count);
+    this.#request.cursor.agentIds = [...new Set(earliest.map(({ agentId }) => agentId))];
+    const last = earliest[this.#count - 1];
+    if (last === undefined) return null;
+    if (earliest.some(({ isOpenEnded }) => isOpenEnded)) return earliest;
+    return slots
+      .filter(({ at, isOpenEnded }) => at <= last.at && !isOpenEnded)
+      .sort((a, b) => b.at - a.at)
+      .slice(0, this.#count);
+  }
+
+  #findSlots(): Slot[] {
+    const { cursor, occupancy } = this.#request;
+    const known = new Set([...this.#held, ...cursor.agentIds]);
+    const slots = [...known].flatMap((agentId) => this.#slotsOn(agentId));
+    const agentIds = [...occupancy.state.allocator.agents.keys()];
+    const workEnd = this.work + PASS_WORK_MAX;
+    let seen = 0;
+    for (; seen < agentIds.length && this.work < workEnd; seen++) {
+      const agentId = agentIds[(cursor.next + seen) % agentIds.length];
+      if (agentId !== undefined && !known.has(agentId)) pushAll(slots, this.#slotsOn(agentId));
+    }
+    cursor.next = seen < agentIds.length ? (cursor.next + seen) % agentIds.length : 0;
+    return slots;
+  }
+
+  #slotsOn(agentId: AgentId): readonly Slot[] {
+    const { shares, occupancy, placement, demand, excluded } = this.#request;
+    const agent = occupancy.state.allocator.agents.get(agentId);
+    this.work += 1 / AGENTS_PER_WORK;
+    if (agent === undefined || excluded.has(agentId)) return [];
+    if (!placement.fitsInto(agent.total) || !placement.allows(agentId, agent)) return [];
+    const seniors = this.#seniors.get(agentId) ?? [];
+    const ends = inOrder([
+      ...occupancy.on(agentId).map((each) => ({ ...each, end: this.#endOf(each), isSenior: false })),
+      ...seniors.map(({ hold, resources }) => ({ resources, end: this.#endOfHolder(hold), isSenior: true })),
+    ]);
+    this.work += occupancy.on(agentId).length;
+    const slots: Slot[] = [];
+    const max = demand.onePerAgent ? 1 : this.#count;
+    let room = shares.ledger.room(agentId, agent.free);
+    let taken = sum(seniors.map(({ resources }) => resources));
+    const fill = (moment: Moment, blockers: number): void => {
+      const open = placement.roomOn(agentId, room);
+      while (slots.length < max && placement.fitsInto(without(open, taken))) {
+        const resources = placement.select(without(open, taken));
+        slots.push({ ...moment, agentId, resources, blockers });
+        taken = add(taken, exclusiveOf(resources));
+      }
+    };
+    fill(FREE, 0);
+    for (const [index, { resources, isSenior, moment }] of ends.entries()) {
+      if (slots.length === max) break;
+      if (isSenior) taken = without(taken, resources);
+      else room = add(room, resources);
+      fill(moment, index + 1);
+    }
+    return slots;
+  }
+
+  /** A role whose guarantee is satisfied now still replaces each task that ends, and passes the hold to do so. */
+  #fitsBesideGuarantees(): boolean {
+    const { shares, claimant } = this.#request;
+    const { role, resources } = claimant.demand;
+    if (claimant.rights.isGuaranteed) return true;
+    return resources.every(({ name: resource }) => {
+      const guarantees = [...shares.contestedGuarantees(resource)];
+      if (!guarantees.some(([top, millis]) => millis > 0 && top !== topOf(role))) return true;
+      const needed = scalarOf(resources, resource) + shares.wantedHeadroom(resource, role, true);
+      const millis = needed - shares.ledger.unused(resource);
+      return millis <= 0 || this.#whenPaid({ cause: "borrowing", scope: null, resource, millis }) !== null;
+    });
+  }
+
+  /** Other roles refill their guarantees, so their tasks pay only for what exceeds those. */
+  #whenPaid({ cause, scope, resource, millis }: Omit<Debt, "usageMax">): Moment | null {
+    if (cause === "borrowing" && scope !== null) return null;
+    const { shares, demand } = this.#request;
+    const surplus = new Map<RoleName, number>();
+    let missing = millis;
+    const occupants = this.#occupantsUnder(scope?.role ?? null);
+    for (const { role, resources, moment } of inOrder(
+      occupants.map((each) => ({ ...each, end: this.#endOf(each) })),
+    )) {
+      const top = topOf(role);
+      const isCapped = scope === null && top !== topOf(demand.role);
+      const left = isCapped ? (surplus.get(top) ?? shares.surplus(top, resource)) : Number.POSITIVE_INFINITY;
+      const freed = Math.min(left, unreserved(resources, resource));
+      surplus.set(top, left - freed);
+      missing -= freed;
+      if (missing <= 0) return moment;
+    }
+    return null;
+  }
+
+  #occupantsUnder(scope: RoleName | null): readonly Occupant[] {
+    const { occupancy } = this.#request;
+    const found: Occupant[] = [];
+    for (const agentId of agentsUsedBy(occupancy.state.allocator, scope)) {
+      if (found.length >= PASS_WORK_MAX) break;
+      const all = occupancy.on(agentId);
+      this.work += all.length;
+      pushAll(found, scope === null ? all : all.filter(({ role }) => isInRoleSubtree(role, scope)));
+    }
+    return found;
+  }
+
+  /** Returns null if the occupant is not expected to end. */
+  #endOf({ framework, endsBy, launchedAt, yieldsTo }: Occupant): Moment | null {
+    if (yieldsTo(this.#request.holdId)) return ON_EVICTION;
+    if (endsBy !== null && endsBy - this.#now <= TIME_LIMIT_HORIZON_MS) return known(endsBy);
+    return this.#presumedEnd(framework, launchedAt === null ? 0 : this.#request.wall - launchedAt);
+  }
+
+  #endOfHolder({ frameworkId, startAt, isOpenEnded, timeLimitMs }: QueueHold): Moment | null {
+    const start = Math.max(startAt ?? this.#now, this.#now);
+    if (startAt !== null && !isOpenEnded && timeLimitMs !== null && timeLimitMs <= TIME_LIMIT_HORIZON_MS)
+      return known(startAt + timeLimitMs);
+    const framework = this.#request.occupancy.state.frameworks.get(frameworkId);
+    const end = framework === undefined ? null : this.#presumedEnd(framework, 0);
+    return end && { ...end, at: end.at + start - this.#now };
+  }
+
+  /** Services never end. A framework that protects its tasks mostly runs servers too, so it gets no minimum timeout. */
+  #presumedEnd(framework: Framework, ageMs: number): Moment | null {
+    const { occupancy, demand } = this.#request;
+    if (runsServices(framework)) return null;
+    const halfWaitMs = (this.#now - stalledAt(demand, this.#now)) / 2;
+    const timeoutMs = Math.max(halfWaitMs, OPEN_ENDED_TIMEOUT_MS_MIN);
+    if (ageMs > (protectsOtherTasks(occupancy.state, framework) ? halfWaitMs : timeoutMs)) return null;
+    return { at: this.#now + timeoutMs, knownAt: NO_TIME, isOpenEnded: true };
+  }
+}
+
+function known(at: number): Moment {
+  return { at, knownAt: at, isOpenEnded: false };
+}
+
+/** Sorts what ends by time. Each item's moment is when it and all before it have ended. */
+function inOrder<Item extends { readonly end: Moment | null }>(
+  items: readonly Item[],
+): readonly (Item & { readonly moment: Moment })[] {
+  let moment = FREE;
+  return items
+    .flatMap((item) => (item.end === null ? [] : { item, end: item.end }))
+    .sort((a, b) => a.end.at - b.end.at)
+    .map(({ item, end }) => {
+      const isOpenEnded = moment.isOpenEnded || end.isOpenEnded;
+      moment = { at: end.at, knownAt: Math.max(moment.knownAt, end.knownAt), isOpenEnded };
+      return { ...item, moment };
+    });
+}
+
+/** Yields the agents on which a role in the subtree has resources. Null stands for all roles. */
+export function* agentsUsedBy(
+  { agents, clients }: AllocatorState,
+  scope: RoleName | null,
+): Generator<AgentId> {
+  const own = new Set(
+    [...clients].flatMap(([number, { role }]) =>
+      scope === null || isInRoleSubtree(role, scope) ? number : [],
+    ),
+  );
+  for (const [agentId, { allocations }] of agents)
+    if ([...allocations.keys()].some((number) => own.has(number))) yield agentId;
+}

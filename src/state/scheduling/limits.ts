@@ -1,0 +1,104 @@
+// Limits and timeouts of stated demand and preemption.
+
+/** Requests in one REQUEST call. */
+export const DEMANDS_MAX = 1_000;
+/** Task id prefixes in all budgets of one REQUEST call, and budgets. */
+export const BUDGET_PREFIXES_MAX = 20_000;
+/** The encoded size of one REQUEST call, which the state retains. */
+export const STATEMENT_BYTES_MAX = 2 * 1_024 * 1_024;
+/** Characters in the name of a request. */
+export const DEMAND_NAME_CHARACTERS_MAX = 1_024;
+
+/** Preemptions in progress, in the cluster and for one namespace or else one framework and role. Further demand waits. */
+export const PREEMPTIONS_MAX = 4_096;
+export const PREEMPTIONS_PER_CLIENT_MAX = 1_024;
+/** Preemptions that one pass starts. */
+export const PREEMPTIONS_PER_PASS_MAX = 128;
+/** Victim tasks after which a pass starts or enforces no further preemption. */
+export const VICTIMS_PER_PASS_MAX = 1_000;
+
+/** The work after which a pass ends, and the search for victims pauses. Reading one task is one unit. */
+export const PASS_WORK_MAX = 25_000;
+/** The agents whose sums are read for one unit of work. */
+export const AGENTS_PER_WORK = 2;
+/** The tasks that are read to find out whether a demand could ever start outside the reserves for GPUs. */
+export const GPU_RESERVE_TASKS_READ_MAX = 2_000;
+/** The work of considering a task as a victim. */
+export const CANDIDATE_WORK = 4;
+/** A search that started nothing is repeated after one millisecond per this much work, within the bounds below. */
+export const SEARCH_WORK_PER_PAUSE_MS = 50;
+export const SEARCH_PAUSE_MS_MIN = 200;
+export const SEARCH_PAUSE_MS_MAX = 1_000;
+
+/** How long a task that fits into unused resources is left to ordinary offers. */
+export const ORDINARY_OFFER_WAIT_MS = 500;
+/** How long a preemption waits for its killed victims. */
+export const VICTIM_STOP_TIMEOUT_MS = 300_000;
+/** How long freed resources are held, and the interval at which they are offered again. */
+export const HOLD_TIMEOUT_MS = 10_000;
+export const HOLD_OFFER_INTERVAL_MS = 1_000;
+/** The backoff doubles with each preemption that leads to no launch. */
+export const PREEMPTION_BACKOFF_MS_MIN = 10_000;
+export const PREEMPTION_BACKOFF_MS_MAX = 600_000;
+export const STUCK_AGENTS_MAX = 16;
+
+/** A task that fails this soon after its launch, or without ever running, is a failed launch. */
+export const LAUNCH_FAILURE_WINDOW_MS = 60_000;
+/** The backoff doubles with each failed launch, from PREEMPTION_BACKOFF_MS_MIN. It also delays the corrected version. */
+export const LAUNCH_BACKOFF_MS_MAX = 300_000;
+/** Failed launches are forgotten this long after their backoff has ended. */
+export const LAUNCH_BACKOFF_RESET_MS = 600_000;
+/** Backoffs after failed launches, in the cluster. The oldest is forgotten. */
+export const LAUNCH_BACKOFFS_MAX = 4_096;
+
+/** How long a framework must want offers without having sent REQUEST before its guarantee is reclaimed. */
+export const FIRST_REQUEST_WAIT_MS = 2_000;
+/** After an election, no preemption starts for this long while agents are missing, because they may have room. */
+export const ELECTION_AGENT_WAIT_MS = 5_000;
+/** After a disconnection or an election, holds wait this long for their framework to state its demand again. */
+export const DISCONNECTED_HOLD_MS = 30_000;
+
+// Limits and timeouts of the queue.
+
+/** The tasks of one gang. They are launched from one batch of offers. */
+export const GANG_TASKS_MAX = 500;
+/** Holds for blocked demand, in the cluster. Further demand waits. */
+export const HOLDS_MAX = 256;
+/** Holds of one top-level role with its descendants. */
+export const HOLDS_PER_TOP_ROLE_MAX = 16;
+/** The demands that can keep another from getting a hold. Each costs a scan of the agents. */
+export const RIVALS_MAX = 16;
+
+/** A demand that has launched a task this recently is not blocked. */
+export const PROGRESS_MS = 1_000;
+/** A demand that has launched a task this recently still competes for its agents. */
+export const RIVALRY_MS = 3_000;
+/** An offer is left to its framework for this long, unless tasks are preempted on its agent. */
+export const OFFER_RESPONSE_MS = 3_000;
+/** A demand that has fit into unused resources for this long without a launch counts as blocked. */
+export const UNSERVED_MS_MAX = 60_000;
+
+/** A backfilled task's time limit must end this long before the holder's start, which covers its launch. */
+export const BACKFILL_MARGIN_MS = 5_000;
+/** A time limit that ends later than this counts as no limit. */
+export const TIME_LIMIT_HORIZON_MS = 7 * 24 * 3_600_000;
+/** A hold waits for a task without a time limit until the task has run this long, or half as long as the demand has waited. */
+export const OPEN_ENDED_TIMEOUT_MS_MIN = 300_000;
+/** A hold that starts later than this, and later than its demand has waited, yields to roles below their fair share. */
+export const DISTANT_START_MS = 3_600_000;
+
+/** A time limit starts when the task runs, but at most this long after its launch. */
+export const TASK_START_MS_MAX = 600_000;
+/** The master leaves a task that has exceeded its time limit to its agent for this long. */
+export const OVERRUN_MS = 10_000;
+/** The grace period of a task that must leave held resources. */
+export const EVICTION_GRACE_MS_MAX = 120_000;
+
+/** The work of one forecast. One unit is about one agent considered for one demand, or one task read. */
+export const FORECAST_WORK_MAX = 400_000;
+/** A forecast covers as many demands as it can follow for this many steps. */
+export const FORECAST_STEPS_MIN = 20;
+/** The work of finding the reasons for one listing of the queue, in the same units. */
+export const REASONS_WORK_MAX = 200_000;
+/** The work of one reason, apart from its agents and tasks. */
+export const REASON_WORK = 100;

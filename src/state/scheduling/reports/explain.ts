@@ -1,0 +1,63 @@
+// Explains what preemption does for a demand, with the code that decides it.
+
+import type { FrameworkId, Millis } from "../../../kernel/ids.ts";
+import type { ClusterState } from "../../model.ts";
+import { assignPreemptions, backoffOf } from "../demand/demands.ts";
+import { launchBackoffOf } from "../demand/failed-launches.ts";
+import type { Demand, DemandVerdict } from "../model.ts";
+import { toVictims } from "../victims/candidates.ts";
+import { findRoom } from "../victims/room.ts";
+import type { Search } from "../victims/search.ts";
+import { QueueView, unitOf } from "./reasons.ts";
+
+/**
+ * Reads all agents and possibly all tasks.
+ * @param demand an element of the framework's statement, or a hypothetical demand
+ */
+export function explainDemand(
+  state: ClusterState,
+  frameworkId: FrameworkId,
+  demand: Demand,
+  now: Millis,
+): DemandVerdict {
+  const preemptions = assignPreemptions(state.preemption).get(demand) ?? [];
+  if (preemptions.length >= demand.count) return { kind: "in-progress", preemptions };
+  if (!state.policy.preemption) return { kind: "preemption-off" };
+  const backoff = backoffOf(state.preemption.statements.get(frameworkId), demand);
+  if (backoff !== undefined && backoff.until > now)
+    return { kind: "backs-off", until: backoff.until, failures: backoff.failures };
+  const failed = launchBackoffOf(state.preemption, frameworkId, demand, now);
+  if (failed !== undefined)
+    return { kind: "backs-off", until: failed.until, failures: failed.failures, cause: "launch-failed" };
+  const view = new QueueView(state, now);
+  const waiting = view.waitingOf(frameworkId, demand);
+  const search = view.searchFor(waiting);
+  const { free, freed } = findRoom(search, {
+    count: unitOf(demand),
+    withheld: view.holds.accessOf(waiting).withheld,
+    offers: new Map(),
+    victims: { from: 0, workMax: Number.POSITIVE_INFINITY },
+  });
+  const [first] = [...freed, ...free];
+  if (first === undefined) return explainFailure(state, search);
+  if (freed.length === 0) return { kind: "fits", agentId: first.agentId };
+  return {
+    kind: "preempts",
+    agentId: first.agentId,
+    victims: freed.flatMap(({ victims, agentId }) => toVictims(victims, agentId)),
+  };
+}
+
+function explainFailure(state: ClusterState, search: Search): DemandVerdict {
+  const { claimant, placement } = search;
+  const hasAgent = [...state.allocator.agents].some(
+    ([agentId, agent]) => placement.fitsInto(agent.total) && placement.allows(agentId, agent),
+  );
+  if (!hasAgent) return { kind: "fits-no-agent" };
+  const [debt] = claimant.debts;
+  if (debt?.cause === "limit")
+    return { kind: "at-limit", role: debt.scope?.role ?? claimant.demand.role, resource: debt.resource };
+  if (debt !== undefined) return { kind: "cannot-borrow", resource: debt.resource };
+  if (!claimant.isEntitled && !search.hasCandidates) return { kind: "not-entitled" };
+  return { kind: "no-victims", protectedBy: [...search.protectedBy].sort() };
+}

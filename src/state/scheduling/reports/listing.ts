@@ -1,0 +1,84 @@
+// Lists the waiting work in order, with the reason and the expected start of each. It is pure and its work is bounded. It
+// is too slow for the leader's thread, so call it on a replica of the state.
+import type { Resources } from "../../../allocator/index.ts";
+import type { FrameworkId, Millis, RoleName } from "../../../kernel/ids.ts";
+import type { ClusterState } from "../../model.ts";
+import { countLimitOf } from "../../namespaces/launch-limits.ts";
+import { canViewWork, unfilteredState } from "../../visibility/unfiltered.ts";
+import { toWallTime } from "../../wall-time.ts";
+import { waitOf } from "../demand/waits.ts";
+import { REASON_WORK, REASONS_WORK_MAX } from "../limits.ts";
+import { inQueueOrder } from "../shares/order.ts";
+import { forecastStarts } from "./forecast.ts";
+import { explainWait } from "./queue-explain.ts";
+import type { WaitReport } from "./queue-report-model.ts";
+import { QueueView } from "./reasons.ts";
+
+/** One demand: a run of a job, the missing instances of a service, a pod. Times are wall-clock times. */
+export interface QueueEntry {
+  /** From 1. Work that the user may not view counts too. */
+  readonly position: number;
+  readonly frameworkId: FrameworkId;
+  readonly role: RoleName;
+  readonly name: string;
+  /** The demand's id, such as that of the run. */
+  readonly id: string | null;
+  /** The waiting tasks, and the resources of one. */
+  readonly count: number;
+  readonly resources: Resources;
+  readonly priority: number;
+  readonly isGang: boolean;
+  readonly timeLimitMs: number | null;
+  readonly waitingSince: Millis;
+  readonly waitMs: number;
+  readonly reason: WaitReport;
+  /** Of the next task, or of the gang, if no more work arrives and all tasks use their time limits. Null if unknown. */
+  readonly expectedStart: Millis | null;
+}
+
+export const QUEUED: WaitReport = { kind: "queued", text: "other work is ahead of it" };
+
+/**
+ * @param state may be filtered for a user, who then gets only the entries and names that they may view
+ * @param now in cluster time
+ */
+export function listQueue(state: ClusterState, now: Millis): readonly QueueEntry[] {
+  const whole = unfilteredState(state);
+  const view = new QueueView(whole, now);
+  const all = [...whole.preemption.statements.values()].flatMap(({ frameworkId, demands }) =>
+    demands.map((demand) => view.waitingOf(frameworkId, demand)),
+  );
+  const queue = inQueueOrder(view.shares, all, (each) =>
+    each.heldOn.length > 0 ? -1 : view.holds.of(each)?.id,
+  );
+  const starts = forecastStarts(
+    whole,
+    now,
+    queue.filter(({ demand }) => countLimitOf(whole, demand) === null),
+  );
+  let explained = 0;
+  return queue.flatMap((waiting, index) => {
+    const { framework, demand, key } = waiting;
+    const { role, name, id = null, count, resources, priority, gang, timeLimitMs = null } = demand;
+    if (!canViewWork(state, { frameworkId: framework.id, role, name })) return [];
+    const { since } = waitOf(demand, now);
+    const start = starts.get(key);
+    const isExplained = view.work + REASON_WORK * explained++ < REASONS_WORK_MAX;
+    return {
+      position: index + 1,
+      frameworkId: framework.id,
+      role,
+      name,
+      id,
+      count,
+      resources,
+      priority,
+      isGang: gang !== undefined,
+      timeLimitMs,
+      waitingSince: toWallTime(whole, since),
+      waitMs: Math.max(0, now - since),
+      reason: isExplained ? explainWait(state, view, waiting) : QUEUED,
+      expectedStart: start === undefined ? null : toWallTime(whole, start),
+    };
+  });
+}

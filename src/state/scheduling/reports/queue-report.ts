@@ -1,0 +1,96 @@
+// Words the reason for a wait. The state may be filtered, and the report names only what its user may view.
+import type { Millis } from "../../../kernel/ids.ts";
+import type { ClusterState } from "../../model.ts";
+import { canViewWork, type NamedWork } from "../../visibility/unfiltered.ts";
+import { toWallTime } from "../../wall-time.ts";
+import type { QueueHold } from "../queue-model.ts";
+import type { Waiting } from "../shares/waiting.ts";
+import type { WaitReport } from "./queue-report-model.ts";
+import type { QueueView, WaitReason } from "./reasons.ts";
+import { timeText } from "./report-text.ts";
+
+/** @param view of the unfiltered state */
+export function reportWait(state: ClusterState, view: QueueView, waiting: Waiting): WaitReport {
+  const { demand } = waiting;
+  const report = describe(state, view.reasonOf(waiting), demand.gang !== undefined);
+  if (demand.gang === undefined || report.kind === "starting" || report.kind === "backs-off") return report;
+  const gang = { size: demand.count, fitting: view.fittingTasks(waiting) };
+  const opening = `the gang's ${gang.size} tasks start together, and the agents have room for ${gang.fitting}`;
+  return { ...report, gang, text: `${opening}; ${report.text}` };
+}
+
+function describe(state: ClusterState, reason: WaitReason, isGang: boolean): WaitReport {
+  const { kind } = reason;
+  switch (reason.kind) {
+    case "starting":
+      return { kind, text: "it is about to start" };
+    case "backs-off":
+      return { kind, text: "its framework did not use the resources that were last held for it" };
+    case "holding": {
+      const startAt = startOf(state, reason.hold);
+      return {
+        kind,
+        startAt,
+        text: `it is next in its role: ${placeText(state, reason.hold)} held for it, ${startText(startAt)}`,
+      };
+    }
+    case "held": {
+      const [ahead, startAt] = [visibleWork(state, reason.hold), startOf(state, reason.hold)];
+      const remedy = startAt === null ? "" : "; a task whose time limit ends earlier may use them";
+      return {
+        kind,
+        ahead,
+        startAt,
+        text: `the free resources are held for ${nameOf(ahead)}, ${startText(startAt)}${remedy}`,
+      };
+    }
+    case "behind": {
+      const ahead = visibleWork(state, reason.work);
+      return { kind, ahead, text: `it waits behind ${nameOf(ahead)}` };
+    }
+    case "lasting-tasks":
+      return {
+        kind,
+        text: "nothing is held for it, because it needs resources that are held for other work, or those of tasks that may never end",
+      };
+    case "too-large":
+      if (!reason.hasAgent) return { kind, text: "no available agent meets its constraints" };
+      return {
+        kind,
+        text: isGang
+          ? "the eligible agents are too few or too small for all of them"
+          : "no eligible agent is large enough",
+      };
+    case "over-limit":
+      return { kind, text: `it alone exceeds the limit of role ${reason.role} for ${reason.resource}` };
+    case "full":
+      return { kind, text: "it waits for tasks to end" };
+  }
+}
+
+function visibleWork(
+  state: ClusterState,
+  work: NamedWork & Pick<QueueHold, "role">,
+): NonNullable<WaitReport["ahead"]> | null {
+  const { frameworkId, role, name } = work;
+  return canViewWork(state, work) ? { frameworkId, role, name } : null;
+}
+
+function nameOf(work: NamedWork | null): string {
+  return work === null ? "other work" : work.name || `a task of role ${work.role}`;
+}
+
+function placeText({ agents }: ClusterState, { parts, awaitsQuota }: QueueHold): string {
+  const [first] = parts;
+  if (awaitsQuota || first === undefined) return "its role's quota is";
+  const host = agents.get(first.agentId)?.spec.hostname ?? first.agentId;
+  return `resources on ${parts.length === 1 ? host : `${parts.length} agents`} are`;
+}
+
+function startOf(state: ClusterState, { startAt, isOpenEnded }: QueueHold): Millis | null {
+  return startAt === null || isOpenEnded ? null : toWallTime(state, startAt);
+}
+
+function startText(startAt: Millis | null): string {
+  return startAt === null ? "until the tasks in the way have ended" : `until ${timeText(startAt)}`;
+}

@@ -1,0 +1,149 @@
+// Finds out why a demand waits in the queue, with the code that decides it.
+import { ConstraintCache } from "../../../allocator/index.ts";
+import {
+  type AgentId,
+  asWallMillis,
+  type FrameworkId,
+  type Millis,
+  type RoleName,
+} from "../../../kernel/ids.ts";
+import type { ClusterState } from "../../model.ts";
+import { toWallTime } from "../../wall-time.ts";
+import { assignPreemptions, backoffOf, wholeOf } from "../demand/demands.ts";
+import { Holds } from "../holds/holds.ts";
+import type { Demand } from "../model.ts";
+import type { QueueHold } from "../queue-model.ts";
+import { Claimant } from "../shares/claimant.ts";
+import { Ledger } from "../shares/ledger.ts";
+import { Shares } from "../shares/shares.ts";
+import { toWaiting, type Waiting, waitingDemands } from "../shares/waiting.ts";
+import type { Withheld } from "../shares/withheld.ts";
+import { findRoom, fittingTasks } from "../victims/room.ts";
+import { Search } from "../victims/search.ts";
+
+export type WaitReason =
+  /** Resources are being freed or offered for it, or it only awaits an ordinary offer. */
+  | { readonly kind: "starting" | "backs-off" }
+  | { readonly kind: "holding"; readonly hold: QueueHold }
+  /** It would fit but for this hold. */
+  | { readonly kind: "held"; readonly hold: QueueHold }
+  /** It does not fit, and gets no hold before this work has started. */
+  | { readonly kind: "behind"; readonly work: Pick<QueueHold, "frameworkId" | "role" | "name"> }
+  /** It gets no hold, because the tasks in its way may never end. */
+  | { readonly kind: "lasting-tasks" }
+  /** It would not fit into the agents that it may use, even if they were empty. */
+  | { readonly kind: "too-large"; readonly hasAgent: boolean }
+  | { readonly kind: "over-limit"; readonly role: RoleName; readonly resource: string }
+  /** It waits for tasks to end. */
+  | { readonly kind: "full" };
+
+/** A view of the queue at one time. It changes nothing in the state. */
+export class QueueView {
+  readonly shares: Shares;
+  readonly holds: Holds;
+  readonly #state: ClusterState;
+  readonly #now: Millis;
+  readonly #cache = new ConstraintCache();
+  readonly #assigned: ReturnType<typeof assignPreemptions>;
+  readonly #waiting: ReadonlyMap<Demand, Waiting>;
+  #work = 0;
+
+  constructor(state: ClusterState, now: Millis) {
+    const waiting = [...waitingDemands(state, now)];
+    this.#state = state;
+    this.#now = now;
+    this.#assigned = assignPreemptions(state.preemption);
+    this.#waiting = new Map(waiting.map((each) => [each.demand, each]));
+    this.shares = new Shares(new Ledger(state));
+    this.holds = new Holds(
+      this.shares,
+      { now, wall: asWallMillis(toWallTime(state, now)) },
+      this.#cache,
+      waiting,
+    );
+  }
+
+  get work(): number {
+    return this.#work + this.holds.work;
+  }
+
+  waitingOf(frameworkId: FrameworkId, demand: Demand): Waiting {
+    const known = this.#waiting.get(demand);
+    if (known !== undefined) return known;
+    const heldOn = (this.#assigned.get(demand) ?? []).map(({ agentId }) => agentId);
+    return toWaiting(this.#state, frameworkId, demand, heldOn, this.#now);
+  }
+
+  searchFor(waiting: Waiting): Search {
+    const { framework, demand, heldOn, mayPreempt } = waiting;
+    const options = { cache: this.#cache, heldOn, mayPreempt, hold: this.holds.of(waiting), now: this.#now };
+    return new Search(this.shares, framework, demand, options);
+  }
+
+  /** Returns how many of the demand's tasks have room now. */
+  fittingTasks(waiting: Waiting): number {
+    const search = this.searchFor(waiting);
+    search.restrict(this.holds.accessOf(waiting).withheld);
+    return fittingTasks(search, waiting.demand.count);
+  }
+
+  reasonOf(waiting: Waiting): WaitReason {
+    const { framework, demand, heldOn } = waiting;
+    if (heldOn.length > 0) return { kind: "starting" };
+    const backoff = backoffOf(this.#state.preemption.statements.get(framework.id), demand);
+    if (backoff !== undefined && backoff.until > this.#now) return { kind: "backs-off" };
+    const { withheld } = this.holds.accessOf(waiting);
+    if (this.#placeOutside(waiting, withheld).length > 0) return { kind: "starting" };
+    const agentIds = withheld.holds.length === 0 ? [] : this.#placeOutside(waiting, this.holds.none);
+    const holder = withheld.holds.find(({ parts }) =>
+      parts.some(({ agentId }) => agentIds.includes(agentId)),
+    );
+    const blocking = agentIds.length === 0 ? undefined : (holder ?? withheld.holds[0]);
+    if (blocking !== undefined) return { kind: "held", hold: blocking };
+    const hold = this.holds.of(waiting);
+    return hold === undefined ? this.#whyNoHold(waiting) : { kind: "holding", hold };
+  }
+
+  /** Returns the agents of the next task or of the gang, or none if it does not fit. */
+  #placeOutside(waiting: Waiting, withheld: Withheld): readonly AgentId[] {
+    const search = this.searchFor(waiting);
+    const { free } = findRoom(search, {
+      count: unitOf(waiting.demand),
+      withheld,
+      offers: new Map(),
+      victims: null,
+    });
+    search.undo(free);
+    this.#work += search.work;
+    return free.map(({ agentId }) => agentId);
+  }
+
+  #whyNoHold(waiting: Waiting): WaitReason {
+    const { framework, demand } = waiting;
+    const { placement } = this.searchFor(waiting);
+    let [capacity, hasAgent] = [0, false];
+    for (const [agentId, agent] of this.#state.allocator.agents) {
+      if (capacity >= unitOf(demand) || !placement.allows(agentId, agent)) continue;
+      hasAgent = true;
+      capacity += placement.countIn(agent.total);
+    }
+    if (capacity < unitOf(demand)) return { kind: "too-large", hasAgent };
+    const { debts } = new Claimant(this.shares, framework, wholeOf(demand));
+    const debt = debts.find(({ cause, usageMax }) => cause === "limit" && usageMax < 0);
+    if (debt !== undefined)
+      return { kind: "over-limit", role: debt.scope?.role ?? demand.role, resource: debt.resource };
+    if (this.holds.plan(waiting, { next: 0, agentIds: [] }, new Set()) === null)
+      return { kind: "lasting-tasks" };
+    const [rival] = this.holds.rivalsOf(waiting);
+    if (rival === undefined) return { kind: "full" };
+    return {
+      kind: "behind",
+      work: { frameworkId: rival.framework.id, role: rival.demand.role, name: rival.demand.name },
+    };
+  }
+}
+
+/** The number of tasks that start together. */
+export function unitOf({ gang, count }: Demand): number {
+  return gang === undefined ? 1 : count;
+}

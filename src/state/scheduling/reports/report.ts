@@ -1,0 +1,173 @@
+// Both sides of preemption as `tepui why` reports them: what the master does for a demand, and why a task is a victim.
+// The functions take a state that may be filtered, and name only what its user may view.
+
+import { sum } from "../../../allocator/index.ts";
+import type { Workloads } from "../../../kernel/built-in/frameworks.ts";
+import { workloadsOf } from "../../../kernel/built-in/frameworks.ts";
+import { pathInId, pathOfDemand } from "../../../kernel/built-in/task-ids.ts";
+import type { AgentId, FrameworkId, Millis } from "../../../kernel/ids.ts";
+import { groupBy } from "../../../kernel/lists.ts";
+import { findGpuReserve } from "../../admission/gpu-offers.ts";
+import { findTask } from "../../lookups.ts";
+import type { ClusterState, Task } from "../../model.ts";
+import { findReachedLimit } from "../../namespaces/share.ts";
+import { visibleRoleName } from "../../visibility/hidden-roles.ts";
+import { canViewWork, unfilteredState } from "../../visibility/unfiltered.ts";
+import { toWallTime } from "../../wall-time.ts";
+import { assignPreemptions } from "../demand/demands.ts";
+import { preemptionMessage } from "../grants/status.ts";
+import type { Demand, DemandVerdict, Preemption, Victim } from "../model.ts";
+import { explainDemand } from "./explain.ts";
+import { reportWait } from "./queue-report.ts";
+import type { WaitReport } from "./queue-report-model.ts";
+import { QueueView } from "./reasons.ts";
+import type { DemandReport, HoldReport, VerdictReport, VictimReport, VictimsReport } from "./report-model.ts";
+import { demandText } from "./report-text.ts";
+
+/** The demands that one response explains. Each costs a search for victims. */
+export const DEMANDS_EXPLAINED_MAX = 10;
+/** The preemptions per demand, the victims per preemption and the victims per framework that a report lists. */
+export const PREEMPTIONS_LISTED_MAX = 5;
+
+export function visibleDemands(state: ClusterState, frameworkId: FrameworkId): readonly Demand[] {
+  const demands = unfilteredState(state).preemption.statements.get(frameworkId)?.demands ?? [];
+  return demands.filter(({ role, name }) => canViewWork(state, { frameworkId, role, name }));
+}
+
+export function reportDemand(
+  state: ClusterState,
+  now: Millis,
+  frameworkId: FrameworkId,
+  demand: Demand,
+): DemandReport {
+  const verdict = reportVerdict(state, explainDemand(unfilteredState(state), frameworkId, demand, now));
+  const { name, role, resources, count, priority } = demand;
+  const active = assignPreemptions(unfilteredState(state).preemption).get(demand) ?? [];
+  const preemptions = active.slice(0, PREEMPTIONS_LISTED_MAX).map((each) => ({
+    ...reportVictims(state, each.agentId, each.victims),
+    phase: each.phase,
+    until: toWallTime(state, each.deadline),
+  }));
+  const limit = findReachedLimit(state, role, resources);
+  const keptForGpusOn =
+    active.length > 0 ? undefined : findGpuReserve(unfilteredState(state), frameworkId, demand);
+  const report = {
+    name,
+    role,
+    resources,
+    count,
+    priority,
+    preemptions,
+    preemptionCount: active.length,
+    verdict,
+    ...(limit && { limit }),
+    ...(keptForGpusOn !== undefined && { keptForGpusOn }),
+    ...(demand.agentId === null ? {} : { agentId: demand.agentId }),
+    ...(demand.excludedAgentIds.length === 0 ? {} : { excludedAgentIds: demand.excludedAgentIds }),
+  };
+  return { ...report, text: demandText(report), ...queueOf(state, now, frameworkId, demand) };
+}
+
+/** For other waits of a single task, the verdict and the agents tell as much. */
+const QUEUE_KINDS: ReadonlySet<WaitReport["kind"]> = new Set(["holding", "held", "behind"]);
+
+function queueOf(
+  state: ClusterState,
+  now: Millis,
+  frameworkId: FrameworkId,
+  demand: Demand,
+): Pick<DemandReport, "queue"> {
+  if (demand.wait === undefined) return {};
+  const view = new QueueView(unfilteredState(state), now);
+  const queue = reportWait(state, view, view.waitingOf(frameworkId, demand));
+  return queue.gang !== undefined || QUEUE_KINDS.has(queue.kind) ? { queue } : {};
+}
+
+function reportVerdict(state: ClusterState, verdict: DemandVerdict): VerdictReport {
+  switch (verdict.kind) {
+    case "in-progress":
+      return { kind: verdict.kind };
+    case "fits":
+      return { kind: verdict.kind, ...reportVictims(state, verdict.agentId, []) };
+    case "preempts":
+      return { kind: verdict.kind, ...reportVictims(state, verdict.agentId, verdict.victims) };
+    case "backs-off":
+      return { ...verdict, until: toWallTime(state, verdict.until) };
+    default:
+      return verdict;
+  }
+}
+
+function reportVictims(state: ClusterState, agentId: AgentId, victims: readonly Victim[]): VictimsReport {
+  const taskIds = victims
+    .flatMap(({ frameworkId, taskIds: ids }) =>
+      ids.filter((id) => findTask(state, frameworkId, id) !== undefined),
+    )
+    .slice(0, PREEMPTIONS_LISTED_MAX);
+  const total = victims.reduce((count, victim) => count + victim.taskIds.length, 0);
+  const hostname = state.agents.get(agentId)?.spec.hostname ?? agentId;
+  return { agentId, hostname, taskIds, otherTasks: total - taskIds.length };
+}
+
+/** Returns null unless the task is a victim. A task that ended on its own during the notice is none. */
+export function reportVictim(state: ClusterState, task: Task): VictimReport | null {
+  const { id: taskId, preempted } = task;
+  if (preempted === undefined || (!task.holdsResources && task.state !== "TASK_KILLED")) return null;
+  const { frameworkId, role, name, reason, at, preemptionId } = preempted;
+  const isHidden = !canViewWork(state, preempted);
+  const active = unfilteredState(state).preemption.active.get(preemptionId);
+  const isNotified = active?.phase === "notice" && task.holdsResources && task.kill === null;
+  return {
+    taskId,
+    at,
+    killAt: isNotified ? toWallTime(state, active.deadline) : null,
+    reason: reason.kind,
+    preemptedFor: isHidden ? null : { frameworkId, role, name },
+    text: preemptionMessage({ ...preempted, isHidden }).replace(/^P/, "p"),
+  };
+}
+
+/** Newest first. */
+export function reportVictimsAmong(state: ClusterState, tasks: readonly Task[]): readonly VictimReport[] {
+  return tasks.flatMap((task) => reportVictim(state, task) ?? []).sort((a, b) => b.at - a.at);
+}
+
+/** Reads the demand and the victims of all services or all jobs. @returns a lookup by service path or job id */
+export function workloadIndex(state: ClusterState, workloads: Workloads) {
+  // A user may view a service without viewing its scheduler.
+  const schedulers = [...unfilteredState(state).frameworks.values()].filter(
+    ({ spec }) => workloadsOf(spec).workloads === workloads,
+  );
+  const demands = groupBy(
+    schedulers.flatMap(({ id }) => visibleDemands(state, id).map((demand) => ({ id, demand }))),
+    ({ demand }) => demand.name,
+  );
+  const victims = groupBy(
+    schedulers.flatMap(({ completedTasks, tasks }) =>
+      [...completedTasks, ...tasks.values()].filter(({ preempted }) => preempted !== undefined),
+    ),
+    ({ id }) => pathInId(workloads, id) ?? "",
+  );
+  return {
+    demandsOf: (name: string) => demands.get(name) ?? [],
+    victimsOf: (name: string) => victims.get(pathOfDemand(workloads, name)) ?? [],
+  };
+}
+
+/** Returns the holds by agent, with one entry per role. */
+export function reportHolds(
+  state: ClusterState,
+  isIncluded: (preemption: Preemption) => boolean,
+): ReadonlyMap<AgentId, readonly HoldReport[]> {
+  const holds = [...unfilteredState(state).preemption.active.values()].filter(
+    (each) => each.held.length > 0 && isIncluded(each),
+  );
+  const byRole = (onAgent: readonly Preemption[]): readonly HoldReport[] =>
+    [...groupBy(onAgent, ({ role }) => visibleRoleName(state, role))].map(([role, own]) => ({
+      role,
+      resources: sum(own.map(({ held }) => held)),
+    }));
+  return new Map(
+    [...groupBy(holds, ({ agentId }) => agentId)].map(([agentId, own]) => [agentId, byRole(own)]),
+  );
+}

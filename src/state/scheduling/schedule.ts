@@ -1,0 +1,66 @@
+// Paces the searches for victims, so that demands that cannot be served do not occupy the leader. The schedule is not
+// replicated: a new leader searches for every demand at once.
+
+import { WORK_PER_CYCLE_MAX } from "../../allocator/constraints/limits.ts";
+import { ConstraintCache } from "../../allocator/index.ts";
+import type { Millis } from "../../kernel/ids.ts";
+import { SEARCH_PAUSE_MS_MAX, SEARCH_PAUSE_MS_MIN, SEARCH_WORK_PER_PAUSE_MS } from "./limits.ts";
+import type { PlanCursor } from "./queue-model.ts";
+
+export interface SearchProgress {
+  searchedAt: number;
+  dueAt: number;
+  /** See `Search.next`. */
+  next: number;
+  /** Since when `waiting` tasks have fit into unused resources without being launched. */
+  fits: { readonly since: Millis; readonly waiting: number } | null;
+  readonly plan: PlanCursor;
+}
+
+export class SearchSchedule {
+  readonly constraints: ConstraintCache = new ConstraintCache({ workMax: WORK_PER_CYCLE_MAX });
+  /** The last pass ended before it had served all that was due. */
+  isBehind = false;
+  /** Of all passes. */
+  work = 0;
+  #previous = new Map<string, SearchProgress>();
+  #current = new Map<string, SearchProgress>();
+
+  /** Forgets the demands that the last pass did not ask for. */
+  startPass(): void {
+    this.#previous = this.#current;
+    this.#current = new Map();
+  }
+
+  /** Makes every demand due. */
+  restart(): void {
+    this.#current = new Map();
+  }
+
+  /** @param dueAt the first search for a new key */
+  progressOf(key: string, dueAt: number): SearchProgress {
+    const progress = this.#previous.get(key) ?? {
+      searchedAt: -1,
+      dueAt,
+      next: 0,
+      fits: null,
+      plan: { next: 0, agentIds: [] },
+    };
+    this.#current.set(key, progress);
+    return progress;
+  }
+}
+
+/**
+ * Returns when to repeat a search that saw all agents and started nothing. The times are aligned, so that demands are
+ * served in the same pass, and thus in order.
+ */
+export function nextSearchAt(now: Millis, work: number): number {
+  const pauseMs = Math.min(
+    Math.max(work / SEARCH_WORK_PER_PAUSE_MS, SEARCH_PAUSE_MS_MIN),
+    SEARCH_PAUSE_MS_MAX,
+  );
+  // A costly search gets its whole pause, which limits its share of the leader's time.
+  const round = pauseMs > SEARCH_PAUSE_MS_MIN ? Math.ceil : Math.floor;
+  return round((now + pauseMs) / SEARCH_PAUSE_MS_MIN) * SEARCH_PAUSE_MS_MIN;
+}

@@ -1,0 +1,115 @@
+// Counts the healthy tasks of a framework's disruption budgets.
+import type { TaskId } from "../../../kernel/ids.ts";
+import type { ClusterState, Framework, Task } from "../../model.ts";
+import { protectsOtherTasks } from "./lending.ts";
+
+interface Counter {
+  readonly minHealthy: number;
+  healthy: number;
+  /** Tasks that were passed while another budget was counted. */
+  readonly uncounted: Task[];
+}
+
+interface Prefix {
+  readonly text: string;
+  readonly counter: Counter;
+  /** A longer prefix starts with this one. */
+  isExtended: boolean;
+}
+
+export class Budgets {
+  readonly #protectsOthers: boolean;
+  readonly #prefixes = new Map<string, Prefix>();
+  /** The distinct prefix lengths, longest first. */
+  readonly #lengths: readonly number[];
+  /** Reading all tasks of a large framework is slow, so they are counted only until a budget is met. */
+  readonly #unread: IterableIterator<[TaskId, Task]>;
+  /** Consecutive tasks usually have the same prefix. */
+  #last: Prefix | undefined;
+
+  constructor(state: ClusterState, framework: Framework) {
+    this.#unread = framework.tasks.entries();
+    this.#protectsOthers = protectsOtherTasks(state, framework);
+    for (const { taskIdPrefixes, minHealthy } of state.preemption.statements.get(framework.id)?.budgets ??
+      []) {
+      const counter = { minHealthy, healthy: 0, uncounted: [] };
+      for (const text of taskIdPrefixes) this.#prefixes.set(text, { text, counter, isExtended: false });
+    }
+    const texts = [...this.#prefixes.keys()];
+    this.#lengths = [...new Set(texts.map(({ length }) => length))].sort((a, b) => b - a);
+    for (const text of texts) {
+      const shorter = text === "" ? undefined : this.#longestPrefix(text.slice(0, -1));
+      if (shorter !== undefined) shorter.isExtended = true;
+    }
+  }
+
+  get protectsAll(): boolean {
+    return this.#protectsOthers && this.#prefixes.size === 0;
+  }
+
+  /** Whether the tasks may be preempted together. */
+  allows(tasks: readonly Task[]): boolean {
+    if (this.#prefixes.size === 0) return !this.#protectsOthers;
+    this.count(tasks, -1);
+    const isAllowed = this.isKept(tasks);
+    this.count(tasks, 1);
+    return isAllowed;
+  }
+
+  /** Whether the budgets of these tasks are met, given that the tasks no longer count as healthy. */
+  isKept(victims: readonly Task[]): boolean {
+    return victims.every((task) => {
+      const counter = this.#counterOf(task.id);
+      if (counter === undefined) return !this.#protectsOthers;
+      this.#countUntilMet(counter);
+      return !isHealthy(task) || counter.healthy >= counter.minHealthy;
+    });
+  }
+
+  /** @param change -1 if the tasks were chosen as victims, and 1 to undo that */
+  count(tasks: readonly Task[], change: 1 | -1): void {
+    for (const task of tasks) this.#countTask(task, change);
+  }
+
+  #countTask(task: Task, change: 1 | -1): void {
+    const counter = isHealthy(task) ? this.#counterOf(task.id) : undefined;
+    if (counter !== undefined) counter.healthy += change;
+  }
+
+  #countUntilMet(counter: Counter): void {
+    while (counter.healthy < counter.minHealthy) {
+      const task = counter.uncounted.pop() ?? this.#readNextOf(counter);
+      if (task === undefined) return;
+      if (task.preempted === undefined && isHealthy(task)) counter.healthy += 1;
+    }
+  }
+
+  /** Reads only the ids of other budgets' tasks, because loading a task from memory costs most of the time. */
+  #readNextOf(wanted: Counter): Task | undefined {
+    for (const [id, task] of this.#unread) {
+      const counter = this.#counterOf(id);
+      if (counter === wanted) return task;
+      counter?.uncounted.push(task);
+    }
+    return undefined;
+  }
+
+  #counterOf(id: TaskId): Counter | undefined {
+    const last = this.#last;
+    if (last === undefined || last.isExtended || !id.startsWith(last.text))
+      this.#last = this.#longestPrefix(id);
+    return this.#last?.counter;
+  }
+
+  #longestPrefix(id: string): Prefix | undefined {
+    for (const length of this.#lengths) {
+      const prefix = length > id.length ? undefined : this.#prefixes.get(id.slice(0, length));
+      if (prefix !== undefined) return prefix;
+    }
+    return undefined;
+  }
+}
+
+function isHealthy({ state, kill, isUnhealthy }: Task): boolean {
+  return state === "TASK_RUNNING" && kill === null && isUnhealthy !== true;
+}

@@ -1,0 +1,194 @@
+// The cluster's usage as it will be when all preemptions are complete: victims have terminated, and held resources are
+// in use. Outstanding offers count as unused, because they can be rescinded. One ledger serves one pass, and records
+// its choices, so that no resource is counted twice.
+import {
+  add,
+  availableOn,
+  consumedQuota,
+  exclusiveOf,
+  NO_RESOURCES,
+  parentOf,
+  quotaCharges,
+  type Resources,
+  scalarOf,
+  WEIGHT_MILLIS_DEFAULT,
+  withAncestors,
+  without,
+} from "../../../allocator/index.ts";
+import type { AgentId, FrameworkId, RoleName } from "../../../kernel/ids.ts";
+import { groupBy } from "../../../kernel/lists.ts";
+import { frameworkOf } from "../../lookups.ts";
+import type { ClusterState, Framework, Task } from "../../model.ts";
+import { limitsOf } from "../../namespaces/share.ts";
+import { Budgets } from "./budgets.ts";
+import { remainingVictims } from "./remaining.ts";
+
+/** A competitor in the role tree: a role with its descendants, or only the role's own frameworks. */
+export interface RoleNode {
+  /** Null for the own frameworks of `parent`. */
+  readonly role: RoleName | null;
+  readonly parent: RoleName | null;
+  readonly weight: number;
+  /** In thousandths by name. */
+  readonly allocated: Map<string, number>;
+  readonly consumedQuota: Map<string, number>;
+  readonly guarantees: ReadonlyMap<string, number>;
+  readonly limits: ReadonlyMap<string, number>;
+  /** The dominant share; null if it must be computed again. */
+  share: number | null;
+}
+
+const NONE: ReadonlyMap<string, number> = new Map();
+
+export class Ledger {
+  readonly state: ClusterState;
+  /** The tasks that preemptions already wait for. */
+  readonly victims: Set<Task> = new Set();
+  readonly #nodes = new Map<RoleName, RoleNode>();
+  readonly #paths = new Map<RoleName, readonly RoleNode[]>();
+  readonly #budgets = new Map<FrameworkId, Budgets>();
+  /** The running tasks of each framework, by role and gang. */
+  readonly #gangs = new Map<FrameworkId, ReadonlyMap<string, readonly Task[]>>();
+  /** Only the agents whose room differs from their free resources. */
+  readonly #rooms = new Map<AgentId, Resources>();
+  /** The unreserved scalars that no task uses, in thousandths by name. Maintained only if a role has a quota. */
+  readonly #unused: Map<string, number>;
+
+  constructor(state: ClusterState) {
+    this.state = state;
+    this.#unused = new Map(state.allocator.offerableSums);
+    for (const { role, agentId, resources, optimistic } of state.offers.values())
+      if (optimistic !== true) this.release(role, agentId, resources);
+    const active = [...state.preemption.active.values()].filter(({ agentId }) => state.agents.has(agentId));
+    for (const preemption of active) {
+      for (const { victim, agentId, tasks, resources } of remainingVictims(state, preemption)) {
+        this.release(victim.role, agentId, resources);
+        for (const task of tasks) this.victims.add(task);
+      }
+    }
+    for (const { role, agentId, held } of active) this.hold(role, agentId, held);
+  }
+
+  /** Returns the agent's resources that are neither used nor held. */
+  room(agentId: AgentId, free: Resources = availableOn(this.state.allocator, agentId)): Resources {
+    return this.#rooms.get(agentId) ?? free;
+  }
+
+  unused(name: string): number {
+    return this.#unused.get(name) ?? 0;
+  }
+
+  release(role: RoleName, agentId: AgentId, resources: Resources): void {
+    this.#rooms.set(agentId, add(this.room(agentId), exclusiveOf(resources)));
+    this.charge(role, resources, -1);
+  }
+
+  hold(role: RoleName, agentId: AgentId, resources: Resources): void {
+    this.#rooms.set(agentId, without(this.room(agentId), exclusiveOf(resources)));
+    this.charge(role, resources, 1);
+  }
+
+  charge(role: RoleName, resources: Resources, sign: 1 | -1): void {
+    const path = this.pathOf(role);
+    for (const resource of exclusiveOf(resources)) {
+      const { name, meta, value } = resource;
+      if (value.kind !== "scalar") continue;
+      const millis = sign * value.millis;
+      for (const node of path) {
+        node.share = null;
+        increase(node.allocated, name, millis);
+        if (meta === "") increase(node.consumedQuota, name, millis);
+      }
+      if (meta === "") increase(this.#unused, name, -millis);
+      else
+        for (const each of quotaCharges(role, [resource]))
+          increase(this.nodeOf(each.role).consumedQuota, name, millis);
+    }
+  }
+
+  /** Returns the nodes from the top-level role down to the role's own frameworks. */
+  pathOf(role: RoleName): readonly RoleNode[] {
+    const known = this.#paths.get(role);
+    if (known !== undefined) return known;
+    const own = this.state.allocator.roles.get(role)?.own.allocated ?? NONE;
+    const path = [...withAncestors(role)].reverse().map((each) => this.nodeOf(each));
+    path.push({ ...emptyNode(null, role), allocated: new Map(own) });
+    this.#paths.set(role, path);
+    return path;
+  }
+
+  nodeOf(role: RoleName): RoleNode {
+    const node = this.#nodes.get(role) ?? newNode(this.state, role);
+    this.#nodes.set(role, node);
+    return node;
+  }
+
+  /** Returns the unweighted dominant share, after `sign` times the resources are added. */
+  share(node: RoleNode, resources: Resources = NO_RESOURCES, sign: 1 | -1 = 1): number {
+    if (resources.length === 0 && node.share !== null) return node.share;
+    let share = 0;
+    for (const [name, total] of this.state.allocator.totals) {
+      if (total === 0 || this.state.policy.fairShareExcluded.has(name)) continue;
+      share = Math.max(share, ((node.allocated.get(name) ?? 0) + sign * scalarOf(resources, name)) / total);
+    }
+    if (resources.length === 0) node.share = share;
+    return share;
+  }
+
+  /** Returns the dominant share of the resources. */
+  sizeOf(resources: Resources): number {
+    return this.share(emptyNode(null, null), resources);
+  }
+
+  /** Returns the nodes of two different roles at the level where their paths diverge. */
+  diverging(a: RoleName, b: RoleName): readonly [RoleNode | undefined, RoleNode | undefined] {
+    const [pathA, pathB] = [this.pathOf(a), this.pathOf(b)];
+    const level = pathA.findIndex((node, at) => node !== pathB[at]);
+    return [pathA[level], pathB[level]];
+  }
+
+  /** Sorts the role with the lower weighted share first. */
+  compareShares(a: RoleName, b: RoleName): number {
+    const [nodeA, nodeB] = this.diverging(a, b);
+    if (nodeA === undefined || nodeB === undefined) return 0;
+    return this.share(nodeA) / nodeA.weight - this.share(nodeB) / nodeB.weight;
+  }
+
+  /** Returns the tasks of the task's gang on all agents, or undefined if it has none. */
+  gangOf({ id, tasks }: Framework, task: Task): readonly Task[] | undefined {
+    if (task.terms?.gang === undefined) return undefined;
+    const keyOf = ({ role, terms }: Task) => `${role} ${terms?.gang}`;
+    const gangs =
+      this.#gangs.get(id) ??
+      groupBy(
+        [...tasks.values()].filter((each) => each.terms?.gang !== undefined && each.holdsResources),
+        keyOf,
+      );
+    this.#gangs.set(id, gangs);
+    return gangs.get(keyOf(task));
+  }
+
+  budgetsOf(frameworkId: FrameworkId): Budgets {
+    const budgets =
+      this.#budgets.get(frameworkId) ?? new Budgets(this.state, frameworkOf(this.state, frameworkId));
+    this.#budgets.set(frameworkId, budgets);
+    return budgets;
+  }
+}
+
+function emptyNode(role: RoleName | null, parent: RoleName | null): RoleNode {
+  const amounts = { allocated: new Map(), consumedQuota: new Map(), guarantees: NONE, limits: NONE };
+  return { role, parent, weight: WEIGHT_MILLIS_DEFAULT, ...amounts, share: null };
+}
+
+function newNode(state: ClusterState, role: RoleName): RoleNode {
+  const entry = state.allocator.roles.get(role);
+  const node = emptyNode(role, parentOf(role));
+  if (entry === undefined) return node;
+  const amounts = { allocated: new Map(entry.allocated), consumedQuota: consumedQuota(entry) };
+  return { ...node, weight: entry.weightMillis, ...amounts, ...entry.quota, limits: limitsOf(state, role) };
+}
+
+export function increase<Key>(amounts: Map<Key, number>, key: Key, by: number): void {
+  amounts.set(key, (amounts.get(key) ?? 0) + by);
+}

@@ -1,0 +1,106 @@
+// What occupies each agent, and until when. One instance serves one decision.
+import { exclusiveOf, type Resources } from "../../../allocator/index.ts";
+import type { AgentId, Millis, RoleName } from "../../../kernel/ids.ts";
+import { groupBy } from "../../../kernel/lists.ts";
+import { findExecutor } from "../../lookups.ts";
+import type { ClusterState, Framework, Task } from "../../model.ts";
+import { evictionOf } from "../demand/terms.ts";
+import type { Preemption } from "../model.ts";
+
+/** A task, an executor with tasks, or resources that a task is about to get. */
+export interface Occupant {
+  readonly framework: Framework;
+  readonly role: RoleName;
+  readonly resources: Resources;
+  /** Null without a time limit. */
+  readonly endsBy: Millis | null;
+  /** In wall-clock time. Null if the task is yet to launch. */
+  readonly launchedAt: Millis | null;
+  /** Whether it is killed when this hold needs its resources. */
+  yieldsTo(holdId: number): boolean;
+}
+
+export type End = Pick<Occupant, "endsBy" | "yieldsTo">;
+
+export class Occupancy {
+  readonly state: ClusterState;
+  readonly now: Millis;
+  /** The tasks read so far. */
+  work = 0;
+  readonly #victims: ReadonlySet<Task>;
+  readonly #granted: Map<AgentId, Preemption[]>;
+  readonly #known = new Map<AgentId, readonly Occupant[]>();
+
+  /** @param victims tasks whose resources are promised to others already */
+  constructor(state: ClusterState, now: Millis, victims: ReadonlySet<Task> = new Set()) {
+    this.state = state;
+    this.now = now;
+    this.#victims = victims;
+    this.#granted = groupBy(state.preemption.active.values(), ({ agentId }) => agentId);
+  }
+
+  add(preemption: Preemption): void {
+    const { agentId, victims } = preemption;
+    this.#granted.set(agentId, [...(this.#granted.get(agentId) ?? []), preemption]);
+    for (const each of [preemption, ...victims]) this.#known.delete(each.agentId ?? agentId);
+  }
+
+  on(agentId: AgentId): readonly Occupant[] {
+    const occupants = this.#known.get(agentId) ?? [...this.#running(agentId), ...this.#starting(agentId)];
+    this.#known.set(agentId, occupants);
+    return occupants;
+  }
+
+  /** A task that has survived its kill and its time limit has broken that promise. */
+  endOf(task: Task): End {
+    const { deadline, kill } = task;
+    const isStuck = kill !== null && deadline !== undefined && deadline.overrunAt < this.now;
+    return {
+      endsBy: deadline === undefined || isStuck ? null : deadline.endsBy,
+      yieldsTo: (holdId) => evictionOf(task, holdId, this.now) !== null,
+    };
+  }
+
+  *#running(agentId: AgentId): Generator<Occupant> {
+    for (const [frameworkId, taskIds] of this.state.agents.get(agentId)?.tasks ?? []) {
+      const framework = this.state.frameworks.get(frameworkId);
+      if (framework === undefined) continue;
+      this.work += taskIds.size;
+      const tasks = [...taskIds.keys()]
+        .flatMap((id) => framework.tasks.get(id) ?? [])
+        .filter((task) => task.holdsResources && !this.#victims.has(task));
+      for (const task of tasks) yield this.#ofTask(framework, task);
+      if (framework.executors.has(agentId)) yield* this.#executors(framework, agentId, tasks);
+    }
+  }
+
+  #ofTask(framework: Framework, task: Task): Occupant {
+    const { role, resources, launchedAt } = task;
+    const { endsBy, yieldsTo } = this.endOf(task);
+    return { framework, role, resources: exclusiveOf(resources), endsBy, launchedAt, yieldsTo };
+  }
+
+  /** An executor is expected to end with its last task. */
+  *#executors(framework: Framework, agentId: AgentId, tasks: readonly Task[]): Generator<Occupant> {
+    const endOf = ({ endsBy }: Occupant) => endsBy ?? Number.POSITIVE_INFINITY;
+    for (const [id, own] of groupBy(tasks, ({ executorId }) => executorId)) {
+      const executor = id === null ? undefined : findExecutor(framework, agentId, id);
+      if (executor?.holdsResources !== true) continue;
+      const last = own
+        .map((task) => this.#ofTask(framework, task))
+        .reduce((a, b) => (endOf(b) > endOf(a) ? b : a));
+      const endsBy = endOf(last) < this.now ? null : last.endsBy;
+      yield { ...last, resources: exclusiveOf(executor.resources), endsBy, yieldsTo: () => false };
+    }
+  }
+
+  *#starting(agentId: AgentId): Generator<Occupant> {
+    for (const { frameworkId, role, held, grant } of this.#granted.get(agentId) ?? []) {
+      const framework = this.state.frameworks.get(frameworkId);
+      if (framework === undefined || held.length === 0) continue;
+      const yieldsTo = (holdId: number) => holdId <= (grant?.backfillOf ?? -1);
+      const endsBy = grant?.endsBy ?? null;
+      yield { framework, role, resources: exclusiveOf(held), endsBy, launchedAt: null, yieldsTo };
+    }
+  }
+}

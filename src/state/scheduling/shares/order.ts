@@ -1,0 +1,62 @@
+// The order of waiting demand. Roles take turns, the lowest weighted share first. Within a role, the order is by priority
+// and then by age. A launch sends a demand to the back, so that a large array cannot block its role.
+import { workloadsOf } from "../../../kernel/built-in/frameworks.ts";
+import { compareText, type Millis, type RoleName } from "../../../kernel/ids.ts";
+import { groupBy } from "../../../kernel/lists.ts";
+import type { Framework } from "../../model.ts";
+import { waitOf } from "../demand/waits.ts";
+import type { Demand } from "../model.ts";
+import type { Standing } from "../queue-model.ts";
+import type { Shares } from "./shares.ts";
+
+export function runsServices({ spec }: Framework): boolean {
+  return workloadsOf(spec).workloads === "services";
+}
+
+export function standingOf(framework: Framework, demand: Demand, now: Millis): Standing {
+  const { since, index, launchedAt } = waitOf(demand, now);
+  const isEssential = !demand.preemptible && runsServices(framework);
+  return { priority: demand.priority, isEssential, turn: launchedAt ?? since, index };
+}
+
+export function compareStandings(a: Standing, b: Standing): number {
+  return (
+    b.priority - a.priority ||
+    Number(b.isEssential) - Number(a.isEssential) ||
+    a.turn - b.turn ||
+    a.index - b.index
+  );
+}
+
+interface Queued {
+  readonly key: string;
+  readonly standing: Standing;
+}
+
+/** A total order within one role. */
+export function compareInRole(a: Queued, b: Queued): number {
+  return compareStandings(a.standing, b.standing) || compareText(a.key, b.key);
+}
+
+/** @param seniority the id of an item's hold, if it has one. Holders come first. */
+export function inQueueOrder<Item extends Queued & { readonly demand: Demand }>(
+  { ledger }: Shares,
+  items: readonly Item[],
+  seniority: (item: Item) => number | undefined,
+): readonly Item[] {
+  const holders = items.filter((item) => seniority(item) !== undefined);
+  const others = items.filter((item) => seniority(item) === undefined).sort(compareInRole);
+  const turns = [...groupBy(others, ({ demand }) => demand.role)]
+    .sort(([a], [b]) => ledger.compareShares(a, b))
+    .flatMap(([, own]) => own.map((item, turn) => ({ item, turn })));
+  return [
+    ...holders.sort((a, b) => (seniority(a) ?? 0) - (seniority(b) ?? 0)),
+    ...turns.sort((a, b) => a.turn - b.turn).map(({ item }) => item),
+  ];
+}
+
+/** Whether the role has at least its fair share, at the level of the role tree where its path leaves the other's. */
+export function hasFairShare(shares: Shares, role: RoleName, other: RoleName): boolean {
+  const [node] = shares.ledger.diverging(role, other);
+  return node !== undefined && shares.ledger.share(node) >= shares.fairShare(node);
+}

@@ -1,0 +1,406 @@
+// Searches the agents for room for the tasks of one demand, and records its choices in the ledger.
+import {
+  type AgentEntry,
+  add,
+  type ConstraintCache,
+  NO_RESOURCES,
+  type Resources,
+  without,
+} from "../../../allocator/index.ts";
+import type { AgentId, FrameworkId, Millis, RoleName, TaskId } from "../../../kernel/ids.ts";
+import { groupBy, pushAll } from "../../../kernel/lists.ts";
+import { agentOf, frameworkOf, taskOf } from "../../lookups.ts";
+import type { Framework, Task } from "../../model.ts";
+import { pairsOf, setPair } from "../../pairs.ts";
+import { backoffOf, wholeOf } from "../demand/demands.ts";
+import { Placement } from "../demand/placement.ts";
+import { evictionOf } from "../demand/terms.ts";
+import { agentsUsedBy } from "../holds/plan.ts";
+import {
+  AGENTS_PER_WORK,
+  CANDIDATE_WORK,
+  PASS_WORK_MAX,
+  PREEMPTIONS_PER_PASS_MAX,
+  VICTIMS_PER_PASS_MAX,
+} from "../limits.ts";
+import type { Demand, Protection, Reason } from "../model.ts";
+import type { QueueHold } from "../queue-model.ts";
+import { Claimant, type Rights } from "../shares/claimant.ts";
+import { protectsOtherTasks } from "../shares/lending.ts";
+import { type Shares, topOf } from "../shares/shares.ts";
+import type { Withheld } from "../shares/withheld.ts";
+import { addCandidates, type Candidate, toVictims } from "./candidates.ts";
+import { chooseVictims, comparePlans, type Plan, taskCount } from "./victims.ts";
+
+export interface Chosen extends Plan {
+  readonly held: Resources;
+  /** The victims are needed even if the task fits on the agent: for quota, or because its room is kept for others. */
+  readonly freesQuota: boolean;
+}
+
+export interface SearchOptions {
+  readonly cache: ConstraintCache;
+  /** The agents that already hold resources for the demand. */
+  readonly heldOn: readonly AgentId[];
+  readonly mayPreempt: boolean;
+  /** The demand's hold, for which backfilled tasks and those past their time limit are killed. */
+  readonly hold?: QueueHold | undefined;
+  readonly now: Millis;
+  /**
+   * Reclaims a guarantee instead of placing a task: returns the resources that are still missing. They may be freed on
+   * several agents, and are not held.
+   */
+  readonly shortfall?: () => Resources;
+}
+
+export class Search {
+  claimant: Claimant;
+  readonly placement: Placement;
+  readonly protectedBy: Set<Protection> = new Set();
+  work = 0;
+  /** Whether any task had a reason against it. */
+  hasCandidates = false;
+  /** Where the search for victims continues; 0 if it has seen all agents. */
+  next = 0;
+  readonly #shares: Shares;
+  readonly #options: SearchOptions;
+  readonly #used: Set<AgentId>;
+  readonly #stuck: readonly AgentId[];
+  /** The frameworks whose tasks may be victims. */
+  readonly #frameworks = new Map<FrameworkId, Framework>();
+  readonly #framework: Framework;
+  readonly #demand: Demand;
+  /** Set for a gang. */
+  readonly #rights: Rights | undefined;
+  #placed = 0;
+  #withheld: Withheld | undefined;
+  #offered: ReadonlyMap<AgentId, Resources> | undefined;
+  #evictable: readonly Task[] | undefined;
+
+  constructor(shares: Shares, framework: Framework, demand: Demand, options: SearchOptions) {
+    const { state } = shares.ledger;
+    this.#shares = shares;
+    this.#options = options;
+    this.#framework = framework;
+    this.#demand = demand;
+    this.#rights = demand.gang && new Claimant(shares, framework, wholeOf(demand)).rights;
+    this.claimant = this.#claim(demand.resources);
+    this.placement = new Placement(state, framework, demand, options.cache);
+    this.#used = new Set(options.heldOn);
+    this.#stuck = backoffOf(state.preemption.statements.get(framework.id), demand)?.stuckAgentIds ?? [];
+  }
+
+  /**
+   * Keeps later placements out of held resources.
+   * @param offered what they must also leave out, by agent
+   */
+  restrict(withheld: Withheld, offered?: ReadonlyMap<AgentId, Resources>): void {
+    this.#offered = offered;
+    const isSame =
+      withheld === this.#withheld || withheld.holds.length + (this.#withheld?.holds.length ?? 0) === 0;
+    this.#withheld = withheld;
+    if (!isSame) this.claimant = this.#claim(this.claimant.demand.resources);
+  }
+
+  /** Returns how many tasks fit on each agent without victims, whatever the quota, until `enough` are found. */
+  countUnused(enough = Number.POSITIVE_INFINITY): ReadonlyMap<AgentId, number> {
+    const counts = new Map<AgentId, number>();
+    let found = 0;
+    for (const [agentId, agent] of this.#shares.ledger.state.allocator.agents) {
+      if (found >= enough) break;
+      this.work += 1 / AGENTS_PER_WORK;
+      if (!this.placement.fitsInto(this.#shares.ledger.room(agentId, agent.free))) continue;
+      const count = this.#allows(agentId, agent) ? this.placement.countIn(this.#room(agentId)) : 0;
+      if (count > 0) counts.set(agentId, count);
+      found += count;
+    }
+    return counts;
+  }
+
+  /** Places up to `count` tasks without victims. */
+  placeInUnused(count: number): readonly Chosen[] {
+    const chosen: Chosen[] = [];
+    if (count <= 0 || this.claimant.debts.length > 0) return chosen;
+    const colocateBy = this.#demand.gang?.colocateBy ?? null;
+    const counts = colocateBy === null ? this.countUnused(count) : this.#colocated(colocateBy, count);
+    for (const [agentId, fitting] of counts) {
+      const end = Math.min(count, chosen.length + fitting);
+      while (chosen.length < end && this.claimant.debts.length === 0)
+        chosen.push(this.#record({ agentId, victims: [] }));
+    }
+    return chosen;
+  }
+
+  /** Puts the smallest location that has room for all tasks first or, if there is none, the largest ones. */
+  #colocated(name: string, count: number): readonly (readonly [AgentId, number])[] {
+    const locations = [
+      ...groupBy(this.countUnused(), ([agentId]) => this.placement.locationOf(agentId, name) ?? []),
+    ]
+      .map(([, agents]) => ({ agents, size: agents.reduce((all, [, each]) => all + each, 0) }))
+      .sort((a, b) => b.size - a.size);
+    const best = locations.findLast(({ size }) => size >= count);
+    return (best === undefined ? locations : [best]).flatMap(({ agents }) =>
+      agents.sort(([, a], [, b]) => b - a),
+    );
+  }
+
+  /** Takes back placements that will not be held. */
+  undo(all: readonly Chosen[]): void {
+    const { ledger } = this.#shares;
+    for (const chosen of all.toReversed()) {
+      ledger.release(this.#demand.role, chosen.agentId, chosen.held);
+      this.#pin(chosen.held, -1);
+      this.#countVictims(chosen, 1);
+      this.#used.delete(chosen.agentId);
+      this.#placed--;
+    }
+    if (all.length > 0) this.claimant = this.#claim(this.#demand.resources);
+  }
+
+  /** Whether any task may be a victim. True if that takes more than `workMax` to find out. */
+  mayFindVictims(workMax: number): boolean {
+    const workEnd = this.work + workMax;
+    return this.#agentsWithCandidates().some(
+      (id) => this.work >= workEnd || this.#candidatesOn(id).length > 0,
+    );
+  }
+
+  /**
+   * Places up to `count` tasks on the best of the agents that it can examine within `workMax`.
+   * @param from `next` of the previous search
+   */
+  placeWithVictims(count: number, from: number, workMax: number): readonly Chosen[] {
+    const plans = this.#findPlans(from, workMax).slice(0, Math.max(count, PREEMPTIONS_PER_PASS_MAX));
+    const chosen: Chosen[] = [];
+    let victims = 0;
+    while (chosen.length < count && victims < VICTIMS_PER_PASS_MAX) {
+      const plan = this.#takeBest(plans);
+      if (plan === null) break;
+      chosen.push(this.#record(plan));
+      victims += taskCount(plan);
+      // A gang leaves room on agents that have no plan.
+      if (plan.victims.some(({ gangSize }) => gangSize > 1))
+        pushAll(chosen, this.placeInUnused(count - chosen.length));
+      const again = chosen.length < count ? this.#plan(plan.agentId) : null;
+      if (again !== null) plans.push(again);
+    }
+    return chosen;
+  }
+
+  #findPlans(from: number, workMax: number): Plan[] {
+    const agentIds = this.#agentsWithCandidates();
+    const plans: Plan[] = [];
+    const workEnd = this.work + workMax;
+    let index = from < agentIds.length ? from : 0;
+    for (const agentId of agentIds.slice(index)) {
+      if (this.work >= workEnd) break;
+      const plan = this.#plan(agentId);
+      if (plan !== null) plans.push(plan);
+      index++;
+    }
+    this.next = index < agentIds.length ? index : 0;
+    return plans.sort((a, b) => comparePlans(this.claimant, a, b));
+  }
+
+  /** Earlier choices may have invalidated a plan, so it is made again before it is used. */
+  #takeBest(plans: Plan[]): Plan | null {
+    const current = new Set<Plan>();
+    while (plans.length > 0) {
+      const best = plans.reduce((a, b) => (comparePlans(this.claimant, b, a) < 0 ? b : a));
+      plans.splice(plans.indexOf(best), 1);
+      const plan = current.has(best) ? best : this.#plan(best.agentId);
+      if (plan === null) continue;
+      if (comparePlans(this.claimant, plan, best) <= 0) return plan;
+      current.add(plan);
+      plans.push(plan);
+    }
+    return null;
+  }
+
+  #agentsWithCandidates(): readonly AgentId[] {
+    const { hold, mayPreempt } = this.#options;
+    const ranked = mayPreempt ? this.#rankAgents() : [];
+    if (hold === undefined) return ranked;
+    const held = hold.parts.flatMap(({ agentId }) => {
+      const agent = this.#shares.ledger.state.allocator.agents.get(agentId);
+      return agent !== undefined && this.#allows(agentId, agent) ? agentId : [];
+    });
+    return [...new Set([...held, ...ranked])];
+  }
+
+  /** Uses the allocator's sums, so it reads no tasks. Agents with the preferred roles come first. */
+  #rankAgents(): readonly AgentId[] {
+    const ranks = this.#rankClients();
+    const byRank: AgentId[][] = [];
+    const { agents } = this.#shares.ledger.state.allocator;
+    if (ranks.size === 0) return [];
+    this.work += agents.size / AGENTS_PER_WORK;
+    for (const [agentId, agent] of agents) {
+      let best = Number.POSITIVE_INFINITY;
+      for (const number of agent.allocations.keys()) {
+        best = Math.min(best, ranks.get(number) ?? best);
+        if (best === 0) break;
+      }
+      if (best === Number.POSITIVE_INFINITY || !this.#allows(agentId, agent)) continue;
+      byRank[best] ??= [];
+      byRank[best]?.push(agentId);
+    }
+    return byRank.flat();
+  }
+
+  /** Returns the rank of the role of each client whose tasks may be victims. */
+  #rankClients(): ReadonlyMap<number, number> {
+    const { ledger } = this.#shares;
+    const clients = [...ledger.state.allocator.clients].filter(([, { frameworkId, role, agentCount }]) => {
+      const reason = agentCount === 0 ? null : this.claimant.reasonAgainst(role);
+      if (reason === null || !ledger.budgetsOf(frameworkId).protectsAll) return reason !== null;
+      if (reason.kind !== "priority") this.protectedBy.add("budget");
+      return false;
+    });
+    this.work += ledger.state.allocator.clients.size;
+    for (const [, { frameworkId }] of clients)
+      this.#frameworks.set(frameworkId, frameworkOf(ledger.state, frameworkId));
+    const roles = [...new Set(clients.map(([, { role }]) => role))].sort((a, b) =>
+      this.claimant.compareRoles(a, b),
+    );
+    const ranks = new Map<RoleName, number>(roles.map((role, rank) => [role, rank]));
+    return new Map(clients.map(([number, { role }]) => [number, ranks.get(role) ?? 0]));
+  }
+
+  #allows(agentId: AgentId, agent: AgentEntry): boolean {
+    return !this.#isTaken(agentId) && this.placement.allows(agentId, agent);
+  }
+
+  #isTaken(agentId: AgentId): boolean {
+    return this.claimant.demand.onePerAgent && this.#used.has(agentId);
+  }
+
+  #plan(agentId: AgentId): Plan | null {
+    const { demand } = this.claimant;
+    const isReclaim = this.#options.shortfall !== undefined;
+    if (this.#isTaken(agentId) || demand.resources.length === 0) return null;
+    const room = isReclaim ? NO_RESOURCES : this.placement.usable(this.#room(agentId));
+    const all = this.#candidatesOn(agentId);
+    const fitsWith = (freed: Resources, held: Resources) =>
+      this.placement.fitsInto(without(add(this.#shares.ledger.room(agentId), freed), held));
+    const candidates = this.#withheld?.replaceable(agentId, all, fitsWith) ?? all;
+    const victims = chooseVictims(this, candidates, without(demand.resources, room), isReclaim);
+    return victims === null ? null : { agentId, victims };
+  }
+
+  #room(agentId: AgentId): Resources {
+    const unreserved = this.placement.roomOn(agentId, this.#shares.ledger.room(agentId));
+    const room = without(unreserved, this.#withheld?.on(agentId) ?? NO_RESOURCES);
+    return without(room, this.#offered?.get(agentId) ?? NO_RESOURCES);
+  }
+
+  #candidatesOn(agentId: AgentId): Candidate[] {
+    const { ledger } = this.#shares;
+    const candidates: Candidate[] = [];
+    const source = { ledger, agentId, reasonAgainst: (task: Task) => this.#reasonAgainst(task) };
+    for (const [frameworkId, taskIds] of this.#taskIdsFor(agentId)) {
+      if (this.#options.hold === undefined && !this.#frameworks.has(frameworkId)) continue;
+      addCandidates(candidates, source, frameworkOf(ledger.state, frameworkId), taskIds.keys());
+      this.work += taskIds.size;
+    }
+    this.work += CANDIDATE_WORK * (1 + candidates.length);
+    this.hasCandidates ||= candidates.length > 0;
+    return this.#stuck.includes(agentId) ? candidates.filter(({ reason }) => reason !== null) : candidates;
+  }
+
+  /** The agent's tasks, and those on other agents whose end would free quota. */
+  #taskIdsFor(agentId: AgentId): ReadonlyMap<FrameworkId, ReadonlyMap<TaskId, true>> {
+    const { tasks } = agentOf(this.#shares.ledger.state, agentId);
+    const evictable = this.claimant.debts.length === 0 ? [] : this.#evictableForQuota();
+    if (evictable.length === 0) return tasks;
+    const all = new Map([...tasks].map(([frameworkId, ids]) => [frameworkId, new Map(ids)]));
+    for (const { frameworkId, id } of evictable) setPair(all, frameworkId, id, true);
+    return all;
+  }
+
+  #reasonAgainst(task: Task): Reason | null {
+    const { hold, now } = this.#options;
+    const eviction = hold === undefined ? null : evictionOf(task, hold.id, now);
+    return (
+      eviction ?? (this.#frameworks.has(task.frameworkId) ? this.claimant.reasonAgainst(task.role) : null)
+    );
+  }
+
+  /** Tasks on any agent may have borrowed the hold's quota. */
+  #evictableForQuota(): readonly Task[] {
+    const { hold, now } = this.#options;
+    if (hold === undefined || this.#evictable !== undefined) return this.#evictable ?? [];
+    const { state } = this.#shares.ledger;
+    const found: Task[] = [];
+    const workEnd = this.work + PASS_WORK_MAX;
+    const scope = this.claimant.debts.every((debt) => debt.scope !== null) ? topOf(hold.role) : null;
+    for (const agentId of agentsUsedBy(state.allocator, scope)) {
+      if (this.work >= workEnd || found.length >= VICTIMS_PER_PASS_MAX) break;
+      for (const [frameworkId, taskId] of pairsOf(agentOf(state, agentId).tasks)) {
+        const task = taskOf(state, frameworkId, taskId);
+        if (evictionOf(task, hold.id, now) !== null) found.push(task);
+        this.work++;
+      }
+    }
+    this.#evictable = found;
+    return found;
+  }
+
+  #record(plan: Plan): Chosen {
+    const { agentId } = plan;
+    const { ledger, demand, debts } = this.claimant;
+    const room = ledger.room(agentId);
+    const isKept =
+      (this.#withheld?.on(agentId).length ?? 0) > 0 ||
+      (this.#options.shortfall === undefined && this.placement.roomOn(agentId, room) !== room);
+    this.#countVictims(plan, -1);
+    const shortfall = this.#options.shortfall?.();
+    const held = shortfall === undefined ? this.placement.select(this.#roomFor(plan)) : NO_RESOURCES;
+    ledger.hold(demand.role, agentId, held);
+    this.#pin(held, 1);
+    this.#used.add(agentId);
+    this.#placed++;
+    this.claimant = this.#claim(shortfall ?? demand.resources);
+    return { ...plan, held, freesQuota: debts.length > 0 || isKept };
+  }
+
+  /** What victims free is for this task, even if the agent has less room than is held on it. */
+  #roomFor({ agentId, victims }: Plan): Resources {
+    const room = this.#room(agentId);
+    return victims.length === 0 || this.placement.fitsInto(room) ? room : this.#shares.ledger.room(agentId);
+  }
+
+  /** @param change -1 to count the victims as terminated, and 1 to undo that */
+  #countVictims({ agentId, victims }: Plan, change: 1 | -1): void {
+    const { ledger } = this.#shares;
+    for (const { role, resources, agentId: on = agentId } of toVictims(victims, agentId))
+      if (change < 0) ledger.release(role, on, resources);
+      else ledger.hold(role, on, resources);
+    for (const { frameworkId, tasks } of victims) {
+      ledger.budgetsOf(frameworkId).count(tasks, change);
+      for (const task of tasks)
+        if (change < 0) ledger.victims.add(task);
+        else ledger.victims.delete(task);
+    }
+  }
+
+  #claim(resources: Resources): Claimant {
+    const demand = this.#demand;
+    const unplaced = wholeOf(demand, Math.max(1, demand.count - this.#placed)).resources;
+    return new Claimant(
+      this.#shares,
+      this.#framework,
+      { ...demand, resources },
+      {
+        withheld: this.#withheld,
+        isHolder: this.#options.hold !== undefined,
+        gang: this.#rights && { rights: this.#rights, unplaced },
+      },
+    );
+  }
+
+  #pin(held: Resources, sign: 1 | -1): void {
+    const { ledger, framework, demand } = this.claimant;
+    if (protectsOtherTasks(ledger.state, framework)) this.#shares.pin(demand.role, held, sign);
+  }
+}
