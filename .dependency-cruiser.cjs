@@ -1,6 +1,7 @@
-// Module dependencies (see docs/internals/architecture.md). A module may import itself, `kernel`, and those listed here.
+// Module dependencies (see docs/internals/architecture.md). A module may import itself, `kernel`, `placement`, and those listed here.
 const allowedImports = {
   kernel: [],
+  placement: [],
   access: [],
   log: [],
   raft: [],
@@ -61,6 +62,7 @@ const allowedImports = {
 const all = Object.keys(allowedImports);
 const pure = [
   ...["kernel", "access", "log", "raft", "allocator", "state", "master", "debugger", "history"],
+  "placement",
   "frameworks/diagnosis",
   "frameworks/docker/core",
   "frameworks/jobs/core",
@@ -78,7 +80,7 @@ module.exports = {
     { name: "no-circular", severity: "error", from: {}, to: { circular: true } },
     ...all.map((name) => {
       const forbidden = all.filter(
-        (other) => other !== name && other !== "kernel" && !allowedImports[name].includes(other),
+        (other) => other !== name && !(name === "kernel" ? [] : ["kernel", "placement"]).includes(other) && !allowedImports[name].includes(other),
       );
       return {
         name: `dependencies-of-${name}`,

@@ -1,15 +1,22 @@
 // Tracks each agent's total, allocated and free resources.
 import { assert } from "../kernel/assert.ts";
 import type { AgentId, FrameworkId, RoleName } from "../kernel/ids.ts";
+import { isPlain } from "../placement/resources/metadata.ts";
+import {
+  add,
+  NO_RESOURCES,
+  overlap,
+  type Resources,
+  scalarOf,
+  subtract,
+} from "../placement/resources/resources.ts";
 import { ensureClient, removeClientIfUnused } from "./clients.ts";
 import { recountBlocked, refreshBlocks } from "./filters/blocking.ts";
 import { clearFiltersOfAgent } from "./filters/filters.ts";
 import { agentOf, clientOf, frameworkOf } from "./lookups.ts";
 import type { AgentEntry, AllocatorState, ClientNumber } from "./model.ts";
 import { updateOfferableSums } from "./quota/offerable-sums.ts";
-import { isPlain } from "./resources/metadata.ts";
 import { addQuantities, subtractQuantities } from "./resources/quantities.ts";
-import { add, NO_RESOURCES, overlap, type Resources, scalarOf, subtract } from "./resources/resources.ts";
 import {
   canAllocate,
   exclusiveOf,

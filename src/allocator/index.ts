@@ -1,6 +1,35 @@
 // The allocator: pure, deterministic, hierarchical DRF over roles and frameworks. The state module owns an
 // AllocatorState and updates it through these functions; `allocate` reads it and returns the offers to make. Time and
 // ids are passed in.
+
+export { findConstraintFailures, satisfies } from "../placement/constraints/evaluate.ts";
+export type {
+  AgentProperties,
+  AttributeConstraint,
+  Predicate,
+  RoleConstraints,
+  Selector,
+} from "../placement/constraints/model.ts";
+export {
+  DEFAULT_REGEX_LIMITS,
+  RegexCache,
+  type RegexLimits,
+  validateRegex,
+} from "../placement/constraints/regex.ts";
+export { isInRoleSubtree, isPlain, parseMeta } from "../placement/resources/metadata.ts";
+export {
+  add,
+  contains,
+  equal,
+  isEmpty,
+  multiply,
+  NO_RESOURCES,
+  type Resources,
+  scalarOf,
+  subtract,
+  sum,
+  without,
+} from "../placement/resources/resources.ts";
 export {
   addAgent,
   allocatedOn,
@@ -16,15 +45,6 @@ export {
 } from "./agents.ts";
 export { isEligible } from "./capabilities.ts";
 export { ConstraintCache } from "./constraints/cache.ts";
-export { findConstraintFailures, satisfies } from "./constraints/evaluate.ts";
-export type {
-  AgentProperties,
-  AttributeConstraint,
-  Predicate,
-  RoleConstraints,
-  Selector,
-} from "./constraints/model.ts";
-export { DEFAULT_REGEX_LIMITS, RegexCache, type RegexLimits, validateRegex } from "./constraints/regex.ts";
 export type { MinAllocatable, Requirements, RequirementsSource } from "./constraints/requirements.ts";
 export { allocate, DEFAULT_MINIMUM } from "./cycle/allocate.ts";
 export { SlicedCycles } from "./cycle/sliced-cycles.ts";
@@ -68,20 +88,6 @@ export {
   conversionsOf,
   type ResourceConversion,
 } from "./resources/conversions.ts";
-export { isInRoleSubtree, isPlain, parseMeta } from "./resources/metadata.ts";
-export {
-  add,
-  contains,
-  equal,
-  isEmpty,
-  multiply,
-  NO_RESOURCES,
-  type Resources,
-  scalarOf,
-  subtract,
-  sum,
-  without,
-} from "./resources/resources.ts";
 export {
   addSharedOnce,
   copiesIn,

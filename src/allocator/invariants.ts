@@ -2,15 +2,15 @@
 // tests and the simulator; too slow to run after every event.
 import { assert } from "../kernel/assert.ts";
 import { type AgentId, compareText, type RoleName } from "../kernel/ids.ts";
+import { traitsOf } from "../placement/resources/metadata.ts";
+import { contains, equal, scalarOf, sum } from "../placement/resources/resources.ts";
 import { emptyCapabilityCounts, updateCapabilityCounts } from "./capabilities.ts";
 import { isBlocking, isContender, offerableTo } from "./filters/blocking.ts";
 import { WEIGHT_MILLIS_DEFAULT } from "./limits.ts";
 import { clientOf, frameworkOf, roleOf } from "./lookups.ts";
 import type { AgentEntry, AllocatorState } from "./model.ts";
 import { addOfferable } from "./quota/offerable-sums.ts";
-import { traitsOf } from "./resources/metadata.ts";
 import { addQuantities, type Quantities } from "./resources/quantities.ts";
-import { contains, equal, scalarOf, sum } from "./resources/resources.ts";
 import { exclusiveOf, freeOf, oneCopyEach, sharedOf, unallocatedOf } from "./resources/shared.ts";
 import { parentOf, withAncestors } from "./role-tree.ts";
 

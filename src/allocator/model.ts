@@ -1,9 +1,9 @@
 // The allocator's part of the cluster state: plain mutable data that only this module modifies. No result depends on
 // Map order, so a copied or deserialized state behaves like the original.
 import type { AgentId, FrameworkId, Millis, RoleName } from "../kernel/ids.ts";
+import type { Resources } from "../placement/resources/resources.ts";
 import { type CapabilityCounts, emptyCapabilityCounts } from "./capabilities.ts";
 import type { MinAllocatable, RequirementsSource } from "./constraints/requirements.ts";
-import type { Resources } from "./resources/resources.ts";
 
 export interface AllocatorState {
   agents: Map<AgentId, AgentEntry>;

@@ -1,11 +1,16 @@
 // Maintains the role tree and the sums that are aggregated along it.
 import { asId, type RoleName } from "../kernel/ids.ts";
+import { isPlain, traitsOf } from "../placement/resources/metadata.ts";
+import {
+  compareKeys,
+  NO_RESOURCES,
+  type Resource,
+  type Resources,
+} from "../placement/resources/resources.ts";
 import { WEIGHT_MILLIS_DEFAULT } from "./limits.ts";
 import { roleOf } from "./lookups.ts";
 import type { AllocatorState, RoleEntry } from "./model.ts";
-import { isPlain, traitsOf } from "./resources/metadata.ts";
 import { addQuantities, type Quantities, subtractQuantities } from "./resources/quantities.ts";
-import { compareKeys, NO_RESOURCES, type Resource, type Resources } from "./resources/resources.ts";
 
 const SEPARATOR = "/";
 

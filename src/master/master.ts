@@ -2,11 +2,11 @@
 // (leader/leader-term.ts). All I/O is injected, so the simulator runs the same code. Streams, HTTP and wire formats are
 // in src/api.
 
-import { WORK_PER_CYCLE_MAX } from "../allocator/constraints/limits.ts";
 import { ConstraintCache } from "../allocator/index.ts";
 import { InvariantError } from "../kernel/assert.ts";
 import { asIndex, asTerm, type LogIndex, type MemberId, type Millis, type Term } from "../kernel/ids.ts";
 import type { Clock } from "../kernel/ports.ts";
+import { WORK_PER_CYCLE_MAX } from "../placement/constraints/limits.ts";
 import { DEFAULT_TUNING, type Entry, isInternalEntry, type RoleStatus } from "../raft/index.ts";
 import { decodeEntry } from "../state/codec.ts";
 import type { Command } from "../state/commands.ts";

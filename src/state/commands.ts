@@ -3,7 +3,6 @@
 
 import type { MemberRole } from "../access/namespaces.ts";
 import type { ConstraintCache, ConversionType, SlicedCycles } from "../allocator/index.ts";
-import type { Resources } from "../allocator/resources/resources.ts";
 import type { EndCause } from "../kernel/declarations/launch-failure.ts";
 import type { EncodedMessage, StoredTaskInfo } from "../kernel/encoded-message.ts";
 import type {
@@ -22,6 +21,7 @@ import type {
   WallMillis,
 } from "../kernel/ids.ts";
 import type { UserRequest } from "../kernel/user-request.ts";
+import type { Resources } from "../placement/resources/resources.ts";
 import type { BackupCheckCommand, VolumeBackupCommand } from "./backups/types.ts";
 import type { AgentCorrections, QuotaAmounts, RoleWeight } from "./events.ts";
 import type { SetCondition } from "./health/types.ts";

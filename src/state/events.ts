@@ -1,7 +1,6 @@
 // Events are the content of the log. Each is a fact in the past tense and carries everything `evolve` needs, including
 // deadlines, so replay never reads settings or clocks. A new kind or a changed field needs a new format version.
 
-import type { Resources } from "../allocator/resources/resources.ts";
 import type { EncodedMessage, StoredTaskInfo } from "../kernel/encoded-message.ts";
 import type {
   AgentId,
@@ -18,6 +17,7 @@ import type {
   Term,
 } from "../kernel/ids.ts";
 import type { UserRequest } from "../kernel/user-request.ts";
+import type { Resources } from "../placement/resources/resources.ts";
 import type { VolumeBackupEvent } from "./backups/types.ts";
 import type { ConditionEvent } from "./health/types.ts";
 import type { ImageEvent } from "./images/types.ts";

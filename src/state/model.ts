@@ -12,7 +12,6 @@ import type {
   MinAllocatable,
   RoleConstraints,
 } from "../allocator/index.ts";
-import type { Resources } from "../allocator/resources/resources.ts";
 import type { EncodedMessage, StoredTaskInfo } from "../kernel/encoded-message.ts";
 import type {
   AgentId,
@@ -30,6 +29,7 @@ import type {
   WallMillis,
 } from "../kernel/ids.ts";
 import type { MoveLabel } from "../kernel/volumes/moves.ts";
+import type { Resources } from "../placement/resources/resources.ts";
 import type { Ledger } from "./accounting/model.ts";
 import type { BackupRepository } from "./backups/types.ts";
 import type { RecordedCondition } from "./health/types.ts";

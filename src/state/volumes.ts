@@ -1,9 +1,10 @@
 // Finds and identifies persistent volumes among resources. A volume's mount settings (`DiskInfo.volume`: path and mode)
 // may differ between uses, so they are not part of its identity.
-import { type Meta, parseMeta } from "../allocator/resources/metadata.ts";
-import type { Resource, Resources } from "../allocator/resources/resources.ts";
+
 import { makeResources } from "../allocator/resources/validate.ts";
 import { asId, type RoleName } from "../kernel/ids.ts";
+import { type Meta, parseMeta } from "../placement/resources/metadata.ts";
+import type { Resource, Resources } from "../placement/resources/resources.ts";
 import type { AgentVolume } from "./model.ts";
 
 /**

@@ -1,9 +1,10 @@
 // Builds the views of tasks, agents, frameworks, offers and containers that a test can query.
-import { scalarOf } from "../allocator/resources/resources.ts";
+
 import { agentView, executorView, frameworkEventView, taskView } from "../api/operator/views.ts";
 import { taskInfoOf } from "../contract/codec/encoded.ts";
 import type { MasterResponseGetState } from "../contract/types.ts";
 import type { AgentId } from "../kernel/ids.ts";
+import { scalarOf } from "../placement/resources/resources.ts";
 import type { Agent, ClusterState, Framework, Task } from "../state/model.ts";
 import type { AgentView, ContainerView, FrameworkView, OfferView, TaskView } from "./types.ts";
 import type { SimContainer } from "./virtual/sim-runtime.ts";

@@ -2,10 +2,14 @@
 // nothing. The cache is not part of the replicated state and can be dropped at any time. Constraints and agent
 // properties are immutable and compared by identity; equal constraint sets share a table.
 import type { AgentId } from "../../kernel/ids.ts";
-import { type ConstraintFailure, findConstraintFailures, satisfies } from "./evaluate.ts";
-import { EVALUATION_COST, RESULT_CACHE_BYTES_MAX } from "./limits.ts";
-import type { AgentProperties, RoleConstraints } from "./model.ts";
-import { RegexCache } from "./regex.ts";
+import {
+  type ConstraintFailure,
+  findConstraintFailures,
+  satisfies,
+} from "../../placement/constraints/evaluate.ts";
+import { EVALUATION_COST, RESULT_CACHE_BYTES_MAX } from "../../placement/constraints/limits.ts";
+import type { AgentProperties, RoleConstraints } from "../../placement/constraints/model.ts";
+import { RegexCache } from "../../placement/constraints/regex.ts";
 
 const UNKNOWN = 0;
 const SATISFIES = 1;

@@ -1,6 +1,9 @@
 // Checks agents against each client's requirements: offer constraints and minimum allocatable resources. A checker is
 // built for every cycle. While its inputs are unchanged, an agent that all clients exclude costs a few comparisons.
 import type { AgentId } from "../../kernel/ids.ts";
+import type { ConstraintFailure } from "../../placement/constraints/evaluate.ts";
+import type { AgentProperties, RoleConstraints } from "../../placement/constraints/model.ts";
+import { type Resources, scalarOf } from "../../placement/resources/resources.ts";
 import {
   type AccessCapabilities,
   countEligible,
@@ -12,10 +15,7 @@ import { WorkCounter } from "../cycle/work.ts";
 import { isBlocking } from "../filters/blocking.ts";
 import { frameworkOf } from "../lookups.ts";
 import type { AgentEntry, AllocatorState, ClientNumber } from "../model.ts";
-import { type Resources, scalarOf } from "../resources/resources.ts";
 import { type AgentSlot, ConstraintCache } from "./cache.ts";
-import type { ConstraintFailure } from "./evaluate.ts";
-import type { AgentProperties, RoleConstraints } from "./model.ts";
 import type { MinAllocatable, RequirementsSource } from "./requirements.ts";
 
 /** A requirement of the client that the agent does not meet. */

@@ -1,7 +1,7 @@
 // Per-role framework requirements (offer constraints and minimum allocatable resources), and how a cycle obtains them.
 import type { AgentId, FrameworkId, RoleName } from "../../kernel/ids.ts";
+import type { AgentProperties, RoleConstraints } from "../../placement/constraints/model.ts";
 import type { ConstraintCache } from "./cache.ts";
-import type { AgentProperties, RoleConstraints } from "./model.ts";
 
 /**
  * Alternatives, of which an offer must contain at least one, in thousandths by scalar name. An empty list means no

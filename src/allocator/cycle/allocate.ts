@@ -7,6 +7,8 @@
 // Roles with unsatisfied quota guarantees are served first. On each agent, the first framework in sort order gets
 // everything it is eligible for. The remainder (reserved for other roles, or over quota) goes to the next framework.
 import type { AgentId, Millis, RoleName } from "../../kernel/ids.ts";
+import { isDynamicallyReserved, isPlain, TraitsCache } from "../../placement/resources/metadata.ts";
+import { add, contains, NO_RESOURCES, type Resources, without } from "../../placement/resources/resources.ts";
 import { isEligible } from "../capabilities.ts";
 import type { MinAllocatable } from "../constraints/requirements.ts";
 import { RequirementsChecker } from "../constraints/requirements-checker.ts";
@@ -27,8 +29,6 @@ import type { AgentEntry, AllocateOptions, Allocation, AllocatorState, ClientNum
 import type { OptimisticCursor, SliceResult } from "../optimistic/cursor.ts";
 import { clientsIn, type OptimisticContext, OptimisticOffers } from "../optimistic/offers.ts";
 import { QuotaHeadroom } from "../quota/headroom.ts";
-import { isDynamicallyReserved, isPlain, TraitsCache } from "../resources/metadata.ts";
-import { add, contains, NO_RESOURCES, type Resources, without } from "../resources/resources.ts";
 import { exclusiveOf, isAlreadyCharged, isOnlySharedInUse } from "../resources/shared.ts";
 import { type CandidateAgent, createSkipCheck, findCandidateAgents } from "./candidate-agents.ts";
 import { WorkCounter } from "./work.ts";

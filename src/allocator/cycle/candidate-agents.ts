@@ -1,5 +1,6 @@
 // Selects the candidate agents of an allocation cycle, with a few comparisons per agent.
 import { type AgentId, compareText, type Millis } from "../../kernel/ids.ts";
+import { isDynamicallyReserved } from "../../placement/resources/metadata.ts";
 import type { MinAllocatable } from "../constraints/requirements.ts";
 import type { RequirementsChecker } from "../constraints/requirements-checker.ts";
 import type { AgentSkipReason, CycleObserver } from "../explain/cycle-observer.ts";
@@ -8,7 +9,6 @@ import { nextFilterExpiry } from "../filters/expiries.ts";
 import { numericSuffix } from "../id-order.ts";
 import { agentOf } from "../lookups.ts";
 import type { AgentEntry, AllocateOptions, AllocatorState } from "../model.ts";
-import { isDynamicallyReserved } from "../resources/metadata.ts";
 
 export interface CandidateAgent {
   readonly agentId: AgentId;

@@ -3,6 +3,7 @@
 // the same allocations as one full cycle (with DRF; the random sorter shuffles again). Progress is not replicated, so a
 // new leader starts a new cycle.
 import type { AgentId, Millis } from "../../kernel/ids.ts";
+import { NO_RESOURCES, type Resources } from "../../placement/resources/resources.ts";
 import type { MinAllocatable } from "../constraints/requirements.ts";
 import { RequirementsChecker } from "../constraints/requirements-checker.ts";
 import { type Ranking, rank } from "../drf/sorter.ts";
@@ -15,7 +16,6 @@ import {
 } from "../limits.ts";
 import type { AgentEntry, AllocateOptions, Allocation, AllocatorState } from "../model.ts";
 import type { OptimisticCursor } from "../optimistic/cursor.ts";
-import { NO_RESOURCES, type Resources } from "../resources/resources.ts";
 import { hasResource, sharedOf } from "../resources/shared.ts";
 import { AgentRing, ringIndexAfter } from "./agent-ring.ts";
 import { type AgentRemainder, AllocationCycle, DEFAULT_MINIMUM, initialRemainder } from "./allocate.ts";

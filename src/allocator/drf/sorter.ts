@@ -3,8 +3,8 @@
 // earlier ranking can be updated in place, which is cheap when little has changed.
 import { compareText } from "../../kernel/ids.ts";
 import { replaceAll } from "../../kernel/lists.ts";
+import type { Resources } from "../../placement/resources/resources.ts";
 import type { AllocateOptions, AllocatorState } from "../model.ts";
-import type { Resources } from "../resources/resources.ts";
 import { createRandomSorters, type ShuffleStep } from "./random-sorter.ts";
 import { dominantFraction } from "./shares.ts";
 import { SortedList } from "./sorted-list.ts";

@@ -1,12 +1,12 @@
 // The observer interface through which an allocation cycle reports its decisions to explain.ts.
 import type { AgentId } from "../../kernel/ids.ts";
+import type { Resources } from "../../placement/resources/resources.ts";
 import type { MissingCapability } from "../capabilities.ts";
 import type { MinAllocatable } from "../constraints/requirements.ts";
 import type { UnmetRequirement } from "../constraints/requirements-checker.ts";
 import type { RankedClient, Ranking } from "../drf/sorter.ts";
 import type { ClientNumber, OfferFilter } from "../model.ts";
 import type { QuotaBound } from "../quota/headroom.ts";
-import type { Resources } from "../resources/resources.ts";
 
 /** Why a cycle skips an agent for all frameworks. */
 export type AgentSkipReason =

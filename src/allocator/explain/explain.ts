@@ -1,6 +1,7 @@
 // Explains why a framework does or does not get offers. It runs one real allocation cycle with an observer, so the
 // explanation cannot diverge from the allocator's behavior.
 import type { AgentId, FrameworkId, Millis, RoleName } from "../../kernel/ids.ts";
+import { add, contains, NO_RESOURCES, type Resources, without } from "../../placement/resources/resources.ts";
 import { allocate } from "../cycle/allocate.ts";
 import { dominantShare } from "../drf/shares.ts";
 import type { RankedClient, RankedGroup, Ranking } from "../drf/sorter.ts";
@@ -8,7 +9,6 @@ import { offerableTo } from "../filters/blocking.ts";
 import { clientOf, frameworkOf } from "../lookups.ts";
 import type { AllocateOptions, AllocatorState, ClientNumber, DominantShare } from "../model.ts";
 import type { QuotaBound } from "../quota/headroom.ts";
-import { add, contains, NO_RESOURCES, type Resources, without } from "../resources/resources.ts";
 import type { AgentSkipReason, CycleObserver, Obstacles, OfferObstacle } from "./cycle-observer.ts";
 
 export interface Explanation {

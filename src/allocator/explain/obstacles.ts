@@ -1,6 +1,14 @@
 // Lists the reasons why a client is not offered an agent. Each check assumes that the earlier obstacles are removed, so
 // the list is exact: the client gets an offer when the sorter reaches it if and only if the list is empty.
 import type { AgentId, Millis } from "../../kernel/ids.ts";
+import type { TraitsCache } from "../../placement/resources/metadata.ts";
+import {
+  contains,
+  type Resource,
+  type Resources,
+  sum,
+  without,
+} from "../../placement/resources/resources.ts";
 import { findMissingCapability } from "../capabilities.ts";
 import type { MinAllocatable } from "../constraints/requirements.ts";
 import { meetsMinimum, type RequirementsChecker, shortfallOf } from "../constraints/requirements-checker.ts";
@@ -8,8 +16,6 @@ import { offerable } from "../filters/blocking.ts";
 import { clientOf, frameworkOf } from "../lookups.ts";
 import type { AgentEntry, AllocatorState, ClientNumber, OfferFilter } from "../model.ts";
 import type { QuotaBound, QuotaHeadroom } from "../quota/headroom.ts";
-import type { TraitsCache } from "../resources/metadata.ts";
-import { contains, type Resource, type Resources, sum, without } from "../resources/resources.ts";
 import { isOnlySharedInUse } from "../resources/shared.ts";
 import type { Obstacles, OfferObstacle } from "./cycle-observer.ts";
 

@@ -1,6 +1,14 @@
 // Tracks which clients an offer filter blocks from an agent. Each agent stores the count, so a cycle can skip an agent
 // that all clients have declined with one comparison.
 import type { AgentId, RoleName } from "../../kernel/ids.ts";
+import {
+  isInRoleSubtree,
+  isPlain,
+  type ResourceTraits,
+  type TraitsCache,
+  traitsOfResource,
+} from "../../placement/resources/metadata.ts";
+import { contains, type Resources } from "../../placement/resources/resources.ts";
 import { countEligible, isEligible } from "../capabilities.ts";
 import { agentOf, clientOf, frameworkOf } from "../lookups.ts";
 import type {
@@ -11,14 +19,6 @@ import type {
   OfferFilter,
   ResourceCapabilities,
 } from "../model.ts";
-import {
-  isInRoleSubtree,
-  isPlain,
-  type ResourceTraits,
-  type TraitsCache,
-  traitsOfResource,
-} from "../resources/metadata.ts";
-import { contains, type Resources } from "../resources/resources.ts";
 
 /**
  * Returns the resources that can be offered to a framework in `role`: unreserved or reserved for the role or an

@@ -3,10 +3,10 @@
 import { assert } from "../../kernel/assert.ts";
 import type { AgentId, FrameworkId, Millis, RoleName } from "../../kernel/ids.ts";
 import { minOf } from "../../kernel/lists.ts";
+import { contains, equal, type Resources } from "../../placement/resources/resources.ts";
 import { FILTERS_PER_AGENT_COUNT_MAX } from "../limits.ts";
 import { agentOf, clientOf, frameworkOf } from "../lookups.ts";
 import type { AgentEntry, AllocatorState, ClientNumber, OfferFilter } from "../model.ts";
-import { contains, equal, type Resources } from "../resources/resources.ts";
 import { offerableTo, replaceFilters } from "./blocking.ts";
 import { cancelExpiry, scheduleExpiry, takeDueBucket } from "./expiries.ts";
 

@@ -9,6 +9,8 @@
 // A framework is never offered resources for which it already has an offer.
 import type { AgentId, FrameworkId, Millis, RoleName } from "../../kernel/ids.ts";
 import { asId } from "../../kernel/ids.ts";
+import { isInRoleSubtree } from "../../placement/resources/metadata.ts";
+import { add, contains, NO_RESOURCES, type Resources, without } from "../../placement/resources/resources.ts";
 import type { AgentSkipCheck } from "../cycle/candidate-agents.ts";
 import type { WorkCounter } from "../cycle/work.ts";
 import type { Grant, RankedClient, RankedGroup, SorterPass } from "../drf/sorter.ts";
@@ -16,8 +18,6 @@ import { compareIds } from "../id-order.ts";
 import { OPTIMISTIC_CHECK_WORK, OPTIMISTIC_OFFERS_MAX } from "../limits.ts";
 import { agentOf, clientOf } from "../lookups.ts";
 import type { AgentEntry, Allocation, AllocatorState, ClientNumber, OutstandingOffer } from "../model.ts";
-import { isInRoleSubtree } from "../resources/metadata.ts";
-import { add, contains, NO_RESOURCES, type Resources, without } from "../resources/resources.ts";
 import { exclusiveOf } from "../resources/shared.ts";
 import {
   compareByWaitTime,

@@ -1,10 +1,10 @@
 // Finds the roles whose offers no other framework may take. A guarantee that is not lent counts offered resources as
 // consumed. A task that took them through an optimistic offer would be preempted at once, again and again.
 import type { RoleName } from "../../kernel/ids.ts";
+import { isInRoleSubtree } from "../../placement/resources/metadata.ts";
+import { scalarOf } from "../../placement/resources/resources.ts";
 import type { AllocatorState, OutstandingOffer } from "../model.ts";
 import { consumedQuota } from "../quota/quota.ts";
-import { isInRoleSubtree } from "../resources/metadata.ts";
-import { scalarOf } from "../resources/resources.ts";
 
 /** Returns those of the `wanted` roles whose guarantee is not satisfied without their outstanding offers. */
 export function protectedRoles(

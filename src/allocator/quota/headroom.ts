@@ -6,11 +6,11 @@
 // and free resources beyond it are surplus.
 import { asId, type RoleName } from "../../kernel/ids.ts";
 import { pushAll } from "../../kernel/lists.ts";
+import { countsAgainstQuota, isInRoleSubtree, type TraitsCache } from "../../placement/resources/metadata.ts";
+import { NO_RESOURCES, type Resource, type Resources } from "../../placement/resources/resources.ts";
 import { roleOf } from "../lookups.ts";
 import type { AgentEntry, AllocateOptions, AllocatorState, Quota } from "../model.ts";
-import { countsAgainstQuota, isInRoleSubtree, type TraitsCache } from "../resources/metadata.ts";
 import type { Quantities } from "../resources/quantities.ts";
-import { NO_RESOURCES, type Resource, type Resources } from "../resources/resources.ts";
 import { isHeldInSubtree } from "../resources/shared.ts";
 import { parentOf, topRoles, withAncestors } from "../role-tree.ts";
 import { consumedQuota } from "./quota.ts";

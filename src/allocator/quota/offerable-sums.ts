@@ -1,10 +1,10 @@
 // Maintains the sum of free unreserved, non-revocable scalars on active agents: the available quota headroom. The sum
 // is only maintained while a quota exists, so clusters without quotas do not pay for it.
 
+import { countsAgainstQuota, isPlain, traitsOfResource } from "../../placement/resources/metadata.ts";
+import { NO_RESOURCES, type Resources } from "../../placement/resources/resources.ts";
 import type { AllocatorState } from "../model.ts";
-import { countsAgainstQuota, isPlain, traitsOfResource } from "../resources/metadata.ts";
 import { addQuantities, type Quantities, subtractQuantities } from "../resources/quantities.ts";
-import { NO_RESOURCES, type Resources } from "../resources/resources.ts";
 
 /** Updates the sum after an agent's offerable resources changed from `before` to `now`. */
 export function updateOfferableSums(s: AllocatorState, before: Resources, after: Resources): void {

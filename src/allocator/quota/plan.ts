@@ -5,8 +5,8 @@
 // guarantee and the sum of its children's needs.
 import { compareText, type RoleName } from "../../kernel/ids.ts";
 import { sortedAmounts } from "../../kernel/sorted-amounts.ts";
+import { countsAgainstQuota, traitsOfResource } from "../../placement/resources/metadata.ts";
 import type { AllocatorState, Quota } from "../model.ts";
-import { countsAgainstQuota, traitsOfResource } from "../resources/metadata.ts";
 import type { Quantities } from "../resources/quantities.ts";
 import { formatMillis } from "../resources/text.ts";
 import { parentOf } from "../role-tree.ts";

@@ -3,11 +3,11 @@
 // so existing clients are unaffected.
 import { assert } from "../../kernel/assert.ts";
 import type { RoleName } from "../../kernel/ids.ts";
+import { isInRoleSubtree, traitsOf } from "../../placement/resources/metadata.ts";
+import type { Resources } from "../../placement/resources/resources.ts";
 import { SCALAR_MILLIS_MAX } from "../limits.ts";
 import type { AllocatorState, Quota, RoleEntry } from "../model.ts";
-import { isInRoleSubtree, traitsOf } from "../resources/metadata.ts";
 import type { Quantities } from "../resources/quantities.ts";
-import type { Resources } from "../resources/resources.ts";
 import { ensureRole, removeRoleIfUnused, withAncestors } from "../role-tree.ts";
 import { refreshOfferableSums } from "./offerable-sums.ts";
 

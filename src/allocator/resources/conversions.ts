@@ -1,8 +1,13 @@
 // Resource conversions for RESERVE, UNRESERVE, CREATE and DESTROY: push or pop a reservation, or turn reserved disk
 // into a persistent volume and back. A conversion changes only metadata, never quantities. The state module validates
 // whether an operation is allowed.
-import { type Meta, parseMeta, serializeMeta } from "./metadata.ts";
-import { contains, type Resource, type Resources, type ResourceValue } from "./resources.ts";
+import { type Meta, parseMeta, serializeMeta } from "../../placement/resources/metadata.ts";
+import {
+  contains,
+  type Resource,
+  type Resources,
+  type ResourceValue,
+} from "../../placement/resources/resources.ts";
 
 export type ConversionType = "RESERVE" | "UNRESERVE" | "CREATE" | "DESTROY";
 

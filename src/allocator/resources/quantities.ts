@@ -1,7 +1,7 @@
 // Scalar quantities by resource name, ignoring metadata, like Mesos' `ResourceQuantities`. Values are in thousandths;
 // zeros are omitted.
 import { assert } from "../../kernel/assert.ts";
-import type { Resources } from "./resources.ts";
+import type { Resources } from "../../placement/resources/resources.ts";
 
 export type Quantities = Map<string, number>;
 

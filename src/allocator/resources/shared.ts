@@ -2,13 +2,20 @@
 // the allocated quantity is a multiple of the volume's size. A volume in use is still offered, but only together with
 // unallocated resources. As in Mesos, it counts once per agent toward each client's and role's allocation.
 import { asId, type RoleName } from "../../kernel/ids.ts";
+import { isInRoleSubtree, isPlain, traitsOf } from "../../placement/resources/metadata.ts";
+import {
+  add,
+  contains,
+  NO_RESOURCES,
+  type Resource,
+  type Resources,
+  without,
+} from "../../placement/resources/resources.ts";
 import { SHARED_COPIES_OFFERED_MAX } from "../limits.ts";
 import { clientOf, roleOf } from "../lookups.ts";
 import type { AgentEntry, AllocatorState, ClientNumber } from "../model.ts";
 import { withAncestors } from "../role-tree.ts";
-import { isInRoleSubtree, isPlain, traitsOf } from "./metadata.ts";
 import type { addQuantities, subtractQuantities } from "./quantities.ts";
-import { add, contains, NO_RESOURCES, type Resource, type Resources, without } from "./resources.ts";
 
 /** Metadata without this substring is not shared and need not be parsed. */
 const SHARED_FIELD = '"shared":';

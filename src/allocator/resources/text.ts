@@ -4,11 +4,11 @@
 import { err, ok, type Result } from "../../kernel/result.ts";
 import { splitList } from "../../kernel/split-list.ts";
 import { parseMegabytes } from "../../kernel/text/sizes.ts";
+import type { Disk, Meta, Reservation } from "../../placement/resources/metadata.ts";
+import { parseMeta, serializeMeta } from "../../placement/resources/metadata.ts";
+import type { Range } from "../../placement/resources/ranges.ts";
+import type { Resource, Resources, ResourceValue } from "../../placement/resources/resources.ts";
 import { SCALAR_MILLIS_MAX, TEXT_CHARACTERS_MAX } from "../limits.ts";
-import type { Disk, Meta, Reservation } from "./metadata.ts";
-import { parseMeta, serializeMeta } from "./metadata.ts";
-import type { Range } from "./ranges.ts";
-import type { Resource, Resources, ResourceValue } from "./resources.ts";
 import { makeResources, type ResourcePart } from "./validate.ts";
 
 /** The role name that means unreserved. */

@@ -1,5 +1,14 @@
 // Validates external resource data and combines it into canonical Resources. All external input must pass through here.
 import { err, ok, type Result } from "../../kernel/result.ts";
+import { mergeRanges, type Range } from "../../placement/resources/ranges.ts";
+import {
+  compareKeys,
+  isEmptyValue,
+  type Resource,
+  type Resources,
+  type ResourceValue,
+} from "../../placement/resources/resources.ts";
+import { mergeItems } from "../../placement/resources/sets.ts";
 import {
   NAME_CHARACTERS_MAX,
   RANGE_END_MAX,
@@ -8,9 +17,6 @@ import {
   SCALAR_MILLIS_MAX,
   SET_ITEMS_COUNT_MAX,
 } from "../limits.ts";
-import { mergeRanges, type Range } from "./ranges.ts";
-import { compareKeys, isEmptyValue, type Resource, type Resources, type ResourceValue } from "./resources.ts";
-import { mergeItems } from "./sets.ts";
 
 /** V8 compares interned string literals by address, but sliced strings character by character. */
 const COMMON_NAMES: readonly string[] = ["cpus", "disk", "gpus", "mem", "ports"];

@@ -1,6 +1,5 @@
 // Converts offer constraints between the wire format and the state. Validation errors match Mesos' exactly.
 
-import { CONSTRAINTS_COUNT_MAX, REGEXES_CHARACTERS_MAX } from "../../allocator/constraints/limits.ts";
 import {
   type AttributeConstraint,
   type Predicate,
@@ -18,6 +17,7 @@ import type {
 } from "../../contract/types.ts";
 import { asId, type RoleName } from "../../kernel/ids.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
+import { CONSTRAINTS_COUNT_MAX, REGEXES_CHARACTERS_MAX } from "../../placement/constraints/limits.ts";
 import type { OfferConstraints } from "../../state/model.ts";
 
 const NO_SELECTOR =

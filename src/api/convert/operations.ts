@@ -1,9 +1,9 @@
 // Converts RESERVE, UNRESERVE, CREATE, DESTROY, GROW_VOLUME and SHRINK_VOLUME operations to and from the wire format.
 import { add, type ConversionType, conversionsOf, type Resources } from "../../allocator/index.ts";
-import { NO_RESOURCES, type Resource } from "../../allocator/resources/resources.ts";
 import { toMillis } from "../../allocator/resources/validate.ts";
 import type { OfferOperation, ValueScalar, Resource as WireResource } from "../../contract/types.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
+import { NO_RESOURCES, type Resource } from "../../placement/resources/resources.ts";
 import type { Conversion, ResizeType } from "../../state/commands.ts";
 import type { FinishedOperation } from "../../state/model.ts";
 import { ID_BYTES_MAX } from "../limits.ts";

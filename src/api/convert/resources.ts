@@ -2,12 +2,6 @@
 // `reservation`, and `reservations[]`. Either is accepted, but not a mix. The state does not store a resource's
 // allocation role; it is added here for the clients that expect it.
 import { NAME_CHARACTERS_MAX } from "../../allocator/limits.ts";
-import {
-  isEmptyValue,
-  NO_RESOURCES,
-  type Resources,
-  type ResourceValue,
-} from "../../allocator/resources/resources.ts";
 import { makeResources, type ResourcePart, toMillis } from "../../allocator/resources/validate.ts";
 import { decodeJson, encodeJson } from "../../contract/codec/codec.ts";
 import { messageTypes } from "../../contract/message-types.ts";
@@ -15,6 +9,12 @@ import { validateRole } from "../../contract/role-names.ts";
 import type { ResourceReservationInfo, Resource as WireResource } from "../../contract/types.ts";
 import { assertDefined } from "../../kernel/assert.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
+import {
+  isEmptyValue,
+  NO_RESOURCES,
+  type Resources,
+  type ResourceValue,
+} from "../../placement/resources/resources.ts";
 
 /**
  * The reservation format to write. `refined` is `reservations[]` only, for tasks and frameworks with

@@ -2,7 +2,6 @@
 // order and messages, and `decide` reports the error. One invalid task fails the whole group.
 
 import { Packr } from "msgpackr";
-import { NO_RESOURCES, type Resources, scalarOf } from "../../allocator/resources/resources.ts";
 import { AGENT_FRAME_BYTES_MAX } from "../../contract/agent-protocol.ts";
 import { encodedTaskInfo } from "../../contract/codec/encoded.ts";
 import { validateRunOptionsParameter } from "../../contract/container-options/run-options.ts";
@@ -16,6 +15,7 @@ import type {
 import type { EncodedMessage } from "../../kernel/encoded-message.ts";
 import { type AgentId, asId, type ExecutorId, type RoleName, type TaskId } from "../../kernel/ids.ts";
 import type { Result } from "../../kernel/result.ts";
+import { NO_RESOURCES, type Resources, scalarOf } from "../../placement/resources/resources.ts";
 import { maxPackedBytes } from "../../state/codec/packed-size.ts";
 import type { LaunchGroup } from "../../state/commands.ts";
 import type { FrameworkSpec, Opaque } from "../../state/model.ts";

@@ -1,7 +1,6 @@
 // Converts a TaskInfo to the input of `decide`. Validation that needs no cluster state happens here, and `decide`
 // reports the error as TASK_ERROR.
 
-import { NO_RESOURCES, type Resources } from "../../allocator/resources/resources.ts";
 import { encodedTaskInfo } from "../../contract/codec/encoded.ts";
 import { validateRunOptionsParameter } from "../../contract/container-options/run-options.ts";
 import { linkedVolumes } from "../../contract/named-volumes.ts";
@@ -9,6 +8,7 @@ import type { DurationInfo, ExecutorInfo, TaskInfo } from "../../contract/types.
 import type { EncodedMessage } from "../../kernel/encoded-message.ts";
 import { type AgentId, asId, type ExecutorId, type TaskId } from "../../kernel/ids.ts";
 import { ok, type Result } from "../../kernel/result.ts";
+import { NO_RESOURCES, type Resources } from "../../placement/resources/resources.ts";
 import type { TaskSpec } from "../../state/commands.ts";
 import { networkRequestOf } from "../network/task-request.ts";
 import { validateId } from "./ids.ts";

@@ -1,8 +1,8 @@
 // Computes the used and offered resources of each agent, the first step of most list responses.
 import type { ClientNumber } from "../../allocator/model.ts";
-import type { Resources } from "../../allocator/resources/resources.ts";
 import type { AgentId, FrameworkId } from "../../kernel/ids.ts";
 import { groupBy } from "../../kernel/lists.ts";
+import type { Resources } from "../../placement/resources/resources.ts";
 import type { AgentInView, ReadView } from "../../state/checkpoint/read-view.ts";
 import type { Agent, AgentSpec, InverseOffer, Offer, Task } from "../../state/model.ts";
 import { type Usage, UsageSums } from "../operator/usage.ts";

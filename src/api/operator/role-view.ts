@@ -1,6 +1,7 @@
 // Renders a role for GET_ROLES.
-import { add } from "../../allocator/resources/resources.ts";
+
 import type { Role } from "../../contract/types.ts";
+import { add } from "../../placement/resources/resources.ts";
 import { resourcesToWire } from "../convert/resources.ts";
 import type { RoleInfo } from "./roles.ts";
 

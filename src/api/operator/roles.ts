@@ -1,10 +1,10 @@
 // Collects all known roles and their ancestors. A role is known if a framework subscribes to it or holds resources in
 // it, if it has reservations, if it ever had a weight or quota, or if the operator listed it.
 import { type Quota, WEIGHT_MILLIS_DEFAULT } from "../../allocator/index.ts";
-import { isInRoleSubtree, isPlain, traitsOf } from "../../allocator/resources/metadata.ts";
-import { add, NO_RESOURCES, type Resources } from "../../allocator/resources/resources.ts";
 import { withAncestors } from "../../allocator/role-tree.ts";
 import { asId, compareText, type FrameworkId, type RoleName } from "../../kernel/ids.ts";
+import { isInRoleSubtree, isPlain, traitsOf } from "../../placement/resources/metadata.ts";
+import { add, NO_RESOURCES, type Resources } from "../../placement/resources/resources.ts";
 import type { ReadView } from "../../state/checkpoint/read-view.ts";
 import type { Framework } from "../../state/model.ts";
 import type { Steps } from "../lists/build-queue.ts";

@@ -1,7 +1,6 @@
 // Sums allocated and offered resources by agent, framework and role. It reads the allocator's per-agent totals instead
 // of iterating over tasks. A shared resource counts once per agent, however many tasks use it.
-import { isPlain } from "../../allocator/resources/metadata.ts";
-import { add, NO_RESOURCES, type Resources, without } from "../../allocator/resources/resources.ts";
+
 import {
   addSharedOnce,
   exclusiveOf,
@@ -12,6 +11,8 @@ import {
 } from "../../allocator/resources/shared.ts";
 import type { Resource as WireResource } from "../../contract/types.ts";
 import type { AgentId, FrameworkId, RoleName } from "../../kernel/ids.ts";
+import { isPlain } from "../../placement/resources/metadata.ts";
+import { add, NO_RESOURCES, type Resources, without } from "../../placement/resources/resources.ts";
 import type { AgentInView, ReadView } from "../../state/checkpoint/read-view.ts";
 import type { Offer } from "../../state/model.ts";
 import { resourcesToWire } from "../convert/resources.ts";

@@ -3,9 +3,9 @@
 import { AcceptBudget } from "../../contract/calls/accept.ts";
 import { hasVolumeOptions, isOnAgent, type VolumeRequest } from "../../contract/named-volumes.ts";
 import type { Offer, OfferOperation, Resource, TaskInfo } from "../../contract/types.ts";
-import { withGpusLast } from "../../kernel/agents/gpu-reserve.ts";
 import { offersGpuType, parseGpuType } from "../../kernel/agents/gpu-type.ts";
 import { groupBy } from "../../kernel/lists.ts";
+import { withGpusLast } from "../../placement/gpu-reserve.ts";
 import { ineligibilityOf } from "../runtime/eligibility.ts";
 import { taskInfo } from "../sdk/index.ts";
 import { defaultNetworkOf, namespaceOf } from "../shared/definitions/namespaces.ts";

@@ -1,9 +1,9 @@
 // Formats a diagnosis. Reports include this text, so that the CLI, the debugger and the web UI show the same wording.
 import { noAgentOffersPort } from "../../contract/host-ports.ts";
-import { noAgentCanJoin } from "../../contract/offered-networks.ts";
 import { jobName } from "../../kernel/built-in/task-ids.ts";
 import { shareNote } from "../../kernel/quota-messages.ts";
 import { formatTimestamp } from "../../kernel/timestamps.ts";
+import { noAgentCanJoin } from "../../placement/networks.ts";
 import type { AbsentAgent, Cause, Diagnosis, FailureCause } from "./model.ts";
 
 export type DescribedCause = Cause & { readonly label: string; readonly text: string };

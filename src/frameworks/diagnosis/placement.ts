@@ -1,17 +1,16 @@
 // Explains why a task cannot be placed, by filtering the agents with one requirement after another.
 
-import { WEB_PORTS } from "../../contract/host-ports.ts";
 import { NO_ROOM_FOR_VOLUMES, type VolumeRequest } from "../../contract/named-volumes.ts";
-import { canJoinNetwork } from "../../contract/offered-networks.ts";
 import type { Resource } from "../../contract/types.ts";
 import { maxOf, minOf } from "../../kernel/lists.ts";
 import { lacksVolumeOptions, TOO_OLD_FOR_VOLUME_OPTIONS } from "../../kernel/volumes/older-agents.ts";
+import { canJoinNetwork } from "../../placement/networks.ts";
+import { containsPort, WEB_PORTS } from "../../placement/resources/ports.ts";
 import type { AppDefinition } from "../services/definitions/types.ts";
 import type { Instance } from "../services/model.ts";
 import type { AppConstraint } from "../shared/definitions/types.ts";
 import { Constraints } from "../shared/placement/constraints.ts";
 import type { Place } from "../shared/placement/place.ts";
-import { containsPort } from "../shared/placement/port-ranges.ts";
 import { ownerOf, roleOf, UNRESERVED } from "../shared/placement/reservations.ts";
 import { type AbsentAgent, type Cause, isTransient, type QuotaBound } from "./model.ts";
 import { type FindVolume, volumeRestriction } from "./named-volumes.ts";

@@ -1,9 +1,9 @@
 // Whether work may be placed on an offer's agent at all, whatever resources the offer has.
 
-import { canJoinNetwork } from "../../contract/offered-networks.ts";
 import type { Offer, Unavailability } from "../../contract/types.ts";
-import { filterSecondsFor } from "../../kernel/agents/gpu-reserve.ts";
 import { lacksVolumeOptions } from "../../kernel/volumes/older-agents.ts";
+import { filterSecondsFor } from "../../placement/gpu-reserve.ts";
+import { canJoinNetwork } from "../../placement/networks.ts";
 import { REFUSE_MAINTENANCE_SECONDS } from "./limits.ts";
 
 const NS_PER_MS = 1_000_000n;

@@ -2,13 +2,13 @@
 
 import { NO_RESOURCES, type Resources, scalarOf, sum, withAncestors } from "../../allocator/index.ts";
 import { consumedQuota } from "../../allocator/quota/quota.ts";
-import { isInRoleSubtree, parseMeta } from "../../allocator/resources/metadata.ts";
 import type { QuotaBound } from "../../frameworks/diagnosis/model.ts";
 import { type AgentView, type ClusterView, placementCauses } from "../../frameworks/diagnosis/placement.ts";
 import type { Environment } from "../../frameworks/diagnosis/service.ts";
 import { placeOf } from "../../frameworks/shared/placement/place-of.ts";
 import { asId } from "../../kernel/ids.ts";
 import { withVolumeAttribute } from "../../kernel/volumes/older-agents.ts";
+import { isInRoleSubtree, parseMeta } from "../../placement/resources/metadata.ts";
 import { launchConditionOf } from "../../state/health/launches.ts";
 import { isInMaintenanceWindow } from "../../state/machines.ts";
 import type { Agent, ClusterState, Offer } from "../../state/model.ts";

@@ -2,7 +2,7 @@
 // tasks, which tasks were victims, and which resources are held for others.
 import { formatResources } from "../../allocator/index.ts";
 import { type Cause, type Diagnosis, isTransient, relevantCauses } from "../../frameworks/diagnosis/model.ts";
-import { KEEPING_FOR_GPUS } from "../../kernel/agents/gpu-reserve.ts";
+import { KEEPING_FOR_GPUS } from "../../placement/gpu-reserve.ts";
 import type { ClusterState } from "../../state/model.ts";
 import {
   DEMANDS_EXPLAINED_MAX,

@@ -42,13 +42,13 @@ import {
   LOAD_BALANCER_PORTS_DEFAULT,
   PUBLISHED_PORTS_DEFAULT,
 } from "../../frameworks/shared/definitions/published-ports.ts";
-import type { PortRange } from "../../frameworks/shared/placement/port-ranges.ts";
 import { SERVICES_STORE } from "../../frameworks/shared/tasks/secrets.ts";
 import { trustFromEnvironment, withoutCertificate } from "../../http/client.ts";
 import type { AllowedHost } from "../../http/origin-guard.ts";
 import type { Verbosity } from "../../http/verbosity.ts";
 import { formatAddress } from "../../kernel/address.ts";
 import type { Logger } from "../../kernel/ports.ts";
+import type { PortRange } from "../../placement/resources/ports.ts";
 import type { Readable, WhyReport } from "../../state/why.ts";
 import { reachableHost } from "../net/reachable-host.ts";
 import { SparePort } from "../net/spare-port.ts";

@@ -2,10 +2,10 @@
 
 import { parseResources } from "../../allocator/resources/text.ts";
 import { noAgentOffersPort } from "../../contract/host-ports.ts";
-import { KEEPING_FOR_GPUS } from "../../kernel/agents/gpu-reserve.ts";
 import { isKubernetes } from "../../kernel/built-in/frameworks.ts";
 import { minOf } from "../../kernel/lists.ts";
 import { shareNote } from "../../kernel/quota-messages.ts";
+import { KEEPING_FOR_GPUS } from "../../placement/gpu-reserve.ts";
 import type { Readable, WhyReport } from "../../state/why.ts";
 import { agentName, quotaBoundText, rejectionText } from "./why-report.ts";
 

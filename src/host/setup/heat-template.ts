@@ -1,10 +1,11 @@
 // Generates the OpenStack Heat template of a cluster. It refers to the user data files in its directory.
-import { WEB_PORTS } from "../../contract/host-ports.ts";
+
 import {
   PUBLISHED_PORTS_DEFAULT,
   publishablePorts,
 } from "../../frameworks/shared/definitions/published-ports.ts";
 import { DEFAULT_PORTS, ipVersionOf } from "../../kernel/address.ts";
+import { WEB_PORTS } from "../../placement/resources/ports.ts";
 import { VOLUME_PLACEHOLDER } from "./boot-script.ts";
 import type { ClusterPlan, Machine } from "./machines.ts";
 import { formatYaml } from "./user-data.ts";

@@ -1,7 +1,7 @@
 // Sums of the four standard scalar resources, with revocable resources counted separately.
 
 import type { Resources } from "../../allocator/index.ts";
-import { traitsOf } from "../../allocator/resources/metadata.ts";
+import { traitsOf } from "../../placement/resources/metadata.ts";
 
 export const SCALARS = ["cpus", "gpus", "mem", "disk"] as const;
 export type Scalar = (typeof SCALARS)[number];

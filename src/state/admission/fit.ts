@@ -9,7 +9,7 @@ import {
   scalarOf,
   sum,
 } from "../../allocator/index.ts";
-import { traitsOf } from "../../allocator/resources/metadata.ts";
+import { traitsOf } from "../../placement/resources/metadata.ts";
 import { agentTotal } from "../agent-resources.ts";
 import { launchProblemOf } from "../health/launches.ts";
 import type { Agent, ClusterState, Task } from "../model.ts";

@@ -8,8 +8,8 @@ import {
   sum,
   without,
 } from "../../allocator/index.ts";
-import { formatGpuReserve, GPU_RESERVE_ATTRIBUTE, type GpuReserve } from "../../kernel/agents/gpu-reserve.ts";
 import type { AgentId, FrameworkId } from "../../kernel/ids.ts";
+import { formatGpuReserve, GPU_RESERVE_ATTRIBUTE, type GpuReserve } from "../../placement/gpu-reserve.ts";
 import { agentOf, frameworkOf } from "../lookups.ts";
 import type { ClusterState, Offer } from "../model.ts";
 import type { TextAttribute } from "../network/offer-attributes.ts";

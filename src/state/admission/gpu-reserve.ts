@@ -1,6 +1,6 @@
-// How many CPUs and how much memory an agent keeps for each free GPU; see src/kernel/agents/gpu-reserve.ts.
+// How many CPUs and how much memory an agent keeps for each free GPU; see src/placement/gpu-reserve.ts.
 import { type Resources, scalarOf, without } from "../../allocator/index.ts";
-import type { CpusAndMemory } from "../../kernel/agents/gpu-reserve.ts";
+import type { CpusAndMemory } from "../../placement/gpu-reserve.ts";
 
 /** A large machine with few GPUs keeps no more than this for one, in thousandths. */
 const PER_GPU_MAX: CpusAndMemory = { cpus: 4_000, mem: 32_768_000 };

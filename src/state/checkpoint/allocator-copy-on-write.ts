@@ -2,10 +2,10 @@
 // to change.
 
 import type { AllocatorState, Client, ClientNumber, OfferFilter } from "../../allocator/model.ts";
-import { isPlain, traitsOf } from "../../allocator/resources/metadata.ts";
-import type { Resources } from "../../allocator/resources/resources.ts";
 import { withAncestors } from "../../allocator/role-tree.ts";
 import type { AgentId, FrameworkId, Millis, RoleName } from "../../kernel/ids.ts";
+import { isPlain, traitsOf } from "../../placement/resources/metadata.ts";
+import type { Resources } from "../../placement/resources/resources.ts";
 import { type BeforeImages, SECTIONS } from "./before-images.ts";
 import {
   copyAgentEntry,

@@ -9,10 +9,10 @@ import type {
   RoleEntry,
 } from "../../allocator/model.ts";
 import { updateOfferableSums } from "../../allocator/quota/offerable-sums.ts";
-import { equal, NO_RESOURCES, type Resources } from "../../allocator/resources/resources.ts";
 import { parentOf } from "../../allocator/role-tree.ts";
 import type { AgentId, FrameworkId, Millis, RoleName } from "../../kernel/ids.ts";
 import { pushAll } from "../../kernel/lists.ts";
+import { equal, NO_RESOURCES, type Resources } from "../../placement/resources/resources.ts";
 import { addEntries, addKeys, type Draft, type Entries, requireParent, type UnitReader } from "./draft.ts";
 import { TAGS } from "./unit.ts";
 

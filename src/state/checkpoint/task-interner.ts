@@ -1,9 +1,10 @@
 // Interns the roles, states, agent ids and resources of restored tasks. A snapshot holds a copy per task, but a million
 // tasks have few distinct values. Sharing them halves memory use and more than halves the objects that the garbage
 // collector visits.
-import { equal, type Resources } from "../../allocator/resources/resources.ts";
+
 import { detachString } from "../../kernel/detach-string.ts";
 import type { RoleName } from "../../kernel/ids.ts";
+import { equal, type Resources } from "../../placement/resources/resources.ts";
 import { shareUuid } from "../compact-statuses.ts";
 import type { ClusterState, Framework, Task, TaskStateName, TaskStatus } from "../model.ts";
 

@@ -1,8 +1,9 @@
 // Compact log encoding for consecutive launches. A batch stores the framework, agent and role once, equal resources
 // once, and the id and encoded TaskInfo of each task. Decoding expands it into ordinary TaskLaunched events.
-import { equal, type Resources } from "../../allocator/resources/resources.ts";
+
 import type { EncodedMessage } from "../../kernel/encoded-message.ts";
 import type { AgentId, FrameworkId, RoleName, TaskId } from "../../kernel/ids.ts";
+import { equal, type Resources } from "../../placement/resources/resources.ts";
 import type { Event, TaskLaunched } from "../events.ts";
 
 /** A batch of TaskLaunched events. */

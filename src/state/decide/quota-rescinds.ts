@@ -1,9 +1,9 @@
 // Chooses the offers to rescind when quotas change: first those that put a role over its new limit, then as many as
 // needed to free the new guarantees. Offers are rescinded whole, oldest first.
 import { exclusiveOf, type Quota, type QuotaPlan, quotaCharges } from "../../allocator/index.ts";
-import { countsAgainstQuota, traitsOf } from "../../allocator/resources/metadata.ts";
 import { withAncestors } from "../../allocator/role-tree.ts";
 import type { FrameworkId, OfferId, RoleName } from "../../kernel/ids.ts";
+import { countsAgainstQuota, traitsOf } from "../../placement/resources/metadata.ts";
 import { RESCINDED_OFFERS_MAX } from "../limits.ts";
 import type { ClusterState, Offer } from "../model.ts";
 

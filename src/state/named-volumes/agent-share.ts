@@ -1,7 +1,7 @@
 // Gives each namespace a share of an agent's volumes and reservations, so that the other teams can still use the agent.
 import type { Resources } from "../../allocator/index.ts";
-import { traitsOfResource } from "../../allocator/resources/metadata.ts";
 import { namespacesOfOwner } from "../../kernel/namespaced-names.ts";
+import { traitsOfResource } from "../../placement/resources/metadata.ts";
 import { agentTotal } from "../agent-resources.ts";
 import { AGENT_RESOURCES_MAX } from "../limits.ts";
 import type { Agent, ClusterState } from "../model.ts";

@@ -1,7 +1,7 @@
 // The resources of a named volume: unreserved root disk, converted into a reserved persistent volume in one step.
 
 import { availableOn, type Resources } from "../../allocator/index.ts";
-import { serializeMeta } from "../../allocator/resources/metadata.ts";
+import { serializeMeta } from "../../placement/resources/metadata.ts";
 import type { AgentResourcesConverted } from "../events.ts";
 import { AGENT_RESOURCES_MAX } from "../limits.ts";
 import type { Agent, ClusterState } from "../model.ts";

@@ -2,7 +2,6 @@
 // that create or delete a namespace.
 
 import { namespaceNameOf } from "../../access/namespaces.ts";
-import { traitsOf } from "../../allocator/resources/metadata.ts";
 import type { Named } from "../../kernel/built-in/frameworks.ts";
 import { isKubernetes, kubernetesClusterOf } from "../../kernel/built-in/frameworks.ts";
 import { jobIdOf, workloadInId } from "../../kernel/built-in/task-ids.ts";
@@ -10,6 +9,7 @@ import { chargedNamespace } from "../../kernel/declarations/entry.ts";
 import { OBJECT_KINDS } from "../../kernel/declarations/objects.ts";
 import type { Remain, RemainsListing } from "../../kernel/declarations/remains.ts";
 import { namespaceOwner, namespacePrincipal, prefixOf } from "../../kernel/namespaced-names.ts";
+import { traitsOf } from "../../placement/resources/metadata.ts";
 import { objectsOfNamespace } from "../built-in/objects.ts";
 import { builtInPrincipalOf, isBuiltInFramework, isBuiltInStore } from "../built-in/principal.ts";
 import { imagesOf } from "../images/catalog.ts";

@@ -1,9 +1,9 @@
 // Fences. A task outlives its agent process, so one that was declared gone may still run and accept writes. While it has
 // a fence, the other agents reset the connections from and to it.
 
-import type { Range } from "../../allocator/resources/ranges.ts";
 import { type EncodedMessage, toEncodedMessage } from "../../kernel/encoded-message.ts";
 import type { AgentId } from "../../kernel/ids.ts";
+import type { Range } from "../../placement/resources/ranges.ts";
 import type { RegisterAgent } from "../commands.ts";
 import type { Decision } from "../decide/decision.ts";
 import type { Event, EventOf, TaskRef } from "../events.ts";

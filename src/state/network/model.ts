@@ -1,10 +1,10 @@
 // The replicated state of the cluster network: its ranges, the agents' subnets, virtual addresses and named networks.
 // Records are immutable. Property names are part of the snapshot format.
 
-import type { Range } from "../../allocator/resources/ranges.ts";
 import type { EncodedMessage } from "../../kernel/encoded-message.ts";
 import type { AgentId, FrameworkId, Millis, TaskId, WallMillis } from "../../kernel/ids.ts";
 import type { EncryptionConfig, EncryptionReport } from "../../kernel/network/encryption-stages.ts";
+import type { Range } from "../../placement/resources/ranges.ts";
 
 export interface NetworkState {
   /** Null until the first agent joins, and after the network is turned off. */

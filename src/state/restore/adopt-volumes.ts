@@ -1,6 +1,6 @@
 // Adopts an agent's reservations, persistent volumes and named volumes.
 import { add, availableOn, contains, type Resources, without } from "../../allocator/index.ts";
-import { type Meta, parseMeta, serializeMeta } from "../../allocator/resources/metadata.ts";
+import { type Meta, parseMeta, serializeMeta } from "../../placement/resources/metadata.ts";
 import { agentTotal } from "../agent-resources.ts";
 import type { Event } from "../events.ts";
 import {

@@ -1,9 +1,9 @@
 // Paces the searches for victims, so that demands that cannot be served do not occupy the leader. The schedule is not
 // replicated: a new leader searches for every demand at once.
 
-import { WORK_PER_CYCLE_MAX } from "../../allocator/constraints/limits.ts";
 import { ConstraintCache } from "../../allocator/index.ts";
 import type { Millis } from "../../kernel/ids.ts";
+import { WORK_PER_CYCLE_MAX } from "../../placement/constraints/limits.ts";
 import { SEARCH_PAUSE_MS_MAX, SEARCH_PAUSE_MS_MIN, SEARCH_WORK_PER_PAUSE_MS } from "./limits.ts";
 import type { PlanCursor } from "./queue-model.ts";
 

@@ -1,8 +1,8 @@
 // Hides the names of other namespaces in a state that is filtered for a member. The allocator stays complete, because
 // explanations run it, so whatever is derived from it must pass through these functions.
 import type { Resources } from "../../allocator/index.ts";
-import { parseMeta, serializeMeta } from "../../allocator/resources/metadata.ts";
 import { isMessageObject } from "../../kernel/is-object.ts";
+import { parseMeta, serializeMeta } from "../../placement/resources/metadata.ts";
 import type { ClusterState } from "../model.ts";
 
 /** Replaces the name of a role or framework that the member may not view. */

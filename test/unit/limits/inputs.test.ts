@@ -2,12 +2,12 @@
 // the limit.
 import { expect, test } from "vitest";
 import { findLimit } from "../../../scripts/limits.ts";
-import { DEFAULT_REGEX_LIMITS } from "../../../src/allocator/constraints/regex.ts";
 import { parseResources } from "../../../src/allocator/resources/text.ts";
 import { constraintsFromWire } from "../../../src/api/convert/constraints.ts";
 import { validateSchedulerCall } from "../../../src/api/scheduler/validate.ts";
 import { parseStoreChange } from "../../../src/api/store/request.ts";
 import { parseJob } from "../../../src/frameworks/jobs/definitions/parse.ts";
+import { DEFAULT_REGEX_LIMITS } from "../../../src/placement/constraints/regex.ts";
 import { Cluster, scalars } from "../state/support/cluster.ts";
 
 const RESERVED = { name: "", type: "SCALAR", reservations: [{ type: "DYNAMIC", role: "dev" }] };

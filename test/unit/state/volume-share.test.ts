@@ -1,9 +1,9 @@
 // A namespace has a share of each agent's volumes and reservations.
 import { beforeAll, expect, test } from "vitest";
-import { serializeMeta } from "../../../src/allocator/resources/metadata.ts";
 import { VolumePlacement } from "../../../src/contract/named-volumes.ts";
 import { createDiagnosisEnvironment } from "../../../src/history/views/cluster-view.ts";
 import { type AgentId, asId } from "../../../src/kernel/ids.ts";
+import { serializeMeta } from "../../../src/placement/resources/metadata.ts";
 import { decide } from "../../../src/state/decide.ts";
 import { evolve } from "../../../src/state/evolve.ts";
 import { FORMAT_VERSION } from "../../../src/state/format.ts";

@@ -1,7 +1,8 @@
 // `/roles`: each role's weight, quota and resources, as plain numbers.
-import type { Resources } from "../../../allocator/resources/resources.ts";
-import { add, scalarOf } from "../../../allocator/resources/resources.ts";
+
 import { compareText } from "../../../kernel/ids.ts";
+import type { Resources } from "../../../placement/resources/resources.ts";
+import { add, scalarOf } from "../../../placement/resources/resources.ts";
 import type { RoleInfo } from "../../operator/roles.ts";
 
 const NONE: ReadonlyMap<string, number> = new Map();

@@ -1,7 +1,6 @@
 // Renders agents, frameworks, tasks and offers in Mesos' pre-v1 JSON, which dashboards and scripts still read. Agents
 // are called `slave`, times are in seconds, and resources are one object of numbers and strings.
 
-import { add, NO_RESOURCES, type Resources, scalarOf } from "../../../allocator/resources/resources.ts";
 import { formatResources } from "../../../allocator/resources/text.ts";
 import { MESOS_VERSION } from "../../../contract/api-version.ts";
 import { encodeJson } from "../../../contract/codec/codec.ts";
@@ -15,6 +14,7 @@ import type {
   Resource as WireResource,
   TaskStatus as WireStatus,
 } from "../../../contract/types.ts";
+import { add, NO_RESOURCES, type Resources, scalarOf } from "../../../placement/resources/resources.ts";
 import { agentTotal } from "../../../state/agent-resources.ts";
 import { isOfferable } from "../../../state/evolve/availability.ts";
 import type { Agent, Executor, Framework, Offer, Task } from "../../../state/model.ts";

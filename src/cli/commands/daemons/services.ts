@@ -8,7 +8,6 @@ import {
   LOAD_BALANCER_PORTS_DEFAULT,
   PUBLISHED_PORTS_DEFAULT,
 } from "../../../frameworks/shared/definitions/published-ports.ts";
-import type { PortRange } from "../../../frameworks/shared/placement/port-ranges.ts";
 import { runServices } from "../../../host/daemons/run-services.ts";
 import type { LogLevel } from "../../../host/logging/levels.ts";
 import { createLogger } from "../../../host/logging/pino-logger.ts";
@@ -17,6 +16,7 @@ import { nodeClock } from "../../../host/node/clock.ts";
 import { connections } from "../../../http/connections/process-pool.ts";
 import { type AllowedHost, parseAllowedHosts } from "../../../http/origin-guard.ts";
 import { DEFAULT_PORTS } from "../../../kernel/address.ts";
+import type { PortRange } from "../../../placement/resources/ports.ts";
 import {
   allowedHostsSetting,
   logSettings,

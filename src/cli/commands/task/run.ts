@@ -2,7 +2,6 @@
 
 import { randomUUID } from "node:crypto";
 import { Command } from "commander";
-import { noAgentCanJoin } from "../../../contract/offered-networks.ts";
 import type { TerminalWindow } from "../../../frameworks/sdk/agent/process-io.ts";
 import {
   Framework,
@@ -15,6 +14,7 @@ import {
 } from "../../../frameworks/sdk/index.ts";
 import { EXIT } from "../../../host/exit-codes.ts";
 import { isAtNamespaceLimit, taskEndOf } from "../../../kernel/declarations/launch-failure.ts";
+import { noAgentCanJoin } from "../../../placement/networks.ts";
 import { mastersSetting } from "../../flags/common-settings.ts";
 import {
   type ContainerFlags,

@@ -3,12 +3,12 @@
 
 import { AcceptBudget } from "../../../contract/calls/accept.ts";
 import { type VolumeInfo, VolumePlacement } from "../../../contract/named-volumes.ts";
-import { noAgentCanJoin } from "../../../contract/offered-networks.ts";
 import type { Offer, Resource, TaskInfo } from "../../../contract/types.ts";
 import { formatAddress } from "../../../kernel/address.ts";
-import { withGpusLast } from "../../../kernel/agents/gpu-reserve.ts";
 import { assert } from "../../../kernel/assert.ts";
 import { TOO_OLD_FOR_VOLUME_OPTIONS } from "../../../kernel/volumes/older-agents.ts";
+import { withGpusLast } from "../../../placement/gpu-reserve.ts";
+import { noAgentCanJoin } from "../../../placement/networks.ts";
 import { ineligibilityOf } from "../../runtime/eligibility.ts";
 import type { Demand } from "../../sdk/pure.ts";
 import { type Run, usesVolumeOptions } from "../model.ts";

@@ -1,7 +1,7 @@
 // The containers of one Compose service are replicas, and are spread like the instances of a service.
 import type { Offer } from "../../../contract/types.ts";
+import { type Location, spreadOver } from "../../../placement/rank.ts";
 import { placeOf } from "../../shared/placement/place-of.ts";
-import { type Location, spreadOver } from "../../shared/placement/spread.ts";
 import type { CoreState, Tracked } from "./model.ts";
 
 /** Undefined for a container that Compose did not create. */

@@ -2,10 +2,10 @@
 
 import { SHARED_PREFIX } from "../../../contract/container-options/network-spec.ts";
 import type { NetworkListing } from "../../../contract/network-listing.ts";
-import { noAgentCanJoin } from "../../../contract/offered-networks.ts";
 import { overlaps } from "../../../kernel/cidr.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { namespacesOfOwner } from "../../../kernel/namespaced-names.ts";
+import { noAgentCanJoin } from "../../../placement/networks.ts";
 import { FrameworkError, Networks as NamedNetworks } from "../../sdk/index.ts";
 import { mapOf, opaque } from "../containers/request/decode.ts";
 import type { Engine, Networks } from "../engine.ts";

@@ -1,5 +1,5 @@
 // The settings that decide which host ports containers get.
-import type { PortRange } from "../../shared/placement/port-ranges.ts";
+import type { PortRange } from "../../../placement/resources/ports.ts";
 import { DYNAMIC_PORT_MAX, DYNAMIC_PORT_MIN } from "./limits.ts";
 
 export interface PortPolicy {

@@ -2,10 +2,10 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { errorMessage, hasCode } from "../../../kernel/errors.ts";
+import type { PortRange } from "../../../placement/resources/ports.ts";
 import type { WorkloadClaims } from "../../runtime/claim-registry.ts";
 import type { Claims } from "../../runtime/claims.ts";
 import { publishablePorts, refusalOf } from "../../shared/definitions/published-ports.ts";
-import type { PortRange } from "../../shared/placement/port-ranges.ts";
 import type { EngineBase, PortBackend, Ports, Table } from "../engine.ts";
 import { EngineError } from "../http/errors.ts";
 import type { PublishedPort } from "../model.ts";

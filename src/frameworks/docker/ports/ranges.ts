@@ -1,5 +1,5 @@
 // Ranges of port numbers.
-import type { PortRange } from "../../shared/placement/port-ranges.ts";
+import type { PortRange } from "../../../placement/resources/ports.ts";
 
 /** Parses `80` or `8000-8010`. */
 export function parsePortRange(text: string): PortRange | undefined {

@@ -1,8 +1,8 @@
 // What control plane replicas and nodes have in common: launch, storage, status updates, backoff and stop.
 import { CLUSTER_NETWORK } from "../../../contract/cluster-network.ts";
-import { isOnClusterNetwork } from "../../../contract/offered-networks.ts";
 import type { TaskStatus } from "../../../contract/types.ts";
-import { hasGpus } from "../../../kernel/agents/gpu-reserve.ts";
+import { hasGpus } from "../../../placement/gpu-reserve.ts";
+import { isOnClusterNetwork } from "../../../placement/networks.ts";
 import type { ExecutorKind } from "../protocol.ts";
 import {
   backoffMs,

@@ -1,6 +1,6 @@
 // Responds to kube-scheduler's filter and bind requests. While kube-scheduler works through a queue, binds are collected and
 // launched with one ACCEPT per node, so that their pods share each commit. The filter counts on what the last offer had left.
-import { withGpusLast } from "../../../kernel/agents/gpu-reserve.ts";
+import { withGpusLast } from "../../../placement/gpu-reserve.ts";
 import { takeForPod } from "./host-ports.ts";
 import {
   BIND_LAUNCH_TIMEOUT_MS,

@@ -1,9 +1,11 @@
 // A pod's host ports. Its task holds those that the agent offers. The cluster claims any other port in the port registry,
 // and pods of one node can share a number for different protocols or addresses.
+
 import { isPortInResources } from "../../../contract/container-options/network-spec.ts";
-import { isDefaultAgentPort, WEB_PORTS } from "../../../contract/host-ports.ts";
+import { isDefaultAgentPort } from "../../../contract/host-ports.ts";
 import type { Resource } from "../../../contract/types.ts";
-import { gpuReserveOf, strandsGpus } from "../../../kernel/agents/gpu-reserve.ts";
+import { gpuReserveOf, strandsGpus } from "../../../placement/gpu-reserve.ts";
+import { WEB_PORTS } from "../../../placement/resources/ports.ts";
 import { amountsIn } from "../../shared/placement/scalars.ts";
 import type { Pod } from "../client/types.ts";
 import { isDaemon } from "./lookups.ts";

@@ -1,7 +1,7 @@
 // What the services process gives to the Kubernetes clusters that it hosts.
 import type { Clock, Logger, Random } from "../../../kernel/ports.ts";
+import type { PortRange } from "../../../placement/resources/ports.ts";
 import type { Platform } from "../../sdk/index.ts";
-import type { PortRange } from "../../shared/placement/port-ranges.ts";
 import type { Registry } from "./registry.ts";
 
 export interface HostingOptions {

@@ -2,9 +2,9 @@
 // its status. kube-proxy then forwards those ports, so the traffic needs no process of Tepui.
 import { errorMessage } from "../../../kernel/errors.ts";
 import type { Clock, Logger, Timer } from "../../../kernel/ports.ts";
+import type { PortRange } from "../../../placement/resources/ports.ts";
 import type { ListedAgent } from "../../runtime/master-queries.ts";
 import { publishablePorts } from "../../shared/definitions/published-ports.ts";
-import type { PortRange } from "../../shared/placement/port-ranges.ts";
 import { hasStatus, type KubernetesClient } from "../client/client.ts";
 import { eventOf } from "../client/events.ts";
 import { Informer } from "../client/informer.ts";

@@ -1,6 +1,7 @@
 // The Kubernetes objects that the load balancer controller reads and writes.
+
+import type { PortRange } from "../../../placement/resources/ports.ts";
 import { formatPortRanges } from "../../shared/definitions/published-ports.ts";
-import type { PortRange } from "../../shared/placement/port-ranges.ts";
 import type { EventText } from "../client/events.ts";
 import { validatingPolicy } from "../client/policies.ts";
 import type { Condition, KubernetesObject, Manifest } from "../client/types.ts";

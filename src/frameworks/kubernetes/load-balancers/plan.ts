@@ -1,7 +1,7 @@
 // Decides which Services get their ports, and on which nodes.
 import { compareText } from "../../../kernel/ids.ts";
+import { containsPort, type PortRange } from "../../../placement/resources/ports.ts";
 import { refusalOf } from "../../shared/definitions/published-ports.ts";
-import { containsPort, type PortRange } from "../../shared/placement/port-ranges.ts";
 import { type Outcome, openPortsOf, portName, portsOf, type Service, type ServicePort } from "./objects.ts";
 
 /** A node that can receive traffic. */

@@ -3,17 +3,12 @@
 
 import { AcceptBudget } from "../../../contract/calls/accept.ts";
 import { hasVolumeOptions, VolumePlacement } from "../../../contract/named-volumes.ts";
-import { canJoinNetwork, noAgentCanJoin } from "../../../contract/offered-networks.ts";
 import type { Offer } from "../../../contract/types.ts";
-import {
-  type GpuReserve,
-  gpuReserveOf,
-  strandsGpus,
-  withGpusLast,
-} from "../../../kernel/agents/gpu-reserve.ts";
 import { offersGpuType } from "../../../kernel/agents/gpu-type.ts";
 import { maxOf } from "../../../kernel/lists.ts";
 import { lacksVolumeOptions, TOO_OLD_FOR_VOLUME_OPTIONS } from "../../../kernel/volumes/older-agents.ts";
+import { type GpuReserve, gpuReserveOf, strandsGpus, withGpusLast } from "../../../placement/gpu-reserve.ts";
+import { canJoinNetwork, noAgentCanJoin } from "../../../placement/networks.ts";
 import { TASKS_PER_ACCEPT_MAX } from "../limits.ts";
 import { networksOf } from "./networks.ts";
 import { OfferedPorts } from "./ports.ts";

@@ -1,8 +1,8 @@
 // Assigns the host ports of an offer to the ports that tasks publish.
 
 import { hostAddressLabel } from "../../../contract/host-address-label.ts";
-import { WEB_PORTS } from "../../../contract/host-ports.ts";
 import type { NetworkInfo, Offer, Resource } from "../../../contract/types.ts";
+import { WEB_PORTS } from "../../../placement/resources/ports.ts";
 
 /** A container port that is published on a port of the agent. */
 export interface PublishedPort {

@@ -2,11 +2,11 @@
 // or counted twice in a master failover. More advanced schedulers use `Framework` directly.
 import { VolumePlacement } from "../../../contract/named-volumes.ts";
 import type { Offer, OfferOperation, TaskInfo, TaskStatus } from "../../../contract/types.ts";
-import { filterSecondsFor } from "../../../kernel/agents/gpu-reserve.ts";
 import { isAtNamespaceLimit, taskEndOf } from "../../../kernel/declarations/launch-failure.ts";
 import { toError } from "../../../kernel/errors.ts";
 import { groupBy } from "../../../kernel/lists.ts";
 import { isTerminal } from "../../../kernel/task-states.ts";
+import { filterSecondsFor } from "../../../placement/gpu-reserve.ts";
 import { FrameworkError } from "../errors.ts";
 import {
   DECLINE_SECONDS,

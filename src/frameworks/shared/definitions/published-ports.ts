@@ -1,7 +1,7 @@
 // Which host ports users may publish without an offer, as Docker's containers and Kubernetes' load balancers do.
 import { DEFAULT_AGENT_PORTS } from "../../../contract/host-ports.ts";
 import { DEFAULT_PORTS } from "../../../kernel/address.ts";
-import { containsPort, type PortRange } from "../placement/port-ranges.ts";
+import { containsPort, type PortRange } from "../../../placement/resources/ports.ts";
 
 /** The ports from 80 on that a machine's own daemons use: rpcbind, NTP, SNMP, BGP, chrony and the DHCPv6 client. */
 const SYSTEM_PORTS = [111, 123, 161, 179, 323, 546];

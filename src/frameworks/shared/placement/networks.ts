@@ -1,7 +1,7 @@
 // Apps, pods and jobs on the cluster network: the agents that can run them, and the labels that name them.
 import { ALIAS_LABEL, isDnsName, SCOPE_LABEL, SERVICE_LABEL } from "../../../contract/cluster-network.ts";
-import { isOnClusterNetwork } from "../../../contract/offered-networks.ts";
 import type { ContainerInfo, Label, NetworkInfo } from "../../../contract/types.ts";
+import { isOnClusterNetwork } from "../../../placement/networks.ts";
 import { hostNameOf } from "../definitions/paths.ts";
 import type { Network, PathId } from "../definitions/types.ts";
 import type { Place } from "./place.ts";

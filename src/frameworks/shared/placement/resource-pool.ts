@@ -1,7 +1,13 @@
 // The unused resources of an offer while one instance is being matched. Like the master, it does arithmetic in
 // thousandths.
 import type { Resource } from "../../../contract/types.ts";
-import { choosePorts, containsPort, type PortRange, rangesOf, withoutPorts } from "./port-ranges.ts";
+import {
+  choosePorts,
+  containsPort,
+  type PortRange,
+  rangesOf,
+  withoutPorts,
+} from "../../../placement/resources/ports.ts";
 
 /** Ranks a resource. Lower ranks are used first, and undefined excludes the resource. */
 export type Preference = (resource: Resource) => number | undefined;

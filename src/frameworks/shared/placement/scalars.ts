@@ -1,7 +1,7 @@
 // Takes CPUs, memory, disk and GPUs from a resource pool.
 import type { Resource } from "../../../contract/types.ts";
-import { gpuReserveOf, type Offered, strandsGpus } from "../../../kernel/agents/gpu-reserve.ts";
 import { pushAll } from "../../../kernel/lists.ts";
+import { gpuReserveOf, type Offered, strandsGpus } from "../../../placement/gpu-reserve.ts";
 import type { ResourcePool } from "./resource-pool.ts";
 
 export interface ResourceRequest {

@@ -10,14 +10,14 @@ import {
   sum,
   without,
 } from "../../../allocator/index.ts";
+import type { RoleName } from "../../../kernel/ids.ts";
 import {
   isInRoleSubtree,
   type Meta,
   parseMeta,
   type Reservation,
-} from "../../../allocator/resources/metadata.ts";
-import type { Resource } from "../../../allocator/resources/resources.ts";
-import type { RoleName } from "../../../kernel/ids.ts";
+} from "../../../placement/resources/metadata.ts";
+import type { Resource } from "../../../placement/resources/resources.ts";
 import type { Conversion } from "../../commands.ts";
 import {
   AGENT_RESOURCES_MAX,

@@ -1,7 +1,7 @@
 // Validates GROW_VOLUME and SHRINK_VOLUME. A resized volume keeps its id and data. The agent decides how to resize it.
 import { formatResources, type Resources } from "../../../allocator/index.ts";
-import { parseMeta } from "../../../allocator/resources/metadata.ts";
-import type { Resource } from "../../../allocator/resources/resources.ts";
+import { parseMeta } from "../../../placement/resources/metadata.ts";
+import type { Resource } from "../../../placement/resources/resources.ts";
 import type { Conversion, ResizeType } from "../../commands.ts";
 
 export function isResize(type: Conversion["type"]): type is ResizeType {

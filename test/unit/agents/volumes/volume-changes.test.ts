@@ -9,12 +9,12 @@ import {
   onVolumeCreated,
   onVolumeRemoved,
 } from "../../../../src/agents/volumes/volumes.ts";
-import { serializeMeta } from "../../../../src/allocator/resources/metadata.ts";
 import { VolumeSender } from "../../../../src/api/agents/volume-sender.ts";
 import { AGENT_VOLUME_LIST_DELAY_MS } from "../../../../src/api/limits.ts";
 import type { ToAgent } from "../../../../src/contract/agent-protocol.ts";
 import { silentLogger } from "../../../../src/kernel/ports.ts";
 import { seededRandom } from "../../../../src/kernel/random.ts";
+import { serializeMeta } from "../../../../src/placement/resources/metadata.ts";
 import type { Command } from "../../../../src/state/commands.ts";
 import { FORMAT_VERSION } from "../../../../src/state/format.ts";
 import { fc } from "../../../support/seeded.ts";

@@ -1,20 +1,20 @@
 import { describe, expect, it } from "vitest";
 import { ConstraintCache } from "../../../../src/allocator/constraints/cache.ts";
-import { findConstraintFailures, satisfies } from "../../../../src/allocator/constraints/evaluate.ts";
-import { COMPILED_REGEXES_MAX } from "../../../../src/allocator/constraints/limits.ts";
+import type { AgentId } from "../../../../src/kernel/ids.ts";
+import { findConstraintFailures, satisfies } from "../../../../src/placement/constraints/evaluate.ts";
+import { COMPILED_REGEXES_MAX } from "../../../../src/placement/constraints/limits.ts";
 import type {
   AgentProperties,
   AttributeConstraint,
   Predicate,
   RoleConstraints,
   Selector,
-} from "../../../../src/allocator/constraints/model.ts";
+} from "../../../../src/placement/constraints/model.ts";
 import {
   DEFAULT_REGEX_LIMITS,
   RegexCache,
   validateRegex,
-} from "../../../../src/allocator/constraints/regex.ts";
-import type { AgentId } from "../../../../src/kernel/ids.ts";
+} from "../../../../src/placement/constraints/regex.ts";
 import { fc } from "../../../support/seeded.ts";
 import { agent } from "../helpers.ts";
 

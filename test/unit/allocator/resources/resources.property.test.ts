@@ -13,7 +13,7 @@ import {
   sum,
   without,
 } from "../../../../src/allocator/index.ts";
-import { overlap } from "../../../../src/allocator/resources/resources.ts";
+import { overlap } from "../../../../src/placement/resources/resources.ts";
 import { fc } from "../../../support/seeded.ts";
 import { arbitraryResources } from "./arbitrary.ts";
 

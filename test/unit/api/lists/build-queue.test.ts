@@ -2,7 +2,6 @@
 // must equal a response built in one step from the state at their start.
 
 import { describe, expect, it } from "vitest";
-import { equal, type Resources } from "../../../../src/allocator/resources/resources.ts";
 import { LegacyState } from "../../../../src/api/endpoints/legacy/state.ts";
 import { StateSummary } from "../../../../src/api/endpoints/legacy/state-summary.ts";
 import { BuildQueue } from "../../../../src/api/lists/build-queue.ts";
@@ -19,6 +18,7 @@ import type { Chunks } from "../../../../src/contract/codec/composer.ts";
 import { encodedTaskInfo } from "../../../../src/contract/codec/encoded.ts";
 import { messageTypes } from "../../../../src/contract/message-types.ts";
 import { asMillis, type RoleName } from "../../../../src/kernel/ids.ts";
+import { equal, type Resources } from "../../../../src/placement/resources/resources.ts";
 import { ReadView } from "../../../../src/state/checkpoint/read-view.ts";
 import type { Event } from "../../../../src/state/events.ts";
 import { evolve } from "../../../../src/state/evolve.ts";

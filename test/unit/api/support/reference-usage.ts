@@ -1,9 +1,10 @@
 // A reference implementation of resource usage that iterates over every task, executor and offer.
-import { isPlain } from "../../../../src/allocator/resources/metadata.ts";
-import { add, NO_RESOURCES, type Resources } from "../../../../src/allocator/resources/resources.ts";
+
 import { isShared } from "../../../../src/allocator/resources/shared.ts";
 import type { Usage } from "../../../../src/api/operator/usage.ts";
 import type { AgentId, FrameworkId, RoleName } from "../../../../src/kernel/ids.ts";
+import { isPlain } from "../../../../src/placement/resources/metadata.ts";
+import { add, NO_RESOURCES, type Resources } from "../../../../src/placement/resources/resources.ts";
 import type { ClusterState, Executor, Framework } from "../../../../src/state/model.ts";
 
 export interface ReferenceUsage {

@@ -1,9 +1,9 @@
 // The events that trigger an allocation cycle, and how soon.
 import { expect, test } from "vitest";
-import { NO_RESOURCES, type Resources } from "../../../../src/allocator/resources/resources.ts";
 import { asId, asMillis } from "../../../../src/kernel/ids.ts";
 import { allocationGapMs, triggersAllocation } from "../../../../src/master/leader/allocation-triggers.ts";
 import { ALLOCATION_GAP_MS, SHORT_ALLOCATION_GAP_MS } from "../../../../src/master/limits.ts";
+import { NO_RESOURCES, type Resources } from "../../../../src/placement/resources/resources.ts";
 import type { EventOf } from "../../../../src/state/events.ts";
 
 const rest: Resources = [{ name: "cpus", meta: "", value: { kind: "scalar", millis: 500 } }];

@@ -1,8 +1,8 @@
 // The order in which instances are killed when a run spec is scaled down or updated.
 
+import { zoneOf } from "../../../../placement/rank.ts";
 import { fieldValueOf } from "../../../shared/placement/peer-counts.ts";
 import type { Place } from "../../../shared/placement/place.ts";
-import { zoneOf } from "../../../shared/placement/spread.ts";
 import type { Instance, RunSpec } from "../../model.ts";
 import { fieldsWith } from "../../placement/spec-constraints.ts";
 import type { Core } from "../core.ts";

@@ -1,6 +1,7 @@
 // The agents that could be offered, from the masters' list and from earlier offers. It is only a hint for spreading.
+
+import { zoneOf } from "../../../../placement/rank.ts";
 import type { Place } from "../../../shared/placement/place.ts";
-import { zoneOf } from "../../../shared/placement/spread.ts";
 import type { Room } from "../offers/room.ts";
 
 export interface KnownAgent {

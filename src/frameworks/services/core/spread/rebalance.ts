@@ -1,9 +1,9 @@
 // Plans a rebalance. It spreads each run spec as if it were new, but keeps every instance that is where one belongs.
 import { groupBy, maxOf, minOf, pushAll } from "../../../../kernel/lists.ts";
+import { spreadOver, zoneOf } from "../../../../placement/rank.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
 import { Constraints } from "../../../shared/placement/constraints.ts";
 import type { Place } from "../../../shared/placement/place.ts";
-import { spreadOver, zoneOf } from "../../../shared/placement/spread.ts";
 import type { Move, RebalancePlan } from "../../interfaces.ts";
 import type { RunSpec } from "../../model.ts";
 import type { Core } from "../core.ts";

@@ -1,8 +1,9 @@
 // Spreads queued instances over one batch of offers. Agents that are missing from the batch compete as well: an instance
 // that belongs on one of them stays queued for a moment, so that the first offer does not get all replicas.
+
+import { type Attempt, spreadOver } from "../../../../placement/rank.ts";
 import { Constraints } from "../../../shared/placement/constraints.ts";
 import type { Place } from "../../../shared/placement/place.ts";
-import { type Attempt, spreadOver } from "../../../shared/placement/spread.ts";
 import type { Instance, RunSpec } from "../../model.ts";
 import type { Core } from "../core.ts";
 import { SILENT_AGENT_MS, SPREAD_EXTRA_AGENTS, SPREAD_WAIT_MS } from "../limits.ts";

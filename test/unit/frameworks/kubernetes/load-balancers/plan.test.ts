@@ -18,7 +18,7 @@ import {
   publishablePorts,
   refusalOf,
 } from "../../../../../src/frameworks/shared/definitions/published-ports.ts";
-import { containsPort } from "../../../../../src/frameworks/shared/placement/port-ranges.ts";
+import { containsPort } from "../../../../../src/placement/resources/ports.ts";
 
 const HOSTS: readonly Host[] = [
   { name: "a", address: "10.0.0.1", taskPorts: [] },

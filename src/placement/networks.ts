@@ -1,7 +1,11 @@
 // Tells from the attributes of an offer which networks a task can join on that agent.
 
-import { LOCAL_NETWORKS_ATTRIBUTE, UNAVAILABLE_NETWORKS_ATTRIBUTE } from "../kernel/network-names.ts";
-import { CLUSTER_NETWORK, NETWORK_ATTRIBUTE } from "./cluster-network.ts";
+import {
+  CLUSTER_NETWORK,
+  LOCAL_NETWORKS_ATTRIBUTE,
+  NETWORK_ATTRIBUTE,
+  UNAVAILABLE_NETWORKS_ATTRIBUTE,
+} from "../kernel/network-names.ts";
 
 type Attributes = readonly { readonly name: string; readonly text: string }[];
 

@@ -1,13 +1,15 @@
 // Allocates ports from an offer's ranges. Dynamic ports are consecutive, to limit fragmentation. They start at a random
 // position, so that a port is not reused while load balancers still route to its previous owner.
-import { WEB_PORTS } from "../../../contract/host-ports.ts";
-import { pushAll } from "../../../kernel/lists.ts";
+import { pushAll } from "../../kernel/lists.ts";
 
 /** Both bounds are inclusive. */
 export interface PortRange {
   readonly begin: number;
   readonly end: number;
 }
+
+/** HTTP and HTTPS. A task that requests any free port must not receive a machine's web traffic. */
+export const WEB_PORTS: readonly number[] = [80, 443];
 
 /** Beyond this many ranges, allocation starts at the beginning of a range instead of splitting one. */
 const SPLITTABLE_RANGES_MAX = 16;

@@ -1,8 +1,11 @@
 // Spreads the replicas of a workload: the next one goes to the zone with the fewest, and there to the agent with the fewest.
-import { heapPop, heapPush } from "../../../kernel/heap.ts";
-import type { Place } from "./place.ts";
+import { heapPop, heapPush } from "../kernel/heap.ts";
 
-export type Location = Pick<Place, "agentId" | "region" | "zone">;
+export interface Location {
+  readonly agentId: string;
+  readonly region?: string;
+  readonly zone?: string;
+}
 
 export interface Candidate {
   readonly place: Location;

@@ -10,9 +10,23 @@ export interface ResourceTraits {
   readonly refined: boolean;
   readonly revocable: boolean;
   readonly shared: boolean;
+  /** A persistent volume, or a disk other than the root disk. */
+  readonly hasDiskInfo: boolean;
+  /** The instance that the reservation was made for. */
+  readonly owner: string | null;
 }
 
-const PLAIN: ResourceTraits = { reservedTo: null, refined: false, revocable: false, shared: false };
+/** Marathon's name. It holds the instance's id, so that a reservation survives relaunches. */
+export const RESERVATION_OWNER_LABEL = "marathon_task_id";
+
+const PLAIN: ResourceTraits = {
+  reservedTo: null,
+  refined: false,
+  revocable: false,
+  shared: false,
+  hasDiskInfo: false,
+  owner: null,
+};
 
 /** Declares only the fields that the allocator reads. Other fields are preserved. */
 export interface Meta {
@@ -56,13 +70,15 @@ export function serializeMeta(meta: Meta): string {
 
 export function traitsOf(meta: string): ResourceTraits {
   if (meta === "") return PLAIN;
-  const { reservations = [], revocable, shared } = parseMeta(meta);
+  const { reservations = [], revocable, shared, disk } = parseMeta(meta);
   const innermost = reservations.at(-1);
   return {
     reservedTo: innermost === undefined ? null : asId<RoleName>(innermost.role),
     refined: reservations.length > 1,
     revocable: revocable !== undefined,
     shared: shared !== undefined,
+    hasDiskInfo: disk !== undefined,
+    owner: innermost?.labels?.labels?.find(({ key }) => key === RESERVATION_OWNER_LABEL)?.value ?? null,
   };
 }
 

@@ -1,0 +1,65 @@
+// Decides whether a task may run on an agent at all. room.ts decides whether the agent has the resources, and rank.ts which
+// of the feasible agents is best. The master builds a `Site` from its state, and a framework from an offer.
+import type { AgentId } from "../kernel/ids.ts";
+import { lacksVolumeOptions } from "../kernel/volumes/older-agents.ts";
+import { findConstraintFailures, type MatchText } from "./constraints/evaluate.ts";
+import type { AgentProperties } from "./constraints/model.ts";
+import type { Needs } from "./needs.ts";
+import { canJoinNetwork } from "./networks.ts";
+import type { AgentRefusal, Closure } from "./refusal.ts";
+
+/** An agent as placement sees it. */
+export interface Site extends AgentProperties {
+  readonly agentId: AgentId;
+  /** With those that the master adds to offers. Numbers, ranges and sets are in Mesos' text format. */
+  readonly attributes: readonly { readonly name: string; readonly text: string }[];
+  readonly maintenance: MaintenanceWindow | null;
+  readonly closure: Closure | null;
+}
+
+/** In milliseconds since the epoch. */
+export interface MaintenanceWindow {
+  readonly startMs: number;
+  readonly endMs: number | null;
+}
+
+export interface CheckContext {
+  readonly wallMs: number;
+  /** Passed in, because the standalone SDK does not include RE2. */
+  readonly matches: MatchText;
+}
+
+/** Returns null if the task may run there. Lasting refusals come before those that end without a change to the task. */
+export function checkAgent(needs: Needs, site: Site, { wallMs, matches }: CheckContext): AgentRefusal | null {
+  if (!allowsAgent(needs, site.agentId)) return { kind: "other-agent" };
+  const network = needs.networks?.find((name) => !canJoinNetwork(name, site.attributes));
+  if (network !== undefined) return { kind: "network", network };
+  const failures = needs.constraints === null ? [] : findConstraintFailures(needs.constraints, site, matches);
+  if (failures.length > 0) return { kind: "constraint", failures };
+  if (needs.usesVolumeOptions === true && lacksVolumeOptions(site)) return { kind: "volume-options" };
+  if (site.closure !== null) return site.closure;
+  const { maintenance } = site;
+  return maintenance !== null && isInWindow(maintenance, wallMs)
+    ? { kind: "maintenance", endMs: maintenance.endMs }
+    : null;
+}
+
+export function allowsAgent({ agentId, agentIds, excludedAgentIds }: Needs, id: AgentId): boolean {
+  return (
+    (agentId ?? id) === id && (agentIds === undefined || has(agentIds, id)) && !has(excludedAgentIds, id)
+  );
+}
+
+/** @param leadMs counts this much time before the window as part of it */
+export function isInWindow({ startMs, endMs }: MaintenanceWindow, wallMs: number, leadMs = 0): boolean {
+  return wallMs + leadMs >= startMs && (endMs === null || wallMs < endMs);
+}
+
+/** A list can name thousands of agents, and is searched once for every agent. */
+const SETS = new WeakMap<readonly AgentId[], ReadonlySet<AgentId>>();
+
+function has(ids: readonly AgentId[], id: AgentId): boolean {
+  if (ids.length === 0) return false;
+  if (!SETS.has(ids)) SETS.set(ids, new Set(ids));
+  return SETS.get(ids)?.has(id) === true;
+}

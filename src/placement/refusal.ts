@@ -1,0 +1,27 @@
+// Why a task does not fit on an agent. Amounts are in thousandths.
+import type { ConstraintFailure } from "./constraints/evaluate.ts";
+
+export type Refusal = AgentRefusal | RoomRefusal;
+
+/** The task may not run on the agent, whatever is free there. */
+export type AgentRefusal =
+  /** The task is tied to other agents, or excludes this one. */
+  | { readonly kind: "other-agent" }
+  /** The first unmet constraint of each alternative. */
+  | { readonly kind: "constraint"; readonly failures: readonly ConstraintFailure[] }
+  | { readonly kind: "network"; readonly network: string }
+  | { readonly kind: "volume-options" }
+  | { readonly kind: "maintenance"; readonly endMs: number | null }
+  | Closure;
+
+/** Why an agent takes no new tasks. Only the master knows: a framework gets no offer from it. */
+export type Closure =
+  | { readonly kind: "disconnected" | "deactivated" | "draining" | "not-whitelisted" }
+  | { readonly kind: "cannot-launch"; readonly reason: string };
+
+export type RoomRefusal =
+  | { readonly kind: "resource"; readonly name: string; readonly needed: number; readonly available: number }
+  | { readonly kind: "port"; readonly port: number }
+  | { readonly kind: "dynamic-ports"; readonly needed: number; readonly available: number }
+  /** The agent keeps its remaining CPUs and memory for its free GPUs. */
+  | { readonly kind: "gpu-reserve" };

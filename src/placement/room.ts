@@ -1,0 +1,172 @@
+// Decides whether a task fits into some resources, called its room, and selects those that it uses. The room can be an offer,
+// an agent's unused or total resources, or what would be free after a preemption.
+import { minOf } from "../kernel/lists.ts";
+import { type GpuReserve, strandsGpus } from "./gpu-reserve.ts";
+import type { Needs } from "./needs.ts";
+import type { RoomRefusal } from "./refusal.ts";
+import { isInRoleSubtree, isPlain, traitsOfResource } from "./resources/metadata.ts";
+import { choosePorts, rangesOf, WEB_PORTS } from "./resources/ports.ts";
+import {
+  add,
+  contains,
+  type Range,
+  type Resource,
+  type Resources,
+  scalarOf,
+  sum,
+  without,
+} from "./resources/resources.ts";
+
+export type RoomNeeds = Pick<
+  Needs,
+  "role" | "resources" | "dynamicPorts" | "acceptedRoles" | "reservationOwner"
+>;
+
+export interface Selection {
+  /** A part of the room, with all ports. */
+  readonly resources: Resources;
+  readonly dynamicPorts: readonly number[];
+}
+
+export const UNRESERVED = "*";
+
+/** Shortages are reported in this order, as Marathon does. Other resources follow. */
+const REPORTED_FIRST = ["cpus", "mem", "disk", "gpus"];
+const NEVER_DYNAMIC = portResources(WEB_PORTS);
+
+/**
+ * Returns null if the task fits.
+ * @param reserve what a task without GPUs must leave of the room
+ */
+export function checkRoom(needs: RoomNeeds, room: Resources, reserve?: GpuReserve): RoomRefusal | null {
+  const usable = usableBy(needs, room);
+  if (!contains(usable, needs.resources)) return shortageOf(needs.resources, usable);
+  const needed = needs.dynamicPorts ?? 0;
+  const available = needed === 0 ? 0 : countDynamicPorts(needs, usable);
+  if (available < needed) return { kind: "dynamic-ports", needed, available };
+  if (reserve === undefined || scalarOf(needs.resources, "gpus") > 0) return null;
+  const left = (name: string) => scalarOf(room, name) - scalarOf(needs.resources, name);
+  return strandsGpus(reserve, { cpus: left("cpus"), mem: left("mem"), gpus: left("gpus") })
+    ? { kind: "gpu-reserve" }
+    : null;
+}
+
+/** `checkRoom` for searches, which need no reason. */
+export function fitsInto(needs: RoomNeeds, room: Resources): boolean {
+  const usable = usableBy(needs, room);
+  const { resources, dynamicPorts = 0 } = needs;
+  return (
+    contains(usable, resources) && (dynamicPorts === 0 || countDynamicPorts(needs, usable) >= dynamicPorts)
+  );
+}
+
+/** Returns how many such tasks fit together. */
+export function countIn(needs: RoomNeeds & Pick<Needs, "onePerAgent">, room: Resources): number {
+  if (!fitsInto(needs, room)) return 0;
+  if (needs.onePerAgent) return 1;
+  const usable = usableBy(needs, room);
+  const counts = needs.resources.map((each) =>
+    each.value.kind === "scalar" ? amountLike(each, usable) / each.value.millis : 1,
+  );
+  if (needs.dynamicPorts) counts.push(countDynamicPorts(needs, usable) / needs.dynamicPorts);
+  return Math.floor(minOf(counts));
+}
+
+/**
+ * Takes the task's own reservations first, then its role's, then unreserved resources. The task must fit.
+ * @param position a number in [0, 1) that says where the search for dynamic ports starts
+ */
+export function select(needs: RoomNeeds, room: Resources, position = 0): Selection {
+  const preferred = isPlain(room) ? room : inOrderOfPreference(needs, room);
+  const dynamicPorts = needs.dynamicPorts ? chooseDynamicPorts(needs, preferred, position) : [];
+  let missing = add(needs.resources, portResources(dynamicPorts));
+  if (preferred === room) return { resources: missing, dynamicPorts };
+  const parts: Resources[] = [];
+  for (const resource of preferred) {
+    const rest = without(missing, usableBy(needs, [resource]));
+    parts.push(without(missing, rest).map((part) => ({ ...part, meta: resource.meta })));
+    missing = rest;
+  }
+  return { resources: sum(parts), dynamicPorts };
+}
+
+/** Returns the part of the room that the task can use. Reservations that it does not name appear as unreserved. */
+export function usableBy(needs: RoomNeeds, room: Resources): Resources {
+  if (isPlain(room)) return accepts(needs, UNRESERVED) ? room : [];
+  const usable = room.filter((each) => preferenceOf(needs, each) !== null);
+  return sum(usable.map((each) => [isNamedBy(needs, each) ? each : { ...each, meta: "" }]));
+}
+
+export function portResources(ports: readonly number[]): Resources {
+  return ports.length === 0
+    ? []
+    : [{ name: "ports", meta: "", value: { kind: "ranges", ranges: rangesOf([...new Set(ports)]) } }];
+}
+
+/** Lower numbers are used first. Null if the task cannot use the resource. */
+function preferenceOf(needs: RoomNeeds, resource: Resource): number | null {
+  const { reservedTo, revocable, hasDiskInfo, owner } = traitsOfResource(resource);
+  if (reservedTo !== null && !isInRoleSubtree(needs.role, reservedTo)) return null;
+  if (isNamedBy(needs, resource)) return 0;
+  if (revocable || hasDiskInfo) return null;
+  if (owner !== null) return owner === needs.reservationOwner ? 0 : null;
+  if (!accepts(needs, reservedTo ?? UNRESERVED)) return null;
+  return reservedTo === null ? 2 : 1;
+}
+
+function inOrderOfPreference(needs: RoomNeeds, room: Resources): readonly Resource[] {
+  return [0, 1, 2].flatMap((preference) => room.filter((each) => preferenceOf(needs, each) === preference));
+}
+
+function accepts({ acceptedRoles }: RoomNeeds, role: string): boolean {
+  return acceptedRoles?.includes(role) ?? true;
+}
+
+function isNamedBy({ resources }: RoomNeeds, { name, meta }: Resource): boolean {
+  return meta !== "" && resources.some((each) => each.name === name && each.meta === meta);
+}
+
+function shortageOf(needed: Resources, usable: Resources): RoomRefusal | null {
+  const missing = without(needed, usable);
+  const named = REPORTED_FIRST.flatMap((name) => missing.filter((each) => each.name === name));
+  // Nothing is missing if the room has a resource of the same name but another kind.
+  const first = named[0] ?? missing[0] ?? needed.find((each) => !contains(usable, [each]));
+  if (first === undefined) return null;
+  const [range] = portRangesOf([first]);
+  if (range !== undefined) return { kind: "port", port: range.begin };
+  return {
+    kind: "resource",
+    name: first.name,
+    needed: amountLike(first, needed),
+    available: amountLike(first, usable),
+  };
+}
+
+function amountLike({ name, meta }: Resource, resources: Resources): number {
+  const value = resources.find((each) => each.name === name && each.meta === meta)?.value;
+  return value?.kind === "scalar" ? value.millis : 0;
+}
+
+function countDynamicPorts({ resources }: RoomNeeds, usable: Resources): number {
+  const ranges = portRangesOf(
+    without(without(usable, resources), NEVER_DYNAMIC).filter(({ meta }) => meta === ""),
+  );
+  return ranges.reduce((count, { begin, end }) => count + end - begin + 1, 0);
+}
+
+function chooseDynamicPorts(
+  needs: RoomNeeds,
+  preferred: readonly Resource[],
+  position: number,
+): readonly number[] {
+  const groups = preferred
+    .filter((each) => each.name === "ports" && !isNamedBy(needs, each))
+    .map((each) => portRangesOf(without(usableBy(needs, [each]), needs.resources)));
+  return choosePorts(new Array<number>(needs.dynamicPorts ?? 0).fill(0), groups, () => position) ?? [];
+}
+
+function portRangesOf(resources: Resources): readonly Range[] {
+  return resources.flatMap(({ name, value }) =>
+    name === "ports" && value.kind === "ranges" ? value.ranges : [],
+  );
+}
