@@ -75,6 +75,9 @@ const pure = [
 
 const frameworks = "services|jobs|docker|kubernetes|custom";
 
+// Each part of src/state/scheduling may import only those before it.
+const schedulingLayers = ["demand", "shares", "holds", "victims", "grants", "log", "turn", "pass", "reports"];
+
 module.exports = {
   forbidden: [
     { name: "no-circular", severity: "error", from: {}, to: { circular: true } },
@@ -89,6 +92,12 @@ module.exports = {
         to: { path: `^src/(${forbidden.join("|")})/` },
       };
     }),
+    ...schedulingLayers.slice(0, -1).map((name, index) => ({
+      name: `scheduling-layer-${name}`,
+      severity: "error",
+      from: { path: `^src/state/scheduling/${name}[/.]` },
+      to: { path: `^src/state/scheduling/(${schedulingLayers.slice(index+1).join("|")})[/.]` },
+    })),
     {
       name: "only-the-upgrade-reads-older-layouts",
       severity: "error",

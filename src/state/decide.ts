@@ -72,7 +72,7 @@ import { allocateOptions } from "./requirements.ts";
 import { isRestoring } from "./restore/model.ts";
 import { decideRequest } from "./scheduling/demand/request.ts";
 import { decideAdvancePreemptions } from "./scheduling/grants/advance.ts";
-import { decidePreempt } from "./scheduling/pass.ts";
+import { decideSchedulingPass } from "./scheduling/pass.ts";
 import { decideReencryptSecret } from "./secrets/reencryption.ts";
 import { decideRoutedChange } from "./upgrade/secrets.ts";
 
@@ -200,7 +200,7 @@ function dispatch(state: ClusterState, command: Command, context: Context): Deci
     case "request":
       return decideRequest(state, command, context);
     case "preempt":
-      return isRestoring(state) ? accepted([]) : decidePreempt(state, context);
+      return isRestoring(state) ? accepted([]) : decideSchedulingPass(state, context);
     case "advance-preemptions":
       return decideAdvancePreemptions(state, context);
     case "change-store":

@@ -26,10 +26,13 @@ export class SearchSchedule {
   #previous = new Map<string, SearchProgress>();
   #current = new Map<string, SearchProgress>();
 
-  /** Forgets the demands that the last pass did not ask for. */
-  startPass(): void {
+  /** Forgets the demands that the last pass did not ask for. Returns whether that pass was behind. */
+  startPass(): boolean {
+    const wasBehind = this.isBehind;
+    this.isBehind = false;
     this.#previous = this.#current;
     this.#current = new Map();
+    return wasBehind;
   }
 
   /** Makes every demand due. */

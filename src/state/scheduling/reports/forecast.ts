@@ -28,7 +28,7 @@ import { applyTerms } from "../demand/terms.ts";
 import { AGENTS_PER_WORK, FORECAST_STEPS_MIN, FORECAST_WORK_MAX, RIVALRY_MS } from "../limits.ts";
 import { reduceDemand } from "../log/evolve.ts";
 import type { Demand, Preemption } from "../model.ts";
-import { decidePreempt } from "../pass.ts";
+import { decideSchedulingPass } from "../pass.ts";
 import { SearchSchedule } from "../schedule.ts";
 import { type Waiting, waitingKey } from "../shares/waiting.ts";
 import { scratchCopy } from "./scratch.ts";
@@ -195,7 +195,7 @@ class Forecast {
     const state = this.#state;
     const { time: now, wall } = state;
     const workBefore = this.#workLeft;
-    const decision = decidePreempt(state, { now, wall, searches: this.#schedule });
+    const decision = decideSchedulingPass(state, { now, wall, searches: this.#schedule });
     for (const { demands } of state.preemption.statements.values())
       this.#work += DEMAND_WORK * demands.length;
     const started: Preemption[] = [];

@@ -1,0 +1,193 @@
+// The turn of one demand in the scheduling pass. See pass.ts for the overview.
+import type { ConstraintCache, Resources } from "../../allocator/index.ts";
+import type { AgentId, Millis } from "../../kernel/ids.ts";
+import { hasLaunchedWithin } from "./demand/waits.ts";
+import type { Grants } from "./grants/grants.ts";
+import type { Holds } from "./holds/holds.ts";
+import { ORDINARY_OFFER_WAIT_MS, PASS_WORK_MAX, PROGRESS_MS, UNSERVED_MS_MAX } from "./limits.ts";
+import type { Grant } from "./queue-model.ts";
+import { nextSearchAt, type SearchProgress } from "./schedule.ts";
+import type { Shares } from "./shares/shares.ts";
+import { shortfallOf, type Waiting } from "./shares/waiting.ts";
+import { findRoom, type Room, type RoomRequest } from "./victims/room.ts";
+import { type Chosen, Search } from "./victims/search.ts";
+
+/** What the turns of one pass share. Each turn sees the grants and holds of the earlier ones. */
+export interface Pass {
+  readonly now: Millis;
+  /** False without a schedule: the pass then searches all agents, and does not wait for ordinary offers. */
+  readonly isPaced: boolean;
+  readonly cache: ConstraintCache;
+  readonly shares: Shares;
+  readonly holds: Holds;
+  readonly grants: Grants;
+  readonly recentOffers: ReadonlyMap<AgentId, Resources>;
+  searchWork: number;
+}
+
+export interface Due extends Waiting {
+  readonly progress: SearchProgress;
+}
+
+/** The tasks that are left to the allocator's offers. */
+interface Ordinary {
+  readonly tasks: readonly Chosen[];
+  /** No further task fits into the resources that the allocator offers. */
+  readonly isExhaustive: boolean;
+  /** An offer is expected to launch a task soon. */
+  readonly isPromising: boolean;
+}
+
+const NO_ORDINARY: Ordinary = { tasks: [], isExhaustive: false, isPromising: false };
+
+export class Turn {
+  readonly #pass: Pass;
+  readonly #waiting: Due;
+  readonly #search: Search;
+  readonly #isHolder: boolean;
+  readonly #isEntitled: boolean;
+  readonly #holdsWorkBefore: number;
+
+  constructor(pass: Pass, waiting: Due) {
+    this.#pass = pass;
+    this.#waiting = waiting;
+    this.#search = searchFor(pass, waiting);
+    this.#isHolder = pass.holds.of(waiting) !== undefined;
+    this.#isEntitled = waiting.mayPreempt && this.#search.claimant.isEntitled;
+    this.#holdsWorkBefore = pass.holds.work;
+  }
+
+  /** Leaves the demand's tasks to ordinary offers, or else grants them room, or else holds resources for them. */
+  serve(): "served" | "blocked" {
+    const count = this.#pass.grants.allowedCount(this.#waiting, this.#isHolder ? 1 : this.#waiting.count);
+    const ordinary = this.#leaveToOffers(count);
+    const isGranted = this.#grantRoom(count, ordinary);
+    const isBlocked = count > 0 && !isGranted && !ordinary.isPromising;
+    const isUnfinished = this.#isUnfinished();
+    if (isBlocked) this.#hold();
+    this.#scheduleNext(isGranted, isUnfinished);
+    return isBlocked ? "blocked" : "served";
+  }
+
+  /** Frees a guarantee for a framework that states no demand. The allocator then offers it. */
+  reclaim(): void {
+    const { grants, holds, recentOffers } = this.#pass;
+    const room = findRoom(this.#search, {
+      count: grants.allowedCount(this.#waiting, this.#waiting.count),
+      withheld: holds.none,
+      offers: recentOffers,
+      isUnusedTaken: true,
+      victims: this.#victimSearch(),
+    });
+    const isGranted = this.#grant(room.freed, { until: null, backfillOf: null });
+    this.#scheduleNext(isGranted, this.#isUnfinished());
+  }
+
+  /** Grants held resources, on the condition that the tasks are preempted when a holder can start. */
+  backfill(): void {
+    const { grants, holds, recentOffers } = this.#pass;
+    const count = grants.allowedCount(this.#waiting, this.#waiting.count);
+    const room = findRoom(this.#search, { count, withheld: holds.none, offers: recentOffers, victims: null });
+    this.#grant(this.#select(room, []), { until: null, backfillOf: holds.youngestId });
+    this.#pass.searchWork += this.#search.work;
+  }
+
+  /** A gang and a holder need a grant. So does a demand that may preempt, once it has waited too long for an offer. */
+  #leaveToOffers(count: number): Ordinary {
+    const usesOffers = this.#waiting.demand.gang === undefined && !this.#isHolder;
+    this.#search.restrict(this.#pass.holds.all);
+    const tasks = usesOffers ? this.#search.placeInUnused(count) : [];
+    const unservedMs = this.#unservedMs(tasks.length > 0);
+    const isOverdue = this.#isEntitled && (!this.#pass.isPaced || unservedMs >= ORDINARY_OFFER_WAIT_MS);
+    if (usesOffers && !isOverdue)
+      return { tasks, isExhaustive: true, isPromising: tasks.length > 0 && unservedMs < UNSERVED_MS_MAX };
+    this.#search.undo(tasks);
+    return NO_ORDINARY;
+  }
+
+  /** Returns for how long ordinary offers have failed to launch a task that fits. */
+  #unservedMs(fits: boolean): number {
+    const { progress, count, demand } = this.#waiting;
+    const { now } = this.#pass;
+    const isUnchanged =
+      progress.fits !== null &&
+      progress.fits.waiting <= count &&
+      !hasLaunchedWithin(demand, PROGRESS_MS, now);
+    progress.fits = fits
+      ? { since: (isUnchanged ? progress.fits?.since : null) ?? now, waiting: count }
+      : null;
+    return now - (progress.fits?.since ?? now);
+  }
+
+  #grantRoom(count: number, ordinary: Ordinary): boolean {
+    const { holds, recentOffers } = this.#pass;
+    const { withheld, until } = holds.accessOf(this.#waiting);
+    const room = findRoom(this.#search, {
+      count: count - ordinary.tasks.length,
+      withheld,
+      offers: recentOffers,
+      isUnusedTaken: ordinary.isExhaustive && withheld === holds.all,
+      victims: this.#victimSearch(),
+    });
+    return this.#grant(this.#select(room, ordinary.tasks), { until, backfillOf: null });
+  }
+
+  /** A holder evicts backfill and tasks past their time limit even without `--preemption`. */
+  #victimSearch(): RoomRequest["victims"] {
+    const { mayPreempt, progress } = this.#waiting;
+    if (!(mayPreempt || this.#isHolder) || this.#search.claimant.demand.resources.length === 0) return null;
+    return { from: progress.next, workMax: this.#pass.isPaced ? PASS_WORK_MAX : Number.POSITIVE_INFINITY };
+  }
+
+  /**
+   * Returns the placements to grant, and takes back the others. Recent offers are rescinded only where tasks are killed
+   * anyway. Resources that victims free are granted at once, or the victims' framework could take them back.
+   */
+  #select({ free, offered, freed }: Room, ordinary: readonly Chosen[]): readonly Chosen[] {
+    const { grants } = this.#pass;
+    if (freed.length > 0 || [...ordinary, ...offered].some(({ agentId }) => grants.hasVictimsOn(agentId))) {
+      if (this.#isEntitled) return [...ordinary, ...free, ...offered, ...freed];
+      this.#search.undo(ordinary);
+      return [...free, ...offered, ...freed];
+    }
+    const isPartOfGang = this.#waiting.demand.gang !== undefined && offered.length > 0;
+    this.#search.undo([...ordinary, ...(isPartOfGang ? free : []), ...offered]);
+    return isPartOfGang ? [] : free;
+  }
+
+  #grant(chosen: readonly Chosen[], terms: Pick<Grant, "until" | "backfillOf">): boolean {
+    const { grants, holds } = this.#pass;
+    if (chosen.length > 0) holds.onStarted(this.#waiting, grants.add(this.#waiting, chosen, terms));
+    return chosen.length > 0;
+  }
+
+  #hold(): void {
+    const { demand, progress } = this.#waiting;
+    if (!hasLaunchedWithin(demand, PROGRESS_MS, this.#pass.now))
+      this.#pass.holds.renew(this.#waiting, progress.plan);
+  }
+
+  #isUnfinished(): boolean {
+    return this.#search.next > 0 || this.#search.placement.isBehind;
+  }
+
+  /** A search that has seen all agents and found nothing pauses in proportion to its cost. */
+  #scheduleNext(isGranted: boolean, isUnfinished: boolean): void {
+    const { now, holds } = this.#pass;
+    const { progress } = this.#waiting;
+    const { work, next } = this.#search;
+    this.#pass.searchWork += work;
+    progress.searchedAt = now;
+    progress.dueAt =
+      isGranted || isUnfinished ? now : nextSearchAt(now, work + holds.work - this.#holdsWorkBefore);
+    progress.next = isGranted ? 0 : next;
+  }
+}
+
+function searchFor({ shares, holds, cache, now }: Pass, waiting: Waiting): Search {
+  const { framework, demand, heldOn, mayPreempt, reclaims } = waiting;
+  const options = { cache, heldOn, mayPreempt, hold: holds.of(waiting), now };
+  if (reclaims === undefined) return new Search(shares, framework, demand, options);
+  const shortfall = () => shortfallOf(shares, reclaims);
+  return new Search(shares, framework, { ...demand, resources: shortfall() }, { ...options, shortfall });
+}
