@@ -1,5 +1,5 @@
 // The host ports that agents offer.
-import { WEB_PORTS } from "../placement/resources/ports.ts";
+import { portsResourceText, WEB_PORTS } from "../placement/resources/ports.ts";
 
 /** What an agent offers unless `--resources` says otherwise. */
 export const DEFAULT_AGENT_PORTS = { begin: 31_000, end: 32_000 } as const;
@@ -14,10 +14,4 @@ export const INSTALLED_AGENT_PORTS = portsResourceText(WEB_PORTS);
 export function noAgentOffersPort(port: number): string {
   const resources = portsResourceText([...new Set([...WEB_PORTS, port])].sort((a, b) => a - b));
   return `no agent offers port ${port}; use one that is offered (by default 31000-32000), or restart an agent with --resources '${resources}'`;
-}
-
-/** The given ports and an agent's default range. */
-function portsResourceText(ports: readonly number[]): string {
-  const others = ports.filter((port) => !isDefaultAgentPort(port));
-  return `ports:[${[...others.map((port) => `${port}-${port}`), "31000-32000"].join(",")}]`;
 }

@@ -31,7 +31,7 @@ export interface Selection {
 export const UNRESERVED = "*";
 
 /** Shortages are reported in this order, as Marathon does. Other resources follow. */
-const REPORTED_FIRST = ["cpus", "mem", "disk", "gpus"];
+export const REPORTED_FIRST = ["cpus", "mem", "disk", "gpus"];
 const NEVER_DYNAMIC = portResources(WEB_PORTS);
 
 /**

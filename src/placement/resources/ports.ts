@@ -102,3 +102,9 @@ function rotateAt(ranges: readonly PortRange[], at: number, ports: number): read
   const last = { begin: first.begin, end: begin - 1 };
   return [{ begin, end: first.end }, ...ranges.slice(at + 1), ...ranges.slice(0, at), last];
 }
+
+/** The given ports and an agent's default range, as a value of `--resources`. */
+export function portsResourceText(ports: readonly number[]): string {
+  const others = [...new Set(ports)].filter((port) => port < 31_000 || port > 32_000).sort((a, b) => a - b);
+  return `ports:[${[...others.map((port) => `${port}-${port}`), "31000-32000"].join(",")}]`;
+}

@@ -1,0 +1,149 @@
+// The wording of a refusal. Every message that says why a task does not fit comes from here.
+import { formatTimestamp } from "../kernel/timestamps.ts";
+import { TOO_OLD_FOR_VOLUME_OPTIONS } from "../kernel/volumes/older-agents.ts";
+import type { AttributeConstraint } from "./constraints/model.ts";
+import { KEEPING_FOR_GPUS } from "./gpu-reserve.ts";
+import type { Obstacle } from "./obstacle.ts";
+import type { Refusal } from "./refusal.ts";
+import { portsResourceText, WEB_PORTS } from "./resources/ports.ts";
+
+export interface Explanation {
+  readonly cause: string;
+  /** What the user can do about it. Null if nothing needs to be done. */
+  readonly remedy: string | null;
+}
+
+export function sentenceOf({ cause, remedy }: Explanation): string {
+  return remedy === null ? cause : `${cause}; ${remedy}`;
+}
+
+export const WAIT_OR_ADD_AGENT = "wait for tasks to end, or add an agent";
+
+/** Explains why a task fits on no agent. @param obstacle undefined if there is no agent */
+export function explainObstacle(obstacle: Obstacle | undefined): Explanation {
+  if (obstacle === undefined)
+    return { cause: "no agent is registered", remedy: "add one with tepui agents invite" };
+  return { cause: causeOf(obstacle), remedy: remedyOf(obstacle) };
+}
+
+function causeOf({ refusal, isPermanent, isNarrowed, site }: Obstacle): string {
+  const none = isNarrowed ? "no eligible agent" : "no agent";
+  switch (refusal.kind) {
+    case "other-agent":
+      return "none of the agents that the task may use is registered";
+    case "constraint":
+      return `${none} satisfies ${unmetText(refusal)}`;
+    case "network":
+      return `${none} can join the network ${refusal.network}`;
+    case "resource": {
+      const most = isPermanent ? "(the largest has" : "free (the most is";
+      return `${none} has ${amountText(refusal.name, refusal.needed)} ${most} ${refusal.available / 1_000})`;
+    }
+    case "port":
+      return isPermanent
+        ? `${none} offers port ${refusal.port}`
+        : `port ${refusal.port} is in use on every eligible agent`;
+    case "dynamic-ports":
+      return "no eligible agent has enough free host ports";
+    default:
+      return `the task would fit on ${site.hostname}, which is ${refusalText(refusal)}`;
+  }
+}
+
+function remedyOf({ refusal, isPermanent, site }: Obstacle): string {
+  switch (refusal.kind) {
+    case "other-agent":
+      return "tepui agents list shows the agents";
+    case "constraint":
+      return "change the constraint, or add an agent that satisfies it";
+    case "network":
+      return "tepui network ls shows why";
+    case "resource":
+    case "dynamic-ports":
+      return isPermanent ? "request less, or add a larger agent" : WAIT_OR_ADD_AGENT;
+    case "port":
+      return isPermanent
+        ? `use one that is offered (by default 31000-32000), or restart an agent with --resources '${portsResourceText([...WEB_PORTS, refusal.port])}'`
+        : "use another port, or stop the task that has it";
+    case "gpu-reserve":
+      return WAIT_OR_ADD_AGENT;
+    case "volume-options":
+      return "upgrade that agent";
+    case "maintenance":
+      return refusal.endMs === null
+        ? "end the maintenance, or add an agent"
+        : `wait until ${timeText(refusal.endMs)}, or end the maintenance earlier`;
+    case "deactivated":
+    case "draining":
+      return `add an agent, or run tepui agents reactivate ${site.hostname}`;
+    case "not-whitelisted":
+      return "add it to the whitelist";
+    case "disconnected":
+    case "cannot-launch":
+      return "repair that agent, or add another";
+  }
+}
+
+/** Describes one agent. The text follows its name and "is". */
+export function refusalText(refusal: Refusal): string {
+  switch (refusal.kind) {
+    case "other-agent":
+      return "not among the agents that the task may use";
+    case "constraint":
+      return `ruled out by the constraint ${unmetText(refusal)}`;
+    case "network":
+      return `unable to join the network ${refusal.network}`;
+    case "resource":
+      return `short of ${amountText(refusal.name, refusal.needed - refusal.available)}`;
+    case "port":
+      return `unable to offer port ${refusal.port}`;
+    case "dynamic-ports":
+      return "short of host ports";
+    case "gpu-reserve":
+      return KEEPING_FOR_GPUS;
+    case "volume-options":
+      return TOO_OLD_FOR_VOLUME_OPTIONS;
+    case "maintenance":
+      return "in maintenance";
+    case "not-whitelisted":
+      return "not on the masters' whitelist";
+    case "cannot-launch":
+      return `unable to launch tasks: ${refusal.reason}`;
+    case "disconnected":
+    case "deactivated":
+    case "draining":
+      return refusal.kind;
+  }
+}
+
+export function unmetText({ failures }: Extract<Refusal, { readonly kind: "constraint" }>): string {
+  return [...new Set(failures.map(({ constraint }) => constraintText(constraint)))].join(" or ");
+}
+
+const OPERATORS = {
+  exists: "EXISTS",
+  "not-exists": "DOES NOT EXIST",
+  "text-equals": "IS",
+  "text-not-equals": "IS NOT",
+  "text-matches": "LIKE",
+  "text-not-matches": "UNLIKE",
+} as const;
+
+/** In the notation of services and jobs. */
+function constraintText({ selector, predicate }: AttributeConstraint): string {
+  const field = selector.kind === "attribute" ? selector.name : `@${selector.kind}`;
+  const value = "value" in predicate ? predicate.value : "regex" in predicate ? predicate.regex : "";
+  return `${field} ${OPERATORS[predicate.kind]} ${value}`.trim();
+}
+
+export function amountText(resource: string, millis: number): string {
+  const amount = millis / 1_000;
+  if (resource === "cpus" || resource === "gpus")
+    return `${amount} ${resource.slice(0, 3).toUpperCase()}${amount === 1 ? "" : "s"}`;
+  if (resource === "mem") return `${amount} MB of memory`;
+  return resource === "disk" ? `${amount} MB of disk` : `${amount} ${resource}`;
+}
+
+export function timeText(wallMs: number): string {
+  return `${formatTimestamp(wallMs).slice(0, 19)}Z`;
+}
