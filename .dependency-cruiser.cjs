@@ -134,7 +134,7 @@ module.exports = {
       severity: "error",
       comment: "Export what is missing, because a third party would need it too.",
       from: { path: `^src/frameworks/(${frameworks}|diagnosis|examples)/` },
-      to: { path: "^src/frameworks/sdk/", pathNot: "^src/frameworks/sdk/(index|pure|agent/index)\\.ts$" },
+      to: { path: "^src/frameworks/sdk/", pathNot: "^src/frameworks/sdk/(index|pure|agent/index|placement/[a-z-]+)\\.ts$" },
     },
     {
       name: "only-swarm-uses-the-services",

@@ -32,4 +32,6 @@ export interface Needs {
   readonly acceptedRoles?: readonly string[];
   /** The task may also use the reservations that were made for this instance. */
   readonly reservationOwner?: string;
+  /** The task may use the CPUs and memory that an agent keeps for its free GPUs. */
+  readonly usesGpuReserve?: true;
 }

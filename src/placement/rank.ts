@@ -1,16 +1,23 @@
-// Spreads the replicas of a workload: the next one goes to the zone with the fewest, and there to the agent with the fewest.
+// The ranking of agents. A task without GPUs uses an agent with GPUs only if no other one takes it. Among the rest, it goes
+// to the zone with the fewest replicas of its workload, and there to the agent with the fewest. Ties go to a preferred agent,
+// then to the one with the lowest load, then to the first.
+
 import { heapPop, heapPush } from "../kernel/heap.ts";
+import { partition } from "../kernel/lists.ts";
 
 export interface Location {
   readonly agentId: string;
-  readonly region?: string;
-  readonly zone?: string;
+  readonly region?: string | null;
+  readonly zone?: string | null;
 }
 
 export interface Candidate {
   readonly place: Location;
-  /** Wins a tie. Only an attempt on this candidate may change it. */
-  readonly isPreferred: boolean;
+  /** The agent has GPUs, and the task avoids them. */
+  readonly isLastResort?: boolean;
+  /** Only an attempt on this candidate may change this and `load`. */
+  readonly isPreferred?: boolean;
+  readonly load?: number;
 }
 
 /** `later` means that the agent may match after other replicas are placed. */
@@ -21,7 +28,7 @@ const RETRIES_PER_PLACEMENT = 4;
 
 /** Agents without a zone count as one zone. */
 export function zoneOf({ region, zone }: Location): string {
-  return zone === undefined ? "" : `${region}/${zone}`;
+  return zone === undefined || zone === null ? "" : `${region}/${zone}`;
 }
 
 /**
@@ -36,7 +43,30 @@ export function spreadOver<Item extends Candidate>(
   attempt: (candidate: Item) => Attempt,
 ): number {
   if (count === 0 || candidates.length === 0) return 0;
-  const queue = new SpreadQueue(candidates, replicas);
+  const [lastResort, others] = partition(candidates, ({ isLastResort }) => isLastResort === true);
+  const queue = new SpreadQueue<Item>(replicas);
+  const placed = placeFrom(queue.with(others), count, attempt);
+  return placed === count ? placed : placed + placeFrom(queue.with(lastResort), count - placed, attempt);
+}
+
+/** Returns the candidates for one task, the best first. */
+export function ranked<Item extends Candidate>(
+  candidates: readonly Item[],
+  replicas: Iterable<Location> = [],
+): readonly Item[] {
+  const result: Item[] = [];
+  spreadOver(candidates, replicas, 1, (candidate) => {
+    result.push(candidate);
+    return "never";
+  });
+  return result;
+}
+
+function placeFrom<Item extends Candidate>(
+  queue: SpreadQueue<Item>,
+  count: number,
+  attempt: (candidate: Item) => Attempt,
+): number {
   let postponed: Entry<Item>[] = [];
   let [placed, placedSinceRetry] = [0, 0];
   while (placed < count) {
@@ -75,10 +105,14 @@ class SpreadQueue<Item extends Candidate> {
   /** Several offers can come from one agent. */
   readonly #replicasByAgent = new Map<string, number>();
 
-  constructor(candidates: readonly Item[], replicas: Iterable<Location>) {
+  constructor(replicas: Iterable<Location>) {
     for (const place of replicas) this.#count(place, this.#zoneOf(place));
+  }
+
+  with(candidates: readonly Item[]): this {
     for (const [order, item] of candidates.entries())
       this.push({ item, order, zone: this.#zoneOf(item.place), replicas: 0 });
+    return this;
   }
 
   push(entry: Entry<Item>): void {
@@ -129,5 +163,7 @@ class SpreadQueue<Item extends Candidate> {
 
 function isBefore(a: Entry<Candidate>, b: Entry<Candidate>): boolean {
   if (a.replicas !== b.replicas) return a.replicas < b.replicas;
-  return a.item.isPreferred === b.item.isPreferred ? a.order < b.order : a.item.isPreferred;
+  const { isPreferred = false, load = 0 } = a.item;
+  if (isPreferred !== (b.item.isPreferred ?? false)) return isPreferred;
+  return (load - (b.item.load ?? 0) || a.order - b.order) < 0;
 }

@@ -1,7 +1,7 @@
 // The wording of a refusal. Every message that says why a task does not fit comes from here.
 import { formatTimestamp } from "../kernel/timestamps.ts";
 import { TOO_OLD_FOR_VOLUME_OPTIONS } from "../kernel/volumes/older-agents.ts";
-import type { AttributeConstraint } from "./constraints/model.ts";
+import type { AttributeConstraint, PeerRule, Selector } from "./constraints/model.ts";
 import { KEEPING_FOR_GPUS } from "./gpu-reserve.ts";
 import type { Obstacle } from "./obstacle.ts";
 import type { Refusal } from "./refusal.ts";
@@ -33,6 +33,10 @@ function causeOf({ refusal, isPermanent, isNarrowed, site }: Obstacle): string {
       return "none of the agents that the task may use is registered";
     case "constraint":
       return `${none} satisfies ${unmetText(refusal)}`;
+    case "peers":
+      return `${none} satisfies ${ruleText(refusal.rule)}`;
+    case "volume-disk":
+      return `${none} has a suitable ${refusal.type} disk for a volume of ${refusal.needed / 1_000} MB`;
     case "network":
       return `${none} can join the network ${refusal.network}`;
     case "resource": {
@@ -54,6 +58,9 @@ function remedyOf({ refusal, isPermanent, site }: Obstacle): string {
   switch (refusal.kind) {
     case "other-agent":
       return "tepui agents list shows the agents";
+    case "volume-disk":
+      return "change the volume, or add such a disk to an agent";
+    case "peers":
     case "constraint":
       return "change the constraint, or add an agent that satisfies it";
     case "network":
@@ -91,6 +98,10 @@ export function refusalText(refusal: Refusal): string {
       return "not among the agents that the task may use";
     case "constraint":
       return `ruled out by the constraint ${unmetText(refusal)}`;
+    case "peers":
+      return `ruled out by the constraint ${ruleText(refusal.rule)}`;
+    case "volume-disk":
+      return `without a suitable ${refusal.type} disk for a volume of ${refusal.needed / 1_000} MB`;
     case "network":
       return `unable to join the network ${refusal.network}`;
     case "resource":
@@ -131,9 +142,16 @@ const OPERATORS = {
 
 /** In the notation of services and jobs. */
 function constraintText({ selector, predicate }: AttributeConstraint): string {
-  const field = selector.kind === "attribute" ? selector.name : `@${selector.kind}`;
   const value = "value" in predicate ? predicate.value : "regex" in predicate ? predicate.regex : "";
-  return `${field} ${OPERATORS[predicate.kind]} ${value}`.trim();
+  return `${fieldText(selector)} ${OPERATORS[predicate.kind]} ${value}`.trim();
+}
+
+function ruleText({ selector, operator, limit }: PeerRule): string {
+  return `${fieldText(selector)} ${operator} ${limit || ""}`.trim();
+}
+
+function fieldText(selector: Selector): string {
+  return selector.kind === "attribute" ? selector.name : `@${selector.kind}`;
 }
 
 export function amountText(resource: string, millis: number): string {

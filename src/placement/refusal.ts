@@ -1,5 +1,7 @@
 // Why a task does not fit on an agent. Amounts are in thousandths.
+
 import type { ConstraintFailure } from "./constraints/evaluate.ts";
+import type { PeerRule } from "./constraints/model.ts";
 
 export type Refusal = AgentRefusal | RoomRefusal;
 
@@ -9,6 +11,8 @@ export type AgentRefusal =
   | { readonly kind: "other-agent" }
   /** The first unmet constraint of each alternative. */
   | { readonly kind: "constraint"; readonly failures: readonly ConstraintFailure[] }
+  /** A rule about the workload's other tasks, of which `count` run on agents with this value of the field. */
+  | { readonly kind: "peers"; readonly rule: PeerRule; readonly value: string; readonly count: number }
   | { readonly kind: "network"; readonly network: string }
   | { readonly kind: "volume-options" }
   | { readonly kind: "maintenance"; readonly endMs: number | null }
@@ -23,5 +27,7 @@ export type RoomRefusal =
   | { readonly kind: "resource"; readonly name: string; readonly needed: number; readonly available: number }
   | { readonly kind: "port"; readonly port: number }
   | { readonly kind: "dynamic-ports"; readonly needed: number; readonly available: number }
+  /** No unreserved disk of this type suits a new persistent volume. */
+  | { readonly kind: "volume-disk"; readonly type: "root" | "path" | "mount"; readonly needed: number }
   /** The agent keeps its remaining CPUs and memory for its free GPUs. */
   | { readonly kind: "gpu-reserve" };

@@ -19,7 +19,7 @@ import {
 
 export type RoomNeeds = Pick<
   Needs,
-  "role" | "resources" | "dynamicPorts" | "acceptedRoles" | "reservationOwner"
+  "role" | "resources" | "dynamicPorts" | "acceptedRoles" | "reservationOwner" | "usesGpuReserve"
 >;
 
 export interface Selection {
@@ -44,11 +44,16 @@ export function checkRoom(needs: RoomNeeds, room: Resources, reserve?: GpuReserv
   const needed = needs.dynamicPorts ?? 0;
   const available = needed === 0 ? 0 : countDynamicPorts(needs, usable);
   if (available < needed) return { kind: "dynamic-ports", needed, available };
-  if (reserve === undefined || scalarOf(needs.resources, "gpus") > 0) return null;
+  if (reserve === undefined || !avoidsGpus(needs)) return null;
   const left = (name: string) => scalarOf(room, name) - scalarOf(needs.resources, name);
   return strandsGpus(reserve, { cpus: left("cpus"), mem: left("mem"), gpus: left("gpus") })
     ? { kind: "gpu-reserve" }
     : null;
+}
+
+/** Whether the task prefers agents without GPUs, and leaves the reserve for free GPUs on the others. */
+export function avoidsGpus({ resources, usesGpuReserve }: RoomNeeds): boolean {
+  return usesGpuReserve !== true && scalarOf(resources, "gpus") === 0;
 }
 
 /** `checkRoom` for searches, which need no reason. */

@@ -26,6 +26,14 @@ export interface AttributeConstraint {
 /** An OR of groups, each an AND of constraints. Neither the list nor a group is empty. */
 export type RoleConstraints = readonly (readonly AttributeConstraint[])[];
 
+/** A constraint that depends on where the workload's other tasks run. peers.ts defines its semantics. */
+export interface PeerRule {
+  readonly selector: Selector;
+  readonly operator: "UNIQUE" | "MAX_PER" | "GROUP_BY" | "CLUSTER";
+  /** The maximum of MAX_PER, or the number of groups of GROUP_BY. Otherwise 0. */
+  readonly limit: number;
+}
+
 /** The agent properties that constraints can select. Immutable: caches detect changes by object identity. */
 export interface AgentProperties {
   readonly hostname: string;

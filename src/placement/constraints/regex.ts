@@ -1,7 +1,9 @@
 // Regexes in offer constraints: RE2 syntax and linear-time matching, using RE2JS. No other file depends on that
 // library. Error messages follow C++ RE2, because frameworks know them from Mesos.
+
 import { RE2JS } from "re2js";
 import { err, ok, type Result } from "../../kernel/result.ts";
+import type { MatchText } from "./evaluate.ts";
 import {
   COMPILATION_COST,
   COMPILED_REGEXES_MAX,
@@ -64,7 +66,12 @@ export function validateRegex(regex: string, limits: RegexLimits): string | null
 export class RegexCache {
   readonly #compiled: Map<string, { readonly regex: RE2JS | null; matches: number }> = new Map();
 
+  readonly #charactersMax: number;
   #work = 0;
+
+  constructor(charactersMax: number = REGEX_CHARACTERS_MAX) {
+    this.#charactersMax = charactersMax;
+  }
 
   /** Whether the regex matches the whole text; null if the regex is invalid. */
   readonly matches = (regex: string, text: string): boolean | null => {
@@ -86,7 +93,7 @@ export class RegexCache {
 
   #entry(regex: string): { readonly regex: RE2JS | null; matches: number } {
     const cached = this.#compiled.get(regex);
-    const compiled = cached === undefined ? compile(regex) : null;
+    const compiled = cached === undefined ? compile(regex, this.#charactersMax) : null;
     if (compiled !== null) this.#work += COMPILATION_COST + Math.min(regex.length, REGEX_CHARACTERS_MAX) ** 2;
     const entry = cached ?? { regex: compiled?.ok === true ? compiled.value : null, matches: 0 };
     this.#compiled.delete(regex);
@@ -101,8 +108,11 @@ export class RegexCache {
   }
 }
 
-function compile(regex: string): Result<RE2JS, string> {
-  if (regex.length > REGEX_CHARACTERS_MAX) return err(TOO_LARGE);
+/** For the regexes of a definition, which may be longer than those of offer constraints. */
+export const matchRegex: MatchText = new RegexCache(Number.POSITIVE_INFINITY).matches;
+
+function compile(regex: string, charactersMax = REGEX_CHARACTERS_MAX): Result<RE2JS, string> {
+  if (regex.length > charactersMax) return err(TOO_LARGE);
   try {
     return ok(RE2JS.compile(regex));
   } catch (cause) {

@@ -14,12 +14,26 @@ export interface Demand {
   readonly resources: Readonly<Record<string, number>>;
   /** The specific host ports that each task needs. */
   readonly ports?: readonly number[];
+  /** How many host ports with any number each task needs. Default: 0. */
+  readonly dynamicPorts?: number;
+  /** The container networks that the tasks join. */
+  readonly networks?: readonly string[];
+  /** The roles whose reservations the tasks use, with `*` for unreserved resources. Default: all that are offered. */
+  readonly acceptedRoles?: readonly string[];
+  /** The tasks may also use the reservations whose label `marathon_task_id` has this value. */
+  readonly reservationOwner?: string;
+  /** Whether tasks without GPUs may use the CPUs and memory that an agent keeps for its free GPUs. Default: false. */
+  readonly usesGpuReserve?: boolean;
+  /** Whether the tasks mount shared storage or a subpath, which older agents cannot. Default: false. */
+  readonly usesVolumeOptions?: boolean;
   /** Within a role, the tasks may preempt tasks with a lower priority. Launch them with the same priority. Default: 0. */
   readonly priority?: number;
-  /** Only agents that satisfy all constraints of at least one group can run the tasks. Default: all agents. */
+  /** An agent must satisfy all constraints of at least one group. Every attribute is compared as text. Default: all agents. */
   readonly constraints?: readonly (readonly OfferConstraint[])[];
   /** The only agent that can run the tasks. */
   readonly agentId?: string;
+  /** The agent must be one of these. Default: all agents. */
+  readonly agentIds?: readonly string[];
   /** Agents that cannot run the tasks. */
   readonly excludedAgentIds?: readonly string[];
   /** The named volumes that the tasks mount. The SDK looks up their agent. */

@@ -1,13 +1,11 @@
 // Builds the body of a REQUEST call from a framework's demand and budgets.
+
 import { namespaceNameOf } from "../../../contract/auth/namespaces.ts";
-import {
-  agentsWithoutRoom,
-  VOLUME_SIZE_MB_DEFAULT,
-  type VolumeListing,
-} from "../../../contract/named-volumes.ts";
+import type { VolumeListing } from "../../../contract/named-volumes.ts";
 import type { Request, Resource, SchedulerCallRequest } from "../../../contract/types.ts";
 import { groupBy, takeInTurns } from "../../../kernel/lists.ts";
 import { BUDGETS_MAX, DEMAND_NAME_CHARACTERS_MAX, DEMAND_REDUCTIONS_MAX, DEMANDS_MAX } from "../limits.ts";
+import { withVolumes } from "../placement/needs.ts";
 import { portsResource } from "../tasks/ports.ts";
 import type { Demand, DisruptionBudgets } from "./demand.ts";
 import { toRoleConstraints } from "./offer-preferences.ts";
@@ -83,42 +81,6 @@ function namespacesByConstraints(requests: readonly Request[]): readonly string[
       [name, JSON.stringify(own.map((each) => [each.constraints, each.excluded_agent_ids])).length] as const,
   );
   return sizes.sort(([, a], [, b]) => b - a).map(([name]) => name);
-}
-
-/** Pins the demand to the agent of its volumes and adds the disk of new ones. Undefined if no agent can mount them. */
-function withVolumes(demand: Demand, role: string, listing: VolumeListing | undefined): Demand | undefined {
-  const { namedVolumes = [], resources, excludedAgentIds = [] } = demand;
-  if (namedVolumes.length === 0) return demand;
-  if (demand.gang === true && (demand.count ?? 1) > 1) return withVolumes(asOneTask(demand), role, listing);
-  if (listing === undefined) return undefined;
-  let { agentId } = demand;
-  let [disk, added] = [resources.disk ?? 0, 0];
-  for (const [name, { sizeMb }] of new Map(namedVolumes.map((each) => [each.name, each]))) {
-    const volume = listing.volumes.find((each) => each.name === name);
-    if (volume === undefined) {
-      disk += sizeMb ?? VOLUME_SIZE_MB_DEFAULT;
-      added++;
-    } else if (volume.reason !== undefined || (agentId ?? volume.agentId) !== volume.agentId)
-      return undefined;
-    else agentId = volume.agentId;
-  }
-  return {
-    ...demand,
-    resources: { ...resources, disk },
-    // The first task decides where new volumes are, and the others follow it.
-    ...(agentId === undefined ? { count: 1 } : { agentId }),
-    excludedAgentIds: [
-      ...excludedAgentIds,
-      ...listing.unsupportedAgents,
-      ...agentsWithoutRoom(listing.crowdedAgents, role, added),
-    ],
-  };
-}
-
-/** A gang that mounts a volume runs on one agent. */
-function asOneTask({ count = 1, resources, ...demand }: Demand): Demand {
-  const amounts = Object.entries(resources).map(([name, amount]) => [name, amount * count] as const);
-  return { ...demand, count: 1, resources: Object.fromEntries(amounts) };
 }
 
 function queueFieldsOf({

@@ -1,0 +1,122 @@
+// Converts a framework's description of a task into what src/placement checks. Offers are matched with the result, and
+// demand is stated with it, so the framework and the master agree on where the task fits.
+import {
+  agentsWithoutRoom,
+  VOLUME_SIZE_MB_DEFAULT,
+  type VolumeListing,
+} from "../../../contract/named-volumes.ts";
+import { type AgentId, asId, type RoleName } from "../../../kernel/ids.ts";
+import type { AttributeConstraint, Predicate, Selector } from "../../../placement/constraints/model.ts";
+import type { Needs } from "../../../placement/needs.ts";
+import { add, compareKeys, type Resource, type Resources } from "../../../placement/resources/resources.ts";
+import { portResources } from "../../../placement/room.ts";
+import type { Demand } from "../scheduler/demand.ts";
+import type {
+  OfferConstraint,
+  OfferConstraintSubject,
+  OfferConstraintTest,
+} from "../scheduler/offer-preferences.ts";
+
+/** Named volumes count only after `withVolumes`. */
+export function needsOf(demand: Demand, defaultRole = "*"): Needs {
+  const { agentId, agentIds, constraints = [], dynamicPorts = 0, networks = [] } = demand;
+  const { acceptedRoles, reservationOwner, timeLimitSeconds } = demand;
+  const isUnconstrained = constraints.length === 0 || constraints.some((group) => group.length === 0);
+  return {
+    role: asId<RoleName>(demand.role ?? defaultRole),
+    resources: add(scalarResources(demand.resources), portResources(demand.ports ?? [])),
+    constraints: isUnconstrained ? null : constraints.map((group) => group.map(constraintOf)),
+    agentId: agentId === undefined ? null : asId<AgentId>(agentId),
+    excludedAgentIds: sortedIds(demand.excludedAgentIds ?? []),
+    onePerAgent: demand.onePerAgent === true,
+    ...(demand.gang === true && { gang: { colocateBy: demand.colocateBy ?? null } }),
+    ...(timeLimitSeconds !== undefined && { timeLimitMs: Math.ceil(timeLimitSeconds * 1_000) }),
+    ...(demand.backfill === true && { backfill: true }),
+    ...(agentIds !== undefined && { agentIds: sortedIds(agentIds) }),
+    ...(dynamicPorts > 0 && { dynamicPorts }),
+    ...(networks.length > 0 && { networks }),
+    ...(demand.usesVolumeOptions === true && { usesVolumeOptions: true }),
+    ...(acceptedRoles !== undefined && { acceptedRoles }),
+    ...(reservationOwner !== undefined && { reservationOwner }),
+    ...(demand.usesGpuReserve === true && { usesGpuReserve: true }),
+  };
+}
+
+export function scalarResources(amounts: Demand["resources"]): Resources {
+  const resources: Resource[] = [];
+  for (const [name, amount] of Object.entries(amounts)) {
+    const millis = Math.round(amount * 1_000);
+    if (millis > 0) resources.push({ name, meta: "", value: { kind: "scalar", millis } });
+  }
+  return resources.sort(compareKeys);
+}
+
+/** @param requested for each port of a task: its host port, 0 for any, or undefined for none */
+export function portDemandOf(
+  requested: readonly (number | undefined)[],
+): Required<Pick<Demand, "ports" | "dynamicPorts">> {
+  return {
+    ports: requested.flatMap((port) => port || []),
+    dynamicPorts: requested.filter((port) => port === 0).length,
+  };
+}
+
+/** Pins the demand to the agent of its volumes and adds the disk of new ones. Undefined if no agent can mount them. */
+export function withVolumes(
+  demand: Demand,
+  role: string,
+  listing: VolumeListing | undefined,
+): Demand | undefined {
+  const { namedVolumes = [], resources, excludedAgentIds = [] } = demand;
+  if (namedVolumes.length === 0) return demand;
+  if (demand.gang === true && (demand.count ?? 1) > 1) return withVolumes(asOneTask(demand), role, listing);
+  if (listing === undefined) return undefined;
+  let { agentId } = demand;
+  let [disk, added] = [resources.disk ?? 0, 0];
+  for (const [name, { sizeMb }] of new Map(namedVolumes.map((each) => [each.name, each]))) {
+    const volume = listing.volumes.find((each) => each.name === name);
+    if (volume === undefined) {
+      disk += sizeMb ?? VOLUME_SIZE_MB_DEFAULT;
+      added++;
+    } else if (volume.reason !== undefined || (agentId ?? volume.agentId) !== volume.agentId)
+      return undefined;
+    else agentId = volume.agentId;
+  }
+  return {
+    ...demand,
+    resources: { ...resources, disk },
+    // The first task decides where new volumes are, and the others follow it.
+    ...(agentId === undefined ? { count: 1 } : { agentId }),
+    excludedAgentIds: [
+      ...excludedAgentIds,
+      ...listing.unsupportedAgents,
+      ...agentsWithoutRoom(listing.crowdedAgents, role, added),
+    ],
+  };
+}
+
+/** A gang that mounts a volume runs on one agent. */
+function asOneTask({ count = 1, resources, ...demand }: Demand): Demand {
+  const amounts = Object.entries(resources).map(([name, amount]) => [name, amount * count] as const);
+  return { ...demand, count: 1, resources: Object.fromEntries(amounts) };
+}
+
+function sortedIds(ids: readonly string[]): readonly AgentId[] {
+  return ids.length === 0 ? [] : [...new Set(ids)].sort().map((id) => asId<AgentId>(id));
+}
+
+function constraintOf(constraint: OfferConstraint): AttributeConstraint {
+  return { selector: selectorOf(constraint), predicate: predicateOf(constraint) };
+}
+
+export function selectorOf(subject: OfferConstraintSubject): Selector {
+  return "attribute" in subject ? { kind: "attribute", name: subject.attribute } : { kind: subject.agent };
+}
+
+function predicateOf(test: OfferConstraintTest): Predicate {
+  if ("exists" in test) return { kind: test.exists ? "exists" : "not-exists" };
+  if ("equals" in test) return { kind: "text-equals", value: test.equals };
+  if ("notEquals" in test) return { kind: "text-not-equals", value: test.notEquals };
+  if ("matches" in test) return { kind: "text-matches", regex: test.matches };
+  return { kind: "text-not-matches", regex: test.notMatches };
+}
