@@ -1,7 +1,9 @@
 // Decides whether a task may run on an agent at all. room.ts decides whether the agent has the resources, and rank.ts which
 // of the feasible agents is best. The master builds a `Site` from its state, and a framework from an offer.
+
 import type { AgentId } from "../kernel/ids.ts";
 import { lacksVolumeOptions } from "../kernel/volumes/older-agents.ts";
+import type { TextAttribute } from "./attributes.ts";
 import { findConstraintFailures, type MatchText } from "./constraints/evaluate.ts";
 import type { AgentProperties } from "./constraints/model.ts";
 import type { Needs } from "./needs.ts";
@@ -12,7 +14,7 @@ import type { AgentRefusal, Closure } from "./refusal.ts";
 export interface Site extends AgentProperties {
   readonly agentId: AgentId;
   /** With those that the master adds to offers. Numbers, ranges and sets are in Mesos' text format. */
-  readonly attributes: readonly { readonly name: string; readonly text: string }[];
+  readonly attributes: readonly TextAttribute[];
   readonly maintenance: MaintenanceWindow | null;
   readonly closure: Closure | null;
 }
@@ -44,10 +46,27 @@ export function checkAgent(needs: Needs, site: Site, { wallMs, matches }: CheckC
     : null;
 }
 
+/** Whether `checkAgent` reads the attributes. A search skips building sites if it does not. */
+export function readsAttributes({ constraints, networks = [], usesVolumeOptions }: Needs): boolean {
+  return constraints !== null || networks.length > 0 || usesVolumeOptions === true;
+}
+
+/** Returns the agent's zone, region or hostname, or else the text of its attribute of that name. */
+export function locationOf(site: AgentProperties, name: string): string | null {
+  const own = name === "zone" || name === "region" || name === "hostname" ? site[name] : null;
+  return own ?? site.attributes.find((each) => each.name === name)?.text ?? null;
+}
+
 export function allowsAgent({ agentId, agentIds, excludedAgentIds }: Needs, id: AgentId): boolean {
   return (
     (agentId ?? id) === id && (agentIds === undefined || has(agentIds, id)) && !has(excludedAgentIds, id)
   );
+}
+
+/** Converts Mesos' `Unavailability`. */
+export function windowOf(startNs: bigint, durationNs: bigint | null): MaintenanceWindow {
+  const startMs = Number(startNs / 1_000_000n);
+  return { startMs, endMs: durationNs === null ? null : startMs + Number(durationNs / 1_000_000n) };
 }
 
 /** @param leadMs counts this much time before the window as part of it */

@@ -1,10 +1,11 @@
 // An agent keeps some CPUs and memory for each of its free GPUs, which would be useless without them. The masters state
 // this reserve in an attribute of every offer from an agent with GPUs, and frameworks keep tasks without GPUs out of it.
+import { type Resources, scalarOf, without } from "./resources/resources.ts";
 
 export const GPU_RESERVE_ATTRIBUTE = "tepui.gpu-reserve";
 
 /** In thousandths. */
-export interface CpusAndMemory {
+interface CpusAndMemory {
   readonly cpus: number;
   readonly mem: number;
 }
@@ -15,6 +16,38 @@ export interface GpuReserve {
   readonly perGpu: CpusAndMemory;
   /** For the agent's other free GPUs, less its free resources outside the offer. May be negative. */
   readonly rest: CpusAndMemory;
+}
+
+/** A large machine with few GPUs keeps no more than this for one, in thousandths. */
+const PER_GPU_MAX: CpusAndMemory = { cpus: 4_000, mem: 32_768_000 };
+
+/** Half of the GPU's part of the agent, so that tasks without GPUs can run in a cluster whose agents all have some. */
+export function reservePerGpu(total: Resources): CpusAndMemory {
+  const halves = 2 * Math.max(1, gpusIn(total));
+  const part = (name: keyof CpusAndMemory) =>
+    Math.min(PER_GPU_MAX[name], Math.floor(scalarOf(total, name) / halves));
+  return { cpus: part("cpus"), mem: part("mem") };
+}
+
+export function gpusIn(resources: Resources): number {
+  return Math.floor(scalarOf(resources, "gpus") / 1_000);
+}
+
+/** Returns the part of an agent's unused resources that tasks without GPUs may have. */
+export function withoutGpuReserve(total: Resources, unused: Resources): Resources {
+  const gpus = gpusIn(unused);
+  if (gpus === 0) return unused;
+  const reserve = Object.entries(reservePerGpu(total))
+    .filter(([, millis]) => millis > 0)
+    .map(([name, millis]) => ({ name, meta: "", value: { kind: "scalar", millis: gpus * millis } }) as const);
+  return without(unused, reserve);
+}
+
+/** The reserve within all unused resources of an agent. Undefined if it has no GPUs. */
+export function fullReserveOf(total: Resources): GpuReserve | undefined {
+  return scalarOf(total, "gpus") === 0
+    ? undefined
+    : { perGpu: reservePerGpu(total), rest: { cpus: 0, mem: 0 } };
 }
 
 /** An offer, or a framework's record of one. */

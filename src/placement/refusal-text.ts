@@ -74,6 +74,8 @@ function remedyOf({ refusal, isPermanent, site }: Obstacle): string {
         : "use another port, or stop the task that has it";
     case "gpu-reserve":
       return WAIT_OR_ADD_AGENT;
+    case "capability":
+      return `give the framework the capability ${refusal.capability}`;
     case "volume-options":
       return "upgrade that agent";
     case "maintenance":
@@ -112,6 +114,8 @@ export function refusalText(refusal: Refusal): string {
       return "short of host ports";
     case "gpu-reserve":
       return KEEPING_FOR_GPUS;
+    case "capability":
+      return `offered only to frameworks with ${refusal.capability}`;
     case "volume-options":
       return TOO_OLD_FOR_VOLUME_OPTIONS;
     case "maintenance":

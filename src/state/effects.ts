@@ -16,6 +16,7 @@ import type {
 } from "../kernel/ids.ts";
 import type { EncryptionConfig } from "../kernel/network/encryption-stages.ts";
 import type { CopyVolumesFrame } from "../kernel/volumes/moves.ts";
+import type { TextAttribute } from "../placement/attributes.ts";
 import type {
   AgentSpec,
   AgentVolume,
@@ -28,7 +29,6 @@ import type {
   Unavailability,
 } from "./model.ts";
 import type { NetworkRanges } from "./network/model.ts";
-import type { TextAttribute } from "./network/offer-attributes.ts";
 import type { RecentChange } from "./stores.ts";
 
 export type Effect =

@@ -70,6 +70,8 @@ export class ConstraintCache {
   #evaluations = 0;
   #work = 0;
   #behind = false;
+  #forText: ConstraintCache | undefined;
+  readonly matches = this.#regexes.matches;
 
   constructor({
     bytesMax = RESULT_CACHE_BYTES_MAX,
@@ -77,6 +79,12 @@ export class ConstraintCache {
   }: ConstraintCacheOptions = {}) {
     this.#bytesMax = bytesMax;
     this.#workMax = workMax;
+  }
+
+  /** The cache for the constraints of demand. They compare every attribute as text, so they have other results. */
+  get forText(): ConstraintCache {
+    this.#forText ??= new ConstraintCache({ bytesMax: this.#bytesMax, workMax: this.#workMax });
+    return this.#forText;
   }
 
   /** The total number of evaluations. */

@@ -9,9 +9,9 @@ import type {
   URL as WireUrl,
 } from "../../contract/types.ts";
 import type { ExecutorId } from "../../kernel/ids.ts";
+import type { TextAttribute } from "../../placement/attributes.ts";
 import type { InverseOfferView } from "../../state/effects.ts";
 import type { AgentSpec, Offer, Unavailability } from "../../state/model.ts";
-import type { TextAttribute } from "../../state/network/offer-attributes.ts";
 import { canonicalIp } from "./addresses.ts";
 import { unavailabilityToWire } from "./maintenance.ts";
 import { type ReservationFormat, resourcesToWire } from "./resources.ts";

@@ -1,11 +1,13 @@
 // The queues of simulated frameworks: which tasks wait, which of them fit an offer, and the demand that they state.
+
 import { contains, RegexCache, type Resources, satisfies, without } from "../../allocator/index.ts";
 import type { AgentId, FrameworkId, Millis, RoleName } from "../../kernel/ids.ts";
 import { groupBy } from "../../kernel/lists.ts";
+import { allowsAgent } from "../../placement/feasible.ts";
 import type { ClusterState, Offer } from "../../state/model.ts";
 import { networkAttributesOf } from "../../state/network/offer-attributes.ts";
 import { agentPropertiesOf } from "../../state/requirements.ts";
-import { allowsAgent, demandKey, isSameWork } from "../../state/scheduling/demand/demands.ts";
+import { demandKey, isSameWork } from "../../state/scheduling/demand/demands.ts";
 import type { Demand } from "../../state/scheduling/model.ts";
 import { TASKS_TRIED_PER_OFFER_MAX } from "./limits.ts";
 import { keyOf, type RecordedTask } from "./recording.ts";

@@ -15,7 +15,7 @@ import { launchProblemOf } from "../health/launches.ts";
 import type { Agent, ClusterState, Task } from "../model.ts";
 import { unreservedDisk } from "../named-volumes/disk.ts";
 import { findNamedVolume, isBeingRestored, liveUsers } from "../named-volumes/model.ts";
-import { isWhitelisted } from "../scheduling/demand/placement.ts";
+import { isWhitelisted } from "../scheduling/demand/fit.ts";
 import { TaskPlacement } from "./placement.ts";
 import { countPorts, fixedPortsOf, hasPort } from "./ports.ts";
 import { isSameTask, type PlannedTask, tasksOfUsers } from "./tasks.ts";

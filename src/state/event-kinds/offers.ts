@@ -1,10 +1,7 @@
 // Offer events.
 
-import { namespaceNameOf } from "../../access/namespaces.ts";
 import { formatResources, type Resources } from "../../allocator/index.ts";
 import type { FrameworkId } from "../../kernel/ids.ts";
-import { withVolumeAttribute } from "../../kernel/volumes/older-agents.ts";
-import { GpuAttributes } from "../admission/gpu-offers.ts";
 import type { CopyOnWrite } from "../checkpoint/copy-on-write.ts";
 import type { Effect, OfferView } from "../effects.ts";
 import type { EventOf } from "../events.ts";
@@ -18,7 +15,8 @@ import {
 import { agentOf, frameworkOf } from "../lookups.ts";
 import { findMaintenance } from "../machines.ts";
 import type { ClusterState, Offer } from "../model.ts";
-import { networkAttributesOf } from "../network/offer-attributes.ts";
+import { GpuReserves } from "../placement/gpu-offers.ts";
+import { addedAttributesOf } from "../placement/sites.ts";
 import { withGrantOnWallClock } from "../scheduling/log/queue-events.ts";
 import type { EventKinds } from "./event-kind.ts";
 import { noEffects, toFramework } from "./receivers.ts";
@@ -91,20 +89,17 @@ export const OFFER_EVENTS = {
 /** Sends one message per framework. */
 function offersMadeEffects(event: EventOf<"OffersMade">, state: ClusterState): readonly Effect[] {
   const views = new Map<FrameworkId, OfferView[]>();
-  const gpus = new GpuAttributes(state);
+  const gpus = new GpuReserves(state);
   for (const offer of event.offers) {
     const framework = frameworkOf(state, offer.frameworkId);
-    const agent = agentOf(state, offer.agentId).spec;
-    const networkAttributes = withVolumeAttribute(
-      [...networkAttributesOf(state.network, offer.agentId, namespaceNameOf(offer.role)), ...gpus.of(offer)],
-      agent,
-    );
+    const agent = agentOf(state, offer.agentId);
+    const networkAttributes = addedAttributesOf(state, agent, offer.role, gpus.of(offer));
     const view: OfferView = {
       offer,
-      agent,
+      agent: agent.spec,
       executorIds: [...(framework.executors.get(offer.agentId)?.keys() ?? [])],
       multiRole: framework.spec.capabilities.includes("MULTI_ROLE"),
-      unavailability: findMaintenance(state, agent)?.unavailability ?? null,
+      unavailability: findMaintenance(state, agent.spec)?.unavailability ?? null,
       ...(networkAttributes.length === 0 ? {} : { networkAttributes }),
     };
     const others = views.get(framework.id);

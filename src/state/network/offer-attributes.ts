@@ -8,13 +8,9 @@ import {
   NETWORK_ATTRIBUTE,
   UNAVAILABLE_NETWORKS_ATTRIBUTE,
 } from "../../kernel/network-names.ts";
+import type { TextAttribute } from "../../placement/attributes.ts";
 import { OFFERED_NETWORK_NAMES_MAX } from "./limits.ts";
 import { hasJoined, type NetworkState } from "./model.ts";
-
-export interface TextAttribute {
-  readonly name: string;
-  readonly text: string;
-}
 
 /** @param namespace of the offer's role; other namespaces' networks are not named */
 export function networkAttributesOf(

@@ -102,3 +102,6 @@ export const FORECAST_STEPS_MIN = 20;
 export const REASONS_WORK_MAX = 200_000;
 /** The work of one reason, apart from its agents and tasks. */
 export const REASON_WORK = 100;
+
+/** The master holds a task's dynamic ports only if fewer than this many would be left on the agent. */
+export const SPARE_PORTS_MIN = 100;

@@ -1,5 +1,6 @@
 // Stated demand and preemptions in progress. All records are immutable; `evolve` replaces them. Since format 9.
-import type { Resources, RoleConstraints } from "../../allocator/index.ts";
+
+import type { Resources } from "../../allocator/index.ts";
 import type {
   AgentId,
   ExecutorId,
@@ -10,6 +11,7 @@ import type {
   TaskId,
   WallMillis,
 } from "../../kernel/ids.ts";
+import type { Needs } from "../../placement/needs.ts";
 import type { Grant, QueueHold, Wait } from "./queue-model.ts";
 
 export interface PreemptionState {
@@ -48,27 +50,15 @@ export interface Statement extends Request {
 }
 
 /** One kind of waiting task. */
-export interface Demand {
+export interface Demand extends Needs {
   /** May be empty. */
   readonly name: string;
-  readonly role: RoleName;
-  /** Of one task. A resource without metadata also matches resources that are reserved for the role. */
-  readonly resources: Resources;
   /** At least 1. */
   readonly count: number;
   readonly priority: number;
   readonly preemptible: boolean;
-  readonly onePerAgent: boolean;
-  readonly agentId: AgentId | null;
-  readonly excludedAgentIds: readonly AgentId[];
-  readonly constraints: RoleConstraints | null;
-  /** Unique in the framework. Offers for the demand and its launches name it. This and the rest exist since format 12. */
+  /** Unique in the framework. Offers for the demand and its launches name it. This and `wait` exist since format 12. */
   readonly id?: string;
-  /** The tasks start together or not at all. They prefer agents with one value of `colocateBy`. */
-  readonly gang?: { readonly colocateBy: string | null };
-  readonly timeLimitMs?: number;
-  /** The tasks may use held resources, and are preempted when the holder can start. */
-  readonly backfill?: true;
   readonly wait?: Wait;
 }
 

@@ -1,7 +1,9 @@
 // Relates demands to launches, backoffs and preemptions in progress.
+
 import { multiply, type Resources, scalarOf } from "../../../allocator/index.ts";
 import type { AgentId, FrameworkId, RoleName } from "../../../kernel/ids.ts";
 import { groupBy } from "../../../kernel/lists.ts";
+import { allowsAgent } from "../../../placement/feasible.ts";
 import type { Backoff, Demand, Preemption, PreemptionState, Statement } from "../model.ts";
 
 /** Every pass needs the key of every demand, and demands are immutable. */
@@ -21,10 +23,6 @@ export function demandKey(demand: Demand): string {
 /** Returns a gang as one task with the resources of all. */
 export function wholeOf(demand: Demand, count: number = demand.count): Demand {
   return demand.gang === undefined ? demand : { ...demand, resources: multiply(demand.resources, count) };
-}
-
-export function allowsAgent({ agentId, excludedAgentIds }: Demand, id: AgentId): boolean {
-  return (agentId === null || agentId === id) && !excludedAgentIds.includes(id);
 }
 
 export function isSameWork(a: Pick<Demand, "role" | "name">, b: Pick<Demand, "role" | "name">): boolean {

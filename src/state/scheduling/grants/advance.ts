@@ -22,7 +22,7 @@ import { launchConditionOf } from "../../health/launches.ts";
 import { after, frameworkOf } from "../../lookups.ts";
 import type { ClusterState } from "../../model.ts";
 import { assignPreemptions, backoffOf } from "../demand/demands.ts";
-import { isWhitelisted } from "../demand/placement.ts";
+import { isWhitelisted } from "../demand/fit.ts";
 import { isEviction, killPolicyOf } from "../demand/terms.ts";
 import {
   DISCONNECTED_HOLD_MS,

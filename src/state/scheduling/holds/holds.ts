@@ -11,7 +11,7 @@ import { after } from "../../lookups.ts";
 import type { ClusterState } from "../../model.ts";
 import { opaqueEqual } from "../../opaque.ts";
 import { wholeOf } from "../demand/demands.ts";
-import { Placement } from "../demand/placement.ts";
+import { DemandFit } from "../demand/fit.ts";
 import { hasLaunchedWithin, stalledAt } from "../demand/waits.ts";
 import {
   AGENTS_PER_WORK,
@@ -175,7 +175,7 @@ export class Holds {
     const { state } = this.#shares.ledger;
     if (excluded.size === state.allocator.agents.size) return null;
     const previous = this.of(waiting);
-    const placement = new Placement(state, framework, demand, this.#cache);
+    const placement = new DemandFit(state, framework, demand, this.#cache);
     const planner = new Planner({
       shares: this.#shares,
       occupancy: this.#occupancy,
@@ -233,7 +233,7 @@ export class Holds {
     const known = this.#usable.get(waiting);
     if (known !== undefined) return known;
     const { state } = this.#shares.ledger;
-    const placement = new Placement(state, waiting.framework, waiting.demand, this.#cache);
+    const placement = new DemandFit(state, waiting.framework, waiting.demand, this.#cache);
     const usable = [...state.allocator.agents].flatMap(([agentId, agent]) =>
       placement.fitsInto(agent.total) && placement.allows(agentId, agent) ? agentId : [],
     );

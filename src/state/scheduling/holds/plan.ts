@@ -16,7 +16,7 @@ import {
 import type { AgentId, Millis, RoleName } from "../../../kernel/ids.ts";
 import { groupBy, maxOf, pushAll } from "../../../kernel/lists.ts";
 import type { Framework } from "../../model.ts";
-import type { Placement } from "../demand/placement.ts";
+import type { DemandFit } from "../demand/fit.ts";
 import { stalledAt } from "../demand/waits.ts";
 import {
   AGENTS_PER_WORK,
@@ -38,7 +38,7 @@ export type HoldPlan = Pick<QueueHold, "parts" | "startAt" | "isOpenEnded" | "aw
 export interface PlanRequest {
   readonly shares: Shares;
   readonly occupancy: Occupancy;
-  readonly placement: Placement;
+  readonly placement: DemandFit;
   readonly demand: Demand;
   /** Of all tasks that the hold is for. */
   readonly claimant: Claimant;

@@ -23,7 +23,7 @@ import { deletePair, setPair } from "../../pairs.ts";
 import { allocateOptions } from "../../requirements.ts";
 import { toWallTime } from "../../wall-time.ts";
 import { assignPreemptions } from "../demand/demands.ts";
-import { Placement } from "../demand/placement.ts";
+import { DemandFit } from "../demand/fit.ts";
 import { applyTerms } from "../demand/terms.ts";
 import { AGENTS_PER_WORK, FORECAST_STEPS_MIN, FORECAST_WORK_MAX, RIVALRY_MS } from "../limits.ts";
 import { reduceDemand } from "../log/evolve.ts";
@@ -180,7 +180,7 @@ class Forecast {
     for (const demand of this.#offerableDemands(frameworkId)) {
       this.#work += 1;
       if (demand.role !== role || agent === undefined || rest.length === 0) continue;
-      const placement = new Placement(state, frameworkOf(state, frameworkId), demand, this.#cache);
+      const placement = new DemandFit(state, frameworkOf(state, frameworkId), demand, this.#cache);
       const fitting = Math.min(demand.count, placement.countIn(placement.roomOn(agentId, rest)));
       for (let left = fitting > 0 && placement.allows(agentId, agent) ? fitting : 0; left > 0; left--) {
         const used = placement.select(rest);

@@ -13,7 +13,7 @@ import { agentOf, frameworkOf, taskOf } from "../../lookups.ts";
 import type { Framework, Task } from "../../model.ts";
 import { pairsOf, setPair } from "../../pairs.ts";
 import { backoffOf, wholeOf } from "../demand/demands.ts";
-import { Placement } from "../demand/placement.ts";
+import { DemandFit } from "../demand/fit.ts";
 import { evictionOf } from "../demand/terms.ts";
 import { agentsUsedBy } from "../holds/plan.ts";
 import {
@@ -55,7 +55,7 @@ export interface SearchOptions {
 
 export class Search {
   claimant: Claimant;
-  readonly placement: Placement;
+  readonly placement: DemandFit;
   readonly protectedBy: Set<Protection> = new Set();
   work = 0;
   /** Whether any task had a reason against it. */
@@ -85,7 +85,7 @@ export class Search {
     this.#demand = demand;
     this.#rights = demand.gang && new Claimant(shares, framework, wholeOf(demand)).rights;
     this.claimant = this.#claim(demand.resources);
-    this.placement = new Placement(state, framework, demand, options.cache);
+    this.placement = new DemandFit(state, framework, demand, options.cache);
     this.#used = new Set(options.heldOn);
     this.#stuck = backoffOf(state.preemption.statements.get(framework.id), demand)?.stuckAgentIds ?? [];
   }

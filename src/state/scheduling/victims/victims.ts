@@ -2,7 +2,7 @@
 // out to be unnecessary.
 import { equal, exclusiveOf, type Resources, scalarOf, sum, without } from "../../../allocator/index.ts";
 import type { AgentId } from "../../../kernel/ids.ts";
-import type { Placement } from "../demand/placement.ts";
+import type { DemandFit } from "../demand/fit.ts";
 import { isEviction } from "../demand/terms.ts";
 import type { Protection } from "../model.ts";
 import type { Claimant, Debt } from "../shares/claimant.ts";
@@ -17,7 +17,7 @@ export interface Plan {
 /** The inputs of a choice, and the protections that it encountered. */
 export interface Choice {
   readonly claimant: Claimant;
-  readonly placement: Placement;
+  readonly placement: DemandFit;
   readonly protectedBy: Set<Protection>;
 }
 

@@ -9,31 +9,28 @@ import {
   without,
 } from "../../allocator/index.ts";
 import type { AgentId, FrameworkId } from "../../kernel/ids.ts";
-import { formatGpuReserve, GPU_RESERVE_ATTRIBUTE, type GpuReserve } from "../../placement/gpu-reserve.ts";
+import { type GpuReserve, gpusIn, reservePerGpu, withoutGpuReserve } from "../../placement/gpu-reserve.ts";
 import { agentOf, frameworkOf } from "../lookups.ts";
 import type { ClusterState, Offer } from "../model.ts";
-import type { TextAttribute } from "../network/offer-attributes.ts";
-import { Placement } from "../scheduling/demand/placement.ts";
+import { DemandFit } from "../scheduling/demand/fit.ts";
 import type { Demand } from "../scheduling/model.ts";
-import { gpusIn, reservePerGpu, withoutGpuReserve } from "./gpu-reserve.ts";
 
 /** The demands for which one batch of offers reads all agents. */
 const LARGE_DEMANDS_MAX = 16;
 const NO_RESERVE: GpuReserve = { perGpu: { cpus: 0, mem: 0 }, rest: { cpus: 0, mem: 0 } };
 
 /** Serves one batch of offers, after they were made. */
-export class GpuAttributes {
+export class GpuReserves {
   readonly #state: ClusterState;
-  readonly #placements = new Map<Demand, Placement>();
+  readonly #placements = new Map<Demand, DemandFit>();
 
   constructor(state: ClusterState) {
     this.#state = state;
   }
 
-  of(offer: Offer): readonly TextAttribute[] {
+  of(offer: Offer): GpuReserve | undefined {
     const agent = this.#state.allocator.agents.get(offer.agentId);
-    if (agent?.gpu !== true) return [];
-    return [{ name: GPU_RESERVE_ATTRIBUTE, text: formatGpuReserve(this.#reserveOf(offer, agent)) }];
+    return agent?.gpu === true ? this.#reserveOf(offer, agent) : undefined;
   }
 
   /** The CPUs and memory of other offers may be used at any moment, so they do not count toward the reserve. */
@@ -85,7 +82,7 @@ export class GpuAttributes {
     });
   }
 
-  #placementOf(frameworkId: FrameworkId, demand: Demand): Placement | undefined {
+  #placementOf(frameworkId: FrameworkId, demand: Demand): DemandFit | undefined {
     if (!this.#placements.has(demand) && this.#placements.size < LARGE_DEMANDS_MAX)
       this.#placements.set(demand, newPlacement(this.#state, frameworkId, demand));
     return this.#placements.get(demand);
@@ -110,8 +107,8 @@ export function findGpuReserve(
   return hostname;
 }
 
-function newPlacement(state: ClusterState, frameworkId: FrameworkId, demand: Demand): Placement {
-  return new Placement(state, frameworkOf(state, frameworkId), demand, new ConstraintCache());
+function newPlacement(state: ClusterState, frameworkId: FrameworkId, demand: Demand): DemandFit {
+  return new DemandFit(state, frameworkOf(state, frameworkId), demand, new ConstraintCache());
 }
 
 /** Omits optimistic offers, whose resources are free or in other offers. */

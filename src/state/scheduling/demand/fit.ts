@@ -1,0 +1,186 @@
+// Applies src/placement to the needs of one task. It adds what only the master knows: the agents and resources that the
+// allocator offers to the framework, and whether the task must leave the GPU reserves.
+import {
+  type AgentEntry,
+  type ConstraintCache,
+  isEligible,
+  offerable,
+  type Resources,
+  type RoleConstraints,
+  sum,
+  without,
+} from "../../../allocator/index.ts";
+import { assertDefined } from "../../../kernel/assert.ts";
+import type { AgentId } from "../../../kernel/ids.ts";
+import {
+  allowsAgent,
+  type CheckContext,
+  checkAgent,
+  locationOf,
+  readsAttributes,
+} from "../../../placement/feasible.ts";
+import { gpusIn, withoutGpuReserve } from "../../../placement/gpu-reserve.ts";
+import type { Needs } from "../../../placement/needs.ts";
+import type { AgentRefusal, RoomRefusal } from "../../../placement/refusal.ts";
+import { checkRoom, countIn, fitsInto, select, usableBy } from "../../../placement/room.ts";
+import { agentOf } from "../../lookups.ts";
+import type { ClusterState, Framework, Task } from "../../model.ts";
+import { areActiveAgentsOpen, siteOf, textPropertiesOf } from "../../placement/sites.ts";
+import { agentPropertiesOf } from "../../requirements.ts";
+import { GPU_RESERVE_TASKS_READ_MAX, SPARE_PORTS_MIN } from "../limits.ts";
+
+export class DemandFit {
+  readonly #state: ClusterState;
+  readonly #demand: Needs & { readonly count: number };
+  /** `allows` leaves the constraints to the cache, which bounds the work. */
+  readonly #unconstrained: Needs;
+  readonly #offerConstraints: RoleConstraints | null;
+  readonly #needsSites: boolean;
+  readonly #entry;
+  readonly #cache: ConstraintCache;
+  readonly #context: CheckContext;
+  #leavesGpuReserve: boolean | undefined;
+
+  constructor(
+    state: ClusterState,
+    framework: Framework,
+    demand: Needs & { readonly count: number },
+    cache: ConstraintCache,
+  ) {
+    const { constraints } = demand;
+    const ofRole = framework.offerConstraints?.find(({ role }) => role === demand.role)?.constraints ?? null;
+    this.#state = state;
+    this.#demand = demand;
+    this.#unconstrained = constraints === null ? demand : { ...demand, constraints: null };
+    this.#offerConstraints = ofRole;
+    this.#needsSites = readsAttributes(this.#unconstrained) || !areActiveAgentsOpen(state);
+    this.#entry = assertDefined(state.allocator.frameworks.get(framework.id), "the framework is unknown");
+    this.#cache = cache;
+    this.#context = { wallMs: state.wall, matches: cache.matches };
+    cache.startCycle(state.agents, (id) => agentPropertiesOf(state, id), ofRole === null ? [] : [ofRole]);
+    cache.forText.startCycle(
+      state.agents,
+      (id) => this.#textOf(id),
+      constraints === null ? [] : [constraints],
+    );
+  }
+
+  /** Whether constraints are still being evaluated, so that `allows` may have rejected a suitable agent. */
+  get isBehind(): boolean {
+    return this.#cache.isBehind || this.#cache.forText.isBehind;
+  }
+
+  /** Returns why the task may not run on the agent, or null. Uncached, and without a bound on the work. */
+  checkAgent(agentId: AgentId): AgentRefusal | null {
+    const state = this.#state;
+    const own = checkAgent(this.#demand, this.#siteOf(agentId), this.#context);
+    if (own?.kind === "other-agent") return own;
+    const agent = state.allocator.agents.get(agentId);
+    if (agent !== undefined && !isEligible(this.#entry, agent))
+      return {
+        kind: "capability",
+        capability: agent.gpu && !this.#entry.gpu ? "GPU_RESOURCES" : "REGION_AWARE",
+      };
+    if (own?.kind === "constraint" || this.#offerConstraints === null) return own;
+    const failures = this.#cache.failures(this.#offerConstraints, agentPropertiesOf(state, agentId));
+    return failures.length === 0 ? own : { kind: "constraint", failures };
+  }
+
+  /** `checkAgent` for searches, which need no reason. */
+  allows(agentId: AgentId, agent: AgentEntry): boolean {
+    if (!agent.active || !isEligible(this.#entry, agent) || !allowsAgent(this.#demand, agentId)) return false;
+    const [cache, ofRole, own] = [this.#cache, this.#offerConstraints, this.#demand.constraints];
+    if (ofRole && cache.excludes(ofRole, cache.slotOf(agentId, agentPropertiesOf(this.#state, agentId))))
+      return false;
+    if (own && cache.forText.excludes(own, cache.forText.slotOf(agentId, this.#textOf(agentId))))
+      return false;
+    return (
+      !this.#needsSites || checkAgent(this.#unconstrained, this.#siteOf(agentId), this.#context) === null
+    );
+  }
+
+  #siteOf(agentId: AgentId) {
+    return siteOf(this.#state, agentOf(this.#state, agentId), this.#demand.role);
+  }
+
+  #textOf(agentId: AgentId) {
+    return textPropertiesOf(this.#state, agentOf(this.#state, agentId));
+  }
+
+  locationOf(agentId: AgentId, name: string): string | null {
+    return locationOf(this.#textOf(agentId), name);
+  }
+
+  /** A task without GPUs leaves CPUs and memory for free GPUs, unless it or its gang would then never fit. */
+  get leavesGpuReserve(): boolean {
+    this.#leavesGpuReserve ??= gpusIn(this.#demand.resources) === 0 && this.#fitsBesideGpuReserves();
+    return this.#leavesGpuReserve;
+  }
+
+  /** A task with a time limit returns the reserve, so it does not wait for tasks that may never end. */
+  #fitsBesideGpuReserves(): boolean {
+    let missing = this.#demand.gang === undefined ? 1 : this.#demand.count;
+    let unread = this.#demand.timeLimitMs === undefined ? 0 : GPU_RESERVE_TASKS_READ_MAX;
+    for (const [id, agent] of this.#state.allocator.agents) {
+      const room = withoutGpuReserve(agent.total, agent.total);
+      if (!this.fitsInto(room) || !this.allows(id, agent)) continue;
+      const tasks = unread > 0 ? tasksOn(this.#state, id) : [];
+      unread -= tasks.length;
+      const lasting = tasks.filter(
+        ({ holdsResources, deadline, resources }) =>
+          holdsResources && deadline === undefined && gpusIn(resources) === 0,
+      );
+      missing -= this.countIn(without(room, sum(lasting.map(({ resources }) => resources))));
+      if (missing <= 0) return true;
+    }
+    return false;
+  }
+
+  /** Returns the part of the agent's room that the task may take: `room` itself, unless it has free GPUs. */
+  roomOn(agentId: AgentId, room: Resources): Resources {
+    if (gpusIn(room) === 0 || !this.leavesGpuReserve) return room;
+    return withoutGpuReserve(this.#state.allocator.agents.get(agentId)?.total ?? room, room);
+  }
+
+  /** Returns why the task does not fit into the agent's room, or null. */
+  checkRoom(agentId: AgentId, room: Resources): RoomRefusal | null {
+    if (this.fitsInto(this.roomOn(agentId, room))) return null;
+    return checkRoom(this.#demand, this.#offerable(room)) ?? { kind: "gpu-reserve" };
+  }
+
+  fitsInto(room: Resources): boolean {
+    return fitsInto(this.#demand, this.#offerable(room));
+  }
+
+  countIn(room: Resources): number {
+    return countIn(this.#demand, this.#offerable(room));
+  }
+
+  usable(room: Resources): Resources {
+    return usableBy(this.#demand, this.#offerable(room));
+  }
+
+  /** Returns what to hold. That includes dynamic ports only if they are scarce, because a grant offers all unused ports. */
+  select(room: Resources): Resources {
+    const [needs, offered] = [this.#demand, this.#offerable(room)];
+    const isAmple =
+      needs.dynamicPorts &&
+      fitsInto({ ...needs, dynamicPorts: needs.dynamicPorts + SPARE_PORTS_MIN }, offered);
+    return select(isAmple ? { ...needs, dynamicPorts: 0 } : needs, offered).resources;
+  }
+
+  #offerable(resources: Resources): Resources {
+    return offerable(resources, this.#demand.role, this.#entry.takes);
+  }
+}
+
+function tasksOn({ agents, frameworks }: ClusterState, agentId: AgentId): readonly Task[] {
+  return [...(agents.get(agentId)?.tasks ?? [])].flatMap(([frameworkId, ids]) =>
+    [...ids.keys()].flatMap((id) => frameworks.get(frameworkId)?.tasks.get(id) ?? []),
+  );
+}
+
+export function isWhitelisted(state: ClusterState, agentId: AgentId): boolean {
+  const { whitelist } = state.policy;
+  return whitelist === null || whitelist.has(agentPropertiesOf(state, agentId).hostname);
+}
