@@ -28,8 +28,11 @@ function unitTestsMatching(pattern: RegExp): string[] {
   return files.filter((file) => pattern.test(readFileSync(join(import.meta.dirname, file), "utf8")));
 }
 
-/** Module mocks and the web UI's sources need Vite's transforms. */
-const TRANSFORMED_TESTS = unitTestsMatching(/\bvi\.(mock|doMock)\(|\/web\/src\//);
+/**
+ * Module mocks and the web UI's sources need Vite's transforms. A test that fills the process's pool of connections needs
+ * that project's isolation, because other files leave connections in the pool.
+ */
+const TRANSFORMED_TESTS = unitTestsMatching(/\b(vi\.mock|vi\.doMock|limitOpenFiles)\(|\/web\/src\//);
 
 /** Node loads the sources itself. Vite's module runner turns every use of an import into a getter call, which slows hot code. */
 const NATIVE_MODULES = { experimental: { viteModuleRunner: false, nodeLoader: false } };
