@@ -1,6 +1,5 @@
 // The requests that an agent serves on what it last heard, because they must work while no master is reachable.
 import type { IncomingMessage } from "node:http";
-import { canBeConfined } from "../../access/memberships.ts";
 import type { Principal } from "../../access/principal.ts";
 import { isMember } from "../../access/workloads.ts";
 import { TUNNEL_PATH } from "../../http/port-connection.ts";
@@ -17,7 +16,7 @@ export function worksWithoutMasters(
   principal: Principal,
 ): boolean {
   if (isMember(principal)) return false;
-  if (path !== TUNNEL_PATH) return DIAGNOSTICS.includes(path) && !canBeConfined(principal);
+  if (path !== TUNNEL_PATH) return DIAGNOSTICS.includes(path) && principal.role === "admin";
   // A framework's tunnel to its own container carries the application's traffic.
   const id = new URL(url, "http://agent").searchParams.get("container") ?? "";
   const container = state.containers.get(asId(id));

@@ -14,7 +14,7 @@ import type { Gate, Identity } from "./gate.ts";
 import { NOT_CAUGHT_UP, type StateAge } from "./state-age.ts";
 
 /**
- * These diagnose a cluster without a quorum, so the last known state decides on them. They change nothing, and show
+ * These diagnose a cluster without a quorum, so an older state decides on them. They change nothing, and show
  * only this master's health and counts from a state in which the client still had its rights.
  */
 const DIAGNOSTICS: ReadonlySet<PathName | undefined> = new Set<PathName>([
@@ -48,7 +48,7 @@ export function withCurrentState(gate: Gate, age: StateAge, context: BaseContext
     // Any other master only tells an agent where the leader is.
     if (endpointOf(request) === "ANY /tepui/v1/agent")
       return context.isLeading() ? onLeader(request) : identity;
-    if (!age.wasCurrent) age.keepRecent();
+    age.keepRecent();
     return mayDiagnose(identity.value, request, age) ? identity : whenConfirmed(request);
   };
   return {
@@ -78,7 +78,9 @@ export function mayDiagnose(principal: Principal, request: IncomingMessage, age:
   const endpoint = endpointOf(request);
   const isDiagnosis = DIAGNOSTICS.has(endpoint) || MASTERS_PAGE.test(request.url ?? "");
   if (!isDiagnosis || principal.role === "member") return false;
-  if (age.wasCurrent) return true;
+  if (age.isRecentForDiagnosis) return true;
+  if (principal.role !== "admin" && principal.role !== undefined) return false;
+  if (age.wasCurrent && principal.role === "admin") return true;
   // A principal without a role may be the admin, or a member that the snapshot does not know.
   return principal.tokenId === undefined && (endpoint === "ANY /tepui/v1/status" || !mayBeMember(principal));
 }

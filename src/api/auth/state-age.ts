@@ -1,6 +1,6 @@
 // Tracks when a master's state was last known to include every committed entry. The leader learns that from a ReadIndex
 // round, and a follower by applying the commit index that the leader has confirmed in this way.
-import { ACCESS_STATE_AGE_MS_MAX } from "../../contract/auth/limits.ts";
+import { ACCESS_STATE_AGE_MS_MAX, DIAGNOSIS_STATE_AGE_MS_MAX } from "../../contract/auth/limits.ts";
 import type { BaseContext } from "../base-context.ts";
 import { text } from "../http/reply.ts";
 import { CATCH_UP_POLL_MS, CATCH_UP_RETRY_MS, CATCH_UP_TIMEOUT_MS } from "../limits.ts";
@@ -43,6 +43,10 @@ export class StateAge {
   /** Whether access may be decided on the state. */
   get isRecent(): boolean {
     return this.#wasCurrentAt(this.#ago(ACCESS_STATE_AGE_MS_MAX));
+  }
+
+  get isRecentForDiagnosis(): boolean {
+    return this.#confirmed.requestedAt >= this.#ago(DIAGNOSIS_STATE_AGE_MS_MAX);
   }
 
   /** Renews the confirmation before it expires, so that steady requests never wait and an idle master sends nothing. */

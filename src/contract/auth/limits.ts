@@ -14,3 +14,5 @@ export const ACCESS_LOOKUPS_MAX = 256;
 export const REVOCATION_CHECK_MS = 2_000;
 /** A stream ends this long after its last successful check began. It outlasts a failover. */
 export const STREAM_UNCONFIRMED_MS_MAX = 10_000;
+/** The age of the state on which a master serves its status and metrics to others than admins. Alerts fire in that time. */
+export const DIAGNOSIS_STATE_AGE_MS_MAX = 600_000;

@@ -4,11 +4,16 @@ import { once } from "node:events";
 import { connect } from "node:net";
 import { expect, test, vi } from "vitest";
 import { authenticate } from "../../../../src/access/authenticator.ts";
+import { mayDiagnose } from "../../../../src/api/auth/current-gate.ts";
 import { StateAge } from "../../../../src/api/auth/state-age.ts";
 import { issueProxyToken } from "../../../../src/api/endpoints/tepui/tokens.ts";
 import { createAccessGate } from "../../../../src/api/index.ts";
 import { AGENT_CONNECTION_UPGRADE } from "../../../../src/contract/agent-protocol.ts";
-import { ACCESS_STATE_AGE_MS_MAX, REVOCATION_CHECK_MS } from "../../../../src/contract/auth/limits.ts";
+import {
+  ACCESS_STATE_AGE_MS_MAX,
+  DIAGNOSIS_STATE_AGE_MS_MAX,
+  REVOCATION_CHECK_MS,
+} from "../../../../src/contract/auth/limits.ts";
 import { createMasterAuthenticator } from "../../../../src/host/auth/master-access.ts";
 import { asIndex } from "../../../../src/kernel/ids.ts";
 import { silentLogger } from "../../../../src/kernel/ports.ts";
@@ -52,6 +57,20 @@ test("a leader that does not know that it was deposed refuses, except for its di
     return false;
   });
   expect([await get("/flags"), await get("/tepui/v1/status")]).toEqual([503, 200]);
+});
+
+test.for([
+  ["admin", true],
+  ["viewer", false],
+] as const)("long after the loss of the quorum, may the %s diagnose: %s", async ([role, may]) => {
+  const { master, clock } = await startSecured();
+  const age = new StateAge({ master, clock, isLeading: () => true } as never, undefined as never);
+  const check = () => mayDiagnose({ name: "kim", role, tokenId: "t1" }, { url: "/metrics" } as never, age);
+  await age.confirm();
+  clock.advance(DIAGNOSIS_STATE_AGE_MS_MAX);
+  expect(check()).toBe(true);
+  clock.advance(1);
+  expect(check()).toBe(may);
 });
 
 test("a follower's state is recent only while it includes the leader's commit index", async () => {
