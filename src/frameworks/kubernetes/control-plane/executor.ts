@@ -1,5 +1,6 @@
 // The executor of a control plane replica: kube-apiserver, kube-controller-manager and kube-scheduler.
 
+import { randomUUID } from "node:crypto";
 import type { TaskInfo } from "../../../contract/types.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import type { PlatformTimer } from "../../sdk/index.ts";
@@ -16,6 +17,7 @@ import type { Configure } from "../protocol.ts";
 import { startAccessGuard } from "./access-guard.ts";
 import {
   ETCD_CONNECT_MS_MAX,
+  GUARD_WAIT_MS,
   READINESS_POLL_MS,
   READINESS_TIMEOUT_MS,
   START_FAILURES_MAX,
@@ -30,6 +32,7 @@ import {
   type Replica,
   schedulerArgs,
 } from "./programs.ts";
+import { startStreamGuard } from "./stream-guard.ts";
 
 type Name = (typeof CONTROL_PLANE_PROGRAMS)[number];
 type Context = ExecutorContext<Name>;
@@ -45,6 +48,11 @@ async function start(context: Context): Promise<ExecutorHandlers> {
   const etcd = await forward({ path: etcdSocketOf(spec.name) }, [], ETCD_CONNECT_MS_MAX);
   const extender = await forward({ host: "127.0.0.1", port: 0 });
   const guard = await startAccessGuard(context.executor.clock, () => programs.getsRevocations());
+  const streams = await startStreamGuard(context.executor.clock, randomUUID(), {
+    pid: () => context.supervisor.pidOf("kube-apiserver"),
+    denies: (group) => programs.denies(group),
+    restart: (username) => programs.endStreamsOf(username),
+  });
   const replica = {
     spec,
     version,
@@ -53,6 +61,7 @@ async function start(context: Context): Promise<ExecutorHandlers> {
     directory: pkiDir,
     extenderPort: extender.port,
     guardPort: guard.port,
+    auditUrl: streams.url,
   };
   const forwarders: Forwarder[] = [etcd, extender];
   // Pods cannot reach a loopback address.
@@ -95,7 +104,7 @@ async function start(context: Context): Promise<ExecutorHandlers> {
       programs.stop();
       // The scheduler releases its lease as it exits, which needs the API server and its storage.
       await context.supervisor.stopAll();
-      await Promise.all([guard, ...forwarders].map((each) => each.close()));
+      await Promise.all([guard, streams, ...forwarders].map((each) => each.close()));
     },
   };
 }
@@ -152,6 +161,25 @@ class ControlPlanePrograms {
     return (
       this.#configuration?.etcdServers === undefined || (await this.#responds(this.#viaGateway, "/version"))
     );
+  }
+
+  /** The review passes the access guard, so it is also denied while the API server is cut off. */
+  async denies(group: string): Promise<boolean> {
+    const body = { spec: { groups: [group], resourceAttributes: { verb: "*", group: "*", resource: "*" } } };
+    const path = "/apis/authorization.k8s.io/v1/subjectaccessreviews";
+    const review = await this.#client
+      .request<{ status: { allowed: boolean } }>("POST", path, { body, timeoutMs: 2 * GUARD_WAIT_MS })
+      .catch(() => undefined);
+    return review?.status.allowed === false;
+  }
+
+  async endStreamsOf(username: string | undefined): Promise<void> {
+    if (this.#state !== "ready") return;
+    const message = `kube-apiserver restarts to end a stream of ${username}, whose kubeconfig is no longer accepted`;
+    this.#context.logger.warn(message);
+    this.#context.report("TASK_RUNNING", { healthy: false, message });
+    await this.#context.supervisor.restart("kube-apiserver");
+    if (this.#state === "ready") this.#awaitReadiness();
   }
 
   #run(name: Name, args: readonly string[]): Promise<void> {

@@ -28,3 +28,5 @@ export const ETCD_CONNECT_MS_MAX = 20_000;
 export const GUARD_CONFIRMED_MS = 5_000;
 /** How long their requests wait for such a probe. It outlasts a failover of the framework. */
 export const GUARD_WAIT_MS = 20_000;
+/** Between two checks that the kubeconfigs with open streams still have their rights. */
+export const STREAM_CHECK_MS = 10_000;

@@ -1,5 +1,6 @@
 // The flags and configuration files of kube-apiserver, kube-controller-manager and kube-scheduler. Only the API server
 // listens on a port. All three reload their certificates from the files, so a renewal restarts nothing.
+
 import { join } from "node:path";
 import { formatAddress, ipVersionOf } from "../../../kernel/address.ts";
 import { serverNameOf } from "../model.ts";
@@ -17,6 +18,7 @@ import {
   POD_BACKOFF_SECONDS_MAX,
   TERMINATED_PODS_MAX,
 } from "./limits.ts";
+import { AUDIT_POLICY } from "./stream-guard.ts";
 
 const LEADER_ELECTION = {
   leaseDuration: `${ELECTION_LEASE_SECONDS}s`,
@@ -44,6 +46,8 @@ export interface Replica {
   readonly extenderPort: number;
   /** The loopback port of the access guard. */
   readonly guardPort: number;
+  /** Of the stream guard. */
+  readonly auditUrl?: string;
 }
 
 type Flags = Readonly<Record<string, string | number | boolean>>;
@@ -94,9 +98,20 @@ export function apiServerArgs(replica: Replica, configuration: Configure): strin
     "kubelet-preferred-address-types": "InternalIP",
     // Otherwise open watches delay a shutdown by a minute.
     "shutdown-watch-termination-grace-period": "1s",
+    ...(replica.auditUrl === undefined ? {} : auditFlags(directory)),
     ...aggregationFlags(directory),
     ...storageFlags(replica, configuration),
   });
+}
+
+function auditFlags(directory: string): Flags {
+  return {
+    "audit-policy-file": join(directory, "audit-policy.json"),
+    "audit-webhook-config-file": join(directory, "audit.kubeconfig"),
+    // Batches can be dropped or reordered.
+    "audit-webhook-mode": "blocking",
+    "audit-webhook-initial-backoff": "100ms",
+  };
 }
 
 function aggregationFlags(directory: string): Flags {
@@ -157,6 +172,8 @@ export function configurationFiles(replica: Replica): Record<string, string> {
     "scheduler.kubeconfig": JSON.stringify(kubeconfigOf(replica, "scheduler")),
     "scheduler.json": JSON.stringify(schedulerConfiguration(replica)),
     "authorization.json": JSON.stringify(authorizationConfiguration(replica)),
+    "audit-policy.json": JSON.stringify(AUDIT_POLICY),
+    "audit.kubeconfig": JSON.stringify(kubeconfig("audit", { server: replica.auditUrl }, {})),
     "guard.kubeconfig": JSON.stringify(
       kubeconfig("guard", { server: `http://127.0.0.1:${replica.guardPort}` }, {}),
     ),

@@ -22,6 +22,7 @@ const REPLICA = {
   apiPort: 31_000,
   extenderPort: 40_000,
   guardPort: 40_001,
+  auditUrl: "http://127.0.0.1:40002/secret",
 };
 const configuration = await configure(pki, "control-plane");
 
