@@ -53,6 +53,7 @@ const LIFECYCLE: Checks = {
     "systemctl daemon-reload; systemctl restart tepui-agent",
     "tepui-agent",
   ),
+  "the name server and the port proxy outlive their daemons": lifecycle.checkCompanionsSurvive,
   "tasks survive a restart of containerd": survives("systemctl restart containerd", "containerd"),
   "tasks survive an upgrade of the package": lifecycle.checkUpgrade,
   "the services run again after a reboot": lifecycle.checkReboot,

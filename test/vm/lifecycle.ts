@@ -1,7 +1,19 @@
 // Checks restarts, an upgrade, a reboot and removal under systemd, with running tasks.
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
-import { AGENT, activeAgent, cgroupOf, MASTER, request, SERVICES, unitProperty, waitFor } from "./cluster.ts";
+import {
+  AGENT,
+  activeAgent,
+  cgroupOf,
+  deployApp,
+  inContainer,
+  MASTER,
+  request,
+  SERVICES,
+  sleeperPid,
+  unitProperty,
+  waitFor,
+} from "./cluster.ts";
 import { servicesReady, servicesRunning, WORKER_SLEEPER } from "./first-boot.ts";
 import type { Guest } from "./guest.ts";
 import { FILES_DIR } from "./image.ts";
@@ -10,6 +22,7 @@ export const DEB = `${FILES_DIR}/tepui.deb`;
 const UNITS = ["tepui-master", "tepui-services", "tepui-agent"];
 /** Several times the unit's RestartSec. */
 const STAYS_STOPPED_MS = 15_000;
+const COMPANION_SLEEPER = 300_002;
 
 async function clusterReady(guest: Guest): Promise<void> {
   await waitFor("the agent's API", () => request(guest, "GET", `${AGENT}/state`));
@@ -46,6 +59,19 @@ export async function checkTasksSurvive(
     );
   await clusterReady(guest);
   assert.deepEqual(await describeTasks(guest), before);
+}
+
+/** The container makes the agent start its name server. */
+export async function checkCompanionsSurvive(guest: Guest): Promise<void> {
+  const app = { cmd: `sleep ${COMPANION_SLEEPER}`, ...inContainer, networks: [{ name: "cluster" }] };
+  await deployApp(guest, "/client", app);
+  await sleeperPid(guest, COMPANION_SLEEPER);
+  const companions = () => guest.run("pgrep --full '/dns-relay$' && pgrep --full '/port-proxy$'");
+  const before = await companions();
+  const units = ["tepui-services", "tepui-agent"];
+  await checkTasksSurvive(guest, `systemctl restart ${units.join(" ")}`, units);
+  assert.equal(await companions(), before);
+  await request(guest, "DELETE", `${SERVICES}/v2/apps/client?force=true`);
 }
 
 export function checkUpgrade(guest: Guest): Promise<void> {
