@@ -64,9 +64,15 @@ export function randomUuid(random: Random): string {
 /** Hashes a string to the generator's initial state (FNV-1a with a different offset per word). */
 function hashSeed(text: string): [number, number, number, number] {
   const word = (offset: number): number => {
-    let hash = (0x811c9dc5 ^ offset) | 0;
-    for (let i = 0; i < text.length; i++) hash = Math.imul(hash ^ text.charCodeAt(i), 0x01000193);
+    const hash = hashText(text, offset);
     return hash ^ (hash >>> 15);
   };
   return [word(0x9e3779b9), word(0x243f6a88), word(0xb7e15162), 1];
+}
+
+/** The 32-bit FNV-1a hash. It is not cryptographic. */
+export function hashText(text: string, offset = 0): number {
+  let hash = 0x811c9dc5 ^ offset;
+  for (let i = 0; i < text.length; i++) hash = Math.imul(hash ^ text.charCodeAt(i), 0x01000193);
+  return hash >>> 0;
 }

@@ -98,5 +98,8 @@ export const ACCOUNTING_SINCE = 12;
 /** The first format with the queue: the order of demand, holds, backfill, gangs and tasks' time limits. */
 export const QUEUE_SINCE = 12;
 
+/** The first format that records the agents on which a framework did not use a grant. */
+export const UNUSED_GRANTS_SINCE = 13;
+
 /** The first format in which a token records the certificate that requested it. */
 export const TOKEN_CERTIFICATES_SINCE = 13;

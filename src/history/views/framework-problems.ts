@@ -1,14 +1,19 @@
-// The failures that the framework runtime records in a framework's store, and full stores.
+// The failures that the framework runtime records in a framework's store, full stores, and unused grants.
 
 import { isStoreFull, storeWarningOf } from "../../frameworks/kubernetes/core/summary.ts";
 import { FAULTS, FAULTS_KEY, type Fault } from "../../frameworks/runtime/faults.ts";
 import { FAULT_CHARACTERS_MAX, SET_ASIDE_MAX } from "../../frameworks/runtime/limits.ts";
 import { tryDecode } from "../../frameworks/runtime/records/codec.ts";
 import { SERVICES_FRAMEWORK } from "../../kernel/built-in/frameworks.ts";
+import { asMillis } from "../../kernel/ids.ts";
 import { kubernetesStoreUsage } from "../../state/built-in/objects.ts";
 import { builtInPrincipalOf } from "../../state/built-in/principal.ts";
 import type { ClusterState } from "../../state/model.ts";
+import { reportedUnusedGrants } from "../../state/scheduling/demand/unused-grants.ts";
+import { visibleDemands } from "../../state/scheduling/reports/report.ts";
+import { unusedGrantsText } from "../../state/scheduling/reports/unused-grants.ts";
 import { isFull, storeIdOf } from "../../state/stores.ts";
+import { unfilteredState } from "../../state/visibility/unfiltered.ts";
 
 export function faultProblems({ stores }: ClusterState, wallMs: number) {
   return [...stores.all.values()].flatMap(({ name: framework, entries }) => {
@@ -59,4 +64,20 @@ export function secondServicesProblems(state: ClusterState) {
     const text = `A services process runs as the principal ${principal}, so it counts as an ordinary framework: the built-in frameworks have the principal ${builtInPrincipalOf(state)}.`;
     return { kind: "second-services", severity: "warning", text, view: "frameworks", id } as const;
   });
+}
+
+/** Lists only work that still waits. The runs of one job are one problem. */
+export function unusedGrantProblems(state: ClusterState, wallMs: number) {
+  const whole = unfilteredState(state);
+  const now = asMillis(state.time + Math.max(0, wallMs - state.wall));
+  const texts = [...whole.preemption.statements.keys()].flatMap((frameworkId) =>
+    visibleDemands(state, frameworkId).flatMap((demand) => {
+      const records = reportedUnusedGrants(whole, frameworkId, demand, now);
+      if (records === null) return [];
+      return `${demand.name || "A task"} of role ${demand.role} waits: ${unusedGrantsText(state, records)}.`;
+    }),
+  );
+  return [...new Set(texts)].map(
+    (text) => ({ kind: "grant-unused", severity: "warning", text, view: "queue" }) as const,
+  );
 }

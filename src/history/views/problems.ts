@@ -35,6 +35,7 @@ import {
   fullStoreProblems,
   kubernetesStoreProblems,
   secondServicesProblems,
+  unusedGrantProblems,
 } from "./framework-problems.ts";
 import { jobRows } from "./jobs.ts";
 import { expiriesAt } from "./masters.ts";
@@ -71,6 +72,7 @@ const KINDS = {
   "dns-blocked": ["agents", "agents cannot serve DNS to their containers"],
   "deployment-stuck": ["services", "services have a stuck deployment"],
   "not-spread": ["services", "services run all their instances on one agent"],
+  "grant-unused": ["queue", "workloads did not use the resources that they were granted"],
   "job-failed": ["jobs", "jobs failed in their last run"],
   "backup-limit": ["volumes", "namespaces have reached their limit of backups"],
   "volume-backup-failed": ["volumes", "volumes failed in their last backup"],
@@ -122,6 +124,7 @@ export function problemsView(
     ...unreadableProblems(state),
     ...faultProblems(state, wallMs),
     ...secondServicesProblems(state),
+    ...unusedGrantProblems(state, wallMs),
     ...fullStoreProblems(state),
     ...kubernetesStoreProblems(state),
     ...lostMajorityProblems(state, wallMs),

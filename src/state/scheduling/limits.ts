@@ -42,6 +42,20 @@ export const PREEMPTION_BACKOFF_MS_MIN = 10_000;
 export const PREEMPTION_BACKOFF_MS_MAX = 600_000;
 export const STUCK_AGENTS_MAX = 16;
 
+/** How long a demand avoids an agent on which it did not use a grant: two minutes, then an hour, then a day. */
+export const UNUSED_GRANT_MS_MIN = 120_000;
+export const UNUSED_GRANT_GROWTH = 30;
+export const UNUSED_GRANT_MS_MAX = 24 * 3_600_000;
+/** An unused grant is forgotten this long after that time. */
+export const UNUSED_GRANT_MEMORY_MS = 3_600_000;
+/** The unused grants of one framework. The oldest is forgotten. */
+export const UNUSED_GRANTS_MAX = 2_000;
+/** A grant counts as unused when its framework has disconnected after this many of its offers. */
+export const GRANT_INTERRUPTIONS_MAX = 3;
+/** When a gang may get the free resources of an agent that it avoids. The wait doubles with each unused grant. */
+export const GANG_RETRY_MS_MIN = 20_000;
+export const GANG_RETRY_MS_MAX = 1_800_000;
+
 /** A task that fails this soon after its launch, or without ever running, is a failed launch. */
 export const LAUNCH_FAILURE_WINDOW_MS = 60_000;
 /** The backoff doubles with each failed launch, from PREEMPTION_BACKOFF_MS_MIN. It also delays the corrected version. */

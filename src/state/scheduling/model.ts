@@ -45,6 +45,8 @@ export interface Statement extends Request {
   /** The latest disconnection, in cluster time. */
   readonly droppedAt: Millis | null;
   readonly backoffs: readonly Backoff[];
+  /** Oldest first, at most UNUSED_GRANTS_MAX. Since format 13. */
+  readonly unusedGrants?: readonly UnusedGrant[];
   /** Demands that the master has removed, but that may still wait. They keep their place if they return. Since format 12. */
   readonly dropped?: readonly { readonly demand: Demand; readonly at: Millis }[];
 }
@@ -81,6 +83,23 @@ export interface Backoff {
   readonly until: Millis;
   /** Agents on which victims did not terminate. */
   readonly stuckAgentIds: readonly AgentId[];
+}
+
+/** A grant on this agent led to no launch. The record applies while neither the demand nor the agent changes. */
+export interface UnusedGrant {
+  readonly role: RoleName;
+  readonly name: string;
+  readonly agentId: AgentId;
+  /** Null if the demand was withdrawn. The record then applies to every demand of this role and name. */
+  readonly demandHash: number | null;
+  readonly agentHash: number;
+  /** `withdrawn` includes a disconnection. `other-task`: the framework launched other work into the resources. */
+  readonly cause: "declined" | "no-response" | "other-task" | "withdrawn";
+  /** Decides how long the demand avoids the agent, and rises with each repetition. At 0, it does not avoid it yet. */
+  readonly level: number;
+  readonly at: Millis;
+  /** Preemptions with a lower id had already started. */
+  readonly eventCount: number;
 }
 
 /** Delays the next preemption for the demands of this role and name, because their launches fail. */
@@ -124,6 +143,8 @@ export interface Preemption {
   readonly grant?: Grant;
   /** The id of the first preemption for the same gang. They pass through their phases together. Since format 12. */
   readonly gang?: number;
+  /** How often the framework has disconnected after an offer. Since format 13. */
+  readonly interruptions?: number;
 }
 
 export type Outcome =
@@ -231,6 +252,8 @@ export type PreemptionEvent =
       /** The inverse offers to rescind. */
       readonly notices: readonly Notice[];
       readonly backoff: Backoff | null;
+      /** Since format 13. */
+      readonly unused?: UnusedGrant;
     };
 
 /** What the master does for the next task of a demand. */

@@ -10,6 +10,7 @@
 //
 // Other tasks may use held resources as *backfill* if they end before the holder starts, or agree to be preempted then.
 // The pass only returns events. grants/advance.ts then notifies and kills a grant's victims, and offers its resources.
+// If the framework launches nothing into them, the demand avoids that agent (demand/unused-grants.ts).
 //
 // An example, which test/unit/state/queue/pass-example.test.ts runs. One agent has 4 CPUs.
 //
@@ -45,7 +46,7 @@ import { Ledger } from "./shares/ledger.ts";
 import { inQueueOrder } from "./shares/order.ts";
 import { Shares } from "./shares/shares.ts";
 import { waitingDemands, waitingGuarantees } from "./shares/waiting.ts";
-import { type Due, type Pass, Turn } from "./turn.ts";
+import { type Due, type Pass, retryGang, Turn } from "./turn.ts";
 import { recentOffers } from "./victims/room.ts";
 
 type PassContext = Pick<Context, "now" | "wall" | "searches">;
@@ -73,11 +74,14 @@ export function decideSchedulingPass(state: ClusterState, context: PassContext):
     else if (turn.serve() === "blocked") blocked.push(waiting);
   }
 
-  // 4. Lend what is still held to the blocked demand that agrees to be preempted.
-  for (const waiting of inBackfillOrder(pass, blocked))
+  // 4. Let the gangs that have nowhere else to go try the free resources of the agents that they avoid.
+  const unserved = blocked.filter((waiting) => !retryGang(pass, waiting));
+
+  // 5. Lend what is still held to the blocked demand that agrees to be preempted.
+  for (const waiting of inBackfillOrder(pass, unserved))
     if (pass.holds.all.holds.length > 0 && !pass.grants.isFull) new Turn(pass, waiting).backfill();
 
-  // 5. Rescind the offers that are in the way, and record the grants and the holds.
+  // 6. Rescind the offers that are in the way, and record the grants and the holds.
   schedule.work += workOf(pass);
   return accepted([...pass.grants.events(pass.recentOffers), ...pass.holds.events]);
 }
@@ -88,7 +92,7 @@ function isEnabled({ policy, format }: ClusterState): boolean {
 
 function listWaiting(state: ClusterState, { now, searches }: PassContext, schedule: SearchSchedule) {
   const reclaimAt = searches === undefined ? now : now + FIRST_REQUEST_WAIT_MS;
-  const demands = [...waitingDemands(state, now)].map((each) => ({
+  const demands = [...waitingDemands(state, now, schedule.unusedGrants)].map((each) => ({
     ...each,
     progress: schedule.progressOf(each.key, now),
   }));

@@ -1,6 +1,8 @@
 // The turn of one demand in the scheduling pass. See pass.ts for the overview.
+
 import type { ConstraintCache, Resources } from "../../allocator/index.ts";
 import type { AgentId, Millis } from "../../kernel/ids.ts";
+import { gangRetryAt } from "./demand/unused-grants.ts";
 import { hasLaunchedWithin } from "./demand/waits.ts";
 import type { Grants } from "./grants/grants.ts";
 import type { Holds } from "./holds/holds.ts";
@@ -81,6 +83,16 @@ export class Turn {
     });
     const isGranted = this.#grant(room.freed, { until: null, backfillOf: null });
     this.#scheduleNext(isGranted, this.#isUnfinished());
+  }
+
+  /** Grants room, but places no hold. */
+  retry(): boolean {
+    const isGranted = this.#grantRoom(
+      this.#pass.grants.allowedCount(this.#waiting, this.#waiting.count),
+      NO_ORDINARY,
+    );
+    this.#pass.searchWork += this.#search.work;
+    return isGranted;
   }
 
   /** Grants held resources, on the condition that the tasks are preempted when a holder can start. */
@@ -184,9 +196,18 @@ export class Turn {
   }
 }
 
+/** Other demand recovers from an unused grant through ordinary offers, but a gang starts only from a grant. */
+export function retryGang(pass: Pass, waiting: Due): boolean {
+  if (waiting.demand.gang === undefined || pass.holds.of(waiting) !== undefined || pass.grants.isFull)
+    return false;
+  const avoided = waiting.avoided.filter((each) => pass.now < gangRetryAt(each));
+  if (avoided.length === waiting.avoided.length) return false;
+  return new Turn(pass, { ...waiting, avoided, mayPreempt: false }).retry();
+}
+
 function searchFor({ shares, holds, cache, now }: Pass, waiting: Waiting): Search {
   const { framework, demand, heldOn, mayPreempt, reclaims } = waiting;
-  const options = { cache, heldOn, mayPreempt, hold: holds.of(waiting), now };
+  const options = { cache, heldOn, mayPreempt, hold: holds.of(waiting), avoided: waiting.avoided, now };
   if (reclaims === undefined) return new Search(shares, framework, demand, options);
   const shortfall = () => shortfallOf(shares, reclaims);
   return new Search(shares, framework, { ...demand, resources: shortfall() }, { ...options, shortfall });

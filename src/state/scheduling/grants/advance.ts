@@ -1,5 +1,6 @@
 // Moves preemptions through their phases: notice, kill, hold. Each pass checks again that a preemption is still needed
 // and can still succeed, so victims are spared if that changes during their notice. The preemptions for a gang move as one.
+
 import {
   add,
   addSharedOnce,
@@ -19,7 +20,7 @@ import { toAgent } from "../../event-kinds/receivers.ts";
 import type { Event } from "../../events.ts";
 import { isOfferable } from "../../evolve/availability.ts";
 import { launchConditionOf } from "../../health/launches.ts";
-import { after, frameworkOf } from "../../lookups.ts";
+import { after, frameworkOf, isConnected } from "../../lookups.ts";
 import type { ClusterState } from "../../model.ts";
 import { assignPreemptions, backoffOf } from "../demand/demands.ts";
 import { isWhitelisted } from "../demand/fit.ts";
@@ -33,11 +34,12 @@ import {
   VICTIM_STOP_TIMEOUT_MS,
   VICTIMS_PER_PASS_MAX,
 } from "../limits.ts";
-import type { Backoff, Outcome, Preemption } from "../model.ts";
+import type { Backoff, Demand, Outcome, Preemption } from "../model.ts";
 import { Budgets } from "../shares/budgets.ts";
 import { isOffered, isSilent } from "../shares/lending.ts";
 import { type Remaining, remainingVictims } from "../shares/remaining.ts";
 import { HoldOffers, unusedOn } from "./offers.ts";
+import { keepsDisconnecting, recordUnused } from "./unused.ts";
 
 export function decideAdvancePreemptions(state: ClusterState, context: Context): Decision {
   const pass = new AdvancePass(state, context);
@@ -74,8 +76,8 @@ class AdvancePass {
   readonly offers: HoldOffers;
   readonly #state: ClusterState;
   readonly #context: Context;
-  /** The ids of the preemptions that still have a waiting task. */
-  readonly #demanded: ReadonlySet<number>;
+  /** The demand of each preemption that still has a waiting task, by id. */
+  readonly #demanded: ReadonlyMap<number, Demand>;
   readonly #budgets = new Map<FrameworkId, Budgets>();
 
   constructor(state: ClusterState, context: Context) {
@@ -85,7 +87,7 @@ class AdvancePass {
       // A gang that has grown would not start in the room that its victims leave.
       ([{ gang, count }, own]) => gang === undefined || own.length === count || own[0]?.phase !== "notice",
     );
-    this.#demanded = new Set(assigned.flatMap(([, own]) => own.map(({ id }) => id)));
+    this.#demanded = new Map(assigned.flatMap(([demand, own]) => own.map(({ id }) => [id, demand])));
     this.offers = new HoldOffers(state, context.now);
   }
 
@@ -97,7 +99,10 @@ class AdvancePass {
     const units = [...groupBy(all, ({ preemption: { gang, id } }) => gang ?? id).values()];
     const unused = this.#checkRoom(all);
     for (const unit of units) this.#shareOutcome(unit);
-    for (const progress of all) this.#finish(progress);
+    // A framework cannot use a grant while one of its agents is disconnected.
+    const isCutOff = ({ preemption }: Progress) => !isConnected(this.#state.agents.get(preemption.agentId));
+    const excused = new Set(units.filter((unit) => unit.some(isCutOff)).flat());
+    for (const progress of all) this.#finish(progress, excused.has(progress));
     for (const progress of all) this.#shutDownExecutors(progress);
     // Others may have counted on the victims that were just spared, so the next pass checks them again.
     const spared = all.filter(({ preemption, outcome }) => outcome !== null && preemption.phase === "notice");
@@ -172,6 +177,7 @@ class AdvancePass {
     const isAway = !isCurrent;
     const isWanted = this.#demanded.has(preemption.id) || this.#mayBeLaunching(preemption);
     if (demandKey !== null && !isAway && !isWanted) return "withdrawn";
+    if (!isAway && keepsDisconnecting(preemption)) return "declined";
     if (deadline > now) return null;
     if (phase === "stopping") return gang !== undefined && remaining.length === 0 ? "obsolete" : "stuck";
     if (offer !== null) return "declined";
@@ -196,7 +202,7 @@ class AdvancePass {
     return budgets.isKept(tasks.filter(({ kill }) => kill === null));
   }
 
-  #finish({ preemption, remaining, outcome }: Progress): void {
+  #finish({ preemption, remaining, outcome }: Progress, isExcused: boolean): void {
     if (outcome === null) return;
     const { id, phase, deadline, notices } = preemption;
     const awaitsVictims = phase === "stopping" && remaining.length > 0 && deadline > this.#context.now;
@@ -205,7 +211,17 @@ class AdvancePass {
       const backoff =
         outcome === "declined" || outcome === "stuck" ? this.#backoff(preemption, outcome) : null;
       const unanswered = notices.filter(({ isAccepted }) => !isAccepted);
-      this.events.push({ kind: "PreemptionEnded", id, outcome, notices: unanswered, backoff });
+      const unused = isExcused
+        ? null
+        : recordUnused(this.#state, this.#context, { ...preemption, outcome }, this.#demanded.get(id));
+      this.events.push({
+        kind: "PreemptionEnded",
+        id,
+        outcome,
+        notices: unanswered,
+        backoff,
+        ...(unused && { unused }),
+      });
     } else if (preemption.outcome === null) this.events.push({ kind: "PreemptionReleased", id, outcome });
   }
 

@@ -220,10 +220,11 @@ export class Holds {
   }
 
   #excludedFor(waiting: Waiting): ReadonlySet<AgentId> {
-    const excluded = new Set<AgentId>();
+    const excluded = new Set(waiting.avoided.map(({ agentId }) => agentId));
     for (const rival of this.rivalsOf(waiting)) {
       if (excluded.size === this.#shares.ledger.state.allocator.agents.size) break;
-      for (const agentId of this.#usableBy(rival)) excluded.add(agentId);
+      const avoided = new Set(rival.avoided.map(({ agentId }) => agentId));
+      for (const agentId of this.#usableBy(rival)) if (!avoided.has(agentId)) excluded.add(agentId);
     }
     this.work += excluded.size / AGENTS_PER_WORK;
     return excluded;

@@ -101,9 +101,10 @@ export const PREEMPTION_EVENTS = {
         toFramework(state, frameworkId, { kind: "rescind-inverse", offerId }),
       ),
     text: (e) =>
-      `${e.id} ${e.outcome}${e.backoff === null ? "" : `, backoff until ${timeText(e.backoff.until)}`}`,
+      `${e.id} ${e.outcome}${e.unused === undefined ? "" : `, unused on ${e.unused.agentId} (${e.unused.cause})`}${e.backoff === null ? "" : `, backoff until ${timeText(e.backoff.until)}`}`,
     onWallClock: ({ backoff, ...event }, toWall) => ({
       ...event,
+      ...(event.unused && { unused: { ...event.unused, at: toWall(event.unused.at) } }),
       backoff: backoff && { ...backoff, until: toWall(backoff.until) },
     }),
   },

@@ -5,10 +5,11 @@ import { assertDefined } from "../../../kernel/assert.ts";
 import type { FrameworkId, Millis, RoleName, WallMillis } from "../../../kernel/ids.ts";
 import { maxOf } from "../../../kernel/lists.ts";
 import type { EventOf, TaskLaunched } from "../../events.ts";
-import { LAUNCH_BACKOFF_SINCE } from "../../format.ts";
+import { LAUNCH_BACKOFF_SINCE, UNUSED_GRANTS_SINCE } from "../../format.ts";
 import { findTask, taskOf } from "../../lookups.ts";
 import type { ClusterState } from "../../model.ts";
 import { demandKey, demandsMatching, isSameWork, type Launch } from "../demand/demands.ts";
+import { afterLaunch, withUnusedGrant } from "../demand/unused-grants.ts";
 import { DEMANDS_MAX } from "../limits.ts";
 import type { Demand, Preemption, Statement } from "../model.ts";
 
@@ -19,6 +20,7 @@ export function demandStated({ preemption }: ClusterState, event: EventOf<"Deman
     droppedAt = null,
     isCurrent,
     dropped,
+    unusedGrants,
   } = preemption.statements.get(frameworkId) ?? {};
   const statement = {
     frameworkId,
@@ -28,6 +30,7 @@ export function demandStated({ preemption }: ClusterState, event: EventOf<"Deman
     isCurrent: true,
     droppedAt,
     backoffs,
+    ...(unusedGrants && { unusedGrants }),
     // The first statement of a subscription may be incomplete.
     ...(isCurrent === false && dropped !== undefined && { dropped }),
   };
@@ -41,8 +44,12 @@ export function dropDemand(state: ClusterState, frameworkId: FrameworkId): void 
   if (statement?.isCurrent !== true) return;
   const remembering = withDropped(statement, statement.demands, state.time);
   statements.set(frameworkId, { ...remembering, demands: [], isCurrent: false, droppedAt: state.time });
-  for (const { id, frameworkId: owner, offer } of active.values()) {
-    if (owner === frameworkId && offer !== null) update(state, id, { offer: null });
+  for (const { id, frameworkId: owner, offer, interruptions = 0 } of active.values()) {
+    if (owner !== frameworkId || offer === null) continue;
+    update(state, id, {
+      offer: null,
+      ...(state.format >= UNUSED_GRANTS_SINCE && { interruptions: interruptions + 1 }),
+    });
   }
 }
 
@@ -127,6 +134,7 @@ function withoutOneTask(
     ...statement,
     demands,
     backoffs: statement.backoffs.filter((backoff) => !isSameWork(backoff, demand)),
+    ...(statement.unusedGrants && { unusedGrants: afterLaunch(statement.unusedGrants, demand, agentId) }),
   };
 }
 
@@ -181,7 +189,10 @@ export function preemptionReleased(
   update(state, id, { held: NO_RESOURCES, outcome });
 }
 
-export function preemptionEnded(state: ClusterState, { id, backoff }: EventOf<"PreemptionEnded">): void {
+export function preemptionEnded(
+  state: ClusterState,
+  { id, backoff, unused }: EventOf<"PreemptionEnded">,
+): void {
   const { statements, active } = state.preemption;
   const { frameworkId, victims } = preemptionOf(state, id);
   active.delete(id);
@@ -192,9 +203,15 @@ export function preemptionEnded(state: ClusterState, { id, backoff }: EventOf<"P
     }
   }
   const statement = statements.get(frameworkId);
-  if (backoff === null || statement === undefined) return;
-  const others = statement.backoffs.filter((each) => !isSameWork(each, backoff));
-  statements.set(frameworkId, { ...statement, backoffs: [...others, backoff].slice(-DEMANDS_MAX) });
+  if (statement === undefined) return;
+  const { backoffs, unusedGrants = [] } = statement;
+  statements.set(frameworkId, {
+    ...statement,
+    ...(backoff && {
+      backoffs: [...backoffs.filter((each) => !isSameWork(each, backoff)), backoff].slice(-DEMANDS_MAX),
+    }),
+    ...(unused && { unusedGrants: withUnusedGrant(unusedGrants, unused) }),
+  });
 }
 
 function preemptionOf(state: ClusterState, id: number): Preemption {

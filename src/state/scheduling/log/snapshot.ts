@@ -19,7 +19,11 @@ export function* preemptionUnits(
     yield unit(
       TAGS.statement,
       each,
-      ITEM_BYTES * (each.demands.length + each.budgets.length + (each.dropped?.length ?? 0)),
+      ITEM_BYTES *
+        (each.demands.length +
+          each.budgets.length +
+          (each.dropped?.length ?? 0) +
+          (each.unusedGrants?.length ?? 0)),
     );
   for (const each of images.list(active, valuesOf))
     yield unit(TAGS.preemption, each, ITEM_BYTES * each.victims.length);

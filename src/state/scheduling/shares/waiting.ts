@@ -13,8 +13,9 @@ import type { ClusterState, Framework } from "../../model.ts";
 import { countLimitOf } from "../../namespaces/launch-limits.ts";
 import { assignPreemptions, backoffOf, demandKey } from "../demand/demands.ts";
 import { launchBackoffOf } from "../demand/failed-launches.ts";
+import { avoidedBy, type UnloggedGrants, unusedGrantsOf } from "../demand/unused-grants.ts";
 import { DEMAND_NAME_CHARACTERS_MAX } from "../limits.ts";
-import type { Demand } from "../model.ts";
+import type { Demand, UnusedGrant } from "../model.ts";
 import type { Standing } from "../queue-model.ts";
 import { wantedGuarantees } from "./lending.ts";
 import { standingOf } from "./order.ts";
@@ -27,6 +28,8 @@ export interface Waiting {
   /** The tasks that have no preemption yet. */
   readonly count: number;
   readonly heldOn: readonly AgentId[];
+  /** The demand gets no grant and no hold on these agents. */
+  readonly avoided: readonly UnusedGrant[];
   readonly standing: Standing;
   /** False without `--preemption`, after failed launches, and while the launch would be refused. */
   readonly mayPreempt: boolean;
@@ -34,14 +37,18 @@ export interface Waiting {
   readonly reclaims?: RoleName;
 }
 
-export function* waitingDemands(state: ClusterState, now: Millis): Generator<Waiting> {
+export function* waitingDemands(
+  state: ClusterState,
+  now: Millis,
+  unlogged?: UnloggedGrants,
+): Generator<Waiting> {
   const assigned = assignPreemptions(state.preemption);
   for (const statement of state.preemption.statements.values()) {
     for (const demand of statement.demands) {
       const heldOn = (assigned.get(demand) ?? []).map(({ agentId }) => agentId);
       const isServed = heldOn.length >= (demand.gang === undefined ? demand.count : 1);
       if (isServed || (backoffOf(statement, demand)?.until ?? now) > now) continue;
-      yield toWaiting(state, statement.frameworkId, demand, heldOn, now);
+      yield toWaiting(state, statement.frameworkId, demand, heldOn, now, unlogged);
     }
   }
 }
@@ -52,6 +59,7 @@ export function toWaiting(
   demand: Demand,
   heldOn: readonly AgentId[],
   now: Millis,
+  unlogged?: UnloggedGrants,
 ): Waiting {
   const framework = frameworkOf(state, frameworkId);
   return {
@@ -60,6 +68,7 @@ export function toWaiting(
     demand,
     count: demand.count - heldOn.length,
     heldOn,
+    avoided: avoidedBy(state, unusedGrantsOf(state, frameworkId, unlogged), demand, now),
     standing: standingOf(framework, demand, now),
     mayPreempt:
       state.policy.preemption &&
@@ -90,6 +99,7 @@ export function* waitingGuarantees(state: ClusterState, now: Millis): Generator<
       demand,
       count: Number.POSITIVE_INFINITY,
       heldOn: [],
+      avoided: [],
       standing: standingOf(framework, demand, now),
       mayPreempt: true,
       reclaims,

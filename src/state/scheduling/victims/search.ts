@@ -42,6 +42,8 @@ export interface SearchOptions {
   readonly cache: ConstraintCache;
   /** The agents that already hold resources for the demand. */
   readonly heldOn: readonly AgentId[];
+  /** See `Waiting`. */
+  readonly avoided?: readonly { readonly agentId: AgentId }[];
   readonly mayPreempt: boolean;
   /** The demand's hold, for which backfilled tasks and those past their time limit are killed. */
   readonly hold?: QueueHold | undefined;
@@ -65,6 +67,7 @@ export class Search {
   readonly #shares: Shares;
   readonly #options: SearchOptions;
   readonly #used: Set<AgentId>;
+  readonly #avoided: ReadonlySet<AgentId>;
   readonly #stuck: readonly AgentId[];
   /** The frameworks whose tasks may be victims. */
   readonly #frameworks = new Map<FrameworkId, Framework>();
@@ -87,6 +90,7 @@ export class Search {
     this.claimant = this.#claim(demand.resources);
     this.placement = new DemandFit(state, framework, demand, options.cache);
     this.#used = new Set(options.heldOn);
+    this.#avoided = new Set(options.avoided?.map(({ agentId }) => agentId));
     this.#stuck = backoffOf(state.preemption.statements.get(framework.id), demand)?.stuckAgentIds ?? [];
   }
 
@@ -268,17 +272,17 @@ export class Search {
   }
 
   #allows(agentId: AgentId, agent: AgentEntry): boolean {
-    return !this.#isTaken(agentId) && this.placement.allows(agentId, agent);
+    return !this.#isRuledOut(agentId) && this.placement.allows(agentId, agent);
   }
 
-  #isTaken(agentId: AgentId): boolean {
-    return this.claimant.demand.onePerAgent && this.#used.has(agentId);
+  #isRuledOut(agentId: AgentId): boolean {
+    return this.#avoided.has(agentId) || (this.claimant.demand.onePerAgent && this.#used.has(agentId));
   }
 
   #plan(agentId: AgentId): Plan | null {
     const { demand } = this.claimant;
     const isReclaim = this.#options.shortfall !== undefined;
-    if (this.#isTaken(agentId) || demand.resources.length === 0) return null;
+    if (this.#isRuledOut(agentId) || demand.resources.length === 0) return null;
     const room = isReclaim ? NO_RESOURCES : this.placement.usable(this.#room(agentId));
     const all = this.#candidatesOn(agentId);
     const fitsWith = (freed: Resources, held: Resources) =>

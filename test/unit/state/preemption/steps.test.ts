@@ -145,6 +145,8 @@ describe("a preemption", () => {
       const waitMs = PREEMPTION_BACKOFF_MS_MIN * failures;
       expect(cluster.explain(web)).toEqual({ kind: "backs-off", failures, until: cluster.now + waitMs });
       cluster.run(batch, agentId, { [`again-${failures}`]: 1 });
+      // A changed demand may use the same agent again, so only the backoff delays it.
+      cluster.request(web, { demands: [{ ...FRONT, priority: failures }] });
       cluster.tick(waitMs - 2);
       expect(cluster.victims()).toEqual([]);
     }

@@ -34,9 +34,9 @@ export function demand(role: string, cpus: number, more: Partial<Demand> = {}): 
 }
 
 export class PreemptingCluster extends Cluster {
-  constructor(policy: Partial<Policy> = {}) {
+  constructor(policy: Partial<Policy> = {}, format = FORMAT_VERSION) {
     super();
-    this.do({ kind: "raise-format", format: FORMAT_VERSION });
+    this.do({ kind: "raise-format", format });
     this.setPolicy({ preemption: true, ...policy });
     this.wait(60_000);
   }
