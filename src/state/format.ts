@@ -101,5 +101,8 @@ export const QUEUE_SINCE = 12;
 /** The first format that records the agents on which a framework did not use a grant. */
 export const UNUSED_GRANTS_SINCE = 13;
 
+/** The first format in which demand has all fields of `Needs`, such as networks and dynamic ports. */
+export const NEEDS_SINCE = 13;
+
 /** The first format in which a token records the certificate that requested it. */
 export const TOKEN_CERTIFICATES_SINCE = 13;

@@ -176,9 +176,9 @@ export class QuickScheduler<Entry, Core extends RunningCore> {
   }
 
   #request(request: SchedulerCallRequest): void {
-    const { frameworks, policy } = this.#cluster.state;
-    const framework = this.#frameworkId && frameworks.get(this.#frameworkId);
-    const command = framework && requestCommand(request, framework, policy.regexLimits);
+    const { state } = this.#cluster;
+    const framework = this.#frameworkId && state.frameworks.get(this.#frameworkId);
+    const command = framework && requestCommand(request, framework, state);
     assert(command?.ok === true, "a REQUEST is invalid", { command });
     this.#cluster.submit(command.value);
   }

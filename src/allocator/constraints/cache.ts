@@ -7,7 +7,11 @@ import {
   findConstraintFailures,
   satisfies,
 } from "../../placement/constraints/evaluate.ts";
-import { EVALUATION_COST, RESULT_CACHE_BYTES_MAX } from "../../placement/constraints/limits.ts";
+import {
+  CONSTRAINT_REGEX_CHARACTERS_MAX,
+  EVALUATION_COST,
+  RESULT_CACHE_BYTES_MAX,
+} from "../../placement/constraints/limits.ts";
 import type { AgentProperties, RoleConstraints } from "../../placement/constraints/model.ts";
 import { RegexCache } from "../../placement/constraints/regex.ts";
 
@@ -56,7 +60,7 @@ const INITIAL_CAPACITY = 64;
 export class ConstraintCache {
   readonly #bytesMax: number;
   readonly #workMax: number;
-  readonly #regexes: RegexCache = new RegexCache();
+  readonly #regexes: RegexCache = new RegexCache(CONSTRAINT_REGEX_CHARACTERS_MAX);
   readonly #slots: Map<AgentId, AgentSlot> = new Map();
   /** The slots by index. */
   readonly #slotsByIndex: AgentSlot[] = [];

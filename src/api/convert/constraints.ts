@@ -18,6 +18,7 @@ import type {
 import { asId, type RoleName } from "../../kernel/ids.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
 import { CONSTRAINTS_COUNT_MAX, REGEXES_CHARACTERS_MAX } from "../../placement/constraints/limits.ts";
+import { validateTaskRegex } from "../../placement/constraints/regex.ts";
 import type { OfferConstraints } from "../../state/model.ts";
 
 const NO_SELECTOR =
@@ -34,23 +35,32 @@ export function constraintsFromWire(
   if (sizeError !== null) return invalid(sizeError);
   const parsed: { readonly role: RoleName; readonly constraints: RoleConstraints }[] = [];
   for (const [role, constraints] of roles) {
-    const groups = parseGroups(role, constraints, limits);
+    const groups = parseGroups(role, constraints, (regex) => validateRegex(regex, limits));
     if (!groups.ok) return invalid(groups.error);
     parsed.push({ role: asId<RoleName>(role), constraints: groups.value });
   }
   return ok(parsed.length === 0 ? undefined : parsed);
 }
 
-/** Converts the constraints of a REQUEST call's requests, which share the size limits. */
+/**
+ * Converts the constraints of a REQUEST call's requests, which share the size limits.
+ * @param stated those of the previous call, whose regexes are not compiled again
+ */
 export function constraintListFromWire(
   list: readonly (SchedulerOfferConstraintsRoleConstraints | undefined)[],
-  limits: RegexLimits,
+  stated: readonly AttributeConstraint[],
 ): Result<readonly (RoleConstraints | null)[], string> {
   const sizeError = validateSize(list.filter((each) => each !== undefined));
   if (sizeError !== null) return invalid(sizeError);
+  const seen = new Set(stated.flatMap(({ predicate }) => ("regex" in predicate ? predicate.regex : [])));
+  const validate = (regex: string) => {
+    const error = seen.has(regex) ? null : validateTaskRegex(regex);
+    seen.add(regex);
+    return error;
+  };
   const parsed: (RoleConstraints | null)[] = [];
   for (const [index, wire] of list.entries()) {
-    const groups = wire === undefined ? ok(null) : parseGroups(`of request ${index}`, wire, limits);
+    const groups = wire === undefined ? ok(null) : parseGroups(`of request ${index}`, wire, validate);
     if (!groups.ok) return invalid(groups.error);
     parsed.push(groups.value);
   }
@@ -73,7 +83,7 @@ function invalid(error: string): Result<never, string> {
 function parseGroups(
   role: string,
   { groups = [] }: SchedulerOfferConstraintsRoleConstraints,
-  limits: RegexLimits,
+  validate: (regex: string) => string | null,
 ): Result<RoleConstraints, string> {
   if (groups.length === 0) {
     return err(
@@ -85,7 +95,7 @@ function parseGroups(
     if (attribute_constraints.length === 0) return err(emptyGroupError(role));
     const group: AttributeConstraint[] = [];
     for (const constraint of attribute_constraints) {
-      const converted = parseConstraint(constraint, limits);
+      const converted = parseConstraint(constraint, validate);
       if (!converted.ok)
         return err(`A role ${role} has an invalid 'AttributeConstraint': ${converted.error}`);
       group.push(converted.value);
@@ -102,13 +112,13 @@ function emptyGroupError(role: string): string {
 
 function parseConstraint(
   { selector, predicate }: SchedulerAttributeConstraint,
-  limits: RegexLimits,
+  validate: (regex: string) => string | null,
 ): Result<AttributeConstraint, string> {
   const selected = parseSelector(selector);
   if (!selected.ok) return selected;
   const converted = parsePredicate(predicate);
   if (converted === null) return err("Unknown predicate type");
-  const error = "regex" in converted ? validateRegex(converted.regex, limits) : null;
+  const error = "regex" in converted ? validate(converted.regex) : null;
   return error === null ? ok({ selector: selected.value, predicate: converted }) : err(error);
 }
 

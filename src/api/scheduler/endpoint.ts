@@ -184,7 +184,7 @@ export class SchedulerEndpoint {
       if (update.ok) this.submit(exchange, update.value, bodyBytes, UPDATED);
       else this.reply(exchange, badRequest(update.error));
     } else if (call.type === "REQUEST" && framework !== undefined) {
-      const request = requestCommand(call.request ?? {}, framework, state.policy.regexLimits);
+      const request = requestCommand(call.request ?? {}, framework, state);
       // Mesos and earlier releases accept any REQUEST. A request with a count is not meant for them.
       const isStrict =
         state.policy.preemption || call.request?.requests?.some(({ count }) => count !== undefined) === true;

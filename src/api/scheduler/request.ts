@@ -1,14 +1,16 @@
 // Validates a REQUEST call and converts it to a command.
-import type { RegexLimits } from "../../allocator/index.ts";
+
 import type { Request, SchedulerCallRequest } from "../../contract/types.ts";
 import { type AgentId, asId, asWallMillis, type RoleName } from "../../kernel/ids.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
+import type { Needs } from "../../placement/needs.ts";
 import { maxPackedBytes } from "../../state/codec/packed-size.ts";
 import type { Command } from "../../state/commands.ts";
-import type { Framework } from "../../state/model.ts";
+import type { ClusterState, Framework } from "../../state/model.ts";
 import {
   BUDGET_PREFIXES_MAX,
   DEMAND_NAME_CHARACTERS_MAX,
+  DEMAND_NAMES_MAX,
   DEMANDS_MAX,
   GANG_TASKS_MAX,
   STATEMENT_BYTES_MAX,
@@ -21,7 +23,7 @@ import { durationMs } from "../convert/task-terms.ts";
 export function requestCommand(
   call: SchedulerCallRequest,
   framework: Framework,
-  limits: RegexLimits,
+  { preemption }: ClusterState,
 ): Result<Command, string> {
   const { requests = [], protect_other_tasks: protectsOtherTasks = false } = call;
   const budgets = (call.budgets ?? []).map(
@@ -38,7 +40,7 @@ export function requestCommand(
   if (budgetError !== null) return err(budgetError);
   const constraints = constraintListFromWire(
     requests.map((request) => request.constraints),
-    limits,
+    preemption.statements.get(framework.id)?.demands.flatMap((each) => each.constraints?.flat() ?? []) ?? [],
   );
   if (!constraints.ok) return constraints;
   const demands: RequestedDemand[] = [];
@@ -85,8 +87,8 @@ function demandOf(
     return err(
       `Its name has more than ${DEMAND_NAME_CHARACTERS_MAX} characters (DEMAND_NAME_CHARACTERS_MAX)`,
     );
-  const queueError = validateQueueFields(request);
-  if (queueError !== null) return err(queueError);
+  const error = validateQueueFields(request) ?? validatePlacementFields(request);
+  if (error !== null) return err(error);
   const resources = resourcesFromWire(request.resources ?? []);
   if (!resources.ok) return resources;
   const role = resources.value.length === 0 ? ok(asId<RoleName>("*")) : roleOf(request, framework);
@@ -102,6 +104,7 @@ function demandOf(
     agentId: agent_id === undefined ? null : asId<AgentId>(agent_id.value),
     excludedAgentIds: excluded_agent_ids.map(({ value }) => asId<AgentId>(value)),
     ...queueFieldsOf(request),
+    ...placementFieldsOf(request),
   });
 }
 
@@ -131,6 +134,36 @@ function queueFieldsOf({ id, gang, colocate_by, time_limit, backfill, waiting_si
     ...(time_limit !== undefined && { timeLimitMs: durationMs(time_limit) }),
     ...(backfill === true && { backfill }),
     ...(waiting_since !== undefined && { waitingSince: asWallMillis(durationMs(waiting_since)) }),
+  };
+}
+
+function validatePlacementFields({
+  networks = [],
+  accepted_roles = [],
+  dynamic_ports = 0,
+}: Request): string | null {
+  if (dynamic_ports > 65_535) return "Its 'dynamic_ports' exceeds the number of ports that exist";
+  return Math.max(networks.length, accepted_roles.length) > DEMAND_NAMES_MAX
+    ? `It has more than ${DEMAND_NAMES_MAX} networks or accepted roles (DEMAND_NAMES_MAX)`
+    : null;
+}
+
+function placementFieldsOf(request: Request): Partial<Needs> {
+  const {
+    agent_ids = [],
+    dynamic_ports = 0,
+    networks = [],
+    accepted_roles = [],
+    reservation_owner,
+  } = request;
+  return {
+    ...(agent_ids.length > 0 && { agentIds: agent_ids.map(({ value }) => asId<AgentId>(value)) }),
+    ...(dynamic_ports > 0 && { dynamicPorts: dynamic_ports }),
+    ...(networks.length > 0 && { networks }),
+    ...(request.uses_volume_options === true && { usesVolumeOptions: true }),
+    ...(accepted_roles.length > 0 && { acceptedRoles: accepted_roles }),
+    ...(reservation_owner !== undefined && { reservationOwner: reservation_owner }),
+    ...(request.uses_gpu_reserve === true && { usesGpuReserve: true }),
   };
 }
 

@@ -1983,6 +1983,13 @@ export interface Request {
   readonly time_limit?: DurationInfo;
   readonly backfill?: boolean;
   readonly waiting_since?: TimeInfo;
+  readonly agent_ids?: readonly AgentID[];
+  readonly dynamic_ports?: number;
+  readonly networks?: readonly string[];
+  readonly uses_volume_options?: boolean;
+  readonly accepted_roles?: readonly string[];
+  readonly reservation_owner?: string;
+  readonly uses_gpu_reserve?: boolean;
 }
 
 export interface Resource {

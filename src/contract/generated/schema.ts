@@ -1759,6 +1759,13 @@ export const messageRows: Readonly<Record<string, MessageRow>> = {
     ["time_limit", 1011, "optional", "DurationInfo"],
     ["backfill", 1012, "optional", "bool"],
     ["waiting_since", 1013, "optional", "TimeInfo"],
+    ["agent_ids", 1014, "repeated", "AgentID"],
+    ["dynamic_ports", 1015, "optional", "uint32"],
+    ["networks", 1016, "repeated", "string"],
+    ["uses_volume_options", 1017, "optional", "bool"],
+    ["accepted_roles", 1018, "repeated", "string"],
+    ["reservation_owner", 1019, "optional", "string"],
+    ["uses_gpu_reserve", 1020, "optional", "bool"],
   ]],
   Resource: ["mesos.v1.Resource", [
     ["name", 1, "required", "string"],

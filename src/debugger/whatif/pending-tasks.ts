@@ -1,12 +1,13 @@
 // The queues of simulated frameworks: which tasks wait, which of them fit an offer, and the demand that they state.
 
-import { contains, RegexCache, type Resources, satisfies, without } from "../../allocator/index.ts";
+import { contains, type Resources, without } from "../../allocator/index.ts";
 import type { AgentId, FrameworkId, Millis, RoleName } from "../../kernel/ids.ts";
 import { groupBy } from "../../kernel/lists.ts";
-import { allowsAgent } from "../../placement/feasible.ts";
+import { matchRegex } from "../../placement/constraints/regex.ts";
+import { checkAgent } from "../../placement/feasible.ts";
+import { agentOf } from "../../state/lookups.ts";
 import type { ClusterState, Offer } from "../../state/model.ts";
-import { networkAttributesOf } from "../../state/network/offer-attributes.ts";
-import { agentPropertiesOf } from "../../state/requirements.ts";
+import { siteOf } from "../../state/placement/sites.ts";
 import { demandKey, isSameWork } from "../../state/scheduling/demand/demands.ts";
 import type { Demand } from "../../state/scheduling/model.ts";
 import { TASKS_TRIED_PER_OFFER_MAX } from "./limits.ts";
@@ -23,7 +24,6 @@ export class PendingTasks {
   readonly #state: ClusterState;
   /** By framework and role, each sorted by priority and then by arrival. */
   readonly #queues: Map<string, PendingTask[]> = new Map();
-  readonly #regexes: RegexCache = new RegexCache();
 
   constructor(state: ClusterState) {
     this.#state = state;
@@ -60,11 +60,14 @@ export class PendingTasks {
   take(offer: Offer): { readonly taken: readonly PendingTask[]; readonly remaining: Resources } {
     const queue = this.#queueOf(offer.frameworkId, offer.role);
     const taken = new Set<PendingTask>();
+    const site = siteOf(this.#state, agentOf(this.#state, offer.agentId), offer.role);
+    const context = { wallMs: this.#state.wall, matches: matchRegex };
     let remaining = offer.resources;
     for (const pending of queue.slice(0, TASKS_TRIED_PER_OFFER_MAX)) {
       if (remaining.length === 0) break;
       const { demand } = pending;
-      if (!contains(remaining, demand.resources) || !this.#accepts(demand, offer.agentId)) continue;
+      // The launch repeats the recorded resources, so no others can stand in for them.
+      if (!contains(remaining, demand.resources) || checkAgent(demand, site, context) !== null) continue;
       remaining = without(remaining, demand.resources);
       taken.add(pending);
       if (demand.onePerAgent) excludeAgent(queue, demand, offer.agentId);
@@ -87,14 +90,6 @@ export class PendingTasks {
     return [...groups.values()].flatMap((group) =>
       group[0] === undefined ? [] : [{ ...group[0], count: group.length }],
     );
-  }
-
-  #accepts(demand: Demand, agentId: AgentId): boolean {
-    if (!allowsAgent(demand, agentId)) return false;
-    if (demand.constraints === null) return true;
-    const agent = agentPropertiesOf(this.#state, agentId);
-    const attributes = [...agent.attributes, ...networkAttributesOf(this.#state.network, agentId)];
-    return satisfies(demand.constraints, { ...agent, attributes }, this.#regexes.matches);
   }
 
   #queueOf(frameworkId: FrameworkId, role: RoleName): PendingTask[] {

@@ -18,7 +18,7 @@ import { evolve } from "../../state/evolve.ts";
 import { PREEMPTION_SINCE } from "../../state/format.ts";
 import { findTask } from "../../state/lookups.ts";
 import type { ClusterState } from "../../state/model.ts";
-import { withoutQueueFields } from "../../state/scheduling/demand/waits.ts";
+import { withoutQueueFields } from "../../state/scheduling/demand/older-formats.ts";
 import type { Demand } from "../../state/scheduling/model.ts";
 import { isTerminal } from "../../state/statuses.ts";
 import { launchesOf } from "../../state/task-groups.ts";

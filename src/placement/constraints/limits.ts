@@ -9,6 +9,12 @@ export const REGEX_MEMORY_BYTES_DEFAULT = 4_096;
 /** Maximum length of a regex. A longer one is rejected before compilation. */
 export const REGEX_CHARACTERS_MAX = 512;
 
+/** Maximum length of a regex in a task's constraint, in a definition and in demand. */
+export const CONSTRAINT_REGEX_CHARACTERS_MAX = 4_096;
+
+/** Maximum instructions of such a regex in demand. Only counted repetitions can exceed it. */
+export const TASK_REGEX_PROGRAM_SIZE_MAX = 8_192;
+
 /** Maximum total length of a framework's distinct regexes. */
 export const REGEXES_CHARACTERS_MAX = 16_384;
 

@@ -7,11 +7,13 @@ import type { MatchText } from "./evaluate.ts";
 import {
   COMPILATION_COST,
   COMPILED_REGEXES_MAX,
+  CONSTRAINT_REGEX_CHARACTERS_MAX,
   MATCH_COST,
   MATCHES_PER_COMPILATION_MAX,
   REGEX_CHARACTERS_MAX,
   REGEX_MEMORY_BYTES_DEFAULT,
   REGEX_PROGRAM_SIZE_DEFAULT,
+  TASK_REGEX_PROGRAM_SIZE_MAX,
 } from "./limits.ts";
 
 export interface RegexLimits {
@@ -49,8 +51,12 @@ const RE2_MESSAGES: Readonly<Record<string, string>> = {
 };
 
 /** Returns Mesos' validation error for the regex, or null if it is valid. */
-export function validateRegex(regex: string, limits: RegexLimits): string | null {
-  const compiled = compile(regex);
+export function validateRegex(
+  regex: string,
+  limits: RegexLimits,
+  charactersMax = REGEX_CHARACTERS_MAX,
+): string | null {
+  const compiled = compile(regex, charactersMax);
   const instructions = compiled.ok ? compiled.value.programSize() : 0;
   const error = compiled.ok ? (instructions > maxInstructions(limits) ? TOO_LARGE : null) : compiled.error;
   if (error !== null) return `Failed to construct regex from pattern '${regex}': ${error}`;
@@ -60,6 +66,12 @@ export function validateRegex(regex: string, limits: RegexLimits): string | null
     `Regex '${regex}' is too complex: program size of ${size} is larger than maximum of ` +
     `${limits.programSize} allowed`
   );
+}
+
+/** Mesos' limits apply only to offer constraints. A task's constraint may be a long list of hostnames. */
+export function validateTaskRegex(regex: string): string | null {
+  const limits = { memoryBytes: Number.POSITIVE_INFINITY, programSize: TASK_REGEX_PROGRAM_SIZE_MAX };
+  return validateRegex(regex, limits, CONSTRAINT_REGEX_CHARACTERS_MAX);
 }
 
 /** An LRU cache of compiled regexes. Entries are recompiled periodically, because an automaton grows with its input. */

@@ -130,7 +130,7 @@ export class SchedulerServer {
   #commandOf(call: SchedulerCall, framework: Framework): Result<Command | null, string> {
     const state = this.#context.master.state();
     const { regexLimits } = state.policy;
-    if (call.type === "REQUEST") return requestCommand(call.request ?? {}, framework, regexLimits);
+    if (call.type === "REQUEST") return requestCommand(call.request ?? {}, framework, state);
     if (call.update_framework === undefined) return ok(toCommand(call, framework.id, state));
     return updateCommand(call.update_framework, framework.id, regexLimits);
   }

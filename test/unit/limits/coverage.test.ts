@@ -53,6 +53,8 @@ const TESTED_ELSEWHERE: Readonly<Record<string, string>> = {
   DOCKER_OBJECT_CHARACTERS_MAX: "frameworks/docker/core/state.test.ts",
   DOCKERFILE_BYTES_MAX: "frameworks/docker/build/dockerfile.test.ts",
   EXPANDED_CHARACTERS_MAX: "frameworks/docker/build/dockerfile.test.ts",
+  DEMAND_NAMES_MAX: "api/scheduler/request.test.ts",
+  TASK_REGEX_PROGRAM_SIZE_MAX: "api/scheduler/request.test.ts",
   DEMANDS_MAX: "api/scheduler/request.test.ts",
   DEMAND_NAME_CHARACTERS_MAX: "api/scheduler/request.test.ts",
   GANG_PEERS_MAX: "frameworks/jobs/gangs.test.ts",

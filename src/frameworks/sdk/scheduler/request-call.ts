@@ -4,8 +4,9 @@ import { namespaceNameOf } from "../../../contract/auth/namespaces.ts";
 import type { VolumeListing } from "../../../contract/named-volumes.ts";
 import type { Request, Resource, SchedulerCallRequest } from "../../../contract/types.ts";
 import { groupBy, takeInTurns } from "../../../kernel/lists.ts";
+import type { Needs } from "../../../placement/needs.ts";
 import { BUDGETS_MAX, DEMAND_NAME_CHARACTERS_MAX, DEMAND_REDUCTIONS_MAX, DEMANDS_MAX } from "../limits.ts";
-import { withVolumes } from "../placement/needs.ts";
+import { needsOf, withVolumes } from "../placement/needs.ts";
 import { portsResource } from "../tasks/ports.ts";
 import type { Demand, DisruptionBudgets } from "./demand.ts";
 import { toRoleConstraints } from "./offer-preferences.ts";
@@ -28,6 +29,8 @@ export function toRequestCall(
   const [firstRole = "*"] = roles;
   const byPriority = demands
     .filter(({ count = 1, role = firstRole }) => count > 0 && roles.includes(role))
+    // On the wire, an empty list would allow everything.
+    .filter(({ agentIds, acceptedRoles }) => agentIds?.length !== 0 && acceptedRoles?.length !== 0)
     .flatMap((demand) => withVolumes(demand, demand.role ?? firstRole, volumes) ?? [])
     .sort((a, b) => (b.priority ?? 0) - (a.priority ?? 0));
   const requests = takeInTurns(byPriority, DEMANDS_MAX, ({ role = firstRole }) => namespaceNameOf(role)).map(
@@ -61,8 +64,8 @@ export function* reductionsOf(request: SchedulerCallRequest): Iterable<Scheduler
   if (budgets.length > 0 && protect_other_tasks === true) yield { requests: plain, protect_other_tasks };
 }
 
-function isPlain({ constraints, excluded_agent_ids }: Request): boolean {
-  return (constraints ?? excluded_agent_ids) === undefined;
+function isPlain({ constraints, excluded_agent_ids, agent_ids }: Request): boolean {
+  return (constraints ?? excluded_agent_ids ?? agent_ids) === undefined;
 }
 
 function namespaceOf({ resources }: Request): string {
@@ -78,49 +81,58 @@ function namespacesByConstraints(requests: readonly Request[]): readonly string[
     ),
   ].map(
     ([name, own]) =>
-      [name, JSON.stringify(own.map((each) => [each.constraints, each.excluded_agent_ids])).length] as const,
+      [
+        name,
+        JSON.stringify(own.map((each) => [each.constraints, each.excluded_agent_ids, each.agent_ids])).length,
+      ] as const,
   );
   return sizes.sort(([, a], [, b]) => b - a).map(([name]) => name);
 }
 
-function queueFieldsOf({
-  id,
-  gang,
-  colocateBy,
-  timeLimitSeconds,
-  backfill,
-  waitingSinceMs,
-}: Demand): Request {
-  const nanoseconds = (ms: number) => ({
-    nanoseconds: BigInt(Math.ceil(Math.min(ms, DURATION_MS_MAX))) * 1_000_000n,
-  });
+function toRequest(demand: Demand, role: string): Request {
+  const { name, count = 1, priority = 0, id, waitingSinceMs } = demand;
   return {
+    count,
+    ...(name !== undefined && { name: name.slice(0, DEMAND_NAME_CHARACTERS_MAX) }),
+    ...(priority !== 0 && { priority }),
+    ...(demand.preemptible === true && { preemptible: true }),
     ...(id !== undefined && { id }),
-    ...(gang === true && { gang }),
-    ...(colocateBy !== undefined && { colocate_by: colocateBy }),
-    ...(timeLimitSeconds !== undefined && { time_limit: nanoseconds(timeLimitSeconds * 1_000) }),
-    ...(backfill === true && { backfill }),
     ...(waitingSinceMs !== undefined && { waiting_since: nanoseconds(waitingSinceMs) }),
+    ...Object.fromEntries(Object.values(wireFieldsOf(needsOf(demand, role), demand)).flatMap(Object.entries)),
   };
 }
 
-function toRequest(demand: Demand, role: string): Request {
-  const { name, count = 1, priority = 0, agentId, excludedAgentIds = [], constraints = [] } = demand;
-  const isUnconstrained = constraints.length === 0 || constraints.some((group) => group.length === 0);
+/** Has an entry for each field of `Needs`, so that the compiler notices one that the master would not get. */
+function wireFieldsOf(needs: Needs, demand: Demand): Record<Exclude<keyof Needs, "role">, Request | false> {
+  const { role, agentIds, excludedAgentIds, gang, timeLimitMs } = needs;
+  const { dynamicPorts, networks, acceptedRoles, reservationOwner } = needs;
+  // Older masters ignore `agent_ids`.
+  const agentId = needs.agentId ?? (agentIds?.length === 1 ? agentIds[0] : undefined);
+  const toIds = (ids: readonly string[]) => ids.map((value) => ({ value }));
   return {
-    resources: resourcesOf(demand).map((resource) => ({ ...resource, allocation_info: { role } })),
-    count,
-    ...(name === undefined ? {} : { name: name.slice(0, DEMAND_NAME_CHARACTERS_MAX) }),
-    ...(priority === 0 ? {} : { priority }),
-    ...(demand.preemptible === true ? { preemptible: true } : {}),
-    ...(demand.onePerAgent === true ? { one_per_agent: true } : {}),
-    ...(agentId === undefined ? {} : { agent_id: { value: agentId } }),
-    ...(excludedAgentIds.length === 0
-      ? {}
-      : { excluded_agent_ids: [...new Set(excludedAgentIds)].sort().map((value) => ({ value })) }),
-    ...(isUnconstrained ? {} : { constraints: toRoleConstraints(constraints) }),
-    ...queueFieldsOf(demand),
+    resources: { resources: resourcesOf(demand).map((each) => ({ ...each, allocation_info: { role } })) },
+    constraints: needs.constraints !== null && { constraints: toRoleConstraints(demand.constraints ?? []) },
+    agentId: agentId !== undefined && { agent_id: { value: agentId } },
+    agentIds: agentIds !== undefined && { agent_ids: toIds(agentIds) },
+    excludedAgentIds: excludedAgentIds.length > 0 && { excluded_agent_ids: toIds(excludedAgentIds) },
+    onePerAgent: needs.onePerAgent && { one_per_agent: true },
+    gang: gang !== undefined && {
+      gang: true,
+      ...(gang.colocateBy !== null && { colocate_by: gang.colocateBy }),
+    },
+    timeLimitMs: timeLimitMs !== undefined && { time_limit: nanoseconds(timeLimitMs) },
+    backfill: needs.backfill === true && { backfill: true },
+    dynamicPorts: dynamicPorts !== undefined && { dynamic_ports: dynamicPorts },
+    networks: networks !== undefined && { networks },
+    usesVolumeOptions: needs.usesVolumeOptions === true && { uses_volume_options: true },
+    acceptedRoles: acceptedRoles !== undefined && { accepted_roles: acceptedRoles },
+    reservationOwner: reservationOwner !== undefined && { reservation_owner: reservationOwner },
+    usesGpuReserve: needs.usesGpuReserve === true && { uses_gpu_reserve: true },
   };
+}
+
+function nanoseconds(ms: number): { readonly nanoseconds: bigint } {
+  return { nanoseconds: BigInt(Math.ceil(Math.min(ms, DURATION_MS_MAX))) * 1_000_000n };
 }
 
 function resourcesOf({ resources, ports = [] }: Demand): readonly Resource[] {

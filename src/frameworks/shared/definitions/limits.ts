@@ -13,5 +13,3 @@ export const CONFIG_FILES_MAX = 100;
 
 /** The placement constraints of one app, pod or job. Each is evaluated for every offer. */
 export const PLACEMENT_CONSTRAINTS_MAX = 100;
-/** The regular expression of a constraint. A longer one is not compiled. */
-export const CONSTRAINT_REGEX_CHARACTERS_MAX = 4_096;

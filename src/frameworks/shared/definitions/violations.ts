@@ -1,8 +1,8 @@
 // Building blocks for validation rules.
 
 import { RE2JS } from "re2js";
+import { CONSTRAINT_REGEX_CHARACTERS_MAX } from "../../../placement/constraints/limits.ts";
 import { detailsOf, type Violation } from "./combinators.ts";
-import { CONSTRAINT_REGEX_CHARACTERS_MAX } from "./limits.ts";
 import { createRejection, type Rejection } from "./rejection.ts";
 
 export type Violations = Iterable<Violation>;

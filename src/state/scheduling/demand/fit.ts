@@ -22,7 +22,7 @@ import {
 import { gpusIn, withoutGpuReserve } from "../../../placement/gpu-reserve.ts";
 import type { Needs } from "../../../placement/needs.ts";
 import type { AgentRefusal, RoomRefusal } from "../../../placement/refusal.ts";
-import { checkRoom, countIn, fitsInto, select, usableBy } from "../../../placement/room.ts";
+import { avoidsGpus, checkRoom, countIn, fitsInto, select, usableBy } from "../../../placement/room.ts";
 import { agentOf } from "../../lookups.ts";
 import type { ClusterState, Framework, Task } from "../../model.ts";
 import { areActiveAgentsOpen, siteOf, textPropertiesOf } from "../../placement/sites.ts";
@@ -113,7 +113,7 @@ export class DemandFit {
 
   /** A task without GPUs leaves CPUs and memory for free GPUs, unless it or its gang would then never fit. */
   get leavesGpuReserve(): boolean {
-    this.#leavesGpuReserve ??= gpusIn(this.#demand.resources) === 0 && this.#fitsBesideGpuReserves();
+    this.#leavesGpuReserve ??= avoidsGpus(this.#demand) && this.#fitsBesideGpuReserves();
     return this.#leavesGpuReserve;
   }
 

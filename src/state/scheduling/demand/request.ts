@@ -1,4 +1,5 @@
 // Decides the REQUEST call, which replaces a framework's statement.
+
 import type { Context } from "../../commands.ts";
 import { accepted, type Decision, dropped } from "../../decide/decision.ts";
 import { connectedFramework } from "../../decide/frameworks.ts";
@@ -6,6 +7,7 @@ import { PREEMPTION_SINCE } from "../../format.ts";
 import type { ClusterState } from "../../model.ts";
 import { opaqueEqual } from "../../opaque.ts";
 import type { PreemptionCommand } from "../model.ts";
+import { inActiveFormat } from "./older-formats.ts";
 import { recordedDemands } from "./waits.ts";
 
 /** Demands in roles that the framework has left since the call was validated are dropped. */
@@ -20,7 +22,10 @@ export function decideRequest(
   if (state.format < PREEMPTION_SINCE) return dropped();
   const roles = new Set(found.framework.spec.roles);
   const known = state.preemption.statements.get(frameworkId);
-  const requested = command.demands.filter(({ role }) => roles.has(role));
+  const requested = inActiveFormat(
+    state,
+    command.demands.filter(({ role }) => roles.has(role)),
+  );
   const request = { demands: recordedDemands(state, known, requested, context), budgets, protectsOtherTasks };
   if (opaqueEqual(known, { ...known, ...request, isCurrent: true, dropped: undefined })) return dropped();
   return accepted([{ kind: "DemandStated", frameworkId, ...request }]);

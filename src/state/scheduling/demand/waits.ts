@@ -7,14 +7,13 @@ import type { Demand, RequestedDemand, Statement } from "../model.ts";
 import type { Wait } from "../queue-model.ts";
 import { demandKey } from "./demands.ts";
 
-/** An older format cannot record a gang, and would preempt for a part of it. Such demand waits for the upgrade. */
 export function recordedDemands(
   { format }: ClusterState,
   known: Statement | undefined,
   requested: readonly RequestedDemand[],
   { now, wall }: Context,
 ): readonly Demand[] {
-  if (format < QUEUE_SINCE) return requested.filter(({ gang }) => gang === undefined).map(withoutQueueFields);
+  if (format < QUEUE_SINCE) return requested;
   const earlier = [...(known?.dropped ?? []).map(({ demand }) => demand), ...(known?.demands ?? [])];
   const waits = new Map(earlier.map((demand) => [demandKey(demand), demand.wait]));
   return requested.map(({ waitingSince = wall, ...demand }, index) => {
@@ -22,19 +21,6 @@ export function recordedDemands(
     const wait = waits.get(demandKey(demand)) ?? { since, statedAt: now, index, launchedAt: null };
     return { ...demand, wait };
   });
-}
-
-export function withoutQueueFields(demand: RequestedDemand): Demand {
-  const {
-    id: _id,
-    gang: _gang,
-    timeLimitMs: _limit,
-    backfill: _backfill,
-    waitingSince: _since,
-    wait: _wait,
-    ...rest
-  } = demand;
-  return rest;
 }
 
 /** Demand that was stated before the upgrade to format 12 has no record until its next statement. */

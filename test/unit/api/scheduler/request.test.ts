@@ -1,9 +1,12 @@
 // The REQUEST call and the priority label over real sockets: validation, limits and the inverse offer.
+
 import { expect, it } from "vitest";
+import { TASK_REGEX_PROGRAM_SIZE_MAX } from "../../../../src/placement/constraints/limits.ts";
 import { policyOf } from "../../../../src/state/policy.ts";
 import {
   BUDGET_PREFIXES_MAX,
   DEMAND_NAME_CHARACTERS_MAX,
+  DEMAND_NAMES_MAX,
   DEMANDS_MAX,
   GANG_TASKS_MAX,
   STATEMENT_BYTES_MAX,
@@ -98,6 +101,11 @@ it("refuses invalid and oversized statements", async () => {
       "DEMAND_NAME_CHARACTERS_MAX",
       (size) => ({ requests: [{ name: "n".repeat(size) }] }),
     ],
+    [
+      DEMAND_NAMES_MAX,
+      "DEMAND_NAMES_MAX",
+      (size) => ({ requests: [{ networks: new Array(size).fill("n") }] }),
+    ],
     [GANG_TASKS_MAX, "GANG_TASKS_MAX", (count) => ({ requests: [{ id: "g", gang: true, count }] })],
     [BUDGET_PREFIXES_MAX, "BUDGET_PREFIXES_MAX", (size) => ({ budgets: [budget(size)] })],
   ];
@@ -117,6 +125,20 @@ it("refuses invalid and oversized statements", async () => {
   expect(await request({ requests: [{ resources: [CPU], constraints: {} }] })).toContain(
     "constraints are not valid",
   );
+});
+
+it("accepts regexes beyond the limits of offer constraints, up to TASK_REGEX_PROGRAM_SIZE_MAX", async () => {
+  const { request } = await connect(["a"]);
+  const ofSize = (size: number) => {
+    // A program has two instructions besides those for its characters.
+    const regex = "a{100}".repeat(60) + "b".repeat(size - 6_002);
+    const constraint = { selector: { attribute_name: "rack" }, predicate: { text_matches: { regex } } };
+    return {
+      requests: [{ resources: [CPU], constraints: { groups: [{ attribute_constraints: [constraint] }] } }],
+    };
+  };
+  expect(await request(ofSize(TASK_REGEX_PROGRAM_SIZE_MAX))).toBe("accepted");
+  expect(await request(ofSize(TASK_REGEX_PROGRAM_SIZE_MAX + 1))).toContain("too complex");
 });
 
 it("reads the priority label, and refuses a task whose label is not an integer", async () => {

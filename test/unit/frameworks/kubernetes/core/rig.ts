@@ -181,7 +181,7 @@ export class Rig {
   stateDemand(): void {
     const call = toRequestCall(this.core.demand(), BUDGETS, [this.spec.role], undefined);
     for (const framework of this.cluster.state.frameworks.values()) {
-      const command = requestCommand(call, framework, this.cluster.state.policy.regexLimits);
+      const command = requestCommand(call, framework, this.cluster.state);
       if (!command.ok) throw new Error(command.error);
       this.cluster.submit(command.value);
     }

@@ -1,4 +1,5 @@
 // The counts and sizes that a request may put into definitions.
+
 import { createHash } from "node:crypto";
 import { expect, test } from "vitest";
 import { DEFAULT_WORKLOAD_POLICY } from "../../../../../src/access/workload-policy.ts";
@@ -13,11 +14,9 @@ import {
 import * as limits from "../../../../../src/frameworks/services/definitions/limits.ts";
 import type { DesiredState } from "../../../../../src/frameworks/services/model.ts";
 import { MEMBER_BODY_VALUES_MAX } from "../../../../../src/frameworks/shared/api/limits.ts";
-import {
-  CONSTRAINT_REGEX_CHARACTERS_MAX,
-  PLACEMENT_CONSTRAINTS_MAX,
-} from "../../../../../src/frameworks/shared/definitions/limits.ts";
+import { PLACEMENT_CONSTRAINTS_MAX } from "../../../../../src/frameworks/shared/definitions/limits.ts";
 import { hasMoreValues } from "../../../../../src/frameworks/shared/definitions/parse-body.ts";
+import { CONSTRAINT_REGEX_CHARACTERS_MAX } from "../../../../../src/placement/constraints/limits.ts";
 import { app } from "../placement/samples.ts";
 
 const VERSION = "2026-01-01T00:00:00.000Z";
