@@ -41,7 +41,7 @@ export function checkAgent(needs: Needs, site: Site, { wallMs, matches }: CheckC
   if (needs.usesVolumeOptions === true && lacksVolumeOptions(site)) return { kind: "volume-options" };
   if (site.closure !== null) return site.closure;
   const { maintenance } = site;
-  return maintenance !== null && isInWindow(maintenance, wallMs)
+  return maintenance !== null && isInWindow(maintenance, wallMs, needs.maintenanceLeadMs)
     ? { kind: "maintenance", endMs: maintenance.endMs }
     : null;
 }

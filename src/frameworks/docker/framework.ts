@@ -152,7 +152,7 @@ function startTerm(
     handle: (input) => core.handle(input),
     adopter: core.adopter,
     needsVolumes: () => core.needsVolumes(),
-    demand: () => core.demand(),
+    demand: (volumes) => core.demand(volumes),
     budgets: () => core.budgets(),
     stop(cause) {
       unfollow();

@@ -62,7 +62,7 @@ export interface RunningCore {
   /** Whether a task that waits for an offer has named volumes. Offers then come with the list of volumes. */
   needsVolumes?(): boolean;
   /** The tasks that wait for an offer. The master may preempt other tasks for them. */
-  demand?(): readonly Demand[];
+  demand?(volumes?: VolumeListing): readonly Demand[];
   /** Without budgets, any of the framework's tasks can be preempted. */
   budgets?(): DisruptionBudgets;
   /** Cancels timers, stops sending actions and rejects pending requests, with `cause` if a write failed. Tasks keep running. */

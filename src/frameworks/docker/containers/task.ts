@@ -9,12 +9,13 @@ import type { CommandInfo, ContainerInfo, Labels, TaskInfo } from "../../../cont
 import { CREATOR_LABEL, WORKLOAD_LABEL, workloadLabel } from "../../../kernel/declarations/workload.ts";
 import {
   clusterNetworkConstraints,
+  type Demand,
   gpuTypeConstraints,
   killPolicyWithGrace,
   placementLabel,
 } from "../../sdk/index.ts";
 import type { Container, ContainerDefinition } from "../model.ts";
-import { pathOfContainer } from "../model.ts";
+import { pathOfContainer, usesVolumeOptions } from "../model.ts";
 import { taskNetworkFields } from "../networks/task-networks.ts";
 import { beforeUpload, secretFileVolumes } from "../uploads/mounts.ts";
 import { clusterVolumeName } from "../volumes/names.ts";
@@ -172,12 +173,21 @@ function labelsOf(container: Launchable): Labels {
   });
   const own = entries.flatMap(([key, value]) => (value === undefined ? [] : { key, value }));
   if (volumeRequestsOf(container).length === 0) return { labels: own };
-  const { agentIds } = definition;
-  const placement = { constraints: constraintsOf(container), ...(agentIds && { agentIds }) };
+  const { resources: _, namedVolumes: __, ...placement } = describeContainer(container);
   return { labels: [...own, placementLabel(placement)] };
 }
 
-export function constraintsOf({ endpoints, definition }: Pick<Container, "endpoints" | "definition">) {
-  const networks = clusterNetworkConstraints(endpoints.map(({ taskNetwork }) => taskNetwork));
-  return [[...networks, ...gpuTypeConstraints(gpuTypeOf(definition.hostConfig))]];
+/** What the container's tasks need on any agent. */
+export function describeContainer(container: Launchable): Demand {
+  const { definition } = container;
+  const { hostConfig, agentIds } = definition;
+  const networks = container.endpoints.map(({ taskNetwork }) => taskNetwork);
+  return {
+    resources: { ...requestsOf(container) },
+    namedVolumes: volumeRequestsOf(container),
+    constraints: [[...clusterNetworkConstraints(networks), ...gpuTypeConstraints(gpuTypeOf(hostConfig))]],
+    networks,
+    ...(agentIds && { agentIds }),
+    ...(usesVolumeOptions(definition) && { usesVolumeOptions: true }),
+  };
 }

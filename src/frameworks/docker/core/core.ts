@@ -1,5 +1,6 @@
 // Puts the Docker core on the step driver, and lets requests wait for the outcomes of later steps.
 
+import type { VolumeListing } from "../../../contract/named-volumes.ts";
 import { type Deferred, deferred } from "../../../kernel/deferred.ts";
 import { partition } from "../../../kernel/lists.ts";
 import type { UserRequest } from "../../../kernel/user-request.ts";
@@ -13,10 +14,11 @@ import type { Adopter } from "../../runtime/survivors.ts";
 import type { Demand, DisruptionBudgets } from "../../sdk/pure.ts";
 import { adjustToRestore, adopt, classify } from "./adoption.ts";
 import { ContainerIndex } from "./container-index.ts";
+import { demandOf, needsVolumes } from "./demand.ts";
 import { checkInvariants } from "./invariants.ts";
 import { RECONCILE_INTERVAL_MS, WAIT_CHECK_MS_MAX } from "./limits.ts";
 import type { CoreState, Effect, Notification, Outcome, TaskBuilder, Tracked } from "./model.ts";
-import { demandOf, handleOffers, needsVolumes } from "./offers.ts";
+import { handleOffers } from "./offers.ts";
 import type { Progress } from "./operations.ts";
 import { nextCheckAt, onDisconnected, onSubscribed, runChecks, sendDueCalls } from "./reconciliation.ts";
 import { handleStatusUpdate } from "./status-updates.ts";
@@ -121,11 +123,11 @@ export class DockerCore implements RunningCore {
   }
 
   needsVolumes(): boolean {
-    return needsVolumes(this.state, this.#ports.builder);
+    return needsVolumes({ state: this.state, builder: this.#ports.builder });
   }
 
-  demand(): readonly Demand[] {
-    return demandOf(this.state, this.#ports.builder);
+  demand(volumes?: VolumeListing): readonly Demand[] {
+    return demandOf({ state: this.state, builder: this.#ports.builder }, volumes);
   }
 
   /** Docker never evicts a container, and a container cannot move, so none is preemptible. */
@@ -191,6 +193,7 @@ function newState({ frameworkId, containers }: Stored): CoreState {
     isSubscribed: false,
     containers: new ContainerIndex(),
     progressAt: 0,
+    volumes: new Map(),
     leftovers: new Map(),
     waiting: new Map(),
     lostLaunches: new Map(),

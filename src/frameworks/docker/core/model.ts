@@ -1,7 +1,7 @@
 // The state of the Docker framework's core, and the effects of its steps.
 
-import type { VolumeListing, VolumeRequest } from "../../../contract/named-volumes.ts";
-import type { Offer, Resource, TaskInfo } from "../../../contract/types.ts";
+import type { VolumeInfo, VolumeListing, VolumeRequest } from "../../../contract/named-volumes.ts";
+import type { Offer, TaskInfo } from "../../../contract/types.ts";
 import type { SchedulerAction } from "../../runtime/core.ts";
 import type { OfferControl } from "../../runtime/offer-control.ts";
 import type { Reconciler } from "../../runtime/reconciler.ts";
@@ -67,8 +67,10 @@ export interface Wait {
   wasRejected: boolean;
   /** Set once the master has reported that the container waits for resources. The wait then has no timeout. */
   isQueued?: true;
-  /** Why an agent was ruled out, other than for a lack of resources. */
+  /** What stands in its way that the demand does not tell the master. */
   reason?: string | undefined;
+  /** Why an offered agent was ruled out, whatever is free there. A full agent may still suit the container. */
+  refusal?: string | undefined;
 }
 
 export interface CoreState {
@@ -92,6 +94,8 @@ export interface CoreState {
   readonly reconciler: Reconciler;
   /** When a container that had to wait for resources last got them. */
   progressAt: number;
+  /** By name, as they were listed with the latest offers. */
+  volumes: ReadonlyMap<string, VolumeInfo>;
 }
 
 /** An error with the status that the Engine API responds with. */
@@ -121,24 +125,21 @@ export type Notification =
 /** What the core needs to know about containers' definitions. */
 export interface TaskBuilder {
   volumesOf(container: Container): readonly VolumeRequest[];
-  demandOf(container: Container): Pick<Demand, "resources" | "constraints">;
-  /** Builds the container's task from the unused `resources` of the offer. */
-  place(container: Container, request: PlacementRequest): Placement;
+  describe(container: Container): Demand;
+  /** Null if the offer's agent is too old for the task. */
+  taskOf(
+    container: Container,
+    offer: Offer,
+    options: LaunchOptions,
+  ): Omit<TaskInfo, "agent_id" | "resources"> | null;
 }
 
-export interface PlacementRequest {
-  readonly offer: Offer;
-  readonly resources: readonly Resource[];
+interface LaunchOptions {
   readonly taskId: string;
   readonly isLayerOnly: boolean;
   /** The task whose network the container shares. */
   readonly networkTaskId?: string | undefined;
 }
-
-export type Placement =
-  | { readonly kind: "placed"; readonly task: TaskInfo; readonly remaining: readonly Resource[] }
-  /** Without a reason, the resources are insufficient. */
-  | { readonly kind: "rejected"; readonly reason?: string };
 
 export interface OfferBatch {
   readonly offers: readonly Offer[];

@@ -5,12 +5,16 @@ import type { Home, Tracked } from "./model.ts";
 import { roleOf, type Step, save, saveLeftover } from "./step.ts";
 
 /** @param volumes those of the container that exist */
-export function followVolumes(step: Step, container: Tracked, volumes: readonly VolumeInfo[]): Tracked {
-  const { home, formerHome, layerAgentId, definition } = container;
+export function destinationOf({ definition }: Tracked, volumes: readonly VolumeInfo[]): string | undefined {
   const agentId = volumes[0]?.agentId;
   const isSettled = volumes.every((volume) => volume.agentId === agentId && volume.status === "available");
-  if (agentId === undefined || !isSettled || definition.agentIds?.includes(agentId) === false)
-    return container;
+  return isSettled && definition.agentIds?.includes(agentId ?? "") !== false ? agentId : undefined;
+}
+
+export function followVolumes(step: Step, container: Tracked, volumes: readonly VolumeInfo[]): Tracked {
+  const { home, formerHome, layerAgentId } = container;
+  const agentId = destinationOf(container, volumes);
+  if (agentId === undefined) return container;
   const files = formerHome ?? (layerAgentId === undefined ? undefined : home);
   const isBack = files?.agentId === agentId;
   if (home === undefined ? !isBack : home.agentId === agentId) return container;
@@ -18,6 +22,10 @@ export function followVolumes(step: Step, container: Tracked, volumes: readonly 
   return isBack
     ? save(step, container, { home: files, layerAgentId: agentId, formerHome: undefined })
     : save(step, container, { home: undefined, layerAgentId: undefined, formerHome: files });
+}
+
+export function needsLayer({ goal, formerHome }: Tracked): boolean {
+  return goal === "layer" || formerHome !== undefined;
 }
 
 /** The new layer exists, and waits for the files of the former one. */
@@ -38,10 +46,5 @@ export function leaveFormerHome(step: Step, container: Tracked): void {
 }
 
 export function removeLayerOn(step: Step, container: Tracked, { agentId }: Home): void {
-  saveLeftover(step, { id: formerLayerId(container, agentId), agentId, layer: container.id });
-}
-
-/** The id of the leftover for a layer that the container has left on the agent. */
-export function formerLayerId({ id }: Tracked, agentId: string): string {
-  return `${id}-${agentId}`;
+  saveLeftover(step, { id: `${container.id}-${agentId}`, agentId, layer: container.id });
 }

@@ -2,17 +2,25 @@
 // or declined in the step that receives it.
 
 import { AcceptBudget } from "../../../contract/calls/accept.ts";
-import { type VolumeInfo, VolumePlacement } from "../../../contract/named-volumes.ts";
-import type { Offer, Resource, TaskInfo } from "../../../contract/types.ts";
+import { VolumePlacement } from "../../../contract/named-volumes.ts";
+import type { Offer, TaskInfo } from "../../../contract/types.ts";
 import { formatAddress } from "../../../kernel/address.ts";
 import { assert } from "../../../kernel/assert.ts";
-import { TOO_OLD_FOR_VOLUME_OPTIONS } from "../../../kernel/volumes/older-agents.ts";
-import { withGpusLast } from "../../../placement/gpu-reserve.ts";
+import { matchRegex } from "../../../placement/constraints/regex.ts";
+import { allowsAgent, type Site } from "../../../placement/feasible.ts";
+import type { Needs } from "../../../placement/needs.ts";
 import { noAgentCanJoin } from "../../../placement/networks.ts";
-import { ineligibilityOf } from "../../runtime/eligibility.ts";
-import type { Demand } from "../../sdk/pure.ts";
-import { type Run, usesVolumeOptions } from "../model.ts";
-import { eligibleAgents } from "./affinity.ts";
+import { spreadOver } from "../../../placement/rank.ts";
+import { refusalText } from "../../../placement/refusal-text.ts";
+import { needsOf } from "../../sdk/placement/needs.ts";
+import {
+  checkOffer,
+  type OfferRefusal,
+  type OpenOffer,
+  openOffer,
+  takeFrom,
+} from "../../sdk/placement/offer.ts";
+import { describeWaiting, existingVolumes, sharedTaskOf, volumesByName } from "./demand.ts";
 import {
   DECLINE_RESTART_SECONDS,
   DECLINE_SECONDS,
@@ -20,22 +28,22 @@ import {
   RUNS_RETAINED_MAX,
   WAIT_CHECK_MS_MIN,
 } from "./limits.ts";
-import type { CoreState, Home, OfferBatch, TaskBuilder, Tracked, Wait } from "./model.ts";
-import { awaitsFiles, followVolumes, formerLayerId } from "./moved-volumes.ts";
-import { launchSpread } from "./replicas.ts";
-import { call, roleOf, type Step, save } from "./step.ts";
+import type { CoreState, Home, OfferBatch, Tracked, Wait } from "./model.ts";
+import { awaitsFiles, followVolumes, needsLayer } from "./moved-volumes.ts";
+import { replicasOf } from "./replicas.ts";
+import { call, type Step, save } from "./step.ts";
 
 interface Plan {
   readonly offer: Offer;
   readonly role: string;
-  resources: readonly Resource[];
+  open: OpenOffer;
   readonly tasks: TaskInfo[];
   readonly budget: AcceptBudget;
 }
 
 interface Batch {
   readonly plans: readonly Plan[];
-  readonly volumes: ReadonlyMap<string, VolumeInfo>;
+  readonly sites: ReadonlyMap<string, Site>;
   readonly volumePlacement: VolumePlacement;
 }
 
@@ -45,13 +53,14 @@ export function handleOffers(step: Step, { offers, volumes }: OfferBatch): void 
     (offer): Plan => ({
       offer,
       role: offer.allocation_info?.role ?? "*",
-      resources: offer.resources ?? [],
+      open: openOffer(offer),
       tasks: [],
       budget: new AcceptBudget(),
     }),
   );
-  const byName = new Map(volumes?.volumes.map((volume) => [volume.name, volume]));
-  launchWaiting(step, { plans, volumes: byName, volumePlacement: new VolumePlacement(volumes) });
+  const sites = new Map(plans.map(({ open: { site } }) => [site.agentId, site]));
+  step.state.volumes = volumesByName(volumes);
+  launchWaiting(step, { plans, sites, volumePlacement: new VolumePlacement(volumes) });
   for (const { offer, tasks } of plans) {
     if (tasks.length === 0) continue;
     // Without a filter, the master offers the rest at once, which batches concurrent starts.
@@ -95,94 +104,92 @@ function launchWaiting(step: Step, batch: Batch): void {
 }
 
 function launchWithVolumes(step: Step, container: Tracked, wait: Wait, batch: Batch): boolean {
-  const volumes = step.builder.volumesOf(container).flatMap(({ name }) => batch.volumes.get(name) ?? []);
+  const volumes = existingVolumes(step, container, step.state.volumes);
   // A start does not time out during a move.
   if (volumes.some(({ move }) => move !== undefined)) wait.since = step.nowMs;
   const followed = followVolumes(step, container, volumes);
   if (followed !== container) wait.since = step.nowMs;
-  return !awaitsFiles(followed) && launchOnBestOffer(step, followed, wait, batch);
-}
-
-/** Spreads replicas, and otherwise prefers the agent that runs the fewest of this framework's tasks. */
-function launchOnBestOffer(step: Step, container: Tracked, wait: Wait, batch: Batch): boolean {
-  const { state, builder, wallMs } = step;
-  const requests = builder.volumesOf(container);
-  const eligible = eligibleAgents(step, container, batch.volumes);
-  const load = ({ offer }: Plan): number => state.tasksPerAgent.get(offer.agent_id.value) ?? 0;
-  // A layer that the container has left on an agent must be removed before it gets a new one there.
-  const candidates = batch.plans.filter(
-    ({ offer: { agent_id } }) =>
-      (eligible?.includes(agent_id.value) ?? true) &&
-      !state.leftovers.has(formerLayerId(container, agent_id.value)),
-  );
-  const taskId = `${container.id}.${container.launches + 1}`;
+  if (awaitsFiles(followed)) return false;
+  const demand = describeWaiting(step, followed, step.state.volumes);
+  wait.refusal = undefined;
   wait.reason =
-    eligible?.length === 0
-      ? "its volumes are on another machine than its bind mounts"
-      : requests.map(({ name }) => batch.volumes.get(name)?.reason).find((reason) => reason !== undefined);
-  const shared = needsLayer(container) ? undefined : sharedTaskOf(state, container);
-  candidates.sort((a, b) => load(a) - load(b));
-  const launch = (plan: Plan): boolean => {
-    const { offer, resources } = plan;
-    const reason =
-      sharingReason(shared, offer) ??
-      batch.volumePlacement.check(requests, offer) ??
-      ineligibleReason(container, offer, wallMs);
-    const placement =
-      reason === null
-        ? builder.place(container, {
-            offer,
-            resources,
-            taskId,
-            isLayerOnly: needsLayer(container),
-            networkTaskId: shared?.taskId,
-          })
-        : ({ kind: "rejected", reason } as const);
-    if (placement.kind === "rejected") {
-      wait.reason ??= placement.reason;
-      return false;
-    }
-    if (!plan.budget.add([placement.task])) return false;
-    batch.volumePlacement.claim(requests, offer);
-    plan.resources = placement.remaining;
-    plan.tasks.push(placement.task);
-    recordLaunch(step, container, offer, taskId);
-    return true;
-  };
-  const groups = withGpusLast(candidates, ({ offer }) => offer);
-  return groups.some((plans) => launchSpread(state, container, plans, launch));
-}
-
-/** The running task whose network the container shares. Null if there is none, and undefined if it needs none. */
-function sharedTaskOf({ containers }: CoreState, { definition }: Tracked): Run | null | undefined {
-  if (definition.networkContainerId === undefined) return undefined;
-  const other = containers.get(definition.networkContainerId);
-  return (other?.task?.phase === "running" && other.runs.at(-1)) || null;
-}
-
-function sharingReason(shared: Run | null | undefined, { agent_id }: Offer): string | null {
-  if (shared === undefined || shared?.agentId === agent_id.value) return null;
-  return `cannot join network of ${shared === null ? "a non running container" : "a container on another agent than its files or volumes"}`;
-}
-
-function needsLayer({ goal, formerHome }: Tracked): boolean {
-  return goal === "layer" || formerHome !== undefined;
-}
-
-function ineligibleReason({ endpoints, definition }: Tracked, offer: Offer, wallMs: number): string | null {
-  const obstacle = ineligibilityOf(
-    offer,
-    {
-      networks: endpoints.map(({ taskNetwork }) => taskNetwork),
-      usesVolumeOptions: () => usesVolumeOptions(definition),
-    },
-    wallMs,
+    typeof demand === "string" ? demand : volumes.find(({ reason }) => reason !== undefined)?.reason;
+  return (
+    typeof demand !== "string" &&
+    launchOnBestOffer(step, { container: followed, wait, needs: needsOf(demand) }, batch)
   );
-  if (obstacle === undefined) return null;
-  if (obstacle.kind === "volume-options") return `agent ${offer.hostname} is ${TOO_OLD_FOR_VOLUME_OPTIONS}`;
-  if (obstacle.kind !== "network") return `agent ${offer.hostname} is scheduled for maintenance`;
-  const endpoint = endpoints.find(({ taskNetwork }) => taskNetwork === obstacle.network);
-  return noAgentCanJoin(endpoint?.name ?? obstacle.network);
+}
+
+interface Start {
+  readonly container: Tracked;
+  readonly wait: Wait;
+  readonly needs: Needs;
+}
+
+function launchOnBestOffer(step: Step, start: Start, batch: Batch): boolean {
+  const { state } = step;
+  const candidates = batch.plans
+    .filter(({ open }) => allowsAgent(start.needs, open.site.agentId))
+    .map((plan) => {
+      const { site, reserve } = plan.open;
+      return {
+        plan,
+        place: site,
+        isLastResort: reserve !== undefined,
+        load: state.tasksPerAgent.get(site.agentId) ?? 0,
+      };
+    });
+  const replicas = replicasOf(state, start.container, batch.sites);
+  return (
+    spreadOver(candidates, replicas, 1, ({ plan }) =>
+      launchOn(step, start, plan, batch) ? "placed" : "never",
+    ) > 0
+  );
+}
+
+function launchOn(
+  step: Step,
+  { container, wait, needs }: Start,
+  plan: Plan,
+  { volumePlacement }: Batch,
+): boolean {
+  const { state, builder, wallMs } = step;
+  const { offer, open } = plan;
+  const volumes = builder.volumesOf(container);
+  const refusal =
+    volumePlacement.check(volumes, offer) ?? checkOffer(needs, open, { wallMs, matches: matchRegex });
+  if (refusal !== null) {
+    wait.refusal ??= typeof refusal === "string" ? refusal : textOf(refusal, container, offer);
+    return false;
+  }
+  const taskId = `${container.id}.${container.launches + 1}`;
+  const networkTaskId = sharedTaskOf(state, container)?.taskId;
+  const built = builder.taskOf(container, offer, {
+    taskId,
+    isLayerOnly: needsLayer(container),
+    networkTaskId,
+  });
+  if (built === null) {
+    wait.reason ??= `agent ${offer.hostname} or a master is too old for a path with a comma, a colon or a trailing space`;
+    return false;
+  }
+  const { resources, rest } = takeFrom(open, needs);
+  const task = { ...built, agent_id: offer.agent_id, resources };
+  if (!plan.budget.add([task])) return false;
+  volumePlacement.claim(volumes, offer);
+  plan.open = rest;
+  plan.tasks.push(task);
+  recordLaunch(step, container, offer, taskId);
+  return true;
+}
+
+/** The master explains the other refusals. It does not know these before log format 13, nor Docker's name of a network. */
+function textOf(refusal: OfferRefusal, { endpoints }: Tracked, { hostname }: Offer): string | undefined {
+  if (refusal.kind === "volume-options") return `agent ${hostname} is ${refusalText(refusal)}`;
+  if (refusal.kind !== "network") return undefined;
+  return noAgentCanJoin(
+    endpoints.find(({ taskNetwork }) => taskNetwork === refusal.network)?.name ?? refusal.network,
+  );
 }
 
 function recordLaunch(step: Step, container: Tracked, offer: Offer, taskId: string): void {
@@ -202,28 +209,4 @@ function recordLaunch(step: Step, container: Tracked, offer: Offer, taskId: stri
 export function homeOf({ agent_id, hostname, url }: Offer): Home {
   const address = formatAddress({ host: url?.address.ip ?? hostname, port: url?.address.port ?? 0 });
   return { agentId: agent_id.value, hostname, address };
-}
-
-export function needsVolumes(state: CoreState, builder: TaskBuilder): boolean {
-  return waitingContainers(state).some(
-    (container) => builder.volumesOf(container).length > 0 || state.networkSharers.has(container.id),
-  );
-}
-
-/** One demand for each waiting container, so that `tepui why NAME` explains it. */
-export function demandOf(state: CoreState, builder: TaskBuilder): readonly Demand[] {
-  return waitingContainers(state).map((container) => {
-    const [agentId, other] = eligibleAgents({ state, builder }, container, new Map()) ?? [];
-    return {
-      name: container.name,
-      role: roleOf(container),
-      ...builder.demandOf(container),
-      namedVolumes: builder.volumesOf(container),
-      ...(agentId === undefined || other !== undefined ? {} : { agentId }),
-    };
-  });
-}
-
-function waitingContainers({ waiting, containers }: CoreState): readonly Tracked[] {
-  return [...waiting.keys()].flatMap((id) => containers.get(id) ?? []);
 }

@@ -2,6 +2,7 @@
 
 import { minOf } from "../../../kernel/lists.ts";
 import type { TaskRef } from "../../runtime/core.ts";
+import { describeWaiting } from "./demand.ts";
 import {
   CHECKS_PER_STEP_MAX,
   PLACEMENT_WAIT_MS,
@@ -89,6 +90,9 @@ function checkWait(step: Step, container: Tracked, { since, ...wait }: Wait): vo
     step.effects.push({ kind: "moved-layer", id: container.id });
     return;
   }
+  // On a full cluster, no offer reveals this reason.
+  const demand = describeWaiting(step, container, state.volumes);
+  if (typeof demand === "string") wait.reason = demand;
   // The last REVIVE may have been lost.
   if (waitedMs > PLACEMENT_WAIT_MS / 2) state.offerControl.requestAgain(wait.role);
   if (nowMs - Math.max(since, state.progressAt) >= PLACEMENT_WAIT_MS || waitedMs >= WAIT_CHECK_MS_MAX)

@@ -1,7 +1,5 @@
 // The containers of one Compose service are replicas, and are spread like the instances of a service.
-import type { Offer } from "../../../contract/types.ts";
-import { type Location, spreadOver } from "../../../placement/rank.ts";
-import { placeOf } from "../../shared/placement/place-of.ts";
+import type { Location } from "../../../placement/rank.ts";
 import type { CoreState, Tracked } from "./model.ts";
 
 /** Undefined for a container that Compose did not create. */
@@ -11,20 +9,12 @@ export function replicaSetOf({ namespace, definition }: Tracked): string | undef
   return service === undefined ? undefined : `${namespace} ${project} ${service}`;
 }
 
-/** Tries the offers until `launch` succeeds. Among agents with equally many replicas, their order is kept. */
-export function launchSpread<Plan extends { readonly offer: Offer }>(
+/** @param offered by agent id; only an offer tells an agent's zone */
+export function replicasOf(
   { replicaSets, containers }: CoreState,
   container: Tracked,
-  plans: readonly Plan[],
-  launch: (plan: Plan) => boolean,
-): boolean {
-  const ids = replicaSets.get(replicaSetOf(container) ?? "");
-  if (ids === undefined || ids.size < 2) return plans.some(launch);
-  const candidates = plans.map((plan) => ({ plan, place: placeOf(plan.offer), isPreferred: true }));
-  // Only an offer tells an agent's zone.
-  const places = new Map(candidates.map(({ place }) => [place.agentId, place]));
-  const replicas = [...ids].flatMap(
-    (id): Location | readonly [] => places.get(containers.get(id)?.home?.agentId ?? "") ?? [],
-  );
-  return spreadOver(candidates, replicas, 1, ({ plan }) => (launch(plan) ? "placed" : "never")) > 0;
+  offered: ReadonlyMap<string, Location>,
+): readonly Location[] {
+  const ids = replicaSets.get(replicaSetOf(container) ?? "") ?? [];
+  return [...ids].flatMap((id) => offered.get(containers.get(id)?.home?.agentId ?? "") ?? []);
 }

@@ -35,7 +35,7 @@ export function overdueStartHandler(
     inProgress.delete(id);
     if (core.state.waiting.get(id) !== wait) return;
     // A slow offer is no reason to tell the client that the cluster is full.
-    if (diagnosis.hasRoom === true && overdue.reason === undefined) return;
+    if (diagnosis.hasRoom === true && (overdue.reason ?? overdue.refusal) === undefined) return;
     const lacksOnlyRoom = diagnosis.lacksRoom === true && overdue.reason === undefined;
     // A restart keeps waiting in any case. Both show the latest reason.
     const isQueued = (lacksOnlyRoom || overdue.isQueued === true) && container.goal !== "restart";
@@ -54,7 +54,8 @@ export function overdueStartHandler(
 /** @returns undefined if the container should keep waiting */
 function reasonOf(container: Tracked, overdue: Overdue, diagnosis: DemandDiagnosis): string | undefined {
   const { waitedMs, wasRejected } = overdue;
-  if (overdue.reason !== undefined) return overdue.reason;
+  const known = overdue.reason ?? overdue.refusal;
+  if (known !== undefined) return known;
   const { home } = container;
   const pinned = home === undefined ? "" : `its files are on agent ${home.hostname}; `;
   if (diagnosis.reason !== undefined) return pinned + diagnosis.reason;

@@ -2,7 +2,7 @@
 // tasks of pods are not stored: reconciliation finds them in every term.
 import { formatAddress } from "../../../kernel/address.ts";
 import type { Finding, Survivor, Survivors } from "../../runtime/survivors.ts";
-import { placeOf } from "../../shared/placement/place-of.ts";
+import { siteOf } from "../../sdk/placement/site.ts";
 import type { ExecutorData } from "../protocol.ts";
 import { addExecutor, EXECUTOR_KEY_PREFIX, onExecutorStatus } from "./executors.ts";
 import type { ExecutorRecord, State, Step } from "./model.ts";
@@ -36,16 +36,18 @@ function recordOf({ spec }: State, task: Survivor): ExecutorRecord | undefined {
   const { info, executor, agent } = task;
   const data = executorDataOf(task);
   if (executor === undefined || data === undefined) return undefined;
-  const place = placeOf(agent);
+  const place = siteOf(agent);
   const port = info.resources?.find(({ name }) => name === "ports")?.ranges?.range?.[0]?.begin;
   return {
     id: info.task_id.value,
     kind: data.kind,
     agentId: place.agentId,
-    hostname: place.host,
+    hostname: place.hostname,
     // Another generation than the cluster's would be replaced at once.
     generation: Math.min(data.spec.generation, spec.generation),
-    ...(port === undefined ? {} : { apiServer: formatAddress({ host: place.address ?? place.host, port }) }),
+    ...(port === undefined
+      ? {}
+      : { apiServer: formatAddress({ host: agent.url?.address.ip ?? place.hostname, port }) }),
     labels: data.kind === "node" ? nodeLabelsOf(place) : {},
     info: { ...executor, data: textOf(executor.data) },
     goal: "running",

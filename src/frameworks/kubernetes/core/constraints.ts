@@ -1,6 +1,10 @@
 // Where a pod may run, in the masters' terms. They use it to preempt for the pod and to move its volumes.
 
-import { CLUSTER_NETWORK, NETWORK_ATTRIBUTE } from "../../../contract/cluster-network.ts";
+import {
+  CLUSTER_NETWORK,
+  LOCAL_NETWORKS_ATTRIBUTE,
+  NETWORK_ATTRIBUTE,
+} from "../../../kernel/network-names.ts";
 import type { OfferConstraint, TaskPlacement } from "../../sdk/pure.ts";
 import { matchesLabels } from "../client/label-selectors.ts";
 import type { NodeTerms } from "../client/node-terms.ts";
@@ -11,7 +15,11 @@ import { admits, userLabelsOf } from "./node-objects.ts";
 import { bindingsOf } from "./pod-size.ts";
 import { allowsNode, constraintsOf, HOSTNAME, locationOf } from "./selectors.ts";
 
-export const ON_CLUSTER_NETWORK = { attribute: NETWORK_ATTRIBUTE, equals: CLUSTER_NETWORK };
+/** A CNI network of the same name is no substitute. */
+export const ON_CLUSTER_NETWORK: readonly OfferConstraint[] = [
+  { attribute: NETWORK_ATTRIBUTE, equals: CLUSTER_NETWORK },
+  { attribute: LOCAL_NETWORKS_ATTRIBUTE, notMatches: `(.*,)?${CLUSTER_NETWORK}(,.*)?` },
+];
 
 export function agentConstraintsOf(
   state: State,
@@ -20,7 +28,7 @@ export function agentConstraintsOf(
 ): readonly (readonly OfferConstraint[])[] {
   const labelled = labelledNodesFor(state, pod, more);
   const groups = [...constraintsOf(pod, more), ...(labelled.length === 0 ? [] : [[oneOf(labelled, "(?i)")]])];
-  return groups.map((group) => [...group, ON_CLUSTER_NETWORK]);
+  return groups.map((group) => [...group, ...ON_CLUSTER_NETWORK]);
 }
 
 /** The Nodes that the pod may select by a user's label. The masters know only the agents' attributes. */

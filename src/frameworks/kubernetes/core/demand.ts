@@ -4,7 +4,9 @@ import { allOf } from "../client/node-terms.ts";
 import type { Node } from "../client/types.ts";
 import { frameworkNameOf } from "../model.ts";
 import { agentConstraintsOf, labelledNodesFor, ON_CLUSTER_NETWORK, oneOf } from "./constraints.ts";
-import { POD_NEW_NODE_DEMAND_MS } from "./limits.ts";
+import { describeExecutor } from "./executors.ts";
+import { describePod } from "./host-ports.ts";
+import { HOSTNAMES_PATTERN_CHARACTERS_MAX, POD_NEW_NODE_DEMAND_MS } from "./limits.ts";
 import {
   createdAtOf,
   executorsOf,
@@ -17,7 +19,7 @@ import {
 } from "./lookups.ts";
 import type { Executor, PendingPod, Step } from "./model.ts";
 import { admits, isCordoned } from "./node-objects.ts";
-import { NO_SIZE, sumOf } from "./pod-size.ts";
+import { NO_SIZE, type Size, sumOf } from "./pod-size.ts";
 import { missingReplicas } from "./replicas.ts";
 import { AGENT_ID, allowsNode, HOSTNAME } from "./selectors.ts";
 import { siteOfNode, suitsNode } from "./sites.ts";
@@ -43,16 +45,15 @@ export function demandOf(step: Omit<Context, "affinity">): readonly Demand[] {
     {
       name: `${frameworkNameOf(state.spec.name)} control plane`,
       count: missingReplicas(state),
-      resources: EXECUTOR_SIZES["control-plane"].scalars,
-      constraints: [[ON_CLUSTER_NETWORK]],
+      ...describeExecutor(step, "control-plane"),
     },
   ];
   if (missingNodes(state) > 0)
     demands.push({
       name: `${frameworkNameOf(state.spec.name)} nodes`,
       count: missingNodes(state),
-      resources: EXECUTOR_SIZES.node.scalars,
-      constraints: [[ON_CLUSTER_NETWORK]],
+      ...describeExecutor(step, "node"),
+      onePerAgent: true,
       excludedAgentIds: closedAgents(context, nodes, isCordoned),
     });
   let longWaiting: PendingPod | undefined;
@@ -94,10 +95,13 @@ function wouldUseNewNode(context: Context, pending: PendingPod, nodes: readonly 
 }
 
 function demandOnNodes(context: Context, pending: PendingPod, nodes: readonly Executor[]): Demand {
+  const hostnames = nodes.map(({ record }) => record.hostname);
+  const isShort = hostnames.join().length <= HOSTNAMES_PATTERN_CHARACTERS_MAX;
   return {
-    ...common(context, pending),
-    resources: pending.size.scalars,
-    constraints: [[oneOf(nodes.map(({ record }) => record.hostname))]],
+    ...common(context, pending, pending.size),
+    agentIds: nodes.map(({ record }) => record.agentId),
+    // For masters that do not know `agentIds`.
+    ...(isShort && { constraints: [[oneOf(hostnames)]] }),
   };
 }
 
@@ -113,14 +117,13 @@ function demandWithNode(context: Context, pending: PendingPod, nodes: readonly E
   // `tepui why` names the excluded agents, so those that the constraints rule out are left to them.
   const isSelected = (node: Executor) =>
     labelled.includes(nameOf(node)) || allowsNode(pod, node.record.hostname, node.record.labels, terms);
+  const daemons = isDaemon(pod) ? NO_SIZE : commonDaemonsSize(context.state);
   return {
-    ...common(context, pending),
+    ...describeExecutor(context, "node"),
+    ...common(context, pending, [size, EXECUTOR_SIZES.node, daemons].reduce(sumOf)),
     ...(agentId === null ? {} : { agentId }),
-    resources: [size, EXECUTOR_SIZES.node, isDaemon(pod) ? NO_SIZE : commonDaemonsSize(context.state)].reduce(
-      sumOf,
-    ).scalars,
     constraints: trial.isDoubted
-      ? [[oneOf(nodesWith(trial, "accepted"), "(?i)"), ON_CLUSTER_NETWORK]]
+      ? [[oneOf(nodesWith(trial, "accepted"), "(?i)"), ...ON_CLUSTER_NETWORK]]
       : agentConstraintsOf(context.state, pod, terms),
     excludedAgentIds: closedAgents(
       context,
@@ -132,27 +135,30 @@ function demandWithNode(context: Context, pending: PendingPod, nodes: readonly E
 
 /** The agents that have a node, or on which one would be of no use. */
 function closedAgents(
-  { state, ports }: Context,
+  context: Context,
   nodes: readonly Executor[],
   isClosed: (node: Node) => boolean,
 ): readonly string[] {
+  const { state, ports } = context;
   const closed = [...state.nodeObjects.values()].filter(isClosed);
   return [
     ...new Set([
       ...nodes.map(({ record }) => record.agentId),
       ...closed.flatMap(({ metadata }) => metadata.labels?.[AGENT_ID] ?? []),
       ...ports.foreignAgents(),
+      ...state.terminating.keys(),
+      ...describeExecutor(context, "node").excludedAgentIds,
     ]),
   ];
 }
 
-function common(context: Context, { pod, size }: PendingPod): Omit<Demand, "resources"> {
+function common(context: Context, { pod }: PendingPod, size: Size): Demand {
   const ports = size.ports.filter((port) => !context.ports.ownsPort(port));
   // A pod keeps its place in the queue when its demand changes, as it does when its node starts.
   const waitingSinceMs = createdAtOf(pod);
   return {
+    ...describePod(pod, { ...size, ports }),
     name: podNameOf(pod),
-    ports,
     priority: pod.spec.priority ?? 0,
     preemptible: true,
     ...(waitingSinceMs !== undefined && { waitingSinceMs }),

@@ -1,14 +1,23 @@
 // What control plane replicas and nodes have in common: launch, storage, status updates, backoff and stop.
 import { CLUSTER_NETWORK } from "../../../contract/cluster-network.ts";
 import type { TaskStatus } from "../../../contract/types.ts";
+import { formatAddress } from "../../../kernel/address.ts";
+import { matchRegex } from "../../../placement/constraints/regex.ts";
+import { checkAgent } from "../../../placement/feasible.ts";
 import { hasGpus } from "../../../placement/gpu-reserve.ts";
-import { isOnClusterNetwork } from "../../../placement/networks.ts";
+import { ranked } from "../../../placement/rank.ts";
+import { scalarOf } from "../../../placement/resources/resources.ts";
+import { fitsInto } from "../../../placement/room.ts";
+import { needsOf } from "../../sdk/placement/needs.ts";
+import type { Demand } from "../../sdk/pure.ts";
 import type { ExecutorKind } from "../protocol.ts";
+import { ON_CLUSTER_NETWORK } from "./constraints.ts";
 import {
   backoffMs,
   EVICTION_SECONDS,
   LAUNCH_BACKOFF_MS_MAX,
   LAUNCH_BACKOFF_MS_MIN,
+  MAINTENANCE_LEAD_MS,
   NODE_CLEANUP_TIMEOUT_MS,
   NODE_UNREACHABLE_MS,
   REPEAT_MS,
@@ -23,7 +32,7 @@ import {
 } from "./lookups.ts";
 import type { AgentOffers, Executor, ExecutorRecord, State, Step } from "./model.ts";
 import { forgetPodTask, isTerminal } from "./pod-tasks.ts";
-import { cpusOf, take } from "./resources.ts";
+import { describeSize, take, toWire } from "./resources.ts";
 import { nodeLabelsOf } from "./selectors.ts";
 import { EXECUTOR_OWN_SIZE, EXECUTOR_SIZES, executorInfoOf, executorTaskOf, newId } from "./task-info.ts";
 
@@ -37,48 +46,67 @@ export function addExecutor(state: State, record: ExecutorRecord, now: number): 
   return executor;
 }
 
-/** The offers on which an executor of this kind can start. Agents without failures, without GPUs and with free CPUs come first. */
+/** What an executor needs together with its own task. It waits for a while before it returns to an agent where one failed. */
+export function describeExecutor({ state, now }: Pick<Step, "state" | "now">, kind: ExecutorKind) {
+  const failures = [...state.failures.values()].filter((each) => each.kind === kind && now < each.retryAt);
+  return {
+    ...describeSize(EXECUTOR_SIZES[kind]),
+    networks: [CLUSTER_NETWORK],
+    constraints: [ON_CLUSTER_NETWORK],
+    excludedAgentIds: failures.map(({ agentId }) => agentId),
+    maintenanceLeadSeconds: MAINTENANCE_LEAD_MS / 1_000,
+    usesGpuReserve: true,
+  } satisfies Demand;
+}
+
+/** The offers on which an executor of this kind can start, the best first. Agents with failures come last. */
 export function offersForExecutor(
   step: Step,
   kind: ExecutorKind,
   candidates = heldOffers(step.state),
 ): readonly AgentOffers[] {
-  const failureOn = ({ place }: AgentOffers) => step.state.failures.get(failureKey(kind, place.agentId));
-  const failuresOn = (offers: AgentOffers) => failureOn(offers)?.count ?? 0;
-  const gpusOn = ({ place }: AgentOffers) => Number(hasGpus(place));
-  return candidates
-    .filter(({ place }) => isOnClusterNetwork(CLUSTER_NETWORK, place.attributes))
-    .filter((offers) => step.now >= (failureOn(offers)?.retryAt ?? step.now))
-    .filter(({ place, free }) => !isMaintenanceNear(step, place.agentId) && take(free, EXECUTOR_SIZES[kind]))
-    .sort(
-      (a, b) => failuresOn(a) - failuresOn(b) || gpusOn(a) - gpusOn(b) || cpusOf(b.free) - cpusOf(a.free),
-    );
+  const { state, wallMs } = step;
+  const needs = needsOf(describeExecutor(step, kind), state.spec.role);
+  const fitting = candidates.flatMap((offers) => {
+    // An inverse offer can be newer than the offer.
+    const place = {
+      ...offers.place,
+      maintenance: state.maintenance.get(offers.place.agentId)?.window ?? null,
+    };
+    if (!fitsInto(needs, offers.free) || checkAgent(needs, place, { wallMs, matches: matchRegex }) !== null)
+      return [];
+    return { offers, place, isLastResort: hasGpus(place), load: -scalarOf(offers.free, "cpus") };
+  });
+  const failuresOn = ({ place }: AgentOffers) =>
+    state.failures.get(failureKey(kind, place.agentId))?.count ?? 0;
+  return ranked(fitting)
+    .map(({ offers }) => offers)
+    .sort((a, b) => failuresOn(a) - failuresOn(b));
 }
 
 /** Undefined if the executor does not fit. */
 export function launchExecutor(step: Step, kind: ExecutorKind, offers: AgentOffers): Executor | undefined {
   const { state, ports } = step;
-  const taken = take(offers.free, EXECUTOR_SIZES[kind], ports.random.uint32() / 2 ** 32);
-  const own = taken && take(taken.resources, EXECUTOR_OWN_SIZE);
+  const taken = take(state, offers.free, EXECUTOR_SIZES[kind], ports.random.uint32() / 2 ** 32);
+  const own = taken && take(state, taken.resources, EXECUTOR_OWN_SIZE);
   if (taken === undefined || own === undefined) return undefined;
-  const { agentId, host, address = host } = offers.place;
+  const { agentId, hostname } = offers.place;
+  const host = offers.offer.url?.address.ip ?? hostname;
   const id = newId(kind, ports.random);
-  const [apiPort] = taken.ports;
+  const [port] = taken.dynamicPorts;
   const record: ExecutorRecord = {
     id,
     kind,
     agentId,
-    hostname: host,
+    hostname,
     generation: state.spec.generation,
     goal: "running",
-    ...(apiPort === undefined
-      ? {}
-      : { apiServer: `${address.includes(":") ? `[${address}]` : address}:${apiPort}` }),
+    ...(port !== undefined && { apiServer: formatAddress({ host, port }) }),
     labels: kind === "node" ? nodeLabelsOf(offers.place) : {},
-    info: executorInfoOf(id, kind, state.spec, own.resources),
+    info: executorInfoOf(id, kind, state.spec, toWire(own.resources, offers)),
   };
   offers.free = taken.remaining;
-  offers.launches.push(executorTaskOf(state.spec, record, own.remaining));
+  offers.launches.push(executorTaskOf(state.spec, record, toWire(own.remaining, offers)));
   step.entries.push([EXECUTOR_KEY_PREFIX + id, JSON.stringify(record)]);
   return addExecutor(state, record, step.now);
 }
@@ -154,7 +182,14 @@ export function recordFailure(
 ): void {
   const count = state.failures.get(failureKey(kind, agentId))?.count ?? 0;
   const retryAt = now + backoffMs(count, LAUNCH_BACKOFF_MS_MIN, LAUNCH_BACKOFF_MS_MAX);
-  state.failures.set(failureKey(kind, agentId), { kind, hostname, message, count: count + 1, retryAt });
+  state.failures.set(failureKey(kind, agentId), {
+    kind,
+    agentId,
+    hostname,
+    message,
+    count: count + 1,
+    retryAt,
+  });
 }
 
 /** Other agents keep their backoff, but their failures are no longer reported. */

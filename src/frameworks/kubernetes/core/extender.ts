@@ -1,6 +1,6 @@
 // Responds to kube-scheduler's filter and bind requests. While kube-scheduler works through a queue, binds are collected and
 // launched with one ACCEPT per node, so that their pods share each commit. The filter counts on what the last offer had left.
-import { withGpusLast } from "../../../placement/gpu-reserve.ts";
+import { hasGpus } from "../../../placement/gpu-reserve.ts";
 import { takeForPod } from "./host-ports.ts";
 import {
   BIND_LAUNCH_TIMEOUT_MS,
@@ -15,6 +15,7 @@ import { freeOn, isActive, isWaiting, nodesByName, requestOffers } from "./looku
 import type { Bind, Executor, PendingPod, PodTask, State, Step } from "./model.ts";
 import { addPodTask } from "./pod-tasks.ts";
 import { hasPreferences, Preferences } from "./preferences.ts";
+import { toWire } from "./resources.ts";
 import { newId, POD_TASK_PREFIX, podTaskOf } from "./task-info.ts";
 
 type Filter = State["filters"][number];
@@ -97,10 +98,11 @@ function fittingNodes(step: Step, { pod, size, nodeNames }: Filter, nodes: Nodes
   const fitting = active.filter(({ node }) =>
     takeForPod(step, node.record.agentId, freeOn(step, node, OFFER_FRESH_MS), pod, size),
   );
-  const [preferred = []] = hasPreferences(pod)
-    ? [fitting]
-    : withGpusLast(fitting, ({ node }) => step.state.offers.get(node.record.agentId)?.place ?? {});
-  return preferred.map(({ name }) => name);
+  // kube-scheduler ranks the nodes, but does not know that agents with GPUs come last.
+  const plain = fitting.filter(
+    ({ node }) => !hasGpus(step.state.offers.get(node.record.agentId)?.place ?? {}),
+  );
+  return (plain.length === 0 || hasPreferences(pod) ? fitting : plain).map(({ name }) => name);
 }
 
 /** These agents were not offered again, so their earlier offers must not cause a retry. */
@@ -159,7 +161,7 @@ function taskFor(step: Step, { uid }: Bind, { record }: Executor): PodTask | und
     id,
     pod,
     limits: size.limits,
-    resources: taken.resources,
+    resources: toWire(taken.resources, offers),
     volumes,
   });
   if (!offers.budget.add([task])) return undefined;

@@ -1,17 +1,18 @@
 // A pod's host ports. Its task holds those that the agent offers. The cluster claims any other port in the port registry,
 // and pods of one node can share a number for different protocols or addresses.
 
-import { isPortInResources } from "../../../contract/container-options/network-spec.ts";
 import { isDefaultAgentPort } from "../../../contract/host-ports.ts";
-import type { Resource } from "../../../contract/types.ts";
-import { gpuReserveOf, strandsGpus } from "../../../placement/gpu-reserve.ts";
+import { gpuReserveOf } from "../../../placement/gpu-reserve.ts";
 import { WEB_PORTS } from "../../../placement/resources/ports.ts";
-import { amountsIn } from "../../shared/placement/scalars.ts";
+import type { Resources } from "../../../placement/resources/resources.ts";
+import { checkRoom } from "../../../placement/room.ts";
+import { needsOf } from "../../sdk/placement/needs.ts";
+import type { Demand } from "../../sdk/pure.ts";
 import type { Pod } from "../client/types.ts";
 import { isDaemon } from "./lookups.ts";
 import type { Step } from "./model.ts";
 import { ALL_ADDRESSES, type Binding, bindingsOf, type Size } from "./pod-size.ts";
-import { type Taken, take } from "./resources.ts";
+import { describeSize, hasPort, type Taken, take } from "./resources.ts";
 
 type Context = Pick<Step, "state" | "ports">;
 
@@ -20,34 +21,36 @@ export function isClaimable(port: number): boolean {
   return !WEB_PORTS.includes(port) && !isDefaultAgentPort(port);
 }
 
+/** A DaemonSet's pod has no other agent to go to, so it may use the GPUs' reserve. */
+export function describePod(pod: Pod, size: Size): Demand {
+  return { ...describeSize(size), usesGpuReserve: isDaemon(pod) };
+}
+
 /**
- * Like `take`, for a pod on an agent. A DaemonSet's pod has no other agent to go to, so it may use the GPUs' reserve.
+ * Like `take`, for a pod on an agent.
  * @param daemons what any other pod must leave
  */
 export function takeForPod(
   context: Context,
   agentId: string,
-  free: readonly Resource[],
+  free: Resources,
   pod: Pod,
   size: Size,
   daemons: Size | undefined = context.state.daemonRoom.get(agentId),
 ): Taken | undefined {
-  const taken = takeWithPorts(context, agentId, free, pod, size);
-  if (taken === undefined || isDaemon(pod)) return taken;
-  if (daemons !== undefined && take(taken.remaining, daemons) === undefined) return undefined;
-  if (size.scalars.gpus) return taken;
-  const reserve = gpuReserveOf(context.state.offers.get(agentId)?.place ?? {});
-  return reserve && strandsGpus(reserve, amountsIn(taken.remaining)) ? undefined : taken;
+  const { state } = context;
+  const own = sizeOn(context, agentId, free, pod, size);
+  const reserve = gpuReserveOf(state.offers.get(agentId)?.place ?? {});
+  if (own === undefined || checkRoom(needsOf(describePod(pod, own), state.spec.role), free, reserve) !== null)
+    return undefined;
+  const taken = take(state, free, own);
+  if (taken === undefined || daemons === undefined || isDaemon(pod)) return taken;
+  return take(state, taken.remaining, daemons) && taken;
 }
 
-function takeWithPorts(
-  context: Context,
-  agentId: string,
-  free: readonly Resource[],
-  pod: Pod,
-  size: Size,
-): Taken | undefined {
-  if (size.ports.length === 0) return take(free, size);
+/** With the ports that the pod's task must hold on the agent. Undefined if another pod is in the way. */
+function sizeOn(context: Context, agentId: string, free: Resources, pod: Pod, size: Size): Size | undefined {
+  if (size.ports.length === 0) return size;
   const used = bindingsOn(context, agentId, pod);
   const clashes = (own: Binding) =>
     used.some(
@@ -58,10 +61,7 @@ function takeWithPorts(
     );
   if (bindingsOf(pod.spec).some(clashes)) return undefined;
   const isOurs = (port: number) => context.ports.ownsPort(port) || used.some((each) => each.port === port);
-  return take(free, {
-    ...size,
-    ports: size.ports.filter((port) => isPortInResources(port, free) || !isOurs(port)),
-  });
+  return { ...size, ports: size.ports.filter((port) => hasPort(context.state, free, port) || !isOurs(port)) };
 }
 
 function bindingsOn({ state }: Context, agentId: string, except: Pod): readonly Binding[] {

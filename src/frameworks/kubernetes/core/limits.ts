@@ -86,3 +86,6 @@ export const MAINTENANCE_LEAD_MS = EVICTION_SECONDS * 1000;
 export function backoffMs(attempts: number, minMs: number, maxMs: number): number {
   return Math.min(minMs * 2 ** attempts, maxMs);
 }
+
+/** By default, the masters refuse a demand whose regex has more than 100 instructions. */
+export const HOSTNAMES_PATTERN_CHARACTERS_MAX = 90;

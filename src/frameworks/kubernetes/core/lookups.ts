@@ -1,8 +1,8 @@
 // Questions about the core's state.
 
-import type { Resource } from "../../../contract/types.ts";
 import { parseTimestamp } from "../../../kernel/timestamps.ts";
-import { isInMaintenance } from "../../runtime/eligibility.ts";
+import { isInWindow } from "../../../placement/feasible.ts";
+import type { Resources } from "../../../placement/resources/resources.ts";
 import { type NodeTerms, UNRESTRICTED } from "../client/node-terms.ts";
 import type { Node, Pod } from "../client/types.ts";
 import { nodeNameOf } from "../model.ts";
@@ -43,7 +43,8 @@ export function requestOffers({ offerControl, spec }: State): void {
 }
 
 export function isMaintenanceNear({ state, wallMs }: Step, agentId: string): boolean {
-  return isInMaintenance(state.maintenance.get(agentId)?.window, wallMs, MAINTENANCE_LEAD_MS);
+  const window = state.maintenance.get(agentId)?.window;
+  return window !== undefined && isInWindow(window, wallMs, MAINTENANCE_LEAD_MS);
 }
 
 export function podNameOf({ metadata }: Pod): string {
@@ -126,14 +127,14 @@ export function hasFailedOn(state: State, kind: ExecutorKind, agentId: string): 
 }
 
 /** What the node's agent offered within `maxAgeMs`, less what waiting binds will take. */
-export function freeOn({ state, now }: Step, node: Executor, maxAgeMs: number): readonly Resource[] {
+export function freeOn({ state, now }: Step, node: Executor, maxAgeMs: number): Resources {
   const offers = state.offers.get(node.record.agentId);
   if (offers === undefined || now > offers.offeredAt + maxAgeMs) return [];
   let { free } = offers;
   const name = nameOf(node);
   for (const { nodeName, task, uid } of state.binds) {
     const size = nodeName === name && task === undefined ? state.pending.get(uid)?.size : undefined;
-    if (size !== undefined) free = take(free, size)?.remaining ?? free;
+    if (size !== undefined) free = take(state, free, size)?.remaining ?? free;
   }
   return free;
 }

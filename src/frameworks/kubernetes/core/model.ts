@@ -2,7 +2,9 @@
 // tasks from reconciliation. Times are monotonic.
 
 import type { AcceptBudget } from "../../../contract/calls/accept.ts";
-import type { ExecutorInfo, Resource, TaskInfo, Unavailability } from "../../../contract/types.ts";
+import type { ExecutorInfo, Offer, TaskInfo } from "../../../contract/types.ts";
+import type { MaintenanceWindow, Site } from "../../../placement/feasible.ts";
+import type { Resources } from "../../../placement/resources/resources.ts";
 import type {
   ExecutorInput,
   Guard,
@@ -13,7 +15,6 @@ import type {
 import type { OfferControl } from "../../runtime/offer-control.ts";
 import type { Reconciler } from "../../runtime/reconciler.ts";
 import type { Survivors } from "../../runtime/survivors.ts";
-import type { Place } from "../../shared/placement/place.ts";
 import type { DaemonSet, Node, Pod } from "../client/types.ts";
 import type { ClusterSpec } from "../model.ts";
 import type { ExecutorKind } from "../protocol.ts";
@@ -169,13 +170,15 @@ export interface Trial {
 
 /** The latest offers of an agent. */
 export interface AgentOffers {
-  readonly place: Place;
+  /** The last one, with the resources of all. */
+  readonly offer: Offer;
+  readonly place: Site;
   /** Empty once the offers are accepted or declined. */
   heldIds: string[];
   heldSince: number;
   offeredAt: number;
   /** What launches have left of them. */
-  free: readonly Resource[];
+  free: Resources;
   launches: TaskInfo[];
   readonly budget: AcceptBudget;
   /** Whether a DECLINE's filter keeps the master from offering `free` again. */
@@ -184,6 +187,7 @@ export interface AgentOffers {
 
 export interface Failure {
   readonly kind: ExecutorKind;
+  readonly agentId: string;
   readonly hostname: string;
   readonly message: string;
   readonly count: number;
@@ -214,7 +218,10 @@ export interface State {
   /** By agent id: node executors whose task has ended, but which may still be cleaning up. */
   readonly terminating: Map<string, { readonly executorId: string; readonly until: number }>;
   /** By agent id. */
-  readonly maintenance: Map<string, { readonly window: Unavailability; readonly inverseOfferIds: string[] }>;
+  readonly maintenance: Map<
+    string,
+    { readonly window: MaintenanceWindow; readonly inverseOfferIds: string[] }
+  >;
   readonly offers: Map<string, AgentOffers>;
   readonly listed: Set<"pods" | "nodes">;
   /** By name. */

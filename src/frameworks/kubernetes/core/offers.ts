@@ -1,7 +1,9 @@
 // Receives, holds and returns offers. Offers are suppressed unless a pod or a replica needs one.
 import { AcceptBudget } from "../../../contract/calls/accept.ts";
 import type { InverseOffer, Offer, Unavailability } from "../../../contract/types.ts";
-import { placeOf } from "../../shared/placement/place-of.ts";
+import { add } from "../../../placement/resources/resources.ts";
+import { roomOf } from "../../sdk/placement/offer.ts";
+import { siteOf, windowOf } from "../../sdk/placement/site.ts";
 import {
   DECLINE_SECONDS,
   OFFER_HOLD_MS,
@@ -15,15 +17,16 @@ import type { AgentOffers, PendingPod, State, Step } from "./model.ts";
 export function onOffers({ state, now }: Step, offers: readonly Offer[]): void {
   state.offerControl.onOffers(offers, now);
   for (const offer of offers) {
-    const place = placeOf(offer);
+    const place = siteOf(offer);
     const earlier = state.offers.get(place.agentId);
     const held = earlier?.heldIds.length === 0 ? undefined : earlier;
     state.offers.set(place.agentId, {
+      offer: { ...offer, resources: [...(held?.offer.resources ?? []), ...(offer.resources ?? [])] },
       place,
       heldIds: [...(held?.heldIds ?? []), offer.id.value],
       heldSince: held?.heldSince ?? now,
       offeredAt: now,
-      free: [...(held?.free ?? []), ...(offer.resources ?? [])],
+      free: add(held?.free ?? [], roomOf(offer.resources)),
       launches: [],
       budget: new AcceptBudget(),
       isFiltered: false,
@@ -116,5 +119,5 @@ function scheduleMaintenance(
   ids: readonly string[],
 ): void {
   const inverseOfferIds = [...(state.maintenance.get(agentId)?.inverseOfferIds ?? []), ...ids];
-  state.maintenance.set(agentId, { window, inverseOfferIds });
+  state.maintenance.set(agentId, { window: windowOf(window), inverseOfferIds });
 }

@@ -1,31 +1,33 @@
-// Takes a task's resources from offered ones.
+// Applies src/placement to the sizes of pods and executors.
 import type { Resource } from "../../../contract/types.ts";
-import { pushAll } from "../../../kernel/lists.ts";
-import { preferPlainResources } from "../../shared/placement/reservations.ts";
-import { ResourcePool } from "../../shared/placement/resource-pool.ts";
+import { type Resources, without } from "../../../placement/resources/resources.ts";
+import { fitsInto, type Selection, select } from "../../../placement/room.ts";
+import { needsOf, portDemandOf } from "../../sdk/placement/needs.ts";
+import { asOffered } from "../../sdk/placement/offer.ts";
+import type { Demand } from "../../sdk/pure.ts";
+import type { AgentOffers, State } from "./model.ts";
 import type { Size } from "./pod-size.ts";
 
-export interface Taken {
-  readonly resources: readonly Resource[];
-  readonly ports: readonly number[];
-  readonly remaining: readonly Resource[];
+export interface Taken extends Selection {
+  readonly remaining: Resources;
+}
+
+export function describeSize({ scalars, ports }: Size): Demand {
+  return { resources: scalars, ...portDemandOf(ports) };
 }
 
 /** Undefined if the size does not fit. @param position a number in [0, 1) that selects dynamic ports */
-export function take(free: readonly Resource[], size: Size, position = 0): Taken | undefined {
-  const pool = new ResourcePool(free, preferPlainResources);
-  const resources: Resource[] = [];
-  for (const [name, amount] of Object.entries(size.scalars)) {
-    const taken = pool.take(name, amount);
-    if (taken === null) return undefined;
-    pushAll(resources, taken);
-  }
-  if (size.ports.length === 0) return { resources, ports: [], remaining: pool.resources };
-  const ports = pool.takePorts(size.ports, () => position);
-  if (ports === null) return undefined;
-  return { resources: [...resources, ...ports.resources], ports: ports.hostPorts, remaining: pool.resources };
+export function take({ spec }: State, free: Resources, size: Size, position = 0): Taken | undefined {
+  const needs = needsOf(describeSize(size), spec.role);
+  if (!fitsInto(needs, free)) return undefined;
+  const selection = select(needs, free, position);
+  return { ...selection, remaining: without(free, selection.resources) };
 }
 
-export function cpusOf(resources: readonly Resource[]): number {
-  return resources.reduce((sum, { name, scalar }) => sum + (name === "cpus" ? (scalar?.value ?? 0) : 0), 0);
+export function toWire(resources: Resources, { offer }: AgentOffers): readonly Resource[] {
+  return resources.map((each) => asOffered(each, offer));
+}
+
+export function hasPort(state: State, free: Resources, port: number): boolean {
+  return take(state, free, { scalars: {}, ports: [port] }) !== undefined;
 }

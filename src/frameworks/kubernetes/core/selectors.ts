@@ -1,6 +1,7 @@
 // The labels of an agent's node, and whether a pod's node selector and required node affinity allow that node.
+
+import type { Site } from "../../../placement/feasible.ts";
 import type { OfferConstraint } from "../../sdk/pure.ts";
-import type { Place } from "../../shared/placement/place.ts";
 import { allOf, type NodeTerms, UNRESTRICTED } from "../client/node-terms.ts";
 import type { NodeSelectorRequirement, Pod } from "../client/types.ts";
 import { nodeNameOf } from "../model.ts";
@@ -23,7 +24,7 @@ const PLATFORM_LABEL = /^(beta\.)?kubernetes\.io\/(os|arch)$/;
 const LABEL_TEXT = /^[A-Za-z0-9]([\w.-]{0,61}[A-Za-z0-9])?$/;
 
 /** The agent's ID, zone, region and attributes, as far as they are valid labels. */
-export function nodeLabelsOf({ agentId, attributes, zone, region }: Place): Labels {
+export function nodeLabelsOf({ agentId, attributes, zone, region }: Site): Labels {
   const labels = [
     ...attributes.filter(({ name }) => LABEL_TEXT.test(name)),
     { name: AGENT_ID, text: agentId },

@@ -34,12 +34,12 @@ export function vacantSites(step: Step, candidates?: readonly AgentOffers[]): re
   const occupied = new Set([...state.terminating.keys(), ...ports.foreignAgents()]);
   const nodes = nodesByName(state);
   const vacant = offersForExecutor(step, "node", candidates).filter(
-    ({ place }) => !occupied.has(place.agentId) && !nodes.has(nodeNameOf(place.host)),
+    ({ place }) => !occupied.has(place.agentId) && !nodes.has(nodeNameOf(place.hostname)),
   );
   if (vacant.length === 0) return [];
   const names = leftoverNames(state);
   return vacant.flatMap((offers) => {
-    const name = nodeNameOf(offers.place.host);
+    const name = nodeNameOf(offers.place.hostname);
     const object = state.nodeObjects.get(name);
     const labels = { [HOSTNAME]: name, ...nodeLabelsOf(offers.place), ...(object && userLabelsOf(object)) };
     return names.has(name) ? [] : { agentId: offers.place.agentId, name, labels, object, offers };

@@ -1,5 +1,5 @@
 // Finds room for the pods that kube-scheduler could not place: retries them on existing nodes, or starts nodes.
-import type { Resource } from "../../../contract/types.ts";
+import type { Resources } from "../../../placement/resources/resources.ts";
 import { PODS_PER_NODE_MAX } from "../network/labels.ts";
 import { launchExecutor } from "./executors.ts";
 import { takeForPod } from "./host-ports.ts";
@@ -23,7 +23,7 @@ import { recordVerdicts, refreshClaims, waveSize } from "./waiting/trials.ts";
 /** What a node has left after the waiting pods that are expected on it. */
 interface Room extends Site {
   readonly node: Executor;
-  free: readonly Resource[];
+  free: Resources;
   pods: number;
 }
 

@@ -20,7 +20,7 @@ import type {
 /** Named volumes count only after `withVolumes`. */
 export function needsOf(demand: Demand, defaultRole = "*"): Needs {
   const { agentId, agentIds, constraints = [], dynamicPorts = 0, networks = [] } = demand;
-  const { acceptedRoles, reservationOwner, timeLimitSeconds } = demand;
+  const { acceptedRoles, reservationOwner, timeLimitSeconds, maintenanceLeadSeconds = 0 } = demand;
   const isUnconstrained = constraints.length === 0 || constraints.some((group) => group.length === 0);
   return {
     role: asId<RoleName>(demand.role ?? defaultRole),
@@ -34,6 +34,7 @@ export function needsOf(demand: Demand, defaultRole = "*"): Needs {
     ...(demand.backfill === true && { backfill: true }),
     ...(agentIds !== undefined && { agentIds: sortedIds(agentIds) }),
     ...(dynamicPorts > 0 && { dynamicPorts }),
+    ...(maintenanceLeadSeconds > 0 && { maintenanceLeadMs: Math.ceil(maintenanceLeadSeconds * 1_000) }),
     ...(networks.length > 0 && { networks }),
     ...(demand.usesVolumeOptions === true && { usesVolumeOptions: true }),
     ...(acceptedRoles !== undefined && { acceptedRoles }),

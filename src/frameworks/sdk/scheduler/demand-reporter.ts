@@ -26,7 +26,7 @@ interface DemandReporterOptions {
 export class DemandReporter {
   readonly #options: DemandReporterOptions;
   readonly #gatherer: VolumeGatherer;
-  #demand: (() => readonly Demand[]) | undefined;
+  #demand: ((volumes?: VolumeListing) => readonly Demand[]) | undefined;
   #budgets: (() => DisruptionBudgets) | undefined;
   #isSubscribed = false;
   #delayMs = DEMAND_DELAY_MS;
@@ -44,7 +44,7 @@ export class DemandReporter {
     this.#gatherer = new VolumeGatherer(options.gather);
   }
 
-  setDemand(demand: () => readonly Demand[]): void {
+  setDemand(demand: (volumes?: VolumeListing) => readonly Demand[]): void {
     this.#demand = demand;
     this.refresh();
   }
@@ -100,7 +100,7 @@ export class DemandReporter {
 
   async #sendIfChanged(): Promise<void> {
     if (!this.#isSubscribed) return;
-    const demands = this.#demand?.() ?? [];
+    const demands = this.#demand?.(this.#volumes) ?? [];
     this.#readVolumes(demands);
     const budgets = this.#budgets?.() ?? { budgets: [] };
     const request = toRequestCall(demands, budgets, this.#options.roles(), this.#volumes);

@@ -38,6 +38,8 @@ export interface Demand {
   readonly excludedAgentIds?: readonly string[];
   /** The named volumes that the tasks mount. The SDK looks up their agent. */
   readonly namedVolumes?: readonly VolumeRequest[];
+  /** The tasks do not start on an agent whose maintenance begins within this time. Default: 0. */
+  readonly maintenanceLeadSeconds?: number;
   /** Whether each task needs a different agent. Default: false. */
   readonly onePerAgent?: boolean;
   /** With `protectOtherTasks`: whether a budget allows preempting these tasks, so that they may use lent resources. */

@@ -320,16 +320,18 @@ export class Framework {
   /**
    * States all tasks that wait for resources, so that the master can preempt other tasks for them and `tepui why` can
    * explain the wait. The SDK sends the statement after a short delay and repeats it after a master failover.
-   * @param demand replaces the previous demand; a function is called again after each ACCEPT and status update
+   * @param demand replaces the previous demand; a function is called again after each ACCEPT and status update, with
+   * the named volumes if the SDK has read them for an earlier demand
    */
-  setDemand(demand: readonly Demand[] | (() => readonly Demand[])): void {
+  setDemand(demand: readonly Demand[] | ((volumes?: VolumeListing) => readonly Demand[])): void {
     this.demandReporter.setDemand(typeof demand === "function" ? demand : () => demand);
   }
 
   /**
    * Limits the preemption of this framework's tasks. Use `setDemand` too: the master assumes that a framework with
    * budgets and no demand needs no resources.
-   * @param budgets replaces the previous budgets; a function is called again after each ACCEPT and status update
+   * @param budgets replaces the previous budgets; a function is called again after each ACCEPT and status update, with
+   * the named volumes if the SDK has read them for an earlier demand
    */
   setBudgets(budgets: DisruptionBudgets | (() => DisruptionBudgets)): void {
     this.demandReporter.setBudgets(typeof budgets === "function" ? budgets : () => budgets);

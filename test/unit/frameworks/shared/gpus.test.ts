@@ -4,6 +4,9 @@ import type { Offer } from "../../../../src/contract/types.ts";
 import { taskBuilder } from "../../../../src/frameworks/docker/lifecycle/task-builder.ts";
 import { newTaskPlacement } from "../../../../src/frameworks/jobs/place-task.ts";
 import { Framework, runTasks } from "../../../../src/frameworks/sdk/index.ts";
+import { needsOf } from "../../../../src/frameworks/sdk/placement/needs.ts";
+import { checkOffer, openOffer } from "../../../../src/frameworks/sdk/placement/offer.ts";
+import { matchRegex } from "../../../../src/placement/constraints/regex.ts";
 import { simulate } from "../../../../src/testkit/index.ts";
 import { testEngine } from "../docker/containers/engine.ts";
 import { DockerWorld } from "../docker/core/world.ts";
@@ -71,11 +74,11 @@ test("Docker", async () => {
     const DeviceRequests =
       type === undefined ? [] : [{ Count: 1, Capabilities: [["gpu"]], Options: { type } }];
     const { container } = await testEngine().create({ HostConfig: { NanoCpus, DeviceRequests } });
-    const request = { offer, resources: offer.resources ?? [], taskId: "t", isLayerOnly: false };
-    return taskBuilder.place(container, request).kind;
+    const needs = needsOf(taskBuilder.describe({ ...container, endpoints: [] }));
+    return checkOffer(needs, openOffer(offer), { wallMs: 0, matches: matchRegex })?.kind ?? "placed";
   };
   const kinds = [await place(1e9), await place(2e9), await place(2e9, " A100 80GB"), await place(2e9, "a10")];
-  expect(kinds).toEqual(["placed", "rejected", "placed", "rejected"]);
+  expect(kinds).toEqual(["placed", "gpu-reserve", "placed", "constraint"]);
   await expect(place(1e9, "?")).rejects.toThrow("must be a model of GPU");
 });
 

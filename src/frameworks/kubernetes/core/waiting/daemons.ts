@@ -1,8 +1,6 @@
 // Keeps room on each agent for the DaemonSets that have no pod there yet. Their controller creates the pods only when a
 // Node is ready, which is also when kube-scheduler places the pods that have waited for it.
-import { isPortInResources } from "../../../../contract/container-options/network-spec.ts";
-import type { Resource } from "../../../../contract/types.ts";
-import { amountsIn } from "../../../shared/placement/scalars.ts";
+import { type Resources, scalarOf } from "../../../../placement/resources/resources.ts";
 import type { DaemonSet, Pod } from "../../client/types.ts";
 import { DAEMON_WAIT_MS } from "../limits.ts";
 import { daemonNodeOf, executorsOf, hasEnded, isActive } from "../lookups.ts";
@@ -10,7 +8,7 @@ import type { State, Step } from "../model.ts";
 import { admits } from "../node-objects.ts";
 import { NO_SIZE, type Size, sizeOf, sumOf } from "../pod-size.ts";
 import { parseQuantity } from "../quantity.ts";
-import { take } from "../resources.ts";
+import { hasPort, take } from "../resources.ts";
 import { allowsNode } from "../selectors.ts";
 import { type Site, siteOfNode, vacantSites } from "../sites.ts";
 import { EXECUTOR_SIZES } from "../task-info.ts";
@@ -41,7 +39,7 @@ export function reserveForDaemons(step: Step): void {
     reserve(
       state,
       site,
-      take(site.offers.free, EXECUTOR_SIZES.node)?.remaining ?? [],
+      take(state, site.offers.free, EXECUTOR_SIZES.node)?.remaining ?? [],
       daemonsFor(state, site),
     );
 }
@@ -77,17 +75,12 @@ function placedDaemons(state: State): ReadonlySet<string> {
 }
 
 /** A pod that does not fit anyway must not keep out the others. */
-function reserve(
-  state: State,
-  { agentId }: Site,
-  free: readonly Resource[],
-  daemons: readonly Daemon[],
-): void {
+function reserve(state: State, { agentId }: Site, free: Resources, daemons: readonly Daemon[]): void {
   for (const [, { spec }] of daemons) {
     const { scalars, ports } = sizeOf(spec);
-    const own = { scalars, ports: ports.filter((port) => isPortInResources(port, free)) };
+    const own = { scalars, ports: ports.filter((port) => hasPort(state, free, port)) };
     const sum = sumOf(state.daemonRoom.get(agentId) ?? NO_SIZE, own);
-    if (take(free, sum) !== undefined) state.daemonRoom.set(agentId, sum);
+    if (take(state, free, sum) !== undefined) state.daemonRoom.set(agentId, sum);
   }
 }
 
@@ -98,10 +91,10 @@ function reserveAllocatable(state: State, { agentId, object }: Site): void {
   const used = [...state.latestTasks.values()]
     .flatMap((task) => (task.agentId === agentId ? (state.pods.get(task.uid) ?? []) : []))
     .reduce((sum, { spec }) => sumOf(sum, sizeOf(spec)), room);
-  const free = amountsIn(state.offers.get(agentId)?.free ?? []);
+  const free = state.offers.get(agentId)?.free ?? [];
   const excess = (name: "cpus" | "mem", total = Number.POSITIVE_INFINITY) => {
     const left = total - (used.scalars[name] ?? 0);
-    return left < 0 ? 0 : Math.max(0, free[name] / 1000 - (room.scalars[name] ?? 0) - left);
+    return left < 0 ? 0 : Math.max(0, scalarOf(free, name) / 1000 - (room.scalars[name] ?? 0) - left);
   };
   const bytes = parseQuantity(allocatable.memory);
   const scalars = {

@@ -82,19 +82,11 @@ test.each<[object, object]>([
   ],
 ])("%j reaches a current agent, and is not placed on an older one", async (host, expected) => {
   const { container } = await create(host);
-  const resources = ["cpus", "mem"].map(
-    (name) => ({ name, type: "SCALAR", scalar: { value: 1_000 } }) as const,
-  );
-  const place = (fields: object) => {
-    const offer = { agent_id: { value: "a" }, hostname: "old", ...fields } as Offer;
-    return taskBuilder.place(container, { offer, resources, taskId: "t", isLayerOnly: false });
-  };
-  const placed = place({ takes_run_options: true });
-  expect(placed.kind === "placed" && onAgent(placed.task)).toMatchObject({ ...expected, unsupported: [] });
-  expect(place({})).toEqual({
-    kind: "rejected",
-    reason: expect.stringContaining("agent old or a master is too old"),
-  });
+  const taskFor = (offer: Partial<Offer>) =>
+    taskBuilder.taskOf(container, offer as Offer, { taskId: "t", isLayerOnly: false });
+  const task = taskFor({ takes_run_options: true });
+  expect(task && onAgent(task)).toMatchObject({ ...expected, unsupported: [] });
+  expect(taskFor({})).toBeNull();
 });
 
 test("the policy judges the whole path", async () => {

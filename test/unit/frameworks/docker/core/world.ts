@@ -26,7 +26,7 @@ import { below, chance, seededRandom } from "../../../../../src/kernel/random.ts
 import { EventLoop, type Incarnation } from "../../../../../src/testkit/virtual/event-loop.ts";
 import { completeRecord } from "../../../../records/complete.ts";
 import { TestCluster } from "../../support/cluster.ts";
-import { type AgentTask, scalar } from "../../support/scripted-agent.ts";
+import type { AgentTask } from "../../support/scripted-agent.ts";
 
 const SLOTS_PER_AGENT = 40;
 
@@ -238,25 +238,16 @@ export class DockerWorld {
       (this.#specs.get(id)?.volumes ?? []).map((name) => ({ name, containerPath: `/${name}` }));
     return {
       volumesOf,
-      demandOf: () => ({ resources: { cpus: 1 } }),
-      place: (container, { offer, resources, taskId, isLayerOnly }) => {
-        const slots = this.#specs.get(container.id)?.slots ?? 1;
-        const left = (resources.find(({ name }) => name === "cpus")?.scalar?.value ?? 0) - slots;
-        if (left < 0) return { kind: "rejected" };
-        const task = {
-          name: isLayerOnly ? "layer-only" : container.layerAgentId === undefined ? "first" : "again",
-          task_id: { value: taskId },
-          agent_id: offer.agent_id,
-          resources: [scalar("cpus", slots)],
-          command: { value: this.#specs.get(container.id)?.command ?? "true" },
-          container: { type: "MESOS", volumes: volumesOf(container).map(namedVolume) },
-        } as const;
-        return {
-          kind: "placed",
-          task,
-          remaining: [scalar("cpus", left), ...resources.filter(({ name }) => name !== "cpus")],
-        };
-      },
+      describe: (container) => ({
+        resources: { cpus: this.#specs.get(container.id)?.slots ?? 1 },
+        namedVolumes: volumesOf(container),
+      }),
+      taskOf: (container, _offer, { taskId, isLayerOnly }) => ({
+        name: isLayerOnly ? "layer-only" : container.layerAgentId === undefined ? "first" : "again",
+        task_id: { value: taskId },
+        command: { value: this.#specs.get(container.id)?.command ?? "true" },
+        container: { type: "MESOS", volumes: volumesOf(container).map(namedVolume) },
+      }),
     };
   }
 

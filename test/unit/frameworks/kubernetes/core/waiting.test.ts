@@ -2,7 +2,10 @@
 import { describe, expect, test } from "vitest";
 import type { Offer } from "../../../../../src/contract/types.ts";
 import type { Pod } from "../../../../../src/frameworks/kubernetes/client/types.ts";
-import { placementOf } from "../../../../../src/frameworks/kubernetes/core/constraints.ts";
+import {
+  ON_CLUSTER_NETWORK,
+  placementOf,
+} from "../../../../../src/frameworks/kubernetes/core/constraints.ts";
 import {
   DAEMON_WAIT_MS,
   POD_REASONS_CHARACTERS_MAX,
@@ -81,7 +84,9 @@ describe("a user's local volume", () => {
     await rig.run(3000);
     rig.stateDemand();
     expect(nodeLaunches(rig)).toEqual([]);
-    expect(demandOf(rig)).toMatchObject([{ constraints: [[{ matches: "(?i)(b|c)" }, {}]] }]);
+    expect(demandOf(rig)).toMatchObject([
+      { constraints: [[{ matches: "(?i)(b|c)" }, ...ON_CLUSTER_NETWORK]] },
+    ]);
   });
 });
 
@@ -123,7 +128,7 @@ describe("a pod that kube-scheduler rejects for a reason of its own", () => {
     await rig.run(200_000);
     expect([nodeLaunches(rig), rig.agentsOf("node").length]).toEqual([["a", "b", "c"], 1]);
     expect(demandOf(rig)).toMatchObject([
-      { name: "default/picky", constraints: [[{ matches: "(?i)c" }, {}]] },
+      { name: "default/picky", constraints: [[{ matches: "(?i)c" }, ...ON_CLUSTER_NETWORK]] },
     ]);
     rig.cluster.reconfigure("c", { cpus: 2 });
     await rig.run(8000);
@@ -224,7 +229,7 @@ describe("Kubernetes' rules", () => {
     rig.stateDemand();
     expect([nodeLaunches(rig), demandOf(rig)]).toMatchObject([
       [],
-      [{ constraints: [[{ matches: "(?i)()" }, {}]] }],
+      [{ constraints: [[{ matches: "(?i)()" }, ...ON_CLUSTER_NETWORK]] }],
     ]);
     rig.createPod("db", "1");
     await rig.run(5000);
@@ -270,7 +275,7 @@ describe("Kubernetes' rules", () => {
       },
     };
     expect(placementOf(new Rig({}).core.state, pod)).toMatchObject({
-      constraints: [[{ attribute: "disk", matches: "(SSD)" }, {}]],
+      constraints: [[{ attribute: "disk", matches: "(SSD)" }, ...ON_CLUSTER_NETWORK]],
       spreadBy: "zone",
       maxSkew: 1,
     });
