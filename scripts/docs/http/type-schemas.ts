@@ -56,9 +56,9 @@ function objectSchema(
 }
 
 /** Returns a schema for each property of `Bodies` and for each interface that they refer to. */
-export function bodySchemas(program: ts.Program): Readonly<Record<string, Schema>> {
+export function bodySchemas(program: ts.Program, file = BODIES_FILE): Readonly<Record<string, Schema>> {
   const checker = program.getTypeChecker();
-  const bodies = exportsOf(program, BODIES_FILE).flatMap((each) =>
+  const bodies = exportsOf(program, file).flatMap((each) =>
     checker.getDeclaredTypeOfSymbol(each).getProperties(),
   );
   const converter = new Converter(checker);

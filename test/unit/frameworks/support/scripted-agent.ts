@@ -29,6 +29,8 @@ export interface AgentOptions {
   readonly attributes?: readonly Attribute[];
   /** Without it, the agent does not join the cluster network. */
   readonly networkAddress?: string;
+  /** Replaces fields of the registration. */
+  readonly registration?: Partial<Parameters<typeof registerCommand>[0]>;
 }
 
 export interface AgentTask {
@@ -97,6 +99,7 @@ export class ScriptedAgent {
         ...(address !== undefined && {
           clusterNetwork: { problem: null, address, localNetworks: [] },
         }),
+        ...this.options.registration,
         tasks: this.tasks.map(({ id, state }) => ({ frameworkId, taskId: id, state })),
         executors: [...executors.values()].map((executor) => ({ frameworkId, executor })),
       },

@@ -30,13 +30,13 @@ import { TestCluster } from "../../support/cluster.ts";
 import type { AgentTask } from "../../support/scripted-agent.ts";
 
 const ROUND_MS = 50;
-const UNSCHEDULABLE = {
+export const UNSCHEDULABLE = {
   conditions: [{ type: "PodScheduled", status: "False", reason: "Unschedulable", message: "No node fits." }],
 };
 /** The controller is slower than kube-scheduler. */
 const DAEMON_DELAY_MS = 2000;
 const RUNNING = { phase: "Running", conditions: [{ type: "Ready", status: "True" }] } as const;
-const SPEC: ClusterSpec = {
+export const SPEC: ClusterSpec = {
   name: "dev",
   role: "dev",
   replicas: 1,
