@@ -10,8 +10,3 @@ export function isDefaultAgentPort(port: number): boolean {
 
 /** The ports of the agents that `tepui setup` and `tepui join` configure, as a value of `--resources`. */
 export const INSTALLED_AGENT_PORTS = portsResourceText(WEB_PORTS);
-
-export function noAgentOffersPort(port: number): string {
-  const resources = portsResourceText([...new Set([...WEB_PORTS, port])].sort((a, b) => a - b));
-  return `no agent offers port ${port}; use one that is offered (by default 31000-32000), or restart an agent with --resources '${resources}'`;
-}

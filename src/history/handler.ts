@@ -30,14 +30,14 @@ import { offerRows } from "./views/offers.ts";
 import { orphansView } from "./views/orphans.ts";
 import { overview } from "./views/overview.ts";
 import { type ListQuery, paginate } from "./views/paginate.ts";
+import { POOL_VIEWS } from "./views/pool/lists.ts";
+import { problemsView } from "./views/problems.ts";
 import {
   BUILT_IN_FRAMEWORKS,
   findPendingWorkload,
   formatResourceRequest,
   pendingView,
-} from "./views/pending.ts";
-import { POOL_VIEWS } from "./views/pool/lists.ts";
-import { problemsView } from "./views/problems.ts";
+} from "./views/queue/pending.ts";
 import { queueView } from "./views/queue/view.ts";
 import { roleRows } from "./views/roles.ts";
 import { searchObjects } from "./views/search.ts";

@@ -14,11 +14,11 @@ export type { LoggedEntry } from "./segment.ts";
 export { type CachedSegment, oldestSegment, SegmentCache } from "./segment-cache.ts";
 export { diagnoseByName } from "./views/diagnoses.ts";
 export { overviewFrom, type Totals } from "./views/overview.ts";
+export type { QueuePage, QueueRow } from "./views/queue/model.ts";
 export {
   BUILT_IN_FRAMEWORKS,
   findPendingWorkload,
   formatResourceRequest,
   type PendingWorkload,
-} from "./views/pending.ts";
-export type { QueuePage, QueueRow } from "./views/queue/model.ts";
+} from "./views/queue/pending.ts";
 export { queueView } from "./views/queue/view.ts";

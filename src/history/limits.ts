@@ -44,3 +44,6 @@ export const FRAMEWORK_DOWN_MS = 20_000;
 
 /** The loss of most agents is a problem after this long, because every failover disconnects them briefly. */
 export const AGENTS_LOST_LISTED_MS = 30_000;
+
+/** The rows of the queue without stated demand that one response explains. Each reads all agents. */
+export const UNSTATED_EXPLAINED_MAX = 20;

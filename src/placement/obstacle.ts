@@ -12,6 +12,8 @@ export interface Candidate {
   readonly total: Resources;
   readonly free: Resources;
   readonly reserve?: GpuReserve | undefined;
+  /** A refusal that does not follow from the needs alone. */
+  readonly refusal?: Refusal | null;
 }
 
 export interface Obstacle {
@@ -21,6 +23,8 @@ export interface Obstacle {
   readonly site: Pick<Site, "agentId" | "hostname">;
   /** An earlier check has ruled out some other agents. */
   readonly isNarrowed?: boolean;
+  /** The task is tied to this agent, so another agent would not help. */
+  readonly isPinned?: boolean;
 }
 
 /**
@@ -47,14 +51,15 @@ export function findObstacles(
 
 export function obstacleOn(needs: Needs, candidate: Candidate, context: CheckContext): Obstacle | null {
   const { site } = candidate;
-  const ofAgent = checkAgent(needs, site, context);
-  const permanent =
-    ofAgent !== null && PERMANENT.includes(ofAgent.kind) ? ofAgent : checkRoom(needs, candidate.total);
-  const refusal = permanent ?? ofAgent ?? checkRoom(needs, candidate.free, candidate.reserve);
+  const ofAgent = [checkAgent(needs, site, context), candidate.refusal ?? null].filter(
+    (each) => each !== null,
+  );
+  const permanent = ofAgent.find(({ kind }) => PERMANENT.includes(kind)) ?? checkRoom(needs, candidate.total);
+  const refusal = permanent ?? ofAgent[0] ?? checkRoom(needs, candidate.free, candidate.reserve);
   return refusal === null ? null : { refusal, isPermanent: permanent !== null, site };
 }
 
-const PERMANENT: readonly Refusal["kind"][] = ["other-agent", "capability", "network", "constraint"];
+const PERMANENT: readonly Refusal["kind"][] = ["other-agent", "capability", "network", "constraint", "peers"];
 /** In the order of the checks. The other kinds mean that the agent is out of service. */
 const CHECKS: readonly Refusal["kind"][] = [...PERMANENT, "resource", "port", "dynamic-ports", "gpu-reserve"];
 

@@ -23,8 +23,33 @@ export const WAIT_OR_ADD_AGENT = "wait for tasks to end, or add an agent";
 export function explainObstacle(obstacle: Obstacle | undefined): Explanation {
   if (obstacle === undefined)
     return { cause: "no agent is registered", remedy: "add one with tepui agents invite" };
-  return { cause: causeOf(obstacle), remedy: remedyOf(obstacle) };
+  if (obstacle.isPinned !== true) return { cause: causeOf(obstacle), remedy: remedyOf(obstacle) };
+  return {
+    cause: `the task can run only on ${obstacle.site.hostname}, which is ${refusalText(obstacle.refusal)}`,
+    remedy: pinnedRemedyOf(obstacle) ?? remedyOf(obstacle),
+  };
 }
+
+function pinnedRemedyOf({ refusal: { kind }, isPermanent, site }: Obstacle): string | undefined {
+  if (kind === "resource" || kind === "dynamic-ports" || kind === "gpu-reserve")
+    return isPermanent ? "request less" : "wait for tasks there to end, or stop one";
+  if (kind === "constraint" || kind === "peers") return "change the constraint";
+  if (kind === "deactivated" || kind === "draining") return `run tepui agents reactivate ${site.hostname}`;
+  if (kind === "maintenance") return "wait for the maintenance to end";
+  return kind === "disconnected" || kind === "cannot-launch" ? "repair that agent" : undefined;
+}
+
+const EXCLUSIONS = {
+  framework: { text: "excluded by the task's framework", remedy: "add an agent" },
+  kubernetes: {
+    text: "a Node that rejects the pod, or a node of another cluster",
+    remedy: "see the pod's event FailedScheduling, or add an agent",
+  },
+  "volume-limit": {
+    text: "at its limit of volumes, or at the namespace's share of it",
+    remedy: "remove volumes there",
+  },
+} as const;
 
 function causeOf({ refusal, isPermanent, isNarrowed, site }: Obstacle): string {
   const none = isNarrowed ? "no eligible agent" : "no agent";
@@ -76,6 +101,8 @@ function remedyOf({ refusal, isPermanent, site }: Obstacle): string {
       return WAIT_OR_ADD_AGENT;
     case "capability":
       return `give the framework the capability ${refusal.capability}`;
+    case "excluded":
+      return EXCLUSIONS[refusal.by].remedy;
     case "volume-options":
       return "upgrade that agent";
     case "maintenance":
@@ -116,6 +143,8 @@ export function refusalText(refusal: Refusal): string {
       return KEEPING_FOR_GPUS;
     case "capability":
       return `offered only to frameworks with ${refusal.capability}`;
+    case "excluded":
+      return EXCLUSIONS[refusal.by].text;
     case "volume-options":
       return TOO_OLD_FOR_VOLUME_OPTIONS;
     case "maintenance":
@@ -150,7 +179,7 @@ function constraintText({ selector, predicate }: AttributeConstraint): string {
   return `${fieldText(selector)} ${OPERATORS[predicate.kind]} ${value}`.trim();
 }
 
-function ruleText({ selector, operator, limit }: PeerRule): string {
+export function ruleText({ selector, operator, limit }: PeerRule): string {
   return `${fieldText(selector)} ${operator} ${limit || ""}`.trim();
 }
 

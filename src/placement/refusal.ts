@@ -18,6 +18,8 @@ export type AgentRefusal =
   | { readonly kind: "maintenance"; readonly endMs: number | null }
   /** The allocator does not offer the agent to the framework: it lacks GPU_RESOURCES or REGION_AWARE. */
   | { readonly kind: "capability"; readonly capability: "GPU_RESOURCES" | "REGION_AWARE" }
+  /** The framework keeps the task away for now. */
+  | { readonly kind: "excluded"; readonly by: "framework" | "kubernetes" | "volume-limit" }
   | Closure;
 
 /** Why an agent takes no new tasks. Only the master knows: a framework gets no offer from it. */

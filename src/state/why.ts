@@ -15,6 +15,7 @@ import { isBuiltIn } from "../kernel/built-in/frameworks.ts";
 import type { Workload } from "../kernel/declarations/workload.ts";
 import type { AgentId, FrameworkId, Millis, OfferId, RoleName, TaskId } from "../kernel/ids.ts";
 import { pushAll } from "../kernel/lists.ts";
+import type { WaitReason } from "../placement/reason.ts";
 import { declaredReadiness } from "./declarations/readiness.ts";
 import { workloadOf } from "./declarations/workloads.ts";
 import { executorsOn } from "./evolve/executors.ts";
@@ -34,10 +35,11 @@ import type {
 import { unavailableReasons } from "./named-volumes/model.ts";
 import { allocateOptions } from "./requirements.ts";
 import { isRestoring } from "./restore/model.ts";
+import { reportDemand } from "./scheduling/reports/demand-report.ts";
+import { Explainer } from "./scheduling/reports/explainer.ts";
 import {
   DEMANDS_EXPLAINED_MAX,
   PREEMPTIONS_LISTED_MAX,
-  reportDemand,
   reportHolds,
   reportVictim,
   reportVictimsAmong,
@@ -64,6 +66,8 @@ export interface WhyReport {
   /** Null unless the subject is a task. */
   readonly task: TaskView | null;
   readonly wanted: Resources;
+  /** Why the first stated demand waits, or else a task of the requested resources. */
+  readonly reason?: WaitReason;
   /** The first DEMANDS_EXPLAINED_MAX kinds of waiting tasks that the framework has stated. Omitted if there are none. */
   readonly demands?: readonly DemandReport[];
   /** The framework's most recently preempted tasks. Omitted if there are none, or if the subject is a task. */
@@ -261,6 +265,7 @@ export function why(
     active === undefined
       ? null
       : explanationInWallTime(state, explain(state.allocator, now, framework.id, needs, options));
+  const reason = preemption.demands?.[0]?.reason ?? requestReason(state, now, active, requested);
   const holds = reportHolds(state, ({ frameworkId }) => frameworkId !== framework.id);
   const agents = (explanation?.agents ?? []).map((verdict) =>
     agentView(state, verdict, holds.get(verdict.agentId)),
@@ -292,12 +297,26 @@ export function why(
           },
     wanted: needs,
     ...preemption,
+    ...(reason && { reason }),
     roles: explanation?.roles ?? null,
     agents,
     machinesDown: machinesDown(state),
     ...(isRestoring(state) ? { isRestoring: true } : {}),
     ...(operatorActions.length === 0 ? {} : { orders: operatorActions }),
   });
+}
+
+/** A framework with several roles has not said which one the task uses. */
+export function requestReason(
+  state: ClusterState,
+  now: Millis,
+  framework: Framework | undefined,
+  requested: Resources | null,
+): WaitReason | undefined {
+  const [role, ...others] = framework?.spec.roles ?? [];
+  if (framework === undefined || role === undefined || others.length > 0 || !requested?.length)
+    return undefined;
+  return new Explainer(state, now).explainTask(framework.id, role, requested).reasons[0];
 }
 
 function preemptionReports(

@@ -1,19 +1,58 @@
 // Diagnoses a Docker container from the state that the Docker framework stores.
+
+import { sentenceOf } from "../../placement/refusal-text.ts";
 import type { Tracked } from "../docker/core/model.ts";
-import type { Cause, Diagnosis } from "./model.ts";
+import { type Cause, type Diagnosis, isTransient } from "./model.ts";
 
 export type ContainerState = Omit<Tracked, "definition" | "endpoints">;
 
+interface Surroundings {
+  /** Why its stated demand waits. */
+  readonly reasons: readonly Cause[];
+  readonly hasVolumes: boolean;
+  /** Whether the agent that has its files is unreachable. */
+  readonly isHomeAbsent: boolean;
+}
+
 /** @param name the container's path, `/NAMESPACE/NAME` */
-export function diagnoseContainer(name: string, container: ContainerState): Diagnosis {
+export function diagnoseContainer(
+  name: string,
+  container: ContainerState,
+  surroundings: Surroundings,
+): Diagnosis {
   const { task } = container;
   const running = task?.phase === "running" && !task.isUnreachable ? 1 : 0;
-  return { kind: "container", name, wanted: null, running, causes: causesOf(container) };
+  const causes =
+    absenceCauses(container, surroundings) ?? waitCauses(container, surroundings) ?? causesOf(container);
+  return { kind: "container", name, wanted: null, running, causes };
+}
+
+/** A volume has remedies of its own. */
+function absenceCauses(
+  { task, goal, home }: ContainerState,
+  { hasVolumes, isHomeAbsent }: Surroundings,
+): readonly Cause[] | undefined {
+  if (!task?.isUnreachable && !(isHomeAbsent && goal === "start")) return undefined;
+  const cause = `the container's agent ${home?.hostname} is unreachable`;
+  const remedy =
+    `bring the agent back, or if it will not return, run tepui agents mark-gone ${home?.agentId}, ` +
+    "after which a container with a restart policy and no bind mount starts elsewhere without its files, and any other must be created again";
+  return [{ kind: "container-state", message: sentenceOf({ cause, remedy: hasVolumes ? null : remedy }) }];
+}
+
+/** The container's error is an earlier copy of the reason. */
+function waitCauses(
+  { task, error }: ContainerState,
+  { reasons }: Surroundings,
+): readonly Cause[] | undefined {
+  if (task !== undefined || reasons.every(isTransient)) return undefined;
+  return error === ""
+    ? reasons
+    : [...reasons, { kind: "container-state", message: error, isSecondary: true }];
 }
 
 function causesOf(container: ContainerState): readonly Cause[] {
   const { status, goal, task, health, error } = container;
-  if (task?.isUnreachable) return [{ kind: "container-state", message: error }];
   if (status === "restarting") return [{ kind: "container-state", message: describeRestart(container) }];
   if (goal === "start" && task === undefined && error !== "")
     return [{ kind: "container-state", message: error }];

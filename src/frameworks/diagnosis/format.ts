@@ -1,10 +1,8 @@
 // Formats a diagnosis. Reports include this text, so that the CLI, the debugger and the web UI show the same wording.
-import { noAgentOffersPort } from "../../contract/host-ports.ts";
 import { jobName } from "../../kernel/built-in/task-ids.ts";
-import { shareNote } from "../../kernel/quota-messages.ts";
-import { formatTimestamp } from "../../kernel/timestamps.ts";
-import { noAgentCanJoin } from "../../placement/networks.ts";
-import type { AbsentAgent, Cause, Diagnosis, FailureCause } from "./model.ts";
+import type { AbsentAgent } from "../../placement/reason.ts";
+import { timeText } from "../../placement/refusal-text.ts";
+import { type Cause, type Diagnosis, type FailureCause, isPrimary } from "./model.ts";
 
 export type DescribedCause = Cause & { readonly label: string; readonly text: string };
 
@@ -81,6 +79,11 @@ export function displayLabel({ kind, label }: DescribedCause): string {
   return kind === "health-check" ? "unhealthy" : label;
 }
 
+/** The cause that a list of waiting work shows. */
+export function decidingCause(causes: readonly DescribedCause[]): DescribedCause | undefined {
+  return causes.find(isAtLimit) ?? causes.find((each) => "remedy" in each) ?? causes[0];
+}
+
 export function causeLine(cause: DescribedCause): string {
   return `${displayLabel(cause)}: ${cause.text}`;
 }
@@ -88,12 +91,18 @@ export function causeLine(cause: DescribedCause): string {
 export function reportLines({ summary, causes, autoscaling = [] }: DiagnosisReport): readonly string[] {
   return [
     summary,
-    ...causes.map((cause) => `  ${causeLine(cause)}`),
+    ...causes
+      .filter(isPrimary)
+      .flatMap((cause) => [
+        `  ${causeLine(cause)}`,
+        ...("details" in cause ? cause.details : []).map((detail) => `    ${detail}`),
+      ]),
     ...autoscaling.map((line) => `  autoscaling: ${line}`),
   ];
 }
 
 function formatCause(cause: Cause): string {
+  if ("text" in cause) return cause.text;
   switch (cause.kind) {
     case "crash-loop":
     case "image-pull":
@@ -105,7 +114,7 @@ function formatCause(cause: Cause): string {
     case "readiness-check":
       return `the readiness check ${cause.check} has not passed`;
     case "agent-unreachable":
-      return `${formatAgent(cause.agent)}; ${cause.taskIds.length === 0 ? "the task would fit there" : "the state of its tasks is unknown"}`;
+      return `${formatAgent(cause.agent)}; the state of its tasks is unknown`;
     case "volume-agent-absent":
       return `${formatAgent(cause.agent)}, and it holds the volume`;
     case "named-volume":
@@ -121,40 +130,10 @@ function formatCause(cause: Cause): string {
       return `the deployment waits for ${cause.services.join(", ")} before it deploys this service`;
     case "starting":
       return `${cause.count} launching: the agent pulls the image and fetches artifacts`;
-    case "quota":
-      return formatQuota(cause);
-    case "constraint":
-      return `no agent satisfies ${cause.constraint}`;
-    case "port":
-      if (cause.port === null) return "no eligible agent has enough free host ports";
-      return cause.isInUse
-        ? `port ${cause.port} is in use on every eligible agent`
-        : noAgentOffersPort(cause.port);
-    case "network":
-      return noAgentCanJoin(cause.network);
-    case "insufficient-resources":
-      return cause.isTooLarge
-        ? `no agent has ${formatAmount(cause.resource, cause.needed)}; the largest has ${cause.available}`
-        : `no agent has ${formatAmount(cause.resource, cause.needed)} free; the most is ${cause.available}`;
-    case "gang-too-large":
-      return cause.isOnOneAgent
-        ? `a named volume keeps the gang's ${cause.size} tasks on one agent, which can run at most ${cause.fitting}; use shared storage, or fewer or smaller tasks`
-        : `the gang has ${cause.size} tasks, and the eligible agents can run at most ${cause.fitting}; use fewer or smaller tasks, or add agents`;
-    case "gang-over-limit":
-      return formatGangLimit(cause);
-    case "agent-excluded":
-      return `the task would fit on ${cause.host}, which is ${cause.reason}`;
     case "offers-declined":
       return cause.reasons.join(", ");
-    case "queue":
-    case "preemption":
-      return cause.message;
     case "preempted":
       return `${cause.taskId} ${cause.message}`;
-    case "held":
-      return `${cause.resources} on ${cause.host} is held for a waiting task of role ${cause.role}`;
-    case "no-agents":
-      return "no agent is registered";
     case "scheduler-disconnected":
       return "the scheduler is not connected to the masters; check that tepui services is running";
     case "waiting-for-offer":
@@ -163,7 +142,7 @@ function formatCause(cause: Cause): string {
 }
 
 function formatFailure({ message, restarts, nextAttemptAt, task }: FailureCause): string {
-  const next = nextAttemptAt === null ? "" : `; next attempt at ${formatTime(nextAttemptAt)}`;
+  const next = nextAttemptAt === null ? "" : `; next attempt at ${timeText(nextAttemptAt)}`;
   return `${message} (on ${task.host}); ${formatRestarts(restarts)}${next}`;
 }
 
@@ -171,34 +150,7 @@ function formatRestarts(restarts: number): string {
   return restarts === 1 ? "1 restart" : `${restarts} restarts`;
 }
 
-function formatQuota({ resource, needed, quota }: Extract<Cause, { kind: "quota" }>): string {
-  const need = `the next task needs ${formatAmount(resource, needed)}`;
-  return quota.kind === "limit"
-    ? `role ${quota.role} uses ${quota.consumed} of its limit of ${formatAmount(resource, quota.limit)}${shareNote(quota.share)}; ${need}`
-    : `${need}, and the free resources are held for the guarantee of ${quota.roles.join(", ")}`;
-}
-
-function formatGangLimit({ resource, needed, quota }: Extract<Cause, { kind: "gang-over-limit" }>): string {
-  const { role, limit, share } = quota;
-  const remedy =
-    share === undefined ? "raise the limit" : `run: tepui namespace update ${role} --max share=100`;
-  return (
-    `the gang needs ${formatAmount(resource, needed)}, and role ${role} has a limit of ${limit}${shareNote(share)}; ` +
-    `use fewer or smaller tasks, or ask a cluster operator to ${remedy}`
-  );
-}
-
 function formatAgent({ id, host, state, since }: AbsentAgent): string {
-  const status = since === null ? `is ${state}` : `has been ${state} since ${formatTime(since)}`;
+  const status = since === null ? `is ${state}` : `has been ${state} since ${timeText(since)}`;
   return `agent ${host} (${id.split("-").at(-1)}) ${status}`;
-}
-
-function formatAmount(resource: string, value: number): string {
-  if (resource === "cpus" || resource === "gpus")
-    return `${value} ${resource.slice(0, 3).toUpperCase()}${value === 1 ? "" : "s"}`;
-  return `${value} MB of ${resource === "mem" ? "memory" : resource}`;
-}
-
-function formatTime(ms: number): string {
-  return `${formatTimestamp(ms).slice(0, 19)}Z`;
 }

@@ -1,14 +1,12 @@
 // Diagnoses the active runs of a job, with the same causes as a service.
 
 import type { Run, Task } from "../jobs/core/model.ts";
-import { isOnHostNetwork } from "../jobs/definitions/gangs.ts";
-import { jobUsesVolumeOptions, volumeRequestsOfJob } from "../jobs/definitions/volumes.ts";
+import { volumeRequestsOfJob } from "../jobs/definitions/volumes.ts";
 import { exclusiveVolumes, SHARING_HINT } from "../shared/definitions/one-writer.ts";
-import { networkNamesOf } from "../shared/placement/networks.ts";
+import type { Environment, WaitingTask } from "./environment.ts";
 import { failureCause } from "./failure.ts";
 import { type Cause, type Diagnosis, relevantCauses } from "./model.ts";
-import type { Requirements } from "./placement.ts";
-import type { Environment } from "./service.ts";
+import { taskOfJob } from "./tasks.ts";
 
 export interface ActiveRun {
   readonly run: Run;
@@ -28,7 +26,7 @@ export function diagnoseJob(
   const causes = runs.flatMap((activeRun) => [
     ...activeRun.tasks.flatMap((task) => taskCauses(activeRun.run, task, environment)),
     ...(isPending(activeRun)
-      ? (earlierWriter(activeRun.run, runs) ?? environment.placement(requirementsOf(activeRun.run)))
+      ? (earlierWriter(activeRun.run, runs) ?? environment.placement(taskOfRun(activeRun.run)))
       : []),
   ]);
   if (runs.length === 0 && last?.end?.outcome === "failed")
@@ -57,29 +55,12 @@ function taskCauses(run: Run, task: Task, { absence }: Environment): readonly Ca
   return [failureCause({ ...task, message, neverStarted: task.startedAt === undefined }, details)];
 }
 
-function isPending({ run: { work, stopping }, tasks }: ActiveRun): boolean {
+export function isPending({ run: { work, stopping }, tasks }: ActiveRun): boolean {
   const live = tasks.filter(({ phase }) => phase === "live").length;
   if (stopping !== undefined || live >= (work.parallel ?? work.instances)) return false;
   return tasks.length < work.instances || tasks.some(({ phase }) => phase === "waiting");
 }
 
-function requirementsOf({ jobId, work }: Run): Requirements {
-  const { role = "*", cpus, mem, disk, gpus, placement, networks, gang, instances } = work;
-  const scalars = { cpus, mem, disk, gpus };
-  return {
-    role,
-    acceptedRoles: [],
-    scalars,
-    ...(gang === true && { gang: { size: instances, scalars } }),
-    ports: gang === true && isOnHostNetwork(work) ? [0] : [],
-    networks: networkNamesOf(networks),
-    constraints: placement.constraints.map(({ attribute, operator, value = "" }) => [
-      attribute,
-      operator,
-      value,
-    ]),
-    peers: [],
-    namedVolumes: volumeRequestsOfJob(jobId, work),
-    usesVolumeOptions: jobUsesVolumeOptions(work),
-  };
+export function taskOfRun({ id, jobId, work }: Run): WaitingTask {
+  return { demand: { ...taskOfJob(jobId, work), id } };
 }

@@ -1,6 +1,8 @@
 // The result of diagnosing a service, a job or a Docker container: the causes that prevent it from running as defined.
 // Times are wall-clock milliseconds.
+
 import type { EndCause } from "../../kernel/declarations/launch-failure.ts";
+import type { AbsentAgent, WaitReason } from "../../placement/reason.ts";
 
 export interface Diagnosis {
   readonly kind: "service" | "job" | "container";
@@ -15,7 +17,7 @@ export interface Diagnosis {
   readonly autoscaling?: readonly string[];
 }
 
-export type Cause = FailureCause | InstanceCause | PlacementCause | PreemptionCause;
+export type Cause = FailureCause | InstanceCause | SchedulerCause | WaitReason;
 
 /** Tasks exit or fail to launch, and are restarted. */
 export interface FailureCause {
@@ -52,77 +54,23 @@ export type InstanceCause =
   | { readonly kind: "update-held"; readonly message: string }
   /** The framework does not manage the workload, because it cannot read a stored record. */
   | { readonly kind: "unreadable-record"; readonly message: string }
-  | { readonly kind: "container-state"; readonly message: string }
+  | { readonly kind: "container-state"; readonly message: string; readonly isSecondary?: true }
   | { readonly kind: "run-failed"; readonly runId: string; readonly message: string }
   /** The deployment has not reached this service, because it waits for the listed ones. */
   | { readonly kind: "dependency"; readonly services: readonly string[] }
   | { readonly kind: "starting"; readonly count: number };
 
-export type PlacementCause =
-  | { readonly kind: "quota"; readonly resource: string; readonly needed: number; readonly quota: QuotaBound }
-  | { readonly kind: "constraint"; readonly constraint: string }
-  | { readonly kind: "network"; readonly network: string }
-  | { readonly kind: "port"; readonly port: number | null; readonly isInUse: boolean }
-  | {
-      readonly kind: "insufficient-resources";
-      readonly resource: string;
-      readonly needed: number;
-      /** The largest amount on one eligible agent: its capacity if `isTooLarge`, otherwise its free amount. */
-      readonly available: number;
-      readonly isTooLarge: boolean;
-    }
-  /** The eligible agents could run only `fitting` of the gang's tasks, even if they were empty. */
-  | {
-      readonly kind: "gang-too-large";
-      readonly size: number;
-      readonly fitting: number;
-      /** A named volume keeps the gang on one agent. */
-      readonly isOnOneAgent: boolean;
-    }
-  /** The gang alone exceeds a quota limit. */
-  | {
-      readonly kind: "gang-over-limit";
-      readonly resource: string;
-      readonly needed: number;
-      readonly quota: Extract<QuotaBound, { readonly kind: "limit" }>;
-    }
+type SchedulerCause =
   | { readonly kind: "named-volume"; readonly reason: string }
-  | { readonly kind: "agent-excluded"; readonly host: string; readonly reason: string }
   | { readonly kind: "offers-declined"; readonly reasons: readonly string[] }
-  | { readonly kind: "no-agents" | "scheduler-disconnected" | "waiting-for-offer" };
-
-type PreemptionCause =
-  /** What is held for the waiting tasks, or what goes before them. */
-  | { readonly kind: "queue"; readonly reason: string; readonly message: string }
-  /** What the master does for the waiting tasks, or why it preempts nothing. */
-  | { readonly kind: "preemption"; readonly verdict: string; readonly message: string }
+  | { readonly kind: "scheduler-disconnected" | "waiting-for-offer" }
   | {
       readonly kind: "preempted";
       readonly taskId: string;
       /** The name of the work that gets the resources. Null if the user may not view it. */
       readonly preemptedFor: string | null;
       readonly message: string;
-    }
-  /** Free resources are held for the role for which they were freed. */
-  | { readonly kind: "held"; readonly host: string; readonly role: string; readonly resources: string };
-
-export type QuotaBound =
-  | {
-      readonly kind: "limit";
-      readonly role: string;
-      readonly limit: number;
-      readonly consumed: number;
-      /** Set if the limit is the namespace's share of the cluster, in percent. */
-      readonly share?: number;
-    }
-  | { readonly kind: "guarantee"; readonly roles: readonly string[] };
-
-export interface AbsentAgent {
-  readonly id: string;
-  readonly host: string;
-  readonly state: "disconnected" | "unreachable" | "removed";
-  readonly since: number | null;
-}
+    };
 
 /** Whether the cause is a normal phase of a launch rather than a problem. */
 export function isTransient({ kind }: Cause): boolean {
@@ -131,8 +79,12 @@ export function isTransient({ kind }: Cause): boolean {
 
 /** Whether the work would not start even if all other tasks ended. */
 export function isPermanent(cause: Cause): boolean {
-  if (cause.kind === "insufficient-resources") return cause.isTooLarge;
-  return ["gang-too-large", "gang-over-limit", "constraint", "network"].includes(cause.kind);
+  return "isPermanent" in cause && cause.isPermanent;
+}
+
+/** Whether text output has a line for the cause. */
+export function isPrimary(cause: Cause): boolean {
+  return !("isSecondary" in cause);
 }
 
 /** Drops duplicates. Also drops transient causes, unless all causes are transient. */

@@ -13,16 +13,11 @@ import {
   isPinned,
   volumeRequestsOf,
 } from "../services/core/run-spec.ts";
-import { usesVolumeOptions } from "../services/definitions/mounted-volumes.ts";
 import type { Delay, Deployment, Instance, RunSpec } from "../services/model.ts";
-import { avoidsGpus } from "../services/placement/resources/gpus.ts";
-import { resourceRequestsOf } from "../services/placement/resources/requests.ts";
-import { volumesOf } from "../services/placement/resources/volumes.ts";
-import { portsOf } from "../services/placement/spec-ports.ts";
-import { networkNamesOf } from "../shared/placement/networks.ts";
+import type { Environment, WaitingTask } from "./environment.ts";
 import { failureCause } from "./failure.ts";
 import { type Cause, type Diagnosis, isTransient, relevantCauses } from "./model.ts";
-import { type ClusterView, type Requirements, roundAmount } from "./placement.ts";
+import { peerCheckOf, taskOfService } from "./tasks.ts";
 
 export interface ServiceRecords {
   readonly spec: RunSpec;
@@ -34,13 +29,6 @@ export interface ServiceRecords {
 }
 
 type PlacedService = Pick<ServiceRecords, "spec" | "specAt" | "instances">;
-
-export interface Environment {
-  readonly absence: ClusterView["absence"];
-  readonly placement: (requirements: Requirements) => readonly Cause[];
-  /** The services that the current step of the deployment waits for, if the caller knows them. */
-  readonly awaited?: (deployment: NonNullable<ServiceRecords["deployment"]>) => readonly string[];
-}
 
 export function diagnoseService(service: ServiceRecords, environment: Environment): Diagnosis {
   const { spec, instances } = service;
@@ -58,7 +46,7 @@ export function diagnoseService(service: ServiceRecords, environment: Environmen
     ...absenceCauses(spec, lost, environment),
     // A process that crashes also fails its checks.
     ...(failures.length > 0 ? failures : checkCauses(service, running)),
-    ...pendingRequirements(service, live).flatMap(environment.placement),
+    ...pendingCauses(service, live, environment),
     ...(starting === 0 ? [] : [{ kind: "starting", count: starting } as const]),
   ]);
   const completed = instances.filter(({ outcome }) => outcome === "complete").length;
@@ -162,12 +150,21 @@ function readinessCheckText(spec: RunSpec): string {
   return checks.map(({ protocol = "HTTP", path = "/" }) => `${protocol} ${path}`).join(", ");
 }
 
-/** Returns the requirements of the pending instances. Interchangeable instances share one entry. */
-function pendingRequirements(service: ServiceRecords, live: readonly Instance[]): readonly Requirements[] {
+/** Interchangeable instances share their causes. */
+function pendingCauses(
+  service: ServiceRecords,
+  live: readonly Instance[],
+  environment: Environment,
+): readonly Cause[] {
   const waiting = live.filter(({ condition }) => condition === "Scheduled");
   const residents = waiting.filter(isResident);
   const isMissing = waiting.length > residents.length || isUnplaced(service, live);
-  return [...residents, ...(isMissing ? [undefined] : [])].map((each) => requirementsOf(service, each));
+  return [...residents, ...(isMissing ? [undefined] : [])].flatMap((resident) => {
+    const agent = resident === undefined ? null : absenceOf(resident, environment);
+    return agent === null
+      ? environment.placement(taskOf(service, resident))
+      : { kind: "volume-agent-absent", agent, taskIds: [] };
+  });
 }
 
 /** An instance that has never been placed is not persisted, so it shows only as a shortfall. */
@@ -189,37 +186,19 @@ function isUnplaced(service: ServiceRecords, live: readonly Instance[]): boolean
 /** Whether a replacement for the first instance could start on another agent now. */
 export function canSpread(service: PlacedService, { placement }: Environment): boolean {
   if (isPinned(service.spec) || isOnEveryAgent(service.spec)) return false;
-  const excludedAgentId = service.instances[0]?.place?.agentId;
-  const requirements = { ...requirementsOf(service, undefined), avoidsGpus: avoidsGpus(service.spec) };
-  return placement({ ...requirements, excludedAgentId }).every(isTransient);
+  const excludedAgentIds = service.instances.flatMap(({ place }) => place?.agentId ?? []);
+  const task = taskOf(service, undefined);
+  return placement({ ...task, demand: { ...task.demand, excludedAgentIds }, isOptional: true }).every(
+    isTransient,
+  );
 }
 
-function requirementsOf(service: PlacedService, resident: Instance | undefined): Requirements {
+function taskOf(service: PlacedService, resident: Instance | undefined): WaitingTask {
   const { spec, instances } = service;
-  const sum = (name: "cpus" | "mem" | "disk" | "gpus") =>
-    roundAmount(resourceRequestsOf(spec).reduce((all, request) => all + (request[name] ?? 0), 0));
-  const volumes = volumesOf(spec);
-  const newDisk = resident === undefined ? volumes.reduce((all, { info }) => all + info.size, 0) : 0;
-  const placement = spec.kind === "app" ? spec.definition : spec.definition.scheduling?.placement;
   const isPeer = (each: Instance) =>
     each !== resident &&
     (each.condition !== "Scheduled" || isResident(each)) &&
     each.condition !== "UnreachableInactive" &&
     isCurrent(service, each.specVersion);
-  return {
-    role: spec.definition.role,
-    acceptedRoles: placement?.acceptedResourceRoles ?? [],
-    scalars: { cpus: sum("cpus"), mem: sum("mem"), disk: sum("disk") + newDisk, gpus: sum("gpus") },
-    ports: portsOf(spec).flatMap(({ hostPort }) => hostPort ?? []),
-    networks: networkNamesOf(spec.definition.networks),
-    constraints: (placement?.constraints ?? []).map((each) =>
-      "fieldName" in each ? [each.fieldName, each.operator, each.value ?? ""] : each,
-    ),
-    peers: instances.filter(isPeer),
-    namedVolumes: volumeRequestsOf(spec),
-    usesVolumeOptions: usesVolumeOptions(spec.definition),
-    ...(resident?.place === undefined
-      ? {}
-      : { resident: { instanceId: resident.id, place: resident.place } }),
-  };
+  return { demand: taskOfService(spec, resident), check: peerCheckOf(spec, instances.filter(isPeer)) };
 }

@@ -2,10 +2,11 @@
 
 import { autoscalingLines } from "../../frameworks/diagnosis/autoscaling.ts";
 import { type ContainerState, diagnoseContainer } from "../../frameworks/diagnosis/container.ts";
+import type { Environment } from "../../frameworks/diagnosis/environment.ts";
 import { type DiagnosisReport, describeDiagnosis } from "../../frameworks/diagnosis/format.ts";
 import { diagnoseJob } from "../../frameworks/diagnosis/job.ts";
 import type { Diagnosis } from "../../frameworks/diagnosis/model.ts";
-import { canSpread, diagnoseService, type Environment } from "../../frameworks/diagnosis/service.ts";
+import { canSpread, diagnoseService } from "../../frameworks/diagnosis/service.ts";
 import { volumeRequestsOfJob } from "../../frameworks/jobs/definitions/volumes.ts";
 import { volumeRequestsOf } from "../../frameworks/services/core/run-spec.ts";
 import type { Instance } from "../../frameworks/services/model.ts";
@@ -14,10 +15,10 @@ import { groupBy } from "../../kernel/lists.ts";
 import { findBuiltInStore } from "../../state/built-in/principal.ts";
 import { claimConflicts } from "../../state/claims/conflicts.ts";
 import type { ClusterState } from "../../state/model.ts";
-import { createDiagnosisEnvironment } from "./cluster-view.ts";
 import { mountedVolumes } from "./pool/container-records.ts";
 import { withVolumeCauses } from "./pool/volume-causes.ts";
 import { preemptionDiagnoser } from "./preemption-causes.ts";
+import { createDiagnosisEnvironment } from "./queue/environment.ts";
 import { type Inflate, readRecord, readRecords } from "./store-records.ts";
 import { unreadableDiagnoser } from "./unreadable-records.ts";
 
@@ -151,19 +152,22 @@ function containerDiagnoses(
 ): readonly DiagnosisReport[] {
   const withConflicts = conflictDiagnoser(state);
   const orUnreadable = unreadableDiagnoser(state, "docker");
+  const { stated, absence } = createDiagnosisEnvironment(state, "docker");
   const pathOf = ({ namespace }: ContainerState, name: string) =>
     namespace === "" ? `/${name}` : `/${namespace}/${name}`;
   return [...readRecords(state, "docker", "container-state/", inflate)]
     .filter(([, each]) => isSelected(pathOf(each, each.name)))
     .slice(0, CONTAINERS_LISTED_MAX)
     .flatMap(([id, each]) => {
-      const own = withConflicts(diagnoseContainer(pathOf(each, each.name), each), pathOf(each, id));
-      const diagnosis = withVolumeCauses(
-        state,
-        own,
-        mountedVolumes(state, each.namespace, id, inflate),
-        wallMs,
-      );
+      const { name, namespace, home } = each;
+      const volumes = mountedVolumes(state, namespace, id, inflate);
+      const own = diagnoseContainer(pathOf(each, name), each, {
+        reasons: stated(name, namespace || "*"),
+        hasVolumes: volumes.length > 0,
+        isHomeAbsent:
+          home !== undefined && absence({ ...home, host: home.hostname })?.state === "unreachable",
+      });
+      const diagnosis = withVolumeCauses(state, withConflicts(own, pathOf(each, id)), volumes, wallMs);
       return orUnreadable(each.namespace, diagnosis, describeDiagnosis(diagnosis)) ?? [];
     });
 }

@@ -8,7 +8,7 @@ import { asId, type TaskId } from "../../kernel/ids.ts";
 import { findBuiltInStore } from "../../state/built-in/principal.ts";
 import type { ClusterState, Framework } from "../../state/model.ts";
 import { findStore } from "../../state/stores.ts";
-import { BUILT_IN_FRAMEWORKS } from "./pending.ts";
+import { BUILT_IN_FRAMEWORKS } from "./queue/pending.ts";
 import { type Inflate, readRecord, readRecords } from "./store-records.ts";
 
 export function orphansView(state: ClusterState, inflate: Inflate): OrphansView {

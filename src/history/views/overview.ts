@@ -1,7 +1,7 @@
 // The cluster overview: leader, agent and task counts, and resource totals.
 import type { ClusterState } from "../../state/model.ts";
 import { type Amounts, amountsOf, sumOf } from "./amounts.ts";
-import { isWaitingForOffers } from "./pending.ts";
+import { isWaitingForOffers } from "./queue/pending.ts";
 import { clusterUsage } from "./usage.ts";
 
 /** Limits the list of frameworks that are waiting for offers. */

@@ -1,6 +1,8 @@
 // A short scheduling report for the web UI: the request, whether it fits on any agent, the allocation order, and the
 // few agents that come closest.
-import { type AgentVerdict, parseResources, type Resources, scalarOf } from "../../allocator/index.ts";
+
+import { type AgentVerdict, type Resources, scalarOf } from "../../allocator/index.ts";
+import { scalarResources } from "../../frameworks/sdk/placement/needs.ts";
 import { asId, type Millis } from "../../kernel/ids.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { visibleDemands } from "../../state/scheduling/reports/report.ts";
@@ -13,7 +15,7 @@ import {
   why,
   whyJson,
 } from "../../state/why.ts";
-import { amountsOf, checkFit, type ResourceRequest, toResourceRequest } from "./pending.ts";
+import { amountsOf, checkFit, type ResourceRequest, toResourceRequest } from "./queue/pending.ts";
 
 /** Formats the allocator's verdict on one agent. */
 export type AgentVerdictFormatter = (agent: Readable<AgentView>, report: Readable<WhyReport>) => string;
@@ -49,6 +51,7 @@ export function whyBrief(
     },
     task,
     needs,
+    reason: report.reason ?? null,
     preemption: preemptionLines(report),
     room: task !== null && task.state !== "TASK_STAGING" ? null : checkFit(state, needs),
     roles:
@@ -66,10 +69,7 @@ export function whyBrief(
 function preemptionLines({ task, demands = [], victims = [] }: WhyReport): readonly string[] {
   const preempted = task?.preempted === undefined ? victims : [task.preempted];
   return [
-    ...demands.map(
-      ({ name, role, count, text, queue }) =>
-        `${name || `Role ${role}`} (${count} waiting): ${text}${queue === undefined ? "" : `; ${queue.text}`}.`,
-    ),
+    ...demands.map(({ name, role, count, text }) => `${name || `Role ${role}`} (${count} waiting): ${text}.`),
     ...preempted.map((victim) => `Task ${victim.taskId} ${victimText(victim)}.`),
   ];
 }
@@ -121,7 +121,5 @@ function closestAgents(
 
 /** Returns null for an empty request. */
 function toResources(needs: ResourceRequest): Resources | null {
-  const amounts = Object.entries(needs).map(([name, amount]) => `${name}:${amount}`);
-  const resources = parseResources(amounts.join(";"));
-  return amounts.length > 0 && resources.ok ? resources.value : null;
+  return Object.keys(needs).length === 0 ? null : scalarResources(needs);
 }

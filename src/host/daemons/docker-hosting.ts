@@ -23,6 +23,7 @@ import { isDocker } from "../../kernel/built-in/frameworks.ts";
 import type { PortRange } from "../../placement/resources/ports.ts";
 import type { Readable, WhyReport } from "../../state/why.ts";
 import type { CompanionPlace } from "../companion/attach.ts";
+import { pendingReason } from "../format/pending-reason.ts";
 import { nodeClock } from "../node/clock.ts";
 import { attachPortProxy } from "../published-ports/proxy-client.ts";
 import { startForwarder } from "../published-ports/start-forwarder.ts";
@@ -128,14 +129,12 @@ function lacksRoom({ agents, demands }: Readable<WhyReport>): boolean {
   return largeEnough.every(({ lacksFree }) => lacksFree !== "");
 }
 
-/** Imports the formatting on demand, because it loads the allocator. */
 async function diagnose(reports: readonly unknown[]): Promise<DemandDiagnosis> {
-  const { demandReason } = await import("../format/pending-reason.ts");
   const report = (reports as readonly Readable<WhyReport>[]).find(({ framework }) => isDocker(framework));
   const [demand] = report?.demands ?? [];
   if (report === undefined || demand === undefined) return {};
   return {
-    reason: demandReason(report),
+    reason: pendingReason(report),
     isPreempting: demand.preemptionCount > 0 || demand.verdict.kind === "preempts",
     hasRoom: demand.preemptions.some(({ phase }) => phase === "holding"),
     lacksRoom: lacksRoom(report),

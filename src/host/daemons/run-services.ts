@@ -50,6 +50,7 @@ import { formatAddress } from "../../kernel/address.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import type { PortRange } from "../../placement/resources/ports.ts";
 import type { Readable, WhyReport } from "../../state/why.ts";
+import { pendingReason } from "../format/pending-reason.ts";
 import { reachableHost } from "../net/reachable-host.ts";
 import { SparePort } from "../net/spare-port.ts";
 import { nodeClock } from "../node/clock.ts";
@@ -246,11 +247,9 @@ async function listen(api: ServicesApi, { listenHost, port }: ServicesConfig): P
   }
 }
 
-/** Imports the formatting on demand, because it loads the allocator. */
 async function explainDemand(reports: readonly unknown[], framework: string): Promise<string | undefined> {
-  const { demandReason } = await import("../format/pending-reason.ts");
   const report = (reports as readonly Readable<WhyReport>[]).find(
     (each) => each.framework.name === framework && !each.framework.isNamesake,
   );
-  return report && demandReason(report);
+  return report && pendingReason(report);
 }

@@ -87,10 +87,10 @@ function describeTask({ task, at }: Report): string[] {
 }
 
 function describePreemption({ demands = [], victims = [] }: Report): string[] {
-  const waiting = demands.flatMap(({ name, role, count, resources, priority, text, queue }) => [
+  const waiting = demands.flatMap(({ name, role, count, resources, priority, text, reason }) => [
     `  ${name || "unnamed"}: ${count} ${count === 1 ? "task" : "tasks"} of ${resources} in role ${role}${priority === 0 ? "" : `, priority ${priority}`}`,
-    `    ${text}`,
-    ...(queue === undefined ? [] : [`    ${queue.text}`]),
+    `    ${reason?.text ?? text}`,
+    ...(reason?.details ?? []).map((detail) => `      ${detail}`),
   ]);
   const preempted = victims.map((victim) => `  ${victim.taskId} ${victimText(victim)}`);
   return [

@@ -92,7 +92,7 @@ function raiseToOneTask(state: ClusterState, all: ReadonlyMap<string, Map<string
   }
 }
 
-function mostOnOneAgent({ allocator }: ClusterState, name: string): number {
+export function mostOnOneAgent({ allocator }: ClusterState, name: string): number {
   let most = 0;
   for (const { total } of allocator.agents.values()) most = Math.max(most, scalarOf(total, name));
   return most;

@@ -1,4 +1,4 @@
-// States an agent's reserve for its free GPUs in offers, and finds the agent whose reserve keeps a task waiting.
+// States an agent's reserve for its free GPUs in offers.
 import {
   type AgentEntry,
   ConstraintCache,
@@ -89,34 +89,16 @@ export class GpuReserves {
   }
 }
 
-/** Returns the hostname of an agent on which the task would fit but for its reserve, unless it fits elsewhere. */
-export function findGpuReserve(
-  state: ClusterState,
-  frameworkId: FrameworkId,
-  demand: Demand,
-): string | undefined {
-  if ((state.allocator.totals.get("gpus") ?? 0) === 0 || gpusIn(demand.resources) > 0) return undefined;
-  const placement = newPlacement(state, frameworkId, demand);
-  let hostname: string | undefined;
-  for (const [agentId, agent] of state.allocator.agents) {
-    const unused = unusedIn(agent, offersOn(state, agentId));
-    if (!placement.fitsInto(unused) || !placement.allows(agentId, agent)) continue;
-    if (placement.fitsInto(placement.roomOn(agentId, unused))) return undefined;
-    hostname ??= agentOf(state, agentId).spec.hostname;
-  }
-  return hostname;
-}
-
 function newPlacement(state: ClusterState, frameworkId: FrameworkId, demand: Demand): DemandFit {
   return new DemandFit(state, frameworkOf(state, frameworkId), demand, new ConstraintCache());
 }
 
 /** Omits optimistic offers, whose resources are free or in other offers. */
-function offersOn(state: ClusterState, agentId: AgentId): readonly Offer[] {
+export function offersOn(state: ClusterState, agentId: AgentId): readonly Offer[] {
   const offers = [...agentOf(state, agentId).offers.keys()].flatMap((id) => state.offers.get(id) ?? []);
   return offers.filter(({ optimistic }) => optimistic !== true);
 }
 
-function unusedIn({ free }: AgentEntry, offers: readonly Offer[]): Resources {
+export function unusedIn({ free }: AgentEntry, offers: readonly Offer[]): Resources {
   return sum([free, ...offers.map(({ resources }) => resources)]);
 }

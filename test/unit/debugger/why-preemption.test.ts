@@ -3,7 +3,7 @@
 import { describe, expect, test } from "vitest";
 import type { Principal } from "../../../src/access/principal.ts";
 import { reportLines } from "../../../src/frameworks/diagnosis/format.ts";
-import { pendingView } from "../../../src/history/views/pending.ts";
+import { pendingView } from "../../../src/history/views/queue/pending.ts";
 import { whyBrief } from "../../../src/history/views/why-brief.ts";
 import { demandReason, pendingReason } from "../../../src/host/format/pending-reason.ts";
 import { findDiagnoses } from "../../../src/host/format/pending-workloads.ts";

@@ -8,9 +8,10 @@ import { isBuiltIn } from "../../../kernel/built-in/frameworks.ts";
 import { asId, type FrameworkId } from "../../../kernel/ids.ts";
 import { identifyStore } from "../../../state/built-in/principal.ts";
 import type { ClusterState } from "../../../state/model.ts";
+import { topLevelRole } from "../../../state/namespaces/held.ts";
 import { visibleState } from "../../../state/read-filter.ts";
-import { explainNewTask } from "../../../state/scheduling/reports/queue-explain.ts";
-import { canViewRole } from "../../../state/visibility/hidden-roles.ts";
+import { Explainer } from "../../../state/scheduling/reports/explainer.ts";
+import { canViewRole, type MemberState } from "../../../state/visibility/hidden-roles.ts";
 import { withOrigin } from "../../../state/visibility/unfiltered.ts";
 import { findSubjects, why, whyJson } from "../../../state/why.ts";
 import type { ApiContext } from "../../context.ts";
@@ -54,9 +55,17 @@ export function waitReply(context: ApiContext, { query, principal }: PathRequest
     return text(403, `You may not view role '${role}'`);
   if (!state.frameworks.has(frameworkId)) return text(404, `No framework has the id '${frameworkId}'`);
   // The reason names no other work, so that a framework can pass it on to its users.
-  const anonymous = withOrigin(state, { state, canViewWork: () => false });
-  const wait = explainNewTask(anonymous, context.master.now(), frameworkId, { role: asId(role), resources });
-  return legacyJson(JSON.stringify({ wait }), null);
+  const ownRoles: MemberState = {
+    ...state,
+    canViewRole: (other) => topLevelRole(other) === topLevelRole(role),
+  };
+  const anonymous = withOrigin(ownRoles, { state, canViewWork: () => false });
+  const { wait } = new Explainer(anonymous, context.master.now()).explainTask(
+    frameworkId,
+    asId(role),
+    resources,
+  );
+  return legacyJson(JSON.stringify({ wait: wait.kind === "starting" ? null : wait }), null);
 }
 
 /** Narrows the client's view, so that a framework can pass the report on to the members of a namespace. */

@@ -1,6 +1,7 @@
 // Fetches diagnoses from the masters and the stderr of a crashed task from its agent, both as the user who runs the command.
 
 import { causeLine, type DiagnosisReport, reportLines } from "../../../frameworks/diagnosis/format.ts";
+import { isPrimary } from "../../../frameworks/diagnosis/model.ts";
 import { queryLeader } from "../../client/masters.ts";
 import { fetchFileSize, readRange } from "../../client/sandbox-file.ts";
 import { type ClusterTask, fetchTasks } from "../../client/tasks.ts";
@@ -30,7 +31,7 @@ export async function fetchCausesLine(
   isWanted: (cause: DiagnosisReport["causes"][number]) => boolean = () => true,
 ): Promise<string | undefined> {
   const diagnosis = (await fetchDiagnoses(masters, { search: name })).find((each) => each.kind === kind);
-  return diagnosis?.causes.filter(isWanted).map(causeLine).join("; ") || undefined;
+  return diagnosis?.causes.filter(isPrimary).filter(isWanted).map(causeLine).join("; ") || undefined;
 }
 
 export async function linesWithStderr(

@@ -33,19 +33,24 @@ export class PendingNotices {
   }
 
   async #poll(waitedMs: number): Promise<void> {
-    const reason = await this.#reason().catch(() => null);
+    const report = await this.#fetchReport().catch(() => undefined);
     if (this.#isStopped) return;
-    const hasChanged = reason !== null && reason.key !== this.#lastReason;
-    if (hasChanged) printNotice(`waiting: ${reason.text}`);
-    this.#lastReason = reason?.key ?? this.#lastReason;
+    const text = report && pendingReason(report);
+    // Other amounts are not a new reason.
+    const key = `${report?.reason?.kind} ${report?.reason?.isPermanent} ${report?.demands?.[0]?.verdict.kind}`;
+    const hasChanged = text !== undefined && key !== this.#lastReason;
+    if (hasChanged) {
+      printNotice(`waiting: ${text}`);
+      this.#lastReason = key;
+    }
     this.#schedulePoll(hasChanged ? POLL_MS_MIN : Math.min(POLL_MS_MAX, waitedMs * 1.5));
   }
 
-  async #reason() {
+  async #fetchReport() {
     const [leader, subject] = [this.#framework.leader(), this.#framework.id()];
-    if (leader === undefined || subject === undefined) return null;
+    if (leader === undefined || subject === undefined) return undefined;
     const query = new URLSearchParams({ subject, wanted: this.#needs });
     const [report] = (await requestJson(`http://${leader}/tepui/v1/why?${query}`)) as Readable<WhyReport>[];
-    return report === undefined ? null : pendingReason(report);
+    return report;
   }
 }

@@ -4,7 +4,7 @@
 import { Command } from "commander";
 import { parseResources } from "../../../allocator/index.ts";
 import { type DiagnosisReport, reportLines } from "../../../frameworks/diagnosis/format.ts";
-import { demandReason } from "../../../host/format/pending-reason.ts";
+import { pendingReason } from "../../../host/format/pending-reason.ts";
 import {
   BUILT_IN_FRAMEWORKS,
   findDiagnoses,
@@ -156,11 +156,12 @@ function queueFilter(
   return { frameworkId: report.framework.id, ...(isDemand && { workload: subject }) };
 }
 
-/** For a task that its framework has stated as demand, such as a Kubernetes pod, whose event has the same text. */
+/** For a pod, whose event has the same text, or a framework with one kind of waiting task. */
 function waitingLines(subject: string, report: Report, pods: QueuePage["rows"]): readonly string[] {
-  if (report.demands?.[0]?.name !== subject) return [];
+  if (report.task !== null || ((report.demands?.length ?? 0) > 1 && report.demands?.[0]?.name !== subject))
+    return [];
   const { note } = pods.find(({ frameworkId }) => frameworkId === report.framework.id) ?? {};
-  const reason = [demandReason(report), note].filter(Boolean).join("; ");
+  const reason = [pendingReason(report), note].filter(Boolean).join("; ");
   return reason === "" ? [] : [`${subject} is waiting: ${reason}.`, ""];
 }
 

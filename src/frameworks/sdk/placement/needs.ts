@@ -3,6 +3,7 @@
 import {
   agentsWithoutRoom,
   VOLUME_SIZE_MB_DEFAULT,
+  type VolumeInfo,
   type VolumeListing,
 } from "../../../contract/named-volumes.ts";
 import { type AgentId, asId, type RoleName } from "../../../kernel/ids.ts";
@@ -66,7 +67,11 @@ export function portDemandOf(
 export function withVolumes(
   demand: Demand,
   role: string,
-  listing: VolumeListing | undefined,
+  listing:
+    | (Omit<VolumeListing, "volumes"> & {
+        readonly volumes: readonly Pick<VolumeInfo, "name" | "agentId" | "reason">[];
+      })
+    | undefined,
 ): Demand | undefined {
   const { namedVolumes = [], resources, excludedAgentIds = [] } = demand;
   if (namedVolumes.length === 0) return demand;

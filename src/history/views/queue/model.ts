@@ -1,4 +1,5 @@
 // The rows of `tepui queue` and of the Pending page.
+import type { WaitReason } from "../../../placement/reason.ts";
 import type { WaitReport } from "../../../state/scheduling/reports/queue-report-model.ts";
 import type { Page } from "../paginate.ts";
 
@@ -24,7 +25,10 @@ export type QueueRow = {
   readonly waitMs: number | null;
   /** `not-stated`: the work waits for something else than its turn, which `message` names. */
   readonly reason: WaitReport["kind"] | "not-stated";
+  /** The deciding cause and its remedy, as `tepui why` prints them. */
   readonly message: string;
+  /** The typed form of `message`, with the details. */
+  readonly cause?: WaitReason;
   /** For a pod with a position: why kube-scheduler rejects the running nodes. `message` ends with it. */
   readonly note?: string;
   /** Of the next task, if no more work arrives and all tasks use their time limits. Null if it is unknown. */

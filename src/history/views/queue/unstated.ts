@@ -1,7 +1,7 @@
 // Finds the waiting work that is not in the masters' queue. A framework states no demand for work that waits for a volume or
 // for its next attempt, and no more than DEMANDS_MAX demands.
 
-import { causeLine, isAtLimit } from "../../../frameworks/diagnosis/format.ts";
+import { decidingCause, isAtLimit } from "../../../frameworks/diagnosis/format.ts";
 import type { Run, Task } from "../../../frameworks/jobs/core/model.ts";
 import type { PendingPods } from "../../../frameworks/kubernetes/core/summary.ts";
 import { isBuiltIn, JOBS_FRAMEWORK } from "../../../kernel/built-in/frameworks.ts";
@@ -15,11 +15,11 @@ import { visibleDemands } from "../../../state/scheduling/reports/report.ts";
 import { unfilteredState } from "../../../state/visibility/unfiltered.ts";
 import { serviceDiagnoser } from "../diagnoses.ts";
 import { activeRuns } from "../jobs.ts";
-import { pendingFrameworks } from "../pending.ts";
 import { containerRecords } from "../pool/container-records.ts";
 import { serviceRows } from "../services.ts";
 import type { Inflate } from "../store-records.ts";
 import type { QueueRow } from "./model.ts";
+import { pendingFrameworks } from "./pending.ts";
 
 interface Context {
   readonly state: ClusterState;
@@ -81,7 +81,7 @@ function* services(context: Context): Generator<QueueRow> {
     const causes = diagnose(name)?.causes ?? [];
     const limit = causes.find(isAtLimit);
     if (limit === undefined && status !== "waiting") continue;
-    const message = limit?.text ?? (causes.map(causeLine).join("; ") || NOT_STATED);
+    const message = decidingCause(causes)?.text ?? NOT_STATED;
     const reason = limit === undefined ? "not-stated" : "at-limit";
     yield rowOf({ kind: "service", name, role, count, resources: { cpus, mem }, reason, message });
   }

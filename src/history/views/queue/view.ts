@@ -1,21 +1,26 @@
 // Lists the waiting work: the masters' queue in order, and then the work that its framework has not stated as demand.
 
+import { taskOfRun } from "../../../frameworks/diagnosis/job.ts";
+import { type Cause, isTransient } from "../../../frameworks/diagnosis/model.ts";
 import type { PendingPods } from "../../../frameworks/kubernetes/core/summary.ts";
 import { builtInKindOf } from "../../../kernel/built-in/frameworks.ts";
 import { jobName } from "../../../kernel/built-in/task-ids.ts";
-import type { FrameworkId, Millis } from "../../../kernel/ids.ts";
+import { asId, type FrameworkId, type Millis } from "../../../kernel/ids.ts";
 import { frameworkOf } from "../../../state/lookups.ts";
 import type { ClusterState } from "../../../state/model.ts";
 import type { Demand } from "../../../state/scheduling/model.ts";
 import { listQueue, QUEUED, type QueueEntry } from "../../../state/scheduling/reports/listing.ts";
 import { visibleDemands } from "../../../state/scheduling/reports/report.ts";
 import { unfilteredState } from "../../../state/visibility/unfiltered.ts";
+import { UNSTATED_EXPLAINED_MAX } from "../../limits.ts";
+import { serviceDiagnoser } from "../diagnoses.ts";
 import { type ListQuery, paginate } from "../paginate.ts";
-import { amountsOf } from "../pending.ts";
 import { podReasons } from "../pool/kubernetes.ts";
 import { absentVolumeReasons } from "../pool/volume-causes.ts";
-import type { Inflate } from "../store-records.ts";
+import { type Inflate, readRecord } from "../store-records.ts";
+import { createDiagnosisEnvironment } from "./environment.ts";
 import type { QueuePage, QueueRow } from "./model.ts";
+import { amountsOf, frameworkReason } from "./pending.ts";
 import { unstatedRows } from "./unstated.ts";
 
 const KINDS = { services: "service", jobs: "job", docker: "container", kubernetes: "kubernetes" } as const;
@@ -44,7 +49,31 @@ export function queueView(state: ClusterState, now: number, query: ListQuery, in
   const rows = entries.map((entry) =>
     withNote(rowOf(state, entry), notes.get(`${entry.frameworkId} ${entry.name}`)),
   );
-  return { now, length, ...paginate([...rows, ...unstated], query) };
+  const explain = rowExplainer(state, inflate);
+  const explained = [
+    ...rows.map(explain),
+    ...unstated.map((row, at) => (at < UNSTATED_EXPLAINED_MAX ? explain(row) : row)),
+  ];
+  return { now, length, ...paginate(explained, query) };
+}
+
+/** Uses the definitions, as `tepui why` does. They tell more than demand, such as which constraint excludes an agent. */
+function rowExplainer(state: ClusterState, inflate: Inflate): (row: QueueRow) => QueueRow {
+  const jobs = createDiagnosisEnvironment(state, "jobs");
+  let diagnose: ReturnType<typeof serviceDiagnoser> | undefined;
+  const causesOf = ({ kind, workload, id, position, frameworkId, resources }: QueueRow): readonly Cause[] => {
+    if (kind === "framework" && position === null)
+      return [frameworkReason(state, asId(frameworkId ?? ""), resources) ?? []].flat();
+    const run = kind === "job" ? readRecord(state, "jobs", `run/${id}`, inflate) : undefined;
+    if (kind !== "service") return run === undefined ? [] : jobs.placement(taskOfRun(run));
+    diagnose ??= serviceDiagnoser(state, inflate);
+    return diagnose(workload)?.causes ?? [];
+  };
+  return (row) => {
+    if (row.cause === undefined && row.reason !== "not-stated") return row;
+    const cause = causesOf(row).find((each) => "remedy" in each);
+    return cause === undefined || isTransient(cause) ? row : { ...row, message: cause.text, cause };
+  };
 }
 
 function withVolumeReasons(state: ClusterState, pods: PendingPods, now: number): PendingPods {
@@ -59,7 +88,7 @@ function withNote(row: QueueRow, note: string | undefined): QueueRow {
   return note === undefined ? row : { ...row, note, message: `${row.message}; ${note}` };
 }
 
-function identify(
+export function identify(
   state: ClusterState,
   frameworkId: FrameworkId,
   { name, role }: Pick<Demand, "name" | "role">,
@@ -93,7 +122,8 @@ function rowOf(state: ClusterState, entry: QueueEntry): QueueRow {
     waitingSince: Math.round(waitingSince),
     waitMs: Math.round(waitMs),
     reason: reason.kind,
-    message: reason.text,
+    message: entry.reason.text,
+    ...(entry.cause && { cause: entry.cause }),
     expectedStart:
       entry.expectedStart === null || (isRefused && isImmediate) ? null : Math.round(entry.expectedStart),
   };

@@ -8,7 +8,7 @@ import type { Demand, DemandVerdict } from "../model.ts";
 import { toVictims } from "../victims/candidates.ts";
 import { findRoom } from "../victims/room.ts";
 import type { Search } from "../victims/search.ts";
-import { QueueView, unitOf } from "./reasons.ts";
+import { QueueView, unitOf } from "./queue-view.ts";
 
 /**
  * Reads all agents and possibly all tasks.

@@ -2,17 +2,16 @@
 // is too slow for the leader's thread, so call it on a replica of the state.
 import type { Resources } from "../../../allocator/index.ts";
 import type { FrameworkId, Millis, RoleName } from "../../../kernel/ids.ts";
+import type { WaitReason } from "../../../placement/reason.ts";
 import type { ClusterState } from "../../model.ts";
 import { countLimitOf } from "../../namespaces/launch-limits.ts";
 import { canViewWork, unfilteredState } from "../../visibility/unfiltered.ts";
 import { toWallTime } from "../../wall-time.ts";
 import { waitOf } from "../demand/waits.ts";
-import { REASON_WORK, REASONS_WORK_MAX } from "../limits.ts";
 import { inQueueOrder } from "../shares/order.ts";
+import { Explainer } from "./explainer.ts";
 import { forecastStarts } from "./forecast.ts";
-import { explainWait } from "./queue-explain.ts";
 import type { WaitReport } from "./queue-report-model.ts";
-import { QueueView } from "./reasons.ts";
 
 /** One demand: a run of a job, the missing instances of a service, a pod. Times are wall-clock times. */
 export interface QueueEntry {
@@ -32,6 +31,8 @@ export interface QueueEntry {
   readonly waitingSince: Millis;
   readonly waitMs: number;
   readonly reason: WaitReport;
+  /** Null if the listing has not looked further. */
+  readonly cause: WaitReason | null;
   /** Of the next task, or of the gang, if no more work arrives and all tasks use their time limits. Null if unknown. */
   readonly expectedStart: Millis | null;
 }
@@ -44,7 +45,8 @@ export const QUEUED: WaitReport = { kind: "queued", text: "other work is ahead o
  */
 export function listQueue(state: ClusterState, now: Millis): readonly QueueEntry[] {
   const whole = unfilteredState(state);
-  const view = new QueueView(whole, now);
+  const explainer = new Explainer(state, now);
+  const { view } = explainer;
   const all = [...whole.preemption.statements.values()].flatMap(({ frameworkId, demands }) =>
     demands.map((demand) => view.waitingOf(frameworkId, demand)),
   );
@@ -56,14 +58,13 @@ export function listQueue(state: ClusterState, now: Millis): readonly QueueEntry
     now,
     queue.filter(({ demand }) => countLimitOf(whole, demand) === null),
   );
-  let explained = 0;
   return queue.flatMap((waiting, index) => {
     const { framework, demand, key } = waiting;
     const { role, name, id = null, count, resources, priority, gang, timeLimitMs = null } = demand;
     if (!canViewWork(state, { frameworkId: framework.id, role, name })) return [];
     const { since } = waitOf(demand, now);
     const start = starts.get(key);
-    const isExplained = view.work + REASON_WORK * explained++ < REASONS_WORK_MAX;
+    const explained = explainer.isExhausted ? undefined : explainer.explainDemand(framework.id, demand);
     return {
       position: index + 1,
       frameworkId: framework.id,
@@ -77,7 +78,8 @@ export function listQueue(state: ClusterState, now: Millis): readonly QueueEntry
       timeLimitMs,
       waitingSince: toWallTime(whole, since),
       waitMs: Math.max(0, now - since),
-      reason: isExplained ? explainWait(state, view, waiting) : QUEUED,
+      reason: explained?.wait ?? QUEUED,
+      cause: explained?.reasons[0] ?? null,
       expectedStart: start === undefined ? null : toWallTime(whole, start),
     };
   });

@@ -2,7 +2,7 @@
 import type { FrameworkId, Millis, RoleName } from "../../../kernel/ids.ts";
 
 export interface WaitReport {
-  /** See `WaitReason`. `at-limit`: of its role or namespace. `queued`: the listing has not looked further. */
+  /** See `QueueStatus`. `at-limit`, `over-limit`: of its role or namespace. `queued`: the listing has not looked further. */
   readonly kind:
     | "starting"
     | "backs-off"

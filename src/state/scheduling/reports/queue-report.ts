@@ -1,25 +1,24 @@
-// Words the reason for a wait. The state may be filtered, and the report names only what its user may view.
+// Words the place of a demand in the queue. The state may be filtered, and the report names only what its user may view.
 import type { Millis } from "../../../kernel/ids.ts";
+import { timeText } from "../../../placement/refusal-text.ts";
 import type { ClusterState } from "../../model.ts";
 import { canViewWork, type NamedWork } from "../../visibility/unfiltered.ts";
 import { toWallTime } from "../../wall-time.ts";
 import type { QueueHold } from "../queue-model.ts";
 import type { Waiting } from "../shares/waiting.ts";
 import type { WaitReport } from "./queue-report-model.ts";
-import type { QueueView, WaitReason } from "./reasons.ts";
-import { timeText } from "./report-text.ts";
+import type { QueueStatus, QueueView } from "./queue-view.ts";
 
 /** @param view of the unfiltered state */
 export function reportWait(state: ClusterState, view: QueueView, waiting: Waiting): WaitReport {
   const { demand } = waiting;
-  const report = describe(state, view.reasonOf(waiting), demand.gang !== undefined);
+  const report = describe(state, view.reasonOf(waiting));
   if (demand.gang === undefined || report.kind === "starting" || report.kind === "backs-off") return report;
   const gang = { size: demand.count, fitting: view.fittingTasks(waiting) };
-  const opening = `the gang's ${gang.size} tasks start together, and the agents have room for ${gang.fitting}`;
-  return { ...report, gang, text: `${opening}; ${report.text}` };
+  return { ...report, gang };
 }
 
-function describe(state: ClusterState, reason: WaitReason, isGang: boolean): WaitReport {
+function describe(state: ClusterState, reason: QueueStatus): WaitReport {
   const { kind } = reason;
   switch (reason.kind) {
     case "starting":
@@ -54,15 +53,7 @@ function describe(state: ClusterState, reason: WaitReason, isGang: boolean): Wai
         text: "nothing is held for it, because it needs resources that are held for other work, or those of tasks that may never end",
       };
     case "too-large":
-      if (!reason.hasAgent) return { kind, text: "no available agent meets its constraints" };
-      return {
-        kind,
-        text: isGang
-          ? "the eligible agents are too few or too small for all of them"
-          : "no eligible agent is large enough",
-      };
-    case "over-limit":
-      return { kind, text: `it alone exceeds the limit of role ${reason.role} for ${reason.resource}` };
+      return { kind, text: "its framework accepts none of the agents that have room" };
     case "full":
       return { kind, text: "it waits for tasks to end" };
   }

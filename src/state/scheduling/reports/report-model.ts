@@ -1,6 +1,8 @@
 // The preemption parts of the report of `tepui why`.
+
 import type { Resources } from "../../../allocator/index.ts";
 import type { AgentId, FrameworkId, Millis, RoleName, TaskId } from "../../../kernel/ids.ts";
+import type { WaitReason } from "../../../placement/reason.ts";
 import type { ReachedLimit } from "../../namespaces/share.ts";
 import type { Demand, DemandVerdict, Preemption, Reason } from "../model.ts";
 import type { WaitReport } from "./queue-report-model.ts";
@@ -18,7 +20,10 @@ export interface DemandReport extends Pick<Demand, "name" | "role" | "resources"
   readonly keptForGpusOn?: string;
   /** Applies to the next task that has no preemption. */
   readonly verdict: VerdictReport;
+  /** What preemption does for it. */
   readonly text: string;
+  /** Absent in the reports of older masters. */
+  readonly reason?: WaitReason;
   /** Its place in the queue, if that adds to the verdict. */
   readonly queue?: WaitReport;
 }

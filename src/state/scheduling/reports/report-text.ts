@@ -1,5 +1,5 @@
 // The wording of preemption reports. Reports include it, so that the CLI and the web UI show the same text.
-import { formatTimestamp } from "../../../kernel/timestamps.ts";
+import { type Explanation, sentenceOf, timeText } from "../../../placement/refusal-text.ts";
 import type { Protection } from "../model.ts";
 import type {
   DemandReport,
@@ -15,21 +15,18 @@ const PROTECTIONS: Readonly<Record<Protection, string>> = {
   share: "their role's fair share",
 };
 
-export function demandText({
-  role,
+export function progressesText({
   preemptions,
   preemptionCount,
-  verdict,
-}: Omit<DemandReport, "text">): string {
-  const parts = preemptions.map(progressText);
-  if (preemptionCount > parts.length)
-    parts.push(`${preemptionCount - parts.length} more preemptions are in progress`);
-  if (verdict.kind !== "in-progress")
-    parts.push(`${parts.length === 0 ? "" : "for the next task, "}${verdictText(verdict, role)}`);
-  return parts.join("; ");
+}: Pick<DemandReport, "preemptions" | "preemptionCount">): string {
+  const more = preemptionCount - preemptions.length;
+  return [
+    ...preemptions.map(progressText),
+    ...(more > 0 ? [`${more} more preemptions are in progress`] : []),
+  ].join("; ");
 }
 
-function verdictText(
+export function verdictText(
   verdict: Exclude<VerdictReport, { readonly kind: "in-progress" }>,
   role: string,
 ): string {
@@ -47,7 +44,7 @@ function verdictText(
     case "at-limit":
       return `no task is preempted for it, because role ${verdict.role} would exceed its limit for ${verdict.resource}`;
     case "cannot-borrow":
-      return `the free ${verdict.resource} resource is guaranteed to other roles, and only preemptible tasks can borrow it; raise the guarantee of role ${role}, or lower the service's healthy minimum (--min-healthy)`;
+      return sentenceOf(borrowingExplanation(verdict.resource, role));
     case "not-entitled":
       return `no task is preempted for it: it does not fit within a guarantee of role ${role}, the role has at least half of its fair share, and no task in the role has a lower priority`;
     case "no-victims":
@@ -85,6 +82,9 @@ export function victimText({ at, killAt, text }: Pick<VictimReport, "at" | "kill
     : `is being ${text}; the notice ends at ${timeText(killAt)}`;
 }
 
-export function timeText(wallMs: number): string {
-  return `${formatTimestamp(wallMs).slice(0, 19)}Z`;
+export function borrowingExplanation(resource: string, role: string): Explanation {
+  return {
+    cause: `the free ${resource} resource is guaranteed to other roles, and only preemptible tasks can borrow it`,
+    remedy: `raise the guarantee of role ${role}, or lower the service's healthy minimum (--min-healthy)`,
+  };
 }

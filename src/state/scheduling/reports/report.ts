@@ -5,24 +5,17 @@ import { sum } from "../../../allocator/index.ts";
 import type { Workloads } from "../../../kernel/built-in/frameworks.ts";
 import { workloadsOf } from "../../../kernel/built-in/frameworks.ts";
 import { pathInId, pathOfDemand } from "../../../kernel/built-in/task-ids.ts";
-import type { AgentId, FrameworkId, Millis } from "../../../kernel/ids.ts";
+import type { AgentId, FrameworkId } from "../../../kernel/ids.ts";
 import { groupBy } from "../../../kernel/lists.ts";
 import { findTask } from "../../lookups.ts";
 import type { ClusterState, Task } from "../../model.ts";
-import { findReachedLimit } from "../../namespaces/share.ts";
-import { findGpuReserve } from "../../placement/gpu-offers.ts";
 import { visibleRoleName } from "../../visibility/hidden-roles.ts";
 import { canViewWork, unfilteredState } from "../../visibility/unfiltered.ts";
 import { toWallTime } from "../../wall-time.ts";
 import { assignPreemptions } from "../demand/demands.ts";
 import { preemptionMessage } from "../grants/status.ts";
 import type { Demand, DemandVerdict, Preemption, Victim } from "../model.ts";
-import { explainDemand } from "./explain.ts";
-import { reportWait } from "./queue-report.ts";
-import type { WaitReport } from "./queue-report-model.ts";
-import { QueueView } from "./reasons.ts";
 import type { DemandReport, HoldReport, VerdictReport, VictimReport, VictimsReport } from "./report-model.ts";
-import { demandText } from "./report-text.ts";
 
 /** The demands that one response explains. Each costs a search for victims. */
 export const DEMANDS_EXPLAINED_MAX = 10;
@@ -34,56 +27,20 @@ export function visibleDemands(state: ClusterState, frameworkId: FrameworkId): r
   return demands.filter(({ role, name }) => canViewWork(state, { frameworkId, role, name }));
 }
 
-export function reportDemand(
+export function reportProgress(
   state: ClusterState,
-  now: Millis,
-  frameworkId: FrameworkId,
   demand: Demand,
-): DemandReport {
-  const verdict = reportVerdict(state, explainDemand(unfilteredState(state), frameworkId, demand, now));
-  const { name, role, resources, count, priority } = demand;
+): Pick<DemandReport, "preemptions" | "preemptionCount"> {
   const active = assignPreemptions(unfilteredState(state).preemption).get(demand) ?? [];
   const preemptions = active.slice(0, PREEMPTIONS_LISTED_MAX).map((each) => ({
     ...reportVictims(state, each.agentId, each.victims),
     phase: each.phase,
     until: toWallTime(state, each.deadline),
   }));
-  const limit = findReachedLimit(state, role, resources);
-  const keptForGpusOn =
-    active.length > 0 ? undefined : findGpuReserve(unfilteredState(state), frameworkId, demand);
-  const report = {
-    name,
-    role,
-    resources,
-    count,
-    priority,
-    preemptions,
-    preemptionCount: active.length,
-    verdict,
-    ...(limit && { limit }),
-    ...(keptForGpusOn !== undefined && { keptForGpusOn }),
-    ...(demand.agentId === null ? {} : { agentId: demand.agentId }),
-    ...(demand.excludedAgentIds.length === 0 ? {} : { excludedAgentIds: demand.excludedAgentIds }),
-  };
-  return { ...report, text: demandText(report), ...queueOf(state, now, frameworkId, demand) };
+  return { preemptions, preemptionCount: active.length };
 }
 
-/** For other waits of a single task, the verdict and the agents tell as much. */
-const QUEUE_KINDS: ReadonlySet<WaitReport["kind"]> = new Set(["holding", "held", "behind"]);
-
-function queueOf(
-  state: ClusterState,
-  now: Millis,
-  frameworkId: FrameworkId,
-  demand: Demand,
-): Pick<DemandReport, "queue"> {
-  if (demand.wait === undefined) return {};
-  const view = new QueueView(unfilteredState(state), now);
-  const queue = reportWait(state, view, view.waitingOf(frameworkId, demand));
-  return queue.gang !== undefined || QUEUE_KINDS.has(queue.kind) ? { queue } : {};
-}
-
-function reportVerdict(state: ClusterState, verdict: DemandVerdict): VerdictReport {
+export function reportVerdict(state: ClusterState, verdict: DemandVerdict): VerdictReport {
   switch (verdict.kind) {
     case "in-progress":
       return { kind: verdict.kind };
@@ -132,15 +89,11 @@ export function reportVictimsAmong(state: ClusterState, tasks: readonly Task[]):
   return tasks.flatMap((task) => reportVictim(state, task) ?? []).sort((a, b) => b.at - a.at);
 }
 
-/** Reads the demand and the victims of all services or all jobs. @returns a lookup by service path or job id */
-export function workloadIndex(state: ClusterState, workloads: Workloads) {
+/** Reads the victims of all services or all jobs. @returns a lookup by service path or job id */
+export function victimIndex(state: ClusterState, workloads: Workloads) {
   // A user may view a service without viewing its scheduler.
   const schedulers = [...unfilteredState(state).frameworks.values()].filter(
     ({ spec }) => workloadsOf(spec).workloads === workloads,
-  );
-  const demands = groupBy(
-    schedulers.flatMap(({ id }) => visibleDemands(state, id).map((demand) => ({ id, demand }))),
-    ({ demand }) => demand.name,
   );
   const victims = groupBy(
     schedulers.flatMap(({ completedTasks, tasks }) =>
@@ -148,10 +101,7 @@ export function workloadIndex(state: ClusterState, workloads: Workloads) {
     ),
     ({ id }) => pathInId(workloads, id) ?? "",
   );
-  return {
-    demandsOf: (name: string) => demands.get(name) ?? [],
-    victimsOf: (name: string) => victims.get(pathOfDemand(workloads, name)) ?? [],
-  };
+  return (name: string) => victims.get(pathOfDemand(workloads, name)) ?? [];
 }
 
 /** Returns the holds by agent, with one entry per role. */

@@ -1,19 +1,12 @@
 // Finds out why a demand waits in the queue, with the code that decides it.
 import { ConstraintCache } from "../../../allocator/index.ts";
-import {
-  type AgentId,
-  asWallMillis,
-  type FrameworkId,
-  type Millis,
-  type RoleName,
-} from "../../../kernel/ids.ts";
+import { type AgentId, asWallMillis, type FrameworkId, type Millis } from "../../../kernel/ids.ts";
 import type { ClusterState } from "../../model.ts";
 import { toWallTime } from "../../wall-time.ts";
-import { assignPreemptions, backoffOf, wholeOf } from "../demand/demands.ts";
+import { assignPreemptions, backoffOf } from "../demand/demands.ts";
 import { Holds } from "../holds/holds.ts";
 import type { Demand } from "../model.ts";
 import type { QueueHold } from "../queue-model.ts";
-import { Claimant } from "../shares/claimant.ts";
 import { Ledger } from "../shares/ledger.ts";
 import { Shares } from "../shares/shares.ts";
 import { toWaiting, type Waiting, waitingDemands } from "../shares/waiting.ts";
@@ -21,7 +14,7 @@ import type { Withheld } from "../shares/withheld.ts";
 import { findRoom, fittingTasks } from "../victims/room.ts";
 import { Search } from "../victims/search.ts";
 
-export type WaitReason =
+export type QueueStatus =
   /** Resources are being freed or offered for it, or it only awaits an ordinary offer. */
   | { readonly kind: "starting" | "backs-off" }
   | { readonly kind: "holding"; readonly hold: QueueHold }
@@ -31,9 +24,8 @@ export type WaitReason =
   | { readonly kind: "behind"; readonly work: Pick<QueueHold, "frameworkId" | "role" | "name"> }
   /** It gets no hold, because the tasks in its way may never end. */
   | { readonly kind: "lasting-tasks" }
-  /** It would not fit into the agents that it may use, even if they were empty. */
-  | { readonly kind: "too-large"; readonly hasAgent: boolean }
-  | { readonly kind: "over-limit"; readonly role: RoleName; readonly resource: string }
+  /** It would not fit into the agents that it may use now, even if they were empty. */
+  | { readonly kind: "too-large" }
   /** It waits for tasks to end. */
   | { readonly kind: "full" };
 
@@ -87,7 +79,7 @@ export class QueueView {
     return fittingTasks(search, waiting.demand.count);
   }
 
-  reasonOf(waiting: Waiting): WaitReason {
+  reasonOf(waiting: Waiting): QueueStatus {
     const { framework, demand, heldOn } = waiting;
     if (heldOn.length > 0) return { kind: "starting" };
     const backoff = backoffOf(this.#state.preemption.statements.get(framework.id), demand);
@@ -118,20 +110,12 @@ export class QueueView {
     return free.map(({ agentId }) => agentId);
   }
 
-  #whyNoHold(waiting: Waiting): WaitReason {
-    const { framework, demand } = waiting;
+  #whyNoHold(waiting: Waiting): QueueStatus {
     const { placement } = this.searchFor(waiting);
-    let [capacity, hasAgent] = [0, false];
-    for (const [agentId, agent] of this.#state.allocator.agents) {
-      if (capacity >= unitOf(demand) || !placement.allows(agentId, agent)) continue;
-      hasAgent = true;
-      capacity += placement.countIn(agent.total);
-    }
-    if (capacity < unitOf(demand)) return { kind: "too-large", hasAgent };
-    const { debts } = new Claimant(this.shares, framework, wholeOf(demand));
-    const debt = debts.find(({ cause, usageMax }) => cause === "limit" && usageMax < 0);
-    if (debt !== undefined)
-      return { kind: "over-limit", role: debt.scope?.role ?? demand.role, resource: debt.resource };
+    let missing = unitOf(waiting.demand);
+    for (const [agentId, agent] of this.#state.allocator.agents)
+      if (missing > 0 && placement.allows(agentId, agent)) missing -= placement.countIn(agent.total);
+    if (missing > 0) return { kind: "too-large" };
     if (this.holds.plan(waiting, { next: 0, agentIds: [] }, new Set()) === null)
       return { kind: "lasting-tasks" };
     const [rival] = this.holds.rivalsOf(waiting);

@@ -1,15 +1,21 @@
-// The view of pending workloads: their resource requests, and whether any agent can fit them.
+// The view of pending workloads: their resource requests, and why they wait.
 
-import { type MinAllocatable, type Resources, scalarOf } from "../../allocator/index.ts";
-import { causeLine } from "../../frameworks/diagnosis/format.ts";
-import { workloadsOf } from "../../kernel/built-in/frameworks.ts";
-import { asId, type FrameworkId } from "../../kernel/ids.ts";
-import type { ClusterState, Framework } from "../../state/model.ts";
-import { reportDemand, visibleDemands } from "../../state/scheduling/reports/report.ts";
-import { diagnoseByName } from "./diagnoses.ts";
-import { jobRows } from "./jobs.ts";
-import { serviceRows } from "./services.ts";
-import type { Inflate } from "./store-records.ts";
+import { type MinAllocatable, type Resources, scalarOf } from "../../../allocator/index.ts";
+import { causeLine, decidingCause } from "../../../frameworks/diagnosis/format.ts";
+import { needsOf, scalarResources } from "../../../frameworks/sdk/placement/needs.ts";
+import { workloadsOf } from "../../../kernel/built-in/frameworks.ts";
+import { asId, type FrameworkId } from "../../../kernel/ids.ts";
+import { maxOf } from "../../../kernel/lists.ts";
+import type { WaitReason } from "../../../placement/reason.ts";
+import { checkRoom } from "../../../placement/room.ts";
+import type { ClusterState, Framework } from "../../../state/model.ts";
+import { reportDemand } from "../../../state/scheduling/reports/demand-report.ts";
+import { visibleDemands } from "../../../state/scheduling/reports/report.ts";
+import { requestReason } from "../../../state/why.ts";
+import { diagnoseByName } from "../diagnoses.ts";
+import { jobRows } from "../jobs.ts";
+import { serviceRows } from "../services.ts";
+import type { Inflate } from "../store-records.ts";
 
 /** Amounts by resource name; empty if the framework has not declared a request. */
 export type ResourceRequest = Readonly<Record<string, number>>;
@@ -22,9 +28,12 @@ export interface PendingRow {
   readonly frameworkId: string;
   readonly needs: ResourceRequest;
   readonly room: ResourceFit;
+  /** The deciding cause and its remedy. Null if it is unknown. */
+  readonly reason: string | null;
+  readonly causes: readonly string[];
 }
 
-export type PendingWorkload = Omit<PendingRow, "room">;
+export type PendingWorkload = Omit<PendingRow, "room" | "reason" | "causes">;
 
 /** Whether the request fits on any agent, considering only resource amounts. */
 export type ResourceFit =
@@ -48,28 +57,35 @@ export function pendingView(state: ClusterState, inflate: Inflate) {
   const all = [...pendingWorkloads(state, inflate)];
   const rows: readonly PendingRow[] = all
     .slice(0, ROWS_MAX)
-    .map((item) => ({ ...item, room: checkFit(state, item.needs), causes: causesOf(state, item, inflate) }));
+    .map((item) => ({ ...item, room: checkFit(state, item.needs), ...causesOf(state, item, inflate) }));
   return { total: all.length, rows };
 }
 
 function causesOf(
   state: ClusterState,
-  { kind, id, name }: PendingWorkload,
+  { kind, id, name, needs }: PendingWorkload,
   inflate: Inflate,
-): readonly string[] {
-  if (kind === "framework") return demandCauses(state, asId(id));
-  return (
-    diagnoseByName(state, name, inflate)
-      .find((item) => item.kind === kind)
-      ?.causes.map(causeLine) ?? []
-  );
+): Pick<PendingRow, "reason" | "causes"> {
+  if (kind !== "framework") {
+    const causes = diagnoseByName(state, name, inflate).find((item) => item.kind === kind)?.causes ?? [];
+    return { reason: decidingCause(causes)?.text ?? null, causes: causes.map(causeLine) };
+  }
+  const reason = frameworkReason(state, asId(id), needs);
+  return {
+    reason: reason?.text ?? null,
+    causes: reason === undefined ? [] : [reason.text, ...reason.details],
+  };
 }
 
-function demandCauses(state: ClusterState, frameworkId: FrameworkId): readonly string[] {
-  const [demand] = visibleDemands(state, frameworkId);
-  if (demand === undefined) return [];
-  const { text, queue } = reportDemand(state, state.time, frameworkId, demand);
-  return [`preemption: ${text}`, ...(queue === undefined ? [] : [`queue: ${queue.text}`])];
+export function frameworkReason(
+  state: ClusterState,
+  id: FrameworkId,
+  needs: ResourceRequest,
+): WaitReason | undefined {
+  const [demand] = visibleDemands(state, id);
+  return demand === undefined
+    ? requestReason(state, state.time, state.frameworks.get(id), scalarResources(needs))
+    : reportDemand(state, state.time, id, demand).reason;
 }
 
 /**
@@ -148,28 +164,23 @@ export function toResourceRequest(minimum: MinAllocatable | undefined): Resource
   return Object.fromEntries(Object.entries(first).map(([name, millis]) => [name, millis / MILLIS]));
 }
 
-export function checkFit({ allocator }: ClusterState, needs: ResourceRequest): ResourceFit {
-  const requested = Object.entries(needs).map(([name, amount]) => [name, amount * MILLIS] as const);
-  const largest = new Map<string, number>();
-  const counts = { agents: 0, able: 0, free: 0 };
-  for (const { total, free, active } of allocator.agents.values()) {
-    if (!active) continue;
-    counts.agents += 1;
-    const satisfied = requested.filter(([name, millis]) => {
-      const capacity = scalarOf(total, name);
-      largest.set(name, Math.max(largest.get(name) ?? 0, capacity));
-      return capacity >= millis;
-    });
-    if (satisfied.length < requested.length) continue;
-    counts.able += 1;
-    if (free.length > 0 && requested.every(([name, millis]) => scalarOf(free, name) >= millis))
-      counts.free += 1;
-  }
-  if (counts.agents === 0) return { kind: "no-agents" };
-  if (counts.free > 0) return { kind: "free", agents: counts.free };
-  if (counts.able > 0) return { kind: "full", agents: counts.able };
-  const [name, millis] = requested.find(([item, amount]) => (largest.get(item) ?? 0) < amount) ?? ["", 0];
-  return name === ""
-    ? { kind: "nowhere-together" }
-    : { kind: "too-large", name, wanted: millis / MILLIS, largest: (largest.get(name) ?? 0) / MILLIS };
+/** A summary of the agents' refusals. It ignores reservations, because the request has no role. */
+export function checkFit(state: ClusterState, request: ResourceRequest): ResourceFit {
+  const needs = needsOf({ resources: request });
+  const check = (room: Resources) => checkRoom(needs, scalarResources(amountsOf(room)));
+  const agents = [...state.allocator.agents.values()].filter(({ active }) => active);
+  const able = agents.filter(({ total }) => check(total) === null);
+  const free = able.filter((each) => each.free.length > 0 && check(each.free) === null).length;
+  if (agents.length === 0) return { kind: "no-agents" };
+  if (able.length > 0)
+    return free > 0 ? { kind: "free", agents: free } : { kind: "full", agents: able.length };
+  const most = (name: string) => [name, maxOf(agents.map(({ total }) => scalarOf(total, name))) / MILLIS];
+  const refusal = checkRoom(needs, scalarResources(Object.fromEntries(Object.keys(request).map(most))));
+  if (refusal?.kind !== "resource") return { kind: "nowhere-together" };
+  return {
+    kind: "too-large",
+    name: refusal.name,
+    wanted: refusal.needed / MILLIS,
+    largest: refusal.available / MILLIS,
+  };
 }

@@ -1,0 +1,26 @@
+// What a diagnosis needs to know about the cluster.
+import type { Site } from "../../placement/feasible.ts";
+import type { AbsentAgent } from "../../placement/reason.ts";
+import type { Refusal } from "../../placement/refusal.ts";
+import type { Demand } from "../sdk/pure.ts";
+import type { Deployment } from "../services/model.ts";
+import type { Place } from "../shared/placement/place.ts";
+import type { Cause } from "./model.ts";
+
+export interface Environment {
+  /** Null if the agent is connected. */
+  readonly absence: (place: Pick<Place, "agentId" | "host">) => AbsentAgent | null;
+  /** Returns why the task waits, with the deciding cause first. */
+  readonly placement: (task: WaitingTask) => readonly Cause[];
+  /** The services that the current step of the deployment waits for, if the caller knows them. */
+  readonly awaited?: (deployment: Pick<Deployment, "steps" | "step">) => readonly string[];
+}
+
+export interface WaitingTask {
+  /** As its framework describes it. Its `name` and `id` select the stated demand. */
+  readonly demand: Demand;
+  /** Checks the rules about the workload's other tasks. */
+  readonly check?: (site: Site) => Refusal | null;
+  /** It would replace a running task only to spread the workload, so it takes no agent with GPUs that it does not need. */
+  readonly isOptional?: boolean;
+}

@@ -1,0 +1,134 @@
+// Explains the tasks of the built-in frameworks with the cluster's state.
+import type { Environment, WaitingTask } from "../../../frameworks/diagnosis/environment.ts";
+import { isTransient } from "../../../frameworks/diagnosis/model.ts";
+import { volumeReason } from "../../../frameworks/diagnosis/named-volumes.ts";
+import { needsOf, withVolumes } from "../../../frameworks/sdk/placement/needs.ts";
+import { groupBy } from "../../../kernel/lists.ts";
+import type { Needs } from "../../../placement/needs.ts";
+import { type WaitReason, type WaitReasons, withDetail } from "../../../placement/reason.ts";
+import type { Refusal } from "../../../placement/refusal.ts";
+import { avoidsGpus } from "../../../placement/room.ts";
+import { agentOf } from "../../../state/lookups.ts";
+import type { ClusterState } from "../../../state/model.ts";
+import { scarceRoomOn } from "../../../state/named-volumes/agent-share.ts";
+import { volumeStatus } from "../../../state/named-volumes/model.ts";
+import { topLevelRole } from "../../../state/namespaces/held.ts";
+import { absenceOf, statedWork, type Work } from "../../../state/scheduling/reports/agent-reasons.ts";
+import { verdictOn, withVerdict } from "../../../state/scheduling/reports/demand-report.ts";
+import { Explainer } from "../../../state/scheduling/reports/explainer.ts";
+import { DEMANDS_EXPLAINED_MAX, visibleDemands } from "../../../state/scheduling/reports/report.ts";
+import { unfilteredState } from "../../../state/visibility/unfiltered.ts";
+import { findMountedVolume } from "../pool/volume-causes.ts";
+
+interface StateEnvironment extends Environment {
+  /** Explains a task by its stated demand alone. Empty if there is none. */
+  readonly stated: (name: string, role: string) => readonly WaitReason[];
+}
+
+/** Serves one response. */
+export function createDiagnosisEnvironment(state: ClusterState, frameworkName: string): StateEnvironment {
+  const whole = unfilteredState(state);
+  // A user may view a service without viewing its scheduler.
+  const schedulers = [...whole.frameworks.values()].filter(
+    ({ spec }) => spec.name === frameworkName && !spec.isNamesake,
+  );
+  const isDisconnected =
+    schedulers.length > 0 && schedulers.every(({ connection }) => connection.kind !== "connected");
+  const demands = groupBy(
+    schedulers.flatMap(({ id }) => visibleDemands(state, id).map((demand) => ({ frameworkId: id, demand }))),
+    ({ demand }) => demand.name,
+  );
+  const explainer = new Explainer(state);
+  let verdicts = 0;
+  const explain = (work: Work): WaitReasons =>
+    withVerdict(explainer.explain(work).reasons, work.needs.role, () =>
+      work.stated && verdicts++ < DEMANDS_EXPLAINED_MAX
+        ? verdictOn(state, state.time, work.stated.frameworkId, work.stated.demand)
+        : undefined,
+    );
+  return {
+    absence: ({ agentId, host }) => absenceOf(state, agentId, host),
+    placement(task) {
+      if (isDisconnected) return [{ kind: "scheduler-disconnected" }];
+      const { work, volumes } = workOf(state, task);
+      if (work === undefined) return [volumeReason(volumes)];
+      const { name = "", id, reservationOwner } = task.demand;
+      const stated = demands
+        .get(name)
+        ?.find(
+          ({ demand }) =>
+            (id === undefined || (demand.id ?? id) === id) && demand.reservationOwner === reservationOwner,
+        );
+      const reasons = explain({ ...work, stated });
+      return volumes.length === 0 || isTransient(reasons[0])
+        ? reasons
+        : withDetail(reasons, volumeReason(volumes));
+    },
+    stated(name, role) {
+      const stated = demands.get(name)?.find(({ demand }) => demand.role === role);
+      return stated === undefined ? [] : explain(statedWork(whole, stated.frameworkId, stated.demand));
+    },
+  };
+}
+
+/** Returns why the task can never start. */
+export function permanentReasonOf(
+  state: ClusterState,
+  task: WaitingTask,
+  explainer = new Explainer(state),
+): WaitReason | undefined {
+  const { work, volumes } = workOf(state, task);
+  const reason = work === undefined ? volumeReason(volumes) : explainer.permanentReason(work);
+  return reason?.isPermanent ? reason : undefined;
+}
+
+/** Also returns the task's volumes that exist. `work` is undefined if no agent can mount them. */
+function workOf(state: ClusterState, task: WaitingTask) {
+  const { demand } = task;
+  const names = [...new Set(demand.namedVolumes?.map(({ name }) => name))];
+  const volumes = names
+    .flatMap((name) => findMountedVolume(state, name) ?? [])
+    .map((volume) => ({ ...volume, ...volumeStatus(state, volume) }));
+  const one = withVolumes({ ...demand, count: 1 }, demand.role ?? "*", { volumes, unsupportedAgents: [] });
+  const needs = one && needsOf(one);
+  const work: Work | undefined = needs && {
+    needs,
+    gang: needs.gang && { size: demand.count ?? 1, task: needsOf(demand), isOnOneAgent: names.length > 0 },
+    check: checkOf(unfilteredState(state), task, needs, names.length - volumes.length),
+  };
+  return { work, volumes };
+}
+
+/** Only a constraint on the region opens other regions to a service or a job. */
+const OTHER_REGION: Refusal = {
+  kind: "constraint",
+  failures: [
+    {
+      constraint: {
+        selector: { kind: "region" },
+        predicate: { kind: "text-equals", value: "the masters' region" },
+      },
+      value: { kind: "not-text" },
+    },
+  ],
+};
+
+function checkOf(
+  state: ClusterState,
+  task: WaitingTask,
+  needs: Needs,
+  newVolumes: number,
+): NonNullable<Work["check"]> {
+  const { agents } = state.allocator;
+  const namesRegion = needs.constraints?.flat().some(({ selector }) => selector.kind === "region");
+  const skipsGpus = task.isOptional && avoidsGpus(needs) && [...agents.values()].some(({ gpu }) => !gpu);
+  const own = topLevelRole(needs.role);
+  return (site) => {
+    const { remote, gpu } = agents.get(site.agentId) ?? {};
+    if (remote && !namesRegion) return OTHER_REGION;
+    if (gpu && skipsGpus) return { kind: "gpu-reserve" };
+    const scarce = newVolumes === 0 ? [] : scarceRoomOn(state, agentOf(state, site.agentId), newVolumes);
+    const isCrowded = scarce.some(({ namespace = own }) => namespace === own);
+    return task.check?.(site) ?? (isCrowded ? { kind: "excluded", by: "volume-limit" } : null);
+  };
+}

@@ -1,0 +1,167 @@
+// Applies src/placement to all agents, and reports the deciding refusals.
+import { ConstraintCache, isPlain, type Resources, sum } from "../../../allocator/index.ts";
+import { isKubernetes } from "../../../kernel/built-in/frameworks.ts";
+import { asId, type FrameworkId } from "../../../kernel/ids.ts";
+import { CLUSTER_NETWORK, NETWORK_ATTRIBUTE } from "../../../kernel/network-names.ts";
+import { matchRegex } from "../../../placement/constraints/regex.ts";
+import type { Site } from "../../../placement/feasible.ts";
+import { fullReserveOf } from "../../../placement/gpu-reserve.ts";
+import type { Needs } from "../../../placement/needs.ts";
+import { type Candidate, findObstacles, type Obstacle, obstacleOn } from "../../../placement/obstacle.ts";
+import {
+  type AbsentAgent,
+  type ReasonFacts,
+  type WaitReason,
+  waitReason,
+} from "../../../placement/reason.ts";
+import type { Refusal } from "../../../placement/refusal.ts";
+import { explainObstacle, refusalText, ruleText, unmetText } from "../../../placement/refusal-text.ts";
+import { traitsOfResource } from "../../../placement/resources/metadata.ts";
+import { countIn } from "../../../placement/room.ts";
+import { frameworkOf } from "../../lookups.ts";
+import type { ClusterState } from "../../model.ts";
+import { offersOn, unusedIn } from "../../placement/gpu-offers.ts";
+import { siteOf } from "../../placement/sites.ts";
+import { DemandFit } from "../demand/fit.ts";
+import type { Demand } from "../model.ts";
+
+/** Waiting tasks of one kind, or those of a dry run. */
+export interface Work {
+  readonly needs: Needs;
+  /** `task` is without the disk of new volumes, which the gang needs only once. */
+  readonly gang?: { readonly size: number; readonly task: Needs; readonly isOnOneAgent: boolean } | undefined;
+  /** Without it, the queue and preemption are left out. */
+  readonly stated?: { readonly frameworkId: FrameworkId; readonly demand: Demand } | undefined;
+  /** The rules that `needs` cannot express. */
+  readonly check?: (site: Site) => Refusal | null;
+}
+
+export function statedWork(state: ClusterState, frameworkId: FrameworkId, demand: Demand): Work {
+  const by = isKubernetes(frameworkOf(state, frameworkId).spec) ? "kubernetes" : "framework";
+  const excluded = new Set(demand.excludedAgentIds);
+  return {
+    needs: { ...demand, excludedAgentIds: [] },
+    gang: demand.gang && { size: demand.count, task: demand, isOnOneAgent: false },
+    stated: { frameworkId, demand },
+    // Frameworks exclude an agent for reasons that end, so this refusal is not permanent.
+    check: ({ agentId }) => (excluded.has(agentId) ? { kind: "excluded", by } : null),
+  };
+}
+
+/** Returns the deciding refusal first, or none if a task fits. @param state unfiltered */
+export function agentReasons(
+  state: ClusterState,
+  work: Work,
+  candidates = candidatesOf(state, work),
+): readonly WaitReason[] {
+  const { needs } = work;
+  const obstacles = findObstacles(needs, candidates, contextOf(state));
+  if (obstacles?.length === 0) return [waitReason({ kind: "no-agents" }, explainObstacle(undefined))];
+  // Of the other agents, only those that are out of service matter: the task would fit there.
+  const relevant = (obstacles ?? []).filter(
+    ({ isPermanent, refusal }, at) => at === 0 || !(isPermanent || "needed" in refusal),
+  );
+  return relevant.map((each) => {
+    const obstacle = {
+      ...each,
+      refusal: asNetwork(each.refusal),
+      isPinned: needs.agentId === each.site.agentId,
+    };
+    return waitReason(factsOf(state, obstacle), explainObstacle(obstacle), each.isPermanent);
+  });
+}
+
+/** Returns why the agents could not run the whole gang, even if they were empty. */
+export function gangReason(state: ClusterState, work: Work): WaitReason | undefined {
+  if (work.gang === undefined) return undefined;
+  const { size, task, isOnOneAgent } = work.gang;
+  let fitting = 0;
+  for (const candidate of candidatesOf(state, work)) {
+    if (obstacleOn(work.needs, candidate, contextOf(state))?.isPermanent) continue;
+    const count = countIn(task, candidate.total);
+    fitting = isOnOneAgent ? Math.max(fitting, count) : fitting + count;
+    if (fitting >= size) return undefined;
+  }
+  const explanation = isOnOneAgent
+    ? {
+        cause: `a named volume keeps the gang's ${size} tasks on one agent, which can run at most ${fitting}`,
+        remedy: "use shared storage, or fewer or smaller tasks",
+      }
+    : {
+        cause: `the gang has ${size} tasks, and the eligible agents can run at most ${fitting}`,
+        remedy: "use fewer or smaller tasks, or add agents",
+      };
+  return waitReason({ kind: "gang-too-large", size, fitting, isOnOneAgent }, explanation, true);
+}
+
+/** @param isEmpty as if the agents ran no tasks */
+export function* candidatesOf(state: ClusterState, work: Work, isEmpty = false): Generator<Candidate> {
+  const { needs, stated, check } = work;
+  const framework = stated && frameworkOf(state, stated.frameworkId);
+  const fit =
+    framework &&
+    new DemandFit(state, framework, { ...needs, count: work.gang?.size ?? 1 }, new ConstraintCache());
+  for (const agent of state.agents.values()) {
+    const entry = state.allocator.agents.get(agent.id);
+    if (entry === undefined) continue;
+    const site = siteOf(state, agent, needs.role);
+    const total = capacityOf(needs, entry.total);
+    yield {
+      site,
+      total,
+      free: isEmpty ? total : unusedIn(entry, offersOn(state, agent.id)),
+      reserve: !isEmpty && entry.gpu && fit?.leavesGpuReserve ? fullReserveOf(entry.total) : undefined,
+      refusal: check?.(site) ?? fit?.checkAgent(agent.id) ?? null,
+    };
+  }
+}
+
+export function contextOf({ wall }: ClusterState) {
+  return { wallMs: wall, matches: matchRegex };
+}
+
+/** What is reserved for one instance is in use, but still a part of the agent's capacity. */
+function capacityOf({ resources, reservationOwner }: Needs, total: Resources): Resources {
+  if (isPlain(total) || !isPlain(resources) || reservationOwner !== undefined) return total;
+  return sum(total.map((each) => [traitsOfResource(each).owner === null ? each : { ...each, meta: "" }]));
+}
+
+/** Before log format 13, demand states the cluster network as a constraint. */
+function asNetwork(refusal: Refusal): Refusal {
+  const selector = refusal.kind === "constraint" ? refusal.failures[0]?.constraint.selector : undefined;
+  const isNetwork = selector?.kind === "attribute" && selector.name === NETWORK_ATTRIBUTE;
+  return isNetwork ? { kind: "network", network: CLUSTER_NETWORK } : refusal;
+}
+
+function factsOf(state: ClusterState, { refusal, isPermanent, site }: Obstacle): ReasonFacts {
+  switch (refusal.kind) {
+    case "other-agent":
+      return { kind: "no-agents" };
+    case "constraint":
+      return { kind: "constraint", constraint: unmetText(refusal) };
+    case "peers":
+      return { kind: "constraint", constraint: ruleText(refusal.rule) };
+    case "network":
+      return refusal;
+    case "port":
+    case "dynamic-ports":
+      return { kind: "port", port: refusal.kind === "port" ? refusal.port : null, isInUse: !isPermanent };
+    case "resource": {
+      const amounts = { needed: refusal.needed / 1_000, available: refusal.available / 1_000 };
+      return { kind: "insufficient-resources", resource: refusal.name, ...amounts, isTooLarge: isPermanent };
+    }
+    default: {
+      const agent = absenceOf(state, site.agentId, site.hostname);
+      return agent === null
+        ? { kind: "agent-excluded", host: site.hostname, reason: refusalText(refusal), refusal: refusal.kind }
+        : { kind: "agent-unreachable", agent, taskIds: [] };
+    }
+  }
+}
+
+/** Null if the agent is connected. */
+export function absenceOf({ agents }: ClusterState, id: string, host: string): AbsentAgent | null {
+  const connection = agents.get(asId(id))?.connection;
+  if (connection?.kind === "connected") return null;
+  return { id, host, state: connection?.kind ?? "removed", since: connection?.since ?? null };
+}

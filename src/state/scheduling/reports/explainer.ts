@@ -1,0 +1,185 @@
+// Decides the one reason why work waits. The first of these that applies is the cause:
+//
+//   1. what would remain in an empty cluster: a constraint, the agents' size, or a limit that the work alone exceeds
+//   2. a limit that its namespace or role has reached
+//   3. a hold for other work, without which it would fit
+//   4. the refusal of the agent that comes closest
+//   5. the guarantees of other roles, or a backoff
+//
+// If the master already preempts or holds resources for the work, that is the remedy. The rest are details.
+import { formatResources, type Resources } from "../../../allocator/index.ts";
+import type { FrameworkId, Millis, RoleName } from "../../../kernel/ids.ts";
+import {
+  type WaitReason,
+  type WaitReasons,
+  waitReason,
+  withDetail,
+  withRemedy,
+} from "../../../placement/reason.ts";
+import { WAIT_OR_ADD_AGENT } from "../../../placement/refusal-text.ts";
+import type { ClusterState } from "../../model.ts";
+import { countLimitOf, exhaustedLimitOf } from "../../namespaces/launch-limits.ts";
+import { unfilteredState } from "../../visibility/unfiltered.ts";
+import { REASON_WORK, REASONS_WORK_MAX } from "../limits.ts";
+import type { Demand } from "../model.ts";
+import { ANY_TASK, type Waiting } from "../shares/waiting.ts";
+import { agentReasons, candidatesOf, gangReason, statedWork, type Work } from "./agent-reasons.ts";
+import { reportWait } from "./queue-report.ts";
+import type { WaitReport } from "./queue-report-model.ts";
+import { QueueView } from "./queue-view.ts";
+import { guaranteeReason, limitReason } from "./quota-reasons.ts";
+import { reportHolds, reportProgress } from "./report.ts";
+import { progressesText } from "./report-text.ts";
+
+export interface Explained {
+  readonly reasons: WaitReasons;
+  /** The work's place in the queue, with the text of the deciding reason. */
+  readonly wait: WaitReport;
+}
+
+/** Serves one response. The state may be filtered, and the reasons name only what its user may view. */
+export class Explainer {
+  readonly #state: ClusterState;
+  readonly #whole: ClusterState;
+  readonly #now: Millis;
+  #view: QueueView | undefined;
+  #work = 0;
+
+  constructor(state: ClusterState, now: Millis = state.time) {
+    this.#state = state;
+    this.#whole = unfilteredState(state);
+    this.#now = now;
+  }
+
+  get view(): QueueView {
+    this.#view ??= new QueueView(this.#whole, this.#now);
+    return this.#view;
+  }
+
+  /** Later reasons leave out the queue. */
+  get isExhausted(): boolean {
+    return this.#work + (this.#view?.work ?? 0) >= REASONS_WORK_MAX;
+  }
+
+  /** Returns why the work can never start. It usually reads only one agent. */
+  permanentReason(work: Work): WaitReason | undefined {
+    const state = this.#whole;
+    if (state.agents.size === 0) return undefined;
+    const [refusal] = agentReasons(state, work, candidatesOf(state, work, true));
+    if (refusal !== undefined) this.#work += state.agents.size;
+    const reason = refusal?.isPermanent ? refusal : (gangReason(state, work) ?? limitReason(state, work));
+    return reason?.isPermanent ? reason : undefined;
+  }
+
+  explainDemand(frameworkId: FrameworkId, demand: Demand): Explained {
+    return this.explain(statedWork(this.#whole, frameworkId, demand));
+  }
+
+  /** For a task that the framework has not stated. */
+  explainTask(frameworkId: FrameworkId, role: RoleName, resources: Resources): Explained {
+    return this.explainDemand(frameworkId, {
+      ...ANY_TASK,
+      role,
+      resources,
+      name: "",
+      priority: 0,
+      preemptible: false,
+    });
+  }
+
+  explain(work: Work): Explained {
+    const stated = this.isExhausted ? undefined : work.stated;
+    const waiting = stated && this.view.waitingOf(stated.frameworkId, stated.demand);
+    const place = waiting && reportWait(this.#state, this.view, waiting);
+    const permanent = this.permanentReason(work);
+    const reasons: WaitReasons = permanent ? [permanent] : this.#temporaryReasons(work, waiting, place);
+    this.#work += REASON_WORK + this.#whole.agents.size;
+    return {
+      reasons,
+      wait: { ...place, kind: kindOf(reasons[0], place?.kind ?? "queued"), text: reasons[0].text },
+    };
+  }
+
+  #temporaryReasons(work: Work, waiting: Waiting | undefined, place: WaitReport | undefined): WaitReasons {
+    const [limit, refusals] = [limitReason(this.#whole, work), agentReasons(this.#whole, work)];
+    if (waiting === undefined || place === undefined) return joined([limit, ...refusals]) ?? [NOT_OFFERED];
+    const count = this.#countLimit(waiting, place);
+    if (count !== null) return [queueReason("at-limit", count)];
+    const inQueue = queueReason(place.kind, place.text);
+    const isBlocked = place.kind === "held" || place.kind === "backs-off";
+    const causes =
+      joined([limit, isBlocked ? inQueue : gangRoom(place), ...refusals]) ??
+      (place.kind === "starting" ? undefined : joined([this.#withheld(waiting)]));
+    const isQueued = place.kind === "holding" || place.kind === "behind";
+    const progress = this.#progress(waiting);
+    if (causes === undefined) return [progress ?? (place.kind === "starting" ? STARTING : inQueue)];
+    if (progress !== undefined) return withRemedy(causes, progress);
+    // The user can have a limit raised, so that remedy stays.
+    if (isQueued) return (limit === undefined ? withRemedy : withDetail)(causes, inQueue);
+    return place.kind === "lasting-tasks" && place.gang !== undefined ? withDetail(causes, inQueue) : causes;
+  }
+
+  /** The namespace's number of tasks, addresses or ports. */
+  #countLimit({ demand }: Waiting, { kind }: WaitReport): string | null {
+    // Stated demand has room and still waits.
+    const isRefused = demand.wait !== undefined && (kind === "starting" || kind === "backs-off");
+    return countLimitOf(this.#whole, demand) ?? (isRefused ? exhaustedLimitOf(this.#whole, demand) : null);
+  }
+
+  /** Why the task may not use resources that are free. */
+  #withheld(waiting: Waiting): WaitReason | undefined {
+    const { claimant, placement } = this.view.searchFor(waiting);
+    const guarantee = guaranteeReason(this.#state, claimant);
+    if (guarantee !== undefined) return guarantee;
+    for (const [agentId, [hold]] of reportHolds(this.#state, ({ name }) => name !== waiting.demand.name)) {
+      const host = this.#whole.agents.get(agentId)?.spec.hostname;
+      if (hold === undefined || host === undefined || placement.checkAgent(agentId) !== null) continue;
+      const facts = {
+        kind: "held",
+        host,
+        role: hold.role,
+        resources: formatResources(hold.resources),
+      } as const;
+      const cause = `${facts.resources} on ${host} is held for a waiting task of role ${hold.role}`;
+      return waitReason(facts, { cause, remedy: WAIT_OR_ADD_AGENT });
+    }
+    return undefined;
+  }
+
+  #progress({ demand, heldOn }: Waiting): WaitReason | undefined {
+    if (heldOn.length === 0) return undefined;
+    return preemptionReason("in-progress", progressesText(reportProgress(this.#state, demand)));
+  }
+}
+
+const NOT_OFFERED = waitReason(
+  { kind: "waiting-for-offer" },
+  { cause: "the resources have not been offered to the scheduler yet", remedy: null },
+);
+const STARTING = waitReason({ kind: "waiting-for-offer" }, { cause: "it is about to start", remedy: null });
+
+function joined(all: readonly (WaitReason | undefined)[]): WaitReasons | undefined {
+  const [first, ...others] = all.filter((each) => each !== undefined);
+  return first && others.reduce<WaitReasons>(withDetail, [first]);
+}
+
+function gangRoom({ kind, gang }: WaitReport): WaitReason | undefined {
+  if (gang === undefined || gang.fitting >= gang.size) return undefined;
+  const cause = `the gang's ${gang.size} tasks start together, and the agents have room for ${gang.fitting}`;
+  return queueReason(kind, cause, WAIT_OR_ADD_AGENT);
+}
+
+function queueReason(reason: WaitReport["kind"], message: string, remedy: string | null = null): WaitReason {
+  return waitReason({ kind: "queue", reason, message }, { cause: message, remedy });
+}
+
+export function preemptionReason(verdict: string, message: string): WaitReason {
+  return waitReason({ kind: "preemption", verdict, message }, { cause: message, remedy: null });
+}
+
+function kindOf(reason: WaitReason, inQueue: WaitReport["kind"]): WaitReport["kind"] {
+  const isLimit = "quota" in reason && reason.quota.kind === "limit";
+  if (reason.isPermanent) return isLimit ? "over-limit" : "too-large";
+  if (reason.kind === "queue" && reason.reason === "at-limit") return "at-limit";
+  return isLimit && (inQueue === "full" || inQueue === "lasting-tasks") ? "at-limit" : inQueue;
+}
