@@ -294,7 +294,7 @@ function mountVolume(value: string): VolumeRequest | null {
 type VolumeNeed = Pick<VolumeRequest, "name" | "sizeMb">;
 type Location = Pick<VolumeInfo, "agentId" | "hostname" | "reason" | "namespace">;
 
-export const NO_ROOM_FOR_VOLUMES = "at its limit of volumes, or at the namespace's share of it";
+const NO_ROOM_FOR_VOLUMES = "at its limit of volumes, or at the namespace's share of it";
 
 /** Returns the ids of the agents that cannot take `count` more volumes for a task in the role. */
 export function agentsWithoutRoom(

@@ -2,6 +2,7 @@
 
 import { parseResources, type Resources } from "../allocator/index.ts";
 import { reportLines } from "../frameworks/diagnosis/format.ts";
+import { parsePlannedTask } from "../frameworks/diagnosis/planned-task.ts";
 import type { Millis } from "../kernel/ids.ts";
 import type { Event } from "../state/events.ts";
 import type { ClusterState, Task } from "../state/model.ts";
@@ -32,6 +33,7 @@ import { overview } from "./views/overview.ts";
 import { type ListQuery, paginate } from "./views/paginate.ts";
 import { POOL_VIEWS } from "./views/pool/lists.ts";
 import { problemsView } from "./views/problems.ts";
+import { permanentReasonOf } from "./views/queue/environment.ts";
 import {
   BUILT_IN_FRAMEWORKS,
   findPendingWorkload,
@@ -158,6 +160,7 @@ const VIEW_NAMES = [
   "whatif",
   "why",
   "queue",
+  "placement",
 ];
 /** Every path that `handleHistoryRequest` serves. */
 export const HISTORY_PATHS: readonly string[] = [
@@ -203,6 +206,7 @@ export async function handleHistoryRequest(
   if (view === "compare") return await compare(historyReader, filter, at, query, dependencies);
   if (view === "events") return await events(historyReader, query, dependencies);
   if (view === "why") return await explainAt(historyReader, at, query, dependencies);
+  if (view === "placement") return await placement(historyReader, filter, at, query);
   if (view === "queue" && ids.length === 0) {
     const { now, ...list } = query;
     const timeOf = (state: ClusterState) => currentTime(state, at.kind === "wall" ? `${at.ms}` : now);
@@ -238,6 +242,21 @@ export async function handleHistoryRequest(
   return await renderAt(historyReader, at, ({ state }) =>
     render(state, parseListQuery(query), dependencies.inflate, dependencies),
   );
+}
+
+async function placement(
+  historyReader: HistorySource,
+  filter: ReadFilter | null,
+  at: PointInTime,
+  { task = "" }: HistoryRequest["query"],
+): Promise<HistoryResponse> {
+  const demand = parsePlannedTask(task);
+  if (!demand.ok) return { status: 400, value: `Invalid 'task': ${demand.error}` };
+  if (filter?.canViewRole(demand.value.role ?? "*") === false)
+    return { status: 403, value: "You may not view the task's role" };
+  return await renderAt(historyReader, at, ({ state }) => ({
+    reason: permanentReasonOf(state, { demand: demand.value }) ?? null,
+  }));
 }
 
 /** Returns null if the percent-encoding is invalid. */

@@ -152,7 +152,7 @@ export class ReadFilter {
       offers: new Map([...state.offers].filter(([, { frameworkId }]) => frameworks.has(frameworkId))),
     };
     return this.#isMember
-      ? toMemberState(filtered, state.offers, (role) => this.#canViewRole(role))
+      ? toMemberState(filtered, state.offers, (role) => this.canViewRole(role))
       : filtered;
   }
 
@@ -167,8 +167,8 @@ export class ReadFilter {
   }: Pick<OperatorAction, "kind"> & Partial<OperatorAction>): boolean {
     if (this.#isMember) {
       const [first] = about ?? [];
-      if (ROLE_EVENT_KINDS.test(kind)) return about?.every((role) => this.#canViewRole(role)) === true;
-      if (NAMESPACE_EVENT_KINDS.test(kind)) return first !== undefined && this.#canViewRole(first);
+      if (ROLE_EVENT_KINDS.test(kind)) return about?.every((role) => this.canViewRole(role)) === true;
+      if (NAMESPACE_EVENT_KINDS.test(kind)) return first !== undefined && this.canViewRole(first);
       if (kind === "PolicyChanged" || (via !== undefined && first === undefined)) return false;
     }
     if (via !== undefined) return about?.every((path) => this.#canView("view_services", { path })) === true;
@@ -201,7 +201,7 @@ export class ReadFilter {
   #namesHiddenReservation(event: Event): boolean {
     if (event.kind !== "AgentRegistered") return false;
     const roles = event.spec.resources.flatMap(({ meta }) => traitsOf(meta).reservedTo ?? []);
-    return !roles.every((role) => this.#canViewRole(role));
+    return !roles.every((role) => this.canViewRole(role));
   }
 
   #canViewWork(state: ClusterState, { frameworkId, role, name }: NamedWork): boolean {
@@ -212,7 +212,7 @@ export class ReadFilter {
     return this.#canView("view_services", { path: pathOfDemand(owner.workloads, name) });
   }
 
-  #canViewRole(role: string): boolean {
+  canViewRole(role: string): boolean {
     return this.#canView("view_roles", { role });
   }
 

@@ -48,7 +48,7 @@ import {
 import type { DemandReport, HoldReport, VictimReport } from "./scheduling/reports/report-model.ts";
 import { isTerminal } from "./statuses.ts";
 import { groupOf } from "./task-groups.ts";
-import { withoutHiddenNames } from "./visibility/hidden-roles.ts";
+import { canViewRole, withoutHiddenNames } from "./visibility/hidden-roles.ts";
 import { unfilteredState } from "./visibility/unfiltered.ts";
 import { explanationInWallTime, toWallTime } from "./wall-time.ts";
 
@@ -306,16 +306,16 @@ export function why(
   });
 }
 
-/** A framework with several roles has not said which one the task uses. */
+/** The request names no role, so it takes the first one for which the framework wants offers. */
 export function requestReason(
   state: ClusterState,
   now: Millis,
   framework: Framework | undefined,
   requested: Resources | null,
 ): WaitReason | undefined {
-  const [role, ...others] = framework?.spec.roles ?? [];
-  if (framework === undefined || role === undefined || others.length > 0 || !requested?.length)
-    return undefined;
+  const { roles = [] } = framework?.spec ?? {};
+  const role = roles.find((each) => !framework?.suppressedRoles.includes(each) && canViewRole(state, each));
+  if (framework === undefined || role === undefined || !requested?.length) return undefined;
   return new Explainer(state, now).explainTask(framework.id, role, requested).reasons[0];
 }
 

@@ -111,7 +111,7 @@ export function formatCause(text: string): string {
       formatTimestamp(Date.parse(time)),
     )
     .replace(
-      /(?<=no agent has )([\d.]+) MB( of \w+(?:; the largest has| free; the most is) )([\d.]+)/,
+      /(?<= agent has )([\d.]+) MB( of \w+ (?:\(the largest has|free \(the most is) )([\d.]+)/,
       (_, needed, between, available) =>
         formatMemory(Number(needed)) + between + formatMemory(Number(available)),
     );

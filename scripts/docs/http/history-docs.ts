@@ -76,6 +76,9 @@ const VIEW_DOCS: Readonly<Record<string, OperationDoc>> = {
   diagnoses: view("Diagnose a service or job", "HistoryDiagnoses", {
     search: [STRING, "The name of the service or job."],
   }),
+  placement: view("Check whether a task can ever start", "HistoryPlacement", {
+    task: [STRING, "The task as JSON, in the form of the SDK's `Demand`."],
+  }),
   find: view("Search for objects by name or ID", "HistorySearch", {
     search: [STRING, "The text to search for."],
   }),

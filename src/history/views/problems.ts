@@ -2,6 +2,7 @@
 // because the log does not know when there is no leader.
 
 import { causeLine, type DiagnosisReport } from "../../frameworks/diagnosis/format.ts";
+import { isPermanent } from "../../frameworks/diagnosis/model.ts";
 import { SERVICES_FRAMEWORK } from "../../kernel/built-in/frameworks.ts";
 import { jobName } from "../../kernel/built-in/task-ids.ts";
 import { asId } from "../../kernel/ids.ts";
@@ -40,6 +41,7 @@ import {
 import { jobRows } from "./jobs.ts";
 import { expiriesAt } from "./masters.ts";
 import { findOrphans } from "./orphans.ts";
+import { neverFitsProblems } from "./queue/never-fits.ts";
 import { type Inflate, readRecords } from "./store-records.ts";
 import { unreadableProblems } from "./unreadable-records.ts";
 
@@ -65,6 +67,7 @@ const KINDS = {
   "volume-unavailable": ["services", "services wait for a volume on an absent agent"],
   "crash-loop": ["services", "services are in a crash loop"],
   "launch-failure": ["services", "services cannot launch"],
+  "never-fits": ["why", "workloads cannot start, even in an empty cluster"],
   unhealthy: ["services", "services are unhealthy"],
   "claim-conflict": ["services", "published ports and host names are in conflict"],
   "volume-drained": ["volumes", "volumes are on a drained agent"],
@@ -140,6 +143,7 @@ export function problemsView(
     ...encryptionProblems(state),
     ...storeKeyProblems(state),
     ...serviceProblems(state, wallMs, inflate),
+    ...neverFitsProblems(state, inflate),
     ...spreadProblems(state, inflate),
     ...claimProblems(state),
     ...jobProblems(state, inflate),
@@ -371,6 +375,12 @@ function failureProblem({ name, causes, running }: DiagnosisReport): Problem | n
         "volume-unavailable",
         running === 0 ? "critical" : "warning",
         `waits for its volume on the unreachable agent ${cause.agent.host}: see \`tepui why ${name}\``,
+      );
+    if (isPermanent(cause))
+      return problem(
+        "never-fits",
+        "warning",
+        `cannot start${running === 0 ? "" : " another instance"}: ${cause.text}`,
       );
     // Without a message, the check is still in its grace period.
     if (cause.kind === "health-check" && cause.message !== null)

@@ -5,7 +5,7 @@ import type { Principal } from "../../../src/access/principal.ts";
 import { reportLines } from "../../../src/frameworks/diagnosis/format.ts";
 import { pendingView } from "../../../src/history/views/queue/pending.ts";
 import { whyBrief } from "../../../src/history/views/why-brief.ts";
-import { demandReason, pendingReason } from "../../../src/host/format/pending-reason.ts";
+import { pendingReason } from "../../../src/host/format/pending-reason.ts";
 import { findDiagnoses } from "../../../src/host/format/pending-workloads.ts";
 import { describeAgent, formatWhyReport } from "../../../src/host/format/why-report.ts";
 import { asId } from "../../../src/kernel/ids.ts";
@@ -71,7 +71,7 @@ test("explains the demander and the victim during the notice, and the victim aft
   const progress = `preempting ${victim} on host; the notice ends at ${noticeEnd}Z`;
   for (const subject of ["shop", "web", "/web/front"])
     expect(textOn(cluster.state, subject)).toContain(
-      `/web/front: 1 task of cpus:1; mem:64 in role web\n    ${progress}`,
+      `/web/front: 1 task of cpus:1; mem:64 in role web\n    no agent has 1 CPU free (the most is 0); ${progress}`,
     );
   const report = reportOn(cluster.state, "shop");
   expect(report).toMatchObject({
@@ -80,7 +80,7 @@ test("explains the demander and the victim during the notice, and the victim aft
       { verdict: { kind: "in-progress" }, preemptions: [{ taskIds: [victim], until: cluster.now + 1_000 }] },
     ],
   });
-  expect(pendingReason(report)?.text).toContain(progress);
+  expect(pendingReason(report)).toContain(progress);
   expect(textOn(cluster.state, victim)).toContain(`it is being preempted for /web/front, ${REASON}`);
   cluster.run(3_000);
   expect(textOn(cluster.state, victim)).toContain(`it was preempted for /web/front, ${REASON}`);
@@ -109,16 +109,18 @@ test("finds a waiting task that has the name of a completed one", () => {
 });
 
 test("tells a waiting task that its framework's own tasks use the resources", () => {
-  expect(demandReason(reportOn(fullCluster(false, { count: 5 }).state, "render"))).toBe(
-    'cpus:1; mem:64 would fit on one agent, but host is in use by "renderer"',
-  );
+  const { state } = fullCluster(false, { count: 5 });
+  expect(pendingReason(reportOn(state, "render"))).toBe("no agent has 1 CPU free (the most is 0); wait for tasks to end, or add an agent");
+  expect(textOn(state, "render")).toContain('"renderer" uses cpus:4');
 });
 
 test("tells a waiting task that its framework excludes an agent with room", () => {
   const cluster = new WaitingCluster(4, false);
   cluster.start({ ...FRONT, demand: { excludedAgentIds: [...cluster.state.agents.keys()] } });
   cluster.run(1_000);
-  expect(demandReason(reportOn(cluster.state, FRONT.name))).toMatch(/but host is excluded by the framework$/);
+  expect(pendingReason(reportOn(cluster.state, FRONT.name))).toMatch(
+    /host, which is excluded by the task's framework/,
+  );
 });
 
 test("names resources that are held for another role", () => {
@@ -233,9 +235,9 @@ describe("a member of one namespace", () => {
     storeService(cluster, "/web/front", "web", 1);
     const state = viewOf(cluster, "web");
     expect(diagnosisOf(cluster.state, "/web/front")).toContain(
-      `preemption: preempting ${victimOf(cluster)} on host`,
+      `(the most is 0); preempting ${victimOf(cluster)} on host`,
     );
-    expect(diagnosisOf(state, "/web/front")).toContain("preemption: preempting 1 other task on host");
+    expect(diagnosisOf(state, "/web/front")).toContain("(the most is 0); preempting 1 other task on host");
     expect(JSON.stringify(reportOn(state, "marathon"))).not.toMatch(/render|batch/);
     expect(JSON.stringify(reportOn(viewOf(cluster, "batch"), "renderer"))).not.toMatch(/web|front/);
   });

@@ -5,7 +5,7 @@ import { expectedStartLines, queueLines } from "../../../src/cli/commands/explai
 import { queueView } from "../../../src/history/index.ts";
 import { asId, asMillis } from "../../../src/kernel/ids.ts";
 import { createReadFilter } from "../../../src/state/read-filter.ts";
-import { explainNewTask } from "../../../src/state/scheduling/reports/queue-explain.ts";
+import { Explainer } from "../../../src/state/scheduling/reports/explainer.ts";
 import { completeRecord } from "../../records/complete.ts";
 import { scalars } from "../state/support/cluster.ts";
 import { createNamespace } from "../state/support/namespaces.ts";
@@ -38,7 +38,9 @@ test("a namespace sees its position and start in the whole queue, and no other n
   expect(JSON.stringify(page)).not.toMatch(/bank|secret/);
   expect(queueLines(page).slice(1)).toEqual([
     expect.stringMatching(/^2 +sweep +framework +3 +cpus:1 +1m30s +in 1h58m +\w/),
-    expect.stringMatching(/^3 +work .+ unknown +no eligible agent is large enough$/),
+    expect.stringMatching(
+      /^3 +work .+ unknown +no agent has 9 CPUs \(the largest has 2\); request less, or add a larger agent$/,
+    ),
   ]);
   expect(expectedStartLines(page)).toEqual([
     expect.stringMatching(/Z \(in 1h58m\); sweep is number 2 of 3 /),
@@ -49,7 +51,9 @@ test("a namespace sees its position and start in the whole queue, and no other n
 test("work that may use no agent is not called too large", () => {
   const { cluster, shop, view } = fullCluster();
   cluster.request(shop, { demands: [demand("shop", 1, { agentId: asId("gone") })] });
-  expect(view().rows).toMatchObject([{ message: "no available agent meets its constraints" }]);
+  expect(view().rows).toMatchObject([
+    { message: "none of the agents that the task may use is registered; tepui agents list shows the agents" },
+  ]);
 });
 
 test("at the limit tasks, demand has that reason and no expected start, and kills nothing", () => {
@@ -152,10 +156,7 @@ test("a pod has its cluster's reason, with or without demand, and only its names
 test("a new task learns whether it would wait, and at which limit", () => {
   const { cluster, shop } = fullCluster();
   const waitOf = (role: string, cpus = 1) =>
-    explainNewTask(cluster.state, asMillis(cluster.now), shop, {
-      role: asId(role),
-      resources: scalars({ cpus }),
-    });
+    new Explainer(cluster.state, asMillis(cluster.now)).explainTask(shop, asId(role), scalars({ cpus })).wait;
   expect([waitOf("shop")?.kind, waitOf("unused")?.kind, waitOf("shop", 3)?.kind]).toEqual([
     "full",
     "full",
@@ -163,5 +164,8 @@ test("a new task learns whether it would wait, and at which limit", () => {
   ]);
   cluster.cpuAgent(2);
   cluster.quota("bank", {}, { cpus: 2 });
-  expect([waitOf("shop"), waitOf("bank")?.text]).toEqual([null, "role bank has cpus:2 of its limit cpus:2"]);
+  expect([waitOf("shop").kind, waitOf("bank").text]).toEqual([
+    "starting",
+    expect.stringContaining("role bank uses 2 of its limit of 2 CPUs"),
+  ]);
 });

@@ -78,8 +78,8 @@ test("a task that waits for the reserve says so, and a higher priority preempts 
   cluster.run(lab, agentId, { a: 1, b: 1 });
   expect(cluster.victimsFor(lab, demand("lab", 1))).toEqual([]);
   const report = why(cluster.state, asMillis(cluster.now), { frameworkId: lab });
-  expect(report && pendingReason(JSON.parse(whyJson(report)))?.text).toMatch(
-    /^cpus:1 would fit on \S+, which is keeping its remaining CPUs and memory for its free GPUs/,
+  expect(report && pendingReason(JSON.parse(whyJson(report)))).toMatch(
+    /^the task would fit on \S+, which is keeping its remaining CPUs and memory for its free GPUs/,
   );
   expect(cluster.victimsFor(lab, demand("lab", 1, { priority: 1 }))).toEqual(["b"]);
   cluster.tick(2_000);

@@ -72,8 +72,8 @@ test("at the share, a task waits with the reason, and one of higher priority pre
   cluster.run(cluster.team("bank"), agentId, { other: 0.5 });
   expect(cluster.victimsFor(shop, demand("shop/batch", 0.5))).toEqual([]);
   const report = why(cluster.state, asMillis(cluster.now), { frameworkId: shop });
-  expect(report && pendingReason(JSON.parse(whyJson(report)))?.text).toBe(
-    "role shop has cpus:4 of its limit cpus:4 (the namespace's limit share, 80% of the cluster), and the task needs cpus:0.5",
+  expect(report && pendingReason(JSON.parse(whyJson(report)))).toBe(
+    "role shop uses 4 of its limit of 4 CPUs (the namespace's limit share, 80% of the cluster), and the task needs 0.5 CPUs; wait for its tasks to end, or ask a cluster operator to run: tepui namespace update shop --max share=100",
   );
   expect(cluster.victimsFor(shop, demand("shop/batch", 0.5, { priority: 100 }))).toEqual(["d"]);
   cluster.tick(2_000);

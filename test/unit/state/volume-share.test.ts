@@ -121,9 +121,8 @@ test("frameworks pass over an agent without room, and the diagnosis says why", (
   expect(placement.check([{ name: "b" }], offer("shop/web"))).toContain("limit of volumes");
   expect(placement.check([{ name: "b" }], offer("bank"))).toBeNull();
 
-  const none = { acceptedRoles: [], ports: [], networks: [], constraints: [], peers: [], scalars: {} };
   const namedVolumes = ["shop/a", "shop/b"].map((name) => ({ name, containerPath: name }));
-  const needs = { ...none, role: "shop", avoidsGpus: false, namedVolumes };
+  const needs = { demand: { role: "shop", resources: {}, namedVolumes } };
   expect(createDiagnosisEnvironment(state, "marathon").placement(needs)).toMatchObject([
     { kind: "agent-excluded", reason: expect.stringContaining("limit of volumes") },
   ]);

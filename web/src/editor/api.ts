@@ -2,6 +2,7 @@
 
 import { describeErrors } from "../../../src/frameworks/services/definitions/input/messages.ts";
 import type { Detail, RejectionBody } from "../../../src/frameworks/shared/definitions/rejection.ts";
+import { fetchView } from "../api/history.ts";
 import { HttpError, proxyRequest } from "../api/proxy.ts";
 import type { Kind } from "./links.tsx";
 
@@ -16,6 +17,8 @@ export interface Preview {
   readonly before: object | null;
   readonly after: object;
   readonly warnings: readonly Detail[];
+  /** What a task needs, for the masters to check. */
+  readonly task?: string;
   /** Whether a running deployment blocks the change. */
   readonly needsForce: boolean;
 }
@@ -31,8 +34,25 @@ export function fetchDefinition(kind: Kind, id: string): Promise<StoredDefinitio
   return proxyRequest(`services/v2/definitions/${kind}/${encodeURIComponent(id)}`);
 }
 
-export function previewDefinition(kind: Kind, { revision, definition }: StoredDefinition): Promise<Preview> {
-  return proxyRequest(`services/v2/definitions/${kind}?dryRun=true&revision=${revision}`, "POST", definition);
+export async function previewDefinition(
+  kind: Kind,
+  { revision, definition }: StoredDefinition,
+): Promise<Preview> {
+  const preview = await proxyRequest<Preview>(
+    `services/v2/definitions/${kind}?dryRun=true&revision=${revision}`,
+    "POST",
+    definition,
+  );
+  const { task, warnings } = preview;
+  if (task === undefined) return preview;
+  const checked = await fetchView<{ reason: { text: string } | null }>("placement", { task }).catch(
+    () => null,
+  );
+  if (!checked?.reason) return preview;
+  return {
+    ...preview,
+    warnings: [...warnings, { path: "/", errors: [`It cannot start: ${checked.reason.text}`] }],
+  };
 }
 
 export async function applyDefinition(

@@ -8,6 +8,8 @@ interface Cause {
   readonly kind: string;
   readonly label: string;
   readonly text: string;
+  readonly details?: readonly string[];
+  readonly isSecondary?: true;
   readonly task?: { readonly id: string };
   readonly runId?: string;
   readonly restarts?: number;
@@ -22,7 +24,7 @@ export interface Diagnosis {
 }
 
 /** Matches the CLI's text output. The API keeps the label "health check" for compatibility. */
-export function displayLabel(kind: string, label: string): string {
+function displayLabel(kind: string, label: string): string {
   return kind === "health-check" ? "unhealthy" : label;
 }
 
@@ -36,13 +38,7 @@ export function DiagnosisNotices({ name }: { readonly name: string }) {
   const explained = failed === null ? undefined : causes.find((cause) => isExplainedBy(cause, failed));
   return (
     <>
-      {causes
-        .filter((cause) => cause !== explained)
-        .map(({ kind: cause, label, text }) => (
-          <div className="notice diagnosis" key={`${cause} ${text}`}>
-            <strong>{displayLabel(cause, label)}:</strong> {formatCause(text)}
-          </div>
-        ))}
+      <CauseNotices causes={causes.filter((cause) => cause !== explained)} />
       {failed !== null && (
         <LastFailure
           task={failed}
@@ -52,6 +48,31 @@ export function DiagnosisNotices({ name }: { readonly name: string }) {
         />
       )}
     </>
+  );
+}
+
+export function CauseNotices({ causes }: { readonly causes: readonly Cause[] }) {
+  return causes
+    .filter(({ isSecondary }) => isSecondary !== true)
+    .map(({ kind, label, text, details = [] }) => (
+      <div className="notice diagnosis" key={`${kind} ${text}`}>
+        <strong>{displayLabel(kind, label)}:</strong> {formatCause(text)}
+        <Details lines={details} />
+      </div>
+    ));
+}
+
+export function Details({ lines }: { readonly lines: readonly string[] }) {
+  if (lines.length === 0) return null;
+  return (
+    <details className="reason-details">
+      <summary>Details</summary>
+      {lines.map((line) => (
+        <p className="sentence" key={line}>
+          {formatCause(line)}
+        </p>
+      ))}
+    </details>
   );
 }
 

@@ -12,13 +12,11 @@ import {
   formatQuantity,
   formatResource,
   formatResourceName,
-  formatResources,
   formatState,
 } from "../format.ts";
 import { navigateTo, useUiLocation } from "../navigation.ts";
-import { type Diagnosis, displayLabel } from "./diagnosis.tsx";
+import { CauseNotices, Details, type Diagnosis } from "./diagnosis.tsx";
 import { QueueTable } from "./queue.tsx";
-import { describeFit, type ResourceFit } from "./resource-fit.ts";
 import { WhatIf } from "./what-if.tsx";
 
 type Resources = Readonly<Record<string, number>>;
@@ -50,7 +48,7 @@ interface Report {
   readonly needs: Resources;
   /** Sentences on waiting and preempted tasks. Older masters omit the field. */
   readonly preemption?: readonly string[];
-  readonly room: ResourceFit | null;
+  readonly reason: { readonly kind: string; readonly text: string; readonly resource?: string } | null;
   readonly roles: readonly Role[] | null;
   readonly counts: Readonly<Partial<Record<Verdict, number>>>;
   readonly agents: readonly {
@@ -123,11 +121,7 @@ function Reports({ subject, needs, of }: ReportsProps) {
         <header className="page-header">
           <h1>{summary}</h1>
         </header>
-        {causes.map(({ kind, label, text }) => (
-          <p className="notice diagnosis" key={kind}>
-            <strong>{displayLabel(kind, label)}:</strong> {formatCause(text)}
-          </p>
-        ))}
+        <CauseNotices causes={causes} />
       </div>
     ));
   if (data === null) return <Loading error={error} />;
@@ -150,7 +144,7 @@ function Reports({ subject, needs, of }: ReportsProps) {
 }
 
 function ReportSection({ report, of }: { readonly report: Report; readonly of: string }) {
-  const { framework, task, needs, room: fit, roles, agents } = report;
+  const { framework, task, needs, reason, roles, agents } = report;
   const name = of !== "" ? of : (task?.id ?? framework.name.replace(/^run /, ""));
   return (
     <div className="report">
@@ -161,20 +155,17 @@ function ReportSection({ report, of }: { readonly report: Report; readonly of: s
           {framework.name}
         </Link>
       </header>
-      <p className="headline">{headline(report)}</p>
-      {report.preemption?.map((line) => (
-        <p key={line}>{line}</p>
-      ))}
-      <ul className="remedies">
-        {remedies(report).map((remedy) => (
-          <li key={remedy}>{remedy}</li>
-        ))}
-      </ul>
+      <p className="headline sentence">{headline(report)}</p>
+      {task === null ? (
+        <Details lines={report.preemption ?? []} />
+      ) : (
+        report.preemption?.map((line) => <p key={line}>{line}</p>)
+      )}
       <div className="cards">
         {Object.keys(needs).length > 0 && (
           <article className="wide">
             <h2>Requested and available resources</h2>
-            <Comparison needs={needs} agents={agents} fit={fit} />
+            <Comparison needs={needs} agents={agents} bottleneck={reason?.resource} />
           </article>
         )}
         {roles?.some(({ levels }) => levels.length > 0) === true && (
@@ -202,54 +193,31 @@ function ReportSection({ report, of }: { readonly report: Report; readonly of: s
 }
 
 /** Summarizes the report in one sentence. */
-function headline({ framework, task, room: fit, roles, needs }: Report): string {
+function headline({ framework, task, reason, roles, needs, counts }: Report): string {
   if (task !== null && task.state !== "TASK_STAGING")
     return `Not pending: the task is ${formatState(task.state)}${task.hostname === null ? "" : ` on ${task.hostname}`}.`;
   if (framework.state === "completed") return "The framework has completed and no longer receives offers.";
   if (framework.state !== "connected")
     return "The framework is disconnected and receives no offers until it reconnects.";
+  if (reason !== null && reason.kind !== "waiting-for-offer") return `${formatCause(reason.text)}.`;
   if (roles?.every(({ status }) => status === "suppressed") === true)
     return "Not pending: the framework has suppressed offers.";
-  if (fit === null || (Object.keys(needs).length === 0 && fit.kind === "free"))
-    return "The framework receives offers in allocation order. It has not declared a resource request.";
-  return describeFit(fit, Object.keys(needs).length > 0);
-}
-
-/** Suggests changes that would allow the placement. */
-function remedies({ framework, task, room: fit, needs, counts }: Report): readonly string[] {
-  if (framework.state !== "connected" || task !== null || fit === null) return [];
-  switch (fit.kind) {
-    case "no-agents":
-      return ["Start an agent."];
-    case "too-large":
-      return [
-        `Reduce the request to at most ${formatResource(fit.name, fit.largest)}, or`,
-        `add an agent with at least ${formatResource(fit.name, fit.wanted)}.`,
-      ];
-    case "nowhere-together":
-      return [`Add an agent with ${formatResources(needs)}, or reduce the request.`];
-    case "full":
-      return ["Wait for tasks to finish, stop other tasks, or add an agent."];
-    case "free":
-      return (counts.outranked ?? 0) > 0
-        ? [
-            "Other frameworks have lower shares and receive offers first. Increase the role's weight or set a quota.",
-          ]
-        : [];
-  }
+  if ((counts.outranked ?? 0) > 0)
+    return "Other frameworks have lower shares and receive offers first; increase the role's weight, or set a quota.";
+  const hasRequest = Object.keys(needs).length > 0;
+  return `The framework receives offers in allocation order.${hasRequest ? "" : " It has not declared a resource request."}`;
 }
 
 interface ComparisonProps {
   readonly needs: Resources;
   readonly agents: Report["agents"];
-  readonly fit: ResourceFit | null;
+  readonly bottleneck: string | undefined;
 }
 
 const AGENT_BARS_MAX = 4;
 
 /** Draws the request and the agents on one scale per resource, so that an oversized request is obvious. */
-function Comparison({ needs, agents, fit }: ComparisonProps) {
-  const bottleneck = fit?.kind === "too-large" ? fit.name : null;
+function Comparison({ needs, agents, bottleneck }: ComparisonProps) {
   const names = Object.keys(needs).sort((a, b) => Number(b === bottleneck) - Number(a === bottleneck));
   return names.map((name) => {
     const requested = needs[name] ?? 0;

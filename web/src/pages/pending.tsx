@@ -2,7 +2,6 @@
 
 import { Link } from "../components/link.tsx";
 import { formatCause, formatResources } from "../format.ts";
-import { describeFit, type ResourceFit } from "./resource-fit.ts";
 
 export interface PendingView {
   readonly total: number;
@@ -15,9 +14,7 @@ interface PendingRow {
   readonly name: string;
   readonly frameworkId: string;
   readonly needs: Readonly<Record<string, number>>;
-  readonly room: ResourceFit;
-  /** The diagnosis of a service or a job, or what preemption does for a framework. */
-  readonly causes: readonly string[];
+  readonly reason: string | null;
 }
 
 export function PendingList({ rows }: { readonly rows: readonly PendingRow[] }) {
@@ -35,8 +32,7 @@ export function PendingList({ rows }: { readonly rows: readonly PendingRow[] }) 
             <div>
               <strong>{name.replace(/^\//, "")}</strong>{" "}
               <span className="muted">{hasRequest ? `needs ${formatResources(needs)}` : kind}</span>
-              {isFramework && <p>{describeFit(row.room, hasRequest)}</p>}
-              {row.causes.length > 0 && <p className="sentence">{formatCause(row.causes.join("; "))}</p>}
+              <p className="sentence">{formatCause(row.reason ?? "it waits for offers")}</p>
             </div>
             <Link page={page} className="button">
               Explain<span className="visually-hidden"> {name}</span>

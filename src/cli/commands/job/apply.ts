@@ -2,6 +2,7 @@
 // is sent.
 
 import type { Command } from "commander";
+import { taskOfJob } from "../../../frameworks/diagnosis/tasks.ts";
 import { admitJob } from "../../../frameworks/jobs/api/namespaces.ts";
 import { renderDefinition, renderSchedule } from "../../../frameworks/jobs/api/render.ts";
 import { parseChronosJob } from "../../../frameworks/jobs/definitions/chronos.ts";
@@ -19,6 +20,7 @@ import { jsonSetting, type ServiceFlags, serviceSettings } from "../../flags/cli
 import { withSettings } from "../../flags/settings.ts";
 import { MultiError } from "../../output/multi-error.ts";
 import { print, printJson } from "../../output/terminal.ts";
+import { warnOfNeverFitting } from "../explain/never-fits.ts";
 import { type Fields, readDefinitions } from "../service/definition-files.ts";
 import { requireNewFields } from "../service/new-fields.ts";
 import { diffFields, type Preview, previewLines, type SpecChange } from "../service/preview.ts";
@@ -77,13 +79,17 @@ async function applyJobs(desired: readonly DesiredJob[], flags: ApplyFlags): Pro
   const changes = jobs.flatMap(({ definition }) => diffJob(definition, before.get(definition.id)) ?? []);
   const preview: Preview = { changes, ignored: [] };
   const changed = new Set(changes.map(({ id }) => id));
+  const warnings = await warnOfNeverFitting(
+    flags.master,
+    jobs.map(({ definition: { id, run } }) => [jobName(id), taskOfJob(id, run)]),
+  );
   if (flags.dryRun !== true) {
     for (const id of sortByDependencies(jobs.map(({ definition }) => definition))) {
       const job = jobs.findLast(({ definition }) => definition.id === id);
       if (job !== undefined && changed.has(id)) await send(client, job, before.has(id));
     }
   }
-  if (flags.json === true) return printJson(preview);
+  if (flags.json === true) return printJson({ ...preview, ...warnings });
   const lines =
     flags.dryRun === true
       ? previewLines({ ...preview, changes: changes.map((each) => ({ ...each, id: jobName(each.id) })) })

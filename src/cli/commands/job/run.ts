@@ -1,5 +1,8 @@
 // `tepui job run`: defines a job from flags or selects an existing one, starts a run and follows it until it finishes.
 
+import { parseJob } from "../../../frameworks/jobs/definitions/parse.ts";
+import { warnOfNeverFitting } from "../explain/never-fits.ts";
+import { taskOfJob } from "../../../frameworks/diagnosis/tasks.ts";
 import { type Command, InvalidArgumentError } from "commander";
 import type { RunSpec } from "../../../frameworks/jobs/definitions/types.ts";
 import { fromCrontab } from "../../../frameworks/jobs/schedule/cron.ts";
@@ -161,6 +164,10 @@ async function run(args: readonly string[], flags: RunFlags, command: Command): 
     ? await defineJob(client, toJobDefinition(name, args, flags, existing), exists)
     : undefined;
   if (job === undefined) return await startRun(client, name, { env: environmentOf(flags) }, flags);
+  const parsed = parseJob(job);
+  // A gang that starts now reports the same reason when it is followed.
+  if (parsed.ok && (parsed.value.run.gang !== true || (cron ?? after) !== undefined))
+    await warnOfNeverFitting(flags.master, [[jobName(job.id), taskOfJob(job.id, parsed.value.run)]]);
   if ((cron ?? after) === undefined) return await startRun(client, name, {}, flags);
   if (flags.json === true) return printJson(job);
   print([

@@ -2,6 +2,8 @@
 // before anything is sent.
 
 import type { Command } from "commander";
+import { taskOfService } from "../../../frameworks/diagnosis/tasks.ts";
+import { instanceCountOf } from "../../../frameworks/services/core/run-spec.ts";
 import type { DesiredState, RunSpec } from "../../../frameworks/services/model.ts";
 import { absolutePath } from "../../../frameworks/shared/definitions/paths.ts";
 import type { DeploymentResult, DeploymentView } from "../../client/service-types.ts";
@@ -10,6 +12,7 @@ import { jsonSetting, serviceSettings } from "../../flags/client-settings.ts";
 import { withSettings } from "../../flags/settings.ts";
 import { print, printJson, printNotice } from "../../output/terminal.ts";
 import { fetchDiagnoses } from "../explain/diagnosis.ts";
+import { warnOfNeverFitting } from "../explain/never-fits.ts";
 import { type DefinitionItem, readDefinitions } from "./definition-files.ts";
 import { type FollowFlags, followDeployment, followSettings } from "./follow-deployment.ts";
 import { healthNotices } from "./health-notices.ts";
@@ -58,11 +61,18 @@ export async function applyItems(items: readonly DefinitionItem[], flags: ApplyF
   const current = await fetchCurrentDefinitions(client);
   const resolved = items.map((item) => withInstances(item, current.desired));
   const preview = previewChanges(resolved, current);
-  for (const spec of changedSpecs(resolved, current))
+  const changed = changedSpecs(resolved, current);
+  const warnings = await warnOfNeverFitting(
+    flags.master,
+    changed
+      .filter((spec) => instanceCountOf(spec) > 0)
+      .map((spec) => [spec.definition.id, taskOfService(spec)]),
+  );
+  for (const spec of changed)
     await confirmWriters(current.desired.specs.get(spec.definition.id), spec, flags);
   if (flags.dryRun === true) {
     await checkClaims(client, resolved, current);
-    if (flags.json === true) printJson(preview);
+    if (flags.json === true) printJson({ ...preview, ...warnings });
     else print(previewLines(preview));
     return;
   }
@@ -84,7 +94,7 @@ export async function applyItems(items: readonly DefinitionItem[], flags: ApplyF
     const diagnoses = await fetchDiagnoses(flags.master);
     for (const notice of await healthNotices(client, unchanged, diagnoses)) printNotice(notice);
   }
-  if (flags.json === true) printJson({ ...preview, deployments });
+  if (flags.json === true) printJson({ ...preview, ...warnings, deployments });
   else if (flags.detach === true) print(deployments.map(({ deploymentId }) => deploymentId));
   else print(resultLines(preview, deployments.length > 0));
 }

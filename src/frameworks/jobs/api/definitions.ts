@@ -1,7 +1,10 @@
 // `/v2/definitions/jobs`, which Metronome does not have: reads a job for editing, previews a change, and applies it unless
 // another user has changed the job since.
+
 import { pathOfJob } from "../../../contract/auth/service-rules.ts";
 import { err, type Result } from "../../../kernel/result.ts";
+import { formatPlannedTask } from "../../diagnosis/planned-task.ts";
+import { taskOfJob } from "../../diagnosis/tasks.ts";
 import { errorReply, json, notFound, type Reply } from "../../shared/api/reply.ts";
 import { type ApiRequest, bodyOf, queryFlag } from "../../shared/api/request.ts";
 import { checkRevision, revisionOf } from "../../shared/api/revision.ts";
@@ -59,6 +62,7 @@ export async function postJobDefinition(
     before: before ?? null,
     after: renderDefinition(admitted.value),
     warnings: [],
+    task: formatPlannedTask(taskOfJob(id, admitted.value.run)),
     needsForce: false,
   });
 }

@@ -26,7 +26,13 @@ export function reportDemand(
   const isQueued = wait.gang !== undefined || ["holding", "held", "behind"].includes(wait.kind);
   const texts = [progressesText(progress), verdict.kind === "in-progress" ? "" : verdictText(verdict, role)];
   return {
-    ...{ name, role, resources, count, priority, ...progress, verdict },
+    name,
+    role,
+    resources,
+    count,
+    priority,
+    ...progress,
+    verdict,
     ...(limit && { limit }),
     ...(kept?.refusal === "gpu-reserve" && progress.preemptionCount === 0 && { keptForGpusOn: kept.host }),
     ...(agentId !== null && { agentId }),

@@ -1,12 +1,13 @@
 // Decides the one reason why work waits. The first of these that applies is the cause:
 //
 //   1. what would remain in an empty cluster: a constraint, the agents' size, or a limit that the work alone exceeds
-//   2. a limit that its namespace or role has reached
+//   2. a limit that its namespace or role has reached, or grants that its framework did not use
 //   3. a hold for other work, without which it would fit
 //   4. the refusal of the agent that comes closest
-//   5. the guarantees of other roles, or a backoff
+//   5. the guarantees of other roles
 //
 // If the master already preempts or holds resources for the work, that is the remedy. The rest are details.
+
 import { formatResources, type Resources } from "../../../allocator/index.ts";
 import type { FrameworkId, Millis, RoleName } from "../../../kernel/ids.ts";
 import {
@@ -20,6 +21,7 @@ import { WAIT_OR_ADD_AGENT } from "../../../placement/refusal-text.ts";
 import type { ClusterState } from "../../model.ts";
 import { countLimitOf, exhaustedLimitOf } from "../../namespaces/launch-limits.ts";
 import { unfilteredState } from "../../visibility/unfiltered.ts";
+import { reportedUnusedGrants } from "../demand/unused-grants.ts";
 import { REASON_WORK, REASONS_WORK_MAX } from "../limits.ts";
 import type { Demand } from "../model.ts";
 import { ANY_TASK, type Waiting } from "../shares/waiting.ts";
@@ -30,6 +32,7 @@ import { QueueView } from "./queue-view.ts";
 import { guaranteeReason, limitReason } from "./quota-reasons.ts";
 import { reportHolds, reportProgress } from "./report.ts";
 import { progressesText } from "./report-text.ts";
+import { unusedGrantsText } from "./unused-grants.ts";
 
 export interface Explained {
   readonly reasons: WaitReasons;
@@ -66,7 +69,7 @@ export class Explainer {
     const state = this.#whole;
     if (state.agents.size === 0) return undefined;
     const [refusal] = agentReasons(state, work, candidatesOf(state, work, true));
-    if (refusal !== undefined) this.#work += state.agents.size;
+    this.#work += REASON_WORK + (refusal === undefined ? 0 : state.agents.size);
     const reason = refusal?.isPermanent ? refusal : (gangReason(state, work) ?? limitReason(state, work));
     return reason?.isPermanent ? reason : undefined;
   }
@@ -93,7 +96,7 @@ export class Explainer {
     const place = waiting && reportWait(this.#state, this.view, waiting);
     const permanent = this.permanentReason(work);
     const reasons: WaitReasons = permanent ? [permanent] : this.#temporaryReasons(work, waiting, place);
-    this.#work += REASON_WORK + this.#whole.agents.size;
+    this.#work += this.#whole.agents.size;
     return {
       reasons,
       wait: { ...place, kind: kindOf(reasons[0], place?.kind ?? "queued"), text: reasons[0].text },
@@ -105,6 +108,8 @@ export class Explainer {
     if (waiting === undefined || place === undefined) return joined([limit, ...refusals]) ?? [NOT_OFFERED];
     const count = this.#countLimit(waiting, place);
     if (count !== null) return [queueReason("at-limit", count)];
+    const unused = this.#unusedGrants(waiting, place);
+    if (unused !== undefined) return refusals.reduce<WaitReasons>(withDetail, [unused]);
     const inQueue = queueReason(place.kind, place.text);
     const isBlocked = place.kind === "held" || place.kind === "backs-off";
     const causes =
@@ -124,6 +129,12 @@ export class Explainer {
     // Stated demand has room and still waits.
     const isRefused = demand.wait !== undefined && (kind === "starting" || kind === "backs-off");
     return countLimitOf(this.#whole, demand) ?? (isRefused ? exhaustedLimitOf(this.#whole, demand) : null);
+  }
+
+  #unusedGrants({ framework, demand, heldOn }: Waiting, { kind }: WaitReport): WaitReason | undefined {
+    if (heldOn.length > 0 || kind === "holding") return undefined;
+    const records = reportedUnusedGrants(this.#whole, framework.id, demand, this.#now);
+    return records === null ? undefined : queueReason("backs-off", unusedGrantsText(this.#state, records));
   }
 
   /** Why the task may not use resources that are free. */
@@ -180,6 +191,7 @@ export function preemptionReason(verdict: string, message: string): WaitReason {
 function kindOf(reason: WaitReason, inQueue: WaitReport["kind"]): WaitReport["kind"] {
   const isLimit = "quota" in reason && reason.quota.kind === "limit";
   if (reason.isPermanent) return isLimit ? "over-limit" : "too-large";
-  if (reason.kind === "queue" && reason.reason === "at-limit") return "at-limit";
+  if (reason.kind === "queue" && (reason.reason === "at-limit" || reason.reason === "backs-off"))
+    return reason.reason;
   return isLimit && (inQueue === "full" || inQueue === "lasting-tasks") ? "at-limit" : inQueue;
 }

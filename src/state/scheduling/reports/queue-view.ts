@@ -67,8 +67,15 @@ export class QueueView {
   }
 
   searchFor(waiting: Waiting): Search {
-    const { framework, demand, heldOn, mayPreempt } = waiting;
-    const options = { cache: this.#cache, heldOn, mayPreempt, hold: this.holds.of(waiting), now: this.#now };
+    const { framework, demand, heldOn, mayPreempt, avoided } = waiting;
+    const options = {
+      cache: this.#cache,
+      heldOn,
+      mayPreempt,
+      avoided,
+      hold: this.holds.of(waiting),
+      now: this.#now,
+    };
     return new Search(this.shares, framework, demand, options);
   }
 

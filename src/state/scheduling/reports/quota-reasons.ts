@@ -18,7 +18,7 @@ export function limitReason(state: ClusterState, { needs, gang }: Work): WaitRea
   const whole = gang === undefined ? needs.resources : multiply(gang.task.resources, gang.size);
   const all = whole.flatMap((each) => findReachedLimit(state, needs.role, [each]) ?? []);
   const exceeded = all.find((each) => isExceededAlone(state, each));
-  const reached = exceeded ?? all[0];
+  const reached = exceeded ?? all.find(({ consumed }) => consumed > 0);
   if (reached === undefined) return undefined;
   const { name: resource, needed, ...bound } = reached;
   const { role, limit, consumed, share } = bound;

@@ -2,11 +2,11 @@
 
 import { asMillis } from "../../../kernel/ids.ts";
 import { minOf } from "../../../kernel/lists.ts";
+import { timeText } from "../../../placement/refusal-text.ts";
 import type { ClusterState } from "../../model.ts";
 import { toWallTime } from "../../wall-time.ts";
 import { avoidedUntil } from "../demand/unused-grants.ts";
 import type { UnusedGrant } from "../model.ts";
-import { timeText } from "./report-text.ts";
 
 const VERBS = {
   declined: "declined",

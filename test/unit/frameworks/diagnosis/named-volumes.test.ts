@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { volumeRestriction } from "../../../../src/frameworks/diagnosis/named-volumes.ts";
+import { volumeReason } from "../../../../src/frameworks/diagnosis/named-volumes.ts";
 
 const VOLUMES = [
   { name: "a", agentId: "S1", hostname: "one" },
@@ -8,15 +8,12 @@ const VOLUMES = [
 ];
 
 it.each([
-  [
-    ["a", "b"],
-    { obstacle: { reason: "a is on one, b is on two, but a task can mount only the volumes of one agent" } },
-  ],
-  [["a", "c"], { obstacle: { reason: "unreachable" } }],
-  [["a", "new", "new"], { pin: { agentId: "S1" }, newMb: 128 }],
-])("explains where a task with the volumes %j can run", (names, expected) => {
-  const requests = names.map((name) => ({ name, containerPath: name }));
-  expect(volumeRestriction(requests, (name) => VOLUMES.find((each) => each.name === name))).toMatchObject(
-    expected,
-  );
+  [["a", "b"], "a is on one, b is on two, but a task can mount only the volumes of one agent", true],
+  [["a", "c"], "unreachable", false],
+  [["a"], "a is on one, so the task can run only there", false],
+])("explains where a task with the volumes %j can run", (names, reason, isPermanent) => {
+  expect(volumeReason(VOLUMES.filter(({ name }) => names.includes(name)))).toMatchObject({
+    reason,
+    isPermanent,
+  });
 });

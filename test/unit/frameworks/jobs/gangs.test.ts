@@ -1,16 +1,21 @@
 // The addresses and variables of a gang's tasks, its end, and the gangs that can never start.
+
 import { expect, test } from "vitest";
 import type { Offer, Resource } from "../../../../src/contract/types.ts";
 import { describeDiagnosis } from "../../../../src/frameworks/diagnosis/format.ts";
 import { diagnoseJob } from "../../../../src/frameworks/diagnosis/job.ts";
-import { type ClusterView, placementCauses } from "../../../../src/frameworks/diagnosis/placement.ts";
 import { GANG_PEERS_MAX } from "../../../../src/frameworks/jobs/core/limits.ts";
 import { checkGang } from "../../../../src/frameworks/jobs/definitions/gangs.ts";
 import type { RunSpec } from "../../../../src/frameworks/jobs/definitions/types.ts";
 import { newTaskPlacement } from "../../../../src/frameworks/jobs/place-task.ts";
 import type { Namespaces } from "../../../../src/frameworks/shared/definitions/namespaces.ts";
+import { createDiagnosisEnvironment } from "../../../../src/history/views/queue/environment.ts";
 import type { Address } from "../../../../src/kernel/address.ts";
+import { portResources } from "../../../../src/placement/room.ts";
 import { FOREVER, Lab } from "../../state/queue/lab.ts";
+import { scalars } from "../../state/support/cluster.ts";
+import { createNamespace } from "../../state/support/namespaces.ts";
+import { PreemptingCluster } from "../../state/support/preempting-cluster.ts";
 import { job } from "./world.ts";
 
 const scalar = (name: string, value: number): Resource => ({ name, type: "SCALAR", scalar: { value } });
@@ -164,21 +169,12 @@ test.each<[Partial<RunSpec>, { limit: number; share?: number } | null, string]>(
   [{ instances: 4 }, { limit: 3.2, share: 40 }, "have not been offered"],
   [{ instances: 4 }, { limit: 3 }, "the gang needs 4 CPUs, and role lab has a limit of 3;"],
 ])("the diagnosis of a gang with %j and the limit %j says: %s", (run, quota, text) => {
-  const total = [...SCALARS, scalar("disk", 200), { ...PORTS }];
-  const agent = (host: string) => {
-    const place = { agentId: host, host, attributes: [], volumes: [] };
-    return { place, total, free: total, exclusion: null, isRemote: false };
-  };
-  const cluster: ClusterView = {
-    agents: () => [agent("a1"), agent("a2")],
-    absence: () => null,
-    quotaBound: (role, name, amount) =>
-      quota !== null && name === "cpus" && amount > quota.limit
-        ? { kind: "limit", role, consumed: 0, ...quota }
-        : null,
-    volume: () => undefined,
-    isSchedulerConnected: true,
-  };
+  const cluster = new PreemptingCluster();
+  for (const _ of [1, 2])
+    cluster.cpuAgent(4, [...scalars({ disk: 200, mem: 1_000 }), ...portResources([31_000])]);
+  cluster.do(createNamespace("other"));
+  cluster.do(createNamespace("lab", { policy: { max: { share: quota?.share ?? 100 } } }));
+  if (quota !== null && quota.share === undefined) cluster.quota("lab", {}, { cpus: quota.limit });
   const work = gang({ role: "lab", ...run });
   const active = {
     id: "r",
@@ -188,9 +184,11 @@ test.each<[Partial<RunSpec>, { limit: number; share?: number } | null, string]>(
     launchBy: 0,
     cause: { kind: "request" },
   } as const;
-  const diagnosis = diagnoseJob("lab.a", [{ run: active, tasks: [] }], undefined, {
-    absence: cluster.absence,
-    placement: (needs) => placementCauses(needs, cluster),
-  });
+  const diagnosis = diagnoseJob(
+    "lab.a",
+    [{ run: active, tasks: [] }],
+    undefined,
+    createDiagnosisEnvironment(cluster.state, "jobs"),
+  );
   expect(describeDiagnosis(diagnosis).causes).toMatchObject([{ text: expect.stringContaining(text) }]);
 });

@@ -8,7 +8,7 @@ import {
   LAUNCH_BACKOFF_RESET_MS,
   LAUNCH_FAILURE_WINDOW_MS,
 } from "../../../../src/state/scheduling/limits.ts";
-import { reportDemand } from "../../../../src/state/scheduling/reports/report.ts";
+import { reportDemand } from "../../../../src/state/scheduling/reports/demand-report.ts";
 import { scalars, taskSpec } from "../support/cluster.ts";
 import { demand, PreemptingCluster } from "../support/preempting-cluster.ts";
 

@@ -1,7 +1,10 @@
 // `/v2/definitions/services`, which Marathon does not have: reads an app or pod for editing, previews a change, and applies
 // it unless another user has changed the service since.
+
 import { isObject } from "../../../../kernel/is-object.ts";
 import { err, ok, type Result } from "../../../../kernel/result.ts";
+import { formatPlannedTask } from "../../../diagnosis/planned-task.ts";
+import { taskOfService } from "../../../diagnosis/tasks.ts";
 import { errorReply, json, notFound, type Reply } from "../../../shared/api/reply.ts";
 import { type ApiRequest, bodyOf, idParam, queryFlag } from "../../../shared/api/request.ts";
 import { checkRevision, revisionOf } from "../../../shared/api/revision.ts";
@@ -10,7 +13,7 @@ import { toFieldWarnings } from "../../../shared/definitions/field-warnings.ts";
 import { omitDefaults } from "../../../shared/definitions/omit-defaults.ts";
 import { absolutePath, ROOT } from "../../../shared/definitions/paths.ts";
 import { createRejection, type Detail, type Rejection } from "../../../shared/definitions/rejection.ts";
-import { withInstanceCount } from "../../core/run-spec.ts";
+import { instanceCountOf, withInstanceCount } from "../../core/run-spec.ts";
 import { changeApp, changePod, type Edit } from "../../definitions/index.ts";
 import { normalizeApp } from "../../definitions/normalization/app.ts";
 import { normalizePod } from "../../definitions/normalization/pod.ts";
@@ -80,7 +83,7 @@ function parseEdit(context: ApiContext, request: ApiRequest): Result<Edit, Rejec
   const denial = context.rights?.checkChange(id);
   if (denial !== undefined) return err(denial);
   const state = context.services.state();
-  const complete = { ...instanceCountOf(state.desired.specs.get(id)), ...fields };
+  const complete = { ...countFieldsOf(state.desired.specs.get(id)), ...fields };
   const options = { partial: false, create: true, force: false };
   const edit = Array.isArray(fields.containers)
     ? changePod(id, complete, options, context.settings)
@@ -101,7 +104,7 @@ function invalid(details: readonly Detail[]): Result<never, Rejection> {
 }
 
 /** As in `tepui service apply`, a definition without an instance count keeps the current one. */
-function instanceCountOf(spec: RunSpec | undefined): object {
+function countFieldsOf(spec: RunSpec | undefined): object {
   if (spec === undefined) return {};
   return spec.kind === "app"
     ? { instances: spec.definition.instances }
@@ -131,6 +134,7 @@ async function dryRun(context: ApiContext, edit: Edit): Promise<Reply> {
     before: before === undefined ? null : fieldsOf(before),
     after: fieldsOf(before === undefined ? after : servicePortsIn(desired).assign(after, before)),
     warnings: [...warnings, ...labelWarnings(context, after)],
+    ...(instanceCountOf(after) > 0 && { task: formatPlannedTask(taskOfService(after)) }),
     needsForce: [...deployments.values()].some((each) => each.after.has(id)),
   });
 }

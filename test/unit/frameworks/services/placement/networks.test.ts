@@ -2,15 +2,12 @@
 
 import { expect, test } from "vitest";
 import type { Attribute, ContainerInfo } from "../../../../../src/contract/types.ts";
-import { describeDiagnosis } from "../../../../../src/frameworks/diagnosis/format.ts";
-import { placementCauses, type Requirements } from "../../../../../src/frameworks/diagnosis/placement.ts";
 import { newTaskPlacement } from "../../../../../src/frameworks/jobs/place-task.ts";
 import { ineligibilityOf } from "../../../../../src/frameworks/runtime/eligibility.ts";
 import { explainNoFit, place as placeTasks } from "../../../../../src/frameworks/sdk/tasks/placement.ts";
 import { OfferedPorts } from "../../../../../src/frameworks/sdk/tasks/ports.ts";
 import { healthProbes, readinessProbes } from "../../../../../src/frameworks/services/checks/probes.ts";
 import type { AppDefinition } from "../../../../../src/frameworks/services/definitions/types.ts";
-import { placeOf } from "../../../../../src/frameworks/shared/placement/place-of.ts";
 import {
   agentResources,
   configuredResources,
@@ -170,32 +167,4 @@ test.each([
   const all = configuredResources(withInstalledPorts(resources));
   expect(all.flatMap(({ ranges }) => ranges?.range ?? []).map(({ begin }) => begin)).toEqual(starts);
   expect(all).toContainEqual(expect.objectContaining(scalar("cpus", 2)));
-});
-
-test.each([
-  [{ networks: ["cluster"] }, "no agent can join the network cluster; tepui network ls shows why"],
-  [
-    { ports: [8080] },
-    "no agent offers port 8080; use one that is offered (by default 31000-32000), or restart an agent with --resources 'ports:[80-80,443-443,8080-8080,31000-32000]'",
-  ],
-])("explains why a task that needs %j waits", (needs, message) => {
-  const agent = {
-    place: placeOf(offered().offer),
-    total: PLAIN,
-    free: PLAIN,
-    exclusion: null,
-    isRemote: false,
-  };
-  const none = { acceptedRoles: [], ports: [], networks: [], constraints: [], peers: [] };
-  const requirements: Requirements = { role: "*", scalars: {}, avoidsGpus: false, ...none, ...needs };
-  const cluster = {
-    agents: () => [agent],
-    absence: () => null,
-    volume: () => undefined,
-    quotaBound: () => null,
-    isSchedulerConnected: true,
-  };
-  const causes = placementCauses(requirements, cluster);
-  const report = describeDiagnosis({ kind: "service", name: "/web", wanted: 1, running: 0, causes });
-  expect(report.causes.map((cause) => cause.text)).toEqual([message]);
 });

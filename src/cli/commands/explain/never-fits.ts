@@ -1,0 +1,28 @@
+// Warns of definitions whose tasks would not start even in an empty cluster.
+import { formatPlannedTask } from "../../../frameworks/diagnosis/planned-task.ts";
+import type { Demand } from "../../../frameworks/sdk/pure.ts";
+import type { WaitReason } from "../../../placement/reason.ts";
+import { queryLeader } from "../../client/masters.ts";
+import { printNotice } from "../../output/terminal.ts";
+
+/**
+ * Only warns, because the missing agent may be added later.
+ * @param tasks by the name of their workload
+ * @returns the fields for `--json`
+ */
+export async function warnOfNeverFitting(
+  masters: readonly string[],
+  tasks: readonly (readonly [string, Demand])[],
+) {
+  const neverFits: { readonly name: string; readonly reason: WaitReason }[] = [];
+  for (const [name, demand] of tasks) {
+    const path = `/tepui/v1/history/placement?${new URLSearchParams({ task: formatPlannedTask(demand) })}`;
+    // Older masters lack the route.
+    const response = await queryLeader(path, { masters, deadlineMs: performance.now() }).catch(() => ({}));
+    const { reason } = response as { readonly reason?: WaitReason | null };
+    if (!reason) continue;
+    printNotice(`Warning: ${name} cannot start: ${reason.text}`);
+    neverFits.push({ name, reason });
+  }
+  return neverFits.length === 0 ? {} : { neverFits };
+}
