@@ -77,6 +77,7 @@ import type { taskDetail, taskList } from "../../../src/history/views/tasks.ts";
 import type { ReachabilityReport } from "../../../src/http/reachability.ts";
 import type { RemainsListing } from "../../../src/kernel/declarations/remains.ts";
 import type { BackupPolicy } from "../../../src/kernel/volumes/backup-policy.ts";
+import type { WaitReason } from "../../../src/placement/reason.ts";
 import type {
   AccessToken,
   CertificateInfo,
@@ -234,6 +235,7 @@ export interface Bodies {
   HistoryJob: AtPosition<Returned<typeof jobDetail>>;
   HistoryDefinition: AtPosition<Returned<typeof definitionView>>;
   HistoryDiagnoses: AtPosition<{ diagnoses: Returned<typeof diagnoseByName> }>;
+  HistoryPlacement: AtPosition<{ reason: WaitReason | null }>;
   HistoryOrphans: AtPosition<Returned<typeof orphansView>>;
   HistoryProblems: AtPosition<Returned<typeof problemsView>>;
   HistoryMasters: AtPosition<Returned<typeof mastersView>>;

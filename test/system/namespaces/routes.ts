@@ -146,6 +146,10 @@ export function masterPaths(work: Work): Probes {
       suffixes: [
         ...historySuffixes(work),
         ...WHY_SUBJECTS.flatMap((each) => [`/why?subject=${each}`, `/why?brief=true&subject=${each}`]),
+        ...["shop", MARKER].map(
+          (role) =>
+            `/placement?task=${encodeURIComponent(JSON.stringify({ role, resources: { cpus: 99 }, namedVolumes: [{ name: "hush/data" }] }))}`,
+        ),
         "/find?search=hus",
         "/compare?from=1",
         "/timeline?search=hus",

@@ -110,7 +110,9 @@ test("finds a waiting task that has the name of a completed one", () => {
 
 test("tells a waiting task that its framework's own tasks use the resources", () => {
   const { state } = fullCluster(false, { count: 5 });
-  expect(pendingReason(reportOn(state, "render"))).toBe("no agent has 1 CPU free (the most is 0); wait for tasks to end, or add an agent");
+  expect(pendingReason(reportOn(state, "render"))).toBe(
+    "no agent has 1 CPU free (the most is 0); wait for tasks to end, or add an agent",
+  );
   expect(textOn(state, "render")).toContain('"renderer" uses cpus:4');
 });
 

@@ -1,9 +1,8 @@
 // `tepui job run`: defines a job from flags or selects an existing one, starts a run and follows it until it finishes.
 
-import { parseJob } from "../../../frameworks/jobs/definitions/parse.ts";
-import { warnOfNeverFitting } from "../explain/never-fits.ts";
-import { taskOfJob } from "../../../frameworks/diagnosis/tasks.ts";
 import { type Command, InvalidArgumentError } from "commander";
+import { taskOfJob } from "../../../frameworks/diagnosis/tasks.ts";
+import { parseJob } from "../../../frameworks/jobs/definitions/parse.ts";
 import type { RunSpec } from "../../../frameworks/jobs/definitions/types.ts";
 import { fromCrontab } from "../../../frameworks/jobs/schedule/cron.ts";
 import { jobName } from "../../../kernel/built-in/task-ids.ts";
@@ -26,6 +25,7 @@ import {
   type WorkloadFlags,
 } from "../../flags/workload-flags.ts";
 import { print, printJson } from "../../output/terminal.ts";
+import { warnOfNeverFitting } from "../explain/never-fits.ts";
 import type { Fields } from "../service/definition-files.ts";
 import { undefinedIfNotFound } from "../service/progress.ts";
 import { type NamespacedRunFlags, secretSetting } from "../task/run-namespace.ts";

@@ -2,6 +2,7 @@
 
 import type { Command } from "commander";
 import { type DiagnosisReport, displayLabel } from "../../../frameworks/diagnosis/format.ts";
+import { isPrimary } from "../../../frameworks/diagnosis/model.ts";
 import { hasEveryAgentLabel } from "../../../frameworks/services/core/run-spec.ts";
 import type { App, Pod } from "../../../frameworks/services/definitions/types.ts";
 import type { LabelError } from "../../../frameworks/services/discovery/ports.ts";
@@ -92,7 +93,7 @@ function appRow(app: AppView, diagnosis: DiagnosisReport | undefined): readonly 
 }
 
 function formatStatus(diagnosis: DiagnosisReport | undefined): string {
-  const causes = diagnosis?.causes ?? [];
+  const causes = diagnosis?.causes.filter(isPrimary) ?? [];
   // Beside an absent agent, the volume's own cause only adds the remedies.
   const isAbsent = causes.some(({ kind }) => kind === "volume-agent-absent");
   return causes
