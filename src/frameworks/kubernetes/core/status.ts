@@ -24,7 +24,7 @@ export interface CoreStatus {
   readonly nodes: readonly ExecutorStatus[];
   readonly pods: { readonly running: number; readonly waiting: number };
   /** The last failure on each agent since an executor of that kind last became ready. */
-  readonly failures: readonly Omit<Failure, "retryAt" | "isSuperseded">[];
+  readonly failures: readonly Omit<Failure, "agentId" | "retryAt" | "isSuperseded">[];
   /** Whether all replicas are ready, and all replicas and nodes have the spec's generation. */
   readonly isUpToDate: boolean;
 }
@@ -45,7 +45,7 @@ export function statusOf(state: State): CoreStatus {
     },
     failures: [...state.failures.values()]
       .filter(({ isSuperseded }) => !isSuperseded)
-      .map(({ retryAt: _, ...failure }) => failure),
+      .map(({ retryAt: _, agentId: _id, ...failure }) => failure),
     isUpToDate:
       isControlPlaneUpToDate(state) && nodes.every(({ generation }) => generation === state.spec.generation),
   };
