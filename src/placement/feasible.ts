@@ -32,7 +32,11 @@ export interface CheckContext {
 }
 
 /** Returns null if the task may run there. Lasting refusals come before those that end without a change to the task. */
-export function checkAgent(needs: Needs, site: Site, { wallMs, matches }: CheckContext): AgentRefusal | null {
+export function checkAgent(
+  needs: Needs & { readonly maintenanceLeadMs?: number },
+  site: Site,
+  { wallMs, matches }: CheckContext,
+): AgentRefusal | null {
   if (!allowsAgent(needs, site.agentId)) return { kind: "other-agent" };
   const network = needs.networks?.find((name) => !canJoinNetwork(name, site.attributes));
   if (network !== undefined) return { kind: "network", network };
