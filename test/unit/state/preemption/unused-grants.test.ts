@@ -1,4 +1,5 @@
 // A grant that is not used is not repeated on that agent, and is listed as a problem.
+
 import { describe, expect, it } from "vitest";
 import { problemsView } from "../../../../src/history/views/problems.ts";
 import { assertDefined } from "../../../../src/kernel/assert.ts";
@@ -8,6 +9,7 @@ import type { Offer } from "../../../../src/state/model.ts";
 import { unusedGrantsOf, withUnusedGrant } from "../../../../src/state/scheduling/demand/unused-grants.ts";
 import { UNUSED_GRANTS_MAX } from "../../../../src/state/scheduling/limits.ts";
 import type { Demand } from "../../../../src/state/scheduling/model.ts";
+import { listQueue } from "../../../../src/state/scheduling/reports/listing.ts";
 import { SearchSchedule } from "../../../../src/state/scheduling/schedule.ts";
 import { decodeSnapshot, encodeSnapshot } from "../../../../src/state/snapshot.ts";
 import { withOrigin } from "../../../../src/state/visibility/unfiltered.ts";
@@ -200,6 +202,11 @@ describe("a declined grant", () => {
     expect(scene.problems()).toEqual([]);
     scene.play(20, declines);
     expect(scene.kills).toBe(2);
+  });
+
+  it("is the reason that the queue gives", () => {
+    const { state } = declined();
+    expect(JSON.stringify(listQueue(state, state.time))).toContain("its framework declined");
   });
 
   it("is a problem only while the work waits, and for those who may view it", () => {
