@@ -83,16 +83,6 @@ export function hasGpus(offer: Offered): boolean {
   return gpuReserveOf(offer) !== undefined;
 }
 
-/** Returns the offers of agents without GPUs, and then the others. Omits an empty group. */
-export function withGpusLast<Item>(
-  items: readonly Item[],
-  offerOf: (item: Item) => Offered,
-): readonly (readonly Item[])[] {
-  const last = items.filter((item) => hasGpus(offerOf(item)));
-  if (last.length === 0 || last.length === items.length) return [items];
-  return [items.filter((item) => !hasGpus(offerOf(item))), last];
-}
-
 /** The reserve of an offer can shrink while its resources stay the same, which does not end a filter. */
 const RESERVE_FILTER_SECONDS_MAX = 10;
 

@@ -65,6 +65,21 @@ export function fitsInto(needs: RoomNeeds, room: Resources): boolean {
   );
 }
 
+/** Returns a quick test that is false only for a room which fits none of the tasks. It ignores reservations. */
+export function mayFitAny(all: readonly RoomNeeds[]): (room: Resources) => boolean {
+  const [first] = all;
+  if (first === undefined) return () => false;
+  const least = {
+    role: first.role,
+    resources: all.reduce(
+      (common, { resources }) => without(common, without(common, resources)),
+      first.resources,
+    ),
+    dynamicPorts: minOf(all.map(({ dynamicPorts = 0 }) => dynamicPorts)),
+  };
+  return (room) => fitsInto(least, isPlain(room) ? room : sum(room.map((each) => [{ ...each, meta: "" }])));
+}
+
 /** Returns how many such tasks fit together. */
 export function countIn(needs: RoomNeeds & Pick<Needs, "onePerAgent">, room: Resources): number {
   if (!fitsInto(needs, room)) return 0;

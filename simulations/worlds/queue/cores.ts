@@ -3,7 +3,7 @@ import type { RunningJobs } from "../../../src/frameworks/jobs/core/ports.ts";
 import { startJobs } from "../../../src/frameworks/jobs/core/start.ts";
 import { type JobsStoreEntry, storeKeyOf } from "../../../src/frameworks/jobs/core/store-entries.ts";
 import { parseJob } from "../../../src/frameworks/jobs/definitions/parse.ts";
-import { constraintsOfJob, newTaskPlacement } from "../../../src/frameworks/jobs/place-task.ts";
+import { newTaskPlacement } from "../../../src/frameworks/jobs/place-task.ts";
 import { createCalendar } from "../../../src/frameworks/jobs/schedule/calendar.ts";
 import type { RunningCore } from "../../../src/frameworks/runtime/core.ts";
 import { startServices } from "../../../src/frameworks/services/core/start.ts";
@@ -11,7 +11,7 @@ import type { StateEntry } from "../../../src/frameworks/services/core/state/ent
 import { changeApp, defaultSettings } from "../../../src/frameworks/services/definitions/index.ts";
 import { replacementChecker } from "../../../src/frameworks/services/placement/admission.ts";
 import { knownAgentsOf } from "../../../src/frameworks/services/placement/listed-agents.ts";
-import { newPlacement } from "../../../src/frameworks/services/placement/place-instance.ts";
+import { placeInstance } from "../../../src/frameworks/services/placement/place-instance.ts";
 import { decodeEntries, encodeEntry } from "../../../src/frameworks/services/store/codec.ts";
 import { NO_NAMESPACES } from "../../../src/frameworks/shared/definitions/namespaces.ts";
 import { assert } from "../../../src/kernel/assert.ts";
@@ -40,7 +40,6 @@ export const JOBS: CoreKind<JobsStoreEntry, JobsCore> = {
         ...ports,
         calendar: createCalendar(),
         place: newTaskPlacement(noSecret),
-        constraintsOf: constraintsOfJob,
       },
       entries.filter(({ value }) => value !== undefined),
     );
@@ -77,7 +76,7 @@ export const SERVICES: CoreKind<StateEntry, ServicesCore> = {
       noSecret,
     );
     const services = startServices(
-      { ...ports, place: newPlacement(), checkReplacement, secret: noSecret, namespaces: NO_NAMESPACES },
+      { ...ports, place: placeInstance, checkReplacement, secret: noSecret, namespaces: NO_NAMESPACES },
       decodeEntries(stored),
     );
     void services.handle({ kind: "agents", agents: knownAgentsOf([]) });

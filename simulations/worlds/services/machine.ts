@@ -13,7 +13,7 @@ import {
   servicesFramework,
 } from "../../../src/frameworks/services/framework.ts";
 import type { Services } from "../../../src/frameworks/services/interfaces.ts";
-import { newPlacement } from "../../../src/frameworks/services/placement/place-instance.ts";
+import { placeInstance } from "../../../src/frameworks/services/placement/place-instance.ts";
 import { NO_NAMESPACES } from "../../../src/frameworks/shared/definitions/namespaces.ts";
 import type { Clock, Logger, Network, Random } from "../../../src/kernel/ports.ts";
 import { Machine } from "../../../src/testkit/machines/machine.ts";
@@ -61,7 +61,7 @@ export class ServicesMachine extends Machine {
       logger,
       store: new Store({ masters, name: STORE_NAME, platform }),
       scheduler: { masters, platform },
-      place: newPlacement(),
+      place: placeInstance,
       secrets: NO_SECRETS,
       namespaces: this.openNamespaces(ports),
       probeTask: async () => ({ kind: "failed", error: "the simulation has no probes" }),

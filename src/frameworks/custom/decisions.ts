@@ -4,7 +4,10 @@ import type { TaskInfo } from "../../contract/types.ts";
 import { assert } from "../../kernel/assert.ts";
 import { isDeepEqual } from "../../kernel/deep-equal.ts";
 import { errorMessage } from "../../kernel/errors.ts";
+import { fitsInto } from "../../placement/room.ts";
 import { DEMAND_NAME_CHARACTERS_MAX, GANG_TASKS_MAX } from "../sdk/index.ts";
+import { needsOf } from "../sdk/placement/needs.ts";
+import { takeFrom } from "../sdk/placement/offer.ts";
 import { omitUndefined } from "../shared/tasks/omit-undefined.ts";
 import { MANAGED_TASKS_MAX, TASK_MESSAGE_CHARACTERS_MAX } from "./limits.ts";
 import { hasEnded, type Progress, roleOf, type Step, viewOf, type WorkloadRecord } from "./model.ts";
@@ -13,9 +16,9 @@ import {
   type Claim,
   checkResources,
   containerNetworkOf,
+  describeSlot,
   offeredAgent,
   roleOfOffer,
-  take,
   taskInfoOf,
 } from "./slots.ts";
 import { asStored, save, saveTask } from "./store.ts";
@@ -55,11 +58,11 @@ function askCore(step: Step, workload: WorkloadRecord, plans: readonly AgentPlan
   );
   const isDelayed = step.nowMs < (workload.retryAtMs ?? step.nowMs);
   const eligible = (isDelayed ? [] : plans).filter(
-    ({ offers: [offer], budget }) =>
+    ({ offers: [offer], budget, remaining }) =>
       !budget.isFull &&
       offer.demand_id === (granted.has(offer.agent_id.value) ? workload.path : undefined) &&
       roleOfOffer(offer) === role &&
-      containerNetworkOf(step, workload.path, offer) !== undefined,
+      containerNetworkOf(step, workload.path, remaining.site) !== undefined,
   );
   const claims = new Map<Slot, Claim>();
   const agents = eligible.map((plan) => offeredAgent(step, workload, plan, claims));
@@ -73,7 +76,7 @@ function askCore(step: Step, workload: WorkloadRecord, plans: readonly AgentPlan
     throw new Error("two launches have the same index");
   return {
     ...decision,
-    ...(demand && { demand: { ...demand, namedVolumes: volumesOf(workload, demand).filter(isOnAgent) } }),
+    ...(demand && { demand: { ...demand, namedVolumes: volumesOf(workload, demand) } }),
     state: state === undefined ? workload.progress.state : asStored(state, "state", step.core.storedState),
     kill: new Set(kill.map(({ id }) => id)),
     launch: launch.map((each) => checkLaunch(step, workload, each, claims)),
@@ -139,9 +142,14 @@ function apply(step: Step, workload: WorkloadRecord, decision: CheckedDecision):
 
 function launchTask(step: Step, workload: WorkloadRecord, launch: CheckedLaunch): void {
   const { plan, resources, index, slot, info } = launch;
-  const taken = take(plan.remaining, resources, slot.ports);
-  assert(taken !== undefined, "a slot's resources are in its offers");
-  plan.remaining = taken.remaining;
+  const needs = needsOf({
+    ...describeSlot(step.state, workload.path, resources),
+    ports: slot.ports,
+    dynamicPorts: 0,
+  });
+  assert(fitsInto(needs, plan.remaining.room), "a slot's resources are in its offers");
+  const taken = takeFrom(plan.remaining, needs);
+  plan.remaining = taken.rest;
   plan.operations.push({ type: "LAUNCH", launch: { task_infos: [{ ...info, resources: taken.resources }] } });
   plan.budget.add([info]);
   const [offer] = plan.offers;

@@ -4,12 +4,14 @@
 import { type VolumeListing, VolumePlacement } from "../../contract/named-volumes.ts";
 import type { Offer } from "../../contract/types.ts";
 import { groupBy, pushAll } from "../../kernel/lists.ts";
-import { ineligibilityOf, refuseSecondsFor } from "../runtime/eligibility.ts";
-import { type Demand, gpuTypeConstraints } from "../sdk/index.ts";
+import { isInWindow } from "../../placement/feasible.ts";
+import type { Demand } from "../sdk/index.ts";
+import { refuseSecondsFor } from "../sdk/placement/offer.ts";
+import { siteOf } from "../sdk/placement/site.ts";
 import { omitUndefined } from "../shared/tasks/omit-undefined.ts";
 import { OFFER_REFUSE_SECONDS, OFFER_ROUND_MS } from "./limits.ts";
 import { type FrameworkState, hasDemandId, hasEnded, roleOf, type Step } from "./model.ts";
-import { type AgentPlan, roleOfOffer } from "./slots.ts";
+import { type AgentPlan, describeSlot, roleOfOffer } from "./slots.ts";
 import { markChanged } from "./store.ts";
 
 export function handleOffers(step: Step, offers: readonly Offer[], listing?: VolumeListing): void {
@@ -21,7 +23,8 @@ export function handleOffers(step: Step, offers: readonly Offer[], listing?: Vol
   if (held.size === 0) state.releaseAtMs = nowMs + OFFER_ROUND_MS + (random.uint32() % (OFFER_ROUND_MS / 2));
   const roles = new Set<string>();
   for (const offer of offers) {
-    if (ineligibilityOf(offer, {}, wallMs) !== undefined) decline(step, [offer]);
+    const { maintenance } = siteOf(offer);
+    if (maintenance !== null && isInWindow(maintenance, wallMs)) decline(step, [offer]);
     else {
       state.offers.set(offer.id.value, offer);
       roles.add(roleOfOffer(offer));
@@ -76,25 +79,10 @@ function decline({ state, actions }: Step, offers: readonly Offer[]): void {
 
 export function demandOf(state: FrameworkState): readonly Demand[] {
   return [...state.demands].map(([path, waiting]) => {
-    const {
-      count,
-      cpus,
-      mem,
-      gpus = 0,
-      gpuType,
-      namedVolumes = [],
-      gang,
-      colocateBy,
-      timeLimitSeconds,
-      backfill,
-    } = waiting;
+    const { count, gang, colocateBy, timeLimitSeconds, backfill } = waiting;
     return {
-      name: path,
-      role: roleOf(state, path),
+      ...describeSlot(state, path, waiting),
       count,
-      resources: { cpus, mem, ...(gpus > 0 && { gpus }) },
-      ...(gpuType !== undefined && { constraints: [gpuTypeConstraints(gpuType)] }),
-      ...(namedVolumes.length > 0 && { namedVolumes }),
       ...(hasDemandId(waiting) && {
         id: path,
         ...omitUndefined({ gang, colocateBy, timeLimitSeconds, backfill }),

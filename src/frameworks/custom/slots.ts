@@ -2,28 +2,28 @@
 
 import { AcceptBudget } from "../../contract/calls/accept.ts";
 import { hasVolumeOptions, isOnAgent, type VolumeRequest } from "../../contract/named-volumes.ts";
-import type { Offer, OfferOperation, Resource, TaskInfo } from "../../contract/types.ts";
-import { offersGpuType, parseGpuType } from "../../kernel/agents/gpu-type.ts";
+import type { Offer, OfferOperation, TaskInfo } from "../../contract/types.ts";
+import { matchesGpuType, parseGpuType } from "../../kernel/agents/gpu-type.ts";
 import { groupBy } from "../../kernel/lists.ts";
-import { withGpusLast } from "../../placement/gpu-reserve.ts";
-import { ineligibilityOf } from "../runtime/eligibility.ts";
-import { taskInfo } from "../sdk/index.ts";
+import type { Site } from "../../placement/feasible.ts";
+import { canJoinNetwork } from "../../placement/networks.ts";
+import { type Candidate, ranked } from "../../placement/rank.ts";
+import { type Demand, gpuTypeConstraints, taskInfo } from "../sdk/index.ts";
+import { needsOf } from "../sdk/placement/needs.ts";
+import { checkOffer, type OpenOffer, openOffer, takeFrom } from "../sdk/placement/offer.ts";
 import { defaultNetworkOf, namespaceOf } from "../shared/definitions/namespaces.ts";
 import { hostNameOf } from "../shared/definitions/paths.ts";
 import { identityOfService, withNetworkIdentity } from "../shared/placement/networks.ts";
 import { placeOf } from "../shared/placement/place-of.ts";
-import { preferPlainResources } from "../shared/placement/reservations.ts";
-import { ResourcePool } from "../shared/placement/resource-pool.ts";
-import { takeScalars } from "../shared/placement/scalars.ts";
 import { omitUndefined } from "../shared/tasks/omit-undefined.ts";
-import { hasDemandId, type Step, type WorkloadRecord } from "./model.ts";
+import { type FrameworkState, hasDemandId, roleOf, type Step, type WorkloadRecord } from "./model.ts";
 import type { Launch, OfferedAgent, Slot, TaskResources } from "./types.ts";
 import { secretsOf, volumesOf } from "./uses.ts";
 
 /** All held offers of one agent for one role, during one step. */
-export interface AgentPlan {
+export interface AgentPlan extends Candidate {
   readonly offers: readonly [Offer, ...Offer[]];
-  remaining: readonly Resource[];
+  remaining: OpenOffer;
   readonly operations: OfferOperation[];
   /** A decision is never split, so the one that fills the budget still launches. Later ones do not see the agent. */
   readonly budget: AcceptBudget;
@@ -42,17 +42,39 @@ export function hostOf({ url, hostname }: Offer): string {
   return url?.address.ip ?? hostname;
 }
 
-/** Agents with GPUs come last. */
+/** The best agent comes first. */
 export function plansOf(offers: readonly Offer[]): readonly AgentPlan[] {
   const groups = groupBy(
-    withGpusLast(offers, (offer) => offer).flat(),
+    offers,
     (offer) => `${offer.agent_id.value} ${roleOfOffer(offer)} ${offer.demand_id ?? ""}`,
   );
-  return [...groups.values()].flatMap(([first, ...others]): AgentPlan[] => {
+  const plans = [...groups.values()].flatMap(([first, ...others]): AgentPlan[] => {
     if (first === undefined) return [];
-    const remaining = [first, ...others].flatMap(({ resources = [] }) => resources);
-    return [{ offers: [first, ...others], remaining, operations: [], budget: new AcceptBudget() }];
+    const resources = [first, ...others].flatMap((offer) => offer.resources ?? []);
+    // The newest offer has the current reserve for free GPUs.
+    const remaining = openOffer({ ...(others.at(-1) ?? first), resources });
+    const candidate = { place: remaining.site, isLastResort: remaining.reserve !== undefined };
+    return [
+      { ...candidate, offers: [first, ...others], remaining, operations: [], budget: new AcceptBudget() },
+    ];
   });
+  return ranked(plans);
+}
+
+/** What a task needs, for offers and for demand. Its volumes must have their full names. */
+export function describeSlot(state: FrameworkState, path: string, resources: TaskResources): Demand {
+  const { cpus, mem, gpus = 0, gpuType, ports = 0, namedVolumes = [] } = resources;
+  const network = networkOf(state, path);
+  return {
+    name: path,
+    role: roleOf(state, path),
+    resources: { cpus, mem, ...(gpus > 0 && { gpus }) },
+    ...(ports > 0 && { dynamicPorts: ports }),
+    ...(gpuType !== undefined && { constraints: [gpuTypeConstraints(gpuType)] }),
+    ...(network?.isRequired === true && { networks: [network.name] }),
+    ...(namedVolumes.some(isOnAgent) && { namedVolumes: namedVolumes.filter(isOnAgent) }),
+    ...(hasVolumeOptions(namedVolumes) && { usesVolumeOptions: true }),
+  };
 }
 
 /** Leaves the plan unchanged. @param claims receives the slots that the core takes */
@@ -62,38 +84,28 @@ export function offeredAgent(
   plan: AgentPlan,
   claims: Map<Slot, Claim>,
 ): OfferedAgent {
-  const { random } = step;
+  const { state, random, wallMs } = step;
   const [offer] = plan.offers;
   let { remaining } = plan;
   return {
     hostname: offer.hostname,
     get attributes() {
-      return Object.fromEntries(placeOf(offer).attributes.map(({ name, text }) => [name, text]));
+      return Object.fromEntries(remaining.site.attributes.map(({ name, text }) => [name, text]));
     },
     take(resources) {
       checkResources(resources);
-      if (!offersGpuType(offer, resources.gpuType)) return undefined;
       const namedVolumes = volumesOf(workload, resources);
-      if (!canMount(step, namedVolumes, { ...offer, resources: remaining })) return undefined;
+      const needs = needsOf(describeSlot(state, workload.path, { ...resources, namedVolumes }));
+      if (checkOffer(needs, remaining, { wallMs, matches: matchesGpuType }) !== null) return undefined;
+      if (state.volumes.check(namedVolumes.filter(isOnAgent), remaining.offer) !== null) return undefined;
       if (isTakenElsewhere(namedVolumes, plan, claims)) return undefined;
-      const anyPorts = Array.from({ length: resources.ports ?? 0 }, () => 0);
-      const taken = take(remaining, resources, anyPorts, random.uint32() / 2 ** 32, plan.offers.at(-1));
-      if (taken === undefined) return undefined;
-      remaining = taken.remaining;
-      const slot = Object.freeze({ host: hostOf(offer), ports: Object.freeze(taken.ports) });
+      const { rest, dynamicPorts } = takeFrom(remaining, needs, random.uint32() / 2 ** 32);
+      remaining = rest;
+      const slot = Object.freeze({ host: hostOf(offer), ports: Object.freeze(dynamicPorts) });
       claims.set(slot, { plan, resources: { ...resources, namedVolumes } });
       return slot;
     },
   };
-}
-
-function canMount({ state, wallMs }: Step, volumes: readonly VolumeRequest[], offer: Offer): boolean {
-  if (volumes.length === 0) return true;
-  const needs = { usesVolumeOptions: () => hasVolumeOptions(volumes) };
-  return (
-    ineligibilityOf(offer, needs, wallMs) === undefined &&
-    state.volumes.check(volumes.filter(isOnAgent), offer) === null
-  );
 }
 
 /** The first slot of a decision determines the agent of a volume that does not exist yet. */
@@ -122,40 +134,21 @@ export function checkResources({ cpus, mem, gpus = 0, gpuType, ports = 0 }: Task
     throw new Error("gpuType must be a model of GPU, such as a100");
 }
 
-/**
- * @param ports 0 takes any port
- * @param offer if given, its reserve for free GPUs applies
- */
-export function take(
-  from: readonly Resource[],
-  { cpus, mem, gpus = 0 }: TaskResources,
-  ports: readonly number[],
-  portPosition = 0,
-  offer?: Offer,
-) {
-  const pool = new ResourcePool(from, preferPlainResources);
-  const scalars = takeScalars(pool, [{ cpus, mem, gpus }], offer);
-  if (typeof scalars === "string") return undefined;
-  const taken = pool.takePorts(ports, () => portPosition);
-  if (taken === null) return undefined;
-  const resources = [...scalars.flat(), ...taken.resources];
-  return { resources, ports: taken.hostPorts, remaining: pool.resources };
+/** The network of a workload's containers. Undefined outside namespaces. */
+function networkOf({ namespaces }: FrameworkState, path: string) {
+  const policy = namespaces.policies.get(namespaceOf(path, namespaces) ?? "");
+  return policy && { name: defaultNetworkOf(namespaces).name ?? "bridge", isRequired: !policy.hostNetwork };
 }
 
 /**
  * Undefined if the agent cannot join the namespace's network, and the policy allows no other. A slot is taken before the
  * task is known to be a container, so such an agent offers the workload nothing.
  */
-export function containerNetworkOf(
-  { state: { namespaces }, wallMs }: Step,
-  path: string,
-  offer: Offer,
-): string | undefined {
-  const policy = namespaces.policies.get(namespaceOf(path, namespaces) ?? "");
-  if (policy === undefined) return "host";
-  const network = defaultNetworkOf(namespaces).name ?? "bridge";
-  if (ineligibilityOf(offer, { networks: [network] }, wallMs) === undefined) return network;
-  return policy.hostNetwork ? "bridge" : undefined;
+export function containerNetworkOf({ state }: Step, path: string, { attributes }: Site): string | undefined {
+  const network = networkOf(state, path);
+  if (network === undefined) return "host";
+  if (canJoinNetwork(network.name, attributes)) return network.name;
+  return network.isRequired ? undefined : "bridge";
 }
 
 /** The caller sets the resources. All tasks of a workload have its name, like the instances of a service. */
@@ -169,7 +162,7 @@ export function taskInfoOf(
   const { path, definition } = record;
   const { slot, command, image, environment, healthCheck, killGraceSeconds, timeLimitSeconds } = launch;
   const name = hostNameOf(path);
-  const network = (image && containerNetworkOf(step, path, plan.offers[0])) || "host";
+  const network = (image && containerNetworkOf(step, path, plan.remaining.site)) || "host";
   const ports = network === "host" ? [] : slot.ports.map((port) => ({ container: port, host: port }));
   const workload = { kind: step.core.kind, path };
   const optional = omitUndefined({
@@ -185,7 +178,7 @@ export function taskInfoOf(
     secrets: secretsOf(record, launch),
     user: definition.spec.user || undefined,
   });
-  const offer = { ...plan.offers[0], resources: plan.remaining };
+  const { offer } = plan.remaining;
   const info = taskInfo(id, { id, name, workload, cpus, mem, command, network, ports, ...optional }, offer);
   const container = withNetworkIdentity(info.container, identityOfService(path), placeOf(offer));
   const discovered = slot.ports.map((number) => ({ number, protocol: "tcp" }));

@@ -16,7 +16,7 @@ import {
   storeValueOf,
 } from "./core/store-entries.ts";
 import { jobsOwnership } from "./ownership.ts";
-import { constraintsOfJob, newTaskPlacement } from "./place-task.ts";
+import { newTaskPlacement } from "./place-task.ts";
 import { createCalendar } from "./schedule/calendar.ts";
 
 const FRAMEWORK_NAME = "jobs";
@@ -53,7 +53,6 @@ export function jobsFramework({
           ...ports,
           calendar: createCalendar(),
           place: newTaskPlacement(secrets.find),
-          constraintsOf: constraintsOfJob,
         },
         stored.flatMap(({ key, value }) => parseStoreEntry(key, value) ?? []),
       );

@@ -1,10 +1,9 @@
 // Gives each task of a gang an address that is known before it starts, and tells it the addresses of the others.
 import { ALIAS_LABEL } from "../../contract/cluster-network.ts";
-import type { ContainerInfo, Resource } from "../../contract/types.ts";
+import type { ContainerInfo } from "../../contract/types.ts";
 import { type Address, formatAddress } from "../../kernel/address.ts";
 import { seededRandom } from "../../kernel/random.ts";
 import type { Place } from "../shared/placement/place.ts";
-import type { ResourcePool } from "../shared/placement/resource-pool.ts";
 import { GANG_PEERS_MAX } from "./core/limits.ts";
 import type { TaskToPlace } from "./core/ports.ts";
 import { isOnHostNetwork } from "./definitions/gangs.ts";
@@ -13,28 +12,25 @@ import type { RunSpec } from "./definitions/types.ts";
 /** PyTorch's default. A container with its own address has all ports to itself. */
 const CONTAINER_PORT = 29_500;
 
-export interface GangMember {
-  readonly address: Address;
-  /** Its host port, if it has one. */
-  readonly resources: readonly Resource[];
-}
-
 /**
  * The result depends only on the arguments, because a gang is placed once to learn its addresses and again to launch it.
  * Each launch gets other names and ports, so that a task that is left from an earlier one does not join it.
- * @returns null if the agent has no free port
+ * @param hostPort set for a task on the host network
  */
-export function takeGangAddress(pool: ResourcePool, request: TaskToPlace, place: Place): GangMember | null {
-  const { taskId, runId, attempt, index, work } = request;
-  if (!isOnHostNetwork(work)) {
-    const random = seededRandom(taskId);
-    const host = `rank-${index}-${random.uint32().toString(36)}${random.uint32().toString(36)}`;
-    return { address: { host, port: CONTAINER_PORT }, resources: [] };
-  }
-  const taken = pool.takePorts([0], () => seededRandom(`${runId}.${attempt}`).uint32() / 2 ** 32);
-  const [port] = taken?.hostPorts ?? [];
-  if (taken === null || port === undefined) return null;
-  return { address: { host: place.address ?? place.host, port }, resources: taken.resources };
+export function gangAddressOf(
+  { taskId, index }: TaskToPlace,
+  place: Place,
+  hostPort: number | undefined,
+): Address {
+  if (hostPort !== undefined) return { host: place.address ?? place.host, port: hostPort };
+  const random = seededRandom(taskId);
+  const host = `rank-${index}-${random.uint32().toString(36)}${random.uint32().toString(36)}`;
+  return { host, port: CONTAINER_PORT };
+}
+
+/** Where the search for a host port starts. */
+export function gangPortPosition({ runId, attempt }: TaskToPlace): number {
+  return seededRandom(`${runId}.${attempt}`).uint32() / 2 ** 32;
 }
 
 /** The name is also the container's hostname, which programs such as Spark give to their peers. */

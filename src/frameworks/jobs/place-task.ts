@@ -6,18 +6,15 @@ import { DEMAND_LABEL, GANG_LABEL } from "../../contract/queue-labels.ts";
 import type { TaskInfo } from "../../contract/types.ts";
 import type { Address } from "../../kernel/address.ts";
 import { CREATOR_LABEL, WORKLOAD_LABEL, workloadLabel } from "../../kernel/declarations/workload.ts";
-import { type OfferConstraint, placementLabel } from "../sdk/index.ts";
+import { matchRegex } from "../../placement/constraints/regex.ts";
+import { placementLabelFor } from "../sdk/placement/label.ts";
+import { checkOffer, takeFrom } from "../sdk/placement/offer.ts";
 import type { Namespaces } from "../shared/definitions/namespaces.ts";
-import type { AppConstraint, TaskDefinition } from "../shared/definitions/types.ts";
+import type { TaskDefinition } from "../shared/definitions/types.ts";
 import { formatDouble } from "../shared/definitions/violations.ts";
-import { Constraints } from "../shared/placement/constraints.ts";
 import { identityOfJob, withNetworkIdentity } from "../shared/placement/networks.ts";
-import { agentConstraintsOf } from "../shared/placement/offer-constraints.ts";
 import type { Place } from "../shared/placement/place.ts";
 import { placeOf } from "../shared/placement/place-of.ts";
-import { preferPlainResources } from "../shared/placement/reservations.ts";
-import { ResourcePool } from "../shared/placement/resource-pool.ts";
-import { takeScalars } from "../shared/placement/scalars.ts";
 import { commandInfoOf } from "../shared/tasks/command.ts";
 import { containerInfoOf } from "../shared/tasks/container.ts";
 import { killPolicyOf } from "../shared/tasks/kill-policy.ts";
@@ -26,48 +23,40 @@ import { omitUndefined } from "../shared/tasks/omit-undefined.ts";
 import { checkDefinitionPolicy, type FieldViolation } from "../shared/tasks/policy.ts";
 import { type FindSecret, type SecretOf, secretsOf } from "../shared/tasks/secrets.ts";
 import type { PlaceTask, TaskToPlace } from "./core/ports.ts";
+import { describeTask, needsOfTask } from "./definitions/demand.ts";
 import type { RunSpec } from "./definitions/types.ts";
 import { containerOfJob, volumeRequestsOfJob } from "./definitions/volumes.ts";
-import { gangVariables, takeGangAddress, withGangName } from "./gang-task.ts";
+import { gangAddressOf, gangPortPosition, gangVariables, withGangName } from "./gang-task.ts";
 
 /** Name of the jobs' store. */
 export const JOBS_STORE = "jobs";
 
 const NS_PER_SECOND = 1_000_000_000n;
-/** Job constraints depend only on the agent, not on other instances. */
-const NO_PEERS = { instances: [], since: "" };
 const SAMPLE = "sample";
 const NO_PORTS = { ports: [], hostPorts: [] };
 
 /** @param secret looks up a secret by its source */
 export function newTaskPlacement(secret: FindSecret): PlaceTask {
-  const constraints = new Constraints();
-  return ({ offer, resources = [] }, request) => {
+  return (open, request, wallMs) => {
     const { jobId, work: runSpec } = request;
-    const place = placeOf(offer);
-    if (!constraints.areMet(placementConstraintsOf(runSpec), place, NO_PEERS)) return { kind: "rejected" };
-    const pool = new ResourcePool(resources, preferPlainResources);
-    const taken = takeScalars(pool, [runSpec], offer);
-    if (typeof taken === "string") return { kind: "rejected" };
-    const member = runSpec.gang === true ? takeGangAddress(pool, request, place) : undefined;
-    if (member === null) return { kind: "rejected" };
+    const needs = needsOfTask(jobId, runSpec);
+    if (checkOffer(needs, open, { wallMs, matches: matchRegex }) !== null) return { kind: "rejected" };
+    const place = placeOf(open.offer, open.site);
+    const { resources, dynamicPorts, rest } = takeFrom(open, needs, needs.gang && gangPortPosition(request));
+    const address = needs.gang && gangAddressOf(request, place, dynamicPorts[0]);
     const secretOf = secretsOf(runSpec.secrets, secret);
     const task: TaskInfo = {
-      ...taskOf(taskDefinitionOf(jobId, runSpec), request, place, secretOf, member?.address),
-      agent_id: offer.agent_id,
-      resources: [...taken.flat(), ...(member?.resources ?? [])],
+      ...taskOf(taskDefinitionOf(jobId, runSpec), request, place, secretOf, address),
+      agent_id: open.offer.agent_id,
+      resources,
     };
     return {
       kind: "placed",
       operations: [{ type: "LAUNCH", launch: { task_infos: [task] } }],
-      remaining: { offer, resources: pool.resources },
-      ...(member && { address: member.address }),
+      remaining: rest,
+      ...(address && { address }),
     };
   };
-}
-
-export function constraintsOfJob(runSpec: RunSpec): readonly OfferConstraint[] {
-  return agentConstraintsOf(placementConstraintsOf(runSpec), runSpec.networks);
 }
 
 /** The path of a violation is that of the field in a `TaskDefinition`. */
@@ -105,7 +94,7 @@ function taskOf(
   const placement =
     volumeRequestsOfJob(jobId, runSpec).length === 0
       ? undefined
-      : placementLabel({ constraints: [constraintsOfJob(runSpec)] });
+      : placementLabelFor(describeTask(jobId, runSpec));
   return {
     name: jobId,
     task_id: { value: taskId },
@@ -163,15 +152,4 @@ function taskDefinitionOf(jobId: string, runSpec: RunSpec): TaskDefinition {
     fetch: artifacts.map(({ extract = true, ...artifact }) => ({ ...artifact, extract })),
     ...omitUndefined({ cmd, args, user, configs, container: containerOfJob(runSpec) }),
   };
-}
-
-/** `Constraints` caches compiled expressions by object identity. */
-const converted = new WeakMap<RunSpec["placement"], readonly AppConstraint[]>();
-
-function placementConstraintsOf({ placement }: RunSpec): readonly AppConstraint[] {
-  const constraints =
-    converted.get(placement) ??
-    placement.constraints.map(({ attribute, operator, value = "" }) => [attribute, operator, value]);
-  converted.set(placement, constraints);
-  return constraints;
 }

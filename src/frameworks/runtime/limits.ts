@@ -66,8 +66,6 @@ export const AGENT_ADDRESSES_POLL_MS_PER_AGENT = 20;
 
 /** After this time, a call that controls offers and has had no effect counts as lost. Milliseconds. */
 export const CALL_EFFECT_MS = 1_000;
-/** The longest offer filter for an agent with scheduled maintenance, while work waits. Seconds. */
-export const REFUSE_MAINTENANCE_SECONDS = 10;
 /** The filter for an offer whose ACCEPT the master has refused. Seconds. */
 export const REFUSED_ACCEPT_SECONDS = 1;
 /** Interval at which all tasks are reconciled. Milliseconds. */

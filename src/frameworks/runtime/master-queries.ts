@@ -71,7 +71,12 @@ export interface ListedAgent {
   /** `slave(1)@HOST:PORT` */
   readonly pid: string;
   readonly active: boolean;
-  readonly resources: { readonly cpus?: number; readonly mem?: number; readonly gpus?: number };
+  readonly resources: {
+    readonly cpus?: number;
+    readonly mem?: number;
+    readonly disk?: number;
+    readonly gpus?: number;
+  };
   readonly used_resources?: ListedAgent["resources"] & { readonly ports?: string };
   readonly domain?: Offer["domain"];
   readonly attributes: Readonly<Record<string, string | number>>;

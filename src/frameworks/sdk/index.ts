@@ -90,8 +90,8 @@ export type {
   StoreValue,
   StoreWatchEvent,
 } from "./store-types.ts";
+export { amountOf } from "./tasks/assign.ts";
 export type { HealthCheckProbe, TaskHealthCheck } from "./tasks/health-check.ts";
-export { amountOf } from "./tasks/placement.ts";
 export { launchGroup, type PodOptions } from "./tasks/pod.ts";
 export type { PublishedPort } from "./tasks/ports.ts";
 export { hasEnded, type RunTasksOptions, runTasks, type TaskOutcome } from "./tasks/run-tasks.ts";

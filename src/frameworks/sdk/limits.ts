@@ -96,3 +96,6 @@ export const AGENT_REQUEST_TIMEOUT_MS = 60_000;
 export const AGENT_IDLE_CONNECTION_MS = 8_000;
 /** The largest response of an agent that is read into memory. Bytes. */
 export const AGENT_RESPONSE_BYTES_MAX = 512 * 1024 * 1024;
+
+/** The longest offer filter for an agent with scheduled maintenance, while work waits. Seconds. */
+export const REFUSE_MAINTENANCE_SECONDS = 10;

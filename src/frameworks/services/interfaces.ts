@@ -4,12 +4,14 @@
 import type { OfferOperation } from "../../contract/types.ts";
 import type { Result } from "../../kernel/result.ts";
 import type { UserRequest } from "../../kernel/user-request.ts";
+import type { Peers } from "../../placement/peers.ts";
 import type { ClaimRegistry } from "../runtime/claim-registry.ts";
 import type { Quarantine } from "../runtime/records/quarantine.ts";
 import type { Now } from "../runtime/steady-time.ts";
+import type { OpenOffer } from "../sdk/placement/offer.ts";
 import type { AdmissionVerdict } from "../sdk/pure.ts";
 import type { PathId } from "../shared/definitions/types.ts";
-import type { Place, RemainingOffer } from "../shared/placement/place.ts";
+import type { Place } from "../shared/placement/place.ts";
 import type { FindSecret } from "../shared/tasks/secrets.ts";
 import type { DesiredState, Instance, InstanceTask, RejectReason, RunSpec, ServicesState } from "./model.ts";
 
@@ -138,17 +140,14 @@ export interface MarathonEvent {
 }
 
 /** Tries to place one instance on an offer. A pure function. */
-export type PlaceInstance = (offer: RemainingOffer, request: PlacementRequest) => Placement;
+export type PlaceInstance = (offer: OpenOffer, request: PlacementRequest) => InstanceMatch;
 
 export interface PlacementRequest {
   readonly spec: RunSpec;
   /** A queued instance. If it has volumes, `place` says where they are. Its `incarnation` goes into the task ids. */
   readonly instance: Instance;
-  /**
-   * Other instances of the run spec, for evaluating constraints. Later calls can pass the same array with more elements
-   * appended.
-   */
-  readonly peers: readonly Instance[];
+  /** Where the other instances of the run spec are. */
+  readonly peers: Peers;
   /** Returns a number in [0, 1). Used to pick random ports. */
   readonly random: () => number;
   readonly nowMs: number;
@@ -162,7 +161,7 @@ export interface PlacementRequest {
   readonly homeRegion?: string;
 }
 
-export type Placement =
+export type InstanceMatch =
   | { readonly kind: "rejected"; readonly reason: RejectReason }
   | {
       readonly kind: "placed";
@@ -170,7 +169,7 @@ export type Placement =
       readonly operations: readonly OfferOperation[];
       readonly place: Place;
       readonly tasks: Readonly<Record<string, InstanceTask>>;
-      readonly remaining: RemainingOffer;
+      readonly remaining: OpenOffer;
     };
 
 /** Leader election among the services processes. Standbys also serve the API and proxy requests to the leader. */

@@ -33,7 +33,7 @@ import { createProber } from "../../frameworks/services/checks/prober.ts";
 import type { DefinitionSettings } from "../../frameworks/services/definitions/index.ts";
 import { servicesFramework } from "../../frameworks/services/framework.ts";
 import type { Leadership } from "../../frameworks/services/interfaces.ts";
-import { newPlacement } from "../../frameworks/services/placement/place-instance.ts";
+import { placeInstance } from "../../frameworks/services/placement/place-instance.ts";
 import { Gate } from "../../frameworks/shared/auth/gate.ts";
 import { createMasterAuthorizer } from "../../frameworks/shared/auth/master-authorizer.ts";
 import { NamespaceCache } from "../../frameworks/shared/caches/namespace-cache.ts";
@@ -195,7 +195,7 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
     logger,
     secrets,
     namespaces,
-    place: newPlacement(),
+    place: placeInstance,
     probeTask: createProber(),
     admission: new Admission({ masters, platform }),
     fetchAgents: () => fetchAgents(masters, platform),

@@ -18,20 +18,9 @@ export function gpuTypePattern(type: string): string {
   return `(?i)${wordsPattern(type)}`;
 }
 
-interface Attribute {
-  readonly name: string;
-  readonly text?: { readonly value: string };
-  readonly scalar?: { readonly value: number };
-}
-
-/** True without a type. A model such as `4090` is a scalar attribute. */
-export function offersGpuType(
-  { attributes }: { readonly attributes?: readonly Attribute[] },
-  type: string | undefined,
-): boolean {
-  if (type === undefined) return true;
-  const { text, scalar } = attributes?.find(({ name }) => name === GPU_TYPE_ATTRIBUTE) ?? {};
-  return new RegExp(`^${wordsPattern(type)}$`, "i").test(String((text ?? scalar)?.value ?? ""));
+/** Evaluates a `gpuTypePattern` without RE2, which the standalone SDK does not include. */
+export function matchesGpuType(pattern: string, text: string): boolean {
+  return new RegExp(`^${pattern.replace("(?i)", "")}$`, "i").test(text);
 }
 
 function wordsPattern(type: string): string {

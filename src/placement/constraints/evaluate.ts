@@ -76,6 +76,11 @@ function holdsForText(predicate: Predicate, text: string, matches: MatchText): b
   }
 }
 
+export function selectedText(selector: Selector, agent: AgentProperties): string | null {
+  const value = selectedValue(selector, agent);
+  return value.kind === "text" ? value.text : null;
+}
+
 function selectedValue(selector: Selector, agent: AgentProperties): SelectedValue {
   if (selector.kind !== "attribute") return textOrMissing(agent[selector.kind]);
   const attribute = agent.attributes.find(({ name }) => name === selector.name);

@@ -51,6 +51,7 @@ export interface Disk {
   readonly volume?: { readonly container_path: string; readonly host_path?: string; readonly mode?: string };
   readonly source?: {
     readonly type?: string;
+    readonly profile?: string;
     readonly path?: { readonly root?: string };
     readonly mount?: { readonly root?: string };
   };

@@ -1,7 +1,3 @@
-// Allocates ports from an offer's ranges. Dynamic ports are consecutive, to limit fragmentation. They start at a random
-// position, so that a port is not reused while load balancers still route to its previous owner.
-import { pushAll } from "../../kernel/lists.ts";
-
 /** Both bounds are inclusive. */
 export interface PortRange {
   readonly begin: number;
@@ -49,26 +45,6 @@ export function rangesOf(ports: readonly number[]): readonly PortRange[] {
     else ranges.push({ begin: port, end: port });
   }
   return ranges;
-}
-
-export function withoutPorts(ranges: readonly PortRange[], ports: readonly number[]): readonly PortRange[] {
-  let remaining = ranges;
-  for (const port of ports) {
-    const next: PortRange[] = [];
-    for (const range of remaining) pushAll(next, without(range, port));
-    remaining = next;
-  }
-  return remaining;
-}
-
-function without(range: PortRange, port: number): readonly PortRange[] {
-  const { begin, end } = range;
-  if (port < begin || port > end) return [range];
-  const parts = [
-    { begin, end: port - 1 },
-    { begin: port + 1, end },
-  ];
-  return parts.filter((part) => part.begin <= part.end);
 }
 
 function* freePorts(

@@ -8,22 +8,22 @@ import type { Offer, OfferOperation } from "../../../contract/types.ts";
 import type { Address } from "../../../kernel/address.ts";
 import { assert } from "../../../kernel/assert.ts";
 import { groupBy, maxOf, pushAll } from "../../../kernel/lists.ts";
-import { withGpusLast } from "../../../placement/gpu-reserve.ts";
-import { ineligibilityOf, refuseSecondsFor } from "../../runtime/eligibility.ts";
+import { type Candidate, ranked, spreadOver } from "../../../placement/rank.ts";
+import { fitsInto } from "../../../placement/room.ts";
 import { withSkew } from "../../runtime/steady-time.ts";
-import { networkNamesOf } from "../../shared/placement/networks.ts";
-import type { RemainingOffer } from "../../shared/placement/place.ts";
-import { jobUsesVolumeOptions, volumeRequestsOfJob } from "../definitions/volumes.ts";
+import { type OpenOffer, offerForVolumes, openOffer, refuseSecondsFor } from "../../sdk/placement/offer.ts";
+import { needsOfTask } from "../definitions/demand.ts";
+import { volumeRequestsOfJob } from "../definitions/volumes.ts";
 import { DECLINE_SECONDS, DECLINE_VOLUME_SECONDS, LAUNCHES_PER_STEP_MAX } from "./limits.ts";
 import type { JobsState, Run, RunState, Task } from "./model.ts";
 import { hasAbandonedWriter } from "./one-writer.ts";
 import type { TaskPlacement, TaskToPlace } from "./ports.ts";
-import { canLaunch, compareByAge, refreshWaiting, refreshWantedRoles } from "./runs.ts";
-import { roleOf, type Step, saveTask, taskIdOf } from "./step.ts";
+import { canLaunch, compareByAge, launchableCount, refreshWaiting, refreshWantedRoles } from "./runs.ts";
+import { type Step, saveTask, taskIdOf } from "./step.ts";
 
-interface OfferPlan {
+interface OfferPlan extends Candidate {
   readonly offer: Offer;
-  remaining: RemainingOffer;
+  remaining: OpenOffer;
   readonly operations: OfferOperation[];
   readonly budget: AcceptBudget;
 }
@@ -39,9 +39,12 @@ export function needsVolumes({ waiting, runs }: JobsState): boolean {
 export function handleOffers(step: Step, offers: readonly Offer[], listing?: VolumeListing): void {
   step.state.offerControl.onOffers(offers, step.nowMs);
   const available = offers.map((offer): OfferPlan => {
+    const remaining = openOffer(offer);
     return {
       offer,
-      remaining: { offer, resources: offer.resources },
+      place: remaining.site,
+      isLastResort: remaining.reserve !== undefined,
+      remaining,
       operations: [],
       budget: new AcceptBudget(),
     };
@@ -78,24 +81,19 @@ export function handleOffers(step: Step, offers: readonly Offer[], listing?: Vol
 function launchAll(step: Step, available: readonly OfferPlan[], listing: VolumeListing | undefined): boolean {
   const volumes = new VolumePlacement(listing);
   const byRun = groupBy(available, ({ offer }) => offer.demand_id);
-  const ordinary = withGpusLast(byRun.get(undefined) ?? [], ({ offer }) => offer);
+  const ordinary = ranked(byRun.get(undefined) ?? []);
   let launches = 0;
   /** @returns true if the limit was reached */
   function launchRun(runState: RunState, plans: readonly OfferPlan[]): boolean {
     if (plans.length === 0 || hasAbandonedWriter(step.state, runState.run, listing)) return false;
-    let next = 0;
     followLaunches(runState, volumes);
-    const isGang = runState.run.work.gang === true;
-    if (isGang && canLaunch(step.state, runState)) launches += launchGang(step, runState, plans, volumes);
-    while (!isGang && canLaunch(step.state, runState)) {
-      if (launches >= LAUNCHES_PER_STEP_MAX) return true;
-      const used = launchNext(step, runState, plans, next, volumes);
-      if (used === undefined) break;
-      next = used + 1;
-      launches++;
-    }
+    if (canLaunch(step.state, runState))
+      launches +=
+        runState.run.work.gang === true
+          ? launchGang(step, runState, plans, volumes)
+          : launchArray(step, runState, plans, volumes, LAUNCHES_PER_STEP_MAX - launches);
     refreshWaiting(step, runState);
-    return false;
+    return launches >= LAUNCHES_PER_STEP_MAX && canLaunch(step.state, runState);
   }
   const launch = (runState: RunState, plans: readonly OfferPlan[]) =>
     step.guard(
@@ -105,9 +103,7 @@ function launchAll(step: Step, available: readonly OfferPlan[], listing: VolumeL
   const waiting = sortedWaitingRuns(step.state);
   return (
     waiting.some((runState) => launch(runState, byRun.get(runState.run.id) ?? [])) ||
-    waiting.some(
-      (runState) => runState.run.work.gang !== true && ordinary.some((plans) => launch(runState, plans)),
-    )
+    waiting.some((runState) => runState.run.work.gang !== true && launch(runState, ordinary))
   );
 }
 
@@ -126,16 +122,26 @@ export function sortedWaitingRuns(state: JobsState): readonly RunState[] {
 }
 
 /**
- * @param first the index of the offer to try first
- * @returns the index of the offer used, or undefined if the task fits none
+ * @param plans in the order for a single task
+ * @returns the number of launches
  */
-function launchNext(
+function launchArray(
   step: Step,
   runState: RunState,
-  available: readonly OfferPlan[],
-  first: number,
+  plans: readonly OfferPlan[],
   volumes: VolumePlacement,
-): number | undefined {
+  limit: number,
+): number {
+  const count = Math.max(0, Math.min(limit, launchableCount(runState)));
+  const needs = needsOfTask(runState.run.jobId, runState.run.work);
+  const hasRoom = ({ remaining, budget }: OfferPlan) => !budget.isFull && fitsInto(needs, remaining.room);
+  const launch = (plan: OfferPlan) => hasRoom(plan) && launchNext(step, runState, plan, volumes);
+  // Thousands of single runs must not each rank all offers again.
+  if (count === 1) return Number(plans.some(launch));
+  return spreadOver(plans.filter(hasRoom), [], count, (plan) => (launch(plan) ? "placed" : "never"));
+}
+
+function launchNext(step: Step, runState: RunState, plan: OfferPlan, volumes: VolumePlacement): boolean {
   const [index = runState.tasks.size] = runState.ready;
   const previous = runState.tasks.get(index);
   assert((previous?.phase ?? "waiting") === "waiting", "a task is launched twice", {
@@ -143,17 +149,10 @@ function launchNext(
     index,
   });
   const id = nextId(runState.run, index, previous, attemptAfter(previous));
-  const request = requestOf(step, runState.run, id);
-  for (let tried = 0; tried < available.length; tried++) {
-    const offerIndex = (first + tried) % available.length;
-    const plan = available[offerIndex];
-    if (plan === undefined) return undefined;
-    const placement = plan.budget.isFull ? undefined : place(step, plan.remaining, request, volumes);
-    if (placement === undefined || !plan.budget.add(placement.operations)) continue;
-    record(step, runState, { id, plan, placement }, volumes);
-    return offerIndex;
-  }
-  return undefined;
+  const placement = place(step, plan.remaining, requestOf(step, runState.run, id), volumes);
+  if (placement === undefined || !plan.budget.add(placement.operations)) return false;
+  record(step, runState, { id, plan, placement }, volumes);
+  return true;
 }
 
 /** Launches all tasks or none. @returns the number of launches */
@@ -204,19 +203,18 @@ interface Placed {
 
 function place(
   step: Step,
-  remaining: RemainingOffer,
+  remaining: OpenOffer,
   request: TaskToPlace,
   volumes: VolumePlacement,
 ): Placed["placement"] | undefined {
   const { jobId, work } = request;
-  const needs = {
-    role: roleOf(work),
-    networks: networkNamesOf(work.networks),
-    usesVolumeOptions: () => jobUsesVolumeOptions(work),
-  };
-  if (ineligibilityOf(remaining.offer, needs, step.wallMs) !== undefined) return undefined;
-  if (volumes.check(volumeRequestsOfJob(jobId, work), remaining.offer) !== null) return undefined;
-  const placement = step.ports.place(remaining, request);
+  const requests = volumeRequestsOfJob(jobId, work);
+  if (
+    requests.length > 0 &&
+    volumes.check(requests, offerForVolumes(remaining, needsOfTask(jobId, work))) !== null
+  )
+    return undefined;
+  const placement = step.ports.place(remaining, request, step.wallMs);
   return placement.kind === "placed" ? placement : undefined;
 }
 

@@ -9,9 +9,9 @@ import type { UserRequest } from "../../../kernel/user-request.ts";
 import type { RuntimePorts, SchedulerAction } from "../../runtime/core.ts";
 import type { Quarantine } from "../../runtime/records/quarantine.ts";
 import type { Adopter } from "../../runtime/survivors.ts";
-import type { Demand, OfferConstraint } from "../../sdk/pure.ts";
+import type { OpenOffer } from "../../sdk/placement/offer.ts";
+import type { Demand } from "../../sdk/pure.ts";
 import type { Namespaces } from "../../shared/definitions/namespaces.ts";
-import type { RemainingOffer } from "../../shared/placement/place.ts";
 import type { JobDefinition, RunParameters, RunSpec, Schedule } from "../definitions/types.ts";
 import type { Job, JobsState, Run } from "./model.ts";
 import type { JobsStoreEntry } from "./store-entries.ts";
@@ -19,8 +19,6 @@ import type { JobsStoreEntry } from "./store-entries.ts";
 export interface JobsPorts extends RuntimePorts<JobsStoreEntry> {
   readonly calendar: Calendar;
   readonly place: PlaceTask;
-  /** The conditions that `place` sets for an agent, apart from its resources. */
-  readonly constraintsOf: (work: RunSpec) => readonly OfferConstraint[];
 }
 
 export interface Calendar {
@@ -34,7 +32,7 @@ export interface Calendar {
   formatTimestamp(ms: number): string;
 }
 
-export type PlaceTask = (offer: RemainingOffer, request: TaskToPlace) => TaskPlacement;
+export type PlaceTask = (offer: OpenOffer, request: TaskToPlace, wallMs: number) => TaskPlacement;
 
 export interface TaskToPlace {
   readonly taskId: string;
@@ -60,7 +58,7 @@ export type TaskPlacement =
   | {
       readonly kind: "placed";
       readonly operations: Extract<SchedulerAction, { kind: "accept" }>["operations"];
-      readonly remaining: RemainingOffer;
+      readonly remaining: OpenOffer;
       /** Where the other tasks of its gang reach the task. */
       readonly address?: Address;
     };

@@ -70,7 +70,7 @@ export function startJobs(ports: JobsPorts, entries: Iterable<JobsStoreEntry>): 
     },
     handle: (input) => driver.handle(input),
     needsVolumes: () => needsVolumes(state),
-    demand: () => demandOf(state, ports),
+    demand: () => demandOf(state),
     define(definition, mode) {
       const refusal = ports.quarantine?.refusalFor(definition.id);
       if (refusal !== undefined) return Promise.reject(refusal);

@@ -7,6 +7,7 @@ import {
   type VolumeListing,
 } from "../../../contract/named-volumes.ts";
 import { type AgentId, asId, type RoleName } from "../../../kernel/ids.ts";
+import { qualifiedName } from "../../../kernel/namespaced-names.ts";
 import type { AttributeConstraint, Predicate, Selector } from "../../../placement/constraints/model.ts";
 import type { Needs } from "../../../placement/needs.ts";
 import { add, compareKeys, type Resource, type Resources } from "../../../placement/resources/resources.ts";
@@ -69,7 +70,7 @@ export function withVolumes(
   role: string,
   listing:
     | (Omit<VolumeListing, "volumes"> & {
-        readonly volumes: readonly Pick<VolumeInfo, "name" | "agentId" | "reason">[];
+        readonly volumes: readonly Pick<VolumeInfo, "namespace" | "name" | "agentId" | "reason">[];
       })
     | undefined,
 ): Demand | undefined {
@@ -80,7 +81,10 @@ export function withVolumes(
   let { agentId } = demand;
   let [disk, added] = [resources.disk ?? 0, 0];
   for (const [name, { sizeMb }] of new Map(namedVolumes.map((each) => [each.name, each]))) {
-    const volume = listing.volumes.find((each) => each.name === name);
+    const qualified = qualifiedName(role.split("/")[0] ?? "", name);
+    const volume =
+      listing.volumes.find((each) => each.name === name) ??
+      listing.volumes.find((each) => each.name === qualified && each.namespace !== undefined);
     if (volume === undefined) {
       disk += sizeMb ?? VOLUME_SIZE_MB_DEFAULT;
       added++;

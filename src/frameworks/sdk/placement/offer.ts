@@ -2,7 +2,7 @@
 import type { Offer, Resource as WireResource } from "../../../contract/types.ts";
 import { assertDefined } from "../../../kernel/assert.ts";
 import { type CheckContext, checkAgent, type Site } from "../../../placement/feasible.ts";
-import { type GpuReserve, gpuReserveOf } from "../../../placement/gpu-reserve.ts";
+import { filterSecondsFor, type GpuReserve, gpuReserveOf } from "../../../placement/gpu-reserve.ts";
 import type { Needs } from "../../../placement/needs.ts";
 import type { Refusal } from "../../../placement/refusal.ts";
 import { mergeRanges } from "../../../placement/resources/ranges.ts";
@@ -17,6 +17,7 @@ import {
 } from "../../../placement/resources/resources.ts";
 import { mergeItems } from "../../../placement/resources/sets.ts";
 import { checkRoom, type RoomNeeds, select, UNRESERVED } from "../../../placement/room.ts";
+import { REFUSE_MAINTENANCE_SECONDS } from "../limits.ts";
 import { siteOf } from "./site.ts";
 
 /** An offer, and what the tasks placed so far have left of it. */
@@ -59,6 +60,27 @@ export function takeFrom(open: OpenOffer, needs: RoomNeeds, position = 0): Taken
 
 export function withoutResources({ offer, site, room, reserve }: OpenOffer, used: Resources): OpenOffer {
   return { offer, site, room: without(room, used), reserve };
+}
+
+/** Returns what is left, in the offer's format. */
+export function unusedOf({ offer, room }: OpenOffer): readonly WireResource[] {
+  return room.map((each) => asOffered(each, offer));
+}
+
+/** For `VolumePlacement`: a new named volume needs disk space in addition to that of its task. */
+export function offerForVolumes(open: OpenOffer, needs: RoomNeeds): Offer {
+  const disk = {
+    ...needs,
+    resources: needs.resources.filter(({ name }) => name === "disk"),
+    dynamicPorts: 0,
+  };
+  return { ...open.offer, resources: unusedOf(withoutResources(open, select(disk, open.room).resources)) };
+}
+
+/** The filter for an offer that waiting work cannot use. The master does not announce the end of maintenance. */
+export function refuseSecondsFor(offer: Offer, usualSeconds: number): number {
+  const seconds = filterSecondsFor(offer, usualSeconds);
+  return offer.unavailability === undefined ? seconds : Math.min(seconds, REFUSE_MAINTENANCE_SECONDS);
 }
 
 /** The inverse of `portDemandOf`. A port that has no host port gets 0. */

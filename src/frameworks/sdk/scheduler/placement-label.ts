@@ -1,9 +1,11 @@
 // Tells the masters where a task may run, so that they move its named volumes only there.
 import { PLACEMENT_LABEL } from "../../../kernel/declarations/placement.ts";
+import type { Demand } from "./demand.ts";
 import type { OfferConstraint } from "./offer-preferences.ts";
 
-/** The agents that can run a task. */
-export interface TaskPlacement {
+/** The agents that can run a task. The other fields are those of `Demand`. */
+export interface TaskPlacement
+  extends Pick<Demand, "networks" | "usesVolumeOptions" | "acceptedRoles" | "usesGpuReserve"> {
   /** An agent must satisfy all constraints of at least one group. Every attribute is compared as text. Default: all agents. */
   readonly constraints?: readonly (readonly OfferConstraint[])[];
   /** An agent must be one of these. Default: all agents. */

@@ -4,7 +4,7 @@ import type { Offer } from "../../../contract/types.ts";
 import { WARNING_DELAY_MS } from "../limits.ts";
 import type { PlatformClock, PlatformTimer } from "../platform.ts";
 import { warn } from "../warnings.ts";
-import { explainNoFit } from "./placement.ts";
+import { explainNoFit } from "./assign.ts";
 import type { TaskRequest } from "./task-request.ts";
 
 export class PendingWarning {
@@ -59,7 +59,11 @@ export class PendingWarning {
 
   #check(): void {
     if (this.#request === undefined) return;
-    if (this.#isIdle()) this.#report(this.#request, explainNoFit(this.#request, this.#offers, this.#volumes));
+    if (this.#isIdle())
+      this.#report(
+        this.#request,
+        explainNoFit(this.#request, this.#offers, this.#clock.wallMs(), this.#volumes),
+      );
     else this.#timer = this.#clock.after(WARNING_DELAY_MS, () => this.#check());
   }
 

@@ -1,8 +1,7 @@
-// Assigns the host ports of an offer to the ports that tasks publish.
+// The ports that a task publishes on its agent.
 
 import { hostAddressLabel } from "../../../contract/host-address-label.ts";
-import type { NetworkInfo, Offer, Resource } from "../../../contract/types.ts";
-import { WEB_PORTS } from "../../../placement/resources/ports.ts";
+import type { NetworkInfo, Resource } from "../../../contract/types.ts";
 
 /** A container port that is published on a port of the agent. */
 export interface PublishedPort {
@@ -16,52 +15,9 @@ export interface PublishedPort {
   readonly hostAddress?: string;
 }
 
-/** Tracks which ports of an offer are still free while tasks are placed on it. */
-export class OfferedPorts {
-  readonly #ranges: readonly { readonly begin: number; readonly end: number }[];
-  readonly #taken = new Set<number>();
-
-  constructor({ resources = [] }: Offer) {
-    const ports = resources.filter(({ name }) => name === "ports");
-    this.#ranges = ports.flatMap(({ ranges }) => ranges?.range ?? []);
-  }
-
-  /** Reserves and returns a host port for each entry. Returns null, and reserves nothing, if any is unavailable. */
-  take(ports: readonly PublishedPort[] = []): readonly number[] | null {
-    const chosen = this.#choose(ports);
-    for (const port of chosen ?? []) this.#taken.add(port);
-    return chosen;
-  }
-
-  has(ports: readonly PublishedPort[] = []): boolean {
-    return this.#choose(ports) !== null;
-  }
-
-  /** The same port number may be requested for several protocols or addresses. */
-  #choose(ports: readonly PublishedPort[]): readonly number[] | null {
-    const claimed = new Set(ports.flatMap(({ host }) => host ?? []));
-    for (const port of claimed) if (!this.#isFree(port)) return null;
-    const chosen: number[] = [];
-    for (const { host } of ports) {
-      const port = host ?? this.#firstFree(claimed);
-      if (port === undefined) return null;
-      claimed.add(port);
-      chosen.push(port);
-    }
-    return chosen;
-  }
-
-  #isFree(port: number): boolean {
-    return !this.#taken.has(port) && this.#ranges.some(({ begin, end }) => port >= begin && port <= end);
-  }
-
-  #firstFree(claimed: ReadonlySet<number>): number | undefined {
-    for (const { begin, end } of this.#ranges) {
-      for (let port = begin; port <= end; port++)
-        if (!claimed.has(port) && !this.#taken.has(port) && !WEB_PORTS.includes(port)) return port;
-    }
-    return undefined;
-  }
+/** For each port, its host port or 0 for any. */
+export function requestedPorts(ports: readonly PublishedPort[] = []): readonly number[] {
+  return ports.map(({ host = 0 }) => host);
 }
 
 export function portsResource(ports: readonly number[]): Resource {

@@ -6,7 +6,6 @@ import { isAtNamespaceLimit, taskEndOf } from "../../../kernel/declarations/laun
 import { toError } from "../../../kernel/errors.ts";
 import { groupBy } from "../../../kernel/lists.ts";
 import { isTerminal } from "../../../kernel/task-states.ts";
-import { filterSecondsFor } from "../../../placement/gpu-reserve.ts";
 import { FrameworkError } from "../errors.ts";
 import {
   DECLINE_SECONDS,
@@ -16,18 +15,18 @@ import {
   REVIVE_DEBOUNCE_MS,
   VOLUME_DECLINE_SECONDS,
 } from "../limits.ts";
+import { refuseSecondsFor } from "../placement/offer.ts";
 import type { PlatformTimer } from "../platform.ts";
 import type { Framework } from "../scheduler/framework.ts";
+import { type Assignment, assign } from "./assign.ts";
 import { PendingWarning } from "./pending-warning.ts";
-import { type Placement, place } from "./placement.ts";
-import { OfferedPorts } from "./ports.ts";
 import { RefusedTasks } from "./refused-tasks.ts";
 import { demandOfTasks } from "./task-demand.ts";
 import {
   type SandboxAddress,
   sandboxAddress,
   type TaskRequest,
-  taskInfo,
+  taskInfoWith,
   volumesOf,
 } from "./task-request.ts";
 
@@ -170,7 +169,12 @@ class TaskRun {
       this.fail(new Error("two of the tasks have the same id"));
       return;
     }
-    this.finishIfDone();
+    const invalid = this.requests.find(({ cpus, mem, gpus = 0 }) => !(Math.min(cpus, mem, gpus) >= 0));
+    if (invalid === undefined) this.finishIfDone();
+    else
+      this.fail(
+        new Error(`the cpus, mem and gpus of task "${invalid.id}" must be numbers, and not negative`),
+      );
     if (this.isDone) return;
     this.pendingWarning.update(this.pending[0]?.request, []);
     this.stateDemand();
@@ -228,14 +232,14 @@ class TaskRun {
 
   private placeOn(offers: readonly Offer[], volumes?: VolumePlacement): void {
     this.pending.sort((a, b) => (b.request.priority ?? 0) - (a.request.priority ?? 0));
-    const placements = place(this.pending, offers, volumes);
+    const placements = assign(this.pending, offers, this.framework.clock.wallMs(), volumes);
     const used = new Set(placements.map(({ offer }) => offer));
     const unused = offers.filter((offer) => !used.has(offer));
     if (placements.length > 0) this.pendingWarning.reset();
     this.pendingWarning.update(this.pending[0]?.request, unused, volumes);
     const calls = placements.map((placement) => this.launch(placement));
     const usualSeconds = this.refuseSeconds();
-    for (const [seconds, group] of groupBy(unused, (offer) => filterSecondsFor(offer, usualSeconds)))
+    for (const [seconds, group] of groupBy(unused, (offer) => refuseSecondsFor(offer, usualSeconds)))
       calls.push(this.framework.decline(group, seconds));
     for (const call of calls) this.failIfRejected(call);
     if (this.pending.length === 0) this.failIfRejected(this.framework.suppress());
@@ -249,10 +253,9 @@ class TaskRun {
     return this.options.refuseSeconds ?? (this.needsVolumes() ? VOLUME_DECLINE_SECONDS : DECLINE_SECONDS);
   }
 
-  private async launch(placement: Placement<PendingTask>): Promise<void> {
+  private async launch(placement: Assignment<PendingTask>): Promise<void> {
     const infos: TaskInfo[] = [];
-    const ports = new OfferedPorts(placement.offer);
-    for (const { request, attempts, launches, lost } of placement.tasks) {
+    for (const { request, attempts, launches, lost, ...allocated } of placement.tasks) {
       const taskId = launches === 0 ? request.id : `${request.id}.${launches + 1}`;
       const running = {
         request,
@@ -263,7 +266,7 @@ class TaskRun {
       };
       this.running.set(taskId, { ...running, isReconciling: false });
       this.options.onLaunch?.(taskId, placement.offer);
-      infos.push(taskInfo(taskId, request, placement.offer, ports));
+      infos.push(taskInfoWith(taskId, request, placement.offer, allocated));
     }
     const operation: OfferOperation = { type: "LAUNCH", launch: { task_infos: infos } };
     try {

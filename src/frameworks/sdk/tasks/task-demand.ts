@@ -1,29 +1,51 @@
-// Summarizes the pending tasks of `runTasks` as demand.
+// Describes what the tasks of `runTasks` need, for offers and for demand.
 
+import { hasVolumeOptions } from "../../../contract/named-volumes.ts";
+import { portDemandOf } from "../placement/needs.ts";
 import type { Demand } from "../scheduler/demand.ts";
 import { clusterNetworkConstraints, gpuTypeConstraints } from "../scheduler/offer-preferences.ts";
 import { networksOf } from "./networks.ts";
+import { requestedPorts } from "./ports.ts";
 import { type TaskRequest, volumesOf } from "./task-request.ts";
 
 /** Tasks with the same needs form one demand, which is named after the first of them. */
 export function demandOfTasks(pending: readonly { readonly request: TaskRequest }[]): readonly Demand[] {
   const groups = new Map<string, Demand & { count: number }>();
-  for (const { request } of pending) {
-    const needs = needsOf(request);
-    const key = JSON.stringify(needs);
+  for (const task of pending) {
+    const { request } = task;
+    const { demand, key } = kindOf(task);
     const group = groups.get(key);
-    if (group === undefined) groups.set(key, { ...needs, name: request.name ?? request.id, count: 1 });
+    if (group === undefined) groups.set(key, { ...demand, name: request.name ?? request.id, count: 1 });
     else group.count++;
   }
   return [...groups.values()];
 }
 
-function needsOf(request: TaskRequest): Demand {
-  const { cpus, mem, gpus, gpuType, priority = 0, ports = [] } = request;
+/** Tasks with the same key have the same needs. */
+export interface TaskKind {
+  readonly key: string;
+  readonly demand: Demand;
+}
+
+const KINDS = new WeakMap<object, TaskKind>();
+
+export function kindOf(task: { readonly request: TaskRequest }): TaskKind {
+  const known = KINDS.get(task);
+  if (known !== undefined) return known;
+  const demand = describeRequest(task.request);
+  const kind = { key: JSON.stringify(demand), demand };
+  KINDS.set(task, kind);
+  return kind;
+}
+
+function describeRequest(request: TaskRequest): Demand {
+  const { cpus, mem, gpus, gpuType, priority = 0, ports, namedVolumes = [] } = request;
   return {
     resources: { cpus, mem, ...(gpus ? { gpus } : {}) },
     priority,
-    ports: ports.flatMap(({ host }) => host ?? []),
+    ...portDemandOf(requestedPorts(ports)),
+    networks: networksOf(request),
+    usesVolumeOptions: hasVolumeOptions(namedVolumes),
     namedVolumes: volumesOf(request),
     constraints: [[...clusterNetworkConstraints(networksOf(request)), ...gpuTypeConstraints(gpuType)]],
   };

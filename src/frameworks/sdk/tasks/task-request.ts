@@ -21,9 +21,10 @@ import type {
 } from "../../../contract/types.ts";
 import { formatAddress } from "../../../kernel/address.ts";
 import { creatorLabels, type Workload, workloadLabel } from "../../../kernel/declarations/workload.ts";
+import { choosePorts } from "../../../placement/resources/ports.ts";
 import { type TaskHealthCheck, toCommandInfo, toHealthCheck } from "./health-check.ts";
 import { networkInfos } from "./networks.ts";
-import { OfferedPorts, type PublishedPort, portsResource } from "./ports.ts";
+import { type PublishedPort, portsResource, requestedPorts } from "./ports.ts";
 
 /** A task to run, for `taskInfo` and `runTasks`. */
 export interface TaskRequest {
@@ -111,16 +112,15 @@ export interface SandboxAddress {
 
 /**
  * Builds a TaskInfo for the offer's agent and role.
- * @param ports the offer's free ports; pass the same object for all tasks on one offer that publish ports
  * @throws Error if the offer lacks the ports that the task publishes
  */
-export function taskInfo(
-  taskId: string,
-  request: TaskRequest,
-  offer: Offer,
-  ports: OfferedPorts = new OfferedPorts(offer),
-): TaskInfo {
-  const hostPorts = ports.take(request.ports);
+export function taskInfo(taskId: string, request: TaskRequest, offer: Offer): TaskInfo {
+  const offered = (offer.resources ?? []).filter(({ name }) => name === "ports");
+  const hostPorts = choosePorts(
+    requestedPorts(request.ports),
+    offered.map(({ ranges }) => ranges?.range ?? []),
+    () => 0,
+  );
   if (hostPorts === null) throw new Error(`the offer does not have the ports that "${taskId}" publishes`);
   const role = offer.allocation_info?.role;
   const allocation = role === undefined ? {} : { allocation_info: { role } };
@@ -130,16 +130,32 @@ export function taskInfo(
     scalar: { value },
     ...allocation,
   });
+  const resources = [
+    scalar("cpus", request.cpus),
+    scalar("mem", request.mem),
+    ...(request.gpus ? [scalar("gpus", request.gpus)] : []),
+    ...(hostPorts.length === 0 ? [] : [{ ...portsResource(hostPorts), ...allocation }]),
+  ];
+  return taskInfoWith(taskId, request, offer, { resources, hostPorts });
+}
+
+export interface Allocated {
+  readonly resources: readonly Resource[];
+  /** One for each of the request's ports. */
+  readonly hostPorts: readonly number[];
+}
+
+export function taskInfoWith(
+  taskId: string,
+  request: TaskRequest,
+  offer: Offer,
+  { resources, hostPorts }: Allocated,
+): TaskInfo {
   return {
     name: request.name ?? request.id,
     task_id: { value: taskId },
     agent_id: offer.agent_id,
-    resources: [
-      scalar("cpus", request.cpus),
-      scalar("mem", request.mem),
-      ...(request.gpus ? [scalar("gpus", request.gpus)] : []),
-      ...(hostPorts.length === 0 ? [] : [{ ...portsResource(hostPorts), ...allocation }]),
-    ],
+    resources,
     command: commandInfo(request),
     ...containerFields(request, hostPorts),
     ...labelFields(request),

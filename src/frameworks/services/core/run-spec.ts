@@ -192,11 +192,6 @@ export function stopsFirst(spec: RunSpec): boolean {
   );
 }
 
-export function hasConstraints({ kind, definition }: RunSpec): boolean {
-  const constraints = kind === "app" ? definition.constraints : definition.scheduling?.placement?.constraints;
-  return (constraints ?? []).length > 0;
-}
-
 export function hasHealthChecks(spec: RunSpec): boolean {
   if (spec.kind === "app") return healthChecksOf(spec).length > 0;
   return spec.definition.containers.some(({ healthCheck }) => healthCheck !== undefined);

@@ -3,16 +3,14 @@ import { ADMISSION_TASKS_MAX } from "../../../contract/admission/api.ts";
 import type { Resource } from "../../../contract/types.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { type Admission, FrameworkError } from "../../sdk/index.ts";
-import type { AdmissionRequest, AdmissionVerdict } from "../../sdk/pure.ts";
+import { placementLabelFor } from "../../sdk/placement/label.ts";
+import type { AdmissionRequest, AdmissionVerdict, Demand } from "../../sdk/pure.ts";
 import type { FindSecret } from "../../shared/tasks/secrets.ts";
 import { CHECKS_IN_FLIGHT_MAX } from "../core/limits.ts";
-import { roleOf } from "../core/run-spec.ts";
+import { isResident, roleOf } from "../core/run-spec.ts";
 import type { CheckReplacement, ReplacementCheck } from "../interfaces.ts";
-import type { RunSpec } from "../model.ts";
+import { describeInstance } from "./demand.ts";
 import { sampleOperation } from "./policy.ts";
-import { resourceRequestsOf } from "./resources/requests.ts";
-import { portsOf } from "./spec-ports.ts";
-import { placementLabelOf } from "./task-info/labels.ts";
 
 /** Each role has its own bound, so that one namespace's slow registry delays no other's updates. */
 export function replacementChecker(
@@ -44,11 +42,13 @@ export function replacementChecker(
 function requestOf(check: ReplacementCheck, secret: FindSecret): AdmissionRequest {
   const { frameworkId, spec, instances, agentId, homeRegion } = check;
   const { launch, launch_group: group } = sampleOperation(spec, secret);
-  const label = placementLabelOf(spec, homeRegion);
+  // The replacement takes over the persistent volumes.
+  const demand = describeInstance(spec, homeRegion, isResident(spec));
+  const label = placementLabelFor(demand);
   const tasks = (launch?.task_infos ?? group?.task_group.tasks ?? []).map((task, at) => ({
     ...task,
     task_id: { value: spec.definition.id },
-    resources: at === 0 ? resourcesOf(spec) : [],
+    resources: at === 0 ? resourcesOf(demand) : [],
     labels: { labels: [...(task.labels?.labels ?? []), label] },
   }));
   const taskIds = instances.flatMap((instance) => Object.values(instance.tasks).map(({ id }) => id));
@@ -62,13 +62,12 @@ function requestOf(check: ReplacementCheck, secret: FindSecret): AdmissionReques
   };
 }
 
-/** Without persistent volumes, which the replacement takes over. */
-function resourcesOf(spec: RunSpec): readonly Resource[] {
-  const scalars = (["cpus", "mem", "disk", "gpus"] as const).flatMap((name): readonly Resource[] => {
-    const value = resourceRequestsOf(spec).reduce((sum, request) => sum + (request[name] ?? 0), 0);
-    return value === 0 ? [] : [{ name, type: "SCALAR", scalar: { value } }];
-  });
-  const end = portsOf(spec).filter(({ hostPort }) => hostPort !== undefined).length;
+/** The check counts the ports, and ignores their numbers. */
+function resourcesOf({ resources, ports: fixed = [], dynamicPorts = 0 }: Demand): readonly Resource[] {
+  const scalars = Object.entries(resources).flatMap(([name, value]): readonly Resource[] =>
+    value === 0 ? [] : [{ name, type: "SCALAR", scalar: { value } }],
+  );
+  const end = fixed.length + dynamicPorts;
   const ports: Resource = { name: "ports", type: "RANGES", ranges: { range: [{ begin: 1, end }] } };
   return end === 0 ? scalars : [...scalars, ports];
 }

@@ -1,74 +1,115 @@
-// Translates what an instance needs from an agent into demand, so that the master preempts only where it would fit.
+// Describes what an instance needs. Offers, demand, the admission check, the placement label and the diagnosis all use
+// this description.
+
+import { matchRegex } from "../../../placement/constraints/regex.ts";
+import { isOnRootDisk } from "../../../placement/disks.ts";
+import type { Needs } from "../../../placement/needs.ts";
+import type { Peers } from "../../../placement/peers.ts";
+import { UNRESERVED } from "../../../placement/room.ts";
+import { needsOf, portDemandOf } from "../../sdk/placement/needs.ts";
 import type { Demand, OfferConstraint } from "../../sdk/pure.ts";
-import { Constraints, partsOf } from "../../shared/placement/constraints.ts";
-import { agentConstraintsOf, PSEUDOATTRIBUTES, subjectOf } from "../../shared/placement/offer-constraints.ts";
-import { fieldValueOf } from "../../shared/placement/peer-counts.ts";
-import type { Place } from "../../shared/placement/place.ts";
-import { configVersionOf } from "../core/run-spec.ts";
+import { networkNamesOf } from "../../shared/placement/networks.ts";
+import { agentConstraintsOf } from "../../shared/placement/offer-constraints.ts";
+import { isOnEveryAgent, isResident, priorityOf, volumeRequestsOf } from "../core/run-spec.ts";
+import { usesVolumeOptions } from "../definitions/mounted-volumes.ts";
 import type { Instance, RunSpec } from "../model.ts";
-import { resourceRequestsOf } from "./resources/requests.ts";
+import { resourceRequestsOf, totalOf } from "./resources/requests.ts";
 import { volumesOf } from "./resources/volumes.ts";
-import { constraintsOf, fieldsWith, hasRegionConstraint } from "./spec-constraints.ts";
+import { constraintsOf, hasRegionConstraint } from "./spec-constraints.ts";
+import { portsOf } from "./spec-ports.ts";
 
 /** The master evaluates each excluded value on each agent. Further values are excluded by agent id only. */
 const EXCLUDED_VALUES_MAX = 100;
 
-const PEER_OPERATORS = ["UNIQUE", "MAX_PER", "GROUP_BY", "CLUSTER"];
-
-/** The scalar resources of one new instance, with its executor and persistent volumes. */
-export function scalarsOf(spec: RunSpec): Demand["resources"] {
-  const total = { cpus: 0, mem: 0, disk: 0, gpus: 0 };
-  for (const request of resourceRequestsOf(spec))
-    for (const name of ["cpus", "mem", "disk", "gpus"] as const) total[name] += request[name] ?? 0;
-  for (const { info } of volumesOf(spec)) total.disk += info.size;
-  return total;
-}
+/** With the value `unrestricted`, this label lets a run spec that needs no GPUs use all agents alike. */
+const GPU_LABEL = "GPU_SCHEDULING_BEHAVIOR";
 
 /**
- * Describes the agents that can run the next instances.
- * @param peers the instances that the constraints are evaluated against
- * @returns `countMax`, the number of instances for which the description holds
+ * Leaves out the rules about other instances (see `withPeers`) and the volumes on other disks than the root disk.
+ * @param hasVolumes the instance's persistent volumes exist already
  */
-export function placementDemandOf(
-  spec: RunSpec,
-  peers: readonly Instance[],
-  homeRegion: string | undefined,
-): Required<Pick<Demand, "constraints" | "excludedAgentIds" | "onePerAgent">> & {
-  readonly countMax: number;
-} {
-  const places = peers.flatMap(({ place }) => place ?? []);
-  const evaluator = new Constraints();
-  const others = { instances: peers, since: configVersionOf(spec) };
-  const group = [...agentConstraintsOf(constraintsOf(spec), spec.definition.networks)];
-  const excludedAgentIds: string[] = [];
-  for (const constraint of constraintsOf(spec)) {
-    const [field = "", operator = ""] = partsOf(constraint);
-    if (!PEER_OPERATORS.includes(operator)) continue;
-    const full = failingValues(places, field, (place) => evaluator.isMet(constraint, place, others));
-    for (const place of places)
-      if (full.has(fieldValueOf(place, field))) excludedAgentIds.push(place.agentId);
-    const subject = subjectOf(field);
-    for (const notEquals of [...full].slice(0, EXCLUDED_VALUES_MAX))
-      if (notEquals !== undefined) group.push({ ...subject, notEquals });
-    const equals = operator === "CLUSTER" && places[0] ? fieldValueOf(places[0], field) : undefined;
-    if (equals !== undefined) group.push({ ...subject, equals });
-  }
-  const onePerAgent = fieldsWith(spec, ["UNIQUE"]).length > 0;
-  // Apart from one instance per host, the next placement changes which agents qualify.
-  const isSequential =
-    fieldsWith(spec, ["MAX_PER", "GROUP_BY", "CLUSTER"]).length > 0 ||
-    fieldsWith(spec, ["UNIQUE"]).some((field) => PSEUDOATTRIBUTES.get(field) !== "hostname");
+export function describeInstance(spec: RunSpec, homeRegion: string | undefined, hasVolumes = false): Demand {
+  const { id, role, networks, labels } = spec.definition;
+  const newVolumes = hasVolumes ? [] : volumesOf(spec).filter(({ info }) => isOnRootDisk(info, matchRegex));
+  const acceptedRoles = usableRolesOf(spec);
   return {
-    constraints: inRegion(group, spec, homeRegion),
-    excludedAgentIds,
-    onePerAgent,
-    countMax: isSequential ? 1 : Number.POSITIVE_INFINITY,
+    name: id,
+    role,
+    priority: priorityOf(spec),
+    resources: totalOf([...resourceRequestsOf(spec), ...newVolumes.map(({ info }) => ({ disk: info.size }))]),
+    ...portDemandOf(portsOf(spec).map(({ hostPort }) => hostPort)),
+    constraints: inRegion(agentConstraintsOf(constraintsOf(spec), networks), spec, homeRegion),
+    networks: networkNamesOf(networks),
+    namedVolumes: volumeRequestsOf(spec),
+    usesVolumeOptions: usesVolumeOptions(spec.definition),
+    // In the first two cases, the instance has no other agent to go to.
+    usesGpuReserve:
+      hasVolumes || isOnEveryAgent(spec) || labels?.[GPU_LABEL]?.toLowerCase() === "unrestricted",
+    ...(acceptedRoles && { acceptedRoles }),
   };
 }
 
-/** The constraints that do not depend on other instances. */
-export function fixedConstraintsOf(spec: RunSpec, homeRegion: string | undefined) {
-  return inRegion(agentConstraintsOf(constraintsOf(spec), spec.definition.networks), spec, homeRegion);
+const KNOWN_NEEDS = new WeakMap<
+  RunSpec,
+  { readonly homeRegion: string | undefined; readonly needs: Needs }
+>();
+
+/** The needs of a new instance. They are cached, because every offer is checked against them. */
+export function needsOfSpec(spec: RunSpec, homeRegion: string | undefined): Needs {
+  const known = KNOWN_NEEDS.get(spec);
+  if (known !== undefined && known.homeRegion === homeRegion) return known.needs;
+  const needs = needsOf(describeInstance(spec, homeRegion));
+  KNOWN_NEEDS.set(spec, { homeRegion, needs });
+  return needs;
+}
+
+export function needsOfInstance(
+  spec: RunSpec,
+  homeRegion: string | undefined,
+  { id, place }: Instance,
+): Needs {
+  if (!isResident(spec)) return needsOfSpec(spec, homeRegion);
+  const hasVolumes = place !== undefined && place.volumes.length > 0;
+  return needsOf({ ...describeInstance(spec, homeRegion, hasVolumes), reservationOwner: id });
+}
+
+/** Narrows the demand to the agents that the peers allow, and to as many instances as that holds for. */
+export function withPeers(demand: Demand, peers: Peers): Demand {
+  const restrictions = peers.restrictions();
+  const added = restrictions.flatMap(({ rule: { selector }, required, excluded }): OfferConstraint[] => {
+    const subject = selector.kind === "attribute" ? { attribute: selector.name } : { agent: selector.kind };
+    return [
+      ...excluded.slice(0, EXCLUDED_VALUES_MAX).map(({ value }) => ({ ...subject, notEquals: value })),
+      ...required.map((equals) => ({ ...subject, ...(equals === null ? { exists: false } : { equals }) })),
+    ];
+  });
+  // Apart from one instance per host, the next placement changes which agents qualify.
+  const isSequential = restrictions.some(
+    ({ rule }) => rule.operator !== "UNIQUE" || rule.selector.kind !== "hostname",
+  );
+  return {
+    ...demand,
+    constraints: (demand.constraints ?? [[]]).map((group) => [...group, ...added]),
+    excludedAgentIds: restrictions.flatMap(({ excluded }) => excluded.flatMap(({ agentIds }) => agentIds)),
+    onePerAgent: restrictions.some(({ rule }) => rule.operator === "UNIQUE"),
+    ...(isSequential && { count: 1 }),
+  };
+}
+
+export function acceptedRolesOf({ kind, definition }: RunSpec): readonly string[] {
+  const roles =
+    kind === "app"
+      ? definition.acceptedResourceRoles
+      : definition.scheduling?.placement?.acceptedResourceRoles;
+  return roles === undefined || roles.length === 0 ? [UNRESERVED, definition.role] : roles;
+}
+
+/** Undefined if the instance uses all that its role is offered. A nested role is also offered its ancestors' reservations. */
+function usableRolesOf(spec: RunSpec): readonly string[] | undefined {
+  const { role } = spec.definition;
+  // Resources that the operator reserved cannot be reserved again for the instance.
+  const roles = acceptedRolesOf(spec).filter((each) => each === UNRESERVED || !isResident(spec));
+  return roles.includes(UNRESERVED) && roles.includes(role) && !role.includes("/") ? undefined : roles;
 }
 
 /** An agent without a region counts as being in the masters' region. */
@@ -82,14 +123,4 @@ function inRegion(
     [...group, { agent: "region", equals: region }],
     [...group, { agent: "region", exists: false }],
   ];
-}
-
-/** Evaluates one place for each value of the field. */
-function failingValues(
-  places: readonly Place[],
-  field: string,
-  isMet: (place: Place) => boolean,
-): ReadonlySet<string | undefined> {
-  const byValue = new Map(places.map((place) => [fieldValueOf(place, field), place]));
-  return new Set([...byValue].filter(([, place]) => !isMet(place)).map(([value]) => value));
 }

@@ -1,6 +1,15 @@
 // Converts the masters' list of agents to what spreading needs to know.
+
+import { add, type Resources, without } from "../../../placement/resources/resources.ts";
 import type { ListedAgent } from "../../runtime/master-queries.ts";
+import { scalarResources } from "../../sdk/placement/needs.ts";
 import type { KnownAgent } from "../core/spread/known-agents.ts";
+import { totalOf } from "./resources/requests.ts";
+
+/** Only an offer shows which ports are free. */
+const ALL_PORTS: Resources = [
+  { name: "ports", meta: "", value: { kind: "ranges", ranges: [{ begin: 1, end: 65_535 }] } },
+];
 
 /** Omits the agents that are disconnected or deactivated. */
 export function knownAgentsOf(listed: readonly ListedAgent[]): readonly KnownAgent[] {
@@ -10,7 +19,6 @@ export function knownAgentsOf(listed: readonly ListedAgent[]): readonly KnownAge
 function knownAgentOf(agent: ListedAgent): KnownAgent {
   const { id, hostname, attributes, resources, used_resources: used = {}, domain } = agent;
   const { region, zone } = domain?.fault_domain ?? {};
-  const free = (name: "cpus" | "mem") => Math.round(((resources[name] ?? 0) - (used[name] ?? 0)) * 1_000);
   return {
     place: {
       agentId: id,
@@ -20,7 +28,7 @@ function knownAgentOf(agent: ListedAgent): KnownAgent {
       ...(zone === undefined ? {} : { zone: zone.name }),
       volumes: [],
     },
-    room: { cpus: free("cpus"), mem: free("mem"), ports: Number.POSITIVE_INFINITY },
+    room: add(without(scalarResources(totalOf([resources])), scalarResources(totalOf([used]))), ALL_PORTS),
     hasGpus: (resources.gpus ?? 0) > 0,
   };
 }

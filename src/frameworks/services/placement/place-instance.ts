@@ -1,93 +1,93 @@
 // Matches an instance against an offer. Returns the operations that launch it, or the first reject reason in Marathon's
 // order.
 
-import type { Offer } from "../../../contract/types.ts";
-import { ineligibilityOf } from "../../runtime/eligibility.ts";
-import { Constraints } from "../../shared/placement/constraints.ts";
-import { networkNamesOf } from "../../shared/placement/networks.ts";
-import type { Place, RemainingOffer } from "../../shared/placement/place.ts";
+import { assertDefined } from "../../../kernel/assert.ts";
+import { matchRegex } from "../../../placement/constraints/regex.ts";
+import { selectDisks } from "../../../placement/disks.ts";
+import type { Resource } from "../../../placement/resources/resources.ts";
+import { checkOffer, type OfferRefusal, type OpenOffer } from "../../sdk/placement/offer.ts";
 import { placeOf } from "../../shared/placement/place-of.ts";
-import { roleOf, UNRESERVED } from "../../shared/placement/reservations.ts";
-import { ResourcePool } from "../../shared/placement/resource-pool.ts";
+import { roleOf } from "../../shared/placement/reservations.ts";
 import { secretsOf } from "../../shared/tasks/secrets.ts";
 import { withDelegatedChecks } from "../checks/delegation.ts";
-import { configVersionOf, hasReadinessChecks } from "../core/run-spec.ts";
-import { usesVolumeOptions } from "../definitions/mounted-volumes.ts";
-import type { PlaceInstance, Placement, PlacementRequest } from "../interfaces.ts";
-import type { RejectReason, RunSpec } from "../model.ts";
-import { allocate, preferenceOf } from "./resources/allocate.ts";
-import { findVolumes } from "./resources/volumes.ts";
-import { constraintsOf, hasRegionConstraint } from "./spec-constraints.ts";
+import { REJECT_REASONS } from "../core/offers/offer-tally.ts";
+import { hasReadinessChecks } from "../core/run-spec.ts";
+import type { InstanceMatch, PlacementRequest } from "../interfaces.ts";
+import type { RejectReason } from "../model.ts";
+import { acceptedRolesOf, needsOfInstance } from "./demand.ts";
+import { allocate } from "./resources/allocate.ts";
+import { findVolumes, volumesOf } from "./resources/volumes.ts";
 import { launchApp } from "./task-info/app-task.ts";
 import { launchPod } from "./task-info/pod-tasks.ts";
 
-/** The returned function holds only caches. Its result depends only on its arguments. */
-export function newPlacement(): PlaceInstance {
-  const constraints = new Constraints();
-  return (offered, request) => {
-    const place = placeOf(offered.offer);
-    const reason = findRejectReason(offered, request, place, constraints);
-    return reason === undefined ? placeAt(offered, request, place, constraints) : reject(reason);
-  };
-}
+const SHORTAGES: Readonly<Record<string, RejectReason>> = {
+  cpus: "InsufficientCpus",
+  mem: "InsufficientMemory",
+  disk: "InsufficientDisk",
+  gpus: "InsufficientGpus",
+};
 
-function reject(reason: RejectReason): Placement {
-  return { kind: "rejected", reason };
-}
+/** Any other refusal is an `UnfulfilledConstraint`. */
+const REASONS: { readonly [Kind in OfferRefusal["kind"]]?: RejectReason } = {
+  role: "UnfulfilledRole",
+  maintenance: "AgentMaintenance",
+  port: "InsufficientPorts",
+  "dynamic-ports": "InsufficientPorts",
+  "gpu-reserve": "DeclinedScarceResources",
+};
 
-/** Runs the checks that do not depend on resource amounts. */
-function findRejectReason(
-  { offer, resources: unused }: RemainingOffer,
-  { spec, instance, peers, nowMs, homeRegion }: PlacementRequest,
-  place: Place,
-  constraints: Constraints,
-): RejectReason | undefined {
-  const { role, networks } = spec.definition;
-  const region = homeRegion === undefined || hasRegionConstraint(spec) ? undefined : homeRegion;
-  const needs = {
-    role,
-    networks: networkNamesOf(networks),
-    region,
-    usesVolumeOptions: () => usesVolumeOptions(spec.definition),
-  };
-  const obstacle = ineligibilityOf(offer, needs, nowMs)?.kind;
-  if (obstacle === "role" || !hasAcceptedResources(offer, spec)) return "UnfulfilledRole";
-  const others = { instances: peers, since: configVersionOf(spec) };
-  if (
-    obstacle === "region" ||
-    obstacle === "network" ||
-    obstacle === "volume-options" ||
-    !constraints.areMet(constraintsOf(spec), place, others)
-  )
-    return "UnfulfilledConstraint";
-  if (findVolumes(instance.place?.volumes ?? [], unused ?? []) === null)
-    return "NoCorrespondingReservationFound";
-  return obstacle === "maintenance" ? "AgentMaintenance" : undefined;
-}
-
-function hasAcceptedResources({ resources = [] }: Offer, spec: RunSpec): boolean {
+export function placeInstance(open: OpenOffer, request: PlacementRequest): InstanceMatch {
+  const { spec, instance, peers, nowMs, homeRegion } = request;
+  const needs = needsOfInstance(spec, homeRegion, instance);
+  const refusal = checkOffer(needs, open, { wallMs: nowMs, matches: matchRegex });
+  const disks = disksOf(open, request);
+  const isCrowded = peers.check(open.site) !== null;
+  if (refusal === null && !isCrowded && typeof disks !== "string")
+    return placeAt(open, request, allocate(open, needs, disks, request));
   const accepted = acceptedRolesOf(spec);
-  return resources.some((each) => accepted.has(roleOf(each)));
+  const reasons = [
+    !open.offer.resources?.some((each) => accepted.includes(roleOf(each))) && "UnfulfilledRole",
+    isCrowded && "UnfulfilledConstraint",
+    refusal && reasonOf(refusal),
+    disks,
+  ];
+  return {
+    kind: "rejected",
+    reason: assertDefined(
+      REJECT_REASONS.find((each) => reasons.includes(each)),
+      "reject reason",
+    ),
+  };
 }
 
-function acceptedRolesOf({ kind, definition }: RunSpec): ReadonlySet<string> {
-  const roles =
-    kind === "app"
-      ? definition.acceptedResourceRoles
-      : definition.scheduling?.placement?.acceptedResourceRoles;
-  return new Set(roles === undefined || roles.length === 0 ? [UNRESERVED, definition.role] : roles);
+function reasonOf(refusal: OfferRefusal): RejectReason {
+  return (
+    (refusal.kind === "resource" ? SHORTAGES[refusal.name] : REASONS[refusal.kind]) ?? "UnfulfilledConstraint"
+  );
+}
+
+/** Returns the instance's existing volumes, or else the disks for its new ones. */
+function disksOf(
+  { room }: OpenOffer,
+  { spec, instance }: PlacementRequest,
+): readonly Resource[] | RejectReason {
+  const own = instance.place?.volumes ?? [];
+  if (own.length > 0) return findVolumes(own, room) ?? "NoCorrespondingReservationFound";
+  const disks = selectDisks(
+    volumesOf(spec).map(({ info }) => info),
+    room,
+    matchRegex,
+  );
+  return disks.ok ? disks.value : "InsufficientDisk";
 }
 
 function placeAt(
-  { offer, resources: unused = [] }: RemainingOffer,
+  { offer, site }: OpenOffer,
   request: PlacementRequest,
-  place: Place,
-  constraints: Constraints,
-): Placement {
+  { allocation, rest }: ReturnType<typeof allocate>,
+): InstanceMatch {
   const { spec, nowMs } = request;
-  const pool = new ResourcePool(unused, preferenceOf(request, acceptedRolesOf(spec)));
-  const allocation = allocate(offer, pool, request, constraints);
-  if (typeof allocation === "string") return reject(allocation);
+  const place = placeOf(offer, site);
   const secretOf = secretsOf(spec.definition.secrets, request.secret);
   const grant = { ...allocation, offer, place, request, secretOf };
   const launch =
@@ -106,6 +106,6 @@ function placeAt(
         { ...task, ...readiness, ipAddresses: [], stagedAt: nowMs },
       ]),
     ),
-    remaining: { offer, resources: pool.resources },
+    remaining: rest,
   };
 }

@@ -1,6 +1,7 @@
 // Checks an app or a pod against its namespace's workload policy.
 import type { Offer, OfferOperation } from "../../../contract/types.ts";
 import { requestingMemory } from "../../../contract/workload-policy/maxima.ts";
+import { Peers } from "../../../placement/peers.ts";
 import { type Namespaces, namespaceOf } from "../../shared/definitions/namespaces.ts";
 import {
   checkDefinitionPolicy,
@@ -96,7 +97,7 @@ function sampleGrant(spec: RunSpec, secret: FindSecret): Grant {
   return {
     offer: SAMPLE_OFFER,
     place: { agentId: "sample", host: "sample", attributes: [], volumes: [] },
-    request: { spec, instance, peers: [], random: Math.random, nowMs: 0, secret },
+    request: { spec, instance, peers: new Peers([]), random: Math.random, nowMs: 0, secret },
     resources: [],
     volumes: [],
     ports: [],

@@ -1,18 +1,38 @@
 // The placement constraints of an app or a pod.
+
+import type { PeerRule } from "../../../placement/constraints/model.ts";
+import { Peers } from "../../../placement/peers.ts";
+import { selectorOf } from "../../sdk/placement/needs.ts";
 import type { AppConstraint, Constraint } from "../../shared/definitions/types.ts";
-import { partsOf } from "../../shared/placement/constraints.ts";
-import type { RunSpec } from "../model.ts";
+import { partsOf, subjectOf } from "../../shared/placement/offer-constraints.ts";
+import { siteOfPlace } from "../../shared/placement/place-of.ts";
+import { configVersionOf } from "../core/run-spec.ts";
+import type { Instance, RunSpec } from "../model.ts";
 
 /** Run specs without a region constraint run only in the masters' region. */
 export function hasRegionConstraint(spec: RunSpec): boolean {
   return constraintsOf(spec).some((constraint) => partsOf(constraint)[0] === "@region");
 }
 
-/** The fields of the constraints that have one of these operators. */
-export function fieldsWith(spec: RunSpec, operators: readonly string[]): readonly string[] {
-  return constraintsOf(spec)
-    .map(partsOf)
-    .flatMap(([field = "", operator = ""]) => (operators.includes(operator) ? field : []));
+const PEER_OPERATORS = ["UNIQUE", "MAX_PER", "GROUP_BY", "CLUSTER"] as const;
+
+export function peerRulesOf(spec: RunSpec): readonly PeerRule[] {
+  return constraintsOf(spec).flatMap((constraint) => {
+    const [field = "", name, value = ""] = partsOf(constraint);
+    const operator = PEER_OPERATORS.find((each) => each === name);
+    // CLUSTER with a value means IS.
+    if (operator === undefined || (operator === "CLUSTER" && value !== "")) return [];
+    return { selector: selectorOf(subjectOf(field)), operator, limit: Number(value) || 0 };
+  });
+}
+
+/** Instances of an older configuration do not count, so that their replacements can run on the same agents. */
+export function peersAmong(spec: RunSpec, instances: readonly Instance[]): Peers {
+  const since = configVersionOf(spec);
+  const sites = instances.flatMap(({ place, specVersion }) =>
+    place === undefined || specVersion < since ? [] : siteOfPlace(place),
+  );
+  return new Peers(peerRulesOf(spec), sites);
 }
 
 export function constraintsOf({ kind, definition }: RunSpec): readonly (Constraint | AppConstraint)[] {

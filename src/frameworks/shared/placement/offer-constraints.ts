@@ -1,11 +1,10 @@
-// Translates placement constraints into the offer constraints that the master evaluates.
+// Translates Marathon's placement constraints into those of the SDK.
 import {
   clusterNetworkConstraints,
   type OfferConstraint,
   type OfferConstraintSubject,
 } from "../../sdk/scheduler/offer-preferences.ts";
 import type { AppConstraint, Constraint, Network } from "../definitions/types.ts";
-import { partsOf } from "./constraints.ts";
 import { networkNamesOf } from "./networks.ts";
 
 /** The constraints on an agent that do not depend on other instances. */
@@ -23,7 +22,7 @@ export function agentConstraintsOf(
   return [...own, ...clusterNetworkConstraints(networkNamesOf(networks))];
 }
 
-export const PSEUDOATTRIBUTES: ReadonlyMap<string, "hostname" | "region" | "zone"> = new Map([
+const PSEUDOATTRIBUTES: ReadonlyMap<string, "hostname" | "region" | "zone"> = new Map([
   ["hostname", "hostname"],
   ["@hostname", "hostname"],
   ["@region", "region"],
@@ -33,4 +32,10 @@ export const PSEUDOATTRIBUTES: ReadonlyMap<string, "hostname" | "region" | "zone
 export function subjectOf(field: string): OfferConstraintSubject {
   const agent = PSEUDOATTRIBUTES.get(field);
   return agent === undefined ? { attribute: field } : { agent };
+}
+
+export function partsOf(constraint: Constraint | AppConstraint): readonly (string | undefined)[] {
+  return "fieldName" in constraint
+    ? [constraint.fieldName, constraint.operator, constraint.value]
+    : constraint;
 }

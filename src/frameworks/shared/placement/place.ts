@@ -1,6 +1,3 @@
-// The agent on which a task is placed.
-import type { Offer } from "../../../contract/types.ts";
-
 export interface Place {
   readonly agentId: string;
   /** The agent's hostname, for constraints and display. */
@@ -25,10 +22,4 @@ export interface LocalVolume {
   /** The Mesos persistence id: `path#container#uuid`. */
   readonly persistenceId: string;
   readonly containerPath: string;
-}
-
-/** An offer and its unused resources. */
-export interface RemainingOffer {
-  readonly offer: Offer;
-  readonly resources: Offer["resources"];
 }

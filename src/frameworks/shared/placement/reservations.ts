@@ -1,15 +1,11 @@
 // Reads and creates reservations. Labels tie a reservation to one instance. Offers use one of two formats, depending on
 // the RESERVATION_REFINEMENT capability, and a new reservation uses the format of its resource.
 import type { Labels, Resource } from "../../../contract/types.ts";
+import { RESERVATION_OWNER_LABEL } from "../../../placement/resources/metadata.ts";
+import { UNRESERVED } from "../../../placement/room.ts";
 
-/**
- * Marathon's label names. Despite its name, `marathon_task_id` holds the instance id, so reservations survive
- * relaunches.
- */
+/** Marathon's name. */
 const FRAMEWORK_LABEL = "marathon_framework_id";
-const INSTANCE_LABEL = "marathon_task_id";
-
-export const UNRESERVED = "*";
 
 export interface Owner {
   readonly frameworkId: string;
@@ -31,7 +27,7 @@ export function ownerOf({ reservations = [], reservation }: Resource): Owner | u
   const labels = (reservations.at(-1) ?? reservation)?.labels?.labels;
   if (labels === undefined) return undefined;
   const labelValue = (name: string) => labels.find(({ key }) => key === name)?.value;
-  const [frameworkId, instanceId] = [labelValue(FRAMEWORK_LABEL), labelValue(INSTANCE_LABEL)];
+  const [frameworkId, instanceId] = [labelValue(FRAMEWORK_LABEL), labelValue(RESERVATION_OWNER_LABEL)];
   return frameworkId === undefined || instanceId === undefined ? undefined : { frameworkId, instanceId };
 }
 
@@ -46,17 +42,7 @@ function labelsOf({ frameworkId, instanceId }: Owner): Labels {
   return {
     labels: [
       { key: FRAMEWORK_LABEL, value: frameworkId },
-      { key: INSTANCE_LABEL, value: instanceId },
+      { key: RESERVATION_OWNER_LABEL, value: instanceId },
     ],
   };
-}
-
-/**
- * Ranks resources for a task that uses no reservations of service instances, special disks, or shared or revocable
- * resources. The role's reserved resources come before unreserved ones.
- */
-export function preferPlainResources(resource: Resource): number | undefined {
-  const { disk, shared, revocable } = resource;
-  if ((disk ?? shared ?? revocable ?? ownerOf(resource)) !== undefined) return undefined;
-  return roleOf(resource) === UNRESERVED ? 1 : 0;
 }

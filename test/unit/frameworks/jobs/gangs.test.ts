@@ -8,6 +8,7 @@ import { GANG_PEERS_MAX } from "../../../../src/frameworks/jobs/core/limits.ts";
 import { checkGang } from "../../../../src/frameworks/jobs/definitions/gangs.ts";
 import type { RunSpec } from "../../../../src/frameworks/jobs/definitions/types.ts";
 import { newTaskPlacement } from "../../../../src/frameworks/jobs/place-task.ts";
+import { openOffer, unusedOf } from "../../../../src/frameworks/sdk/placement/offer.ts";
 import type { Namespaces } from "../../../../src/frameworks/shared/definitions/namespaces.ts";
 import { createDiagnosisEnvironment } from "../../../../src/history/views/queue/environment.ts";
 import type { Address } from "../../../../src/kernel/address.ts";
@@ -48,11 +49,20 @@ function place(
   peers: readonly Address[] = PEERS,
 ) {
   const request = { taskId, jobId: "a", runId: "r", index: 1, attempt: 1, work, peers };
-  const placement = newTaskPlacement(() => undefined)({ offer: OFFER, resources }, request);
+  const placement = newTaskPlacement(() => undefined)(
+    openOffer({ ...OFFER, resources: resources ?? [] }),
+    request,
+    0,
+  );
   if (placement.kind === "rejected") return undefined;
   const task = placement.operations[0]?.launch?.task_infos?.[0];
   const variables = task?.command?.environment?.variables ?? [];
-  return { ...placement, task, env: Object.fromEntries(variables.map(({ name, value }) => [name, value])) };
+  return {
+    ...placement,
+    unused: unusedOf(placement.remaining),
+    task,
+    env: Object.fromEntries(variables.map(({ name, value }) => [name, value])),
+  };
 }
 
 test("on the host network, each task takes a port of its own, and gets the variables of torchrun", () => {
@@ -77,9 +87,9 @@ test("on the host network, each task takes a port of its own, and gets the varia
     GANG_PORT: `${port}`,
     GANG_PEERS: "[fd00::2]:31500,10.0.0.3:31600",
   });
-  const second = place(gang(), first?.remaining.resources);
+  const second = place(gang(), first?.unused);
   expect([port, second?.address?.port].sort()).toEqual([31_000, 31_001]);
-  expect(place(gang(), second?.remaining.resources)).toBeUndefined();
+  expect(place(gang(), second?.unused)).toBeUndefined();
 });
 
 test("on the cluster network, a task has a name that only this launch uses, and no host port", () => {

@@ -15,19 +15,23 @@ import {
 import type { RunningJobs, TaskToPlace } from "../../../../src/frameworks/jobs/core/ports.ts";
 import { startJobs } from "../../../../src/frameworks/jobs/core/start.ts";
 import { type JobsStoreEntry, storeKeyOf } from "../../../../src/frameworks/jobs/core/store-entries.ts";
+import { needsOfTask } from "../../../../src/frameworks/jobs/definitions/demand.ts";
 import type { JobDefinition, RunSpec, Schedule } from "../../../../src/frameworks/jobs/definitions/types.ts";
 import { createCalendar } from "../../../../src/frameworks/jobs/schedule/calendar.ts";
 import type { SchedulerAction } from "../../../../src/frameworks/runtime/core.ts";
-import { REFUSE_MAINTENANCE_SECONDS } from "../../../../src/frameworks/runtime/limits.ts";
 import { steadyClock } from "../../../../src/frameworks/runtime/steady-time.ts";
+import { REFUSE_MAINTENANCE_SECONDS } from "../../../../src/frameworks/sdk/limits.ts";
+import { checkOffer } from "../../../../src/frameworks/sdk/placement/offer.ts";
 import { seededRandom } from "../../../../src/kernel/random.ts";
+import { matchRegex } from "../../../../src/placement/constraints/regex.ts";
 import { VirtualClock } from "../../raft/support/virtual-clock.ts";
+import { PLAIN } from "../services/placement/samples.ts";
 import { job, RESTART_ON_FAILURE, schedule } from "./world.ts";
 
 const SECOND = 1_000;
 const MINUTE = 60 * SECOND;
 
-/** The core with an in-memory store. Every task fits every offer, and the test sends all inputs itself. */
+/** The core with an in-memory store. A launch takes nothing from its offer, and the test sends all inputs itself. */
 class Harness {
   readonly clock = new VirtualClock();
   readonly store = new Map<string, JobsStoreEntry>();
@@ -51,6 +55,7 @@ class Harness {
       framework_id: { value: "F" },
       agent_id: { value },
       hostname: value,
+      resources: PLAIN,
       ...fields,
     }));
     await this.jobs.handle({ kind: "offers", offers });
@@ -84,8 +89,9 @@ class Harness {
         clock: steadyClock(this.clock),
         random: this.random,
         calendar: createCalendar(),
-        constraintsOf: () => [],
-        place: (rest, request) => {
+        place: (rest, request, wallMs) => {
+          const needs = needsOfTask(request.jobId, request.work);
+          if (checkOffer(needs, rest, { wallMs, matches: matchRegex }) !== null) return { kind: "rejected" };
           this.placed.push(request);
           const task = {
             name: request.work.cmd ?? "",

@@ -3,6 +3,7 @@ import { expect, it } from "vitest";
 import type { Offer, TaskInfo } from "../../../../src/contract/types.ts";
 import type { RunSpec } from "../../../../src/frameworks/jobs/definitions/types.ts";
 import { newTaskPlacement } from "../../../../src/frameworks/jobs/place-task.ts";
+import { openOffer } from "../../../../src/frameworks/sdk/placement/offer.ts";
 import { job } from "./world.ts";
 
 const place = newTaskPlacement((source) =>
@@ -33,7 +34,7 @@ const request = {
 function placed(run: Partial<RunSpec>, scheduledAt?: number) {
   const work = job("a", { run }).run;
   const scheduled = scheduledAt === undefined ? {} : { scheduledAt };
-  return place({ offer, resources: offer.resources }, { ...request, work, ...scheduled });
+  return place(openOffer(offer), { ...request, work, ...scheduled }, 0);
 }
 
 function taskOf(run: Partial<RunSpec>, scheduledAt?: number): TaskInfo | undefined {
@@ -44,9 +45,13 @@ function taskOf(run: Partial<RunSpec>, scheduledAt?: number): TaskInfo | undefin
 it("uses the role's reserved resources first", () => {
   const reserved = { ...scalar("cpus", 0.4), reservations: [{ type: "STATIC", role: "eng" }] } as const;
   const resources = [...(offer.resources ?? []), reserved];
-  const placement = place({ offer, resources }, { ...request, work: job("a", { run: { role: "eng" } }).run });
+  const placement = place(
+    openOffer({ ...offer, resources }),
+    { ...request, work: job("a", { run: { role: "eng" } }).run },
+    0,
+  );
   const task = placement.kind === "placed" ? placement.operations[0]?.launch?.task_infos?.[0] : undefined;
-  expect(task?.resources).toEqual([reserved, scalar("cpus", 0.6), scalar("mem", 32)]);
+  expect(task?.resources).toEqual([scalar("cpus", 0.6), reserved, scalar("mem", 32)]);
 });
 
 it("sets the task's command, index and limits", () => {
@@ -108,9 +113,6 @@ it("declares the constraints of a task with a named volume", () => {
 });
 
 it("declares the user whose usage the task counts toward", () => {
-  const placement = place(
-    { offer, resources: offer.resources },
-    { ...request, work: job("a").run, createdBy: "kim" },
-  );
+  const placement = place(openOffer(offer), { ...request, work: job("a").run, createdBy: "kim" }, 0);
   expect(JSON.stringify(placement)).toContain('{"key":"TEPUI_CREATED_BY","value":"kim"}');
 });

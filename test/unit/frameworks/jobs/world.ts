@@ -11,16 +11,19 @@ import {
   storeKeyOf,
   storeValueOf,
 } from "../../../../src/frameworks/jobs/core/store-entries.ts";
+import { describeTask } from "../../../../src/frameworks/jobs/definitions/demand.ts";
 import type { JobDefinition, RunSpec, Schedule } from "../../../../src/frameworks/jobs/definitions/types.ts";
 import { volumeRequestsOfJob } from "../../../../src/frameworks/jobs/definitions/volumes.ts";
-import { constraintsOfJob } from "../../../../src/frameworks/jobs/place-task.ts";
 import { createCalendar } from "../../../../src/frameworks/jobs/schedule/calendar.ts";
 import type { SchedulerAction } from "../../../../src/frameworks/runtime/core.ts";
 import { steadyClock } from "../../../../src/frameworks/runtime/steady-time.ts";
 import type { Restore } from "../../../../src/frameworks/runtime/survivors.ts";
+import { needsOf } from "../../../../src/frameworks/sdk/placement/needs.ts";
+import { checkOffer, takeFrom } from "../../../../src/frameworks/sdk/placement/offer.ts";
 import { asMillis } from "../../../../src/kernel/ids.ts";
 import type { Clock } from "../../../../src/kernel/ports.ts";
 import { below, chance, seededRandom } from "../../../../src/kernel/random.ts";
+import { matchRegex } from "../../../../src/placement/constraints/regex.ts";
 import { STORE_CHANGE_CHARACTERS_MAX, STORE_KEYS_PER_CHANGE_MAX } from "../../../../src/state/limits.ts";
 import { EventLoop, type Incarnation } from "../../../../src/testkit/virtual/event-loop.ts";
 import { TestCluster } from "../support/cluster.ts";
@@ -110,7 +113,6 @@ export class JobsWorld {
       calendar: createCalendar(),
       place,
       ...(restore && { restore }),
-      constraintsOf: constraintsOfJob,
       supervisor: {
         onException: (error: unknown) => void Promise.reject(error),
         isWary: () => false,
@@ -195,9 +197,15 @@ export class JobsWorld {
 }
 
 /** Places tasks by CPU only. The task's command is the request. */
-const place: PlaceTask = ({ offer, resources = [] }, request) => {
-  const free = resources.find(({ name }) => name === "cpus")?.scalar?.value ?? 0;
-  if (free < request.work.cpus) return { kind: "rejected" };
+const place: PlaceTask = (open, request, wallMs) => {
+  const { offer } = open;
+  const needs = needsOf({
+    ...describeTask(request.jobId, request.work),
+    resources: { cpus: request.work.cpus },
+    dynamicPorts: 0,
+    constraints: [],
+  });
+  if (checkOffer(needs, open, { wallMs, matches: matchRegex }) !== null) return { kind: "rejected" };
   const volumes = volumeRequestsOfJob(request.jobId, request.work).map(namedVolume);
   const info = {
     ...(volumes.length > 0 && { container: { type: "MESOS", volumes } as const }),
@@ -210,7 +218,7 @@ const place: PlaceTask = ({ offer, resources = [] }, request) => {
   return {
     kind: "placed",
     operations: [{ type: "LAUNCH", launch: { task_infos: [info] } }],
-    remaining: { offer, resources: [scalar("cpus", free - request.work.cpus)] },
+    remaining: takeFrom(open, needs).rest,
   };
 };
 

@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import type { Offer } from "../../../../src/frameworks/sdk/index.ts";
 import { TASKS_PER_ACCEPT_MAX } from "../../../../src/frameworks/sdk/limits.ts";
-import { place } from "../../../../src/frameworks/sdk/tasks/placement.ts";
+import { assign } from "../../../../src/frameworks/sdk/tasks/assign.ts";
 
 function offer(id: string, cpus: number): Offer {
   return {
@@ -18,12 +18,12 @@ function offer(id: string, cpus: number): Offer {
 }
 
 const task = (id: string, cpus: number) => ({ request: { id, cpus, mem: 1, command: "true" } });
-const placedIds = (placements: ReturnType<typeof place>) =>
+const placedIds = (placements: ReturnType<typeof assign>) =>
   placements.map(({ tasks }) => tasks.map(({ request }) => request.id));
 
 test("places tasks round-robin, each offer taking the first task that fits", () => {
   const waiting = [task("a", 1), task("big", 3), task("b", 1), task("huge", 9), task("c", 1)];
-  expect(placedIds(place(waiting, [offer("x", 2), offer("y", 4)]))).toEqual([
+  expect(placedIds(assign(waiting, [offer("x", 2), offer("y", 4)], 0))).toEqual([
     ["a", "b"],
     ["big", "c"],
   ]);
@@ -32,11 +32,11 @@ test("places tasks round-robin, each offer taking the first task that fits", () 
 
 test("limits the tasks per call, and leaves the rest of the offer for the remaining tasks", () => {
   const waiting = Array.from({ length: TASKS_PER_ACCEPT_MAX + 5 }, (_, i) => task(`t${i}`, 0.001));
-  const [first] = place(waiting, [offer("x", 100)]);
+  const [first] = assign(waiting, [offer("x", 100)], 0);
   expect(first).toMatchObject({ isTruncated: true });
   expect(first?.tasks).toHaveLength(TASKS_PER_ACCEPT_MAX);
   expect(waiting).toHaveLength(5);
-  expect(place(waiting, [offer("x", 100)])).toMatchObject([{ isTruncated: false }]);
+  expect(assign(waiting, [offer("x", 100)], 0)).toMatchObject([{ isTruncated: false }]);
 });
 
 test("limits the size of a call", () => {
@@ -44,6 +44,6 @@ test("limits the size of a call", () => {
   const waiting = Array.from({ length: 10 }, (_, i) => ({
     request: { ...task(`t${i}`, 1).request, command },
   }));
-  expect(place(waiting, [offer("x", 100)])).toMatchObject([{ isTruncated: true, tasks: { length: 7 } }]);
+  expect(assign(waiting, [offer("x", 100)], 0)).toMatchObject([{ isTruncated: true, tasks: { length: 7 } }]);
   expect(waiting).toHaveLength(3);
 });

@@ -1,9 +1,12 @@
 // Assignment of offered ports to published ports.
 import { expect, test } from "vitest";
 import type { Offer } from "../../../../src/contract/types.ts";
-import { place } from "../../../../src/frameworks/sdk/tasks/placement.ts";
-import { OfferedPorts } from "../../../../src/frameworks/sdk/tasks/ports.ts";
-import { type TaskRequest, taskInfo } from "../../../../src/frameworks/sdk/tasks/task-request.ts";
+import { assign } from "../../../../src/frameworks/sdk/tasks/assign.ts";
+import {
+  type TaskRequest,
+  taskInfo,
+  taskInfoWith,
+} from "../../../../src/frameworks/sdk/tasks/task-request.ts";
 
 const offer: Offer = {
   id: { value: "o" },
@@ -25,23 +28,27 @@ const request = (id: string, overrides: Partial<TaskRequest>): TaskRequest => ({
 });
 
 test("uses a requested host port if it is offered, and any free port otherwise", () => {
-  const ports = new OfferedPorts(offer);
-  expect(ports.take([{ container: 80 }, { container: 81, host: 31_000 }])).toEqual([31_001, 31_000]);
-  expect(ports.take([{ container: 80, host: 31_000 }])).toBeNull();
-  expect(ports.take([{ container: 80 }, { container: 81 }])).toBeNull();
   const both = (["tcp", "udp"] as const).map((protocol) => ({ container: 53, host: 31_002, protocol }));
-  expect(ports.take(both)).toEqual([31_002, 31_002]);
-  expect(ports.has([{ container: 80 }])).toBe(false);
+  const waiting = [
+    [{ container: 80 }, { container: 81, host: 31_000 }],
+    [{ container: 80, host: 31_000 }],
+    [{ container: 80 }, { container: 81 }],
+    both,
+    [{ container: 80 }],
+  ].map((ports, at) => ({ request: request(`t${at}`, { ports }) }));
+  expect(assign(waiting, [offer], 0)[0]?.tasks).toMatchObject([
+    { request: { id: "t0" }, hostPorts: [31_001, 31_000] },
+    { request: { id: "t3" }, hostPorts: [31_002, 31_002] },
+  ]);
 });
 
 test("places only as many tasks as the offer has ports, and gives each its own", () => {
   const waiting = ["a", "b", "c", "d"].map((id) => ({
     request: request(id, { ports: [{ container: 80 }] }),
   }));
-  const [placement] = place(waiting, [offer]);
+  const [placement] = assign(waiting, [offer], 0);
   expect(waiting).toHaveLength(1);
-  const ports = new OfferedPorts(offer);
-  const infos = placement?.tasks.map(({ request }) => taskInfo(request.id, request, offer, ports)) ?? [];
+  const infos = placement?.tasks.map((task) => taskInfoWith("t", task.request, offer, task)) ?? [];
   const published = infos.map(
     ({ container }) => container?.network_infos?.[0]?.port_mappings?.[0]?.host_port,
   );

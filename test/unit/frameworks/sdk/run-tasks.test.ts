@@ -237,7 +237,9 @@ test("declines offers that fit no task with a long filter, and reports the reaso
   offer(2);
   await master.until(() => master.ofType("DECLINE").length === 1);
   expect(master.ofType("DECLINE")[0]?.decline?.filters?.refuse_seconds).toBeGreaterThanOrEqual(60);
-  expect(await warning).toBe("big: it needs 64 CPUs and 32 MB; the largest offers have 2 CPUs and 1024 MB");
+  expect(await warning).toBe(
+    "big: no agent has 64 CPUs free (the most is 2); wait for tasks to end, or add an agent",
+  );
 });
 
 test("states pending tasks as demand, launches by priority, and uses no attempt for a preemption", async () => {

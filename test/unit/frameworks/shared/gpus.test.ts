@@ -57,7 +57,7 @@ test("jobs", async () => {
   const [offer, place] = [gpuOffer(), newTaskPlacement(() => undefined)];
   const request = { taskId: "t", jobId: "a", runId: "r", index: 0, attempt: 1 };
   const kinds = [{ cpus: 1 }, { cpus: 1.001 }, { cpus: 4, gpus: 1 }].map(
-    (run) => place({ offer, resources: offer.resources }, { ...request, work: job("a", { run }).run }).kind,
+    (run) => place(openOffer(offer), { ...request, work: job("a", { run }).run }, 0).kind,
   );
   expect(kinds).toEqual(["placed", "rejected", "placed"]);
 });

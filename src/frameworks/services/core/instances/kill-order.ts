@@ -1,10 +1,11 @@
 // The order in which instances are killed when a run spec is scaled down or updated.
 
+import { selectedText } from "../../../../placement/constraints/evaluate.ts";
 import { zoneOf } from "../../../../placement/rank.ts";
-import { fieldValueOf } from "../../../shared/placement/peer-counts.ts";
 import type { Place } from "../../../shared/placement/place.ts";
+import { siteOfPlace } from "../../../shared/placement/place-of.ts";
 import type { Instance, RunSpec } from "../../model.ts";
-import { fieldsWith } from "../../placement/spec-constraints.ts";
+import { peerRulesOf } from "../../placement/spec-constraints.ts";
 import type { Core } from "../core.ts";
 import { isOldestFirst } from "../run-spec.ts";
 import { isIdle, isReady, launchedAt } from "./instances.ts";
@@ -25,7 +26,7 @@ export function inKillOrder<Item extends Instance>(
     isIdle(each) ? 0 : isReady(core, each) ? 3 : hasBeenHealthy(each) ? 2 : 1;
   const keys = instances.map((each) => ({ each, rank: rank(each), age: sign * launchedAt(each), peers: 0 }));
   keys.sort((a, b) => a.rank - b.rank || a.age - b.age);
-  const fields = fieldsWith(spec, ["GROUP_BY"]);
+  const rules = peerRulesOf(spec).filter(({ operator }) => operator === "GROUP_BY");
   const sortByGroups = (groupsOf: GroupsOf): void => {
     const sizes = new Map<string, number>();
     for (const each of staying) joinGroups(sizes, groupsOf, each);
@@ -33,8 +34,10 @@ export function inKillOrder<Item extends Instance>(
     for (const key of keys.toReversed()) key.peers = joinGroups(sizes, groupsOf, key.each);
     keys.sort((a, b) => a.rank - b.rank || b.peers - a.peers);
   };
-  if (fields.length > 0)
-    sortByGroups((place) => fields.map((field) => `${field} ${fieldValueOf(place, field)}`));
+  if (rules.length > 0)
+    sortByGroups((place) =>
+      rules.map(({ selector }, at) => `${at} ${selectedText(selector, siteOfPlace(place))}`),
+    );
   else if (!isOldestFirst(spec)) {
     sortByGroups(({ agentId }) => [agentId]);
     sortByGroups((place) => [zoneOf(place)]);

@@ -7,16 +7,18 @@ import type { Offer, OfferOperation } from "../../../../contract/types.ts";
 import { FORMER_IDS_ATTRIBUTE, parseFormerIds } from "../../../../kernel/agents/former-ids.ts";
 import { assert } from "../../../../kernel/assert.ts";
 import { groupBy, partition, pushAll } from "../../../../kernel/lists.ts";
-import { hasGpus, withGpusLast } from "../../../../placement/gpu-reserve.ts";
+import type { Peers } from "../../../../placement/peers.ts";
 import type { Attempt } from "../../../../placement/rank.ts";
-import { refuseSecondsFor } from "../../../runtime/eligibility.ts";
-import type { Place, RemainingOffer } from "../../../shared/placement/place.ts";
+import type { Resources } from "../../../../placement/resources/resources.ts";
+import { fitsInto, mayFitAny } from "../../../../placement/room.ts";
+import { type OpenOffer, openOffer, refuseSecondsFor } from "../../../sdk/placement/offer.ts";
+import type { Place } from "../../../shared/placement/place.ts";
 import { placeOf } from "../../../shared/placement/place-of.ts";
-import type { Placement } from "../../interfaces.ts";
+import type { InstanceMatch } from "../../interfaces.ts";
 import type { Instance, RunSpec } from "../../model.ts";
-import { avoidsGpus } from "../../placement/resources/gpus.ts";
+import { needsOfSpec } from "../../placement/demand.ts";
 import { release } from "../../placement/resources/release.ts";
-import { fieldsWith } from "../../placement/spec-constraints.ts";
+import { peerRulesOf, peersAmong } from "../../placement/spec-constraints.ts";
 import {
   type Core,
   captureOutput,
@@ -39,29 +41,23 @@ import {
   REFUSE_WAITING_SECONDS,
 } from "../limits.ts";
 import { restartPolicyOf } from "../restart-policy.ts";
-import { configVersionOf, hasConstraints, isResident, roleOf } from "../run-spec.ts";
+import { configVersionOf, isResident } from "../run-spec.ts";
 import { SpreadOffers } from "../spread/spread-offers.ts";
 import { activeTasks } from "../tasks/reconcile.ts";
 import { inLaunchOrder } from "./launch-order.ts";
 import { isDelayed } from "./revive.ts";
-import { leastNeedsOf, mayFit, needsOf, type Room, roomOf } from "./room.ts";
 import { VolumeOffers } from "./volume-offers.ts";
 
 /** An offer and the operations planned on it so far. */
 interface OfferPlan {
   readonly place: Place;
   readonly role: string;
-  remaining: RemainingOffer;
-  room: Room;
+  readonly hasGpus: boolean;
+  remaining: OpenOffer;
   readonly operations: OfferOperation[];
   readonly budget: AcceptBudget;
   /** Output of the instances placed on this offer. */
   readonly launched: StepOutput[];
-  /**
-   * The smallest CPU request that did not fit, by role. In a full cluster this rejects thousands of apps without
-   * matching each.
-   */
-  readonly tooManyCpus: Map<string, number>;
   /** Shared by the offers of one batch. */
   readonly volumes: VolumeOffers;
 }
@@ -81,16 +77,15 @@ export function handleOffers(core: Core, offers: readonly Offer[], listing?: Vol
   for (const { agent_id, url } of offers) {
     if (url?.address.ip !== undefined) updateAgentAddress(core, agent_id.value, url.address.ip);
   }
-  const plans = offers.map(
-    (offer): OfferPlan => ({
-      place: placeOf(offer),
-      role: offer.allocation_info?.role ?? "*",
-      remaining: { offer, resources: offer.resources },
-      room: roomOf(offer.resources),
+  const plans = offers.map(openOffer).map(
+    (open): OfferPlan => ({
+      place: placeOf(open.offer, open.site),
+      role: open.offer.allocation_info?.role ?? "*",
+      hasGpus: open.reserve !== undefined,
+      remaining: open,
       operations: [],
       budget: new AcceptBudget(),
       launched: [],
-      tooManyCpus: new Map(),
       volumes,
     }),
   );
@@ -101,8 +96,8 @@ export function handleOffers(core: Core, offers: readonly Offer[], listing?: Vol
   const spreader = new SpreadOffers(core, whole);
   const batch = { plans, staying, leaving: plans.filter(isFromLeavingAgent), spreader, volumes };
   const isComplete = placeAll(core, batch);
-  for (const { place, room, remaining } of whole)
-    core.agents.onOffer({ place, room, hasGpus: hasGpus(remaining.offer) });
+  for (const { place, hasGpus, remaining } of whole)
+    core.agents.onOffer({ place, room: remaining.room, hasGpus });
   for (const offer of plans) if (!offer.budget.isFull) releaseOrphans(core, offer);
   const awaiting = plans.filter(({ role }) => spreader.waitingRoles.has(role));
   const wanted = stillWanted(core, isComplete ? awaiting : plans);
@@ -115,24 +110,26 @@ export function handleOffers(core: Core, offers: readonly Offer[], listing?: Vol
  */
 function withoutCutOffers(core: Core, plans: readonly OfferPlan[]): readonly OfferPlan[] {
   if (core.launchQueue.size === 0 || plans.every(({ role }) => role === "*")) return plans;
-  const needs = leastNeeds(core, [...core.launchQueue.keys()]);
+  const mayFit = mayFitAnyOf(core, [...core.launchQueue.keys()]);
   return plans.filter(
-    ({ role, place, room }) =>
-      role === "*" || mayFit(needs, room) || !mayFit(needs, core.agents.roomOf(place) ?? room),
+    ({ role, place, remaining: { room } }) =>
+      role === "*" || mayFit(room) || !mayFit(core.agents.roomOf(place) ?? room),
   );
 }
 
-function leastNeeds(core: Core, specIds: readonly string[]): Room {
-  return leastNeedsOf(specIds.flatMap((id) => [...(core.state.versions.get(id)?.values() ?? [])]));
+/** Returns a test that is false for a room which fits none of the run specs. */
+function mayFitAnyOf(core: Core, specIds: readonly string[]): (room: Resources) => boolean {
+  const specs = specIds.flatMap((id) => [...(core.state.versions.get(id)?.values() ?? [])]);
+  return mayFitAny(specs.map((spec) => needsOfSpec(spec, core.homeRegion)));
 }
 
 /** The offers whose unused resources the next batch needs. */
 function stillWanted(core: Core, plans: readonly OfferPlan[]): Set<OfferPlan> {
   if (plans.length === 0) return new Set();
-  const needs = leastNeeds(core, [...core.launchQueue.keys(), ...core.everyAgentSpecs.keys()]);
+  const mayFit = mayFitAnyOf(core, [...core.launchQueue.keys(), ...core.everyAgentSpecs.keys()]);
   // Only an ACCEPT without a filter makes the master allocate at once. A DECLINE does not.
   const lastAccepted = plans.findLast(({ operations }) => operations.length > 0);
-  return new Set(plans.filter((plan) => plan === lastAccepted || mayFit(needs, plan.room)));
+  return new Set(plans.filter((plan) => plan === lastAccepted || mayFit(plan.remaining.room)));
 }
 
 /**
@@ -155,7 +152,7 @@ function placeAll(core: Core, batch: Batch): boolean {
 /** Destroys offered volumes and reservations that no instance will use again. */
 function releaseOrphans(core: Core, plan: OfferPlan): void {
   const agentId = plan.remaining.offer.agent_id.value;
-  const { operations, remaining } = release(plan.remaining, (id) => {
+  const operations = release(plan.remaining, (id) => {
     if (core.placement.quarantine?.refusalForTask(id) !== undefined) return true;
     const place = core.state.instances.get(id)?.place;
     const isInUse = place?.agentId === agentId && place.volumes.length > 0;
@@ -163,7 +160,6 @@ function releaseOrphans(core: Core, plan: OfferPlan): void {
     return isInUse;
   });
   pushAll(plan.operations, operations);
-  plan.remaining = remaining;
 }
 
 /** @param wanted offers that get no filter */
@@ -210,13 +206,19 @@ function offerIdOf({ remaining }: OfferPlan): string {
 function placeQueued(core: Core, spec: RunSpec, queued: readonly Instance[], batch: Batch): number {
   const { plans, staying, leaving, spreader, volumes } = batch;
   volumes.followLaunches(spec);
-  const peers = peersOf(core, spec);
   const unpinned = queued.filter((each) => !hasVolumes(each));
-  for (const instance of queued) {
-    if (!hasVolumes(instance)) continue;
-    const others = peers.filter((each) => each.id !== instance.id);
-    placeOnVolumes(core, instance, others, plans);
-  }
+  const others = peerInstancesOf(core, spec);
+  for (const instance of queued.filter(hasVolumes))
+    placeOnVolumes(
+      core,
+      instance,
+      peersAmong(
+        spec,
+        others.filter(({ id }) => id !== instance.id),
+      ),
+      plans,
+    );
+  const peers = peersAmong(spec, others);
   const tally = unpinned.length === 0 ? undefined : core.offerTallies.of(spec.definition.id);
   for (const { remaining } of leaving) {
     tally?.recordRejected({ offer: remaining.offer, reason: "AgentMaintenance", at: core.wallMs });
@@ -226,8 +228,8 @@ function placeQueued(core: Core, spec: RunSpec, queued: readonly Instance[], bat
     volumes.isOnAgent(spec, remaining.offer.agent_id.value),
   );
   const candidates = withVolumes.length > 0 ? withVolumes : staying;
-  const needs = needsOf(spec);
-  const [large, small] = partition(candidates, ({ room }) => mayFit(needs, room));
+  const needs = needsOfSpec(spec, core.homeRegion);
+  const [large, small] = partition(candidates, ({ remaining }) => fitsInto(needs, remaining.room));
   let placed = 0;
   const place = (plan: OfferPlan): Attempt => {
     const instance = unpinned[placed];
@@ -236,10 +238,7 @@ function placeQueued(core: Core, spec: RunSpec, queued: readonly Instance[], bat
     // Constraints depend on the other placements.
     return result === "placed" ? result : result === "UnfulfilledConstraint" ? "later" : "never";
   };
-  const groups = avoidsGpus(spec) ? withGpusLast(large, ({ remaining }) => remaining.offer) : [large];
-  const isAwaiting = groups.some((offers) =>
-    spreader.spread({ spec, count: unpinned.length - placed, offers, peers, place }),
-  );
+  const isAwaiting = spreader.spread({ spec, count: unpinned.length, offers: large, peers, place });
   // Only an instance that has no agent needs the reasons why the other offers do not match.
   for (const plan of placed < unpinned.length && !isAwaiting ? small : []) place(plan);
   if (placed > 0 && placed === unpinned.length && core.state.deferred.has(spec.definition.id))
@@ -247,12 +246,7 @@ function placeQueued(core: Core, spec: RunSpec, queued: readonly Instance[], bat
   return placed;
 }
 
-function placeOnVolumes(
-  core: Core,
-  instance: Instance,
-  peers: Instance[],
-  plans: readonly OfferPlan[],
-): void {
+function placeOnVolumes(core: Core, instance: Instance, peers: Peers, plans: readonly OfferPlan[]): void {
   for (const plan of plans) {
     const isSameAgent = plan.remaining.offer.agent_id.value === instance.place?.agentId;
     const here = isSameAgent ? instance : onSuccessor(instance, plan.place);
@@ -276,7 +270,7 @@ function placeOnEveryAgent(core: Core, spec: RunSpec, plans: readonly OfferPlan[
   const restarting = new Map(
     all.filter(({ outcome }) => outcome === "restarting").map((each) => [each.place?.agentId, each]),
   );
-  let peers: Instance[] | undefined;
+  let peers: Peers | undefined;
   for (const plan of plans) {
     const agentId = plan.remaining.offer.agent_id.value;
     if (!isVacant(agentId)) continue;
@@ -289,11 +283,16 @@ function placeOnEveryAgent(core: Core, spec: RunSpec, plans: readonly OfferPlan[
   }
 }
 
+export function peersOf(core: Core, spec: RunSpec): Peers {
+  return peersAmong(spec, peerInstancesOf(core, spec));
+}
+
 /** Returns the instances that the run spec's constraints are evaluated against. */
-export function peersOf(core: Core, spec: RunSpec): Instance[] {
-  if (!hasConstraints(spec)) return [];
+function peerInstancesOf(core: Core, spec: RunSpec): readonly Instance[] {
+  const rules = peerRulesOf(spec);
+  if (rules.length === 0) return [];
   // GROUP_BY balances the instances that remain after a drain. Hard limits also count those that are leaving.
-  const countsLeaving = isResident(spec) || fieldsWith(spec, ["UNIQUE", "MAX_PER", "CLUSTER"]).length > 0;
+  const countsLeaving = isResident(spec) || rules.some(({ operator }) => operator !== "GROUP_BY");
   return instancesOf(core, spec.definition.id).filter((instance) => {
     if (!countsLeaving && isLeaving(core, instance)) return false;
     const instanceSpec = specOf(core, instance);
@@ -308,17 +307,11 @@ export function peersOf(core: Core, spec: RunSpec): Instance[] {
   });
 }
 
-function tryPlace(core: Core, instance: Instance, peers: Instance[], plan: OfferPlan): "placed" | string {
+function tryPlace(core: Core, instance: Instance, peers: Peers, plan: OfferPlan): "placed" | string {
   const spec = specOf(core, instance);
   if (spec === undefined) return "gone";
   if (plan.budget.isFull) return "full";
   const tally = core.offerTallies.of(spec.definition.id);
-  const cpus = plainCpusOf(spec);
-  const role = roleOf(spec);
-  if (cpus >= (plan.tooManyCpus.get(role) ?? Number.POSITIVE_INFINITY)) {
-    tally.recordRejected({ offer: plan.remaining.offer, reason: "InsufficientCpus", at: core.wallMs });
-    return "InsufficientCpus";
-  }
   if (!plan.volumes.allows(spec, instance, plan.remaining)) {
     const reason = "NoCorrespondingReservationFound";
     tally.recordRejected({ offer: plan.remaining.offer, reason, at: core.wallMs });
@@ -336,7 +329,6 @@ function tryPlace(core: Core, instance: Instance, peers: Instance[], plan: Offer
     ...(core.homeRegion === undefined ? {} : { homeRegion: core.homeRegion }),
   });
   if (placement.kind === "rejected") {
-    if (placement.reason === "InsufficientCpus" && cpus >= 0) plan.tooManyCpus.set(role, cpus);
     tally.recordRejected({ offer: plan.remaining.offer, reason: placement.reason, at: core.wallMs });
     return placement.reason;
   }
@@ -344,17 +336,8 @@ function tryPlace(core: Core, instance: Instance, peers: Instance[], plan: Offer
   tally.recordUsed(core.wallMs);
   const launched = launch(core, next, placement, plan);
   plan.volumes.claim(spec, launched);
-  peers.push(launched);
+  peers.add(plan.remaining.site);
   return "placed";
-}
-
-/**
- * Returns the CPU request, or -1 if matching depends on more than CPUs and role, so that `tooManyCpus` does not apply.
- */
-function plainCpusOf(spec: RunSpec): number {
-  if (spec.kind === "pod" || hasConstraints(spec) || isResident(spec)) return -1;
-  const { acceptedResourceRoles, executorResources, cpus } = spec.definition;
-  return acceptedResourceRoles === undefined && executorResources === undefined ? cpus : -1;
 }
 
 /** Drops the previous placement unless the instance has volumes there. */
@@ -367,7 +350,7 @@ function withoutPlace(instance: Instance): Instance {
 function launch(
   core: Core,
   instance: Instance,
-  placement: Placement & { kind: "placed" },
+  placement: InstanceMatch & { kind: "placed" },
   plan: OfferPlan,
 ): Instance {
   const current = core.state.instances.get(instance.id) ?? instance;
@@ -383,7 +366,6 @@ function launch(
   plan.launched.push(captureOutput(core, () => putInstance(core, launched)));
   for (const task of activeTasks(launched)) core.reconciler.expect(task, core.nowMs);
   plan.remaining = remaining;
-  plan.room = roomOf(remaining.resources);
   pushAll(plan.operations, operations);
   return launched;
 }

@@ -1,7 +1,8 @@
 // Restricts run specs with named volumes to the offers of their volumes' agent, during one batch of offers.
 import { type VolumeListing, VolumePlacement } from "../../../../contract/named-volumes.ts";
-import type { RemainingOffer } from "../../../shared/placement/place.ts";
+import { type OpenOffer, offerForVolumes } from "../../../sdk/placement/offer.ts";
 import type { Instance, RunSpec } from "../../model.ts";
+import { needsOfInstance } from "../../placement/demand.ts";
 import { type Core, instancesOf, specOf } from "../core.ts";
 import { isIdle } from "../instances/instances.ts";
 import { REFUSE_VOLUME_BUSY_SECONDS, REFUSE_VOLUME_SECONDS } from "../limits.ts";
@@ -54,10 +55,11 @@ export class VolumeOffers {
     return this.#volumesOf(spec).some((volume) => volume.agentId === agentId);
   }
 
-  allows(spec: RunSpec, instance: Instance, { offer, resources = [] }: RemainingOffer): boolean {
+  allows(spec: RunSpec, instance: Instance, open: OpenOffer): boolean {
     const requests = volumeRequestsOf(spec);
     if (requests.length === 0) return true;
-    const isHere = this.#placement.check(requests, { ...offer, resources }) === null;
+    const offer = offerForVolumes(open, needsOfInstance(spec, this.#core.homeRegion, instance));
+    const isHere = this.#placement.check(requests, offer) === null;
     const isBusy = this.#listing === undefined || (isHere && this.#hasAllWriters(spec, instance));
     if (isHere && !isBusy) return true;
     const seconds = isBusy ? REFUSE_VOLUME_BUSY_SECONDS : REFUSE_VOLUME_SECONDS;

@@ -1,21 +1,22 @@
 // States the launch queue as demand, for which the master may preempt other tasks.
 
 import { pushAll } from "../../../../kernel/lists.ts";
+import { matchRegex } from "../../../../placement/constraints/regex.ts";
+import { isOnRootDisk } from "../../../../placement/disks.ts";
+import { checkAgent } from "../../../../placement/feasible.ts";
+import type { Peers } from "../../../../placement/peers.ts";
+import { siteOf } from "../../../sdk/placement/site.ts";
 import { DEMANDS_MAX, type Demand } from "../../../sdk/pure.ts";
 import { namespaceOf } from "../../../shared/definitions/namespaces.ts";
-import type { RejectReason, RunSpec } from "../../model.ts";
-import { placementDemandOf, scalarsOf } from "../../placement/demand.ts";
+import type { RunSpec } from "../../model.ts";
+import { describeInstance, needsOfSpec, withPeers } from "../../placement/demand.ts";
 import { volumesOf } from "../../placement/resources/volumes.ts";
-import { portsOf } from "../../placement/spec-ports.ts";
 import { type Core, instancesOf } from "../core.ts";
 import { hasVolumes, isIdle } from "../instances/instances.ts";
 import { inLaunchOrder } from "../offers/launch-order.ts";
 import { peersOf } from "../offers/offers.ts";
-import { priorityOf, roleOf, volumeRequestsOf } from "../run-spec.ts";
+import { volumeRequestsOf } from "../run-spec.ts";
 import { protectedCountOf } from "./budgets.ts";
-
-/** Rejections that more free resources would not change. They reveal what offer constraints cannot express. */
-const UNSUITABLE_AGENT: ReadonlySet<RejectReason> = new Set(["UnfulfilledConstraint", "AgentMaintenance"]);
 
 /**
  * Skips the rest of a namespace that could fill the statement alone. The SDK may leave out demand with named volumes, so
@@ -39,19 +40,17 @@ export function demandOf(core: Core): readonly Demand[] {
 /** Instances up to the healthy minimum and those above it are separate demands, because only the latter can borrow. */
 function demandOfSpec(core: Core, spec: RunSpec, queued: number): readonly Demand[] {
   // Preemption cannot free a MOUNT or PATH disk.
-  if (queued === 0 || volumesOf(spec).some(({ info }) => (info.type ?? "root") !== "root")) return [];
-  const { countMax, ...placement } = placementDemandOf(spec, peersOf(core, spec), core.homeRegion);
-  const demand: Demand = {
-    name: spec.definition.id,
-    role: roleOf(spec),
-    priority: priorityOf(spec),
-    resources: scalarsOf(spec),
-    ports: portsOf(spec).flatMap(({ hostPort = 0 }) => (hostPort > 0 ? hostPort : [])),
-    namedVolumes: volumeRequestsOf(spec),
-    ...placement,
-    excludedAgentIds: [...placement.excludedAgentIds, ...unsuitableAgents(core, spec)],
+  if (queued === 0 || volumesOf(spec).some(({ info }) => !isOnRootDisk(info, matchRegex))) return [];
+  const peers = peersOf(core, spec);
+  const {
+    count = queued,
+    excludedAgentIds = [],
+    ...described
+  } = withPeers(describeInstance(spec, core.homeRegion), peers);
+  const demand = {
+    ...described,
+    excludedAgentIds: [...excludedAgentIds, ...unsuitableAgents(core, spec, peers)],
   };
-  const count = Math.min(queued, countMax);
   const belowMinimum = Math.min(count, shortfallOf(core, spec));
   return [
     { ...demand, count: belowMinimum },
@@ -67,10 +66,16 @@ function shortfallOf(core: Core, { definition: { id } }: RunSpec): number {
   return Math.max(0, protectedCount - launched.length);
 }
 
-function unsuitableAgents(core: Core, spec: RunSpec): readonly string[] {
-  const unusedOffers = core.offerTallies.unusedOffersOf(spec.definition.id);
-  const rejected = unusedOffers.filter(({ reason }) => UNSUITABLE_AGENT.has(reason));
+/** Includes what offers have revealed, because a master before log format 13 knows only a part of the needs. */
+function unsuitableAgents(core: Core, spec: RunSpec, peers: Peers): readonly string[] {
+  const [needs, context] = [needsOfSpec(spec, core.homeRegion), { wallMs: core.wallMs, matches: matchRegex }];
+  const refused = core.offerTallies
+    .unusedOffersOf(spec.definition.id)
+    .flatMap(({ offer, reason }) =>
+      reason === "UnfulfilledConstraint" || reason === "AgentMaintenance" ? siteOf(offer) : [],
+    )
+    .filter((site) => (checkAgent(needs, site, context) ?? peers.check(site)) !== null);
   // A named volume cannot move, so its agent is used until the maintenance begins.
   const leaving = volumeRequestsOf(spec).length > 0 ? [] : core.maintenance.keys();
-  return [...leaving, ...rejected.map(({ offer }) => offer.agent_id.value)];
+  return [...leaving, ...refused.map(({ agentId }) => agentId)];
 }

@@ -1,13 +1,13 @@
 // The agents that could be offered, from the masters' list and from earlier offers. It is only a hint for spreading.
 
 import { zoneOf } from "../../../../placement/rank.ts";
+import type { Resources } from "../../../../placement/resources/resources.ts";
 import type { Place } from "../../../shared/placement/place.ts";
-import type { Room } from "../offers/room.ts";
 
 export interface KnownAgent {
   readonly place: Place;
   /** What was free when the agent was last listed or offered. */
-  readonly room: Room;
+  readonly room: Resources;
   readonly hasGpus: boolean;
 }
 
@@ -33,7 +33,7 @@ export class KnownAgents {
     this.#silentUntil.delete(agent.place.agentId);
   }
 
-  roomOf(place: Place): Room | undefined {
+  roomOf(place: Place): Resources | undefined {
     return this.#byZone.get(zoneOf(place))?.get(place.agentId)?.room;
   }
 

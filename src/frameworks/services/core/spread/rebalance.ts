@@ -1,35 +1,43 @@
 // Plans a rebalance. It spreads each run spec as if it were new, but keeps every instance that is where one belongs.
 import { groupBy, maxOf, minOf, pushAll } from "../../../../kernel/lists.ts";
 import { spreadOver, zoneOf } from "../../../../placement/rank.ts";
+import {
+  NO_RESOURCES,
+  type Resources,
+  scalarOf,
+  without,
+} from "../../../../placement/resources/resources.ts";
+import { fitsInto, select } from "../../../../placement/room.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
-import { Constraints } from "../../../shared/placement/constraints.ts";
 import type { Place } from "../../../shared/placement/place.ts";
+import { siteOfPlace } from "../../../shared/placement/place-of.ts";
 import type { Move, RebalancePlan } from "../../interfaces.ts";
 import type { RunSpec } from "../../model.ts";
+import { needsOfSpec } from "../../placement/demand.ts";
+import { peersAmong } from "../../placement/spec-constraints.ts";
 import type { Core } from "../core.ts";
 import { isReady } from "../instances/instances.ts";
 import { inKillOrder } from "../instances/kill-order.ts";
 import { REBALANCE_EXTRA_AGENTS } from "../limits.ts";
-import { mayFit, needsOf, type Room, without } from "../offers/room.ts";
 import { instanceCountOf, isOnEveryAgent, isPinned } from "../run-spec.ts";
 import { KnownAgents } from "./known-agents.ts";
-import { isSuitable, meetsConstraints, type Replica, replicasOf } from "./replicas.ts";
-
-const NO_ROOM: Room = { cpus: 0, mem: 0, ports: 0 };
+import { isSuitable, type Replica, replicasOf } from "./replicas.ts";
 
 /** The free resources of the known agents, less what the moves planned so far take. */
-type Rooms = Map<string, Room>;
+type Rooms = Map<string, Resources>;
 
 interface Target {
   readonly place: Place;
   /** The instances on the agent that are not kept yet, in kill order. */
   readonly surplus: Replica[];
   isPreferred: boolean;
-  room: Room;
+  room: Resources;
 }
 
 export function planRebalance(core: Core, specIds: readonly PathId[]): RebalancePlan {
-  const byRoom = [...core.agents.acrossZones()].sort((a, b) => b.room.cpus - a.room.cpus);
+  const byRoom = [...core.agents.acrossZones()].sort(
+    (a, b) => scalarOf(b.room, "cpus") - scalarOf(a.room, "cpus"),
+  );
   const agents = new KnownAgents();
   agents.replace(byRoom, core.nowMs);
   const rooms: Rooms = new Map(byRoom.map(({ place, room }) => [place.agentId, room]));
@@ -41,7 +49,7 @@ export function planRebalance(core: Core, specIds: readonly PathId[]): Rebalance
     const replicas = spec === undefined || isOnEveryAgent(spec) ? [] : replicasOf(core, spec);
     if (spec === undefined || isEven(replicas, zones) || core.moves.has(service)) continue;
     const targets = targetsOf(core, spec, replicas, agents, rooms);
-    const own = movesOf(spec, replicas.length, targets);
+    const own = movesOf(core, spec, replicas.length, targets);
     if (own.length === 0) continue;
     const reason = obstacleOf(core, spec, replicas);
     if (reason !== undefined) skipped.push({ service, reason });
@@ -79,7 +87,7 @@ function targetsOf(
 ): readonly Target[] {
   const targets = new Map<string, Target>();
   const add = (place: Place, surplus: Replica[]): void => {
-    const room = rooms.get(place.agentId) ?? NO_ROOM;
+    const room = rooms.get(place.agentId) ?? NO_RESOURCES;
     targets.set(place.agentId, { place, surplus, room, isPreferred: surplus.length > 0 });
   };
   for (const own of groupBy(inKillOrder(core, spec, replicas), ({ place }) => place.agentId).values())
@@ -93,18 +101,18 @@ function targetsOf(
 }
 
 /** Takes the resources of the replacements from the targets. */
-function movesOf(spec: RunSpec, count: number, targets: readonly Target[]): readonly Move[] {
-  const [needs, constraints] = [needsOf(spec), new Constraints()];
-  const peers: { readonly place: Place; readonly specVersion: string }[] = [];
+function movesOf(core: Core, spec: RunSpec, count: number, targets: readonly Target[]): readonly Move[] {
+  const [needs, peers] = [needsOfSpec(spec, core.homeRegion), peersAmong(spec, [])];
   const hosts: string[] = [];
   const placed = spreadOver(targets, [], count, (target) => {
     const { place, surplus } = target;
-    if (surplus.length === 0 && !mayFit(needs, target.room)) return "never";
-    if (!meetsConstraints(constraints, spec, place, peers)) return "later";
-    peers.push({ place, specVersion: "" });
+    if (surplus.length === 0 && !fitsInto(needs, target.room)) return "never";
+    const site = siteOfPlace(place);
+    if (peers.check(site) !== null) return "later";
+    peers.add(site);
     if (surplus.pop() === undefined) {
       hosts.push(place.host);
-      target.room = without(target.room, needs);
+      target.room = without(target.room, select(needs, target.room).resources);
     }
     target.isPreferred = surplus.length > 0;
     return "placed";

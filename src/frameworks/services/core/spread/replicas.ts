@@ -1,10 +1,11 @@
-// Which instances count for the spread of a run spec, and which agents could take another one.
-import type { Constraints } from "../../../shared/placement/constraints.ts";
-import type { Peers } from "../../../shared/placement/peer-counts.ts";
+import { NETWORK_ATTRIBUTE } from "../../../../kernel/network-names.ts";
+import { satisfies } from "../../../../placement/constraints/evaluate.ts";
+import { matchRegex } from "../../../../placement/constraints/regex.ts";
+import { avoidsGpus } from "../../../../placement/room.ts";
 import type { Place } from "../../../shared/placement/place.ts";
+import { siteOfPlace } from "../../../shared/placement/place-of.ts";
 import type { Instance, RunSpec } from "../../model.ts";
-import { avoidsGpus } from "../../placement/resources/gpus.ts";
-import { constraintsOf, hasRegionConstraint } from "../../placement/spec-constraints.ts";
+import { needsOfSpec } from "../../placement/demand.ts";
 import { type Core, instancesOf, specOf } from "../core.ts";
 import { hasVolumes, isIdle } from "../instances/instances.ts";
 import { isAgentLeaving, isLeaving } from "../instances/leaving-agents.ts";
@@ -27,19 +28,13 @@ export function replicasOf(core: Core, spec: RunSpec): readonly Replica[] {
   });
 }
 
-/** A guess without an offer. It ignores resources, reservations and networks. */
+/** A guess without an offer, which alone shows the networks and volume options that an agent supports. */
 export function isSuitable(core: Core, spec: RunSpec, { place, hasGpus }: KnownAgent): boolean {
-  const isRemote = core.homeRegion !== undefined && (place.region ?? core.homeRegion) !== core.homeRegion;
-  if (isRemote && !hasRegionConstraint(spec)) return false;
-  const isAvoided = hasGpus && !core.agents.allHaveGpus && avoidsGpus(spec);
-  return !isAgentLeaving(core, place.agentId) && !isAvoided;
-}
-
-export function meetsConstraints(
-  constraints: Constraints,
-  spec: RunSpec,
-  place: Place,
-  instances: Peers["instances"],
-): boolean {
-  return constraints.areMet(constraintsOf(spec), place, { instances, since: "" });
+  const needs = needsOfSpec(spec, core.homeRegion);
+  if (isAgentLeaving(core, place.agentId) || (hasGpus && !core.agents.allHaveGpus && avoidsGpus(needs)))
+    return false;
+  const groups = needs.constraints?.map((group) =>
+    group.filter(({ selector }) => selector.kind !== "attribute" || selector.name !== NETWORK_ATTRIBUTE),
+  );
+  return groups === undefined || satisfies(groups, siteOfPlace(place), matchRegex);
 }

@@ -1,26 +1,32 @@
 // Spreads queued instances over one batch of offers. Agents that are missing from the batch compete as well: an instance
 // that belongs on one of them stays queued for a moment, so that the first offer does not get all replicas.
 
+import type { Needs } from "../../../../placement/needs.ts";
+import type { Peers } from "../../../../placement/peers.ts";
 import { type Attempt, spreadOver } from "../../../../placement/rank.ts";
-import { Constraints } from "../../../shared/placement/constraints.ts";
+import { type Resources, without } from "../../../../placement/resources/resources.ts";
+import { avoidsGpus, fitsInto, select } from "../../../../placement/room.ts";
 import type { Place } from "../../../shared/placement/place.ts";
-import type { Instance, RunSpec } from "../../model.ts";
+import { siteOfPlace } from "../../../shared/placement/place-of.ts";
+import type { RunSpec } from "../../model.ts";
+import { needsOfSpec } from "../../placement/demand.ts";
 import type { Core } from "../core.ts";
 import { SILENT_AGENT_MS, SPREAD_EXTRA_AGENTS, SPREAD_WAIT_MS } from "../limits.ts";
-import { mayFit, needsOf, type Room, without } from "../offers/room.ts";
 import { roleOf, volumeRequestsOf } from "../run-spec.ts";
 import type { KnownAgent, KnownAgents } from "./known-agents.ts";
 import { sourcesToAvoid } from "./moves.ts";
-import { isSuitable, meetsConstraints, replicasOf } from "./replicas.ts";
+import { isSuitable, replicasOf } from "./replicas.ts";
 
 interface Offered {
   readonly place: Place;
   readonly role: string;
+  readonly hasGpus: boolean;
 }
 
-type Candidate<Offer> =
-  | { readonly isPreferred: true; readonly place: Place; readonly offer: Offer }
-  | { readonly isPreferred: false; readonly place: Place; room: Room };
+type Candidate<Offer> = { readonly place: Place; readonly isLastResort: boolean } & (
+  | { readonly isPreferred: true; readonly offer: Offer }
+  | { readonly isPreferred: false; room: Resources }
+);
 
 export interface SpreadRequest<Offer> {
   readonly spec: RunSpec;
@@ -28,7 +34,7 @@ export interface SpreadRequest<Offer> {
   /** The offers that may fit. */
   readonly offers: readonly Offer[];
   /** For the constraints. It grows with each placement. */
-  readonly peers: readonly Instance[];
+  readonly peers: Peers;
   place(offer: Offer): Attempt;
 }
 
@@ -37,7 +43,6 @@ export class SpreadOffers {
   readonly waitingRoles = new Set<string>();
   readonly #core: Core;
   readonly #offers: readonly Offered[];
-  readonly #constraints = new Constraints();
   readonly #absentByRole = new Map<string, AbsentAgents>();
 
   constructor(core: Core, offers: readonly Offered[]) {
@@ -50,19 +55,28 @@ export class SpreadOffers {
     const { spec, count, offers, peers } = request;
     if (count === 0 || offers.length === 0) return false;
     const replicas = replicasOf(this.#core, spec).map(({ place }) => place);
-    const needs = needsOf(spec);
+    const needs = needsOfSpec(spec, this.#core.homeRegion);
+    const isAvoiding = avoidsGpus(needs);
     const sources = sourcesToAvoid(this.#core, spec, replicas.length);
     const candidates: Candidate<Offer>[] = [
-      ...offers.map((offer) => ({ isPreferred: true, place: offer.place, offer }) as const),
+      ...offers.map(
+        (offer) =>
+          ({
+            isPreferred: true,
+            place: offer.place,
+            isLastResort: isAvoiding && offer.hasGpus,
+            offer,
+          }) as const,
+      ),
       ...this.#awaitable(spec, count + replicas.length, needs),
     ];
     const awaited = new Set<string>();
     spreadOver(candidates, replicas, count, (candidate) => {
       if (sources.has(candidate.place.agentId)) return "never";
       if (candidate.isPreferred) return request.place(candidate.offer);
-      if (!mayFit(needs, candidate.room)) return "never";
-      if (!meetsConstraints(this.#constraints, spec, candidate.place, peers)) return "never";
-      candidate.room = without(candidate.room, needs);
+      if (!fitsInto(needs, candidate.room)) return "never";
+      if (peers.check(siteOfPlace(candidate.place)) !== null) return "never";
+      candidate.room = without(candidate.room, select(needs, candidate.room).resources);
       awaited.add(candidate.place.agentId);
       return "placed";
     });
@@ -71,14 +85,19 @@ export class SpreadOffers {
   }
 
   /** The cost follows the size of the service, and not that of the cluster. */
-  #awaitable(spec: RunSpec, total: number, needs: Room): readonly Candidate<never>[] {
+  #awaitable(spec: RunSpec, total: number, needs: Needs): readonly Candidate<never>[] {
     const core = this.#core;
     if (total < 2 || volumeRequestsOf(spec).length > 0 || this.#hasWaited(spec)) return [];
     return this.#absentFor(roleOf(spec))
       .first(total + SPREAD_EXTRA_AGENTS)
-      .filter((agent) => mayFit(needs, agent.room) && isSuitable(core, spec, agent))
+      .filter((agent) => fitsInto(needs, agent.room) && isSuitable(core, spec, agent))
       .filter(({ place }) => !core.agents.isSilent(place.agentId, core.nowMs))
-      .map(({ place, room }) => ({ isPreferred: false, place, room }));
+      .map(({ place, room, hasGpus }) => ({
+        isPreferred: false,
+        place,
+        isLastResort: hasGpus && avoidsGpus(needs),
+        room,
+      }));
   }
 
   #absentFor(role: string): AbsentAgents {

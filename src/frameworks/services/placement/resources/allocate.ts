@@ -1,19 +1,26 @@
 // Allocates an instance's resources from an offer. For an instance with persistent volumes, all of them are reserved
 // under its id.
 import type { Offer, OfferOperation, Resource } from "../../../../contract/types.ts";
-import type { Constraints } from "../../../shared/placement/constraints.ts";
+import { assertDefined } from "../../../../kernel/assert.ts";
+import type { Needs } from "../../../../placement/needs.ts";
+import type { Resources } from "../../../../placement/resources/resources.ts";
+import { UNRESERVED } from "../../../../placement/room.ts";
+import { scalarResources } from "../../../sdk/placement/needs.ts";
+import {
+  asOffered,
+  hostPortsOf,
+  type OpenOffer,
+  type Taken,
+  takeFrom,
+  withoutResources,
+} from "../../../sdk/placement/offer.ts";
 import type { LocalVolume } from "../../../shared/placement/place.ts";
-import { ownerOf, reservedFor, roleOf, UNRESERVED } from "../../../shared/placement/reservations.ts";
-import type { Preference, ResourcePool } from "../../../shared/placement/resource-pool.ts";
-import { takeScalars } from "../../../shared/placement/scalars.ts";
-import { isOnEveryAgent } from "../../core/run-spec.ts";
+import { reservedFor, roleOf } from "../../../shared/placement/reservations.ts";
 import type { PlacementRequest } from "../../interfaces.ts";
-import type { RejectReason } from "../../model.ts";
 import { portsOf } from "../spec-ports.ts";
 import type { Grant } from "../task-info/launch.ts";
-import { avoidsGpus } from "./gpus.ts";
-import { resourceRequestsOf } from "./requests.ts";
-import { createVolume, findVolumes, takeDisk, type VolumeRequest, volumesOf } from "./volumes.ts";
+import { resourceRequestsOf, totalOf } from "./requests.ts";
+import { createVolume, type VolumeRequest, volumesOf } from "./volumes.ts";
 
 export interface Allocation extends Pick<Grant, "resources" | "volumes" | "ports" | "hostPorts"> {
   /** RESERVE and CREATE for new reservations and volumes. */
@@ -21,70 +28,47 @@ export interface Allocation extends Pick<Grant, "resources" | "volumes" | "ports
   readonly localVolumes: readonly LocalVolume[];
 }
 
-/** Prefers resources reserved for the instance, then those reserved for the role, then unreserved ones. */
-export function preferenceOf(
-  { spec, instance }: PlacementRequest,
-  accepted: ReadonlySet<string>,
-): Preference {
-  const hasVolumes = volumesOf(spec).length > 0;
-  return (resource) => {
-    if ((resource.disk ?? resource.shared ?? resource.revocable) !== undefined) return undefined;
-    const owner = ownerOf(resource);
-    if (owner !== undefined) return owner.instanceId === instance.id ? 0 : undefined;
-    const role = roleOf(resource);
-    if (!accepted.has(role)) return undefined;
-    if (role === UNRESERVED) return 2;
-    // Resources that the operator reserved cannot be reserved again for the instance.
-    return hasVolumes ? undefined : 1;
-  };
-}
-
-/** @returns the allocation, or the reject reason if a resource is insufficient */
+/**
+ * The instance must fit.
+ * @param disks its existing volumes, or else the disk for each new one
+ */
 export function allocate(
-  offer: Offer,
-  pool: ResourcePool,
+  open: OpenOffer,
+  needs: Needs,
+  disks: readonly Resources[number][],
   request: PlacementRequest,
-  constraints: Constraints,
-): Allocation | RejectReason {
+): { readonly allocation: Allocation; readonly rest: OpenOffer } {
   const { spec, instance, random } = request;
-  const ownVolumes = instance.place?.volumes ?? [];
-  const existing = findVolumes(ownVolumes, pool.resources) ?? [];
-  for (const volume of existing) pool.takeVolume(volume);
-  // These instances have no other agent to go to.
-  const isPinned = existing.length > 0 || isOnEveryAgent(spec);
-  const resources = takeScalars(
-    pool,
-    resourceRequestsOf(spec),
-    isPinned || !avoidsGpus(spec) ? undefined : offer,
+  let rest = disks.reduce((left, disk) => withoutResources(left, [disk]), open);
+  const take = (resources: Resources, dynamicPorts = 0): Taken => {
+    const taken = takeFrom(rest, { ...needs, resources, dynamicPorts }, dynamicPorts > 0 ? random() : 0);
+    rest = taken.rest;
+    return taken;
+  };
+  const resources = resourceRequestsOf(spec).map((each) => take(scalarResources(totalOf([each]))).resources);
+  const ports = take(
+    needs.resources.filter(({ name }) => name === "ports"),
+    needs.dynamicPorts,
   );
-  if (typeof resources === "string") return resources;
-  const disks = takeDisks(pool, existing.length > 0 ? [] : volumesOf(spec), constraints);
-  if (disks === null) return "InsufficientDisk";
-  const requestedPorts = portsOf(spec).map(({ hostPort }) => hostPort);
-  const ports = pool.takePorts(requestedPorts, random);
-  if (ports === null) return "InsufficientPorts";
-  const allocation = { resources, volumes: existing, ports: ports.resources, hostPorts: ports.hostPorts };
-  if (existing.length + disks.length === 0) return { ...allocation, operations: [], localVolumes: [] };
-  return reserve({ ...allocation, operations: [], localVolumes: ownVolumes }, disks, offer, request);
+  const hostPorts = hostPortsOf(
+    portsOf(spec).map(({ hostPort }) => hostPort),
+    ports.dynamicPorts,
+  );
+  const localVolumes = instance.place?.volumes ?? [];
+  const offered = disks.map((disk) => asOffered(disk, open.offer));
+  const volumes = localVolumes.length > 0 ? offered : [];
+  const allocation = { resources, volumes, ports: ports.resources, hostPorts, operations: [], localVolumes };
+  if (disks.length === 0) return { allocation, rest };
+  const newDisks =
+    volumes.length > 0
+      ? []
+      : volumesOf(spec).map((volume, at) => ({ volume, disk: assertDefined(offered[at], "disk") }));
+  return { allocation: reserve(allocation, newDisks, open.offer, request), rest };
 }
 
 interface NewDisk {
   readonly disk: Resource;
   readonly volume: VolumeRequest;
-}
-
-function takeDisks(
-  pool: ResourcePool,
-  volumes: readonly VolumeRequest[],
-  constraints: Constraints,
-): readonly NewDisk[] | null {
-  const disks: NewDisk[] = [];
-  for (const volume of volumes) {
-    const disk = takeDisk(pool, volume.info, constraints);
-    if (disk === null) return null;
-    disks.push({ disk, volume });
-  }
-  return disks;
 }
 
 /** Reserves the unreserved resources and creates the new volumes. Existing reservations are unchanged. */

@@ -1,10 +1,9 @@
 // Finds an instance's existing persistent volumes in an offer, and creates new ones on unreserved disks.
 import type { Resource } from "../../../../contract/types.ts";
+import { parseMeta } from "../../../../placement/resources/metadata.ts";
+import type { Resources } from "../../../../placement/resources/resources.ts";
 import type { PersistentVolumeInfo, ReadMode } from "../../../shared/definitions/types.ts";
-import type { Constraints } from "../../../shared/placement/constraints.ts";
 import type { LocalVolume } from "../../../shared/placement/place.ts";
-import { roleOf, UNRESERVED } from "../../../shared/placement/reservations.ts";
-import type { ResourcePool } from "../../../shared/placement/resource-pool.ts";
 import type { Instance, RunSpec } from "../../model.ts";
 
 export interface VolumeRequest {
@@ -27,44 +26,12 @@ export function volumesOf({ kind, definition }: RunSpec): readonly VolumeRequest
   );
 }
 
-/** Returns the offered resource for each volume, or null if any is missing. */
-export function findVolumes(
-  volumes: readonly LocalVolume[],
-  offered: readonly Resource[],
-): readonly Resource[] | null {
+/** Returns the part of the room for each volume, or null if any is missing. */
+export function findVolumes(volumes: readonly LocalVolume[], room: Resources): Resources[number][] | null {
   const found = volumes.map(({ persistenceId }) =>
-    offered.find(({ disk }) => disk?.persistence?.id === persistenceId),
+    room.find(({ name, meta }) => name === "disk" && parseMeta(meta).disk?.persistence?.id === persistenceId),
   );
   return found.every((resource) => resource !== undefined) ? found : null;
-}
-
-/** Takes an unreserved disk for a new volume. Returns null if none fits. */
-export function takeDisk(
-  pool: ResourcePool,
-  info: PersistentVolumeInfo,
-  constraints: Constraints,
-): Resource | null {
-  const { type = "root", size, maxSize = Number.POSITIVE_INFINITY } = info;
-  const disks = pool.resources.filter((resource) => isMatchingDisk(resource, info, constraints));
-  const disk = disks.find(({ scalar }) => {
-    const available = scalar?.value ?? 0;
-    return available >= size && (type !== "mount" || available <= maxSize);
-  });
-  if (disk === undefined) return null;
-  // A MOUNT disk cannot be split.
-  return pool.takeFrom(disk, type === "mount" ? (disk.scalar?.value ?? 0) : size);
-}
-
-function isMatchingDisk(resource: Resource, info: PersistentVolumeInfo, constraints: Constraints): boolean {
-  const { disk, name, shared, revocable } = resource;
-  const isFree = disk?.persistence === undefined && roleOf(resource) === UNRESERVED;
-  if (name !== "disk" || !isFree || shared !== undefined || revocable !== undefined) return false;
-  const { type = "root", profileName, constraints: pathConstraints = [] } = info;
-  const source = disk?.source;
-  const types = { root: undefined, path: "PATH", mount: "MOUNT" } as const;
-  if (source?.type !== types[type] || source?.profile !== profileName) return false;
-  const path = source?.path?.root ?? source?.mount?.root ?? "";
-  return pathConstraints.every((constraint) => constraints.isPathMet(constraint, path));
 }
 
 export function createVolume(

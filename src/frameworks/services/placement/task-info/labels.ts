@@ -5,22 +5,16 @@ import { readLabel } from "../../../../contract/labels.ts";
 import { PRIORITY_LABEL } from "../../../../contract/priority-label.ts";
 import type { Labels } from "../../../../contract/types.ts";
 import { CREATOR_LABEL } from "../../../../kernel/declarations/workload.ts";
-import { placementLabel, workloadLabel } from "../../../sdk/pure.ts";
+import { placementLabelFor } from "../../../sdk/placement/label.ts";
+import { workloadLabel } from "../../../sdk/pure.ts";
 import type { KVLabels } from "../../../shared/definitions/types.ts";
 import { labelsOf } from "../../../shared/tasks/labels.ts";
 import { isOnEveryAgent, isPinned, priorityOf, volumeRequestsOf } from "../../core/run-spec.ts";
 import type { PlacementRequest } from "../../interfaces.ts";
-import type { RunSpec } from "../../model.ts";
-import { fixedConstraintsOf } from "../demand.ts";
-import { portsOf } from "../spec-ports.ts";
+import { describeInstance } from "../demand.ts";
 
 /** How long a task may stay on a draining agent. By then its replacement is ready or cannot be placed. */
 const HANDOVER_SECONDS = 600;
-
-export function placementLabelOf(spec: RunSpec, homeRegion: string | undefined) {
-  const ports = portsOf(spec).flatMap(({ hostPort = 0 }) => (hostPort === 0 ? [] : hostPort));
-  return placementLabel({ constraints: fixedConstraintsOf(spec, homeRegion), ports });
-}
 
 /** Instances that are pinned to their agent get no handover time, because they cannot be replaced elsewhere. */
 export function taskLabelsOf(
@@ -31,7 +25,8 @@ export function taskLabelsOf(
   // A task with a lower priority than its demand would be preempted by its own service.
   const isLabeled = priority !== 0 || own?.[PRIORITY_LABEL] !== undefined;
   const { key, value } = workloadLabel({ kind: "service", path: spec.definition.id });
-  const placement = volumeRequestsOf(spec).length === 0 ? undefined : placementLabelOf(spec, homeRegion);
+  const placement =
+    volumeRequestsOf(spec).length === 0 ? undefined : placementLabelFor(describeInstance(spec, homeRegion));
   // A definition cannot put its usage on another user.
   const { [CREATOR_LABEL]: _, ...others } = own ?? {};
   const labels: KVLabels = {

@@ -14,7 +14,7 @@ import { demandOf } from "../../../../../src/frameworks/services/core/preemption
 import { load } from "../../../../../src/frameworks/services/core/state/load.ts";
 import { finishStep, handleInput } from "../../../../../src/frameworks/services/core/step.ts";
 import type { RunSpec } from "../../../../../src/frameworks/services/model.ts";
-import { newPlacement } from "../../../../../src/frameworks/services/placement/place-instance.ts";
+import { placeInstance } from "../../../../../src/frameworks/services/placement/place-instance.ts";
 import { seededRandom } from "../../../../../src/kernel/random.ts";
 import { app, ports, scalar } from "../placement/samples.ts";
 
@@ -25,7 +25,7 @@ function shop(max: { readonly tasks?: number } = {}) {
 }
 
 function start(namespaces = shop(), entries: Parameters<typeof load>[1] = []): Core {
-  const core = newCore(seededRandom("room"), { place: newPlacement(), secret: () => undefined });
+  const core = newCore(seededRandom("room"), { place: placeInstance, secret: () => undefined });
   core.namespaces = namespaces;
   load(core, entries);
   return core;

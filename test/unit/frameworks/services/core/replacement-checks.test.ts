@@ -1,9 +1,11 @@
 // No instance stops before its replacement starts unless the admission check has passed for the replacement.
 import { expect, test } from "vitest";
+import { roomOf } from "../../../../../src/frameworks/sdk/placement/offer.ts";
 import type { AdmissionVerdict } from "../../../../../src/frameworks/sdk/pure.ts";
 import { CHECK_REFUSED_RETRY_MS } from "../../../../../src/frameworks/services/core/limits.ts";
 import type { AppDefinition } from "../../../../../src/frameworks/services/definitions/types.ts";
 import type { ReplacementCheck } from "../../../../../src/frameworks/services/interfaces.ts";
+import { PLAIN } from "../placement/samples.ts";
 import { commandsOf, failOver, running, SECOND, taskIdsOf, web } from "./scenario.ts";
 import { World } from "./world.ts";
 
@@ -84,7 +86,7 @@ test("a rebalance without surge stops nothing while no other agent can take the 
   await running({ ...STOPS_FIRST, instances: 2 }, world);
   const before = taskIdsOf(world);
   world.addAgent("a1");
-  const room = { cpus: 4_000, mem: 1_000_000, ports: Number.POSITIVE_INFINITY };
+  const room = roomOf(PLAIN);
   const agents = ["a0", "a1"].map((agentId) => ({
     place: { agentId, host: `host-${agentId}`, attributes: [], volumes: [] },
     room,

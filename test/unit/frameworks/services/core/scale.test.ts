@@ -11,7 +11,7 @@ import {
 import { load } from "../../../../../src/frameworks/services/core/state/load.ts";
 import { finishStep, handleInput } from "../../../../../src/frameworks/services/core/step.ts";
 import type { AppDefinition } from "../../../../../src/frameworks/services/definitions/types.ts";
-import { newPlacement } from "../../../../../src/frameworks/services/placement/place-instance.ts";
+import { placeInstance } from "../../../../../src/frameworks/services/placement/place-instance.ts";
 import { seededRandom } from "../../../../../src/kernel/random.ts";
 import { app, ports, scalar } from "../placement/samples.ts";
 
@@ -49,7 +49,7 @@ function reportStatuses(core: Core): void {
  * Counts the lookups of a deployment and an update, each followed by one more offer from every agent, one at a time.
  */
 function lookups(agents: number, apps: Apps): number {
-  const core = newCore(seededRandom("scale"), { place: newPlacement(), secret: () => undefined });
+  const core = newCore(seededRandom("scale"), { place: placeInstance, secret: () => undefined });
   load(core, []);
   const get = core.state.instances.get.bind(core.state.instances);
   let count = 0;
@@ -86,7 +86,7 @@ test.each<readonly [string, Apps]>([
 });
 
 /** Queues apps of ten instances, of which four apps fill an agent. */
-function coreWithQueue(instances: number, place = newPlacement()): Core {
+function coreWithQueue(instances: number, place = placeInstance): Core {
   const core = newCore(seededRandom("scale"), { place, secret: () => undefined });
   load(core, []);
   const ids = Array.from({ length: instances / 10 }, (_, at) => `/a${at}`);
@@ -120,7 +120,7 @@ test("a long launch queue is placed in batches, between which only used-up offer
 });
 
 test("offers that earlier apps have used up are not matched again", () => {
-  const place = vi.fn(newPlacement());
+  const place = vi.fn(placeInstance);
   const core = coreWithQueue(800, place);
   handleInputs(core, [{ kind: "offers", offers: offersOf(20) }]);
   expect(core.launchQueue.size).toBe(0);

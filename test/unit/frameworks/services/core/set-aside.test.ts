@@ -3,7 +3,7 @@ import { expect, test, vi } from "vitest";
 import { steadyClock } from "../../../../../src/frameworks/runtime/steady-time.ts";
 import { startServices } from "../../../../../src/frameworks/services/core/start.ts";
 import type { MutableState } from "../../../../../src/frameworks/services/core/state/mutable-state.ts";
-import { newPlacement } from "../../../../../src/frameworks/services/placement/place-instance.ts";
+import { placeInstance } from "../../../../../src/frameworks/services/placement/place-instance.ts";
 import { seededRandom } from "../../../../../src/kernel/random.ts";
 import { ok } from "../../../../../src/kernel/result.ts";
 import { VirtualClock } from "../../../raft/support/virtual-clock.ts";
@@ -19,7 +19,7 @@ const OFFER = {
 
 /** The placement of /bad throws. */
 async function startTerm(setAside?: string) {
-  const [place, send, onException] = [newPlacement(), vi.fn(), vi.fn()];
+  const [place, send, onException] = [placeInstance, vi.fn(), vi.fn()];
   const isSetAside = (name: string) => name === setAside;
   const services = startServices(
     {

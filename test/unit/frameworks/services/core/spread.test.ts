@@ -9,7 +9,7 @@ import { load } from "../../../../../src/frameworks/services/core/state/load.ts"
 import { finishStep, handleInput } from "../../../../../src/frameworks/services/core/step.ts";
 import type { AppDefinition } from "../../../../../src/frameworks/services/definitions/types.ts";
 import { knownAgentsOf } from "../../../../../src/frameworks/services/placement/listed-agents.ts";
-import { newPlacement } from "../../../../../src/frameworks/services/placement/place-instance.ts";
+import { placeInstance } from "../../../../../src/frameworks/services/placement/place-instance.ts";
 import { seededRandom } from "../../../../../src/kernel/random.ts";
 import { app, ports, scalar } from "../placement/samples.ts";
 import { failOver, instancesOf, running, SECOND, taskIdsOf, web } from "./scenario.ts";
@@ -35,7 +35,7 @@ function listing(ids: readonly string[], usedCpus = 0): Input {
 
 /** A core whose offers the test makes. */
 function scripted(agents: Input) {
-  const core = newCore(seededRandom("spread"), { place: newPlacement(), secret: () => undefined });
+  const core = newCore(seededRandom("spread"), { place: placeInstance, secret: () => undefined });
   load(core, []);
   handleInput(core, agents);
   const offerOf = (id: string, role: string) => ({

@@ -16,7 +16,7 @@ import type {
   MarathonEvent,
 } from "../../../../../src/frameworks/services/interfaces.ts";
 import type { DesiredState, RunSpec } from "../../../../../src/frameworks/services/model.ts";
-import { newPlacement } from "../../../../../src/frameworks/services/placement/place-instance.ts";
+import { placeInstance } from "../../../../../src/frameworks/services/placement/place-instance.ts";
 import { encodeValue } from "../../../../../src/frameworks/services/store/codec.ts";
 import type { PathId } from "../../../../../src/frameworks/shared/definitions/types.ts";
 import { asMillis } from "../../../../../src/kernel/ids.ts";
@@ -85,7 +85,7 @@ export class World {
         ),
         random: seededRandom(`${this.seed}/${this.starts++}`),
         ...(restore && { restore }),
-        place: newPlacement(),
+        place: placeInstance,
         checkReplacement: this.checkReplacement,
         secret: () => undefined,
         persist: (groups) =>

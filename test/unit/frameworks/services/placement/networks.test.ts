@@ -3,9 +3,7 @@
 import { expect, test } from "vitest";
 import type { Attribute, ContainerInfo } from "../../../../../src/contract/types.ts";
 import { newTaskPlacement } from "../../../../../src/frameworks/jobs/place-task.ts";
-import { ineligibilityOf } from "../../../../../src/frameworks/runtime/eligibility.ts";
-import { explainNoFit, place as placeTasks } from "../../../../../src/frameworks/sdk/tasks/placement.ts";
-import { OfferedPorts } from "../../../../../src/frameworks/sdk/tasks/ports.ts";
+import { assign, explainNoFit } from "../../../../../src/frameworks/sdk/tasks/assign.ts";
 import { healthProbes, readinessProbes } from "../../../../../src/frameworks/services/checks/probes.ts";
 import type { AppDefinition } from "../../../../../src/frameworks/services/definitions/types.ts";
 import {
@@ -85,22 +83,20 @@ test.each([
   const service = place(app(on(name)), offer);
   const work = job("shop.migrate", { run: on(name) }).run;
   const run = { taskId: "t", jobId: "shop.migrate", runId: "r", index: 0, attempt: 1, work };
-  // The jobs core checks the offer before it places a task.
-  const isEligible = ineligibilityOf(offer.offer, { networks: [name] }, 0) === undefined;
-  const ofJob = isEligible ? newTaskPlacement(() => undefined)(offer, run) : ({ kind: "rejected" } as const);
+  const ofJob = newTaskPlacement(() => undefined)(offer, run, 0);
   for (const placement of [service, ofJob]) {
     const [operation] = placement.kind === "placed" ? placement.operations : [];
     expect(outcomeOf(operation?.launch?.task_infos?.[0]?.container)).toBe(expected);
   }
   const request = { id: "t", cpus: 0.1, mem: 32, command: "true", network: name };
-  expect(placeTasks([{ request }], [offer.offer])).toHaveLength(expected === "rejected" ? 0 : 1);
-  expect(explainNoFit(request, [offer.offer]).includes("no agent can join")).toBe(expected === "rejected");
+  expect(assign([{ request }], [offer.offer], 0)).toHaveLength(expected === "rejected" ? 0 : 1);
+  expect(explainNoFit(request, [offer.offer], 0).includes("no agent can join")).toBe(expected === "rejected");
 });
 
 test("a job has the scope of its group and no service name", () => {
   const work = job("a", { run: on("cluster") }).run;
   const run = { taskId: "t", jobId: "Shop.eu.migrate", runId: "r", index: 0, attempt: 1, work };
-  const placement = newTaskPlacement(() => undefined)(offerWith(JOINED), run);
+  const placement = newTaskPlacement(() => undefined)(offerWith(JOINED), run, 0);
   const [operation] = placement.kind === "placed" ? placement.operations : [];
   expect(labelsOf(operation?.launch?.task_infos?.[0]?.container)).toEqual(["tepui.scope=eu.shop"]);
 });
@@ -154,9 +150,14 @@ test("an installed agent's ports 80 and 443 go only to tasks that request them",
   const offer = offered(agentResources(MACHINE, withInstalledPorts()), { attributes: [JOINED] });
   const hostPortOf = (hostPort: number) => placed(webApp({ hostPort }), offer).tasks._app?.hostPorts;
   expect([80, 443, 0].flatMap(hostPortOf)).toEqual([80, 443, 31_000]);
-  expect(new OfferedPorts(offer.offer).take([{ container: 1 }, { container: 2, host: 80 }])).toEqual([
-    31_000, 80,
-  ]);
+  const request = {
+    id: "t",
+    cpus: 1,
+    mem: 32,
+    command: "true",
+    ports: [{ container: 1 }, { container: 2, host: 80 }],
+  };
+  expect(assign([{ request }], [offer.offer], 0)[0]?.tasks[0]?.hostPorts).toEqual([31_000, 80]);
 });
 
 test.each([

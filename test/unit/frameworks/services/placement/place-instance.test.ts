@@ -1,7 +1,7 @@
 // Offer matching: the order of reject reasons, and the resources that remain.
 import { expect, test } from "vitest";
+import { unusedOf } from "../../../../../src/frameworks/sdk/placement/offer.ts";
 import type { RejectReason } from "../../../../../src/frameworks/services/model.ts";
-import type { RemainingOffer } from "../../../../../src/frameworks/shared/placement/place.ts";
 import {
   app,
   instance,
@@ -60,17 +60,17 @@ test.each(rejections)("rejects an offer with %s", (reason, args) => {
 
 test("takes exactly the requested amounts and leaves the remaining of the offer unchanged", () => {
   const { remaining } = placed(app({ cpus: 0.1, mem: 32.5 }), offered([...PLAIN, scalar("bandwidth", 7)]));
-  expect(remaining.resources).toEqual([
-    scalar("cpus", 3.9),
-    scalar("mem", 4_063.5),
-    scalar("disk", 10_000),
-    ports(31_000, 32_000),
+  expect(unusedOf(remaining)).toEqual([
     scalar("bandwidth", 7),
+    scalar("cpus", 3.9),
+    scalar("disk", 10_000),
+    scalar("mem", 4_063.5),
+    ports(31_000, 32_000),
   ]);
 });
 
 test("fills an offer until one resource is exhausted, without accumulating rounding errors", () => {
-  let remaining: RemainingOffer = offered([scalar("cpus", 1), scalar("mem", 999), ports(1, 100)]);
+  let remaining = offered([scalar("cpus", 1), scalar("mem", 999), ports(1, 100)]);
   const used: number[] = [];
   for (let count = 0; count < 10; count++) {
     const next = placed(app({ cpus: 0.1, portDefinitions: [{}] }), remaining);
@@ -84,7 +84,7 @@ test("fills an offer until one resource is exhausted, without accumulating round
 test("prefers resources reserved for the role to unreserved ones", () => {
   const parts = [scalar("cpus", 1), scalar("cpus", 1, reserved), scalar("mem", 64)];
   const task = taskOf(app({ role: "prod", cpus: 1.5 }), offered(parts, toProd));
-  expect(task.resources).toEqual([scalar("cpus", 1, reserved), scalar("cpus", 0.5), scalar("mem", 32)]);
+  expect(task.resources).toEqual([scalar("cpus", 0.5), scalar("cpus", 1, reserved), scalar("mem", 32)]);
 });
 
 test("does not use resources reserved for other instances", () => {
@@ -140,8 +140,8 @@ test("allocates separate resources to a pod's executor and containers", () => {
   const [group] = placement.operations;
   expect(group?.launch_group?.executor.resources).toEqual([
     scalar("cpus", 0.1),
-    scalar("mem", 32),
     scalar("disk", 10),
+    scalar("mem", 32),
   ]);
   expect(tasksOf(placement)[0]?.resources).toEqual([scalar("cpus", 0.1), scalar("mem", 32)]);
 });

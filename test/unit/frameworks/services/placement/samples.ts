@@ -1,13 +1,15 @@
 // Minimal offers, apps and pods for placement tests.
 import type { Attribute, Offer, Resource, TaskInfo } from "../../../../../src/contract/types.ts";
+import { type OpenOffer, openOffer } from "../../../../../src/frameworks/sdk/placement/offer.ts";
 import type {
   AppDefinition,
   PodDefinition,
 } from "../../../../../src/frameworks/services/definitions/types.ts";
-import type { Placement, PlacementRequest } from "../../../../../src/frameworks/services/interfaces.ts";
+import type { InstanceMatch, PlacementRequest } from "../../../../../src/frameworks/services/interfaces.ts";
 import type { Instance, RunSpec } from "../../../../../src/frameworks/services/model.ts";
-import { newPlacement } from "../../../../../src/frameworks/services/placement/place-instance.ts";
-import type { Place, RemainingOffer } from "../../../../../src/frameworks/shared/placement/place.ts";
+import { placeInstance } from "../../../../../src/frameworks/services/placement/place-instance.ts";
+import { peersAmong } from "../../../../../src/frameworks/services/placement/spec-constraints.ts";
+import type { Place } from "../../../../../src/frameworks/shared/placement/place.ts";
 
 export const VERSION = "2026-12-21T10:00:00.000Z";
 const UUID = "af604032-fcef-11f1-88ce-02fc00000001";
@@ -26,10 +28,7 @@ export function text(name: string, value: string): Attribute {
 
 export const PLAIN = [scalar("cpus", 4), scalar("mem", 4096), scalar("disk", 10_000), ports(31_000, 32_000)];
 
-export function offered(
-  resources: readonly Resource[] = PLAIN,
-  overrides: Partial<Offer> = {},
-): RemainingOffer {
+export function offered(resources: readonly Resource[] = PLAIN, overrides: Partial<Offer> = {}): OpenOffer {
   const offer = {
     id: { value: "o" },
     framework_id: { value: "f" },
@@ -39,7 +38,7 @@ export function offered(
     resources,
     ...overrides,
   };
-  return { offer, resources };
+  return openOffer(offer);
 }
 
 export function app(overrides: Partial<AppDefinition> = {}): RunSpec {
@@ -102,35 +101,33 @@ export function placeAt(host: string, overrides: Partial<Place> = {}): Place {
   return { agentId: host, host, attributes: [], volumes: [], ...overrides };
 }
 
-export function request(spec: RunSpec, overrides: Partial<PlacementRequest> = {}): PlacementRequest {
+type Overrides = Partial<Omit<PlacementRequest, "peers">> & { readonly peers?: readonly Instance[] };
+
+export function request(spec: RunSpec, overrides: Overrides = {}): PlacementRequest {
   return {
     spec,
     instance: instance(),
-    peers: [],
     random: () => 0,
     nowMs: 1_000,
     secret: () => undefined,
     ...overrides,
+    peers: peersAmong(spec, overrides.peers ?? []),
   };
 }
 
-export function place(
-  spec: RunSpec,
-  offer = offered(),
-  overrides: Partial<PlacementRequest> = {},
-): Placement {
-  return newPlacement()(offer, request(spec, overrides));
+export function place(spec: RunSpec, offer = offered(), overrides: Overrides = {}): InstanceMatch {
+  return placeInstance(offer, request(spec, overrides));
 }
 
 /** @throws if the offer is rejected */
-export function placed(...args: Parameters<typeof place>): Extract<Placement, { kind: "placed" }> {
+export function placed(...args: Parameters<typeof place>): Extract<InstanceMatch, { kind: "placed" }> {
   const placement = place(...args);
   if (placement.kind === "rejected") throw new Error(placement.reason);
   return placement;
 }
 
 /** Returns the app's task, or all tasks of the pod. */
-export function tasksOf(placement: Placement): readonly TaskInfo[] {
+export function tasksOf(placement: InstanceMatch): readonly TaskInfo[] {
   const operations = placement.kind === "placed" ? placement.operations : [];
   return operations.flatMap(
     ({ launch, launch_group }) => launch?.task_infos ?? launch_group?.task_group.tasks ?? [],

@@ -145,16 +145,15 @@ test("a pod's volumes belong to its executor, and its containers mount them from
 test("releases only the reservations of removed instances", () => {
   const others = { reservations: [{ type: "DYNAMIC", role: "db" }] } as const;
   const offer = offered([...PLAIN, scalar("cpus", 1, reserved), volume, scalar("cpus", 2, others)]);
-  expect(release(offer, (id) => id === ID)).toEqual({ operations: [], remaining: offer });
+  expect(release(offer, (id) => id === ID)).toEqual([]);
   const released = release(offer, () => false);
-  expect(released.operations).toEqual([
+  expect(released).toEqual([
     { type: "DESTROY", destroy: { volumes: [volume] } },
     {
       type: "UNRESERVE",
       unreserve: { resources: [scalar("cpus", 1, reserved), scalar("disk", 100, reserved)] },
     },
   ]);
-  expect(released.remaining.resources).toEqual([...PLAIN, scalar("cpus", 2, others)]);
 });
 
 function withNamedVolume(options: object) {

@@ -1,0 +1,15 @@
+// The placement label of a task, from the same description as its demand.
+import type { Demand } from "../scheduler/demand.ts";
+import { placementLabel } from "../scheduler/placement-label.ts";
+
+export function placementLabelFor(demand: Demand): ReturnType<typeof placementLabel> {
+  const { constraints, ports, networks = [], usesVolumeOptions, acceptedRoles, usesGpuReserve } = demand;
+  return placementLabel({
+    ...(constraints && { constraints }),
+    ...(ports && { ports }),
+    ...(networks.length > 0 && { networks }),
+    ...(usesVolumeOptions && { usesVolumeOptions }),
+    ...(acceptedRoles && { acceptedRoles }),
+    ...(usesGpuReserve && { usesGpuReserve }),
+  });
+}
