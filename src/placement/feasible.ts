@@ -32,11 +32,7 @@ export interface CheckContext {
 }
 
 /** Returns null if the task may run there. Lasting refusals come before those that end without a change to the task. */
-export function checkAgent(
-  needs: Needs & { readonly maintenanceLeadMs?: number },
-  site: Site,
-  { wallMs, matches }: CheckContext,
-): AgentRefusal | null {
+export function checkAgent(needs: Needs, site: Site, { wallMs, matches }: CheckContext): AgentRefusal | null {
   if (!allowsAgent(needs, site.agentId)) return { kind: "other-agent" };
   const network = needs.networks?.find((name) => !canJoinNetwork(name, site.attributes));
   if (network !== undefined) return { kind: "network", network };
@@ -65,6 +61,11 @@ export function allowsAgent({ agentId, agentIds, excludedAgentIds }: Needs, id: 
   return (
     (agentId ?? id) === id && (agentIds === undefined || has(agentIds, id)) && !has(excludedAgentIds, id)
   );
+}
+
+/** The check in time: whether the task may use resources that other work needs after `ms`. */
+export function endsWithin({ timeLimitMs }: Needs, ms: number): boolean {
+  return timeLimitMs !== undefined && timeLimitMs <= ms;
 }
 
 /** Converts Mesos' `Unavailability`. */

@@ -24,6 +24,8 @@ export interface Needs {
   readonly agentIds?: readonly AgentId[];
   /** How many host ports with any number the task needs. */
   readonly dynamicPorts?: number;
+  /** The task does not start on an agent whose maintenance begins within this time. */
+  readonly maintenanceLeadMs?: number;
   /** The container networks that the task joins. */
   readonly networks?: readonly string[];
   /** The task mounts shared storage or a subpath, which older agents cannot. */

@@ -110,6 +110,23 @@ export function select(needs: RoomNeeds, room: Resources, position = 0): Selecti
   return { resources: sum(parts), dynamicPorts };
 }
 
+/**
+ * Returns what must be freed for the task to fit, or null if the dynamic ports cannot be.
+ * @param freeable the resources of each task that may end, the preferred one first
+ */
+export function missingFrom(
+  needs: RoomNeeds,
+  room: Resources,
+  freeable: () => readonly Resources[],
+): Resources | null {
+  const usable = usableBy(needs, room);
+  const missing = without(needs.resources, usable);
+  const dynamicPorts = needs.dynamicPorts ? needs.dynamicPorts - countDynamicPorts(needs, usable) : 0;
+  if (dynamicPorts <= 0) return missing;
+  const ports = chooseDynamicPorts({ ...needs, dynamicPorts }, freeable().flat(), 0);
+  return ports.length === 0 ? null : add(missing, portResources(ports));
+}
+
 /** Returns the part of the room that the task can use. Reservations that it does not name appear as unreserved. */
 export function usableBy(needs: RoomNeeds, room: Resources): Resources {
   if (isPlain(room)) return accepts(needs, UNRESERVED) ? room : [];
@@ -185,7 +202,7 @@ function chooseDynamicPorts(
   return choosePorts(new Array<number>(needs.dynamicPorts ?? 0).fill(0), groups, () => position) ?? [];
 }
 
-function portRangesOf(resources: Resources): readonly Range[] {
+export function portRangesOf(resources: Resources): readonly Range[] {
   return resources.flatMap(({ name, value }) =>
     name === "ports" && value.kind === "ranges" ? value.ranges : [],
   );

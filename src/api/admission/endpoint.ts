@@ -15,6 +15,7 @@ import type { PlannedTask } from "../../state/admission/tasks.ts";
 import type { ClusterState, Framework } from "../../state/model.ts";
 import { authorizeOwnFramework } from "../auth/own-framework.ts";
 import { confirmReply, type GatedContext } from "../context.ts";
+import { priorityOf } from "../convert/priority.ts";
 import { resourcesFromWire } from "../convert/resources.ts";
 import { isString, parseJsonFields } from "../endpoints/json-body.ts";
 import type { PathRequest } from "../endpoints/request.ts";
@@ -44,8 +45,10 @@ export async function checkAdmission(context: GatedContext, request: PathRequest
   return await confirmReply(context, legacyJson(JSON.stringify(verdict), null), request.target);
 }
 
-async function decide({ admission }: GatedContext, query: Query): Promise<AdmissionVerdict> {
-  const choice = await admission?.choose((state, refusals) => selectReplacementAgent(state, query, refusals));
+async function decide({ admission, clock }: GatedContext, query: Query): Promise<AdmissionVerdict> {
+  const choice = await admission?.choose((state, refusals) =>
+    selectReplacementAgent(state, clock.wallMs(), query, refusals),
+  );
   if (choice === undefined) return { status: "passed", reason: "" };
   const { status, reason } = choice;
   return { status, reason, ...(choice.status !== "refused" && { agentId: choice.chosen.target.id }) };
@@ -73,7 +76,13 @@ function parseQuery(fields: Readonly<Record<string, unknown>>, framework: Framew
     const ids = { id: asId<TaskId>(info.value.task_id.value), frameworkId: framework.id };
     const wire = encodedTaskInfo(info.value);
     infos.push(info.value);
-    tasks.push({ ...ids, role: asId<RoleName>(role), resources: resources.value, wire });
+    tasks.push({
+      ...ids,
+      role: asId<RoleName>(role),
+      resources: resources.value,
+      wire,
+      ...priorityOf(info.value),
+    });
   }
   return {
     role: asId<RoleName>(role),

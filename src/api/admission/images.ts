@@ -5,8 +5,8 @@ import { taskInfoOf } from "../../contract/codec/encoded.ts";
 import { imageOf, parseContainerOptions } from "../../contract/container-options/container-options.ts";
 import type { ContainerInfo } from "../../contract/types.ts";
 import { checkImage } from "../../contract/workload-policy/images.ts";
-import { type PlannedTask, placementLabelOf } from "../../state/admission/tasks.ts";
-import { parsePlacement } from "../../state/declarations/placement.ts";
+import { declaredBy } from "../../state/admission/label.ts";
+import type { PlannedTask } from "../../state/admission/tasks.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { frameworkInfo } from "../agents/messages.ts";
 import { imageRequests, withImages } from "../images/lookup.ts";
@@ -45,7 +45,7 @@ export function imagePullsOf(
 /** No agent contacts a registry that the namespace may not use. */
 function declaredImages(state: ClusterState, task: PlannedTask): readonly Omit<ImagePull, "namespace">[] {
   const { policy } = state.namespaces.get(namespaceNameOf(task.role)) ?? {};
-  return (parsePlacement(placementLabelOf(task))?.images ?? [])
+  return (declaredBy(task)?.images ?? [])
     .filter(({ name }) => policy === undefined || checkImage(policy, name) === null)
     .map(({ name, needsLogin }) => ({ name, pull: needsLogin ? "reach" : "find" }));
 }

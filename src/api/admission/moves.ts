@@ -5,6 +5,7 @@ import type { AdmissionVerdict } from "../../contract/admission/api.ts";
 import type { AgentId } from "../../kernel/ids.ts";
 import { MOVE_FAILURE_CHARACTERS_MAX, type MoveReport } from "../../kernel/volumes/moves.ts";
 import { Fit } from "../../state/admission/fit.ts";
+import { refusalMessage } from "../../state/admission/refusals.ts";
 import { isSameTask, type PlannedTask } from "../../state/admission/tasks.ts";
 import { findNamedVolume } from "../../state/named-volumes/model.ts";
 import { volumesOfMove } from "../../state/named-volumes/moves/model.ts";
@@ -16,11 +17,11 @@ import { incomingVolume } from "./incoming.ts";
 
 /** `isMeasuring` means that the choice was made without the size of the data. */
 export async function chooseMoveTarget(
-  { master, admission }: BaseContext,
+  { master, admission, clock }: BaseContext,
   volume: NamedVolume,
   agentId: AgentId | null,
 ): Promise<Choice<MovePlan> & { readonly isMeasuring?: true }> {
-  const plan = planMove(master.state(), volume, agentId);
+  const plan = planMove(master.state(), clock.wallMs(), volume, agentId);
   if (typeof plan === "string") return { status: "refused", reason: plan };
   const source = master.state().agents.get(volume.agentId);
   if (admission === undefined || source === undefined) return { status: "passed", reason: "", chosen: plan };
@@ -29,7 +30,7 @@ export async function chooseMoveTarget(
   const choice = await admission.choose((state, refusals) => {
     const current = findNamedVolume(state, volume);
     if (current === undefined) return `Volume "${volume.name}" does not exist`;
-    const next = planMove(state, current, agentId, refusals);
+    const next = planMove(state, clock.wallMs(), current, agentId, refusals);
     if (typeof next === "string") return next;
     const [bytes, incoming] = [size.usedBytes ?? 0, incomingVolume(volume.owner, next.volumes)];
     return { ...next, bytes, incoming: incoming && { ...incoming, bytes } };
@@ -87,13 +88,16 @@ export class MoveGate {
     tasks: readonly PlannedTask[],
     hasImages: boolean,
   ): Promise<AdmissionVerdict> {
-    const { master, admission } = this.#context;
+    const { master, admission, clock } = this.#context;
     const target = master.state().agents.get(agentId);
     const verdict = target && (await admission?.check({ target, tasks, hasImages }));
     if (verdict !== undefined && verdict.status !== "passed") return verdict;
     // Comes last, because other tasks may have launched during a pull.
     const current = master.state().agents.get(agentId);
-    const reason = current === undefined ? null : new Fit(master.state(), { tasks }).check(current);
+    const reason =
+      current === undefined
+        ? null
+        : refusalMessage(current, new Fit(master.state(), clock.wallMs(), { tasks }).check(current));
     return reason === null ? { status: "passed", reason: "" } : { status: "refused", reason };
   }
 

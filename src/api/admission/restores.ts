@@ -15,12 +15,12 @@ import { incomingVolume } from "./incoming.ts";
 import { ADMISSION_AGENTS_ASKED_MAX } from "./limits.ts";
 
 export class RestoreAdmission {
-  readonly #context: Pick<BaseContext, "master">;
+  readonly #context: Pick<BaseContext, "master" | "clock">;
   readonly #admission: Admission;
   /** The data that restores in progress will write. An agent's free space shows only what they have written so far. */
   #promised: readonly (VolumeName & { readonly bytes: number })[] = [];
 
-  constructor(context: Pick<BaseContext, "master">, admission: Admission) {
+  constructor(context: Pick<BaseContext, "master" | "clock">, admission: Admission) {
     this.#context = context;
     this.#admission = admission;
   }
@@ -35,7 +35,7 @@ export class RestoreAdmission {
     if (checkRestore(this.#context.master.state(), command) !== null) return command;
     const freeBytes = bytes === undefined ? await this.#measure(command) : undefined;
     const choice = await this.#admission.choose((state, refusals) => {
-      const chosen = selectRestoreAgent(state, command, refusals, freeBytes);
+      const chosen = selectRestoreAgent(state, this.#context.clock.wallMs(), command, refusals, freeBytes);
       if (typeof chosen === "string") return chosen;
       const volume = findNamedVolume(state, command);
       const size = restoredSize(command, volume);
@@ -59,7 +59,7 @@ export class RestoreAdmission {
     const asked = new Map<AgentId, string>();
     const results: Promise<readonly [AgentId, number]>[] = [];
     while (asked.size < ADMISSION_AGENTS_ASKED_MAX) {
-      const next = selectRestoreAgent(state, command, asked);
+      const next = selectRestoreAgent(state, this.#context.clock.wallMs(), command, asked);
       if (typeof next === "string") break;
       const { id } = next.target;
       asked.set(id, "");

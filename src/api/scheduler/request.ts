@@ -163,6 +163,9 @@ function placementFieldsOf(request: Request): Partial<Needs> {
     ...(request.uses_volume_options === true && { usesVolumeOptions: true }),
     ...(accepted_roles.length > 0 && { acceptedRoles: accepted_roles }),
     ...(reservation_owner !== undefined && { reservationOwner: reservation_owner }),
+    ...(request.maintenance_lead !== undefined && {
+      maintenanceLeadMs: Math.max(0, durationMs(request.maintenance_lead)),
+    }),
     ...(request.uses_gpu_reserve === true && { usesGpuReserve: true }),
   };
 }

@@ -1990,6 +1990,7 @@ export interface Request {
   readonly accepted_roles?: readonly string[];
   readonly reservation_owner?: string;
   readonly uses_gpu_reserve?: boolean;
+  readonly maintenance_lead?: DurationInfo;
 }
 
 export interface Resource {

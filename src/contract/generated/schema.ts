@@ -1766,6 +1766,7 @@ export const messageRows: Readonly<Record<string, MessageRow>> = {
     ["accepted_roles", 1018, "repeated", "string"],
     ["reservation_owner", 1019, "optional", "string"],
     ["uses_gpu_reserve", 1020, "optional", "bool"],
+    ["maintenance_lead", 1021, "optional", "DurationInfo"],
   ]],
   Resource: ["mesos.v1.Resource", [
     ["name", 1, "required", "string"],

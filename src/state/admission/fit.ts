@@ -1,24 +1,22 @@
 // The part of the admission check that the masters' state decides: whether tasks may run on an agent, and fit there.
 // The agent itself checks the rest (src/api/admission).
-import {
-  availableOn,
-  formatMillis,
-  isInRoleSubtree,
-  parseMeta,
-  type Resources,
-  scalarOf,
-  sum,
-} from "../../allocator/index.ts";
-import { traitsOf } from "../../placement/resources/metadata.ts";
-import { agentTotal } from "../agent-resources.ts";
-import { launchProblemOf } from "../health/launches.ts";
+import { add, RegexCache, scalarOf } from "../../allocator/index.ts";
+import type { Millis } from "../../kernel/ids.ts";
+import { CONSTRAINT_REGEX_CHARACTERS_MAX } from "../../placement/constraints/limits.ts";
+import { type Candidate, ranked } from "../../placement/rank.ts";
+import { traitsOfResource } from "../../placement/resources/metadata.ts";
+import { avoidsGpus } from "../../placement/room.ts";
 import type { Agent, ClusterState, Task } from "../model.ts";
 import { unreservedDisk } from "../named-volumes/disk.ts";
+import { VOLUME_PLACEMENT_WORK_MAX } from "../named-volumes/limits.ts";
 import { findNamedVolume, isBeingRestored, liveUsers } from "../named-volumes/model.ts";
-import { isWhitelisted } from "../scheduling/demand/fit.ts";
-import { TaskPlacement } from "./placement.ts";
-import { countPorts, fixedPortsOf, hasPort } from "./ports.ts";
-import { isSameTask, type PlannedTask, tasksOfUsers } from "./tasks.ts";
+import { checkAgentFor, closureOf, imminentMaintenance, offerConstraintsOf } from "../placement/sites.ts";
+import type { Demand } from "../scheduling/model.ts";
+import { declaredBy } from "./label.ts";
+import { type AdmissionRefusal, type QuotaRefusal, refusalMessage } from "./refusals.ts";
+import { RoomAfterStop } from "./room.ts";
+import { VolumeSpread } from "./spread.ts";
+import { amountsOf, demandOf, isSameTask, type PlannedTask, tasksOfUsers } from "./tasks.ts";
 
 export interface Launch {
   readonly tasks: readonly PlannedTask[];
@@ -28,84 +26,133 @@ export interface Launch {
   readonly volumesMb?: number;
 }
 
-/** Evaluates one launch on any number of agents. Each check returns the reason for a refusal, or null. */
+/** Evaluates one launch on any number of agents. Each check returns null if it passes. */
 export class Fit {
-  readonly placement: TaskPlacement;
+  readonly spread: VolumeSpread;
   readonly #state: ClusterState;
+  readonly #wall: Millis;
   readonly #launch: Launch;
+  /** One task for each distinct placement. */
+  readonly #kinds = new Map<string, readonly [PlannedTask, Demand]>();
+  /** All tasks as one. */
+  readonly #whole: Demand | undefined;
+  readonly #regexes = new RegexCache(CONSTRAINT_REGEX_CHARACTERS_MAX);
+  #evaluations = 0;
+  #room: RoomAfterStop | undefined;
 
-  constructor(state: ClusterState, launch: Launch) {
-    this.placement = new TaskPlacement(state, launch.tasks);
+  /** @param wall the current time. That of the state can be from before a maintenance window began or ended. */
+  constructor(state: ClusterState, wall: Millis, launch: Launch) {
+    const { tasks } = launch;
+    this.spread = new VolumeSpread(state, tasks);
     this.#state = state;
+    this.#wall = wall;
     this.#launch = launch;
+    this.#whole = tasks[0] && { ...demandOf(tasks[0]), ...amountsOf(state, tasks, null) };
+    for (const task of tasks) {
+      const demand = demandOf(task);
+      this.#kinds.set(JSON.stringify([task.frameworkId, task.role, demand.agentId, declaredBy(task)]), [
+        task,
+        demand,
+      ]);
+    }
   }
 
-  check(agent: Agent): string | null {
-    return checkActive(this.#state, agent) ?? this.placement.check(agent) ?? this.checkRoom(agent);
+  check(agent: Agent): AdmissionRefusal | null {
+    return this.checkAgent(agent) ?? this.checkRoom(agent);
   }
 
-  checkRoom(agent: Agent): string | null {
-    const { tasks, replaced = [], volumesMb = 0 } = this.#launch;
-    if (tasks.length === 0) return null;
-    const state = this.#state;
-    const released = replaced.filter(({ agentId, holdsResources }) => holdsResources && agentId === agent.id);
-    const free = sum([freeOn(state, agent), resourcesOf(state, released, null)]).filter((resource) =>
-      tasks.every(({ role }) => isUsable(resource, role)),
-    );
+  checkAgent(agent: Agent): AdmissionRefusal | null {
+    for (const [task, demand] of this.#kinds.values()) {
+      const refusal = this.#checkTask(task, demand, agent);
+      if (refusal !== null) return refusal;
+    }
+    return closureOf(this.#state, agent);
+  }
+
+  checkRoom(agent: Agent): AdmissionRefusal | null {
+    if (this.#whole === undefined) return null;
+    const [state, { tasks, replaced = [], volumesMb = 0 }] = [this.#state, this.#launch];
     const expected = expectedOn(state, agent).filter(
       (other) => ![...tasks, ...replaced].some((task) => isSameTask(task, other)),
     );
-    const needed = sum([resourcesOf(state, tasks, agent), volumesMb > 0 ? unreservedDisk(volumesMb) : []]);
-    const promised = resourcesOf(state, expected, agent);
-    const lack =
-      findLackingScalar(needed, free, promised) ??
-      findLackingPort(agent, { tasks, expected, free, count: countPorts(needed) });
-    return lack === null ? null : `Agent ${agent.spec.hostname} has no room for the tasks: ${lack}`;
+    const promised = add(
+      amountsOf(state, expected, agent).resources,
+      volumesMb > 0 ? unreservedDisk(volumesMb) : [],
+    );
+    const [reservationOwner] = [...replaced, ...tasks]
+      .flatMap(({ agentId, resources }) => (agentId === agent.id ? resources : []))
+      .flatMap((each) => traitsOfResource(each).owner ?? []);
+    const needs = {
+      ...this.#whole,
+      ...amountsOf(state, tasks, agent),
+      ...(reservationOwner && { reservationOwner }),
+    };
+    return this.#roomAfterStop()?.check(agent.id, needs, promised) ?? null;
   }
-}
 
-export function checkActive(state: ClusterState, agent: Agent): string | null {
-  const { hostname } = agent.spec;
-  if (agent.connection.kind !== "connected") return `Agent ${hostname} is not connected`;
-  const problem = launchProblemOf(state, agent.id);
-  if (problem !== null) return `Agent ${hostname} ${problem}`;
-  return agent.deactivation !== undefined || !isWhitelisted(state, agent.id)
-    ? `Agent ${hostname} is deactivated, drained or not on the whitelist`
-    : null;
-}
+  checkQuota(): QuotaRefusal | null {
+    return this.#roomAfterStop()?.checkQuota() ?? null;
+  }
 
-/** Includes what is offered, because offers can be rescinded. */
-function freeOn(state: ClusterState, agent: Agent): Resources {
-  const offers = [...agent.offers.keys()].flatMap((id) => state.offers.get(id) ?? []);
-  const offered = offers.filter(({ optimistic }) => optimistic !== true).map(({ resources }) => resources);
-  return sum([availableOn(state.allocator, agent.id), ...offered]);
-}
+  /** Sorts the best agent first. Tasks stay on a preferred agent even if it has GPUs. */
+  rank(agents: readonly Agent[], describe: (agent: Agent) => Omit<Candidate, "place">): readonly Agent[] {
+    const avoids = this.#whole === undefined || avoidsGpus(this.#whole);
+    const candidates = agents.map((agent) => {
+      const own = describe(agent);
+      const isLastResort = avoids && own.isPreferred !== true && scalarOf(agent.spec.resources, "gpus") > 0;
+      return { agent, place: { agentId: agent.id }, isLastResort, ...own };
+    });
+    return ranked(candidates).map(({ agent }) => agent);
+  }
 
-function isUsable({ meta }: Resources[number], role: PlannedTask["role"]): boolean {
-  const { reservedTo, revocable } = traitsOf(meta);
-  return !revocable && !isPersistent(meta) && (reservedTo === null || isInRoleSubtree(role, reservedTo));
-}
+  /**
+   * Returns the first agent that passes, or else why the closest one does not: one that would pass after its maintenance,
+   * then one without room, then any other.
+   * @param checkRest the check of the room, and the caller's own
+   */
+  findTarget(
+    agents: readonly Agent[],
+    checkRest: (agent: Agent) => string | null,
+  ): Agent | string | undefined {
+    let [later, full, unsuitable]: (string | null)[] = [null, null, null];
+    for (const agent of agents) {
+      const refusal = this.checkAgent(agent);
+      const isSuitable = refusal === null || refusal.kind === "maintenance";
+      const lack = isSuitable ? checkRest(agent) : null;
+      if (!isSuitable) unsuitable ??= refusalMessage(agent, refusal);
+      else if (lack !== null) full ??= lack;
+      else if (refusal === null) return agent;
+      else later ??= refusalMessage(agent, refusal);
+    }
+    return later ?? full ?? unsuitable ?? undefined;
+  }
 
-function isPersistent(meta: string): boolean {
-  return parseMeta(meta).disk?.persistence !== undefined;
-}
+  #checkTask(task: PlannedTask, demand: Demand, agent: Agent): AdmissionRefusal | null {
+    if (declaredBy(task) === null) return { kind: "invalid-label" };
+    if (this.spread.forbids(task, agent)) return { kind: "volume-peer" };
+    const [state, wallMs] = [this.#state, this.#wall];
+    const ofRole = offerConstraintsOf(state, task.frameworkId, task.role);
+    const isSpent = () => this.#evaluations + this.#regexes.work > VOLUME_PLACEMENT_WORK_MAX;
+    if (!isSpent()) this.#evaluations += 1 + [demand.constraints ?? [], ofRole ?? []].flat(2).length;
+    const matches = (regex: string, text: string) => (isSpent() ? null : this.#regexes.matches(regex, text));
+    const refusal = isSpent()
+      ? null
+      : checkAgentFor(state, task.frameworkId, demand, agent, { wallMs, matches });
+    return isSpent()
+      ? { kind: "too-complex" }
+      : (refusal ?? imminentMaintenance(state, agent, wallMs, demand.maintenanceLeadMs));
+  }
 
-/**
- * Includes the executor of a pod, which starts and ends with its tasks.
- * @param target includes other executors too, if their framework has none on this agent
- */
-export function resourcesOf(
-  state: ClusterState,
-  tasks: readonly PlannedTask[],
-  target: Agent | null,
-): Resources {
-  const executors = tasks.flatMap(({ frameworkId, agentId, executorId, group }) => {
-    const all = state.frameworks.get(frameworkId)?.executors;
-    const counts = group !== undefined || (target !== null && all?.has(target.id) !== true);
-    return (counts && agentId && executorId && all?.get(agentId)?.get(executorId)) || [];
-  });
-  const resources = sum([...tasks, ...new Set(executors)].map((each) => each.resources));
-  return resources.filter(({ meta }) => !isPersistent(meta) && !traitsOf(meta).revocable);
+  #roomAfterStop(): RoomAfterStop | undefined {
+    const {
+      tasks: [first],
+      replaced = [],
+    } = this.#launch;
+    const framework = first && this.#state.frameworks.get(first.frameworkId);
+    if (framework !== undefined && this.#whole !== undefined)
+      this.#room ??= new RoomAfterStop(this.#state, this.#wall, framework, this.#whole, replaced);
+    return this.#room;
+  }
 }
 
 /** The tasks whose volumes are on their way to the agent, by a move or a restore. */
@@ -121,38 +168,4 @@ function expectedOn(state: ClusterState, agent: Agent): readonly PlannedTask[] {
     .filter((volume) => isBeingRestored(volume) && volume.restore?.place.agentId === agent.id)
     .flatMap(({ users }) => users);
   return tasksOfUsers(state, [...moved, ...restored]);
-}
-
-function findLackingScalar(needed: Resources, free: Resources, promised: Resources): string | null {
-  for (const name of new Set(needed.map((each) => each.name))) {
-    const [millis, left] = [scalarOf(needed, name), scalarOf(free, name) - scalarOf(promised, name)];
-    if (millis > Math.max(0, left))
-      return `they need ${formatAmount(name, millis)}, and it has ${formatAmount(name, Math.max(0, left))} free`;
-  }
-  return null;
-}
-
-export function formatAmount(name: string, millis: number): string {
-  const unit = name === "mem" ? "MB of memory" : name === "disk" ? "MB of disk" : name;
-  return `${formatMillis(millis)} ${unit}`;
-}
-
-interface PortNeeds {
-  readonly tasks: readonly PlannedTask[];
-  readonly expected: readonly PlannedTask[];
-  readonly free: Resources;
-  /** Fixed and dynamic ports together. */
-  readonly count: number;
-}
-
-function findLackingPort(agent: Agent, { tasks, expected, free, count }: PortNeeds): string | null {
-  const promised = fixedPortsOf(expected, agent);
-  const port = fixedPortsOf(tasks, agent).find((each) => !hasPort(free, each) || promised.includes(each));
-  if (port !== undefined)
-    return hasPort(agentTotal(agent), port)
-      ? `host port ${port} belongs to another task or role`
-      : `it does not offer host port ${port}`;
-  return countPorts(free) < count
-    ? `they need ${count} host ports, and it has ${countPorts(free)} free`
-    : null;
 }

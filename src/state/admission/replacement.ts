@@ -1,10 +1,9 @@
 // Selects the agent on which a framework's tasks could start after it has stopped the tasks that they replace.
-import type { AgentId } from "../../kernel/ids.ts";
+import type { AgentId, Millis } from "../../kernel/ids.ts";
 import type { Agent, ClusterState, Task } from "../model.ts";
 import { findNamedVolume } from "../named-volumes/model.ts";
-import { checkActive, Fit, type Launch } from "./fit.ts";
-import { checkQuota } from "./quota.ts";
-import { listRefusals, type Refusals } from "./refusals.ts";
+import { Fit, type Launch } from "./fit.ts";
+import { listRefusals, quotaMessage, type Refusals, refusalMessage } from "./refusals.ts";
 
 export interface Replacement extends Launch {
   readonly replaced: readonly Task[];
@@ -19,26 +18,25 @@ export interface Replacement extends Launch {
  */
 export function selectReplacementAgent(
   state: ClusterState,
+  wall: Millis,
   replacement: Replacement,
   refusals: Refusals,
 ): (Launch & { readonly target: Agent }) | string {
   const { tasks, replaced, agentId, excludedAgentIds } = replacement;
-  const error = checkQuota(state, replacement) ?? findMovingVolume(state, replaced);
+  const fit = new Fit(state, wall, replacement);
+  const overQuota = fit.checkQuota();
+  const error = overQuota === null ? findMovingVolume(state, replaced) : quotaMessage(overQuota);
   if (error !== null) return error;
-  const fit = new Fit(state, replacement);
-  const ids =
-    agentId === null ? [...replaced.map((task) => task.agentId), ...state.agents.keys()] : [agentId];
-  let [lack, unsuitable]: (string | null)[] = [null, null];
-  for (const id of new Set(ids)) {
-    const target = state.agents.get(id);
-    if (target === undefined || refusals.has(id) || excludedAgentIds.has(id)) continue;
-    const mismatch = checkActive(state, target) ?? fit.placement.check(target);
-    const reason = mismatch ?? fit.checkRoom(target);
-    if (reason === null) return { target, tasks, replaced };
-    if (mismatch === null) lack ??= reason;
-    else unsuitable ??= mismatch;
-  }
-  return listRefusals(refusals, lack ?? unsuitable) ?? "The cluster has no agent for the tasks";
+  const own = new Set(replaced.map((task) => task.agentId));
+  const agents = (agentId === null ? [...state.agents.keys()] : [agentId]).flatMap((id) =>
+    refusals.has(id) || excludedAgentIds.has(id) ? [] : (state.agents.get(id) ?? []),
+  );
+  const target = fit.findTarget(
+    fit.rank(agents, ({ id }) => ({ isPreferred: own.has(id) })),
+    (agent) => refusalMessage(agent, fit.checkRoom(agent)),
+  );
+  if (typeof target === "object") return { target, tasks, replaced };
+  return listRefusals(refusals, target) ?? "The cluster has no agent for the tasks";
 }
 
 /** The move has checked its target for the old task, and not for the new one. */

@@ -4,7 +4,7 @@
 import type { AgentId, Millis, WallMillis } from "../../kernel/ids.ts";
 import { namespacesOfOwner, prefixOf } from "../../kernel/namespaced-names.ts";
 import { Fit } from "../admission/fit.ts";
-import { listRefusals, type Refusals } from "../admission/refusals.ts";
+import { listRefusals, type Refusals, refusalMessage } from "../admission/refusals.ts";
 import { tasksOfUsers } from "../admission/tasks.ts";
 import { agentTotal } from "../agent-resources.ts";
 import { accepted, type Decision, dropped, rejected } from "../decide/decision.ts";
@@ -34,6 +34,7 @@ import { fenceTasks } from "../network/fences.ts";
 import { pairsOf } from "../pairs.ts";
 import { AWAITS_AGENTS, isRestoring } from "../restore/model.ts";
 import { isTerminal, orLost, sentState, statusOfTask, taskRef } from "../statuses.ts";
+import { toWallTime } from "../wall-time.ts";
 import { KEPT_VOLUME_NAME_CHARACTERS_MAX } from "./limits.ts";
 import type { VolumeBackupCommand } from "./types.ts";
 
@@ -46,7 +47,7 @@ export function decideRestore(state: ClusterState, command: RestoreVolume, now: 
   const volume = findNamedVolume(state, command);
   if (volume !== undefined && isBeingRestored(volume) && volume.restore?.backupId === backupId)
     return dropped();
-  const chosen = checkRestore(state, command) ?? selectRestoreAgent(state, command);
+  const chosen = checkRestore(state, command) ?? selectRestoreAgent(state, toWallTime(state, now), command);
   if (typeof chosen === "string") return rejected("operation-conflict", chosen);
   const [agent, { sizeMb, isLimited }] = [chosen.target, restoredSize(command, volume)];
   const place = newPlace(state, agent, { name, sizeMb, ...(isLimited && { isLimited }) }, 0);
@@ -128,6 +129,7 @@ function checkRoom(
  */
 export function selectRestoreAgent(
   state: ClusterState,
+  wall: Millis,
   command: RestoreVolume,
   refusals: Refusals = new Map(),
   freeBytes?: ReadonlyMap<AgentId, number>,
@@ -139,25 +141,24 @@ export function selectRestoreAgent(
     state,
     (volume && (isAgentNamed ? liveUsers(state, volume) : volume.users)) ?? [],
   );
-  const fit = new Fit(state, { tasks: command.skipsCheck === true ? [] : tasks, volumesMb: sizeMb });
-  const ranked = agentIds
+  const fit = new Fit(state, wall, { tasks: command.skipsCheck === true ? [] : tasks, volumesMb: sizeMb });
+  const agents = agentIds
     .flatMap((id) => (refusals.has(id) ? [] : (state.agents.get(id) ?? [])))
     .filter(({ connection, deactivation }) => connection.kind === "connected" && deactivation === undefined)
     .map((agent) => ({ agent, freeMb: freeDiskMb(state, agent), bytes: freeBytes?.get(agent.id) ?? 0 }))
-    .map((each) => ({ ...each, isOwn: Number(each.agent.id === volume?.agentId) }))
-    .sort((a, b) => b.isOwn - a.isOwn || b.bytes - a.bytes || b.freeMb - a.freeMb);
-  let firstError: string | undefined;
-  for (const { agent, freeMb } of ranked) {
-    const error =
-      freeMb < sizeMb
-        ? `Volume "${name}" needs ${sizeMb} MB of disk, but agent ${agent.spec.hostname} has ${freeMb} MB free`
-        : (checkAgentShare(state, agent, command.owner, replacesOn(state, agent, volume) ? 0 : 1) ??
+    .sort((a, b) => b.bytes - a.bytes || b.freeMb - a.freeMb)
+    .map(({ agent }) => agent);
+  const ranked = fit.rank(agents, ({ id }) => ({ isPreferred: id === volume?.agentId }));
+  const target = fit.findTarget(ranked, (agent) => {
+    const freeMb = freeDiskMb(state, agent);
+    return freeMb < sizeMb
+      ? `Volume "${name}" needs ${sizeMb} MB of disk, but agent ${agent.spec.hostname} has ${freeMb} MB free`
+      : (checkAgentShare(state, agent, command.owner, replacesOn(state, agent, volume) ? 0 : 1) ??
           checkVolumeLimits(state, agentTotal(agent), 1) ??
-          fit.check(agent));
-    if (error === null) return { target: agent, tasks };
-    firstError ??= error;
-  }
-  const obstacle = listRefusals(refusals, firstError);
+          refusalMessage(agent, fit.checkRoom(agent)));
+  });
+  if (typeof target === "object") return { target, tasks };
+  const obstacle = listRefusals(refusals, target);
   if (obstacle === undefined)
     return `No agent can restore volume "${name}": it must be active and support backups`;
   return tasks.length === 0 || isAgentNamed

@@ -1,27 +1,40 @@
 // Describes an agent to src/placement, with the attributes that a framework finds in the agent's offers.
+
 import { namespaceNameOf } from "../../access/namespaces.ts";
+import { isEligible, type RoleConstraints } from "../../allocator/index.ts";
+import type { FrameworkId } from "../../kernel/ids.ts";
 import { withVolumeAttribute } from "../../kernel/volumes/older-agents.ts";
 import { type TextAttribute, type TypedAttribute, toTextAttribute } from "../../placement/attributes.ts";
-import { type Site, windowOf } from "../../placement/feasible.ts";
+import { findConstraintFailures } from "../../placement/constraints/evaluate.ts";
+import {
+  type CheckContext,
+  checkAgent,
+  isInWindow,
+  type MaintenanceWindow,
+  type Site,
+  windowOf,
+} from "../../placement/feasible.ts";
 import {
   formatGpuReserve,
   fullReserveOf,
   GPU_RESERVE_ATTRIBUTE,
   type GpuReserve,
 } from "../../placement/gpu-reserve.ts";
-import type { Closure } from "../../placement/refusal.ts";
+import type { Needs } from "../../placement/needs.ts";
+import type { AgentRefusal, Closure } from "../../placement/refusal.ts";
 import { launchConditionOf } from "../health/launches.ts";
 import { findMaintenance } from "../machines.ts";
 import type { Agent, AgentSpec, ClusterState } from "../model.ts";
 import { networkAttributesOf } from "../network/offer-attributes.ts";
+import { agentPropertiesOf } from "../requirements.ts";
+import { MAINTENANCE_MARGIN_MS } from "../scheduling/limits.ts";
 
 type Properties = Pick<Site, "hostname" | "region" | "zone" | "attributes">;
 
 /** @param role of the task, which sees only the networks of its own namespace */
 export function siteOf(state: ClusterState, agent: Agent, role = "*"): Site {
   const { hostname, region, zone, attributes } = textPropertiesOf(state, agent, role);
-  const window = findMaintenance(state, agent.spec)?.unavailability;
-  const maintenance = window === undefined ? null : windowOf(window.start, window.duration);
+  const maintenance = maintenanceOf(state, agent);
   return {
     agentId: agent.id,
     hostname,
@@ -31,6 +44,55 @@ export function siteOf(state: ClusterState, agent: Agent, role = "*"): Site {
     maintenance,
     closure: closureOf(state, agent),
   };
+}
+
+/** `checkAgent`, and whether the allocator offers the agent to the task's framework. */
+export function checkAgentFor(
+  state: ClusterState,
+  frameworkId: FrameworkId,
+  needs: Needs,
+  agent: Agent,
+  context: CheckContext,
+): AgentRefusal | null {
+  const own = checkAgent(needs, siteOf(state, agent, needs.role), context);
+  if (own?.kind === "other-agent" || own?.kind === "constraint") return own;
+  const [framework, entry] = [
+    state.allocator.frameworks.get(frameworkId),
+    state.allocator.agents.get(agent.id),
+  ];
+  if (framework !== undefined && entry !== undefined && !isEligible(framework, entry))
+    return { kind: "capability", capability: entry.gpu && !framework.gpu ? "GPU_RESOURCES" : "REGION_AWARE" };
+  const ofRole = offerConstraintsOf(state, frameworkId, needs.role) ?? [];
+  const failures = findConstraintFailures(ofRole, agentPropertiesOf(state, agent.id), context.matches);
+  return failures.length === 0 ? own : { kind: "constraint", failures };
+}
+
+export function offerConstraintsOf(
+  { frameworks }: ClusterState,
+  frameworkId: FrameworkId,
+  role: string,
+): RoleConstraints | null {
+  return (
+    frameworks.get(frameworkId)?.offerConstraints?.find((each) => each.role === role)?.constraints ?? null
+  );
+}
+
+function maintenanceOf(state: ClusterState, { spec }: Agent): MaintenanceWindow | null {
+  const window = findMaintenance(state, spec)?.unavailability;
+  return window === undefined ? null : windowOf(window.start, window.duration);
+}
+
+/** Refuses an agent whose maintenance may begin while tasks stop, so that nothing could start in their place. */
+export function imminentMaintenance(
+  state: ClusterState,
+  agent: Agent,
+  wallMs: number,
+  leadMs = 0,
+): AgentRefusal | null {
+  const window = maintenanceOf(state, agent);
+  return window !== null && isInWindow(window, wallMs, leadMs + MAINTENANCE_MARGIN_MS)
+    ? { kind: "maintenance", endMs: window.endMs }
+    : null;
 }
 
 export function closureOf(

@@ -98,6 +98,8 @@ export const UNSERVED_MS_MAX = 60_000;
 
 /** A backfilled task's time limit must end this long before the holder's start, which covers its launch. */
 export const BACKFILL_MARGIN_MS = 5_000;
+/** No task is stopped in favor of a launch on an agent whose maintenance begins within this time. */
+export const MAINTENANCE_MARGIN_MS = 60_000;
 /** A time limit that ends later than this counts as no limit. */
 export const TIME_LIMIT_HORIZON_MS = 7 * 24 * 3_600_000;
 /** A hold waits for a task without a time limit until the task has run this long, or half as long as the demand has waited. */

@@ -91,9 +91,7 @@ test("a drain moves a volume only where its service may run, and names what stay
     await run(
       `tepui volume create ${id} --agent host-1; echo '${app(id, hosts)}' > app.json; tepui service apply app.json`,
     );
-  await expect(run("tepui volume move db --to host-2")).rejects.toThrow(
-    "its constraint on hostname is not met",
-  );
+  await expect(run("tepui volume move db --to host-2")).rejects.toThrow("the constraint @hostname");
   await expect(asAdmin("tepui agents drain host-1 --wait 90")).rejects.toThrow(
     /Volume shop.pinned stays .* may not run on/,
   );

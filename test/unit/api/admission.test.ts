@@ -1,5 +1,6 @@
 // The admission check on the leader, with a real cluster state and agents whose responses the test sets.
-import { expect, test, vi } from "vitest";
+
+import { describe, expect, test, vi } from "vitest";
 import { parseResources } from "../../../src/allocator/index.ts";
 import { Admission } from "../../../src/api/admission/admission.ts";
 import { MoveGate } from "../../../src/api/admission/moves.ts";
@@ -7,14 +8,15 @@ import { RestoreAdmission } from "../../../src/api/admission/restores.ts";
 import type { BaseContext } from "../../../src/api/base-context.ts";
 import { placementLabel, type TaskPlacement } from "../../../src/frameworks/sdk/pure.ts";
 import { assertDefined } from "../../../src/kernel/assert.ts";
-import { type AgentId, asId } from "../../../src/kernel/ids.ts";
+import { type AgentId, asId, asMillis } from "../../../src/kernel/ids.ts";
 import { selectReplacementAgent } from "../../../src/state/admission/replacement.ts";
 import type { RestoreVolume } from "../../../src/state/backups/restore.ts";
-import { FORMAT_VERSION } from "../../../src/state/format.ts";
+import { FORMAT_VERSION, ROLLBACK_FORMAT } from "../../../src/state/format.ts";
 import { taskOf } from "../../../src/state/lookups.ts";
 import { findNamedVolume } from "../../../src/state/named-volumes/model.ts";
 import { VirtualClock } from "../raft/support/virtual-clock.ts";
 import { Cluster, taskSpec } from "../state/support/cluster.ts";
+import { demand } from "../state/support/preempting-cluster.ts";
 import { restoreCommand, SET_REPOSITORY } from "../state/support/volume-backups.ts";
 
 const named = (name: string) => ({ owner: "", name });
@@ -25,9 +27,9 @@ function resources(text: string) {
   return parsed.value;
 }
 
-function setUp() {
+function setUp(format = FORMAT_VERSION) {
   const cluster = new Cluster();
-  cluster.do({ kind: "raise-format", format: FORMAT_VERSION });
+  cluster.do({ kind: "raise-format", format });
   cluster.do(SET_REPOSITORY);
   const frameworkId = cluster.subscribe();
   const ports = {
@@ -36,8 +38,8 @@ function setUp() {
   } as unknown as BaseContext;
   const admission = new Admission(ports, null);
   const boundPorts = new Set<number>();
-  const addAgent = ({ mem = 1_000, disk = 100, freeBytes = 1_000, range = "80-81" } = {}) => {
-    const agentId = cluster.agent(resources(`cpus:4;mem:${mem};disk:${disk};ports:[${range}]`));
+  const addAgent = ({ mem = 1_000, disk = 100, freeBytes = 1_000, range = "80-81", more = "" } = {}) => {
+    const agentId = cluster.agent(resources(`cpus:4;mem:${mem};disk:${disk};ports:[${range}]${more}`));
     admission.connect(agentId, ({ id, bytes, ports }) => {
       const reason =
         bytes > freeBytes
@@ -159,7 +161,7 @@ test("a replacement may use what the old task frees, within its role's quota", (
   const select = (mem: number) => {
     const tasks = [{ ...old, id: asId<typeof old.id>("new"), resources: resources(`mem:${mem}`) }];
     const replacement = { tasks, replaced: [old], agentId, excludedAgentIds: new Set<string>() };
-    const chosen = selectReplacementAgent(cluster.state, replacement, new Map());
+    const chosen = selectReplacementAgent(cluster.state, cluster.state.wall, replacement, new Map());
     return typeof chosen === "string" ? chosen : chosen.target.id;
   };
   expect([select(1_000), select(1_001)]).toEqual([
@@ -182,5 +184,76 @@ test("an agent that cannot launch tasks is no target", () => {
   const id = addAgent();
   const condition = { subject: "agent", id, type: "cannot-launch", reason: "its disk is full" } as const;
   cluster.do({ kind: "set-condition", condition, isRaised: true });
-  expect(move("db", id)).toContain("cannot launch tasks: its disk is full");
+  expect(move("db", id)).toContain("unable to launch tasks: its disk is full");
+});
+
+describe.each([ROLLBACK_FORMAT, FORMAT_VERSION])("at format %i, a replacement is refused", (format) => {
+  function withDatabase(more = "") {
+    const all = setUp(format);
+    const { cluster, addAgent, launch } = all;
+    const agentId = addAgent({ more });
+    const old = launch("db", agentId, "mem:100");
+    const check = (needs: string, placement: object = {}, afterMs = 0) => {
+      const wire = { labels: { labels: [placementLabel(placement)] } };
+      const tasks = [{ ...old, id: asId<typeof old.id>("new"), resources: resources(needs), wire }];
+      const replacement = { tasks, replaced: [old], agentId: null, excludedAgentIds: new Set<string>() };
+      const chosen = selectReplacementAgent(
+        cluster.state,
+        asMillis(cluster.state.wall + afterMs),
+        replacement,
+        new Map(),
+      );
+      return typeof chosen === "string" ? chosen : "passed";
+    };
+    return { ...all, agentId, check };
+  }
+
+  test("from shortly before a maintenance window to its end, also if the log has been idle", () => {
+    const { cluster, check } = withDatabase();
+    const minutes = (count: number) => BigInt(count) * 60_000_000_000n;
+    const unavailability = {
+      start: BigInt(cluster.state.wall) * 1_000_000n + minutes(10),
+      duration: minutes(10),
+    };
+    cluster.do({
+      kind: "update-maintenance-schedule",
+      windows: [{ machines: [{ hostname: "host" }], unavailability }],
+    });
+    const refused = "Agent host is in maintenance";
+    expect([8, 9.5, 15, 20].map((at) => check("mem:100", {}, at * 60_000))).toEqual([
+      "passed",
+      refused,
+      refused,
+      "passed",
+    ]);
+  });
+
+  test.each([
+    ["granted to", 3, "it has 1 CPU free"],
+    ["held for", 4, "held for waiting work"],
+  ])("if it needs resources that are %s other work", (_, cpus, reason) => {
+    const { cluster, check } = withDatabase();
+    expect(check("cpus:2")).toBe("passed");
+    const frameworkId = cluster.subscribe({ roles: [asId("other")] });
+    const demands = [demand("other", cpus, { id: "g", gang: { colocateBy: null } })];
+    cluster.do({ kind: "request", frameworkId, demands, budgets: [], protectsOtherTasks: false });
+    cluster.wait(20_000);
+    cluster.do({ kind: "preempt" });
+    expect(check("cpus:2")).toContain(reason);
+  });
+
+  test("if it grows into the guarantee of another role", () => {
+    const { cluster, check } = withDatabase();
+    const quota = { guarantees: [["mem", 700_000] as const], limits: [] };
+    cluster.do({ kind: "update-quotas", quotas: [{ role: asId("other"), quota }], force: true });
+    expect(check("mem:300")).toBe("passed");
+    expect(check("mem:301")).toContain("the guarantees of other roles leave 300 MB");
+  });
+
+  test("if the agent lacks its network, or the reservations that it accepts", () => {
+    const { check } = withDatabase(";cpus(dev):2");
+    expect(check("cpus:1", { networks: ["cluster"] })).toContain("unable to join the network cluster");
+    expect(check("cpus:6")).toBe("passed");
+    expect(check("cpus:6", { acceptedRoles: ["*"] })).toContain("it has 4 CPUs free");
+  });
 });

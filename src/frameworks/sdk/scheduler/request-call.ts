@@ -104,7 +104,7 @@ function toRequest(demand: Demand, role: string): Request {
 
 /** Has an entry for each field of `Needs`, so that the compiler notices one that the master would not get. */
 function wireFieldsOf(needs: Needs, demand: Demand): Record<Exclude<keyof Needs, "role">, Request | false> {
-  const { role, agentIds, excludedAgentIds, gang, timeLimitMs } = needs;
+  const { role, agentIds, excludedAgentIds, gang, timeLimitMs, maintenanceLeadMs } = needs;
   const { dynamicPorts, networks, acceptedRoles, reservationOwner } = needs;
   // Older masters ignore `agent_ids`.
   const agentId = needs.agentId ?? (agentIds?.length === 1 ? agentIds[0] : undefined);
@@ -121,6 +121,9 @@ function wireFieldsOf(needs: Needs, demand: Demand): Record<Exclude<keyof Needs,
       ...(gang.colocateBy !== null && { colocate_by: gang.colocateBy }),
     },
     timeLimitMs: timeLimitMs !== undefined && { time_limit: nanoseconds(timeLimitMs) },
+    maintenanceLeadMs: maintenanceLeadMs !== undefined && {
+      maintenance_lead: nanoseconds(maintenanceLeadMs),
+    },
     backfill: needs.backfill === true && { backfill: true },
     dynamicPorts: dynamicPorts !== undefined && { dynamic_ports: dynamicPorts },
     networks: networks !== undefined && { networks },

@@ -33,12 +33,16 @@ export function decideMove(state: ClusterState, command: MoveCommand, context: C
 }
 
 /** Succeeds without a change if the volume is on the agent or on its way there, so that a client can retry. */
-function decideStart(state: ClusterState, command: CommandOf<"move-volume">, { now }: Context): Decision {
+function decideStart(
+  state: ClusterState,
+  command: CommandOf<"move-volume">,
+  { now, wall }: Context,
+): Decision {
   if (state.format < VOLUME_MOVES_SINCE) return mastersTooOld();
   const volume = findNamedVolume(state, command);
   if (volume === undefined) return rejected("volume-unknown", `Volume "${command.name}" does not exist`);
   if (isDestination(state, volume, command.agentId)) return dropped();
-  const plan = planMove(state, volume, command.agentId);
+  const plan = planMove(state, wall, volume, command.agentId);
   if (typeof plan === "string") return rejected("operation-conflict", plan);
   const { volumes, target } = plan;
   const moveId = `${state.eventCount}`;

@@ -1,13 +1,14 @@
 // Decides which volumes move together, and where to.
 
-import type { AgentId } from "../../../kernel/ids.ts";
-import { checkActive, Fit } from "../../admission/fit.ts";
-import { TaskPlacement } from "../../admission/placement.ts";
-import { listRefusals, type Refusals } from "../../admission/refusals.ts";
+import type { AgentId, Millis } from "../../../kernel/ids.ts";
+import { Fit } from "../../admission/fit.ts";
+import { listRefusals, quotaMessage, type Refusals, refusalMessage } from "../../admission/refusals.ts";
+import { VolumeSpread } from "../../admission/spread.ts";
 import { tasksOfUsers } from "../../admission/tasks.ts";
 import { agentOf } from "../../lookups.ts";
 import { findMaintenance } from "../../machines.ts";
 import type { Agent, ClusterState, Task } from "../../model.ts";
+import { closureOf } from "../../placement/sites.ts";
 import { AWAITS_AGENTS, isRestoring } from "../../restore/model.ts";
 import { checkVolumeCount } from "../agent-share.ts";
 import { freeDiskMb } from "../disk.ts";
@@ -15,6 +16,8 @@ import { OWNER_MOVES_PER_AGENT_MAX } from "../limits.ts";
 import { beingRestoredText, findNamedVolume, isBeingRestored, liveUsers, volumeStatus } from "../model.ts";
 import type { NamedVolume, VolumeUser } from "../types.ts";
 import { checkMoveSupport } from "./model.ts";
+
+const STOP_FIRST = "To move the volume anyway, stop the task first";
 
 export interface MovePlan {
   readonly volumes: readonly NamedVolume[];
@@ -29,6 +32,7 @@ export interface MovePlan {
  */
 export function planMove(
   state: ClusterState,
+  wall: Millis,
   volume: NamedVolume,
   agentId: AgentId | null,
   refusals: Refusals = new Map(),
@@ -46,16 +50,17 @@ export function planMove(
     return `Volume "${busy.name}" is already moving. Wait for that, or run \`tepui volume move ${busy.name} --cancel\``;
   const error = checkAgent(agentOf(state, volume.agentId), volume.owner);
   if (error !== null) return error;
-  if (agentId === null) return selectTarget(state, volume, volumes, refusals);
+  const tasks = liveTasksOf(state, volumes);
+  const fit = new Fit(state, wall, { tasks, replaced: tasks, volumesMb: sizeMbOf(volumes) });
+  const overQuota = fit.checkQuota();
+  if (overQuota !== null) return `${quotaMessage(overQuota)}. ${STOP_FIRST}`;
+  if (agentId === null) return selectTarget(state, wall, volume, volumes, refusals);
   const target = state.agents.get(agentId);
   if (target === undefined) return `Agent ${agentId} is not connected`;
-  const tasks = liveTasksOf(state, volumes);
   const refusal = checkTarget(state, target, volume.owner, volumes) ?? refusals.get(agentId);
   if (refusal !== undefined) return refusal;
-  const unsuitable = new Fit(state, { tasks, volumesMb: sizeMbOf(volumes) }).check(target);
-  return unsuitable === null
-    ? { volumes, target, tasks }
-    : `${unsuitable}. To move the volume anyway, stop the task first`;
+  const unsuitable = refusalMessage(target, fit.check(target));
+  return unsuitable === null ? { volumes, target, tasks } : `${unsuitable}. ${STOP_FIRST}`;
 }
 
 /** Whether the tasks can start on the target only after the source has been drained. */
@@ -65,7 +70,7 @@ export function needsDrain(
   { tasks, target }: MovePlan,
 ): boolean {
   const source = state.agents.get(agentId);
-  return source !== undefined && new TaskPlacement(state, tasks).isSkewedBy(source, target);
+  return source !== undefined && new VolumeSpread(state, tasks).isSkewedBy(source, target);
 }
 
 /** A task runs only where all its volumes are, so those that it mounted last stay together. */
@@ -101,7 +106,7 @@ function checkTarget(
   volumes: readonly NamedVolume[],
 ): string | null {
   const { hostname } = agent.spec;
-  const inactive = checkActive(state, agent);
+  const inactive = refusalMessage(agent, closureOf(state, agent));
   if (inactive !== null) return inactive;
   const [neededMb, freeMb] = [sizeMbOf(volumes), freeDiskMb(state, agent)];
   if (freeMb < neededMb)
@@ -112,6 +117,7 @@ function checkTarget(
 /** Tasks that have ended may start again, so their constraints count too, unless no agent suits all tasks. */
 function selectTarget(
   state: ClusterState,
+  wall: Millis,
   volume: NamedVolume,
   volumes: readonly NamedVolume[],
   refusals: Refusals,
@@ -121,41 +127,37 @@ function selectTarget(
     volumes.flatMap(({ users }) => users),
   );
   const live = liveTasksOf(state, volumes);
-  const plan = selectTargetFor(state, volume, volumes, all, refusals);
+  const plan = selectTargetFor(state, wall, volume, volumes, all, refusals);
   const mayRelax = typeof plan === "string" && live.length > 0 && live.length < all.length;
-  return mayRelax ? selectTargetFor(state, volume, volumes, live, refusals) : plan;
+  return mayRelax ? selectTargetFor(state, wall, volume, volumes, live, refusals) : plan;
 }
 
 function selectTargetFor(
   state: ClusterState,
+  wall: Millis,
   { name, owner, agentId }: NamedVolume,
   volumes: readonly NamedVolume[],
   constraining: readonly Task[],
   refusals: Refusals,
 ): MovePlan | string {
   const tasks = liveTasksOf(state, volumes);
-  const fit = new Fit(state, { tasks, volumesMb: sizeMbOf(volumes) });
-  const placement = new TaskPlacement(state, constraining);
-  let best: { readonly target: Agent; readonly peers: number; readonly freeMb: number } | undefined;
-  let [obstacle, unsuitable]: (string | null)[] = [null, null];
-  for (const target of state.agents.values()) {
-    if (target.id === agentId || refusals.has(target.id)) continue;
-    const [peers, freeMb] = [placement.peersOn(target), freeDiskMb(state, target)];
-    if (best !== undefined && (peers - best.peers || best.freeMb - freeMb) >= 0) continue;
-    const mismatch = placement.check(target);
-    const error =
-      mismatch ??
-      checkTarget(state, target, owner, volumes) ??
-      checkMaintenance(state, target) ??
-      fit.checkRoom(target);
-    if (error === null) best = { target, peers, freeMb };
-    else if (mismatch === null) obstacle = error;
-    else unsuitable ??= mismatch;
-  }
-  const reason = listRefusals(refusals, obstacle ?? unsuitable) ?? "The cluster has no other agent";
-  return best === undefined
-    ? `No agent can take volume "${name}". ${reason}`
-    : { volumes, target: best.target, tasks };
+  const fit = new Fit(state, wall, { tasks, replaced: tasks, volumesMb: sizeMbOf(volumes) });
+  const placement = new Fit(state, wall, { tasks: constraining });
+  const others = [...state.agents.values()].filter(({ id }) => id !== agentId && !refusals.has(id));
+  // The spread of volumes comes first, because a skew can keep the tasks from starting.
+  const agents = placement
+    .rank(others, (agent) => ({ load: -freeDiskMb(state, agent) }))
+    .map((agent) => ({ agent, peers: placement.spread.peersOn(agent) }))
+    .sort((a, b) => a.peers - b.peers);
+  const target = placement.findTarget(
+    agents.map(({ agent }) => agent),
+    (agent) =>
+      checkTarget(state, agent, owner, volumes) ??
+      checkMaintenance(state, agent) ??
+      refusalMessage(agent, fit.checkRoom(agent)),
+  );
+  if (typeof target === "object") return { volumes, target, tasks };
+  return `No agent can take volume "${name}". ${listRefusals(refusals, target) ?? "The cluster has no other agent"}`;
 }
 
 export function liveTasksOf(state: ClusterState, volumes: readonly NamedVolume[]): readonly Task[] {

@@ -1,5 +1,6 @@
 // Applies src/placement to the needs of one task. It adds what only the master knows: the agents and resources that the
 // allocator offers to the framework, and whether the task must leave the GPU reserves.
+
 import {
   type AgentEntry,
   type ConstraintCache,
@@ -11,7 +12,7 @@ import {
   without,
 } from "../../../allocator/index.ts";
 import { assertDefined } from "../../../kernel/assert.ts";
-import type { AgentId } from "../../../kernel/ids.ts";
+import type { AgentId, FrameworkId, Millis } from "../../../kernel/ids.ts";
 import {
   allowsAgent,
   type CheckContext,
@@ -22,11 +23,27 @@ import {
 import { gpusIn, withoutGpuReserve } from "../../../placement/gpu-reserve.ts";
 import type { Needs } from "../../../placement/needs.ts";
 import type { AgentRefusal, RoomRefusal } from "../../../placement/refusal.ts";
-import { avoidsGpus, checkRoom, countIn, fitsInto, select, usableBy } from "../../../placement/room.ts";
+import {
+  avoidsGpus,
+  checkRoom,
+  countIn,
+  fitsInto,
+  missingFrom,
+  select,
+  usableBy,
+} from "../../../placement/room.ts";
 import { agentOf } from "../../lookups.ts";
 import type { ClusterState, Framework, Task } from "../../model.ts";
-import { areActiveAgentsOpen, siteOf, textPropertiesOf } from "../../placement/sites.ts";
+import {
+  areActiveAgentsOpen,
+  checkAgentFor,
+  imminentMaintenance,
+  offerConstraintsOf,
+  siteOf,
+  textPropertiesOf,
+} from "../../placement/sites.ts";
 import { agentPropertiesOf } from "../../requirements.ts";
+import { toWallTime } from "../../wall-time.ts";
 import { GPU_RESERVE_TASKS_READ_MAX, SPARE_PORTS_MIN } from "../limits.ts";
 
 export class DemandFit {
@@ -36,6 +53,7 @@ export class DemandFit {
   readonly #unconstrained: Needs;
   readonly #offerConstraints: RoleConstraints | null;
   readonly #needsSites: boolean;
+  readonly #frameworkId: FrameworkId;
   readonly #entry;
   readonly #cache: ConstraintCache;
   readonly #context: CheckContext;
@@ -46,17 +64,19 @@ export class DemandFit {
     framework: Framework,
     demand: Needs & { readonly count: number },
     cache: ConstraintCache,
+    now: Millis = state.time,
   ) {
     const { constraints } = demand;
-    const ofRole = framework.offerConstraints?.find(({ role }) => role === demand.role)?.constraints ?? null;
+    const ofRole = offerConstraintsOf(state, framework.id, demand.role);
     this.#state = state;
+    this.#frameworkId = framework.id;
     this.#demand = demand;
     this.#unconstrained = constraints === null ? demand : { ...demand, constraints: null };
     this.#offerConstraints = ofRole;
     this.#needsSites = readsAttributes(this.#unconstrained) || !areActiveAgentsOpen(state);
     this.#entry = assertDefined(state.allocator.frameworks.get(framework.id), "the framework is unknown");
     this.#cache = cache;
-    this.#context = { wallMs: state.wall, matches: cache.matches };
+    this.#context = { wallMs: toWallTime(state, now), matches: cache.matches };
     cache.startCycle(state.agents, (id) => agentPropertiesOf(state, id), ofRole === null ? [] : [ofRole]);
     cache.forText.startCycle(
       state.agents,
@@ -72,18 +92,25 @@ export class DemandFit {
 
   /** Returns why the task may not run on the agent, or null. Uncached, and without a bound on the work. */
   checkAgent(agentId: AgentId): AgentRefusal | null {
-    const state = this.#state;
-    const own = checkAgent(this.#demand, this.#siteOf(agentId), this.#context);
-    if (own?.kind === "other-agent") return own;
-    const agent = state.allocator.agents.get(agentId);
-    if (agent !== undefined && !isEligible(this.#entry, agent))
-      return {
-        kind: "capability",
-        capability: agent.gpu && !this.#entry.gpu ? "GPU_RESOURCES" : "REGION_AWARE",
-      };
-    if (own?.kind === "constraint" || this.#offerConstraints === null) return own;
-    const failures = this.#cache.failures(this.#offerConstraints, agentPropertiesOf(state, agentId));
-    return failures.length === 0 ? own : { kind: "constraint", failures };
+    return checkAgentFor(
+      this.#state,
+      this.#frameworkId,
+      this.#demand,
+      agentOf(this.#state, agentId),
+      this.#context,
+    );
+  }
+
+  /** Whether victims on the agent might stop too late for the task to start. */
+  closesSoon(agentId: AgentId): boolean {
+    return (
+      imminentMaintenance(
+        this.#state,
+        agentOf(this.#state, agentId),
+        this.#context.wallMs,
+        this.#demand.maintenanceLeadMs,
+      ) !== null
+    );
   }
 
   /** `checkAgent` for searches, which need no reason. */
@@ -156,6 +183,10 @@ export class DemandFit {
     return countIn(this.#demand, this.#offerable(room));
   }
 
+  missingFrom(room: Resources, freeable: () => readonly Resources[]): Resources | null {
+    return missingFrom(this.#demand, this.#offerable(room), freeable);
+  }
+
   usable(room: Resources): Resources {
     return usableBy(this.#demand, this.#offerable(room));
   }
@@ -178,9 +209,4 @@ function tasksOn({ agents, frameworks }: ClusterState, agentId: AgentId): readon
   return [...(agents.get(agentId)?.tasks ?? [])].flatMap(([frameworkId, ids]) =>
     [...ids.keys()].flatMap((id) => frameworks.get(frameworkId)?.tasks.get(id) ?? []),
   );
-}
-
-export function isWhitelisted(state: ClusterState, agentId: AgentId): boolean {
-  const { whitelist } = state.policy;
-  return whitelist === null || whitelist.has(agentPropertiesOf(state, agentId).hostname);
 }

@@ -13,36 +13,47 @@ import type { Demand, RequestedDemand } from "../model.ts";
 export function inActiveFormat(
   state: ClusterState,
   demands: readonly RequestedDemand[],
+  wallMs: number,
 ): readonly RequestedDemand[] {
   if (state.format >= NEEDS_SINCE) return demands;
-  const reduced = inFormat12(state, demands);
+  const reduced = inFormat12(state, demands, wallMs);
   return state.format >= QUEUE_SINCE
     ? reduced
     : reduced.filter(({ gang }) => gang === undefined).map(withoutQueueFields);
 }
 
 /** Excludes the agents that the newer fields rule out. Frameworks repeat their statements, which covers new agents. */
-function inFormat12(state: ClusterState, demands: readonly RequestedDemand[]): readonly RequestedDemand[] {
+function inFormat12(
+  state: ClusterState,
+  demands: readonly RequestedDemand[],
+  wallMs: number,
+): readonly RequestedDemand[] {
   let checks = 0;
   return demands.flatMap((demand) => {
     const { agentIds, dynamicPorts, networks, usesVolumeOptions, acceptedRoles, ...rest } = demand;
-    const { reservationOwner: _owner, usesGpuReserve: _reserve, ...older } = rest;
-    if ((agentIds ?? dynamicPorts ?? networks ?? usesVolumeOptions ?? acceptedRoles) === undefined)
+    const { reservationOwner: _owner, usesGpuReserve: _reserve, maintenanceLeadMs, ...older } = rest;
+    if (
+      (agentIds ?? dynamicPorts ?? networks ?? usesVolumeOptions ?? acceptedRoles ?? maintenanceLeadMs) ===
+      undefined
+    )
       return older;
     checks += state.agents.size;
     if (checks > OLDER_FORMAT_CHECKS_MAX) return agentIds === undefined ? older : [];
-    return { ...older, excludedAgentIds: [...older.excludedAgentIds, ...ruledOut(state, demand, older)] };
+    return {
+      ...older,
+      excludedAgentIds: [...older.excludedAgentIds, ...ruledOut(state, demand, older, wallMs)],
+    };
   });
 }
 
-function* ruledOut(state: ClusterState, demand: Demand, older: Demand): Iterable<AgentId> {
-  const context = { wallMs: state.wall, matches: () => null };
+function* ruledOut(state: ClusterState, demand: Demand, older: Demand, wallMs: number): Iterable<AgentId> {
+  const context = { wallMs, matches: () => null };
   const [before, after] = [
     { ...older, constraints: null },
     { ...demand, constraints: null },
   ];
   for (const [id, { total }] of state.allocator.agents) {
-    const site = { ...siteOf(state, agentOf(state, id), demand.role), maintenance: null, closure: null };
+    const site = { ...siteOf(state, agentOf(state, id), demand.role), closure: null };
     const suits = (needs: Demand) => checkAgent(needs, site, context) === null && fitsInto(needs, total);
     if (!suits(after) && suits(before)) yield id;
   }

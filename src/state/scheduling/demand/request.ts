@@ -25,6 +25,7 @@ export function decideRequest(
   const requested = inActiveFormat(
     state,
     command.demands.filter(({ role }) => roles.has(role)),
+    context.wall,
   );
   const request = { demands: recordedDemands(state, known, requested, context), budgets, protectsOtherTasks };
   if (opaqueEqual(known, { ...known, ...request, isCurrent: true, dropped: undefined })) return dropped();

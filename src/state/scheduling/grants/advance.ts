@@ -13,17 +13,16 @@ import {
 } from "../../../allocator/index.ts";
 import type { AgentId, FrameworkId, OfferId } from "../../../kernel/ids.ts";
 import { groupBy, pushAll } from "../../../kernel/lists.ts";
+import { isInWindow } from "../../../placement/feasible.ts";
 import type { Context } from "../../commands.ts";
 import { accepted, type Decision } from "../../decide/decision.ts";
 import type { Effect } from "../../effects.ts";
 import { toAgent } from "../../event-kinds/receivers.ts";
 import type { Event } from "../../events.ts";
-import { isOfferable } from "../../evolve/availability.ts";
-import { launchConditionOf } from "../../health/launches.ts";
 import { after, frameworkOf, isConnected } from "../../lookups.ts";
 import type { ClusterState } from "../../model.ts";
+import { imminentMaintenance, siteOf } from "../../placement/sites.ts";
 import { assignPreemptions, backoffOf } from "../demand/demands.ts";
-import { isWhitelisted } from "../demand/fit.ts";
 import { isEviction, killPolicyOf } from "../demand/terms.ts";
 import {
   DISCONNECTED_HOLD_MS,
@@ -186,12 +185,21 @@ class AdvancePass {
   }
 
   /** A disconnected agent usually returns, so it retains the holds for which victims were killed. */
-  #isAgentUsable({ agentId, phase }: Preemption): boolean {
+  #isAgentUsable({ agentId, phase, victims }: Preemption): boolean {
     const agent = this.#state.agents.get(agentId);
-    if (agent === undefined || !isWhitelisted(this.#state, agentId)) return false;
-    if (launchConditionOf(this.#state, agentId) !== undefined) return false;
-    if (phase === "notice") return isOfferable(agent);
-    return agent.connection.kind !== "unreachable" && agent.deactivation === undefined;
+    if (agent === undefined) return false;
+    const { closure, maintenance } = siteOf(this.#state, agent);
+    if (
+      phase === "notice" &&
+      victims.length > 0 &&
+      imminentMaintenance(this.#state, agent, this.#context.wall)
+    )
+      return false;
+    if (maintenance !== null && isInWindow(maintenance, this.#context.wall)) return false;
+    return (
+      closure === null ||
+      (phase !== "notice" && closure.kind === "disconnected" && agent.connection.kind !== "unreachable")
+    );
   }
 
   #keepsBudgets({ victim: { frameworkId, reason }, tasks }: Remaining): boolean {

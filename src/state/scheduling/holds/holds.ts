@@ -2,12 +2,13 @@
 //
 // A role has one hold for each set of agents. Holds are served oldest first, and a role's next hold is the youngest, so
 // roles take turns, and no two holds wait for each other.
+
 import type { ConstraintCache } from "../../../allocator/index.ts";
 import type { AgentId, Millis } from "../../../kernel/ids.ts";
 import { maxOf, minOf } from "../../../kernel/lists.ts";
+import { endsWithin } from "../../../placement/feasible.ts";
 import type { Context } from "../../commands.ts";
 import { QUEUE_SINCE } from "../../format.ts";
-import { after } from "../../lookups.ts";
 import type { ClusterState } from "../../model.ts";
 import { opaqueEqual } from "../../opaque.ts";
 import { wholeOf } from "../demand/demands.ts";
@@ -113,10 +114,9 @@ export class Holds {
   }
 
   accessOf(waiting: Waiting): Access {
-    const { timeLimitMs } = waiting.demand;
-    const endsBy = after(this.#context.now, (timeLimitMs ?? Number.POSITIVE_INFINITY) + BACKFILL_MARGIN_MS);
     const seniors = this.seniorsOf(waiting);
-    const lends = ({ startAt }: QueueHold) => startAt !== null && endsBy <= startAt;
+    const lends = ({ startAt }: QueueHold) =>
+      startAt !== null && endsWithin(waiting.demand, startAt - this.#context.now - BACKFILL_MARGIN_MS);
     const until = minOf(seniors.filter(lends).flatMap(({ startAt }) => startAt ?? []));
     return {
       withheld: this.#withheldBy(seniors.filter((hold) => !lends(hold))),
@@ -175,7 +175,7 @@ export class Holds {
     const { state } = this.#shares.ledger;
     if (excluded.size === state.allocator.agents.size) return null;
     const previous = this.of(waiting);
-    const placement = new DemandFit(state, framework, demand, this.#cache);
+    const placement = new DemandFit(state, framework, demand, this.#cache, this.#context.now);
     const planner = new Planner({
       shares: this.#shares,
       occupancy: this.#occupancy,
@@ -234,7 +234,7 @@ export class Holds {
     const known = this.#usable.get(waiting);
     if (known !== undefined) return known;
     const { state } = this.#shares.ledger;
-    const placement = new DemandFit(state, waiting.framework, waiting.demand, this.#cache);
+    const placement = new DemandFit(state, waiting.framework, waiting.demand, this.#cache, this.#context.now);
     const usable = [...state.allocator.agents].flatMap(([agentId, agent]) =>
       placement.fitsInto(agent.total) && placement.allows(agentId, agent) ? agentId : [],
     );

@@ -1,4 +1,5 @@
 // Searches the agents for room for the tasks of one demand, and records its choices in the ledger.
+
 import {
   type AgentEntry,
   add,
@@ -9,9 +10,12 @@ import {
 } from "../../../allocator/index.ts";
 import type { AgentId, FrameworkId, Millis, RoleName, TaskId } from "../../../kernel/ids.ts";
 import { groupBy, pushAll } from "../../../kernel/lists.ts";
+import { ranked, spreadOver } from "../../../placement/rank.ts";
+import { avoidsGpus } from "../../../placement/room.ts";
 import { agentOf, frameworkOf, taskOf } from "../../lookups.ts";
 import type { Framework, Task } from "../../model.ts";
 import { pairsOf, setPair } from "../../pairs.ts";
+import { agentPropertiesOf } from "../../requirements.ts";
 import { backoffOf, wholeOf } from "../demand/demands.ts";
 import { DemandFit } from "../demand/fit.ts";
 import { evictionOf } from "../demand/terms.ts";
@@ -30,7 +34,7 @@ import { protectsOtherTasks } from "../shares/lending.ts";
 import { type Shares, topOf } from "../shares/shares.ts";
 import type { Withheld } from "../shares/withheld.ts";
 import { addCandidates, type Candidate, toVictims } from "./candidates.ts";
-import { chooseVictims, comparePlans, type Plan, taskCount } from "./victims.ts";
+import { chooseVictims, comparePlans, type Plan, sortCandidates, taskCount } from "./victims.ts";
 
 export interface Chosen extends Plan {
   readonly held: Resources;
@@ -88,7 +92,7 @@ export class Search {
     this.#demand = demand;
     this.#rights = demand.gang && new Claimant(shares, framework, wholeOf(demand)).rights;
     this.claimant = this.#claim(demand.resources);
-    this.placement = new DemandFit(state, framework, demand, options.cache);
+    this.placement = new DemandFit(state, framework, demand, options.cache, options.now);
     this.#used = new Set(options.heldOn);
     this.#avoided = new Set(options.avoided?.map(({ agentId }) => agentId));
     this.#stuck = backoffOf(state.preemption.statements.get(framework.id), demand)?.stuckAgentIds ?? [];
@@ -107,7 +111,10 @@ export class Search {
   }
 
   /** Returns how many tasks fit on each agent without victims, whatever the quota, until `enough` are found. */
-  countUnused(enough = Number.POSITIVE_INFINITY): ReadonlyMap<AgentId, number> {
+  countUnused(
+    enough = Number.POSITIVE_INFINITY,
+    weightOf?: (agentId: AgentId) => number,
+  ): ReadonlyMap<AgentId, number> {
     const counts = new Map<AgentId, number>();
     let found = 0;
     for (const [agentId, agent] of this.#shares.ledger.state.allocator.agents) {
@@ -115,8 +122,9 @@ export class Search {
       this.work += 1 / AGENTS_PER_WORK;
       if (!this.placement.fitsInto(this.#shares.ledger.room(agentId, agent.free))) continue;
       const count = this.#allows(agentId, agent) ? this.placement.countIn(this.#room(agentId)) : 0;
-      if (count > 0) counts.set(agentId, count);
-      found += count;
+      if (count === 0) continue;
+      counts.set(agentId, count);
+      found += weightOf?.(agentId) ?? count;
     }
     return counts;
   }
@@ -125,14 +133,47 @@ export class Search {
   placeInUnused(count: number): readonly Chosen[] {
     const chosen: Chosen[] = [];
     if (count <= 0 || this.claimant.debts.length > 0) return chosen;
-    const colocateBy = this.#demand.gang?.colocateBy ?? null;
-    const counts = colocateBy === null ? this.countUnused(count) : this.#colocated(colocateBy, count);
+    if (this.#demand.gang === undefined) return this.#spread(count);
+    const { colocateBy } = this.#demand.gang;
+    const counts =
+      colocateBy === null
+        ? ranked(this.#candidates(count)).map(({ place, left }) => [place.agentId, left] as const)
+        : this.#colocated(colocateBy, count);
     for (const [agentId, fitting] of counts) {
       const end = Math.min(count, chosen.length + fitting);
       while (chosen.length < end && this.claimant.debts.length === 0)
         chosen.push(this.#record({ agentId, victims: [] }));
     }
     return chosen;
+  }
+
+  #spread(count: number): readonly Chosen[] {
+    const chosen: Chosen[] = [];
+    const replicas = [...this.#used].map((agentId) => this.#placeOf(agentId));
+    spreadOver(this.#candidates(count), replicas, count, (candidate) => {
+      if (candidate.left-- === 0 || this.claimant.debts.length > 0) return "never";
+      chosen.push(this.#record({ agentId: candidate.place.agentId, victims: [] }));
+      return "placed";
+    });
+    return chosen;
+  }
+
+  /** Like Nomad, ranks a sample: the search ends when each task could have its own agent that is no last resort. */
+  #candidates(count: number) {
+    const { agents } = this.#shares.ledger.state.allocator;
+    const avoids = avoidsGpus(this.#demand);
+    const isLastResort = (agentId: AgentId) => avoids && agents.get(agentId)?.gpu === true;
+    const counts = this.countUnused(count, (agentId) => Number(!isLastResort(agentId)));
+    return [...counts].map(([agentId, left]) => ({
+      place: this.#placeOf(agentId),
+      isLastResort: isLastResort(agentId),
+      left,
+    }));
+  }
+
+  #placeOf(agentId: AgentId) {
+    const { region, zone } = agentPropertiesOf(this.#shares.ledger.state, agentId);
+    return { agentId, region, zone };
   }
 
   /** Puts the smallest location that has room for all tasks first or, if there is none, the largest ones. */
@@ -223,13 +264,13 @@ export class Search {
 
   #agentsWithCandidates(): readonly AgentId[] {
     const { hold, mayPreempt } = this.#options;
-    const ranked = mayPreempt ? this.#rankAgents() : [];
-    if (hold === undefined) return ranked;
+    const byRole = mayPreempt ? this.#rankAgents() : [];
+    if (hold === undefined) return byRole;
     const held = hold.parts.flatMap(({ agentId }) => {
       const agent = this.#shares.ledger.state.allocator.agents.get(agentId);
       return agent !== undefined && this.#allows(agentId, agent) ? agentId : [];
     });
-    return [...new Set([...held, ...ranked])];
+    return [...new Set([...held, ...byRole])];
   }
 
   /** Uses the allocator's sums, so it reads no tasks. Agents with the preferred roles come first. */
@@ -283,12 +324,14 @@ export class Search {
     const { demand } = this.claimant;
     const isReclaim = this.#options.shortfall !== undefined;
     if (this.#isRuledOut(agentId) || demand.resources.length === 0) return null;
-    const room = isReclaim ? NO_RESOURCES : this.placement.usable(this.#room(agentId));
+    if (this.placement.closesSoon(agentId)) return null;
     const all = this.#candidatesOn(agentId);
     const fitsWith = (freed: Resources, held: Resources) =>
       this.placement.fitsInto(without(add(this.#shares.ledger.room(agentId), freed), held));
     const candidates = this.#withheld?.replaceable(agentId, all, fitsWith) ?? all;
-    const victims = chooseVictims(this, candidates, without(demand.resources, room), isReclaim);
+    const freeable = () => sortCandidates(this.claimant, candidates).map(({ resources }) => resources);
+    const missing = isReclaim ? demand.resources : this.placement.missingFrom(this.#room(agentId), freeable);
+    const victims = missing && chooseVictims(this, candidates, missing, isReclaim);
     return victims === null ? null : { agentId, victims };
   }
 

@@ -32,9 +32,7 @@ export function chooseVictims(
   acceptsLess: boolean,
 ): readonly Candidate[] | null {
   const { claimant } = choice;
-  candidates.sort(
-    (a, b) => compareTiers(claimant, a, b) || a.gangSize - b.gangSize || b.launchedAt - a.launchedAt,
-  );
+  sortCandidates(claimant, candidates);
   const { chosen, isEnough } = select(choice, candidates, missing);
   if (!isEnough) return acceptsLess && chosen.length > 0 ? chosen : null;
   const needed = withoutUnnecessary(choice, chosen, missing);
@@ -48,6 +46,13 @@ export function chooseVictims(
       select(choice, [each], missing).isEnough,
   );
   return single === undefined ? needed : [single];
+}
+
+/** Sorts in place, the preferred victim first. */
+export function sortCandidates(claimant: Claimant, candidates: Candidate[]): readonly Candidate[] {
+  return candidates.sort(
+    (a, b) => compareTiers(claimant, a, b) || a.gangSize - b.gangSize || b.launchedAt - a.launchedAt,
+  );
 }
 
 /** Sorts the plan with the preferred victims first: by tier, then the fewest tasks, then the youngest. */

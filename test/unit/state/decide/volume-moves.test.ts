@@ -106,7 +106,7 @@ test("a move that cannot work is refused with its cause", () => {
   expect(refusal(cluster.agent(scalars({ cpus: 2, disk: 10 })))).toContain("needs 30 MB of disk");
   cluster.do({ kind: "deactivate-agent", agentId: target });
   expect(refusal(target)).toContain("deactivated");
-  cluster.agent(scalars({ cpus: 0.1, disk: 100 }));
+  cluster.agent(scalars({ cpus: 0.1, disk: 100_000 }));
   expect(refusal(null)).toContain("no room for the tasks");
   expect(setUp(10).refusal(null)).toContain("upgrade all masters");
 });
@@ -144,7 +144,7 @@ const IN_RACK_2 = { constraints: [[{ attribute: "rack", matches: "2|3" }]] };
 test("a volume moves only to an agent that satisfies the constraints of its tasks", () => {
   const { cluster, target, move, volume, refusal } = setUp(FORMAT_VERSION, IN_RACK_2);
   addAgentInRack(cluster, "1");
-  expect(refusal(null)).toContain("Task db may not run on agent host: its constraint on rack is not met");
+  expect(refusal(null)).toContain("may not run on agent host: the constraint rack LIKE 2|3 is not met");
   expect(refusal(target)).toContain("stop the task first");
   const suitable = addAgentInRack(cluster, "2");
   cluster.do(move(null));
@@ -247,7 +247,8 @@ test.each([
   const placement = { spreadGroup: "db", ...(maxSkew && { maxSkew }) };
   const { cluster, target, volume } = setUp(FORMAT_VERSION, placement);
   const moved = assertDefined(volume(), "the volume exists");
-  const needsOne = () => needsDrain(cluster.state, moved, planMove(cluster.state, moved, target) as MovePlan);
+  const needsOne = () =>
+    needsDrain(cluster.state, moved, planMove(cluster.state, cluster.state.wall, moved, target) as MovePlan);
   expect(needsOne()).toBe(false);
   cluster.allocate();
   const offers = [...cluster.state.offers.values()].filter((each) => each.agentId === target);

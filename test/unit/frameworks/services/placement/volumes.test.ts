@@ -5,7 +5,7 @@ import type { Resource } from "../../../../../src/contract/types.ts";
 import { release } from "../../../../../src/frameworks/services/placement/resources/release.ts";
 import { declarationOf } from "../../../../../src/frameworks/services/store/declarations.ts";
 import type { AppVolume } from "../../../../../src/frameworks/shared/definitions/types.ts";
-import { parsePlacement } from "../../../../../src/state/declarations/placement.ts";
+import { declaredBy } from "../../../../../src/state/admission/label.ts";
 import {
   app,
   instance,
@@ -163,7 +163,7 @@ function withNamedVolume(options: object) {
 
 test("a task with a named volume declares its constraints", () => {
   const label = taskOf(withNamedVolume({})).labels?.labels?.find(({ key }) => key === "TEPUI_PLACEMENT");
-  expect(parsePlacement(label?.value ?? "")?.constraints).toEqual([
+  expect(declaredBy({ wire: { labels: { labels: [label] } } })?.needs.constraints).toEqual([
     [{ selector: { kind: "hostname" }, predicate: { kind: "text-matches", regex: "host." } }],
   ]);
 });

@@ -1,11 +1,17 @@
 // Reads the label in which a framework declares the agents that can run a task.
-import type { AttributeConstraint, RoleConstraints } from "../../allocator/index.ts";
-import { isObject } from "../../kernel/is-object.ts";
-import { PLACEMENT_LABEL_CHARACTERS_MAX, PLACEMENT_PORTS_MAX } from "../named-volumes/limits.ts";
 
-export interface DeclaredPlacement {
-  readonly constraints: RoleConstraints;
-  readonly agentIds: readonly unknown[] | undefined;
+import type { AttributeConstraint } from "../../allocator/index.ts";
+import { PLACEMENT_LABEL } from "../../kernel/declarations/placement.ts";
+import { readTaskLabel } from "../../kernel/declarations/task-labels.ts";
+import { type AgentId, asId } from "../../kernel/ids.ts";
+import { isObject } from "../../kernel/is-object.ts";
+import type { Needs } from "../../placement/needs.ts";
+import type { Task } from "../model.ts";
+import { PLACEMENT_LABEL_CHARACTERS_MAX, PLACEMENT_PORTS_MAX } from "../named-volumes/limits.ts";
+import { DEMAND_NAMES_MAX } from "../scheduling/limits.ts";
+
+interface DeclaredPlacement {
+  readonly needs: Partial<Needs>;
   readonly spreadGroup: string | undefined;
   readonly spreadBy: string | undefined;
   readonly onePerAgent: boolean;
@@ -14,18 +20,39 @@ export interface DeclaredPlacement {
   readonly images: readonly { readonly name: string; readonly needsLogin: boolean }[];
 }
 
+/** A check reads a task's label for every agent. */
+const KNOWN = new WeakMap<object, DeclaredPlacement | null>();
+
 /** Returns null if the label is invalid. */
-export function parsePlacement(text: string): DeclaredPlacement | null {
+export function declaredBy(task: Pick<Task, "wire">): DeclaredPlacement | null {
+  if (!KNOWN.has(task)) KNOWN.set(task, parse(readTaskLabel(task.wire, PLACEMENT_LABEL) ?? "{}"));
+  return KNOWN.get(task) ?? null;
+}
+
+function parse(text: string): DeclaredPlacement | null {
   const json = text.length > PLACEMENT_LABEL_CHARACTERS_MAX ? null : tryParse(text);
   if (!isObject(json)) return null;
-  const { constraints: groups = [], agentIds } = json;
+  const {
+    constraints: groups = [],
+    agentIds,
+    networks,
+    acceptedRoles,
+    maintenanceLeadSeconds: leadSeconds,
+  } = json;
   if (!Array.isArray(groups) || !groups.every(Array.isArray)) return null;
   if (agentIds !== undefined && !Array.isArray(agentIds)) return null;
   const constraints = groups.map((group) => group.flatMap((each) => constraintOf(each) ?? []));
   if (constraints.flat().length < groups.flat().length) return null;
   return {
-    constraints: constraints.length === 0 ? [[]] : constraints,
-    agentIds,
+    needs: {
+      ...(constraints.length > 0 && { constraints }),
+      ...(agentIds !== undefined && { agentIds: agentIds.filter(isString).map((id) => asId<AgentId>(id)) }),
+      ...(Array.isArray(networks) && { networks: networks.filter(isString).slice(0, DEMAND_NAMES_MAX) }),
+      ...(Array.isArray(acceptedRoles) && { acceptedRoles: acceptedRoles.filter(isString) }),
+      ...(json.usesVolumeOptions === true && { usesVolumeOptions: true }),
+      ...(typeof leadSeconds === "number" && leadSeconds > 0 && { maintenanceLeadMs: leadSeconds * 1_000 }),
+      ...(json.usesGpuReserve === true && { usesGpuReserve: true }),
+    },
     spreadGroup: typeof json.spreadGroup === "string" ? json.spreadGroup : undefined,
     spreadBy: typeof json.spreadBy === "string" ? json.spreadBy : undefined,
     onePerAgent: json.onePerAgent === true,
@@ -39,6 +66,10 @@ export function parsePlacement(text: string): DeclaredPlacement | null {
       ? json.ports.filter(Number.isInteger).slice(0, PLACEMENT_PORTS_MAX)
       : undefined,
   };
+}
+
+function isString(value: unknown): value is string {
+  return typeof value === "string";
 }
 
 function tryParse(text: string): unknown {

@@ -1,0 +1,88 @@
+// The room and the quota that a task will find once the tasks that it replaces have stopped. They come from the scheduling
+// pass' own accounts, so that the check counts grants, holds and guarantees as the launch will meet them.
+import { ConstraintCache, type Resources, scalarOf, without } from "../../allocator/index.ts";
+import { type AgentId, asWallMillis, type Millis } from "../../kernel/ids.ts";
+import { groupBy } from "../../kernel/lists.ts";
+import { WORK_PER_CYCLE_MAX } from "../../placement/constraints/limits.ts";
+import { checkRoom, type RoomNeeds, usableBy } from "../../placement/room.ts";
+import type { ClusterState, Framework, Task } from "../model.ts";
+import { DemandFit } from "../scheduling/demand/fit.ts";
+import { Holds } from "../scheduling/holds/holds.ts";
+import type { Demand } from "../scheduling/model.ts";
+import { Claimant } from "../scheduling/shares/claimant.ts";
+import { Ledger } from "../scheduling/shares/ledger.ts";
+import { Shares } from "../scheduling/shares/shares.ts";
+import { toWaiting, waitingDemands } from "../scheduling/shares/waiting.ts";
+import type { Withheld } from "../scheduling/shares/withheld.ts";
+import type { AdmissionRefusal, QuotaRefusal } from "./refusals.ts";
+import { resourcesOf, unreserved } from "./tasks.ts";
+
+export class RoomAfterStop {
+  readonly #shares: Shares;
+  readonly #claimant: Claimant;
+  readonly #withheld: Withheld;
+  readonly #fit: DemandFit;
+  readonly #released: Resources;
+
+  constructor(
+    state: ClusterState,
+    wall: Millis,
+    framework: Framework,
+    demand: Demand,
+    replaced: readonly Task[],
+  ) {
+    const now = (state.time + Math.max(0, wall - state.wall)) as Millis;
+    const shares = new Shares(new Ledger(state));
+    const cache = new ConstraintCache({ workMax: WORK_PER_CYCLE_MAX });
+    this.#shares = shares;
+    this.#released = release(shares, replaced);
+    const holds = new Holds(shares, { now, wall: asWallMillis(wall) }, cache, [
+      ...waitingDemands(state, now),
+    ]);
+    this.#withheld = holds.accessOf(toWaiting(state, framework.id, demand, [], now)).withheld;
+    this.#fit = new DemandFit(state, framework, demand, cache, now);
+    // A reservation counts against the quota whether or not a task uses it.
+    const resources = without(demand.resources, unreserved(this.#released.filter(({ meta }) => meta !== "")));
+    this.#claimant = new Claimant(shares, framework, { ...demand, resources }, { withheld: this.#withheld });
+  }
+
+  /** Other roles' guarantees refuse only a task that grows. */
+  checkQuota(): QuotaRefusal | null {
+    const { debts, demand } = this.#claimant;
+    for (const { cause, scope, resource: name, millis } of debts) {
+      const needed = scalarOf(demand.resources, name);
+      if (cause === "limit" || needed > scalarOf(this.#released, name))
+        return {
+          kind: cause,
+          role: scope?.role ?? demand.role,
+          name,
+          needed,
+          available: Math.max(0, needed - millis),
+        };
+    }
+    return null;
+  }
+
+  /** @param promised what else will start on the agent, and is in no account yet */
+  check(agentId: AgentId, needs: RoomNeeds, promised: Resources): AdmissionRefusal | null {
+    const { acceptedRoles: _, ...anyRole } = needs;
+    const check = (room: Resources) => checkRoom(anyRole, without(usableBy(needs, room), promised));
+    const unused = this.#shares.ledger.room(agentId);
+    const open = this.#fit.roomOn(agentId, unused);
+    if (check(without(open, this.#withheld.on(agentId))) === null) return null;
+    return check(unused) ?? { kind: check(open) === null ? "held" : "gpu-reserve" };
+  }
+}
+
+/** Returns the total. What a victim frees is another task's already. */
+function release(shares: Shares, replaced: readonly Task[]): Resources {
+  const { ledger } = shares;
+  const running = replaced.filter((task) => task.holdsResources && !ledger.victims.has(task));
+  for (const tasks of groupBy(running, ({ role, agentId }) => `${role} ${agentId}`).values()) {
+    const [[first], resources] = [tasks, resourcesOf(ledger.state, tasks, null)];
+    if (first === undefined) continue;
+    ledger.release(first.role, first.agentId, resources);
+    shares.pin(first.role, resources, -1);
+  }
+  return resourcesOf(ledger.state, running, null);
+}
