@@ -2,7 +2,7 @@
 
 import { parseResources, type Resources } from "../allocator/index.ts";
 import { reportLines } from "../frameworks/diagnosis/format.ts";
-import { parsePlannedTask } from "../frameworks/diagnosis/planned-task.ts";
+import { parsePlannedTask } from "../frameworks/shared/placement/planned-task.ts";
 import type { Millis } from "../kernel/ids.ts";
 import type { Event } from "../state/events.ts";
 import type { ClusterState, Task } from "../state/model.ts";

@@ -39,11 +39,17 @@ function pinnedRemedyOf({ refusal: { kind }, isPermanent, site }: Obstacle): str
   return kind === "disconnected" || kind === "cannot-launch" ? "repair that agent" : undefined;
 }
 
+/** The constraints of a pod's demand are generated, so the user would not recognize them. */
+export const NO_NODE_MATCHES: Explanation = {
+  cause: "no agent matches the node selector and affinities of the pod and its volumes",
+  remedy: "change them, or add an agent that matches",
+};
+
 const EXCLUSIONS = {
-  framework: { text: "excluded by the task's framework", remedy: "add an agent" },
+  framework: { text: "excluded by the task's framework", remedy: "see the framework's log" },
   kubernetes: {
-    text: "a Node that rejects the pod, or a node of another cluster",
-    remedy: "see the pod's event FailedScheduling, or add an agent",
+    text: "cordoned, tainted or otherwise closed to the pod, or used by another cluster (an agent can be a node of only one cluster)",
+    remedy: "see the pod's event FailedScheduling",
   },
   "volume-limit": {
     text: "at its limit of volumes, or at the namespace's share of it",

@@ -42,7 +42,7 @@ test("the pod starts on the volume's new agent, with its data and its claim", as
   const why = (pod: string) => site.run(`tepui why default/${pod} || true`);
   await expect
     .poll(() => why("db-0"), POLL)
-    .toContain(`where its volume is, but ${source} has a Node that is cordoned`);
+    .toContain(`can run only on ${source}, which is cordoned`);
   // Of the other two agents, the one with the taint would be the masters' first choice.
   const agents: { hostname: string }[] = JSON.parse(
     await site.workstation.run("tepui agents list --json", { env: site.admin }),

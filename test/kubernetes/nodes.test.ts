@@ -67,7 +67,7 @@ test("a drain starts another node, and a cordon, a label and a taint outlast the
   await apply(workload("Deployment", "db", { nodeSelector: { disk: "ssd" }, tolerations }));
   const why =
     "tepui why default/$(kubectl get pods -l app=db -o jsonpath='{.items[0].metadata.name}') || true";
-  await expect.poll(() => run(why), POLL).toContain(`${first} has a Node that is cordoned`);
+  await expect.poll(() => run(why), POLL).toContain(`${first}, which is cordoned`);
   expect(await readyNodes()).toEqual(second);
   await run(`kubectl uncordon ${first}; kubectl rollout status deployment/db ${WAIT}`);
   expect(await nodesOf("db")).toEqual([first]);

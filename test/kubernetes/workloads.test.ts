@@ -172,7 +172,7 @@ test("a pod that fits nowhere says why, and runs when there is room", async () =
   const containers = [{ name: "large", image: "pause", resources: { requests: { cpu: "1500m" } } }];
   await run(`kubectl run large --image pause --overrides '${JSON.stringify({ spec: { containers } })}'`);
   const events = "kubectl get events --field-selector involvedObject.name=large,reason=WaitingForResources";
-  await until("the pod's event", async () => /in use by .*"marathon"/.test(await run(events)));
+  await until("the pod's event", async () => /agent has [\d.]+ CPUs free/.test(await run(events)));
   expect(await run("tepui why default/large")).toContain("marathon");
   await run(`tepui service rm hog; kubectl wait --for=condition=Ready pod/large ${WAIT}`);
 });

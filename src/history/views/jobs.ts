@@ -5,7 +5,7 @@ import { summarizeTasks } from "../../frameworks/jobs/core/summary.ts";
 import { jobName } from "../../kernel/built-in/task-ids.ts";
 import { groupBy } from "../../kernel/lists.ts";
 import type { ClusterState } from "../../state/model.ts";
-import { type Inflate, readRecords } from "./store-records.ts";
+import { type Inflate, readRecord, readRecords } from "./store-records.ts";
 
 const STORE = "jobs";
 
@@ -84,6 +84,10 @@ export function activeRuns(
   for (const [key, task] of readRecords(state, STORE, "task/", inflate, (each) => runOf(each) !== undefined))
     runOf(key)?.tasks.push(task);
   return [...active.values()];
+}
+
+export function findRun(state: ClusterState, id: string, inflate: Inflate): JobRun | undefined {
+  return readRecord(state, STORE, `run/${id}`, inflate);
 }
 
 function jobRow(

@@ -66,7 +66,7 @@ test("explains a task that fits no agent, escapes framework names, and tears dow
   await scheduler.start();
   const big = startTepui(["run", "--master", follower, "--name", "big", "--cpus", "64", "--", "true"]);
   await eventually("the placement diagnosis", () =>
-    big.stderr().includes("no agent has 64 CPUs; the largest has 4"),
+    big.stderr().includes("no agent has 64 CPUs (the largest has 4)"),
   );
   expect(await cliOutput("why", "big")).toContain('Framework "run big"');
   big.child.kill("SIGINT");

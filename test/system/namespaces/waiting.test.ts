@@ -80,7 +80,7 @@ test("the queue has positions, reasons and expected starts, also after a restart
     expect(JSON.stringify(rows)).not.toMatch(/bank|second/);
   }, POLL);
   expect(await shop.run("tepui queue huge")).toMatch(
-    /\/shop\/huge +service .+ unknown +no eligible agent is large/,
+    /\/shop\/huge +service .+ unknown +no agent has 64 CPUs/,
   );
   for (const command of ["why", "job show"])
     expect(await shop.run(`tepui ${command} sweep`)).toMatch(
@@ -88,7 +88,7 @@ test("the queue has positions, reasons and expected starts, also after a restart
     );
 });
 
-test("the Pending page lists the queue", async () => {
+async function openPendingPage() {
   const launcher = join(cluster.directory, "chromium");
   const script = launcherScript([...cluster.workstation.inside(), "/usr/bin/chromium-headless-shell"]);
   await writeFile(launcher, script, { mode: 0o755 });
@@ -97,10 +97,50 @@ test("the Pending page lists the queue", async () => {
   const page = await browser.newPage({ ignoreHTTPSErrors: true, reducedMotion: "reduce" });
   await page.goto(`https://${cluster.servers[0]?.address}:5050/ui/why`);
   await signIn(page, "", shop.env.TEPUI_TOKEN ?? "");
+  return page;
+}
+
+test("the Pending page lists the queue", async () => {
+  const page = await openPendingPage();
   await page.getByRole("row", { name: /\/shop\/sweep.+in (\d+ min|2 h)/ }).waitFor();
   await page.getByRole("row", { name: /\/shop\/huge.+unknown/ }).waitFor();
   expect(await page.getByRole("main").textContent()).not.toMatch(/bank|second/);
   await assertUsable(page);
+});
+
+test("a dry run, why, the queue and the web UI give one reason in the same words", async () => {
+  const reasons = {
+    huge: "no agent has 64 CPUs (the largest has 2); request less, or add a larger agent",
+    racked: "no agent satisfies rack IS 9; change the constraint, or add an agent that satisfies it",
+    sweep: "no agent has 1 CPU free (the most is 0); wait for tasks to end, or add an agent",
+  };
+  const placement = { constraints: [{ attribute: "rack", operator: "IS", value: "9" }] };
+  const apply = `echo '${JSON.stringify({ id: "racked", run: { cmd: "true", placement } })}' | tepui job apply -`;
+  expect(await shop.run("tepui service run new --dry-run --cpus 64 -- true 2>&1")).toContain(reasons.huge);
+  for (const command of [`${apply} --dry-run`, apply])
+    expect(await shop.run(`${command} 2>&1`)).toContain(
+      `Warning: /shop/racked cannot start: ${reasons.racked}`,
+    );
+  await shop.run("tepui job start racked -d");
+  const page = await openPendingPage();
+  for (const [name, reason] of Object.entries(reasons)) {
+    expect((await shop.run(`tepui why ${name}`)).split("\n")[1]).toContain(reason);
+    expect(await shop.run(`tepui queue ${name}`)).toContain(reason);
+    await page.getByRole("row", { name }).getByText(reason, { exact: true }).waitFor();
+  }
+  await page.getByRole("link", { name: "Overview" }).click();
+  for (const reason of Object.values(reasons))
+    await page.locator(".pending").getByText(reason, { exact: true }).waitFor();
+  await expect
+    .poll(() => page.locator(".problem-list a", { hasText: "cannot start" }).allTextContents(), POLL)
+    .toEqual([
+      `Service shop/huge cannot start: ${reasons.huge}.`,
+      `Job /shop/racked cannot start: ${reasons.racked}.`,
+    ]);
+  await page.getByRole("link", { name: /Explain shop.sweep/ }).click();
+  await page.locator(".diagnosis", { hasText: reasons.sweep }).getByText("Details").click();
+  await page.getByText("no task is preempted for it").waitFor();
+  await shop.run("tepui job stop racked");
 });
 
 test("Docker's client says why it waits, can cancel, and gets only the container's output", async () => {
@@ -138,6 +178,7 @@ test("Docker's client says why it waits, can cancel, and gets only the container
   await expect
     .poll(() => shop.run("tepui queue container"), POLL)
     .toMatch(/^POSITION.+\n\d +\/shop\/patient .+\n$/);
+  expect(await shop.run("tepui why patient")).toMatch(/\n {2}insufficient resources: no agent has .+ free/);
   expect(await shop.run("docker ps -a")).toMatch(/Created \(waiting; see tepui queue\) +patient/);
 
   await shop.run("tepui service rm huge");

@@ -115,3 +115,37 @@ test("a gang holds the cluster across a restart, lends it as backfill, and start
   await shows("speech", "job runs eager").toMatch(/succeeded.*1 preemption/);
   await shows("speech", "job logs unlimited").toBe("late\n");
 });
+
+test("a member is warned of work that can never fit, and learns nothing of other namespaces", async () => {
+  const large = "no agent has 4000 CPUs (the largest has 2); request less, or add a larger agent";
+  const apps = [
+    { id: "large", cpus: 4_000 },
+    { id: "racked", constraints: [["rack", "IS", "9"]] },
+    { id: "fine" },
+  ];
+  const path = await file("apps.json", JSON.stringify(apps.map((app) => ({ cmd: "true", ...app }))));
+  const preview = await as("speech", "service apply --dry-run --json", path);
+  expect(preview).toMatchObject({
+    code: 0,
+    stderr: expect.stringContaining(`/speech/large cannot start: ${large}`),
+  });
+  expect(JSON.parse(preview.stdout).neverFits).toMatchObject([
+    { name: "/speech/large", reason: { kind: "insufficient-resources", text: large } },
+    { name: "/speech/racked", reason: { kind: "constraint", constraint: "rack IS 9" } },
+  ]);
+  expect((await as("speech", "job run large -d --cpus 4000 -- true")).stderr).toContain(large);
+  for (const line of ["why large", "queue"]) expect(await outputOf("speech", line)).toContain(large);
+
+  const get = (user: keyof typeof tokens, view: string) =>
+    fetch(`http://${cluster.apis[0]}/tepui/v1/history/${view}`, {
+      headers: { Authorization: `Bearer ${tokens[user]}` },
+    });
+  expect(await (await get("speech", "problems")).text()).toContain(
+    `Job /speech/large cannot start: ${large}`,
+  );
+  expect(await (await get("vision", "problems")).text()).not.toMatch(/speech|large/);
+  const check = async (task: object) =>
+    (await get("vision", `placement?task=${JSON.stringify(task)}`)).status;
+  expect(await check({ role: "speech", resources: { cpus: 1 } })).toBe(403);
+  expect(await check({ role: "vision", resources: { cpus: 1 }, constraints: [[{}]] })).toBe(400);
+});

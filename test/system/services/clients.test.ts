@@ -42,14 +42,16 @@ test("tepui why finds a pending service or job by name before it has any task", 
   await tepui(["job", "run", "--master", api, "--name", "heavy", "--mem", "9999", "-d", "--", "true"]);
   const first = async (...args: readonly string[]) =>
     (await tepui(["why", "--master", api, ...args])).stdout.split("\n")[1];
-  const reason = "  insufficient resources: no agent has 50 CPUs; the largest has 4";
+  const reason =
+    "  insufficient resources: no agent has 50 CPUs (the largest has 4); request less, or add a larger agent";
   await eventually("the service to be pending", async () => (await first("huge")) === reason);
   expect(await first("/huge", "--data-dir", join(cluster.dataDirectory, name))).toBe(reason);
   expect(await first("heavy")).toBe(
-    "  insufficient resources: no agent has 9999 MB of memory; the largest has 1024",
+    "  insufficient resources: no agent has 9999 MB of memory (the largest has 1024); request less, or add a larger agent",
   );
   await service("run", "--name", "many", "--cpus", "3", "-n", "2", "-d", "--", "sleep 1000");
-  const full = "  insufficient resources: no agent has 3 CPUs free; the most is 1";
+  const full =
+    "  insufficient resources: no agent has 3 CPUs free (the most is 1); wait for tasks to end, or add an agent";
   await eventually("one of two instances to be pending", async () => (await first("many")) === full);
   await service("rm", "many");
   const history = await getJson(`http://${api}/tepui/v1/history/why?subject=huge&brief=true`);

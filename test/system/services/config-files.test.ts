@@ -141,5 +141,7 @@ test("a named volume outlives its service, and tepui why explains a wait for it"
     "--",
     "true",
   );
-  expect(await cli("why", "shop/big")).toMatch(/volume: shop\/data is on .*, so the task can run only there/);
+  expect(await cli("why", "shop/big")).toMatch(
+    /short of \d.* CPUs; request less\n +shop\/data is on .*, so the task can run only there/,
+  );
 });

@@ -95,7 +95,7 @@ const CASES: readonly (readonly [string, object, string, RegExp])[] = [
     "network unavailable",
     /no agent can join the network cluster/,
   ],
-  ["huge", { cpus: 50 }, "insufficient resources", /no agent has 50 CPUs; the largest has 4/],
+  ["huge", { cpus: 50 }, "insufficient resources", /no agent has 50 CPUs \(the largest has 4\)/],
 ];
 
 const cli = async (...args: readonly string[]) =>

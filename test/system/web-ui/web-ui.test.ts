@@ -84,9 +84,10 @@ test("shows a pending request for 1,000 CPUs on the overview without a reload, w
     failoverTimeoutSeconds: 0,
   });
   await greedy.start();
-  await page.getByText("Requests 1,000 CPUs, but the largest agent has 4 CPUs.").waitFor();
+  const reason = "no agent has 1000 CPUs (the largest has 4); request less, or add a larger agent";
+  await page.getByText(reason).waitFor();
   await page.getByRole("link", { name: "Explain big" }).click();
-  await page.getByText("Reduce the request to at most 4 CPUs, or").waitFor();
+  await page.locator(".headline", { hasText: reason }).waitFor();
   expect(await accessibilityViolations()).toEqual([]);
   await greedy.stop({ teardown: true });
   await page.getByText("The framework has completed").waitFor();

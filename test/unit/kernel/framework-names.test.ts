@@ -20,7 +20,7 @@ const BUILT_IN_VIEWS = [
   ...["compare", "service-marks", "store-marks", "subjects", "workload-marks"].map(
     (name) => `timeline/${name}`,
   ),
-  ...["definition", "diagnoses", "jobs", "orphans", "pending", "problems", "services"].map(
+  ...["definition", "diagnoses", "jobs", "orphans", "queue/pending", "problems", "services"].map(
     (name) => `views/${name}`,
   ),
   "views/task-status/outcome",

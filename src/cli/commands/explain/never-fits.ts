@@ -1,6 +1,7 @@
 // Warns of definitions whose tasks would not start even in an empty cluster.
-import { formatPlannedTask } from "../../../frameworks/diagnosis/planned-task.ts";
+
 import type { Demand } from "../../../frameworks/sdk/pure.ts";
+import { formatPlannedTask } from "../../../frameworks/shared/placement/planned-task.ts";
 import type { WaitReason } from "../../../placement/reason.ts";
 import { queryLeader } from "../../client/masters.ts";
 import { printNotice } from "../../output/terminal.ts";

@@ -3,7 +3,6 @@
 
 import { pathOfJob } from "../../../contract/auth/service-rules.ts";
 import { err, type Result } from "../../../kernel/result.ts";
-import { formatPlannedTask } from "../../diagnosis/planned-task.ts";
 import { taskOfJob } from "../../diagnosis/tasks.ts";
 import { errorReply, json, notFound, type Reply } from "../../shared/api/reply.ts";
 import { type ApiRequest, bodyOf, queryFlag } from "../../shared/api/request.ts";
@@ -11,6 +10,7 @@ import { checkRevision, revisionOf } from "../../shared/api/revision.ts";
 import type { RequestScope } from "../../shared/api/route.ts";
 import { omitDefaults } from "../../shared/definitions/omit-defaults.ts";
 import type { Rejection } from "../../shared/definitions/rejection.ts";
+import { formatPlannedTask } from "../../shared/placement/planned-task.ts";
 import { validateDefinition } from "../core/operations.ts";
 import type { RunningJobs } from "../core/ports.ts";
 import { confinedRunSpec } from "../definitions/namespaces.ts";

@@ -1,7 +1,9 @@
 // Lists the waiting work that would not start even in an empty cluster. Services are left to their diagnosis.
+
 import { isPending, taskOfRun } from "../../../frameworks/diagnosis/job.ts";
 import { jobName } from "../../../kernel/built-in/task-ids.ts";
 import type { ClusterState } from "../../../state/model.ts";
+import type { Demand } from "../../../state/scheduling/model.ts";
 import { statedWork } from "../../../state/scheduling/reports/agent-reasons.ts";
 import { Explainer } from "../../../state/scheduling/reports/explainer.ts";
 import { visibleDemands } from "../../../state/scheduling/reports/report.ts";
@@ -41,7 +43,15 @@ function* demands(state: ClusterState, explainer: Explainer) {
     for (const demand of visibleDemands(state, frameworkId)) {
       const { kind, name } = identify(state, frameworkId, demand);
       if (kind === "service" || kind === "job" || explainer.isExhausted) break;
-      const reason = explainer.permanentReason(statedWork(whole, frameworkId, demand));
+      const reason = explainer.permanentReason(
+        statedWork(whole, frameworkId, kind === "kubernetes" ? onAnyNode(demand) : demand),
+      );
       if (reason !== undefined) yield { subject: `${NOUNS[kind]} ${name}`, reason, view: "why" };
     }
+}
+
+/** A pod's demand may name only the running nodes, although the cluster can start another. */
+function onAnyNode({ agentIds: _, ...demand }: Demand): Demand {
+  const namesNodes = demand.constraints?.flat().every(({ selector }) => selector.kind === "hostname");
+  return namesNodes ? { ...demand, constraints: null } : demand;
 }

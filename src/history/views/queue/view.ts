@@ -14,10 +14,11 @@ import { visibleDemands } from "../../../state/scheduling/reports/report.ts";
 import { unfilteredState } from "../../../state/visibility/unfiltered.ts";
 import { UNSTATED_EXPLAINED_MAX } from "../../limits.ts";
 import { serviceDiagnoser } from "../diagnoses.ts";
+import { findRun } from "../jobs.ts";
 import { type ListQuery, paginate } from "../paginate.ts";
 import { podReasons } from "../pool/kubernetes.ts";
 import { absentVolumeReasons } from "../pool/volume-causes.ts";
-import { type Inflate, readRecord } from "../store-records.ts";
+import type { Inflate } from "../store-records.ts";
 import { createDiagnosisEnvironment } from "./environment.ts";
 import type { QueuePage, QueueRow } from "./model.ts";
 import { amountsOf, frameworkReason } from "./pending.ts";
@@ -64,7 +65,7 @@ function rowExplainer(state: ClusterState, inflate: Inflate): (row: QueueRow) =>
   const causesOf = ({ kind, workload, id, position, frameworkId, resources }: QueueRow): readonly Cause[] => {
     if (kind === "framework" && position === null)
       return [frameworkReason(state, asId(frameworkId ?? ""), resources) ?? []].flat();
-    const run = kind === "job" ? readRecord(state, "jobs", `run/${id}`, inflate) : undefined;
+    const run = kind === "job" ? findRun(state, id ?? "", inflate) : undefined;
     if (kind !== "service") return run === undefined ? [] : jobs.placement(taskOfRun(run));
     diagnose ??= serviceDiagnoser(state, inflate);
     return diagnose(workload)?.causes ?? [];

@@ -15,7 +15,13 @@ import {
   waitReason,
 } from "../../../placement/reason.ts";
 import type { Refusal } from "../../../placement/refusal.ts";
-import { explainObstacle, refusalText, ruleText, unmetText } from "../../../placement/refusal-text.ts";
+import {
+  explainObstacle,
+  NO_NODE_MATCHES,
+  refusalText,
+  ruleText,
+  unmetText,
+} from "../../../placement/refusal-text.ts";
 import { traitsOfResource } from "../../../placement/resources/metadata.ts";
 import { countIn } from "../../../placement/room.ts";
 import { frameworkOf } from "../../lookups.ts";
@@ -32,6 +38,7 @@ export interface Work {
   readonly gang?: { readonly size: number; readonly task: Needs; readonly isOnOneAgent: boolean } | undefined;
   /** Without it, the queue and preemption are left out. */
   readonly stated?: { readonly frameworkId: FrameworkId; readonly demand: Demand } | undefined;
+  readonly isPod?: boolean;
   /** The rules that `needs` cannot express. */
   readonly check?: (site: Site) => Refusal | null;
 }
@@ -43,6 +50,7 @@ export function statedWork(state: ClusterState, frameworkId: FrameworkId, demand
     needs: { ...demand, excludedAgentIds: [] },
     gang: demand.gang && { size: demand.count, task: demand, isOnOneAgent: false },
     stated: { frameworkId, demand },
+    isPod: by === "kubernetes",
     // Frameworks exclude an agent for reasons that end, so this refusal is not permanent.
     check: ({ agentId }) => (excluded.has(agentId) ? { kind: "excluded", by } : null),
   };
@@ -67,7 +75,12 @@ export function agentReasons(
       refusal: asNetwork(each.refusal),
       isPinned: needs.agentId === each.site.agentId,
     };
-    return waitReason(factsOf(state, obstacle), explainObstacle(obstacle), each.isPermanent);
+    const isUnselected = work.isPod && obstacle.refusal.kind === "constraint";
+    return waitReason(
+      factsOf(state, obstacle),
+      isUnselected ? NO_NODE_MATCHES : explainObstacle(obstacle),
+      each.isPermanent,
+    );
   });
 }
 

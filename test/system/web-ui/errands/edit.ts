@@ -85,6 +85,7 @@ export const errands: Errand[] = [
       // No agent has this much memory, so the check before the update refuses it.
       await replaceText(page, text.replace("mem: 32", "mem: 999999 # more"));
       await added(page, "mem: 999999");
+      await page.getByText("It cannot start: no agent has 999999 MB of memory").waitFor();
       await site.as("kim", "tepui service update cart -e THEIRS=1 --force --detach");
       await click(page, "Apply");
       await page.getByText("Another user has changed this service").waitFor();

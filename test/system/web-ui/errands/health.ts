@@ -23,6 +23,7 @@ async function workloadProblems(site: ErrandSite): Promise<void> {
     `tepui service run flaky ${run} -- 'exit 3' &
     tepui service run sick ${run} --health-cmd 'false "${MARKUP}"' --health-interval 1s --health-start-period 0s -- 'trap exit TERM; sleep 999 & wait' &
     tepui service run huge --image busybox --cpus 99 --network cluster --detach -- 'exec sleep 999' &
+    tepui service run slow ${run} --health-cmd false --health-start-period 1h -- 'trap exit TERM; sleep 999 & wait' &
     tepui job run --name backup ${run} -- 'exit 4' &
     wait`,
   );
@@ -40,7 +41,8 @@ async function workloadProblems(site: ErrandSite): Promise<void> {
   await problem(/flaky/).click();
   await page.getByRole("heading", { name: "shop/flaky" }).waitFor();
   await page.goto(inDays(1).replace("?", "/ui/?"));
-  await problem(/The deployment of shop\/huge is stuck \(insufficient resources/).waitFor();
+  await problem(/The deployment of shop\/slow is stuck \(/).waitFor();
+  await problem(/Service shop\/huge cannot start: no agent has 99 CPUs/).waitFor();
 }
 
 async function masterOutage(site: ErrandSite): Promise<void> {
@@ -129,7 +131,7 @@ export const errands: readonly Errand[] = [
     name: "health: the overview lists a team's failing workloads, and hides them from other teams",
     run: (site) =>
       workloadProblems(site).finally(() =>
-        site.as("kim", "tepui service rm flaky sick huge & tepui job rm backup; wait"),
+        site.as("kim", "tepui service rm flaky sick slow huge & tepui job rm backup; wait"),
       ),
   },
   { name: "health: a token's expiry is announced, and a locked-out user is told so", run: expiryAndLockout },

@@ -3,7 +3,6 @@
 
 import { isObject } from "../../../../kernel/is-object.ts";
 import { err, ok, type Result } from "../../../../kernel/result.ts";
-import { formatPlannedTask } from "../../../diagnosis/planned-task.ts";
 import { taskOfService } from "../../../diagnosis/tasks.ts";
 import { errorReply, json, notFound, type Reply } from "../../../shared/api/reply.ts";
 import { type ApiRequest, bodyOf, idParam, queryFlag } from "../../../shared/api/request.ts";
@@ -13,6 +12,7 @@ import { toFieldWarnings } from "../../../shared/definitions/field-warnings.ts";
 import { omitDefaults } from "../../../shared/definitions/omit-defaults.ts";
 import { absolutePath, ROOT } from "../../../shared/definitions/paths.ts";
 import { createRejection, type Detail, type Rejection } from "../../../shared/definitions/rejection.ts";
+import { formatPlannedTask } from "../../../shared/placement/planned-task.ts";
 import { instanceCountOf, withInstanceCount } from "../../core/run-spec.ts";
 import { changeApp, changePod, type Edit } from "../../definitions/index.ts";
 import { normalizeApp } from "../../definitions/normalization/app.ts";

@@ -1,7 +1,7 @@
 // The parameter `task` of /tepui/v1/history/placement, with which a dry run asks whether a task can ever start. The
 // question goes to the masters, because a framework knows only the agents that it is offered.
 
-import { validateRole } from "../../contract/role-names.ts";
+import { validateRole } from "../../../contract/role-names.ts";
 import {
   bool,
   dictionary,
@@ -13,11 +13,11 @@ import {
   optional,
   required,
   text,
-} from "../../contract/schema/combinators.ts";
-import { parseJson, readRequest, where } from "../../contract/schema/requests.ts";
-import type { Result } from "../../kernel/result.ts";
-import { REGEX_CHARACTERS_MAX } from "../../placement/constraints/limits.ts";
-import type { Demand } from "../sdk/pure.ts";
+} from "../../../contract/schema/combinators.ts";
+import { parseJson, readRequest, where } from "../../../contract/schema/requests.ts";
+import type { Result } from "../../../kernel/result.ts";
+import { REGEX_CHARACTERS_MAX } from "../../../placement/constraints/limits.ts";
+import type { Demand } from "../../sdk/pure.ts";
 
 /** Leaves out the options of volumes, which may hold a password. */
 export function formatPlannedTask({ namedVolumes = [], ...demand }: Demand): string {
