@@ -1,36 +1,24 @@
 // `npm run sim`: runs consecutive seeds until one fails, and prints how to reproduce the failure.
 import { parseArgs } from "node:util";
 import type { CheckFailure } from "./checkers/check.ts";
-import { BACKUPS_TICKS, backupsSwarm } from "./worlds/backups/options.ts";
-import { BackupsWorld } from "./worlds/backups/world.ts";
 import { BENCH_TICKS, type BenchKind, benchOptions } from "./worlds/cluster/bench.ts";
-import { formatOptions, swarmOptions, TICK_MS } from "./worlds/cluster/options.ts";
+import { formatOptions, TICK_MS } from "./worlds/cluster/options.ts";
 import { type Printer, type RunResult, World } from "./worlds/cluster/world.ts";
-import { KUBERNETES_TICKS, kubernetesSwarm } from "./worlds/kubernetes/options.ts";
-import { KubernetesWorld } from "./worlds/kubernetes/world.ts";
-import { MIXED_TICKS, mixedSwarm } from "./worlds/mixed/options.ts";
-import { MixedWorld } from "./worlds/mixed/world.ts";
-import { PREEMPTION_TICKS, preemptionSwarm } from "./worlds/preemption/options.ts";
-import { PreemptionWorld } from "./worlds/preemption/world.ts";
-import { QUEUE_TICKS, queueSwarm } from "./worlds/queue/options.ts";
-import { QueueWorld } from "./worlds/queue/world.ts";
-import { DEFAULT_TICKS, raftSwarm } from "./worlds/raft/options.ts";
-import { RaftWorld } from "./worlds/raft/world.ts";
-import { REPAIRS_TICKS, RepairsWorld, repairsSwarm } from "./worlds/repairs/world.ts";
-import { SERVICES_TICKS, servicesSwarm } from "./worlds/services/options.ts";
-import { ServicesWorld } from "./worlds/services/world.ts";
+import { type AnyWorld, WORLDS, type WorldName } from "./worlds/index.ts";
+
+/** So many seeds of the workloads world must cover every situation. */
+const COVERAGE_RUNS_MIN = 200;
 
 const HELP = `Usage: npm run sim -- [options]
   --seed S      seed of the first run, any text; the same seed gives the same run (default: random)
   --ticks N     length of the fault phase, in ticks of ${TICK_MS} ms of virtual time (default: derived from the seed)
   --runs N      number of consecutive seeds: S, S+1, … (default: 1)
-  --world W     cluster: a whole cluster; raft: Raft members with register clients; services: a cluster
-                that runs the services framework; repairs: services through long outages of agents and of the
-                leader's API; preemption: roles that compete for a full cluster;
-                kubernetes: the Kubernetes framework with a model of Kubernetes; mixed: all four
-                frameworks, with namespaces, volumes and a restore; backups: backups, moves and restores
-                of volumes, with a model of restic; queue: teams, services and gangs that wait for a full
-                cluster (default: cluster)
+  --world W     cluster: a whole cluster; raft: Raft members with register clients; workloads: all
+                frameworks on a full cluster, with features that each seed draws; services, preemption, queue
+                and mixed: that world with some features fixed; repairs: services through long outages of
+                agents and of the leader's API; kubernetes: the Kubernetes framework with a model of
+                Kubernetes; backups: backups, moves and restores of volumes, with a model of restic
+                (default: cluster)
   --verbose     print every line of the trace
   --bench       run the fixed speed benchmark (default: ${BENCH_TICKS} ticks, one hour)
   --idle        with --bench: almost no load
@@ -46,33 +34,11 @@ interface Arguments {
   readonly world: WorldName;
 }
 
-const WORLDS = [
-  "cluster",
-  "raft",
-  "services",
-  "repairs",
-  "preemption",
-  "kubernetes",
-  "mixed",
-  "backups",
-  "queue",
-] as const;
-type WorldName = (typeof WORLDS)[number];
-type AnyWorld =
-  | World
-  | RaftWorld
-  | ServicesWorld
-  | RepairsWorld
-  | PreemptionWorld
-  | KubernetesWorld
-  | MixedWorld
-  | BackupsWorld
-  | QueueWorld;
-
 interface Totals {
   runs: number;
   virtualMs: number;
   events: number;
+  readonly situations: Map<string, number>;
   readonly startedMs: number;
   readonly startedCpuMs: number;
 }
@@ -84,6 +50,7 @@ async function main(): Promise<number> {
     runs: 0,
     virtualMs: 0,
     events: 0,
+    situations: new Map(),
     startedMs: performance.now(),
     startedCpuMs: cpuMs(),
   };
@@ -95,32 +62,27 @@ async function main(): Promise<number> {
   });
   for (let i = 0; i < args.runs && !interrupted; i++) {
     const seed = seedAfter(args.seed, i);
-    current = createWorld(seed, args);
+    current = await createWorld(seed, args);
     if (args.runs === 1) console.log(`SEED=${seed}\n${formatOptions(current.options)}`);
     const startCpuMs = cpuMs();
     const result = await current.run();
     count(totals, result);
-    if (result.failure !== null) return report(seed, current, result, result.failure);
+    if (result.failure !== null) return report(args.world, current, result, result.failure);
     if (!result.interrupted) progress(seed, result, speed(result.tick * TICK_MS, startCpuMs));
   }
   summarize(totals);
-  return interrupted ? 130 : 0;
+  const missing = reportSituations(totals);
+  if (interrupted) return 130;
+  if (missing.length === 0 || args.world !== "workloads" || args.runs < COVERAGE_RUNS_MIN) return 0;
+  console.log(`\nFAILED: these situations never arose: ${missing.join("; ")}`);
+  return 1;
 }
 
-function createWorld(seed: string, { ticks, bench, world, verbose }: Arguments): AnyWorld {
+async function createWorld(seed: string, { ticks, bench, world, verbose }: Arguments): Promise<AnyWorld> {
   const printer = verbose ? print : null;
-  if (world === "raft") return new RaftWorld(raftSwarm(seed, ticks ?? DEFAULT_TICKS), printer);
-  if (world === "repairs") return new RepairsWorld(repairsSwarm(seed, ticks ?? REPAIRS_TICKS), printer);
-  if (world === "services") return new ServicesWorld(servicesSwarm(seed, ticks ?? SERVICES_TICKS), printer);
-  if (world === "preemption")
-    return new PreemptionWorld(preemptionSwarm(seed, ticks ?? PREEMPTION_TICKS), printer);
-  if (world === "kubernetes")
-    return new KubernetesWorld(kubernetesSwarm(seed, ticks ?? KUBERNETES_TICKS), printer);
-  if (world === "mixed") return new MixedWorld(mixedSwarm(seed, ticks ?? MIXED_TICKS), printer);
-  if (world === "backups") return new BackupsWorld(backupsSwarm(seed, ticks ?? BACKUPS_TICKS), printer);
-  if (world === "queue") return new QueueWorld(queueSwarm(seed, ticks ?? QUEUE_TICKS), printer);
-  const options = bench === null ? swarmOptions(seed, ticks) : benchOptions(ticks ?? BENCH_TICKS, bench);
-  return new World(options, printer);
+  if (world === "cluster" && bench !== null)
+    return new World(benchOptions(ticks ?? BENCH_TICKS, bench), printer);
+  return await WORLDS[world](seed, ticks, printer);
 }
 
 function readArguments(): Arguments | null {
@@ -141,7 +103,7 @@ function readArguments(): Arguments | null {
   const runs = Number(values.runs ?? 1);
   const isValid =
     (ticks === null || (Number.isSafeInteger(ticks) && ticks > 0)) && Number.isSafeInteger(runs) && runs > 0;
-  const world = WORLDS.find((name) => name === values.world);
+  const world = (Object.keys(WORLDS) as WorldName[]).find((name) => name === values.world);
   if (values.help || !isValid || world === undefined) {
     console.log(HELP);
     return null;
@@ -166,7 +128,9 @@ const print: Printer = (tick, source, message, fields) => {
   console.log(`${String(tick).padStart(7)} ${source.padEnd(8)} ${message} ${toJson(fields())}`);
 };
 
-function count(totals: Totals, { tick, events }: RunResult): void {
+function count(totals: Totals, { tick, events, situations = {} }: RunResult): void {
+  for (const [name, times] of Object.entries(situations))
+    totals.situations.set(name, (totals.situations.get(name) ?? 0) + times);
   totals.runs += 1;
   totals.virtualMs += tick * TICK_MS;
   totals.events += events;
@@ -181,27 +145,22 @@ function progress(seed: string, { tick, hash, counts }: RunResult, speedText: st
   );
 }
 
-function report(seed: string, world: AnyWorld, result: RunResult, failure: CheckFailure): number {
-  const { options } = world;
+function report(world: WorldName, { options }: AnyWorld, result: RunResult, failure: CheckFailure): number {
+  const flag = world === "cluster" ? "" : ` --world ${world}`;
   console.log(`\nFAILED: ${failure.message}`);
   console.log(`  checker ${failure.checker}, tick ${result.tick}, trace ${result.hash}`);
   for (const [name, value] of Object.entries(failure.details))
     console.log(`  ${name}: ${formatDetail(value)}`);
   console.log(`Parameters:\n${formatOptions(options)}`);
   console.log(`Counts: ${toJson(result.counts)}`);
-  console.log(`Reproduce with: npm run sim --${flagOf(world)} --seed ${seed} --ticks ${options.ticks}`);
+  console.log(`Reproduce with: npm run sim --${flag} --seed ${options.seed} --ticks ${options.ticks}`);
   return 1;
 }
 
-function flagOf(world: AnyWorld): string {
-  if (world instanceof World) return "";
-  if (world instanceof PreemptionWorld) return " --world preemption";
-  if (world instanceof KubernetesWorld) return " --world kubernetes";
-  if (world instanceof BackupsWorld) return " --world backups";
-  if (world instanceof QueueWorld) return " --world queue";
-  if (world instanceof MixedWorld) return " --world mixed";
-  if (world instanceof RepairsWorld) return " --world repairs";
-  return world instanceof RaftWorld ? " --world raft" : " --world services";
+/** @returns the situations that never arose */
+function reportSituations({ situations }: Totals): readonly string[] {
+  for (const [name, times] of situations) console.log(`${String(times).padStart(7)} ${name}`);
+  return [...situations].filter(([, times]) => times === 0).map(([name]) => name);
 }
 
 function summarize(totals: Totals): void {

@@ -10,8 +10,13 @@ export class LogReplica {
   state: ClusterState = createClusterState();
 
   /** @param observe called after each event has been applied */
-  committed({ events, time, wall }: HistoryEntry, observe: (event: Event) => void): void {
+  committed(
+    { events, time, wall }: HistoryEntry,
+    observe: (event: Event) => void,
+    before?: (event: Event) => void,
+  ): void {
     for (const event of events) {
+      before?.(event);
       evolve(this.state, event, time, wall);
       observe(event);
     }

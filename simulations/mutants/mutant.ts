@@ -1,5 +1,7 @@
 // A mutant injects one classic bug by replacing text while the source is loaded. No file is modified, and production
 // code has no hooks for it.
+
+import type { WorldName } from "../worlds/index.ts";
 import type { RaftWorldOptions } from "../worlds/raft/options.ts";
 import type { BugNumber } from "./bugs.ts";
 
@@ -18,7 +20,7 @@ export interface Mutant {
   readonly why: string;
   readonly edits: readonly Edit[];
   /** The simulation that detects it. */
-  readonly world: "raft" | "cluster" | "preemption" | "kubernetes" | "mixed" | "backups" | "queue";
+  readonly world: WorldName;
   /** Skips seeds whose options are unlikely to expose the bug. */
   readonly likely?: (options: RaftWorldOptions) => boolean;
   /** The first seed to try. It detected the mutant when last updated. */

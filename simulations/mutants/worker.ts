@@ -7,6 +7,7 @@ import { registerHooks } from "node:module";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { CheckFailure } from "../checkers/check.ts";
+import { WORLDS, type WorldName } from "../worlds/index.ts";
 import { MUTANTS } from "./catalogue.ts";
 import { applyEdits, type Edit, type Mutant } from "./mutant.ts";
 
@@ -65,34 +66,7 @@ async function loadWorld(world: string, likely: Mutant["likely"]): Promise<Run> 
       return likely?.(options) === false ? null : new RaftWorld(options).run();
     };
   }
-  if (world === "preemption") {
-    const { preemptionSwarm } = await import("../worlds/preemption/options.ts");
-    const { PreemptionWorld } = await import("../worlds/preemption/world.ts");
-    return (seed, ticks) => new PreemptionWorld(preemptionSwarm(seed, ticks)).run();
-  }
-  if (world === "queue") {
-    const { queueSwarm } = await import("../worlds/queue/options.ts");
-    const { QueueWorld } = await import("../worlds/queue/world.ts");
-    return (seed, ticks) => new QueueWorld(queueSwarm(seed, ticks)).run();
-  }
-  if (world === "kubernetes") {
-    const { kubernetesSwarm } = await import("../worlds/kubernetes/options.ts");
-    const { KubernetesWorld } = await import("../worlds/kubernetes/world.ts");
-    return (seed, ticks) => new KubernetesWorld(kubernetesSwarm(seed, ticks)).run();
-  }
-  if (world === "mixed") {
-    const { mixedSwarm } = await import("../worlds/mixed/options.ts");
-    const { MixedWorld } = await import("../worlds/mixed/world.ts");
-    return (seed, ticks) => new MixedWorld(mixedSwarm(seed, ticks)).run();
-  }
-  if (world === "backups") {
-    const { backupsSwarm } = await import("../worlds/backups/options.ts");
-    const { BackupsWorld } = await import("../worlds/backups/world.ts");
-    return (seed, ticks) => new BackupsWorld(backupsSwarm(seed, ticks)).run();
-  }
-  const { swarmOptions } = await import("../worlds/cluster/options.ts");
-  const { World } = await import("../worlds/cluster/world.ts");
-  return (seed, ticks) => new World(swarmOptions(seed, ticks)).run();
+  return async (seed, ticks) => (await WORLDS[world as WorldName](seed, ticks, null)).run();
 }
 
 function toDetection(

@@ -2,12 +2,25 @@
 import type { Run } from "../../../src/frameworks/jobs/core/model.ts";
 import type { RunningJobs } from "../../../src/frameworks/jobs/core/ports.ts";
 import { parseJob } from "../../../src/frameworks/jobs/definitions/parse.ts";
-import { between } from "../../../src/kernel/random.ts";
+import { between, chance, pick } from "../../../src/kernel/random.ts";
 import type { SimContainer } from "../../../src/testkit/virtual/sim-runtime.ts";
 import { type Check, createCheck } from "../../checkers/check.ts";
-import { JOBS, type MixedMachine } from "../../worlds/mixed/machine.ts";
-import { CPUS, environmentOf, type Goal, LAB, SHOP, type UserObject, VOLUME } from "./objects.ts";
-import { User } from "./user.ts";
+import { type FrameworksMachine, JOBS } from "../../processes/frameworks-machine.ts";
+import {
+  environmentOf,
+  type Goal,
+  GRACE_SECONDS,
+  LAB,
+  nameOf,
+  objectOf,
+  SHOP,
+  type UserObject,
+  VOLUME,
+  type Waiting,
+  type Work,
+} from "./objects.ts";
+import { networksOf } from "./placement.ts";
+import { checkValid, type Response, User, type UserOptions } from "./user.ts";
 
 const check: Check = createCheck("acknowledged");
 
@@ -20,18 +33,56 @@ const SCHEDULE = {
 };
 /** Some runs outlast a restore. */
 const RUN_MS = [200, 2_000, 20_000];
+/** An array has more tasks than a simulation can finish. */
+export const ARRAY = "array";
+const ARRAY_TASKS = 5_000;
+const ARRAY_RUN_MS = [30_000, 30_000, 3_600_000];
+/** These jobs have large tasks, or are gangs. */
+const TRAINING = "train";
+
+/** The roles that run only jobs. */
+export function trainingRoles(areNested: boolean): readonly string[] {
+  return areNested ? ["ml/vision", "ml/speech"] : ["vision", "speech"];
+}
 
 export class JobsUser extends User<RunningJobs> {
   readonly store = JOBS;
   protected readonly prefix = "job/";
-  protected readonly objects: readonly UserObject[] = [
-    { kind: "job", namespace: "", name: CRON, hasVolume: false },
-    { kind: "job", namespace: SHOP, name: "report", hasVolume: true },
-    { kind: "job", namespace: LAB, name: "report", hasVolume: false },
-    { kind: "job", namespace: "", name: "report", hasVolume: false },
-  ];
   /** The acknowledged runs that have not ended, by id. */
   #runs = new Map<string, UserObject>();
+
+  constructor(options: UserOptions) {
+    const { volumes, nestedRoles, cron, gangs } = options.has;
+    super(options, [
+      ...(cron ? [objectOf("job", "*", CRON)] : []),
+      ...(gangs ? trainingRoles(nestedRoles).map((role, at) => objectOf("job", role, TRAINING + at)) : []),
+      objectOf("job", LAB, "report"),
+      objectOf("job", SHOP, "report", volumes),
+      objectOf("job", "*", "report"),
+    ]);
+  }
+
+  /** Fills the cluster, or a role's quota. */
+  startArray(): void {
+    const { random, has } = this.options;
+    const role = pick(random, [LAB, SHOP, "*", ...trainingRoles(has.nestedRoles)]);
+    const object = objectOf("job", role, ARRAY + this.goals.size);
+    this.want(object, { work: this.define(object, this.#drawTimes(ARRAY_RUN_MS)), count: ARRAY_TASKS });
+  }
+
+  removeArrays(): void {
+    for (const object of this.goals.keys()) if (object.name.startsWith(ARRAY)) this.want(object, null);
+  }
+
+  waiting(): readonly Waiting[] {
+    const active = [...(this.core?.state().runs.values() ?? [])].filter(({ run }) => run.end === undefined);
+    return active.flatMap(({ run, live, finished }) => {
+      const work = this.options.view.workIn(run.work.env);
+      const missing = run.work.instances - live - finished;
+      if (work === undefined || missing === 0 || run.stopping !== undefined) return [];
+      return work.gang && live > 0 ? [] : { work, together: work.gang ? missing : 1 };
+    });
+  }
 
   override mark(): () => void {
     const [rollBack, runs] = [super.mark(), new Map(this.#runs)];
@@ -44,7 +95,7 @@ export class JobsUser extends User<RunningJobs> {
   override checkStore(): void {
     super.checkStore();
     for (const id of this.#runs.keys()) {
-      const [entry] = this.options.replica.stored(this.store, `run/${id}`);
+      const [entry] = this.stored(`run/${id}`);
       check(entry !== undefined, "an acknowledged run is not in the store", () => ({ id }));
       const { end }: Run = JSON.parse(entry.value);
       if (end === undefined) continue;
@@ -54,51 +105,93 @@ export class JobsUser extends User<RunningJobs> {
   }
 
   override whyNotDone(running: readonly SimContainer[]): string | null {
-    const [id] = [...this.#runs].find(([, { namespace }]) => namespace !== LAB) ?? [];
+    const waiting = this.waiting().map(({ work }) => nameOf(work));
+    const [id] = [...this.#runs].find(([, object]) => !waiting.includes(nameOf(object))) ?? [];
     return super.whyNotDone(running) ?? (id === undefined ? null : `the run ${id} has not ended`);
   }
 
-  protected override areExpected(_object: UserObject, goal: Goal, markers: readonly unknown[]): boolean {
-    return goal !== null || markers.length === 0;
+  protected override areExpected(): boolean {
+    return true;
   }
 
-  protected coreOf({ jobs }: MixedMachine): RunningJobs | undefined {
+  protected coreOf({ jobs }: FrameworksMachine): RunningJobs | undefined {
     return jobs;
   }
 
-  protected drawCount({ namespace }: UserObject): number {
-    return between(this.options.random, 1, namespace === LAB ? 5 : 2);
+  protected drawFields({ name }: UserObject): Partial<Work> {
+    const { random } = this.options;
+    const times = this.#drawTimes(RUN_MS);
+    if (!name.startsWith(TRAINING)) return times;
+    if (chance(random, 1 / 3)) return { ...times, cpus: between(random, 3, 4) };
+    return {
+      ...times,
+      gang: true,
+      cpus: pick(random, [1, 2, 2]),
+      ...(chance(random, 1 / 3) && { colocateBy: "rack" }),
+    };
   }
 
-  protected async apply(jobs: RunningJobs, object: UserObject, goal: Goal): Promise<void> {
-    const id = object.namespace === "" ? object.name : `${object.namespace}.${object.name}`;
+  #drawTimes(choicesMs: readonly number[]): Partial<Work> {
+    const { random, has } = this.options;
+    const runMs = pick(random, choicesMs);
+    if (!has.timeLimits) return { runMs };
+    const timeLimitSeconds = Math.ceil((runMs / 1_000) * pick(random, [0.5, 1.1, 1.1, 1.1, 3]));
+    return { runMs, backfill: chance(random, 1 / 4), ...(chance(random, 5 / 6) && { timeLimitSeconds }) };
+  }
+
+  protected drawCount({ namespace, gang }: Work): number {
+    return between(this.options.random, gang ? 2 : 1, gang || namespace === LAB ? 4 : 2);
+  }
+
+  protected async apply(jobs: RunningJobs, object: UserObject, goal: Goal): Promise<Response> {
+    const id = nameOf(object);
     if (goal === null) {
       for (const [runId, owner] of this.#runs) if (owner === object) this.#runs.delete(runId);
       // The only possible refusal is that the job does not exist.
       await jobs.remove(id, { stopRuns: true });
-      return;
+      return "acknowledged";
     }
-    const parsed = parseJob({ id, run: runSpecOf(object, goal), schedules: id === CRON ? [SCHEDULE] : [] });
-    const defined = parsed.ok ? await jobs.define(parsed.value, "upsert") : parsed;
+    const parsed = parseJob({ id, run: runSpecOf(goal), schedules: id === CRON ? [SCHEDULE] : [] });
+    checkValid(parsed.ok, "a job was refused", () => ({ id, parsed }));
+    const defined = await jobs.define(parsed.value, "upsert");
     if (!defined.ok) throw new Error(JSON.stringify(defined.error));
-    if (id === CRON) return;
+    if (id === CRON) return "acknowledged";
     const started = await jobs.start(id);
     if (!started.ok) throw new Error(JSON.stringify(started.error));
-    this.#runs.set(started.value.id, object);
+    if (!overruns(goal.work)) this.#runs.set(started.value.id, object);
+    return "acknowledged";
   }
 }
 
-function runSpecOf(object: UserObject, { release, count }: NonNullable<Goal>): object {
+function overruns({ runMs = 0, timeLimitSeconds = Infinity }: Work): boolean {
+  return runMs >= timeLimitSeconds * 1_000;
+}
+
+function runSpecOf({ work, count }: NonNullable<Goal>): object {
+  const {
+    cpus,
+    mem,
+    gpus,
+    role,
+    priority,
+    gang,
+    colocateBy,
+    timeLimitSeconds,
+    backfill,
+    constraints = [],
+  } = work;
   return {
+    ...{ cpus, mem, gpus, role, priority, gang, colocateBy, timeLimitSeconds, backfill },
     cmd: "simulated",
-    cpus: CPUS,
-    mem: 32,
     instances: count,
-    role: object.namespace || "*",
-    env: environmentOf(object, release, RUN_MS[release % RUN_MS.length] ?? 0),
+    env: environmentOf(work),
     docker: { image: "job" },
-    networks: [{ mode: "container/bridge" }],
-    volumes: object.hasVolume ? [VOLUME] : [],
-    restart: { policy: "ON_FAILURE", maxBackoffSeconds: 5 },
+    networks: work.gang && !work.usesClusterNetwork ? [{ mode: "host" }] : networksOf(work),
+    volumes: work.hasVolume ? [VOLUME] : [],
+    placement: {
+      constraints: constraints.map(([attribute, operator, value]) => ({ attribute, operator, value })),
+    },
+    taskKillGracePeriodSeconds: GRACE_SECONDS,
+    restart: overruns(work) ? { policy: "NEVER" } : { policy: "ON_FAILURE", maxBackoffSeconds: 5 },
   };
 }

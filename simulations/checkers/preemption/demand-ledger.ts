@@ -34,13 +34,25 @@ export class DemandLedger {
     const [demand] = named;
     if (statement === undefined || demand === undefined) return { min: 0, max: 0 };
     const launched = statement.launches.filter((launch) => fits(demand, launch));
-    const alike = demands.filter((each) => isAlike(each, demand));
-    const exact = launched.filter((launch) => isAlike(launch, demand));
+    const alike = demands.filter((each) => named.some((own) => isAlike(each, own)));
+    const exact = launched.filter((launch) => isAlike(launch, demand) && mustCount(launch, alike));
     return {
       min: countOf(named) - launched.length,
       max: Math.min(countOf(named), countOf(alike) - exact.length),
     };
   }
+}
+
+/** A statement may overtake a launch that it has already taken into account. */
+function mustCount({ terms }: TaskLaunched, demands: readonly Demand[]): boolean {
+  if (terms?.demandId !== undefined) return demands.some(({ id }) => id === terms.demandId);
+  return demands.every(
+    (each) =>
+      each.constraints === null &&
+      each.excludedAgentIds.length === 0 &&
+      each.agentId === null &&
+      each.agentIds === undefined,
+  );
 }
 
 function countOf(demands: readonly Demand[]): number {

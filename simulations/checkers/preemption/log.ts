@@ -1,15 +1,13 @@
-// Checks every preemption in the committed log. It replays the log for the tasks and agents, but keeps its own record of
+// Checks every preemption in the committed log. It reads the state for the tasks and agents, but keeps its own record of
 // demand and holds, and does not use the code that selects victims.
 import type { AgentId } from "../../../src/kernel/ids.ts";
-import type { HistoryEntry } from "../../../src/master/types.ts";
 import type { Event, TaskLaunched } from "../../../src/state/events.ts";
-import { evolve } from "../../../src/state/evolve.ts";
 import type { ClusterState, Task } from "../../../src/state/model.ts";
 import type { Outcome, Preemption } from "../../../src/state/scheduling/model.ts";
-import { createClusterState } from "../../../src/state/snapshot.ts";
 import { type Check, createCheck } from "../check.ts";
+import type { LogReplica } from "../log-replica.ts";
 import { DemandLedger } from "./demand-ledger.ts";
-import { capacityOf, cpusOf, guaranteeOf, liveTasks, totalCpus } from "./usage.ts";
+import { capacityOf, cpusOf, guaranteeOf, isWithin, lineageOf, liveTasks, totalCpus } from "./usage.ts";
 
 const checkNeeded: Check = createCheck("preemption-needed");
 const checkHeld: Check = createCheck("freed-resources-held");
@@ -18,7 +16,6 @@ const checkProtected: Check = createCheck("victims-protected");
 
 /** A hold must survive for at least this long after an election. */
 const FAILOVER_MS = 10_000;
-const LATEST_MAX = 6;
 
 /** A preemption whose hold has not ended. */
 interface Claim {
@@ -29,32 +26,27 @@ interface Claim {
 }
 
 export class PreemptionLog {
-  readonly state: ClusterState = createClusterState();
-  /** The number of victims that were killed. */
-  preempted = 0;
-  /** The last few preemptions that killed victims, oldest first. */
-  latest: readonly { readonly atMs: number; readonly text: string }[] = [];
+  readonly #replica: LogReplica;
   readonly #demand = new DemandLedger();
   readonly #claims = new Map<number, Claim>();
   /** The waiting work whose hold was lost in a leader change, as preemptions by framework. */
   readonly #abandoned = new Map<string, Preemption>();
 
-  /** @param atMs the simulation's time */
-  committed({ events, time, wall }: HistoryEntry, atMs: number): void {
-    for (const event of events) {
-      this.#observe(event, wall, atMs);
-      evolve(this.state, event, time, wall);
-      if (event.kind === "TaskLaunched") this.#forgetUsedClaims();
-    }
+  constructor(replica: LogReplica) {
+    this.#replica = replica;
+  }
+
+  get state(): ClusterState {
+    return this.#replica.state;
   }
 
   /** Sees the state before the event. */
-  #observe(event: Event, wall: number, atMs: number): void {
+  observe(event: Event, wall: number): void {
+    this.#forgetUsedClaims();
     if (event.kind === "DemandStated") this.#demand.stated(event);
     else if (event.kind === "TaskLaunched") this.#launched(event);
     else if (event.kind === "PreemptionStarted") this.#started(event.preemption);
-    else if (event.kind === "PreemptionAdvanced" && event.phase === "stopping")
-      this.#enforced(event.id, atMs);
+    else if (event.kind === "PreemptionAdvanced" && event.phase === "stopping") this.#enforced(event.id);
     else if (event.kind === "PreemptionReleased" || event.kind === "PreemptionEnded")
       this.#ended(event.id, event.outcome, wall);
     else if (event.kind === "LeaderElected")
@@ -72,10 +64,12 @@ export class PreemptionLog {
     }));
     this.#checkWaiting(preemption);
     for (const { role, reason } of victims)
-      if (reason !== null && role !== preemption.role) this.#checkGuarantee(role, preemption);
+      if (reason?.kind === "guarantee" || reason?.kind === "fair-share")
+        for (const each of lineageOf(role))
+          if (!isWithin(preemption.role, each)) this.#checkGuarantee(each, preemption);
   }
 
-  #enforced(id: number, atMs: number): void {
+  #enforced(id: number): void {
     const claim = this.#claims.get(id);
     if (claim === undefined || claim.isEnforced) return;
     claim.isEnforced = true;
@@ -90,9 +84,6 @@ export class PreemptionLog {
       () => ({ room, preemption }),
     );
     for (const victim of victims) this.#checkBudget(victim, preemption);
-    this.preempted += victims.length;
-    const text = `${preemption.name} preempted ${victims.map((task) => task.id).join(" and ")}`;
-    this.latest = [...this.latest, { atMs, text }].slice(-LATEST_MAX);
   }
 
   #ended(id: number, outcome: Outcome, wall: number): void {
@@ -140,8 +131,8 @@ export class PreemptionLog {
   }
 
   #checkGuarantee(role: string, preemption: Preemption): void {
-    const kept = liveTasks(this.state).filter((task) => task.role === role && !this.#isClaimed(task));
-    const cpus = totalCpus(kept) + heldBy(this.#open().filter((each) => each.role === role));
+    const kept = liveTasks(this.state).filter((task) => isWithin(task.role, role) && !this.#isClaimed(task));
+    const cpus = totalCpus(kept) + heldBy(this.#open().filter((each) => isWithin(each.role, role)));
     const guarantee = guaranteeOf(this.state, role);
     checkProtected(cpus >= guarantee, "preemption takes a role below its guarantee", () => ({
       role,

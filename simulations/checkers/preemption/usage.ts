@@ -1,4 +1,4 @@
-// CPU accounting for the preemption checkers, in thousandths. Their world has flat roles, and only CPUs are scarce.
+// CPU accounting for the preemption checkers, in thousandths.
 import { type Resources, scalarOf } from "../../../src/allocator/index.ts";
 import { type AgentId, asId } from "../../../src/kernel/ids.ts";
 import type { ClusterState, Task } from "../../../src/state/model.ts";
@@ -23,4 +23,13 @@ export function capacityOf({ allocator }: ClusterState, agentId: AgentId): numbe
 
 export function guaranteeOf({ allocator }: ClusterState, role: string): number {
   return allocator.roles.get(asId(role))?.quota?.guarantees.get("cpus") ?? 0;
+}
+
+export function isWithin(role: string, ancestor: string): boolean {
+  return role === ancestor || role.startsWith(`${ancestor}/`);
+}
+
+/** The role's ancestors from the top, and the role. */
+export function lineageOf(role: string): readonly string[] {
+  return role.split("/").map((_, at, parts) => parts.slice(0, at + 1).join("/"));
 }

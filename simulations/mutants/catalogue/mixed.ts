@@ -6,7 +6,7 @@ function edit(file: string, old: string, replacement: string): Edit {
 }
 
 function mutant(id: string, seed: number, why: string, ...edits: readonly Edit[]): Mutant {
-  return { id, why, edits, world: "mixed", seed, ticks: 2_000 };
+  return { id, why, edits, world: "mixed", seed, ticks: 4_000 };
 }
 
 export const MIXED_MUTANTS: readonly Mutant[] = [

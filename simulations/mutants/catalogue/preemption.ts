@@ -6,7 +6,7 @@ function edit(file: string, old: string, replacement: string): Edit {
 }
 
 function mutant(id: string, seed: number, why: string, ...edits: readonly Edit[]): Mutant {
-  return { id, why, edits, world: "preemption", seed, ticks: 3_000 };
+  return { id, why, edits, world: "preemption", seed, ticks: 4_000 };
 }
 
 export const PREEMPTION_MUTANTS: readonly Mutant[] = [

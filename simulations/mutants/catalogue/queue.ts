@@ -6,7 +6,7 @@ function edit(file: string, old: string, replacement: string): Edit {
 }
 
 function mutant(id: string, seed: number, why: string, ...edits: readonly Edit[]): Mutant {
-  return { id, why, edits, world: "queue", seed, ticks: 18_000 };
+  return { id, why, edits, world: "queue", seed, ticks: 4_000 };
 }
 
 export const QUEUE_MUTANTS: readonly Mutant[] = [

@@ -53,6 +53,8 @@ export interface RunResult {
   readonly events: number;
   readonly interrupted: boolean;
   readonly counts: Readonly<Record<string, number>>;
+  /** How often each situation arose that the world is meant to cover. */
+  readonly situations?: Readonly<Record<string, number>>;
 }
 
 /** Prints one line of the trace. */

@@ -2,7 +2,7 @@
 import type { EventLoop, Incarnation } from "../../../src/testkit/virtual/event-loop.ts";
 import type { ApiServer } from "../../actors/kubernetes/api-server.ts";
 import type { Extender } from "../../actors/kubernetes/kube-scheduler.ts";
-import type { SimDriver } from "./machine.ts";
+import type { SimDriver } from "../../processes/kubernetes-machine.ts";
 
 const LATENCY_US = 1_000;
 /** How soon kube-scheduler notices that the leader's term has ended. */

@@ -12,8 +12,8 @@ import { SimExecutor } from "../../actors/kubernetes/executor.ts";
 import { KubeScheduler } from "../../actors/kubernetes/kube-scheduler.ts";
 import { PodLedger } from "../../checkers/kubernetes/pod-ledger.ts";
 import type { LogReplica } from "../../checkers/log-replica.ts";
+import type { SimDriver } from "../../processes/kubernetes-machine.ts";
 import { createGateway } from "./gateway.ts";
-import type { SimDriver } from "./machine.ts";
 import { isExecutor, type KubernetesOptions } from "./options.ts";
 
 const SYNC_MS = 500;

@@ -6,7 +6,7 @@ import type { AgentMachineOptions } from "../../../src/testkit/machines/agent-ma
 import type { ContainerObserver } from "../../../src/testkit/virtual/sim-runtime.ts";
 import { agentMachineOptions } from "../cluster/agent-options.ts";
 import type { SimOptions } from "../cluster/options.ts";
-import { servicesSwarm } from "../services/options.ts";
+import { frameworkSwarm } from "../framework-options.ts";
 
 export const KUBERNETES_TICKS = 6_000;
 export const KUBERNETES_ROLE = "kubernetes";
@@ -35,7 +35,7 @@ export const ACTIONS = [
 export type Action = (typeof ACTIONS)[number];
 
 export function kubernetesSwarm(seed: string, ticks: number): KubernetesOptions {
-  const options = servicesSwarm(seed, ticks);
+  const options = frameworkSwarm(seed, ticks);
   const random = seededRandom(`kubernetes ${seed}`);
   // With all faults at their usual rates, a node rarely lives for long enough to get pods.
   const slowdown = pick(random, [2, 8, 32]);

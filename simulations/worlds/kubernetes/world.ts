@@ -13,10 +13,10 @@ import { Team } from "../../actors/team.ts";
 import { whyNodesRemain, whyPodsWait, whyReplicasDiffer } from "../../checkers/kubernetes/convergence.ts";
 import { LogReplica } from "../../checkers/log-replica.ts";
 import { scheduleFaults } from "../../faults/schedule.ts";
+import { KubernetesMachine, type SimDriver } from "../../processes/kubernetes-machine.ts";
+import { TeamMachine } from "../../processes/team-machine.ts";
 import type { Printer, RunResult } from "../cluster/world.ts";
 import { FrameworkWorld, named } from "../framework-world.ts";
-import { TeamMachine } from "../preemption/team-machine.ts";
-import { KubernetesMachine, type SimDriver } from "./machine.ts";
 import { KubernetesModel } from "./model.ts";
 import { ACTIONS, type Action, agentOptions, COMPETITOR_ROLE, type KubernetesOptions } from "./options.ts";
 

@@ -1,27 +1,32 @@
 // The repairs world: two apps that nobody changes, the settings of `tepui setup`, and long faults that stop no container.
 // Its invariant is that the cluster stops no instance that an app still needs.
 
-import { seededRandom } from "../../../src/kernel/random.ts";
 import type { HistoryEntry } from "../../../src/master/types.ts";
-import { MASS_LOSS_REMOVAL_INTERVAL_MS } from "../../../src/state/limits.ts";
 import type { SimNetwork } from "../../../src/testkit/virtual/sim-network.ts";
-import type { SimContainer } from "../../../src/testkit/virtual/sim-runtime.ts";
+import { COMMAND_VARIABLES, type SimContainer } from "../../../src/testkit/virtual/sim-runtime.ts";
 import { type Check, createCheck } from "../../checkers/check.ts";
+import { ServicesMachine } from "../../processes/services-machine.ts";
 import { type SimOptions, TICK_MS } from "../cluster/options.ts";
 import type { Printer, RunResult } from "../cluster/world.ts";
+import { frameworkSwarm } from "../framework-options.ts";
 import { FrameworkWorld, named } from "../framework-world.ts";
-import { ServicesMachine } from "../services/machine.ts";
-import { servicesSwarm } from "../services/options.ts";
-import { User } from "../services/user.ts";
+import { SETUP_SETTINGS } from "../setup-settings.ts";
 
 const check: Check = createCheck("repairs-do-no-harm");
 /** Each has as many instances as there are agents, so no other agent can replace an instance of the second. */
 const APPS = { "/movable": {}, "/unique": { constraints: [["hostname", "UNIQUE"]] } };
+const APP = {
+  cmd: "simulated",
+  cpus: 0.1,
+  mem: 32,
+  portDefinitions: [],
+  env: { [COMMAND_VARIABLES.runMs]: "Infinity" },
+};
 const SETTLE_MS = 60_000;
 export const REPAIRS_TICKS = 40_000;
 
 export function repairsSwarm(seed: string, ticks: number): SimOptions {
-  const options = servicesSwarm(seed, ticks);
+  const options = frameworkSwarm(seed, ticks);
   const outageMs = { low: 20_000, high: 120_000 };
   return {
     ...options,
@@ -33,11 +38,7 @@ export function repairsSwarm(seed: string, ticks: number): SimOptions {
     },
     downMs: outageMs,
     cutMs: outageMs,
-    settings: {
-      frameworkReconnectMs: 600_000,
-      agentReconnectMs: 30_000,
-      agentRemovalLimit: { intervalMs: MASS_LOSS_REMOVAL_INTERVAL_MS, scope: "mass-loss" },
-    },
+    settings: SETUP_SETTINGS,
     workload: { ...options.workload, launchFailure: 0 },
   };
 }
@@ -57,11 +58,7 @@ export class RepairsWorld extends FrameworkWorld {
   /** @param script replaces the random faults */
   async run(script?: () => Promise<void>): Promise<RunResult> {
     await this.boot();
-    const { loop, trace } = this;
-    for (const [id, overrides] of Object.entries(APPS)) {
-      const user = new User({ loop, trace, overrides, machines: this.#machines, random: seededRandom(id) });
-      user.deployOnly(id, { instances: this.agents.length, release: 1 });
-    }
+    await this.until("services", () => this.#deploy(), SETTLE_MS / TICK_MS, "the apps were not deployed");
     await this.#settle();
     Object.assign(this.counts, { elections: 0, launched: 0 });
     if (script === undefined) this.startFaults();
@@ -93,6 +90,14 @@ export class RepairsWorld extends FrameworkWorld {
     check(others.length >= this.agents.length, "an instance was killed without a replacement", () => ({
       taskId,
     }));
+  }
+
+  #deploy(): string | null {
+    const active = this.#machines.find(({ services }) => services !== undefined);
+    if (active === undefined) return "no process is active";
+    for (const [id, fields] of Object.entries(APPS))
+      void active.putApp(id, { ...APP, ...fields, instances: this.agents.length }, true);
+    return null;
   }
 
   #containersOf(id: string | undefined): readonly SimContainer[] {

@@ -18,6 +18,7 @@ import {
   masterFiles,
   raftAddressOf,
 } from "../../../host/setup/machines.ts";
+import { NEW_CLUSTER } from "../../../host/setup/new-cluster.ts";
 import { createCa, type KeyPair } from "../../../http/ca.ts";
 import {
   DEFAULT_PORTS,
@@ -60,8 +61,6 @@ interface SavedPlan extends Pick<ClusterPlan, (typeof SAVED_FIELDS)[number]> {
   readonly install?: InstallOptions;
 }
 
-/** It must stay well above the 20 s in which agents notice that the leading master has lost power. */
-const AGENT_RECONNECT_SECONDS = 30;
 const CLOUD_DIR = "cloud-init";
 const NAME = /^[A-Za-z0-9][A-Za-z0-9._-]*$/;
 /** These are siblings of the machines' directories. A machine with such a name would receive their contents. */
@@ -155,14 +154,14 @@ async function setup(name: string, flags: SetupFlags): Promise<void> {
   if (reused !== undefined)
     throw new Error(`${name}/${reused.name} exists: a machine cannot have the name of a removed one`);
   const region = isNew ? newRegion(flags, cluster, masters) : existing.region;
-  const preemption = isNew || existing.preemption;
+  const { preemption, agentReconnectTimeout } = isNew ? NEW_CLUSTER : existing;
   const plan: ClusterPlan = {
     cluster,
     masters,
     agents,
     region,
     preemption,
-    agentReconnectTimeout: isNew ? AGENT_RECONNECT_SECONDS : existing.agentReconnectTimeout,
+    agentReconnectTimeout,
     encryptNetwork: flags.encryptNetwork === true || existing.encryptNetwork,
     servicesPort: isNew ? newServicesPort(flags, masters, agents) : existing.servicesPort,
     servicesSparePort: isNew ? newSparePort(flags, masters, agents) : existing.servicesSparePort,

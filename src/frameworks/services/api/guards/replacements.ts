@@ -7,9 +7,11 @@ import type { ChangeOptions, ChangeResult, DeploymentConflict, ReplacementCheck 
 import type { DesiredState } from "../../model.ts";
 import type { ApiContext } from "../context.ts";
 
+type Context = Pick<ApiContext, "services" | "clock">;
+
 /** The core cannot wait for the masters, so a change that needs checks is abandoned, and repeated after them. */
 export async function changeIfReplaceable<ChangeError>(
-  context: ApiContext,
+  context: Context,
   change: (desired: DesiredState, version: string) => Result<DesiredState, ChangeError>,
   options: ChangeOptions,
 ): Promise<Result<ChangeResult, ChangeError | DeploymentConflict | Rejection>> {
@@ -28,7 +30,7 @@ export async function changeIfReplaceable<ChangeError>(
 }
 
 async function refusalOf(
-  { services, clock }: ApiContext,
+  { services, clock }: Context,
   check: ReplacementCheck,
   deadlineMs: number,
 ): Promise<string | undefined> {

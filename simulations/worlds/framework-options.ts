@@ -1,16 +1,15 @@
-// Derives the parameters of a services run from its seed. The cluster and its faults are those of the cluster world.
-// The frameworks are two services processes, which crash frequently.
-import { pick, seededRandom } from "../../../src/kernel/random.ts";
-import { type SimOptions, swarmOptions } from "../cluster/options.ts";
+// The parameters that the worlds with built-in frameworks share. The cluster and its faults are those of the cluster
+// world. The frameworks run in two services processes, which crash frequently.
+import { pick, seededRandom } from "../../src/kernel/random.ts";
+import { type SimOptions, swarmOptions } from "./cluster/options.ts";
 
 /**
  * Ticks within which a healed cluster must reach the desired state. Instances that return late are found only by the
  * next reconciliation.
  */
 const CONVERGENCE_TICKS_MAX = 120_000;
-export const SERVICES_TICKS = 6_000;
 
-export function servicesSwarm(seed: string, ticks: number): SimOptions {
+export function frameworkSwarm(seed: string, ticks: number): SimOptions {
   const options = swarmOptions(seed, ticks);
   const random = seededRandom(`services ${seed}`);
   // Excluded because this fault can end after the cluster has been healed.

@@ -1,28 +1,28 @@
 // A machine that runs the Kubernetes framework's core and etcd adapter on the production runtime. `SimDriver` replaces driver/.
 
-import type { Pod } from "../../../src/frameworks/kubernetes/client/types.ts";
-import { classify } from "../../../src/frameworks/kubernetes/core/adoption.ts";
-import { KubernetesCore } from "../../../src/frameworks/kubernetes/core/core.ts";
-import { BUDGETS } from "../../../src/frameworks/kubernetes/core/demand.ts";
-import type { Entry, Input, KubernetesAction } from "../../../src/frameworks/kubernetes/core/model.ts";
-import { type ClusterSpec, frameworkNameOf } from "../../../src/frameworks/kubernetes/model.ts";
-import { CORE_RECORDS, encodeEntry } from "../../../src/frameworks/kubernetes/records/executors.ts";
-import { NO_CLAIMS } from "../../../src/frameworks/kubernetes/storage/claims.ts";
-import type { RuntimePorts } from "../../../src/frameworks/runtime/core.ts";
-import type { BuiltInFramework } from "../../../src/frameworks/runtime/runner.ts";
-import { FrameworkRuntime } from "../../../src/frameworks/runtime/runtime.ts";
-import { Store, type StoreEntry } from "../../../src/frameworks/sdk/index.ts";
-import type { Platform } from "../../../src/frameworks/sdk/platform.ts";
-import { type Deferred, deferred } from "../../../src/kernel/deferred.ts";
-import type { Clock, Network, Random } from "../../../src/kernel/ports.ts";
-import { type ClusterEnvironment, Machine } from "../../../src/testkit/machines/machine.ts";
-import { membersOf } from "../../../src/testkit/machines/master-machine.ts";
-import { SimTransport } from "../../../src/testkit/machines/sdk-transport.ts";
-import type { Incarnation } from "../../../src/testkit/virtual/event-loop.ts";
-import { EtcdServer } from "../../actors/etcd/server.ts";
-import type { ApiServer } from "../../actors/kubernetes/api-server.ts";
-import type { Extender } from "../../actors/kubernetes/kube-scheduler.ts";
-import { probe } from "../services/machine.ts";
+import type { Pod } from "../../src/frameworks/kubernetes/client/types.ts";
+import { classify } from "../../src/frameworks/kubernetes/core/adoption.ts";
+import { KubernetesCore } from "../../src/frameworks/kubernetes/core/core.ts";
+import { BUDGETS } from "../../src/frameworks/kubernetes/core/demand.ts";
+import type { Entry, Input, KubernetesAction } from "../../src/frameworks/kubernetes/core/model.ts";
+import { type ClusterSpec, frameworkNameOf } from "../../src/frameworks/kubernetes/model.ts";
+import { CORE_RECORDS, encodeEntry } from "../../src/frameworks/kubernetes/records/executors.ts";
+import { NO_CLAIMS } from "../../src/frameworks/kubernetes/storage/claims.ts";
+import type { RuntimePorts } from "../../src/frameworks/runtime/core.ts";
+import type { BuiltInFramework } from "../../src/frameworks/runtime/runner.ts";
+import { FrameworkRuntime } from "../../src/frameworks/runtime/runtime.ts";
+import { Store, type StoreEntry } from "../../src/frameworks/sdk/index.ts";
+import type { Platform } from "../../src/frameworks/sdk/platform.ts";
+import { type Deferred, deferred } from "../../src/kernel/deferred.ts";
+import type { Clock, Network, Random } from "../../src/kernel/ports.ts";
+import { type ClusterEnvironment, Machine } from "../../src/testkit/machines/machine.ts";
+import { membersOf } from "../../src/testkit/machines/master-machine.ts";
+import { SimTransport } from "../../src/testkit/machines/sdk-transport.ts";
+import type { Incarnation } from "../../src/testkit/virtual/event-loop.ts";
+import { EtcdServer } from "../actors/etcd/server.ts";
+import type { ApiServer } from "../actors/kubernetes/api-server.ts";
+import type { Extender } from "../actors/kubernetes/kube-scheduler.ts";
+import { probe } from "./services-machine.ts";
 
 const API_PORT = 8080;
 
@@ -101,7 +101,7 @@ export function simulatedKubernetes(options: FrameworkOptions): BuiltInFramework
   });
   return {
     store: new Store({ masters, name, platform }),
-    scheduler: { masters, name, platform, user: "root" },
+    scheduler: { masters, name, platform, user: "root", gpus: true },
     isTiedToStore: true,
     records: CORE_RECORDS,
     encode: encodeEntry,

@@ -56,7 +56,8 @@ export class RunsOnce {
     check(other?.life.alive !== true, `a ${ownerOf(container)?.kind} runs twice`, details(other));
     check(!this.#succeeded.has(unit), "a task that has succeeded runs again", details(other));
     this.#latest.set(unit, container);
-    this.#attempts.set(taskId, unit);
+    // All tasks of a gang start again if one is retried.
+    if (spec.environment.RANK === undefined) this.#attempts.set(taskId, unit);
     const { TEPUI_RUN: run, TEPUI_SCHEDULED_AT: at } = spec.environment;
     if (at === undefined) return;
     const first = this.#occurrences.get(at) ?? run;

@@ -1,10 +1,10 @@
 // A machine that runs a team's scheduler.
-import type { Clock, Random } from "../../../src/kernel/ports.ts";
-import { type ClusterEnvironment, Machine } from "../../../src/testkit/machines/machine.ts";
-import { membersOf } from "../../../src/testkit/machines/master-machine.ts";
-import { SimTransport } from "../../../src/testkit/machines/sdk-transport.ts";
-import type { Incarnation } from "../../../src/testkit/virtual/event-loop.ts";
-import type { Team } from "../../actors/team.ts";
+import type { Clock, Random } from "../../src/kernel/ports.ts";
+import { type ClusterEnvironment, Machine } from "../../src/testkit/machines/machine.ts";
+import { membersOf } from "../../src/testkit/machines/master-machine.ts";
+import { SimTransport } from "../../src/testkit/machines/sdk-transport.ts";
+import type { Incarnation } from "../../src/testkit/virtual/event-loop.ts";
+import type { Team } from "../actors/team.ts";
 
 export class TeamMachine extends Machine {
   readonly team: Team;

@@ -4,7 +4,7 @@
 import type { Event } from "../../../src/state/events.ts";
 import type { AgentMachine } from "../../../src/testkit/machines/agent-machine.ts";
 import type { SimContainer } from "../../../src/testkit/virtual/sim-runtime.ts";
-import { ownerOf, VOLUME } from "../../actors/users/objects.ts";
+import { objectOf, ownerOf, VOLUME } from "../../actors/users/objects.ts";
 import { type Check, createCheck } from "../check.ts";
 
 const check: Check = createCheck("namespaces");
@@ -25,7 +25,11 @@ export class NamespaceUsage {
     const { namespace } = ownerOf(container) ?? {};
     if (namespace === undefined) return;
     const role = this.#roles.get(taskId);
-    check(role === (namespace || "*"), "a task is charged to another namespace", () => ({ taskId, role }));
+    check(
+      role !== undefined && objectOf("app", role, "").namespace === namespace,
+      "a task is charged to another namespace",
+      () => ({ taskId, role }),
+    );
     const mount = spec.volumes?.find(({ target }) => target === VOLUME.containerPath);
     if (mount === undefined) return;
     const [, token] = [...volumes.dirs].find(([path]) => mount.source.includes(path)) ?? [];

@@ -1,0 +1,139 @@
+// A service is below its minimum only through a fault, and not for long. The scheduler stops no instance that the minimum
+// needs. After a crash, a reboot or the stop for an update, a service or a container gets back what it had.
+import { minOf } from "../../../src/kernel/lists.ts";
+import type { Event } from "../../../src/state/events.ts";
+import { idOf, minimumOf, type Work } from "../../actors/users/objects.ts";
+import { type Check, createCheck } from "../check.ts";
+import { fitsAgents } from "./room.ts";
+import type { ClusterView, SeenTask } from "./view.ts";
+
+const checkKept: Check = createCheck("minimum-is-kept");
+const checkReturns: Check = createCheck("service-returns");
+
+/** Covers the grace period and the restart's backoff. */
+const OUTAGE_MS_MAX = 20_000;
+/** The time that a change takes to reach the framework, and that a new instance takes to count as ready. */
+const DELAY_MS = 4_000;
+/** The time that the cluster takes to notice all consequences of the faults. */
+const RECOVERY_MS = 30_000;
+const FAILED: readonly string[] = ["TASK_FAILED", "TASK_LOST", "TASK_GONE", "TASK_DROPPED"];
+
+interface Outage {
+  readonly atMs: number;
+  readonly cause: "crash" | "stop";
+  readonly taskId: string;
+  /** The definition that must start. */
+  readonly work: Work;
+  /** The number of tasks that ends the outage. */
+  readonly needed: number;
+}
+
+export class Minimums {
+  readonly #view: ClusterView;
+  #outages: Outage[] = [];
+
+  constructor(view: ClusterView) {
+    this.#view = view;
+  }
+
+  whyUndecided(): string | null {
+    return this.#outages.map(({ work }) => `${idOf(work)} is below its minimum`)[0] ?? null;
+  }
+
+  /** Sees the state before the event. */
+  observe(event: Event): void {
+    const isCrash = event.kind === "TaskStatusUpdated" && FAILED.includes(event.status.state);
+    if (!isCrash && event.kind !== "TaskKillRequested") return;
+    const view = this.#view;
+    const task = view.task(event.taskId);
+    if (
+      task?.work === undefined ||
+      !isServing(task) ||
+      view.changes.isTouchedSince(view.nowMs - RECOVERY_MS, "faults")
+    )
+      return;
+    if (isCrash && (task.work.kind === "app" || task.work.kind === "container"))
+      this.#crashed(task, task.work);
+    else if (task.work.kind === "app") this.#stopped(task, task.work);
+  }
+
+  sample(): void {
+    const view = this.#view;
+    this.#outages = this.#outages.filter((outage) => !this.#isExcused(outage) && !this.#hasEnded(outage));
+    if (view.changes.isTouchedSince(view.nowMs - OUTAGE_MS_MAX, "failover", "reboot")) return;
+    for (const outage of this.#outages)
+      checkReturns(
+        view.nowMs < outage.atMs + OUTAGE_MS_MAX,
+        `long-running work stays down after a ${outage.cause}`,
+        () => ({ ...outage }),
+      );
+  }
+
+  #stopped(task: SeenTask, work: Work): void {
+    const view = this.#view;
+    const { isDraining, hasMaintenance } = view.agent(task.agentId) ?? {};
+    if (hasMaintenance) view.note("an instance leaves an agent in maintenance");
+    if (isDraining) view.note("an instance leaves a draining agent");
+    if (isDraining || view.nowMs < task.launchedMs + DELAY_MS) return;
+    const goals = view.changes.goalsSince(view.nowMs - DELAY_MS, work);
+    const [minimum, left] = [minOf(goals.map(minimumOf)), this.#serving(work) - 1];
+    const hasCrashed = view.changes.isTouchedSince(view.nowMs - DELAY_MS, `crash ${idOf(work)}`);
+    checkKept(left >= minimum || hasCrashed, "an instance is stopped that its service needs", () => ({
+      id: task.id,
+      left,
+      goals,
+    }));
+    if (task.preempted === undefined && !goals.includes(null)) this.#expectReturn(task, work, "stop");
+  }
+
+  #crashed(task: SeenTask, work: Work): void {
+    const view = this.#view;
+    view.changes.touch(`crash ${idOf(work)}`);
+    const isCurrent = view.changes
+      .goalsSince(view.nowMs - DELAY_MS, work)
+      .every((goal) => goal?.work === work && goal.count > 0);
+    const { hostname } = view.agent(task.agentId) ?? {};
+    const peers = view.tasksOf(work).filter(({ id }) => id !== task.id);
+    if (isCurrent && task.preempted === undefined && fitsAgents(view, { work, together: 1, hostname }, peers))
+      this.#expectReturn(task, work, "crash");
+  }
+
+  #expectReturn({ id: taskId }: SeenTask, work: Work, cause: Outage["cause"]): void {
+    const view = this.#view;
+    const goal = view.changes.goalsSince(view.nowMs, work).at(-1);
+    const needed = this.#serving(work);
+    if (goal == null || needed > Math.max(1, minimumOf(goal))) return;
+    if (cause === "stop") view.note("an update stops an instance first");
+    this.#outages.push({ atMs: view.nowMs, cause, taskId, work: goal.work, needed });
+  }
+
+  #isExcused({ atMs, work, needed }: Outage): boolean {
+    const { changes } = this.#view;
+    const isChanged = changes
+      .goalsSince(atMs, work)
+      .slice(-1)
+      .some((goal) => goal?.work !== work || goal.count < needed);
+    return isChanged || changes.isTouchedSince(atMs - DELAY_MS, "operator");
+  }
+
+  #hasEnded({ work, needed, atMs }: Outage): boolean {
+    const view = this.#view;
+    if (this.#serving(work) < needed) return false;
+    const isContested = [...view.state.preemption.statements.values()].some(
+      ({ demands }) => demands.length > 0,
+    );
+    if (isContested)
+      view.note(`a ${work.kind === "app" ? "service" : "container"} restarts while other work waits`);
+    if (view.changes.isTouchedSince(atMs - DELAY_MS, "reboot"))
+      view.note("long-running work returns after a reboot");
+    return true;
+  }
+
+  #serving(work: Work): number {
+    return this.#view.tasksOf(work).filter(isServing).length;
+  }
+}
+
+function isServing({ state, kill }: SeenTask): boolean {
+  return state === "TASK_RUNNING" && kill === null;
+}

@@ -1,0 +1,155 @@
+// What a user can see of the cluster: its agents, its tasks and the definitions that they belong to.
+import { taskInfoOf } from "../../../src/contract/codec/encoded.ts";
+import type { AgentId } from "../../../src/kernel/ids.ts";
+import type { Event } from "../../../src/state/events.ts";
+import { findMaintenance } from "../../../src/state/machines.ts";
+import type { ClusterState, Task } from "../../../src/state/model.ts";
+import type { EventLoop } from "../../../src/testkit/virtual/event-loop.ts";
+import {
+  findMarker,
+  idOf,
+  markerOf,
+  nameOf,
+  type UserObject,
+  type Work,
+} from "../../actors/users/objects.ts";
+import type { Host } from "../../worlds/workloads/agents.ts";
+import type { WorkloadsOptions } from "../../worlds/workloads/options.ts";
+import { LogReplica } from "../log-replica.ts";
+import { liveTasks } from "../preemption/usage.ts";
+import { Changes } from "./changes.ts";
+import { SITUATIONS, type Situation } from "./situations.ts";
+
+interface Launch {
+  /** Undefined for the tasks of Kubernetes. */
+  readonly work: Work | undefined;
+  readonly launchedMs: number;
+}
+
+export type SeenTask = Task & Launch;
+
+export interface SeenAgent extends Host {
+  readonly id: AgentId;
+  readonly hostname: string;
+  readonly isConnected: boolean;
+  readonly isDeactivated: boolean;
+  readonly isDraining: boolean;
+  /** A window is in the schedule, now or at another time. */
+  readonly hasMaintenance: boolean;
+}
+
+export class ClusterView {
+  readonly replica = new LogReplica();
+  readonly changes = new Changes(() => this.nowMs);
+  readonly situations = Object.fromEntries(SITUATIONS.map((name) => [name, 0])) as Record<Situation, number>;
+  readonly options: WorkloadsOptions;
+  readonly #loop: EventLoop;
+  /** By marker. */
+  readonly #works = new Map<string, Work>();
+  /** By task id. */
+  readonly #launches = new Map<string, Launch>();
+  readonly #latest = new Map<
+    Work | undefined,
+    { readonly atMs: number; readonly hostname: string | undefined }
+  >();
+
+  constructor(options: WorkloadsOptions, loop: EventLoop) {
+    this.options = options;
+    this.#loop = loop;
+  }
+
+  get state(): ClusterState {
+    return this.replica.state;
+  }
+
+  get nowMs(): number {
+    return Math.floor(this.#loop.now / 1_000);
+  }
+
+  note(situation: Situation, times = 1): void {
+    this.situations[situation] += times;
+  }
+
+  define(work: Work): Work {
+    this.#works.set(markerOf(work), work);
+    return work;
+  }
+
+  observe(event: Event): void {
+    if (event.kind !== "TaskLaunched") return;
+    const { taskId, role, wire, agentId } = event;
+    const work =
+      this.workIn(taskInfoOf(wire, role).command) ?? this.#works.get(`<group:/${taskId.split(".")[0]}#0>`);
+    this.#launches.set(taskId, { work, launchedMs: this.nowMs });
+    this.#latest.set(work, { atMs: this.nowMs, hostname: this.agent(agentId)?.hostname });
+  }
+
+  /** Finds the definition whose marker is somewhere in the value. */
+  workIn(value: unknown): Work | undefined {
+    return this.#works.get(findMarker(JSON.stringify(value ?? null))?.marker ?? "");
+  }
+
+  workOf(taskId: string): Work | undefined {
+    return this.#launches.get(taskId)?.work;
+  }
+
+  /** Finds the object of a row in `tepui queue`. */
+  objectNamed({ name, role }: { readonly name: string; readonly role: string }): UserObject | undefined {
+    return [...this.#works.values()].find(
+      (work) =>
+        work.role === role && (work.kind === "container" ? name.endsWith(work.name) : nameOf(work) === name),
+    );
+  }
+
+  lastHostOf(work: Work): string | undefined {
+    return this.#latest.get(work)?.hostname;
+  }
+
+  lastLaunchMsOf(work: Work): number {
+    return this.#latest.get(work)?.atMs ?? 0;
+  }
+
+  tasks(): readonly SeenTask[] {
+    return liveTasks(this.state).map((task) => this.#see(task));
+  }
+
+  /** Undefined if the task has ended. */
+  task(taskId: string): SeenTask | undefined {
+    const task = liveTasks(this.state).find(({ id }) => id === taskId);
+    return task && this.#see(task);
+  }
+
+  /** The tasks of all its versions. */
+  tasksOf(object: UserObject): readonly SeenTask[] {
+    return liveTasks(this.state)
+      .filter(({ id }) => isSame(this.workOf(id), object))
+      .map((task) => this.#see(task));
+  }
+
+  agents(): readonly SeenAgent[] {
+    return [...this.state.agents.keys()].flatMap((id) => this.agent(id) ?? []);
+  }
+
+  agent(id: AgentId): SeenAgent | undefined {
+    const { spec, connection, deactivation } = this.state.agents.get(id) ?? {};
+    if (spec === undefined) return undefined;
+    return {
+      id,
+      hostname: spec.hostname,
+      isConnected: connection?.kind === "connected",
+      isDeactivated: deactivation !== undefined,
+      isDraining: deactivation?.drain != null,
+      hasMaintenance: findMaintenance(this.state, spec) !== undefined,
+      ...(this.options.hosts[spec.hostname] as Host),
+    };
+  }
+
+  #see(task: Task): SeenTask {
+    const { work, launchedMs = 0 } = this.#launches.get(task.id) ?? {};
+    return { work, launchedMs, ...task };
+  }
+}
+
+export function isSame(one: UserObject | undefined, other: UserObject | undefined): boolean {
+  return one !== undefined && one.name === other?.name && idOf(one) === idOf(other);
+}

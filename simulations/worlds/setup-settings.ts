@@ -1,0 +1,14 @@
+// The masters' settings in a new cluster from `tepui setup`.
+import { parseAgentRemovalLimit } from "../../src/host/config/agent-removal-limit.ts";
+import { NEW_CLUSTER } from "../../src/host/setup/new-cluster.ts";
+import type { Settings } from "../../src/state/commands.ts";
+import { type Policy, policyOf } from "../../src/state/policy.ts";
+
+const { agentReconnectTimeout, ...policy } = NEW_CLUSTER;
+
+export const SETUP_POLICY: Policy = policyOf(policy);
+export const SETUP_SETTINGS: Settings = {
+  frameworkReconnectMs: 600_000,
+  agentReconnectMs: agentReconnectTimeout * 1_000,
+  agentRemovalLimit: parseAgentRemovalLimit(undefined),
+};

@@ -1,0 +1,87 @@
+// The features that a seed turns on or off. A run with few of them goes deeper into each (Groce et al., "Swarm Testing").
+import { chance, seededRandom } from "../../../src/kernel/random.ts";
+
+const PROBABILITIES = {
+  /** The masters have the settings of `tepui setup`. */
+  setup: 1 / 2,
+  /** Applies only without `setup`, which always preempts. */
+  preemption: 1 / 3,
+
+  apps: 3 / 4,
+  jobs: 3 / 4,
+  containers: 1 / 3,
+  kubernetes: 1 / 6,
+  /** SDK frameworks that state their demand, and one that does not. */
+  teams: 1 / 4,
+  silentTeam: 1 / 6,
+
+  nestedRoles: 1 / 2,
+  constraints: 1 / 2,
+  sizes: 1 / 2,
+  priorities: 1 / 2,
+  volumes: 1 / 2,
+  ports: 1 / 4,
+  gpus: 1 / 6,
+  /** One agent is not on the cluster network. */
+  networks: 1 / 6,
+  reservations: 1 / 6,
+  arrays: 2 / 3,
+  gangs: 1 / 2,
+  timeLimits: 1 / 2,
+  cron: 1 / 8,
+
+  updates: 3 / 4,
+  maintenance: 1 / 3,
+  drains: 1 / 4,
+  crashes: 1 / 2,
+  reboots: 1 / 4,
+  failovers: 1 / 4,
+  /** The run starts with the faults of the cluster world. The next two features need this one. */
+  faults: 1 / 4,
+  restore: 1 / 3,
+  clockSteps: 1 / 3,
+  /** The run waits until holds expire, which takes minutes. */
+  longHolds: 1 / 8,
+};
+
+export type Features = Readonly<Record<keyof typeof PROBABILITIES, boolean>>;
+
+const ALONE = { containers: false, kubernetes: false, restore: false };
+const NO_TEAMS = { teams: false, silentTeam: false };
+
+/** The features that each name of `--world` fixes. */
+export const PRESETS = {
+  workloads: {},
+  services: { ...ALONE, ...NO_TEAMS, apps: true, jobs: false, updates: true, faults: true },
+  preemption: { ...ALONE, preemption: true, jobs: false, teams: true, failovers: true },
+  queue: { ...ALONE, ...NO_TEAMS, jobs: true, arrays: true, gangs: true, longHolds: true, faults: false },
+  mixed: {
+    apps: true,
+    jobs: true,
+    containers: true,
+    kubernetes: true,
+    volumes: true,
+    cron: true,
+    crashes: true,
+    faults: true,
+    restore: true,
+  },
+} satisfies Record<string, Partial<Features>>;
+
+export type Preset = keyof typeof PRESETS;
+
+/** Each feature has its own generator, so that a new feature does not change the others. */
+export function drawFeatures(seed: string, fixed: Partial<Features>): Features {
+  const drawn = Object.entries(PROBABILITIES).map(([name, probability]) => [
+    name,
+    chance(seededRandom(`${name} ${seed}`), probability),
+  ]);
+  const has: Features = { ...Object.fromEntries(drawn), ...fixed };
+  return {
+    ...has,
+    apps: has.apps || !(has.jobs || has.teams),
+    preemption: has.preemption || has.setup,
+    restore: has.restore && has.faults,
+    clockSteps: has.clockSteps && has.faults,
+  };
+}

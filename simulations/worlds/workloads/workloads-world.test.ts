@@ -1,0 +1,33 @@
+// Runs the workloads world with fixed seeds. `npm run sim:mutants` shows that its checkers detect bugs.
+import { expect, test } from "vitest";
+import type { Situation } from "../../checkers/workloads/situations.ts";
+import { WORLDS } from "../index.ts";
+import { PRESETS, type Preset } from "./features.ts";
+import { workloadsSwarm } from "./options.ts";
+import { WorkloadsWorld } from "./world.ts";
+
+const RUNS: readonly (readonly [Preset, seed: string, Situation])[] = [
+  ["queue", "1", "resources are held"],
+  ["preemption", "1", "a task of an SDK framework starts"],
+  ["mixed", "1", "a task survives a restore"],
+];
+
+test.each(RUNS)("%s with seed %s passes, and %s", async (name, seed, situation) => {
+  const { failure, situations } = await (await WORLDS[name](seed, null, null)).run();
+  expect(failure, `npm run sim -- --world ${name} --seed ${seed}`).toBeNull();
+  expect(situations?.[situation]).toBeGreaterThan(0);
+});
+
+test("two runs of a seed are identical", async () => {
+  const run = () => new WorkloadsWorld(workloadsSwarm("7", 2_000, PRESETS.services)).run();
+  const first = await run();
+  expect(first.failure).toBeNull();
+  expect(await run()).toEqual(first);
+});
+
+test("detects an instance that runs twice", async () => {
+  const world = new WorkloadsWorld(workloadsSwarm("twice", 2_000, { ...PRESETS.services, faults: false }));
+  for (const { runtime } of world.agents) runtime.bugs.startsTwice = () => true;
+  const { failure } = await world.run();
+  expect(failure?.message).toBe("an instance runs twice");
+});
