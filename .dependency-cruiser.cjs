@@ -76,7 +76,7 @@ const pure = [
 const frameworks = "services|jobs|docker|kubernetes|custom";
 
 // Each part of src/state/scheduling may import only those before it.
-const schedulingLayers = ["demand", "shares", "holds", "victims", "grants", "log", "turn", "pass", "reports"];
+const schedulingLayers = ["demand", "restarts", "shares", "holds", "victims", "grants", "log", "turn", "pass", "reports"];
 
 module.exports = {
   forbidden: [

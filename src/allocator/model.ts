@@ -240,7 +240,8 @@ export interface AllocateOptions extends OfferRules {
 /** Resources that the cycle offers to no client, and that count against the role's quota. They need not be free yet. */
 export interface Hold {
   readonly role: RoleName;
-  readonly agentId: AgentId;
+  /** Null holds only quota. */
+  readonly agentId: AgentId | null;
   readonly resources: Resources;
   /** What is not offered, if that differs from what counts against the quota. */
   readonly withheld?: Resources;

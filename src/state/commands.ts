@@ -157,6 +157,8 @@ type CommandBody =
       readonly taskId: TaskId;
       readonly agentId: AgentId | null;
       readonly policy: Opaque | null;
+      /** Set if the task will be replaced: what the replacement needs, or nothing if it is no larger. */
+      readonly restart?: Resources;
     }
   | {
       readonly kind: "acknowledge";

@@ -72,6 +72,7 @@ import { allocateOptions } from "./requirements.ts";
 import { isRestoring } from "./restore/model.ts";
 import { decideRequest } from "./scheduling/demand/request.ts";
 import { decideAdvancePreemptions } from "./scheduling/grants/advance.ts";
+import { withRestartHolds } from "./scheduling/grants/restart-changes.ts";
 import { decideSchedulingPass } from "./scheduling/pass.ts";
 import { decideReencryptSecret } from "./secrets/reencryption.ts";
 import { decideRoutedChange } from "./upgrade/secrets.ts";
@@ -122,7 +123,8 @@ type OperatorCommand = Extract<
 
 /** Returns the events to apply in order and log as one entry, or a rejection. */
 export function decide(state: ClusterState, command: Command, context: Context): Decision {
-  return enforceFormat(state, withPrincipal(state, command.askedBy, dispatch(state, command, context)));
+  const decision = withPrincipal(state, command.askedBy, dispatch(state, command, context));
+  return enforceFormat(state, withRestartHolds(state, command, context, decision));
 }
 
 function dispatch(state: ClusterState, command: Command, context: Context): Decision {

@@ -45,6 +45,7 @@ import type { RecordedPolicy } from "./policy.ts";
 import type { RestoreEvent } from "./restore/types.ts";
 import type { PreemptionEvent } from "./scheduling/model.ts";
 import type { QueueEvent, TaskTerms } from "./scheduling/queue-model.ts";
+import type { RestartEvent } from "./scheduling/restarts/model.ts";
 import type { SecretReencrypted } from "./secrets/types.ts";
 import type { StoreName, StoreValue } from "./stores.ts";
 
@@ -76,6 +77,7 @@ type EventBody =
   | NetworkEvent
   | PreemptionEvent
   | QueueEvent
+  | RestartEvent
   | RestoreEvent
   | ({
       readonly kind: "ExecutorAdopted";

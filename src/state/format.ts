@@ -106,3 +106,6 @@ export const NEEDS_SINCE = 13;
 
 /** The first format in which a token records the certificate that requested it. */
 export const TOKEN_CERTIFICATES_SINCE = 13;
+
+/** The first format with restart holds. */
+export const RESTART_HOLDS_SINCE = 13;

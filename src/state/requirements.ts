@@ -1,5 +1,6 @@
 // Supplies the allocator with frameworks' per-role requirements and agents' attributes. They are read from the state,
 // so a restored state allocates identically.
+
 import type {
   AgentProperties,
   AllocateOptions,
@@ -12,6 +13,7 @@ import { type AgentId, asId, type FrameworkId, type Millis, type RoleName } from
 import { agentsToAvoid } from "./health/launches.ts";
 import type { AgentSpec, ClusterState, Framework } from "./model.ts";
 import { shareLimitsOf } from "./namespaces/share.ts";
+import { keptForRestarts } from "./scheduling/restarts/kept.ts";
 import { holdsOf, lendingOf } from "./scheduling/shares/lending.ts";
 import { allocatorHoldsOf } from "./scheduling/shares/withheld.ts";
 
@@ -24,15 +26,15 @@ export function allocateOptions(
   cache?: ConstraintCache,
   now: Millis = state.time,
 ): AllocateOptions {
-  const { active, holds } = state.preemption;
+  const { active, holds, restartHolds } = state.preemption;
   return {
     ...state.policy,
     seed: `${state.clusterId}-O${state.minted.offers}`,
     outstanding: () => state.offers.values(),
     ...(state.conditions.size === 0 ? {} : { reservedOnly: agentsToAvoid(state) }),
-    ...(active.size + holds.size === 0
+    ...(active.size + holds.size + restartHolds.size === 0
       ? {}
-      : { holds: [...holdsOf(state, now), ...allocatorHoldsOf(state, now)] }),
+      : { holds: [...holdsOf(state, now), ...allocatorHoldsOf(state, now), ...keptForRestarts(state)] }),
     ...(state.policy.preemption && state.allocator.quotas.size > 0 ? { lending: lendingOf(state) } : {}),
     ...(state.namespaces.size < 2 ? {} : { shareLimits: shareLimitsOf(state, competingNamespaces(state)) }),
     requirements: {

@@ -47,6 +47,7 @@ import {
 import { failLaunch, holdOnce, preemptOnce } from "../unit/state/support/preemption.ts";
 import { populate, runStep } from "../unit/state/support/random-commands.ts";
 import { reencryptSecrets } from "../unit/state/support/reencryption.ts";
+import { restartOnce } from "../unit/state/support/restarts.ts";
 import { restoreOnce } from "../unit/state/support/restore.ts";
 import { useVolumeBackups } from "../unit/state/support/volume-backups.ts";
 import { moveVolumeOnce, reclaimVolumeOnce } from "../unit/state/support/volume-moves.ts";
@@ -126,6 +127,7 @@ function simulate(seed: string): History {
     useNamespaceNetworkAndVolume,
     preemptOnce,
     holdOnce,
+    restartOnce,
     failLaunch,
     electAfterOutage,
     fenceAgent,

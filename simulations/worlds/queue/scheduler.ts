@@ -1,5 +1,6 @@
 // The process of a framework in the quick cluster: a real core with the SDK's reports of demand, a store in memory, and
 // an ordered connection with latency. It can crash, and then recovers from its store.
+
 import { frameworkSpec } from "../../../src/api/convert/frameworks.ts";
 import { toCommand } from "../../../src/api/scheduler/commands.ts";
 import { schedulerEvent } from "../../../src/api/scheduler/events.ts";
@@ -13,6 +14,7 @@ import type {
 } from "../../../src/frameworks/runtime/core.ts";
 import { steadyClock } from "../../../src/frameworks/runtime/steady-time.ts";
 import { DemandReporter } from "../../../src/frameworks/sdk/scheduler/demand-reporter.ts";
+import { killRestartField } from "../../../src/frameworks/sdk/scheduler/restarts.ts";
 import { assert } from "../../../src/kernel/assert.ts";
 import { asId, type FrameworkId, type StreamId } from "../../../src/kernel/ids.ts";
 import type { Clock, Random } from "../../../src/kernel/ports.ts";
@@ -188,7 +190,8 @@ export class QuickScheduler<Entry, Core extends RunningCore> {
 function callOf(action: SchedulerAction): SchedulerCall | null {
   if (action.kind === "revive") return { type: "REVIVE", revive: { roles: action.roles } };
   if (action.kind === "suppress") return { type: "SUPPRESS", suppress: { roles: action.roles } };
-  if (action.kind === "kill") return { type: "KILL", kill: { task_id: { value: action.taskId } } };
+  if (action.kind === "kill")
+    return { type: "KILL", kill: { task_id: { value: action.taskId }, ...killRestartField(action.restart) } };
   if (action.kind === "reconcile")
     return {
       type: "RECONCILE",

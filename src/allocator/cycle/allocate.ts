@@ -116,12 +116,12 @@ export class AllocationCycle {
       ? new QuotaHeadroom(s, this.#traits, shareLimits, options.lending?.wanted)
       : null;
     for (const { role, resources, agentId, withheld } of options.holds ?? []) {
-      if (withheld?.length !== 0)
+      if (agentId !== null && withheld?.length !== 0)
         this.#held.set(
           agentId,
           add(this.#held.get(agentId) ?? NO_RESOURCES, exclusiveOf(withheld ?? resources)),
         );
-      this.#charge(role, resources, agentOf(s, agentId));
+      this.#charge(role, resources, agentId === null ? null : agentOf(s, agentId));
     }
     const isOptimistic = (options.optimisticAfterMs ?? null) !== null;
     this.#optimistic = isOptimistic
@@ -132,7 +132,7 @@ export class AllocationCycle {
     }
   }
 
-  #charge(role: RoleName, resources: Resources, agent: AgentEntry): void {
+  #charge(role: RoleName, resources: Resources, agent: AgentEntry | null): void {
     this.#headroom?.charge(role, resources, agent);
     this.#borrowerHeadroom?.charge(role, resources, agent);
   }

@@ -175,29 +175,33 @@ export class QuotaHeadroom {
 
   /**
    * Charges an allocation to the role.
-   * @param agent the agent that has the resources, as it was before the cycle
+   * @param agent the agent that has the resources, as it was before the cycle. With null, they are not among the free
+   * ones, but a guarantee keeps its headroom for them.
    */
-  charge(role: RoleName, resources: Resources, agent: AgentEntry): void {
+  charge(role: RoleName, resources: Resources, agent: AgentEntry | null): void {
     for (const resource of resources) this.#chargeResource(role, resource, agent, 1);
   }
 
-  #chargeResource(role: RoleName, resource: Resource, agent: AgentEntry, sign: 1 | -1): void {
+  #chargeResource(role: RoleName, resource: Resource, agent: AgentEntry | null, sign: 1 | -1): void {
     const { name, meta, value } = resource;
     if (value.kind !== "scalar") return;
     const { reservedTo, revocable } = this.#traits.traitsOf(meta);
     if (revocable) return;
     const millis = sign * value.millis;
-    if (reservedTo === null) addQuantity(this.#free, name, -millis);
+    const takesFree =
+      agent !== null ||
+      [...withAncestors(role)].some((each) => this.#nodes.get(each)?.quota?.guarantees.has(name));
+    if (reservedTo === null && takesFree) addQuantity(this.#free, name, -millis);
     for (const ancestor of this.#rolesToCharge(role, resource, agent)) this.#consume(ancestor, name, millis);
   }
 
   /** Yields the role and those ancestors that are not already charged for the resource. */
-  *#rolesToCharge(role: RoleName, resource: Resource, agent: AgentEntry): Generator<RoleName> {
+  *#rolesToCharge(role: RoleName, resource: Resource, agent: AgentEntry | null): Generator<RoleName> {
     const { reservedTo, shared } = this.#traits.traitsOf(resource.meta);
     for (const ancestor of withAncestors(role)) {
       // A reservation is charged to its role and ancestors even while unallocated. A shared resource is charged once.
       if (reservedTo !== null && isInRoleSubtree(reservedTo, ancestor)) return;
-      if (shared && isHeldInSubtree(this.#s, agent, resource, ancestor)) return;
+      if (shared && agent !== null && isHeldInSubtree(this.#s, agent, resource, ancestor)) return;
       yield ancestor;
     }
   }

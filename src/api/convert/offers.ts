@@ -52,6 +52,7 @@ export function offerToWire(
       : { unavailability: unavailabilityToWire(options.unavailability) }),
     ...(role === null ? {} : { allocation_info: { role } }),
     ...(offer.grant?.demandId == null ? {} : { demand_id: offer.grant.demandId }),
+    ...(offer.grant?.heldFor === undefined ? {} : { held_for: offer.grant.heldFor }),
   };
 }
 

@@ -1,4 +1,5 @@
 // Converts a validated scheduler call to a command.
+
 import type {
   OfferOperation,
   SchedulerCall,
@@ -24,7 +25,7 @@ import {
   type WireConversion,
   type WireResize,
 } from "../convert/operations.ts";
-import { createResourcesParser } from "../convert/resources.ts";
+import { createResourcesParser, resourcesFromWire } from "../convert/resources.ts";
 import { type GroupContext, toLaunchGroup } from "../convert/task-groups.ts";
 import { taskSpec } from "../convert/tasks.ts";
 import { refuseMsOf } from "../convert/times.ts";
@@ -88,7 +89,17 @@ function taskCommandOf(call: SchedulerCall, frameworkId: FrameworkId): Command |
   if (call.type === "KILL" && kill !== undefined) {
     const policy = kill.kill_policy === undefined ? null : { ...kill.kill_policy };
     const agentId = kill.agent_id === undefined ? null : asId<AgentId>(kill.agent_id.value);
-    return { kind: "kill", frameworkId, taskId: asId<TaskId>(kill.task_id.value), agentId, policy };
+    // Invalid resources must not keep the task from being killed.
+    const needed = kill.restart && resourcesFromWire(kill.restart.resources ?? []);
+    const restart = needed && { restart: needed.ok ? needed.value.filter(({ meta }) => meta === "") : [] };
+    return {
+      kind: "kill",
+      frameworkId,
+      taskId: asId<TaskId>(kill.task_id.value),
+      agentId,
+      policy,
+      ...restart,
+    };
   }
   if (call.type === "ACKNOWLEDGE" && acknowledge !== undefined) {
     const { agent_id, task_id, uuid } = acknowledge;

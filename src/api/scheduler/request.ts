@@ -52,12 +52,22 @@ export function requestCommand(
     if (count > 0 && resources.length > 0)
       demands.push({ ...demand.value, constraints: constraints.value[index] ?? null });
   }
+  const restarts =
+    call.restarts &&
+    (call.restarts.groups ?? []).map(({ group, role, count, request_name: name = group }) => ({
+      group,
+      role: asId<RoleName>(role),
+      count,
+      name,
+    }));
+  if ((restarts?.length ?? 0) > DEMANDS_MAX) return err(`More than ${DEMANDS_MAX} restarts (DEMANDS_MAX)`);
   const command = {
     kind: "request",
     frameworkId: framework.id,
     demands,
     budgets,
     protectsOtherTasks,
+    ...(restarts && { restarts }),
   } as const;
   if (maxPackedBytes(command) <= STATEMENT_BYTES_MAX) return ok(command);
   return err(`The requests and budgets must not exceed ${STATEMENT_BYTES_MAX} bytes (STATEMENT_BYTES_MAX)`);

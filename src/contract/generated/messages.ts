@@ -1755,6 +1755,7 @@ export interface Offer {
   readonly domain?: DomainInfo;
   readonly takes_run_options?: boolean;
   readonly demand_id?: string;
+  readonly held_for?: string;
 }
 
 export interface OfferFilters {
@@ -2321,6 +2322,11 @@ export interface SchedulerCallKill {
   readonly task_id: TaskID;
   readonly agent_id?: AgentID;
   readonly kill_policy?: KillPolicy;
+  readonly restart?: SchedulerCallKillRestart;
+}
+
+export interface SchedulerCallKillRestart {
+  readonly resources?: readonly Resource[];
 }
 
 export interface SchedulerCallMessage {
@@ -2352,12 +2358,24 @@ export interface SchedulerCallRequest {
   readonly requests?: readonly Request[];
   readonly budgets?: readonly SchedulerCallRequestDisruptionBudget[];
   readonly protect_other_tasks?: boolean;
+  readonly restarts?: SchedulerCallRequestRestarts;
 }
 
 export interface SchedulerCallRequestDisruptionBudget {
   readonly name: string;
   readonly task_id_prefixes?: readonly string[];
   readonly min_healthy: number;
+}
+
+export interface SchedulerCallRequestRestart {
+  readonly group: string;
+  readonly role: string;
+  readonly count: number;
+  readonly request_name?: string;
+}
+
+export interface SchedulerCallRequestRestarts {
+  readonly groups?: readonly SchedulerCallRequestRestart[];
 }
 
 export interface SchedulerCallRevive {
@@ -2997,6 +3015,7 @@ export interface MessageShapes {
   readonly SchedulerCallDecline: SchedulerCallDecline;
   readonly SchedulerCallDeclineInverseOffers: SchedulerCallDeclineInverseOffers;
   readonly SchedulerCallKill: SchedulerCallKill;
+  readonly SchedulerCallKillRestart: SchedulerCallKillRestart;
   readonly SchedulerCallMessage: SchedulerCallMessage;
   readonly SchedulerCallReconcile: SchedulerCallReconcile;
   readonly SchedulerCallReconcileOperations: SchedulerCallReconcileOperations;
@@ -3004,6 +3023,8 @@ export interface MessageShapes {
   readonly SchedulerCallReconcileTask: SchedulerCallReconcileTask;
   readonly SchedulerCallRequest: SchedulerCallRequest;
   readonly SchedulerCallRequestDisruptionBudget: SchedulerCallRequestDisruptionBudget;
+  readonly SchedulerCallRequestRestart: SchedulerCallRequestRestart;
+  readonly SchedulerCallRequestRestarts: SchedulerCallRequestRestarts;
   readonly SchedulerCallRevive: SchedulerCallRevive;
   readonly SchedulerCallShutdown: SchedulerCallShutdown;
   readonly SchedulerCallSubscribe: SchedulerCallSubscribe;

@@ -1561,6 +1561,7 @@ export const messageRows: Readonly<Record<string, MessageRow>> = {
     ["domain", 11, "optional", "DomainInfo"],
     ["takes_run_options", 1001, "optional", "bool"],
     ["demand_id", 1002, "optional", "string"],
+    ["held_for", 1003, "optional", "string"],
   ]],
   OfferFilters: ["mesos.v1.OfferFilters", [
     ["min_allocatable_resources", 1, "optional", "OfferFiltersMinAllocatableResources"],
@@ -2057,6 +2058,10 @@ export const messageRows: Readonly<Record<string, MessageRow>> = {
     ["task_id", 1, "required", "TaskID"],
     ["agent_id", 2, "optional", "AgentID"],
     ["kill_policy", 3, "optional", "KillPolicy"],
+    ["restart", 1001, "optional", "SchedulerCallKillRestart"],
+  ]],
+  SchedulerCallKillRestart: ["mesos.v1.scheduler.Call.Kill.Restart", [
+    ["resources", 1, "repeated", "Resource"],
   ]],
   SchedulerCallMessage: ["mesos.v1.scheduler.Call.Message", [
     ["agent_id", 1, "required", "AgentID"],
@@ -2082,11 +2087,21 @@ export const messageRows: Readonly<Record<string, MessageRow>> = {
     ["requests", 1, "repeated", "Request"],
     ["budgets", 1001, "repeated", "SchedulerCallRequestDisruptionBudget"],
     ["protect_other_tasks", 1002, "optional", "bool"],
+    ["restarts", 1003, "optional", "SchedulerCallRequestRestarts"],
   ]],
   SchedulerCallRequestDisruptionBudget: ["mesos.v1.scheduler.Call.Request.DisruptionBudget", [
     ["name", 1, "required", "string"],
     ["task_id_prefixes", 2, "repeated", "string"],
     ["min_healthy", 3, "required", "uint32"],
+  ]],
+  SchedulerCallRequestRestart: ["mesos.v1.scheduler.Call.Request.Restart", [
+    ["group", 1, "required", "string"],
+    ["role", 2, "required", "string"],
+    ["count", 3, "required", "uint32"],
+    ["request_name", 4, "optional", "string"],
+  ]],
+  SchedulerCallRequestRestarts: ["mesos.v1.scheduler.Call.Request.Restarts", [
+    ["groups", 1, "repeated", "SchedulerCallRequestRestart"],
   ]],
   SchedulerCallRevive: ["mesos.v1.scheduler.Call.Revive", [
     ["roles", 1, "repeated", "string"],

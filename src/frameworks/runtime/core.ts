@@ -98,8 +98,12 @@ export type SchedulerAction =
     }
   | { readonly kind: "decline"; readonly offerIds: readonly string[]; readonly refuseSeconds: number }
   | { readonly kind: "accept-inverse-offers"; readonly offerIds: readonly string[] }
-  /** Without `graceSeconds`, the task's own kill policy applies. */
-  | ({ readonly kind: "kill"; readonly graceSeconds?: number } & TaskRef)
+  /** Without `graceSeconds`, the task's own kill policy applies. `restart` has the scalars of its replacement, if it gets one. */
+  | ({
+      readonly kind: "kill";
+      readonly graceSeconds?: number;
+      readonly restart?: Readonly<Record<string, number>>;
+    } & TaskRef)
   | ({ readonly kind: "message"; readonly data: Uint8Array } & ExecutorRef)
   | ({ readonly kind: "shutdown" } & ExecutorRef)
   /** An empty list requests implicit reconciliation of all tasks. */

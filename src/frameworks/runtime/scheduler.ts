@@ -1,10 +1,12 @@
 // Adapts the SDK to a core: scheduler events become the core's inputs, and the core's actions become scheduler calls.
+
 import { launchedTasks } from "../../contract/calls/accept.ts";
 import type { Offer, SchedulerEventFailure } from "../../contract/types.ts";
 import { assertNever } from "../../kernel/assert.ts";
 import { errorMessage } from "../../kernel/errors.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import { Framework, FrameworkError, type FrameworkOptions } from "../sdk/index.ts";
+import { killRestartField } from "../sdk/scheduler/restarts.ts";
 import { killPolicyWithGrace } from "../sdk/tasks/task-request.ts";
 import type { ExecutorInput, ExecutorRef, RunningCore, SchedulerAction, TaskRef } from "./core.ts";
 import { RequestError } from "./errors.ts";
@@ -159,7 +161,10 @@ export class Scheduler {
         return framework.call({ type: "ACCEPT_INVERSE_OFFERS", accept_inverse_offers });
       }
       case "kill":
-        return framework.call({ type: "KILL", kill: { ...toTaskIds(action), ...toKillPolicy(action) } });
+        return framework.call({
+          type: "KILL",
+          kill: { ...toTaskIds(action), ...toKillPolicy(action), ...killRestartField(action.restart) },
+        });
       case "message":
         return framework.call({ type: "MESSAGE", message: { ...toExecutorIds(action), data: action.data } });
       case "shutdown":

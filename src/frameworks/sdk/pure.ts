@@ -10,6 +10,7 @@ export {
   type TaskEnd,
   taskEndOf,
 } from "../../kernel/declarations/launch-failure.ts";
+export { restartGroupLabel } from "../../kernel/declarations/restart-group.ts";
 export { type Workload, workloadLabel } from "../../kernel/declarations/workload.ts";
 export {
   BACKFILL_GRACE_SECONDS_MAX,
@@ -27,3 +28,4 @@ export {
   type OfferPreferences,
 } from "./scheduler/offer-preferences.ts";
 export { placementLabel, type TaskPlacement } from "./scheduler/placement-label.ts";
+export { isHeldForOther, type Restart } from "./scheduler/restarts.ts";

@@ -17,6 +17,7 @@ const ALLOCATION_TRIGGERS: ReadonlySet<Event["kind"]> = new Set([
   "PreemptionReleased",
   "PreemptionEnded",
   "HoldReleased",
+  "RestartHoldsReleased",
   "RestoreCompleted",
   "VolumeRestored",
   "VolumeRestoreFailed",

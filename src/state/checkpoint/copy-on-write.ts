@@ -103,6 +103,11 @@ export class CopyOnWrite {
     this.#images.preserveList(SECTIONS.lists, this.state.preemption.holds, valuesOf);
   }
 
+  restarts(): void {
+    this.#images.preserveList(SECTIONS.lists, this.state.preemption.restartHolds, valuesOf);
+    this.#images.preserveList(SECTIONS.lists, this.state.preemption.crashLoops, valuesOf);
+  }
+
   weights(): void {
     this.#images.preserveList(SECTIONS.lists, this.state.weights, entriesOf);
   }

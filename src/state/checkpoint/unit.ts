@@ -86,6 +86,8 @@ export const TAGS = {
   preemption: 91,
   launchBackoff: 92,
   hold: 93,
+  restartHold: 96,
+  crashLoop: 97,
   /** [owner, cluster image]. */
   image: 100,
   /** A list of conditions of masters and agents. */

@@ -9,6 +9,7 @@ import { NAMESPACE_EVENTS } from "../namespaces/events.ts";
 import { RESTORE_EVENTS } from "../restore/events.ts";
 import { PREEMPTION_EVENTS } from "../scheduling/log/events.ts";
 import { QUEUE_EVENTS } from "../scheduling/log/queue-events.ts";
+import { RESTART_EVENTS } from "../scheduling/log/restart-events.ts";
 import { REENCRYPTION_EVENTS } from "../secrets/reencryption.ts";
 import { AGENT_EVENTS } from "./agents.ts";
 import { CERTIFICATE_EVENTS } from "./certificates.ts";
@@ -34,6 +35,7 @@ export const EVENT_KINDS: EventKinds = {
   ...OPERATION_EVENTS,
   ...PREEMPTION_EVENTS,
   ...QUEUE_EVENTS,
+  ...RESTART_EVENTS,
   ...STORE_EVENTS,
   ...BUILT_IN_EVENTS,
   ...TASK_EVENTS,

@@ -1,4 +1,5 @@
 // Refuses a launch that would exceed the limits tasks, addresses or host-ports of its role's namespace.
+
 import { limitMessage } from "../../access/maxima.ts";
 import type { Event } from "../events.ts";
 import { agentOf, findTask } from "../lookups.ts";
@@ -6,6 +7,8 @@ import type { ClusterState } from "../model.ts";
 import type { AttachContext } from "../network/attach.ts";
 import { pairsOf } from "../pairs.ts";
 import type { Demand } from "../scheduling/model.ts";
+import { type KeptCounts, keptCounts } from "../scheduling/restarts/counts.ts";
+import { launchedGroupOf } from "../scheduling/restarts/lookups.ts";
 import { addResources, addressesOf, NOTHING_HELD, topLevelRole } from "./held.ts";
 import { NAMESPACE_AGENT_ADDRESSES_MAX } from "./limits.ts";
 import type { Held } from "./model.ts";
@@ -14,6 +17,8 @@ import { addressesUsedBy } from "./used.ts";
 export interface LimitContext extends AttachContext {
   /** What the earlier launches of the call hold. */
   held: Readonly<Held>;
+  /** Their restart groups, whose holds they have used. */
+  restartGroups?: Set<string | undefined>;
 }
 
 type RoleContext = Pick<LimitContext, "state" | "role">;
@@ -34,19 +39,35 @@ export function holdWithinLimits(context: LimitContext, events: readonly Event[]
   const needed = withLaunch(NOTHING_HELD, events);
   const inCall = withLaunch(context.held, events);
   const needsAddress = needed.addresses > 0 || events.some(({ kind }) => kind === "VirtualAddressAssigned");
+  const groups = context.state.preemption.restartHolds.size === 0 ? [] : events.map(launchedGroupOf);
+  const kept = keptCounts(
+    context.state,
+    context.role,
+    ({ key }) => groups.includes(key) || context.restartGroups?.has(key) === true,
+  );
   const message =
-    checkTasksAndPorts(context, inCall, needed) ?? (needsAddress ? checkAddresses(context, inCall) : null);
+    checkTasksAndPorts(context, inCall, needed, kept) ??
+    (needsAddress ? checkAddresses(context, inCall, kept) : null);
   if (message !== null) return { limitReached: message };
   context.held = inCall;
+  for (const group of groups) context.restartGroups = (context.restartGroups ?? new Set()).add(group);
   return null;
 }
 
 /** Returns the message with which the launch of the demand's next task, or of its gang, would be refused. */
-export function countLimitOf(state: ClusterState, { role, resources, gang, count }: Demand): string | null {
+export function countLimitOf(
+  state: ClusterState,
+  { role, name, resources, gang, count }: Demand,
+): string | null {
   if (!hasLaunchLimits({ state, role })) return null;
   const needed = { ...NOTHING_HELD, tasks: gang === undefined ? 1 : count };
   addResources(needed, resources);
-  return checkTasksAndPorts({ state, role }, needed, needed);
+  return checkTasksAndPorts(
+    { state, role },
+    needed,
+    needed,
+    keptCounts(state, role, (group) => group.name === name),
+  );
 }
 
 /** Returns the message of a limit that has nothing left. A demand does not say if it needs addresses or dynamic ports. */
@@ -56,26 +77,35 @@ export function exhaustedLimitOf(state: ClusterState, { role }: Demand): string 
   if (maximum !== undefined && addressesUsedBy(state, name) >= maximum)
     return limitMessage(name, "addresses", maximum, ADDRESSES_REMEDY);
   const onePort = { ...NOTHING_HELD, hostPorts: 1 };
-  return checkTasksAndPorts({ state, role }, onePort, onePort);
+  return checkTasksAndPorts({ state, role }, onePort, onePort, NOTHING_HELD);
 }
 
-function checkTasksAndPorts({ state, role }: RoleContext, inCall: Held, needed: Held): string | null {
+function checkTasksAndPorts(
+  { state, role }: RoleContext,
+  inCall: Held,
+  needed: Held,
+  kept: KeptCounts,
+): string | null {
   const name = topLevelRole(role);
   const { tasks, hostPorts } = state.namespaces.get(name)?.policy.max ?? {};
   const before = state.held.get(name) ?? NOTHING_HELD;
-  if (tasks !== undefined && before.tasks + inCall.tasks > tasks)
+  if (tasks !== undefined && before.tasks + kept.tasks + inCall.tasks > tasks)
     return limitMessage(name, "tasks", tasks, "Stop some of its tasks");
-  if (hostPorts !== undefined && needed.hostPorts > 0 && before.hostPorts + inCall.hostPorts > hostPorts)
+  if (
+    hostPorts !== undefined &&
+    needed.hostPorts > 0 &&
+    before.hostPorts + kept.hostPorts + inCall.hostPorts > hostPorts
+  )
     return limitMessage(name, "hostPorts", hostPorts, "Use fewer host ports");
   return null;
 }
 
-function checkAddresses(context: LimitContext, inCall: Held): string | null {
+function checkAddresses(context: LimitContext, inCall: Held, kept: KeptCounts): string | null {
   const { state, role, agentId, assigned } = context;
   const name = topLevelRole(role);
   const maximum = state.namespaces.get(name)?.policy.max?.addresses;
   if (maximum === undefined) return null;
-  const total = addressesUsedBy(state, name) + inCall.addresses + assigned.length;
+  const total = addressesUsedBy(state, name) + kept.addresses + inCall.addresses + assigned.length;
   if (total > maximum) return limitMessage(name, "addresses", maximum, ADDRESSES_REMEDY);
   if (total <= NAMESPACE_AGENT_ADDRESSES_MAX) return null;
   return addressesOnAgent(context, name) + inCall.addresses <= NAMESPACE_AGENT_ADDRESSES_MAX

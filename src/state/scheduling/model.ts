@@ -13,6 +13,7 @@ import type {
 } from "../../kernel/ids.ts";
 import type { Needs } from "../../placement/needs.ts";
 import type { Grant, QueueHold, Wait } from "./queue-model.ts";
+import type { CrashLoop, Restart, RestartHold } from "./restarts/model.ts";
 
 export interface PreemptionState {
   /** The frameworks that have sent REQUEST. */
@@ -23,10 +24,20 @@ export interface PreemptionState {
   launchBackoffs: Map<string, LaunchBackoff>;
   /** By id, oldest first, at most HOLDS_MAX. Since format 12. */
   holds: Map<number, QueueHold>;
+  /** By key, oldest first, at most RESTART_HOLDS_MAX and CRASH_LOOPS_MAX. Since format 13. */
+  restartHolds: Map<string, RestartHold>;
+  crashLoops: Map<string, CrashLoop>;
 }
 
 export function createPreemptionState(): PreemptionState {
-  return { statements: new Map(), active: new Map(), launchBackoffs: new Map(), holds: new Map() };
+  return {
+    statements: new Map(),
+    active: new Map(),
+    launchBackoffs: new Map(),
+    holds: new Map(),
+    restartHolds: new Map(),
+    crashLoops: new Map(),
+  };
 }
 
 /** The content of a REQUEST call. */
@@ -35,6 +46,8 @@ export interface Request {
   readonly budgets: readonly Budget[];
   /** Tasks outside all budgets are never preempted. */
   readonly protectsOtherTasks: boolean;
+  /** Without this list, the framework gets no restart holds. Since format 13. */
+  readonly restarts?: readonly Restart[];
 }
 
 /** A framework's latest REQUEST, minus the tasks that it has launched since. */

@@ -9,6 +9,7 @@
 //   - The demand is blocked. If it is the first of its role, it gets a *hold*, which collects resources as tasks end.
 //
 // Other tasks may use held resources as *backfill* if they end before the holder starts, or agree to be preempted then.
+// A long-running task that ends leaves a *restart hold*, which only its replacement may use (restarts/model.ts).
 // The pass only returns events. grants/advance.ts then notifies and kills a grant's victims, and offers its resources.
 // If the framework launches nothing into them, the demand avoids that agent (demand/unused-grants.ts).
 //
@@ -25,6 +26,7 @@
 // Each directory imports only those above it in this list:
 //
 //   demand/   what frameworks ask for, and which agents suit it
+//   restarts/ what is held for the replacements of long-running tasks
 //   shares/   what each role uses and may claim, and the order of the queue
 //   holds/    where and when a blocked demand can start
 //   victims/  the search for room, with or without victims
@@ -41,6 +43,7 @@ import { wholeOf } from "./demand/demands.ts";
 import { Grants } from "./grants/grants.ts";
 import { Holds, staleHolds } from "./holds/holds.ts";
 import { FIRST_REQUEST_WAIT_MS, PASS_WORK_MAX } from "./limits.ts";
+import { reviewRestartHolds } from "./restarts/review.ts";
 import { SearchSchedule } from "./schedule.ts";
 import { Ledger } from "./shares/ledger.ts";
 import { inQueueOrder } from "./shares/order.ts";
@@ -57,33 +60,37 @@ export function decideSchedulingPass(state: ClusterState, context: PassContext):
   const schedule = context.searches ?? new SearchSchedule();
   const wasBehind = schedule.startPass();
 
-  // 1. List the waiting work, and select what is due for a turn.
+  // 1. List the waiting work, and select what is due for a turn. Release the restart holds that are over.
   const { demands, due, hasStaleHolds } = listWaiting(state, context, schedule);
-  if (due.length === 0 && !hasStaleHolds) return accepted([]);
+  const reviewed = reviewRestartHolds(state, context.now);
+  if (due.length === 0 && !hasStaleHolds) return accepted(reviewed);
 
   // 2. Compute the usage as it will be after the grants in progress, and release the holds that are no longer needed.
   const pass = openPass(state, context, schedule, demands);
 
-  // 3. Give each demand its turn, in the order of the queue, until the pass reaches its limits.
+  // 3. Grant the replacements of long-running tasks what is held for them.
+  const queued = serveRestarts(pass, due);
+
+  // 4. Give each other demand its turn, in the order of the queue, until the pass reaches its limits.
   const blocked: Due[] = [];
-  for (const waiting of inTurnOrder(pass, due, wasBehind)) {
+  for (const waiting of inTurnOrder(pass, queued, wasBehind)) {
     schedule.isBehind = isFull(pass);
     if (schedule.isBehind) break;
-    const turn = new Turn(pass, waiting);
-    if (waiting.reclaims !== undefined) turn.reclaim();
-    else if (turn.serve() === "blocked") blocked.push(waiting);
+    if (waiting.reclaims !== undefined) Turn.take(pass, waiting, (turn) => turn.reclaim());
+    else if (Turn.take(pass, waiting, (turn) => turn.serve()) === "blocked") blocked.push(waiting);
   }
 
-  // 4. Let the gangs that have nowhere else to go try the free resources of the agents that they avoid.
+  // 5. Let the gangs that have nowhere else to go try the free resources of the agents that they avoid.
   const unserved = blocked.filter((waiting) => !retryGang(pass, waiting));
 
-  // 5. Lend what is still held to the blocked demand that agrees to be preempted.
+  // 6. Lend what is still held to the blocked demand that agrees to be preempted.
   for (const waiting of inBackfillOrder(pass, unserved))
-    if (pass.holds.all.holds.length > 0 && !pass.grants.isFull) new Turn(pass, waiting).backfill();
+    if (pass.holds.all.holds.length > 0 && !pass.grants.isFull)
+      Turn.take(pass, waiting, (turn) => turn.backfill());
 
-  // 6. Rescind the offers that are in the way, and record the grants and the holds.
+  // 7. Rescind the offers that are in the way, and record the grants and the holds.
   schedule.work += workOf(pass);
-  return accepted([...pass.grants.events(pass.recentOffers), ...pass.holds.events]);
+  return accepted([...pass.grants.events(pass.recentOffers), ...pass.holds.events, ...reviewed]);
 }
 
 function isEnabled({ policy, format }: ClusterState): boolean {
@@ -128,6 +135,25 @@ function openPass(
   };
 }
 
+/** Returns the demands that got nothing. Half of the pass's work is left for them. */
+function serveRestarts(pass: Pass, due: readonly Due[]): readonly Due[] {
+  const { restarts } = pass.shares.ledger;
+  const owners = due.filter((each) => each.demand.gang === undefined && restarts.of(each).length > 0);
+  if (owners.length === 0) return due;
+  const served = new Set<Due>();
+  restarts.withoutQuota(() => {
+    for (const waiting of owners.sort((a, b) => a.progress.searchedAt - b.progress.searchedAt)) {
+      if (pass.grants.isFull || (pass.isPaced && workOf(pass) >= PASS_WORK_MAX / 2)) break;
+      // No ordinary offer has the held resources, so they are granted again even after an unused grant.
+      const avoided = waiting.avoided.filter(
+        (each) => !restarts.of(waiting).some(({ agentId }) => agentId === each.agentId),
+      );
+      if (Turn.take(pass, { ...waiting, avoided }, (turn) => turn.restart())) served.add(waiting);
+    }
+  });
+  return due.filter((each) => !served.has(each));
+}
+
 /** After a pass that ended early, the demands that it did not reach go first. */
 function inTurnOrder({ shares, holds }: Pass, due: readonly Due[], wasBehind: boolean): readonly Due[] {
   const ordered = [...inQueueOrder(shares, due, (each) => holds.of(each)?.id)];
@@ -150,8 +176,8 @@ function workOf({ searchWork, holds, grants }: Pass): number {
 
 /** A cheap check that returns false if `advance-preemptions` and `preempt` would produce no events. */
 export function hasPreemptionWork(state: ClusterState): boolean {
-  const { active, holds, statements } = state.preemption;
-  if (active.size > 0 || holds.size > 0) return true;
+  const { active, holds, restartHolds, statements } = state.preemption;
+  if (active.size + holds.size + restartHolds.size > 0) return true;
   if (!isEnabled(state)) return false;
   for (const { demands } of statements.values()) if (demands.length > 0) return true;
   // At the end of time, no backoff hides a guarantee.

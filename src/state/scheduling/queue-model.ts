@@ -65,6 +65,8 @@ export interface Grant {
   readonly until: Millis | null;
   /** The tasks are preempted for the holds up to this id. */
   readonly backfillOf: number | null;
+  /** The name of the demand, if the resources come from its restart holds. Since format 13. */
+  readonly heldFor?: string;
 }
 
 /** What the queue knows about a task. */

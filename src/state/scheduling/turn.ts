@@ -1,13 +1,16 @@
 // The turn of one demand in the scheduling pass. See pass.ts for the overview.
 
-import type { ConstraintCache, Resources } from "../../allocator/index.ts";
+import { type ConstraintCache, type Resources, scalarOf, sum } from "../../allocator/index.ts";
 import type { AgentId, Millis } from "../../kernel/ids.ts";
+import { minOf, pushAll } from "../../kernel/lists.ts";
 import { gangRetryAt } from "./demand/unused-grants.ts";
 import { hasLaunchedWithin } from "./demand/waits.ts";
 import type { Grants } from "./grants/grants.ts";
 import type { Holds } from "./holds/holds.ts";
 import { ORDINARY_OFFER_WAIT_MS, PASS_WORK_MAX, PROGRESS_MS, UNSERVED_MS_MAX } from "./limits.ts";
+import type { Preemption } from "./model.ts";
 import type { Grant } from "./queue-model.ts";
+import type { Kept } from "./restarts/kept.ts";
 import { nextSearchAt, type SearchProgress } from "./schedule.ts";
 import type { Shares } from "./shares/shares.ts";
 import { shortfallOf, type Waiting } from "./shares/waiting.ts";
@@ -46,17 +49,46 @@ export class Turn {
   readonly #pass: Pass;
   readonly #waiting: Due;
   readonly #search: Search;
+  readonly #kept: readonly Kept[];
+  readonly #granted: Preemption[];
   readonly #isHolder: boolean;
   readonly #isEntitled: boolean;
   readonly #holdsWorkBefore: number;
 
-  constructor(pass: Pass, waiting: Due) {
+  /** Runs a turn in which the demand may use its own restart holds. */
+  static take<Value>(pass: Pass, waiting: Due, use: (turn: Turn) => Value): Value {
+    return pass.shares.ledger.restarts.lend(waiting, (granted) => use(new Turn(pass, waiting, granted)));
+  }
+
+  private constructor(pass: Pass, waiting: Due, granted: Preemption[]) {
+    this.#kept = pass.shares.ledger.restarts.of(waiting);
+    this.#granted = granted;
     this.#pass = pass;
     this.#waiting = waiting;
     this.#search = searchFor(pass, waiting);
-    this.#isHolder = pass.holds.of(waiting) !== undefined;
+    this.#isHolder = pass.holds.of(waiting) !== undefined || this.#kept.length > 0;
     this.#isEntitled = waiting.mayPreempt && this.#search.claimant.isEntitled;
     this.#holdsWorkBefore = pass.holds.work;
+  }
+
+  /**
+   * Grants as many tasks as the demand's restart holds cover, on their agents or else on any. These tasks take no more
+   * than their predecessors had, so they pass the holds of the queue. Returns false if it has granted none.
+   */
+  restart(): boolean {
+    const { grants, holds, recentOffers: offers } = this.#pass;
+    const count = grants.allowedCount(this.#waiting, coveredCount(this.#waiting, this.#kept));
+    const chosen: Chosen[] = [];
+    for (const { agentId } of this.#kept)
+      if (agentId !== null && chosen.length < count) pushAll(chosen, this.#search.placeOn(agentId));
+    const room = findRoom(this.#search, {
+      count: count - chosen.length,
+      withheld: holds.none,
+      offers,
+      victims: null,
+    });
+    this.#pass.searchWork += this.#search.work;
+    return this.#grant([...chosen, ...this.#select(room, [])], { until: null, backfillOf: null });
   }
 
   /** Leaves the demand's tasks to ordinary offers, or else grants them room, or else holds resources for them. */
@@ -169,8 +201,12 @@ export class Turn {
 
   #grant(chosen: readonly Chosen[], terms: Pick<Grant, "until" | "backfillOf">): boolean {
     const { grants, holds } = this.#pass;
-    if (chosen.length > 0) holds.onStarted(this.#waiting, grants.add(this.#waiting, chosen, terms));
-    return chosen.length > 0;
+    if (chosen.length === 0) return false;
+    const heldFor = this.#kept.length > 0 && { heldFor: this.#waiting.demand.name };
+    const started = grants.add(this.#waiting, chosen, { ...terms, ...heldFor });
+    pushAll(this.#granted, started);
+    holds.onStarted(this.#waiting, started);
+    return true;
   }
 
   #hold(): void {
@@ -202,7 +238,7 @@ export function retryGang(pass: Pass, waiting: Due): boolean {
     return false;
   const avoided = waiting.avoided.filter((each) => pass.now < gangRetryAt(each));
   if (avoided.length === waiting.avoided.length) return false;
-  return new Turn(pass, { ...waiting, avoided, mayPreempt: false }).retry();
+  return Turn.take(pass, { ...waiting, avoided, mayPreempt: false }, (turn) => turn.retry());
 }
 
 function searchFor({ shares, holds, cache, now }: Pass, waiting: Waiting): Search {
@@ -211,4 +247,13 @@ function searchFor({ shares, holds, cache, now }: Pass, waiting: Waiting): Searc
   if (reclaims === undefined) return new Search(shares, framework, demand, options);
   const shortfall = () => shortfallOf(shares, reclaims);
   return new Search(shares, framework, { ...demand, resources: shortfall() }, { ...options, shortfall });
+}
+
+/** Disk does not count, because a demand's may be for a new volume. */
+function coveredCount({ demand, count }: Waiting, kept: readonly Kept[]): number {
+  const total = sum(kept.map(({ resources }) => resources));
+  const counts = demand.resources.flatMap(({ name, value }) =>
+    value.kind === "scalar" && name !== "disk" ? Math.floor(scalarOf(total, name) / value.millis) : [],
+  );
+  return minOf([count, kept.length, ...counts]);
 }

@@ -1,6 +1,8 @@
 // What a framework tells the master about the tasks that it cannot launch yet, and about the tasks that must keep running.
+
 import type { VolumeRequest } from "../../../contract/named-volumes.ts";
 import type { OfferConstraint } from "./offer-preferences.ts";
+import type { Restart } from "./restarts.ts";
 
 /** Tasks of one kind that wait for resources. The master queues them, holds resources and may preempt for them. */
 export interface Demand {
@@ -67,6 +69,8 @@ export interface DisruptionBudgets {
   readonly budgets: readonly DisruptionBudget[];
   /** Whether tasks outside all budgets are never preempted. Default: false. */
   readonly protectOtherTasks?: boolean;
+  /** With this list, even an empty one, the master holds the resources of tasks in restart groups when they end. */
+  readonly restarts?: readonly Restart[];
 }
 
 /** A group of tasks, and how many of them must stay healthy. */

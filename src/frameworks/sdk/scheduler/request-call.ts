@@ -10,6 +10,7 @@ import { needsOf, withVolumes } from "../placement/needs.ts";
 import { portsResource } from "../tasks/ports.ts";
 import type { Demand, DisruptionBudgets } from "./demand.ts";
 import { toRoleConstraints } from "./offer-preferences.ts";
+import { restartFields } from "./restarts.ts";
 
 /** What 64 bits hold in nanoseconds. */
 const DURATION_MS_MAX = 9e12;
@@ -22,7 +23,7 @@ const DURATION_MS_MAX = 9e12;
  */
 export function toRequestCall(
   demands: readonly Demand[],
-  { budgets, protectOtherTasks = false }: DisruptionBudgets,
+  { budgets, protectOtherTasks = false, restarts }: DisruptionBudgets,
   roles: readonly string[],
   volumes: VolumeListing | undefined,
 ): SchedulerCallRequest {
@@ -46,6 +47,7 @@ export function toRequestCall(
       min_healthy: minHealthy,
     })),
     protect_other_tasks: protectOtherTasks,
+    ...restartFields(restarts, firstRole),
   };
 }
 

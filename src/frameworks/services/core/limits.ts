@@ -109,3 +109,6 @@ export const HELD_SPECS_RECORDED_MAX = 32;
 
 /** A service remembers this many expunged instances more than its instance count. Older ones are killed if they return. */
 export const EXPUNGED_SURPLUS_MAX = 16;
+
+/** In a larger run spec, the kill of an outdated instance assumes that a replacement is missing, without counting. */
+export const REPLACEMENTS_COUNTED_MAX = 100;

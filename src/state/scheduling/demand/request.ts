@@ -3,7 +3,7 @@
 import type { Context } from "../../commands.ts";
 import { accepted, type Decision, dropped } from "../../decide/decision.ts";
 import { connectedFramework } from "../../decide/frameworks.ts";
-import { PREEMPTION_SINCE } from "../../format.ts";
+import { PREEMPTION_SINCE, RESTART_HOLDS_SINCE } from "../../format.ts";
 import type { ClusterState } from "../../model.ts";
 import { opaqueEqual } from "../../opaque.ts";
 import type { PreemptionCommand } from "../model.ts";
@@ -27,7 +27,15 @@ export function decideRequest(
     command.demands.filter(({ role }) => roles.has(role)),
     context.wall,
   );
-  const request = { demands: recordedDemands(state, known, requested, context), budgets, protectsOtherTasks };
-  if (opaqueEqual(known, { ...known, ...request, isCurrent: true, dropped: undefined })) return dropped();
+  const restarts =
+    state.format < RESTART_HOLDS_SINCE ? undefined : command.restarts?.filter(({ role }) => roles.has(role));
+  const request = {
+    demands: recordedDemands(state, known, requested, context),
+    budgets,
+    protectsOtherTasks,
+    ...(restarts && { restarts }),
+  };
+  if (opaqueEqual(known, { ...known, ...request, restarts, isCurrent: true, dropped: undefined }))
+    return dropped();
   return accepted([{ kind: "DemandStated", frameworkId, ...request }]);
 }

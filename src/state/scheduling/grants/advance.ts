@@ -34,6 +34,7 @@ import {
   VICTIMS_PER_PASS_MAX,
 } from "../limits.ts";
 import type { Backoff, Demand, Outcome, Preemption } from "../model.ts";
+import { keptForRestarts, withheldBy } from "../restarts/kept.ts";
 import { Budgets } from "../shares/budgets.ts";
 import { isOffered, isSilent } from "../shares/lending.ts";
 import { type Remaining, remainingVictims } from "../shares/remaining.ts";
@@ -121,9 +122,10 @@ class AdvancePass {
       ({ agentId }) => agentId,
     );
     const byAgent = new Map<AgentId, Resources>();
+    const keptOn = withheldBy(keptForRestarts(this.#state));
     for (const [agentId, own] of groupBy(all, ({ preemption }) => preemption.agentId)) {
       const unused = this.#state.agents.has(agentId) ? unusedOn(this.#state, agentId) : NO_RESOURCES;
-      checkRoom(own, unused, victims.get(agentId) ?? []);
+      checkRoom(own, unused, victims.get(agentId) ?? [], keptOn(agentId));
       byAgent.set(agentId, unused);
     }
     return byAgent;
@@ -338,7 +340,12 @@ function isQueued({ grant, demandKey, victims }: Preemption): boolean {
 }
 
 /** Ends the preemptions of one agent whose task will not fit any more, or fits without victims. */
-function checkRoom(all: readonly Progress[], unused: Resources, dying: readonly Remaining[]): void {
+function checkRoom(
+  all: readonly Progress[],
+  unused: Resources,
+  dying: readonly Remaining[],
+  kept: Resources,
+): void {
   let room = add(unused, exclusiveOf(sum(dying.map(({ resources }) => resources))));
   const open = all.filter(({ outcome }) => outcome === null);
   for (const progress of open) {
@@ -346,7 +353,7 @@ function checkRoom(all: readonly Progress[], unused: Resources, dying: readonly 
     if (contains(room, held)) room = without(room, exclusiveOf(held));
     else progress.outcome = offer === null ? "obsolete" : "declined";
   }
-  if (!contains(unused, sum(open.map(({ preemption }) => preemption.held)))) return;
+  if (!contains(without(unused, kept), sum(open.map(({ preemption }) => preemption.held)))) return;
   for (const progress of open) {
     const { phase, demandKey, freesQuota } = progress.preemption;
     if (phase === "notice" && demandKey !== null && !freesQuota) progress.outcome = "unneeded";

@@ -65,7 +65,7 @@ export class Grants {
   add(
     waiting: Waiting,
     all: readonly Chosen[],
-    terms: Pick<Grant, "until" | "backfillOf">,
+    terms: Pick<Grant, "until" | "backfillOf" | "heldFor">,
   ): readonly Preemption[] {
     const { id: demandId = null, gang, timeLimitMs } = waiting.demand;
     const grant: Grant = {

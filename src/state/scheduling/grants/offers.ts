@@ -64,7 +64,16 @@ export function rescindEvents(state: ClusterState, offerIds: Iterable<OfferId>):
 
 function unitKey({ gang, agentId, frameworkId, role, grant }: Preemption): number | string {
   return (
-    gang ?? JSON.stringify([agentId, frameworkId, role, grant?.demandId, grant?.until, grant?.backfillOf])
+    gang ??
+    JSON.stringify([
+      agentId,
+      frameworkId,
+      role,
+      grant?.demandId,
+      grant?.until,
+      grant?.backfillOf,
+      grant?.heldFor,
+    ])
   );
 }
 
@@ -156,7 +165,7 @@ export class HoldOffers {
       agentId,
       resources: add(held, ports),
       madeAt: this.#now,
-      ...(grant?.demandId != null && { grant }),
+      ...(grant !== undefined && (grant.demandId ?? grant.heldFor) !== undefined && { grant }),
     });
     for (const { id, deadline: known, offer: previous } of served) {
       const deadline = previous === null ? after(this.#now, HOLD_TIMEOUT_MS) : known;

@@ -27,6 +27,7 @@ export function demandStated({ preemption }: ClusterState, event: EventOf<"Deman
     demands,
     budgets,
     protectsOtherTasks,
+    ...(event.restarts !== undefined && { restarts: event.restarts }),
     isCurrent: true,
     droppedAt,
     backoffs,

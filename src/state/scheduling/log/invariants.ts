@@ -1,10 +1,16 @@
 // Invariants of stated demand and preemptions.
+
 import { assert } from "../../../kernel/assert.ts";
 import type { ClusterState } from "../../model.ts";
 import { DEMANDS_MAX, HOLDS_MAX, LAUNCH_BACKOFFS_MAX, PREEMPTIONS_MAX } from "../limits.ts";
+import { CRASH_LOOPS_MAX, RESTART_HOLDS_MAX } from "../restarts/limits.ts";
 
 export function checkPreemption(state: ClusterState): void {
-  const { statements, active, launchBackoffs, holds } = state.preemption;
+  const { statements, active, launchBackoffs, holds, restartHolds, crashLoops } = state.preemption;
+  assert(restartHolds.size <= RESTART_HOLDS_MAX, "more restart holds than allowed");
+  assert(crashLoops.size <= CRASH_LOOPS_MAX, "more crash loops than allowed");
+  for (const [key, hold] of restartHolds)
+    assert(key === hold.key && hold.taskIds.length > 0, "a restart hold is invalid", { key });
   const keys = new Set([...holds.values()].map(({ key }) => key));
   assert(holds.size <= HOLDS_MAX && keys.size === holds.size, "more holds than allowed", {
     size: holds.size,

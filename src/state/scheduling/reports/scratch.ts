@@ -29,6 +29,8 @@ export function scratchCopy(state: ClusterState): ClusterState {
       active: new Map(active),
       launchBackoffs: new Map(launchBackoffs),
       holds: new Map(holds),
+      restartHolds: new Map(state.preemption.restartHolds),
+      crashLoops: new Map(state.preemption.crashLoops),
     },
   };
   removeOffers(copy, copy.offers.keys());

@@ -1,6 +1,7 @@
 // The cluster's usage as it will be when all preemptions are complete: victims have terminated, and held resources are
 // in use. Outstanding offers count as unused, because they can be rescinded. One ledger serves one pass, and records
 // its choices, so that no resource is counted twice.
+
 import {
   add,
   availableOn,
@@ -20,8 +21,10 @@ import { groupBy } from "../../../kernel/lists.ts";
 import { frameworkOf } from "../../lookups.ts";
 import type { ClusterState, Framework, Task } from "../../model.ts";
 import { limitsOf } from "../../namespaces/share.ts";
+import { keptByWork } from "../restarts/kept.ts";
 import { Budgets } from "./budgets.ts";
 import { remainingVictims } from "./remaining.ts";
+import { RestartRoom } from "./restart-room.ts";
 
 /** A competitor in the role tree: a role with its descendants, or only the role's own frameworks. */
 export interface RoleNode {
@@ -44,6 +47,7 @@ export class Ledger {
   readonly state: ClusterState;
   /** The tasks that preemptions already wait for. */
   readonly victims: Set<Task> = new Set();
+  readonly restarts: RestartRoom;
   readonly #nodes = new Map<RoleName, RoleNode>();
   readonly #paths = new Map<RoleName, readonly RoleNode[]>();
   readonly #budgets = new Map<FrameworkId, Budgets>();
@@ -67,6 +71,7 @@ export class Ledger {
       }
     }
     for (const { role, agentId, held } of active) this.hold(role, agentId, held);
+    this.restarts = new RestartRoom(this, keptByWork(state));
   }
 
   /** Returns the agent's resources that are neither used nor held. */
@@ -79,16 +84,21 @@ export class Ledger {
   }
 
   release(role: RoleName, agentId: AgentId, resources: Resources): void {
-    this.#rooms.set(agentId, add(this.room(agentId), exclusiveOf(resources)));
+    this.withhold(agentId, resources, -1);
     this.charge(role, resources, -1);
   }
 
   hold(role: RoleName, agentId: AgentId, resources: Resources): void {
-    this.#rooms.set(agentId, without(this.room(agentId), exclusiveOf(resources)));
+    this.withhold(agentId, resources, 1);
     this.charge(role, resources, 1);
   }
 
-  charge(role: RoleName, resources: Resources, sign: 1 | -1): void {
+  withhold(agentId: AgentId, resources: Resources, sign: 1 | -1): void {
+    this.#rooms.set(agentId, (sign > 0 ? without : add)(this.room(agentId), exclusiveOf(resources)));
+  }
+
+  /** @param hasAgent false if the resources are not among the unused ones. A guarantee still keeps its headroom for them. */
+  charge(role: RoleName, resources: Resources, sign: 1 | -1, hasAgent = true): void {
     const path = this.pathOf(role);
     for (const resource of exclusiveOf(resources)) {
       const { name, meta, value } = resource;
@@ -99,7 +109,8 @@ export class Ledger {
         increase(node.allocated, name, millis);
         if (meta === "") increase(node.consumedQuota, name, millis);
       }
-      if (meta === "") increase(this.#unused, name, -millis);
+      const takesUnused = hasAgent || path.some(({ guarantees }) => guarantees.has(name));
+      if (meta === "") increase(this.#unused, name, takesUnused ? -millis : 0);
       else
         for (const each of quotaCharges(role, [resource]))
           increase(this.nodeOf(each.role).consumedQuota, name, millis);

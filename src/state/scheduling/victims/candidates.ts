@@ -1,10 +1,12 @@
 // Lists the possible victims on an agent.
+
 import { add, NO_RESOURCES, type Resources, sum } from "../../../allocator/index.ts";
 import type { AgentId, Millis, TaskId } from "../../../kernel/ids.ts";
 import { groupBy } from "../../../kernel/lists.ts";
 import { findExecutor } from "../../lookups.ts";
 import type { Framework, Task } from "../../model.ts";
 import type { Reason, Victim } from "../model.ts";
+import { hasRestartHold } from "../restarts/lookups.ts";
 import type { Ledger } from "../shares/ledger.ts";
 
 /** `resources` are those on the agent that is being searched. */
@@ -76,6 +78,8 @@ function candidateOf(
   const priority = tasks.reduce((max, task) => Math.max(max, task.priority ?? 0), first.priority ?? 0);
   if (reason.kind === "priority" && priority >= reason.priority) return null;
   if (tasks.some((task) => task.preempted !== undefined || ledger.victims.has(task))) return null;
+  // Its end would free nothing.
+  if (hasRestartHold(ledger.state, first)) return null;
   const { role, executorId, launchedAt, terms } = first;
   const hasOwnExecutor = isAlone && executorId !== null && first.agentId === agentId;
   const executor = hasOwnExecutor ? findExecutor(framework, agentId, executorId) : undefined;

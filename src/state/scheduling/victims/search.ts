@@ -129,6 +129,16 @@ export class Search {
     return counts;
   }
 
+  /** Places one task on the agent without victims, if it fits. */
+  placeOn(agentId: AgentId): readonly Chosen[] {
+    const agent = this.#shares.ledger.state.allocator.agents.get(agentId);
+    const isAllowed = agent !== undefined && this.claimant.debts.length === 0 && this.#allows(agentId, agent);
+    this.work++;
+    return isAllowed && this.placement.fitsInto(this.#room(agentId))
+      ? [this.#record({ agentId, victims: [] })]
+      : [];
+  }
+
   /** Places up to `count` tasks without victims. */
   placeInUnused(count: number): readonly Chosen[] {
     const chosen: Chosen[] = [];

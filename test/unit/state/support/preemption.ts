@@ -29,6 +29,7 @@ export function stateDemand(cluster: Cluster, a: number, b: number, c: number): 
     demands,
     budgets,
     protectsOtherTasks: c % 7 === 0,
+    restarts: demands.map(({ role, name, count }) => ({ role, name, count, group: "random" })),
   });
 }
 

@@ -9,6 +9,7 @@ import { addTo, type Core, emitEvent, persist, removeFrom, sendCall, specOf } fr
 import { isAwaited, targetOf } from "../deployments/deployments.ts";
 import { ORPHANED_VOLUMES_MS_MAX } from "../limits.ts";
 import { requestOffers } from "../offers/revive.ts";
+import { restartOnKill } from "../preemption/restarts.ts";
 import { restartPolicyOf } from "../restart-policy.ts";
 import { graceSecondsOf, instanceCountOf, isOnEveryAgent, roleOf, versionOf } from "../run-spec.ts";
 import { countInNamespace } from "./queue-room.ts";
@@ -161,8 +162,10 @@ export function retireInstance(core: Core, instance: Instance): void {
 export function killTasks(core: Core, instance: Instance): void {
   core.lastCallAt.set(instance.id, core.nowMs);
   const agent = instance.place === undefined ? {} : { agentId: instance.place.agentId };
+  const restart = restartOnKill(core, instance);
   for (const task of Object.values(instance.tasks)) {
-    if (!isTerminal(task.state ?? "")) sendCall(core, { kind: "kill", taskId: task.id, ...agent });
+    if (!isTerminal(task.state ?? ""))
+      sendCall(core, { kind: "kill", taskId: task.id, ...agent, ...restart });
   }
 }
 

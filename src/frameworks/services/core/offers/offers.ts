@@ -12,6 +12,7 @@ import type { Attempt } from "../../../../placement/rank.ts";
 import type { Resources } from "../../../../placement/resources/resources.ts";
 import { fitsInto, mayFitAny } from "../../../../placement/room.ts";
 import { type OpenOffer, openOffer, refuseSecondsFor } from "../../../sdk/placement/offer.ts";
+import { isHeldForOther } from "../../../sdk/pure.ts";
 import type { Place } from "../../../shared/placement/place.ts";
 import { placeOf } from "../../../shared/placement/place-of.ts";
 import type { InstanceMatch } from "../../interfaces.ts";
@@ -310,7 +311,7 @@ function peerInstancesOf(core: Core, spec: RunSpec): readonly Instance[] {
 function tryPlace(core: Core, instance: Instance, peers: Peers, plan: OfferPlan): "placed" | string {
   const spec = specOf(core, instance);
   if (spec === undefined) return "gone";
-  if (plan.budget.isFull) return "full";
+  if (plan.budget.isFull || isHeldForOther(plan.remaining.offer, instance.specId)) return "full";
   const tally = core.offerTallies.of(spec.definition.id);
   if (!plan.volumes.allows(spec, instance, plan.remaining)) {
     const reason = "NoCorrespondingReservationFound";

@@ -1,4 +1,5 @@
 // Disruption budgets: how many instances of each service preemption must leave. Services without one are never preempted.
+
 import type { DisruptionBudget, DisruptionBudgets } from "../../../sdk/pure.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
 import type { Instance, RunSpec } from "../../model.ts";
@@ -7,10 +8,11 @@ import { type Core, instancesOf, specOf } from "../core.ts";
 import { targetOf } from "../deployments/deployments.ts";
 import { instanceIdPrefix, isReady } from "../instances/instances.ts";
 import { healthChecksOf, healthyMinOf, instanceCountOf, isOnEveryAgent, isResident } from "../run-spec.ts";
+import { restartsOf } from "./restarts.ts";
 
 export function budgetsOf(core: Core): DisruptionBudgets {
   const budgets = [...core.state.specs.keys()].flatMap((id) => budgetOf(core, id) ?? []);
-  return { budgets, protectOtherTasks: true };
+  return { budgets, protectOtherTasks: true, restarts: restartsOf(core) };
 }
 
 /** Returns how many instances preemption must leave, or undefined if it may take none. */

@@ -91,6 +91,7 @@ describe("budgets", () => {
     expect(world.services.budgets()).toEqual({
       budgets: [{ name: "/web", taskIdPrefixes: ["web.instance-"], minHealthy: 2 }],
       protectOtherTasks: true,
+      restarts: [],
     });
   });
 

@@ -1,0 +1,78 @@
+// Tells the master which instances will be replaced, so that it holds their resources and their quota.
+
+import type { Restart } from "../../../sdk/pure.ts";
+import type { PathId } from "../../../shared/definitions/types.ts";
+import type { Instance, RunSpec } from "../../model.ts";
+import { describeInstance } from "../../placement/demand.ts";
+import { type Core, instancesOf, specOf } from "../core.ts";
+import { targetOf } from "../deployments/deployments.ts";
+import { REPLACEMENTS_COUNTED_MAX } from "../limits.ts";
+import { hasEnded } from "../restart-policy.ts";
+import { configVersionOf, instanceCountOf, isOnEveryAgent, isResident, roleOf } from "../run-spec.ts";
+
+const PLACED: ReadonlySet<Instance["condition"]> = new Set(["Provisioned", "Staging", "Starting", "Running"]);
+
+export function restartsOf(core: Core): readonly Restart[] {
+  const restarts: Restart[] = [];
+  for (const id of core.state.specs.keys()) {
+    const { spec, isReplacing } = targetOf(core, id);
+    if (spec === undefined || (!isReplacing && isComplete(core, spec))) continue;
+    const count = hasRun(core, id) ? missingCount(core, spec, isReplacing) : 0;
+    if (count > 0) restarts.push({ group: id, role: roleOf(spec), count });
+  }
+  return restarts;
+}
+
+/** Returns the field of a KILL for an instance that will be replaced. */
+export function restartOnKill(
+  core: Core,
+  instance: Instance,
+): { readonly restart?: Readonly<Record<string, number>> } {
+  const { spec, isReplacing } = targetOf(core, instance.specId);
+  if (spec === undefined || instanceCountOf(spec) === 0) return {};
+  const isReplaced =
+    instance.goal === "Running" ||
+    (!isStaying(core, spec, instance, isReplacing) &&
+      (isOnEveryAgent(spec) ||
+        Math.max(instanceCountOf(spec), core.state.instancesOf.get(instance.specId)?.size ?? 0) >
+          REPLACEMENTS_COUNTED_MAX ||
+        missingCount(core, spec, isReplacing) > 0));
+  return isReplaced
+    ? { restart: isResident(spec) ? {} : describeInstance(spec, core.homeRegion).resources }
+    : {};
+}
+
+/** Avoids reading the instances of most run specs. */
+function isComplete(core: Core, spec: RunSpec): boolean {
+  const { id } = spec.definition;
+  return (
+    !isOnEveryAgent(spec) &&
+    !core.launchQueue.has(id) &&
+    (core.readyCounts.get(id) ?? 0) >= instanceCountOf(spec)
+  );
+}
+
+/** Keeps a large deployment of new run specs out of the statement. */
+function hasRun(core: Core, id: PathId): boolean {
+  const [first, second] = core.state.versions.get(id)?.values() ?? [];
+  if (first?.wasHealthy === true || second !== undefined || core.state.lastFailures.has(id)) return true;
+  return instancesOf(core, id).some(
+    ({ incarnation, condition }) => incarnation > 0 && !PLACED.has(condition),
+  );
+}
+
+/** How many instances of the target have yet to be launched. */
+function missingCount(core: Core, spec: RunSpec, isReplacing: boolean): number {
+  const settled = instancesOf(core, spec.definition.id).filter(
+    (each) =>
+      (hasEnded(each) || (each.goal === "Running" && PLACED.has(each.condition))) &&
+      isStaying(core, spec, each, isReplacing),
+  );
+  return instanceCountOf(spec) - settled.length;
+}
+
+function isStaying(core: Core, spec: RunSpec, instance: Instance, isReplacing: boolean): boolean {
+  const { agentId = "" } = instance.place ?? {};
+  if (instance.isMoving === true || core.maintenance.has(agentId) || core.draining.has(agentId)) return false;
+  return !isReplacing || configVersionOf(specOf(core, instance) ?? spec) === configVersionOf(spec);
+}

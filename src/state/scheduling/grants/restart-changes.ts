@@ -1,0 +1,270 @@
+// Places and releases restart holds in the same decision that ends or launches their tasks, whatever its command is.
+import { add, type Resources, sum, without } from "../../../allocator/index.ts";
+import { restartGroupOf } from "../../../kernel/declarations/restart-group.ts";
+import type { AgentId, ExecutorId, FrameworkId, Millis } from "../../../kernel/ids.ts";
+import { groupBy } from "../../../kernel/lists.ts";
+import { isDynamicallyReserved } from "../../../placement/resources/metadata.ts";
+import { tasksOfUsers } from "../../admission/tasks.ts";
+import type { Command, Context } from "../../commands.ts";
+import type { Decision } from "../../decide/decision.ts";
+import type { Event } from "../../events.ts";
+import { after, findExecutor, findTask, frameworkOf } from "../../lookups.ts";
+import type { ClusterState, Task } from "../../model.ts";
+import { namedVolumeId } from "../../named-volumes/model.ts";
+import { addressesOf, topLevelRole } from "../../namespaces/held.ts";
+import { isTerminal } from "../../statuses.ts";
+import {
+  CRASH_LOOP_RESET_MS,
+  CRASH_LOOP_RUN_MS_MAX,
+  RESTART_HOLD_MS,
+  RESTART_HOLDS_MAX,
+  RESTART_HOLDS_PER_TOP_ROLE_MAX,
+} from "../restarts/limits.ts";
+import { agentsOf, launchedGroupOf, restartKey, runningTasksOf } from "../restarts/lookups.ts";
+import {
+  groupKey,
+  type RestartEvent,
+  type RestartHold,
+  type RestartRelease,
+  restartEvents,
+} from "../restarts/model.ts";
+import { mayGrow } from "./restart-growth.ts";
+
+export function withRestartHolds(
+  state: ClusterState,
+  command: Command,
+  context: Context,
+  decision: Decision,
+): Decision {
+  if (decision.kind === "rejected" || !decision.events.some((event) => isRelevant(state, event)))
+    return decision;
+  const changes = new Changes(state, context);
+  for (const event of decision.events) if (isRelevant(state, event)) changes.follow(event, command);
+  const added = changes.events();
+  return added.length === 0 ? decision : { ...decision, events: [...decision.events, ...added] };
+}
+
+/** Runs for every event. */
+function isRelevant(state: ClusterState, event: Event): boolean {
+  switch (event.kind) {
+    case "TaskLaunched":
+    case "TaskGroupLaunched":
+      return state.preemption.restartHolds.size > 0 && statesRestarts(state, event);
+    case "TaskStatusUpdated":
+      return isTerminal(event.latestState) && statesRestarts(state, event);
+    case "TaskUnreachable":
+    case "TaskKillRequested":
+    case "ExecutorExited":
+      return statesRestarts(state, event);
+    case "AgentReregistered":
+    case "AgentCorrected":
+      return event.lostExecutors.length > 0;
+    default:
+      return event.kind === "VolumeMoveStarted" || event.kind === "VolumeRestoreStarted";
+  }
+}
+
+/** No statement has restarts before format 13. */
+function statesRestarts({ preemption }: ClusterState, of: { readonly frameworkId: FrameworkId }): boolean {
+  return preemption.statements.get(of.frameworkId)?.restarts !== undefined;
+}
+
+class Changes {
+  readonly #state: ClusterState;
+  readonly #context: Context;
+  readonly #placed = new Map<string, RestartHold>();
+  readonly #releases: RestartRelease[] = [];
+  readonly #loops = new Map<string, RestartEvent>();
+  readonly #ended = new Set<Task>();
+  /** The holds by top-level role. */
+  readonly #counts = new Map<string, number>();
+  #usable: Map<string, RestartHold[]> | undefined;
+
+  constructor(state: ClusterState, context: Context) {
+    this.#state = state;
+    this.#context = context;
+  }
+
+  events(): readonly RestartEvent[] {
+    return [...this.#loops.values(), ...restartEvents([...this.#placed.values()], this.#releases)];
+  }
+
+  follow(event: Event, command: Command): void {
+    const task =
+      "taskId" in event && "frameworkId" in event
+        ? findTask(this.#state, event.frameworkId, event.taskId)
+        : undefined;
+    if (event.kind === "TaskLaunched" || event.kind === "TaskGroupLaunched")
+      this.#onLaunch(launchedGroupOf(event), event.agentId);
+    else if (event.kind === "VolumeMoveStarted" || event.kind === "VolumeRestoreStarted")
+      this.#onTransit(namedVolumeId(event));
+    else if (event.kind === "ExecutorExited") this.#onExecutorEnd(event.agentId, event);
+    else if ("lostExecutors" in event)
+      for (const each of event.lostExecutors) this.#onExecutorEnd(event.agentId, each);
+    else if (task === undefined) return;
+    else if (event.kind === "TaskKillRequested")
+      this.#onKill(task, command.kind === "kill" ? command.restart : undefined);
+    else this.#onEnd(task, event.kind === "TaskStatusUpdated" ? event.latestState : "TASK_UNREACHABLE");
+  }
+
+  /** A launch uses a hold whose task has ended, preferably on its own agent. */
+  #onLaunch(group: string | undefined, agentId: AgentId): void {
+    const state = this.#state;
+    this.#usable ??= groupBy(
+      [...state.preemption.restartHolds.values()].filter((hold) => runningTasksOf(state, hold).length === 0),
+      groupKey,
+    );
+    const holds = this.#usable.get(group ?? "") ?? [];
+    const [used] = holds.splice(
+      Math.max(
+        0,
+        holds.findIndex((hold) => agentsOf(state, hold).home === agentId),
+      ),
+      1,
+    );
+    if (used !== undefined) this.#releases.push({ key: used.key, outcome: "launched" });
+  }
+
+  /** @param needed what the replacement needs. Undefined if there will be none. */
+  #onKill(task: Task, needed: Resources | undefined): void {
+    const hold = needed === undefined ? this.#known(task) : this.#holdFor(task);
+    if (hold === undefined) return;
+    if (needed === undefined) {
+      this.#releases.push({
+        key: hold.key,
+        outcome: task.preempted === undefined ? "withdrawn" : "preempted",
+      });
+      return;
+    }
+    const growth = without(needed, sum(hold.resources.map((each) => [{ ...each, meta: "" }])));
+    if (growth.length > 0 && mayGrow(this.#state, hold, growth, this.#context.now))
+      this.#place({ ...hold, resources: add(hold.resources, growth) });
+    else if (hold !== this.#known(task)) this.#place(hold);
+  }
+
+  #onEnd(task: Task, taskState: Task["state"]): void {
+    if (!task.holdsResources || task.kill !== null) return;
+    this.#ended.add(task);
+    // The other tasks of a task group continue after one has finished.
+    const isRunning = (each: Task) => each.holdsResources && !this.#ended.has(each);
+    if (taskState === "TASK_FINISHED" && membersOf(this.#state, task).some(isRunning)) return;
+    const hold = this.#holdFor(task);
+    if (hold === undefined) return;
+    const { now } = this.#context;
+    const isCrash = taskState !== "TASK_UNREACHABLE" && agentsOf(this.#state, hold).other === undefined;
+    const until = after(isCrash ? this.#crashLoopStart(groupKey(hold), task) : now, RESTART_HOLD_MS);
+    if (until > now || this.#known(task) !== undefined)
+      this.#place({ ...hold, since: now, until, claim: "awaited" });
+  }
+
+  /** Records the task's end in its group's crash loop. A task that has run for long enough ends the loop. */
+  #crashLoopStart(key: string, { launchedAt }: Task): Millis {
+    const { now, wall } = this.#context;
+    const last = this.#state.preemption.crashLoops.get(key);
+    if (wall - launchedAt > CRASH_LOOP_RUN_MS_MAX) {
+      if (last !== undefined) this.#loops.set(key, { kind: "CrashLoopEnded", key });
+      return now;
+    }
+    const since = last !== undefined && now - last.failedAt < CRASH_LOOP_RESET_MS ? last.since : now;
+    this.#loops.set(key, { kind: "CrashLoopContinued", loop: { key, since, failedAt: now } });
+    return since;
+  }
+
+  /** An executor's resources may be freed before its tasks are reported. */
+  #onExecutorEnd(
+    agentId: AgentId,
+    of: { readonly frameworkId: FrameworkId; readonly executorId: ExecutorId },
+  ): void {
+    const [task] = tasksOfExecutor(this.#state, { ...of, agentId });
+    const hold = task?.kill === null && this.#known(task) === undefined ? this.#holdFor(task) : undefined;
+    if (hold !== undefined) this.#place(hold);
+  }
+
+  /** The admission check has just found room on the target, and the copy may take hours. */
+  #onTransit(volumeId: string): void {
+    for (const task of tasksOfUsers(this.#state, this.#state.namedVolumes.get(volumeId)?.users ?? [])) {
+      const hold = task.kill === null ? this.#holdFor(task) : this.#known(task);
+      if (hold !== undefined) this.#place({ ...hold, volumeId });
+    }
+  }
+
+  #known(task: Task): RestartHold | undefined {
+    return this.#placed.get(restartKey(task)) ?? this.#state.preemption.restartHolds.get(restartKey(task));
+  }
+
+  /** Returns the task's hold, or a new one if it may have one. */
+  #holdFor(task: Task): RestartHold | undefined {
+    const state = this.#state;
+    const known = this.#known(task);
+    if (known !== undefined || !task.holdsResources || !statesRestarts(state, task)) return known;
+    // Backfill has only borrowed its resources from a hold of the queue.
+    const isOwner =
+      task.preempted === undefined && task.deadline === undefined && task.terms?.backfillOf === undefined;
+    const hasRoom =
+      state.preemption.restartHolds.size + this.#placed.size < RESTART_HOLDS_MAX &&
+      this.#countIn(topLevelRole(task.role)) < RESTART_HOLDS_PER_TOP_ROLE_MAX;
+    const group = isOwner && hasRoom ? restartGroupOf(task.wire) : undefined;
+    return group === undefined ? undefined : newHold(state, task, group, this.#context.now);
+  }
+
+  #place(hold: RestartHold): void {
+    const top = topLevelRole(hold.role);
+    const isNew = !this.#placed.has(hold.key) && !this.#state.preemption.restartHolds.has(hold.key);
+    if (isNew) this.#counts.set(top, this.#countIn(top) + 1);
+    this.#placed.set(hold.key, hold);
+  }
+
+  #countIn(top: string): number {
+    const count =
+      this.#counts.get(top) ??
+      [...this.#state.preemption.restartHolds.values()].filter(({ role }) => topLevelRole(role) === top)
+        .length;
+    this.#counts.set(top, count);
+    return count;
+  }
+}
+
+/** An executor belongs to the hold of its oldest task. Dynamic reservations need no hold. */
+function newHold(state: ClusterState, task: Task, group: string, now: Millis): RestartHold {
+  const { frameworkId, role, agentId, executorId, priority = 0 } = task;
+  const members = membersOf(state, task);
+  const [oldest = task] = tasksOfExecutor(state, task);
+  const executor =
+    executorId !== null && members.includes(oldest)
+      ? findExecutor(frameworkOf(state, frameworkId), agentId, executorId)
+      : undefined;
+  const resources = sum([...members.map((each) => each.resources), executor?.resources ?? []]);
+  return {
+    key: restartKey(task),
+    frameworkId,
+    role,
+    group,
+    taskIds: members.map(({ id }) => id),
+    executorId: executor?.id ?? null,
+    agentId,
+    volumeId: null,
+    resources: resources.filter((each) => !isDynamicallyReserved(each)),
+    addresses: members.length * addressesOf(task.network),
+    priority,
+    since: now,
+    until: after(now, RESTART_HOLD_MS),
+    claim: "awaited",
+  };
+}
+
+function membersOf(state: ClusterState, task: Task): readonly Task[] {
+  if (task.group === undefined) return [task];
+  return [...tasksOfExecutor(state, task)].filter(({ group }) => group?.number === task.group?.number);
+}
+
+/** Yields the running tasks, oldest first. */
+function* tasksOfExecutor(
+  state: ClusterState,
+  { frameworkId, agentId, executorId }: Pick<Task, "frameworkId" | "agentId" | "executorId">,
+): Generator<Task> {
+  if (executorId === null) return;
+  for (const id of state.agents.get(agentId)?.tasks.get(frameworkId)?.keys() ?? []) {
+    const task = findTask(state, frameworkId, id);
+    if (task?.executorId === executorId && task.holdsResources) yield task;
+  }
+}

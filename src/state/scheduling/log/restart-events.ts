@@ -1,0 +1,67 @@
+// The event kinds of restart holds.
+import { formatResources } from "../../../allocator/index.ts";
+import type { CopyOnWrite } from "../../checkpoint/copy-on-write.ts";
+import type { EventKinds } from "../../event-kinds/event-kind.ts";
+import { noEffects } from "../../event-kinds/receivers.ts";
+import { quote, timeText } from "../../event-kinds/texts.ts";
+import { RESTART_HOLDS_SINCE } from "../../format.ts";
+import { CRASH_LOOP_RESET_MS, CRASH_LOOPS_MAX } from "../restarts/limits.ts";
+import type { RestartHold } from "../restarts/model.ts";
+
+const COMMON = {
+  since: RESTART_HOLDS_SINCE,
+  preserve: (cow: CopyOnWrite) => cow.restarts(),
+  effects: noEffects,
+};
+
+export const RESTART_EVENTS = {
+  RestartHoldsPlaced: {
+    ...COMMON,
+    evolve: ({ preemption }, { holds }) => {
+      for (const hold of holds) preemption.restartHolds.set(hold.key, hold);
+    },
+    text: ({ holds }) => holds.map(holdText).join("; "),
+    onWallClock: (event, toWall) => ({
+      ...event,
+      holds: event.holds.map((hold) => ({
+        ...hold,
+        since: toWall(hold.since),
+        until: toWall(hold.until),
+        claim: typeof hold.claim === "number" ? toWall(hold.claim) : hold.claim,
+      })),
+    }),
+  },
+  RestartHoldsReleased: {
+    ...COMMON,
+    evolve: ({ preemption }, { releases }) => {
+      for (const { key } of releases) preemption.restartHolds.delete(key);
+    },
+    text: ({ releases }) => releases.map(({ key, outcome }) => `${key}: ${outcome}`).join("; "),
+  },
+  CrashLoopContinued: {
+    ...COMMON,
+    evolve: ({ preemption: { crashLoops }, time }, { loop }) => {
+      crashLoops.delete(loop.key);
+      crashLoops.set(loop.key, loop);
+      for (const { key, failedAt } of crashLoops.values()) {
+        if (crashLoops.size <= CRASH_LOOPS_MAX && time - failedAt < CRASH_LOOP_RESET_MS) return;
+        crashLoops.delete(key);
+      }
+    },
+    text: ({ loop }) => `${quote(loop.key)} since ${timeText(loop.since)}`,
+    onWallClock: ({ loop, ...event }, toWall) => ({
+      ...event,
+      loop: { ...loop, since: toWall(loop.since), failedAt: toWall(loop.failedAt) },
+    }),
+  },
+  CrashLoopEnded: {
+    ...COMMON,
+    evolve: ({ preemption }, { key }) => void preemption.crashLoops.delete(key),
+    text: ({ key }) => quote(key),
+  },
+} satisfies Partial<EventKinds>;
+
+function holdText({ key, group, role, resources, agentId, until, claim }: RestartHold): string {
+  const end = typeof claim === "number" ? `${timeText(claim)} unless the restart is stated` : timeText(until);
+  return `${key} for ${quote(group)} (${role}): ${formatResources(resources)} on ${agentId} until ${end}`;
+}

@@ -1,0 +1,54 @@
+// What the restart holds keep of a namespace's limits on tasks, addresses and host ports.
+import type { ClusterState } from "../../model.ts";
+import { addResources, NOTHING_HELD, topLevelRole } from "../../namespaces/held.ts";
+import type { Held } from "../../namespaces/model.ts";
+import { demandNameOf, runningTasksOf } from "./lookups.ts";
+import { groupKey } from "./model.ts";
+
+export type KeptCounts = Readonly<Pick<Held, "tasks" | "addresses" | "hostPorts">>;
+
+export interface GroupCounts extends Held {
+  /** See `groupKey`. */
+  readonly key: string;
+  /** Of the group's demand. */
+  readonly name: string;
+}
+
+type Index = Map<string, Map<string, GroupCounts>>;
+
+/** One call checks many launches. The live state changes in place, so the revision is part of the key. */
+const INDEXES = new WeakMap<ClusterState, { readonly revision: number; readonly index: Index }>();
+
+/** @param isOwn selects the groups that do not count, because the launch may use what they keep */
+export function keptCounts(
+  state: ClusterState,
+  role: string,
+  isOwn: (group: GroupCounts) => boolean,
+): KeptCounts {
+  if (state.preemption.restartHolds.size === 0) return NOTHING_HELD;
+  if (INDEXES.get(state)?.revision !== state.eventCount)
+    INDEXES.set(state, { revision: state.eventCount, index: indexOf(state) });
+  const total = { tasks: 0, addresses: 0, hostPorts: 0 };
+  for (const group of INDEXES.get(state)?.index.get(topLevelRole(role))?.values() ?? []) {
+    if (isOwn(group)) continue;
+    total.tasks += group.tasks;
+    total.addresses += group.addresses;
+    total.hostPorts += group.hostPorts;
+  }
+  return total;
+}
+
+function indexOf(state: ClusterState): Index {
+  const index: Index = new Map();
+  for (const hold of state.preemption.restartHolds.values()) {
+    const [namespace, key, running] = [topLevelRole(hold.role), groupKey(hold), runningTasksOf(state, hold)];
+    const groups = index.get(namespace) ?? new Map<string, GroupCounts>();
+    const counts = groups.get(key) ?? { ...NOTHING_HELD, key, name: demandNameOf(state, hold) };
+    index.set(namespace, groups.set(key, counts));
+    counts.tasks += hold.taskIds.length - running.length;
+    if (running.length > 0) continue;
+    counts.addresses += hold.addresses;
+    addResources(counts, hold.resources);
+  }
+  return index;
+}

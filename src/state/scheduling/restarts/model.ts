@@ -1,0 +1,77 @@
+// Restart holds keep the resources and the quota of a long-running task for the task that replaces it. Since format 13.
+//
+// A hold is placed by the same log entry that ends its task (grants/restart-changes.ts), so nothing is offered in between, and it needs
+// no framework. The allocator and the pass count it as used (kept.ts), except for the demand that it belongs to, which
+// is granted the resources before the queue is served. The next launch in its group ends the hold. So does its
+// framework, by not stating the restart, and so does its timeout (review.ts). All records are immutable.
+import type { Resources } from "../../../allocator/index.ts";
+import type { AgentId, ExecutorId, FrameworkId, Millis, RoleName, TaskId } from "../../../kernel/ids.ts";
+
+/** Tasks that replace one another, such as the instances of a service. */
+export interface RestartGroup {
+  readonly frameworkId: FrameworkId;
+  readonly role: RoleName;
+  readonly group: string;
+}
+
+/** A framework's statement that it will replace tasks of a group. */
+export interface Restart extends Omit<RestartGroup, "frameworkId"> {
+  readonly count: number;
+  /** The name of the replacements' demand. */
+  readonly name: string;
+}
+
+export interface RestartHold extends RestartGroup {
+  /** See `restartKey`. */
+  readonly key: string;
+  /** A task, or the tasks of a task group. They may still run. */
+  readonly taskIds: readonly TaskId[];
+  /** Set if `resources` include those of this executor. */
+  readonly executorId: ExecutorId | null;
+  readonly agentId: AgentId;
+  /** The named volume that is moved or restored. The hold follows it to its new agent. */
+  readonly volumeId: string | null;
+  /** What the replacement needs. */
+  readonly resources: Resources;
+  readonly addresses: number;
+  readonly priority: number;
+  readonly since: Millis;
+  readonly until: Millis;
+  /** Whether the framework has stated the restart. A time means that it has to do so by then. */
+  readonly claim: "awaited" | "stated" | Millis;
+}
+
+/** The consecutive failures of a group's young tasks. */
+export interface CrashLoop {
+  /** See `groupKey`. */
+  readonly key: string;
+  readonly since: Millis;
+  readonly failedAt: Millis;
+}
+
+export interface RestartRelease {
+  readonly key: string;
+  readonly outcome: "launched" | "withdrawn" | "expired" | "preempted";
+}
+
+export type RestartEvent =
+  /** Adds holds, or replaces those with the same keys. */
+  | { readonly kind: "RestartHoldsPlaced"; readonly holds: readonly RestartHold[] }
+  | { readonly kind: "RestartHoldsReleased"; readonly releases: readonly RestartRelease[] }
+  /** A task has failed soon after its launch. */
+  | { readonly kind: "CrashLoopContinued"; readonly loop: CrashLoop }
+  | { readonly kind: "CrashLoopEnded"; readonly key: string };
+
+export function groupKey({ frameworkId, role, group }: RestartGroup): string {
+  return `${frameworkId} ${role} ${group}`;
+}
+
+export function restartEvents(
+  holds: readonly RestartHold[],
+  releases: readonly RestartRelease[],
+): readonly RestartEvent[] {
+  return [
+    ...(holds.length === 0 ? [] : [{ kind: "RestartHoldsPlaced", holds } as const]),
+    ...(releases.length === 0 ? [] : [{ kind: "RestartHoldsReleased", releases } as const]),
+  ];
+}
