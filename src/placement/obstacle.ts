@@ -59,7 +59,14 @@ export function obstacleOn(needs: Needs, candidate: Candidate, context: CheckCon
   return refusal === null ? null : { refusal, isPermanent: permanent !== null, site };
 }
 
-const PERMANENT: readonly Refusal["kind"][] = ["other-agent", "capability", "network", "constraint", "peers"];
+const PERMANENT: readonly Refusal["kind"][] = [
+  "other-agent",
+  "capability",
+  "network",
+  "constraint",
+  "peers",
+  "volume-disk",
+];
 /** In the order of the checks. The other kinds mean that the agent is out of service. */
 const CHECKS: readonly Refusal["kind"][] = [...PERMANENT, "resource", "port", "dynamic-ports", "gpu-reserve"];
 

@@ -1,7 +1,9 @@
 // What a diagnosis needs to know about the cluster.
+
 import type { Site } from "../../placement/feasible.ts";
 import type { AbsentAgent } from "../../placement/reason.ts";
 import type { Refusal } from "../../placement/refusal.ts";
+import type { Resources } from "../../placement/resources/resources.ts";
 import type { Demand } from "../sdk/pure.ts";
 import type { Deployment } from "../services/model.ts";
 import type { Place } from "../shared/placement/place.ts";
@@ -19,8 +21,8 @@ export interface Environment {
 export interface WaitingTask {
   /** As its framework describes it. Its `name` and `id` select the stated demand. */
   readonly demand: Demand;
-  /** Checks the rules about the workload's other tasks. */
-  readonly check?: (site: Site) => Refusal | null;
+  /** Checks the rules about the workload's other tasks, and the disks for its volumes. */
+  readonly check?: (site: Site, total: Resources) => Refusal | null;
   /** It would replace a running task only to spread the workload, so it takes no agent with GPUs that it does not need. */
   readonly isOptional?: boolean;
 }

@@ -1,12 +1,12 @@
 // Diagnoses the active runs of a job, with the same causes as a service.
 
 import type { Run, Task } from "../jobs/core/model.ts";
+import { describeRun } from "../jobs/definitions/demand.ts";
 import { volumeRequestsOfJob } from "../jobs/definitions/volumes.ts";
 import { exclusiveVolumes, SHARING_HINT } from "../shared/definitions/one-writer.ts";
 import type { Environment, WaitingTask } from "./environment.ts";
 import { failureCause } from "./failure.ts";
 import { type Cause, type Diagnosis, relevantCauses } from "./model.ts";
-import { taskOfJob } from "./tasks.ts";
 
 export interface ActiveRun {
   readonly run: Run;
@@ -62,5 +62,5 @@ export function isPending({ run: { work, stopping }, tasks }: ActiveRun): boolea
 }
 
 export function taskOfRun({ id, jobId, work }: Run): WaitingTask {
-  return { demand: { ...taskOfJob(jobId, work), id } };
+  return { demand: { ...describeRun(jobId, work), id } };
 }

@@ -1,6 +1,8 @@
 // Diagnoses a service from the records that its scheduler persists. The injected environment supplies the cluster's
 // state.
 
+import { matchRegex } from "../../placement/constraints/regex.ts";
+import { isOnRootDisk, selectDisks } from "../../placement/disks.ts";
 import type { RecordedFailure } from "../services/core/instances/failures.ts";
 import { isServing } from "../services/core/instances/serving.ts";
 import { hasEnded, restartPolicyOf } from "../services/core/restart-policy.ts";
@@ -14,10 +16,12 @@ import {
   volumeRequestsOf,
 } from "../services/core/run-spec.ts";
 import type { Delay, Deployment, Instance, RunSpec } from "../services/model.ts";
+import { describeInstance } from "../services/placement/demand.ts";
+import { volumesOf } from "../services/placement/resources/volumes.ts";
+import { peersAmong } from "../services/placement/spec-constraints.ts";
 import type { Environment, WaitingTask } from "./environment.ts";
 import { failureCause } from "./failure.ts";
 import { type Cause, type Diagnosis, isTransient, relevantCauses } from "./model.ts";
-import { peerCheckOf, taskOfService } from "./tasks.ts";
 
 export interface ServiceRecords {
   readonly spec: RunSpec;
@@ -200,5 +204,17 @@ function taskOf(service: PlacedService, resident: Instance | undefined): Waiting
     (each.condition !== "Scheduled" || isResident(each)) &&
     each.condition !== "UnreachableInactive" &&
     isCurrent(service, each.specVersion);
-  return { demand: taskOfService(spec, resident), check: peerCheckOf(spec, instances.filter(isPeer)) };
+  const peers = peersAmong(spec, instances.filter(isPeer));
+  const volumes = resident === undefined ? volumesOf(spec).map(({ info }) => info) : [];
+  const otherDisks = volumes.filter((each) => !isOnRootDisk(each, matchRegex));
+  return {
+    demand: {
+      ...describeInstance(spec, undefined, resident !== undefined),
+      ...(resident?.place && { agentId: resident.place.agentId, reservationOwner: resident.id }),
+    },
+    check(site, total) {
+      const disks = selectDisks(otherDisks, total, matchRegex);
+      return peers.check(site) ?? (disks.ok ? null : disks.error);
+    },
+  };
 }

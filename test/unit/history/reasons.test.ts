@@ -132,7 +132,18 @@ test("a member does not learn whose guarantee is in the way", () => {
   expect(JSON.stringify(queueView(state, state.wall, {}, String))).not.toContain("bank");
 });
 
-test("the queue names a service's own constraint, which its demand has lost", () => {
+const MOUNT = { containerPath: "data", mode: "RW", persistent: { type: "mount", size: 10, constraints: [] } };
+
+test.each([
+  [
+    { constraints: [["hostname", "UNIQUE"]] },
+    "no agent satisfies @hostname UNIQUE; change the constraint, or add an agent that satisfies it",
+  ],
+  [
+    { container: { type: "MESOS", volumes: [MOUNT] } },
+    "no agent has a suitable mount disk for a volume of 10 MB; change the volume, or add such a disk to an agent",
+  ],
+])("the queue knows of a service's %j, which its demand has lost", (fields, text) => {
   const cluster = new PreemptingCluster();
   const agentId = cluster.cpuAgent(4);
   const definition = {
@@ -143,7 +154,7 @@ test("the queue names a service's own constraint, which its demand has lost", ()
     disk: 0,
     instances: 2,
     role: "*",
-    constraints: [["hostname", "UNIQUE"]],
+    ...fields,
   };
   const place = { agentId, host: "host", attributes: [], volumes: [] };
   const put = Object.entries({
@@ -163,10 +174,8 @@ test("the queue names a service's own constraint, which its demand has lost", ()
   cluster.request(cluster.subscribe({ name: "marathon" }), {
     demands: [demand("*", 1, { name: "/web", excludedAgentIds: [agentId] })],
   });
-  const text =
-    "no agent satisfies @hostname UNIQUE; change the constraint, or add an agent that satisfies it";
   expect(diagnoseByName(cluster.state, "web", String)[0]?.causes.at(-1)).toMatchObject({
-    kind: "constraint",
+    isPermanent: true,
     text,
   });
   expect(messagesOf(cluster.state)).toEqual([text]);

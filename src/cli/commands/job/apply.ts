@@ -2,10 +2,10 @@
 // is sent.
 
 import type { Command } from "commander";
-import { taskOfJob } from "../../../frameworks/diagnosis/tasks.ts";
 import { admitJob } from "../../../frameworks/jobs/api/namespaces.ts";
 import { renderDefinition, renderSchedule } from "../../../frameworks/jobs/api/render.ts";
 import { parseChronosJob } from "../../../frameworks/jobs/definitions/chronos.ts";
+import { describeRun } from "../../../frameworks/jobs/definitions/demand.ts";
 import { confinedRunSpec } from "../../../frameworks/jobs/definitions/namespaces.ts";
 import { parseJob } from "../../../frameworks/jobs/definitions/parse.ts";
 import type { JobDefinition, Schedule } from "../../../frameworks/jobs/definitions/types.ts";
@@ -81,7 +81,7 @@ async function applyJobs(desired: readonly DesiredJob[], flags: ApplyFlags): Pro
   const changed = new Set(changes.map(({ id }) => id));
   const warnings = await warnOfNeverFitting(
     flags.master,
-    jobs.map(({ definition: { id, run } }) => [jobName(id), taskOfJob(id, run)]),
+    jobs.map(({ definition: { id, run } }) => [jobName(id), describeRun(id, run)]),
   );
   if (flags.dryRun !== true) {
     for (const id of sortByDependencies(jobs.map(({ definition }) => definition))) {

@@ -1,7 +1,7 @@
 // `tepui job run`: defines a job from flags or selects an existing one, starts a run and follows it until it finishes.
 
 import { type Command, InvalidArgumentError } from "commander";
-import { taskOfJob } from "../../../frameworks/diagnosis/tasks.ts";
+import { describeRun } from "../../../frameworks/jobs/definitions/demand.ts";
 import { parseJob } from "../../../frameworks/jobs/definitions/parse.ts";
 import type { RunSpec } from "../../../frameworks/jobs/definitions/types.ts";
 import { fromCrontab } from "../../../frameworks/jobs/schedule/cron.ts";
@@ -167,7 +167,7 @@ async function run(args: readonly string[], flags: RunFlags, command: Command): 
   const parsed = parseJob(job);
   // A gang that starts now reports the same reason when it is followed.
   if (parsed.ok && (parsed.value.run.gang !== true || (cron ?? after) !== undefined))
-    await warnOfNeverFitting(flags.master, [[jobName(job.id), taskOfJob(job.id, parsed.value.run)]]);
+    await warnOfNeverFitting(flags.master, [[jobName(job.id), describeRun(job.id, parsed.value.run)]]);
   if ((cron ?? after) === undefined) return await startRun(client, name, {}, flags);
   if (flags.json === true) return printJson(job);
   print([

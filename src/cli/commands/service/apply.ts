@@ -2,9 +2,9 @@
 // before anything is sent.
 
 import type { Command } from "commander";
-import { taskOfService } from "../../../frameworks/diagnosis/tasks.ts";
 import { instanceCountOf } from "../../../frameworks/services/core/run-spec.ts";
 import type { DesiredState, RunSpec } from "../../../frameworks/services/model.ts";
+import { describeInstance } from "../../../frameworks/services/placement/demand.ts";
 import { absolutePath } from "../../../frameworks/shared/definitions/paths.ts";
 import type { DeploymentResult, DeploymentView } from "../../client/service-types.ts";
 import { createServicesClient, type ServicesClient } from "../../client/services.ts";
@@ -66,7 +66,7 @@ export async function applyItems(items: readonly DefinitionItem[], flags: ApplyF
     flags.master,
     changed
       .filter((spec) => instanceCountOf(spec) > 0)
-      .map((spec) => [spec.definition.id, taskOfService(spec)]),
+      .map((spec) => [spec.definition.id, describeInstance(spec, undefined)]),
   );
   for (const spec of changed)
     await confirmWriters(current.desired.specs.get(spec.definition.id), spec, flags);

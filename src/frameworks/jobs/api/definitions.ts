@@ -3,7 +3,6 @@
 
 import { pathOfJob } from "../../../contract/auth/service-rules.ts";
 import { err, type Result } from "../../../kernel/result.ts";
-import { taskOfJob } from "../../diagnosis/tasks.ts";
 import { errorReply, json, notFound, type Reply } from "../../shared/api/reply.ts";
 import { type ApiRequest, bodyOf, queryFlag } from "../../shared/api/request.ts";
 import { checkRevision, revisionOf } from "../../shared/api/revision.ts";
@@ -13,6 +12,7 @@ import type { Rejection } from "../../shared/definitions/rejection.ts";
 import { formatPlannedTask } from "../../shared/placement/planned-task.ts";
 import { validateDefinition } from "../core/operations.ts";
 import type { RunningJobs } from "../core/ports.ts";
+import { describeRun } from "../definitions/demand.ts";
 import { confinedRunSpec } from "../definitions/namespaces.ts";
 import { parseJob } from "../definitions/parse.ts";
 import type { JobDefinition } from "../definitions/types.ts";
@@ -62,7 +62,7 @@ export async function postJobDefinition(
     before: before ?? null,
     after: renderDefinition(admitted.value),
     warnings: [],
-    task: formatPlannedTask(taskOfJob(id, admitted.value.run)),
+    task: formatPlannedTask(describeRun(id, admitted.value.run)),
     needsForce: false,
   });
 }

@@ -35,6 +35,11 @@ export function describeTask(jobId: string, work: RunSpec): Demand {
   };
 }
 
+/** With the number of tasks, which decides whether a gang fits. */
+export function describeRun(jobId: string, work: RunSpec): Demand {
+  return { ...describeTask(jobId, work), count: work.instances };
+}
+
 const KNOWN_NEEDS = new WeakMap<RunSpec, Needs>();
 
 /** Cached, because every offer is checked against the result. */

@@ -124,11 +124,11 @@ function checkOf(
   const skipsGpus = task.isOptional && avoidsGpus(needs) && [...agents.values()].some(({ gpu }) => !gpu);
   const own = topLevelRole(needs.role);
   return (site) => {
-    const { remote, gpu } = agents.get(site.agentId) ?? {};
+    const { remote, gpu, total = [] } = agents.get(site.agentId) ?? {};
     if (remote && !namesRegion) return OTHER_REGION;
     if (gpu && skipsGpus) return { kind: "gpu-reserve" };
     const scarce = newVolumes === 0 ? [] : scarceRoomOn(state, agentOf(state, site.agentId), newVolumes);
     const isCrowded = scarce.some(({ namespace = own }) => namespace === own);
-    return task.check?.(site) ?? (isCrowded ? { kind: "excluded", by: "volume-limit" } : null);
+    return task.check?.(site, total) ?? (isCrowded ? { kind: "excluded", by: "volume-limit" } : null);
   };
 }

@@ -163,6 +163,14 @@ function factsOf(state: ClusterState, { refusal, isPermanent, site }: Obstacle):
       const amounts = { needed: refusal.needed / 1_000, available: refusal.available / 1_000 };
       return { kind: "insufficient-resources", resource: refusal.name, ...amounts, isTooLarge: isPermanent };
     }
+    case "volume-disk":
+      return {
+        kind: "insufficient-resources",
+        resource: "disk",
+        needed: refusal.needed / 1_000,
+        available: 0,
+        isTooLarge: true,
+      };
     default: {
       const agent = absenceOf(state, site.agentId, site.hostname);
       return agent === null

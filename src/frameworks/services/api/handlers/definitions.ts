@@ -3,7 +3,6 @@
 
 import { isObject } from "../../../../kernel/is-object.ts";
 import { err, ok, type Result } from "../../../../kernel/result.ts";
-import { taskOfService } from "../../../diagnosis/tasks.ts";
 import { errorReply, json, notFound, type Reply } from "../../../shared/api/reply.ts";
 import { type ApiRequest, bodyOf, idParam, queryFlag } from "../../../shared/api/request.ts";
 import { checkRevision, revisionOf } from "../../../shared/api/revision.ts";
@@ -24,6 +23,7 @@ import { rolesFor } from "../../definitions/validation/roles.ts";
 import { addedClaims, servicePortsIn } from "../../discovery/claims.ts";
 import { labelErrors } from "../../discovery/label-errors.ts";
 import type { RunSpec } from "../../model.ts";
+import { describeInstance } from "../../placement/demand.ts";
 import { requirementsOfSpec } from "../auth/launch-requirements.ts";
 import { type ApiContext, currentTimestamp } from "../context.ts";
 import { versionHistoryOf } from "../version-history.ts";
@@ -134,7 +134,7 @@ async function dryRun(context: ApiContext, edit: Edit): Promise<Reply> {
     before: before === undefined ? null : fieldsOf(before),
     after: fieldsOf(before === undefined ? after : servicePortsIn(desired).assign(after, before)),
     warnings: [...warnings, ...labelWarnings(context, after)],
-    ...(instanceCountOf(after) > 0 && { task: formatPlannedTask(taskOfService(after)) }),
+    ...(instanceCountOf(after) > 0 && { task: formatPlannedTask(describeInstance(after, undefined)) }),
     needsForce: [...deployments.values()].some((each) => each.after.has(id)),
   });
 }
