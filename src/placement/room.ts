@@ -45,8 +45,12 @@ export function checkRoom(needs: RoomNeeds, room: Resources, reserve?: GpuReserv
   const available = needed === 0 ? 0 : countDynamicPorts(needs, usable);
   if (available < needed) return { kind: "dynamic-ports", needed, available };
   if (reserve === undefined || !avoidsGpus(needs)) return null;
-  const left = (name: string) => scalarOf(room, name) - scalarOf(needs.resources, name);
-  return strandsGpus(reserve, { cpus: left("cpus"), mem: left("mem"), gpus: left("gpus") })
+  // A task that takes none of a resource cannot make its shortage worse.
+  const left = (name: string) => {
+    const taken = scalarOf(needs.resources, name);
+    return taken === 0 ? Number.POSITIVE_INFINITY : scalarOf(room, name) - taken;
+  };
+  return strandsGpus(reserve, { cpus: left("cpus"), mem: left("mem"), gpus: scalarOf(room, "gpus") })
     ? { kind: "gpu-reserve" }
     : null;
 }

@@ -23,13 +23,6 @@ export function findMaintenance(
   return machines.size === 0 ? undefined : machines.get(machineKey(machineOf(spec)));
 }
 
-export function isInMaintenanceWindow(state: ClusterState, spec: AgentSpec): boolean {
-  const window = findMaintenance(state, spec)?.unavailability;
-  if (window === undefined) return false;
-  const elapsed = BigInt(Math.round(state.wall)) * 1_000_000n - window.start;
-  return elapsed >= 0n && (window.duration === null || elapsed < window.duration);
-}
-
 export function isDown(state: ClusterState, spec: AgentSpec): boolean {
   return findMaintenance(state, spec)?.mode === "down";
 }

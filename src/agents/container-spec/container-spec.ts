@@ -42,7 +42,7 @@ import { forcesPull } from "./unsupported.ts";
 export const DEFAULT_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
 /** Where a container runs: the context that task and executor specs both need. */
-export interface Placement {
+export interface ContainerContext {
   readonly settings: SupervisorSettings;
   readonly agentId: string;
   readonly containerId: ContainerId;
@@ -59,7 +59,7 @@ export interface Placement {
 
 /** A pod has a sandbox but no process, so mounts outside the sandbox, rlimits and capabilities do not apply. */
 export function podSpec(
-  placement: Placement,
+  placement: ContainerContext,
   executor: ExecutorInfo,
   limits: ContainerLimits,
 ): ContainerSpec {
@@ -89,7 +89,7 @@ export function podSpec(
 
 /** @param executorId the pod's executor id for a task in a pod; otherwise the task id */
 export function commandSpec(
-  placement: Placement,
+  placement: ContainerContext,
   task: TaskInfo,
   executorId: string = task.task_id.value,
   limits: ContainerLimits = taskLimits(task),
@@ -118,7 +118,7 @@ export function commandSpec(
  * @param tasks the executor's initial tasks
  */
 export function executorSpec(
-  placement: Placement,
+  placement: ContainerContext,
   executor: ExecutorInfo,
   tasks: readonly TaskInfo[],
 ): ContainerSpec {
@@ -148,7 +148,7 @@ export function userOf(command: CommandInfo, framework: FrameworkInfo): string |
 
 /** Returns the container's own network or its pod's; undefined for the host network. */
 function networkOf(
-  { pod, scope = pod?.spec.network?.scope }: Placement,
+  { pod, scope = pod?.spec.network?.scope }: ContainerContext,
   container: ContainerInfo | undefined,
 ): ContainerSpec["network"] {
   const { network } = parseNetworkSpec(container, null);
@@ -178,7 +178,7 @@ function podGroupOf(parent: ContainerRecord | undefined): Pick<ContainerSpec, "g
 
 /** @param agentEnvironment the variables that the agent sets; the command's variables override them */
 export function buildSpec(
-  placement: Placement,
+  placement: ContainerContext,
   command: CommandInfo,
   container: ContainerInfo | undefined,
   agentEnvironment: Readonly<Record<string, string>>,
@@ -228,7 +228,7 @@ function stopOptions({ value = "", shell }: CommandInfo, { stopSignal }: Contain
   return { isShellCommand, ...(stopSignal === undefined ? {} : { signal: stopSignal }) };
 }
 
-function sandboxesOf({ settings, sandbox, pod }: Placement): SandboxPaths {
+function sandboxesOf({ settings, sandbox, pod }: ContainerContext): SandboxPaths {
   const own = settings.absoluteSandbox(sandbox);
   return pod === undefined ? { own } : { own, ...parentSandbox(settings, pod) };
 }
@@ -267,7 +267,7 @@ function limitOverrides({ limits }: ContainerOptions): Partial<ContainerLimits> 
 }
 
 function baseEnvironment(
-  placement: Placement,
+  placement: ContainerContext,
   executorId: string,
   container: ContainerInfo | undefined,
 ): Record<string, string> {

@@ -4,7 +4,7 @@ import { assertDefined } from "../../kernel/assert.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
 import { randomUuid } from "../../kernel/random.ts";
 import type { ContainerRecord, TaskRecord } from "../checkpoints/records.ts";
-import type { Placement } from "../container-spec/container-spec.ts";
+import type { ContainerContext } from "../container-spec/container-spec.ts";
 import type { ContainerSpec } from "../runtime.ts";
 import { sandboxPath } from "../sandboxes/layout.ts";
 import { addTask, asContainerId, type Core } from "./core.ts";
@@ -36,7 +36,7 @@ export function urisToFetch({ uris = [] }: CommandInfo = {}): Pick<ContainerReco
   return uris.length === 0 ? {} : { uris };
 }
 
-export function createPlacement(core: Core, frameworkId: string, executorId: string): Placement {
+export function createPlacement(core: Core, frameworkId: string, executorId: string): ContainerContext {
   const agentId = assertDefined(core.agentId ?? undefined, "received a task before registration");
   const framework = assertDefined(core.frameworks.get(frameworkId), "framework not saved", { frameworkId });
   const containerId = asContainerId(randomUuid(core.random));
@@ -45,7 +45,7 @@ export function createPlacement(core: Core, frameworkId: string, executorId: str
 }
 
 export function newContainer(
-  placement: Placement,
+  placement: ContainerContext,
   executorId: string,
   executor: ExecutorInfo | null,
   spec: ContainerSpec,

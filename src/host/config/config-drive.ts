@@ -21,7 +21,7 @@ export interface Instance {
   readonly instance_id?: string;
 }
 
-export interface Placement {
+export interface AgentTopology {
   readonly attributes: readonly Attribute[];
   readonly domain: FaultDomain | null;
 }
@@ -51,10 +51,10 @@ export async function readConfigDrive(configured: string | undefined, logger: Lo
  * reject an agent that has one.
  */
 export function withInstance(
-  { attributes, domain }: Placement,
+  { attributes, domain }: AgentTopology,
   instance: Instance,
   region?: string,
-): Placement {
+): AgentTopology {
   const detected = Object.entries(instance)
     .filter(([name]) => !attributes.some((each) => each.name === name))
     .map(([name, value]): Attribute => ({ name, type: "TEXT", text: { value } }));

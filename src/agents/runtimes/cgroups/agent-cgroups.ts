@@ -23,11 +23,11 @@ import { type Hierarchy, parseCgroupMounts } from "./mounts.ts";
 import { type Parents, topLevelDir } from "./namespace-cgroups.ts";
 import { NamespaceParents } from "./namespace-parents.ts";
 import {
+  type CgroupLocation,
   findPlacement,
   LEAF_CGROUP,
   limitSupportOf,
   localCgroupHost,
-  type Placement,
   TEPUI_CGROUP,
 } from "./placement.ts";
 import { resizeCgroup } from "./resize.ts";
@@ -40,7 +40,7 @@ import { startScope, stopScope } from "./systemd-scope.ts";
 export interface Subtree extends Hierarchy, Parents {
   /** The directory of the tasks' parent cgroup. If the agent cannot create it, runc still may. */
   readonly parent: string;
-  readonly placement: Placement;
+  readonly placement: CgroupLocation;
 }
 
 /**
@@ -217,7 +217,7 @@ export class AgentCgroups {
     if (reason !== null) this.#logger.warn("runtime.limits-not-enforced", { controllers: missing, reason });
   }
 
-  #subtreeOf(hierarchy: Hierarchy, placement: Placement): Subtree {
+  #subtreeOf(hierarchy: Hierarchy, placement: CgroupLocation): Subtree {
     const base = placement.kind === "unavailable" ? hierarchy.mount : placement.base;
     return {
       ...hierarchy,

@@ -24,7 +24,7 @@ export const TEPUI_CGROUP = "tepui";
 export const LEAF_CGROUP = "agent";
 
 /** `base` is an absolute directory path. */
-export type Placement =
+export type CgroupLocation =
   | { readonly kind: "direct"; readonly base: string }
   /** A transient systemd scope, which may not exist yet. */
   | { readonly kind: "scope"; readonly base: string; readonly manager: "system" | "user" }
@@ -46,7 +46,7 @@ export async function findPlacement(
   hierarchy: Hierarchy,
   scope: string,
   host: CgroupHost,
-): Promise<Placement> {
+): Promise<CgroupLocation> {
   const { version, mount } = hierarchy;
   const own = host.ownCgroup(hierarchy) ?? mount;
   const isInUnit = version === 2 && host.hasSystemd && /\.(service|scope)(\/|$)/.test(own);
@@ -61,7 +61,7 @@ async function placementInUnit(
   own: string,
   name: string,
   host: CgroupHost,
-): Promise<Placement> {
+): Promise<CgroupLocation> {
   const scope = scopeFor(mount, own, name, host.uid);
   // Tasks in an existing scope must remain siblings of new tasks, even if the unit file has changed.
   if (scope !== undefined && host.exists(scope.base)) return scope;
@@ -87,7 +87,7 @@ function scopeFor(mount: string, own: string, name: string, uid: number) {
   return { kind: "scope", base: join(manager, "app.slice", name), manager: "user" } as const;
 }
 
-function inOwnCgroup(own: string, host: CgroupHost): Placement {
+function inOwnCgroup(own: string, host: CgroupHost): CgroupLocation {
   const base = basename(own) === LEAF_CGROUP && host.canWrite(dirname(own)) ? dirname(own) : own;
   if (host.canWrite(base)) return { kind: "direct", base };
   const fix =

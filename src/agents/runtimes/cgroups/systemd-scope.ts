@@ -3,9 +3,9 @@ import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
 import { basename, dirname } from "node:path";
 import { SYSTEMD_TIMEOUT_MS } from "../limits.ts";
-import type { Placement } from "./placement.ts";
+import type { CgroupLocation } from "./placement.ts";
 
-type Scope = Extract<Placement, { readonly kind: "scope" }>;
+type Scope = Extract<CgroupLocation, { readonly kind: "scope" }>;
 
 /**
  * systemd removes a scope without processes, so this loop stays in it. The loop ends when the agent's state directory

@@ -8,8 +8,8 @@ import {
   scalarOf,
 } from "../../../../src/allocator/index.ts";
 import { fc } from "../../../support/seeded.ts";
+import { arbitraryResources } from "../../placement/resources/arbitrary.ts";
 import { res } from "../helpers.ts";
-import { arbitraryResources } from "./arbitrary.ts";
 
 describe("the --resources syntax", () => {
   it("parses scalars, ranges and sets", () => {

@@ -15,7 +15,7 @@ import {
   without,
 } from "../../../../src/allocator/index.ts";
 import { InvariantError } from "../../../../src/kernel/assert.ts";
-import { res } from "../helpers.ts";
+import { res } from "../../allocator/helpers.ts";
 
 const scalar = (name: string, millis: number, meta = ""): ResourcePart => ({
   name,

@@ -1,22 +1,18 @@
 import { describe, expect, it } from "vitest";
-import { ConstraintCache } from "../../../../src/allocator/constraints/cache.ts";
-import type { AgentId } from "../../../../src/kernel/ids.ts";
-import { findConstraintFailures, satisfies } from "../../../../src/placement/constraints/evaluate.ts";
-import { COMPILED_REGEXES_MAX } from "../../../../src/placement/constraints/limits.ts";
+import { ConstraintCache } from "../../../src/allocator/constraints/cache.ts";
+import type { AgentId } from "../../../src/kernel/ids.ts";
+import { findConstraintFailures, satisfies } from "../../../src/placement/constraints/evaluate.ts";
+import { COMPILED_REGEXES_MAX } from "../../../src/placement/constraints/limits.ts";
 import type {
   AgentProperties,
   AttributeConstraint,
   Predicate,
   RoleConstraints,
   Selector,
-} from "../../../../src/placement/constraints/model.ts";
-import {
-  DEFAULT_REGEX_LIMITS,
-  RegexCache,
-  validateRegex,
-} from "../../../../src/placement/constraints/regex.ts";
-import { fc } from "../../../support/seeded.ts";
-import { agent } from "../helpers.ts";
+} from "../../../src/placement/constraints/model.ts";
+import { DEFAULT_REGEX_LIMITS, RegexCache, validateRegex } from "../../../src/placement/constraints/regex.ts";
+import { fc } from "../../support/seeded.ts";
+import { agent } from "../allocator/helpers.ts";
 
 const agentProperties = (
   attributes: Record<string, string | null>,
