@@ -13,7 +13,7 @@ import { volumeTermsOf } from "./lookups.ts";
 import type { State } from "./model.ts";
 import { admits, userLabelsOf } from "./node-objects.ts";
 import { bindingsOf } from "./pod-size.ts";
-import { allowsNode, constraintsOf, HOSTNAME, locationOf } from "./selectors.ts";
+import { allowsNode, constraintsOf, HOSTNAME, locationOf, selectedAgents } from "./selectors.ts";
 
 /** A CNI network of the same name is no substitute. */
 export const ON_CLUSTER_NETWORK: readonly OfferConstraint[] = [
@@ -66,6 +66,7 @@ export function placementOf(state: State, pod: Pod): TaskPlacement {
   return {
     constraints,
     ports,
+    ...selectedAgents(pod),
     images: imagesOf(pod),
     ...(owner && { spreadGroup: `${namespace}/${owner.name}`, ...spreadOf(pod) }),
   };

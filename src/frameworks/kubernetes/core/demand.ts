@@ -21,7 +21,7 @@ import type { Executor, PendingPod, Step } from "./model.ts";
 import { admits, isCordoned } from "./node-objects.ts";
 import { NO_SIZE, type Size, sumOf } from "./pod-size.ts";
 import { missingReplicas } from "./replicas.ts";
-import { AGENT_ID, allowsNode, HOSTNAME } from "./selectors.ts";
+import { AGENT_ID, allowsNode, HOSTNAME, selectedAgents } from "./selectors.ts";
 import { siteOfNode, suitsNode } from "./sites.ts";
 import { EXECUTOR_SIZES, POD_TASK_PREFIX } from "./task-info.ts";
 import { commonDaemonsSize } from "./waiting/daemons.ts";
@@ -75,6 +75,9 @@ export function demandOf(step: Omit<Context, "affinity">): readonly Demand[] {
 
 function isCandidate(context: Context, pending: PendingPod, node: Executor): boolean {
   const { pod, refusedOn = [], claims, trial } = pending;
+  // Without its demand, the pod would lose the held resources for whose offer its bind waits.
+  const bind = context.state.binds.find(({ uid }) => uid === pod.metadata.uid);
+  if (bind !== undefined) return bind.nodeName === nameOf(node);
   if (node.readySince !== undefined) return refusedOn.includes(nameOf(node));
   const isLikely = !trial.isDoubted || trial.verdicts.get(nameOf(node)) === "accepted";
   return isLikely && claims.problem === undefined && suitsNode(context, pod, node);
@@ -121,7 +124,10 @@ function demandWithNode(context: Context, pending: PendingPod, nodes: readonly E
   return {
     ...describeExecutor(context, "node"),
     ...common(context, pending, [size, EXECUTOR_SIZES.node, daemons].reduce(sumOf)),
+    // Only by an id does the master recognize the launch of the node, which is smaller than this demand.
+    id: pod.metadata.uid,
     ...(agentId === null ? {} : { agentId }),
+    ...selectedAgents(pod),
     constraints: trial.isDoubted
       ? [[oneOf(nodesWith(trial, "accepted"), "(?i)"), ...ON_CLUSTER_NETWORK]]
       : agentConstraintsOf(context.state, pod, terms),

@@ -21,6 +21,7 @@ const AGENT_FIELDS = new Map<string, "hostname" | "zone" | "region">([
 ]);
 /** The kubelet sets them. An offer does not tell their values. */
 const PLATFORM_LABEL = /^(beta\.)?kubernetes\.io\/(os|arch)$/;
+const INTEGER = /^\d+$/;
 const LABEL_TEXT = /^[A-Za-z0-9]([\w.-]{0,61}[A-Za-z0-9])?$/;
 
 /** The agent's ID, zone, region and attributes, as far as they are valid labels. */
@@ -64,20 +65,47 @@ function isMet(requirement: NodeSelectorRequirement, labels: Labels): boolean {
   return (value === undefined && PLATFORM_LABEL.test(requirement.key)) || accepts(requirement, value);
 }
 
-/** For the master's choice of an agent to preempt on, or to move a volume to. `Gt` and `Lt` only require the label. */
+/** For the master's choice of an agent to preempt on, or to move a volume to. */
 export function constraintsOf(pod: Pod, more: NodeTerms): readonly (readonly OfferConstraint[])[] {
+  const isStated = (key: string) => !PLATFORM_LABEL.test(key) && !(key === AGENT_ID && selectedAgents(pod));
   return allOf(termsOf(pod), more).map((term) =>
-    term.flatMap(({ key, operator, values = [] }): OfferConstraint | [] => {
-      if (PLATFORM_LABEL.test(key)) return [];
-      const agent = AGENT_FIELDS.get(key);
-      const subject = agent === undefined ? { attribute: key } : { agent };
-      // A Node's name is the hostname in lower case. Label values are case-sensitive.
-      const regex = `${agent === "hostname" ? "(?i)" : ""}(${values.join("|").replaceAll(".", "\\.")})`;
-      if (operator === "In") return { ...subject, matches: regex };
-      if (operator === "NotIn") return { ...subject, notMatches: regex };
-      return { ...subject, exists: operator !== "DoesNotExist" };
-    }),
+    term.filter(({ key }) => isStated(key)).flatMap(toConstraints),
   );
+}
+
+/** An agent's ID is a label but no attribute, so no constraint can express it. */
+export function selectedAgents({ spec }: Pod): { readonly agentIds: readonly string[] } | undefined {
+  const id = spec.nodeSelector?.[AGENT_ID];
+  return id === undefined ? undefined : { agentIds: [id] };
+}
+
+function toConstraints({ key, operator, values = [] }: NodeSelectorRequirement): readonly OfferConstraint[] {
+  const agent = AGENT_FIELDS.get(key);
+  const subject = agent === undefined ? { attribute: key } : { agent };
+  const [like, unlike] = [
+    (matches: string) => ({ ...subject, matches }),
+    (notMatches: string) => ({ ...subject, notMatches }),
+  ];
+  // A Node's name is the hostname in lower case. Label values are case-sensitive.
+  const regex = `${agent === "hostname" ? "(?i)" : ""}(${values.join("|").replaceAll(".", "\\.")})`;
+  if (operator === "In") return [like(regex)];
+  if (operator === "NotIn") return [unlike(regex)];
+  // A longer bound would exceed the masters' limit on the size of a regex.
+  if ((operator === "Gt" || operator === "Lt") && !/^\d{1,8}$/.test(values[0] ?? "")) return [like("\\d+")];
+  if (operator === "Gt") return [like(integersAbove(Number(values[0])))];
+  if (operator === "Lt") return [like("\\d+"), unlike(integersAbove(Number(values[0]) - 1))];
+  // A set or a range is no label.
+  return [(operator === "DoesNotExist" ? unlike : like)("[\\w.-]+")];
+}
+
+/** A regex, because constraints compare only text. */
+function integersAbove(bound: number): string {
+  if (bound < 0) return "\\d+";
+  const text = String(bound);
+  const sameLength = [...text].flatMap((digit, at) =>
+    digit < "9" ? `|${text.slice(0, at)}[${Number(digit) + 1}-9]\\d{${text.length - at - 1}}` : [],
+  );
+  return `0*([1-9]\\d{${text.length},}${sameLength.join("")})`;
 }
 
 /** The masters' name for a topology key. */
@@ -105,9 +133,9 @@ function accepts({ operator, values = [] }: NodeSelectorRequirement, value: stri
     case "NotIn":
       return !values.includes(value);
     case "Gt":
-      return Number(value) > Number(values[0]);
+      return INTEGER.test(value) && Number(value) > Number(values[0]);
     case "Lt":
-      return Number(value) < Number(values[0]);
+      return INTEGER.test(value) && Number(value) < Number(values[0]);
     default:
       return operator === "Exists";
   }
