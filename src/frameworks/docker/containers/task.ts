@@ -12,8 +12,8 @@ import {
   type Demand,
   gpuTypeConstraints,
   killPolicyWithGrace,
-  placementLabel,
 } from "../../sdk/index.ts";
+import { placementLabelFor } from "../../sdk/placement/label.ts";
 import type { Container, ContainerDefinition } from "../model.ts";
 import { pathOfContainer, usesVolumeOptions } from "../model.ts";
 import { taskNetworkFields } from "../networks/task-networks.ts";
@@ -173,8 +173,7 @@ function labelsOf(container: Launchable): Labels {
   });
   const own = entries.flatMap(([key, value]) => (value === undefined ? [] : { key, value }));
   if (volumeRequestsOf(container).length === 0) return { labels: own };
-  const { resources: _, namedVolumes: __, ...placement } = describeContainer(container);
-  return { labels: [...own, placementLabel(placement)] };
+  return { labels: [...own, placementLabelFor(describeContainer(container))] };
 }
 
 /** What the container's tasks need on any agent. */

@@ -6,6 +6,7 @@ export function placementLabelFor(demand: Demand): ReturnType<typeof placementLa
   const { constraints, ports, networks = [], usesVolumeOptions, acceptedRoles, usesGpuReserve } = demand;
   return placementLabel({
     ...(constraints && { constraints }),
+    ...(demand.agentIds && { agentIds: demand.agentIds }),
     ...(ports && { ports }),
     ...(networks.length > 0 && { networks }),
     ...(usesVolumeOptions && { usesVolumeOptions }),

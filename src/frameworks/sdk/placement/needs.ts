@@ -106,9 +106,9 @@ export function withVolumes(
 }
 
 /** A gang that mounts a volume runs on one agent. */
-function asOneTask({ count = 1, resources, ...demand }: Demand): Demand {
+function asOneTask({ count = 1, resources, dynamicPorts = 0, ...demand }: Demand): Demand {
   const amounts = Object.entries(resources).map(([name, amount]) => [name, amount * count] as const);
-  return { ...demand, count: 1, resources: Object.fromEntries(amounts) };
+  return { ...demand, count: 1, resources: Object.fromEntries(amounts), dynamicPorts: dynamicPorts * count };
 }
 
 function sortedIds(ids: readonly string[]): readonly AgentId[] {

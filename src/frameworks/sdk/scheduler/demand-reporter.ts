@@ -66,6 +66,8 @@ export class DemandReporter {
   /** A launch reduces the master's copy of the demand, so even an unchanged statement is sent again. */
   onAccept(): void {
     if (this.#hasStatedDemand) this.#stated = undefined;
+    // The launch may create a volume, which ties the remaining tasks to its agent.
+    this.#volumesReadAt = Number.NEGATIVE_INFINITY;
     this.refresh();
   }
 
