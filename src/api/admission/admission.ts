@@ -10,9 +10,8 @@ import type {
 import type { AgentId } from "../../kernel/ids.ts";
 import type { Clock } from "../../kernel/ports.ts";
 import type { Master } from "../../master/types.ts";
-import type { Launch } from "../../state/admission/fit.ts";
 import type { Refusals } from "../../state/admission/refusals.ts";
-import { fixedPortsOf, hasPort, resourcesOf } from "../../state/admission/tasks.ts";
+import { fixedPortsOf, hasPort, type Launch, resourcesOf } from "../../state/admission/tasks.ts";
 import { findTask } from "../../state/lookups.ts";
 import type { Agent, ClusterState } from "../../state/model.ts";
 import type { SecretBox } from "../store/secrets.ts";

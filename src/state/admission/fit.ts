@@ -1,30 +1,24 @@
 // The part of the admission check that the masters' state decides: whether tasks may run on an agent, and fit there.
 // The agent itself checks the rest (src/api/admission).
+
 import { add, RegexCache, scalarOf } from "../../allocator/index.ts";
 import type { Millis } from "../../kernel/ids.ts";
 import { CONSTRAINT_REGEX_CHARACTERS_MAX } from "../../placement/constraints/limits.ts";
 import { type Candidate, ranked } from "../../placement/rank.ts";
 import { traitsOfResource } from "../../placement/resources/metadata.ts";
 import { avoidsGpus } from "../../placement/room.ts";
-import type { Agent, ClusterState, Task } from "../model.ts";
+import type { Agent, ClusterState } from "../model.ts";
 import { unreservedDisk } from "../named-volumes/disk.ts";
 import { VOLUME_PLACEMENT_WORK_MAX } from "../named-volumes/limits.ts";
 import { findNamedVolume, isBeingRestored, liveUsers } from "../named-volumes/model.ts";
 import { checkAgentFor, closureOf, imminentMaintenance, offerConstraintsOf } from "../placement/sites.ts";
 import type { Demand } from "../scheduling/model.ts";
+import { hasRestartHold } from "../scheduling/restarts/lookups.ts";
 import { declaredBy } from "./label.ts";
 import { type AdmissionRefusal, type QuotaRefusal, refusalMessage } from "./refusals.ts";
 import { RoomAfterStop } from "./room.ts";
 import { VolumeSpread } from "./spread.ts";
-import { amountsOf, demandOf, isSameTask, type PlannedTask, tasksOfUsers } from "./tasks.ts";
-
-export interface Launch {
-  readonly tasks: readonly PlannedTask[];
-  /** The tasks that stop first, which frees their resources. */
-  readonly replaced?: readonly Task[];
-  /** The size of the volumes that the agent has yet to reserve for the tasks. */
-  readonly volumesMb?: number;
-}
+import { amountsOf, demandOf, isSameTask, type Launch, type PlannedTask, tasksOfUsers } from "./tasks.ts";
 
 /** Evaluates one launch on any number of agents. Each check returns null if it passes. */
 export class Fit {
@@ -144,18 +138,15 @@ export class Fit {
   }
 
   #roomAfterStop(): RoomAfterStop | undefined {
-    const {
-      tasks: [first],
-      replaced = [],
-    } = this.#launch;
+    const [first] = this.#launch.tasks;
     const framework = first && this.#state.frameworks.get(first.frameworkId);
     if (framework !== undefined && this.#whole !== undefined)
-      this.#room ??= new RoomAfterStop(this.#state, this.#wall, framework, this.#whole, replaced);
+      this.#room ??= new RoomAfterStop(this.#state, this.#wall, framework, this.#whole, this.#launch);
     return this.#room;
   }
 }
 
-/** The tasks whose volumes are on their way to the agent, by a move or a restore. */
+/** The tasks whose volumes are on their way to the agent, by a move or a restore, and for which nothing is held. */
 function expectedOn(state: ClusterState, agent: Agent): readonly PlannedTask[] {
   const moved = (agent.volumes ?? []).flatMap(({ move }) => {
     const volume = move?.side === "target" ? findNamedVolume(state, move) : undefined;
@@ -167,5 +158,5 @@ function expectedOn(state: ClusterState, agent: Agent): readonly PlannedTask[] {
   const restored = (mayRestore ? [...state.namedVolumes.values()] : [])
     .filter((volume) => isBeingRestored(volume) && volume.restore?.place.agentId === agent.id)
     .flatMap(({ users }) => users);
-  return tasksOfUsers(state, [...moved, ...restored]);
+  return tasksOfUsers(state, [...moved, ...restored]).filter((task) => !hasRestartHold(state, task));
 }

@@ -2,8 +2,9 @@
 import type { AgentId, Millis } from "../../kernel/ids.ts";
 import type { Agent, ClusterState, Task } from "../model.ts";
 import { findNamedVolume } from "../named-volumes/model.ts";
-import { Fit, type Launch } from "./fit.ts";
+import { Fit } from "./fit.ts";
 import { listRefusals, quotaMessage, type Refusals, refusalMessage } from "./refusals.ts";
+import type { Launch } from "./tasks.ts";
 
 export interface Replacement extends Launch {
   readonly replaced: readonly Task[];

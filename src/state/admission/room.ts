@@ -1,6 +1,8 @@
 // The room and the quota that a task will find once the tasks that it replaces have stopped. They come from the scheduling
 // pass' own accounts, so that the check counts grants, holds and guarantees as the launch will meet them.
-import { ConstraintCache, type Resources, scalarOf, without } from "../../allocator/index.ts";
+
+import { ConstraintCache, contains, type Resources, scalarOf, without } from "../../allocator/index.ts";
+import { restartGroupOf } from "../../kernel/declarations/restart-group.ts";
 import { type AgentId, asWallMillis, type Millis } from "../../kernel/ids.ts";
 import { groupBy } from "../../kernel/lists.ts";
 import { WORK_PER_CYCLE_MAX } from "../../placement/constraints/limits.ts";
@@ -15,7 +17,7 @@ import { Shares } from "../scheduling/shares/shares.ts";
 import { toWaiting, waitingDemands } from "../scheduling/shares/waiting.ts";
 import type { Withheld } from "../scheduling/shares/withheld.ts";
 import type { AdmissionRefusal, QuotaRefusal } from "./refusals.ts";
-import { resourcesOf, unreserved } from "./tasks.ts";
+import { type Launch, resourcesOf, unreserved } from "./tasks.ts";
 
 export class RoomAfterStop {
   readonly #shares: Shares;
@@ -23,19 +25,25 @@ export class RoomAfterStop {
   readonly #withheld: Withheld;
   readonly #fit: DemandFit;
   readonly #released: Resources;
+  /** The agents on which a restart hold will cover the task, so that it passes the holds of the queue. */
+  readonly #isKeptOn: (agentId: AgentId) => boolean;
 
-  constructor(
-    state: ClusterState,
-    wall: Millis,
-    framework: Framework,
-    demand: Demand,
-    replaced: readonly Task[],
-  ) {
+  constructor(state: ClusterState, wall: Millis, framework: Framework, whole: Demand, launch: Launch) {
+    const { replaced = [] } = launch;
     const now = (state.time + Math.max(0, wall - state.wall)) as Millis;
     const shares = new Shares(new Ledger(state));
     const cache = new ConstraintCache({ workMax: WORK_PER_CYCLE_MAX });
+    // If the budgets can do without the old tasks, the new ones are not essential either.
+    const demand = {
+      ...whole,
+      preemptible: replaced.length > 0 && shares.ledger.budgetsOf(framework.id).allows(replaced),
+    };
+    const isKept =
+      releaseRestartHolds(shares.ledger, launch) || replaced.some((task) => getsRestartHold(state, task));
     this.#shares = shares;
     this.#released = release(shares, replaced);
+    const grows = replaced.length > 0 && !contains(unreserved(this.#released), demand.resources);
+    this.#isKeptOn = (id) => isKept && (!grows || replaced.some(({ agentId }) => agentId === id));
     const holds = new Holds(shares, { now, wall: asWallMillis(wall) }, cache, [
       ...waitingDemands(state, now),
     ]);
@@ -43,7 +51,12 @@ export class RoomAfterStop {
     this.#fit = new DemandFit(state, framework, demand, cache, now);
     // A reservation counts against the quota whether or not a task uses it.
     const resources = without(demand.resources, unreserved(this.#released.filter(({ meta }) => meta !== "")));
-    this.#claimant = new Claimant(shares, framework, { ...demand, resources }, { withheld: this.#withheld });
+    this.#claimant = new Claimant(
+      shares,
+      framework,
+      { ...demand, resources },
+      { withheld: isKept ? holds.none : this.#withheld },
+    );
   }
 
   /** Other roles' guarantees refuse only a task that grows. */
@@ -69,7 +82,8 @@ export class RoomAfterStop {
     const check = (room: Resources) => checkRoom(anyRole, without(usableBy(needs, room), promised));
     const unused = this.#shares.ledger.room(agentId);
     const open = this.#fit.roomOn(agentId, unused);
-    if (check(without(open, this.#withheld.on(agentId))) === null) return null;
+    if (check(this.#isKeptOn(agentId) ? open : without(open, this.#withheld.on(agentId))) === null)
+      return null;
     return check(unused) ?? { kind: check(open) === null ? "held" : "gpu-reserve" };
   }
 }
@@ -85,4 +99,18 @@ function release(shares: Shares, replaced: readonly Task[]): Resources {
     shares.pin(first.role, resources, -1);
   }
   return resourcesOf(ledger.state, running, null);
+}
+
+/** Frees the holds of the launch's own tasks. Returns whether there are any. */
+function releaseRestartHolds({ restarts }: Ledger, { tasks, replaced = [] }: Launch): boolean {
+  const all = [...tasks, ...replaced];
+  const own = restarts.all.filter(({ hold }) =>
+    all.some(({ frameworkId, id }) => hold.frameworkId === frameworkId && hold.taskIds.includes(id)),
+  );
+  for (const kept of own) restarts.count(kept, -1);
+  return own.length > 0;
+}
+
+function getsRestartHold({ preemption }: ClusterState, { frameworkId, wire }: Task): boolean {
+  return preemption.statements.get(frameworkId)?.restarts !== undefined && restartGroupOf(wire) !== undefined;
 }

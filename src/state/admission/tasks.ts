@@ -14,6 +14,14 @@ import { declaredBy } from "./label.ts";
 export type PlannedTask = Pick<Task, "id" | "frameworkId" | "role" | "resources" | "wire"> &
   Partial<Pick<Task, "agentId" | "executorId" | "group" | "priority">>;
 
+export interface Launch {
+  readonly tasks: readonly PlannedTask[];
+  /** The tasks that stop first, which frees their resources. */
+  readonly replaced?: readonly Task[];
+  /** The size of the volumes that the agent has yet to reserve for the tasks. */
+  readonly volumesMb?: number;
+}
+
 /** A task that has ended counts for as long as its framework's list of completed tasks has it. */
 export function tasksOfUsers(state: ClusterState, users: readonly VolumeUser[]): readonly Task[] {
   const tasks = users.flatMap(

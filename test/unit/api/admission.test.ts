@@ -8,17 +8,26 @@ import { RestoreAdmission } from "../../../src/api/admission/restores.ts";
 import type { BaseContext } from "../../../src/api/base-context.ts";
 import { placementLabel, type TaskPlacement } from "../../../src/frameworks/sdk/pure.ts";
 import { assertDefined } from "../../../src/kernel/assert.ts";
+import { restartGroupLabel } from "../../../src/kernel/declarations/restart-group.ts";
 import { type AgentId, asId, asMillis } from "../../../src/kernel/ids.ts";
+import { Fit } from "../../../src/state/admission/fit.ts";
 import { selectReplacementAgent } from "../../../src/state/admission/replacement.ts";
 import type { RestoreVolume } from "../../../src/state/backups/restore.ts";
 import { FORMAT_VERSION, ROLLBACK_FORMAT } from "../../../src/state/format.ts";
-import { taskOf } from "../../../src/state/lookups.ts";
+import { agentOf, taskOf } from "../../../src/state/lookups.ts";
 import { findNamedVolume } from "../../../src/state/named-volumes/model.ts";
 import { VirtualClock } from "../raft/support/virtual-clock.ts";
 import { Cluster, taskSpec } from "../state/support/cluster.ts";
 import { demand } from "../state/support/preempting-cluster.ts";
 import { restoreCommand, SET_REPOSITORY } from "../state/support/volume-backups.ts";
 
+const WITH_RESTARTS = {
+  kind: "request",
+  demands: [],
+  budgets: [],
+  protectsOtherTasks: false,
+  restarts: [],
+} as const;
 const named = (name: string) => ({ owner: "", name });
 
 function resources(text: string) {
@@ -62,7 +71,7 @@ function setUp(format = FORMAT_VERSION) {
       resources: resources(`cpus:0.1;${needs}`),
       volumes: [{ name: id, sizeMb: 4 }],
     });
-    const labels = { labels: [placementLabel(placement)] };
+    const labels = { labels: [placementLabel(placement), restartGroupLabel(id)] };
     cluster.accept(offers, [{ ...task, wire: { ...(task.wire as object), labels } }]);
     return taskOf(cluster.state, frameworkId, asId(id));
   };
@@ -80,6 +89,20 @@ test("a move to a named agent needs memory there, beside the tasks of other move
   expect(move("one", addAgent({ mem: 500 }))).toContain("need 600 MB of memory, and it has 500 MB");
   expect(move("one", target)).toBeNull();
   expect(move("two", target)).toContain("need 600 MB of memory, and it has 400 MB");
+});
+
+test("a restart hold on the target of a move counts once for other tasks, and not for its own", () => {
+  const { cluster, frameworkId, addAgent, launch, move } = setUp();
+  cluster.do({ ...WITH_RESTARTS, frameworkId });
+  const [source, target] = [addAgent({ mem: 2_000 }), addAgent()];
+  const tasks = [launch("one", source, "mem:600")];
+  launch("two", source, "mem:600");
+  move("one", target);
+  expect(cluster.state.preemption.restartHolds.size).toBe(1);
+  expect(move("two", target)).toContain("it has 400 MB");
+  expect(
+    new Fit(cluster.state, cluster.state.wall, { tasks }).check(agentOf(cluster.state, target)),
+  ).toBeNull();
 });
 
 test("a move needs the fixed host ports, and any free ones for the others", () => {
@@ -232,7 +255,7 @@ describe.each([ROLLBACK_FORMAT, FORMAT_VERSION])("at format %i, a replacement is
     ["granted to", 3, "it has 1 CPU free"],
     ["held for", 4, "held for waiting work"],
   ])("if it needs resources that are %s other work", (_, cpus, reason) => {
-    const { cluster, check } = withDatabase();
+    const { cluster, check, frameworkId: own } = withDatabase();
     expect(check("cpus:2")).toBe("passed");
     const frameworkId = cluster.subscribe({ roles: [asId("other")] });
     const demands = [demand("other", cpus, { id: "g", gang: { colocateBy: null } })];
@@ -240,6 +263,9 @@ describe.each([ROLLBACK_FORMAT, FORMAT_VERSION])("at format %i, a replacement is
     cluster.wait(20_000);
     cluster.do({ kind: "preempt" });
     expect(check("cpus:2")).toContain(reason);
+    // A restart hold goes before the holds of the queue.
+    cluster.do({ ...WITH_RESTARTS, frameworkId: own });
+    expect(check("cpus:2")).toContain(cpus === 4 && format === FORMAT_VERSION ? "passed" : reason);
   });
 
   test("if it grows into the guarantee of another role", () => {
