@@ -33,12 +33,14 @@ export interface CheckContext {
 
 /** Returns null if the task may run there. Lasting refusals come before those that end without a change to the task. */
 export function checkAgent(needs: Needs, site: Site, { wallMs, matches }: CheckContext): AgentRefusal | null {
-  if (!allowsAgent(needs, site.agentId)) return { kind: "other-agent" };
+  if (!isNamedBy(needs, site.agentId)) return { kind: "other-agent" };
   const network = needs.networks?.find((name) => !canJoinNetwork(name, site.attributes));
   if (network !== undefined) return { kind: "network", network };
   const failures = needs.constraints === null ? [] : findConstraintFailures(needs.constraints, site, matches);
   if (failures.length > 0) return { kind: "constraint", failures };
   if (needs.usesVolumeOptions === true && lacksVolumeOptions(site)) return { kind: "volume-options" };
+  // A framework also excludes the agents that it has seen fail a check above, which is the better reason.
+  if (has(needs.excludedAgentIds, site.agentId)) return { kind: "other-agent" };
   if (site.closure !== null) return site.closure;
   const { maintenance } = site;
   return maintenance !== null && isInWindow(maintenance, wallMs, needs.maintenanceLeadMs)
@@ -57,10 +59,12 @@ export function locationOf(site: AgentProperties, name: string): string | null {
   return own ?? site.attributes.find((each) => each.name === name)?.text ?? null;
 }
 
-export function allowsAgent({ agentId, agentIds, excludedAgentIds }: Needs, id: AgentId): boolean {
-  return (
-    (agentId ?? id) === id && (agentIds === undefined || has(agentIds, id)) && !has(excludedAgentIds, id)
-  );
+export function allowsAgent(needs: Needs, id: AgentId): boolean {
+  return isNamedBy(needs, id) && !has(needs.excludedAgentIds, id);
+}
+
+function isNamedBy({ agentId, agentIds }: Needs, id: AgentId): boolean {
+  return (agentId ?? id) === id && (agentIds === undefined || has(agentIds, id));
 }
 
 /** The check in time: whether the task may use resources that other work needs after `ms`. */

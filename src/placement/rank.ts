@@ -3,7 +3,6 @@
 // then to the one with the lowest load, then to the first.
 
 import { heapPop, heapPush } from "../kernel/heap.ts";
-import { partition } from "../kernel/lists.ts";
 
 export interface Location {
   readonly agentId: string;
@@ -43,10 +42,11 @@ export function spreadOver<Item extends Candidate>(
   attempt: (candidate: Item) => Attempt,
 ): number {
   if (count === 0 || candidates.length === 0) return 0;
-  const [lastResort, others] = partition(candidates, ({ isLastResort }) => isLastResort === true);
   const queue = new SpreadQueue<Item>(replicas);
-  const placed = placeFrom(queue.with(others), count, attempt);
-  return placed === count ? placed : placed + placeFrom(queue.with(lastResort), count - placed, attempt);
+  const placed = placeFrom(queue.with(candidates, false), count, attempt);
+  return placed === count
+    ? placed
+    : placed + placeFrom(queue.with(candidates, true), count - placed, attempt);
 }
 
 /** Returns the candidates for one task, the best first. */
@@ -109,9 +109,17 @@ class SpreadQueue<Item extends Candidate> {
     for (const place of replicas) this.#count(place, this.#zoneOf(place));
   }
 
-  with(candidates: readonly Item[]): this {
-    for (const [order, item] of candidates.entries())
-      this.push({ item, order, zone: this.#zoneOf(item.place), replicas: 0 });
+  with(candidates: readonly Item[], isLastResort: boolean): this {
+    let last: Entry<Item> | undefined;
+    for (const item of candidates) {
+      if ((item.isLastResort ?? false) !== isLastResort) continue;
+      const { place } = item;
+      // This runs for every workload and offer, and neighbors are usually in one zone.
+      const isSameZone = last?.item.place.zone === place.zone && last?.item.place.region === place.region;
+      const zone = last !== undefined && isSameZone ? last.zone : this.#zoneOf(place);
+      last = { item, order: (last?.order ?? 0) + 1, zone, replicas: 0 };
+      this.push(last);
+    }
     return this;
   }
 
@@ -145,7 +153,7 @@ class SpreadQueue<Item extends Candidate> {
   }
 
   #replicasOn({ agentId }: Location): number {
-    return this.#replicasByAgent.get(agentId) ?? 0;
+    return this.#replicasByAgent.size === 0 ? 0 : (this.#replicasByAgent.get(agentId) ?? 0);
   }
 
   #count(place: Location, zone: Zone<Item>): void {

@@ -6,6 +6,7 @@ import type { Needs } from "./needs.ts";
 import type { RoomRefusal } from "./refusal.ts";
 import { isInRoleSubtree, isPlain, traitsOfResource } from "./resources/metadata.ts";
 import { choosePorts, rangesOf, WEB_PORTS } from "./resources/ports.ts";
+import { withoutRanges } from "./resources/ranges.ts";
 import {
   add,
   contains,
@@ -32,7 +33,8 @@ export const UNRESERVED = "*";
 
 /** Shortages are reported in this order, as Marathon does. Other resources follow. */
 export const REPORTED_FIRST = ["cpus", "mem", "disk", "gpus"];
-const NEVER_DYNAMIC = portResources(WEB_PORTS);
+const NEVER_DYNAMIC = rangesOf(WEB_PORTS);
+const NO_RANGES: readonly Range[] = [];
 
 /**
  * Returns null if the task fits.
@@ -168,12 +170,12 @@ function isNamedBy({ resources }: RoomNeeds, { name, meta }: Resource): boolean 
 }
 
 function shortageOf(needed: Resources, usable: Resources): RoomRefusal | null {
-  const missing = without(needed, usable);
-  const named = REPORTED_FIRST.flatMap((name) => missing.filter((each) => each.name === name));
-  // Nothing is missing if the room has a resource of the same name but another kind.
-  const first = named[0] ?? missing[0] ?? needed.find((each) => !contains(usable, [each]));
+  const isMissing = (resource: Resource) => !contains(usable, [resource]);
+  let first: Resource | undefined;
+  for (const name of REPORTED_FIRST) first ??= needed.find((each) => each.name === name && isMissing(each));
+  first ??= needed.find(isMissing);
   if (first === undefined) return null;
-  const [range] = portRangesOf([first]);
+  const range = first.name === "ports" ? portsIn(without([first], usable), first.meta)[0] : undefined;
   if (range !== undefined) return { kind: "port", port: range.begin };
   return {
     kind: "resource",
@@ -188,11 +190,15 @@ function amountLike({ name, meta }: Resource, resources: Resources): number {
   return value?.kind === "scalar" ? value.millis : 0;
 }
 
+/** Runs for every task and offer, so it allocates nothing in the usual case. */
 function countDynamicPorts({ resources }: RoomNeeds, usable: Resources): number {
-  const ranges = portRangesOf(
-    without(without(usable, resources), NEVER_DYNAMIC).filter(({ meta }) => meta === ""),
-  );
-  return ranges.reduce((count, { begin, end }) => count + end - begin + 1, 0);
+  let count = 0;
+  for (const { begin, end } of withoutRanges(
+    withoutRanges(portsIn(usable), portsIn(resources)),
+    NEVER_DYNAMIC,
+  ))
+    count += end - begin + 1;
+  return count;
 }
 
 function chooseDynamicPorts(
@@ -202,7 +208,7 @@ function chooseDynamicPorts(
 ): readonly number[] {
   const groups = preferred
     .filter((each) => each.name === "ports" && !isNamedBy(needs, each))
-    .map((each) => portRangesOf(without(usableBy(needs, [each]), needs.resources)));
+    .map((each) => withoutRanges(portsIn([each], each.meta), portsIn(needs.resources)));
   return choosePorts(new Array<number>(needs.dynamicPorts ?? 0).fill(0), groups, () => position) ?? [];
 }
 
@@ -210,4 +216,10 @@ export function portRangesOf(resources: Resources): readonly Range[] {
   return resources.flatMap(({ name, value }) =>
     name === "ports" && value.kind === "ranges" ? value.ranges : [],
   );
+}
+
+function portsIn(resources: Resources, meta = ""): readonly Range[] {
+  for (const each of resources)
+    if (each.name === "ports" && each.meta === meta && each.value.kind === "ranges") return each.value.ranges;
+  return NO_RANGES;
 }

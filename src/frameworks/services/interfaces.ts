@@ -153,12 +153,12 @@ export interface PlacementRequest {
   readonly nowMs: number;
   /** Looks up the secrets that the run spec references. */
   readonly secret: FindSecret;
-  readonly principal?: string;
+  readonly principal?: string | undefined;
   /**
    * The leading master's region. Agents in other regions match only run specs with a region constraint. Absent if
    * regions are not configured.
    */
-  readonly homeRegion?: string;
+  readonly homeRegion?: string | undefined;
 }
 
 export type InstanceMatch =

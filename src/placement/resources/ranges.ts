@@ -29,6 +29,7 @@ export function mergeRanges(ranges: Ranges): Ranges {
 
 /** The numbers of `a` that are not in `b`. */
 export function withoutRanges(a: Ranges, b: Ranges): Ranges {
+  if (a.length === 0 || b.length === 0 || (b[b.length - 1]?.end ?? 0) < (a[0]?.begin ?? 0)) return a;
   const remaining: Range[] = [];
   let first = 0;
   for (const { begin, end } of a) {

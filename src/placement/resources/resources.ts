@@ -125,9 +125,10 @@ export function contains(a: Resources, b: Resources): boolean {
   let index = 0;
   for (const required of b) {
     let available = a[index];
-    while (available !== undefined && compareKeys(available, required) < 0) available = a[++index];
-    if (available === undefined || compareKeys(available, required) !== 0) return false;
-    if (!containsValue(available.value, required.value)) return false;
+    // A test for equality is much faster than ordering two strings.
+    while (available !== undefined && (available.name !== required.name || available.meta !== required.meta))
+      available = a[++index];
+    if (available === undefined || !containsValue(available.value, required.value)) return false;
   }
   return true;
 }

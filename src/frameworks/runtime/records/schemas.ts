@@ -1,18 +1,9 @@
 // Combinators for the schemas of stored records. They check types only, and the compiler ties them to the record's type:
 // a field or a constant that the schema lacks is an error.
-import {
-  bool,
-  dictionary,
-  double,
-  fail,
-  list,
-  type Schema,
-  text,
-} from "../../../contract/schema/combinators.ts";
+import { bool, double, fail, type Issues, type Schema, text } from "../../../contract/schema/combinators.ts";
 import { isObject } from "../../../kernel/is-object.ts";
 
 export { nullable } from "../../../contract/schema/requests.ts";
-export { dictionary, list };
 
 /** `accepts` is never set. It keeps a schema of fewer values from passing for one of `Value`. */
 export interface Exact<Value> extends Schema<Value> {
@@ -55,27 +46,67 @@ export function unchecked<Value>(): Exact<Value> {
   return { read: (json) => json as Value };
 }
 
+/** Every write is validated, so this and `dictionary` copy nothing, and build a path only for an invalid item. */
+export function list<Item>(item: Schema<Item>): Schema<readonly Item[]> {
+  return {
+    read(json, path, issues) {
+      if (!Array.isArray(json)) return fail(issues, path, "error.expected.jsarray");
+      const at = json.findIndex((each) => !isValid(item, each, issues));
+      return at < 0 ? json : report(item, json[at], `${path}(${at})`, issues);
+    },
+  };
+}
+
+export function dictionary<Value>(value: Schema<Value>): Schema<Readonly<Record<string, Value>>> {
+  return {
+    read(json, path, issues) {
+      if (!isObject(json)) return fail(issues, path, "error.expected.jsobject");
+      for (const name in json)
+        if (!isValid(value, json[name], issues)) return report(value, json[name], `${path}/${name}`, issues);
+      return json as Record<string, Value>;
+    },
+  };
+}
+
+function isValid(schema: Schema<unknown>, json: unknown, issues: Issues): boolean {
+  const before = issues.violations.length;
+  if (schema.read(json, "", issues) !== undefined) return true;
+  issues.violations.length = before;
+  return false;
+}
+
+function report(schema: Schema<unknown>, json: unknown, path: string, issues: Issues): undefined {
+  schema.read(json, path, issues);
+  return undefined;
+}
+
 /** An object. Its unknown fields are kept, because a later release may have added them. */
 export function record<Type extends object>(
   required: NoInfer<RequiredFields<Type>>,
   optional: NoInfer<OptionalFields<Type>>,
 ): Exact<Type> {
-  const fields = Object.entries({ ...required, ...optional } as AnyFields).map(([name, schema]) => ({
-    name,
-    schema,
-    suffix: `/${name}`,
-    isRequired: name in required,
-  }));
+  const requiredNames = Object.keys(required);
+  const fields = new Map(
+    Object.entries({ ...required, ...optional } as AnyFields).map(([name, schema]) => [
+      name,
+      { schema, isRequired: name in required },
+    ]),
+  );
   return {
     read(json, path, issues) {
       if (!isObject(json)) return fail(issues, path, "error.expected.jsobject");
-      for (const { name, schema, suffix, isRequired } of fields) {
+      let missing = requiredNames.length;
+      // Most optional fields are absent, and looking each of them up would be slow.
+      for (const name in json) {
+        const field = fields.get(name);
         const value = json[name];
-        if (value === undefined) {
-          if (isRequired) return fail(issues, path + suffix, "is missing");
-        } else if (schema.read(value, path + suffix, issues) === undefined) return undefined;
+        if (field === undefined || value === undefined) continue;
+        if (!isValid(field.schema, value, issues))
+          return report(field.schema, value, `${path}/${name}`, issues);
+        if (field.isRequired) missing--;
       }
-      return json as Type;
+      if (missing === 0) return json as Type;
+      return fail(issues, `${path}/${requiredNames.find((name) => json[name] === undefined)}`, "is missing");
     },
   };
 }

@@ -175,8 +175,12 @@ export function isResident(spec: RunSpec): boolean {
   return (spec.definition.container?.volumes ?? []).some((each) => "persistent" in each);
 }
 
+/** Every attempt to place an instance asks for these. */
+const NAMED_VOLUMES = new WeakMap<RunSpec["definition"], readonly VolumeRequest[]>();
+
 export function volumeRequestsOf({ definition }: RunSpec): readonly VolumeRequest[] {
-  return namedVolumesOf(definition);
+  if (!NAMED_VOLUMES.has(definition)) NAMED_VOLUMES.set(definition, namedVolumesOf(definition));
+  return NAMED_VOLUMES.get(definition) ?? [];
 }
 
 /** True if a volume of any kind ties the instances to their agent. */

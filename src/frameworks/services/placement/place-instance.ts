@@ -11,7 +11,7 @@ import { roleOf } from "../../shared/placement/reservations.ts";
 import { secretsOf } from "../../shared/tasks/secrets.ts";
 import { withDelegatedChecks } from "../checks/delegation.ts";
 import { REJECT_REASONS } from "../core/offers/offer-tally.ts";
-import { hasReadinessChecks } from "../core/run-spec.ts";
+import { hasReadinessChecks, isResident } from "../core/run-spec.ts";
 import type { InstanceMatch, PlacementRequest } from "../interfaces.ts";
 import type { RejectReason } from "../model.ts";
 import { acceptedRolesOf, needsOfInstance } from "./demand.ts";
@@ -45,19 +45,15 @@ export function placeInstance(open: OpenOffer, request: PlacementRequest): Insta
   if (refusal === null && !isCrowded && typeof disks !== "string")
     return placeAt(open, request, allocate(open, needs, disks, request));
   const accepted = acceptedRolesOf(spec);
-  const reasons = [
-    !open.offer.resources?.some((each) => accepted.includes(roleOf(each))) && "UnfulfilledRole",
-    isCrowded && "UnfulfilledConstraint",
-    refusal && reasonOf(refusal),
-    disks,
-  ];
-  return {
-    kind: "rejected",
-    reason: assertDefined(
-      REJECT_REASONS.find((each) => reasons.includes(each)),
-      "reject reason",
-    ),
-  };
+  const hasRole = open.offer.resources?.some((each) => accepted.includes(roleOf(each))) === true;
+  let reason = refusal === null ? undefined : reasonOf(refusal);
+  if (isCrowded) reason = earlierOf(reason, "UnfulfilledConstraint");
+  if (typeof disks === "string") reason = earlierOf(reason, disks);
+  return { kind: "rejected", reason: hasRole ? assertDefined(reason, "reject reason") : "UnfulfilledRole" };
+}
+
+function earlierOf(a: RejectReason | undefined, b: RejectReason): RejectReason {
+  return a !== undefined && REJECT_REASONS.indexOf(a) < REJECT_REASONS.indexOf(b) ? a : b;
 }
 
 function reasonOf(refusal: OfferRefusal): RejectReason {
@@ -73,6 +69,7 @@ function disksOf(
 ): readonly Resource[] | RejectReason {
   const own = instance.place?.volumes ?? [];
   if (own.length > 0) return findVolumes(own, room) ?? "NoCorrespondingReservationFound";
+  if (!isResident(spec)) return [];
   const disks = selectDisks(
     volumesOf(spec).map(({ info }) => info),
     room,

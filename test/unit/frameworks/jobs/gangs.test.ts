@@ -181,7 +181,10 @@ test.each<[Partial<RunSpec>, { limit: number; share?: number } | null, string]>(
 ])("the diagnosis of a gang with %j and the limit %j says: %s", (run, quota, text) => {
   const cluster = new PreemptingCluster();
   for (const _ of [1, 2])
-    cluster.cpuAgent(4, [...scalars({ disk: 200, mem: 1_000 }), ...portResources([31_000])]);
+    cluster.cpuAgent(4, [
+      ...scalars({ disk: 200, mem: 1_000 }),
+      ...portResources(Array.from({ length: 40 }, (_, at) => 31_000 + at)),
+    ]);
   cluster.do(createNamespace("other"));
   cluster.do(createNamespace("lab", { policy: { max: { share: quota?.share ?? 100 } } }));
   if (quota !== null && quota.share === undefined) cluster.quota("lab", {}, { cpus: quota.limit });

@@ -1,6 +1,6 @@
 // Assignment of tasks to offers.
 import { expect, test } from "vitest";
-import type { Offer } from "../../../../src/frameworks/sdk/index.ts";
+import type { Offer, Resource } from "../../../../src/frameworks/sdk/index.ts";
 import { TASKS_PER_ACCEPT_MAX } from "../../../../src/frameworks/sdk/limits.ts";
 import { assign } from "../../../../src/frameworks/sdk/tasks/assign.ts";
 
@@ -46,4 +46,39 @@ test("limits the size of a call", () => {
   }));
   expect(assign(waiting, [offer("x", 100)], 0)).toMatchObject([{ isTruncated: true, tasks: { length: 7 } }]);
   expect(waiting).toHaveLength(3);
+});
+
+test.each<Partial<Resource>>([{ role: "eng" }, { reservations: [{ type: "STATIC", role: "eng" }] }])(
+  "launches on resources that are reserved with %j",
+  (reserved) => {
+    const plain = offer("x", 1);
+    const resources = (plain.resources ?? []).map((each) => ({ ...each, ...reserved }));
+    const [assignment] = assign(
+      [task("a", 1)],
+      [{ ...plain, resources, allocation_info: { role: "eng" } }],
+      0,
+    );
+    expect(assignment?.tasks[0]?.resources).toEqual(
+      resources.map((each) => ({ ...each, scalar: { value: 1 } })),
+    );
+  },
+);
+
+test("uses no agent during its maintenance", () => {
+  const second = { nanoseconds: 1_000_000_000n };
+  const offers = [{ ...offer("x", 1), unavailability: { start: second, duration: second } }];
+  expect([999, 1_000, 2_000].map((wallMs) => assign([task("a", 1)], offers, wallMs).length)).toEqual([
+    1, 0, 1,
+  ]);
+});
+
+test("spreads tasks over zones before agents", () => {
+  const offers = ["a", "a", "b"].map((name, at) => ({
+    ...offer(`${name}${at}`, 9),
+    domain: { fault_domain: { region: { name: "eu" }, zone: { name } } },
+  }));
+  expect(assign([task("a", 1), task("b", 1)], offers, 0).map(({ offer }) => offer.hostname)).toEqual([
+    "a0",
+    "b2",
+  ]);
 });

@@ -82,8 +82,8 @@ class OfferTally {
     this.lastUnusedAt = at;
     this.unusedOffers.delete(offer.agent_id.value);
     this.unusedOffers.set(offer.agent_id.value, rejection);
-    const [oldest] = this.unusedOffers.keys();
-    if (oldest !== undefined && this.unusedOffers.size > UNUSED_OFFERS_MAX) this.unusedOffers.delete(oldest);
+    if (this.unusedOffers.size > UNUSED_OFFERS_MAX)
+      this.unusedOffers.delete(this.unusedOffers.keys().next().value ?? "");
     for (const outcomes of [this.round, this.sinceLaunch])
       outcomes.set(reason, (outcomes.get(reason) ?? 0) + 1);
     this.cached = undefined;

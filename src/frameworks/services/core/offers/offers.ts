@@ -209,16 +209,10 @@ function placeQueued(core: Core, spec: RunSpec, queued: readonly Instance[], bat
   volumes.followLaunches(spec);
   const unpinned = queued.filter((each) => !hasVolumes(each));
   const others = peerInstancesOf(core, spec);
-  for (const instance of queued.filter(hasVolumes))
-    placeOnVolumes(
-      core,
-      instance,
-      peersAmong(
-        spec,
-        others.filter(({ id }) => id !== instance.id),
-      ),
-      plans,
-    );
+  for (const instance of queued.filter(hasVolumes)) {
+    const rest = others.filter(({ id }) => id !== instance.id);
+    placeOnVolumes(core, instance, peersAmong(spec, rest), plans);
+  }
   const peers = peersAmong(spec, others);
   const tally = unpinned.length === 0 ? undefined : core.offerTallies.of(spec.definition.id);
   for (const { remaining } of leaving) {
@@ -326,8 +320,8 @@ function tryPlace(core: Core, instance: Instance, peers: Peers, plan: OfferPlan)
     random: () => core.random.uint32() / 0x1_0000_0000,
     nowMs: core.wallMs,
     secret: core.placement.secret,
-    ...(core.placement.principal === undefined ? {} : { principal: core.placement.principal }),
-    ...(core.homeRegion === undefined ? {} : { homeRegion: core.homeRegion }),
+    principal: core.placement.principal,
+    homeRegion: core.homeRegion,
   });
   if (placement.kind === "rejected") {
     tally.recordRejected({ offer: plan.remaining.offer, reason: placement.reason, at: core.wallMs });

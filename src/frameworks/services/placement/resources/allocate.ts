@@ -2,6 +2,7 @@
 // under its id.
 import type { Offer, OfferOperation, Resource } from "../../../../contract/types.ts";
 import { assertDefined } from "../../../../kernel/assert.ts";
+import { partition } from "../../../../kernel/lists.ts";
 import type { Needs } from "../../../../placement/needs.ts";
 import type { Resources } from "../../../../placement/resources/resources.ts";
 import { UNRESERVED } from "../../../../placement/room.ts";
@@ -45,11 +46,13 @@ export function allocate(
     rest = taken.rest;
     return taken;
   };
-  const resources = resourceRequestsOf(spec).map((each) => take(scalarResources(totalOf([each]))).resources);
-  const ports = take(
-    needs.resources.filter(({ name }) => name === "ports"),
-    needs.dynamicPorts,
+  const requests = resourceRequestsOf(spec);
+  const [fixedPorts, scalars] = partition(needs.resources, ({ name }) => name === "ports");
+  const isWhole = requests.length === 1 && disks.length === 0;
+  const resources = requests.map(
+    (each) => take(isWhole ? scalars : scalarResources(totalOf([each]))).resources,
   );
+  const ports = take(fixedPorts, needs.dynamicPorts);
   const hostPorts = hostPortsOf(
     portsOf(spec).map(({ hostPort }) => hostPort),
     ports.dynamicPorts,

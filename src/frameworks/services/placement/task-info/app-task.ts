@@ -23,11 +23,8 @@ export function launchApp(app: AppDefinition, grant: Grant): Launch {
   const ports = portsOfApp(app);
   const id = taskIdOf(request.instance, APP_CONTAINER);
   const published = { ports, hostPorts };
-  const container = withNetworkIdentity(
-    containerInfoOf(app, id, published, secretOf),
-    identityOfService(app.id),
-    grant.place,
-  );
+  const info = containerInfoOf(app, id, published, secretOf);
+  const container = info && withNetworkIdentity(info, identityOfService(app.id), grant.place);
   const context = { taskId: id, host: offer.hostname, ...published, random: request.random, secretOf };
   const command = commandInfoOf(app, environmentOfApp(app, context));
   const [taskResources = [], executorResources = []] = grant.resources;
