@@ -3,7 +3,6 @@
 import type { Pod } from "../../src/frameworks/kubernetes/client/types.ts";
 import { classify } from "../../src/frameworks/kubernetes/core/adoption.ts";
 import { KubernetesCore } from "../../src/frameworks/kubernetes/core/core.ts";
-import { BUDGETS } from "../../src/frameworks/kubernetes/core/demand.ts";
 import type { Entry, Input, KubernetesAction } from "../../src/frameworks/kubernetes/core/model.ts";
 import { type ClusterSpec, frameworkNameOf } from "../../src/frameworks/kubernetes/model.ts";
 import { CORE_RECORDS, encodeEntry } from "../../src/frameworks/kubernetes/records/executors.ts";
@@ -119,7 +118,7 @@ export function simulatedKubernetes(options: FrameworkOptions): BuiltInFramework
         handle: (input) => driver.core.handle(input),
         handleExecutor: (input) => driver.input(input),
         demand: () => driver.core.demand(),
-        budgets: () => BUDGETS,
+        budgets: () => driver.core.budgets(),
         stop(cause) {
           driver.stop(cause);
           adapter.stop();

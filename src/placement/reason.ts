@@ -57,6 +57,8 @@ export type ReasonFacts =
   | { readonly kind: "preemption"; readonly verdict: string; readonly message: string }
   /** Free resources are held for the role for which they were freed. */
   | { readonly kind: "held"; readonly host: string; readonly role: string; readonly resources: string }
+  /** It would fit but for what is held for a long-running task. The name is null if the user may not view that. */
+  | { readonly kind: "held-for-restart"; readonly name: string | null; readonly until: number }
   | { readonly kind: "no-agents" | "waiting-for-offer" };
 
 type QuotaBound =

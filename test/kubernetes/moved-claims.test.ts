@@ -27,12 +27,13 @@ let site: KubernetesSite;
 
 beforeAll(async () => {
   site = await startKubernetesSite({ masters: 1 });
+  await site.run(CREATE);
 });
 
 afterAll(() => site?.destroy());
 
 test("the pod starts on the volume's new agent, with its data and its claim", async () => {
-  await site.run(`${CREATE}; echo '${JSON.stringify(STATEFUL_SET)}' | kubectl apply -f -`);
+  await site.run(`echo '${JSON.stringify(STATEFUL_SET)}' | kubectl apply -f -`);
   const log = () => site.run("kubectl exec db-0 -- cat /data/log");
   const node = () => site.run("kubectl get pod db-0 -o jsonpath={.spec.nodeName}");
   const claim = () => site.run("kubectl get pvc data-db-0 -o jsonpath='{.metadata.uid} {.status.phase}'");
@@ -40,9 +41,7 @@ test("the pod starts on the volume's new agent, with its data and its claim", as
   const [source, before] = [await node(), await claim()];
   await site.run(`kubectl cordon ${source}; kubectl delete pod db-0`);
   const why = (pod: string) => site.run(`tepui why default/${pod} || true`);
-  await expect
-    .poll(() => why("db-0"), POLL)
-    .toContain(`can run only on ${source}, which is cordoned`);
+  await expect.poll(() => why("db-0"), POLL).toContain(`can run only on ${source}, which is cordoned`);
   // Of the other two agents, the one with the taint would be the masters' first choice.
   const agents: { hostname: string }[] = JSON.parse(
     await site.workstation.run("tepui agents list --json", { env: site.admin }),
@@ -89,4 +88,18 @@ test("a claim that is too large and a selector that nothing matches get their re
   const events = () => site.run("kubectl events --for pvc/huge");
   await expect.poll(events, POLL).toMatch(/ProvisioningFailed.* MB/);
   expect(await events()).not.toMatch(/<unknown>|volumeBindingMode/);
+});
+
+test("a pod with a claim keeps its place while a job array waits for it", async () => {
+  const container = { ...CONTAINER, resources: { requests: { memory: "1100Mi" } } };
+  const set = JSON.stringify(STATEFUL_SET)
+    .replace(JSON.stringify(CONTAINER), JSON.stringify(container))
+    .replaceAll('"db"', '"big"');
+  await site.run(`echo '${set}' | kubectl apply -f -`);
+  const log = () => site.run("kubectl exec big-0 -- cat /data/log");
+  await expect.poll(log, POLL).toBe("started\n");
+  await site.run("tepui job run array -d --cpus 0.01 --mem 1100 --instances 100 -- sleep 3600");
+  await expect.poll(() => site.run("tepui queue array"), POLL).toMatch(/no agent has .+ memory free/);
+  await site.run("kubectl delete pod big-0");
+  await expect.poll(log, POLL).toBe("started\n".repeat(2));
 });

@@ -68,6 +68,7 @@ export function requestCommand(
     budgets,
     protectsOtherTasks,
     ...(restarts && { restarts }),
+    ...(call.restarts?.is_partial === true && { areRestartsPartial: true as const }),
   } as const;
   if (maxPackedBytes(command) <= STATEMENT_BYTES_MAX) return ok(command);
   return err(`The requests and budgets must not exceed ${STATEMENT_BYTES_MAX} bytes (STATEMENT_BYTES_MAX)`);

@@ -2376,6 +2376,7 @@ export interface SchedulerCallRequestRestart {
 
 export interface SchedulerCallRequestRestarts {
   readonly groups?: readonly SchedulerCallRequestRestart[];
+  readonly is_partial?: boolean;
 }
 
 export interface SchedulerCallRevive {

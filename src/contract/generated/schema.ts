@@ -2102,6 +2102,7 @@ export const messageRows: Readonly<Record<string, MessageRow>> = {
   ]],
   SchedulerCallRequestRestarts: ["mesos.v1.scheduler.Call.Request.Restarts", [
     ["groups", 1, "repeated", "SchedulerCallRequestRestart"],
+    ["is_partial", 2, "optional", "bool"],
   ]],
   SchedulerCallRevive: ["mesos.v1.scheduler.Call.Revive", [
     ["roles", 1, "repeated", "string"],

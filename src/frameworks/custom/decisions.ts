@@ -54,13 +54,16 @@ export function decide(step: Step, workload: WorkloadRecord, plans: readonly Age
 function askCore(step: Step, workload: WorkloadRecord, plans: readonly AgentPlan[]): CheckedDecision {
   const role = roleOf(step.state, workload.path);
   const granted = new Set(
-    plans.flatMap(({ offers: [offer] }) => (offer.demand_id === workload.path ? offer.agent_id.value : [])),
+    plans.flatMap(({ offers: [offer] }) =>
+      (offer.demand_id ?? offer.held_for) === workload.path ? offer.agent_id.value : [],
+    ),
   );
   const isDelayed = step.nowMs < (workload.retryAtMs ?? step.nowMs);
   const eligible = (isDelayed ? [] : plans).filter(
     ({ offers: [offer], budget, remaining }) =>
       !budget.isFull &&
-      offer.demand_id === (granted.has(offer.agent_id.value) ? workload.path : undefined) &&
+      (offer.demand_id ?? offer.held_for) ===
+        (granted.has(offer.agent_id.value) ? workload.path : undefined) &&
       roleOfOffer(offer) === role &&
       containerNetworkOf(step, workload.path, remaining.site) !== undefined,
   );
@@ -68,8 +71,10 @@ function askCore(step: Step, workload: WorkloadRecord, plans: readonly AgentPlan
   const agents = eligible.map((plan) => offeredAgent(step, workload, plan, claims));
   const decision = step.core.decide(viewOf(workload), { nowMs: step.nowMs, agents });
   if (decision instanceof Promise) throw new Error("decide must be synchronous");
-  const { state, launch = [], kill = [], demand, wakeAtMs = 0 } = decision;
+  const { state, launch = [], kill = [], demand, replacing = 0, wakeAtMs = 0 } = decision;
   if (demand !== undefined) checkDemand(demand);
+  if (!(Number.isInteger(replacing) && replacing >= 0 && replacing <= MANAGED_TASKS_MAX))
+    throw new Error(`replacing must be a whole number from 0 to ${MANAGED_TASKS_MAX} (MANAGED_TASKS_MAX)`);
   if (decision.wakeAtMs !== undefined && !(wakeAtMs > step.nowMs))
     throw new Error("wakeAtMs must be after nowMs");
   if (new Set(launch.map(({ index }) => index)).size < launch.length)
@@ -129,7 +134,8 @@ function checkLaunch(
 }
 
 function apply(step: Step, workload: WorkloadRecord, decision: CheckedDecision): void {
-  const { state, launch, kill, isReady = true } = decision;
+  const { state, launch, kill, isReady = true, replacing = 0 } = decision;
+  workload.replacing = replacing;
   for (const task of workload.tasks.values()) if (kill.has(task.id)) killTask(step, workload, task);
   for (const each of launch) launchTask(step, workload, each);
   const unready = isReady ? [] : [...workload.tasks.values()].filter((task) => !hasEnded(task));

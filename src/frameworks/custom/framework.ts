@@ -15,7 +15,7 @@ import type { NamespaceCache } from "../shared/caches/namespace-cache.ts";
 import { createRejection, type Rejection } from "../shared/definitions/rejection.ts";
 import { OFFER_REFUSE_SECONDS, TASK_RETRY_MS } from "./limits.ts";
 import { type AnyCore, type FrameworkState, roleOf, type Step, type StoredEntry, viewOf } from "./model.ts";
-import { demandOf, needsVolumes } from "./offers.ts";
+import { demandOf, needsVolumes, restartsOf } from "./offers.ts";
 import { recordsOf } from "./records.ts";
 import { putWorkload, removeWorkload } from "./requests.ts";
 import { finishStep, handleInput, type Input, nextWakeMs, onTimer } from "./steps.ts";
@@ -80,6 +80,7 @@ export function customFramework(options: CustomFrameworkOptions): BuiltInFramewo
         },
         needsVolumes: () => needsVolumes(state),
         demand: () => demandOf(state),
+        budgets: () => ({ budgets: [], restarts: restartsOf(state) }),
         stop(cause) {
           unwatch();
           driver.stop(cause);

@@ -44,6 +44,8 @@ export interface Progress {
 }
 
 export interface WorkloadRecord {
+  /** Of the last decision. Not stored. */
+  replacing?: number;
   readonly path: string;
   definition: Definition;
   progress: Progress;

@@ -1,11 +1,12 @@
 // Collects offers, so that a core sees all free resources at once. The first offer starts a round: the runtime clears
 // its filters, holds what arrives for a few seconds, and declines the rest. New demand or newly freed resources start
 // the next round, so a workload that cannot fit does not keep resources from other frameworks.
+
 import { type VolumeListing, VolumePlacement } from "../../contract/named-volumes.ts";
 import type { Offer } from "../../contract/types.ts";
 import { groupBy, pushAll } from "../../kernel/lists.ts";
 import { isInWindow } from "../../placement/feasible.ts";
-import type { Demand } from "../sdk/index.ts";
+import type { Demand, Restart } from "../sdk/index.ts";
 import { refuseSecondsFor } from "../sdk/placement/offer.ts";
 import { siteOf } from "../sdk/placement/site.ts";
 import { omitUndefined } from "../shared/tasks/omit-undefined.ts";
@@ -89,4 +90,10 @@ export function demandOf(state: FrameworkState): readonly Demand[] {
       }),
     };
   });
+}
+
+export function restartsOf(state: FrameworkState): readonly Restart[] {
+  return [...state.workloads.values()].flatMap(({ path, replacing = 0 }) =>
+    replacing > 0 ? { group: path, role: roleOf(state, path), count: replacing } : [],
+  );
 }

@@ -60,6 +60,7 @@ export function putWorkload(step: Step, path: string, spec: WorkloadSpec): Resul
 export function removeWorkload(step: Step, path: string): boolean {
   const workload = step.state.workloads.get(path);
   if (workload === undefined) return false;
+  workload.replacing = 0;
   for (const task of workload.tasks.values()) {
     killTask(step, workload, task);
     save(step, { kind: "task", path, index: task.index, value: undefined });

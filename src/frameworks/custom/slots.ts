@@ -46,7 +46,7 @@ export function hostOf({ url, hostname }: Offer): string {
 export function plansOf(offers: readonly Offer[]): readonly AgentPlan[] {
   const groups = groupBy(
     offers,
-    (offer) => `${offer.agent_id.value} ${roleOfOffer(offer)} ${offer.demand_id ?? ""}`,
+    (offer) => `${offer.agent_id.value} ${roleOfOffer(offer)} ${offer.demand_id ?? offer.held_for ?? ""}`,
   );
   const plans = [...groups.values()].flatMap(([first, ...others]): AgentPlan[] => {
     if (first === undefined) return [];
@@ -172,6 +172,7 @@ export function taskInfoOf(
     killGraceSeconds,
     timeLimitSeconds,
     batch: launch.batch,
+    restartGroup: launch.longRunning === true ? path : undefined,
     gangId: launch.gang === true ? path : undefined,
     demandId: hasDemandId(step.state.demands.get(path)) ? path : undefined,
     namedVolumes,

@@ -61,8 +61,9 @@ export function killTask(step: Step, workload: WorkloadRecord, task: TaskRecord)
   sendKill(step, refOf(task));
 }
 
-function sendKill({ state: { kills }, actions, nowMs }: Step, task: TaskRef): void {
-  actions.push({ kind: "kill", ...task });
+function sendKill({ state: { kills, workloads }, actions, nowMs }: Step, task: TaskRef): void {
+  const { replacing = 0 } = workloads.get(parseTaskId(task.taskId).path) ?? {};
+  actions.push({ kind: "kill", ...task, ...(replacing > 0 && { restart: {} }) });
   kills.delete(task.taskId);
   kills.set(task.taskId, { task, dueMs: nowMs + TASK_RETRY_MS });
 }

@@ -169,6 +169,8 @@ export interface Decision<State> {
   readonly kill?: readonly Task[];
   /** The tasks that wait for resources. The runtime requests offers, and the masters queue the tasks. */
   readonly demand?: WaitingTasks;
+  /** How many `longRunning` tasks have ended or are being killed, and will be replaced. Their resources stay held. Default: 0. */
+  readonly replacing?: number;
   /** False keeps the running tasks out of the workload's DNS records. Default: true. */
   readonly isReady?: boolean;
   /** Decide again at this value of `nowMs`, at the latest. */
@@ -193,6 +195,8 @@ export interface Launch
   readonly index: number;
   /** The workload's tasks with this flag are preempted together. Default: false. */
   readonly gang?: boolean;
+  /** When the task ends, the masters hold its resources and its quota. See `Decision.replacing`. Default: false. */
+  readonly longRunning?: boolean;
   /** A slot that was taken during this decision. */
   readonly slot: Slot;
   /** Environment variables whose values are secrets, such as `{ TOKEN: "shop/token" }`. `Core.uses` must name them. */

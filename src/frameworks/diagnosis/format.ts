@@ -40,6 +40,7 @@ const LABELS: Readonly<Record<Cause["kind"], string>> = {
   preemption: "preemption",
   preempted: "preempted",
   held: "resources held",
+  "held-for-restart": "resources held",
   "no-agents": "no agents",
   "scheduler-disconnected": "scheduler disconnected",
   "waiting-for-offer": "waiting for an offer",

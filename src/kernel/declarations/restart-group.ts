@@ -3,7 +3,7 @@ import type { StoredTaskInfo } from "../encoded-message.ts";
 import { readTaskLabels } from "./task-labels.ts";
 import { parseWorkload, WORKLOAD_LABEL, WORKLOAD_PATH_CHARACTERS_MAX } from "./workload.ts";
 
-const RESTART_GROUP_LABEL = "TEPUI_RESTART_GROUP";
+export const RESTART_GROUP_LABEL = "TEPUI_RESTART_GROUP";
 
 /** Returns the task label that names the tasks which replace one another. See `Restart`. */
 export function restartGroupLabel(group: string): { readonly key: string; readonly value: string } {

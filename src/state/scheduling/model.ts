@@ -48,6 +48,7 @@ export interface Request {
   readonly protectsOtherTasks: boolean;
   /** Without this list, the framework gets no restart holds. Since format 13. */
   readonly restarts?: readonly Restart[];
+  readonly areRestartsPartial?: true;
 }
 
 /** A framework's latest REQUEST, minus the tasks that it has launched since. */

@@ -43,13 +43,16 @@ import { wholeOf } from "./demand/demands.ts";
 import { Grants } from "./grants/grants.ts";
 import { Holds, staleHolds } from "./holds/holds.ts";
 import { FIRST_REQUEST_WAIT_MS, PASS_WORK_MAX } from "./limits.ts";
+import { type RestartEvent, restartEvents } from "./restarts/model.ts";
 import { reviewRestartHolds } from "./restarts/review.ts";
 import { SearchSchedule } from "./schedule.ts";
+import { Claimant } from "./shares/claimant.ts";
 import { Ledger } from "./shares/ledger.ts";
 import { inQueueOrder } from "./shares/order.ts";
 import { Shares } from "./shares/shares.ts";
 import { waitingDemands, waitingGuarantees } from "./shares/waiting.ts";
 import { type Due, type Pass, retryGang, Turn } from "./turn.ts";
+import { preemptRestartHolds } from "./victims/restart-holds.ts";
 import { recentOffers } from "./victims/room.ts";
 
 type PassContext = Pick<Context, "now" | "wall" | "searches">;
@@ -88,9 +91,17 @@ export function decideSchedulingPass(state: ClusterState, context: PassContext):
     if (pass.holds.all.holds.length > 0 && !pass.grants.isFull)
       Turn.take(pass, waiting, (turn) => turn.backfill());
 
-  // 7. Rescind the offers that are in the way, and record the grants and the holds.
+  // 7. Let a blocked demand take the restart holds of tasks that it could have preempted.
+  const preempted = takeRestartHolds(pass, unserved);
+
+  // 8. Rescind the offers that are in the way, and record the grants and the holds.
   schedule.work += workOf(pass);
-  return accepted([...pass.grants.events(pass.recentOffers), ...pass.holds.events, ...reviewed]);
+  return accepted([
+    ...pass.grants.events(pass.recentOffers),
+    ...pass.holds.events,
+    ...reviewed,
+    ...preempted,
+  ]);
 }
 
 function isEnabled({ policy, format }: ClusterState): boolean {
@@ -152,6 +163,27 @@ function serveRestarts(pass: Pass, due: readonly Due[]): readonly Due[] {
     }
   });
   return due.filter((each) => !served.has(each));
+}
+
+/** Serves at most one demand, because the ledger still lists the holds afterwards. */
+function takeRestartHolds(pass: Pass, blocked: readonly Due[]): readonly RestartEvent[] {
+  const { restarts } = pass.shares.ledger;
+  const { all } = restarts;
+  for (const waiting of all.length === 0 ? [] : blocked) {
+    if (isFull(pass)) break;
+    if (!waiting.mayPreempt || pass.holds.isServed(waiting) || restarts.of(waiting).length > 0) continue;
+    pass.searchWork += all.length;
+    const claimant = new Claimant(pass.shares, waiting.framework, wholeOf(waiting.demand));
+    const grant = () =>
+      !isFull(pass) && Turn.take(pass, { ...waiting, mayPreempt: false }, (turn) => turn.retry());
+    const holds = preemptRestartHolds(claimant, all, grant);
+    if (holds.length > 0)
+      return restartEvents(
+        [],
+        holds.map(({ key }) => ({ key, outcome: "preempted" })),
+      );
+  }
+  return [];
 }
 
 /** After a pass that ended early, the demands that it did not reach go first. */

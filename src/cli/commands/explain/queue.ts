@@ -44,7 +44,11 @@ async function show(search: string | undefined, flags: QueueFlags): Promise<void
       : error;
   });
   if (flags.json === true) printJson(page);
-  else print(page.total === 0 && search ? "No matching work is waiting." : queueLines(page));
+  else
+    print([
+      ...(page.total === 0 && search ? ["No matching work is waiting."] : queueLines(page)),
+      ...restartLines(page),
+    ]);
 }
 
 /** The masters limit the rows of one response. */
@@ -55,9 +59,10 @@ async function fetchRows(target: ClusterTarget, query: Query, limit: number): Pr
       offset: `${rows.length}`,
       limit: `${limit - rows.length}`,
     });
-    const { now, length, total } = page;
+    const { now, length, total, restartHolds } = page;
     rows = rows.concat(page.rows);
-    if (page.rows.length === 0 || rows.length >= Math.min(limit, total)) return { now, length, total, rows };
+    if (page.rows.length === 0 || rows.length >= Math.min(limit, total))
+      return { now, length, total, rows, ...(restartHolds && { restartHolds }) };
   }
 }
 
@@ -86,6 +91,19 @@ export function queueLines({ now, total, rows }: QueuePage): readonly Line[] {
   const more =
     total > rows.length ? [`and ${total - rows.length} more; raise --limit, or give a filter`] : [];
   return [...table(headers, cells), ...more];
+}
+
+function restartLines({ now, restartHolds = [] }: QueuePage): readonly Line[] {
+  const cells = restartHolds.map(({ name, kind, resources, hosts, until }) => [
+    name,
+    kind,
+    formatResources(resources),
+    hosts.join(", ") || "-",
+    formatStart(until, now),
+  ]);
+  return cells.length === 0
+    ? []
+    : ["", ...table(["HELD FOR THE RESTART OF", "KIND", "RESOURCES", "AGENT", "EXPIRES"], cells)];
 }
 
 /** For `tepui why` and `tepui job show`. They explain work that should already have started in their own way. */

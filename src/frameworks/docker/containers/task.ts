@@ -6,6 +6,7 @@ import { BATCH_LABEL } from "../../../contract/handover-label.ts";
 import { layerParameters } from "../../../contract/layers/request.ts";
 import { isOnAgent, namedVolume, type VolumeRequest } from "../../../contract/named-volumes.ts";
 import type { CommandInfo, ContainerInfo, Labels, TaskInfo } from "../../../contract/types.ts";
+import { RESTART_GROUP_LABEL } from "../../../kernel/declarations/restart-group.ts";
 import { CREATOR_LABEL, WORKLOAD_LABEL, workloadLabel } from "../../../kernel/declarations/workload.ts";
 import {
   clusterNetworkConstraints,
@@ -14,6 +15,7 @@ import {
   killPolicyWithGrace,
 } from "../../sdk/index.ts";
 import { placementLabelFor } from "../../sdk/placement/label.ts";
+import { restartGroupOf } from "../core/restarts.ts";
 import type { Container, ContainerDefinition } from "../model.ts";
 import { pathOfContainer, usesVolumeOptions } from "../model.ts";
 import { taskNetworkFields } from "../networks/task-networks.ts";
@@ -166,6 +168,7 @@ function labelsOf(container: Launchable): Labels {
     [WORKLOAD_LABEL]: workloadLabel({ kind: "container", path: pathOfContainer(container) }).value,
     [CREATOR_LABEL]: createdBy ?? undefined,
     [BATCH_LABEL.key]: isOneOff(container) ? BATCH_LABEL.value : undefined,
+    [RESTART_GROUP_LABEL]: restartGroupOf(container),
     "tepui.docker.container": id,
     "tepui.docker.created-by": createdBy ?? undefined,
     "com.docker.compose.project": labels["com.docker.compose.project"],

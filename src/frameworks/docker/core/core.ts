@@ -21,6 +21,7 @@ import type { CoreState, Effect, Notification, Outcome, TaskBuilder, Tracked } f
 import { handleOffers } from "./offers.ts";
 import type { Progress } from "./operations.ts";
 import { nextCheckAt, onDisconnected, onSubscribed, runChecks, sendDueCalls } from "./reconciliation.ts";
+import { restartsOf } from "./restarts.ts";
 import { handleStatusUpdate } from "./status-updates.ts";
 import { roleOf, type Step, track, trackLeftover } from "./step.ts";
 import type { Entry, Stored } from "./store-entries.ts";
@@ -132,7 +133,7 @@ export class DockerCore implements RunningCore {
 
   /** Docker never evicts a container, and a container cannot move, so none is preemptible. */
   budgets(): DisruptionBudgets {
-    return { budgets: [], protectOtherTasks: true };
+    return { budgets: [], protectOtherTasks: true, restarts: restartsOf(this.state) };
   }
 
   stop(cause?: Error): void {

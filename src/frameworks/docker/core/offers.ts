@@ -20,6 +20,7 @@ import {
   openOffer,
   takeFrom,
 } from "../../sdk/placement/offer.ts";
+import { isHeldForOther } from "../../sdk/pure.ts";
 import { describeWaiting, existingVolumes, sharedTaskOf, volumesByName } from "./demand.ts";
 import {
   DECLINE_RESTART_SECONDS,
@@ -129,7 +130,10 @@ interface Start {
 function launchOnBestOffer(step: Step, start: Start, batch: Batch): boolean {
   const { state } = step;
   const candidates = batch.plans
-    .filter(({ open }) => allowsAgent(start.needs, open.site.agentId))
+    .filter(
+      ({ open }) =>
+        allowsAgent(start.needs, open.site.agentId) && !isHeldForOther(open.offer, start.container.name),
+    )
     .map((plan) => {
       const { site, reserve } = plan.open;
       return {

@@ -1,9 +1,11 @@
 // The requests of users. Each one changes the state, or returns Docker's refusal.
+
 import type { Container, Endpoint, Health, PublishedPort } from "../model.ts";
 import { assignAddresses } from "./addresses.ts";
 import { DOCKER_CONTAINERS_MAX } from "./limits.ts";
 import type { Refusal, Stop, Tracked } from "./model.ts";
 import { removeContainer } from "./removal.ts";
+import { restartOnKill } from "./restarts.ts";
 import { call, changed, emit, type Step, save, track } from "./step.ts";
 import {
   abandonGoal,
@@ -135,10 +137,16 @@ export function stopContainer(step: Step, container: Tracked, request: StopReque
   }
   const { killDelayMs = 0, ...rest } = request;
   const stop = { ...rest, killAt: step.nowMs + killDelayMs };
-  save(step, container, { task: { ...task, stop, isStoppedByUser: true } });
+  const stopping = save(step, container, { task: { ...task, stop, isStoppedByUser: true } });
   emit(step, container, "kill", { signal: String(stop.signal) });
   if (killDelayMs === 0 && home !== undefined)
-    call(step, { kind: "kill", taskId: task.id, agentId: home.agentId, graceSeconds: stop.graceSeconds });
+    call(step, {
+      kind: "kill",
+      taskId: task.id,
+      agentId: home.agentId,
+      graceSeconds: stop.graceSeconds,
+      ...restartOnKill(step, stopping),
+    });
   return task.isUnreachable ? deferredStop(container) : "pending";
 }
 

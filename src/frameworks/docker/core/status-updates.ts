@@ -9,6 +9,7 @@ import { LOST_LAUNCHES_MAX, NAMESPACE_LIMIT_RETRY_MS } from "./limits.ts";
 import { handleProbe, isProbe } from "./lost-agents.ts";
 import type { Task, Tracked } from "./model.ts";
 import { STOPPED_WHILE_STARTING, unreachableRefusal } from "./operations.ts";
+import { restartOnKill } from "./restarts.ts";
 import { call, changed, containerIdOf, type Step, save, saveLeftover, schedule } from "./step.ts";
 import {
   abandonGoal,
@@ -73,9 +74,16 @@ function markReachable(step: Step, container: Tracked, task: Task): void {
   );
 }
 
-export function sendKillIfDue(step: Step, { task, home }: Tracked): void {
+export function sendKillIfDue(step: Step, container: Tracked): void {
+  const { task, home } = container;
   if (task?.stop === undefined || home === undefined || task.stop.killAt > step.nowMs) return;
-  call(step, { kind: "kill", taskId: task.id, agentId: home.agentId, graceSeconds: task.stop.graceSeconds });
+  call(step, {
+    kind: "kill",
+    taskId: task.id,
+    agentId: home.agentId,
+    graceSeconds: task.stop.graceSeconds,
+    ...restartOnKill(step, container),
+  });
 }
 
 function runsWith({ runs }: Tracked, { task_id, container_status: reported }: TaskStatus): readonly Run[] {

@@ -4,10 +4,10 @@ import { StepDriver } from "../../runtime/driver.ts";
 import { OfferControl } from "../../runtime/offer-control.ts";
 import { Reconciler } from "../../runtime/reconciler.ts";
 import { decodeRecord } from "../../runtime/records/codec.ts";
-import type { Demand } from "../../sdk/pure.ts";
+import type { Demand, DisruptionBudgets } from "../../sdk/pure.ts";
 import type { ClusterSpec } from "../model.ts";
 import { CORE_RECORDS } from "../records/executors.ts";
-import { demandOf } from "./demand.ts";
+import { budgetsOf, demandOf } from "./demand.ts";
 import { addExecutor, EXECUTOR_KEY_PREFIX } from "./executors.ts";
 import { checkInvariants } from "./invariants.ts";
 import { NODE_UNREACHABLE_MS, REPEAT_MS, REVIVE_INTERVAL_MS_MIN, REVIVE_REPEAT_MS } from "./limits.ts";
@@ -65,6 +65,10 @@ export class KubernetesCore {
     return demandOf({ state: this.state, ports: this.#ports, now: this.#ports.clock.monotonicMs() });
   }
 
+  budgets(): DisruptionBudgets {
+    return budgetsOf({ state: this.state, ports: this.#ports, now: this.#ports.clock.monotonicMs() });
+  }
+
   pendingPods(): PendingPods {
     return pendingPodsOf({ state: this.state, ports: this.#ports, now: this.#ports.clock.monotonicMs() });
   }
@@ -110,6 +114,7 @@ function restore(spec: ClusterSpec, stored: Stored, ports: CorePorts): State {
     daemonRoom: new Map(),
     requestedAt: new Map(),
     pods: new Map(),
+    deletedPods: new Map(),
     pending: new Map(),
     latestTasks: new Map(),
     podTasks: new Map(),

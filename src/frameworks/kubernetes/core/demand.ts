@@ -1,4 +1,5 @@
 // States waiting pods and replicas as demand. Each pod is stated by its name, so that `tepui why` finds it.
+
 import { DEMANDS_MAX, type Demand, type DisruptionBudgets } from "../../sdk/pure.ts";
 import { allOf } from "../client/node-terms.ts";
 import type { Node } from "../client/types.ts";
@@ -26,16 +27,23 @@ import { siteOfNode, suitsNode } from "./sites.ts";
 import { EXECUTOR_SIZES, POD_TASK_PREFIX } from "./task-info.ts";
 import { commonDaemonsSize } from "./waiting/daemons.ts";
 import { PodAffinity } from "./waiting/pod-affinity.ts";
+import { controlPlaneName, podRestartsOf } from "./waiting/restarts.ts";
 import { nodesWith } from "./waiting/trials.ts";
 import { mayStartNode } from "./waiting-pods.ts";
 
 type Context = Pick<Step, "state" | "ports" | "now"> & { readonly affinity: PodAffinity };
 
 /** Only pods can be preempted. The node's executor applies Kubernetes' own disruption budgets. */
-export const BUDGETS: DisruptionBudgets = {
-  budgets: [{ name: "pods", taskIdPrefixes: [POD_TASK_PREFIX], minHealthy: 0 }],
-  protectOtherTasks: true,
-};
+export function budgetsOf(step: Omit<Context, "affinity">): DisruptionBudgets {
+  const { state } = step;
+  const replicas = { group: controlPlaneName(state.spec), count: missingReplicas(state) };
+  return {
+    budgets: [{ name: "pods", taskIdPrefixes: [POD_TASK_PREFIX], minHealthy: 0 }],
+    protectOtherTasks: true,
+    restarts: [...(replicas.count > 0 ? [replicas] : []), ...podRestartsOf(step)],
+    areRestartsPartial: !state.listed.has("pods"),
+  };
+}
 
 export function demandOf(step: Omit<Context, "affinity">): readonly Demand[] {
   const { state, now } = step;
@@ -43,7 +51,7 @@ export function demandOf(step: Omit<Context, "affinity">): readonly Demand[] {
   const nodes = executorsOf(state, "node").filter(isActive);
   const demands: Demand[] = [
     {
-      name: `${frameworkNameOf(state.spec.name)} control plane`,
+      name: controlPlaneName(state.spec),
       count: missingReplicas(state),
       ...describeExecutor(step, "control-plane"),
     },

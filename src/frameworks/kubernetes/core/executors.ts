@@ -1,4 +1,5 @@
 // What control plane replicas and nodes have in common: launch, storage, status updates, backoff and stop.
+
 import { CLUSTER_NETWORK } from "../../../contract/cluster-network.ts";
 import type { TaskStatus } from "../../../contract/types.ts";
 import { formatAddress } from "../../../kernel/address.ts";
@@ -35,6 +36,7 @@ import { forgetPodTask, isTerminal } from "./pod-tasks.ts";
 import { describeSize, take, toWire } from "./resources.ts";
 import { nodeLabelsOf } from "./selectors.ts";
 import { EXECUTOR_OWN_SIZE, EXECUTOR_SIZES, executorInfoOf, executorTaskOf, newId } from "./task-info.ts";
+import { controlPlaneName } from "./waiting/restarts.ts";
 
 export const EXECUTOR_KEY_PREFIX = "executor/";
 
@@ -87,6 +89,9 @@ export function offersForExecutor(
 /** Undefined if the executor does not fit. */
 export function launchExecutor(step: Step, kind: ExecutorKind, offers: AgentOffers): Executor | undefined {
   const { state, ports } = step;
+  // What is held for a pod includes its node.
+  const isForReplica = offers.heldFor.includes(controlPlaneName(state.spec));
+  if (offers.heldFor.length > 0 && isForReplica !== (kind === "control-plane")) return undefined;
   const taken = take(state, offers.free, EXECUTOR_SIZES[kind], ports.random.uint32() / 2 ** 32);
   const own = taken && take(state, taken.resources, EXECUTOR_OWN_SIZE);
   if (taken === undefined || own === undefined) return undefined;
@@ -121,6 +126,7 @@ export function stopExecutor(step: Step, executor: Executor): void {
     taskId,
     agentId,
     ...(kind === "node" ? { graceSeconds: EVICTION_SECONDS } : {}),
+    ...(executor.record.generation !== step.state.spec.generation && { restart: {} }),
   });
 }
 

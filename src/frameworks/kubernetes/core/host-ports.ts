@@ -9,7 +9,7 @@ import { checkRoom } from "../../../placement/room.ts";
 import { needsOf } from "../../sdk/placement/needs.ts";
 import type { Demand } from "../../sdk/pure.ts";
 import type { Pod } from "../client/types.ts";
-import { isDaemon } from "./lookups.ts";
+import { isDaemon, podNameOf } from "./lookups.ts";
 import type { Step } from "./model.ts";
 import { ALL_ADDRESSES, type Binding, bindingsOf, type Size } from "./pod-size.ts";
 import { describeSize, hasPort, type Taken, take } from "./resources.ts";
@@ -39,6 +39,8 @@ export function takeForPod(
   daemons: Size | undefined = context.state.daemonRoom.get(agentId),
 ): Taken | undefined {
   const { state } = context;
+  const heldFor = state.offers.get(agentId)?.heldFor ?? [];
+  if (heldFor.length > 0 && !heldFor.includes(podNameOf(pod))) return undefined;
   const own = sizeOn(context, agentId, free, pod, size);
   const reserve = gpuReserveOf(state.offers.get(agentId)?.place ?? {});
   if (own === undefined || checkRoom(needsOf(describePod(pod, own), state.spec.role), free, reserve) !== null)

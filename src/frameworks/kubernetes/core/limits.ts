@@ -73,6 +73,8 @@ export const POD_REASON_DELAY_MS = 3000;
 /** One pod's reason, and the published list of a cluster. Further pods are only counted. */
 export const POD_REASON_CHARACTERS_MAX = 600;
 export const POD_REASONS_CHARACTERS_MAX = 100_000;
+/** How long the resources of a deleted pod with a claim are held for its controller to create the next one. */
+export const POD_RECREATION_MS = 5000;
 /** How long the pods of an unreachable agent are kept. */
 export const NODE_UNREACHABLE_MS = 60_000;
 /** How long a new node waits for the previous executor on its agent to terminate. */

@@ -175,6 +175,8 @@ export interface AgentOffers {
   readonly place: Site;
   /** Empty once the offers are accepted or declined. */
   heldIds: string[];
+  /** If there are any, only the demands with these names may use the offers, which the master has held for their restart. */
+  readonly heldFor: readonly string[];
   heldSince: number;
   offeredAt: number;
   /** What launches have left of them. */
@@ -232,6 +234,8 @@ export interface State {
   readonly daemonRoom: Map<string, Size>;
   /** By UID, as are the next three. */
   readonly pods: Map<string, Pod>;
+  /** Those with claims whose successor may yet be created, by uid. */
+  readonly deletedPods: Map<string, { readonly pod: Pod; readonly until: number }>;
   readonly pending: Map<string, PendingPod>;
   readonly latestTasks: Map<string, PodTask>;
   /** When the deletion of a pod, or a change of a Node, was last requested. */

@@ -24,6 +24,7 @@ export function onOffers({ state, now }: Step, offers: readonly Offer[]): void {
       offer: { ...offer, resources: [...(held?.offer.resources ?? []), ...(offer.resources ?? [])] },
       place,
       heldIds: [...(held?.heldIds ?? []), offer.id.value],
+      heldFor: [...(held?.heldFor ?? []), ...(offer.held_for === undefined ? [] : [offer.held_for])],
       heldSince: held?.heldSince ?? now,
       offeredAt: now,
       free: add(held?.free ?? [], roomOf(offer.resources)),

@@ -1,10 +1,12 @@
 // Tracks pods and their tasks. A node's executor ends a task when its pod ends, and deletes a pod that has no task.
+
 import type { TaskStatus } from "../../../contract/types.ts";
 import type { Pod } from "../client/types.ts";
 import { REPEAT_MS } from "./limits.ts";
 import { executorsOf, hasEnded, isUnbound, isUnschedulable, requestOffers } from "./lookups.ts";
 import type { PodTask, State, Step } from "./model.ts";
 import { sizeOf } from "./pod-size.ts";
+import { expectSuccessor } from "./waiting/restarts.ts";
 import { newTrial } from "./waiting/trials.ts";
 
 const LIVE_STATES: readonly TaskStatus["state"][] = [
@@ -42,7 +44,9 @@ export function onPod({ state, ports, now }: Step, pod: Pod): void {
   }
 }
 
-export function onPodDeleted({ state }: Step, { metadata: { uid } }: Pod): void {
+export function onPodDeleted(step: Step, pod: Pod): void {
+  const [{ state }, { uid }] = [step, pod.metadata];
+  expectSuccessor(step, pod);
   state.pods.delete(uid);
   state.pending.delete(uid);
   state.requestedAt.delete(uid);

@@ -6,7 +6,7 @@ import { PRIORITY_LABEL } from "../../../contract/priority-label.ts";
 import type { ExecutorInfo, KillPolicy, Resource, TaskInfo } from "../../../contract/types.ts";
 import { creatorLabels } from "../../../kernel/declarations/workload.ts";
 import type { Random } from "../../../kernel/ports.ts";
-import { placementLabel, workloadLabel } from "../../sdk/pure.ts";
+import { placementLabel, restartGroupLabel, workloadLabel } from "../../sdk/pure.ts";
 import type { Pod } from "../client/types.ts";
 import {
   CONTROL_PLANE_COMMAND,
@@ -23,6 +23,7 @@ import { EVICTION_SECONDS } from "./limits.ts";
 import { podNameOf } from "./lookups.ts";
 import type { ExecutorRecord, State } from "./model.ts";
 import type { PodSize, Size } from "./pod-size.ts";
+import { groupOfExecutor, groupOfPod } from "./waiting/restarts.ts";
 
 export const POD_TASK_PREFIX = "pod.";
 
@@ -80,7 +81,15 @@ export function executorTaskOf(
     ...taskOn(record, id, data, resources),
     name: kind,
     ...(kind === "control-plane" ? { limits: CONTROL_PLANE_LIMITS } : {}),
-    labels: { labels: [HANDOVER, networkLabel(kind), clusterLabel(spec), ...creatorLabels(spec.createdBy)] },
+    labels: {
+      labels: [
+        HANDOVER,
+        networkLabel(kind),
+        clusterLabel(spec),
+        restartGroupLabel(groupOfExecutor(spec, record)),
+        ...creatorLabels(spec.createdBy),
+      ],
+    },
   };
 }
 
@@ -99,12 +108,14 @@ export function podTaskOf(
 ): TaskInfo {
   const { namespace, name, uid } = pod.metadata;
   const { priority = 0, terminationGracePeriodSeconds = POD_GRACE_SECONDS_DEFAULT } = pod.spec;
+  const group = groupOfPod(pod, node.agentId);
   const labels = [
     HANDOVER,
     { key: PRIORITY_LABEL, value: String(priority) },
     clusterLabel(state.spec),
     ...creatorLabels(creatorOf(state.spec, pod)),
     ...((pod.spec.restartPolicy ?? "Always") === "Always" ? [] : [BATCH_LABEL]),
+    ...(group === undefined ? [] : [restartGroupLabel(group)]),
   ];
   return {
     ...taskOn(node, id, { kind: "pod", namespace, name, uid }, resources),

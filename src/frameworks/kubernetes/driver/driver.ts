@@ -13,7 +13,6 @@ import { Informer } from "../client/informer.ts";
 import type { DaemonSet, Node, Pod } from "../client/types.ts";
 import { classify } from "../core/adoption.ts";
 import { KubernetesCore } from "../core/core.ts";
-import { BUDGETS } from "../core/demand.ts";
 import type { CorePorts, Entry, Input, KubernetesAction } from "../core/model.ts";
 import { type CoreStatus, statusOf, waitingPodsOf } from "../core/status.ts";
 import type { PendingPods } from "../core/summary.ts";
@@ -149,7 +148,7 @@ export class Driver implements RunningCore {
   }
 
   budgets(): DisruptionBudgets {
-    return BUDGETS;
+    return this.#core.budgets();
   }
 
   update(spec: ClusterSpec): void {

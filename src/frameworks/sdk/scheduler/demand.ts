@@ -71,6 +71,8 @@ export interface DisruptionBudgets {
   readonly protectOtherTasks?: boolean;
   /** With this list, even an empty one, the master holds the resources of tasks in restart groups when they end. */
   readonly restarts?: readonly Restart[];
+  /** The framework is still recovering, so the master also keeps what `restarts` omits. Default: false. */
+  readonly areRestartsPartial?: boolean;
 }
 
 /** A group of tasks, and how many of them must stay healthy. */

@@ -31,6 +31,7 @@ import { DemandReporter } from "./demand-reporter.ts";
 import { HeldOffers } from "./held-offers.ts";
 import { readFrameworkId, writeFrameworkId } from "./id-file.ts";
 import { type OfferPreferences, toOfferConstraints, toOfferFilters } from "./offer-preferences.ts";
+import { killRestartField } from "./restarts.ts";
 import { type SubscribeParams, Subscription } from "./subscription.ts";
 import { UnreachableWarning } from "./unreachable-warning.ts";
 
@@ -311,10 +312,18 @@ export class Framework {
   /**
    * Kills a task.
    * @param grace seconds from SIGTERM to SIGKILL, or a KillPolicy; defaults to the task's own kill policy
+   * @param restart for a task in a restart group that will be replaced: the resources of its replacement, or `{}` for the same
    */
-  kill(taskId: string, grace?: number | MessageInit<KillPolicy>): Promise<void> {
+  kill(
+    taskId: string,
+    grace?: number | MessageInit<KillPolicy>,
+    restart?: Demand["resources"],
+  ): Promise<void> {
     const policy = grace === undefined ? {} : { kill_policy: toKillPolicy(grace) };
-    return this.call({ type: "KILL", kill: { task_id: { value: taskId }, ...policy } });
+    return this.call({
+      type: "KILL",
+      kill: { task_id: { value: taskId }, ...policy, ...killRestartField(restart) },
+    });
   }
 
   /**

@@ -23,7 +23,7 @@ const DURATION_MS_MAX = 9e12;
  */
 export function toRequestCall(
   demands: readonly Demand[],
-  { budgets, protectOtherTasks = false, restarts }: DisruptionBudgets,
+  { budgets, protectOtherTasks = false, restarts, areRestartsPartial = false }: DisruptionBudgets,
   roles: readonly string[],
   volumes: VolumeListing | undefined,
 ): SchedulerCallRequest {
@@ -47,7 +47,7 @@ export function toRequestCall(
       min_healthy: minHealthy,
     })),
     protect_other_tasks: protectOtherTasks,
-    ...restartFields(restarts, firstRole),
+    ...restartFields(restarts, areRestartsPartial, firstRole),
   };
 }
 

@@ -27,6 +27,7 @@ export function isHeldForOther({ held_for }: Pick<Offer, "held_for">, demandName
 /** Namespaces share the master's limit evenly. */
 export function restartFields(
   restarts: readonly Restart[] | undefined,
+  isPartial: boolean,
   firstRole: string,
 ): SchedulerCallRequest {
   if (restarts === undefined) return {};
@@ -36,7 +37,12 @@ export function restartFields(
     count,
     ...(demandName !== undefined && { request_name: demandName.slice(0, DEMAND_NAME_CHARACTERS_MAX) }),
   }));
-  return { restarts: { groups: takeInTurns(all, DEMANDS_MAX, ({ role }) => namespaceNameOf(role)) } };
+  return {
+    restarts: {
+      groups: takeInTurns(all, DEMANDS_MAX, ({ role }) => namespaceNameOf(role)),
+      ...(isPartial && { is_partial: true }),
+    },
+  };
 }
 
 /** @param resources the scalars of the replacement, or undefined if the task is not replaced */

@@ -20,6 +20,7 @@ import type {
   TaskInfo,
 } from "../../../contract/types.ts";
 import { formatAddress } from "../../../kernel/address.ts";
+import { restartGroupLabel } from "../../../kernel/declarations/restart-group.ts";
 import { creatorLabels, type Workload, workloadLabel } from "../../../kernel/declarations/workload.ts";
 import { choosePorts } from "../../../placement/resources/ports.ts";
 import { type TaskHealthCheck, toCommandInfo, toHealthCheck } from "./health-check.ts";
@@ -100,6 +101,8 @@ export interface TaskRequest {
   readonly batch?: boolean;
   /** What the task belongs to. `tepui why`, the web UI and the history name the task after it. */
   readonly workload?: Workload;
+  /** Marks a long-running task. When it ends, its resources are held for the next task of this group. See `Restart`. */
+  readonly restartGroup?: string;
 }
 
 /** The location of a task's sandbox. */
@@ -190,6 +193,7 @@ function durationOf(seconds: number): DurationInfo {
 function labelFields({
   priority = 0,
   workload,
+  restartGroup,
   createdBy,
   demandId,
   gangId,
@@ -199,6 +203,7 @@ function labelFields({
   const labels = [
     ...(priority === 0 ? [] : [{ key: PRIORITY_LABEL, value: String(priority) }]),
     ...(workload === undefined ? [] : [workloadLabel(workload)]),
+    ...(restartGroup === undefined ? [] : [restartGroupLabel(restartGroup)]),
     ...creatorLabels(createdBy),
     ...(demandId === undefined ? [] : [{ key: DEMAND_LABEL, value: demandId }]),
     ...(gangId === undefined ? [] : [{ key: GANG_LABEL, value: gangId }]),

@@ -69,6 +69,8 @@ export interface Core {
   readonly moves: Map<PathId, { readonly ids: Set<string>; readonly progressAt: number }>;
   /** The current versions of run specs that run one instance on every agent. */
   readonly everyAgentSpecs: Map<PathId, RunSpec>;
+  /** For those: the agents whose instance has ended and has no successor yet, and when that happened. */
+  readonly vacancies: Map<PathId, Map<string, number>>;
   /** The checks of replacements that have not passed, by run spec and key. */
   readonly checks: Map<PathId, Map<string, CheckState>>;
   readonly progress: Map<string, DeploymentProgress>;
@@ -152,6 +154,7 @@ export function newCore(random: Random, placement: Core["placement"]): Core {
     spreadWaits: new Map(),
     moves: new Map(),
     everyAgentSpecs: new Map(),
+    vacancies: new Map(),
     checks: new Map(),
     progress: new Map(),
     deploymentOf: new Map(),

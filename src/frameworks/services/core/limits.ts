@@ -112,3 +112,5 @@ export const EXPUNGED_SURPLUS_MAX = 16;
 
 /** In a larger run spec, the kill of an outdated instance assumes that a replacement is missing, without counting. */
 export const REPLACEMENTS_COUNTED_MAX = 100;
+/** For this long after its instance on an agent has ended, a run spec for every agent states demand for that agent. */
+export const VACANCY_MS_MAX = 300_000;

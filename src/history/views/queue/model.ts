@@ -40,4 +40,9 @@ export interface QueuePage extends Page<QueueRow> {
   readonly now: number;
   /** The last position, including work that the user may not view. */
   readonly length: number;
+  /** What is held for the restart of long-running work that the user may view. Omitted if there is nothing. */
+  readonly restartHolds?: readonly (Pick<QueueRow, "kind" | "name" | "workload" | "role" | "resources"> & {
+    readonly hosts: readonly string[];
+    readonly until: number;
+  })[];
 }

@@ -11,6 +11,7 @@ import type { ClusterState } from "../../../state/model.ts";
 import type { Demand } from "../../../state/scheduling/model.ts";
 import { listQueue, QUEUED, type QueueEntry } from "../../../state/scheduling/reports/listing.ts";
 import { visibleDemands } from "../../../state/scheduling/reports/report.ts";
+import { reportRestartHold } from "../../../state/scheduling/reports/restart-holds.ts";
 import { unfilteredState } from "../../../state/visibility/unfiltered.ts";
 import { UNSTATED_EXPLAINED_MAX } from "../../limits.ts";
 import { serviceDiagnoser } from "../diagnoses.ts";
@@ -55,7 +56,22 @@ export function queueView(state: ClusterState, now: number, query: ListQuery, in
     ...rows.map(explain),
     ...unstated.map((row, at) => (at < UNSTATED_EXPLAINED_MAX ? explain(row) : row)),
   ];
-  return { now, length, ...paginate(explained, query) };
+  return { now, length, ...paginate(explained, query), ...restartHoldsOf(state, query) };
+}
+
+function restartHoldsOf(state: ClusterState, query: ListQuery): Pick<QueuePage, "restartHolds"> {
+  const all = [...unfilteredState(state).preemption.restartHolds.values()].flatMap((hold) => {
+    const [{ name, ...report }, { role }] = [reportRestartHold(state, hold), hold];
+    if (name === null) return [];
+    return {
+      ...identify(state, hold.frameworkId, { name, role }),
+      role,
+      resources: amountsOf(hold.resources),
+      ...report,
+    };
+  });
+  const { rows } = paginate(all, { ...query, offset: 0 });
+  return rows.length === 0 ? {} : { restartHolds: rows };
 }
 
 /** Uses the definitions, as `tepui why` does. They tell more than demand, such as which constraint excludes an agent. */

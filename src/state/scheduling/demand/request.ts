@@ -29,13 +29,24 @@ export function decideRequest(
   );
   const restarts =
     state.format < RESTART_HOLDS_SINCE ? undefined : command.restarts?.filter(({ role }) => roles.has(role));
+  const areRestartsPartial = restarts && command.areRestartsPartial;
   const request = {
     demands: recordedDemands(state, known, requested, context),
     budgets,
     protectsOtherTasks,
     ...(restarts && { restarts }),
+    ...(areRestartsPartial && { areRestartsPartial }),
   };
-  if (opaqueEqual(known, { ...known, ...request, restarts, isCurrent: true, dropped: undefined }))
+  if (
+    opaqueEqual(known, {
+      ...known,
+      ...request,
+      restarts,
+      areRestartsPartial,
+      isCurrent: true,
+      dropped: undefined,
+    })
+  )
     return dropped();
   return accepted([{ kind: "DemandStated", frameworkId, ...request }]);
 }

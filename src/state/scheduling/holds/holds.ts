@@ -130,6 +130,10 @@ export class Holds {
     return [...this.#byKey.values()].filter((hold) => hold.id < ownId && !this.#passes(waiting, hold));
   }
 
+  isServed(waiting: Waiting): boolean {
+    return this.#served.has(waiting);
+  }
+
   /** The demand's turn is over. */
   onStarted(waiting: Waiting, started: readonly Preemption[]): void {
     for (const preemption of started) this.#occupancy.add(preemption);

@@ -28,6 +28,7 @@ export function demandStated({ preemption }: ClusterState, event: EventOf<"Deman
     budgets,
     protectsOtherTasks,
     ...(event.restarts !== undefined && { restarts: event.restarts }),
+    ...(event.areRestartsPartial && { areRestartsPartial: event.areRestartsPartial }),
     isCurrent: true,
     droppedAt,
     backoffs,

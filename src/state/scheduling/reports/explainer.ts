@@ -2,7 +2,7 @@
 //
 //   1. what would remain in an empty cluster: a constraint, the agents' size, or a limit that the work alone exceeds
 //   2. a limit that its namespace or role has reached, or grants that its framework did not use
-//   3. a hold for other work, without which it would fit
+//   3. a hold for other work or for its restart, without which it would fit
 //   4. the refusal of the agent that comes closest
 //   5. the guarantees of other roles
 //
@@ -32,6 +32,7 @@ import { QueueView } from "./queue-view.ts";
 import { guaranteeReason, limitReason } from "./quota-reasons.ts";
 import { reportHolds, reportProgress } from "./report.ts";
 import { progressesText } from "./report-text.ts";
+import { restartHoldReason } from "./restart-holds.ts";
 import { unusedGrantsText } from "./unused-grants.ts";
 
 export interface Explained {
@@ -110,6 +111,8 @@ export class Explainer {
     if (count !== null) return [queueReason("at-limit", count)];
     const unused = this.#unusedGrants(waiting, place);
     if (unused !== undefined) return refusals.reduce<WaitReasons>(withDetail, [unused]);
+    const restart = this.view.restartHoldAgainst(waiting);
+    if (restart !== undefined) return [restartHoldReason(this.#state, restart)];
     const inQueue = queueReason(place.kind, place.text);
     const isBlocked = place.kind === "held" || place.kind === "backs-off";
     const causes =
@@ -190,6 +193,7 @@ export function preemptionReason(verdict: string, message: string): WaitReason {
 
 function kindOf(reason: WaitReason, inQueue: WaitReport["kind"]): WaitReport["kind"] {
   const isLimit = "quota" in reason && reason.quota.kind === "limit";
+  if (reason.kind === "held-for-restart") return "held";
   if (reason.isPermanent) return isLimit ? "over-limit" : "too-large";
   if (reason.kind === "queue" && (reason.reason === "at-limit" || reason.reason === "backs-off"))
     return reason.reason;

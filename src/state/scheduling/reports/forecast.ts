@@ -1,5 +1,6 @@
 // Runs the allocator and the queue forward on a copy of the state, to find when each demand starts its next task. Tasks
 // run until their time limit, or for ever if they have none. No work arrives, and frameworks use what they are offered.
+
 import {
   type Allocation,
   addFilter,
@@ -15,6 +16,7 @@ import {
 } from "../../../allocator/index.ts";
 import { heapPop, heapPush } from "../../../kernel/heap.ts";
 import { type AgentId, asId, asWallMillis, type FrameworkId, type Millis } from "../../../kernel/ids.ts";
+import type { Event } from "../../events.ts";
 import { newTask } from "../../evolve/tasks.ts";
 import { evolve } from "../../evolve.ts";
 import { after, agentOf, frameworkOf } from "../../lookups.ts";
@@ -29,6 +31,7 @@ import { AGENTS_PER_WORK, FORECAST_STEPS_MIN, FORECAST_WORK_MAX, RIVALRY_MS } fr
 import { reduceDemand } from "../log/evolve.ts";
 import type { Demand, Preemption } from "../model.ts";
 import { decideSchedulingPass } from "../pass.ts";
+import { demandNameOf } from "../restarts/lookups.ts";
 import { SearchSchedule } from "../schedule.ts";
 import { type Waiting, waitingKey } from "../shares/waiting.ts";
 import { scratchCopy } from "./scratch.ts";
@@ -201,7 +204,7 @@ class Forecast {
     const started: Preemption[] = [];
     for (const event of decision.kind === "accepted" ? decision.events : []) {
       if (event.kind === "PreemptionStarted") started.push(event.preemption);
-      else evolve(state, event, now, wall);
+      else if (!isTimeout(event)) evolve(state, event, now, wall);
     }
     this.#complete(started);
     if ((workBefore - this.#workLeft) * FORECAST_STEPS_MIN > this.#workLeft) this.#narrow();
@@ -257,10 +260,21 @@ class Forecast {
     frameworkOf(state, frameworkId).tasks.set(taskId, task);
     setPair(agentOf(state, agentId).tasks, frameworkId, taskId, true);
     reduceDemand(state, [event]);
+    this.#useRestartHold(frameworkId, demand);
     this.#scheduleEnd(task);
     this.#work += LAUNCH_WORK;
     const key = waitingKey(frameworkId, demand);
     if (this.#pending.delete(key)) this.#starts.set(key, this.#now);
+  }
+
+  #useRestartHold(frameworkId: FrameworkId, { role, name }: Demand): void {
+    const { restartHolds } = this.#state.preemption;
+    const used = [...restartHolds.values()].find(
+      (hold) =>
+        hold.frameworkId === frameworkId && hold.role === role && demandNameOf(this.#state, hold) === name,
+    );
+    restartHolds.delete(used?.key ?? "");
+    this.#work += restartHolds.size / TASKS_PER_WORK;
   }
 
   #scheduleEnd(task: Task | undefined): void {
@@ -281,4 +295,11 @@ class Forecast {
 
 function isEarlier(a: End, b: End): boolean {
   return a.at < b.at;
+}
+
+/** A task that has a restart hold is expected to return. */
+function isTimeout(event: Event): boolean {
+  return (
+    event.kind === "RestartHoldsReleased" && event.releases.every(({ outcome }) => outcome === "expired")
+  );
 }

@@ -1,4 +1,5 @@
 // Finds out why a demand waits in the queue, with the code that decides it.
+
 import { ConstraintCache } from "../../../allocator/index.ts";
 import { type AgentId, asWallMillis, type FrameworkId, type Millis } from "../../../kernel/ids.ts";
 import type { ClusterState } from "../../model.ts";
@@ -7,8 +8,9 @@ import { assignPreemptions, backoffOf } from "../demand/demands.ts";
 import { Holds } from "../holds/holds.ts";
 import type { Demand } from "../model.ts";
 import type { QueueHold } from "../queue-model.ts";
+import type { RestartHold } from "../restarts/model.ts";
 import { Ledger } from "../shares/ledger.ts";
-import { Shares } from "../shares/shares.ts";
+import { Shares, topOf } from "../shares/shares.ts";
 import { toWaiting, type Waiting, waitingDemands } from "../shares/waiting.ts";
 import type { Withheld } from "../shares/withheld.ts";
 import { findRoom, fittingTasks } from "../victims/room.ts";
@@ -86,7 +88,27 @@ export class QueueView {
     return fittingTasks(search, waiting.demand.count);
   }
 
+  /** Returns a restart hold of other work, if the demand would fit without those. */
+  restartHoldAgainst(waiting: Waiting): RestartHold | undefined {
+    const { restarts } = this.shares.ledger;
+    const own = new Set(restarts.of(waiting));
+    const others = restarts.all.filter((each) => !own.has(each));
+    const place = () => restarts.lend(waiting, () => this.#placeOutside(waiting, this.holds.none));
+    if (others.length === 0 || waiting.heldOn.length > 0 || place().length > 0) return undefined;
+    for (const each of others) restarts.count(each, -1);
+    const agentIds: readonly (AgentId | null)[] = place();
+    for (const each of others) restarts.count(each, 1);
+    this.#work += 2 * others.length;
+    const onAgent = others.find(({ agentId }) => agentIds.includes(agentId));
+    const inRole = others.find(({ role }) => topOf(role) === topOf(waiting.demand.role));
+    return agentIds.length === 0 ? undefined : (onAgent ?? inRole ?? others[0])?.hold;
+  }
+
   reasonOf(waiting: Waiting): QueueStatus {
+    return this.shares.ledger.restarts.lend(waiting, () => this.#statusOf(waiting));
+  }
+
+  #statusOf(waiting: Waiting): QueueStatus {
     const { framework, demand, heldOn } = waiting;
     if (heldOn.length > 0) return { kind: "starting" };
     const backoff = backoffOf(this.#state.preemption.statements.get(framework.id), demand);

@@ -19,3 +19,6 @@ export const CRASH_LOOP_RUN_MS_MAX = 60_000;
 export const CRASH_LOOP_RESET_MS = 900_000;
 /** Crash loops in the cluster. The oldest is forgotten. */
 export const CRASH_LOOPS_MAX = 8_192;
+
+/** The agents on which one demand tries to preempt restart holds in one pass. */
+export const RESTART_AGENTS_TRIED_MAX = 8;

@@ -6,11 +6,14 @@ import type { ClusterState, Task } from "../../model.ts";
 import { groupKey, type Restart, type RestartGroup, type RestartHold } from "./model.ts";
 
 /** The tasks of a task group share a hold. A task id cannot have a slash. */
-export function restartKey({ frameworkId, id, group }: Task): string {
+export function restartKey({ frameworkId, id, group }: Pick<Task, "frameworkId" | "id" | "group">): string {
   return `${frameworkId} ${group === undefined ? id : `group/${group.number}`}`;
 }
 
-export function hasRestartHold({ preemption: { restartHolds } }: ClusterState, task: Task): boolean {
+export function hasRestartHold(
+  { preemption: { restartHolds } }: ClusterState,
+  task: Parameters<typeof restartKey>[0],
+): boolean {
   return restartHolds.size > 0 && restartHolds.has(restartKey(task));
 }
 

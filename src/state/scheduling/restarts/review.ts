@@ -63,7 +63,8 @@ function timeoutOf(state: ClusterState, hold: RestartHold, now: Millis): Millis 
 }
 
 function hasCurrentStatement({ preemption }: ClusterState, { frameworkId }: RestartHold): boolean {
-  return preemption.statements.get(frameworkId)?.isCurrent === true;
+  const statement = preemption.statements.get(frameworkId);
+  return statement?.isCurrent === true && statement.areRestartsPartial !== true;
 }
 
 function isInTransit(state: ClusterState, hold: RestartHold): boolean {

@@ -66,6 +66,14 @@ export class Budgets {
     });
   }
 
+  /** Whether the budget of a task that has ended is met without a replacement. */
+  isMetWithout(id: TaskId): boolean {
+    const counter = this.#counterOf(id);
+    if (counter === undefined) return !this.#protectsOthers;
+    this.#countUntilMet(counter);
+    return counter.healthy >= counter.minHealthy;
+  }
+
   /** @param change -1 if the tasks were chosen as victims, and 1 to undo that */
   count(tasks: readonly Task[], change: 1 | -1): void {
     for (const task of tasks) this.#countTask(task, change);

@@ -1,4 +1,5 @@
 // What `tepui/framework` promises to any core: persist then act, isolation, declarations and adoption.
+
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -22,6 +23,7 @@ import type { KeyStore, StoreValue } from "../../../../src/frameworks/sdk/index.
 import { type Namespaces, NO_NAMESPACES } from "../../../../src/frameworks/shared/definitions/namespaces.ts";
 import { type Decision, type DecisionContext, startFramework } from "../../../../src/host/framework/index.ts";
 import { nodeRandom } from "../../../../src/host/node/random.ts";
+import { restartGroupOf } from "../../../../src/kernel/declarations/restart-group.ts";
 import { deferred } from "../../../../src/kernel/deferred.ts";
 import { asMillis } from "../../../../src/kernel/ids.ts";
 import { simulate } from "../../../../src/testkit/index.ts";
@@ -369,4 +371,23 @@ test("a launch that is refused at a limit is lost and not failed, and is not rep
     { phase: "lost", cause: "namespace-limit", message: "at the limit" },
   ]);
   expect(launched()).toHaveLength(1);
+});
+
+test("a long-running task is in a restart group, and only its workload gets what is held for it", async () => {
+  const core: AnyCore = {
+    ...gangs,
+    decide({ tasks }, { agents }) {
+      const slot = tasks.length === 0 ? agents[0]?.take(SIZE) : undefined;
+      if (slot !== undefined) return { launch: [{ index: 0, slot, command: "serve", longRunning: true }] };
+      return tasks.length === 0 ? { demand: { ...SIZE, count: 1 } } : { kill: tasks, replacing: 1 };
+    },
+  };
+  const { term, workloads, sent, launched, subscribe, run } = await startTerm(core);
+  await subscribe();
+  for (const path of ["/other", "/db"]) await workloads.put(path, TRAIN);
+  await term.handle({ kind: "offers", offers: [{ ...offerOf("a1"), held_for: "/db" }] });
+  expect(launched().map((task) => restartGroupOf({ ...task }))).toEqual(["/db"]);
+  await run(launched()[0]?.task_id.value ?? "");
+  expect(sent.find(({ kind }) => kind === "kill")).toHaveProperty("restart");
+  expect(term.budgets?.().restarts).toEqual([{ group: "/db", role: "*", count: 1 }]);
 });

@@ -1,4 +1,5 @@
 // Converts between a core's inputs and actions and the master's events and commands, through the scheduler API's code.
+
 import { frameworkSpec } from "../../../../src/api/convert/frameworks.ts";
 import { toCommand } from "../../../../src/api/scheduler/commands.ts";
 import { schedulerEvent } from "../../../../src/api/scheduler/events.ts";
@@ -11,6 +12,7 @@ import type {
   SchedulerInput,
   TaskRef,
 } from "../../../../src/frameworks/runtime/core.ts";
+import { killRestartField } from "../../../../src/frameworks/sdk/scheduler/restarts.ts";
 
 import type { Command } from "../../../../src/state/commands.ts";
 import type { FrameworkEvent } from "../../../../src/state/effects.ts";
@@ -54,7 +56,7 @@ function callOf(action: Exclude<SchedulerAction, { kind: "roles" }>): SchedulerC
     case "accept-inverse-offers":
       return { type: "ACCEPT_INVERSE_OFFERS", accept_inverse_offers: { inverse_offer_ids: offer_ids } };
     case "kill":
-      return { type: "KILL", kill: idsOf(action) };
+      return { type: "KILL", kill: { ...idsOf(action), ...killRestartField(action.restart) } };
     case "reconcile":
       return { type: "RECONCILE", reconcile: { tasks: action.tasks.map(idsOf) } };
     case "revive":

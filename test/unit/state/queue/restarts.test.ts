@@ -123,3 +123,10 @@ test("an instance takes its quota to another agent when its own is gone", async 
   expectRestarted(lab);
   expect(tasksOf(lab, "")).toHaveLength(4);
 });
+
+test("a service for every agent keeps its place", async () => {
+  const lab = await crowded(FULL.agent, { ...SLOW, labels: { TEPUI_EVERY_AGENT: "true" } });
+  crash(lab);
+  await lab.run(33);
+  expectRestarted(lab);
+});

@@ -43,6 +43,7 @@ import { changeNamespaces } from "./namespaces.ts";
 import { changeNetwork, randomNetworkRequest } from "./network.ts";
 import { runPreemption, stateDemand } from "./preemption.ts";
 import { reencryptSecrets } from "./reencryption.ts";
+import { inGroup } from "./restarts.ts";
 import { changeVolumeBackups } from "./volume-backups.ts";
 import { reportMove } from "./volume-moves.ts";
 
@@ -202,7 +203,11 @@ function accept(cluster: Cluster, a: number, b: number, c: number): void {
       ...(b % 4 === 1 ? { priority: 1 } : {}),
       ...((a + b + i) % 5 === 0 ? { volumes: [{ name: `data-${c % 5}`, sizeMb: 8 }] } : {}),
     });
-    tasks.push(executor === null && (b + c) % 4 > 0 ? { ...task, wire: encodedWire(task.taskId) } : task);
+    tasks.push(
+      executor === null && (b + c) % 4 > 0
+        ? { ...task, wire: encodedWire(task.taskId) }
+        : inGroup("random", task),
+    );
   }
   const launch: Operation = c % 5 === 0 ? groupOf(tasks, b) : { kind: "launch", operationId: null, tasks };
   const operations = c % 4 === 0 ? [convertSome(offer.role, offer.resources, b, c), launch] : [launch];

@@ -80,9 +80,10 @@ function converge(core: Core, specId: PathId): void {
 }
 
 function trackEveryAgentSpec(core: Core, specId: PathId, spec: RunSpec | undefined): void {
-  if (spec === undefined || instanceCountOf(spec) === 0 || !isOnEveryAgent(spec))
+  if (spec === undefined || instanceCountOf(spec) === 0 || !isOnEveryAgent(spec)) {
     core.everyAgentSpecs.delete(specId);
-  else if (core.everyAgentSpecs.get(specId) !== spec) {
+    core.vacancies.delete(specId);
+  } else if (core.everyAgentSpecs.get(specId) !== spec) {
     core.everyAgentSpecs.set(specId, spec);
     requestOffers(core, spec);
   }

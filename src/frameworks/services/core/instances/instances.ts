@@ -9,7 +9,7 @@ import { addTo, type Core, emitEvent, persist, removeFrom, sendCall, specOf } fr
 import { isAwaited, targetOf } from "../deployments/deployments.ts";
 import { ORPHANED_VOLUMES_MS_MAX } from "../limits.ts";
 import { requestOffers } from "../offers/revive.ts";
-import { restartOnKill } from "../preemption/restarts.ts";
+import { restartOnKill, trackVacancy } from "../preemption/restarts.ts";
 import { restartPolicyOf } from "../restart-policy.ts";
 import { graceSecondsOf, instanceCountOf, isOnEveryAgent, roleOf, versionOf } from "../run-spec.ts";
 import { countInNamespace } from "./queue-room.ts";
@@ -248,6 +248,7 @@ function updateIndexes(core: Core, old: Instance | undefined, next: Instance | u
     trackMove(core, specId, (next ?? old)?.id ?? "", next?.isMoving === true);
   const [from, to] = [agentOf(old), agentOf(next)];
   if (from === to) return;
+  if (core.everyAgentSpecs.has(specId)) trackVacancy(core, specId, from, to);
   if (from !== undefined && old !== undefined) removeFrom(core.instancesByAgent, from, old.id);
   if (from !== undefined && !core.instancesByAgent.has(from)) core.agentAddresses.delete(from);
   if (to !== undefined && next !== undefined) addTo(core.instancesByAgent, to, next.id);

@@ -274,6 +274,7 @@ function placeOnEveryAgent(core: Core, spec: RunSpec, plans: readonly OfferPlan[
     const instance = earlier && ({ ...withoutOutcome(earlier), goal: "Running" } as const);
     const result = tryPlace(core, instance ?? newInstance(core, spec), peers, plan);
     // The new version's constraints exclude this agent, so the update must not wait for a replacement there.
+    if (result === "UnfulfilledConstraint") core.vacancies.get(id)?.delete(agentId);
     if (result === "UnfulfilledConstraint" && vacatedAgents(core, id).delete(agentId)) core.dirty.add(id);
   }
 }

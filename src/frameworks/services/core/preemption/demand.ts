@@ -15,8 +15,10 @@ import { type Core, instancesOf } from "../core.ts";
 import { hasVolumes, isIdle } from "../instances/instances.ts";
 import { inLaunchOrder } from "../offers/launch-order.ts";
 import { peersOf } from "../offers/offers.ts";
+import { isDelayed } from "../offers/revive.ts";
 import { volumeRequestsOf } from "../run-spec.ts";
 import { protectedCountOf } from "./budgets.ts";
+import { vacantAgentsOf } from "./restarts.ts";
 
 /**
  * Skips the rest of a namespace that could fill the statement alone. The SDK may leave out demand with named volumes, so
@@ -33,6 +35,11 @@ export function demandOf(core: Core): readonly Demand[] {
     pushAll(demands, own);
     if (volumeRequestsOf(spec).length === 0)
       counts.set(namespaceOf(id, core.namespaces), countOf(id) + own.length);
+  }
+  for (const [id, spec] of core.everyAgentSpecs) {
+    const agentIds = isDelayed(core, id) ? [] : vacantAgentsOf(core, spec);
+    for (const demand of demandOfSpec(core, spec, agentIds.length))
+      demands.push({ ...demand, agentIds, onePerAgent: true });
   }
   return demands;
 }

@@ -6,7 +6,7 @@ import type { Instance, RunSpec } from "../../model.ts";
 import { describeInstance } from "../../placement/demand.ts";
 import { type Core, instancesOf, specOf } from "../core.ts";
 import { targetOf } from "../deployments/deployments.ts";
-import { REPLACEMENTS_COUNTED_MAX } from "../limits.ts";
+import { REPLACEMENTS_COUNTED_MAX, VACANCY_MS_MAX } from "../limits.ts";
 import { hasEnded } from "../restart-policy.ts";
 import { configVersionOf, instanceCountOf, isOnEveryAgent, isResident, roleOf } from "../run-spec.ts";
 
@@ -63,6 +63,12 @@ function hasRun(core: Core, id: PathId): boolean {
 
 /** How many instances of the target have yet to be launched. */
 function missingCount(core: Core, spec: RunSpec, isReplacing: boolean): number {
+  if (isOnEveryAgent(spec)) {
+    const away = instancesOf(core, spec.definition.id).filter(({ condition }) =>
+      condition.startsWith("Unreachable"),
+    );
+    return vacantAgentsOf(core, spec).length + away.length;
+  }
   const settled = instancesOf(core, spec.definition.id).filter(
     (each) =>
       (hasEnded(each) || (each.goal === "Running" && PLACED.has(each.condition))) &&
@@ -75,4 +81,30 @@ function isStaying(core: Core, spec: RunSpec, instance: Instance, isReplacing: b
   const { agentId = "" } = instance.place ?? {};
   if (instance.isMoving === true || core.maintenance.has(agentId) || core.draining.has(agentId)) return false;
   return !isReplacing || configVersionOf(specOf(core, instance) ?? spec) === configVersionOf(spec);
+}
+
+/** A run spec for every agent has no queued instances that could stand for its replacements. */
+export function trackVacancy(core: Core, id: PathId, from: string | undefined, to: string | undefined): void {
+  const vacancies = core.vacancies.get(id) ?? new Map<string, number>();
+  core.vacancies.set(id, vacancies);
+  vacancies.delete(from ?? "");
+  vacancies.delete(to ?? "");
+  if (from !== undefined && !core.maintenance.has(from) && !core.draining.has(from))
+    vacancies.set(from, core.nowMs);
+  for (const [agentId, at] of vacancies) {
+    if (core.nowMs - at < VACANCY_MS_MAX) return;
+    vacancies.delete(agentId);
+  }
+}
+
+export function vacantAgentsOf(core: Core, { definition: { id } }: RunSpec): readonly string[] {
+  const recent = [...(core.vacancies.get(id) ?? [])].flatMap(([agentId, at]) =>
+    core.nowMs - at < VACANCY_MS_MAX ? agentId : [],
+  );
+  if (recent.length === 0) return recent;
+  const present = instancesOf(core, id).filter(
+    (each) => each.outcome !== "restarting" && each.condition !== "UnreachableInactive",
+  );
+  const taken = new Set(present.map(({ place }) => place?.agentId));
+  return recent.filter((agentId) => !taken.has(agentId));
 }

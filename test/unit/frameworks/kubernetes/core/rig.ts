@@ -4,7 +4,6 @@ import { requestCommand } from "../../../../../src/api/scheduler/request.ts";
 import type { TaskStatus } from "../../../../../src/contract/types.ts";
 import type { DaemonSet, Node, Pod } from "../../../../../src/frameworks/kubernetes/client/types.ts";
 import { KubernetesCore } from "../../../../../src/frameworks/kubernetes/core/core.ts";
-import { BUDGETS } from "../../../../../src/frameworks/kubernetes/core/demand.ts";
 import type {
   CorePorts,
   Input,
@@ -179,7 +178,7 @@ export class Rig {
 
   /** Sends the core's demand to the master, as the SDK does, and has the master serve its queue. */
   stateDemand(): void {
-    const call = toRequestCall(this.core.demand(), BUDGETS, [this.spec.role], undefined);
+    const call = toRequestCall(this.core.demand(), this.core.budgets(), [this.spec.role], undefined);
     for (const framework of this.cluster.state.frameworks.values()) {
       const command = requestCommand(call, framework, this.cluster.state);
       if (!command.ok) throw new Error(command.error);

@@ -328,3 +328,28 @@ test("pods start no second node while the first one's agent is not offered", asy
   await rig.run(25_000);
   expect(rig.agentsOf("node")).toHaveLength(1);
 });
+
+test.each(["its deletion", "the loss of its node", "a scale-down"])(
+  "a pod with a claim and its place, after %s",
+  async (event) => {
+    const rig = await started({ a: 3 });
+    const run = async (seconds: number) => {
+      for (let i = 0; i < 4 * seconds; i++) await rig.run(250).then(() => rig.stateDemand());
+    };
+    addVolume(rig, "a");
+    addClaim(rig, { volumeName: "a" });
+    rig.volumeAgent = "a";
+    rig.createPod("db-1", "2", WITH_CLAIM);
+    await run(8);
+    rig.createPod("batch", "2");
+    await run(3);
+    if (event === "the loss of its node") rig.failTasks("a");
+    else rig.deletePod("db-1");
+    await run(3);
+    if (event !== "a scale-down") rig.createPod("db-2", "2", WITH_CLAIM);
+    await run(60);
+    expect([nodeOf(rig, "db-2"), nodeOf(rig, "batch")]).toEqual(
+      event === "a scale-down" ? [undefined, "a"] : ["a", undefined],
+    );
+  },
+);

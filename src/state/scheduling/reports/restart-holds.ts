@@ -1,0 +1,26 @@
+// Describes restart holds, for `tepui queue` and as the reason why other work waits.
+import { type WaitReason, waitReason } from "../../../placement/reason.ts";
+import { timeText, WAIT_OR_ADD_AGENT } from "../../../placement/refusal-text.ts";
+import type { ClusterState } from "../../model.ts";
+import { canViewWork, unfilteredState } from "../../visibility/unfiltered.ts";
+import { toWallTime } from "../../wall-time.ts";
+import { agentsOf, demandNameOf } from "../restarts/lookups.ts";
+import type { RestartHold } from "../restarts/model.ts";
+
+/** The name is null if the state's user may not view the work. `until` is in wall-clock time. */
+export function reportRestartHold(state: ClusterState, hold: RestartHold) {
+  const whole = unfilteredState(state);
+  const name = demandNameOf(whole, hold);
+  const { home, other = home } = agentsOf(whole, hold);
+  return {
+    name: whole.frameworks.has(hold.frameworkId) && canViewWork(state, { ...hold, name }) ? name : null,
+    hosts: [...new Set([home, other])].flatMap((id) => whole.agents.get(id)?.spec.hostname ?? []),
+    until: Math.round(toWallTime(whole, hold.until)),
+  };
+}
+
+export function restartHoldReason(state: ClusterState, hold: RestartHold): WaitReason {
+  const { name, until } = reportRestartHold(state, hold);
+  const cause = `the resources or the quota that it needs are held for the restart of ${name ?? "other work"} until ${timeText(until)}`;
+  return waitReason({ kind: "held-for-restart", name, until }, { cause, remedy: WAIT_OR_ADD_AGENT });
+}
