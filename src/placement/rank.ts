@@ -3,6 +3,7 @@
 // then to the one with the lowest load, then to the first.
 
 import { heapPop, heapPush } from "../kernel/heap.ts";
+import { groupBy } from "../kernel/lists.ts";
 
 export interface Location {
   readonly agentId: string;
@@ -60,6 +61,30 @@ export function ranked<Item extends Candidate>(
     return "never";
   });
   return result;
+}
+
+/**
+ * Returns a function that picks the first `size` feasible agents of each zone, with and without GPUs. If `size` is at least
+ * the number of replicas, no other agent would get one, so the cost of spreading does not grow with the cluster.
+ */
+export function shortlistOf<Item extends { readonly place: Location; readonly hasGpus: boolean }>(
+  items: readonly Item[],
+): (size: number, isFeasible: (item: Item) => boolean) => readonly Item[] {
+  const entries = items.map((item, order) => ({ item, order }));
+  const groups = groupBy(entries, ({ item }) => `${item.hasGpus} ${zoneOf(item.place)}`);
+  return (size, isFeasible) => {
+    const picked: typeof entries = [];
+    for (const group of groups.values()) {
+      const agents = new Set<string>();
+      for (const entry of group) {
+        if (agents.size >= size) break;
+        if (!isFeasible(entry.item)) continue;
+        agents.add(entry.item.place.agentId);
+        picked.push(entry);
+      }
+    }
+    return picked.sort((a, b) => a.order - b.order).map(({ item }) => item);
+  };
 }
 
 function placeFrom<Item extends Candidate>(

@@ -7,11 +7,13 @@ import type { Offer, OfferOperation } from "../../../../contract/types.ts";
 import { FORMER_IDS_ATTRIBUTE, parseFormerIds } from "../../../../kernel/agents/former-ids.ts";
 import { assert } from "../../../../kernel/assert.ts";
 import { groupBy, partition, pushAll } from "../../../../kernel/lists.ts";
+import { matchRegex } from "../../../../placement/constraints/regex.ts";
 import type { Peers } from "../../../../placement/peers.ts";
 import type { Attempt } from "../../../../placement/rank.ts";
+import { shortlistOf } from "../../../../placement/rank.ts";
 import type { Resources } from "../../../../placement/resources/resources.ts";
 import { fitsInto, mayFitAny } from "../../../../placement/room.ts";
-import { type OpenOffer, openOffer, refuseSecondsFor } from "../../../sdk/placement/offer.ts";
+import { checkOffer, type OpenOffer, openOffer, refuseSecondsFor } from "../../../sdk/placement/offer.ts";
 import { isHeldForOther } from "../../../sdk/pure.ts";
 import type { Place } from "../../../shared/placement/place.ts";
 import { placeOf } from "../../../shared/placement/place-of.ts";
@@ -42,7 +44,7 @@ import {
   REFUSE_WAITING_SECONDS,
 } from "../limits.ts";
 import { restartPolicyOf } from "../restart-policy.ts";
-import { configVersionOf, isResident } from "../run-spec.ts";
+import { configVersionOf, isPinned, isResident } from "../run-spec.ts";
 import { SpreadOffers } from "../spread/spread-offers.ts";
 import { activeTasks } from "../tasks/reconcile.ts";
 import { inLaunchOrder } from "./launch-order.ts";
@@ -68,6 +70,7 @@ interface Batch {
   readonly plans: readonly OfferPlan[];
   readonly staying: readonly OfferPlan[];
   readonly leaving: readonly OfferPlan[];
+  readonly shortlist: ReturnType<typeof shortlistOf<OfferPlan>>;
   readonly spreader: SpreadOffers;
   readonly volumes: VolumeOffers;
 }
@@ -95,7 +98,14 @@ export function handleOffers(core: Core, offers: readonly Offer[], listing?: Vol
   const staying = plans.filter((offer) => !isFromLeavingAgent(offer));
   const whole = withoutCutOffers(core, plans);
   const spreader = new SpreadOffers(core, whole);
-  const batch = { plans, staying, leaving: plans.filter(isFromLeavingAgent), spreader, volumes };
+  const batch = {
+    plans,
+    staying,
+    leaving: plans.filter(isFromLeavingAgent),
+    shortlist: shortlistOf(staying),
+    spreader,
+    volumes,
+  };
   const isComplete = placeAll(core, batch);
   for (const { place, hasGpus, remaining } of whole)
     core.agents.onOffer({ place, room: remaining.room, hasGpus });
@@ -224,7 +234,7 @@ function placeQueued(core: Core, spec: RunSpec, queued: readonly Instance[], bat
   );
   const candidates = withVolumes.length > 0 ? withVolumes : staying;
   const needs = needsOfSpec(spec, core.homeRegion);
-  const [large, small] = partition(candidates, ({ remaining }) => fitsInto(needs, remaining.room));
+  const hasRoom = ({ remaining }: OfferPlan) => fitsInto(needs, remaining.room);
   let placed = 0;
   const place = (plan: OfferPlan): Attempt => {
     const instance = unpinned[placed];
@@ -233,12 +243,32 @@ function placeQueued(core: Core, spec: RunSpec, queued: readonly Instance[], bat
     // Constraints depend on the other placements.
     return result === "placed" ? result : result === "UnfulfilledConstraint" ? "later" : "never";
   };
-  const isAwaiting = spreader.spread({ spec, count: unpinned.length, offers: large, peers, place });
-  // Only an instance that has no agent needs the reasons why the other offers do not match.
-  for (const plan of placed < unpinned.length && !isAwaiting ? small : []) place(plan);
+  const isDoneAfter = (offers: readonly OfferPlan[]): boolean =>
+    spreader.spread({ spec, count: unpinned.length - placed, offers, peers, place }) ||
+    placed === unpinned.length;
+  if (!isDoneAfter(bestOffersFor(core, spec, batch))) {
+    const [large, small] = partition(candidates, hasRoom);
+    // Only an instance that has no agent needs the reasons why the other offers do not match.
+    if (!isDoneAfter(large)) for (const plan of small) place(plan);
+  }
   if (placed > 0 && placed === unpinned.length && core.state.deferred.has(spec.definition.id))
     core.dirty.add(spec.definition.id);
   return placed;
+}
+
+/** Empty if volumes or other instances restrict the run spec, so that it needs all offers. */
+function bestOffersFor(core: Core, spec: RunSpec, { shortlist }: Batch): readonly OfferPlan[] {
+  if (isPinned(spec) || peerRulesOf(spec).length > 0) return [];
+  const { id } = spec.definition;
+  const [needs, context] = [needsOfSpec(spec, core.homeRegion), { wallMs: core.wallMs, matches: matchRegex }];
+  return shortlist(
+    core.state.instancesOf.get(id)?.size ?? 0,
+    ({ remaining, budget }) =>
+      !budget.isFull &&
+      fitsInto(needs, remaining.room) &&
+      !isHeldForOther(remaining.offer, id) &&
+      checkOffer(needs, remaining, context) === null,
+  );
 }
 
 function placeOnVolumes(core: Core, instance: Instance, peers: Peers, plans: readonly OfferPlan[]): void {

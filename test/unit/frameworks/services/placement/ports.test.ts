@@ -67,7 +67,7 @@ const cases: readonly (readonly [
 ];
 
 test.each(cases)("%s", (_, spec, hostPorts, variables) => {
-  const placement = placed(spec, offer, { random: () => 0.5005 });
+  const placement = placed(spec, offer, { random: () => 0.5008 });
   expect(placement.tasks._app?.hostPorts).toEqual(hostPorts);
   const [task] = tasksOf(placement);
   const portVariables = Object.entries(task === undefined ? {} : variablesOf(task)).filter(([name]) =>
