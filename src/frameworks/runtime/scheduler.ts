@@ -74,6 +74,7 @@ export class Scheduler {
       })
       .on("inverseOffers", (offers) => core.handle({ kind: "inverse-offers", offers }))
       .on("preemption", (notice) => core.handle({ kind: "preemption", notice }))
+      .on("rescindInverseOffer", (offerId) => core.handle({ kind: "rescinded", offerId }))
       .on("update", (status) => core.handle({ kind: "status", status }))
       .on("message", ({ agent_id, executor_id, data }) =>
         core.handleExecutor?.({

@@ -105,6 +105,8 @@ export interface Instance extends Skewed {
   readonly isReplaced?: true;
   /** A rebalance stops it once its replacement on another agent is ready. */
   readonly isMoving?: true;
+  /** It is `Killing` only because the master has announced its preemption. */
+  readonly notice?: { readonly since: number; readonly killAtMs: number };
   /** Only with the goal `Stopped`. */
   readonly outcome?: Outcome;
   /** The exits that count towards a restart policy's attempts, in one config version. The times are steady. */

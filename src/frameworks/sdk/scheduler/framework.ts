@@ -83,6 +83,8 @@ export interface FrameworkEvents {
    * REASON_CONTAINER_PREEMPTED.
    */
   preemption: PreemptionNotice;
+  /** The id of an inverse offer that no longer applies. The tasks of a preemption that have not been killed keep running. */
+  rescindInverseOffer: string;
   /** A task status update. The SDK acknowledges it after all handlers have resolved. */
   update: TaskStatus;
   /** A message from an executor. Delivery is not guaranteed. */
@@ -416,6 +418,8 @@ export class Framework {
       await this.emit("rescind", event.rescind.offer_id.value);
     } else if (event.inverse_offers !== undefined)
       await this.onInverseOffers(event.inverse_offers.inverse_offers ?? []);
+    else if (event.rescind_inverse_offer !== undefined)
+      await this.emit("rescindInverseOffer", event.rescind_inverse_offer.inverse_offer_id.value);
     else if (event.update !== undefined) await this.onUpdate(event.update.status);
     else if (event.message !== undefined) await this.emit("message", event.message);
     else if (event.failure !== undefined) await this.emit("failure", event.failure);

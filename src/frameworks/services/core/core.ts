@@ -8,7 +8,7 @@ import { OfferControl } from "../../runtime/offer-control.ts";
 import { Reconciler } from "../../runtime/reconciler.ts";
 import { toSteady } from "../../runtime/steady-time.ts";
 import type { Restore } from "../../runtime/survivors.ts";
-import type { AdmissionVerdict } from "../../sdk/pure.ts";
+import type { AdmissionVerdict, PreemptionNotice } from "../../sdk/pure.ts";
 import { type Namespaces, NO_NAMESPACES } from "../../shared/definitions/namespaces.ts";
 import type { PathId } from "../../shared/definitions/types.ts";
 import type { MarathonEvent } from "../interfaces.ts";
@@ -87,6 +87,8 @@ export interface Core {
   readonly orphanedVolumes: Map<string, { readonly role: string; readonly untilMs: number }>;
   /** When each instance's tasks were last sent a kill. */
   readonly lastCallAt: Map<string, number>;
+  /** By the id of their inverse offer. */
+  readonly notices: Map<string, PreemptionNotice>;
   /** Agents with scheduled maintenance, and the ids of their inverse offers. */
   readonly maintenance: Map<string, Set<string>>;
   /** Draining agents. They let instances run for a while so that replacements can start first. */
@@ -167,6 +169,7 @@ export function newCore(random: Random, placement: Core["placement"]): Core {
     reconciler: new Reconciler(LAUNCH_CONFIRM_TIMEOUT_MS),
     orphanedVolumes: new Map(),
     lastCallAt: new Map(),
+    notices: new Map(),
     maintenance: new Map(),
     draining: new Set(),
     isSubscribed: false,

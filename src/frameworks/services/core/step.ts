@@ -19,7 +19,7 @@ import { setNamespaces } from "./instances/queue-room.ts";
 import { handleVerdict } from "./instances/replacement-checks.ts";
 import { handleOffers } from "./offers/offers.ts";
 import { requestOffers, reviveOrSuppress } from "./offers/revive.ts";
-import { handlePreemptionNotice } from "./preemption/notice.ts";
+import { handlePreemptionNotice, handleRescindedNotice } from "./preemption/notice.ts";
 import { confineRoles } from "./state/namespace-roles.ts";
 import { pruneFormerSpecs } from "./state/versions.ts";
 import { instanceIdOf } from "./tasks/find-task.ts";
@@ -46,6 +46,7 @@ export function handleInput(core: Core, input: Input): void {
       break;
     case "disconnected":
       core.isSubscribed = false;
+      core.notices.clear();
       core.reconciler.onDisconnected();
       break;
     case "offers":
@@ -56,6 +57,7 @@ export function handleInput(core: Core, input: Input): void {
       break;
     case "rescinded":
       for (const ids of core.maintenance.values()) ids.delete(input.offerId);
+      handleRescindedNotice(core, input.offerId);
       break;
     case "inverse-offers":
       handleInverseOffers(core, input.offers);

@@ -147,6 +147,7 @@ const instance = record<Instance>(
     volumeRole: string,
     isReplaced: flag,
     isMoving: flag,
+    notice: record({ since: number, killAtMs: number }, {}),
     outcome: constant("complete", "failed", "restarting"),
     restarts: record({ version: string, count: number }, { times: list(number) }),
     place,

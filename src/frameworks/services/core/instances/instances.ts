@@ -135,7 +135,7 @@ export function removeInstance(core: Core, instance: Instance, condition: Condit
  * given), "Stopped" retains it with its volumes, and "Decommissioned" removes it.
  */
 export function killInstance(core: Core, instance: Instance, goal: Goal, version?: string): void {
-  const next = { ...instance, goal, specVersion: version ?? instance.specVersion };
+  const next = { ...withoutNotice(instance), goal, specVersion: version ?? instance.specVersion };
   const isLost = instance.condition === "Unreachable" || instance.condition === "UnreachableInactive";
   if (isIdle(instance)) requeueOrRemove(core, next, instance.condition);
   // The kill cannot be delivered now; if the agent returns, the task is killed as unknown. A replacement has to wait
@@ -183,9 +183,13 @@ export function requeueOrRemove(core: Core, instance: Instance, terminalConditio
   }
   if (terminalCondition !== instance.condition && terminalCondition !== "Scheduled")
     emitInstanceChanged(core, { ...instance, condition: terminalCondition });
-  putInstance(core, { ...withoutMove(instance), condition: "Scheduled", since: core.wallMs });
+  putInstance(core, { ...withoutMove(withoutNotice(instance)), condition: "Scheduled", since: core.wallMs });
   const isWanted = instance.goal === "Running" || instance.outcome === "restarting";
   if (isWanted && spec !== undefined) requestOffers(core, spec);
+}
+
+export function withoutNotice({ notice: _, ...instance }: Instance): Instance {
+  return instance;
 }
 
 export function withoutMove({ isMoving: _, ...instance }: Instance): Instance {

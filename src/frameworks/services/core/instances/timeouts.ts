@@ -5,6 +5,7 @@ import { toWall } from "../../../runtime/steady-time.ts";
 import type { Instance } from "../../model.ts";
 import { type Core, specOf, steadySince } from "../core.ts";
 import { KILL_RETRY_MS } from "../limits.ts";
+import { checkNotice } from "../preemption/notice.ts";
 import { unreachableTimeoutsOf } from "../run-spec.ts";
 import { expungeInstance } from "./expunged.ts";
 import { graceMsOf, hasVolumes, killTasks, putInstance } from "./instances.ts";
@@ -16,7 +17,7 @@ const NEVER = Number.POSITIVE_INFINITY;
 export function checkTimeouts(core: Core, instance: Instance): number {
   switch (instance.condition) {
     case "Killing":
-      return retryKill(core, instance);
+      return checkNotice(core, instance) ?? retryKill(core, instance);
     case "Unreachable":
     case "UnreachableInactive":
       return applyUnreachableStrategy(core, instance);

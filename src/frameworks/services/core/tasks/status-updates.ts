@@ -147,14 +147,23 @@ function withStatus(core: Core, task: InstanceTask, status: TaskStatus): Instanc
   };
 }
 
+function taskConditionsOf({ tasks }: Instance): readonly Condition[] {
+  return Object.values(tasks).map(({ state }) => CONDITIONS[state ?? ""] ?? "Provisioned");
+}
+
+/** What the instance's tasks have reported. Undefined if all have ended. */
+export function activeConditionOf(instance: Instance): Condition | undefined {
+  const states = taskConditionsOf(instance);
+  return ACTIVE_CONDITIONS.find((each) => states.includes(each));
+}
+
 function updateCondition(core: Core, instance: Instance, status: TaskStatus): void {
-  const states = Object.values(instance.tasks).map(({ state }) => CONDITIONS[state ?? ""] ?? "Provisioned");
-  const active = ACTIVE_CONDITIONS.find((each) => states.includes(each));
+  const active = activeConditionOf(instance);
   if (active === undefined) {
     handleTermination(
       core,
       instance,
-      TERMINAL_CONDITIONS.find((each) => states.includes(each)) ?? "Killed",
+      TERMINAL_CONDITIONS.find((each) => taskConditionsOf(instance).includes(each)) ?? "Killed",
       status,
     );
     return;

@@ -127,3 +127,35 @@ test("a preempted instance stops serving during its notice, and is replaced with
   expect(taskIdsOf(world)).toEqual([other, victim.replace(/1$/, "2")]);
   expect(world.services.state().lastFailures.size).toBe(0);
 });
+
+describe("an instance that the master spares after its notice", () => {
+  async function noticed() {
+    const world = await deployed(web({ instances: 2, upgradeStrategy: HALF }), new World({ agents: 1 }));
+    const taskIds = taskIdsOf(world);
+    const notice = { inverseOfferId: "i", taskIds, killAtMs: world.clock.wallMs() + 30 * SECOND };
+    await world.runUntilSettled(world.services.handle({ kind: "preemption", notice }));
+    const rescind = () => world.runUntilSettled(world.services.handle({ kind: "rescinded", offerId: "i" }));
+    return { world, taskIds, rescind };
+  }
+
+  test.each(["at once", "after a failover"])("serves again %s", async (when) => {
+    const { world, taskIds, rescind } = await noticed();
+    if (when === "at once") await rescind();
+    else {
+      world.kill();
+      world.start();
+      await world.clock.advance(60 * SECOND);
+    }
+    expect(instancesOf(world)).toMatchObject([{ condition: "Running" }, { condition: "Running" }]);
+    await world.clock.advance(120 * SECOND);
+    expect(taskIdsOf(world)).toEqual(taskIds);
+  });
+
+  test("stops if a user has killed it meanwhile", async () => {
+    const { world, taskIds, rescind } = await noticed();
+    await world.runUntilSettled(world.services.kill([instancesOf(world)[0]?.id ?? ""]));
+    await rescind();
+    await world.clock.advance(120 * SECOND);
+    expect(taskIdsOf(world).filter((id) => taskIds.includes(id))).toHaveLength(1);
+  });
+});
