@@ -100,8 +100,8 @@ export class Fit {
   }
 
   /**
-   * Returns the first agent that passes, or else why the closest one does not: one that would pass after its maintenance,
-   * then one without room, then any other.
+   * Returns the first agent that passes, or else why the closest one does not: one that would pass after its maintenance
+   * or a hold, then one without room, then any other.
    * @param checkRest the check of the room, and the caller's own
    */
   findTarget(
@@ -109,11 +109,13 @@ export class Fit {
     checkRest: (agent: Agent) => string | null,
   ): Agent | string | undefined {
     let [later, full, unsuitable]: (string | null)[] = [null, null, null];
+    const hasHolds = this.#state.preemption.holds.size > 0;
     for (const agent of agents) {
       const refusal = this.checkAgent(agent);
       const isSuitable = refusal === null || refusal.kind === "maintenance";
       const lack = isSuitable ? checkRest(agent) : null;
       if (!isSuitable) unsuitable ??= refusalMessage(agent, refusal);
+      else if (lack !== null && hasHolds && this.checkRoom(agent)?.kind === "held") later ??= lack;
       else if (lack !== null) full ??= lack;
       else if (refusal === null) return agent;
       else later ??= refusalMessage(agent, refusal);

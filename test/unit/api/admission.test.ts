@@ -8,6 +8,7 @@ import { RestoreAdmission } from "../../../src/api/admission/restores.ts";
 import type { BaseContext } from "../../../src/api/base-context.ts";
 import { placementLabel, type TaskPlacement } from "../../../src/frameworks/sdk/pure.ts";
 import { assertDefined } from "../../../src/kernel/assert.ts";
+import { SERVICES_FRAMEWORK } from "../../../src/kernel/built-in/frameworks.ts";
 import { restartGroupLabel } from "../../../src/kernel/declarations/restart-group.ts";
 import { type AgentId, asId, asMillis } from "../../../src/kernel/ids.ts";
 import { Fit } from "../../../src/state/admission/fit.ts";
@@ -36,11 +37,11 @@ function resources(text: string) {
   return parsed.value;
 }
 
-function setUp(format = FORMAT_VERSION) {
+function setUp(format = FORMAT_VERSION, spec = {}) {
   const cluster = new Cluster();
   cluster.do({ kind: "raise-format", format });
   cluster.do(SET_REPOSITORY);
-  const frameworkId = cluster.subscribe();
+  const frameworkId = cluster.subscribe(spec);
   const ports = {
     master: { state: () => cluster.state },
     clock: new VirtualClock(),
@@ -211,8 +212,8 @@ test("an agent that cannot launch tasks is no target", () => {
 });
 
 describe.each([ROLLBACK_FORMAT, FORMAT_VERSION])("at format %i, a replacement is refused", (format) => {
-  function withDatabase(more = "") {
-    const all = setUp(format);
+  function withDatabase(more = "", spec = {}) {
+    const all = setUp(format, spec);
     const { cluster, addAgent, launch } = all;
     const agentId = addAgent({ more });
     const old = launch("db", agentId, "mem:100");
@@ -266,6 +267,25 @@ describe.each([ROLLBACK_FORMAT, FORMAT_VERSION])("at format %i, a replacement is
     // A restart hold goes before the holds of the queue.
     cluster.do({ ...WITH_RESTARTS, frameworkId: own });
     expect(check("cpus:2")).toContain(cpus === 4 && format === FORMAT_VERSION ? "passed" : reason);
+  });
+
+  test("by a hold on another agent, unless its service is below its minimum without it", () => {
+    const { cluster, frameworkId, addAgent, check } = withDatabase("", { name: SERVICES_FRAMEWORK });
+    const agentId = addAgent({ mem: 2_000 });
+    const other = cluster.subscribe({ roles: [asId("other")] });
+    const request = { kind: "request", demands: [], budgets: [], protectsOtherTasks: false } as const;
+    cluster.status(frameworkId, "db", "TASK_RUNNING");
+    cluster.do({ kind: "suppress", frameworkId, roles: [] });
+    const offers = cluster.allocate().filter((each) => each.agentId === agentId);
+    cluster.accept(offers, [taskSpec("batch", agentId, { resources: resources("cpus:1") })]);
+    cluster.do({ ...request, frameworkId: other, demands: [demand("other", 4, { agentId })] });
+    cluster.wait(20_000);
+    cluster.do({ kind: "preempt" });
+    const withMinimum = (minHealthy: number) => {
+      cluster.do({ ...request, frameworkId, budgets: [{ name: "db", taskIdPrefixes: ["db"], minHealthy }] });
+      return check("cpus:1;mem:1500");
+    };
+    expect([0, 1].map(withMinimum)).toEqual([expect.stringContaining("held for waiting work"), "passed"]);
   });
 
   test("if it grows into the guarantee of another role", () => {
