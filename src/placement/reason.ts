@@ -1,7 +1,7 @@
 // Why work waits. `tepui why`, `tepui queue`, dry runs, the problems and the web UI all print this type, which
 // src/state/scheduling/reports/explainer.ts finds. Amounts are in CPUs and MB, because users read it as JSON.
 import type { Refusal } from "./refusal.ts";
-import { type Explanation, sentenceOf } from "./refusal-text.ts";
+import { type Explanation, sentenceOf, timeText } from "./refusal-text.ts";
 
 export type WaitReason = ReasonFacts &
   Explanation & {
@@ -102,4 +102,9 @@ export function withDetail([first, ...others]: WaitReasons, detail: WaitReason):
 export function withRemedy([first, ...others]: WaitReasons, action: WaitReason): WaitReasons {
   const text = sentenceOf({ cause: first.cause, remedy: action.text });
   return [{ ...first, remedy: action.text, text }, ...others, { ...action, isSecondary: true }];
+}
+
+export function absenceText({ id, host, state, since }: AbsentAgent): string {
+  const status = since === null ? `is ${state}` : `has been ${state} since ${timeText(since)}`;
+  return `agent ${host} (${id.split("-").at(-1)}) ${status}`;
 }

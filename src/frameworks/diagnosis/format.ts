@@ -1,6 +1,6 @@
 // Formats a diagnosis. Reports include this text, so that the CLI, the debugger and the web UI show the same wording.
 import { jobName } from "../../kernel/built-in/task-ids.ts";
-import type { AbsentAgent } from "../../placement/reason.ts";
+import { absenceText } from "../../placement/reason.ts";
 import { timeText } from "../../placement/refusal-text.ts";
 import { type Cause, type Diagnosis, type FailureCause, isPrimary } from "./model.ts";
 
@@ -115,9 +115,9 @@ function formatCause(cause: Cause): string {
     case "readiness-check":
       return `the readiness check ${cause.check} has not passed`;
     case "agent-unreachable":
-      return `${formatAgent(cause.agent)}; the state of its tasks is unknown`;
+      return `${absenceText(cause.agent)}; the state of its tasks is unknown`;
     case "volume-agent-absent":
-      return `${formatAgent(cause.agent)}, and it holds the volume`;
+      return `${absenceText(cause.agent)}, and it holds the volume`;
     case "named-volume":
       return cause.reason;
     case "claim-conflict":
@@ -149,9 +149,4 @@ function formatFailure({ message, restarts, nextAttemptAt, task }: FailureCause)
 
 function formatRestarts(restarts: number): string {
   return restarts === 1 ? "1 restart" : `${restarts} restarts`;
-}
-
-function formatAgent({ id, host, state, since }: AbsentAgent): string {
-  const status = since === null ? `is ${state}` : `has been ${state} since ${timeText(since)}`;
-  return `agent ${host} (${id.split("-").at(-1)}) ${status}`;
 }

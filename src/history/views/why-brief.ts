@@ -10,6 +10,7 @@ import { victimText } from "../../state/scheduling/reports/report-text.ts";
 import {
   type AgentView,
   type Readable,
+  requestReason,
   type WhyReport,
   type WhySubject,
   why,
@@ -51,7 +52,7 @@ export function whyBrief(
     },
     task,
     needs,
-    reason: report.reason ?? null,
+    reason: requestReason(state, now, framework, requested) ?? report.reason ?? null,
     preemption: preemptionLines(report),
     room: task !== null && task.state !== "TASK_STAGING" ? null : checkFit(state, needs),
     roles:

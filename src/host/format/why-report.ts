@@ -183,7 +183,7 @@ function isDeclineFilter({ reason }: RoleRejection): boolean {
 }
 
 /** The agent's host name, plus the last part of its id if other agents share the host. */
-export function agentName({ hostname, agentId }: Agent, agents: readonly Agent[]): string {
+function agentName({ hostname, agentId }: Agent, agents: readonly Agent[]): string {
   const isAlone = agents.every((other) => other.agentId === agentId || other.hostname !== hostname);
   return isAlone ? hostname : `${hostname} (${agentId.split("-").at(-1)})`;
 }
@@ -326,7 +326,7 @@ function rejectionTexts(rejections: readonly RoleRejection[], at: number): strin
 }
 
 /** Why the agent is not offered to the role, as a predicate: "has …", "is …". */
-export function rejectionText(role: string, reason: RoleRejection["reason"], at: number): string {
+function rejectionText(role: string, reason: RoleRejection["reason"], at: number): string {
   switch (reason.kind) {
     case "no-gpu-capability":
       return `has GPUs, which are offered to role ${role} only with the GPU_RESOURCES capability`;
@@ -348,7 +348,7 @@ export function rejectionText(role: string, reason: RoleRejection["reason"], at:
 }
 
 /** Describes the quota limit or guarantee that withholds resources from a role. */
-export function quotaBoundText(bound: QuotaBound): string {
+function quotaBoundText(bound: QuotaBound): string {
   const amount = (millis: number) => `${bound.name}:${millis / 1_000}`;
   if (bound.kind === "limit")
     return `role ${bound.role} has ${amount(bound.consumed)} of its limit ${amount(bound.limit)}`;

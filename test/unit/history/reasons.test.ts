@@ -51,7 +51,7 @@ test.each<[Partial<Demand>, boolean, string]>([
   [
     { resources: { cpus: 5 } },
     false,
-    "the task would fit on host, which is disconnected; repair that agent, or add another",
+    "agent host (S2) has been disconnected since 1970-01-01T00:17:40Z, and the task would fit there; repair that agent, or add another",
   ],
   [
     { resources: { cpus: 9 } },

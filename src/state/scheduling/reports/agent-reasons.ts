@@ -10,6 +10,7 @@ import type { Needs } from "../../../placement/needs.ts";
 import { type Candidate, findObstacles, type Obstacle, obstacleOn } from "../../../placement/obstacle.ts";
 import {
   type AbsentAgent,
+  absenceText,
   type ReasonFacts,
   type WaitReason,
   waitReason,
@@ -76,11 +77,12 @@ export function agentReasons(
       isPinned: needs.agentId === each.site.agentId,
     };
     const isUnselected = work.isPod && obstacle.refusal.kind === "constraint";
-    return waitReason(
-      factsOf(state, obstacle),
-      isUnselected ? NO_NODE_MATCHES : explainObstacle(obstacle),
-      each.isPermanent,
-    );
+    const facts = factsOf(state, obstacle);
+    const { cause, remedy } = isUnselected ? NO_NODE_MATCHES : explainObstacle(obstacle);
+    const absence =
+      facts.kind === "agent-unreachable" &&
+      `${absenceText(facts.agent)}, and the task ${obstacle.isPinned ? "can run only" : "would fit"} there`;
+    return waitReason(facts, { cause: absence || cause, remedy }, each.isPermanent);
   });
 }
 
