@@ -25,7 +25,7 @@ import type { WorkloadsOptions } from "./options.ts";
 import { Tenants } from "./tenants.ts";
 
 /** Longer than every deadline of the checkers. */
-const SETTLE_TICKS_MAX = 120_000;
+const SETTLE_TICKS_MAX = 70_000;
 /** How long the frameworks work after a restore before their users return. */
 const QUIET_TICKS = 600;
 /** The time that users have to claim their orphans. */
