@@ -271,6 +271,7 @@ test.each([
     app({
       id: "/web",
       version: "1",
+      versionInfo: { lastScalingAt: "1", lastConfigChangeAt: "1" },
       instances: 2,
       cpus: 1,
       mem: 32,
