@@ -52,7 +52,7 @@ beforeAll(async () => {
   await kim.run(`set -e; tepui docker context; ${COMPOSE} up -d
     tepui service run db --image busybox --cpus 1 -v data:/data -- '${SERVE}'
     tepui job run array -d --image busybox --cpus 1 --instances ${TASKS} -- sleep 3600`);
-  await expect.poll(startedJobTasks, POLL).toBe(1);
+  await vi.waitFor(async () => expect(await startedJobTasks()).toBe(1), POLL);
 });
 
 afterAll(() => cluster?.destroy());

@@ -17,6 +17,7 @@ const ASSUMPTIONS = `Assumptions:
 - Tasks run as long as they did in the log, on any agent that their stated demand allows. Ports are always available.
 - A task that never ran takes as long as the last similar task that finished. Otherwise it runs until it is withdrawn.
 - A preempted task terminates one second after it is killed, and starts again from the beginning.
+- Nothing is held for the restart of a long-running task, so its replacement waits like a new task.
 - A framework responds to an offer after its usual delay, launches the first tasks that fit, and declines the rest with
   the filter duration it used in the log. A real framework might have responded differently to different offers.`.split(
   "\n",

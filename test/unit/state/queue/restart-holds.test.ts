@@ -1,17 +1,21 @@
 // The rules of restart holds, for any framework: their bounds, counts, moves and reports, and who may take them.
+
 import { expect, test } from "vitest";
 import { scalarOf } from "../../../../src/allocator/index.ts";
 import { queueView } from "../../../../src/history/index.ts";
 import { type AgentId, asId, type RoleName } from "../../../../src/kernel/ids.ts";
+import type { LaunchGroup } from "../../../../src/state/commands.ts";
 import { ROLLBACK_FORMAT } from "../../../../src/state/format.ts";
 import type { Request } from "../../../../src/state/scheduling/model.ts";
+import { restartHoldReason } from "../../../../src/state/scheduling/reports/restart-holds.ts";
 import {
   RESTART_CLAIM_MS,
   RESTART_HOLD_MS,
   RESTART_HOLD_MS_MAX,
   RESTART_HOLDS_PER_TOP_ROLE_MAX,
 } from "../../../../src/state/scheduling/restarts/limits.ts";
-import { customExecutor, scalars, type TaskOverrides, taskSpec } from "../support/cluster.ts";
+import { withOrigin } from "../../../../src/state/visibility/unfiltered.ts";
+import { customExecutor, launchGroup, scalars, type TaskOverrides, taskSpec } from "../support/cluster.ts";
 import { createNamespace } from "../support/namespaces.ts";
 import { demand, PreemptingCluster } from "../support/preempting-cluster.ts";
 import { inGroup } from "../support/restarts.ts";
@@ -175,4 +179,41 @@ test("the queue lists the hold, and gives it as the reason of the work that it k
     rows: [{ reason: "held", cause: { kind: "held-for-restart", name: "db" }, expectedStart: null }],
     restartHolds: [{ name: "db", resources: { cpus: 1 } }],
   });
+});
+
+test("a protected task's hold does not grow into another role's guarantee", () => {
+  const { cluster, owner } = setUp();
+  cluster.quota("bank", { cpus: 3 });
+  const restart = scalars({ cpus: 2 });
+  cluster.do({ kind: "kill", frameworkId: owner, taskId: asId("db"), agentId: null, policy: null, restart });
+  expect([...cluster.state.preemption.restartHolds.values()]).toMatchObject([
+    { resources: scalars({ cpus: 1 }) },
+  ]);
+});
+
+test("the tasks of a pod and its executor share one hold", () => {
+  const { cluster, owner, agentId, offeredCpus } = setUp();
+  const tasks = ["a", "b"].map((id) =>
+    inGroup("pod", taskSpec(id, agentId, { resources: scalars({ cpus: 1 }) })),
+  );
+  cluster.acceptWith(
+    [cluster.offerOn(owner, agentId) ?? expect.unreachable()],
+    [launchGroup([], customExecutor("e", 0.5), { tasks: tasks as LaunchGroup["tasks"] })],
+  );
+  cluster.report(owner, "a", "TASK_FAILED");
+  cluster.report(owner, "b", "TASK_KILLED");
+  cluster.do({ kind: "executor-exited", agentId, frameworkId: owner, executorId: asId("e"), waitStatus: 0 });
+  expect([offeredCpus(), cluster.state.preemption.restartHolds.size]).toEqual([0.5, 1]);
+});
+
+test("a reader who may not view the work does not learn its name", () => {
+  const { cluster, crash } = setUp();
+  crash();
+  const [hold = expect.unreachable()] = cluster.state.preemption.restartHolds.values();
+  const filtered = withOrigin(cluster.state, { state: cluster.state, canViewWork: () => false });
+  expect(restartHoldReason(filtered, hold)).toMatchObject({
+    name: null,
+    text: expect.not.stringContaining("db"),
+  });
+  expect(queueView(filtered, filtered.wall, {}, String).restartHolds).toBeUndefined();
 });

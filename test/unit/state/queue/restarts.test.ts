@@ -118,7 +118,9 @@ describe.each(Object.entries(FULL))("when the array fills the %s", (_, options) 
 
 test("an instance takes its quota to another agent when its own is gone", async () => {
   const lab = await crowded(FULL.quota, SLOW);
-  for (const { agentId } of tasksOf(lab, "a_db")) lab.cluster.submit({ kind: "mark-agent-gone", agentId });
+  const tasks = tasksOf(lab, "a_db");
+  crash(lab);
+  for (const { agentId } of tasks) lab.cluster.submit({ kind: "mark-agent-gone", agentId });
   await lab.run(33);
   expectRestarted(lab);
   expect(tasksOf(lab, "")).toHaveLength(4);

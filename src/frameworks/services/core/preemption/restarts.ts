@@ -1,6 +1,6 @@
 // Tells the master which instances will be replaced, so that it holds their resources and their quota.
 
-import type { Restart } from "../../../sdk/pure.ts";
+import { DEMANDS_MAX, type Restart } from "../../../sdk/pure.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
 import type { Instance, RunSpec } from "../../model.ts";
 import { describeInstance } from "../../placement/demand.ts";
@@ -56,6 +56,7 @@ function isComplete(core: Core, spec: RunSpec): boolean {
 function hasRun(core: Core, id: PathId): boolean {
   const [first, second] = core.state.versions.get(id)?.values() ?? [];
   if (first?.wasHealthy === true || second !== undefined || core.state.lastFailures.has(id)) return true;
+  if (core.deploymentOf.size > DEMANDS_MAX && core.deploymentOf.has(id)) return false;
   return instancesOf(core, id).some(
     ({ incarnation, condition }) => incarnation > 0 && !PLACED.has(condition),
   );
