@@ -26,6 +26,8 @@ export interface Needs {
   readonly dynamicPorts?: number;
   /** The task does not start on an agent whose maintenance begins within this time. */
   readonly maintenanceLeadMs?: number;
+  /** The part of the disk in `resources` that is for new named volumes, in megabytes. It must be unreserved. */
+  readonly volumeDiskMb?: number;
   /** The container networks that the task joins. */
   readonly networks?: readonly string[];
   /** The task mounts shared storage or a subpath, which older agents cannot. */

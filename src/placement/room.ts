@@ -20,7 +20,13 @@ import {
 
 export type RoomNeeds = Pick<
   Needs,
-  "role" | "resources" | "dynamicPorts" | "acceptedRoles" | "reservationOwner" | "usesGpuReserve"
+  | "role"
+  | "resources"
+  | "dynamicPorts"
+  | "acceptedRoles"
+  | "reservationOwner"
+  | "usesGpuReserve"
+  | "volumeDiskMb"
 >;
 
 export interface Selection {
@@ -103,6 +109,11 @@ export function countIn(needs: RoomNeeds & Pick<Needs, "onePerAgent">, room: Res
  * @param position a number in [0, 1) that says where the search for dynamic ports starts
  */
 export function select(needs: RoomNeeds, room: Resources, position = 0): Selection {
+  if (needs.volumeDiskMb) {
+    const { task, volumes } = splitVolumeDisk(needs);
+    const selection = select(task, without(room, volumes), position);
+    return { ...selection, resources: add(selection.resources, volumes) };
+  }
   const preferred = isPlain(room) ? room : inOrderOfPreference(needs, room);
   const dynamicPorts = needs.dynamicPorts ? chooseDynamicPorts(needs, preferred, position) : [];
   let missing = add(needs.resources, portResources(dynamicPorts));
@@ -135,9 +146,29 @@ export function missingFrom(
 
 /** Returns the part of the room that the task can use. Reservations that it does not name appear as unreserved. */
 export function usableBy(needs: RoomNeeds, room: Resources): Resources {
+  if (needs.volumeDiskMb) return usableWithVolumes(needs, room);
   if (isPlain(room)) return accepts(needs, UNRESERVED) ? room : [];
   const usable = room.filter((each) => preferenceOf(needs, each) !== null);
   return sum(usable.map((each) => [isNamedBy(needs, each) ? each : { ...each, meta: "" }]));
+}
+
+/** Reserved disk space counts only once the volumes have theirs. */
+function usableWithVolumes(needs: RoomNeeds, room: Resources): Resources {
+  const { task, volumes } = splitVolumeDisk(needs);
+  const missing = without(volumes, room);
+  const rest = usableBy(task, without(room, volumes)).filter(
+    ({ name }) => name !== "disk" || missing.length === 0,
+  );
+  return add(rest, without(volumes, missing));
+}
+
+/** Separates the disk space of new named volumes from the resources with which the task launches. */
+export function splitVolumeDisk(needs: RoomNeeds): { readonly task: RoomNeeds; readonly volumes: Resources } {
+  if (!needs.volumeDiskMb) return { task: needs, volumes: [] };
+  const volumes: Resources = [
+    { name: "disk", meta: "", value: { kind: "scalar", millis: needs.volumeDiskMb * 1_000 } },
+  ];
+  return { task: { ...needs, volumeDiskMb: 0, resources: without(needs.resources, volumes) }, volumes };
 }
 
 export function portResources(ports: readonly number[]): Resources {

@@ -152,7 +152,11 @@ function validatePlacementFields({
   networks = [],
   accepted_roles = [],
   dynamic_ports = 0,
+  volume_disk_mb = 0,
+  resources = [],
 }: Request): string | null {
+  if (volume_disk_mb > (resources.find(({ name }) => name === "disk")?.scalar?.value ?? 0))
+    return "Its 'volume_disk_mb' exceeds the disk in its resources";
   if (dynamic_ports > 65_535) return "Its 'dynamic_ports' exceeds the number of ports that exist";
   return Math.max(networks.length, accepted_roles.length) > DEMAND_NAMES_MAX
     ? `It has more than ${DEMAND_NAMES_MAX} networks or accepted roles (DEMAND_NAMES_MAX)`
@@ -174,6 +178,7 @@ function placementFieldsOf(request: Request): Partial<Needs> {
     ...(request.uses_volume_options === true && { usesVolumeOptions: true }),
     ...(accepted_roles.length > 0 && { acceptedRoles: accepted_roles }),
     ...(reservation_owner !== undefined && { reservationOwner: reservation_owner }),
+    ...(request.volume_disk_mb && { volumeDiskMb: request.volume_disk_mb }),
     ...(request.maintenance_lead !== undefined && {
       maintenanceLeadMs: Math.max(0, durationMs(request.maintenance_lead)),
     }),

@@ -1992,6 +1992,7 @@ export interface Request {
   readonly reservation_owner?: string;
   readonly uses_gpu_reserve?: boolean;
   readonly maintenance_lead?: DurationInfo;
+  readonly volume_disk_mb?: number;
 }
 
 export interface Resource {

@@ -1768,6 +1768,7 @@ export const messageRows: Readonly<Record<string, MessageRow>> = {
     ["reservation_owner", 1019, "optional", "string"],
     ["uses_gpu_reserve", 1020, "optional", "bool"],
     ["maintenance_lead", 1021, "optional", "DurationInfo"],
+    ["volume_disk_mb", 1022, "optional", "uint64"],
   ]],
   Resource: ["mesos.v1.Resource", [
     ["name", 1, "required", "string"],

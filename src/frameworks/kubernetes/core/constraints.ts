@@ -9,6 +9,7 @@ import type { OfferConstraint, TaskPlacement } from "../../sdk/pure.ts";
 import { matchesLabels } from "../client/label-selectors.ts";
 import type { NodeTerms } from "../client/node-terms.ts";
 import type { Pod, PodAffinityTerm } from "../client/types.ts";
+import { MAINTENANCE_LEAD_MS } from "./limits.ts";
 import { volumeTermsOf } from "./lookups.ts";
 import type { State } from "./model.ts";
 import { admits, userLabelsOf } from "./node-objects.ts";
@@ -66,6 +67,7 @@ export function placementOf(state: State, pod: Pod): TaskPlacement {
   return {
     constraints,
     ports,
+    maintenanceLeadSeconds: MAINTENANCE_LEAD_MS / 1_000,
     ...selectedAgents(pod),
     images: imagesOf(pod),
     ...(owner && { spreadGroup: `${namespace}/${owner.name}`, ...spreadOf(pod) }),

@@ -89,5 +89,5 @@ export function backoffMs(attempts: number, minMs: number, maxMs: number): numbe
   return Math.min(minMs * 2 ** attempts, maxMs);
 }
 
-/** By default, the masters refuse a demand whose regex has more than 100 instructions. */
+/** By default, masters before log format 13 refuse a demand whose regex has more than 100 instructions. */
 export const HOSTNAMES_PATTERN_CHARACTERS_MAX = 90;

@@ -19,8 +19,10 @@ import type {
   OfferConstraintTest,
 } from "../scheduler/offer-preferences.ts";
 
+type WithVolumes = Demand & Pick<Needs, "volumeDiskMb">;
+
 /** Named volumes count only after `withVolumes`. */
-export function needsOf(demand: Demand, defaultRole = "*"): Needs {
+export function needsOf(demand: WithVolumes, defaultRole = "*"): Needs {
   const { agentId, agentIds, constraints = [], dynamicPorts = 0, networks = [] } = demand;
   const { acceptedRoles, reservationOwner, timeLimitSeconds, maintenanceLeadSeconds = 0 } = demand;
   const isUnconstrained = constraints.length === 0 || constraints.some((group) => group.length === 0);
@@ -37,6 +39,7 @@ export function needsOf(demand: Demand, defaultRole = "*"): Needs {
     ...(agentIds !== undefined && { agentIds: sortedIds(agentIds) }),
     ...(dynamicPorts > 0 && { dynamicPorts }),
     ...(maintenanceLeadSeconds > 0 && { maintenanceLeadMs: Math.ceil(maintenanceLeadSeconds * 1_000) }),
+    ...(demand.volumeDiskMb && { volumeDiskMb: demand.volumeDiskMb }),
     ...(networks.length > 0 && { networks }),
     ...(demand.usesVolumeOptions === true && { usesVolumeOptions: true }),
     ...(acceptedRoles !== undefined && { acceptedRoles }),
@@ -73,20 +76,20 @@ export function withVolumes(
         readonly volumes: readonly Pick<VolumeInfo, "namespace" | "name" | "agentId" | "reason">[];
       })
     | undefined,
-): Demand | undefined {
+): WithVolumes | undefined {
   const { namedVolumes = [], resources, excludedAgentIds = [] } = demand;
   if (namedVolumes.length === 0) return demand;
   if (demand.gang === true && (demand.count ?? 1) > 1) return withVolumes(asOneTask(demand), role, listing);
   if (listing === undefined) return undefined;
   let { agentId } = demand;
-  let [disk, added] = [resources.disk ?? 0, 0];
+  let [volumeDiskMb, added] = [0, 0];
   for (const [name, { sizeMb }] of new Map(namedVolumes.map((each) => [each.name, each]))) {
     const qualified = qualifiedName(role.split("/")[0] ?? "", name);
     const volume =
       listing.volumes.find((each) => each.name === name) ??
       listing.volumes.find((each) => each.name === qualified && each.namespace !== undefined);
     if (volume === undefined) {
-      disk += sizeMb ?? VOLUME_SIZE_MB_DEFAULT;
+      volumeDiskMb += Math.ceil(sizeMb ?? VOLUME_SIZE_MB_DEFAULT);
       added++;
     } else if (volume.reason !== undefined || (agentId ?? volume.agentId) !== volume.agentId)
       return undefined;
@@ -94,7 +97,8 @@ export function withVolumes(
   }
   return {
     ...demand,
-    resources: { ...resources, disk },
+    resources: { ...resources, disk: (resources.disk ?? 0) + volumeDiskMb },
+    volumeDiskMb,
     // The first task decides where new volumes are, and the others follow it.
     ...(agentId === undefined ? { count: 1 } : { agentId }),
     excludedAgentIds: [

@@ -5,7 +5,10 @@ import type { OfferConstraint } from "./offer-preferences.ts";
 
 /** The agents that can run a task. The other fields are those of `Demand`. */
 export interface TaskPlacement
-  extends Pick<Demand, "networks" | "usesVolumeOptions" | "acceptedRoles" | "usesGpuReserve"> {
+  extends Pick<
+    Demand,
+    "networks" | "usesVolumeOptions" | "acceptedRoles" | "usesGpuReserve" | "maintenanceLeadSeconds"
+  > {
   /** An agent must satisfy all constraints of at least one group. Every attribute is compared as text. Default: all agents. */
   readonly constraints?: readonly (readonly OfferConstraint[])[];
   /** An agent must be one of these. Default: all agents. */

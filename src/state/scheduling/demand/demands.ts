@@ -4,6 +4,7 @@ import { multiply, type Resources, scalarOf } from "../../../allocator/index.ts"
 import type { AgentId, FrameworkId, RoleName } from "../../../kernel/ids.ts";
 import { groupBy } from "../../../kernel/lists.ts";
 import { allowsAgent } from "../../../placement/feasible.ts";
+import { splitVolumeDisk } from "../../../placement/room.ts";
 import type { Backoff, Demand, Preemption, PreemptionState, Statement } from "../model.ts";
 
 /** Every pass needs the key of every demand, and demands are immutable. */
@@ -81,8 +82,9 @@ export function* demandsMatching({ demands }: Pick<Statement, "demands">, launch
   for (const demand of demands) {
     if (demand.id !== undefined || demand.role !== launch.role || demand.priority !== launch.priority)
       continue;
-    if (!coversScalars(launch.resources, demand.resources) || !allowsAgent(demand, launch.agentId)) continue;
-    if (coversScalars(demand.resources, launch.resources)) {
+    const { resources } = splitVolumeDisk(demand).task;
+    if (!coversScalars(launch.resources, resources) || !allowsAgent(demand, launch.agentId)) continue;
+    if (coversScalars(resources, launch.resources)) {
       hasExact = true;
       yield demand;
     } else smaller.push(demand);

@@ -30,13 +30,19 @@ function inFormat12(
 ): readonly RequestedDemand[] {
   let checks = 0;
   return demands.flatMap((demand) => {
-    const { agentIds, dynamicPorts, networks, usesVolumeOptions, acceptedRoles, ...rest } = demand;
+    const { agentIds, dynamicPorts, networks, usesVolumeOptions, acceptedRoles, volumeDiskMb, ...rest } =
+      demand;
     const { reservationOwner: _owner, usesGpuReserve: _reserve, maintenanceLeadMs, ...older } = rest;
-    if (
-      (agentIds ?? dynamicPorts ?? networks ?? usesVolumeOptions ?? acceptedRoles ?? maintenanceLeadMs) ===
-      undefined
-    )
-      return older;
+    const limiting = [
+      agentIds,
+      dynamicPorts,
+      networks,
+      usesVolumeOptions,
+      acceptedRoles,
+      volumeDiskMb,
+      maintenanceLeadMs,
+    ];
+    if (limiting.every((field) => field === undefined)) return older;
     checks += state.agents.size;
     if (checks > OLDER_FORMAT_CHECKS_MAX) return agentIds === undefined ? older : [];
     return {

@@ -92,12 +92,13 @@ describe.each([ROLLBACK_FORMAT, FORMAT_VERSION])("at format %i", (format) => {
     ["a network", () => ({ networks: [CLUSTER_NETWORK] })],
     ["dynamic ports", () => ({ dynamicPorts: 2 })],
     ["unreserved memory", () => ({ resources: { cpus: 1, mem: 1 }, acceptedRoles: ["*"] })],
+    ["unreserved disk for a volume", () => ({ resources: { cpus: 1, disk: 1 }, volumeDiskMb: 1 })],
     ["time before maintenance", () => ({ maintenanceLeadSeconds: 700 })],
   ])("kills only where the task can start, if it needs %s", (_, needs) => {
     const { cluster, addBusyAgent, state, maintain } = setUp(format);
     const disks = (...item: string[]): Attribute => ({ name: "disks", type: "SET", set: { item } });
-    const right = addBusyAgent("right", "cpus:1;mem:1;ports:[1000-1001]", [rack(2), disks("b", "a")]);
-    addBusyAgent("wrong", "cpus:1;mem(a):1;ports:[1000-1000]", [rack(1), disks("a")]);
+    const right = addBusyAgent("right", "cpus:1;mem:1;disk:1;ports:[1000-1001]", [rack(2), disks("b", "a")]);
+    addBusyAgent("wrong", "cpus:1;mem(a):1;disk(a):1;ports:[1000-1000]", [rack(1), disks("a")]);
     joinNetwork(cluster, right, networkReport("10.0.0.1"));
     maintain("wrong", 600_000);
     expect(state(needs(right))).toEqual(["right"]);
@@ -107,7 +108,7 @@ describe.each([ROLLBACK_FORMAT, FORMAT_VERSION])("at format %i", (format) => {
     const { cluster, frameworkId, state } = setUp(format);
     const older = {
       role: "a",
-      resources: { cpus: 1 },
+      resources: { cpus: 1, disk: 1 },
       id: "x",
       gang: true,
       timeLimitSeconds: 5,
@@ -123,6 +124,7 @@ describe.each([ROLLBACK_FORMAT, FORMAT_VERSION])("at format %i", (format) => {
       reservationOwner: "db",
       usesGpuReserve: true,
       maintenanceLeadSeconds: 3,
+      volumeDiskMb: 1,
     };
     state(all);
     const rest = { name: "", id: "x", count: 1, priority: 1, preemptible: false, wait: expect.anything() };
