@@ -5,24 +5,23 @@ import {
   AGENT,
   activeAgent,
   cgroupOf,
-  deployApp,
-  inContainer,
+  IMAGE,
   MASTER,
   request,
   SERVICES,
-  sleeperPid,
+  TEPUI,
   unitProperty,
   waitFor,
 } from "./cluster.ts";
 import { servicesReady, servicesRunning, WORKER_SLEEPER } from "./first-boot.ts";
 import type { Guest } from "./guest.ts";
-import { FILES_DIR } from "./image.ts";
+import { FILES_DIR, VM_ADDRESS } from "./image.ts";
 
 export const DEB = `${FILES_DIR}/tepui.deb`;
 const UNITS = ["tepui-master", "tepui-services", "tepui-agent"];
 /** Several times the unit's RestartSec. */
 const STAYS_STOPPED_MS = 15_000;
-const COMPANION_SLEEPER = 300_002;
+const PUBLISHED_PORT = 8081;
 
 async function clusterReady(guest: Guest): Promise<void> {
   await waitFor("the agent's API", () => request(guest, "GET", `${AGENT}/state`));
@@ -61,17 +60,37 @@ export async function checkTasksSurvive(
   assert.deepEqual(await describeTasks(guest), before);
 }
 
-/** The container makes the agent start its name server. */
+/** Returns a function that calls Docker's API. */
+async function dockerClient(guest: Guest): Promise<(path: string, flags: string) => Promise<string>> {
+  const dir = await guest.run(`eval "$(HOME=/root ${TEPUI} docker context --env)"; echo $DOCKER_CERT_PATH`);
+  const curl = `curl -sS --fail-with-body --cacert ${dir}/ca.pem --cert ${dir}/cert.pem --key ${dir}/key.pem`;
+  return (path, flags) => guest.run(`${curl} ${flags} 'https://${VM_ADDRESS}:2376${path}'`);
+}
+
+/** A companion outlives its daemon only while a container needs it. */
 export async function checkCompanionsSurvive(guest: Guest): Promise<void> {
-  const app = { cmd: `sleep ${COMPANION_SLEEPER}`, ...inContainer, networks: [{ name: "cluster" }] };
-  await deployApp(guest, "/client", app);
-  await sleeperPid(guest, COMPANION_SLEEPER);
+  const docker = await dockerClient(guest);
+  const loaded = await docker("/images/load", `-H 'Content-Type: application/x-tar' --data-binary @${IMAGE}`);
+  const container = {
+    Image: /Loaded image(?: ID)?: ([^\\"]+)/.exec(loaded)?.[1],
+    Cmd: ["sh", "-c", "echo published > index.html; httpd -f -p 81"],
+    ExposedPorts: { "81/tcp": {} },
+    HostConfig: { PortBindings: { "81/tcp": [{ HostPort: String(PUBLISHED_PORT) }] } },
+  };
+  await docker("/containers/create?name=site", `--json '${JSON.stringify(container)}'`);
+  await docker("/containers/site/start", "-X POST");
+  const fetchPage = `curl -sS --fail --max-time 60 http://${VM_ADDRESS}:${PUBLISHED_PORT}/`;
+  assert.equal(await waitFor("the published port", () => guest.run(fetchPage)), "published");
   const companions = () => guest.run("pgrep --full '/dns-relay$' && pgrep --full '/port-proxy$'");
   const before = await companions();
   const units = ["tepui-services", "tepui-agent"];
-  await checkTasksSurvive(guest, `systemctl restart ${units.join(" ")}`, units);
+  await checkTasksSurvive(
+    guest,
+    `systemctl stop ${units.join(" ")}; ${fetchPage}; systemctl start ${units.join(" ")}`,
+    units,
+  );
   assert.equal(await companions(), before);
-  await request(guest, "DELETE", `${SERVICES}/v2/apps/client?force=true`);
+  await waitFor("the container's removal", () => docker("/containers/site?force=1", "-X DELETE"));
 }
 
 export function checkUpgrade(guest: Guest): Promise<void> {
