@@ -23,6 +23,17 @@ export function needsVolumes(core: Core): boolean {
   return false;
 }
 
+/**
+ * How many more instances may write to the run spec's volumes now.
+ * @param users the ids of the instances that the masters list as users of the volumes
+ */
+export function freeWritersOf(core: Core, spec: RunSpec, users: readonly string[] = []): number {
+  if (!stopsFirst(spec)) return Number.POSITIVE_INFINITY;
+  const { id } = spec.definition;
+  const active = instancesOf(core, id).flatMap((each) => (isIdle(each) ? [] : each.id));
+  return Math.max(0, instanceCountOf(core.state.specs.get(id) ?? spec) - new Set([...users, ...active]).size);
+}
+
 export class VolumeOffers {
   /** Only new offers reveal that a volume became usable, so offers are declined briefly while one is awaited. */
   refuseSecondsMax = Number.POSITIVE_INFINITY;
@@ -72,16 +83,11 @@ export class VolumeOffers {
    * agent, and runs until it is killed.
    */
   #hasAllWriters(spec: RunSpec, { id }: Instance): boolean {
-    if (!stopsFirst(spec)) return false;
     const prefix = id.slice(0, id.lastIndexOf("."));
     const users = this.#volumesOf(spec)
       .flatMap((volume) => volume.users.flatMap(({ taskId }) => instanceIdOf(taskId) ?? []))
       .filter((user) => user.slice(0, user.lastIndexOf(".")) === prefix);
-    const active = instancesOf(this.#core, spec.definition.id).flatMap((each) =>
-      isIdle(each) ? [] : each.id,
-    );
-    const desired = this.#core.state.specs.get(spec.definition.id) ?? spec;
-    return new Set([...users, ...active]).size >= instanceCountOf(desired);
+    return freeWritersOf(this.#core, spec, users) === 0;
   }
 
   #volumesOf(spec: RunSpec): VolumeListing["volumes"] {

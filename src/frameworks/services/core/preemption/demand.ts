@@ -16,6 +16,7 @@ import { hasVolumes, isIdle } from "../instances/instances.ts";
 import { inLaunchOrder } from "../offers/launch-order.ts";
 import { peersOf } from "../offers/offers.ts";
 import { isDelayed } from "../offers/revive.ts";
+import { freeWritersOf } from "../offers/volume-offers.ts";
 import { volumeRequestsOf } from "../run-spec.ts";
 import { protectedCountOf } from "./budgets.ts";
 import { vacantAgentsOf } from "./restarts.ts";
@@ -31,7 +32,8 @@ export function demandOf(core: Core): readonly Demand[] {
   for (const [spec, queued] of inLaunchOrder(core, (id) => countOf(id) >= DEMANDS_MAX)) {
     const { id } = spec.definition;
     // An instance that returns to its persistent volumes has its resources reserved there.
-    const own = demandOfSpec(core, spec, queued.filter((each) => !hasVolumes(each)).length);
+    const waiting = queued.filter((each) => !hasVolumes(each)).length;
+    const own = demandOfSpec(core, spec, Math.min(waiting, freeWritersOf(core, spec)));
     pushAll(demands, own);
     if (volumeRequestsOf(spec).length === 0)
       counts.set(namespaceOf(id, core.namespaces), countOf(id) + own.length);

@@ -162,3 +162,13 @@ test("a pod that sets only minimumHealthCapacity gets no surge", () => {
   };
   expect([surgeWith("/a", [volume("pgdata")]), surgeWith("/b", [])]).toEqual([0, 1]);
 });
+
+test("an instance that waits for another writer to exit is no demand", async () => {
+  const world = await deployed(db());
+  world.cluster.isLost = ({ kind }) => kind === "kill";
+  await world.change(db({ instances: 0 }));
+  await world.change(db(), { force: true });
+  await world.clock.advance(5 * SECOND);
+  expect(instancesOf(world, DB)).toMatchObject([{ condition: "Killing" }, { condition: "Scheduled" }]);
+  expect(world.services.demand()).toEqual([]);
+});
