@@ -2,7 +2,6 @@
 // AllocatorState and updates it through these functions; `allocate` reads it and returns the offers to make. Time and
 // ids are passed in.
 
-export { findConstraintFailures, satisfies } from "../placement/constraints/evaluate.ts";
 export type {
   AgentProperties,
   AttributeConstraint,

@@ -91,7 +91,7 @@ test("an update whose new version cannot start is refused, and changes nothing",
   );
   expect(await update("--mem 2000")).toMatchObject(refusal(/need 2000 MB of memory, and it has 1024 MB/));
   expect(await shop.shell(applyOn("host-2", { ...DB, id: "/shop/db" }))).toMatchObject(
-    refusal(/constraint on hostname/),
+    refusal(/constraint @hostname IS host-2 is not met/),
   );
   const holder = host(1).start("holder", ["busybox", "httpd", "-f", "-p", `${host(1).address}:31500`]);
   expect(await shop.shell(runDatabase(31_500))).toMatchObject(
