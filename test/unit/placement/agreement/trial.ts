@@ -111,13 +111,15 @@ export class Trial {
   #onEvent(event: Event): void {
     if (event.kind === "PreemptionStarted")
       this.unusedGrants.set(event.preemption.id, event.preemption.agentId);
-    // A launch on the agent may end its other grants, which the master then replaces.
-    if (
-      event.kind === "PreemptionEnded" &&
-      (event.outcome === "launched" || (event.outcome === "obsolete" && this.launched.length > 0))
-    )
-      this.unusedGrants.delete(event.id);
+    if (event.kind === "PreemptionEnded" && this.#isUsedOrReplaced(event)) this.unusedGrants.delete(event.id);
     if (event.kind === "PreemptionStarted") this.#activeAt = this.clock.wallMs();
+  }
+
+  /** A launch can end other grants: it may take their resources, or tie the remaining tasks to its own agent. */
+  #isUsedOrReplaced({ id, outcome }: Extract<Event, { kind: "PreemptionEnded" }>): boolean {
+    if (outcome === "withdrawn")
+      return this.launched.some(({ agentId }) => agentId !== this.unusedGrants.get(id));
+    return outcome === "launched" || (outcome === "obsolete" && this.launched.length > 0);
   }
 
   #deliver(effect: Effect): void {

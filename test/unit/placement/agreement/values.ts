@@ -125,7 +125,17 @@ const SYNTAX: Values = {
   "workload.kind": ["batch"],
   "workload.path": ["/team/a"],
   "external.provider": ["dvdi"],
-  external: [{ name: "a", provider: "dvdi", options: { "dvdi/driver": "local" } }],
+  external: [
+    { name: "a", provider: "dvdi", options: { "dvdi/driver": "local" } },
+    {
+      name: "a",
+      provider: "csi",
+      options: {
+        pluginName: "a",
+        capability: { accessMode: "SINGLE_NODE_WRITER", accessType: "mount", fsType: "xfs" },
+      },
+    },
+  ],
   "task.id|aliases|serviceNames|scope|ipAddress.networkName": ["backend"],
   "task.limits": [{ cpus: { value: 8 } }],
   "task.uris": ["/a", { value: "/a" }],
