@@ -169,6 +169,6 @@ test("an instance that waits for another writer to exit is no demand", async () 
   await world.change(db({ instances: 0 }));
   await world.change(db(), { force: true });
   await world.clock.advance(5 * SECOND);
-  expect(instancesOf(world, DB)).toMatchObject([{ condition: "Killing" }, { condition: "Scheduled" }]);
+  expect(instancesOf(world)).toMatchObject([{ condition: "Killing" }, { condition: "Scheduled" }]);
   expect(world.services.demand()).toEqual([]);
 });
