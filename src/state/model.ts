@@ -335,7 +335,10 @@ export interface Task {
   /** The task was launched into resources held for the demand of this name. `at` is cluster time. Since format 11. */
   usedHold?: { readonly name: string; readonly at: Millis };
   /** These two fields exist since format 12. */
-  terms?: TaskTerms;
+  terms?: TaskTerms & {
+    /** The cluster time of the launch, if its restart group had failed recently. Since format 13. */
+    readonly relaunchedAt?: Millis;
+  };
   deadline?: TaskDeadline;
 }
 

@@ -61,6 +61,8 @@ const TESTED_ELSEWHERE: Readonly<Record<string, string>> = {
   GANG_TASKS_MAX: "api/scheduler/request.test.ts",
   BACKFILL_GRACE_SECONDS_MAX: "state/queue/gangs.test.ts",
   UNUSED_GRANTS_MAX: "state/preemption/unused-grants.test.ts",
+  RESTART_HOLDS_MAX: "state/queue/restart-holds.test.ts",
+  RESTART_HOLDS_PER_TOP_ROLE_MAX: "state/queue/restart-holds.test.ts",
   HOLDS_MAX: "state/queue/bounds.test.ts",
   HOLDS_PER_TOP_ROLE_MAX: "state/queue/bounds.test.ts",
   BUDGET_PREFIXES_MAX: "api/scheduler/request.test.ts",

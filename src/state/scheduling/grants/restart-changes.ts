@@ -1,13 +1,13 @@
 // Places and releases restart holds in the same decision that ends or launches their tasks, whatever its command is.
 import { add, type Resources, sum, without } from "../../../allocator/index.ts";
 import { restartGroupOf } from "../../../kernel/declarations/restart-group.ts";
-import type { AgentId, ExecutorId, FrameworkId, Millis } from "../../../kernel/ids.ts";
+import type { AgentId, ExecutorId, FrameworkId, Millis, TaskId } from "../../../kernel/ids.ts";
 import { groupBy } from "../../../kernel/lists.ts";
 import { isDynamicallyReserved } from "../../../placement/resources/metadata.ts";
 import { tasksOfUsers } from "../../admission/tasks.ts";
 import type { Command, Context } from "../../commands.ts";
 import type { Decision } from "../../decide/decision.ts";
-import type { Event } from "../../events.ts";
+import type { Event, TaskGroupLaunched, TaskLaunched } from "../../events.ts";
 import { after, findExecutor, findTask, frameworkOf } from "../../lookups.ts";
 import type { ClusterState, Task } from "../../model.ts";
 import { namedVolumeId } from "../../named-volumes/model.ts";
@@ -22,6 +22,7 @@ import {
 } from "../restarts/limits.ts";
 import { agentsOf, launchedGroupOf, restartKey, runningTasksOf } from "../restarts/lookups.ts";
 import {
+  type CrashLoop,
   groupKey,
   type RestartEvent,
   type RestartHold,
@@ -49,7 +50,10 @@ function isRelevant(state: ClusterState, event: Event): boolean {
   switch (event.kind) {
     case "TaskLaunched":
     case "TaskGroupLaunched":
-      return state.preemption.restartHolds.size > 0 && statesRestarts(state, event);
+      return (
+        state.preemption.restartHolds.size + state.preemption.crashLoops.size > 0 &&
+        statesRestarts(state, event)
+      );
     case "TaskStatusUpdated":
       return isTerminal(event.latestState) && statesRestarts(state, event);
     case "TaskUnreachable":
@@ -75,6 +79,7 @@ class Changes {
   readonly #placed = new Map<string, RestartHold>();
   readonly #releases: RestartRelease[] = [];
   readonly #loops = new Map<string, RestartEvent>();
+  readonly #relaunched: { readonly frameworkId: FrameworkId; readonly taskId: TaskId }[] = [];
   readonly #ended = new Set<Task>();
   /** The holds by top-level role. */
   readonly #counts = new Map<string, number>();
@@ -86,7 +91,15 @@ class Changes {
   }
 
   events(): readonly RestartEvent[] {
-    return [...this.#loops.values(), ...restartEvents([...this.#placed.values()], this.#releases)];
+    const relaunches = [...groupBy(this.#relaunched, ({ frameworkId }) => frameworkId)].map(
+      ([frameworkId, own]) =>
+        ({ kind: "TasksRelaunched", frameworkId, taskIds: own.map(({ taskId }) => taskId) }) as const,
+    );
+    return [
+      ...this.#loops.values(),
+      ...relaunches,
+      ...restartEvents([...this.#placed.values()], this.#releases),
+    ];
   }
 
   follow(event: Event, command: Command): void {
@@ -94,8 +107,7 @@ class Changes {
       "taskId" in event && "frameworkId" in event
         ? findTask(this.#state, event.frameworkId, event.taskId)
         : undefined;
-    if (event.kind === "TaskLaunched" || event.kind === "TaskGroupLaunched")
-      this.#onLaunch(launchedGroupOf(event), event.agentId);
+    if (event.kind === "TaskLaunched" || event.kind === "TaskGroupLaunched") this.#onLaunch(event);
     else if (event.kind === "VolumeMoveStarted" || event.kind === "VolumeRestoreStarted")
       this.#onTransit(namedVolumeId(event));
     else if (event.kind === "ExecutorExited") this.#onExecutorEnd(event.agentId, event);
@@ -108,13 +120,17 @@ class Changes {
   }
 
   /** A launch uses a hold whose task has ended, preferably on its own agent. */
-  #onLaunch(group: string | undefined, agentId: AgentId): void {
-    const state = this.#state;
+  #onLaunch(event: TaskLaunched | TaskGroupLaunched): void {
+    const [state, group, { frameworkId, agentId }] = [this.#state, launchedGroupOf(event), event];
+    if (group === undefined) return;
+    if (this.#recentCrash(group) !== undefined)
+      for (const { taskId } of event.kind === "TaskLaunched" ? [event] : event.tasks)
+        this.#relaunched.push({ frameworkId, taskId });
     this.#usable ??= groupBy(
       [...state.preemption.restartHolds.values()].filter((hold) => runningTasksOf(state, hold).length === 0),
       groupKey,
     );
-    const holds = this.#usable.get(group ?? "") ?? [];
+    const holds = this.#usable.get(group) ?? [];
     const [used] = holds.splice(
       Math.max(
         0,
@@ -157,17 +173,18 @@ class Changes {
       this.#place({ ...hold, since: now, until, claim: "awaited" });
   }
 
-  /** Records the task's end in its group's crash loop. A task that has run for long enough ends the loop. */
-  #crashLoopStart(key: string, { launchedAt }: Task): Millis {
-    const { now, wall } = this.#context;
-    const last = this.#state.preemption.crashLoops.get(key);
-    if (wall - launchedAt > CRASH_LOOP_RUN_MS_MAX) {
-      if (last !== undefined) this.#loops.set(key, { kind: "CrashLoopEnded", key });
-      return now;
-    }
-    const since = last !== undefined && now - last.failedAt < CRASH_LOOP_RESET_MS ? last.since : now;
-    this.#loops.set(key, { kind: "CrashLoopContinued", loop: { key, since, failedAt: now } });
+  /** Records the task's end in its group's crash loop. A task that has run for long enough starts a new one. */
+  #crashLoopStart(key: string, { terms }: Task): Millis {
+    const { now } = this.#context;
+    const isYoung = terms?.relaunchedAt !== undefined && now - terms.relaunchedAt <= CRASH_LOOP_RUN_MS_MAX;
+    const since = (isYoung ? this.#recentCrash(key)?.since : undefined) ?? now;
+    this.#loops.set(key, { kind: "CrashRecorded", loop: { key, since, failedAt: now } });
     return since;
+  }
+
+  #recentCrash(key: string): CrashLoop | undefined {
+    const last = this.#state.preemption.crashLoops.get(key);
+    return last !== undefined && this.#context.now - last.failedAt < CRASH_LOOP_RESET_MS ? last : undefined;
   }
 
   /** An executor's resources may be freed before its tasks are reported. */

@@ -1,10 +1,13 @@
 // The event kinds of restart holds.
+
 import { formatResources } from "../../../allocator/index.ts";
 import type { CopyOnWrite } from "../../checkpoint/copy-on-write.ts";
 import type { EventKinds } from "../../event-kinds/event-kind.ts";
 import { noEffects } from "../../event-kinds/receivers.ts";
+import { preserveTask } from "../../event-kinds/tasks.ts";
 import { quote, timeText } from "../../event-kinds/texts.ts";
 import { RESTART_HOLDS_SINCE } from "../../format.ts";
+import { taskOf } from "../../lookups.ts";
 import { CRASH_LOOP_RESET_MS, CRASH_LOOPS_MAX } from "../restarts/limits.ts";
 import type { RestartHold } from "../restarts/model.ts";
 
@@ -38,7 +41,7 @@ export const RESTART_EVENTS = {
     },
     text: ({ releases }) => releases.map(({ key, outcome }) => `${key}: ${outcome}`).join("; "),
   },
-  CrashLoopContinued: {
+  CrashRecorded: {
     ...COMMON,
     evolve: ({ preemption: { crashLoops }, time }, { loop }) => {
       crashLoops.delete(loop.key);
@@ -54,10 +57,16 @@ export const RESTART_EVENTS = {
       loop: { ...loop, since: toWall(loop.since), failedAt: toWall(loop.failedAt) },
     }),
   },
-  CrashLoopEnded: {
+  TasksRelaunched: {
     ...COMMON,
-    evolve: ({ preemption }, { key }) => void preemption.crashLoops.delete(key),
-    text: ({ key }) => quote(key),
+    evolve: (state, { frameworkId, taskIds }) => {
+      for (const task of taskIds.map((id) => taskOf(state, frameworkId, id)))
+        task.terms = { ...task.terms, relaunchedAt: state.time };
+    },
+    preserve: (cow, { frameworkId, taskIds }) => {
+      for (const id of taskIds) preserveTask(cow, frameworkId, id);
+    },
+    text: ({ frameworkId, taskIds }) => `${taskIds.join(", ")} of ${frameworkId}`,
   },
 } satisfies Partial<EventKinds>;
 

@@ -13,7 +13,7 @@ export const RESTART_CLAIM_MS = 5_000;
 /** A framework may withdraw a restart just before its launch arrives, so the hold remains for this long. */
 export const RESTART_WITHDRAWAL_MS = 500;
 
-/** A task that ends this soon after its launch, without a KILL, starts or continues a crash loop. */
+/** A task that ends this soon after its launch, without a KILL, continues a crash loop. */
 export const CRASH_LOOP_RUN_MS_MAX = 60_000;
 /** A crash loop is forgotten this long after its last failure. */
 export const CRASH_LOOP_RESET_MS = 900_000;

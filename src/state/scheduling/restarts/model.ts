@@ -41,7 +41,7 @@ export interface RestartHold extends RestartGroup {
   readonly claim: "awaited" | "stated" | Millis;
 }
 
-/** The consecutive failures of a group's young tasks. */
+/** A group's latest failure, and the first of those that followed each other soon after their relaunches. */
 export interface CrashLoop {
   /** See `groupKey`. */
   readonly key: string;
@@ -58,9 +58,14 @@ export type RestartEvent =
   /** Adds holds, or replaces those with the same keys. */
   | { readonly kind: "RestartHoldsPlaced"; readonly holds: readonly RestartHold[] }
   | { readonly kind: "RestartHoldsReleased"; readonly releases: readonly RestartRelease[] }
-  /** A task has failed soon after its launch. */
-  | { readonly kind: "CrashLoopContinued"; readonly loop: CrashLoop }
-  | { readonly kind: "CrashLoopEnded"; readonly key: string };
+  /** A task has ended without a KILL. */
+  | { readonly kind: "CrashRecorded"; readonly loop: CrashLoop }
+  /** Follows launches in groups with a recent failure. Other tasks know only the wall-clock time of their launch. */
+  | {
+      readonly kind: "TasksRelaunched";
+      readonly frameworkId: FrameworkId;
+      readonly taskIds: readonly TaskId[];
+    };
 
 export function groupKey({ frameworkId, role, group }: RestartGroup): string {
   return `${frameworkId} ${role} ${group}`;

@@ -12,6 +12,7 @@ import {
   RESTART_CLAIM_MS,
   RESTART_HOLD_MS,
   RESTART_HOLD_MS_MAX,
+  RESTART_HOLDS_MAX,
   RESTART_HOLDS_PER_TOP_ROLE_MAX,
 } from "../../../../src/state/scheduling/restarts/limits.ts";
 import { withOrigin } from "../../../../src/state/visibility/unfiltered.ts";
@@ -216,4 +217,16 @@ test("a reader who may not view the work does not learn its name", () => {
     text: expect.not.stringContaining("db"),
   });
   expect(queueView(filtered, filtered.wall, {}, String).restartHolds).toBeUndefined();
+});
+
+test("the cluster's holds are bounded", () => {
+  const { cluster, owner, agentId, wire, crash } = setUp();
+  cluster.run(owner, agentId, { second: 1, third: 1 }, { wire });
+  crash();
+  const { restartHolds } = cluster.state.preemption;
+  const [hold = expect.unreachable()] = restartHolds.values();
+  for (let at = 2; at < RESTART_HOLDS_MAX; at++)
+    restartHolds.set(`${at}`, { ...hold, key: `${at}`, role: asId(`team${at}`) });
+  for (const id of ["second", "third"]) cluster.status(owner, id, "TASK_FAILED");
+  expect(restartHolds.size).toBe(RESTART_HOLDS_MAX);
 });
