@@ -159,6 +159,8 @@ type CommandBody =
       readonly policy: Opaque | null;
       /** Set if the task will be replaced: what the replacement needs, or nothing if it is no larger. */
       readonly restart?: Resources;
+      /** The agent of the replacement, if it cannot run on the task's own. */
+      readonly restartOn?: AgentId;
     }
   | {
       readonly kind: "acknowledge";

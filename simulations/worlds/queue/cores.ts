@@ -29,6 +29,11 @@ export interface ServicesCore extends RunningCore {
   put(id: string, app: object): void;
 }
 
+/** The quick cluster has no admission check. A test may replace the verdict. */
+export const ADMISSION: Parameters<typeof replacementChecker>[0] = {
+  check: async () => ({ status: "passed", reason: "" }),
+};
+
 const noSecret = () => undefined;
 
 export const JOBS: CoreKind<JobsStoreEntry, JobsCore> = {
@@ -71,10 +76,7 @@ export const SERVICES: CoreKind<StateEntry, ServicesCore> = {
         const value = typeof written === "string" ? written : written?.value;
         return value === undefined ? [] : { key, value, version: 1 };
       });
-    const checkReplacement = replacementChecker(
-      { check: async () => ({ status: "passed", reason: "" }) },
-      noSecret,
-    );
+    const checkReplacement = replacementChecker(ADMISSION, noSecret);
     const services = startServices(
       { ...ports, place: placeInstance, checkReplacement, secret: noSecret, namespaces: NO_NAMESPACES },
       decodeEntries(stored),

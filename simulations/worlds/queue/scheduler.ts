@@ -191,7 +191,10 @@ function callOf(action: SchedulerAction): SchedulerCall | null {
   if (action.kind === "revive") return { type: "REVIVE", revive: { roles: action.roles } };
   if (action.kind === "suppress") return { type: "SUPPRESS", suppress: { roles: action.roles } };
   if (action.kind === "kill")
-    return { type: "KILL", kill: { task_id: { value: action.taskId }, ...killRestartField(action.restart) } };
+    return {
+      type: "KILL",
+      kill: { task_id: { value: action.taskId }, ...killRestartField(action.restart, action.restartOn) },
+    };
   if (action.kind === "reconcile")
     return {
       type: "RECONCILE",

@@ -99,6 +99,7 @@ function taskCommandOf(call: SchedulerCall, frameworkId: FrameworkId): Command |
       agentId,
       policy,
       ...restart,
+      ...(kill.restart?.agent_id && { restartOn: asId<AgentId>(kill.restart.agent_id.value) }),
     };
   }
   if (call.type === "ACKNOWLEDGE" && acknowledge !== undefined) {

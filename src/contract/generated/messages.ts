@@ -2328,6 +2328,7 @@ export interface SchedulerCallKill {
 
 export interface SchedulerCallKillRestart {
   readonly resources?: readonly Resource[];
+  readonly agent_id?: AgentID;
 }
 
 export interface SchedulerCallMessage {

@@ -2063,6 +2063,7 @@ export const messageRows: Readonly<Record<string, MessageRow>> = {
   ]],
   SchedulerCallKillRestart: ["mesos.v1.scheduler.Call.Kill.Restart", [
     ["resources", 1, "repeated", "Resource"],
+    ["agent_id", 2, "optional", "AgentID"],
   ]],
   SchedulerCallMessage: ["mesos.v1.scheduler.Call.Message", [
     ["agent_id", 1, "required", "AgentID"],

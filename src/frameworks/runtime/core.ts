@@ -103,6 +103,8 @@ export type SchedulerAction =
       readonly kind: "kill";
       readonly graceSeconds?: number;
       readonly restart?: Readonly<Record<string, number>>;
+      /** The agent of the replacement, if it cannot run on the task's own. */
+      readonly restartOn?: string;
     } & TaskRef)
   | ({ readonly kind: "message"; readonly data: Uint8Array } & ExecutorRef)
   | ({ readonly kind: "shutdown" } & ExecutorRef)

@@ -164,7 +164,11 @@ export class Scheduler {
       case "kill":
         return framework.call({
           type: "KILL",
-          kill: { ...toTaskIds(action), ...toKillPolicy(action), ...killRestartField(action.restart) },
+          kill: {
+            ...toTaskIds(action),
+            ...toKillPolicy(action),
+            ...killRestartField(action.restart, action.restartOn),
+          },
         });
       case "message":
         return framework.call({ type: "MESSAGE", message: { ...toExecutorIds(action), data: action.data } });

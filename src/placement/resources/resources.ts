@@ -191,3 +191,8 @@ function containsValue(a: ResourceValue, b: ResourceValue): boolean {
   if (a.kind === "ranges" && b.kind === "ranges") return containsRanges(a.ranges, b.ranges);
   return a.kind === "set" && b.kind === "set" && containsItems(a.items, b.items);
 }
+
+/** Merges the resources of each name, without their reservations and other metadata. */
+export function unreserved(resources: Resources): Resources {
+  return sum(resources.map((each) => [{ ...each, meta: "" }]));
+}

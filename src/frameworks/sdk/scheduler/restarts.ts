@@ -48,10 +48,14 @@ export function restartFields(
 /** @param resources the scalars of the replacement, or undefined if the task is not replaced */
 export function killRestartField(
   resources: Readonly<Record<string, number>> | undefined,
+  agentId?: string,
 ): Pick<SchedulerCallKill, "restart"> {
   if (resources === undefined) return {};
   const scalars = Object.entries(resources).filter(([, value]) => value > 0);
   return {
-    restart: { resources: scalars.map(([name, value]) => ({ name, type: "SCALAR", scalar: { value } })) },
+    restart: {
+      resources: scalars.map(([name, value]) => ({ name, type: "SCALAR", scalar: { value } })),
+      ...(agentId !== undefined && { agent_id: { value: agentId } }),
+    },
   };
 }

@@ -71,6 +71,8 @@ export interface Core {
   readonly everyAgentSpecs: Map<PathId, RunSpec>;
   /** For those: the agents whose instance has ended and has no successor yet, and when that happened. */
   readonly vacancies: Map<PathId, Map<string, number>>;
+  /** By stopping instance, the other agent on which the admission check has found room for its replacement. */
+  readonly replacementAgents: Map<string, string>;
   /** The checks of replacements that have not passed, by run spec and key. */
   readonly checks: Map<PathId, Map<string, CheckState>>;
   readonly progress: Map<string, DeploymentProgress>;
@@ -157,6 +159,7 @@ export function newCore(random: Random, placement: Core["placement"]): Core {
     moves: new Map(),
     everyAgentSpecs: new Map(),
     vacancies: new Map(),
+    replacementAgents: new Map(),
     checks: new Map(),
     progress: new Map(),
     deploymentOf: new Map(),

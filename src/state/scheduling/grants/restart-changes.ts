@@ -1,5 +1,5 @@
 // Places and releases restart holds in the same decision that ends or launches their tasks, whatever its command is.
-import { add, type Resources, sum, without } from "../../../allocator/index.ts";
+import { sum } from "../../../allocator/index.ts";
 import { restartGroupOf } from "../../../kernel/declarations/restart-group.ts";
 import type { AgentId, ExecutorId, FrameworkId, Millis, TaskId } from "../../../kernel/ids.ts";
 import { groupBy } from "../../../kernel/lists.ts";
@@ -29,7 +29,7 @@ import {
   type RestartRelease,
   restartEvents,
 } from "../restarts/model.ts";
-import { mayGrow } from "./restart-growth.ts";
+import { growHold } from "./restart-growth.ts";
 
 export function withRestartHolds(
   state: ClusterState,
@@ -114,8 +114,7 @@ class Changes {
     else if ("lostExecutors" in event)
       for (const each of event.lostExecutors) this.#onExecutorEnd(event.agentId, each);
     else if (task === undefined) return;
-    else if (event.kind === "TaskKillRequested")
-      this.#onKill(task, command.kind === "kill" ? command.restart : undefined);
+    else if (event.kind === "TaskKillRequested") this.#onKill(task, command.kind === "kill" ? command : {});
     else this.#onEnd(task, event.kind === "TaskStatusUpdated" ? event.latestState : "TASK_UNREACHABLE");
   }
 
@@ -134,15 +133,14 @@ class Changes {
     const [used] = holds.splice(
       Math.max(
         0,
-        holds.findIndex((hold) => agentsOf(state, hold).home === agentId),
+        holds.findIndex((hold) => (hold.target?.agentId ?? agentsOf(state, hold).home) === agentId),
       ),
       1,
     );
     if (used !== undefined) this.#releases.push({ key: used.key, outcome: "launched" });
   }
 
-  /** @param needed what the replacement needs. Undefined if there will be none. */
-  #onKill(task: Task, needed: Resources | undefined): void {
+  #onKill(task: Task, { restart: needed, restartOn }: Partial<Extract<Command, { kind: "kill" }>>): void {
     const hold = needed === undefined ? this.#known(task) : this.#holdFor(task);
     if (hold === undefined) return;
     if (needed === undefined) {
@@ -152,10 +150,8 @@ class Changes {
       });
       return;
     }
-    const growth = without(needed, sum(hold.resources.map((each) => [{ ...each, meta: "" }])));
-    if (growth.length > 0 && mayGrow(this.#state, hold, growth, this.#context.now))
-      this.#place({ ...hold, resources: add(hold.resources, growth) });
-    else if (hold !== this.#known(task)) this.#place(hold);
+    const grown = growHold(this.#state, hold, needed, restartOn ?? hold.agentId, this.#context.now);
+    if (grown !== this.#known(task)) this.#place(grown);
   }
 
   #onEnd(task: Task, taskState: Task["state"]): void {

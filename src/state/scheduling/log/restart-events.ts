@@ -70,7 +70,8 @@ export const RESTART_EVENTS = {
   },
 } satisfies Partial<EventKinds>;
 
-function holdText({ key, group, role, resources, agentId, until, claim }: RestartHold): string {
+function holdText({ key, group, role, resources, agentId, target, until, claim }: RestartHold): string {
   const end = typeof claim === "number" ? `${timeText(claim)} unless the restart is stated` : timeText(until);
-  return `${key} for ${quote(group)} (${role}): ${formatResources(resources)} on ${agentId} until ${end}`;
+  const also = target === undefined ? "" : ` and ${formatResources(target.resources)} on ${target.agentId}`;
+  return `${key} for ${quote(group)} (${role}): ${formatResources(resources)} on ${agentId}${also} until ${end}`;
 }

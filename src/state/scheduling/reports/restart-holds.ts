@@ -11,7 +11,7 @@ import type { RestartHold } from "../restarts/model.ts";
 export function reportRestartHold(state: ClusterState, hold: RestartHold) {
   const whole = unfilteredState(state);
   const name = demandNameOf(whole, hold);
-  const { home, other = home } = agentsOf(whole, hold);
+  const { home, other = hold.target?.agentId ?? home } = agentsOf(whole, hold);
   return {
     name: whole.frameworks.has(hold.frameworkId) && canViewWork(state, { ...hold, name }) ? name : null,
     hosts: [...new Set([home, other])].flatMap((id) => whole.agents.get(id)?.spec.hostname ?? []),

@@ -1,8 +1,9 @@
 // What the restart holds keep from other work: their resources, less what their tasks still use and what has been
 // granted to the replacements.
-import { NO_RESOURCES, type Resources, sum, without } from "../../../allocator/index.ts";
+import { add, NO_RESOURCES, type Resources, sum, without } from "../../../allocator/index.ts";
 import type { AgentId, RoleName } from "../../../kernel/ids.ts";
 import { groupBy } from "../../../kernel/lists.ts";
+import { unreserved } from "../../../placement/resources/resources.ts";
 import { findExecutor } from "../../lookups.ts";
 import type { ClusterState } from "../../model.ts";
 import { workKey } from "../demand/failed-launches.ts";
@@ -53,14 +54,23 @@ export function withheldBy(kept: readonly Kept[]): (agentId: AgentId) => Resourc
 
 function keptBy(state: ClusterState, hold: RestartHold): readonly Kept[] {
   const unused = without(hold.resources, stillUsed(state, hold));
-  const on = (agentId: AgentId, resources: Resources): Kept => {
-    const withheld = agentId === hold.agentId ? unused : hold.resources;
+  const on = (agentId: AgentId, resources: Resources, elsewhere = hold.resources): Kept => {
+    const withheld = agentId === hold.agentId ? unused : elsewhere;
     return state.allocator.agents.get(agentId)?.active === true
       ? { hold, role: hold.role, agentId, resources, withheld }
       : { hold, role: hold.role, agentId: null, resources, withheld: NO_RESOURCES };
   };
+  if (hold.target !== undefined) {
+    const { agentId, resources } = hold.target;
+    return [on(agentId, add(unused, growthOf(hold, resources)), resources), on(hold.agentId, NO_RESOURCES)];
+  }
   const { home, other = home } = agentsOf(state, hold);
   return other === home ? [on(home, unused)] : [on(home, unused), on(other, NO_RESOURCES)];
+}
+
+/** Returns what a replacement needs beyond the hold. */
+export function growthOf(hold: RestartHold, needed: Resources): Resources {
+  return without(needed, unreserved(hold.resources));
 }
 
 function stillUsed(state: ClusterState, hold: RestartHold): Resources {

@@ -33,6 +33,8 @@ export interface RestartHold extends RestartGroup {
   readonly volumeId: string | null;
   /** What the replacement needs. */
   readonly resources: Resources;
+  /** Set if the replacement needs another agent. `resources` are then the task's own, which stay held for a rollback. */
+  readonly target?: { readonly agentId: AgentId; readonly resources: Resources };
   readonly addresses: number;
   readonly priority: number;
   readonly since: Millis;

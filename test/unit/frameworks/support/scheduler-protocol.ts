@@ -56,7 +56,10 @@ function callOf(action: Exclude<SchedulerAction, { kind: "roles" }>): SchedulerC
     case "accept-inverse-offers":
       return { type: "ACCEPT_INVERSE_OFFERS", accept_inverse_offers: { inverse_offer_ids: offer_ids } };
     case "kill":
-      return { type: "KILL", kill: { ...idsOf(action), ...killRestartField(action.restart) } };
+      return {
+        type: "KILL",
+        kill: { ...idsOf(action), ...killRestartField(action.restart, action.restartOn) },
+      };
     case "reconcile":
       return { type: "RECONCILE", reconcile: { tasks: action.tasks.map(idsOf) } };
     case "revive":

@@ -79,7 +79,8 @@ export class Lab {
     await this.job("stream", 0, { role, instances: 200 }, (taskId) => ({ runMs: runMs(taskId) }));
   }
 
-  async service(id: string, app: object): Promise<void> {
+  async service(id: string, app: object, stopSeconds = 0): Promise<void> {
+    this.#behaviors.set(id, () => ({ runMs: FOREVER, stopMs: stopSeconds * 1_000 }));
     this.services.core?.put(id, { role: "a", ...app });
     await this.run(1);
   }

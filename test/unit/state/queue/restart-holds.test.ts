@@ -172,6 +172,19 @@ test("a move holds room on its target from its start, and on its source until it
   expect(cluster.offersOf(owner)).toMatchObject([{ agentId: target, grant: { heldFor: "db" } }]);
 });
 
+test.each([
+  ["holds room on both agents", 6, [3, 1]],
+  ["holds no room there that is not free", 4.5, [3, 4.5]],
+])("an update that needs another agent %s", (_, cpus, offered) => {
+  const { cluster, owner, offeredCpus } = setUp();
+  const target = cluster.cpuAgent(cpus);
+  const kill = { kind: "kill", frameworkId: owner, agentId: null, policy: null } as const;
+  cluster.do({ ...kill, taskId: asId("db"), restart: scalars({ cpus: 5 }), restartOn: target });
+  expect([offeredCpus(), offeredCpus(target)]).toEqual(offered);
+  cluster.report(owner, "db", "TASK_KILLED");
+  expect([offeredCpus(), offeredCpus(target)]).toEqual(offered);
+});
+
 test("the queue lists the hold, and gives it as the reason of the work that it keeps waiting", () => {
   const { cluster, other, crash } = setUp();
   crash();

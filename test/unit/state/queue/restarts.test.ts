@@ -1,5 +1,6 @@
 // A service keeps its resources and its quota while a job array with one-hour tasks waits for them.
-import { describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { ADMISSION } from "../../../../simulations/worlds/queue/cores.ts";
 import { RESTART_HOLD_MS } from "../../../../src/state/scheduling/restarts/limits.ts";
 import { Lab } from "./lab.ts";
 
@@ -125,6 +126,24 @@ test("an instance takes its quota to another agent when its own is gone", async 
   expectRestarted(lab);
   expect(tasksOf(lab, "")).toHaveLength(4);
 });
+
+test.each([{}, { a: { limits: { cpus: 5 } } }])(
+  "a stop-first update keeps the room on its new agent while the instance stops (quotas: %j)",
+  async (roles) => {
+    const check = vi
+      .spyOn(ADMISSION, "check")
+      .mockResolvedValue({ status: "passed", reason: "", agentId: "a1" });
+    onTestFinished(() => check.mockRestore());
+    const lab = new Lab({ preemption: true, cpus: [4, 4], roles });
+    await lab.service("/a/db", { ...DB, constraints: [["hostname", "IS", "a0"]] }, 4);
+    await lab.run(100);
+    await lab.service("/a/db", { ...DB, cpus: 2, constraints: [["hostname", "IS", "a1"]] });
+    await lab.job("array", HOUR, { cpus: 1, instances: 50 });
+    await lab.run(25);
+    expectRestarted(lab);
+    expect(tasksOf(lab, "array")).toHaveLength("a" in roles ? 3 : 6);
+  },
+);
 
 test("a service for every agent keeps its place", async () => {
   const lab = await crowded(FULL.agent, { ...SLOW, labels: { TEPUI_EVERY_AGENT: "true" } });

@@ -119,6 +119,7 @@ export function removeInstance(core: Core, instance: Instance, condition: Condit
   core.state.deleteInstance(instance);
   updateIndexes(core, old, undefined);
   core.lastCallAt.delete(instance.id);
+  core.replacementAgents.delete(instance.id);
   const spec = specOf(core, instance);
   const role = instance.volumeRole ?? (spec && roleOf(spec));
   if (role !== undefined && hasVolumes(instance)) {
@@ -172,6 +173,7 @@ export function killTasks(core: Core, instance: Instance): void {
 /** Requeues or removes an instance whose tasks are all terminal. */
 export function requeueOrRemove(core: Core, instance: Instance, terminalCondition: Condition): void {
   core.lastCallAt.delete(instance.id);
+  core.replacementAgents.delete(instance.id);
   const spec = specOf(core, instance);
   // For a run spec that runs on every agent, the next offer creates a new instance.
   const isDone = instance.goal === "Stopped" || (spec !== undefined && isOnEveryAgent(spec));

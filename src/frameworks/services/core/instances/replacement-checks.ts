@@ -51,7 +51,10 @@ export function heldInstances(core: Core, checks: readonly ReplacementCheck[]): 
     const states = core.checks.get(id) ?? new Map<string, CheckState>();
     const state = states.get(check.key) ?? { askAtMs: 0, isNeeded: false };
     core.checks.set(id, states.set(check.key, state));
-    if (state.verdict?.status === "passed") return false;
+    if (state.verdict?.status === "passed") {
+      recordAgent(core, check, state.verdict);
+      return false;
+    }
     state.isNeeded = true;
     if (state.askAtMs <= core.nowMs) {
       state.askAtMs = Number.POSITIVE_INFINITY;
@@ -60,6 +63,17 @@ export function heldInstances(core: Core, checks: readonly ReplacementCheck[]): 
     return true;
   });
   return new Set(held.flatMap(({ instances }) => instances));
+}
+
+/** The KILL names the agent, so that the master holds the room while the instance stops. A check covers one replacement. */
+function recordAgent(core: Core, { instances }: ReplacementCheck, { agentId }: AdmissionVerdict): void {
+  const [first] = instances;
+  if (
+    first !== undefined &&
+    agentId !== undefined &&
+    instances.every(({ place }) => place?.agentId !== agentId)
+  )
+    core.replacementAgents.set(first.id, agentId);
 }
 
 export function handleVerdict(core: Core, specId: PathId, key: string, verdict: AdmissionVerdict): void {

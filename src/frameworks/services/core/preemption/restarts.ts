@@ -23,11 +23,11 @@ export function restartsOf(core: Core): readonly Restart[] {
   return restarts;
 }
 
-/** Returns the field of a KILL for an instance that will be replaced. */
+/** Returns the fields of a KILL for an instance that will be replaced. */
 export function restartOnKill(
   core: Core,
   instance: Instance,
-): { readonly restart?: Readonly<Record<string, number>> } {
+): { readonly restart?: Readonly<Record<string, number>>; readonly restartOn?: string } {
   const { spec, isReplacing } = targetOf(core, instance.specId);
   if (spec === undefined || instanceCountOf(spec) === 0) return {};
   const isReplaced =
@@ -37,9 +37,10 @@ export function restartOnKill(
         Math.max(instanceCountOf(spec), core.state.instancesOf.get(instance.specId)?.size ?? 0) >
           REPLACEMENTS_COUNTED_MAX ||
         missingCount(core, spec, isReplacing) > 0));
-  return isReplaced
-    ? { restart: isResident(spec) ? {} : describeInstance(spec, core.homeRegion).resources }
-    : {};
+  if (!isReplaced) return {};
+  const restart = isResident(spec) ? {} : describeInstance(spec, core.homeRegion).resources;
+  const restartOn = isOnEveryAgent(spec) ? undefined : core.replacementAgents.get(instance.id);
+  return { restart, ...(restartOn !== undefined && { restartOn }) };
 }
 
 /** Avoids reading the instances of most run specs. */
