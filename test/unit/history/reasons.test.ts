@@ -93,6 +93,15 @@ test.each<[Partial<Demand>, boolean, string]>([
 });
 
 test.each([
+  ["a long list of hostnames", [Array.from({ length: 100 }, (_, at) => `host-${at}`).join("|")], true],
+  ["a regex with a huge program", ["[a-z]{1000}".repeat(9)], false],
+  ["more regexes than stay compiled", Array.from({ length: 129 }, (_, at) => `h${at}`), false],
+])("the limits of a dry run's constraints: %s", (_, regexes, isAccepted) => {
+  const constraints = regexes.map((matches) => [{ agent: "hostname", matches } as const]);
+  expect(parsePlannedTask(formatPlannedTask({ resources: {}, constraints })).ok).toBe(isAccepted);
+});
+
+test.each([
   [1, undefined],
   [2, "the task can run only on host, which is short of 1 CPU; request less"],
 ])("an outside framework's task of %d CPUs has one reason everywhere", (cpus, text) => {

@@ -16,7 +16,8 @@ import {
 } from "../../../contract/schema/combinators.ts";
 import { parseJson, readRequest, where } from "../../../contract/schema/requests.ts";
 import type { Result } from "../../../kernel/result.ts";
-import { REGEX_CHARACTERS_MAX } from "../../../placement/constraints/limits.ts";
+import { COMPILED_REGEXES_MAX } from "../../../placement/constraints/limits.ts";
+import { validateTaskRegex } from "../../../placement/constraints/regex.ts";
 import type { Demand } from "../../sdk/pure.ts";
 
 /** Leaves out the options of volumes, which may hold a password. */
@@ -33,7 +34,9 @@ export function parsePlannedTask(json: string): Result<Demand, string> {
 
 const AMOUNT = double({ min: 0, max: 1e12 });
 const PORT = integer({ min: 0, max: 65_535 });
-const REGEX = optional(where(text(), ({ length }) => length <= REGEX_CHARACTERS_MAX, "is too long"));
+const REGEX = optional(
+  where(text(), (regex) => validateTaskRegex(regex) === null, "is invalid or too complex"),
+);
 const CONSTRAINT = where(
   object({
     attribute: optional(text()),
@@ -47,6 +50,12 @@ const CONSTRAINT = where(
   (fields) => Object.keys(fields).length === 2 && "attribute" in fields !== "agent" in fields,
   "needs one subject and one test",
 );
+/** More regexes than the cache holds would be compiled again for every agent. */
+const CONSTRAINTS = where(
+  list(list(CONSTRAINT)),
+  (groups) => groups.flat().length <= COMPILED_REGEXES_MAX,
+  "has too many constraints",
+);
 const TASK = object({
   role: optional(where(text(), (role) => validateRole(role) === null, "is not a role")),
   resources: required(where(dictionary(AMOUNT), (amounts) => !("ports" in amounts), "cannot have ports")),
@@ -57,6 +66,6 @@ const TASK = object({
   dynamicPorts: optional(PORT),
   networks: optional(list(text())),
   acceptedRoles: optional(list(text())),
-  constraints: optional(list(list(CONSTRAINT))),
+  constraints: optional(CONSTRAINTS),
   namedVolumes: optional(list(object({ name: required(text()), sizeMb: optional(AMOUNT) }))),
 });
