@@ -15,6 +15,7 @@ import {
   type Resources,
   scalarOf,
   sum,
+  unreserved,
   without,
 } from "./resources/resources.ts";
 
@@ -89,7 +90,7 @@ export function mayFitAny(all: readonly RoomNeeds[]): (room: Resources) => boole
     ),
     dynamicPorts: minOf(all.map(({ dynamicPorts = 0 }) => dynamicPorts)),
   };
-  return (room) => fitsInto(least, isPlain(room) ? room : sum(room.map((each) => [{ ...each, meta: "" }])));
+  return (room) => fitsInto(least, isPlain(room) ? room : unreserved(room));
 }
 
 /** Returns how many such tasks fit together. */
@@ -174,7 +175,7 @@ export function splitVolumeDisk(needs: RoomNeeds): { readonly task: RoomNeeds; r
 export function portResources(ports: readonly number[]): Resources {
   return ports.length === 0
     ? []
-    : [{ name: "ports", meta: "", value: { kind: "ranges", ranges: rangesOf([...new Set(ports)]) } }];
+    : [{ name: "ports", meta: "", value: { kind: "ranges", ranges: rangesOf(ports) } }];
 }
 
 /** Lower numbers are used first. Null if the task cannot use the resource. */

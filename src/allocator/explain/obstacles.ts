@@ -7,6 +7,7 @@ import {
   type Resource,
   type Resources,
   sum,
+  unreserved,
   without,
 } from "../../placement/resources/resources.ts";
 import { findMissingCapability } from "../capabilities.ts";
@@ -52,17 +53,17 @@ export function obstaclesTo(
   const free = isFull ? agent.total : unheld;
 
   const offerableResources = offerable(free, role, framework.takes, traits);
-  const unreserved = sum(free.map((resource) => [{ ...resource, meta: "" }]));
+  const merged = unreserved(free);
   const hasOfferable =
     offerableResources.length > 0 && (isFull || !isOnlySharedInUse(agent, offerableResources));
   const isUsable =
-    hasOfferable && (meetsMinimum(offerableResources, minimum) || !meetsMinimum(unreserved, minimum));
+    hasOfferable && (meetsMinimum(offerableResources, minimum) || !meetsMinimum(merged, minimum));
   if (!isUsable)
     rejections.push({
       kind: "not-for-it",
       free: free.filter((item) => !offerableResources.includes(item) || !hasOfferable),
     });
-  const eligible = isUsable ? offerableResources : unreserved;
+  const eligible = isUsable ? offerableResources : merged;
 
   const unmet = checker.findUnmet(clientNumber, agentId, eligible);
   if (unmet?.kind === "constraint") rejections.push(unmet);

@@ -1,8 +1,7 @@
-/** Both bounds are inclusive. */
-export interface PortRange {
-  readonly begin: number;
-  readonly end: number;
-}
+// Selects host ports.
+import { mergeRanges, type Range } from "./ranges.ts";
+
+export type PortRange = Range;
 
 /** HTTP and HTTPS. A task that requests any free port must not receive a machine's web traffic. */
 export const WEB_PORTS: readonly number[] = [80, 443];
@@ -38,13 +37,7 @@ export function containsPort(ranges: readonly PortRange[], port: number): boolea
 
 /** Merges consecutive ports into ranges. */
 export function rangesOf(ports: readonly number[]): readonly PortRange[] {
-  const ranges: PortRange[] = [];
-  for (const port of [...ports].sort((a, b) => a - b)) {
-    const last = ranges.at(-1);
-    if (last?.end === port - 1) ranges[ranges.length - 1] = { begin: last.begin, end: port };
-    else ranges.push({ begin: port, end: port });
-  }
-  return ranges;
+  return mergeRanges(ports.map((port) => ({ begin: port, end: port })));
 }
 
 function* freePorts(

@@ -6,6 +6,7 @@ import { restartGroupOf } from "../../kernel/declarations/restart-group.ts";
 import { type AgentId, asWallMillis, type Millis } from "../../kernel/ids.ts";
 import { groupBy } from "../../kernel/lists.ts";
 import { WORK_PER_CYCLE_MAX } from "../../placement/constraints/limits.ts";
+import { unreserved } from "../../placement/resources/resources.ts";
 import { checkRoom, type RoomNeeds, usableBy } from "../../placement/room.ts";
 import type { ClusterState, Framework, Task } from "../model.ts";
 import { DemandFit } from "../scheduling/demand/fit.ts";
@@ -17,7 +18,7 @@ import { Shares } from "../scheduling/shares/shares.ts";
 import { toWaiting, waitingDemands } from "../scheduling/shares/waiting.ts";
 import type { Withheld } from "../scheduling/shares/withheld.ts";
 import type { AdmissionRefusal, QuotaRefusal } from "./refusals.ts";
-import { type Launch, resourcesOf, unreserved } from "./tasks.ts";
+import { type Launch, resourcesOf } from "./tasks.ts";
 
 export class RoomAfterStop {
   readonly #shares: Shares;

@@ -1,6 +1,9 @@
 // The tasks that an admission check is about, and what they need.
+
 import { add, parseMeta, type Resources, sum } from "../../allocator/index.ts";
 import { traitsOfResource } from "../../placement/resources/metadata.ts";
+import { containsPort } from "../../placement/resources/ports.ts";
+import { unreserved } from "../../placement/resources/resources.ts";
 import { portRangesOf, portResources, type RoomNeeds } from "../../placement/room.ts";
 import { findTask } from "../lookups.ts";
 import type { Agent, ClusterState, Task } from "../model.ts";
@@ -61,10 +64,6 @@ export function amountsOf(
   };
 }
 
-export function unreserved(resources: Resources): Resources {
-  return sum(resources.map((each) => [{ ...each, meta: "" }]));
-}
-
 /**
  * Includes the executor of a pod, which starts and ends with its tasks.
  * @param target includes other executors too, if their framework has none on this agent
@@ -97,7 +96,7 @@ export function fixedPortsOf(tasks: readonly PlannedTask[], { spec }: Agent): re
 }
 
 export function hasPort(resources: Resources, port: number): boolean {
-  return portRangesOf(resources).some(({ begin, end }) => begin <= port && port <= end);
+  return containsPort(portRangesOf(resources), port);
 }
 
 function listPorts(resources: Resources): readonly number[] {

@@ -1,8 +1,11 @@
 // Refuses a claim, or a task's host port, that would take another namespace's traffic.
+
 import { limitMessage } from "../../access/maxima.ts";
 import { namespaceNameOf } from "../../access/namespaces.ts";
 import type { Resources } from "../../allocator/index.ts";
 import { ANY_HOST_NAME, parsePorts } from "../../kernel/declarations/claims.ts";
+import { withoutRanges } from "../../placement/resources/ranges.ts";
+import { portRangesOf } from "../../placement/room.ts";
 import { agentTotal } from "../agent-resources.ts";
 import type { ChangeStore } from "../commands.ts";
 import { DECLARATIONS_SINCE } from "../format.ts";
@@ -117,11 +120,7 @@ export function checkHostPorts(state: ClusterState, role: string, resources: Res
 }
 
 function fixedRangesOf(resources: Resources): readonly { begin: number; end: number }[] {
-  return resources
-    .flatMap(({ name, value }) => (name === "ports" && value.kind === "ranges" ? value.ranges : []))
-    .flatMap(({ begin, end }) => [
-      { begin, end: Math.min(end, DYNAMIC_PORTS.begin - 1) },
-      { begin: Math.max(begin, DYNAMIC_PORTS.end + 1), end: Math.min(end, 65_535) },
-    ])
-    .filter(({ begin, end }) => begin <= end);
+  return portRangesOf(resources).flatMap((range) =>
+    withoutRanges([range], [DYNAMIC_PORTS, { begin: 65_536, end: Number.POSITIVE_INFINITY }]),
+  );
 }

@@ -2,7 +2,7 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { errorMessage, hasCode } from "../../../kernel/errors.ts";
-import type { PortRange } from "../../../placement/resources/ports.ts";
+import { containsPort, type PortRange } from "../../../placement/resources/ports.ts";
 import type { WorkloadClaims } from "../../runtime/claim-registry.ts";
 import type { Claims } from "../../runtime/claims.ts";
 import { publishablePorts, refusalOf } from "../../shared/definitions/published-ports.ts";
@@ -221,7 +221,7 @@ export class PublishedPorts implements Ports {
     const ranges =
       hostPort === 0 ? dynamicRanges(this.#publishing.allowed) : [{ begin: hostPort, end: lastHostPort }];
     for (const each of previous) {
-      const isInRange = ranges.some(({ begin, end }) => each.hostPort >= begin && each.hostPort <= end);
+      const isInRange = containsPort(ranges, each.hostPort);
       if (isInRange && each.containerPort === containerPort && each.protocol === protocol)
         yield each.hostPort;
     }

@@ -341,8 +341,7 @@ export class Framework {
   /**
    * Limits the preemption of this framework's tasks. Use `setDemand` too: the master assumes that a framework with
    * budgets and no demand needs no resources.
-   * @param budgets replaces the previous budgets; a function is called again after each ACCEPT and status update, with
-   * the named volumes if the SDK has read them for an earlier demand
+   * @param budgets replaces the previous budgets; a function is called again after each ACCEPT and status update
    */
   setBudgets(budgets: DisruptionBudgets | (() => DisruptionBudgets)): void {
     this.demandReporter.setBudgets(typeof budgets === "function" ? budgets : () => budgets);

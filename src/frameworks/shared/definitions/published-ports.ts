@@ -1,7 +1,9 @@
 // Which host ports users may publish without an offer, as Docker's containers and Kubernetes' load balancers do.
+
 import { DEFAULT_AGENT_PORTS } from "../../../contract/host-ports.ts";
 import { DEFAULT_PORTS } from "../../../kernel/address.ts";
 import { containsPort, type PortRange } from "../../../placement/resources/ports.ts";
+import { withoutRanges } from "../../../placement/resources/ranges.ts";
 
 /** The ports from 80 on that a machine's own daemons use: rpcbind, NTP, SNMP, BGP, chrony and the DHCPv6 client. */
 const SYSTEM_PORTS = [111, 123, 161, 179, 323, 546];
@@ -80,10 +82,5 @@ function rangeOf(port: number): PortRange {
 }
 
 function without(ranges: readonly PortRange[], hole: PortRange): readonly PortRange[] {
-  return ranges
-    .flatMap(({ begin, end }) => [
-      { begin, end: Math.min(end, hole.begin - 1) },
-      { begin: Math.max(begin, hole.end + 1), end },
-    ])
-    .filter(({ begin, end }) => begin <= end);
+  return ranges.flatMap((range) => withoutRanges([range], [hole]));
 }

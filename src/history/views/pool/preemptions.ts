@@ -1,8 +1,9 @@
 // The list of preempted tasks that the masters retain. A user sees a preemption if either side is visible, and learns no
 // name of the other side.
+
+import { amountText } from "../../../placement/refusal-text.ts";
 import type { ClusterState } from "../../../state/model.ts";
 import { namespaceOfTask } from "../../../state/network/task-namespace.ts";
-import { amountText } from "../../../state/scheduling/grants/status.ts";
 import type { Reason } from "../../../state/scheduling/model.ts";
 import { reportVictim } from "../../../state/scheduling/reports/report.ts";
 import { findAnyFramework, roleOfTask } from "../../../state/visibility/acl-objects.ts";

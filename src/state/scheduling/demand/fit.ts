@@ -22,16 +22,8 @@ import {
 } from "../../../placement/feasible.ts";
 import { gpusIn, withoutGpuReserve } from "../../../placement/gpu-reserve.ts";
 import type { Needs } from "../../../placement/needs.ts";
-import type { AgentRefusal, RoomRefusal } from "../../../placement/refusal.ts";
-import {
-  avoidsGpus,
-  checkRoom,
-  countIn,
-  fitsInto,
-  missingFrom,
-  select,
-  usableBy,
-} from "../../../placement/room.ts";
+import type { AgentRefusal } from "../../../placement/refusal.ts";
+import { avoidsGpus, countIn, fitsInto, missingFrom, select, usableBy } from "../../../placement/room.ts";
 import { agentOf } from "../../lookups.ts";
 import type { ClusterState, Framework, Task } from "../../model.ts";
 import {
@@ -167,12 +159,6 @@ export class DemandFit {
   roomOn(agentId: AgentId, room: Resources): Resources {
     if (gpusIn(room) === 0 || !this.leavesGpuReserve) return room;
     return withoutGpuReserve(this.#state.allocator.agents.get(agentId)?.total ?? room, room);
-  }
-
-  /** Returns why the task does not fit into the agent's room, or null. */
-  checkRoom(agentId: AgentId, room: Resources): RoomRefusal | null {
-    if (this.fitsInto(this.roomOn(agentId, room))) return null;
-    return checkRoom(this.#demand, this.#offerable(room)) ?? { kind: "gpu-reserve" };
   }
 
   fitsInto(room: Resources): boolean {

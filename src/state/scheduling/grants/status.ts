@@ -1,8 +1,8 @@
 // The reason and message in a preempted task's terminal status. The master adds them, so agents need no support.
 
 import { utf8ToBytes } from "@noble/hashes/utils.js";
-import { formatMillis } from "../../../allocator/index.ts";
 import { encodedMessageBytes } from "../../../kernel/encoded-message.ts";
+import { amountText } from "../../../placement/refusal-text.ts";
 import { concatChunks } from "../../checkpoint/concat.ts";
 import type { Task, TaskStatus } from "../../model.ts";
 import type { PreemptedFor, Reason } from "../model.ts";
@@ -23,14 +23,6 @@ function reasonText(reason: Reason): string {
   if (reason.kind === "fair-share") return "whose role was far below its fair share";
   if (reason.kind === "priority") return `which has the higher priority ${reason.priority}`;
   return `whose role was ${amountText(reason.resource, reason.millis)} below its guarantee`;
-}
-
-export function amountText(resource: string, millis: number): string {
-  const [amount, plural] = [formatMillis(millis), millis === 1_000 ? "" : "s"];
-  if (resource === "cpus") return `${amount} CPU${plural}`;
-  if (resource === "gpus") return `${amount} GPU${plural}`;
-  if (resource === "mem") return `${amount} MB of memory`;
-  return resource === "disk" ? `${amount} MB of disk` : `${amount} ${resource}`;
 }
 
 /** Returns other statuses unchanged. A victim that finishes or fails on its own keeps that status. */
