@@ -35,11 +35,13 @@ export class Team {
   readonly #counts = new Map<TaskGroupSpec, number>();
   /** Whether each launched task is known to be running, in launch order. */
   readonly #tasks = new Map<string, boolean>();
-  #launches = 0;
+  readonly #syncMs: number;
+#launches = 0;
   #framework: Framework | undefined;
 
   /** @param isSilent never sends REQUEST, like a framework that was written for Mesos */
-  constructor(role: string, groups: readonly TaskGroupSpec[], isSilent = false) {
+  constructor(role: string, groups: readonly TaskGroupSpec[], isSilent = false, syncMs = SYNC_INTERVAL_MS) {
+this.#syncMs = syncMs;
     this.isSilent = isSilent;
     this.role = role;
     this.groups = groups;
@@ -106,7 +108,7 @@ export class Team {
   }
 
   #syncRegularly(framework: Framework): void {
-    framework.clock.after(SYNC_INTERVAL_MS, () => {
+    framework.clock.after(this.#syncMs, () => {
       const unconfirmed = [...this.#tasks].filter(([, isRunning]) => !isRunning).map(([id]) => id);
       if (unconfirmed.length > 0) ignoreFailure(framework.reconcile(unconfirmed));
       this.#sync(framework);

@@ -6,6 +6,7 @@ import { ETCD_MUTANTS } from "./catalogue/etcd.ts";
 import { KUBERNETES_MUTANTS } from "./catalogue/kubernetes.ts";
 import { MEMBERSHIP_MUTANTS } from "./catalogue/membership.ts";
 import { MIXED_MUTANTS } from "./catalogue/mixed.ts";
+import { PLACEMENT_MUTANTS } from "./catalogue/placement.ts";
 import { PREEMPTION_MUTANTS } from "./catalogue/preemption.ts";
 import { QUEUE_MUTANTS } from "./catalogue/queue.ts";
 import { REPLICATION_MUTANTS } from "./catalogue/replication.ts";
@@ -20,6 +21,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...STATE_MUTANTS,
   ...PREEMPTION_MUTANTS,
   ...QUEUE_MUTANTS,
+...PLACEMENT_MUTANTS,
   ...KUBERNETES_MUTANTS,
   ...MIXED_MUTANTS,
   ...ETCD_MUTANTS,

@@ -10,6 +10,8 @@ import type { UserOptions } from "./user.ts";
 export const SILENT_ROLE = "ads";
 const GREEDY_ROLE = "batch";
 const GREEDY_CPUS = 24;
+/** Frequent REVIVE calls would take most of the CPU time. */
+const SYNC_MS = 12_000;
 
 interface Group {
   readonly machine: TeamMachine;
@@ -28,7 +30,7 @@ export class TeamsUser {
     this.#options = options;
     this.machines = roles.map((role) => {
       const specs = [1, 2].map((number) => this.#drawGroup(role + number));
-      return new TeamMachine(new Team(role, specs, role === SILENT_ROLE), environment);
+      return new TeamMachine(new Team(role, specs, role === SILENT_ROLE, SYNC_MS), environment);
     });
     this.#groups = this.machines.flatMap((machine) =>
       machine.team.groups.map((spec) => {

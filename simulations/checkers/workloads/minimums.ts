@@ -101,7 +101,8 @@ export class Minimums {
   #expectReturn({ id: taskId }: SeenTask, work: Work, cause: Outage["cause"]): void {
     const view = this.#view;
     const goal = view.changes.goalsSince(view.nowMs, work).at(-1);
-    const needed = this.#serving(work);
+    // A drain ends its instances, whether or not they have a replacement.
+const needed = view.tasksOf(work).filter((task) => isServing(task) && !view.agent(task.agentId)?.isDraining).length;
     if (goal == null || needed > Math.max(1, minimumOf(goal))) return;
     if (cause === "stop") view.note("an update stops an instance first");
     this.#outages.push({ atMs: view.nowMs, cause, taskId, work: goal.work, needed });

@@ -1,0 +1,19 @@
+// Bugs of placement, admission and restart holds.
+import type { Edit, Mutant } from "../mutant.ts";
+
+function edit(file: string, old: string, replacement: string): Edit {
+  return { file: `src/state/${file}.ts`, old, new: replacement };
+}
+
+function mutant(id: string, seed: number, why: string, ...edits: readonly Edit[]): Mutant {
+  return { id, why, edits, world: "workloads", seed, ticks: 4_000 };
+}
+
+export const PLACEMENT_MUTANTS: readonly Mutant[] = [
+  mutant("46a", 1, "The master lets a numeric attribute pass every comparison.",
+    edit("scheduling/demand/fit", "return textPropertiesOf(this.#state, agentOf(this.#state, agentId));", "return agentPropertiesOf(this.#state, agentId);")),
+  mutant("47a", 1, "The check before a stop counts on an agent in maintenance.",
+    edit("admission/fit", "const refusal = this.checkAgent(agent);", 'const refusal = [this.checkAgent(agent)].find((each) => each?.kind !== "maintenance") ?? null;')),
+  mutant("48a", 1, "A task's resources and quota are free for other work until its replacement starts.",
+    edit("decide", "withRestartHolds(state, command, context, decision)", "decision")),
+];
