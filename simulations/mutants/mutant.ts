@@ -3,6 +3,7 @@
 
 import type { WorldName } from "../worlds/index.ts";
 import type { RaftWorldOptions } from "../worlds/raft/options.ts";
+import type { Features } from "../worlds/workloads/features.ts";
 import type { BugNumber } from "./bugs.ts";
 
 export interface Edit {
@@ -23,7 +24,9 @@ export interface Mutant {
   readonly world: WorldName;
   /** Skips seeds whose options are unlikely to expose the bug. */
   readonly likely?: (options: RaftWorldOptions) => boolean;
-  /** The first seed to try. It detected the mutant when last updated. */
+  /** Skips the seeds of the workloads world that have not drawn these features. */
+readonly features?: Partial<Features>;
+/** The first seed to try. It detected the mutant when last updated. */
   readonly seed: number;
   /** Ticks of faults in each run. */
   readonly ticks: number;

@@ -8,6 +8,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { CheckFailure } from "../checkers/check.ts";
 import { WORLDS, type WorldName } from "../worlds/index.ts";
+import type { Features, Preset } from "../worlds/workloads/features.ts";
 import { MUTANTS } from "./catalogue.ts";
 import { applyEdits, type Edit, type Mutant } from "./mutant.ts";
 
@@ -57,7 +58,7 @@ type Run = (seed: string, ticks: number) => Promise<RunResult | null>;
  * Imports the world only now, so that its modules are patched.
  * @returns a function that runs a seed, or returns null to skip it
  */
-async function loadWorld(world: string, likely: Mutant["likely"]): Promise<Run> {
+async function loadWorld(world: string, { likely, features = {} }: Partial<Mutant> = {}): Promise<Run> {
   if (world === "raft") {
     const { raftSwarm } = await import("../worlds/raft/options.ts");
     const { RaftWorld } = await import("../worlds/raft/world.ts");
@@ -66,7 +67,12 @@ async function loadWorld(world: string, likely: Mutant["likely"]): Promise<Run> 
       return likely?.(options) === false ? null : new RaftWorld(options).run();
     };
   }
-  return async (seed, ticks) => (await WORLDS[world as WorldName](seed, ticks, null)).run();
+  const { drawFeatures, PRESETS } = await import("../worlds/workloads/features.ts");
+return async (seed, ticks) => {
+const has = drawFeatures(seed, PRESETS[world as Preset] ?? {});
+if (Object.entries(features).some(([name, isOn]) => has[name as keyof Features] !== isOn)) return null;
+return (await WORLDS[world as WorldName](seed, ticks, null)).run();
+};
 }
 
 function toDetection(
@@ -83,7 +89,7 @@ async function search(arguments_: readonly string[]): Promise<SearchResult> {
   const mutant = MUTANTS.find((candidate) => candidate.id === id);
   if (mutant === undefined && id !== "none") throw new Error(`there is no mutant ${id}`);
   if (mutant !== undefined) applyOnLoad(mutant.edits);
-  const run = await loadWorld(world, mutant?.likely);
+  const run = await loadWorld(world, mutant);
   const started = performance.now();
   const seconds = (): number => (performance.now() - started) / 1_000;
   let ticks = 0;

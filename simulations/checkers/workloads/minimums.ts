@@ -4,7 +4,7 @@ import { minOf } from "../../../src/kernel/lists.ts";
 import type { Event } from "../../../src/state/events.ts";
 import { idOf, minimumOf, type Work } from "../../actors/users/objects.ts";
 import { type Check, createCheck } from "../check.ts";
-import { fitsAgents } from "./room.ts";
+import { fitsAgents, suits } from "./room.ts";
 import type { ClusterView, SeenTask } from "./view.ts";
 
 const checkKept: Check = createCheck("minimum-is-kept");
@@ -83,8 +83,17 @@ export class Minimums {
       left,
       goals,
     }));
-    if (task.preempted === undefined && !goals.includes(null)) this.#expectReturn(task, work, "stop");
-  }
+    if (task.preempted !== undefined || goals.includes(null)) return;
+const isReplaceable = goals.some((goal) => goal === null || left >= goal.count || this.#hasAgent(goal.work));
+checkKept(isReplaceable || hasCrashed, "an instance is stopped whose replacement has no agent", () => ({ id: task.id, goals }));
+this.#expectReturn(task, work, "stop");
+}
+
+#hasAgent(work: Work): boolean {
+const view = this.#view;
+const hasJustClosed = view.changes.isTouchedSince(view.nowMs - DELAY_MS, "operator");
+return view.agents().some((agent) => suits(view, work, agent) && (hasJustClosed || !(agent.isDeactivated || agent.isInMaintenance)));
+}
 
   #crashed(task: SeenTask, work: Work): void {
     const view = this.#view;

@@ -36,6 +36,7 @@ export interface SeenAgent extends Host {
   readonly isDraining: boolean;
   /** A window is in the schedule, now or at another time. */
   readonly hasMaintenance: boolean;
+readonly isInMaintenance: boolean;
 }
 
 export class ClusterView {
@@ -133,13 +134,16 @@ export class ClusterView {
   agent(id: AgentId): SeenAgent | undefined {
     const { spec, connection, deactivation } = this.state.agents.get(id) ?? {};
     if (spec === undefined) return undefined;
+const window = findMaintenance(this.state, spec)?.unavailability;
+const elapsedNs = this.state.wall * 1e6 - Number(window?.start ?? Infinity);
     return {
       id,
       hostname: spec.hostname,
       isConnected: connection?.kind === "connected",
       isDeactivated: deactivation !== undefined,
       isDraining: deactivation?.drain != null,
-      hasMaintenance: findMaintenance(this.state, spec) !== undefined,
+      hasMaintenance: window !== undefined,
+isInMaintenance: elapsedNs >= 0 && elapsedNs < Number(window?.duration ?? Infinity),
       ...(this.options.hosts[spec.hostname] as Host),
     };
   }

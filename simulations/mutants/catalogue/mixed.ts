@@ -1,12 +1,20 @@
 // Bugs of restores, clocks, namespaces and the framework runtime.
 import type { Edit, Mutant } from "../mutant.ts";
 
+const FEATURES: Readonly<Record<string, Mutant["features"]>> = {
+"37d": { clockSteps: false, arrays: false },
+"36d": { arrays: false },
+"38a": { clockSteps: true, arrays: false },
+"38b": { clockSteps: true, arrays: false },
+"41b": { arrays: true },
+};
+
 function edit(file: string, old: string, replacement: string): Edit {
   return { file: `src/${file}.ts`, old, new: replacement };
 }
 
 function mutant(id: string, seed: number, why: string, ...edits: readonly Edit[]): Mutant {
-  return { id, why, edits, world: "mixed", seed, ticks: 4_000 };
+  return { id, why, edits, world: "mixed", seed, ticks: 4_000, features: FEATURES[id] ?? {} };
 }
 
 export const MIXED_MUTANTS: readonly Mutant[] = [

@@ -1,12 +1,18 @@
 // Bugs of placement, admission and restart holds.
 import type { Edit, Mutant } from "../mutant.ts";
 
+const FEATURES: Readonly<Record<string, Mutant["features"]>> = {
+"46a": { jobs: true, constraints: true },
+"47a": { apps: true, volumes: true, updates: true, maintenance: true, jobs: false, teams: false, faults: false },
+"48a": { apps: true, jobs: true, arrays: true, crashes: true, preemption: false, faults: false },
+};
+
 function edit(file: string, old: string, replacement: string): Edit {
   return { file: `src/state/${file}.ts`, old, new: replacement };
 }
 
 function mutant(id: string, seed: number, why: string, ...edits: readonly Edit[]): Mutant {
-  return { id, why, edits, world: "workloads", seed, ticks: 4_000 };
+  return { id, why, edits, world: "workloads", seed, ticks: 4_000, features: FEATURES[id] ?? {} };
 }
 
 export const PLACEMENT_MUTANTS: readonly Mutant[] = [

@@ -1,12 +1,23 @@
 // Preemption bugs.
 import type { Edit, Mutant } from "../mutant.ts";
 
+const FEATURES: Readonly<Record<string, Mutant["features"]>> = {
+"27a": { apps: false, faults: false },
+"27b": { apps: false, faults: false },
+"28a": { apps: false, faults: false },
+"29a": { apps: false, faults: false },
+"30a": { apps: false, faults: false },
+"31a": { apps: false, faults: false },
+"32a": { apps: false, faults: false },
+"32b": { apps: false, faults: false },
+};
+
 function edit(file: string, old: string, replacement: string): Edit {
   return { file: `src/state/scheduling/${file}.ts`, old, new: replacement };
 }
 
 function mutant(id: string, seed: number, why: string, ...edits: readonly Edit[]): Mutant {
-  return { id, why, edits, world: "preemption", seed, ticks: 4_000 };
+  return { id, why, edits, world: "preemption", seed, ticks: 4_000, features: FEATURES[id] ?? {} };
 }
 
 export const PREEMPTION_MUTANTS: readonly Mutant[] = [

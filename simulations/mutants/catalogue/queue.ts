@@ -1,12 +1,20 @@
 // Bugs of the queue.
 import type { Edit, Mutant } from "../mutant.ts";
 
+const FEATURES: Readonly<Record<string, Mutant["features"]>> = {
+"27c": { preemption: true, priorities: true, apps: false },
+"42a": { preemption: false, apps: false },
+"43a": { preemption: false, timeLimits: false, apps: false },
+"44a": { preemption: true, priorities: true },
+"45a": { timeLimits: true, preemption: false, apps: false },
+};
+
 function edit(file: string, old: string, replacement: string): Edit {
   return { file: `src/state/scheduling/${file}.ts`, old, new: replacement };
 }
 
 function mutant(id: string, seed: number, why: string, ...edits: readonly Edit[]): Mutant {
-  return { id, why, edits, world: "queue", seed, ticks: 4_000 };
+  return { id, why, edits, world: "queue", seed, ticks: 4_000, features: FEATURES[id] ?? {} };
 }
 
 export const QUEUE_MUTANTS: readonly Mutant[] = [
