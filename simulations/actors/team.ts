@@ -36,12 +36,12 @@ export class Team {
   /** Whether each launched task is known to be running, in launch order. */
   readonly #tasks = new Map<string, boolean>();
   readonly #syncMs: number;
-#launches = 0;
+  #launches = 0;
   #framework: Framework | undefined;
 
   /** @param isSilent never sends REQUEST, like a framework that was written for Mesos */
   constructor(role: string, groups: readonly TaskGroupSpec[], isSilent = false, syncMs = SYNC_INTERVAL_MS) {
-this.#syncMs = syncMs;
+    this.#syncMs = syncMs;
     this.isSilent = isSilent;
     this.role = role;
     this.groups = groups;

@@ -25,8 +25,8 @@ export interface Mutant {
   /** Skips seeds whose options are unlikely to expose the bug. */
   readonly likely?: (options: RaftWorldOptions) => boolean;
   /** Skips the seeds of the workloads world that have not drawn these features. */
-readonly features?: Partial<Features>;
-/** The first seed to try. It detected the mutant when last updated. */
+  readonly features?: Partial<Features>;
+  /** The first seed to try. It detected the mutant when last updated. */
   readonly seed: number;
   /** Ticks of faults in each run. */
   readonly ticks: number;

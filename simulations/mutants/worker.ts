@@ -68,11 +68,11 @@ async function loadWorld(world: string, { likely, features = {} }: Partial<Mutan
     };
   }
   const { drawFeatures, PRESETS } = await import("../worlds/workloads/features.ts");
-return async (seed, ticks) => {
-const has = drawFeatures(seed, PRESETS[world as Preset] ?? {});
-if (Object.entries(features).some(([name, isOn]) => has[name as keyof Features] !== isOn)) return null;
-return (await WORLDS[world as WorldName](seed, ticks, null)).run();
-};
+  return async (seed, ticks) => {
+    const has = drawFeatures(seed, PRESETS[world as Preset] ?? {});
+    if (Object.entries(features).some(([name, isOn]) => has[name as keyof Features] !== isOn)) return null;
+    return (await WORLDS[world as WorldName](seed, ticks, null)).run();
+  };
 }
 
 function toDetection(

@@ -1,10 +1,11 @@
 // No task dies in vain. The work for which a task is preempted starts, a gang is preempted as a whole, and preemption ends
 // when the users stop changing things. Every other kill follows from something that a user or an operator has done.
 import type { Event } from "../../../src/state/events.ts";
-import type { PreemptedFor } from "../../../src/state/scheduling/model.ts";
+import type { PreemptedFor, Preemption } from "../../../src/state/scheduling/model.ts";
 import { idOf, type UserObject } from "../../actors/users/objects.ts";
 import { SILENT_ROLE } from "../../actors/users/teams.ts";
 import { type Check, createCheck } from "../check.ts";
+import { totalCpus } from "../preemption/usage.ts";
 import { type ClusterView, isSame, type SeenTask } from "./view.ts";
 
 const checkUsed: Check = createCheck("victims-are-used");
@@ -61,7 +62,8 @@ export class Kills {
         if (debt.object ? isSame(debt.object, view.workOf(event.taskId)) : debt.demand.role === event.role)
           debt.launches--;
     if (event.kind === "PreemptionEnded" && event.unused?.cause === "declined") this.#checkDeclined(event.id);
-    const task = event.kind === "TaskKillRequested" ? view.task(event.taskId) : undefined;
+    if (event.kind === "PreemptionStarted") this.#checkShares(event.preemption);
+const task = event.kind === "TaskKillRequested" ? view.task(event.taskId) : undefined;
     if (task === undefined || task.kill !== null) return;
     if (task.preempted === undefined) this.#checkCause(task);
     else if (view.state.preemption.active.get(task.preempted.preemptionId)?.phase === "stopping")
@@ -92,7 +94,22 @@ export class Kills {
       }));
   }
 
-  /** The master and the framework disagree about where the task fits. */
+  /** A role that ends up with the lower share could preempt in return. CPUs dominate only the SDK frameworks' shares. */
+#checkShares(preemption: Preemption): void {
+const view = this.#view;
+const { role, held, victims } = preemption;
+if (view.objectNamed(preemption)?.kind !== "group") return;
+const shareOf = (name: string, uses: readonly Pick<SeenTask, "role" | "resources">[]) => totalCpus(uses.filter((use) => use.role === name)) / (view.options.roles[name]?.weight ?? 1);
+const staying = view.tasks().filter(({ kill, preempted }) => kill === null && preempted === undefined);
+const granted = [...view.state.preemption.active.values()].map((each) => ({ ...each, resources: each.held }));
+const own = shareOf(role, [...staying, { role, resources: held }]);
+for (const victim of victims.filter(({ reason, taskIds }) => reason?.kind === "fair-share" && view.workOf(taskIds[0] ?? "")?.kind === "group")) {
+const left = shareOf(victim.role, [...view.tasks(), ...granted]) - shareOf(victim.role, [victim]);
+checkEnds(own <= left, "preemption reverses the order of two roles' shares", () => ({ own, left, preemption }));
+}
+}
+
+/** The master and the framework disagree about where the task fits. */
   #checkDeclined(id: number): void {
     const { state, changes, nowMs } = this.#view;
     const grant = state.preemption.active.get(id);

@@ -84,16 +84,26 @@ export class Minimums {
       goals,
     }));
     if (task.preempted !== undefined || goals.includes(null)) return;
-const isReplaceable = goals.some((goal) => goal === null || left >= goal.count || this.#hasAgent(goal.work));
-checkKept(isReplaceable || hasCrashed, "an instance is stopped whose replacement has no agent", () => ({ id: task.id, goals }));
-this.#expectReturn(task, work, "stop");
-}
+    const isReplaceable = goals.some(
+      (goal) => goal === null || left >= goal.count || this.#hasAgent(goal.work),
+    );
+    checkKept(isReplaceable || hasCrashed, "an instance is stopped whose replacement has no agent", () => ({
+      id: task.id,
+      goals,
+    }));
+    this.#expectReturn(task, work, "stop");
+  }
 
-#hasAgent(work: Work): boolean {
-const view = this.#view;
-const hasJustClosed = view.changes.isTouchedSince(view.nowMs - DELAY_MS, "operator");
-return view.agents().some((agent) => suits(view, work, agent) && (hasJustClosed || !(agent.isDeactivated || agent.isInMaintenance)));
-}
+  #hasAgent(work: Work): boolean {
+    const view = this.#view;
+    const hasJustClosed = view.changes.isTouchedSince(view.nowMs - DELAY_MS, "operator");
+    return view
+      .agents()
+      .some(
+        (agent) =>
+          suits(view, work, agent) && (hasJustClosed || !(agent.isDeactivated || agent.isInMaintenance)),
+      );
+  }
 
   #crashed(task: SeenTask, work: Work): void {
     const view = this.#view;
@@ -111,7 +121,9 @@ return view.agents().some((agent) => suits(view, work, agent) && (hasJustClosed 
     const view = this.#view;
     const goal = view.changes.goalsSince(view.nowMs, work).at(-1);
     // A drain ends its instances, whether or not they have a replacement.
-const needed = view.tasksOf(work).filter((task) => isServing(task) && !view.agent(task.agentId)?.isDraining).length;
+    const needed = view
+      .tasksOf(work)
+      .filter((task) => isServing(task) && !view.agent(task.agentId)?.isDraining).length;
     if (goal == null || needed > Math.max(1, minimumOf(goal))) return;
     if (cause === "stop") view.note("an update stops an instance first");
     this.#outages.push({ atMs: view.nowMs, cause, taskId, work: goal.work, needed });

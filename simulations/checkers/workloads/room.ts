@@ -99,7 +99,7 @@ function slotsOn(agent: SeenAgent, work: Work, uses: readonly Use[]): number {
   const gpus = agent.gpus - amountOf(uses, "gpus");
   const keptForGpus = work.gpus || gpus <= 0 ? 0 : gpus / agent.gpus / 2;
   // By default, an app accepts no reservations of its role's ancestors.
-const mayUseReserved = work.role === SHOP && !work.avoidsReservations;
+  const mayUseReserved = work.role === SHOP && !work.avoidsReservations;
   const usedCpus = amountOf(uses, "cpus") - (mayUseReserved ? agent.reservedCpus : reservedCpusOf(uses));
   const ports =
     work.kind === "pod" ? KUBERNETES_PORTS : Number(work.gang === true || work.hostPort !== undefined);

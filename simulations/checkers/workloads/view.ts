@@ -36,7 +36,7 @@ export interface SeenAgent extends Host {
   readonly isDraining: boolean;
   /** A window is in the schedule, now or at another time. */
   readonly hasMaintenance: boolean;
-readonly isInMaintenance: boolean;
+  readonly isInMaintenance: boolean;
 }
 
 export class ClusterView {
@@ -134,8 +134,8 @@ export class ClusterView {
   agent(id: AgentId): SeenAgent | undefined {
     const { spec, connection, deactivation } = this.state.agents.get(id) ?? {};
     if (spec === undefined) return undefined;
-const window = findMaintenance(this.state, spec)?.unavailability;
-const elapsedNs = this.state.wall * 1e6 - Number(window?.start ?? Infinity);
+    const window = findMaintenance(this.state, spec)?.unavailability;
+    const elapsedNs = this.state.wall * 1e6 - Number(window?.start ?? Infinity);
     return {
       id,
       hostname: spec.hostname,
@@ -143,7 +143,7 @@ const elapsedNs = this.state.wall * 1e6 - Number(window?.start ?? Infinity);
       isDeactivated: deactivation !== undefined,
       isDraining: deactivation?.drain != null,
       hasMaintenance: window !== undefined,
-isInMaintenance: elapsedNs >= 0 && elapsedNs < Number(window?.duration ?? Infinity),
+      isInMaintenance: elapsedNs >= 0 && elapsedNs < Number(window?.duration ?? Infinity),
       ...(this.options.hosts[spec.hostname] as Host),
     };
   }

@@ -2,11 +2,11 @@
 import type { Edit, Mutant } from "../mutant.ts";
 
 const FEATURES: Readonly<Record<string, Mutant["features"]>> = {
-"37d": { clockSteps: false, arrays: false },
-"36d": { arrays: false },
-"38a": { clockSteps: true, arrays: false },
-"38b": { clockSteps: true, arrays: false },
-"41b": { arrays: true },
+  "37d": { clockSteps: false, arrays: false },
+  "36d": { arrays: false },
+  "38a": { clockSteps: true, arrays: false },
+  "38b": { clockSteps: true, arrays: false },
+  "41b": { arrays: true },
 };
 
 function edit(file: string, old: string, replacement: string): Edit {

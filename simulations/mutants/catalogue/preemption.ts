@@ -2,14 +2,14 @@
 import type { Edit, Mutant } from "../mutant.ts";
 
 const FEATURES: Readonly<Record<string, Mutant["features"]>> = {
-"27a": { apps: false, faults: false },
-"27b": { apps: false, faults: false },
-"28a": { apps: false, faults: false },
-"29a": { apps: false, faults: false },
-"30a": { apps: false, faults: false },
-"31a": { apps: false, faults: false },
-"32a": { apps: false, faults: false },
-"32b": { apps: false, faults: false },
+  "27a": { apps: false, faults: false },
+  "27b": { apps: false, faults: false },
+  "28a": { apps: false, faults: false },
+  "29a": { apps: false, faults: false },
+  "30a": { apps: false, faults: false },
+  "31a": { apps: false, faults: false },
+  "32a": { apps: false, faults: false },
+  "32b": { apps: false, faults: false },
 };
 
 function edit(file: string, old: string, replacement: string): Edit {

@@ -2,11 +2,11 @@
 import type { Edit, Mutant } from "../mutant.ts";
 
 const FEATURES: Readonly<Record<string, Mutant["features"]>> = {
-"27c": { preemption: true, priorities: true, apps: false },
-"42a": { preemption: false, apps: false },
-"43a": { preemption: false, timeLimits: false, apps: false },
-"44a": { preemption: true, priorities: true },
-"45a": { timeLimits: true, preemption: false, apps: false },
+  "27c": { preemption: true, priorities: true, apps: false },
+  "42a": { preemption: false, apps: false },
+  "43a": { preemption: false, timeLimits: false, apps: false },
+  "44a": { preemption: true, priorities: true },
+  "45a": { timeLimits: true, preemption: false, apps: false },
 };
 
 function edit(file: string, old: string, replacement: string): Edit {

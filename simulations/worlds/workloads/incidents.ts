@@ -87,10 +87,10 @@ export class Incidents {
   #crashContainer(): void {
     const { runtime } = pick(this.#random, this.#context.agents);
     // Most containers belong to arrays, and their crashes matter least.
-const isAny = chance(this.#random, 1 / 3);
-const candidates = runtime.running().filter((each) => isAny || each.behavior.runMs === Infinity);
-if (candidates.length === 0) return;
-const container = pick(this.#random, candidates);
+    const isAny = chance(this.#random, 1 / 3);
+    const candidates = runtime.running().filter((each) => isAny || each.behavior.runMs === Infinity);
+    if (candidates.length === 0) return;
+    const container = pick(this.#random, candidates);
     if (isExecutor(container.spec)) this.#context.view.changes.touch(KUBERNETES_ROLE);
     runtime.exit(container, 1);
   }
