@@ -133,10 +133,11 @@ export class PreemptionLog {
   #checkGuarantee(role: string, preemption: Preemption): void {
     const kept = liveTasks(this.state).filter((task) => isWithin(task.role, role) && !this.#isClaimed(task));
     // A reservation counts toward the guarantee even while it is unused.
-const totals = [...this.state.allocator.agents.values()].flatMap(({ total }) => total);
-const reservedIn = (resources: Task["resources"]) => cpusOf(resources.filter(({ meta }) => meta.includes(`"${role}"`)));
-const unused = reservedIn(totals) - reservedIn(kept.flatMap(({ resources }) => resources));
-const cpus = totalCpus(kept) + unused + heldBy(this.#open().filter((each) => isWithin(each.role, role)));
+    const totals = [...this.state.allocator.agents.values()].flatMap(({ total }) => total);
+    const reservedIn = (resources: Task["resources"]) =>
+      cpusOf(resources.filter(({ meta }) => meta.includes(`"${role}"`)));
+    const unused = reservedIn(totals) - reservedIn(kept.flatMap(({ resources }) => resources));
+    const cpus = totalCpus(kept) + unused + heldBy(this.#open().filter((each) => isWithin(each.role, role)));
     const guarantee = guaranteeOf(this.state, role);
     checkProtected(cpus >= guarantee, "preemption takes a role below its guarantee", () => ({
       role,

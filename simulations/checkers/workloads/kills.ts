@@ -63,7 +63,7 @@ export class Kills {
           debt.launches--;
     if (event.kind === "PreemptionEnded" && event.unused?.cause === "declined") this.#checkDeclined(event.id);
     if (event.kind === "PreemptionStarted") this.#checkShares(event.preemption);
-const task = event.kind === "TaskKillRequested" ? view.task(event.taskId) : undefined;
+    const task = event.kind === "TaskKillRequested" ? view.task(event.taskId) : undefined;
     if (task === undefined || task.kill !== null) return;
     if (task.preempted === undefined) this.#checkCause(task);
     else if (view.state.preemption.active.get(task.preempted.preemptionId)?.phase === "stopping")
@@ -95,21 +95,32 @@ const task = event.kind === "TaskKillRequested" ? view.task(event.taskId) : unde
   }
 
   /** A role that ends up with the lower share could preempt in return. CPUs dominate only the SDK frameworks' shares. */
-#checkShares(preemption: Preemption): void {
-const view = this.#view;
-const { role, held, victims } = preemption;
-if (view.objectNamed(preemption)?.kind !== "group") return;
-const shareOf = (name: string, uses: readonly Pick<SeenTask, "role" | "resources">[]) => totalCpus(uses.filter((use) => use.role === name)) / (view.options.roles[name]?.weight ?? 1);
-const staying = view.tasks().filter(({ kill, preempted }) => kill === null && preempted === undefined);
-const granted = [...view.state.preemption.active.values()].map((each) => ({ ...each, resources: each.held }));
-const own = shareOf(role, [...staying, { role, resources: held }]);
-for (const victim of victims.filter(({ reason, taskIds }) => reason?.kind === "fair-share" && view.workOf(taskIds[0] ?? "")?.kind === "group")) {
-const left = shareOf(victim.role, [...view.tasks(), ...granted]) - shareOf(victim.role, [victim]);
-checkEnds(own <= left, "preemption reverses the order of two roles' shares", () => ({ own, left, preemption }));
-}
-}
+  #checkShares(preemption: Preemption): void {
+    const view = this.#view;
+    const { role, held, victims } = preemption;
+    if (view.objectNamed(preemption)?.kind !== "group") return;
+    const shareOf = (name: string, uses: readonly Pick<SeenTask, "role" | "resources">[]) =>
+      totalCpus(uses.filter((use) => use.role === name)) / (view.options.roles[name]?.weight ?? 1);
+    const staying = view.tasks().filter(({ kill, preempted }) => kill === null && preempted === undefined);
+    const granted = [...view.state.preemption.active.values()].map((each) => ({
+      ...each,
+      resources: each.held,
+    }));
+    const own = shareOf(role, [...staying, { role, resources: held }]);
+    for (const victim of victims.filter(
+      ({ reason, taskIds }) =>
+        reason?.kind === "fair-share" && view.workOf(taskIds[0] ?? "")?.kind === "group",
+    )) {
+      const left = shareOf(victim.role, [...view.tasks(), ...granted]) - shareOf(victim.role, [victim]);
+      checkEnds(own <= left, "preemption reverses the order of two roles' shares", () => ({
+        own,
+        left,
+        preemption,
+      }));
+    }
+  }
 
-/** The master and the framework disagree about where the task fits. */
+  /** The master and the framework disagree about where the task fits. */
   #checkDeclined(id: number): void {
     const { state, changes, nowMs } = this.#view;
     const grant = state.preemption.active.get(id);

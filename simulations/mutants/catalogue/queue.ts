@@ -51,6 +51,10 @@ export const QUEUE_MUTANTS: readonly Mutant[] = [
     "45a",
     1,
     "Held resources are lent to any task that has a time limit.",
-    edit("holds/holds", "&& endsBy <= startAt;", "&& timeLimitMs !== undefined;"),
+    edit(
+      "holds/holds",
+      "endsWithin(waiting.demand, startAt - this.#context.now - BACKFILL_MARGIN_MS)",
+      "waiting.demand.timeLimitMs !== undefined",
+    ),
   ),
 ];
