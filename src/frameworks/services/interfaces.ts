@@ -86,6 +86,8 @@ export interface ReplacementCheck {
   readonly instances: readonly Instance[];
   /** Set if volumes tie the replacement to this agent. */
   readonly agentId: string | undefined;
+  /** The instances that remain. Counted only when the check is requested. */
+  readonly peers?: Peers;
 }
 
 /** Never rejects. */

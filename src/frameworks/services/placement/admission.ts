@@ -9,8 +9,11 @@ import type { FindSecret } from "../../shared/tasks/secrets.ts";
 import { CHECKS_IN_FLIGHT_MAX } from "../core/limits.ts";
 import { isResident, roleOf } from "../core/run-spec.ts";
 import type { CheckReplacement, ReplacementCheck } from "../interfaces.ts";
-import { describeInstance } from "./demand.ts";
+import { describeInstance, withPeers } from "./demand.ts";
 import { sampleOperation } from "./policy.ts";
+
+/** Keeps the label within its size limit. Further values are excluded by agent id only. */
+const LABEL_EXCLUDED_VALUES_MAX = 16;
 
 /** Each role has its own bound, so that one namespace's slow registry delays no other's updates. */
 export function replacementChecker(
@@ -40,10 +43,11 @@ export function replacementChecker(
 }
 
 function requestOf(check: ReplacementCheck, secret: FindSecret): AdmissionRequest {
-  const { frameworkId, spec, instances, agentId, homeRegion } = check;
+  const { frameworkId, spec, instances, agentId, homeRegion, peers } = check;
   const { launch, launch_group: group } = sampleOperation(spec, secret);
   // The replacement takes over the persistent volumes.
-  const demand = describeInstance(spec, homeRegion, isResident(spec));
+  const described = describeInstance(spec, homeRegion, isResident(spec));
+  const demand = peers === undefined ? described : withPeers(described, peers, LABEL_EXCLUDED_VALUES_MAX);
   const label = placementLabelFor(demand);
   const tasks = (launch?.task_infos ?? group?.task_group.tasks ?? []).map((task, at) => ({
     ...task,
@@ -53,12 +57,13 @@ function requestOf(check: ReplacementCheck, secret: FindSecret): AdmissionReques
   }));
   const taskIds = instances.flatMap((instance) => Object.values(instance.tasks).map(({ id }) => id));
   const left = instances.flatMap(({ isMoving, place }) => (isMoving && place ? place.agentId : []));
+  const excludedAgentIds = [...left, ...(demand.excludedAgentIds ?? [])].slice(0, ADMISSION_TASKS_MAX);
   return {
     frameworkId,
     role: roleOf(spec),
     tasks,
     replaces: taskIds.slice(0, ADMISSION_TASKS_MAX),
-    ...(agentId === undefined ? { excludedAgentIds: left.slice(0, ADMISSION_TASKS_MAX) } : { agentId }),
+    ...(agentId === undefined ? { excludedAgentIds } : { agentId }),
   };
 }
 

@@ -74,12 +74,12 @@ export function needsOfInstance(
 }
 
 /** Narrows the demand to the agents that the peers allow, and to as many instances as that holds for. */
-export function withPeers(demand: Demand, peers: Peers): Demand {
+export function withPeers(demand: Demand, peers: Peers, valuesMax = EXCLUDED_VALUES_MAX): Demand {
   const restrictions = peers.restrictions();
   const added = restrictions.flatMap(({ rule: { selector }, required, excluded }): OfferConstraint[] => {
     const subject = selector.kind === "attribute" ? { attribute: selector.name } : { agent: selector.kind };
     return [
-      ...excluded.slice(0, EXCLUDED_VALUES_MAX).map(({ value }) => ({ ...subject, notEquals: value })),
+      ...excluded.slice(0, valuesMax).map(({ value }) => ({ ...subject, notEquals: value })),
       ...required.map((equals) => ({ ...subject, ...(equals === null ? { exists: false } : { equals }) })),
     ];
   });

@@ -1,5 +1,6 @@
 // An instance that stops before its replacement starts keeps running until the masters' admission check has passed for
 // the replacement. Verdicts are not persisted, so the next leader asks again.
+
 import { groupBy, partition } from "../../../../kernel/lists.ts";
 import type { AdmissionVerdict } from "../../../sdk/pure.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
@@ -9,6 +10,7 @@ import { type CheckState, type Core, persist, specOf } from "../core.ts";
 import { CHECK_PENDING_RETRY_MS, CHECK_REFUSED_RETRY_MS, HELD_SPECS_RECORDED_MAX } from "../limits.ts";
 import { configVersionOf, isResident, stopsFirst, volumeRequestsOf } from "../run-spec.ts";
 import { isReady } from "./instances.ts";
+import { peersOf } from "./peers.ts";
 
 /**
  * Returns the checks that must pass before these instances stop.
@@ -58,7 +60,8 @@ export function heldInstances(core: Core, checks: readonly ReplacementCheck[]): 
     state.isNeeded = true;
     if (state.askAtMs <= core.nowMs) {
       state.askAtMs = Number.POSITIVE_INFINITY;
-      core.actions.push({ kind: "check-replacement", check });
+      const peers = peersOf(core, check.spec, check.instances);
+      core.actions.push({ kind: "check-replacement", check: { ...check, peers } });
     }
     return true;
   });

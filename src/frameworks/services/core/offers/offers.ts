@@ -35,8 +35,9 @@ import {
 import { vacatedAgents } from "../deployments/deployments.ts";
 import { vacanciesOf } from "../instances/converge.ts";
 import { hasVolumes, isIdle, newInstance, putInstance, updateAgentAddress } from "../instances/instances.ts";
-import { isAgentLeaving, isLeaving } from "../instances/leaving-agents.ts";
+import { isAgentLeaving } from "../instances/leaving-agents.ts";
 import { withoutOutcome } from "../instances/outcomes.ts";
+import { peerInstancesOf, peersOf } from "../instances/peers.ts";
 import {
   LAUNCHES_PER_BATCH,
   LAUNCHES_PER_OFFER,
@@ -44,7 +45,7 @@ import {
   REFUSE_WAITING_SECONDS,
 } from "../limits.ts";
 import { restartPolicyOf } from "../restart-policy.ts";
-import { configVersionOf, isPinned, isResident } from "../run-spec.ts";
+import { isPinned } from "../run-spec.ts";
 import { SpreadOffers } from "../spread/spread-offers.ts";
 import { activeTasks } from "../tasks/reconcile.ts";
 import { inLaunchOrder } from "./launch-order.ts";
@@ -307,30 +308,6 @@ function placeOnEveryAgent(core: Core, spec: RunSpec, plans: readonly OfferPlan[
     if (result === "UnfulfilledConstraint") core.vacancies.get(id)?.delete(agentId);
     if (result === "UnfulfilledConstraint" && vacatedAgents(core, id).delete(agentId)) core.dirty.add(id);
   }
-}
-
-export function peersOf(core: Core, spec: RunSpec): Peers {
-  return peersAmong(spec, peerInstancesOf(core, spec));
-}
-
-/** Returns the instances that the run spec's constraints are evaluated against. */
-function peerInstancesOf(core: Core, spec: RunSpec): readonly Instance[] {
-  const rules = peerRulesOf(spec);
-  if (rules.length === 0) return [];
-  // GROUP_BY balances the instances that remain after a drain. Hard limits also count those that are leaving.
-  const countsLeaving = isResident(spec) || rules.some(({ operator }) => operator !== "GROUP_BY");
-  return instancesOf(core, spec.definition.id).filter((instance) => {
-    if (!countsLeaving && isLeaving(core, instance)) return false;
-    const instanceSpec = specOf(core, instance);
-    const isPlaced = !isIdle(instance) || hasVolumes(instance);
-    const isLost = instance.condition === "UnreachableInactive";
-    return (
-      isPlaced &&
-      !isLost &&
-      instanceSpec !== undefined &&
-      configVersionOf(instanceSpec) === configVersionOf(spec)
-    );
-  });
 }
 
 function tryPlace(core: Core, instance: Instance, peers: Peers, plan: OfferPlan): "placed" | string {

@@ -13,8 +13,8 @@ import { describeInstance, needsOfSpec, withPeers } from "../../placement/demand
 import { volumesOf } from "../../placement/resources/volumes.ts";
 import { type Core, instancesOf } from "../core.ts";
 import { hasVolumes, isIdle } from "../instances/instances.ts";
+import { peersOf } from "../instances/peers.ts";
 import { inLaunchOrder } from "../offers/launch-order.ts";
-import { peersOf } from "../offers/offers.ts";
 import { isDelayed } from "../offers/revive.ts";
 import { freeWritersOf } from "../offers/volume-offers.ts";
 import { volumeRequestsOf } from "../run-spec.ts";

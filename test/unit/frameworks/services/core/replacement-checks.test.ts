@@ -1,10 +1,12 @@
 // No instance stops before its replacement starts unless the admission check has passed for the replacement.
+
 import { expect, test } from "vitest";
 import { roomOf } from "../../../../../src/frameworks/sdk/placement/offer.ts";
 import type { AdmissionVerdict } from "../../../../../src/frameworks/sdk/pure.ts";
 import { CHECK_REFUSED_RETRY_MS } from "../../../../../src/frameworks/services/core/limits.ts";
 import type { AppDefinition } from "../../../../../src/frameworks/services/definitions/types.ts";
 import type { ReplacementCheck } from "../../../../../src/frameworks/services/interfaces.ts";
+import { replacementChecker } from "../../../../../src/frameworks/services/placement/admission.ts";
 import { PLAIN } from "../placement/samples.ts";
 import { commandsOf, failOver, running, SECOND, taskIdsOf, web } from "./scenario.ts";
 import { World } from "./world.ts";
@@ -104,4 +106,23 @@ test("a rebalance without surge stops nothing while no other agent can take the 
       .map(({ agentId }) => agentId)
       .toSorted(),
   ).toEqual(["a0", "a1"]);
+});
+
+test("the check rules out the agents on which UNIQUE allows no further replacement", async () => {
+  const excluded: unknown[] = [];
+  const check = async ({ excludedAgentIds = [] }: { readonly excludedAgentIds?: readonly string[] }) => {
+    excluded.push(excludedAgentIds);
+    return excludedAgentIds.length === 0 ? PASSED : REFUSED;
+  };
+  const world = new World({ agents: 2, checkReplacement: replacementChecker({ check }, () => undefined) });
+  const fields: Partial<AppDefinition> = {
+    instances: 2,
+    constraints: [["hostname", "UNIQUE"]],
+    upgradeStrategy: { minimumHealthCapacity: 0.5, maximumOverCapacity: 0 },
+  };
+  await running({ ...fields, cmd: "old" }, world);
+  await world.change(web({ ...fields, cmd: "new" }));
+  await world.clock.advance(60 * SECOND);
+  expect([...commandsOf(world)].sort()).toEqual(["new", "old"]);
+  expect(excluded.at(-1)).toEqual([world.tasksOf("/web").at(-1)?.agentId]);
 });
