@@ -76,14 +76,28 @@ const pure = [
 const frameworks = "services|jobs|docker|kubernetes|custom";
 
 // Each part of src/state/scheduling may import only those before it.
-const schedulingLayers = ["demand", "restarts", "shares", "holds", "victims", "grants", "log", "turn", "pass", "reports"];
+const schedulingLayers = [
+  "demand",
+  "restarts",
+  "shares",
+  "holds",
+  "victims",
+  "grants",
+  "log",
+  "turn",
+  "pass",
+  "reports",
+];
 
 module.exports = {
   forbidden: [
     { name: "no-circular", severity: "error", from: {}, to: { circular: true } },
     ...all.map((name) => {
       const forbidden = all.filter(
-        (other) => other !== name && !(name === "kernel" ? [] : ["kernel", "placement"]).includes(other) && !allowedImports[name].includes(other),
+        (other) =>
+          other !== name &&
+          !(name === "kernel" ? [] : ["kernel", "placement"]).includes(other) &&
+          !allowedImports[name].includes(other),
       );
       return {
         name: `dependencies-of-${name}`,
@@ -96,7 +110,7 @@ module.exports = {
       name: `scheduling-layer-${name}`,
       severity: "error",
       from: { path: `^src/state/scheduling/${name}[/.]` },
-      to: { path: `^src/state/scheduling/(${schedulingLayers.slice(index+1).join("|")})[/.]` },
+      to: { path: `^src/state/scheduling/(${schedulingLayers.slice(index + 1).join("|")})[/.]` },
     })),
     {
       name: "only-the-upgrade-reads-older-layouts",
@@ -134,7 +148,10 @@ module.exports = {
       severity: "error",
       comment: "Export what is missing, because a third party would need it too.",
       from: { path: `^src/frameworks/(${frameworks}|diagnosis|examples)/` },
-      to: { path: "^src/frameworks/sdk/", pathNot: "^src/frameworks/sdk/(index|pure|agent/index|placement/[a-z-]+)\\.ts$" },
+      to: {
+        path: "^src/frameworks/sdk/",
+        pathNot: "^src/frameworks/sdk/(index|pure|agent/index|placement/[a-z-]+)\\.ts$",
+      },
     },
     {
       name: "only-swarm-uses-the-services",

@@ -47,11 +47,11 @@ const CASES: readonly [name: string, module: string, read: (amount: number) => u
   ["TEXT_CHARACTERS_MAX", "allocator", (count) => parseResources("cpus:1".padEnd(count))],
   ["RANGE_END_MAX", "allocator", (end) => parseResources(`ports:[1-${end}]`)],
   ["SET_ITEMS_COUNT_MAX", "allocator", (count) => parseResources(`s:{${times(count, (i) => `i${i}`)}}`)],
-  ["CONSTRAINTS_COUNT_MAX", "allocator/constraints", (count) => constraints(count, { exists: {} })],
+  ["CONSTRAINTS_COUNT_MAX", "placement/constraints", (count) => constraints(count, { exists: {} })],
   // The message is RE2's, as in Mesos.
   [
     "REGEX_CHARACTERS_MAX",
-    "allocator/constraints",
+    "placement/constraints",
     (count) => constraints(1, { text_matches: { regex: `[${"a".repeat(count - 2)}]` } }),
     "pattern too large",
   ],
