@@ -8,6 +8,7 @@ import { type Core, instancesOf, specOf } from "../core.ts";
 import { targetOf } from "../deployments/deployments.ts";
 import { instanceIdPrefix, isReady } from "../instances/instances.ts";
 import { healthChecksOf, healthyMinOf, instanceCountOf, isOnEveryAgent, isResident } from "../run-spec.ts";
+import { noticeOf } from "./notice.ts";
 import { restartsOf } from "./restarts.ts";
 
 export function budgetsOf(core: Core): DisruptionBudgets {
@@ -34,7 +35,9 @@ function budgetOf(core: Core, specId: PathId): DisruptionBudget | undefined {
   for (const instance of instancesOf(core, specId)) {
     const spec = specOf(core, instance);
     tasksPerInstance = Math.max(tasksPerInstance, taskCountOf(spec));
-    if (!isReady(core, instance)) miscounted += countHealthyAtMaster(spec, instance);
+    // The master no longer counts its own victim, and would spare it if the minimum rose.
+    if (!isReady(core, instance) && noticeOf(instance) === undefined)
+      miscounted += countHealthyAtMaster(spec, instance);
   }
   const minHealthy = healthyMin === 0 ? 0 : healthyMin * tasksPerInstance + miscounted;
   return { name: specId, taskIdPrefixes: [instanceIdPrefix(specId)], minHealthy };

@@ -49,7 +49,7 @@ export function checkNotice(core: Core, instance: Instance): number | undefined 
 }
 
 /** An older release keeps the field when it kills the instance itself, but changes `since`. */
-function noticeOf({ notice, since, condition }: Instance): Instance["notice"] {
+export function noticeOf({ notice, since, condition }: Instance): Instance["notice"] {
   return condition === "Killing" && notice?.since === since ? notice : undefined;
 }
 

@@ -122,6 +122,7 @@ test("a preempted instance stops serving during its notice, and is replaced with
   await world.clock.advance(599 * SECOND);
   expect(instancesOf(world).filter((each) => isServing(specs["/web"] ?? app(), each))).toHaveLength(1);
   expect(taskIdsOf(world)).toEqual([victim, other]);
+  expect(world.services.budgets().budgets).toMatchObject([{ minHealthy: 1 }]);
   world.cluster.setTaskState(victim, "TASK_KILLED", { reason: "REASON_CONTAINER_PREEMPTED", healthy: false });
   await world.clock.advance(2 * SECOND);
   expect(taskIdsOf(world)).toEqual([other, victim.replace(/1$/, "2")]);
