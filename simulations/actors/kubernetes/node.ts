@@ -40,7 +40,10 @@ export class SimNode {
       clock,
       report,
       logger: { debug: ignore, info: ignore, warn: ignore, error: ignore },
-      killProcesses: async (uid) => this.#end(uid, "killed"),
+      killProcesses: async (uid) => {
+        // A pod that was never bound has no cgroup, and may get another task here.
+        if (this.#pods.has(uid) || this.running.has(uid)) this.#end(uid, "killed");
+      },
       api: {
         isBound: ({ uid }) => api.request(life, () => api.pods.get(uid)?.spec.nodeName === name),
         evict: ({ uid }, grace) => api.request(life, () => api.disrupt(uid, grace, "its node evicted it")),

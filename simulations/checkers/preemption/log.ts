@@ -137,8 +137,14 @@ export class PreemptionLog {
     const reservedIn = (resources: Task["resources"]) =>
       cpusOf(resources.filter(({ meta }) => meta.includes(`"${role}"`)));
     const unused = reservedIn(totals) - reservedIn(kept.flatMap(({ resources }) => resources));
-    const restarting = [...this.state.preemption.restartHolds.values()].filter((hold) => isWithin(hold.role, role));
-const cpus = totalCpus(kept) + totalCpus(restarting) + unused + heldBy(this.#open().filter((each) => isWithin(each.role, role)));
+    const restarting = [...this.state.preemption.restartHolds.values()].filter((hold) =>
+      isWithin(hold.role, role),
+    );
+    const cpus =
+      totalCpus(kept) +
+      totalCpus(restarting) +
+      unused +
+      heldBy(this.#open().filter((each) => isWithin(each.role, role)));
     const guarantee = guaranteeOf(this.state, role);
     checkProtected(cpus >= guarantee, "preemption takes a role below its guarantee", () => ({
       role,

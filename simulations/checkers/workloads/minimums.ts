@@ -5,7 +5,7 @@ import type { Event } from "../../../src/state/events.ts";
 import { idOf, minimumOf, type Work } from "../../actors/users/objects.ts";
 import { type Check, createCheck } from "../check.ts";
 import { fitsAgents, suits } from "./room.ts";
-import type { ClusterView, SeenTask } from "./view.ts";
+import { type ClusterView, isSame, type SeenTask } from "./view.ts";
 
 const checkKept: Check = createCheck("minimum-is-kept");
 const checkReturns: Check = createCheck("service-returns");
@@ -25,7 +25,7 @@ interface Outage {
   /** The definition that must start. */
   readonly work: Work;
   /** The number of tasks that ends the outage. */
-  readonly needed: number;
+  needed: number;
 }
 
 export class Minimums {
@@ -115,6 +115,8 @@ export class Minimums {
     const peers = view.tasksOf(work).filter(({ id }) => id !== task.id);
     if (isCurrent && task.preempted === undefined && fitsAgents(view, { work, together: 1, hostname }, peers))
       this.#expectReturn(task, work, "crash");
+    // The replacement of an old version may not fit, so earlier outages cannot count on it.
+    else for (const outage of this.#outages) if (isSame(outage.work, work)) outage.needed--;
   }
 
   #expectReturn({ id: taskId }: SeenTask, work: Work, cause: Outage["cause"]): void {

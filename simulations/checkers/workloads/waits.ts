@@ -134,8 +134,10 @@ export class Waits {
     const others = [...view.state.preemption.holds.values()].filter(
       (hold) => work.kind === "job" || !isSame(view.objectNamed(hold), work),
     );
-    const restarts = [...view.state.preemption.restartHolds.values()].filter(({ taskIds }) => !taskIds.some((id) => isSame(view.workOf(id), work)));
-return [...restarts, ...others.flatMap(({ role, parts }) => parts.map((part) => ({ ...part, role })))];
+    const restarts = [...view.state.preemption.restartHolds.values()].filter(
+      ({ taskIds }) => !taskIds.some((id) => isSame(view.workOf(id), work)),
+    );
+    return [...restarts, ...others.flatMap(({ role, parts }) => parts.map((part) => ({ ...part, role })))];
   }
 
   /** Counts each definition once. */

@@ -53,8 +53,8 @@ export function workloadsSwarm(seed: string, ticks: number, fixed: Partial<Featu
     frameworks: has.faults ? 2 : 1,
     faultEveryMs: drawFaults(random, has, base),
     // The adoption of an array does not fit into the small entries of the cluster world.
-log: has.restore && has.arrays ? { preallocateBytes: 0 } : base.log,
-raft: { ...base.raft, tickMs: 250, heartbeatMs: 250 },
+    log: has.restore && has.arrays ? { preallocateBytes: 0 } : base.log,
+    raft: { ...base.raft, tickMs: 250, heartbeatMs: 250 },
     snapshotIntervalEntries: has.faults || has.failovers ? 200 : 10_000,
     workload: { ...base.workload, launchFailure: has.faults ? base.workload.launchFailure : 0 },
     spec: { ...base.spec, replicas: 1 },
