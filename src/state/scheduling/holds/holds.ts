@@ -215,6 +215,8 @@ export class Holds {
         return (
           demand.priority > priority || (this.of(other) !== undefined && compareInRole(other, waiting) < 0)
         );
+      // A role that waits for its quota leaves the agents to the others.
+      if (this.of(other)?.awaitsQuota === true) return false;
       const isAhead =
         hasFairShare(this.#shares, role, demand.role) && ledger.compareShares(demand.role, role) < 0;
       return isAhead && this.of(waiting) === undefined;
