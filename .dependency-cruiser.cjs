@@ -191,7 +191,11 @@ module.exports = {
       name: "simulations-without-host",
       severity: "error",
       from: { path: "^simulations/" },
-      to: { path: "^src/(host|cli)/" },
+      // The simulated clusters take their settings from the same source as real ones.
+      to: {
+        path: "^src/(host|cli)/",
+        pathNot: "^src/host/(setup/new-cluster|config/agent-(resources|removal-limit))\\.ts$",
+      },
     },
   ],
   options: {

@@ -14,6 +14,7 @@ import {
   nameOf,
   objectOf,
   SHOP,
+  trainingRoles,
   type UserObject,
   VOLUME,
   type Waiting,
@@ -39,11 +40,6 @@ const ARRAY_TASKS = 5_000;
 const ARRAY_RUN_MS = [30_000, 30_000, 3_600_000];
 /** These jobs have large tasks, or are gangs. */
 const TRAINING = "train";
-
-/** The roles that run only jobs. */
-export function trainingRoles(areNested: boolean): readonly string[] {
-  return areNested ? ["ml/vision", "ml/speech"] : ["vision", "speech"];
-}
 
 export class JobsUser extends User<RunningJobs> {
   readonly store = JOBS;
@@ -80,7 +76,7 @@ export class JobsUser extends User<RunningJobs> {
       const work = this.options.view.workIn(run.work.env);
       const missing = run.work.instances - live - finished;
       if (work === undefined || missing === 0 || run.stopping !== undefined) return [];
-      return work.gang && live > 0 ? [] : { work, together: work.gang ? missing : 1 };
+      return work.gang && live > 0 ? [] : { work, together: work.gang ? run.work.instances : 1 };
     });
   }
 

@@ -69,6 +69,11 @@ export interface Waiting {
   readonly replaces?: string | undefined;
 }
 
+/** The roles that run only jobs. */
+export function trainingRoles(areNested: boolean): readonly string[] {
+  return areNested ? ["ml/vision", "ml/speech"] : ["vision", "speech"];
+}
+
 export function objectOf(
   kind: UserObject["kind"],
   role: string,

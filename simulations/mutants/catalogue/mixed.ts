@@ -2,6 +2,8 @@
 import type { Edit, Mutant } from "../mutant.ts";
 
 const FEATURES: Readonly<Record<string, Mutant["features"]>> = {
+  "36b": { arrays: false, teams: false },
+  "37c": { arrays: false, teams: false },
   "37d": { clockSteps: false, arrays: false },
   "36d": { arrays: false },
   "38a": { clockSteps: true, arrays: false },
@@ -20,7 +22,7 @@ function mutant(id: string, seed: number, why: string, ...edits: readonly Edit[]
 export const MIXED_MUTANTS: readonly Mutant[] = [
   mutant(
     "36a",
-    6,
+    1,
     "The frameworks adopt nothing, and kill the tasks that were launched after the backup.",
     edit(
       "frameworks/runtime/adoption",
@@ -36,7 +38,7 @@ export const MIXED_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "36c",
-    9,
+    1,
     "A named volume that was created after the backup is not adopted, so an empty one takes its name.",
     edit(
       "state/restore/adopt-volumes",
@@ -52,13 +54,13 @@ export const MIXED_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "37a",
-    6,
+    1,
     "Revisions continue at the backup's.",
     edit("state/restore/decide", "skip(state.eventCount + 1, REVISIONS_PER_MS_MAX)", "state.eventCount + 1"),
   ),
   mutant(
     "37b",
-    6,
+    1,
     "Offer ids continue at the backup's.",
     edit("state/restore/decide", "offers: skip(offers, REVISIONS_PER_MS_MAX)", "offers"),
   ),
@@ -76,7 +78,7 @@ export const MIXED_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "38a",
-    23,
+    19,
     "Backoffs and deadlines follow the wall clock.",
     edit("frameworks/runtime/steady-time", "Math.round(clock.monotonicMs() + offsetMs)", "clock.wallMs()"),
   ),
@@ -88,7 +90,7 @@ export const MIXED_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "39a",
-    6,
+    1,
     "A request is acknowledged before its step is persisted.",
     edit(
       "frameworks/runtime/driver",
@@ -98,7 +100,7 @@ export const MIXED_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "40a",
-    2,
+    1,
     "A job's task that has succeeded is retried.",
     edit("frameworks/jobs/core/status-updates", 'phase: "succeeded"', 'phase: "waiting"'),
   ),
@@ -119,13 +121,13 @@ export const MIXED_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "41a",
-    6,
+    2,
     "Docker launches the containers of all namespaces in the default role.",
     edit("frameworks/docker/core/step", 'namespace === "" ? "*" : namespace', '"*"'),
   ),
   mutant(
     "41b",
-    17,
+    1,
     "A job's run that waits at its namespace's limit blocks the later runs of all namespaces.",
     edit(
       "frameworks/jobs/core/offers",

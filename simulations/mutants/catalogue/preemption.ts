@@ -23,7 +23,7 @@ function mutant(id: string, seed: number, why: string, ...edits: readonly Edit[]
 export const PREEMPTION_MUTANTS: readonly Mutant[] = [
   mutant(
     "27a",
-    8,
+    127,
     "Victims are killed although the demand was withdrawn during their notice.",
     edit("grants/advance", 'if (!isWanted) return "withdrawn";', ""),
   ),
@@ -32,23 +32,23 @@ export const PREEMPTION_MUTANTS: readonly Mutant[] = [
     9,
     "Victims are killed although they free only a part of what the task needs.",
     edit("victims/victims", "acceptsLess && chosen.length > 0", "chosen.length > 0"),
-    edit("grants/advance", "checkRoom(own, unused, victims.get(agentId) ?? []);", ""),
+    edit("grants/advance", "checkRoom(own, unused, victims.get(agentId) ?? [], keptOn(agentId));", ""),
   ),
   mutant(
     "28a",
-    3,
+    66,
     "The allocator offers freed resources to any framework.",
     edit("shares/lending", "isOffered(state, each) ? [] : each.held", "[]"),
   ),
   mutant(
     "29a",
-    11,
+    48,
     "A role below its fair share preempts even if that leaves the victim's role with a lower share.",
     edit("shares/claimant", '/ other.weight ? "share" : null', "/ other.weight ? null : null"),
   ),
   mutant(
     "30a",
-    8,
+    119,
     "A guarantee entitles a role to preempt only while the role uses none of it.",
     edit(
       "shares/claimant",
@@ -58,13 +58,13 @@ export const PREEMPTION_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "31a",
-    31,
+    127,
     "A new leader drops the holds of frameworks that have not resubscribed yet.",
     edit("grants/advance", "demandKey !== null && !isAway &&", "demandKey !== null &&"),
   ),
   mutant(
     "32a",
-    3,
+    119,
     "A role's guarantee does not protect its tasks.",
     edit("shares/claimant", 'lacking))) return "guarantee";', "lacking))) return null;"),
   ),
@@ -72,6 +72,10 @@ export const PREEMPTION_MUTANTS: readonly Mutant[] = [
     "32b",
     1,
     "A budget allows one victim too many.",
-    edit("shares/budgets", ">= counter.minHealthy", ">= counter.minHealthy - 1"),
+    edit(
+      "shares/budgets",
+      "|| counter.healthy >= counter.minHealthy",
+      "|| counter.healthy >= counter.minHealthy - 1",
+    ),
   ),
 ];

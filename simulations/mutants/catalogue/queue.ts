@@ -20,7 +20,7 @@ function mutant(id: string, seed: number, why: string, ...edits: readonly Edit[]
 export const QUEUE_MUTANTS: readonly Mutant[] = [
   mutant(
     "27c",
-    1,
+    11,
     "Victims are killed for a part of a gang.",
     edit(
       "victims/room",
@@ -31,25 +31,25 @@ export const QUEUE_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "42a",
-    1,
+    41,
     "A blocked demand gets no hold.",
     edit("holds/holds", "|| demand.wait === undefined) return;", "|| demand.count > 0) return;"),
   ),
   mutant(
     "43a",
-    2,
+    298,
     "A hold waits for ever for a task that has no time limit.",
     edit("holds/plan", "? halfWaitMs : timeoutMs)) return null;", "? halfWaitMs : Infinity)) return null;"),
   ),
   mutant(
     "44a",
-    1,
+    18,
     "The tasks of a gang are preempted one by one.",
     edit("shares/ledger", "if (task.terms?.gang === undefined) return undefined;", "return undefined;"),
   ),
   mutant(
     "45a",
-    1,
+    273,
     "Held resources are lent to any task that has a time limit.",
     edit(
       "holds/holds",

@@ -2,8 +2,7 @@
 import type { Random } from "../../../src/kernel/ports.ts";
 import { between, chance, pick, seededRandom } from "../../../src/kernel/random.ts";
 import type { RoleSpec } from "../../../src/testkit/types.ts";
-import { trainingRoles } from "../../actors/users/jobs.ts";
-import { LAB, SHOP } from "../../actors/users/objects.ts";
+import { LAB, SHOP, trainingRoles } from "../../actors/users/objects.ts";
 import type { FaultKind, SimOptions } from "../cluster/options.ts";
 import { type KubernetesOptions, kubernetesSwarm } from "../kubernetes/options.ts";
 import { SETUP_POLICY, SETUP_SETTINGS } from "../setup-settings.ts";
