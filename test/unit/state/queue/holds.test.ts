@@ -27,6 +27,15 @@ describe("a 3-CPU task beside a stream of 1-CPU tasks", () => {
     expect(lab.starts("large")[0]).toBeLessThan(25);
   });
 
+  it("starts although a role with a lower share waits at its limit", async () => {
+    const lab = new Lab({ cpus: [5], roles: { b: { limits: { cpus: 1 } } } });
+    await lab.job("limited", 200, { role: "b", instances: 5 });
+    await lab.stream("a");
+    await lab.job("large", 5, { cpus: 3 });
+    await lab.run(30);
+    expect(lab.starts("large")[0]).toBeLessThan(25);
+  });
+
   it("starts as an instance of a service", async () => {
     const lab = new Lab({ cpus: [4] });
     await lab.stream("b");
