@@ -141,6 +141,7 @@ class Changes {
   }
 
   #onKill(task: Task, { restart: needed, restartOn }: Partial<Extract<Command, { kind: "kill" }>>): void {
+    if (task.holdsResources && task.kill === null) this.#endCrashLoop(task);
     const hold = needed === undefined ? this.#known(task) : this.#holdFor(task);
     if (hold === undefined) return;
     if (needed === undefined) {
@@ -160,6 +161,7 @@ class Changes {
     // The other tasks of a task group continue after one has finished.
     const isRunning = (each: Task) => each.holdsResources && !this.#ended.has(each);
     if (taskState === "TASK_FINISHED" && membersOf(this.#state, task).some(isRunning)) return;
+    this.#endCrashLoop(task);
     const hold = this.#holdFor(task);
     if (hold === undefined) return;
     const { now } = this.#context;
@@ -176,6 +178,15 @@ class Changes {
     const since = (isYoung ? this.#recentCrash(key)?.since : undefined) ?? now;
     this.#loops.set(key, { kind: "CrashRecorded", loop: { key, since, failedAt: now } });
     return since;
+  }
+
+  /** A relaunched task that has run for long enough ends its group's crash loop, however the task ends. */
+  #endCrashLoop({ frameworkId, role, wire, terms }: Task): void {
+    const { now } = this.#context;
+    if (now - (terms?.relaunchedAt ?? now) <= CRASH_LOOP_RUN_MS_MAX) return;
+    const group = restartGroupOf(wire);
+    const loop = group === undefined ? undefined : this.#recentCrash(groupKey({ frameworkId, role, group }));
+    if (loop !== undefined) this.#loops.set(loop.key, { kind: "CrashRecorded", loop, isOver: true });
   }
 
   #recentCrash(key: string): CrashLoop | undefined {

@@ -43,15 +43,15 @@ export const RESTART_EVENTS = {
   },
   CrashRecorded: {
     ...COMMON,
-    evolve: ({ preemption: { crashLoops }, time }, { loop }) => {
+    evolve: ({ preemption: { crashLoops }, time }, { loop, isOver }) => {
       crashLoops.delete(loop.key);
-      crashLoops.set(loop.key, loop);
+      if (isOver !== true) crashLoops.set(loop.key, loop);
       for (const { key, failedAt } of crashLoops.values()) {
         if (crashLoops.size <= CRASH_LOOPS_MAX && time - failedAt < CRASH_LOOP_RESET_MS) return;
         crashLoops.delete(key);
       }
     },
-    text: ({ loop }) => `${quote(loop.key)} since ${timeText(loop.since)}`,
+    text: ({ loop, isOver }) => `${quote(loop.key)} since ${timeText(loop.since)}${isOver ? " is over" : ""}`,
     onWallClock: ({ loop, ...event }, toWall) => ({
       ...event,
       loop: { ...loop, since: toWall(loop.since), failedAt: toWall(loop.failedAt) },

@@ -60,8 +60,8 @@ export type RestartEvent =
   /** Adds holds, or replaces those with the same keys. */
   | { readonly kind: "RestartHoldsPlaced"; readonly holds: readonly RestartHold[] }
   | { readonly kind: "RestartHoldsReleased"; readonly releases: readonly RestartRelease[] }
-  /** A task has ended without a KILL. */
-  | { readonly kind: "CrashRecorded"; readonly loop: CrashLoop }
+  /** A task has ended without a KILL. With `isOver`, a relaunched task has instead run long enough to end the loop. */
+  | { readonly kind: "CrashRecorded"; readonly loop: CrashLoop; readonly isOver?: true }
   /** Follows launches in groups with a recent failure. Other tasks know only the wall-clock time of their launch. */
   | {
       readonly kind: "TasksRelaunched";
