@@ -33,7 +33,7 @@ import { overview } from "./views/overview.ts";
 import { type ListQuery, paginate } from "./views/paginate.ts";
 import { POOL_VIEWS } from "./views/pool/lists.ts";
 import { problemsView } from "./views/problems.ts";
-import { permanentReasonOf } from "./views/queue/environment.ts";
+import { closedReasonOf, permanentReasonOf } from "./views/queue/environment.ts";
 import {
   BUILT_IN_FRAMEWORKS,
   findPendingWorkload,
@@ -255,7 +255,10 @@ async function placement(
   if (filter?.canViewRole(demand.value.role ?? "*") === false)
     return { status: 403, value: "You may not view the task's role" };
   return await renderAt(historyReader, at, ({ state }) => ({
-    reason: permanentReasonOf(state, { demand: demand.value }) ?? null,
+    reason:
+      permanentReasonOf(state, { demand: demand.value }) ??
+      closedReasonOf(state, { demand: demand.value }) ??
+      null,
   }));
 }
 

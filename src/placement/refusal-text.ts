@@ -18,6 +18,7 @@ export function sentenceOf({ cause, remedy }: Explanation): string {
 }
 
 export const WAIT_OR_ADD_AGENT = "wait for tasks to end, or add an agent";
+export const RAISE_LIMIT = "ask a cluster operator to raise the limit";
 
 /** Explains why a task fits on no agent. @param obstacle undefined if there is no agent */
 export function explainObstacle(obstacle: Obstacle | undefined): Explanation {
@@ -30,12 +31,13 @@ export function explainObstacle(obstacle: Obstacle | undefined): Explanation {
   };
 }
 
-function pinnedRemedyOf({ refusal: { kind }, isPermanent, site }: Obstacle): string | undefined {
+function pinnedRemedyOf({ refusal, isPermanent, site }: Obstacle): string | undefined {
+  const { kind } = refusal;
   if (kind === "resource" || kind === "dynamic-ports" || kind === "gpu-reserve")
     return isPermanent ? "request less" : "wait for tasks there to end, or stop one";
   if (kind === "constraint" || kind === "peers") return "change the constraint";
   if (kind === "deactivated" || kind === "draining") return `run tepui agents reactivate ${site.hostname}`;
-  if (kind === "maintenance") return "wait for the maintenance to end";
+  if (kind === "maintenance" && refusal.endMs === null) return "wait for the maintenance to end";
   return kind === "disconnected" || kind === "cannot-launch" ? "repair that agent" : undefined;
 }
 
@@ -85,7 +87,7 @@ function causeOf({ refusal, isPermanent, isNarrowed, site }: Obstacle): string {
   }
 }
 
-function remedyOf({ refusal, isPermanent, site }: Obstacle): string {
+export function remedyOf({ refusal, isPermanent, site }: Obstacle): string {
   switch (refusal.kind) {
     case "other-agent":
       return "tepui agents list shows the agents";

@@ -2,7 +2,7 @@
 import { PLACEMENT_LABEL } from "../../kernel/declarations/placement.ts";
 import type { AgentId, RoleName } from "../../kernel/ids.ts";
 import type { Refusal } from "../../placement/refusal.ts";
-import { amountText, refusalText, unmetText } from "../../placement/refusal-text.ts";
+import { amountText, RAISE_LIMIT, refusalText, remedyOf, unmetText } from "../../placement/refusal-text.ts";
 import type { Agent } from "../model.ts";
 import { REFUSALS_LISTED_MAX } from "../named-volumes/limits.ts";
 import { hasPort } from "./tasks.ts";
@@ -25,10 +25,15 @@ export function quotaMessage({ kind, role, name, needed, available }: QuotaRefus
   return `The tasks need ${amountText(name, needed)}, and ${cause} ${amountText(name, available)}`;
 }
 
-export function refusalMessage({ spec }: Agent, refusal: AdmissionRefusal | null): string | null {
+export function quotaRemedy({ kind }: QuotaRefusal): string {
+  return `request less, or ${kind === "limit" ? RAISE_LIMIT : "add an agent"}`;
+}
+
+export function refusalMessage({ id, spec }: Agent, refusal: AdmissionRefusal | null): string | null {
   if (refusal === null) return null;
   const agent = `Agent ${spec.hostname}`;
   const noRoom = `${agent} has no room for the tasks:`;
+  const site = { agentId: id, hostname: spec.hostname };
   switch (refusal.kind) {
     case "resource":
       return `${noRoom} they need ${amountText(refusal.name, refusal.needed)}, and it has ${amountText(refusal.name, refusal.available)} free`;
@@ -41,7 +46,7 @@ export function refusalMessage({ spec }: Agent, refusal: AdmissionRefusal | null
     case "other-agent":
       return `The tasks may not run on agent ${spec.hostname}: one is tied to another machine, for example by a bind mount or a persistent volume`;
     case "constraint":
-      return `The tasks may not run on agent ${spec.hostname}: the constraint ${unmetText(refusal)} is not met`;
+      return `The tasks may not run on agent ${spec.hostname}: the constraint ${unmetText(refusal)} is not met; ${remedyOf({ refusal, site, isPermanent: true })}`;
     case "volume-peer":
       return `${agent} has the volume of another replica, and they must be apart`;
     case "invalid-label":
@@ -49,7 +54,7 @@ export function refusalMessage({ spec }: Agent, refusal: AdmissionRefusal | null
     case "too-complex":
       return "The tasks' constraints take too long to evaluate (VOLUME_PLACEMENT_WORK_MAX)";
     default:
-      return `${agent} is ${refusalText(refusal)}`;
+      return `${agent} is ${refusalText(refusal)}; ${remedyOf({ refusal, site, isPermanent: false })}`;
   }
 }
 

@@ -3,7 +3,7 @@ import type { AgentId, Millis } from "../../kernel/ids.ts";
 import type { Agent, ClusterState, Task } from "../model.ts";
 import { findNamedVolume } from "../named-volumes/model.ts";
 import { Fit } from "./fit.ts";
-import { listRefusals, quotaMessage, type Refusals, refusalMessage } from "./refusals.ts";
+import { listRefusals, quotaMessage, quotaRemedy, type Refusals, refusalMessage } from "./refusals.ts";
 import type { Launch } from "./tasks.ts";
 
 export interface Replacement extends Launch {
@@ -26,7 +26,8 @@ export function selectReplacementAgent(
   const { tasks, replaced, agentId, excludedAgentIds } = replacement;
   const fit = new Fit(state, wall, replacement);
   const overQuota = fit.checkQuota();
-  const error = overQuota === null ? findMovingVolume(state, replaced) : quotaMessage(overQuota);
+  if (overQuota !== null) return `${quotaMessage(overQuota)}; ${quotaRemedy(overQuota)}`;
+  const error = findMovingVolume(state, replaced);
   if (error !== null) return error;
   const own = new Set(replaced.map((task) => task.agentId));
   const agents = (agentId === null ? [...state.agents.keys()] : [agentId]).flatMap((id) =>

@@ -196,7 +196,9 @@ test("a replacement may use what the old task frees, within its role's quota", (
   cluster.do({ kind: "update-quotas", quotas: [{ role: old.role, quota }], force: true });
   expect([select(800), select(801)]).toEqual([
     agentId,
-    expect.stringContaining("quota of role dev leaves 800 MB"),
+    expect.stringContaining(
+      "quota of role dev leaves 800 MB of memory; request less, or ask a cluster operator",
+    ),
   ]);
   cluster.do({ kind: "move-volume", ...named("db"), agentId: addAgent() });
   expect(select(800)).toContain('Volume "db" is moving');
@@ -243,7 +245,7 @@ describe.each([ROLLBACK_FORMAT, FORMAT_VERSION])("at format %i, a replacement is
       kind: "update-maintenance-schedule",
       windows: [{ machines: [{ hostname: "host" }], unavailability }],
     });
-    const refused = "Agent host is in maintenance";
+    const refused = expect.stringMatching(/^Agent host is in maintenance; wait until \S+Z, or end the/);
     expect([8, 9.5, 15, 20].map((at) => check("mem:100", {}, at * 60_000))).toEqual([
       "passed",
       refused,

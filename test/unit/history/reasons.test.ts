@@ -10,6 +10,7 @@ import { queueView } from "../../../src/history/index.ts";
 import { diagnoseByName } from "../../../src/history/views/diagnoses.ts";
 import { problemsView } from "../../../src/history/views/problems.ts";
 import {
+  closedReasonOf,
   createDiagnosisEnvironment,
   permanentReasonOf,
 } from "../../../src/history/views/queue/environment.ts";
@@ -202,3 +203,20 @@ test.each([false, true])(
     expect(causes).toEqual([{ kind: "container-state", message: expect.stringMatching(message) }]);
   },
 );
+
+test("maintenance of every suitable agent decides before a limit, and a dry run reports it", () => {
+  const cluster = new PreemptingCluster();
+  const [agentId, shop] = [cluster.cpuAgent(4), cluster.team("shop")];
+  cluster.run(shop, agentId, { a: 1 });
+  cluster.quota("shop", {}, { cpus: 1 });
+  cluster.request(shop, { demands: [demand("shop", 1, { agentId })] });
+  const dryRun = () => closedReasonOf(cluster.state, { demand: { resources: { cpus: 4 } } })?.text;
+  expect([...messagesOf(cluster.state), dryRun()]).toEqual([expect.stringContaining("its limit"), undefined]);
+  const unavailability = { start: 0n, duration: 86_400_000_000_000n };
+  cluster.do({
+    kind: "update-maintenance-schedule",
+    windows: [{ machines: [{ hostname: "host" }], unavailability }],
+  });
+  const closed = expect.stringContaining("in maintenance; wait until 1970-01-02T00:00:00Z");
+  expect([...messagesOf(cluster.state), dryRun()]).toEqual([closed, closed]);
+});

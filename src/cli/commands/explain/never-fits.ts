@@ -9,11 +9,13 @@ import { printNotice } from "../../output/terminal.ts";
 /**
  * Only warns, because the missing agent may be added later.
  * @param tasks by the name of their workload
+ * @param isDryRun also warns if every suitable agent is out of service
  * @returns the fields for `--json`
  */
 export async function warnOfNeverFitting(
   masters: readonly string[],
   tasks: readonly (readonly [string, Demand])[],
+  isDryRun = false,
 ) {
   const neverFits: { readonly name: string; readonly reason: WaitReason }[] = [];
   for (const [name, demand] of tasks) {
@@ -21,9 +23,9 @@ export async function warnOfNeverFitting(
     // Older masters lack the route.
     const response = await queryLeader(path, { masters, deadlineMs: performance.now() }).catch(() => ({}));
     const { reason } = response as { readonly reason?: WaitReason | null };
-    if (!reason) continue;
-    printNotice(`Warning: ${name} cannot start: ${reason.text}`);
-    neverFits.push({ name, reason });
+    if (!reason || !(reason.isPermanent || isDryRun)) continue;
+    printNotice(`Warning: ${name} cannot start${reason.isPermanent ? "" : " now"}: ${reason.text}`);
+    if (reason.isPermanent) neverFits.push({ name, reason });
   }
   return neverFits.length === 0 ? {} : { neverFits };
 }

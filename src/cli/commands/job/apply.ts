@@ -19,7 +19,7 @@ import { createServicesClient, formatValidationError, type ServicesClient } from
 import { jsonSetting, type ServiceFlags, serviceSettings } from "../../flags/client-settings.ts";
 import { withSettings } from "../../flags/settings.ts";
 import { MultiError } from "../../output/multi-error.ts";
-import { print, printJson } from "../../output/terminal.ts";
+import { print, printJson, printNotice } from "../../output/terminal.ts";
 import { warnOfNeverFitting } from "../explain/never-fits.ts";
 import { type Fields, readDefinitions } from "../service/definition-files.ts";
 import { requireNewFields } from "../service/new-fields.ts";
@@ -71,7 +71,8 @@ function toDesiredJob(body: Fields, location: string): DesiredJob {
 
 async function applyJobs(desired: readonly DesiredJob[], flags: ApplyFlags): Promise<void> {
   const client = await createServicesClient(flags);
-  const before = new Map((await fetchJobs(client)).map((job) => [job.id, definitionFields(job)]));
+  const existing = await fetchJobs(client);
+  const before = new Map(existing.map((job) => [job.id, definitionFields(job)]));
   const namespaces = parseNamespaces(await client.get<NamespacesInfo>("/v2/info"));
   const jobs = admitAll(desired, namespaces).map((job) =>
     preserveIntervalStart(job, before.get(job.definition.id)),
@@ -82,6 +83,7 @@ async function applyJobs(desired: readonly DesiredJob[], flags: ApplyFlags): Pro
   const warnings = await warnOfNeverFitting(
     flags.master,
     jobs.map(({ definition: { id, run } }) => [jobName(id), describeRun(id, run)]),
+    flags.dryRun,
   );
   if (flags.dryRun !== true) {
     for (const id of sortByDependencies(jobs.map(({ definition }) => definition))) {
@@ -89,6 +91,7 @@ async function applyJobs(desired: readonly DesiredJob[], flags: ApplyFlags): Pro
       if (job !== undefined && changed.has(id)) await send(client, job, before.has(id));
     }
   }
+  for (const notice of activeRunNotices(existing, changes)) printNotice(notice);
   if (flags.json === true) return printJson({ ...preview, ...warnings });
   const lines =
     flags.dryRun === true
@@ -100,6 +103,21 @@ async function applyJobs(desired: readonly DesiredJob[], flags: ApplyFlags): Pro
       nextRunLines(schedules, Date.now()).map((line) => `${jobName(id)}: ${line}`),
     );
   print([...lines, ...nextRuns]);
+}
+
+/** A run keeps the definition with which it was started, even while it waits. */
+export function activeRunNotices(
+  jobs: readonly { readonly id: string; readonly activeRuns?: readonly unknown[] }[],
+  changes: readonly SpecChange[],
+): readonly string[] {
+  const active = new Set(jobs.flatMap(({ id, activeRuns = [] }) => (activeRuns.length > 0 ? id : [])));
+  return changes
+    .filter(({ id, fields }) => active.has(id) && fields.some(({ field }) => field.startsWith("run.")))
+    .map(({ id }) => jobName(id))
+    .map(
+      (name) =>
+        `${name}: waiting and running runs keep the old definition; to replace them, run tepui job stop ${name}, then tepui job start ${name}`,
+    );
 }
 
 /** @throws MultiError with all jobs that violate a rule of their namespace */

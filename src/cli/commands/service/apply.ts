@@ -67,6 +67,7 @@ export async function applyItems(items: readonly DefinitionItem[], flags: ApplyF
     changed
       .filter((spec) => instanceCountOf(spec) > 0)
       .map((spec) => [spec.definition.id, describeInstance(spec, undefined)]),
+    flags.dryRun,
   );
   for (const spec of changed)
     await confirmWriters(current.desired.specs.get(spec.definition.id), spec, flags);

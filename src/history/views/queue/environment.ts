@@ -13,7 +13,13 @@ import type { ClusterState } from "../../../state/model.ts";
 import { scarceRoomOn } from "../../../state/named-volumes/agent-share.ts";
 import { volumeStatus } from "../../../state/named-volumes/model.ts";
 import { topLevelRole } from "../../../state/namespaces/held.ts";
-import { absenceOf, statedWork, type Work } from "../../../state/scheduling/reports/agent-reasons.ts";
+import {
+  absenceOf,
+  agentReasons,
+  areAllClosed,
+  statedWork,
+  type Work,
+} from "../../../state/scheduling/reports/agent-reasons.ts";
 import { verdictOn, withVerdict } from "../../../state/scheduling/reports/demand-report.ts";
 import { Explainer } from "../../../state/scheduling/reports/explainer.ts";
 import { DEMANDS_EXPLAINED_MAX, visibleDemands } from "../../../state/scheduling/reports/report.ts";
@@ -80,6 +86,13 @@ export function permanentReasonOf(
   const { work, volumes } = workOf(state, task);
   const reason = work === undefined ? volumeReason(volumes) : explainer.permanentReason(work);
   return reason?.isPermanent ? reason : undefined;
+}
+
+/** Returns why the task cannot start for now, if every suitable agent is out of service. */
+export function closedReasonOf(state: ClusterState, task: WaitingTask): WaitReason | undefined {
+  const { work } = workOf(state, task);
+  const reasons = work === undefined ? [] : agentReasons(unfilteredState(state), work);
+  return areAllClosed(reasons) ? reasons[0] : undefined;
 }
 
 /** Also returns the task's volumes that exist. `work` is undefined if no agent can mount them. */

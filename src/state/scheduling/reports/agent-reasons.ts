@@ -86,6 +86,12 @@ export function agentReasons(
   });
 }
 
+/** Whether every suitable agent is out of service. @param reasons the result of `agentReasons` */
+export function areAllClosed([first]: readonly WaitReason[]): boolean {
+  if (first?.kind !== "agent-excluded") return first?.kind === "agent-unreachable";
+  return first.refusal !== "gpu-reserve" && first.refusal !== "excluded";
+}
+
 /** Returns why the agents could not run the whole gang, even if they were empty. */
 export function gangReason(state: ClusterState, work: Work): WaitReason | undefined {
   if (work.gang === undefined) return undefined;

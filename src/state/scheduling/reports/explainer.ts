@@ -1,10 +1,11 @@
 // Decides the one reason why work waits. The first of these that applies is the cause:
 //
 //   1. what would remain in an empty cluster: a constraint, the agents' size, or a limit that the work alone exceeds
-//   2. a limit that its namespace or role has reached, or grants that its framework did not use
-//   3. a hold for other work or for its restart, without which it would fit
-//   4. the refusal of the agent that comes closest
-//   5. the guarantees of other roles
+//   2. that every suitable agent is out of service
+//   3. a limit that its namespace or role has reached, or grants that its framework did not use
+//   4. a hold for other work or for its restart, without which it would fit
+//   5. the refusal of the agent that comes closest
+//   6. the guarantees of other roles
 //
 // If the master already preempts or holds resources for the work, that is the remedy. The rest are details.
 
@@ -25,7 +26,14 @@ import { reportedUnusedGrants } from "../demand/unused-grants.ts";
 import { REASON_WORK, REASONS_WORK_MAX } from "../limits.ts";
 import type { Demand } from "../model.ts";
 import { ANY_TASK, type Waiting } from "../shares/waiting.ts";
-import { agentReasons, candidatesOf, gangReason, statedWork, type Work } from "./agent-reasons.ts";
+import {
+  agentReasons,
+  areAllClosed,
+  candidatesOf,
+  gangReason,
+  statedWork,
+  type Work,
+} from "./agent-reasons.ts";
 import { reportWait } from "./queue-report.ts";
 import type { WaitReport } from "./queue-report-model.ts";
 import { QueueView } from "./queue-view.ts";
@@ -106,13 +114,17 @@ export class Explainer {
 
   #temporaryReasons(work: Work, waiting: Waiting | undefined, place: WaitReport | undefined): WaitReasons {
     const [limit, refusals] = [limitReason(this.#whole, work), agentReasons(this.#whole, work)];
+    const count = waiting && place && this.#countLimit(waiting, place);
+    const atCount = count ? queueReason("at-limit", count) : undefined;
+    const reached = atCount ?? limit;
+    const closed = reached && areAllClosed(refusals) ? joined([...refusals, reached]) : undefined;
+    if (closed !== undefined) return closed;
     if (waiting === undefined || place === undefined) return joined([limit, ...refusals]) ?? [NOT_OFFERED];
-    const count = this.#countLimit(waiting, place);
-    if (count !== null) return [queueReason("at-limit", count)];
+    if (atCount !== undefined) return [atCount];
     const unused = this.#unusedGrants(waiting, place);
     if (unused !== undefined) return refusals.reduce<WaitReasons>(withDetail, [unused]);
     const restart = this.view.restartHoldAgainst(waiting);
-    if (restart !== undefined) return [restartHoldReason(this.#state, restart)];
+    if (restart !== undefined) return [restartHoldReason(this.#state, restart, this.view.isAtLimit(waiting))];
     const inQueue = queueReason(place.kind, place.text);
     const isBlocked = place.kind === "held" || place.kind === "backs-off";
     const causes =

@@ -101,7 +101,15 @@ export class QueueView {
     this.#work += 2 * others.length;
     const onAgent = others.find(({ agentId }) => agentIds.includes(agentId));
     const inRole = others.find(({ role }) => topOf(role) === topOf(waiting.demand.role));
-    return agentIds.length === 0 ? undefined : (onAgent ?? inRole ?? others[0])?.hold;
+    if (agentIds.length === 0) return undefined;
+    return ((this.isAtLimit(waiting) ? inRole : onAgent) ?? inRole ?? others[0])?.hold;
+  }
+
+  /** Whether the next task would exceed a limit. The restart holds of other work count as used. */
+  isAtLimit(waiting: Waiting): boolean {
+    return this.shares.ledger.restarts.lend(waiting, () =>
+      this.searchFor(waiting).claimant.debts.some(({ cause }) => cause === "limit"),
+    );
   }
 
   reasonOf(waiting: Waiting): QueueStatus {

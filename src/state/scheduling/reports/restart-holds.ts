@@ -1,6 +1,6 @@
 // Describes restart holds, for `tepui queue` and as the reason why other work waits.
 import { type WaitReason, waitReason } from "../../../placement/reason.ts";
-import { timeText, WAIT_OR_ADD_AGENT } from "../../../placement/refusal-text.ts";
+import { RAISE_LIMIT, timeText, WAIT_OR_ADD_AGENT } from "../../../placement/refusal-text.ts";
 import type { ClusterState } from "../../model.ts";
 import { canViewWork, unfilteredState } from "../../visibility/unfiltered.ts";
 import { toWallTime } from "../../wall-time.ts";
@@ -19,8 +19,10 @@ export function reportRestartHold(state: ClusterState, hold: RestartHold) {
   };
 }
 
-export function restartHoldReason(state: ClusterState, hold: RestartHold): WaitReason {
+export function restartHoldReason(state: ClusterState, hold: RestartHold, isAtLimit = false): WaitReason {
   const { name, until } = reportRestartHold(state, hold);
-  const cause = `the resources or the quota that it needs are held for the restart of ${name ?? "other work"} until ${timeText(until)}`;
-  return waitReason({ kind: "held-for-restart", name, until }, { cause, remedy: WAIT_OR_ADD_AGENT });
+  const what = isAtLimit ? "the quota that it needs is" : "the resources or the quota that it needs are";
+  const remedy = isAtLimit ? `wait for the role's tasks to end, or ${RAISE_LIMIT}` : WAIT_OR_ADD_AGENT;
+  const cause = `${what} held for the restart of ${name ?? "other work"} until ${timeText(until)}`;
+  return waitReason({ kind: "held-for-restart", name, until }, { cause, remedy });
 }

@@ -1,6 +1,11 @@
 // The requests and previews of `tepui job apply`.
 import { expect, test } from "vitest";
-import { diffJob, preserveIntervalStart, summarizeJob } from "../../../../src/cli/commands/job/apply.ts";
+import {
+  activeRunNotices,
+  diffJob,
+  preserveIntervalStart,
+  summarizeJob,
+} from "../../../../src/cli/commands/job/apply.ts";
 import { job, schedule } from "../../frameworks/jobs/world.ts";
 
 test("an interval without a start time keeps its original start unless the interval changes", () => {
@@ -32,4 +37,13 @@ test("the preview summarizes a new job's command and schedule", () => {
     "3 tasks of true, on schedule 0 3 * * * (UTC)",
     "1 task of true, after /b",
   ]);
+});
+
+test("an update says that active runs keep the old definition", () => {
+  const notices = (field: string, activeRuns: readonly object[]) =>
+    activeRunNotices([{ id: "a", activeRuns }], [{ id: "a", kind: "changed", fields: [{ field }] }]);
+  expect(notices("run.cpus", [{}])).toEqual([
+    expect.stringContaining("job stop /a, then tepui job start /a"),
+  ]);
+  expect([notices("run.cpus", []), notices("description", [{}])]).toEqual([[], []]);
 });

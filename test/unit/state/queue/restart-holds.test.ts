@@ -243,3 +243,39 @@ test("the cluster's holds are bounded", () => {
   for (const id of ["second", "third"]) cluster.status(owner, id, "TASK_FAILED");
   expect(restartHolds.size).toBe(RESTART_HOLDS_MAX);
 });
+
+test.each([
+  [100_000, RESTART_HOLD_MS],
+  // Each launch takes a millisecond.
+  [30_000, RESTART_HOLD_MS - 30_002],
+])("after a crash and an update %i ms later, the next crash has a hold of %i ms", (ranMs, heldMs) => {
+  const { cluster, owner, agentId, wire, crash } = setUp();
+  crash();
+  cluster.run(owner, agentId, { second: 1 }, { wire });
+  cluster.tick(ranMs);
+  const restart = scalars({ cpus: 1 });
+  cluster.do({
+    kind: "kill",
+    frameworkId: owner,
+    taskId: asId("second"),
+    agentId: null,
+    policy: null,
+    restart,
+  });
+  cluster.stopKilled();
+  cluster.run(owner, agentId, { third: 1 }, { wire });
+  cluster.report(owner, "third", "TASK_FAILED");
+  const holds = [...cluster.state.preemption.restartHolds.values()];
+  expect(holds.map(({ since, until }) => until - since)).toEqual([heldMs]);
+});
+
+test.each([
+  [1, 1, /^the quota that it needs is held .* raise the limit$/],
+  [4, 9, /add an agent$/],
+])("the remedy for %i CPUs behind a hold, with a limit of %i", (cpus, limit, text) => {
+  const { cluster, other, crash } = setUp();
+  cluster.quota("shop", {}, { cpus: limit });
+  crash();
+  cluster.request(other, { demands: [demand("shop", cpus)] });
+  expect(queueView(cluster.state, cluster.state.wall, {}, String).rows[0]?.message).toMatch(text);
+});
