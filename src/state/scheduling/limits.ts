@@ -94,7 +94,7 @@ export const RIVALRY_MS = 3_000;
 /** An offer is left to its framework for this long, unless tasks are preempted on its agent. */
 export const OFFER_RESPONSE_MS = 3_000;
 /** A demand that has fit into unused resources for this long without a launch counts as blocked. */
-export const UNSERVED_MS_MAX = 60_000;
+export const UNSERVED_MS_MAX = 30_000;
 
 /** A backfilled task's time limit must end this long before the holder's start, which covers its launch. */
 export const BACKFILL_MARGIN_MS = 5_000;
