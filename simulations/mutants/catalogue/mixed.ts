@@ -66,7 +66,7 @@ export const MIXED_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "37c",
-    15,
+    19,
     "The frameworks number their tasks from the backup's counters.",
     edit("frameworks/runtime/survivors", "Math.ceil(revision / COUNTER_STEP) * COUNTER_STEP", "0"),
   ),

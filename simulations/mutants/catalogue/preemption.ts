@@ -29,7 +29,7 @@ export const PREEMPTION_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "27b",
-    9,
+    95,
     "Victims are killed although they free only a part of what the task needs.",
     edit("victims/victims", "acceptsLess && chosen.length > 0", "chosen.length > 0"),
     edit("grants/advance", "checkRoom(own, unused, victims.get(agentId) ?? [], keptOn(agentId));", ""),
@@ -70,7 +70,7 @@ export const PREEMPTION_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "32b",
-    1,
+    55,
     "A budget allows one victim too many.",
     edit(
       "shares/budgets",
