@@ -124,8 +124,8 @@ export class Kills {
   #checkDeclined(id: number): void {
     const { state, changes, nowMs } = this.#view;
     const grant = state.preemption.active.get(id);
-// The simulated SDK frameworks give any offer to their most urgent group, which the master may take for a refusal.
-if (grant !== undefined && this.#view.objectNamed(grant)?.kind === "group") return;
+    // The simulated SDK frameworks give any offer to their most urgent group, which the master may take for a refusal.
+    if (grant !== undefined && this.#view.objectNamed(grant)?.kind === "group") return;
     checkGrant(
       changes.isTouchedSince(nowMs - START_MS_MAX, "operator", "faults"),
       "a framework declines what it has asked for",
