@@ -95,6 +95,7 @@ export class DemandFit {
 
   /** Whether victims on the agent might stop too late for the task to start. */
   closesSoon(agentId: AgentId): boolean {
+    if (this.#state.maintenance.machines.size === 0) return false;
     return (
       imminentMaintenance(
         this.#state,

@@ -154,7 +154,9 @@ export class Planner {
     if (!placement.fitsInto(agent.total) || !placement.allows(agentId, agent)) return [];
     const seniors = this.#seniors.get(agentId) ?? [];
     const ends = inOrder([
-      ...occupancy.on(agentId).map((each) => ({ ...each, end: this.#endOf(each), isSenior: false })),
+      ...occupancy
+        .on(agentId)
+        .map((each) => ({ resources: each.resources, end: this.#endOf(each), isSenior: false })),
       ...seniors.map(({ hold, resources }) => ({ resources, end: this.#endOfHolder(hold), isSenior: true })),
     ]);
     this.work += occupancy.on(agentId).length;
@@ -269,7 +271,7 @@ function inOrder<Item extends { readonly end: Moment | null }>(
     .map(({ item, end }) => {
       const isOpenEnded = moment.isOpenEnded || end.isOpenEnded;
       moment = { at: end.at, knownAt: Math.max(moment.knownAt, end.knownAt), isOpenEnded };
-      return { ...item, moment };
+      return { moment, ...item };
     });
 }
 

@@ -15,6 +15,7 @@ import {
 } from "./model.ts";
 
 export function reviewRestartHolds(state: ClusterState, now: Millis): readonly RestartEvent[] {
+  if (state.preemption.restartHolds.size === 0) return [];
   const changed: RestartHold[] = [];
   const releases: RestartRelease[] = [];
   for (const holds of groupBy(state.preemption.restartHolds.values(), groupKey).values()) {
