@@ -54,6 +54,8 @@ export async function startAgentHttp(options: AgentHttpOptions): Promise<AgentHt
       [TUNNEL_PATH, VOLUME_COPY_PATH].includes(findRoute(request)),
   };
   const handle = (request: IncomingMessage, response: ServerResponse): void => {
+    // The agent has stopped, and only waits for its tunnels.
+    if (!server.listening) return void request.socket.destroy();
     route({ api, guard, open, throttle }, request, response).catch((error: unknown) => {
       options.logger.error("request failed", { path: request.url, error: String(error) });
       response.destroy();
@@ -88,12 +90,12 @@ function listen(server: Server, options: AgentHttpOptions): Promise<void> {
   });
 }
 
-function close(server: Server, tunnels: ReadonlySet<Socket>): Promise<void> {
-  return new Promise((resolve) => {
-    server.close(() => resolve());
-    server.closeAllConnections();
-    for (const socket of tunnels) closeUpgraded(socket);
-  });
+/** On a TLS port, `closeAllConnections` also closes upgraded connections, so the tunnels drain first. */
+async function close(server: Server, tunnels: ReadonlySet<Socket>): Promise<void> {
+  const closed = new Promise((resolve) => server.close(resolve));
+  await Promise.all([...tunnels].map(closeUpgraded));
+  server.closeAllConnections();
+  await closed;
 }
 
 interface Router {

@@ -24,9 +24,10 @@ const upgrades = new WeakSet<ServerResponse>();
 const portTunnels = new WeakSet<Socket>();
 
 /** For an agent that stops. A connection to a container's port first gets time to finish its request. */
-export function closeUpgraded(socket: Socket): void {
+export function closeUpgraded(socket: Socket): Promise<void> {
   if (portTunnels.has(socket)) setTimeout(() => socket.destroy(), TUNNEL_DRAIN_MS_MAX).unref();
   else socket.destroy();
+  return new Promise((resolve) => socket.once("close", () => resolve()));
 }
 
 /** Lets an upgrade request pass through the same authentication as any other. */

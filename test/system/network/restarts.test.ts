@@ -175,6 +175,19 @@ test.each(["SIGTERM", "SIGKILL"] as const)("the agents are down after %s, and re
   expect(await failures()).toEqual([]);
 });
 
+test("an agent that stops finishes the request in its tunnel", async () => {
+  const { machine } = only(witnesses, "shop/front");
+  const marker = join(cluster.directory, "connected");
+  // The request is complete only when the agent has closed its port.
+  const response = cluster.workstation.run(`exec 3<>/dev/tcp/${host(3).address}/8007
+    echo first >&3; head -1 <&3; touch ${marker}
+    while (: </dev/tcp/${machine.address}/${PORTS.agent}) 2>/dev/null; do sleep 0.1; done
+    sleep 0.3; echo second >&3; head -1 <&3`);
+  await eventually("the tunnel", () => cluster.workstation.run(`ls ${marker}`), POLL.timeout);
+  await Promise.all(agents().map((each) => restart(each, ["agent"])));
+  expect(await response).toBe("first\nsecond\n");
+});
+
 test("a package upgrade restarts all daemons of each machine, and replaces their companions", async () => {
   const [old] = await companions(host(1), "dns-relay");
   // Another environment has the same effect as another version.
