@@ -1,7 +1,10 @@
 // A model of the Kubernetes API: pods and Nodes, requests that can be lost, and watches that can lag.
+
 import type { Condition, DaemonSet, Node, Pod } from "../../../src/frameworks/kubernetes/client/types.ts";
 import { hasEnded } from "../../../src/frameworks/kubernetes/core/lookups.ts";
 import type { KubernetesInput } from "../../../src/frameworks/kubernetes/core/model.ts";
+import { AGENT_LABELS_ANNOTATION } from "../../../src/frameworks/kubernetes/core/node-objects.ts";
+import type { Labels } from "../../../src/frameworks/kubernetes/core/selectors.ts";
 import type { Random } from "../../../src/kernel/ports.ts";
 import { between, chance } from "../../../src/kernel/random.ts";
 import type { EventLoop, Incarnation } from "../../../src/testkit/virtual/event-loop.ts";
@@ -146,8 +149,9 @@ export class ApiServer {
     this.deletePod(uid, graceSeconds);
   }
 
-  registerNode(name: string): void {
-    const metadata = { name, uid: `n${++this.#uids}`, resourceVersion: "" };
+  registerNode(name: string, labels: Labels): void {
+    const annotations = { [AGENT_LABELS_ANNOTATION]: JSON.stringify(labels) };
+    const metadata = { name, labels, annotations, uid: `n${++this.#uids}`, resourceVersion: "" };
     const node = { metadata, status: { conditions: [{ type: "Ready", status: "True" }] } };
     this.nodes.set(name, node);
     this.#publish("nodes", { kind: "node", node }, name);

@@ -12,7 +12,7 @@ import { SimClock } from "../../../src/testkit/virtual/sim-clock.ts";
 import type { SimContainer } from "../../../src/testkit/virtual/sim-runtime.ts";
 import type { ApiServer } from "./api-server.ts";
 import { ExecutorTransport } from "./executor-transport.ts";
-import { SimNode } from "./node.ts";
+import { type NodeOptions, SimNode } from "./node.ts";
 
 export interface SimExecutorOptions {
   readonly loop: EventLoop;
@@ -74,15 +74,16 @@ export class SimExecutor {
     } else {
       this.#hasOwnTask = true;
       void this.#executor.update(taskId, "TASK_STARTING");
-      if (task.kind === "node") this.#startNode(task.nodeName);
+      if (task.kind === "node") this.#startNode(task.nodeName, task.labels ?? {});
       else this.#startReplica();
     }
   }
 
-  #startNode(name: string): void {
+  #startNode(name: string, labels: NodeOptions["labels"]): void {
     this.node = new SimNode({
       ...this.#options,
       name,
+      labels,
       clock: this.#clock,
       life: this.container.life,
       report: (taskId, { state, message }) => void this.#executor.update(taskId, state, { message }),

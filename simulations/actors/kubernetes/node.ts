@@ -1,6 +1,8 @@
 // A simulated node: the production code that ties pods to tasks, and a model of the kubelet.
+
 import type { Pod } from "../../../src/frameworks/kubernetes/client/types.ts";
 import { hasEnded } from "../../../src/frameworks/kubernetes/core/lookups.ts";
+import type { Labels } from "../../../src/frameworks/kubernetes/core/selectors.ts";
 import { type Outcome, PodTasks } from "../../../src/frameworks/kubernetes/node/pod-tasks.ts";
 import type { Clock, Random } from "../../../src/kernel/ports.ts";
 import { between } from "../../../src/kernel/random.ts";
@@ -9,6 +11,7 @@ import { type ApiServer, isWanted, type WatchEvent } from "./api-server.ts";
 
 export interface NodeOptions {
   readonly name: string;
+  readonly labels: Labels;
   readonly api: ApiServer;
   readonly life: Incarnation;
   readonly clock: Clock;
@@ -72,10 +75,10 @@ export class SimNode {
   }
 
   #register(): void {
-    const { api, life, name, onReady } = this.#options;
+    const { api, life, name, labels, onReady } = this.#options;
     const replaceNode = (): void => {
       api.deleteNode(name);
-      api.registerNode(name);
+      api.registerNode(name, labels);
     };
     api.request(life, replaceNode).then(() => {
       this.#isRegistered = true;

@@ -23,7 +23,7 @@ import { admits, isCordoned } from "./node-objects.ts";
 import { NO_SIZE, type Size, sumOf } from "./pod-size.ts";
 import { missingReplicas } from "./replicas.ts";
 import { AGENT_ID, allowsNode, HOSTNAME, selectedAgents } from "./selectors.ts";
-import { siteOfNode, suitsNode } from "./sites.ts";
+import { leftoverNames, siteOfNode, suitsNode } from "./sites.ts";
 import { EXECUTOR_SIZES, POD_TASK_PREFIX } from "./task-info.ts";
 import { commonDaemonsSize } from "./waiting/daemons.ts";
 import { PodAffinity } from "./waiting/pod-affinity.ts";
@@ -31,10 +31,16 @@ import { controlPlaneName, podRestartsOf } from "./waiting/restarts.ts";
 import { nodesWith } from "./waiting/trials.ts";
 import { mayStartNode } from "./waiting-pods.ts";
 
-type Context = Pick<Step, "state" | "ports" | "now"> & { readonly affinity: PodAffinity };
+type Snapshot = Pick<Step, "state" | "ports" | "now">;
+
+interface Context extends Snapshot {
+  readonly affinity: PodAffinity;
+  /** No node starts under these names until what its predecessor left is removed. */
+  readonly leftovers: ReadonlySet<string>;
+}
 
 /** Only pods can be preempted. The node's executor applies Kubernetes' own disruption budgets. */
-export function budgetsOf(step: Omit<Context, "affinity">): DisruptionBudgets {
+export function budgetsOf(step: Snapshot): DisruptionBudgets {
   const { state } = step;
   const replicas = { group: controlPlaneName(state.spec), count: missingReplicas(state) };
   return {
@@ -45,9 +51,9 @@ export function budgetsOf(step: Omit<Context, "affinity">): DisruptionBudgets {
   };
 }
 
-export function demandOf(step: Omit<Context, "affinity">): readonly Demand[] {
+export function demandOf(step: Snapshot): readonly Demand[] {
   const { state, now } = step;
-  const context = { ...step, affinity: new PodAffinity(state) };
+  const context = { ...step, affinity: new PodAffinity(state), leftovers: leftoverNames(state) };
   const nodes = executorsOf(state, "node").filter(isActive);
   const demands: Demand[] = [
     {
@@ -153,8 +159,10 @@ function closedAgents(
   nodes: readonly Executor[],
   isClosed: (node: Node) => boolean,
 ): readonly string[] {
-  const { state, ports } = context;
-  const closed = [...state.nodeObjects.values()].filter(isClosed);
+  const { state, ports, leftovers } = context;
+  const closed = [...state.nodeObjects.values()].filter(
+    (node) => leftovers.has(node.metadata.name) || isClosed(node),
+  );
   return [
     ...new Set([
       ...nodes.map(({ record }) => record.agentId),

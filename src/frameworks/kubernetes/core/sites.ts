@@ -59,7 +59,7 @@ export function suitsNode(context: Context, pod: Pod, node: Executor): boolean {
 }
 
 /** A new node with such a name would start the previous node's pods, look ready too early, or lose its Node. */
-function leftoverNames(state: State): ReadonlySet<string> {
+export function leftoverNames(state: State): ReadonlySet<string> {
   const names = new Set<string>();
   for (const [name, node] of state.nodeObjects) if (looksReady(node) || !isCustomized(node)) names.add(name);
   for (const pod of state.pods.values()) if (!hasEnded(pod)) names.add(pod.spec.nodeName ?? "");

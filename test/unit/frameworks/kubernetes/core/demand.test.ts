@@ -51,3 +51,15 @@ test("demand avoids an agent on which a node has just failed", async () => {
   });
   expect([...excluded]).toEqual(["a"]);
 });
+
+test("demand avoids an agent until the Node of its dead node is removed", async () => {
+  const rig = new Rig({ a: 4 });
+  await rig.run(6_000);
+  const metadata = { name: "b", uid: "dead", resourceVersion: "1", labels: { "tepui/agent-id": "b" } };
+  const excluded = () => rig.core.demand().flatMap(({ excludedAgentIds = [] }) => excludedAgentIds);
+  rig.createPod("large", "8");
+  await rig.run(2_000);
+  expect(excluded()).not.toContain("b");
+  rig.input({ kind: "node", node: { metadata } });
+  expect(excluded()).toContain("b");
+});
