@@ -50,7 +50,7 @@ export const NO_NODE_MATCHES: Explanation = {
 const EXCLUSIONS = {
   framework: { text: "excluded by the task's framework", remedy: "see the framework's log" },
   kubernetes: {
-    text: "cordoned, tainted or otherwise closed to the pod, or used by another cluster (an agent can be a node of only one cluster)",
+    text: "cordoned, tainted or full in kube-scheduler's view, or used by another cluster (an agent can be a node of only one cluster)",
     remedy: "see the pod's event FailedScheduling",
   },
   "volume-limit": {

@@ -68,6 +68,8 @@ export const TRIAL_PAUSE_MS = 300_000;
 export const POD_UNSEEN_RETRIES_MAX = 4;
 /** How long a ready node keeps room for a DaemonSet's pod that does not come. */
 export const DAEMON_WAIT_MS = 30_000;
+/** The same for a pod that has come. A busy kube-scheduler may try all the pods that waited for the node before it. */
+export const PENDING_DAEMON_WAIT_MS = 180_000;
 /** A pod's reason is published when it has waited this long, so that most pods cause no write. */
 export const POD_REASON_DELAY_MS = 3000;
 /** One pod's reason, and the published list of a cluster. Further pods are only counted. */

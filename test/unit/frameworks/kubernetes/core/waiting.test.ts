@@ -195,6 +195,15 @@ describe("a DaemonSet", () => {
     expect(rig.status.pods.running).toBe(2);
   });
 
+  test("keeps its room while its pod waits for kube-scheduler", async () => {
+    const rig = await started({ a: 2 });
+    rig.createDaemonSet("logs", "700m");
+    rig.isFeasible = ({ metadata }) => !metadata.name.startsWith("logs");
+    for (const name of ["x", "y"]) rig.createPod(name, "500m");
+    await rig.run(60_000);
+    expect(rig.status.pods.running).toBe(1);
+  });
+
   test("counts toward the demand for a new node, and no node starts that has no room for both", async () => {
     const rig = await started({ a: 2 });
     rig.createDaemonSet("logs", "800m");
