@@ -14,6 +14,7 @@ import { Store, type StoreEntry } from "../../src/frameworks/sdk/index.ts";
 import type { Platform } from "../../src/frameworks/sdk/platform.ts";
 import { type Deferred, deferred } from "../../src/kernel/deferred.ts";
 import type { Clock, Network, Random } from "../../src/kernel/ports.ts";
+import { probe } from "../../src/testkit/built-ins/services-machine.ts";
 import { type ClusterEnvironment, Machine } from "../../src/testkit/machines/machine.ts";
 import { membersOf } from "../../src/testkit/machines/master-machine.ts";
 import { SimTransport } from "../../src/testkit/machines/sdk-transport.ts";
@@ -21,7 +22,6 @@ import type { Incarnation } from "../../src/testkit/virtual/event-loop.ts";
 import { EtcdServer } from "../actors/etcd/server.ts";
 import type { ApiServer } from "../actors/kubernetes/api-server.ts";
 import type { Extender } from "../actors/kubernetes/kube-scheduler.ts";
-import { probe } from "./services-machine.ts";
 
 const API_PORT = 8080;
 

@@ -94,6 +94,8 @@ export interface Fetcher {
 
 /** Runs HTTP and TCP probes against tasks. */
 export interface Probes {
+  /** Replaces the other methods in simulations, whose containers do not listen on ports. */
+  probeContainer?(id: ContainerId, probe: ServerProbe): CheckOutcome;
   /**
    * An HTTP probe reports the status code. It does not follow redirects or verify certificates. Rejects if there is no
    * valid response.

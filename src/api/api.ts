@@ -266,7 +266,7 @@ class HttpApi implements Api {
     const volumeBackups = createVolumeBackups(base, storeKeys.box);
     const backupCounts = () => volumeBackups.scheduler.counts();
     const metrics = new MasterMetrics({ ...options, context: base, backlog, operatorStreams, backupCounts });
-    const admission = new Admission(base, storeKeys.box);
+    const admission = options.admission ?? new Admission(base, storeKeys.box);
     const leaderCommit = new LeaderCommit({ ...base, trust });
     const stateAge = new StateAge(base, leaderCommit);
     const gate = options.gate === undefined ? ALLOW_ALL_GATE : withCurrentState(options.gate, stateAge, base);

@@ -16,6 +16,7 @@ import type { Result } from "../kernel/result.ts";
 import type { EffectSink, Master } from "../master/types.ts";
 import type { Expiry } from "../state/health/expiries.ts";
 import type { NetworkRanges } from "../state/network/model.ts";
+import type { Admission } from "./admission/admission.ts";
 import type { CallObserver, Gate } from "./auth/gate.ts";
 import type { ViewFilter } from "./lists/filter-list.ts";
 import type { ListQuery } from "./lists/queries.ts";
@@ -161,6 +162,8 @@ export type OwnCertificate = Pick<Trust, "cert" | "key">;
 export interface ApiOptions {
   /** Shared with the network feed. */
   readonly agentLinks?: AgentLinks;
+  /** Shared with the simulated API of `tepui simulate`. */
+  readonly admission?: Admission;
   readonly master: Master;
   readonly clock: Clock;
   readonly random: Random;

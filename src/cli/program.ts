@@ -1,10 +1,10 @@
 // Builds the `tepui` command, runs it, and maps errors to exit codes.
 import { Command, CommanderError } from "commander";
 import { EXIT, exitCodeOf } from "../host/exit-codes.ts";
+import { errorLines } from "../host/format/multi-error.ts";
 import { packageVersion } from "../host/version.ts";
 import { examplesFor, formatExamples } from "./commands/examples.ts";
 import { COMMAND_GROUPS, COMMANDS, type CommandEntry } from "./commands/registry.ts";
-import { errorLines } from "./output/multi-error.ts";
 import { redact } from "./output/redact.ts";
 import { print, printNotice } from "./output/terminal.ts";
 

@@ -1,11 +1,17 @@
 // Expands the `agents` option into one hardware description per agent.
+
 import type { Attribute, Resource } from "../contract/types.ts";
+import { WEB_PORTS } from "../placement/resources/ports.ts";
 import type { AgentMachineOptions } from "./machines/agent-machine.ts";
 import type { AgentSpec } from "./types.ts";
 
 /** The resources, attributes and speed of one agent. */
 export interface Hardware extends Pick<AgentMachineOptions, "info" | "gpus"> {
   readonly slowness: number;
+  /** The hostname. Default: `a` and the agent's number. */
+  readonly name?: string;
+  /** Replaces `info` in a cluster with services, whose agents also offer the ports that `tepui setup` adds. */
+  readonly setupInfo?: AgentMachineOptions["info"];
 }
 
 const AGENTS_MAX = 20_000;
@@ -29,13 +35,18 @@ function toHardware(spec: AgentSpec): Hardware {
   for (const [name, amount] of Object.entries({ cpus, mem, disk, gpus, slowness }))
     if (!(amount >= 0)) throw new Error(`an agent's "${name}" must be a non-negative number, got ${amount}`);
   const [begin, end] = ports;
-  const resources: readonly Resource[] = [
-    ...scalars({ cpus, mem, disk, gpus }),
-    { name: "ports", type: "RANGES", ranges: { range: [{ begin, end }] } },
-  ];
+  const infoWith = (morePorts: readonly number[]): Hardware["info"] => {
+    const range = [...morePorts.map((port) => ({ begin: port, end: port })), { begin, end }];
+    const resources: readonly Resource[] = [
+      ...scalars({ cpus, mem, disk, gpus }),
+      { name: "ports", type: "RANGES", ranges: { range } },
+    ];
+    return { resources, attributes: attributesOf(spec), ...domainOf(spec) };
+  };
   return {
     slowness,
-    info: { resources, attributes: attributesOf(spec), ...domainOf(spec) },
+    info: infoWith([]),
+    ...(spec.ports === undefined && { setupInfo: infoWith(WEB_PORTS) }),
     gpus: Array.from({ length: gpus }, (_, i) => `simulated.com/gpu=${i}`),
   };
 }

@@ -1,9 +1,9 @@
 // Runs a test once in a fresh cluster, from bootstrap until the test returns.
+
 import { randomUuid } from "../kernel/random.ts";
-import { expandAgentSpecs } from "./agent-specs.ts";
+import { bootstrap, worldOptions } from "./bootstrap.ts";
 import { type InjectedFault, SimulatedCluster, TEST } from "./cluster.ts";
 import type { SimulatedBackups } from "./machines/machine.ts";
-import { configureRoles, roleCommands } from "./roles.ts";
 import type { Cluster, SimulationOptions, SimulationReport } from "./types.ts";
 import { ClusterWorld, type WorldOptions } from "./world.ts";
 
@@ -29,7 +29,6 @@ export interface Attempt {
   readonly world: ClusterWorld;
 }
 
-const BOOTSTRAP_TIMEOUT_MS = 300_000;
 /** In virtual time. A test that runs longer is assumed to hang. */
 const TEST_TIMEOUT_MS = 30 * 86_400_000;
 
@@ -40,30 +39,27 @@ export async function attempt({
   shouldInject,
   ...parts
 }: AttemptOptions): Promise<Attempt> {
-  const { masters = 3, agents = 3, tasks = () => undefined, preemption = false, signal } = options;
-  const commands = roleCommands(options.roles ?? {});
+  const { signal } = options;
   let failure: Attempt["failure"];
   const failed = (error: unknown): void => {
     failure ??= { error };
     world.loop.stop();
   };
-  const world = new ClusterWorld(
-    { seed, masters, agents: expandAgentSpecs(agents), taskBehavior: tasks, preemption, ...parts },
-    failed,
-  );
+  const world = new ClusterWorld({ ...worldOptions(seed, options), ...parts }, failed);
   const onAbort = (): void => failed(signal?.reason);
   if (signal?.aborted === true) onAbort();
   signal?.addEventListener("abort", onAbort);
-  world.start();
-  await bootstrap(world, () => failure !== undefined);
-  if (failure === undefined) await configureRoles(world, commands);
+  await bootstrap(world, options, () => failure !== undefined);
   const cluster = new SimulatedCluster({ world, seed, shouldInject });
   const process = world.startProcess(TEST);
   if (failure === undefined) {
     world.loop.schedule(0, process.life, () => {
       process
         .enter(async () => test(cluster, world))
-        .then(() => world.loop.stop())
+        .then(() => {
+          cluster.invariants.check();
+          world.loop.stop();
+        })
         .catch(failed);
     });
     await world.run(world.loop.now + TEST_TIMEOUT_MS * 1_000);
@@ -79,19 +75,6 @@ export async function attempt({
     faults: cluster.faults,
     realIo: [...world.realIo.used],
   };
-}
-
-/** Runs until a leader is elected and every agent has registered. */
-async function bootstrap(world: ClusterWorld, hasFailed: () => boolean): Promise<void> {
-  const isReady = (): boolean => {
-    const agents = world.leader()?.master?.state().agents;
-    return agents !== undefined && agents.size === world.agents.length;
-  };
-  while (!hasFailed() && !isReady()) {
-    if (world.loop.now >= BOOTSTRAP_TIMEOUT_MS * 1_000)
-      throw new Error("the simulated cluster failed to start");
-    await world.run(world.loop.now + 100_000);
-  }
 }
 
 export function randomSeed(): string {

@@ -1,11 +1,24 @@
 // Implements the `Cluster` handle that a test receives.
+
 import type { MasterResponseGetState } from "../contract/types.ts";
 import { describeEvent } from "../debugger/index.ts";
-import type { ClusterState } from "../state/model.ts";
+import { applyFile, startJob } from "./built-ins/requests.ts";
+import type {
+  ApplyOptions,
+  ApplyResult,
+  JobParameters,
+  JobView,
+  QueueView,
+  ServiceView,
+  VolumeView,
+} from "./built-ins/types.ts";
+import { WorkloadViews } from "./built-ins/views.ts";
 import { durationToMs, formatVirtualDuration } from "./durations.ts";
 import { type FaultyCluster, scheduleFault } from "./faults/injector.ts";
 import { type PlannedFault, planFaults } from "./faults/plan.ts";
+import { Invariants } from "./invariants.ts";
 import { committedEvents } from "./master-log.ts";
+import { checkOptions } from "./options.ts";
 import type {
   AgentView,
   Cluster,
@@ -55,6 +68,8 @@ export class SimulatedCluster implements Cluster {
   readonly seed: string;
   /** In order of injection. */
   readonly faults: InjectedFault[] = [];
+  readonly invariants: Invariants;
+  readonly #workloads: WorkloadViews;
   readonly #world: ClusterWorld;
   readonly #shouldInject: SimulatedClusterOptions["shouldInject"];
   readonly #starts = new Map<string, (connection: SimulatedConnection) => unknown>();
@@ -66,6 +81,42 @@ export class SimulatedCluster implements Cluster {
     this.#world = world;
     this.#shouldInject = shouldInject;
     this.#startedAtUs = world.loop.now;
+    this.#workloads = new WorkloadViews(world);
+    this.invariants = new Invariants(world, this.#workloads, () => this.now());
+  }
+
+  async apply(file: string | URL | object, options: ApplyOptions = {}): Promise<ApplyResult> {
+    checkOptions("cluster.apply()", options);
+    return await applyFile(this.#world, file, options);
+  }
+
+  async startJob(name: string, parameters: JobParameters = {}): Promise<string> {
+    checkOptions("cluster.startJob()", parameters);
+    return await startJob(this.#world, this.job(name).path, parameters);
+  }
+
+  always(condition: () => unknown): () => void {
+    return this.invariants.add(condition);
+  }
+
+  service(path: string): ServiceView {
+    return this.#workloads.service(path);
+  }
+
+  job(name: string): JobView {
+    return this.#workloads.job(name);
+  }
+
+  queue(filter: Partial<QueueView> = {}): readonly QueueView[] {
+    return matching(this.#workloads.queue(), filter);
+  }
+
+  volumes(filter: Partial<VolumeView> = {}): readonly VolumeView[] {
+    return matching(this.#workloads.volumes(), filter);
+  }
+
+  why(name: string): string {
+    return this.#workloads.why(name);
   }
 
   connection(): SimulatedConnection {
@@ -80,8 +131,10 @@ export class SimulatedCluster implements Cluster {
 
   async start(
     start: (connection: SimulatedConnection) => unknown,
-    { name = SCHEDULER }: { readonly name?: string } = {},
+    options: { readonly name?: string } = {},
   ): Promise<void> {
+    checkOptions("cluster.start()", options);
+    const { name = SCHEDULER } = options;
     if (this.#world.processes.has(name))
       throw new Error(`a scheduler named "${name}" already exists: choose another name`);
     this.#starts.set(name, start);
@@ -94,16 +147,17 @@ export class SimulatedCluster implements Cluster {
     await process.enter(async () => start(connection));
   }
 
-  async run(duration: Duration, { faults = [] }: RunOptions = {}): Promise<void> {
+  async run(duration: Duration, options: RunOptions = {}): Promise<void> {
+    checkOptions("cluster.run()", options);
+    const { faults = [] } = options;
     const runMs = durationToMs(duration, "the duration of a run");
     this.#plan(faults, runMs);
     await this.#wait(runMs);
   }
 
-  async until(
-    condition: () => boolean,
-    { within = UNTIL_TIMEOUT_MS, faults = [] }: UntilOptions = {},
-  ): Promise<void> {
+  async until(condition: () => boolean, options: UntilOptions = {}): Promise<void> {
+    checkOptions("cluster.until()", options);
+    const { within = UNTIL_TIMEOUT_MS, faults = [] } = options;
     const withinMs = durationToMs(within, '"within"');
     this.#plan(faults, withinMs);
     for (let leftMs = withinMs; !condition(); leftMs -= POLL_INTERVAL_MS) {
@@ -118,7 +172,7 @@ export class SimulatedCluster implements Cluster {
   }
 
   tasks(filter: Partial<TaskView> = {}): readonly TaskView[] {
-    return matching(taskViews(this.#state()), filter);
+    return matching(taskViews(this.#world.state()), filter);
   }
 
   containers(filter: Partial<ContainerView> = {}): readonly ContainerView[] {
@@ -128,15 +182,15 @@ export class SimulatedCluster implements Cluster {
   }
 
   agents(filter: Partial<AgentView> = {}): readonly AgentView[] {
-    return matching(agentViews(this.#state()), filter);
+    return matching(agentViews(this.#world.state()), filter);
   }
 
   frameworks(filter: Partial<FrameworkView> = {}): readonly FrameworkView[] {
-    return matching(frameworkViews(this.#state()), filter);
+    return matching(frameworkViews(this.#world.state()), filter);
   }
 
   offers(filter: Partial<OfferView> = {}): readonly OfferView[] {
-    return matching(offerViews(this.#state()), filter);
+    return matching(offerViews(this.#world.state()), filter);
   }
 
   async events(): Promise<readonly string[]> {
@@ -151,13 +205,7 @@ export class SimulatedCluster implements Cluster {
   }
 
   state(): MasterResponseGetState {
-    return toGetStateResponse(this.#state());
-  }
-
-  #state(): ClusterState {
-    const state = this.#world.mostUpToDate().master?.state();
-    if (state === undefined) throw new Error("no master is running");
-    return state;
+    return toGetStateResponse(this.#world.state());
   }
 
   #wait(ms: number): Promise<void> {
@@ -179,9 +227,9 @@ export class SimulatedCluster implements Cluster {
     });
   }
 
-  /** If the test has started no scheduler process, the test process counts as the scheduler. */
+  /** Without a scheduler process or a services process, the test process counts as the scheduler. */
   #schedulers(): readonly string[] {
-    const started = [...this.#starts.keys()];
+    const started = [...this.#starts.keys(), ...this.#world.builtIns.machines.map(({ name }) => name)];
     return started.length > 0 ? started : [TEST];
   }
 

@@ -1,6 +1,16 @@
-// `tepui/simulation`: test a scheduler against a simulated cluster.
+// `tepui/simulation`: test an application or a scheduler against a simulated cluster.
 import { setUpGlobals } from "./process/virtual-globals.ts";
 
+export type {
+  ApplyOptions,
+  ApplyResult,
+  JobParameters,
+  JobView,
+  NamespaceSpec,
+  QueueView,
+  ServiceView,
+  VolumeView,
+} from "./built-ins/types.ts";
 export { simulate } from "./simulate.ts";
 export type {
   AgentSpec,
@@ -20,6 +30,7 @@ export type {
   SimulationReport,
   StartingTask,
   TaskBehavior,
+  TaskUsage,
   TaskView,
   UntilOptions,
 } from "./types.ts";

@@ -1,8 +1,10 @@
 // Runs a test in a simulated cluster. If it fails, reruns it to find a minimal list of faults.
+
 import { type Attempt, attempt, randomSeed, type Test } from "./attempt.ts";
 import type { InjectedFault } from "./cluster.ts";
 import { durationToMs } from "./durations.ts";
 import { annotateError, writeLog } from "./failure.ts";
+import { checkSimulationOptions } from "./options.ts";
 import { withoutOtherListeners } from "./process/uncaught.ts";
 import { currentProcess } from "./process/user-process.ts";
 import { shrink } from "./shrink.ts";
@@ -10,6 +12,8 @@ import type { Cluster, SimulationOptions, SimulationReport } from "./types.ts";
 
 /** In real time. */
 const SHRINK_MS = 3_000;
+/** A test with many seeds already needs a longer timeout than the default of test runners. */
+const SHRINK_WITH_SEEDS_MS = 20_000;
 
 /**
  * Runs a test against its own simulated cluster, in virtual time. Masters and agents run production code; machines,
@@ -19,7 +23,7 @@ const SHRINK_MS = 3_000;
  * If the test fails, it is rerun with fewer faults (see `shrinkFor`), so it must not keep state between runs.
  * @param options the cluster's size and the seed
  * @param test receives the cluster; may be async
- * @returns the seed, the trace hash and the elapsed virtual time
+ * @returns the seed, the trace hash and the elapsed virtual time; with `seeds`, those of the last run
  * @throws the test's error, or a scheduler's uncaught error, with the seed and the faults appended to its message
  */
 export async function simulate(
@@ -27,11 +31,17 @@ export async function simulate(
   test: (cluster: Cluster) => unknown,
 ): Promise<SimulationReport> {
   if (currentProcess() !== undefined) throw new Error("simulate() cannot be called inside a simulation");
-  const seed = String(options.seed ?? randomSeed());
-  return withoutOtherListeners(async () => {
+  checkSimulationOptions(options);
+  const run = async (seed: string): Promise<SimulationReport> => {
     const first = await attempt({ seed, options, test, shouldInject: () => true });
     if (first.failure === undefined) return first.report;
     throw await new FailureAnalysis(seed, options, test, first).explain();
+  };
+  return withoutOtherListeners(async () => {
+    const { seed, seeds } = options;
+    if (seeds === undefined) return await run(String(seed ?? randomSeed()));
+    for (let number = 1; number < seeds; number++) await run(String(number));
+    return await run(String(seeds));
   });
 }
 
@@ -53,7 +63,11 @@ class FailureAnalysis {
   }
 
   async explain(): Promise<Error> {
-    const { shrinkFor = SHRINK_MS, signal } = this.#options;
+    const {
+      seeds,
+      shrinkFor = seeds === undefined ? SHRINK_MS : SHRINK_WITH_SEEDS_MS,
+      signal,
+    } = this.#options;
     const { faults } = this.#first;
     const shrinkMs = durationToMs(shrinkFor, '"shrinkFor"');
     const deadline = performance.now() + shrinkMs;

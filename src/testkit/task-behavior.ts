@@ -1,7 +1,12 @@
 // Determines how a task's command behaves. A simulation executes nothing.
+
 import type { ContainerSpec } from "../agents/runtime.ts";
+import { workloadInId } from "../kernel/built-in/task-ids.ts";
+import { asId } from "../kernel/ids.ts";
 import { parseDurationMs } from "../kernel/parse-duration.ts";
+import type { ClusterState } from "../state/model.ts";
 import { durationToMs } from "./durations.ts";
+import { checkOptions } from "./options.ts";
 import type { StartingTask, TaskBehavior } from "./types.ts";
 import { behaviorFromEnvironment, COMMAND_VARIABLES, type CommandBehavior } from "./virtual/sim-runtime.ts";
 
@@ -9,43 +14,86 @@ import { behaviorFromEnvironment, COMMAND_VARIABLES, type CommandBehavior } from
 export type TaskBehaviorProvider = (task: StartingTask) => TaskBehavior | undefined;
 
 const UNTIL_KILLED: CommandBehavior = { runMs: Number.POSITIVE_INFINITY, exitCode: 0, termMs: 0 };
+/** The run time of a job's task whose command is not interpreted. */
+const JOB_RUN_MS = 60_000;
 
-export function commandBehavior(
-  agent: string,
+export function startingTask(
+  agent: { readonly name: string; readonly zone: string | undefined },
   spec: ContainerSpec,
-  provider: TaskBehaviorProvider,
-): CommandBehavior {
-  const { environment, argv, inside } = spec;
-  const [shell, flag, line = ""] = argv;
-  // A command check inside a running task succeeds immediately.
-  if (inside !== undefined) return { ...UNTIL_KILLED, runMs: 0 };
-  const command = shell === "/bin/sh" && flag === "-c" ? line : argv.join(" ");
-  const behavior = provider({
-    id: environment.MESOS_TASK_ID ?? "",
-    framework: environment.MESOS_FRAMEWORK_ID ?? "",
-    agent,
-    command,
+  { frameworks }: ClusterState,
+): StartingTask {
+  const { environment, image } = spec;
+  const { MESOS_TASK_ID: id = "", MESOS_FRAMEWORK_ID: framework = "" } = environment;
+  const workload = workloadInId(frameworks.get(asId(framework))?.spec ?? { name: "" }, id);
+  return {
+    id,
+    framework,
+    agent: agent.name,
+    command: commandOf(spec),
     environment,
-  });
-  if (behavior !== undefined) return fromTaskBehavior(behavior);
-  if (COMMAND_VARIABLES.runMs in environment) return behaviorFromEnvironment(spec);
-  return interpretCommand(command);
+    ...(workload && { [workload.kind]: workload.path }),
+    ...(image !== undefined && { image }),
+    ...(agent.zone !== undefined && { zone: agent.zone }),
+  };
 }
 
-function fromTaskBehavior({ runsFor, exitCode = 0, stopsAfter = 0 }: TaskBehavior): CommandBehavior {
-  const runMs = runsFor === undefined ? UNTIL_KILLED.runMs : durationToMs(runsFor, '"runsFor" of a task');
-  return { runMs, exitCode, termMs: durationToMs(stopsAfter, '"stopsAfter" of a task') };
+/** @param enter runs the user's functions, which then get the simulated clock and randomness */
+export function taskBehavior(
+  task: StartingTask,
+  provider: TaskBehaviorProvider,
+  enter: <Value>(action: () => Value) => Value = (action) => action(),
+): CommandBehavior {
+  const behavior = enter(() => provider(task));
+  if (behavior === undefined) return defaultBehavior(task);
+  checkOptions("a task's behavior", behavior);
+  const base = (task.service ?? task.job) === undefined ? UNTIL_KILLED : defaultBehavior(task);
+  const { exitCode = base.exitCode, healthy = true, usage } = behavior;
+  const msOf = (
+    name: "runsFor" | "stopsAfter" | "readyAfter" | "unhealthyAfter",
+    otherwise: number,
+  ): number =>
+    behavior[name] === undefined ? otherwise : durationToMs(behavior[name], `"${name}" of a task`);
+  const unhealthyMs = msOf("unhealthyAfter", Number.POSITIVE_INFINITY);
+  return {
+    runMs: msOf("runsFor", base.runMs),
+    exitCode,
+    termMs: msOf("stopsAfter", base.termMs),
+    readyMs: msOf("readyAfter", 0),
+    isHealthy: (ageMs) => ageMs < unhealthyMs && (typeof healthy === "function" ? enter(healthy) : healthy),
+    ...(usage && { usage: () => (typeof usage === "function" ? enter(usage) : usage) }),
+  };
+}
+
+/** A check whose command is not interpreted reports the health of its task immediately. */
+export function checkBehavior(spec: ContainerSpec, isTaskHealthy: boolean): CommandBehavior {
+  const command = commandOf(spec);
+  // `echo ping | nc db 6379` and `echo > /dev/tcp/localhost/80` do more than print.
+  const interpreted = /[|>]/.test(command) ? undefined : interpretCommand(command);
+  return interpreted ?? { runMs: 0, exitCode: isTaskHealthy ? 0 : 1, termMs: 0 };
+}
+
+function commandOf({ argv }: ContainerSpec): string {
+  const [shell, flag, line = ""] = argv;
+  return shell === "/bin/sh" && flag === "-c" ? line : argv.join(" ");
+}
+
+function defaultBehavior(task: StartingTask): CommandBehavior {
+  if (COMMAND_VARIABLES.runMs in task.environment) return behaviorFromEnvironment(task);
+  return (
+    interpretCommand(task.command) ??
+    (task.job === undefined ? UNTIL_KILLED : { ...UNTIL_KILLED, runMs: JOB_RUN_MS })
+  );
 }
 
 const STEP = /^(?:exec )?(?:(sleep) (\d+(?:\.\d+)?)([smhd]?)|(exit) (\d+)|(true|false|echo\b.*|:))$/;
 
-/** Interprets simple commands such as `sleep 30; exit 1`. Any other command runs until it is killed. */
-function interpretCommand(line: string): CommandBehavior {
+/** Interprets simple commands such as `sleep 30; exit 1`. Returns undefined for any other command. */
+function interpretCommand(line: string): CommandBehavior | undefined {
   let runMs = 0;
   let exitCode = 0;
   for (const part of line.split(/;|&&/)) {
     const step = STEP.exec(part.trim());
-    if (step === null) return UNTIL_KILLED;
+    if (step === null) return undefined;
     const [, , count = "0", unit, exit, code, word] = step;
     runMs += parseDurationMs(`${count}${unit || "s"}`) ?? 0;
     if (exit !== undefined) return { runMs, exitCode: Number(code), termMs: 0 };

@@ -1,6 +1,17 @@
 // The public types of `tepui/simulation`.
+
 import type { MasterResponseGetState, TaskState } from "../contract/types.ts";
 import type { Platform } from "../frameworks/sdk/platform.ts";
+import type {
+  ApplyOptions,
+  ApplyResult,
+  JobParameters,
+  JobView,
+  NamespaceSpec,
+  QueueView,
+  ServiceView,
+  VolumeView,
+} from "./built-ins/types.ts";
 
 /** A duration such as `"10 minutes"`, `"1m 30s"` or `"500 ms"`, or a number of milliseconds. */
 export type Duration = string | number;
@@ -11,20 +22,27 @@ export interface SimulationOptions {
   readonly masters?: number;
   /** Number of agents, or a list of agent specs. Default: 3 agents with 4 CPUs and 8 GB of memory each. */
   readonly agents?: number | readonly AgentSpec[];
-  /** Turns preemption on, like `tepui master --preemption`. Default: false. */
+  /** Turns preemption on, like `tepui master --preemption`. Default: only in a cluster with services or jobs. */
   readonly preemption?: boolean;
   /** Quotas and weights by role name, such as `{ web: { guarantees: { cpus: 4 } } }`. Default: none. */
   readonly roles?: Readonly<Record<string, RoleSpec>>;
+  /** Namespaces by name, such as `{ shop: { limits: { cpus: 8 } } }`. Default: none. */
+  readonly namespaces?: Readonly<Record<string, NamespaceSpec>>;
+  /** The values of secrets by name, such as `{ "shop/db-password": "test" }`. Default: none. */
+  readonly secrets?: Readonly<Record<string, string>>;
+  /** Runs the test with each seed from 1 to this number, and stops at the first failure. Default: one run, with `seed`. */
+  readonly seeds?: number;
   /** The same seed reproduces the same run. Default: a random seed, which is reported on failure. */
   readonly seed?: string | number;
   /**
    * Defines how each task behaves; commands are never executed. If this is omitted or returns undefined, simple
-   * commands such as `sleep 30; exit 1` are interpreted, and any other command runs until it is killed.
+   * commands such as `sleep 30; exit 1` are interpreted, and any other command runs until it is killed or, in a job,
+   * succeeds after one minute.
    */
   readonly tasks?: (task: StartingTask) => TaskBehavior | undefined;
   /**
    * Real time to spend rerunning a failed test to find a minimal list of faults. 0 disables shrinking. Default: 3
-   * seconds, which fits within the 5-second timeout of common test runners.
+   * seconds, which fits within the 5-second timeout of common test runners; with `seeds`, 20 seconds.
    */
   readonly shrinkFor?: Duration;
   /** Directory that receives the master's log if the test fails. Default: a new temporary directory. */
@@ -61,7 +79,7 @@ export interface AgentSpec {
   readonly ports?: readonly [first: number, last: number];
   /** Text attributes, such as `{ rack: "r1" }`. Offer constraints can match on them. */
   readonly attributes?: Readonly<Record<string, string>>;
-  /** Region of the fault domain. An agent with neither `region` nor `zone` has no fault domain. */
+  /** Region of the fault domain. An agent with neither `region` nor `zone` has no fault domain. The masters are in the first region. */
   readonly region?: string;
   /** Zone of the fault domain. */
   readonly zone?: string;
@@ -89,18 +107,42 @@ export interface StartingTask {
   readonly agent: string;
   /** The shell command, or the arguments joined with spaces. */
   readonly command: string;
+  /** The path of the task's service, such as `/shop/web`. */
+  readonly service?: string;
+  /** The path of the task's job, such as `/shop/report`. */
+  readonly job?: string;
+  /** The task's image. */
+  readonly image?: string;
+  /** The zone of the agent. */
+  readonly zone?: string;
   /** The task's environment variables. */
   readonly environment: Readonly<Record<string, string>>;
 }
 
 /** How a simulated task behaves, as returned by the `tasks` option. */
 export interface TaskBehavior {
-  /** How long the task runs before it exits. Default: until it is killed. */
+  /** How long the task runs before it exits. Default: until it is killed; for services and jobs, as without a behavior. */
   readonly runsFor?: Duration;
   /** Exit code after `runsFor`. Default: 0. */
   readonly exitCode?: number;
   /** Time from SIGTERM until the task exits. Default: 0. */
   readonly stopsAfter?: Duration;
+  /** Time from the start until the task accepts connections and passes its checks. Default: 0. */
+  readonly readyAfter?: Duration;
+  /** Whether the task passes its checks once it is ready. A function is called for each check. Default: true. */
+  readonly healthy?: boolean | (() => boolean);
+  /** Time from the start until the task hangs: it keeps running, but fails its checks. Default: never. */
+  readonly unhealthyAfter?: Duration;
+  /** The CPUs and the memory in MB that the task uses, for autoscaling. Default: unknown, so the service is not scaled. */
+  readonly usage?: TaskUsage | (() => TaskUsage);
+}
+
+/** The resources that a simulated task uses. */
+export interface TaskUsage {
+  /** Used CPUs. Default: 0. */
+  readonly cpus?: number;
+  /** Used memory, in MB. Default: 0. */
+  readonly mem?: number;
 }
 
 /** The faults that a simulation can inject. */
@@ -115,6 +157,12 @@ export type FaultName =
   | "agent lost"
   /** An agent process is killed and later restarted. Its tasks keep running. */
   | "agent restarts"
+  /** All agents of a zone lose power and later reboot. `on` names the zone. */
+  | "zone lost"
+  /** An agent's named volumes are moved, and the agent is drained and later reactivated. */
+  | "agent drained"
+  /** The active services process, which runs the services and the jobs, is killed and later restarted. */
+  | "services process dies"
   /** Each operation on a master's disk takes 20 to 400 ms. */
   | "slow disk"
   /** A master or agent process is paused, as by SIGSTOP, and later resumed. */
@@ -142,7 +190,7 @@ export interface FaultSpec {
   readonly at?: Duration;
   /** How long the fault lasts. */
   readonly for?: Duration;
-  /** The target machines, separated by spaces or commas: `"a7"`, `"m1 a3"`. */
+  /** The target machines or zones, separated by spaces or commas: `"a7"`, `"m1 a3"`. */
   readonly on?: string;
 }
 
@@ -175,6 +223,40 @@ export interface UntilOptions extends RunOptions {
 export interface Cluster {
   /** The seed that reproduces this run. */
   readonly seed: string;
+
+  /**
+   * Deploys a file of services or of jobs, like `tepui service apply` or `tepui job apply`, and advances virtual time until the
+   * deployment has completed. If the services processes are not running yet, it starts them, and restarts the masters and the
+   * agents with the settings of `tepui setup`.
+   * @param file a path, a file URL, or the definition itself
+   * @throws Error if the file is invalid or refused, or with the reason if the deployment does not complete in time
+   */
+  apply(file: string | URL | object, options?: ApplyOptions): Promise<ApplyResult>;
+
+  /** Starts a run of a job, without waiting for it. Returns the run's id. */
+  startJob(name: string, parameters?: JobParameters): Promise<string>;
+
+  /**
+   * Fails the test as soon as `condition` returns false or throws. The condition is checked now, every 100 ms, and whenever a
+   * task stops.
+   * @returns a function that ends the checks
+   */
+  always(condition: () => unknown): () => void;
+
+  /** Returns a service by its path, such as `shop/web`. @throws Error if there is no such service */
+  service(path: string): ServiceView;
+
+  /** Returns a job by its path or id. @throws Error if there is no such job */
+  job(name: string): JobView;
+
+  /** Returns the waiting work that matches every field of the filter, in the order of `tepui queue`. */
+  queue(filter?: Partial<QueueView>): readonly QueueView[];
+
+  /** Returns the named volumes that match every field of the filter. */
+  volumes(filter?: Partial<VolumeView>): readonly VolumeView[];
+
+  /** Returns the diagnosis that `tepui why` prints for a service, a job or a group. @throws Error for any other name */
+  why(name: string): string;
 
   /** Returns the connection options for a scheduler that runs in the test's own process. */
   connection(): SimulatedConnection;

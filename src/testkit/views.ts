@@ -6,6 +6,7 @@ import type { MasterResponseGetState } from "../contract/types.ts";
 import type { AgentId } from "../kernel/ids.ts";
 import { scalarOf } from "../placement/resources/resources.ts";
 import type { Agent, ClusterState, Framework, Task } from "../state/model.ts";
+import { checkNames } from "./options.ts";
 import type { AgentView, ContainerView, FrameworkView, OfferView, TaskView } from "./types.ts";
 import type { SimContainer } from "./virtual/sim-runtime.ts";
 
@@ -48,8 +49,8 @@ export function agentViews(state: ClusterState): readonly AgentView[] {
     state: connection.kind,
     ...amountsIn(spec),
   }));
-  const numberOf = ({ name }: AgentView): number => Number(name.slice(1));
-  return views.sort((a, b) => numberOf(a) - numberOf(b));
+  const { compare } = new Intl.Collator("en", { numeric: true });
+  return views.sort((a, b) => compare(a.name, b.name));
 }
 
 export function frameworkViews(state: ClusterState): readonly FrameworkView[] {
@@ -109,6 +110,9 @@ export function matching<Item extends object>(
   items: readonly Item[],
   filter: Partial<Item>,
 ): readonly Item[] {
+  const [first] = items;
+  if (first !== undefined)
+    checkNames(filter, Object.keys(first), (name) => `the filter has the unknown field "${name}"`);
   const fields = Object.entries(filter).filter(([, value]) => value !== undefined);
   return items.filter((item) => fields.every(([name, value]) => Reflect.get(item, name) === value));
 }

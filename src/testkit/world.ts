@@ -1,10 +1,14 @@
 // The machines and event loop of one simulated cluster. Masters and agents run production code. A process that exits is
 // restarted, as systemd would do.
 
+import type { ContainerId } from "../kernel/ids.ts";
 import { seededRandom } from "../kernel/random.ts";
+import type { ClusterState } from "../state/model.ts";
 import { DEFAULT_POLICY } from "../state/policy.ts";
 import type { Hardware } from "./agent-specs.ts";
-import { createAgentFakes } from "./machines/agent-fakes.ts";
+import { BuiltIns } from "./built-ins/built-ins.ts";
+import { SETUP_POLICY, SETUP_SETTINGS } from "./built-ins/setup-settings.ts";
+import { createAgentFakes, fakeClusterNetwork } from "./machines/agent-fakes.ts";
 import { AgentMachine, type AgentMachineOptions } from "./machines/agent-machine.ts";
 import type {
   ClusterEnvironment,
@@ -14,9 +18,12 @@ import type {
   SimulatedBackups,
 } from "./machines/machine.ts";
 import { MasterMachine, membersOf } from "./machines/master-machine.ts";
+import { Operator } from "./operator.ts";
 import { RealIoTracker } from "./process/real-io.ts";
 import { UserProcess } from "./process/user-process.ts";
-import { commandBehavior, type TaskBehaviorProvider } from "./task-behavior.ts";
+import { checkBehavior, startingTask, type TaskBehaviorProvider, taskBehavior } from "./task-behavior.ts";
+import { TaskProbes } from "./task-probes.ts";
+import { agentStubs } from "./virtual/agent-stubs.ts";
 import { EventLoop, type Incarnation, type LoopWatcher } from "./virtual/event-loop.ts";
 import type { Range } from "./virtual/sim-disk.ts";
 import { SimNetwork } from "./virtual/sim-network.ts";
@@ -28,7 +35,7 @@ export interface WorldOptions {
   readonly masters: number;
   readonly agents: readonly Hardware[];
   readonly taskBehavior: TaskBehaviorProvider;
-  readonly preemption?: boolean;
+  readonly preemption?: boolean | undefined;
   /** Exposes the masters on real ports, for schedulers outside the simulation. */
   readonly listeners?: MasterListeners;
   readonly backups?: SimulatedBackups;
@@ -39,6 +46,7 @@ export interface WorldOptions {
 }
 
 const NETWORK = { latencyUs: { low: 100, high: 1_000 }, sendTimeoutMs: { low: 5_000, high: 15_000 } };
+const CLUSTER_NETWORK = { range: "10.64.0.0/12", virtualRange: "10.80.0.0/16" };
 /** Disk sync latency. */
 const SYNC_MS: Range = { low: 1, high: 10 };
 /** Delay before restarting a process that exited by itself. */
@@ -56,7 +64,15 @@ export class ClusterWorld {
   readonly agents: readonly AgentMachine[];
   readonly processes = new Map<string, UserProcess>();
   readonly realIo = new RealIoTracker();
+  readonly probes: TaskProbes;
+  readonly operator: Operator;
+  readonly builtIns: BuiltIns;
+  /** Called after a task's container has been signaled or has ended. */
+  onTaskStopping: () => void = () => undefined;
   readonly #options: WorldOptions;
+  /** The process in which the user's functions describe the behavior of tasks. */
+  readonly #behaviors: UserProcess;
+  #state: ClusterState | undefined;
   readonly #files = new Map<string, string>();
   /** Slowdown factor by agent. */
   readonly #slowness = new Map<Machine, number>();
@@ -72,29 +88,45 @@ export class ClusterWorld {
     const random = seededRandom(`${seed} network`);
     this.network = new SimNetwork({ loop, trace, random, options: NETWORK });
     this.transfers = new SimTransfers(loop, seededRandom(`${seed} transfers`));
+    this.probes = new TaskProbes(loop, this.network);
+    this.operator = new Operator({
+      masters: membersOf({ masters }).map(({ apiAddress }) => apiAddress),
+      platform: this.#newProcess("(operator)").platform,
+    });
+    this.#behaviors = this.#newProcess("(tasks)");
+    let current = clusterOptions(options, false);
     const environment: ClusterEnvironment = {
       loop,
       trace,
       network: this.network,
-      options: clusterOptions(options),
+      get options() {
+        return current;
+      },
       ...(listeners === undefined ? {} : { listeners }),
       ...(backups === undefined ? {} : { backups }),
+      // The state of the last master that dies must remain readable.
+      onTerminating: (machine) => void (machine === this.leader() && this.state()),
       onUnexpectedExit: (machine, reason) => this.#restart(machine, reason),
     };
     this.masters = Array.from({ length: masters }, (_, i) => new MasterMachine(`m${i + 1}`, environment));
     this.agents = agents.map((hardware, i) => {
-      const name = `a${i + 1}`;
+      const name = hardware.name ?? `a${i + 1}`;
       const machine = new AgentMachine(name, environment, this.#agentOptions(name, i, hardware));
       this.#slowness.set(machine, hardware.slowness);
       machine.disk.setFaults({ syncLatencyMs: this.diskLatency(machine) });
       machine.volumes.clearFailures();
       return machine;
     });
+    const onStart = (): void => {
+      current = clusterOptions(options, true);
+      this.#reconfigureForServices();
+    };
+    this.builtIns = new BuiltIns({ environment, operator: this.operator, probes: this.probes, onStart });
   }
 
   /** `host:port` of each master. */
   get masterAddresses(): readonly string[] {
-    return membersOf({ masters: this.masters.length }).map(({ apiAddress }) => apiAddress);
+    return this.operator.connection.masters;
   }
 
   start(): void {
@@ -103,11 +135,8 @@ export class ClusterWorld {
 
   /** A process restarted under the same name finds its earlier files. */
   startProcess(name: string): UserProcess {
-    const { loop, network, realIo } = this;
-    const { seed } = this.#options;
-    const random = seededRandom(`${seed} process ${name} ${loop.now}`);
-    const process = new UserProcess({ name, loop, network, random, realIo, files: this.#files });
-    network.poweredOn(name);
+    const process = this.#newProcess(name);
+    this.network.poweredOn(name);
     this.processes.set(name, process);
     return process;
   }
@@ -121,6 +150,25 @@ export class ClusterWorld {
   mostUpToDate(): MasterMachine {
     const applied = ({ master }: MasterMachine): number => master?.status().appliedIndex ?? -1;
     return this.leader() ?? (this.masters.toSorted((a, b) => applied(b) - applied(a))[0] as MasterMachine);
+  }
+
+  /** The leader's state or, without a leader, the latest state that a master has had. */
+  state(): ClusterState {
+    const { master } = this.mostUpToDate();
+    const isNewer =
+      master !== null &&
+      (master.status().ready || master.state().eventCount >= (this.#state?.eventCount ?? 0));
+    if (isNewer) this.#state = master.state();
+    if (this.#state === undefined) throw new Error("no master is running");
+    return this.#state;
+  }
+
+  /** Whether there is a leader, and all agents that are up are connected to it. */
+  isReady(): boolean {
+    const agents = this.leader()?.master?.state().agents.values();
+    if (agents === undefined) return false;
+    const connected = [...agents].filter(({ connection }) => connection.kind === "connected");
+    return connected.length >= this.agents.filter(({ isUp }) => isUp).length;
   }
 
   diskLatency(machine: Machine): Range {
@@ -144,6 +192,24 @@ export class ClusterWorld {
     };
   }
 
+  #newProcess(name: string): UserProcess {
+    const { loop, network, realIo } = this;
+    const random = seededRandom(`${this.#options.seed} process ${name} ${loop.now}`);
+    return new UserProcess({ name, loop, network, random, realIo, files: this.#files });
+  }
+
+  /**
+   * Restarts the running masters and agents with the settings of `tepui setup`. Other clusters do not have them, because the
+   * seeds of users' tests must keep producing the same runs.
+   */
+  #reconfigureForServices(): void {
+    for (const [i, { info, setupInfo = info }] of this.#options.agents.entries())
+      this.agents[i]?.reconfigure({ info: setupInfo, clusterNetwork: fakeClusterNetwork(i) });
+    const running = [...this.masters, ...this.agents].filter(({ isUp }) => isUp);
+    for (const machine of running) machine.kill();
+    for (const machine of running) machine.start();
+  }
+
   #restart(machine: Machine, reason: string): void {
     this.trace.line(machine.name, `ended: ${reason}`);
     const life: Incarnation = { name: "restart", alive: true };
@@ -151,21 +217,39 @@ export class ClusterWorld {
   }
 
   #agentOptions(name: string, number: number, { info, gpus = [], slowness }: Hardware): AgentMachineOptions {
+    const { probes, trace } = this;
+    const machine = (): AgentMachine => this.agents[number] as AgentMachine;
+    const containerOf = (id: ContainerId) => machine().runtime.containers.get(id);
     return {
       ...createAgentFakes(number),
+      probes: {
+        ...agentStubs.probes,
+        probeContainer: (id, probe) => probes.probeFromAgent(containerOf(id), probe),
+      },
       name: "containerd",
       info,
       gpus,
       transfers: this.transfers,
       port: CLOSED_PORT,
       observer: {
-        started: ({ taskId }) => this.trace.line(name, `started ${taskId}`),
-        signalled: () => undefined,
-        ended: ({ taskId }, cause) => this.trace.line(name, `ended ${taskId} ${cause}`),
-        removed: () => undefined,
+        started: (container) => {
+          trace.line(name, `started ${container.taskId}`);
+          probes.add(container);
+        },
+        signalled: () => this.onTaskStopping(),
+        ended: ({ taskId, spec }, cause) => {
+          trace.line(name, `ended ${taskId} ${cause}`);
+          if (spec.inside === undefined) this.onTaskStopping();
+        },
+        removed: (container) => probes.remove(container),
       },
       faults: { launchMs: times(LAUNCH_MS, slowness), launchFailure: 0 },
-      behavior: (spec) => commandBehavior(name, spec, this.#options.taskBehavior),
+      behavior: (spec) =>
+        spec.inside === undefined
+          ? taskBehavior(startingTask(machine(), spec, this.state()), this.#options.taskBehavior, (action) =>
+              this.#behaviors.enter(action),
+            )
+          : checkBehavior(spec, probes.conditionOf(containerOf(spec.inside)) === "healthy"),
     };
   }
 }
@@ -178,7 +262,13 @@ function times({ low, high }: Range, factor: number): Range {
  * The default cluster. Raft heartbeats are less frequent than in production because they dominate the simulation's CPU
  * time.
  */
-function clusterOptions({ seed, masters, preemption = false }: WorldOptions): ClusterOptions {
+function clusterOptions(
+  { seed, masters, agents, preemption }: WorldOptions,
+  hasServices: boolean,
+): ClusterOptions {
+  const policy = hasServices ? SETUP_POLICY : DEFAULT_POLICY;
+  // A leader without a fault domain refuses agents that have one.
+  const region = agents.find(({ info }) => info.domain !== undefined)?.info.domain?.fault_domain?.region.name;
   return {
     seed,
     masters,
@@ -192,8 +282,13 @@ function clusterOptions({ seed, masters, preemption = false }: WorldOptions): Cl
       syncErrorProbability: 0,
       capacityBytes: Number.POSITIVE_INFINITY,
     },
-    settings: { frameworkReconnectMs: 600_000, agentReconnectMs: 75_000 },
-    policy: { ...DEFAULT_POLICY, preemption },
+    settings: {
+      ...(hasServices
+        ? { ...SETUP_SETTINGS, network: CLUSTER_NETWORK }
+        : { frameworkReconnectMs: 600_000, agentReconnectMs: 75_000 }),
+      ...(region !== undefined && { domain: { region, zone: "masters" } }),
+    },
+    policy: { ...policy, preemption: preemption ?? policy.preemption },
     raft: { tickMs: 100, heartbeatMs: 500, electionMinMs: 1_000, electionMaxMs: 2_000 },
     log: {},
     archive: null,

@@ -1,10 +1,11 @@
 // A user of the services framework: creates, scales, updates and removes apps.
+
 import { remove } from "../../../src/frameworks/services/definitions/index.ts";
 import type { Services } from "../../../src/frameworks/services/interfaces.ts";
+import { SERVICES_STORE } from "../../../src/frameworks/shared/tasks/secrets.ts";
 import { chance, pick } from "../../../src/kernel/random.ts";
 import type { SimContainer } from "../../../src/testkit/virtual/sim-runtime.ts";
 import type { FrameworksMachine } from "../../processes/frameworks-machine.ts";
-import { STORE_NAME } from "../../processes/services-machine.ts";
 import {
   environmentOf,
   FIXED_PORT,
@@ -21,6 +22,7 @@ import {
   type Work,
 } from "./objects.ts";
 import { networksOf } from "./placement.ts";
+import { putApp } from "./put-app.ts";
 import { checkValid, type Response, User, type UserOptions } from "./user.ts";
 
 const START_FIRST = { minimumHealthCapacity: 1, maximumOverCapacity: 1 };
@@ -34,7 +36,7 @@ const STRATEGIES = [
 ];
 
 export class AppsUser extends User<Services> {
-  readonly store = STORE_NAME;
+  readonly store = SERVICES_STORE;
   protected readonly prefix = "spec/";
 
   constructor(options: UserOptions) {
@@ -90,9 +92,9 @@ export class AppsUser extends User<Services> {
     }
     const { random, view, machines } = this.options;
     const machine = machines.find((each) => each.services === services);
-    if (!machine?.namespaces?.policies.has(LAB))
+    if (!machine?.ports?.namespaces.current.policies.has(LAB))
       throw new Error("the process has not seen the namespaces yet");
-    const changed = await machine.putApp(id, definitionOf(goal), chance(random, 3 / 4));
+    const changed = await putApp(machine, id, definitionOf(goal), chance(random, 3 / 4));
     if (changed.ok) return "acknowledged";
     const { error } = changed;
     if (error.kind === "locked" || error.status === 503) throw new Error(error.kind);

@@ -2,10 +2,11 @@
 import type { Run } from "../../../src/frameworks/jobs/core/model.ts";
 import type { RunningJobs } from "../../../src/frameworks/jobs/core/ports.ts";
 import { parseJob } from "../../../src/frameworks/jobs/definitions/parse.ts";
+import { JOBS_STORE } from "../../../src/frameworks/jobs/place-task.ts";
 import { between, chance, pick } from "../../../src/kernel/random.ts";
 import type { SimContainer } from "../../../src/testkit/virtual/sim-runtime.ts";
 import { type Check, createCheck } from "../../checkers/check.ts";
-import { type FrameworksMachine, JOBS } from "../../processes/frameworks-machine.ts";
+import type { FrameworksMachine } from "../../processes/frameworks-machine.ts";
 import {
   environmentOf,
   type Goal,
@@ -42,7 +43,7 @@ const ARRAY_RUN_MS = [30_000, 30_000, 3_600_000];
 const TRAINING = "train";
 
 export class JobsUser extends User<RunningJobs> {
-  readonly store = JOBS;
+  readonly store = JOBS_STORE;
   protected readonly prefix = "job/";
   /** The acknowledged runs that have not ended, by id. */
   #runs = new Map<string, UserObject>();

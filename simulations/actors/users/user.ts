@@ -1,6 +1,7 @@
 // The user of one framework. It has one request at a time for each object, and repeats it until it is acknowledged, refused
 // or replaced.
 import { LEASE_KEY } from "../../../src/frameworks/runtime/lease.ts";
+import { SERVICES_STORE } from "../../../src/frameworks/shared/tasks/secrets.ts";
 import type { Random } from "../../../src/kernel/ports.ts";
 import { between, chance, pick } from "../../../src/kernel/random.ts";
 import type { EventLoop, Incarnation } from "../../../src/testkit/virtual/event-loop.ts";
@@ -9,7 +10,6 @@ import type { Trace } from "../../../src/testkit/virtual/trace.ts";
 import { type Check, CheckFailure, createCheck } from "../../checkers/check.ts";
 import type { ClusterView } from "../../checkers/workloads/view.ts";
 import type { FrameworksMachine } from "../../processes/frameworks-machine.ts";
-import { STORE_NAME } from "../../processes/services-machine.ts";
 import type { Features } from "../../worlds/workloads/features.ts";
 import { type Goal, idOf, markerOf, ownerOf, type UserObject, type Waiting, type Work } from "./objects.ts";
 import { drawPlacement } from "./placement.ts";
@@ -207,7 +207,7 @@ export abstract class User<Core> {
 
   #holdsLease({ name }: FrameworksMachine): boolean {
     const lease = this.options.view.replica
-      .stored(STORE_NAME, LEASE_KEY)
+      .stored(SERVICES_STORE, LEASE_KEY)
       .find(({ key }) => key === LEASE_KEY);
     return lease?.value.includes(`"${name}:`) === true;
   }

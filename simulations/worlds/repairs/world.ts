@@ -2,15 +2,16 @@
 // Its invariant is that the cluster stops no instance that an app still needs.
 
 import type { HistoryEntry } from "../../../src/master/types.ts";
+import { ServicesMachine } from "../../../src/testkit/built-ins/services-machine.ts";
+import { SETUP_SETTINGS } from "../../../src/testkit/built-ins/setup-settings.ts";
 import type { SimNetwork } from "../../../src/testkit/virtual/sim-network.ts";
 import { COMMAND_VARIABLES, type SimContainer } from "../../../src/testkit/virtual/sim-runtime.ts";
+import { putApp } from "../../actors/users/put-app.ts";
 import { type Check, createCheck } from "../../checkers/check.ts";
-import { ServicesMachine } from "../../processes/services-machine.ts";
 import { type SimOptions, TICK_MS } from "../cluster/options.ts";
 import type { Printer, RunResult } from "../cluster/world.ts";
 import { frameworkSwarm } from "../framework-options.ts";
 import { FrameworkWorld, named } from "../framework-world.ts";
-import { SETUP_SETTINGS } from "../setup-settings.ts";
 
 const check: Check = createCheck("repairs-do-no-harm");
 /** Each has as many instances as there are agents, so no other agent can replace an instance of the second. */
@@ -96,7 +97,7 @@ export class RepairsWorld extends FrameworkWorld {
     const active = this.#machines.find(({ services }) => services !== undefined);
     if (active === undefined) return "no process is active";
     for (const [id, fields] of Object.entries(APPS))
-      void active.putApp(id, { ...APP, ...fields, instances: this.agents.length }, true);
+      void putApp(active, id, { ...APP, ...fields, instances: this.agents.length }, true);
     return null;
   }
 

@@ -1,11 +1,11 @@
 // Derives a run of the workloads world from its seed: features, agents, roles, settings and faults.
 import type { Random } from "../../../src/kernel/ports.ts";
 import { between, chance, pick, seededRandom } from "../../../src/kernel/random.ts";
+import { SETUP_POLICY, SETUP_SETTINGS } from "../../../src/testkit/built-ins/setup-settings.ts";
 import type { RoleSpec } from "../../../src/testkit/types.ts";
 import { LAB, SHOP, trainingRoles } from "../../actors/users/objects.ts";
 import type { FaultKind, SimOptions } from "../cluster/options.ts";
 import { type KubernetesOptions, kubernetesSwarm } from "../kubernetes/options.ts";
-import { SETUP_POLICY, SETUP_SETTINGS } from "../setup-settings.ts";
 import { drawHosts, type Hosts, REGION } from "./agents.ts";
 import { drawFeatures, type Features } from "./features.ts";
 

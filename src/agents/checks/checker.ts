@@ -63,13 +63,18 @@ export class Checker {
     this.#inFlight.add(deadline);
     const paused = (): CheckOutcome | undefined =>
       this.#options.wasPaused?.(id) ? { kind: "skipped", why: "the task is paused for a backup" } : undefined;
-    const probed = paused() ?? (await this.#probe(probe, timeoutMs, deadline));
+    const probed = paused() ?? (await this.#probe(id, probe, timeoutMs, deadline));
     const outcome = paused() ?? probed;
     this.#inFlight.delete(deadline);
     this.#options.onInput({ kind: "checked", id, checkKind, outcome });
   }
 
-  async #probe(probe: Probe, timeoutMs: number, deadline: AbortController): Promise<CheckOutcome> {
+  async #probe(
+    id: ProbeEffect["id"],
+    probe: Probe,
+    timeoutMs: number,
+    deadline: AbortController,
+  ): Promise<CheckOutcome> {
     const timedOut: CheckOutcome = { kind: "nothing", why: `no result after ${timeoutMs / 1_000} s` };
     const withTimeout = async (work: () => Promise<CheckOutcome>): Promise<CheckOutcome> => {
       const timer = this.#options.clock.after(timeoutMs, () => deadline.abort());
@@ -89,7 +94,9 @@ export class Checker {
         return await this.#probeCommand(probe.request, deadline.signal, withTimeout);
       default:
         return await withTimeout(async () => {
-          const outcome = await this.#probeServer(probe, timeoutMs, deadline.signal);
+          const outcome =
+            this.#options.probes.probeContainer?.(id, probe) ??
+            (await this.#probeServer(probe, timeoutMs, deadline.signal));
           const isRefused = outcome.kind === "tcp" ? !outcome.succeeded : outcome.kind === "nothing";
           if (isRefused) await this.#delayFailure();
           return outcome;

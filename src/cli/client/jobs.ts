@@ -168,20 +168,6 @@ export async function waitForRun(
   }
 }
 
-/** Returns the job IDs in topological order, dependencies first. */
-export function sortByDependencies(jobs: readonly Pick<JobView, "id" | "dependencies">[]): string[] {
-  const byId = new Map(jobs.map((job) => [job.id, job]));
-  const sorted = new Set<string>();
-  const visit = (id: string, visiting: ReadonlySet<string>): void => {
-    const job = byId.get(id);
-    if (job === undefined || sorted.has(id) || visiting.has(id)) return;
-    for (const parent of job.dependencies ?? []) visit(parent.id, new Set([...visiting, id]));
-    sorted.add(id);
-  };
-  for (const { id } of jobs) visit(id, new Set());
-  return [...sorted];
-}
-
 /** Formats an ISO timestamp as `2026-12-24 18:00:00`, in UTC. */
 export function formatTimestamp(text: string | null | undefined): string {
   return (text ?? "").slice(0, "yyyy-mm-ddThh:mm:ss".length).replace("T", " ");

@@ -1,8 +1,7 @@
 // Client for the services API. Its address comes from `--services` or is discovered through the masters.
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { describeErrors } from "../../frameworks/services/definitions/input/messages.ts";
-import type { Detail, RejectionBody } from "../../frameworks/shared/definitions/rejection.ts";
+import { formatErrorResponse, type ServicesClient } from "../../host/definitions/client.ts";
 import { SETUP_PRINCIPAL } from "../../kernel/built-in/frameworks.ts";
 import type { ServiceFlags } from "../flags/client-settings.ts";
 import {
@@ -30,12 +29,7 @@ const UPTIME = "master/uptime_secs";
 /** The framework name under which services run. */
 export const SERVICES_FRAMEWORK = "marathon";
 
-export interface ServicesClient {
-  /** @throws NotFoundError, RejectedError, or Error if the API is unreachable */
-  readonly get: <T>(path: string) => Promise<T>;
-  /** Never retried, because a request without a response may have been applied. @throws as `get` */
-  readonly send: <T>(method: "POST" | "PUT" | "DELETE", path: string, body?: unknown) => Promise<T>;
-}
+export type { ServicesClient };
 
 export async function createServicesClient(flags: ServiceFlags): Promise<ServicesClient> {
   let addresses = flags.services ?? [await discoverAddress(flags.master)];
@@ -145,7 +139,7 @@ async function withoutNamesakes(
  */
 async function throwIfAccessDenied(target: ClusterTarget): Promise<void> {
   await queryLeader("/tepui/v1/pass/services/v2/deployments", target).catch((error: unknown) => {
-    if (error instanceof AccessDeniedError) throw new AccessDeniedError(errorMessage(error.message));
+    if (error instanceof AccessDeniedError) throw new AccessDeniedError(formatErrorResponse(error.message));
   });
 }
 
@@ -161,35 +155,10 @@ export class NotFoundError extends Error {}
 
 function parseResponse<T>({ status, text }: HttpResponse): T {
   if (status < 300) return (text === "" ? undefined : JSON.parse(text)) as T;
-  if (isAccessDenied(status)) throw new AccessDeniedError(errorMessage(text));
-  const message = errorMessage(text);
+  if (isAccessDenied(status)) throw new AccessDeniedError(formatErrorResponse(text));
+  const message = formatErrorResponse(text);
   // Like Marathon, the API responds with 500 to an unknown route, such as one of a newer release.
   throw status === 404 || message === "URI not found"
     ? new NotFoundError(message)
     : new RejectedError(message);
-}
-
-function errorMessage(text: string): string {
-  try {
-    const body = JSON.parse(text) as RejectionBody & {
-      readonly deployments?: readonly { readonly id: string }[];
-    };
-    const blockingIds = body.deployments?.map(({ id }) => id).join(", ");
-    if (blockingIds !== undefined)
-      return `deployment ${blockingIds} is in progress; use --force to cancel it`;
-    return formatValidationError(body);
-  } catch {
-    return text;
-  }
-}
-
-/** Formats a validation error as `/cpus: is too small; /id: …`. */
-export function formatValidationError({ details, message }: RejectionBody): string {
-  if (details === undefined || details.length === 0) return message;
-  if (typeof details === "string") return `${message}: ${details}`;
-  return details.map(formatDetail).join("; ");
-}
-
-function formatDetail(detail: Detail): string {
-  return detail.path === "/" ? describeErrors(detail) : `${detail.path}: ${describeErrors(detail)}`;
 }

@@ -1,18 +1,14 @@
 // `--namespace`: resolves the relative names that a client command is given. A member's only namespace is the default.
+
 import { type Command, InvalidArgumentError } from "commander";
 import { type Membership, namespaceNameOf } from "../../contract/auth/namespaces.ts";
 import type { NamespaceInfo } from "../../contract/namespace-listing.ts";
-import { jobIdIn } from "../../kernel/built-in/task-ids.ts";
+import type { NamespaceFlags } from "../../host/definitions/namespace-scope.ts";
 import { closestMatch } from "../../kernel/suggest.ts";
 import { queryLeader } from "../client/masters.ts";
 import { toOption } from "./setting-values.ts";
 
-export interface NamespaceFlags {
-  /** From the flag, or the only namespace of a member. */
-  readonly namespace?: string;
-  /** Set instead for a member of several namespaces. */
-  readonly memberOf?: readonly string[];
-}
+export type { NamespaceFlags };
 
 export type Qualify = (
   name: string,
@@ -109,47 +105,9 @@ async function qualifyNames(command: Command, qualify: (name: string) => ReturnT
   }
 }
 
-/** `web` is `shop/web`. A name that starts with a slash or with the namespace is complete. */
-export function qualifyPath(name: string, flags: NamespaceFlags): string {
-  const text = name.trim();
-  if (!isScoped(flags) || text.startsWith("/") || startsWithNamespace(text, "/", flags)) return name;
-  return `${requireNamespace(flags)}/${text}`;
-}
-
-/** For volumes and networks, whose names have one scope at most, so that a name with a slash is complete. */
-export function qualifyScopedName(name: string, flags: NamespaceFlags): string {
-  return name.includes("/") ? name.trim().replace(/^\//, "") : qualifyPath(name, flags);
-}
-
-/** `report`, `shop/report` and `/shop/report` are all `shop.report`. */
-export function qualifyJob(name: string, flags: NamespaceFlags): string {
-  if (startsWithNamespace(name, ".", flags)) return name;
-  return jobIdIn(qualifyPath(name, flags));
-}
-
-/** @throws Error that lists the namespaces of a member of several */
-export function requireNamespace({ namespace, memberOf = [] }: NamespaceFlags): string {
-  if (namespace !== undefined) return namespace;
-  throw new Error(
-    `you are a member of several namespaces (${memberOf.join(", ")}); choose one with --namespace or TEPUI_NAMESPACE`,
-  );
-}
-
-export function isScoped({ namespace, memberOf }: NamespaceFlags): boolean {
-  return (namespace ?? memberOf) !== undefined;
-}
-
 /** Whether a list includes the path or role. */
 export function isInScope(path: string, { namespace }: NamespaceFlags): boolean {
   return namespace === undefined || namespaceNameOf(path) === namespace;
-}
-
-function startsWithNamespace(
-  name: string,
-  separator: string,
-  { namespace, memberOf = [] }: NamespaceFlags,
-): boolean {
-  return (namespace === undefined ? memberOf : [namespace]).some((each) => name.startsWith(each + separator));
 }
 
 /** Lets `run web --image nginx` stand for `run --name web --image nginx`. Must precede `withNamespace`. */

@@ -3,9 +3,11 @@
 import type { Random } from "../../kernel/ports.ts";
 import { below, between, chance, pick, seededRandom } from "../../kernel/random.ts";
 import type { Machine } from "../machines/machine.ts";
+import { suggest } from "../options.ts";
 import type { Incarnation } from "../virtual/event-loop.ts";
 import type { Range } from "../virtual/sim-disk.ts";
 import type { ClusterWorld } from "../world.ts";
+import { drainAgent } from "./drain.ts";
 import type { FaultKind } from "./names.ts";
 import type { PlannedFault } from "./plan.ts";
 
@@ -50,6 +52,21 @@ const INJECTORS: Readonly<Record<FaultKind, Injector>> = {
   "agent lost": (injection) =>
     takeDown(pickTargets(injection, injection.cluster.world.agents), (machine) => machine.losePower()),
   "agent restarts": (injection) => takeDown(pickTargets(injection, injection.cluster.world.agents), kill),
+  "zone lost": loseZone,
+  "agent drained": (injection) => {
+    const on = namesOf(pickTargets(injection, injection.cluster.world.agents));
+    const ends = on.map((name) => drainAgent(injection.cluster.world, name));
+    return { on, end: () => ends.forEach((end) => void end()) };
+  },
+  "services process dies": (injection) => {
+    const { machines, active } = injection.cluster.world.builtIns;
+    if (machines.length === 0)
+      throw new Error('"services process dies" requires a cluster with services or jobs');
+    return takeDown(
+      active !== undefined && injection.on.length === 0 ? [active] : pickTargets(injection, machines),
+      kill,
+    );
+  },
   partition,
   "scheduler cut off": (injection) => {
     const { on, cluster, random } = injection;
@@ -69,13 +86,18 @@ const INJECTORS: Readonly<Record<FaultKind, Injector>> = {
     const machines = pickTargets(injection, [
       ...injection.cluster.world.masters,
       ...injection.cluster.world.agents,
+      ...injection.cluster.world.builtIns.machines,
     ]);
     for (const machine of machines) machine.pause(injection.durationMs);
     return { on: namesOf(machines) };
   },
   "clock jump": (injection) => {
     const { cluster, detailRandom } = injection;
-    const machines = pickTargets(injection, [...cluster.world.masters, ...cluster.world.agents]);
+    const machines = pickTargets(injection, [
+      ...cluster.world.masters,
+      ...cluster.world.agents,
+      ...cluster.world.builtIns.machines,
+    ]);
     const jumpMs = pick(detailRandom, CLOCK_JUMPS_MS) * (chance(detailRandom, 1 / 2) ? 1 : -1);
     const step = (ms: number): void => {
       for (const { oscillator } of machines) oscillator.wallOffsetMs += ms;
@@ -92,6 +114,8 @@ const INJECTORS: Readonly<Record<FaultKind, Injector>> = {
   },
   "scheduler dies": ({ cluster, on, random }) => {
     const name = on[0] ?? pickScheduler(cluster, random);
+    const machine = cluster.world.builtIns.machines.find((each) => each.name === name);
+    if (machine !== undefined) return takeDown([machine], kill);
     return { on: [name], end: cluster.killScheduler(name) };
   },
 };
@@ -127,6 +151,17 @@ function pickScheduler(cluster: FaultyCluster, random: Random): string {
   const names = cluster.schedulers();
   if (names.length === 0) throw new Error("no scheduler is running inside the simulation");
   return pick(random, names);
+}
+
+/** @throws Error if a zone is unknown */
+function loseZone({ cluster: { world }, on, random }: Injection): ActiveFault {
+  const known = [...new Set(world.agents.flatMap(({ zone }) => zone ?? []))];
+  if (known.length === 0) throw new Error('"zone lost" requires agents that have a zone');
+  const unknown = on.find((zone) => !known.includes(zone));
+  if (unknown !== undefined) throw new Error(`there is no zone "${unknown}"${suggest(unknown, known)}`);
+  const zones = on.length > 0 ? on : [pick(random, known)];
+  const agents = world.agents.filter(({ zone }) => zone !== undefined && zones.includes(zone));
+  return { ...takeDown(agents, (machine) => machine.losePower()), on: zones };
 }
 
 function kill(machine: Machine): void {

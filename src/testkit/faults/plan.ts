@@ -1,7 +1,9 @@
 // Turns the faults requested for a run into a schedule. The seed determines whatever the test leaves unspecified.
+
 import type { Random } from "../../kernel/ports.ts";
 import { between, seededRandom } from "../../kernel/random.ts";
 import { durationToMs, formatVirtualDuration } from "../durations.ts";
+import { checkOptions } from "../options.ts";
 import type { Fault, FaultName, FaultSpec } from "../types.ts";
 import { type FaultKind, toFaultKind, toFaultName } from "./names.ts";
 
@@ -25,6 +27,9 @@ const DURATIONS_MS: Readonly<Record<FaultKind, readonly [number, number]>> = {
   partition: [1_000, 180_000],
   "agent lost": [5_000, 120_000],
   "agent restarts": [500, 20_000],
+  "zone lost": [60_000, 300_000],
+  "agent drained": [60_000, 300_000],
+  "services process dies": [1_000, 60_000],
   "slow disk": [5_000, 60_000],
   "busy machine": [500, 15_000],
   "clock jump": [5_000, 60_000],
@@ -33,12 +38,16 @@ const DURATIONS_MS: Readonly<Record<FaultKind, readonly [number, number]>> = {
   "scheduler dies": [500, 20_000],
 };
 
+/** Overlapping injections of these faults would take out several zones or agents, which the test has not asked for. */
+const INJECTED_ONCE: ReadonlySet<FaultKind> = new Set(["zone lost", "agent drained"]);
+
 export const FAULT_KINDS = Object.keys(DURATIONS_MS) as readonly FaultKind[];
 export const FAULT_NAMES = FAULT_KINDS.map(toFaultName) as readonly FaultName[];
 
 /** Returns the faults ordered by start time. @throws Error if a fault is invalid */
 export function planFaults(faults: readonly Fault[], runMs: number, seed: string): readonly PlannedFault[] {
   const planned = faults.flatMap((spec, i) => {
+    if (typeof spec !== "string") checkOptions("a fault", spec);
     const { fault, ...rest } = typeof spec === "string" ? { fault: spec } : spec;
     const name = toFaultKind(fault);
     if (!FAULT_KINDS.includes(name))
@@ -55,7 +64,9 @@ function planOne(
 ): readonly PlannedFault[] {
   const { fault: name, at, on = "" } = spec;
   const intervals =
-    at === undefined ? Math.max(1, Math.floor((runMs * FAULT_WINDOW_FRACTION) / FAULT_INTERVAL_MS)) : 1;
+    at === undefined && !INJECTED_ONCE.has(name)
+      ? Math.max(1, Math.floor((runMs * FAULT_WINDOW_FRACTION) / FAULT_INTERVAL_MS))
+      : 1;
   const count = between(random, 1, intervals);
   return Array.from({ length: count }, () => {
     const lastMs = Math.floor(runMs * FAULT_WINDOW_FRACTION);

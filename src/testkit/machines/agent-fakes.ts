@@ -1,13 +1,12 @@
-// Fakes for an agent's fetcher, container networks and probes: downloads succeed, networks assign addresses, and every
-// task is healthy.
+// Fakes for an agent's fetcher and networks: downloads succeed, and networks assign addresses.
+
 import type { AgentOptions } from "../../agents/agent-types.ts";
+import type { ClusterNetworkLink } from "../../agents/ports.ts";
 import type { JoinedNetwork, NetworkSpec } from "../../contract/container-options/network-types.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
 
-const HTTP_OK = 200;
-
 /** @param number the agent's index, which selects its address range */
-export function createAgentFakes(number: number): Pick<AgentOptions, "fetcher" | "networks" | "probes"> {
+export function createAgentFakes(number: number): Pick<AgentOptions, "fetcher" | "networks"> {
   const joined = new Map<ContainerId, JoinedNetwork>();
   let addresses = 0;
   const join = (owner: ContainerId, { networks, hostname = owner }: NetworkSpec): JoinedNetwork => ({
@@ -31,11 +30,15 @@ export function createAgentFakes(number: number): Pick<AgentOptions, "fetcher" |
       leave: async (owner) => void joined.delete(owner),
       owners: async () => [...joined.keys()],
     },
-    probes: {
-      probe: async ({ kind }) =>
-        kind === "http" ? { kind, statusCode: HTTP_OK } : { kind: "tcp", succeeded: true },
-      probeInNamespace: async (_namespace, { kind }) =>
-        kind === "http" ? { kind, statusCode: HTTP_OK } : { kind: "tcp", succeeded: true },
-    },
+  };
+}
+
+/** The agent joins the cluster network, which carries no traffic. @param number the agent's index */
+export function fakeClusterNetwork(number: number): ClusterNetworkLink {
+  const address = `172.16.${Math.floor(number / 250)}.${(number % 250) + 1}`;
+  return {
+    register: () => ({ problem: null, address, localNetworks: [] }),
+    receive: () => undefined,
+    leave: async () => undefined,
   };
 }

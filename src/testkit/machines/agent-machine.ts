@@ -39,7 +39,7 @@ export class AgentMachine extends Machine {
   rejections = 0;
   readonly runtime: SimRuntime;
   readonly volumes: SimVolumes;
-  readonly #deps: AgentMachineOptions;
+  #deps: AgentMachineOptions;
 
   constructor(name: string, world: ClusterEnvironment, deps: AgentMachineOptions) {
     super(name, world);
@@ -55,6 +55,18 @@ export class AgentMachine extends Machine {
       faults: deps.faults,
       behavior: deps.behavior,
     });
+  }
+
+  /** The zone of the agent's fault domain or, without one, its attribute `zone`. */
+  get zone(): string | undefined {
+    const { domain, attributes } = this.#deps.info;
+    const attribute = attributes?.find(({ name }) => name === "zone");
+    return domain?.fault_domain?.zone.name ?? attribute?.text?.value ?? attribute?.scalar?.value.toString();
+  }
+
+  /** Takes effect at the next start of the agent process. */
+  reconfigure(changes: Pick<AgentMachineOptions, "info" | "clusterNetwork">): void {
+    this.#deps = { ...this.#deps, ...changes };
   }
 
   override losePower(): void {

@@ -5,7 +5,7 @@ import { confirmReply, type GatedContext } from "../../api/context.ts";
 import { agentJson } from "../../api/endpoints/legacy/views.ts";
 import type { PathRequest } from "../../api/endpoints/request.ts";
 import { getInventory } from "../../api/endpoints/tepui/inventory.ts";
-import { getNamespaces } from "../../api/endpoints/tepui/namespaces/handlers.ts";
+import { createNamespace, getNamespaces } from "../../api/endpoints/tepui/namespaces/handlers.ts";
 import { listNetworks } from "../../api/endpoints/tepui/networks.ts";
 import { cancelMove, moveVolume } from "../../api/endpoints/tepui/volume-moves.ts";
 import { createVolume, listVolumes, removeVolume } from "../../api/endpoints/tepui/volumes.ts";
@@ -18,6 +18,7 @@ type Handler = (context: GatedContext, request: PathRequest) => Promise<Reply>;
 export const ENDPOINTS: Readonly<Record<string, Handler>> = {
   "GET /slaves": listAgents,
   "GET /tepui/v1/namespaces": getNamespaces,
+  "POST /tepui/v1/namespaces": createNamespace,
   "GET /tepui/v1/networks": (context, request) =>
     listNetworks({ ...context, agentLinks: new AgentLinks() }, request),
   "POST /tepui/v1/inventory": getInventory,

@@ -43,7 +43,10 @@ export interface MasterListeners {
   /** The real `host:port` of a master's API. */
   address(name: string): string;
   /** Resolves when the API accepts requests. */
-  open(name: string, deps: Pick<ApiOptions, "master" | "clock" | "random" | "logger">): Promise<Api>;
+  open(
+    name: string,
+    deps: Pick<ApiOptions, "master" | "clock" | "random" | "logger" | "admission">,
+  ): Promise<Api>;
 }
 
 /** Gives each process that starts its part in the backups of volumes. */

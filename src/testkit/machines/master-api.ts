@@ -9,9 +9,10 @@ import type { EffectSink } from "../../master/types.ts";
 import type { Effect } from "../../state/effects.ts";
 import { AGENT_PORT } from "./ports.ts";
 import { SchedulerServer } from "./scheduler-server.ts";
-import { StoreServer } from "./store-server.ts";
+import { PLAINTEXT, StoreServer } from "./store-server.ts";
 
 export class SimMasterApi implements EffectSink {
+  readonly admission: Admission;
   readonly agents: AgentSessions;
   readonly frameworks: SchedulerServer;
   readonly stores: StoreServer;
@@ -24,10 +25,11 @@ export class SimMasterApi implements EffectSink {
   ) {
     const { name, ...ports } = deps;
     const advertised = { id: name, host: name, port: AGENT_PORT, version: "0.0.0" };
+    this.admission = new Admission(ports, PLAINTEXT);
     const context: BaseContext = {
       ...ports,
       limits: { streamUnsentBytesMax: 1 << 24, requestBodyBytesMax: 1 << 23, operatorStreamsMax: 1 },
-      admission: new Admission(ports, null),
+      admission: this.admission,
       flags: {},
       startedAt: deps.clock.wallMs(),
       isLeading: () => this.#leading,
@@ -37,7 +39,11 @@ export class SimMasterApi implements EffectSink {
     };
     const volumeBackups = backups(context);
     this.#backupScheduler = volumeBackups?.scheduler;
-    this.agents = new AgentSessions({ ...context, ...(volumeBackups && { volumeBackups }) });
+    this.agents = new AgentSessions({
+      ...context,
+      secrets: PLAINTEXT,
+      ...(volumeBackups && { volumeBackups }),
+    });
     this.frameworks = new SchedulerServer(context);
     this.stores = new StoreServer(context);
   }
@@ -63,4 +69,28 @@ export class SimMasterApi implements EffectSink {
     this.stores.endAll();
     this.agents.redirectAll(leader);
   }
+}
+
+/** The sink of a master that serves both real clients and simulated ones. */
+export function sinkOfBoth(real: EffectSink, simulated: SimMasterApi): EffectSink {
+  return {
+    deliver(effect) {
+      // An API reports a subscription as disconnected if it does not know its stream.
+      if (effect.to === "framework" && effect.event.kind === "subscribed") {
+        (simulated.frameworks.isWaiting(effect.event.streamId) ? simulated : real).deliver(effect);
+        return;
+      }
+      real.deliver(effect);
+      if (effect.to === "framework" || effect.to === "stream" || effect.to === "watchers")
+        simulated.deliver(effect);
+    },
+    onLeading(term) {
+      real.onLeading(term);
+      simulated.onLeading();
+    },
+    onNotLeading(leader) {
+      real.onNotLeading(leader);
+      simulated.onNotLeading(leader);
+    },
+  };
 }

@@ -8,7 +8,7 @@ import type { Incarnation } from "../virtual/event-loop.ts";
 import { IDENTITY_COMPRESSOR } from "../virtual/identity-compressor.ts";
 import { SimClock } from "../virtual/sim-clock.ts";
 import { type ClusterOptions, Machine, type MasterListeners } from "./machine.ts";
-import { SimMasterApi } from "./master-api.ts";
+import { SimMasterApi, sinkOfBoth } from "./master-api.ts";
 import { AGENT_PORT, FRAMEWORK_PORT, RAFT_PORT, SDK_PORT, STORE_PORT } from "./ports.ts";
 
 export const LOG_DIRECTORY = "log";
@@ -156,31 +156,37 @@ export class MasterMachine extends Machine {
     await master.start();
   }
 
-  async #listen(deps: ListenerDeps, port: Network): Promise<void> {
+  #openSimulatedApi(deps: ListenerDeps, port: Network): SimMasterApi {
     const api = new SimMasterApi({ ...deps, name: this.name }, (context) =>
       this.world.backups?.forMaster(this, context),
     );
-    deps.master.attach(api);
     void port.listen(`${this.name}:${SDK_PORT}`, (connection) => api.frameworks.accept(connection, true));
     void port.listen(`${this.name}:${STORE_PORT}`, (connection) => api.stores.accept(connection));
+    return api;
+  }
+
+  async #listen(deps: ListenerDeps, port: Network): Promise<void> {
+    const api = this.#openSimulatedApi(deps, port);
+    deps.master.attach(api);
     await port.listen(`${this.name}:${AGENT_PORT}`, (connection) => api.agents.accept(connection));
     await port.listen(`${this.name}:${FRAMEWORK_PORT}`, (connection) => api.frameworks.accept(connection));
   }
 
-  /** Frameworks connect over the real network, agents over the simulated one. */
+  /** Other frameworks connect over the real network; agents, services and jobs over the simulated one. */
   async #serve(
     listeners: MasterListeners,
     deps: ListenerDeps,
     port: Network,
     life: Incarnation,
   ): Promise<void> {
-    const api = await listeners.open(this.name, deps);
+    const simulated = this.#openSimulatedApi(deps, port);
+    const api = await listeners.open(this.name, { ...deps, admission: simulated.admission });
     if (!life.alive) {
       await api.close();
       return;
     }
     this.#api = api;
-    deps.master.attach(api);
+    deps.master.attach(sinkOfBoth(api, simulated));
     await port.listen(`${this.name}:${AGENT_PORT}`, (connection) => api.acceptAgent(connection));
   }
 

@@ -77,6 +77,11 @@ export class SchedulerServer {
     if (stream !== undefined) send(stream, schedulerEvent(event, false));
   }
 
+  /** Whether the stream waits for its subscription to be committed. */
+  isWaiting(streamId: StreamId): boolean {
+    return this.#waiting.has(streamId);
+  }
+
   endStream(streamId: StreamId, error: string | null): void {
     const stream = this.#byStream.get(streamId);
     if (stream === undefined) return;

@@ -17,6 +17,7 @@ import {
 import { changeLine, heartbeatLine } from "../../api/store/watchers.ts";
 import type { MemberId } from "../../kernel/ids.ts";
 import type { Connection, ConnectionHandler } from "../../kernel/ports.ts";
+import { checkClaims } from "../../state/claims/check.ts";
 import { findStore, type RecentChange, type StoreName, storeIdOf } from "../../state/stores.ts";
 import { routeStore } from "../../state/upgrade/secrets.ts";
 import { ENDPOINTS } from "./endpoints.ts";
@@ -28,7 +29,7 @@ export type StoreFrame = readonly [method: string, path: string, body: string];
 const STORES_PATH = "/tepui/v1/stores";
 
 /** Simulated masters store secret values unencrypted. */
-const PLAINTEXT: SecretBox = {
+export const PLAINTEXT: SecretBox = {
   keyIds: () => [],
   seal: (value) => value,
   sealDeterministically: (value) => value,
@@ -107,6 +108,12 @@ export class StoreServer {
     const { master } = this.#context;
     const change = parseStoreChange(body);
     if (!change.ok) return [change.error.kind === "malformed" ? 400 : 413, JSON.stringify(change.error)];
+    if (change.value.dryRun === true) {
+      const message = checkClaims(master.state(), { store, put: change.value.put });
+      return message === null
+        ? [200, JSON.stringify({ revision: master.state().eventCount })]
+        : [409, JSON.stringify({ kind: "claim-refused", message })];
+    }
     const outcome = await master.submit({
       kind: "change-store",
       store,
@@ -121,6 +128,7 @@ export class StoreServer {
     // A deposed leader may reject a change that is valid in the current state.
     if (!(await master.confirmRead())) return this.#redirect();
     const { code, keys, message } = outcome.rejection;
+    if (code === "claim-refused") return [409, JSON.stringify({ kind: code, message })];
     if (code === "store-full") return [413, JSON.stringify({ kind: "too-large", message })];
     return code === "store-conflict"
       ? [409, JSON.stringify({ kind: "conflict", keys, message })]

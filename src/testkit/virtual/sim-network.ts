@@ -146,6 +146,11 @@ export class SimNetwork {
     for (const endpoint of [...this.#endpoints]) if (endpoint.life === life) this.#forget(endpoint);
   }
 
+  /** Whether packets pass in both directions. */
+  connects(from: string, to: string): boolean {
+    return !this.#isCut(from, to) && !this.#isCut(to, from) && !this.#offlineHosts.has(to);
+  }
+
   poweredOn(host: string): void {
     if (this.#offlineHosts.delete(host)) this.#resume((endpoint) => endpoint.peerHost === host);
   }

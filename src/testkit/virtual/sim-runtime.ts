@@ -11,7 +11,7 @@ import { RuntimeFailure } from "../../agents/runtime.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
 import type { Random } from "../../kernel/ports.ts";
 import { between, chance } from "../../kernel/random.ts";
-import type { EventLoop, Incarnation } from "./event-loop.ts";
+import type { EventLoop, Incarnation, Micros } from "./event-loop.ts";
 
 /** The behavior of a simulated command. */
 export interface CommandBehavior {
@@ -20,6 +20,12 @@ export interface CommandBehavior {
   readonly exitCode: number;
   /** Milliseconds from SIGTERM to exit; -1 ignores SIGTERM. */
   readonly termMs: number;
+  /** Milliseconds from the start until the command accepts connections. Default: 0. */
+  readonly readyMs?: number;
+  /** Default: always. @param ageMs the time since the start */
+  readonly isHealthy?: (ageMs: number) => boolean;
+  /** The used CPUs and megabytes. Default: unknown. */
+  readonly usage?: () => { readonly cpus?: number; readonly mem?: number };
 }
 
 /** The environment variables with which a task specifies its own behavior. */
@@ -27,13 +33,14 @@ export const COMMAND_VARIABLES = {
   runMs: "SIM_RUN_MS",
   exitCode: "SIM_EXIT_CODE",
   termMs: "SIM_TERM_MS",
-} as const satisfies Record<keyof CommandBehavior, string>;
+} as const;
 
 /** A command without these variables exits immediately. */
 export function behaviorFromEnvironment({
   environment,
 }: Pick<ContainerSpec, "environment">): CommandBehavior {
-  const numberOf = (name: keyof CommandBehavior): number => Number(environment[COMMAND_VARIABLES[name]] ?? 0);
+  const numberOf = (name: keyof typeof COMMAND_VARIABLES): number =>
+    Number(environment[COMMAND_VARIABLES[name]] ?? 0);
   return { runMs: numberOf("runMs"), exitCode: numberOf("exitCode"), termMs: numberOf("termMs") };
 }
 
@@ -44,6 +51,7 @@ export interface SimContainer {
   readonly taskId: string;
   readonly spec: ContainerSpec;
   readonly pid: number;
+  readonly startedAt: Micros;
   readonly behavior: CommandBehavior;
   readonly life: Incarnation;
   /** Null while the container is running. */
@@ -180,6 +188,7 @@ export class SimRuntime {
       ...idsOf(spec),
       spec,
       pid: this.#nextPid++,
+      startedAt: loop.now,
       behavior,
       life: { name: `container ${spec.id}`, alive: true },
       waitStatus: null,

@@ -1,11 +1,16 @@
-// Tests `tepui simulate` with an ordinary framework over HTTP while a command kills the simulated leader.
-import { spawn } from "node:child_process";
+// Tests `tepui simulate` with an ordinary framework over HTTP while a command kills the simulated leader, and with the CLI.
+
+import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { createInterface } from "node:readline";
+import { promisify } from "node:util";
 import { expect, test } from "vitest";
 import { Framework, runTasks } from "../../../src/frameworks/sdk/index.ts";
 import { launcherCommand } from "../../../src/host/launcher.ts";
-import { freePorts } from "../../support/cluster.ts";
+import { eventually, freePorts } from "../../support/cluster.ts";
 
 test("a job finishes when a command kills the simulated leader", async () => {
   const [program = "", ...args] = launcherCommand();
@@ -36,6 +41,37 @@ test("a job finishes when a command kills the simulated leader", async () => {
     expect((await lines.next()).value).toBe("process pause: a1");
   } finally {
     simulation.kill("SIGTERM");
+  }
+  await once(simulation, "exit");
+});
+
+test("the CLI deploys, updates and explains services in a simulated cluster that loses a zone", async () => {
+  const [program = "", ...args] = launcherCommand();
+  const port = await freePorts();
+  const dir = await mkdtemp(join(tmpdir(), "tepui-simulate-"));
+  const file = join(dir, "web.yaml");
+  const web = 'id: /web\ncmd: serve\nconstraints: [["@zone", IS, b]]\n';
+  await writeFile(file, web);
+  const flags = ["simulate", "--port", `${port}`, "--zones", "a,b", "--apply", file, "--speed", "20"];
+  const simulation = spawn(program, [...args, ...flags], { stdio: ["pipe", "pipe", "inherit"] });
+  const env = { ...process.env, TEPUI_MASTER: [0, 1, 2].map((i) => `127.0.0.1:${port + i}`).join() };
+  const tepui = async (...words: string[]) =>
+    (await promisify(execFile)(program, [...args, ...words], { env })).stdout;
+  try {
+    await once(simulation.stdout, "data");
+    await eventually("the service to run", async () => /web.* running .*a2/.test(await tepui("ps")));
+    await writeFile(file, `${web}env: { DB: db2 }\n`);
+    expect(await tepui("service", "apply", "--force", file)).toContain("/web is updated");
+    simulation.stdin.write("leader dies for 5s\nservices process dies\nzone lost on b for 1h\n");
+    await eventually(
+      "the queue to list the replacement",
+      async () => (await tepui("queue").catch(() => "")).includes("/web"),
+      60_000,
+    );
+    expect(await tepui("why", "web")).toMatch(/a2|zone/);
+  } finally {
+    simulation.kill("SIGTERM");
+    await rm(dir, { recursive: true });
   }
   await once(simulation, "exit");
 });

@@ -2,7 +2,7 @@
 // installed from a git URL.
 import { execFile } from "node:child_process";
 import { createHash } from "node:crypto";
-import { cp, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { chmod, cp, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join, relative } from "node:path";
 import { promisify } from "node:util";
@@ -164,6 +164,26 @@ describe("installed from the packed archive", () => {
     expect(copies).toMatch(old);
     expect(await run(copies.replace(old, () => fixed))).toContain("\nok 1 ");
   }, 120_000);
+
+  test("the guide's application test fails for a lost zone and passes with the fix, without root", async () => {
+    const page = await readFile(join(root, "docs", "guides", "testing-an-application.md"), "utf8");
+    const [shop = "", program = ""] = [...page.matchAll(/^```(?:yaml|js)\n([\s\S]*?)^```$/gm)].map(
+      ([, code = ""]) => code,
+    );
+    await writeFile(join(user, "shop.test.js"), program);
+    // Another user may be unable to reach the test's Node, or to write to its temporary directory.
+    await cp(process.execPath, join(dir, "node"));
+    await chmod(dir, 0o1777);
+    const nobody = process.getuid?.() === 0 ? { uid: 65_534, gid: 65_534 } : {};
+    const runWith = async (definition: string): Promise<string> => {
+      await writeFile(join(user, "shop.yaml"), definition);
+      const options = { cwd: user, env: { TMPDIR: dir }, ...nobody };
+      const ended = run(join(dir, "node"), ["--test", "--test-reporter=tap", "shop.test.js"], options);
+      return (await ended.catch((error: { readonly stdout: string }) => error)).stdout;
+    };
+    expect(await runWith(shop)).toMatch(/has 1 healthy.*seed "\d+", 1 fault.*fault: "zone lost"/s);
+    expect(await runWith(shop.replace("instances: 3", "instances: 4"))).toContain("\nok 1 ");
+  }, 200_000);
 
   test("the gang example has valid types and passes its simulation test", async () => {
     await cp(join(user, "node_modules/tepui/examples/gang"), join(user, "gang"), { recursive: true });

@@ -3,9 +3,10 @@
 import { isUtf8 } from "node:buffer";
 import { readFile } from "node:fs/promises";
 import { Command } from "commander";
+import { qualifyPath } from "../../../host/definitions/namespace-scope.ts";
 import { createServicesClient } from "../../client/services.ts";
 import { jsonSetting, type ServiceFlags, serviceSettings } from "../../flags/client-settings.ts";
-import { fetchNamespaces, isInScope, qualifyPath, withNamespace } from "../../flags/namespace-scope.ts";
+import { fetchNamespaces, isInScope, withNamespace } from "../../flags/namespace-scope.ts";
 import { withSettings } from "../../flags/settings.ts";
 import { table } from "../../output/table.ts";
 import { print, printJson } from "../../output/terminal.ts";

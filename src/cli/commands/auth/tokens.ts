@@ -2,14 +2,10 @@
 // created.
 import { Command } from "commander";
 import { PRINCIPAL_ROLES } from "../../../access/principal.ts";
+import { isScoped, requireNamespace } from "../../../host/definitions/namespace-scope.ts";
 import { clusterTarget, queryLeader, sendToLeader } from "../../client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
-import {
-  isScoped,
-  type NamespaceFlags,
-  requireNamespace,
-  withNamespace,
-} from "../../flags/namespace-scope.ts";
+import { type NamespaceFlags, withNamespace } from "../../flags/namespace-scope.ts";
 import { wholeNumber, withSettings } from "../../flags/settings.ts";
 import { table } from "../../output/table.ts";
 import { print, printJson } from "../../output/terminal.ts";

@@ -8,14 +8,10 @@ import type { AddedImage, ImageInfo } from "../../../contract/images/api.ts";
 import { familiarName } from "../../../contract/images/references.ts";
 import type { VolumeListing } from "../../../contract/named-volumes.ts";
 import { type ImageScope, Images } from "../../../frameworks/sdk/images.ts";
+import { isScoped, requireNamespace } from "../../../host/definitions/namespace-scope.ts";
 import { clusterTarget, queryLeader } from "../../client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
-import {
-  isScoped,
-  type NamespaceFlags,
-  requireNamespace,
-  withNamespace,
-} from "../../flags/namespace-scope.ts";
+import { type NamespaceFlags, withNamespace } from "../../flags/namespace-scope.ts";
 import { withSettings } from "../../flags/settings.ts";
 import { table } from "../../output/table.ts";
 import { print, printJson } from "../../output/terminal.ts";

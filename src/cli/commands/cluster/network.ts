@@ -3,11 +3,12 @@
 import { Command, Option } from "commander";
 import { CLUSTER_NETWORK } from "../../../contract/cluster-network.ts";
 import type { NetworkListing, VirtualAddressInfo } from "../../../contract/network-listing.ts";
+import { qualifyScopedName } from "../../../host/definitions/namespace-scope.ts";
 import { namespaceOwner } from "../../../kernel/namespaced-names.ts";
 import { splitList } from "../../../kernel/split-list.ts";
 import { clusterTarget, queryLeader, sendToLeader } from "../../client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
-import { qualifyScopedName, withNamespace } from "../../flags/namespace-scope.ts";
+import { withNamespace } from "../../flags/namespace-scope.ts";
 import { withSettings } from "../../flags/settings.ts";
 import { table } from "../../output/table.ts";
 import { print, printJson, printNotice } from "../../output/terminal.ts";

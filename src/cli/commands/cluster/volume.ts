@@ -2,6 +2,7 @@
 
 import { Command } from "commander";
 import type { SharedStorageInfo, VolumeInfo } from "../../../contract/named-volumes.ts";
+import { qualifyScopedName } from "../../../host/definitions/namespace-scope.ts";
 import { clusterTarget, sendToLeader } from "../../client/masters.ts";
 import {
   checkMove,
@@ -12,7 +13,7 @@ import {
   requestMove,
 } from "../../client/volume-moves.ts";
 import { operatorSettings } from "../../flags/client-settings.ts";
-import { isInScope, qualifyScopedName, withNamespace } from "../../flags/namespace-scope.ts";
+import { isInScope, withNamespace } from "../../flags/namespace-scope.ts";
 import { withSettings } from "../../flags/settings.ts";
 import { table } from "../../output/table.ts";
 import { print, printJson, printNotice } from "../../output/terminal.ts";

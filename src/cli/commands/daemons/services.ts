@@ -3,6 +3,7 @@
 import { Command, InvalidArgumentError } from "commander";
 import { parsePortRanges } from "../../../frameworks/docker/ports/ranges.ts";
 import { defaultSettings, type Feature } from "../../../frameworks/services/definitions/index.ts";
+import { DEFAULT_FEATURES } from "../../../frameworks/services/definitions/settings.ts";
 import {
   formatPortRanges,
   LOAD_BALANCER_PORTS_DEFAULT,
@@ -156,9 +157,7 @@ function parseFeature(name: string): Feature {
 }
 
 function enabledFeatures({ enableFeatures, disableFeatures }: ServicesFlags): ReadonlySet<Feature> {
-  const defaults = (["secrets", "gpu_resources"] as const).filter(
-    (name) => disableFeatures?.has(name) !== true,
-  );
+  const defaults = DEFAULT_FEATURES.filter((name) => disableFeatures?.has(name) !== true);
   return new Set([...(enableFeatures ?? []), ...defaults]);
 }
 

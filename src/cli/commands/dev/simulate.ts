@@ -6,7 +6,7 @@ import { uiFiles } from "../../../host/ui-files.ts";
 import { packageVersion } from "../../../host/version.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { parseFault } from "../../../testkit/faults/parse.ts";
-import { ServedCluster } from "../../../testkit/served-cluster.ts";
+import { ServedCluster } from "../../../testkit/served/served-cluster.ts";
 import { DEFAULT_PORT, parsePort } from "../../flags/common-settings.ts";
 import { positiveNumber, type Setting, wholeNumber, withSettings } from "../../flags/settings.ts";
 import { megabytes } from "../../flags/sizes.ts";
@@ -21,6 +21,11 @@ const settings: readonly Setting[] = [
     parse: wholeNumber(1, 9),
   },
   { flags: "--agents <n>", description: "number of agents", default: 3, parse: wholeNumber(0, 20_000) },
+  {
+    flags: "--zones <names>",
+    description: "comma-separated zones, over which the agents are spread evenly",
+    separator: ",",
+  },
   { flags: "--cpus <n>", description: "CPUs per agent", default: 4, parse: positiveNumber },
   {
     flags: "--mem <size>",
@@ -45,6 +50,12 @@ const settings: readonly Setting[] = [
     description: "seed for the random number generator",
     defaultText: "random",
   },
+  {
+    flags: "--apply <file>",
+    description: "deploy a file of services or jobs at the start; repeatable",
+    separator: ",",
+  },
+  { flags: "--no-services", description: "do not start the scheduler for services and jobs" },
 ];
 
 interface SimulateFlags {
@@ -54,6 +65,9 @@ interface SimulateFlags {
   readonly mem: number;
   readonly port: number;
   readonly speed: number;
+  readonly zones?: readonly string[];
+  readonly apply?: readonly string[];
+  readonly services: boolean;
   readonly seed?: string;
 }
 
@@ -61,28 +75,50 @@ const HELP = `
 Inject faults by writing them to standard input, one per line:
   leader dies
   agent lost on a3 for 30s
-Tasks are simulated, not executed: "sleep 30; exit 1" fails after 30 seconds, and other commands run until killed.`;
+  zone lost on b for 5m
+Tasks are simulated, not executed: "sleep 30; exit 1" fails after 30 seconds, and other commands run until killed
+or, in a job, succeed after one minute.`;
 
 export function simulateCommand(): Command {
   const command = new Command("simulate")
     .description(
-      "run a simulated cluster on real ports, to test frameworks in any language with injected faults",
+      "run a simulated cluster on real ports, to test applications, and frameworks in any language, with injected faults",
     )
     .addHelpText("after", HELP);
   return withSettings(command, settings).action(simulate);
 }
 
-async function simulate({ agents, cpus, mem, ...flags }: SimulateFlags): Promise<void> {
+async function simulate({
+  agents,
+  cpus,
+  mem,
+  zones = [],
+  apply = [],
+  ...flags
+}: SimulateFlags): Promise<void> {
+  if (apply.length > 0 && !flags.services) throw new Error("--apply cannot be used with --no-services");
+  if (zones.length > agents)
+    throw new Error(`${zones.length} zones need at least as many agents; set --agents`);
   const stopped = untilStopped();
   const cluster = new ServedCluster({
     ...flags,
-    agents: [{ count: agents, cpus, mem }],
+    agents: Array.from({ length: agents }, (_, i) => {
+      const zone = zones[i % zones.length];
+      return { cpus, mem, ...(zone !== undefined && { zone }) };
+    }),
     version: packageVersion(),
     ui: uiFiles(),
     onFault: (event) => print(event),
     onError: (error) => printNotice(errorMessage(error)),
   });
-  await cluster.start();
+  try {
+    await cluster.start();
+    for (const file of apply)
+      for (const warning of (await cluster.apply(file)).warnings) printNotice(warning);
+  } catch (error) {
+    await cluster.close();
+    throw error;
+  }
   print(`masters at ${cluster.addresses.join(", ")}, seed ${cluster.seed}`);
   const lines = createInterface({ input: process.stdin });
   lines.on("line", (line) => injectFault(cluster, line));

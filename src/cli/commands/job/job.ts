@@ -1,7 +1,8 @@
 // `tepui job`: manages batch jobs through the services API.
 
 import { Command } from "commander";
-import { qualifyJob, withNamespace } from "../../flags/namespace-scope.ts";
+import { qualifyJob } from "../../../host/definitions/namespace-scope.ts";
+import { withNamespace } from "../../flags/namespace-scope.ts";
 import { addApply } from "./apply.ts";
 import { addListAndShow } from "./list-show.ts";
 import { addLogs } from "./logs.ts";

@@ -2,6 +2,7 @@
 
 import type { Command } from "commander";
 import { pathOfJob } from "../../../contract/auth/service-rules.ts";
+import { configLines } from "../../../host/definitions/config-summary.ts";
 import { jobName } from "../../../kernel/built-in/task-ids.ts";
 import {
   fetchJob,
@@ -24,7 +25,6 @@ import { type Line, messageLines, print, printJson } from "../../output/terminal
 import { watchSetting, withWatch } from "../../output/watch.ts";
 import { fetchCausesLine } from "../explain/diagnosis.ts";
 import { expectedStartLines, tryFetchQueue } from "../explain/queue.ts";
-import { configLines } from "../service/config-summary.ts";
 import { failureLines } from "./failures.ts";
 import { rankLines } from "./gang.ts";
 import { nextRunLinesOfResponse } from "./next-runs.ts";

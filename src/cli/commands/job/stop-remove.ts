@@ -1,7 +1,8 @@
 // `tepui job stop` and `rm`.
 import type { Command } from "commander";
+import { sortByDependencies } from "../../../host/definitions/job-plan.ts";
 import { jobName } from "../../../kernel/built-in/task-ids.ts";
-import { fetchJob, type JobView, jobPath, sortByDependencies, waitForRun } from "../../client/jobs.ts";
+import { fetchJob, type JobView, jobPath, waitForRun } from "../../client/jobs.ts";
 import { createServicesClient, NotFoundError } from "../../client/services.ts";
 import { type ServiceFlags, serviceSettings } from "../../flags/client-settings.ts";
 import { withSettings } from "../../flags/settings.ts";

@@ -3,9 +3,9 @@ import { readFile } from "node:fs/promises";
 import { KUBERNETES_MIN_NODES_MAX } from "../../../frameworks/kubernetes/api/limits.ts";
 import type { CreateRequest, UpgradeRequest } from "../../../frameworks/kubernetes/api/types.ts";
 import { ADD_ONS, type ExternalEtcd, type ProgramSources } from "../../../frameworks/kubernetes/model.ts";
+import { isScoped, requireNamespace } from "../../../host/definitions/namespace-scope.ts";
 import type { ServiceFlags } from "../../flags/client-settings.ts";
 import { parseApiAddress } from "../../flags/common-settings.ts";
-import { isScoped, requireNamespace } from "../../flags/namespace-scope.ts";
 import { type Setting, wholeNumber } from "../../flags/settings.ts";
 
 export interface UpgradeFlags extends ServiceFlags {

@@ -5,13 +5,14 @@ import { confinedRunSpec } from "../../../frameworks/jobs/definitions/namespaces
 import { parseJob } from "../../../frameworks/jobs/definitions/parse.ts";
 import { checkSpecPolicy } from "../../../frameworks/services/placement/policy.ts";
 import type { Namespaces } from "../../../frameworks/shared/definitions/namespaces.ts";
+import { formatValidationError } from "../../../host/definitions/client.ts";
+import { fetchCurrentDefinitions } from "../../../host/definitions/preview.ts";
 import { jobName } from "../../../kernel/built-in/task-ids.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { clusterTarget } from "../../client/masters.ts";
-import { createServicesClient, formatValidationError, hasServicesFramework } from "../../client/services.ts";
+import { createServicesClient, hasServicesFramework } from "../../client/services.ts";
 import type { OperatorFlags } from "../../flags/client-settings.ts";
 import { isInScope } from "../../flags/namespace-scope.ts";
-import { fetchCurrentDefinitions } from "../service/preview.ts";
 import { undefinedIfNotFound } from "../service/progress.ts";
 
 /** Never rejects, because the namespace has already been created. */

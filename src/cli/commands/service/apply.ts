@@ -6,27 +6,19 @@ import { instanceCountOf } from "../../../frameworks/services/core/run-spec.ts";
 import type { DesiredState, RunSpec } from "../../../frameworks/services/model.ts";
 import { describeInstance } from "../../../frameworks/services/placement/demand.ts";
 import { absolutePath } from "../../../frameworks/shared/definitions/paths.ts";
-import type { DeploymentResult, DeploymentView } from "../../client/service-types.ts";
-import { createServicesClient, type ServicesClient } from "../../client/services.ts";
+import { type DefinitionItem, readDefinitions } from "../../../host/definitions/definition-files.ts";
+import { checkClaims, formatIgnored, type Preview, previewLines } from "../../../host/definitions/preview.ts";
+import { qualifyDefinition } from "../../../host/definitions/relative-names.ts";
+import { planServices, sendServices } from "../../../host/definitions/service-plan.ts";
+import { createServicesClient } from "../../client/services.ts";
 import { jsonSetting, serviceSettings } from "../../flags/client-settings.ts";
 import { withSettings } from "../../flags/settings.ts";
 import { print, printJson, printNotice } from "../../output/terminal.ts";
 import { fetchDiagnoses } from "../explain/diagnosis.ts";
 import { warnOfNeverFitting } from "../explain/never-fits.ts";
-import { type DefinitionItem, readDefinitions } from "./definition-files.ts";
 import { type FollowFlags, followDeployment, followSettings } from "./follow-deployment.ts";
 import { healthNotices } from "./health-notices.ts";
 import { requireNewFields } from "./new-fields.ts";
-import {
-  changedSpecs,
-  checkClaims,
-  fetchCurrentDefinitions,
-  formatIgnored,
-  type Preview,
-  previewChanges,
-  previewLines,
-} from "./preview.ts";
-import { qualifyDefinition } from "./relative-names.ts";
 import { confirmWriters, type WriterFlags, yesSetting } from "./second-writer.ts";
 import { covers, namedVolumeNotices, reportRetainedVolumes, requireVolumeRetention } from "./volumes.ts";
 
@@ -58,10 +50,7 @@ export function addApply(parent: Command): void {
 
 export async function applyItems(items: readonly DefinitionItem[], flags: ApplyFlags): Promise<void> {
   const client = await createServicesClient(flags);
-  const current = await fetchCurrentDefinitions(client);
-  const resolved = items.map((item) => withInstances(item, current.desired));
-  const preview = previewChanges(resolved, current);
-  const changed = changedSpecs(resolved, current);
+  const { current, resolved, preview, changed } = await planServices(client, items);
   const warnings = await warnOfNeverFitting(
     flags.master,
     changed
@@ -85,7 +74,7 @@ export async function applyItems(items: readonly DefinitionItem[], flags: ApplyF
     resolved.map(({ body }) => body),
   );
   const deployments =
-    preview.changes.length === 0 && flags.pull !== true ? [] : await send(client, resolved, flags);
+    preview.changes.length === 0 && flags.pull !== true ? [] : await sendServices(client, resolved, flags);
   if (items.some(({ place }) => place === "--name")) reportDropped(preview);
   for (const deployed of deployments) await followDeployment(client, deployed, flags);
   await reportRetainedVolumes(client, deleted);
@@ -128,52 +117,4 @@ function resultLines({ changes }: Preview, isDeployed: boolean): readonly string
   if (changes.length === 0) return [isDeployed ? "restarted with the current image" : "no changes"];
   const labels = { new: "is running", changed: "is updated", deleted: "is deleted" };
   return changes.map(({ id, kind }) => `${id} ${labels[kind]}`);
-}
-
-/** Keeps the current instance count, as set by `tepui service scale`, if the file does not specify one. */
-function withInstances(item: DefinitionItem, { specs }: DesiredState): DefinitionItem {
-  const { body, kind } = item;
-  const spec = typeof body.id === "string" ? specs.get(absolutePath(body.id)) : undefined;
-  if (spec?.kind === "app" && kind === "app" && body.instances === undefined) {
-    return { ...item, body: { ...body, instances: spec.definition.instances } };
-  }
-  if (spec?.kind === "pod" && kind === "pod" && body.scaling === undefined) {
-    return { ...item, body: { ...body, scaling: spec.definition.scaling } };
-  }
-  return item;
-}
-
-/** Sends all apps in a single deployment. */
-async function send(
-  client: ServicesClient,
-  items: readonly DefinitionItem[],
-  { force = false, pull = false }: ApplyFlags,
-): Promise<readonly DeploymentResult[]> {
-  const apps = items.filter(({ kind }) => kind === "app").map(({ body }) => body);
-  const query = `force=${force}${pull ? "&pull=true" : ""}`;
-  const deployments: DeploymentResult[] = [];
-  if (apps.length > 0) {
-    deployments.push(
-      await client.send<DeploymentResult>("PUT", `/v2/apps?partialUpdate=false&${query}`, apps),
-    );
-  }
-  for (const { body, kind } of items) {
-    if (kind === "group")
-      deployments.push(await client.send<DeploymentResult>("PUT", `/v2/groups?${query}`, body));
-    if (kind === "pod") deployments.push(await sendPod(client, body, query));
-  }
-  return deployments;
-}
-
-/** The response contains only the pod, so the deployment is looked up by the pods that it affects. */
-export async function sendPod(
-  client: ServicesClient,
-  pod: Readonly<Record<string, unknown>>,
-  query: string,
-): Promise<DeploymentResult> {
-  const id = absolutePath(String(pod.id));
-  const { version } = await client.send<{ readonly version: string }>("PUT", `/v2/pods${id}?${query}`, pod);
-  const deployments = await client.get<readonly DeploymentView[]>("/v2/deployments");
-  const deployment = deployments.find(({ affectedPods }) => affectedPods.includes(id));
-  return { deploymentId: deployment?.id ?? "", version };
 }

@@ -1,8 +1,8 @@
 // Follows a deployment until it completes, with a progress bar and the reasons for any delay.
 import { setTimeout as sleep } from "node:timers/promises";
 import { causeLine } from "../../../frameworks/diagnosis/format.ts";
+import type { DeploymentResult, DeploymentView } from "../../../host/definitions/service-types.ts";
 import { EXIT } from "../../../host/exit-codes.ts";
-import type { DeploymentResult, DeploymentView } from "../../client/service-types.ts";
 import type { ServicesClient } from "../../client/services.ts";
 import type { ServiceFlags } from "../../flags/client-settings.ts";
 import { parseSeconds } from "../../flags/health-flags.ts";

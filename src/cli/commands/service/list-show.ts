@@ -7,8 +7,9 @@ import { hasEveryAgentLabel } from "../../../frameworks/services/core/run-spec.t
 import type { App, Pod } from "../../../frameworks/services/definitions/types.ts";
 import type { LabelError } from "../../../frameworks/services/discovery/ports.ts";
 import { absolutePath, aliasesOf } from "../../../frameworks/shared/definitions/paths.ts";
+import { configLines } from "../../../host/definitions/config-summary.ts";
+import type { AppView, PodStatusView, PodView, TaskView } from "../../../host/definitions/service-types.ts";
 import { formatAddress } from "../../../kernel/address.ts";
-import type { AppView, PodStatusView, PodView, TaskView } from "../../client/service-types.ts";
 import { createServicesClient, type ServicesClient } from "../../client/services.ts";
 import { jsonSetting, type ServiceFlags, serviceSettings } from "../../flags/client-settings.ts";
 import { isInScope } from "../../flags/namespace-scope.ts";
@@ -17,7 +18,6 @@ import { table, truncateCell } from "../../output/table.ts";
 import { type Line, print, printJson } from "../../output/terminal.ts";
 import { watchSetting, withWatch } from "../../output/watch.ts";
 import { fetchDiagnoses, linesWithStderr } from "../explain/diagnosis.ts";
-import { configLines } from "./config-summary.ts";
 import { fetchVirtualAddresses, virtualAddressLines } from "./network.ts";
 import { serviceNotFound } from "./not-found.ts";
 import { isHealthy, undefinedIfNotFound } from "./progress.ts";

@@ -1,8 +1,9 @@
 // Resolves the names of a service: its path `/shop/db`, its tasks' name `db.shop`, and their ids' prefix `shop_db`.
 import { absolutePath, aliasesOf } from "../../../frameworks/shared/definitions/paths.ts";
+import { qualifyPath } from "../../../host/definitions/namespace-scope.ts";
 import { createServicesClient, type ServicesClient } from "../../client/services.ts";
 import type { ServiceFlags } from "../../flags/client-settings.ts";
-import { isInScope, qualifyPath } from "../../flags/namespace-scope.ts";
+import { isInScope } from "../../flags/namespace-scope.ts";
 import { fetchServiceIds } from "./not-found.ts";
 import { undefinedIfNotFound } from "./progress.ts";
 import { covers, type VolumeList } from "./volumes.ts";

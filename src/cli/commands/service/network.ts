@@ -13,6 +13,7 @@ import { isHostNetwork } from "../../../frameworks/services/placement/spec-ports
 import { defaultNetworkOf, namespaceOf } from "../../../frameworks/shared/definitions/namespaces.ts";
 import { absolutePath, hostNameOf } from "../../../frameworks/shared/definitions/paths.ts";
 import type { Network } from "../../../frameworks/shared/definitions/types.ts";
+import { fetchCurrentDefinitions } from "../../../host/definitions/preview.ts";
 import { ipVersionOf } from "../../../kernel/address.ts";
 import { queryLeader } from "../../client/masters.ts";
 import { createServicesClient } from "../../client/services.ts";
@@ -21,7 +22,6 @@ import type { PortFlags } from "../../flags/port-flags.ts";
 import { toNetwork } from "../../flags/workload-flags.ts";
 import { table } from "../../output/table.ts";
 import type { Line } from "../../output/terminal.ts";
-import { fetchCurrentDefinitions } from "./preview.ts";
 
 interface NetworkFlags extends PortFlags {
   readonly image?: string;

@@ -1,6 +1,6 @@
 // Counts the instances of an app or pod that are ready at a target version.
 import { hasEveryAgentLabel } from "../../../frameworks/services/core/run-spec.ts";
-import type { AppView, PodStatusView, TaskView } from "../../client/service-types.ts";
+import type { AppView, PodStatusView, TaskView } from "../../../host/definitions/service-types.ts";
 import { NotFoundError, type ServicesClient } from "../../client/services.ts";
 
 export interface Progress {

@@ -1,7 +1,8 @@
 // `tepui service`: manages long-running apps and pods through the services API.
 
 import { Command } from "commander";
-import { qualifyPath, withNamespace } from "../../flags/namespace-scope.ts";
+import { qualifyPath } from "../../../host/definitions/namespace-scope.ts";
+import { withNamespace } from "../../flags/namespace-scope.ts";
 import { addApply } from "./apply.ts";
 import { addLifecycleCommands } from "./lifecycle.ts";
 import { addListAndShow } from "./list-show.ts";

@@ -4,13 +4,13 @@ import type { VolumeView } from "../../../frameworks/services/api/handlers/volum
 import { isResident, volumeRequestsOf } from "../../../frameworks/services/core/run-spec.ts";
 import type { DesiredState } from "../../../frameworks/services/model.ts";
 import { absolutePath, isWithin } from "../../../frameworks/shared/definitions/paths.ts";
+import { fetchCurrentDefinitions } from "../../../host/definitions/preview.ts";
 import { RejectedError } from "../../client/http.ts";
 import { createServicesClient, type ServicesClient } from "../../client/services.ts";
 import { jsonSetting, type ServiceFlags, serviceSettings } from "../../flags/client-settings.ts";
 import { withSettings } from "../../flags/settings.ts";
 import { table } from "../../output/table.ts";
 import { print, printJson, printNotice } from "../../output/terminal.ts";
-import { fetchCurrentDefinitions } from "./preview.ts";
 import { undefinedIfNotFound } from "./progress.ts";
 
 export interface VolumeList {

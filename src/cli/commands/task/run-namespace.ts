@@ -4,14 +4,9 @@ import { NAMESPACE_SECRET_PREFIX } from "../../../contract/auth/namespaces.ts";
 import { CLUSTER_NETWORK } from "../../../contract/cluster-network.ts";
 import type { NetworkListing } from "../../../contract/network-listing.ts";
 import type { TaskRequest } from "../../../frameworks/sdk/index.ts";
+import { isScoped, qualifyPath, requireNamespace } from "../../../host/definitions/namespace-scope.ts";
 import { queryLeader } from "../../client/masters.ts";
-import {
-  isInScope,
-  isScoped,
-  type NamespaceFlags,
-  qualifyPath,
-  requireNamespace,
-} from "../../flags/namespace-scope.ts";
+import { isInScope, type NamespaceFlags } from "../../flags/namespace-scope.ts";
 import type { Setting } from "../../flags/settings.ts";
 
 export const secretSetting: Setting = {

@@ -1,10 +1,10 @@
 // `tepui volume backup`, `backups` and `restore`.
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { BACKUP_PATHS, type VolumeBackupStatus } from "../../../contract/backups/views.ts";
+import { qualifyScopedName } from "../../../host/definitions/namespace-scope.ts";
 import { CONSISTENCIES, type Consistency, type Retention } from "../../../kernel/volumes/backup-policy.ts";
 import { sendChange } from "../../client/volume-backups.ts";
 import { parseLogPosition } from "../../flags/log-position.ts";
-import { qualifyScopedName } from "../../flags/namespace-scope.ts";
 import { print, printJson, printNotice } from "../../output/terminal.ts";
 import { NAME_HELP, normalize, OWNER_HELP, type VolumeFlags, volumeQuery } from "../cluster/volume-names.ts";
 import { runBackups } from "./list.ts";

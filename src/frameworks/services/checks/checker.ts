@@ -141,8 +141,8 @@ export class Checker {
       this.#schedule(checked, FIRST_PROBE_DELAY_MS, () => this.#probeReadiness(checked, readiness, 1));
   }
 
-  #send({ appId }: CheckedTask, probe: Probe): ReturnType<Prober> {
-    const send = () => this.#semaphore.run(() => this.#options.prober(probe));
+  #send({ appId, taskId }: CheckedTask, probe: Probe): ReturnType<Prober> {
+    const send = () => this.#semaphore.run(() => this.#options.prober(probe, taskId));
     const namespace = namespaceOf(appId, this.#options.namespaces?.() ?? NO_NAMESPACES);
     if (namespace === undefined) return send();
     const own = this.#namespaceSemaphores.get(namespace) ?? new Semaphore(NAMESPACE_PROBES_MAX);

@@ -14,7 +14,8 @@ export type ProbeResult =
   /** `isHostSilent`: the host neither accepted nor refused the connection. */
   | { readonly kind: "failed"; readonly error: string; readonly isHostSilent?: true };
 
-export type Prober = (probe: Probe) => Promise<ProbeResult>;
+/** @param taskId for simulations, whose tasks do not listen on ports */
+export type Prober = (probe: Probe, taskId?: string) => Promise<ProbeResult>;
 
 const NO_ROUTE_CODES: ReadonlySet<string | undefined> = new Set(["EHOSTUNREACH", "ENETUNREACH", "ETIMEDOUT"]);
 const STATUS_LINE = /^HTTP\/\d(?:\.\d)? (\d{3})/;

@@ -29,3 +29,6 @@ export const defaultSettings: DefinitionSettings = {
   localPortMax: 20_000,
   namespaces: NO_NAMESPACES,
 };
+
+/** The features that `tepui services` enables by default. */
+export const DEFAULT_FEATURES: readonly Feature[] = ["secrets", "gpu_resources"];

@@ -1,11 +1,7 @@
 // The requests and previews of `tepui job apply`.
 import { expect, test } from "vitest";
-import {
-  activeRunNotices,
-  diffJob,
-  preserveIntervalStart,
-  summarizeJob,
-} from "../../../../src/cli/commands/job/apply.ts";
+import { activeRunNotices } from "../../../../src/cli/commands/job/apply.ts";
+import { diffJob, preserveIntervalStart, summarizeJob } from "../../../../src/host/definitions/job-plan.ts";
 import { job, schedule } from "../../frameworks/jobs/world.ts";
 
 test("an interval without a start time keeps its original start unless the interval changes", () => {

@@ -3,7 +3,7 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { readDefinitions } from "../../../../src/cli/commands/service/definition-files.ts";
+import { readDefinitions } from "../../../../src/host/definitions/definition-files.ts";
 
 let dir: string;
 beforeAll(async () => {

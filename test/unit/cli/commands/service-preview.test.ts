@@ -1,11 +1,11 @@
 // The output of `tepui service apply --dry-run`, and the app that `tepui service run` builds from flags.
 import { expect, test } from "vitest";
+import { toAppDefinition } from "../../../../src/cli/commands/service/run.ts";
 import {
   type CurrentDefinitions,
   previewChanges,
   previewLines,
-} from "../../../../src/cli/commands/service/preview.ts";
-import { toAppDefinition } from "../../../../src/cli/commands/service/run.ts";
+} from "../../../../src/host/definitions/preview.ts";
 import { Requests } from "../../frameworks/services/definitions/samples.ts";
 
 function currentDefinitions(): CurrentDefinitions {

@@ -1,10 +1,7 @@
 // Relative names in a namespace.
 import { expect, test } from "vitest";
-import {
-  qualifyDefinition,
-  qualifyJobDefinition,
-} from "../../../../src/cli/commands/service/relative-names.ts";
-import { qualifyJob, qualifyPath } from "../../../../src/cli/flags/namespace-scope.ts";
+import { qualifyJob, qualifyPath } from "../../../../src/host/definitions/namespace-scope.ts";
+import { qualifyDefinition, qualifyJobDefinition } from "../../../../src/host/definitions/relative-names.ts";
 
 const SHOP = { namespace: "shop" };
 

@@ -1,10 +1,10 @@
 // No environment variable has two meanings, and no error message contains a credential.
 import type { Command, Option } from "commander";
 import { expect, test } from "vitest";
-import { formatValidationError } from "../../../../src/cli/client/services.ts";
 import { COMMANDS } from "../../../../src/cli/commands/registry.ts";
 import { environmentVariable } from "../../../../src/cli/flags/setting-variables.ts";
 import { redact } from "../../../../src/cli/output/redact.ts";
+import { formatValidationError } from "../../../../src/host/definitions/client.ts";
 
 const LOGIN_VARIABLES = ["PRINCIPAL", "SECRET", "TOKEN", "CA", "CERT", "KEY", "MASTERS"];
 const TASK_VARIABLES = ["JOB", "RUN", "INDEX", "INSTANCES", "ATTEMPT", "SCHEDULED_AT"];

@@ -1,8 +1,6 @@
 // Services and jobs in a namespace: their role, network and workload policy, also if they are older than the namespace.
 import { expect, test } from "vitest";
 import { DEFAULT_WORKLOAD_POLICY } from "../../../../src/access/workload-policy.ts";
-import { admitAll } from "../../../../src/cli/commands/job/apply.ts";
-import { previewChanges } from "../../../../src/cli/commands/service/preview.ts";
 import { admitJob } from "../../../../src/frameworks/jobs/api/namespaces.ts";
 import { checkNamespaceRules } from "../../../../src/frameworks/services/api/guards/namespaces.ts";
 import {
@@ -13,6 +11,8 @@ import {
 import type { DesiredState } from "../../../../src/frameworks/services/model.ts";
 import { portsOf } from "../../../../src/frameworks/services/placement/spec-ports.ts";
 import { isRedacted, redacted } from "../../../../src/frameworks/shared/auth/redaction.ts";
+import { admitAll } from "../../../../src/host/definitions/job-plan.ts";
+import { previewChanges } from "../../../../src/host/definitions/preview.ts";
 import { asId, type RoleName } from "../../../../src/kernel/ids.ts";
 import { JobsWorld, job } from "../jobs/world.ts";
 import { definitionOf, deployed, failOver, sendStatus, taskIdsOf } from "./core/scenario.ts";

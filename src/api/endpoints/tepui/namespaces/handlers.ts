@@ -62,7 +62,7 @@ async function getRemains(context: GatedContext, request: PathRequest): Promise<
   return await confirmReply(context, reply, request.target);
 }
 
-export async function createNamespace(context: ApiContext, request: PathRequest): Promise<Reply> {
+export async function createNamespace(context: GatedContext, request: PathRequest): Promise<Reply> {
   if (request.rest.length > 1) return text(404, "Create a namespace with POST /tepui/v1/namespaces");
   const fields = parseBody(request.body, ["name", "members", "adopt", ...SETTINGS_FIELDS]);
   if (!fields.ok) return badRequest(fields.error);
@@ -183,7 +183,7 @@ function rejectSelfConfinement(principal: Principal | null, members: readonly Me
 }
 
 async function submit(
-  context: ApiContext,
+  context: GatedContext,
   { target }: PathRequest,
   command: NamespaceCommand,
 ): Promise<Reply> {

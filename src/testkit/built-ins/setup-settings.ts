@@ -1,8 +1,8 @@
 // The masters' settings in a new cluster from `tepui setup`.
-import { parseAgentRemovalLimit } from "../../src/host/config/agent-removal-limit.ts";
-import { NEW_CLUSTER } from "../../src/host/setup/new-cluster.ts";
-import type { Settings } from "../../src/state/commands.ts";
-import { type Policy, policyOf } from "../../src/state/policy.ts";
+import { parseAgentRemovalLimit } from "../../host/config/agent-removal-limit.ts";
+import { NEW_CLUSTER } from "../../host/setup/new-cluster.ts";
+import type { Settings } from "../../state/commands.ts";
+import { type Policy, policyOf } from "../../state/policy.ts";
 
 const { agentReconnectTimeout, ...policy } = NEW_CLUSTER;
 

@@ -1,7 +1,8 @@
 // Resolves the relative ids, dependencies and secrets of definition files within a namespace.
-import { mapFields, withSecrets } from "../../../frameworks/services/definitions/input/names.ts";
-import { isScoped, type NamespaceFlags, qualifyJob, qualifyPath } from "../../flags/namespace-scope.ts";
+import { mapFields, withSecrets } from "../../frameworks/services/definitions/input/names.ts";
 import type { DefinitionItem, Fields } from "./definition-files.ts";
+import type { NamespaceFlags } from "./namespace-scope.ts";
+import { isScoped, qualifyJob, qualifyPath } from "./namespace-scope.ts";
 
 export function qualifyDefinition(item: DefinitionItem, flags: NamespaceFlags): DefinitionItem {
   if (!isScoped(flags)) return item;

@@ -1,7 +1,7 @@
 // Describes config files by size and digest, because their content is too long to print.
-import { configKeyOf } from "../../../frameworks/runtime/config-store.ts";
-import { sizeOfConfig } from "../../../frameworks/shared/definitions/config-files.ts";
-import type { ConfigFile } from "../../../frameworks/shared/definitions/types.ts";
+import { configKeyOf } from "../../frameworks/runtime/config-store.ts";
+import { sizeOfConfig } from "../../frameworks/shared/definitions/config-files.ts";
+import type { ConfigFile } from "../../frameworks/shared/definitions/types.ts";
 
 const DIGEST_CHARACTERS = 12;
 

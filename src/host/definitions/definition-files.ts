@@ -2,12 +2,12 @@
 import { dirname } from "node:path";
 import { text as textOf } from "node:stream/consumers";
 import { parseAllDocuments } from "yaml";
-import { keepStrings, STRING_MAPS } from "../../../frameworks/services/definitions/input/yaml.ts";
-import { parseLenientJson } from "../../../host/config/lenient-json.ts";
-import { readText, toFilePath } from "../../../host/config/text-files.ts";
-import { errorMessage } from "../../../kernel/errors.ts";
-import { isObject } from "../../../kernel/is-object.ts";
-import { withConfigContents } from "../../flags/config-files.ts";
+import { keepStrings, STRING_MAPS } from "../../frameworks/services/definitions/input/yaml.ts";
+import { errorMessage } from "../../kernel/errors.ts";
+import { isObject } from "../../kernel/is-object.ts";
+import { parseLenientJson } from "../config/lenient-json.ts";
+import { readText, toFilePath } from "../config/text-files.ts";
+import { withConfigContents } from "./config-files.ts";
 
 export type Fields = Readonly<Record<string, unknown>>;
 
@@ -25,7 +25,15 @@ export interface DefinitionItem {
 export async function readDefinitions(path: string): Promise<readonly DefinitionItem[]> {
   const name = path === "-" ? "standard input" : toFilePath(path);
   const text = path === "-" ? await textOf(process.stdin) : await readFileText(name);
-  const documents = await parseDocuments(text, name);
+  return toDefinitionItems(await parseDocuments(text, name), name, path === "-" ? "." : dirname(name));
+}
+
+/** @param directory against which the paths of config files are resolved */
+export function toDefinitionItems(
+  documents: readonly unknown[],
+  name: string,
+  directory: string,
+): readonly DefinitionItem[] {
   const bodies = documents.flatMap(unwrapDefinitions);
   if (bodies.length === 0) throw new Error(`${name} is empty`);
   return bodies.map((body, index) => {
@@ -40,7 +48,7 @@ export async function readDefinitions(path: string): Promise<readonly Definition
     }
     return {
       kind: kindOf(body),
-      body: readConfigs(stringifyMaps(body), path === "-" ? "." : dirname(name), place),
+      body: readConfigs(stringifyMaps(body), directory, place),
       place,
     };
   });

@@ -1,19 +1,26 @@
 // A simulated cluster whose masters listen on real local ports, for frameworks in any language. Virtual time follows
 // real time, multiplied by a speed factor.
+
 import { setTimeout as sleep } from "node:timers/promises";
-import { createApi } from "../api/index.ts";
-import type { UiFiles } from "../api/types.ts";
-import { formatAddress } from "../kernel/address.ts";
-import { expandAgentSpecs } from "./agent-specs.ts";
-import { randomSeed } from "./attempt.ts";
-import { scheduleFault } from "./faults/injector.ts";
-import { toFaultName } from "./faults/names.ts";
-import { type PlannedFault, planFaults } from "./faults/plan.ts";
-import type { MasterListeners } from "./machines/machine.ts";
-import type { Fault, SimulationOptions } from "./types.ts";
-import { ClusterWorld } from "./world.ts";
+import { createApi } from "../../api/index.ts";
+import type { UiFiles } from "../../api/types.ts";
+import { formatAddress } from "../../kernel/address.ts";
+import { randomSeed } from "../attempt.ts";
+import { bootstrap, worldOptions } from "../bootstrap.ts";
+import { applyFile } from "../built-ins/requests.ts";
+import type { ApplyResult } from "../built-ins/types.ts";
+import { scheduleFault } from "../faults/injector.ts";
+import { toFaultName } from "../faults/names.ts";
+import { type PlannedFault, planFaults } from "../faults/plan.ts";
+import type { MasterListeners } from "../machines/machine.ts";
+import { PLAINTEXT } from "../machines/store-server.ts";
+import type { Fault, SimulationOptions } from "../types.ts";
+import { ClusterWorld } from "../world.ts";
+import { openHistory } from "./history.ts";
 
 export interface ServedOptions extends Pick<SimulationOptions, "masters" | "agents" | "seed" | "tasks"> {
+  /** Whether the services and the jobs run. */
+  readonly services: boolean;
   /** Port of the first master. The others use the following ports. */
   readonly port: number;
   /** Ratio of virtual to real time. The simulation runs slower if the host cannot keep up. */
@@ -39,6 +46,7 @@ export class ServedCluster {
   /** `host:port` of each master. */
   readonly addresses: readonly string[];
   readonly #world: ClusterWorld;
+  readonly #options: ServedOptions;
   readonly #speed: number;
   readonly #onFault: ServedOptions["onFault"];
   #isClosed = false;
@@ -48,25 +56,32 @@ export class ServedCluster {
   #running: Promise<void> = Promise.resolve();
 
   constructor(options: ServedOptions) {
-    const { masters = 3, agents = 3, seed = randomSeed(), tasks = () => undefined, port, speed } = options;
+    const { masters = 3, seed = randomSeed(), port, speed } = options;
     this.seed = String(seed);
     this.#speed = speed;
     this.addresses = Array.from({ length: masters }, (_, i) => formatAddress({ host: HOST, port: port + i }));
-    const world = { seed: this.seed, masters, agents: expandAgentSpecs(agents), taskBehavior: tasks };
+    const world = worldOptions(this.seed, options);
+    this.#options = options;
     this.#onFault = options.onFault;
     this.#world = new ClusterWorld({ ...world, listeners: this.#listeners(options) }, options.onError);
     this.addresses.forEach((address, i) => void this.#world.network.aliases.set(address, `m${i + 1}:5050`));
   }
 
-  /** Resolves when the cluster has a leader. @throws Error if a port is in use */
+  /** Resolves when the cluster is ready. @throws Error if a port is in use */
   async start(): Promise<void> {
-    this.#world.start();
+    const { builtIns } = this.#world;
+    if (this.#options.services) {
+      await builtIns.listen(HOST);
+      builtIns.start();
+    }
+    await bootstrap(this.#world, this.#options, () => this.#isClosed || this.#listenError !== undefined);
+    if (this.#listenError !== undefined) throw this.#listenError;
     this.#running = this.#advance();
-    while (this.#world.leader() === undefined && !this.#isClosed && this.#listenError === undefined)
-      await sleep(SLICE_MS);
-    if (this.#listenError === undefined) return;
-    await this.close();
-    throw this.#listenError;
+  }
+
+  /** Does not wait for the deployment. @throws Error if the file is invalid or refused */
+  apply(file: string): Promise<ApplyResult> {
+    return applyFile(this.#world, file, { wait: false });
   }
 
   /** Injects a fault now. @throws Error if the fault is unknown */
@@ -76,7 +91,11 @@ export class ServedCluster {
     const killScheduler = (name: string): never => {
       throw new Error(`"${name}" does not run inside the simulation: kill its process yourself`);
     };
-    const cluster = { world: this.#world, schedulers: () => [], killScheduler };
+    const cluster = {
+      world: this.#world,
+      schedulers: () => this.#world.builtIns.machines.map(({ name }) => name),
+      killScheduler,
+    };
     for (const planned of planFaults([{ ...spec, at: 0 }], FAULT_WINDOW_MS, seed))
       scheduleFault(
         cluster,
@@ -90,7 +109,9 @@ export class ServedCluster {
   async close(): Promise<void> {
     this.#isClosed = true;
     await this.#running;
-    for (const machine of [...this.#world.masters, ...this.#world.agents]) machine.kill();
+    const { masters, agents, builtIns } = this.#world;
+    for (const machine of [...masters, ...agents, ...builtIns.machines]) machine.kill();
+    await builtIns.api.close();
   }
 
   async #advance(): Promise<void> {
@@ -115,10 +136,12 @@ export class ServedCluster {
         const api = createApi({
           ...deps,
           advertised,
+          secrets: PLAINTEXT,
+          history: await openHistory(deps),
           memberApiAddress: address,
           ...(ui === undefined ? {} : { ui }),
         });
-        await api.listen(HOST, own).catch((error: Error) => {
+        await this.#world.realIo.track("ports", api.listen(HOST, own)).catch((error: Error) => {
           this.#listenError ??= error;
           throw error;
         });

@@ -4,10 +4,10 @@ import {
   checkNamespaceRules,
   commonGrantsOf,
   launchedBy,
-} from "../../../frameworks/services/api/guards/namespaces.ts";
-import { checkVolumesUnchanged } from "../../../frameworks/services/api/guards/volumes.ts";
-import { ServicePorts } from "../../../frameworks/services/core/state/service-ports.ts";
-import { changedKeys } from "../../../frameworks/services/definitions/edits/overlay-map.ts";
+} from "../../frameworks/services/api/guards/namespaces.ts";
+import { checkVolumesUnchanged } from "../../frameworks/services/api/guards/volumes.ts";
+import { ServicePorts } from "../../frameworks/services/core/state/service-ports.ts";
+import { changedKeys } from "../../frameworks/services/definitions/edits/overlay-map.ts";
 import {
   changeApp,
   changeGroup,
@@ -17,24 +17,25 @@ import {
   type Edit,
   type Feature,
   parseGroupTree,
-} from "../../../frameworks/services/definitions/index.ts";
-import { addedClaims } from "../../../frameworks/services/discovery/claims.ts";
-import { labelErrors } from "../../../frameworks/services/discovery/label-errors.ts";
-import type { DesiredState, RunSpec } from "../../../frameworks/services/model.ts";
-import { NULL_NUMBER } from "../../../frameworks/shared/definitions/combinators.ts";
-import { type FieldWarning, toFieldWarnings } from "../../../frameworks/shared/definitions/field-warnings.ts";
-import { NO_NAMESPACES } from "../../../frameworks/shared/definitions/namespaces.ts";
-import type { Rejection } from "../../../frameworks/shared/definitions/rejection.ts";
-import type { ConfigFile } from "../../../frameworks/shared/definitions/types.ts";
-import { isDeepEqual } from "../../../kernel/deep-equal.ts";
-import { isObject } from "../../../kernel/is-object.ts";
-import { pushAll } from "../../../kernel/lists.ts";
-import type { Result } from "../../../kernel/result.ts";
-import { type NamespacesInfo, parseNamespaces } from "../../client/namespace-info.ts";
-import { formatValidationError, type ServicesClient } from "../../client/services.ts";
-import { MultiError } from "../../output/multi-error.ts";
+} from "../../frameworks/services/definitions/index.ts";
+import { addedClaims } from "../../frameworks/services/discovery/claims.ts";
+import { labelErrors } from "../../frameworks/services/discovery/label-errors.ts";
+import type { DesiredState, RunSpec } from "../../frameworks/services/model.ts";
+import { NULL_NUMBER } from "../../frameworks/shared/definitions/combinators.ts";
+import { type FieldWarning, toFieldWarnings } from "../../frameworks/shared/definitions/field-warnings.ts";
+import { NO_NAMESPACES } from "../../frameworks/shared/definitions/namespaces.ts";
+import type { Rejection } from "../../frameworks/shared/definitions/rejection.ts";
+import type { ConfigFile } from "../../frameworks/shared/definitions/types.ts";
+import { isDeepEqual } from "../../kernel/deep-equal.ts";
+import { isObject } from "../../kernel/is-object.ts";
+import { pushAll } from "../../kernel/lists.ts";
+import type { Result } from "../../kernel/result.ts";
+import { MultiError } from "../format/multi-error.ts";
+import type { ServicesClient } from "./client.ts";
+import { formatValidationError } from "./client.ts";
 import { summarizeConfig } from "./config-summary.ts";
 import type { DefinitionItem } from "./definition-files.ts";
+import { type NamespacesInfo, parseNamespaces } from "./namespace-info.ts";
 
 export interface Preview {
   readonly changes: readonly SpecChange[];

@@ -1,0 +1,64 @@
+// Applies a file as `tepui service apply` or `tepui job apply` does, without a terminal. Simulations use it.
+import { fileURLToPath } from "node:url";
+import type { RunSpec } from "../../frameworks/services/model.ts";
+import { isObject } from "../../kernel/is-object.ts";
+import type { ServicesClient } from "./client.ts";
+import { type DefinitionItem, readDefinitions, toDefinitionItems } from "./definition-files.ts";
+import { type DesiredJob, planJobs, sendJob, toDesiredJob } from "./job-plan.ts";
+import type { NamespaceFlags } from "./namespace-scope.ts";
+import type { Preview } from "./preview.ts";
+import { qualifyDefinition, qualifyJobDefinition } from "./relative-names.ts";
+import { planServices, sendServices } from "./service-plan.ts";
+
+export type Application =
+  | { readonly kind: "services"; readonly items: readonly DefinitionItem[] }
+  | { readonly kind: "jobs"; readonly jobs: readonly DesiredJob[] };
+
+/** @param source a file, or its parsed contents @throws Error with the file and the cause */
+export async function readApplication(
+  source: string | URL | object,
+  scope: NamespaceFlags = {},
+): Promise<Application> {
+  const file = source instanceof URL ? fileURLToPath(source) : source;
+  const items =
+    typeof file === "string" ? await readDefinitions(file) : toDefinitionItems([file], "the definition", ".");
+  const [job, service] = [items.find(isJob), items.find((item) => !isJob(item))];
+  if (job === undefined)
+    return { kind: "services", items: items.map((item) => qualifyDefinition(item, scope)) };
+  if (service !== undefined)
+    throw new Error(
+      `${job.place} is a job, but ${service.place} is a service; tepui job apply and tepui service apply need separate files`,
+    );
+  return {
+    kind: "jobs",
+    jobs: items.map(({ body, place }) => toDesiredJob(qualifyJobDefinition(body, scope), place)),
+  };
+}
+
+/** A Metronome job has `run`, and a Chronos job has a name instead of an id. */
+function isJob({ body }: DefinitionItem): boolean {
+  return isObject(body.run) || (body.id === undefined && body.name !== undefined);
+}
+
+interface ApplyOptions {
+  readonly force?: boolean;
+  /** Called with each new or changed service before anything is sent. It throws to refuse the file. */
+  readonly check?: (spec: RunSpec) => void;
+}
+
+/** Does not wait for the deployments. @throws Error if a definition is invalid or refused */
+export async function applyApplication(
+  client: ServicesClient,
+  application: Application,
+  options: ApplyOptions = {},
+): Promise<Preview> {
+  if (application.kind === "jobs") {
+    const { changes, toSend } = await planJobs(client, application.jobs, await client.get("/v1/jobs"));
+    for (const job of toSend) await sendJob(client, job);
+    return { changes, ignored: [] };
+  }
+  const { resolved, preview, changed } = await planServices(client, application.items);
+  for (const spec of changed) options.check?.(spec);
+  if (preview.changes.length > 0) await sendServices(client, resolved, options);
+  return preview;
+}

@@ -1,0 +1,63 @@
+// Starts a simulated cluster and configures it as the options say. Tests and `tepui simulate` share it.
+import { errorMessage } from "../kernel/errors.ts";
+import { expandAgentSpecs } from "./agent-specs.ts";
+import { withServices } from "./built-ins/requests.ts";
+import { configureRoles, roleCommands } from "./roles.ts";
+import type { SimulationOptions } from "./types.ts";
+import type { ClusterWorld, WorldOptions } from "./world.ts";
+
+const BOOTSTRAP_TIMEOUT_MS = 300_000;
+const STEP_MS = 100;
+
+/** @throws Error if an option is invalid */
+export function worldOptions(seed: string, options: SimulationOptions): WorldOptions {
+  const { masters = 3, agents = 3, tasks = () => undefined, preemption } = options;
+  return { seed, masters, agents: expandAgentSpecs(agents), taskBehavior: tasks, preemption };
+}
+
+/** Runs the world until a leader is elected, every agent has registered, and the options are applied. */
+export async function bootstrap(
+  world: ClusterWorld,
+  options: SimulationOptions,
+  hasFailed: () => boolean,
+): Promise<void> {
+  const commands = roleCommands(options.roles ?? {});
+  const runUntil = async (isDone: () => boolean): Promise<void> => {
+    while (!hasFailed() && !isDone()) {
+      if (world.loop.now >= BOOTSTRAP_TIMEOUT_MS * 1_000)
+        throw new Error("the simulated cluster failed to start");
+      await world.run(world.loop.now + STEP_MS * 1_000);
+    }
+  };
+  if ((options.namespaces ?? options.secrets) !== undefined) world.builtIns.start();
+  world.start();
+  await runUntil(() => world.isReady());
+  if (!hasFailed()) await configureRoles(world, commands);
+  if (hasFailed() || world.builtIns.machines.length === 0) return;
+  const configuring = configureServices(world, options);
+  let isSettled = false;
+  void Promise.allSettled([configuring]).then(() => {
+    isSettled = true;
+  });
+  await runUntil(() => isSettled);
+  if (isSettled) await configuring;
+}
+
+async function configureServices(
+  world: ClusterWorld,
+  { namespaces = {}, secrets = {} }: SimulationOptions,
+): Promise<void> {
+  const refused = (subject: string) => (error: unknown) => {
+    throw new Error(`${subject} was rejected: ${errorMessage(error)}`, { cause: error });
+  };
+  for (const [name, spec] of Object.entries(namespaces))
+    await world.operator
+      .post("/tepui/v1/namespaces", { name, ...spec })
+      .catch(refused(`namespace "${name}"`));
+  await withServices(world, async (client) => {
+    for (const [name, value] of Object.entries(secrets))
+      await client
+        .send("PUT", `/v2/secrets/${encodeURIComponent(name)}`, { value })
+        .catch(refused(`secret "${name}"`));
+  });
+}

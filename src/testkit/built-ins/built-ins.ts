@@ -1,0 +1,86 @@
+// The services processes of a simulated cluster, and their API. They run only after `start`.
+import { Store } from "../../frameworks/sdk/index.ts";
+import type { ServicesApi } from "../../frameworks/services/api/server.ts";
+import { NO_NAMESPACES } from "../../frameworks/shared/definitions/namespaces.ts";
+import { SERVICES_STORE } from "../../frameworks/shared/tasks/secrets.ts";
+import type { ClusterEnvironment } from "../machines/machine.ts";
+import type { Operator } from "../operator.ts";
+import type { TaskProbes } from "../task-probes.ts";
+import { createLocalApi } from "./local-api.ts";
+import { ServicesMachine } from "./services-machine.ts";
+
+/** An active process and a standby. */
+const NAMES = ["services1", "services2"];
+
+interface BuiltInsOptions {
+  readonly environment: ClusterEnvironment;
+  readonly operator: Operator;
+  readonly probes: TaskProbes;
+  /** Called once, before the processes start. */
+  readonly onStart: () => void;
+}
+
+export class BuiltIns {
+  /** Empty until `start`. */
+  machines: readonly ServicesMachine[] = [];
+  readonly #options: BuiltInsOptions;
+  #api: ServicesApi | undefined;
+  /** The real `host:port` of the API, if it listens. */
+  #address: string | undefined;
+
+  constructor(options: BuiltInsOptions) {
+    this.#options = options;
+  }
+
+  /** The machine on which both frameworks are active. */
+  get active(): ServicesMachine | undefined {
+    return this.machines.find(({ services, jobs }) => services !== undefined && jobs !== undefined);
+  }
+
+  /** Like a load balancer, it passes each request to the active process. */
+  get api(): ServicesApi {
+    this.#api ??= this.#createApi();
+    return this.#api;
+  }
+
+  /** Does nothing if they have been started before. */
+  start(): void {
+    if (this.machines.length > 0) return;
+    const { environment, probes, onStart } = this.#options;
+    onStart();
+    this.machines = NAMES.map(
+      (name) =>
+        new ServicesMachine(name, environment, ({ clock }) => ({
+          probeTask: probes.forScheduler(name, clock),
+          fetchUsage: async (service) => probes.usageOf(service, clock.wallMs()),
+          ...(this.#address !== undefined && { info: { webui_url: `http://${this.#address}` } }),
+        })),
+    );
+    for (const machine of this.machines) machine.start();
+  }
+
+  /** Serves the API on a free port, which clients learn from the masters. Call it before `start`. */
+  async listen(host: string): Promise<void> {
+    this.#address = `${host}:${(await this.api.listen(host, 0)).port}`;
+  }
+
+  #createApi(): ServicesApi {
+    const { operator, environment } = this.#options;
+    const cache = () => this.active?.ports?.namespaces;
+    const log = (event: string): void => environment.trace.line("services API", event);
+    return createLocalApi({
+      services: () => this.active?.services,
+      jobs: () => this.active?.jobs,
+      address: () => this.#address,
+      namespaces: {
+        get current() {
+          return cache()?.current ?? NO_NAMESPACES;
+        },
+        refresh: async () => await cache()?.refresh(),
+      },
+      secretStore: new Store({ ...operator.connection, name: SERVICES_STORE }),
+      clock: operator.connection.platform.clock,
+      logger: { debug: log, info: log, warn: log, error: log },
+    });
+  }
+}

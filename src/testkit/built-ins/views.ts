@@ -1,0 +1,164 @@
+// What a test sees of services, jobs, volumes and the queue: the web UI's views of the masters' state. They need no running
+// services process.
+import { inflateValue as inflate } from "../../api/store/inflate.ts";
+import { reportLines } from "../../frameworks/diagnosis/format.ts";
+import { isServing } from "../../frameworks/services/core/instances/serving.ts";
+import type { Instance } from "../../frameworks/services/model.ts";
+import { absolutePath } from "../../frameworks/shared/definitions/paths.ts";
+import { diagnoseByName, queueView } from "../../history/index.ts";
+import { jobRows } from "../../history/views/jobs.ts";
+import { serviceRows } from "../../history/views/services.ts";
+import { readRecord, readRecords } from "../../history/views/store-records.ts";
+import { jobIdIn } from "../../kernel/built-in/task-ids.ts";
+import { groupBy } from "../../kernel/lists.ts";
+import type { ClusterState } from "../../state/model.ts";
+import { suggest } from "../options.ts";
+import type { ClusterWorld } from "../world.ts";
+import type { JobView, QueueView, ServiceView, VolumeView } from "./types.ts";
+
+export class WorkloadViews {
+  /** The services that the test has looked at since this set was cleared. */
+  readonly viewed = new Set<string>();
+  readonly #world: ClusterWorld;
+  readonly #services = cached(readServices);
+  readonly #jobs = cached(readJobs);
+  readonly #deploying = cached(readDeploying);
+
+  constructor(world: ClusterWorld) {
+    this.#world = world;
+  }
+
+  /** The scheduler learns late that a machine is lost, so the containers decide which instances count. */
+  service(name: string): ServiceView {
+    const { probes } = this.#world;
+    const path = absolutePath(name.trim());
+    const all = this.#services(this.#world.state());
+    const { row, instances, definition } = all.get(path) ?? notFound("service", path, [...all.keys()]);
+    const running = instances.filter(({ taskIds }) => taskIds.some((id) => probes.isRunning(id)));
+    const healthy = running.filter(
+      (each) => each.isServing && each.taskIds.every((id) => probes.isServing(id)),
+    );
+    this.viewed.add(path);
+    return {
+      path,
+      state: row.state,
+      instances: row.wanted,
+      running: running.length,
+      healthy: healthy.length,
+      waiting: row.waiting,
+      deploying: this.isDeploying(path),
+      agents: running.map(({ agent }) => agent).sort(),
+      definition,
+    };
+  }
+
+  isDeploying(path: string): boolean {
+    return this.#deploying(this.#world.state()).has(path);
+  }
+
+  job(name: string): JobView {
+    const all = this.#jobs(this.#world.state());
+    return (
+      all.get(jobIdIn(name.trim())) ??
+      notFound(
+        "job",
+        name,
+        [...all.values()].map(({ path }) => path),
+      )
+    );
+  }
+
+  queue(): readonly QueueView[] {
+    const { rows } = queueView(
+      this.#world.state(),
+      this.#wallMs(),
+      { limit: Number.MAX_SAFE_INTEGER },
+      inflate,
+    );
+    return rows.map(({ kind, name, count, message }) => ({ kind, name, count, reason: message }));
+  }
+
+  volumes(): readonly VolumeView[] {
+    return [...this.#world.state().namedVolumes.values()].map(({ name, hostname }) => ({
+      name,
+      agent: hostname,
+    }));
+  }
+
+  /** Returns the lines that `tepui why` prints for a service, a job or a group; none for any other name. */
+  diagnose(name: string): readonly string[] {
+    for (const candidate of [name, jobIdIn(name), `${name}/`]) {
+      const found = diagnoseByName(this.#world.state(), candidate, inflate, this.#wallMs());
+      if (found.length > 0) return found.flatMap((each) => reportLines(each));
+    }
+    return [];
+  }
+
+  why(name: string): string {
+    const lines = this.diagnose(name.trim());
+    if (lines.length > 0) return lines.join("\n");
+    const state = this.#world.state();
+    const jobs = [...this.#jobs(state).values()].map(({ path }) => path);
+    return notFound("service or job", name, [...this.#services(state).keys(), ...jobs]);
+  }
+
+  #wallMs(): number {
+    return this.#world.operator.connection.platform.clock.wallMs();
+  }
+}
+
+function notFound(kind: string, name: string, known: readonly string[]): never {
+  throw new Error(`there is no ${kind} "${name}"${suggest(name, known) || "; cluster.apply() creates one"}`);
+}
+
+/** A condition is evaluated far more often than the state changes. */
+function cached<Value>(read: (state: ClusterState) => Value): (state: ClusterState) => Value {
+  let last: { state: ClusterState; eventCount: number; value: Value } | undefined;
+  return (state) => {
+    if (last?.state !== state || last.eventCount !== state.eventCount)
+      last = { state, eventCount: state.eventCount, value: read(state) };
+    return last.value;
+  };
+}
+
+function readServices(state: ClusterState) {
+  const specOf = (id: string, version: string) =>
+    readRecord(state, "marathon", `spec/${id}@${version}`, inflate);
+  const byService = groupBy(readRecords(state, "marathon", "instance/", inflate), ([, { specId }]) => specId);
+  const describe = (instance: Instance) => {
+    const spec = specOf(instance.specId, instance.specVersion);
+    // A container of a pod may finish while the others keep serving.
+    const tasks = Object.values(instance.tasks).filter((task) => task.state !== "TASK_FINISHED");
+    return {
+      agent: instance.place?.host ?? "",
+      taskIds: tasks.map(({ id }) => id),
+      isServing: spec === undefined || isServing(spec, instance),
+    };
+  };
+  return new Map(
+    [...serviceRows(state, inflate)].map((row) => {
+      const instances = (byService.get(row.id) ?? []).map(([, instance]) => describe(instance));
+      // Without its version, a changed copy of the definition can be applied.
+      const {
+        version: _,
+        versionInfo: __,
+        ...definition
+      } = { version: undefined, versionInfo: undefined, ...specOf(row.id, row.version)?.definition };
+      return [row.id, { row, instances, definition }] as const;
+    }),
+  );
+}
+
+function readDeploying(state: ClusterState): ReadonlySet<string> {
+  const deployments = [...readRecords(state, "marathon", "deployment/", inflate)];
+  return new Set(deployments.flatMap(([, { steps }]) => steps.flat().map(({ specId }) => specId)));
+}
+
+function readJobs(state: ClusterState): ReadonlyMap<string, JobView> {
+  return new Map(
+    [...jobRows(state, inflate)].map(({ id, name, state: jobState, active, succeeded, failed }) => [
+      id,
+      { path: name, state: jobState, active, succeeded, failed },
+    ]),
+  );
+}

@@ -1,0 +1,239 @@
+// `simulate()` with the real services and jobs: files, checks, faults and views.
+import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, expect, test } from "vitest";
+import {
+  type Cluster,
+  type SimulationOptions,
+  type StartingTask,
+  simulate,
+} from "../../../src/testkit/index.ts";
+
+const dir = await mkdtemp(join(tmpdir(), "tepui-applications-"));
+afterAll(() => rm(dir, { recursive: true, force: true }));
+
+const WEB = { id: "/web", cmd: "serve", cpus: 0.1, portDefinitions: [{ port: 0, name: "http" }] };
+const CHECK = { intervalSeconds: 2, timeoutSeconds: 1, gracePeriodSeconds: 20, maxConsecutiveFailures: 2 };
+const ZONES = [
+  { zone: "a", count: 2 },
+  { zone: "b", count: 2 },
+];
+const RUN = { cpus: 1, mem: 32, disk: 0 };
+
+function run(options: SimulationOptions, body: (cluster: Cluster) => unknown) {
+  return simulate({ seed: 1, masters: 1, shrinkFor: 0, logDir: dir, ...options }, body);
+}
+
+async function saveBlock(guide: string, language: string, name: string): Promise<string> {
+  const page = await readFile(new URL(`../../../docs/guides/${guide}.md`, import.meta.url), "utf8");
+  await writeFile(join(dir, name), page.split(`\`\`\`${language}\n`)[1]?.split("```")[0] ?? "");
+  return join(dir, name);
+}
+
+test("the deployment guide's file runs with its secret and config file, and a drain moves its volume", async () => {
+  await saveBlock("deploying-an-application", "nginx", "nginx.conf");
+  const file = await saveBlock("deploying-an-application", "yaml", "shop.yaml");
+  const started: StartingTask[] = [];
+  await run(
+    { secrets: { "shop/db-password": "sesame" }, tasks: (task) => void started.push(task) },
+    async (cluster) => {
+      expect((await cluster.apply(file)).changed).toEqual([
+        "/shop/cache",
+        "/shop/db",
+        "/shop/proxy",
+        "/shop/web",
+      ]);
+      expect(await cluster.apply(file)).toEqual({ changed: [], warnings: [] });
+      await cluster.until(() => cluster.service("shop/proxy").healthy === 3, { within: "20s" });
+      const [home = ""] = cluster.service("shop/db").agents;
+      expect(cluster.volumes()).toEqual([{ name: "shop/pgdata", agent: home }]);
+      cluster.always(() => cluster.service("shop/web").healthy >= 3);
+      await cluster.run("50s", { faults: [{ fault: "agent drained", on: home, at: 0, for: "55s" }] });
+      expect(cluster.containers({ agent: home })).toEqual([]);
+      expect(cluster.service("shop/db")).toMatchObject({ healthy: 1, agents: [cluster.volumes()[0]?.agent] });
+      await cluster.until(() => cluster.service("shop/proxy").agents.includes(home), { within: "1m" });
+    },
+  );
+  expect(started.find(({ service }) => service === "/shop/db")).toMatchObject({
+    image: "postgres:17",
+    environment: { POSTGRES_PASSWORD: "sesame" },
+  });
+});
+
+test("a failure among many seeds names its seed and shrinks to the lost zone; the fixed definition passes", async () => {
+  const file = await saveBlock("testing-an-application", "yaml", "web.yaml");
+  const seeds = new Set<string>();
+  const loseZone = (count: number) =>
+    simulate({ agents: ZONES, seeds: count, logDir: dir, shrinkFor: "5m" }, async (cluster) => {
+      seeds.add(cluster.seed);
+      await cluster.apply(file);
+      cluster.always(() => cluster.service("shop/web").healthy >= 2);
+      await cluster.run("5s", { faults: ["zone lost", { fault: "leader dies", at: 0 }] });
+    });
+  const message = await loseZone(20).then(String, String);
+  expect(message).toContain("/shop/web has 1 healthy and 1 running of 3 instances");
+  expect(message).toContain(`seed "${seeds.size}", 1 fault (shrunk from 2)\n  { fault: "zone lost"`);
+  await writeFile(file, (await readFile(file, "utf8")).replace("instances: 3", "instances: 4"));
+  const count = seeds.size + 1;
+  await loseZone(count);
+  expect(seeds.size).toBe(count);
+});
+
+test("the standby replaces the instances of a lost zone, in the same way for the same seed", async () => {
+  const once = () =>
+    run({ agents: ZONES }, async (cluster) => {
+      expect(cluster.frameworks()).toEqual([]);
+      await cluster.apply({ ...WEB, instances: 4, healthChecks: [{ ...CHECK, protocol: "HTTP" }] });
+      const subscriptions = async () =>
+        (await cluster.events()).filter((each) => /subscribed/i.test(each)).length;
+      const before = await subscriptions();
+      const lasting = { at: 0, for: "1h" };
+      await cluster.run("1s", {
+        faults: [
+          { fault: "zone lost", on: "b", ...lasting },
+          { fault: "services process dies", ...lasting },
+        ],
+      });
+      expect(cluster.service("web").healthy).toBe(2);
+      await cluster.until(() => cluster.service("web").healthy === 4);
+      expect(new Set(cluster.service("web").agents)).toEqual(new Set(["a1", "a2"]));
+      expect(await subscriptions()).toBeGreaterThan(before);
+    });
+  expect(await once()).toEqual(await once());
+});
+
+test("every kind of check waits until a task is ready, and health checks replace a task that hangs", async () => {
+  const protocols = ["COMMAND", "HTTP", "TCP", "MESOS_HTTP", "MESOS_TCP"];
+  const apps = protocols.map((protocol, i) => ({
+    ...WEB,
+    id: `/app${i}`,
+    healthChecks: [
+      { ...CHECK, protocol, delaySeconds: 0, ...(protocol === "COMMAND" && { command: { value: "check" } }) },
+    ],
+  }));
+  const container = { name: "c", resources: { cpus: 0.1, mem: 32 }, exec: { command: { shell: "serve" } } };
+  const healthCheck = { ...CHECK, delaySeconds: 0, exec: { command: { shell: "check" } } };
+  const checked = [...apps, { id: "/pod", containers: [{ ...container, healthCheck }] }];
+  const all = [
+    ...checked,
+    { ...WEB, readinessChecks: [{ portName: "http", intervalSeconds: 2, timeoutSeconds: 1 }] },
+  ];
+  const started: unknown[] = [];
+  const tasks = ({ service }: StartingTask) => {
+    started.push(service);
+    return { readyAfter: "10s", unhealthyAfter: "25s" };
+  };
+  await run({ tasks }, async (cluster) => {
+    for (const each of all) await cluster.apply(each, { wait: false });
+    await cluster.run("8s");
+    for (const { id } of all)
+      expect(cluster.service(id), id).toMatchObject({ running: 1, healthy: 0, deploying: true });
+    await cluster.run("12s");
+    for (const { id } of all) expect(cluster.service(id), id).toMatchObject({ healthy: 1, deploying: false });
+    await cluster.run("25s");
+  });
+  expect(started.slice(all.length).sort()).toEqual(checked.map(({ id }) => id));
+});
+
+test("the health check `exit 1` fails, and a crashing version leaves the old one running", async () => {
+  const tasks = ({ environment }: StartingTask) =>
+    environment.DB === "db2" ? { readyAfter: "5s", runsFor: "1s", exitCode: 3 } : undefined;
+  await run({ tasks }, async (cluster) => {
+    const withCheck = (id: string, value: string) => ({
+      ...WEB,
+      id,
+      healthChecks: [{ ...CHECK, protocol: "COMMAND", command: { value } }],
+    });
+    await expect(cluster.apply(withCheck("/bad", "exit 1"), { within: "40s" })).rejects.toThrow(
+      /within 40s\n.*COMMAND exit 1 fails/s,
+    );
+    await cluster.apply(withCheck("/web", "curl localhost || exit 1"));
+    cluster.always(() => expect(cluster.service("web").healthy).toBe(1));
+    await cluster.apply({ ...cluster.service("web").definition, env: { DB: "db2" } }, { wait: false });
+    await cluster.run("15s");
+    expect(cluster.why("web")).toMatch(/(code|status) 3/);
+  });
+});
+
+test("jobs run on their schedule, and wait in the queue at their namespace's limit", async () => {
+  const namespaces = { shop: { limits: { cpus: 1 } } };
+  await run(
+    { namespaces, tasks: ({ environment }) => (environment.BAD ? { runsFor: 1, exitCode: 1 } : {}) },
+    async (cluster) => {
+      const work = { ...RUN, docker: { image: "report" } };
+      const jobs = [
+        { id: "nightly", run: work, schedules: [{ id: "s", cron: "1 0 * * *" }] },
+        { id: "manual", run: work },
+      ];
+      await cluster.apply(jobs, { namespace: "shop" });
+      await expect(cluster.apply({ ...WEB, id: "web" }, { namespace: "shop" })).rejects.toThrow(/plain/i);
+      await cluster.until(() => cluster.job("shop/nightly").state === "running");
+      expect(new Date().toISOString()).toContain("T00:01:0");
+      await cluster.startJob("shop/manual", { env: { BAD: "1" } });
+      await cluster.run("10s");
+      expect(cluster.queue()).toMatchObject([
+        { name: "/shop/manual", reason: expect.stringContaining("limit") },
+      ]);
+      expect(cluster.why("shop/manual")).toContain("limit");
+      await cluster.until(() => cluster.job("shop.manual").failed === 1, { within: "70s" });
+      expect(cluster.job("shop/nightly")).toMatchObject({ succeeded: 1, active: 0 });
+    },
+  );
+});
+
+test("a service scales with the usage of its tasks", async () => {
+  await run({ tasks: () => ({ usage: { cpus: 0.1 } }) }, async (cluster) => {
+    await cluster.apply({ ...WEB, autoscaling: { maxInstances: 2, targetCpuPercent: 50 } });
+    await cluster.until(() => cluster.service("web").healthy === 2, { within: "5m" });
+  });
+});
+
+test("a file is applied although the services process dies meanwhile, and views work without a master", async () => {
+  await run({ secrets: {} }, async (cluster) => {
+    await cluster.run(0, { faults: [{ fault: "services process dies", at: 1, for: "1h" }] });
+    await cluster.apply(WEB);
+    cluster.always(() => cluster.service("web").healthy === 1);
+    await cluster.run("10s", { faults: [{ fault: "leader dies", at: 0, for: "2s" }] });
+  });
+});
+
+test("refuses what a real cluster refuses, and what cannot be simulated", async () => {
+  await run({}, async (cluster) => {
+    expect((await cluster.apply({ ...WEB, instanses: 2 })).warnings.join()).toContain(
+      'did you mean "instances"',
+    );
+    await expect(cluster.apply({ ...WEB, cpus: 64 }, { within: "5s" })).rejects.toThrow(
+      "no agent has 64 CPUs",
+    );
+    await expect(cluster.apply({ ...WEB, executor: "/bin/mine" })).rejects.toThrow(
+      '/web has a custom "executor"',
+    );
+    await expect(cluster.apply({ services: { web: {} } })).rejects.toThrow("a Docker Compose file");
+    await expect(cluster.apply([WEB, { id: "job", run: RUN }])).rejects.toThrow("need separate files");
+    await expect(cluster.apply(join(dir, "missing.yaml"))).rejects.toThrow("missing.yaml");
+    await expect(cluster.apply(WEB, { namespace: "shop" })).rejects.toThrow(
+      'namespace "shop" does not exist',
+    );
+    await expect(cluster.run(1, { fault: [] } as object)).rejects.toThrow('did you mean "faults"?');
+    expect(() => cluster.service("webb")).toThrow('did you mean "/web"?');
+    expect(() => cluster.tasks({ stat: "" } as object)).toThrow('did you mean "state"?');
+    expect(() => cluster.always(async () => false)).toThrow("must not be async");
+  });
+});
+
+test.each([
+  [{ agent: 3 }, 'simulate() has no option "agent"; did you mean "agents"?'],
+  [{ agents: [{ zones: "a" }] }, 'an agent has no option "zones"; did you mean "zone"?'],
+  [{ tasks: () => ({ redyAfter: 1 }) }, 'did you mean "readyAfter"?'],
+  [{ seeds: 2 }, '"seed" and "seeds" cannot be combined'],
+  [{ seeds: 0 }, '"seeds" must be a positive integer'],
+  [{ namespaces: { "a b": {} } }, 'namespace "a b" was rejected'],
+  [{ agents: ZONES }, 'there is no zone "c"; expected one of: a, b'],
+])("refuses the options %j", async (options, message) => {
+  const running = run(options as SimulationOptions, async (cluster) => {
+    await cluster.apply(WEB);
+    await cluster.run(10, { faults: [{ fault: "zone lost", on: "c" }] });
+  });
+  await expect(running).rejects.toThrow(message);
+});
