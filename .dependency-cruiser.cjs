@@ -17,6 +17,9 @@ const allowedImports = {
   frameworks: ["contract", "http"],
   dns: ["contract", "http"],
   testkit: [
+    "access",
+    "history",
+    "host",
     "log",
     "raft",
     "state",

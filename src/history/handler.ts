@@ -1,6 +1,7 @@
 // Handles requests to the history API: routes each path to a view of the cluster at a point in time.
 
 import { parseResources, type Resources } from "../allocator/index.ts";
+import { formatTimestamp } from "../kernel/timestamps.ts";
 import { reportLines } from "../frameworks/diagnosis/format.ts";
 import { parsePlannedTask } from "../frameworks/shared/placement/planned-task.ts";
 import type { Millis } from "../kernel/ids.ts";
@@ -47,7 +48,7 @@ import { serviceDetail, serviceRows } from "./views/services.ts";
 import type { Inflate } from "./views/store-records.ts";
 import type { Decoders } from "./views/task-status/outcome.ts";
 import { workloadTasks } from "./views/task-status/workload-tasks.ts";
-import { taskDetail, taskList } from "./views/tasks.ts";
+import { type TaskStatusFormatter, taskDetail, taskList, taskStatusList } from "./views/tasks.ts";
 import { parseRolePolicies, whatifView } from "./views/whatif.ts";
 import { type AgentVerdictFormatter, whyBrief } from "./views/why-brief.ts";
 
@@ -87,7 +88,7 @@ export interface HistoryResponse {
 }
 
 /** Injected functions for parsing, formatting and I/O, which belong to other layers. */
-export interface HistoryDependencies extends Decoders {
+export interface HistoryDependencies extends TaskStatusFormatter {
   /** Returns milliseconds since the epoch, or NaN if the text is not a time. */
   readonly parseTime: (text: string) => number;
   /** Matches tasks by name or ID. */
@@ -100,12 +101,13 @@ export interface HistoryDependencies extends Decoders {
 }
 
 const VIEWS: Readonly<
-  Record<string, (state: ClusterState, query: ListQuery, inflate: Inflate, decoders: Decoders) => object>
+  Record<string, (state: ClusterState, query: ListQuery, inflate: Inflate, decoders: HistoryDependencies) => object>
 > = {
   overview,
   agents: (state, query) => paginate(agentRows(state), query),
   frameworks: (state, query) => paginate(frameworkRows(state), query),
   tasks: (state, query, _inflate, decoders) => taskList(state, query, decoders),
+  "task-statuses": (state, query, _inflate, decoders) => taskStatusList(state, query, decoders),
   ...POOL_VIEWS,
   roles: (state, query) => paginate(roleRows(state), query),
   offers: (state, query) => paginate(offerRows(state), query),
@@ -281,10 +283,16 @@ async function renderAt(
     return rendered === null ? "none" : { ...positionFields(view), ...rendered };
   });
   if (result === null)
-    return { status: 404, value: "The requested time is before the start of the retained log" };
+    return beforeStart(historyReader);
   return result === "none"
     ? { status: 404, value: "Not found at this point in time" }
     : { status: 200, value: result };
+}
+
+function beforeStart(historyReader: HistorySource): HistoryResponse {
+  const { first, wallMin } = historyReader.span().first;
+  const start = `entry ${first}, ${formatTimestamp(wallMin)}`;
+  return { status: 404, value: `The requested time is before the start of the retained log (${start})` };
 }
 
 function positionFields({ state, index, isNow }: StateView) {
@@ -400,7 +408,7 @@ async function compare(
     }));
   const [old, next] = [await read(from), await read(at)];
   if (old === null || next === null)
-    return { status: 404, value: "The requested time is before the start of the retained log" };
+    return beforeStart(historyReader);
   const isRedacted = (path: string): boolean => filter?.isRedacted(path) === true;
   const differences = compareInventories(old.inventory, next.inventory, isRedacted);
   return { status: 200, value: { ...next.position, from: old.position, ...differences } };
@@ -476,7 +484,7 @@ async function explainAt(
     return withDiagnoses(rendered, diagnoses);
   });
   if (result === null)
-    return { status: 404, value: "The requested time is before the start of the retained log" };
+    return beforeStart(historyReader);
   return result.length === 0
     ? { status: 404, value: `No framework, task or role named '${subject}' at this point in time` }
     : { status: 200, value: result };
@@ -534,7 +542,7 @@ async function whatifSince(
   const start = requestedStart.kind === "now" ? hourAgo(historyReader) : requestedStart;
   const part = await historyReader.slice(start, WHATIF_EVENTS_MAX);
   if (part === null)
-    return { status: 404, value: "The requested time is before the start of the retained log" };
+    return beforeStart(historyReader);
   const view = await whatifView(part, policy.value, yieldToEventLoop);
   return view.ok ? { status: 200, value: view.value } : { status: 400, value: view.error };
 }

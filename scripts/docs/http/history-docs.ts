@@ -37,6 +37,10 @@ const VIEW_DOCS: Readonly<Record<string, OperationDoc>> = {
   "frameworks/{id}": view("Get a framework", "HistoryFramework"),
   tasks: list("List tasks", "HistoryTasks"),
   "tasks/{framework}/{task}": view("Get a task", "HistoryTask"),
+  "task-statuses": ok("List the statuses and ports of tasks, with the field names of `/state`", UNSPECIFIED, {
+    query: { ...AT, offset: [INTEGER, "The number of rows to skip."], limit: [INTEGER, "The page size."] },
+    responses: NOT_FOUND,
+  }),
   "docker-projects": list("List Docker Compose projects", "HistoryDockerProjects"),
   "docker-containers": list("List Docker containers", "HistoryDockerContainers"),
   "kubernetes-clusters": list("List Kubernetes clusters", "HistoryKubernetesClusters"),

@@ -1,6 +1,6 @@
 // The flags that `tepui logs`, `tepui service logs` and `tepui job logs` share.
 import { InvalidArgumentError } from "commander";
-import { parseLogPosition } from "./log-position.ts";
+import { parseWallTime } from "./log-position.ts";
 import type { Setting } from "./settings.ts";
 
 const TIME_FORMATS = "14:05, 2026-12-21T14:05, a Unix time, or 10m for ten minutes ago";
@@ -28,12 +28,9 @@ export interface LogFlags {
 }
 
 function parseSince(text: string): number {
-  try {
-    const position = parseLogPosition(text);
-    if (position.kind === "time") return Math.max(0, Math.floor(position.ms));
-    if (position.index === 0 || position.index >= UNIX_SECONDS_MIN) return position.index * 1_000;
-  } catch {
-    // Its message offers log indexes, which do not apply here.
-  }
+  const ms = parseWallTime(text);
+  if (ms !== null) return Math.max(0, ms);
+  const seconds = /^\s*\d{1,12}\s*$/.test(text) ? Number(text) : Number.NaN;
+  if (seconds === 0 || seconds >= UNIX_SECONDS_MIN) return seconds * 1_000;
   throw new InvalidArgumentError(`It must be ${TIME_FORMATS}.`);
 }

@@ -66,8 +66,8 @@ export async function fetchNamespaces(
 }
 
 function needsNoMaster(command: Command): boolean {
-  const { services, dataDir } = command.opts();
-  return (services ?? dataDir) !== undefined && command.getOptionValueSource("master") === "default";
+  const { services, log } = command.opts();
+  return log !== undefined || (services !== undefined && command.getOptionValueSource("master") === "default");
 }
 
 async function setDefault(command: Command): Promise<void> {

@@ -22,6 +22,8 @@ export function withWatch<Args extends readonly unknown[]>(
     // Commander passes the flags and the command as the last two arguments.
     const flags = args.at(-2);
     const isWatched = typeof flags === "object" && flags !== null && "watch" in flags && flags.watch === true;
+    if (isWatched && ("at" in flags || "log" in flags))
+      throw new Error("--watch follows the running cluster, so it cannot be combined with --at or --log");
     if (isWatched) await watch(() => render(...args));
     else await render(...args);
   };

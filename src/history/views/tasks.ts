@@ -1,6 +1,6 @@
 // The task list and details views, covering active, unreachable and recently completed tasks.
 import { asId } from "../../kernel/ids.ts";
-import type { ClusterState } from "../../state/model.ts";
+import type { Agent, ClusterState, Task } from "../../state/model.ts";
 import { namespaceOfTask } from "../../state/network/task-namespace.ts";
 import { amountsOf } from "./amounts.ts";
 import { type Cell, type ListQuery, paginateItems } from "./paginate.ts";
@@ -49,6 +49,21 @@ export function taskList(state: ClusterState, query: ListQuery, decoders: Decode
     { ...query, only },
     { cell, cells, row: (context) => taskRow(context, decoders) },
   );
+}
+
+export interface TaskStatusFormatter extends Decoders {
+  /** Renders a task and its agent with the field names of `/state`. */
+  readonly formatTaskStatuses: (task: Task, agent: Agent | undefined) => object;
+}
+
+/** What `tepui ps` shows. */
+export function taskStatusList(state: ClusterState, { offset = 0, limit }: ListQuery, { inflate, formatTaskStatuses }: TaskStatusFormatter) {
+  const row = ({ framework, task }: TaskContext) => ({
+    framework: { id: framework.id, name: framework.spec.name },
+    ...formatTaskStatuses(task, state.agents.get(task.agentId)),
+  });
+  const page = { offset, ...(limit !== undefined && { limit }) };
+  return paginateItems(allTasks(state, inflate), page, { cell: () => undefined, cells: () => [], row });
 }
 
 function taskRow(context: TaskContext, decoders: Decoders) {

@@ -4,6 +4,7 @@
 // method records its own lock before it checks for the other, so that a container with the program and one without
 // cannot both acquire the directory.
 import { spawn } from "node:child_process";
+import { hostname } from "node:os";
 import { randomBytes } from "node:crypto";
 import { closeSync, ftruncateSync, openSync, writeSync } from "node:fs";
 import { mkdir, rename, rm, writeFile } from "node:fs/promises";
@@ -72,6 +73,12 @@ async function finishKernelLock(dir: string, file: number): Promise<DirLock> {
   }
   await removeHolder(dir, holderPath, other);
   return { method: "kernel", release };
+}
+
+/** Does not try to take the lock, which could make a starting daemon fail. */
+export async function isLockedOnThisHost(dir: string): Promise<boolean> {
+  const holder = (await readHolder(join(dir, LOCK_FILE))) ?? (await readHolder(join(dir, HOLDER_FILE)));
+  return holder?.host === hostname() && (await isHolderAlive(dir, holder));
 }
 
 /** For daemons, whose operators should install `flock`. */

@@ -162,7 +162,7 @@ export async function importLog(
     throw new Error(`${dataDirectory} is not empty: a log can only be imported into a new directory`);
   const partial = join(dataDirectory, `${LOG_DIR}.importing`);
   try {
-    const manifest = await unpackInto(file, partial, signal);
+    const manifest = await unpackExport(file, partial, signal);
     const summary = summaryOf(manifest);
     if (manifest.isLive === true && transform === undefined)
       throw new Error(
@@ -178,7 +178,8 @@ export async function importLog(
   }
 }
 
-async function unpackInto(file: string, dir: string, signal: AbortSignal | undefined): Promise<Manifest> {
+/** Writes the files of the log directory to `dir`. @throws LogCorruptionError */
+export async function unpackExport(file: string, dir: string, signal?: AbortSignal): Promise<Manifest> {
   const source = await open(file, "r");
   try {
     const readAt = async (offset: number, length: number): Promise<Uint8Array> => {

@@ -8,7 +8,7 @@ import {
 } from "../../history/index.ts";
 import type { LogEntry } from "../../log/index.ts";
 import { createClusterState } from "../../state/snapshot.ts";
-import { entriesFrom, oldestKnownState, stateBefore } from "./log-dir.ts";
+import { type Damage, entriesFrom, oldestKnownState, stateBefore } from "./log-dir.ts";
 
 /** The work between two yields to the event loop. Bytes count too, because one entry can hold thousands of events. */
 const ENTRIES_PER_SLICE = 200;
@@ -23,6 +23,7 @@ export interface ReadIntoCacheOptions {
    * @param index the last entry read
    */
   readonly pause: (index: number) => Promise<void>;
+  readonly onDamage?: (damage: Damage) => void;
 }
 
 interface StartPoint {
@@ -37,7 +38,7 @@ export async function readIntoCache(
 ): Promise<LogFollower> {
   const { dataDirectory, last = Number.POSITIVE_INFINITY, pause } = options;
   const { follower: initial, entries } =
-    (await resume(cache, options)) ?? (await startFromOldest(dataDirectory));
+    (await resume(cache, options)) ?? (await startFromOldest(options));
   let follower = initial;
   let slice = { entries: 0, bytes: 0 };
   for await (const entry of entries) {
@@ -79,14 +80,14 @@ export async function flushSegment(
  */
 async function resume(
   cache: SegmentCache,
-  { dataDirectory, last }: ReadIntoCacheOptions,
+  { dataDirectory, last, onDamage }: ReadIntoCacheOptions,
 ): Promise<StartPoint | null> {
   const cached = [...cache.list()];
   const newest = cached.at(-1);
   const cachedEnd =
     newest === undefined || newest.last > (last ?? newest.last) ? null : await endOf(cache, newest);
   if (cachedEnd !== null) {
-    const entries = entriesFrom(dataDirectory, cachedEnd.end.index);
+    const entries = entriesFrom(dataDirectory, cachedEnd.end.index, onDamage);
     const { value: first } = await entries.next();
     if (first !== undefined && isSame(first, cachedEnd.end)) return { follower: cachedEnd.follower, entries };
     await entries.return(undefined);
@@ -116,9 +117,9 @@ function isSame(a: LoggedEntry, b: LoggedEntry): boolean {
   return a.index === b.index && Buffer.compare(a.payload, b.payload) === 0;
 }
 
-async function startFromOldest(dataDirectory: string): Promise<StartPoint> {
+async function startFromOldest({ dataDirectory, onDamage }: ReadIntoCacheOptions): Promise<StartPoint> {
   const follower = await oldestFollower(dataDirectory);
-  return { follower, entries: entriesFrom(dataDirectory, follower.index + 1) };
+  return { follower, entries: entriesFrom(dataDirectory, follower.index + 1, onDamage) };
 }
 
 /** @param from ignore the entries before this one */

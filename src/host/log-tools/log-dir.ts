@@ -2,6 +2,7 @@
 // index. The master may be running.
 
 import { stat } from "node:fs/promises";
+import { maxOf } from "../../kernel/lists.ts";
 import { join } from "node:path";
 import { applyEntry, decodeLogEntry, stateFromSnapshot } from "../../debugger/index.ts";
 import {
@@ -40,8 +41,14 @@ export function readOptions(dataDirectory: string): ReadOptions {
   return { disk: createReadOnlyNodeDisk(dataDirectory), directory: LOG_DIR, compressors: compressors() };
 }
 
+export type Damage = Extract<LogRecord, { kind: "damage" }>;
+
+export function describeDamage({ file, offset, why }: Damage): string {
+  return `${file} is corrupt at byte ${offset}: ${why}`;
+}
+
 export type EffectiveRecord =
-  | Extract<LogRecord, { kind: "damage" }>
+  | Damage
   | { readonly kind: "entry"; readonly entry: LogEntry };
 
 /**
@@ -59,9 +66,10 @@ export async function* effectiveEntries(dataDirectory: string, from = 0): AsyncG
 }
 
 /** Yields the entries from `first` on, skipping corrupt ones. */
-export async function* entriesFrom(dataDirectory: string, first: number): AsyncGenerator<LogEntry> {
+export async function* entriesFrom(dataDirectory: string, first: number, onDamage?: (damage: Damage) => void): AsyncGenerator<LogEntry> {
   for await (const record of effectiveEntries(dataDirectory, first))
-    if (record.kind === "entry" && record.entry.index >= first) yield record.entry;
+    if (record.kind === "damage") onDamage?.(record);
+    else if (record.entry.index >= first) yield record.entry;
 }
 
 /**
@@ -136,7 +144,8 @@ export async function oldestKnownState(dataDirectory: string, from = 0): Promise
     const [first = before] = snapshots.filter((index) => index >= before).sort((a, b) => a - b);
     return before === 0 ? 0 : first;
   }
-  return 0;
+  // A master that has just received a snapshot, or has been restored, has no entries yet.
+  return maxOf(snapshots, 0);
 }
 
 /** Loads the newest intact snapshot. An older one gives the same state if the entries in between are retained. */

@@ -1,12 +1,10 @@
 // Reads the input of `tepui whatif` from a master's log: the encoded state at an index, and the entries after it.
 
-import { stat } from "node:fs/promises";
-import { basename, dirname, join } from "node:path";
 import { errorMessage } from "../../kernel/errors.ts";
 import { shellWord } from "../../kernel/text/shell-word.ts";
 import type { Entry } from "../../state/codec.ts";
 import { encodeSnapshot } from "../../state/snapshot.ts";
-import { decodeLogEntry, effectiveEntries, LOG_DIR, stateBefore } from "./log-dir.ts";
+import { decodeLogEntry, effectiveEntries, stateBefore } from "./log-dir.ts";
 
 export interface LogRange {
   readonly snapshot: Uint8Array;
@@ -14,13 +12,11 @@ export interface LogRange {
 }
 
 /**
- * @param directory a master's data directory, or its log directory
  * @param from the index of the initial state
  * @param to the last entry to read
  * @throws Error if the range is invalid or not retained
  */
-export async function readLogRange(directory: string, from: number, to: number): Promise<LogRange> {
-  const dataDirectory = await findDataDir(directory);
+export async function readLogRange(dataDirectory: string, from: number, to: number): Promise<LogRange> {
   const entries: Entry[] = [];
   let last = 0;
   for await (const record of effectiveEntries(dataDirectory)) {
@@ -47,18 +43,4 @@ async function stateAfter(dataDirectory: string, index: number) {
       `the state at entry ${index} cannot be rebuilt: ${reason}; "tepui log ls ${shellWord(dataDirectory)}" shows what is retained`,
     );
   }
-}
-
-/**
- * @param directory a data directory, or its log directory
- * @throws Error if there is no log
- */
-export async function findDataDir(directory: string): Promise<string> {
-  for (const each of [directory, dirname(directory)]) {
-    const found = await stat(join(each, LOG_DIR)).catch(() => undefined);
-    if (found?.isDirectory() === true && (each === directory || basename(directory) === LOG_DIR)) return each;
-  }
-  throw new Error(
-    `--log ${directory}: no log found; specify the data directory of a master (its --data-dir)`,
-  );
 }

@@ -1,5 +1,6 @@
 // The decoding and formatting functions that the host provides to history queries.
 import { setTimeout as pause } from "node:timers/promises";
+import { formatTaskStatuses } from "../format/task-statuses.ts";
 import { inflateValue } from "../../api/store/inflate.ts";
 import { decodeStatus } from "../../contract/codec/encoded-status.ts";
 import { taskNameMatcher } from "../../contract/codec/task-name.ts";
@@ -15,6 +16,7 @@ export const historyQueryHelpers: HistoryDependencies = {
   },
   formatWhy: formatWhyReport,
   formatAgentVerdict: describeAgent,
+  formatTaskStatuses,
   inflate: inflateValue,
   decodeStatus({ wire }) {
     const bytes = typeof wire === "string" ? encodedMessageBytes(wire) : wire;

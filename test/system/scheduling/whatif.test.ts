@@ -43,7 +43,7 @@ test("explains invalid arguments", async () => {
     return stderr;
   };
   expect(await errorOf("--log", dir, "--from", "1", "--policy", "drf")).toContain(
-    "specify the data directory of a master",
+    "specify a master's data directory",
   );
   expect(await errorOf("--log", LOG, "--from", "999999", "--policy", "drf")).toMatch(
     /outside the log, which ends at entry \d+/,

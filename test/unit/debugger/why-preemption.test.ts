@@ -1,12 +1,13 @@
 // Tests how `why` explains both sides of preemption, and what it hides from a member of one namespace.
 
 import { describe, expect, test } from "vitest";
+import { diagnoseByName } from "../../../src/history/index.ts";
+import { inflateValue } from "../../../src/api/store/inflate.ts";
 import type { Principal } from "../../../src/access/principal.ts";
 import { reportLines } from "../../../src/frameworks/diagnosis/format.ts";
 import { pendingView } from "../../../src/history/views/queue/pending.ts";
 import { whyBrief } from "../../../src/history/views/why-brief.ts";
 import { pendingReason } from "../../../src/host/format/pending-reason.ts";
-import { findDiagnoses } from "../../../src/host/format/pending-workloads.ts";
 import { describeAgent, formatWhyReport } from "../../../src/host/format/why-report.ts";
 import { asId } from "../../../src/kernel/ids.ts";
 import type { ClusterState } from "../../../src/state/model.ts";
@@ -32,7 +33,7 @@ function reportOn(state: ClusterState, subject: string): Readable<WhyReport> {
 const textOn = (state: ClusterState, subject: string): string =>
   formatWhyReport(reportOn(state, subject)).join("\n");
 const diagnosisOf = (state: ClusterState, name: string): string =>
-  findDiagnoses(state, name).flatMap(reportLines).join("\n");
+  diagnoseByName(state, name, inflateValue).flatMap(reportLines).join("\n");
 
 function fullCluster(preemption = true, filler: Partial<Workload> = {}): WaitingCluster {
   const cluster = new WaitingCluster(4, preemption);

@@ -163,6 +163,7 @@ test("routes requests to views by path", async () => {
             id === name,
         formatWhy: () => [],
         decodeStatus: () => ({}),
+        formatTaskStatuses: () => ({}),
         formatAgentVerdict: () => "",
         inflate: (packed) => packed,
         yieldToEventLoop: async () => undefined,

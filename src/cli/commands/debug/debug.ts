@@ -1,10 +1,11 @@
 // `tepui debug`: a debugger for the event log. Runs one command from its arguments, or starts a prompt.
 import { setImmediate } from "node:timers/promises";
+import { openRecording } from "../../client/recording.ts";
+import { withSourceArgument } from "../../flags/log-source.ts";
 import { Command } from "commander";
 import { EXIT } from "../../../host/exit-codes.ts";
-import { openOfflineHistory } from "../../../host/log-tools/offline-history.ts";
 import { type Setting, withSettings } from "../../flags/settings.ts";
-import { overwriteLine, print, printJson } from "../../output/terminal.ts";
+import { print, printJson } from "../../output/terminal.ts";
 import { DEBUG_COMMANDS_HELP } from "./commands.ts";
 import { runDebugCommand } from "./dispatch.ts";
 import { runPrompt } from "./prompt.ts";
@@ -25,13 +26,9 @@ interface DebugFlags {
 }
 
 export function debugCommand(): Command {
-  const command = new Command("debug")
+  const command = withSourceArgument(new Command("debug"))
     .description(
       "Step forward and backward through a cluster's event log to find out when and why something went wrong.",
-    )
-    .argument(
-      "<data-dir-or-file>",
-      "data directory of a running or stopped master, or a file from tepui log export",
     )
     .argument(
       "[command...]",
@@ -43,16 +40,10 @@ export function debugCommand(): Command {
 
 async function debug(source: string, args: readonly string[], flags: DebugFlags): Promise<void> {
   const cancellation: Cancellation = { isCanceled: false };
-  const history = await openOfflineHistory(source, {
-    onProgress: (index) => {
-      if (process.stderr.isTTY) overwriteLine(process.stderr, `reading the log: entry ${index}`);
-    },
-    async pause() {
-      await setImmediate();
-      if (cancellation.isCanceled) throw new Error("interrupted");
-    },
+  const history = await openRecording(source, async () => {
+    await setImmediate();
+    if (cancellation.isCanceled) throw new Error("interrupted");
   });
-  if (process.stderr.isTTY) overwriteLine(process.stderr, "");
   const show = (reply: Reply): void => (flags.json === true ? printJson(reply.json) : print(reply.lines));
   try {
     const session = await startDebugSession(source, history, flags.at);

@@ -9,10 +9,11 @@ import {
   parseExpression,
   type Table,
 } from "../../../debugger/index.ts";
+import { POSITION_FORMATS, parsePosition } from "../../../debugger/position/parse.ts";
+import { resolvePosition as resolveInSpan } from "../../../debugger/position/resolve.ts";
 import type { OfflineHistory } from "../../../host/log-tools/offline-history.ts";
 import type { Event } from "../../../state/events.ts";
-import { parseLogPositionAt } from "../../flags/log-position.ts";
-import type { Line } from "../../output/terminal.ts";
+import { type Line, printNotice } from "../../output/terminal.ts";
 import { DisplayNames } from "./display-names.ts";
 
 export interface DebugSession {
@@ -68,26 +69,19 @@ export async function collectNames({ history, names, at }: DebugSession): Promis
 }
 
 export const POSITION_HELP =
-  "an entry index, an offset (+10, -10), first, last, a time (14:05, 2026-12-21T14:05), or a duration before the end of the log (10m)";
+  `an offset (+10, -10), ${POSITION_FORMATS}`;
 
 /** Resolves a position to an entry index. @throws Error that lists the valid forms */
 export async function resolvePosition({ history, at }: DebugSession, text: string): Promise<number> {
-  const { log } = history;
-  const named: Readonly<Record<string, number>> = {
-    first: log.first,
-    last: log.last,
-    end: log.last,
-    here: at,
-  };
-  const name = Object.hasOwn(named, text) ? named[text] : undefined;
-  if (name !== undefined) return name;
+  const { log, span } = history;
+  if (text === "here") return at;
   if (/^[+-]\d{1,12}$/.test(text)) return clampToLog(log, at + Number(text));
-  const end = await log.readState(log.last, ({ wall }) => wall);
-  const position = parsePosition(text, end);
-  if (position.kind === "time") return await history.indexAt(position.ms);
-  if (position.index < log.first || position.index > log.last)
-    throw new Error(`position out of range: the log has entries ${log.first} to ${log.last}`);
-  return position.index;
+  const position = parsePosition(text);
+  if (!position.ok) throw new Error(`invalid position "${text}": expected ${POSITION_HELP}`);
+  const { point, place, notice } = resolveInSpan(position.value, span);
+  if (point.kind === "index" && place !== "inside") throw new Error(notice);
+  if (notice !== "") printNotice(notice);
+  return point.kind === "index" ? point.index : await history.indexAt(point.ms);
 }
 
 /** The current position for history queries, which do not accept a position before the first entry. */
@@ -97,14 +91,6 @@ export function queryPosition({ history, at }: DebugSession): string {
 
 function clampToLog({ first, last }: OfflineHistory["log"], index: number): number {
   return Math.min(Math.max(index, first), last);
-}
-
-function parsePosition(text: string, end: number) {
-  try {
-    return parseLogPositionAt(text, end);
-  } catch {
-    throw new Error(`invalid position "${text}": expected ${POSITION_HELP}`);
-  }
 }
 
 /** @throws Error if the expression is invalid */

@@ -1,9 +1,11 @@
 // `tepui queue`: the waiting work in order, with the reason and the expected start of each.
 import { Command } from "commander";
+import { type HistoryClient, withHistory } from "../../client/history.ts";
+import { atSetting, logSetting, type SourceFlags } from "../../flags/log-source.ts";
 import type { QueuePage, QueueRow } from "../../../host/format/pending-workloads.ts";
 import { formatTimestamp } from "../../../kernel/timestamps.ts";
 import { RejectedError } from "../../client/http.ts";
-import { type ClusterTarget, clusterTarget, queryLeader } from "../../client/masters.ts";
+import { queryLeader } from "../../client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
 import { type NamespaceFlags, withNamespace } from "../../flags/namespace-scope.ts";
 import { type Setting, wholeNumber, withSettings } from "../../flags/settings.ts";
@@ -13,7 +15,7 @@ import { watchSetting, withWatch } from "../../output/watch.ts";
 
 type Query = Readonly<Record<string, string>>;
 
-interface QueueFlags extends OperatorFlags, NamespaceFlags {
+interface QueueFlags extends OperatorFlags, NamespaceFlags, SourceFlags {
   readonly limit: number;
 }
 
@@ -25,6 +27,8 @@ const SETTINGS: readonly Setting[] = [
     parse: wholeNumber(1, 1_000_000),
     variable: "TEPUI_QUEUE_LIMIT",
   },
+  logSetting,
+  atSetting,
   watchSetting,
 ];
 
@@ -38,8 +42,8 @@ export function queueCommand(): Command {
 
 async function show(search: string | undefined, flags: QueueFlags): Promise<void> {
   const query = { ...(search && { search }), ...(flags.namespace && { namespace: flags.namespace }) };
-  const page = await fetchRows(clusterTarget(flags), query, flags.limit).catch((error: unknown) => {
-    throw error instanceof RejectedError
+  const page = await withHistory(flags, (history) => fetchRows(history, query, flags.limit)).catch((error: unknown) => {
+    throw error instanceof RejectedError && flags.log === undefined
       ? new RejectedError("the leader is too old to list the queue")
       : error;
   });
@@ -52,13 +56,13 @@ async function show(search: string | undefined, flags: QueueFlags): Promise<void
 }
 
 /** The masters limit the rows of one response. */
-async function fetchRows(target: ClusterTarget, query: Query, limit: number): Promise<QueuePage> {
+async function fetchRows(history: HistoryClient, query: Query, limit: number): Promise<QueuePage> {
   for (let rows: readonly QueueRow[] = []; ; ) {
-    const page = await fetchQueue(target, {
+    const page = (await history.get("queue", {
       ...query,
       offset: `${rows.length}`,
       limit: `${limit - rows.length}`,
-    });
+    })) as QueuePage;
     const { now, length, total, restartHolds } = page;
     rows = rows.concat(page.rows);
     if (page.rows.length === 0 || rows.length >= Math.min(limit, total))
@@ -66,13 +70,11 @@ async function fetchRows(target: ClusterTarget, query: Query, limit: number): Pr
   }
 }
 
-async function fetchQueue(target: ClusterTarget, query: Query): Promise<QueuePage> {
-  return (await queryLeader(`/tepui/v1/history/queue?${new URLSearchParams(query)}`, target)) as QueuePage;
-}
-
 /** Undefined if the masters are too old or deny the request, so that commands can still print the rest. */
 export function tryFetchQueue(masters: readonly string[], query: Query): Promise<QueuePage | undefined> {
-  return fetchQueue({ masters, deadlineMs: performance.now() }, query).catch(() => undefined);
+  const path = `/tepui/v1/history/queue?${new URLSearchParams(query)}`;
+  const page = queryLeader(path, { masters, deadlineMs: performance.now() }) as Promise<QueuePage>;
+  return page.catch(() => undefined);
 }
 
 export function queueLines({ now, total, rows }: QueuePage): readonly Line[] {

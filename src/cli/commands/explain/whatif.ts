@@ -1,5 +1,8 @@
 // `tepui whatif`: replays a recorded log under a different allocation policy and reports the differences.
 import { writeFile } from "node:fs/promises";
+import { locateRange } from "../../../host/log-source/locate.ts";
+import { withLogSource } from "../../../host/log-source/open.ts";
+import { logSetting } from "../../flags/log-source.ts";
 import { setImmediate } from "node:timers/promises";
 import { Command } from "commander";
 import { parseResources } from "../../../allocator/index.ts";
@@ -12,12 +15,10 @@ import {
 } from "../../../debugger/index.ts";
 import { parseInitialWeights } from "../../../host/config/initial-weights.ts";
 import { EXIT } from "../../../host/exit-codes.ts";
-import { oldestKnownState } from "../../../host/log-tools/log-dir.ts";
-import { findDataDir, readLogRange } from "../../../host/log-tools/whatif.ts";
+import { readLogRange } from "../../../host/log-tools/whatif.ts";
 import { asId } from "../../../kernel/ids.ts";
 import type { QuotaAmounts, RoleQuota } from "../../../state/events.ts";
 import { type LogPosition, POSITION_FORMATS, parseLogPosition } from "../../flags/log-position.ts";
-import { lastIndexAt, resolveRange } from "../../flags/log-range.ts";
 import { type Setting, withSettings } from "../../flags/settings.ts";
 import { createProgressBar, type ProgressBar } from "../../output/progress-bar.ts";
 import { print, printJson, printNotice } from "../../output/terminal.ts";
@@ -25,7 +26,7 @@ import { loadPolicyOverrides, type PolicyFlags, policySettings } from "./policy-
 import { formatWhatifReport } from "./whatif-report.ts";
 
 const settings: readonly Setting[] = [
-  { flags: "--log <dir>", description: "a master's data directory; the master may be running" },
+  logSetting,
   {
     flags: "--from <position>",
     description: `apply the alternative policy after this log position: ${POSITION_FORMATS} (default: the start of the log)`,
@@ -81,7 +82,7 @@ export function whatifCommand(): Command {
 
 async function run(flags: WhatifFlags): Promise<void> {
   const { log, from } = flags;
-  if (log === undefined) throw new Error("--log is required: specify a master's data directory");
+  if (log === undefined) throw new Error("--log is required: specify a master's data directory or an exported log");
   const policy = await toAlternativePolicy(flags);
   const bar = createProgressBar(process.stderr);
   const stop = (): void => {
@@ -105,14 +106,12 @@ async function compare(
   bar: ProgressBar,
 ): Promise<WhatifReport> {
   try {
-    const dataDirectory = await findDataDir(log);
-    const after = await (from === undefined
-      ? oldestKnownState(dataDirectory)
-      : lastIndexAt(dataDirectory, from));
-    const last =
-      to === undefined ? Number.MAX_SAFE_INTEGER : (await resolveRange(dataDirectory, from, to)).last;
-    if (last <= after) throw new Error(`--to (entry ${last}) must be later than --from (entry ${after})`);
-    const { snapshot, entries } = await readLogRange(dataDirectory, after, last);
+    const { snapshot, entries } = await withLogSource(log, async (source) => {
+      const { after, last, notices } = await locateRange(source, from, to);
+      for (const notice of notices) printNotice(notice);
+      if (to !== undefined && last <= after) throw new Error(`--to (entry ${last}) must be later than --from (entry ${after})`);
+      return await readLogRange(source.dataDirectory, after, last);
+    });
     const work = whatif(snapshot, entries, policy);
     for (;;) {
       const next = work.next();

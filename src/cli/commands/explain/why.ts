@@ -2,40 +2,31 @@
 // position, because the allocator is deterministic.
 
 import { Command } from "commander";
-import { parseResources } from "../../../allocator/index.ts";
+import { type HistoryClient, withHistory } from "../../client/history.ts";
+import { atSetting, logSetting, type SourceFlags } from "../../flags/log-source.ts";
 import { type DiagnosisReport, reportLines } from "../../../frameworks/diagnosis/format.ts";
 import { pendingReason } from "../../../host/format/pending-reason.ts";
 import {
   BUILT_IN_FRAMEWORKS,
-  findDiagnoses,
-  findPendingWorkloadByName,
-  findQueued,
   formatResourceRequest,
   type PendingWorkload,
   type QueuePage,
 } from "../../../host/format/pending-workloads.ts";
 import { formatWhyReport } from "../../../host/format/why-report.ts";
-import { stateBefore } from "../../../host/log-tools/log-dir.ts";
-import { historyQueryHelpers } from "../../../host/read-replica/query-helpers.ts";
-import { asMillis, type Millis } from "../../../kernel/ids.ts";
-import type { ClusterState } from "../../../state/model.ts";
 import { isTerminal } from "../../../state/statuses.ts";
-import { toWallTime } from "../../../state/wall-time.ts";
-import { findSubjects, type Readable, type WhyReport, why, whyJson } from "../../../state/why.ts";
+import type { Readable, WhyReport } from "../../../state/why.ts";
 import { RejectedError } from "../../client/http.ts";
 import { queryLeader, sendToLeader } from "../../client/masters.ts";
 import { isPodTask, kubectlCommand } from "../../client/pod-tasks.ts";
 import { mastersSetting } from "../../flags/common-settings.ts";
-import { type LogPosition, POSITION_FORMATS, parseLogPosition } from "../../flags/log-position.ts";
-import { lastIndexAt } from "../../flags/log-range.ts";
 import { type NamespaceFlags, withNamespace } from "../../flags/namespace-scope.ts";
 import { parseRequirements } from "../../flags/resource-amounts.ts";
 import { type Setting, withSettings } from "../../flags/settings.ts";
 import { promptLine } from "../../output/confirm.ts";
 import { messageLines, print, printJson, printNotice } from "../../output/terminal.ts";
 import { delayedRemovalsNotice } from "../cluster/delayed-removals.ts";
-import { fetchDiagnoses, linesWithStderr } from "./diagnosis.ts";
-import { expectedStartLines, tryFetchQueue } from "./queue.ts";
+import { linesWithStderr } from "./diagnosis.ts";
+import { expectedStartLines } from "./queue.ts";
 
 const LEADER_TIMEOUT_MS = 10_000;
 const QUEUE_ROWS_MAX = 5;
@@ -50,23 +41,14 @@ const settings: readonly Setting[] = [
     description: 'resources that a task would need, such as "cpus:1;mem:128"',
     parse: parseRequirements,
   },
-  {
-    flags: "--data-dir <path>",
-    description: "read a master's data directory instead of querying a running cluster",
-  },
-  {
-    flags: "--at <position>",
-    description: `explain the state at this log position: ${POSITION_FORMATS}`,
-    parse: parseLogPosition,
-  },
+  { ...logSetting, formerName: "data-dir" },
+  atSetting,
   { flags: "--json", description: "print the full report as JSON" },
 ];
 
-interface WhyFlags extends NamespaceFlags {
+interface WhyFlags extends NamespaceFlags, SourceFlags {
   readonly master: readonly string[];
   readonly needs?: string;
-  readonly dataDir?: string;
-  readonly at?: LogPosition;
   readonly json?: boolean;
 }
 
@@ -79,12 +61,14 @@ export function whyCommand(): Command {
       "<framework-or-task>",
       "id or name of a framework, a task, a service, a job or a Docker container, or a group or a role",
     );
-  return withNamespace(withSettings(command, settings)).action(explain);
+  return withNamespace(withSettings(command, settings)).action((name: string, flags: WhyFlags) => withHistory(flags, (history) => explain(name, flags, history)));
 }
 
-async function explain(name: string, flags: WhyFlags): Promise<void> {
+async function explain(name: string, flags: WhyFlags, history: HistoryClient): Promise<void> {
   if (name.trim() === "") throw new Error("specify a framework, task or role; tepui state lists them");
-  const source = flags.dataDir === undefined ? leaderSource(flags) : await logSource(flags.dataDir, flags.at);
+  if (history.endsEarlier !== null && flags.json !== true)
+    print(`The state at the requested time is unknown. At the end of the log (${history.endsEarlier}):`);
+  const source = createSource(history, flags);
   const subject = await resolveSubject(name, flags, source);
   let diagnoses = await source.diagnoses(subject);
   const pods = diagnoses.length === 0 ? await pendingPods(subject, source) : [];
@@ -122,7 +106,7 @@ async function explain(name: string, flags: WhyFlags): Promise<void> {
     );
   for (const diagnosis of diagnoses)
     print(
-      flags.dataDir === undefined
+      flags.log === undefined
         ? await linesWithStderr(diagnosis, flags.master)
         : reportLines(diagnosis).flatMap(messageLines),
     );
@@ -205,7 +189,7 @@ function aliasedWorkload(name: string): string | undefined {
 
 /** Instances on a disconnected agent are not replaced until the leader marks the agent unreachable. */
 async function reportDelayedRemovals(diagnoses: readonly DiagnosisReport[], flags: WhyFlags): Promise<void> {
-  if (flags.at !== undefined || flags.dataDir !== undefined) return;
+  if (flags.at !== undefined || flags.log !== undefined) return;
   const causes = diagnoses.flatMap((each) => each.causes);
   if (!causes.some((cause) => "agent" in cause && cause.agent.state === "disconnected")) return;
   const target = { masters: flags.master, deadlineMs: performance.now() };
@@ -272,75 +256,38 @@ async function promptForMatch(subject: string, reports: readonly Report[]): Prom
   return selection === "" ? reports : reports.slice(Number(selection) - 1, Number(selection));
 }
 
-/** Also supports past positions, which the master reads from its history. */
-function leaderSource({ master, at }: WhyFlags): Source {
-  const atQuery =
-    at === undefined ? {} : { at: at.kind === "index" ? `${at.index}` : new Date(at.ms).toISOString() };
-  // The master takes the later of this and the time of the state.
-  const now = at === undefined ? Date.now() : at.kind === "index" ? 0 : at.ms;
-  const get = (path: string, query: Readonly<Record<string, string>>) => {
-    const target = { masters: master, deadlineMs: performance.now() + LEADER_TIMEOUT_MS };
-    return queryLeader(`/tepui/v1/${path}?${new URLSearchParams({ ...query, ...atQuery })}`, target);
-  };
+function createSource(history: HistoryClient, flags: WhyFlags): Source {
+  const tryGet = <View>(view: string, query: QueueFilter = {}) => history.tryGet(view, query) as Promise<View | undefined>;
   return {
-    async reports(subject, needs) {
+    reports: (subject, needs) =>
       // Older masters call the parameter `wanted`.
-      const query = { subject, ...(needs === undefined ? {} : { wanted: needs, needs }) };
-      try {
-        const reports = (await get(at === undefined ? "why" : "history/why", query)) as readonly Report[];
-        // An entry without a framework holds only a diagnosis.
-        return reports.filter((report) => "framework" in report);
-      } catch (error) {
-        if (!(error instanceof RejectedError)) throw error;
-        throw new SubjectNotFoundError(`${error.message}; see tepui state`, { cause: error });
-      }
-    },
-    diagnoses: (name) => fetchDiagnoses(master, { search: name, now: `${now}`, ...atQuery }),
-    queue: (filter) => tryFetchQueue(master, { ...filter, ...atQuery, limit: `${QUEUE_ROWS_MAX}` }),
-    pendingWorkload: (name) =>
-      get(`history/waiting/${encodeURIComponent(name)}`, {}).then(
-        (pending) => pending as PendingWorkload,
-        () => null,
+      queryReports(history, flags, { subject, ...(needs === undefined ? {} : { wanted: needs, needs }) }).catch(
+        (error: unknown) => {
+          if (!(error instanceof RejectedError)) throw error;
+          const hint = history.isRecording ? "" : "; see tepui state";
+          throw new SubjectNotFoundError(`${error.message}${hint}`, { cause: error });
+        },
       ),
-  };
-}
-
-async function logSource(dataDirectory: string, at: LogPosition | undefined): Promise<Source> {
-  const { state, now } = await stateAt(dataDirectory, at);
-  return {
-    async reports(subject, needs) {
-      const required = needs === undefined ? null : parseResources(needs);
-      if (required?.ok === false) throw new Error(`--needs: ${required.error}`);
-      const found = findSubjects(state, subject, historyQueryHelpers.matchTaskName(subject));
-      if (found.length === 0)
-        throw new SubjectNotFoundError(
-          `no framework, task or role named "${subject}" existed at that position`,
-        );
-      const reports = found.flatMap(
-        (each) => why(state, now, each, required?.value ?? null, historyQueryHelpers.decodeStatus) ?? [],
-      );
-      return reports.map((report) => JSON.parse(whyJson(report)) as Report);
+    async diagnoses(search) {
+      const query = { search, now: `${history.now}` };
+      return (await tryGet<{ diagnoses: readonly DiagnosisReport[] }>("diagnoses", query))?.diagnoses ?? [];
     },
-    diagnoses: async (name) => findDiagnoses(state, name, toWallTime(state, now)),
-    queue: async (filter) => findQueued(state, toWallTime(state, now), filter, QUEUE_ROWS_MAX),
-    pendingWorkload: async (name) => findPendingWorkloadByName(state, name),
+    queue: (filter) => tryGet<QueuePage>("queue", { ...filter, limit: `${QUEUE_ROWS_MAX}` }),
+    pendingWorkload: async (name) => (await tryGet<PendingWorkload>(`waiting/${encodeURIComponent(name)}`)) ?? null,
   };
 }
 
-/** The leader's state at a log position, and the time against which filters and offers expire. */
-interface PastState {
-  readonly state: ClusterState;
-  readonly now: Millis;
-}
-
-/** @param at defaults to the end of the log */
-async function stateAt(dataDirectory: string, at: LogPosition | undefined): Promise<PastState> {
-  const end: LogPosition = at ?? { kind: "time", ms: Number.POSITIVE_INFINITY, isTimeOfDay: false };
-  const state = await stateBefore(dataDirectory, (await lastIndexAt(dataDirectory, end)) + 1);
-  if (at?.kind !== "time") return asOf(state);
-  return { state, now: asMillis(state.time + Math.max(0, at.ms - state.wall)) };
-}
-
-function asOf(state: ClusterState): PastState {
-  return { state, now: state.time };
+async function queryReports(
+  history: HistoryClient,
+  { master, at }: WhyFlags,
+  query: Readonly<Record<string, string>>,
+): Promise<readonly Report[]> {
+  const target = { masters: master, deadlineMs: performance.now() + LEADER_TIMEOUT_MS };
+  // Only the leader's own state includes what has expired since the last entry.
+  const response = await (at === undefined && !history.isRecording
+    ? queryLeader(`/tepui/v1/why?${new URLSearchParams(query)}`, target)
+    : history.get("why", query));
+  // An entry without a framework holds only a diagnosis.
+  const reports = (response as readonly (Report & { text?: unknown })[]).filter((each) => "framework" in each);
+  return history.isRecording ? reports.map(({ text: _, ...report }) => report) : reports;
 }

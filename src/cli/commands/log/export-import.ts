@@ -1,5 +1,6 @@
 // `tepui log export` and `tepui log import`: a master's log as one file.
 import { Command } from "commander";
+import { findDataDirectory } from "../../../host/log-source/open.ts";
 import { Interrupted } from "../../../host/exit-codes.ts";
 import { DirInUse } from "../../../host/lock/dir-in-use.ts";
 import { lockDir } from "../../../host/lock/dir-lock.ts";
@@ -35,10 +36,12 @@ export function importCommand(): Command {
 }
 
 async function exportWithOptionalLock(
-  dataDirectory: string,
+  path: string,
   file: string,
   signal: AbortSignal,
 ): Promise<LogExportSummary> {
+  const dataDirectory = await findDataDirectory(path);
+  if (dataDirectory === null) throw new Error(`${path} is already a file; specify a master's data directory`);
   const lock = await lockDir(dataDirectory).catch((error: unknown) => {
     if (error instanceof DirInUse) return null;
     throw error;

@@ -1,22 +1,25 @@
-// `tepui log`: inspects the event log of a running or stopped master.
+// `tepui log`: inspects an event log.
 
 import { Command } from "commander";
+import { locateRange } from "../../../host/log-source/locate.ts";
+import { type LogSource, withLogSource } from "../../../host/log-source/open.ts";
+import { withSourceArgument } from "../../flags/log-source.ts";
 import { describeEvent, inspect, toWallClockEvent } from "../../../debugger/index.ts";
 import { EXIT } from "../../../host/exit-codes.ts";
 import { plainJson } from "../../../host/format/plain-json.ts";
 import { readableEvent } from "../../../host/format/readable-statuses.ts";
 import {
+  type Damage,
   decodeLogEntry,
+  describeDamage,
   effectiveEntries,
   logRecords,
   stateBefore,
 } from "../../../host/log-tools/log-dir.ts";
-import type { LogRecord } from "../../../log/index.ts";
 import type { Entry } from "../../../state/codec.ts";
 import type { Event } from "../../../state/events.ts";
 import type { ClusterState } from "../../../state/model.ts";
 import { type LogPosition, POSITION_FORMATS, parseLogPosition } from "../../flags/log-position.ts";
-import { resolveRange } from "../../flags/log-range.ts";
 import { table } from "../../output/table.ts";
 import { print, printJson, printNotice } from "../../output/terminal.ts";
 import { exportCommand, importCommand } from "./export-import.ts";
@@ -26,21 +29,17 @@ export function logCommand(): Command {
   const command = new Command("log").description(
     "inspect, verify, export and import the event log of a running or stopped master",
   );
-  command
-    .command("ls")
+  withSourceArgument(command.command("ls"))
     .description("list the log's snapshots and segments")
-    .argument("<data-dir>", "data directory of a master")
     .option("--json", "print the result as JSON")
-    .action(list);
-  command
-    .command("cat")
+    .action((path: string, flags) => withLogSource(path, (source) => list(source, flags)));
+  withSourceArgument(command.command("cat"))
     .description("print the events, one per line")
-    .argument("<data-dir>", "data directory of a master")
     .option("--from <position>", `first entry: ${POSITION_FORMATS}`, parseLogPosition)
     .option("--to <position>", "last entry, in the same forms as --from", parseLogPosition)
     .option("--json", "print each event as JSON, with its index, term and time")
     .option("--patches", "also print each event's changes to the state as JSON patches")
-    .action(cat);
+    .action((path: string, flags) => withLogSource(path, (source) => cat(source, flags)));
   for (const each of [verifyCommand(), exportCommand(), importCommand()]) command.addCommand(each);
   return command;
 }
@@ -56,7 +55,7 @@ interface ListedFile {
   entries: number | null;
 }
 
-async function list(dataDirectory: string, { json }: { readonly json?: boolean }): Promise<void> {
+async function list({ dataDirectory }: LogSource, { json }: { readonly json?: boolean }): Promise<void> {
   const files: ListedFile[] = [];
   for await (const record of logRecords(dataDirectory)) {
     const { kind } = record;
@@ -95,11 +94,19 @@ interface CatFlags {
   readonly patches?: boolean;
 }
 
-async function cat(dataDirectory: string, flags: CatFlags): Promise<void> {
-  const { first, last } = await resolveRange(dataDirectory, flags.from, flags.to);
+async function rangeOf(source: LogSource, { from, to }: CatFlags): Promise<Record<"first" | "last", number>> {
+  // The output then starts without a pass over the whole log.
+  if (from === undefined && to === undefined) return { first: 1, last: Number.POSITIVE_INFINITY };
+  const range = await locateRange(source, from, to, "entries");
+  for (const notice of range.notices) printNotice(notice);
+  return range;
+}
+
+async function cat(source: LogSource, flags: CatFlags): Promise<void> {
+  const { dataDirectory } = source;
+  const { first, last } = await rangeOf(source, flags);
   let inspector: Inspector | null = null;
   let printed = 0;
-  let newest = 0;
   for await (const record of effectiveEntries(dataDirectory)) {
     if (record.kind === "damage") {
       reportCorruption(record);
@@ -107,7 +114,6 @@ async function cat(dataDirectory: string, flags: CatFlags): Promise<void> {
       continue;
     }
     const { index, term } = record.entry;
-    newest = index;
     if (index < first) continue;
     if (index > last) break;
     const content = decodeLogEntry(record.entry);
@@ -121,7 +127,7 @@ async function cat(dataDirectory: string, flags: CatFlags): Promise<void> {
     });
   }
   if (printed === 0)
-    printNotice(`no events in this range${newest < first ? `; the log ends at entry ${newest}` : ""}`);
+    printNotice("no events in this range");
 }
 
 interface EventLine {
@@ -154,7 +160,7 @@ function createInspector(start: ClusterState): Inspector {
   };
 }
 
-function reportCorruption(record: Extract<LogRecord, { kind: "damage" }>): void {
-  printNotice(`${record.file} is corrupt at byte ${record.offset}: ${record.why}`);
+function reportCorruption(damage: Damage): void {
+  printNotice(describeDamage(damage));
   process.exitCode = EXIT.logDamaged;
 }

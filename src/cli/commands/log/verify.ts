@@ -1,5 +1,7 @@
-// `tepui log verify`: checks a master's log for corruption.
+// `tepui log verify`: checks a log for corruption.
 import { Command } from "commander";
+import { type LogSource, withLogSource } from "../../../host/log-source/open.ts";
+import { withSourceArgument } from "../../flags/log-source.ts";
 import { EXIT } from "../../../host/exit-codes.ts";
 import { verifyLog } from "../../../host/log-tools/verify.ts";
 import { formatCount } from "../../../kernel/text/format-count.ts";
@@ -7,14 +9,18 @@ import { createProgressBar } from "../../output/progress-bar.ts";
 import { print, printJson } from "../../output/terminal.ts";
 
 export function verifyCommand(): Command {
-  return new Command("verify")
+  return withSourceArgument(new Command("verify"))
     .description("verify the log's checksums, continuity, snapshots and state digests")
-    .argument("<data-dir>", "data directory of a master")
     .option("--json", "print the result as JSON")
-    .action(verify);
+    .action((path: string, flags) => {
+      // An orderly exit removes the unpacked copy.
+      process.once("SIGINT", () => process.exit(EXIT.interrupted));
+      // A cached copy would say nothing about the file as it is now.
+      return withLogSource(path, (source) => verify(source, flags), { isCached: false });
+    });
 }
 
-async function verify(dataDirectory: string, { json }: { readonly json?: boolean }): Promise<void> {
+async function verify({ dataDirectory }: LogSource, { json }: { readonly json?: boolean }): Promise<void> {
   const bar = createProgressBar(process.stderr);
   const result = await verifyLog(dataDirectory, (index, last) => bar.update(index, last, "entries replayed"));
   bar.end();

@@ -1,6 +1,9 @@
 // `tepui ps`: lists the tasks in the cluster.
 
 import { Command } from "commander";
+import { withHistory } from "../../client/history.ts";
+import { fetchPastTasks } from "../../client/past-tasks.ts";
+import { atSetting, logSetting, type SourceFlags } from "../../flags/log-source.ts";
 import { clusterTarget } from "../../client/masters.ts";
 import {
   type ClusterTask,
@@ -10,13 +13,13 @@ import {
   matchesAll,
 } from "../../client/tasks.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
-import { withNamespace } from "../../flags/namespace-scope.ts";
+import { type NamespaceFlags, withNamespace } from "../../flags/namespace-scope.ts";
 import { withSettings } from "../../flags/settings.ts";
 import { table } from "../../output/table.ts";
 import { type Line, print, printJson } from "../../output/terminal.ts";
 import { watchSetting, withWatch } from "../../output/watch.ts";
 
-interface PsFlags extends OperatorFlags {
+interface PsFlags extends OperatorFlags, NamespaceFlags, SourceFlags {
   readonly all?: boolean;
   readonly quiet?: boolean;
 }
@@ -32,6 +35,8 @@ export function psCommand(): Command {
     withSettings(command, [
       { flags: "-a, --all", description: "include the completed tasks that the masters still retain" },
       { flags: "-q, --quiet", description: "print only task ids, as in tepui stop $(tepui ps -q web)" },
+      logSetting,
+      atSetting,
       watchSetting,
       ...operatorSettings,
     ]),
@@ -39,7 +44,10 @@ export function psCommand(): Command {
 }
 
 async function ps(terms: readonly string[], flags: PsFlags): Promise<void> {
-  const tasks = (await fetchTasks(clusterTarget(flags))).filter(
+  const all = await (flags.log === undefined && flags.at === undefined
+    ? fetchTasks(clusterTarget(flags))
+    : withHistory(flags, (history) => fetchPastTasks(history, flags.namespace)));
+  const tasks = all.filter(
     (task) => (flags.all === true || !task.isOver) && matchesAll(terms, task),
   );
   if (flags.json === true) printJson(tasks);

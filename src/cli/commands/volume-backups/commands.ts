@@ -4,7 +4,7 @@ import { BACKUP_PATHS, type VolumeBackupStatus } from "../../../contract/backups
 import { qualifyScopedName } from "../../../host/definitions/namespace-scope.ts";
 import { CONSISTENCIES, type Consistency, type Retention } from "../../../kernel/volumes/backup-policy.ts";
 import { sendChange } from "../../client/volume-backups.ts";
-import { parseLogPosition } from "../../flags/log-position.ts";
+import { parseWallTime } from "../../flags/log-position.ts";
 import { print, printJson, printNotice } from "../../output/terminal.ts";
 import { NAME_HELP, normalize, OWNER_HELP, type VolumeFlags, volumeQuery } from "../cluster/volume-names.ts";
 import { runBackups } from "./list.ts";
@@ -128,17 +128,9 @@ function addRestore(parent: Command): Command {
 
 /** A time without milliseconds includes its whole second, so that a time from the list selects that backup. */
 function parseTime(text: string): number {
-  const position = /^\s*\d{1,12}\s*$/.test(text) ? undefined : tryPosition(text);
-  if (position?.kind === "time") return Math.floor(position.ms / 1_000) * 1_000 + 999;
+  const ms = parseWallTime(text);
+  if (ms !== null) return Math.floor(ms / 1_000) * 1_000 + 999;
   throw new InvalidArgumentError('It must be a time such as 14:30, 2026-03-01T14:30:00Z or "2h ago".');
-}
-
-function tryPosition(text: string) {
-  try {
-    return parseLogPosition(text);
-  } catch {
-    return undefined;
-  }
 }
 
 async function backUp(name: string, flags: BackupFlags): Promise<void> {

@@ -141,7 +141,7 @@ test.each([
   ["contine", "did you mean continue?"],
   ["go 5", "is ambiguous: goto or good"],
   ["goto noon", "invalid position"],
-  ["goto 99999999", "the log has entries"],
+  ["goto 99999999", "outside the log, which ends at entry"],
   ["show taks", "did you mean tasks?"],
   ["why nobody", "named 'nobody' at this point in time"],
   ["bisect tasks >", "expected expression after >"],
