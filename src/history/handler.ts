@@ -1,10 +1,10 @@
 // Handles requests to the history API: routes each path to a view of the cluster at a point in time.
 
 import { parseResources, type Resources } from "../allocator/index.ts";
-import { formatTimestamp } from "../kernel/timestamps.ts";
 import { reportLines } from "../frameworks/diagnosis/format.ts";
 import { parsePlannedTask } from "../frameworks/shared/placement/planned-task.ts";
 import type { Millis } from "../kernel/ids.ts";
+import { formatTimestamp } from "../kernel/timestamps.ts";
 import type { Event } from "../state/events.ts";
 import type { ClusterState, Task } from "../state/model.ts";
 import { createReadFilter, type Reader, type ReadFilter } from "../state/read-filter.ts";
@@ -101,7 +101,10 @@ export interface HistoryDependencies extends TaskStatusFormatter {
 }
 
 const VIEWS: Readonly<
-  Record<string, (state: ClusterState, query: ListQuery, inflate: Inflate, decoders: HistoryDependencies) => object>
+  Record<
+    string,
+    (state: ClusterState, query: ListQuery, inflate: Inflate, decoders: HistoryDependencies) => object
+  >
 > = {
   overview,
   agents: (state, query) => paginate(agentRows(state), query),
@@ -282,8 +285,7 @@ async function renderAt(
     const rendered = render(view);
     return rendered === null ? "none" : { ...positionFields(view), ...rendered };
   });
-  if (result === null)
-    return beforeStart(historyReader);
+  if (result === null) return beforeStart(historyReader);
   return result === "none"
     ? { status: 404, value: "Not found at this point in time" }
     : { status: 200, value: result };
@@ -407,8 +409,7 @@ async function compare(
       inventory: takeInventory(view.state, inflate),
     }));
   const [old, next] = [await read(from), await read(at)];
-  if (old === null || next === null)
-    return beforeStart(historyReader);
+  if (old === null || next === null) return beforeStart(historyReader);
   const isRedacted = (path: string): boolean => filter?.isRedacted(path) === true;
   const differences = compareInventories(old.inventory, next.inventory, isRedacted);
   return { status: 200, value: { ...next.position, from: old.position, ...differences } };
@@ -483,8 +484,7 @@ async function explainAt(
     });
     return withDiagnoses(rendered, diagnoses);
   });
-  if (result === null)
-    return beforeStart(historyReader);
+  if (result === null) return beforeStart(historyReader);
   return result.length === 0
     ? { status: 404, value: `No framework, task or role named '${subject}' at this point in time` }
     : { status: 200, value: result };
@@ -541,8 +541,7 @@ async function whatifSince(
   if (requestedStart === null) return { status: 400, value: `"from" must be ${POINT_IN_TIME_SYNTAX}` };
   const start = requestedStart.kind === "now" ? hourAgo(historyReader) : requestedStart;
   const part = await historyReader.slice(start, WHATIF_EVENTS_MAX);
-  if (part === null)
-    return beforeStart(historyReader);
+  if (part === null) return beforeStart(historyReader);
   const view = await whatifView(part, policy.value, yieldToEventLoop);
   return view.ok ? { status: 200, value: view.value } : { status: 400, value: view.error };
 }

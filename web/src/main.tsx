@@ -3,16 +3,18 @@ import { QueryClientProvider } from "@tanstack/react-query";
 import { type ReactNode, StrictMode } from "react";
 import { createRoot } from "react-dom/client";
 import { Router } from "wouter";
+import { RECORDING_TOKEN_PREFIX } from "../../src/contract/auth/web-ui.ts";
 import { SIGN_IN_PATH } from "./access/account.tsx";
 import { isRejection } from "./access/sign-in.ts";
 import { SignInPage } from "./access/sign-in-page.tsx";
 import { currentCredential, followOtherTabs, setCredential } from "./api/credential.ts";
 import { refetchLiveViews } from "./api/history.ts";
-import { fetchIdentity, IDENTITY_KEY, type Identity } from "./api/identity.ts";
-import { startLiveUpdates } from "./api/live-updates.ts";
+import { fetchIdentity, IDENTITY_KEY, type Identity, LinkRequiredError } from "./api/identity.ts";
+import { freezeLiveStatus, startLiveUpdates } from "./api/live-updates.ts";
 import { queryClient } from "./api/query-client.ts";
 import { Layout } from "./layout/layout.tsx";
 import { useEncodedPath } from "./navigation.ts";
+import { setRecording } from "./recording.ts";
 import { Routes } from "./routes.tsx";
 import "./style.css";
 import "./access/access.css";
@@ -31,7 +33,11 @@ function render(page: ReactNode): void {
 function showCluster(identity?: Identity): void {
   if (location.pathname === SIGN_IN_PATH) history.replaceState(null, "", "/ui/");
   queryClient.setQueryData(IDENTITY_KEY, identity);
-  startLiveUpdates(refetchLiveViews);
+  if (identity?.recording === undefined) startLiveUpdates(refetchLiveViews);
+  else {
+    setRecording(identity.recording);
+    freezeLiveStatus(identity.recording.end);
+  }
   render(
     <Router hook={useEncodedPath}>
       <Layout>
@@ -46,9 +52,32 @@ function showSignIn(hasExpired: boolean): void {
   render(<SignInPage hasExpired={hasExpired} onSignIn={showCluster} />);
 }
 
+/** Only a recording signs in through a link. On a cluster, a link could sign its reader in as somebody else. */
+async function adoptLinkToken(): Promise<void> {
+  if (!location.hash.startsWith(RECORDING_TOKEN_PREFIX)) return;
+  const credential = { header: `Bearer ${location.hash.slice(RECORDING_TOKEN_PREFIX.length)}` };
+  history.replaceState(null, "", location.pathname + location.search);
+  const identity = await fetchIdentity(credential).catch(() => undefined);
+  if (identity?.recording !== undefined) setCredential(credential);
+}
+
+function showFailure(error: unknown): void {
+  if (error instanceof LinkRequiredError)
+    render(
+      <main className="empty">
+        <h1>This recording is private</h1>
+        <p>{error.message}</p>
+      </main>,
+    );
+  else if (isRejection(error)) showSignIn(currentCredential() !== null);
+  else showCluster();
+}
+
 followOtherTabs();
+// A browser does not load a pasted link that differs from the open page only in its token.
+addEventListener("hashchange", () => location.hash.startsWith(RECORDING_TOKEN_PREFIX) && location.reload());
 if (location.pathname === SIGN_IN_PATH) showSignIn(false);
 else
-  fetchIdentity().then(showCluster, (error) =>
-    isRejection(error) ? showSignIn(currentCredential() !== null) : showCluster(),
-  );
+  adoptLinkToken()
+    .then(() => fetchIdentity())
+    .then(showCluster, showFailure);

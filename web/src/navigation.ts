@@ -1,5 +1,6 @@
 // The URL holds the page, and the point in time and the namespace that all pages show, so that a link reproduces them.
 import { navigate, usePathname, useSearch } from "wouter/use-browser-location";
+import { clampToRecording } from "./recording.ts";
 
 interface UiLocation {
   /** The path below /ui/, without leading and trailing slashes. */
@@ -17,7 +18,7 @@ type Target = Omit<UiLocation, "namespace"> & { readonly namespace?: string };
 export function useUiLocation(): UiLocation {
   const page = usePathname().replace(/^\/ui\/?|\/$/g, "");
   const { at = "", namespace = "", ...query } = Object.fromEntries(new URLSearchParams(useSearch()));
-  return { page, at, namespace, query };
+  return { page, at: clampToRecording(at), namespace, query };
 }
 
 export function toUrl({ page, at, query, ...target }: Target): string {

@@ -5,7 +5,7 @@ import { Route, Switch } from "wouter";
 import { jobIdIn } from "../../src/kernel/built-in/task-ids.ts";
 import { SecretsPage } from "./access/secrets-page.tsx";
 import { TokensPage } from "./access/tokens-page.tsx";
-import { Loading, NotFound } from "./components/status.tsx";
+import { Loading, NotFound, NotRecorded } from "./components/status.tsx";
 import { MastersPage } from "./health/masters-page.tsx";
 import { AgentPage } from "./pages/agent.tsx";
 import { AgentsPage } from "./pages/agents.tsx";
@@ -17,6 +17,7 @@ import { MaintenancePage } from "./pages/maintenance.tsx";
 import { NamespacesPage } from "./pages/namespaces.tsx";
 import { OverviewPage } from "./pages/overview.tsx";
 import { RolesPage } from "./pages/roles.tsx";
+import { isRecording } from "./recording.ts";
 import { ServicesPage } from "./services/list.tsx";
 import { ServicePage } from "./services/page.tsx";
 import { TaskPage } from "./task/page.tsx";
@@ -27,12 +28,14 @@ const HistoryRoutes = lazy(async () => ({ default: (await import("./timeline/rou
 const PoolRoutes = lazy(async () => ({ default: (await import("./pool/routes.tsx")).PoolRoutes }));
 const POOL_PATH =
   /^\/ui\/(?:docker|containers|kubernetes|pods|spark|volumes|networks|images|preemptions)(?:\/|$)/;
+const LIVE_ONLY_PATH = /^\/ui\/(?:secrets|tokens|new\/\w+|(?:services|jobs)\/[^/]+\/edit)\/?$/;
 
 const decode = decodeURIComponent;
 
 export function Routes() {
   return (
     <Switch>
+      {isRecording() && <Route path={LIVE_ONLY_PATH} component={NotRecorded} />}
       <Route path="/ui" component={OverviewPage} />
       <Route path="/ui/services" component={ServicesPage} />
       <Route path="/ui/services/:id">{({ id }) => <ServicePage id={decode(id)} />}</Route>

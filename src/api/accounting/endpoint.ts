@@ -2,21 +2,31 @@
 import type { AclObject } from "../../access/actions.ts";
 import { isMember } from "../../access/workloads.ts";
 import type { Principal } from "../../contract/auth/permissions.ts";
+import type { Clock } from "../../kernel/ports.ts";
 import type { Consumer } from "../../state/accounting/model.ts";
+import type { ClusterState } from "../../state/model.ts";
 import type { Gate } from "../auth/gate.ts";
 import type { EndpointHandler } from "../endpoints/request.ts";
-import { badRequest, legacyJson, text } from "../http/reply.ts";
+import { badRequest, legacyJson, type Reply, text } from "../http/reply.ts";
 import { createTimeSlicer } from "../metrics/time-slicer.ts";
 import { parseAccountingQuery } from "./query.ts";
 import { type AccountingViewer, buildReport } from "./report.ts";
 
-export const accountingReply: EndpointHandler = async ({ master, clock, gate }, { query, principal }) => {
-  const { ledger, time, wall } = master.state();
+export const accountingReply: EndpointHandler = ({ master, clock, gate }, { query, principal }) =>
+  accountingReplyAt(master.state(), master.now(), query, viewerOf(gate, principal), clock);
+
+/** @param clusterNow on the cluster clock */
+export async function accountingReplyAt(
+  { ledger, time, wall }: ClusterState,
+  clusterNow: number,
+  query: URLSearchParams,
+  viewer: AccountingViewer,
+  clock: Clock,
+): Promise<Reply> {
   if (ledger === undefined) return text(501, NOT_RECORDED);
-  const now = Math.max(time, master.now());
+  const now = Math.max(time, clusterNow);
   const parsed = parseAccountingQuery(query, wall + (now - time));
   if (!parsed.ok) return badRequest(parsed.error);
-  const viewer = viewerOf(gate, principal);
   const report = await buildReport(
     { ledger, time, wall, now },
     parsed.value,
@@ -24,7 +34,7 @@ export const accountingReply: EndpointHandler = async ({ master, clock, gate }, 
     createTimeSlicer(clock),
   );
   return legacyJson(JSON.stringify(report), null);
-};
+}
 
 const NOT_RECORDED =
   "The cluster has a master of an older version: it records usage once all masters are upgraded";

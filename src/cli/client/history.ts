@@ -5,7 +5,7 @@ import {
   type ResolvedPosition,
   resolvePosition,
   resolveState,
-} from "../../debugger/position/resolve.ts";
+} from "../../host/log-position/resolve.ts";
 import { localTimeZone } from "../../host/node/time-zone.ts";
 import type { LogPosition } from "../flags/log-position.ts";
 import type { SourceFlags } from "../flags/log-source.ts";
@@ -79,13 +79,19 @@ async function warnIfUnknown(history: HistoryClient, namespace: string): Promise
 
 function clusterBackend({ master, timeout = LEADER_TIMEOUT_SECONDS_DEFAULT }: HistoryFlags): Backend {
   const get = (view: string, query: Query = {}, seconds = timeout) =>
-    queryLeader(`/tepui/v1/history/${view}?${new URLSearchParams(query)}`, clusterTarget({ master, timeout: seconds }));
+    queryLeader(
+      `/tepui/v1/history/${view}?${new URLSearchParams(query)}`,
+      clusterTarget({ master, timeout: seconds }),
+    );
   return {
     isRecording: false,
     get,
     tryGet: (view, query) => get(view, query, 0).catch(() => undefined),
     async span() {
-      const { first, last } = (await get("span")) as Record<"first" | "last", Record<"index" | "time", number>>;
+      const { first, last } = (await get("span")) as Record<
+        "first" | "last",
+        Record<"index" | "time", number>
+      >;
       const now = Date.now();
       return {
         first: { index: first.index - 1, wall: first.time },

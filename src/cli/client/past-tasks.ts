@@ -19,7 +19,10 @@ interface Page {
 /** The masters reduce it to their own limit. */
 const PAGE_ROWS = 1_000_000;
 
-export async function fetchPastTasks(history: HistoryClient, namespace?: string): Promise<readonly ClusterTask[]> {
+export async function fetchPastTasks(
+  history: HistoryClient,
+  namespace?: string,
+): Promise<readonly ClusterTask[]> {
   const rows = await fetchRows(history).catch((error: unknown) => {
     throw error instanceof RejectedError && !history.isRecording
       ? new RejectedError("the leader is too old to list past tasks; read its data directory with --log")

@@ -117,6 +117,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   ps: [
     ["List the running tasks", "tepui ps"],
     ["Include finished tasks, and filter by name and state", "tepui ps -a web failed"],
+    ["List the tasks that ran at 03:12, from an exported log", "tepui ps --log incident.tepui --at 03:12"],
   ],
   logs: [
     ["Follow a task's output", "tepui logs -f web"],
@@ -340,6 +341,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   debug: [
     ["Start an interactive session", "tepui debug /var/lib/tepui/master"],
     ["List the tasks as of log entry 812", 'tepui debug /var/lib/tepui/master --at 812 "show tasks"'],
+    ["Browse an exported log in the web UI", "tepui debug incident.tepui --ui"],
   ],
   restore: [
     [
@@ -369,6 +371,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   queue: [
     ["See what waits, why, and when it will start", "tepui queue"],
     ["Follow one job", "tepui queue train --watch"],
+    ["See what was waiting ten minutes ago", "tepui queue --at 10m"],
   ],
   why: [
     ["Explain why a service is not running", "tepui why web"],

@@ -1,7 +1,7 @@
 // Log positions and times as the values of flags.
 import { InvalidArgumentError } from "commander";
-import { type LogPosition, POSITION_FORMATS, parsePosition } from "../../debugger/position/parse.ts";
-import { resolveTime } from "../../debugger/position/resolve.ts";
+import { type LogPosition, POSITION_FORMATS, parsePosition } from "../../host/log-position/parse.ts";
+import { resolveTime } from "../../host/log-position/resolve.ts";
 import { localTimeZone } from "../../host/node/time-zone.ts";
 
 export { type LogPosition, POSITION_FORMATS };

@@ -67,7 +67,9 @@ export async function fetchNamespaces(
 
 function needsNoMaster(command: Command): boolean {
   const { services, log } = command.opts();
-  return log !== undefined || (services !== undefined && command.getOptionValueSource("master") === "default");
+  return (
+    log !== undefined || (services !== undefined && command.getOptionValueSource("master") === "default")
+  );
 }
 
 async function setDefault(command: Command): Promise<void> {

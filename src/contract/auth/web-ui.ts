@@ -10,3 +10,20 @@ export interface WebUiContext {
   readonly isByCertificate: boolean;
   readonly dnsDomain: string;
 }
+
+/** What `whoami` returns as `recording` if `tepui debug --ui` serves the web UI. Times are in Unix milliseconds. */
+export interface Recording {
+  readonly name: string;
+  readonly start: number;
+  readonly end: number;
+  readonly lastIndex: number;
+  readonly isRedacted: boolean;
+  /** The corruption that has shortened it. */
+  readonly damage: readonly string[];
+}
+
+/** Precedes the token in the link to a recording. */
+export const RECORDING_TOKEN_PREFIX = "#token=";
+/** Tells the web UI that it needs that link, and not its sign-in form. */
+export const RECORDING_CHALLENGE = 'Bearer realm="recording"';
+export const NOT_RECORDED = "This needs the running cluster, and is not available in a recording.";

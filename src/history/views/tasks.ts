@@ -57,7 +57,11 @@ export interface TaskStatusFormatter extends Decoders {
 }
 
 /** What `tepui ps` shows. */
-export function taskStatusList(state: ClusterState, { offset = 0, limit }: ListQuery, { inflate, formatTaskStatuses }: TaskStatusFormatter) {
+export function taskStatusList(
+  state: ClusterState,
+  { offset = 0, limit }: ListQuery,
+  { inflate, formatTaskStatuses }: TaskStatusFormatter,
+) {
   const row = ({ framework, task }: TaskContext) => ({
     framework: { id: framework.id, name: framework.spec.name },
     ...formatTaskStatuses(task, state.agents.get(task.agentId)),

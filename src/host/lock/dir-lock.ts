@@ -4,10 +4,10 @@
 // method records its own lock before it checks for the other, so that a container with the program and one without
 // cannot both acquire the directory.
 import { spawn } from "node:child_process";
-import { hostname } from "node:os";
 import { randomBytes } from "node:crypto";
 import { closeSync, ftruncateSync, openSync, writeSync } from "node:fs";
 import { mkdir, rename, rm, writeFile } from "node:fs/promises";
+import { hostname } from "node:os";
 import { join } from "node:path";
 import { isDiskFull } from "../../kernel/errors.ts";
 import type { Logger } from "../../kernel/ports.ts";

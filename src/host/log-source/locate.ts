@@ -1,12 +1,12 @@
 // Finds the entries that positions refer to, for the tools that read a source without its history index.
-import { type LogPosition, parsePosition } from "../../debugger/position/parse.ts";
+import { type LogPosition, parsePosition } from "../log-position/parse.ts";
 import {
   describeEntry,
   type LogSpan,
   type ResolvedPosition,
   resolvePosition,
   resolveState,
-} from "../../debugger/position/resolve.ts";
+} from "../log-position/resolve.ts";
 import {
   decodeLogEntry,
   describeDamage,
@@ -50,7 +50,10 @@ export function spanOf({ isRunning }: LogSource, ends: Pick<LogSpan, "first" | "
 }
 
 /** @throws Error for invalid text, a position before the start of the log, or an entry after its end */
-export async function locate(source: LogSource, at: LogPosition | string | number = "last"): Promise<Located> {
+export async function locate(
+  source: LogSource,
+  at: LogPosition | string | number = "last",
+): Promise<Located> {
   const position = typeof at === "object" ? at : requirePosition(String(at));
   const times = await readTimes(source, await oldestKnownState(source.dataDirectory));
   const { first, last, zone } = times.span;
@@ -74,7 +77,10 @@ export async function locateRange(
   to?: LogPosition,
   needs: "states" | "entries" = "states",
 ): Promise<LocatedRange> {
-  const times = await readTimes(source, needs === "states" ? await oldestKnownState(source.dataDirectory) : 0);
+  const times = await readTimes(
+    source,
+    needs === "states" ? await oldestKnownState(source.dataDirectory) : 0,
+  );
   const { span } = times;
   const start = resolvePosition(from ?? { kind: "end", end: "first" }, span);
   const { point } = start;
@@ -105,7 +111,9 @@ async function readTimes(source: LogSource, after: number): Promise<EntryTimes> 
   const [indexes, walls, damage]: [number[], number[], string[]] = [[], [], []];
   let first: number | undefined;
   let last = after;
-  for await (const entry of entriesFrom(dataDirectory, after + 1, (each) => damage.push(describeDamage(each)))) {
+  for await (const entry of entriesFrom(dataDirectory, after + 1, (each) =>
+    damage.push(describeDamage(each)),
+  )) {
     first ??= entry.index - 1;
     last = entry.index;
     const content = decodeLogEntry(entry);

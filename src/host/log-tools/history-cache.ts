@@ -37,8 +37,7 @@ export async function readIntoCache(
   options: ReadIntoCacheOptions,
 ): Promise<LogFollower> {
   const { dataDirectory, last = Number.POSITIVE_INFINITY, pause } = options;
-  const { follower: initial, entries } =
-    (await resume(cache, options)) ?? (await startFromOldest(options));
+  const { follower: initial, entries } = (await resume(cache, options)) ?? (await startFromOldest(options));
   let follower = initial;
   let slice = { entries: 0, bytes: 0 };
   for await (const entry of entries) {

@@ -2,9 +2,9 @@
 // index. The master may be running.
 
 import { stat } from "node:fs/promises";
-import { maxOf } from "../../kernel/lists.ts";
 import { join } from "node:path";
 import { applyEntry, decodeLogEntry, stateFromSnapshot } from "../../debugger/index.ts";
+import { maxOf } from "../../kernel/lists.ts";
 import {
   LogCorruptionError,
   type LogEntry,
@@ -47,9 +47,7 @@ export function describeDamage({ file, offset, why }: Damage): string {
   return `${file} is corrupt at byte ${offset}: ${why}`;
 }
 
-export type EffectiveRecord =
-  | Damage
-  | { readonly kind: "entry"; readonly entry: LogEntry };
+export type EffectiveRecord = Damage | { readonly kind: "entry"; readonly entry: LogEntry };
 
 /**
  * Yields the entries that were not overwritten by a later leader, in ascending order. It reads the directory twice and
@@ -66,7 +64,11 @@ export async function* effectiveEntries(dataDirectory: string, from = 0): AsyncG
 }
 
 /** Yields the entries from `first` on, skipping corrupt ones. */
-export async function* entriesFrom(dataDirectory: string, first: number, onDamage?: (damage: Damage) => void): AsyncGenerator<LogEntry> {
+export async function* entriesFrom(
+  dataDirectory: string,
+  first: number,
+  onDamage?: (damage: Damage) => void,
+): AsyncGenerator<LogEntry> {
   for await (const record of effectiveEntries(dataDirectory, first))
     if (record.kind === "damage") onDamage?.(record);
     else if (record.entry.index >= first) yield record.entry;

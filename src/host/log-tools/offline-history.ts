@@ -1,9 +1,6 @@
 // Queries the history of a log source without a running master. The parsed history is cached in the user's cache
 // directory, which speeds up later queries on a long log.
 import { join } from "node:path";
-import { openCacheDir, openTempDir, type WorkDir } from "../log-source/cache.ts";
-import { spanOf } from "../log-source/locate.ts";
-import { type LogSource, openLogSource } from "../log-source/open.ts";
 import { type DebugLog, type DebugSegment, decodeLogEntry, type IndexedEntry } from "../../debugger/index.ts";
 import {
   decodeSegmentAnchor,
@@ -14,9 +11,12 @@ import {
   type LoggedEntry,
   SegmentCache,
 } from "../../history/index.ts";
-import type { LogSpan } from "../../debugger/position/resolve.ts";
 import { DirInUse } from "../lock/dir-in-use.ts";
 import { lockDir } from "../lock/dir-lock.ts";
+import type { LogSpan } from "../log-position/resolve.ts";
+import { openCacheDir, openTempDir, type WorkDir } from "../log-source/cache.ts";
+import { spanOf } from "../log-source/locate.ts";
+import { type LogSource, openLogSource } from "../log-source/open.ts";
 import { compressors } from "../node/compression.ts";
 import { createNodeDisk } from "../node/disk.ts";
 import { historyQueryHelpers } from "../read-replica/query-helpers.ts";
@@ -45,7 +45,10 @@ export interface OfflineHistoryOptions {
 }
 
 /** @throws as `openLogSource` */
-export async function openOfflineHistory(path: string, options: OfflineHistoryOptions): Promise<OfflineHistory> {
+export async function openOfflineHistory(
+  path: string,
+  options: OfflineHistoryOptions,
+): Promise<OfflineHistory> {
   const source = await openLogSource(path);
   let indexDir: WorkDir | undefined;
   const close = async (): Promise<void> => {

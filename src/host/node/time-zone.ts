@@ -1,5 +1,5 @@
 // The time zone of this process.
-import { parseZone, type TimeZone } from "../../debugger/position/typed-time.ts";
+import { parseZone, type TimeZone } from "../log-position/typed-time.ts";
 
 /** TZ can hold a POSIX rule, which has no IANA name. The current offset then stands in. */
 export function localTimeZone(): TimeZone {

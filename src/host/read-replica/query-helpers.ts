@@ -1,11 +1,11 @@
 // The decoding and formatting functions that the host provides to history queries.
 import { setTimeout as pause } from "node:timers/promises";
-import { formatTaskStatuses } from "../format/task-statuses.ts";
 import { inflateValue } from "../../api/store/inflate.ts";
 import { decodeStatus } from "../../contract/codec/encoded-status.ts";
 import { taskNameMatcher } from "../../contract/codec/task-name.ts";
 import type { HistoryDependencies } from "../../history/index.ts";
 import { encodedMessageBytes } from "../../kernel/encoded-message.ts";
+import { formatTaskStatuses } from "../format/task-statuses.ts";
 import { describeAgent, formatWhyReport } from "../format/why-report.ts";
 
 export const historyQueryHelpers: HistoryDependencies = {

@@ -82,6 +82,7 @@ export const RULES: readonly Rule[] = [
   { command: /--at \d\d:\d\d/, fill: [/--at \d\d:\d\d/, "--at $(sleep 1; date +%T)"] },
   { command: /--from \d\d:\d\d/, fill: [/--from \d\d:\d\d/, "--from $(cat whatif-start)"] },
   { command: /at=\d{4}-/, fill: [/at=[\dT:-]+Z/, "at='$(date -u +%FT%TZ)'"], prints: "TASK_RUNNING" },
+  { command: /^tepui debug .*--ui/, until: "Press Ctrl-C" },
   { command: /^prometheus /, until: "ready to receive web requests" },
   { command: /completion fish/, setup: "mkdir -p ~/.config/fish/completions" },
   { command: /^tepui (tokens|certificates|members) /, admin: true },

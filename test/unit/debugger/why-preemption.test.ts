@@ -1,10 +1,10 @@
 // Tests how `why` explains both sides of preemption, and what it hides from a member of one namespace.
 
 import { describe, expect, test } from "vitest";
-import { diagnoseByName } from "../../../src/history/index.ts";
-import { inflateValue } from "../../../src/api/store/inflate.ts";
 import type { Principal } from "../../../src/access/principal.ts";
+import { inflateValue } from "../../../src/api/store/inflate.ts";
 import { reportLines } from "../../../src/frameworks/diagnosis/format.ts";
+import { diagnoseByName } from "../../../src/history/index.ts";
 import { pendingView } from "../../../src/history/views/queue/pending.ts";
 import { whyBrief } from "../../../src/history/views/why-brief.ts";
 import { pendingReason } from "../../../src/host/format/pending-reason.ts";

@@ -1,6 +1,7 @@
 // Queries to the master's history API. A live query is refetched when the part of the cluster state that it depends on changes.
 import { keepPreviousData, type QueryFunctionContext, useIsFetching, useQuery } from "@tanstack/react-query";
 import { useUiLocation } from "../navigation.ts";
+import { isRecording } from "../recording.ts";
 import { apiFetch } from "./credential.ts";
 import { checkAccess, latestIndex } from "./live-updates.ts";
 import { HttpError } from "./proxy.ts";
@@ -45,9 +46,10 @@ export function useHistoryQuery<View>(path: string, params: Params, isLive: bool
   });
   const data = result?.data ?? null;
   if (failureReason === null) return { data, error: result?.error ?? null };
+  const server = isRecording() ? "tepui debug" : "the master";
   return {
     data,
-    error: failureReason instanceof HttpError ? failureReason.message : "Cannot connect to the master",
+    error: failureReason instanceof HttpError ? failureReason.message : `Cannot connect to ${server}`,
   };
 }
 

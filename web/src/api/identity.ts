@@ -1,12 +1,14 @@
 // Who the user is, and what a member of namespaces may do.
 import { useQuery } from "@tanstack/react-query";
-import type { WebUiContext } from "../../../src/contract/auth/web-ui.ts";
+import { RECORDING_CHALLENGE, type Recording, type WebUiContext } from "../../../src/contract/auth/web-ui.ts";
+import { isRecording } from "../recording.ts";
 import { apiFetch, currentCredential } from "./credential.ts";
 import { HttpError, proxyRequest } from "./proxy.ts";
 
 export interface Identity extends WebUiContext {
   readonly name: string | null;
   readonly role: string | null;
+  readonly recording?: Recording;
   readonly memberships?: readonly { readonly namespace: string; readonly role: string }[];
 }
 
@@ -17,6 +19,9 @@ const REFRESH_MS = 30_000;
 
 export const IDENTITY_KEY = ["whoami"];
 
+/** The server has a recording, which only its link opens. */
+export class LinkRequiredError extends Error {}
+
 /** @throws HttpError with the status 401 if the master does not accept the credential */
 export async function fetchIdentity(credential = currentCredential()): Promise<Identity> {
   const response = await apiFetch(
@@ -24,6 +29,8 @@ export async function fetchIdentity(credential = currentCredential()): Promise<I
     { signal: AbortSignal.timeout(REFRESH_MS) },
     credential,
   );
+  if (response.headers.get("WWW-Authenticate") === RECORDING_CHALLENGE)
+    throw new LinkRequiredError(await response.text());
   if (!response.ok) throw new HttpError(response.status, await response.text());
   return (await response.json()) as Identity;
 }
@@ -44,7 +51,7 @@ export function useIsMember(): boolean {
 export function useIsOffered(permissions: Permissions): boolean {
   const isMember = useIsMember();
   const isAllowed = useIsAllowed(permissions, isMember);
-  return !isMember || isAllowed === true;
+  return !isRecording() && (!isMember || isAllowed === true);
 }
 
 /** Undefined until the leader has responded. */

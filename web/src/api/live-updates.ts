@@ -51,6 +51,11 @@ export function startLiveUpdates(listener: ChangeListener): void {
   window.setInterval(() => source !== null && void checkAccess(), ACCESS_CHECK_MS);
 }
 
+/** A recording never changes, so it has no stream. @param time its end */
+export function freezeLiveStatus(time: number): void {
+  updateStatus({ connection: "open", time });
+}
+
 /** Requests the stream once more, for the status of the response. */
 export async function checkAccess(): Promise<void> {
   if (isCheckingAccess || status.connection === "denied") return;

@@ -1,4 +1,6 @@
 // State labels, and the messages for loading and failed requests.
+
+import { NOT_RECORDED } from "../../../src/contract/auth/web-ui.ts";
 import { formatState, stateSeverity } from "../format.ts";
 import { Link } from "./link.tsx";
 
@@ -19,6 +21,15 @@ export function NotFound() {
     <div className="empty">
       <h1>Page not found</h1>
       <Link page="">Go to the overview</Link>
+    </div>
+  );
+}
+
+export function NotRecorded() {
+  return (
+    <div className="empty">
+      <h1>Not in the recording</h1>
+      <p>{NOT_RECORDED}</p>
     </div>
   );
 }

@@ -3,6 +3,7 @@ import { Meter } from "../components/meter.tsx";
 import { ErrorMessage, Loading, StateLabel } from "../components/status.tsx";
 import { formatBytes, formatDateTime, formatNumber } from "../format.ts";
 import { toUrl, useUiLocation } from "../navigation.ts";
+import { isRecording } from "../recording.ts";
 import { masterProblems } from "./master-problems.ts";
 import { uiAddress } from "./master-status.ts";
 import type { Master, MasterStatuses, Masters } from "./masters.ts";
@@ -48,6 +49,7 @@ export function MastersPage() {
         <p className="muted">
           The log records elections and lasting problems. Exact lag, free space and versions are shown only
           live.
+          {isRecording() && " A recording names the followers only while a master has a problem."}
         </p>
       )}
       {expiries.length > 0 && <Expiries expiries={expiries} />}

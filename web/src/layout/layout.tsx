@@ -9,6 +9,7 @@ import { useUiLocation } from "../navigation.ts";
 import { useTimeZone } from "../time-zone.ts";
 import { ConnectionBanner } from "./connection-banner.tsx";
 import { ErrorBoundary } from "./error-boundary.tsx";
+import { HistoryBanner } from "./history-banner.tsx";
 import { NamespaceSwitcher } from "./namespace-switcher.tsx";
 import { findNavItem, MODIFIER_KEY, NAV_GROUPS } from "./nav-items.ts";
 import { openSearch, Search } from "./search.tsx";
@@ -74,7 +75,10 @@ export function Layout({ children }: { readonly children: ReactNode }) {
         </nav>
       </header>
       <div className="content">
-        <ConnectionBanner />
+        <div>
+          <ConnectionBanner />
+          <HistoryBanner />
+        </div>
         <main id="main" tabIndex={-1} aria-busy={isOutdated}>
           <Account />
           <SectionTabs />

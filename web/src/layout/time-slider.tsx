@@ -5,6 +5,7 @@ import { useLiveStatus } from "../api/live-updates.ts";
 import { Icon, type IconName } from "../components/icons.tsx";
 import { formatTimestamp } from "../format.ts";
 import { navigateTo, toUrl, useUiLocation } from "../navigation.ts";
+import { isRecording } from "../recording.ts";
 import { setTimeZone, TIME_ZONES, useTimeZone } from "../time-zone.ts";
 import { Timeline, type TimelineProps, useTimeRange } from "./timeline.tsx";
 
@@ -37,7 +38,7 @@ export function TimeSlider() {
       <div className="time-actions">
         <CopyLink url={toUrl(isLive ? { ...uiLocation, at: new Date(to).toISOString() } : uiLocation)} />
         <button type="button" disabled={isLive} onClick={() => navigateTo({ ...uiLocation, at: "" })}>
-          Back to live
+          {isRecording() ? "Go to the end" : "Back to live"}
         </button>
       </div>
       <select
@@ -76,7 +77,7 @@ const PLAYBACK_MS = 60_000;
 const STEP_MS = 250;
 
 /** Steps between marks, or plays continuously. */
-function PlaybackControls({ range: { from, to, marks }, selected, position, seek }: TimelineProps) {
+function PlaybackControls({ range: { from, to, marks }, position, seek }: TimelineProps) {
   const [isPlaying, setPlaying] = useState(false);
   const advance = useEffectEvent(() => {
     const next = position + ((to - from) * STEP_MS) / PLAYBACK_MS;
@@ -89,8 +90,8 @@ function PlaybackControls({ range: { from, to, marks }, selected, position, seek
     return () => window.clearInterval(timer);
   }, [isPlaying]);
   const togglePlayback = (): void => {
-    // When live, playback starts at the beginning of the timeline.
-    if (!isPlaying && Number.isNaN(selected)) seek(from);
+    // When live or at the end of a recording, playback starts at the beginning of the timeline.
+    if (!isPlaying && position >= to) seek(from);
     setPlaying(!isPlaying);
   };
   const times = marks.map(({ wall }) => wall).sort((a, b) => a - b);

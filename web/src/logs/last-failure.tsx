@@ -4,6 +4,7 @@ import type { ReactNode } from "react";
 import { Link } from "../components/link.tsx";
 import { formatDateTime, formatNumber, formatState, formatTimestamp } from "../format.ts";
 import { useUiLocation } from "../navigation.ts";
+import { isRecording } from "../recording.ts";
 import { LineText } from "../task/file-view.tsx";
 import { extraMessage } from "../task/task-state.tsx";
 import { outputQuery } from "./read-output.ts";
@@ -49,7 +50,7 @@ export function LastFailure({ task, cause, restarts, startsWithFailed }: LastFai
         <TimeFact name="Next attempt" time={cause?.nextAttemptAt ?? null} />
       </dl>
       {message && <p className="termination-message">{message}</p>}
-      <StderrTail task={task} />
+      {!isRecording() && <StderrTail task={task} />}
     </article>
   );
 }

@@ -3,6 +3,7 @@ import { lazy, type ReactNode, Suspense } from "react";
 import { Link } from "../components/link.tsx";
 import { Loading } from "../components/status.tsx";
 import { useUiLocation } from "../navigation.ts";
+import { isRecording } from "../recording.ts";
 
 const MergedLogs = lazy(async () => ({ default: (await import("./merged-logs.tsx")).MergedLogs }));
 
@@ -20,7 +21,9 @@ export function WorkloadTabs({ id, children }: { readonly id: string; readonly c
           Logs
         </Link>
       </nav>
-      {isLogs ? (
+      {isLogs && isRecording() ? (
+        <p className="empty">The output of tasks stays on the agents, so a recording does not have it.</p>
+      ) : isLogs ? (
         <Suspense fallback={<Loading error={null} />}>
           <MergedLogs key={id} id={id} />
         </Suspense>

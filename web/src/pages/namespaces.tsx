@@ -11,6 +11,7 @@ import { Link } from "../components/link.tsx";
 import { PropertyList } from "../components/property-list.tsx";
 import { ErrorMessage, Loading } from "../components/status.tsx";
 import { useUiLocation } from "../navigation.ts";
+import { isRecording } from "../recording.ts";
 import { UsageChart } from "../usage/chart.tsx";
 import { NamespaceLimits, NamespaceQuota } from "./namespace-limits.tsx";
 
@@ -34,7 +35,8 @@ export function NamespacesPage() {
       <h1>Namespaces</h1>
       <p className="intro">
         A namespace is a top-level role with its services, jobs, members and workload policy.
-        {at !== "" && " Members and policies are shown as they are now."}
+        {at !== "" &&
+          ` Members and policies are shown as they are ${isRecording() ? "at the end of the recording" : "now"}.`}
       </p>
       {data === undefined && <Loading error={error?.message ?? null} />}
       {data?.namespaces.length === 0 && (
@@ -109,7 +111,8 @@ async function changeMember(namespace: string, member: string, role?: string): P
 
 function Members({ namespace: { name, members = [], yourRole } }: { readonly namespace: NamespaceInfo }) {
   const clusterRole = useIdentity()?.role;
-  const canManage = yourRole === "admin" || clusterRole === "admin" || clusterRole === null;
+  const canManage =
+    !isRecording() && (yourRole === "admin" || clusterRole === "admin" || clusterRole === null);
   const change = useMutation({
     mutationFn: ({ member, role }: { member: string; role?: string }) => changeMember(name, member, role),
   });

@@ -1,6 +1,7 @@
 // Finds a task's agent, sandbox and container, which the agent's API calls need.
 import { keepPreviousData, useQuery } from "@tanstack/react-query";
 import { proxyRequest } from "../api/proxy.ts";
+import { isRecording } from "../recording.ts";
 
 export interface TaskLocation {
   readonly agentId: string;
@@ -42,6 +43,7 @@ export function useTaskLocation({ frameworkId, id, agentId, state }: TaskRef & {
     placeholderData: keepPreviousData,
     // With `select`, an equal result keeps its identity across keys, so that an open shell stays open.
     select: (taskLocation) => taskLocation,
+    enabled: !isRecording(),
     retry: true,
     retryDelay: RETRY_MS,
   });

@@ -1,5 +1,5 @@
 // Parses a time that a user types, such as "03:12", in the selected time zone.
-import { dayAt, parseTypedTime, timeOnDay } from "../../../src/debugger/position/typed-time.ts";
+import { dayAt, parseTypedTime, timeOnDay } from "../../../src/host/log-position/typed-time.ts";
 
 /** From the first to the last millisecond of the minute or second that was typed. */
 export interface TypedTime {

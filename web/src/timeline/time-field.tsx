@@ -1,7 +1,9 @@
 // A field into which the user types a time.
 import { type FormEvent, useId, useState } from "react";
+import { SAME_DAY_MS_MAX } from "../../../src/host/log-position/resolve.ts";
 import { useLiveStatus } from "../api/live-updates.ts";
 import { useUiLocation } from "../navigation.ts";
+import { currentRecording } from "../recording.ts";
 import { currentTimeZone } from "../time-zone.ts";
 import { parseTime, type TypedTime } from "./parse-time.ts";
 
@@ -21,12 +23,16 @@ export function TimeField({ label, selects, onTime }: TimeFieldProps) {
   const { time } = useLiveStatus();
   const submit = (event: FormEvent): void => {
     event.preventDefault();
-    const now = Math.max(time, Date.now());
-    const typed = parseTime(text, { zone: currentTimeZone(), reference: Date.parse(at) || now, now });
+    const recording = currentRecording();
+    const end = recording?.end ?? Math.max(time, Date.now());
+    const now = recording === null ? end : end + SAME_DAY_MS_MAX;
+    const typed = parseTime(text, { zone: currentTimeZone(), reference: Date.parse(at) || end, now });
     const isNow = text.trim().toLowerCase() === "now";
     setInvalid(typed === null && !isNow);
     if (isNow) onTime("");
-    else if (typed !== null) onTime(new Date(Math.min(typed[selects], now)).toISOString());
+    // A time after the end stays as typed, so that the page says where the log ends.
+    else if (typed !== null)
+      onTime(new Date(Math.max(typed.start, Math.min(typed[selects], end))).toISOString());
   };
   return (
     <form className="time-field" onSubmit={submit}>

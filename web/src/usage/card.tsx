@@ -2,10 +2,11 @@
 import { useState } from "react";
 import { Link } from "../components/link.tsx";
 import { useUiLocation } from "../navigation.ts";
+import { wallTimeOf } from "../wall-time.ts";
 import type { UsageChartProps } from "./chart.tsx";
 import { Charts, formatCpus } from "./charts.tsx";
 import { ConsumerLink } from "./consumers.tsx";
-import { useUsage, wallTimeOf } from "./use-usage.ts";
+import { useUsage } from "./use-usage.ts";
 import { WINDOW_DEFAULT, WindowSelect, windowCovering } from "./window-select.tsx";
 
 const HOUR_MS = 3_600_000;

@@ -1,6 +1,7 @@
 // The usage card of the overview and of the details pages. Its code and the chart library are loaded on demand.
 import { lazy, Suspense } from "react";
 import { Loading } from "../components/status.tsx";
+import { isRecording } from "../recording.ts";
 import type { UsageScope } from "./use-usage.ts";
 import "./usage.css";
 
@@ -14,6 +15,8 @@ export interface UsageChartProps {
 }
 
 export function UsageChart(props: UsageChartProps) {
+  // Usage samples stay on the agents.
+  if (isRecording()) return null;
   return (
     <article className="wide usage">
       <Suspense fallback={<Loading error={null} />}>

@@ -3,8 +3,9 @@ import { useMemo, useState } from "react";
 import { ErrorMessage, Loading } from "../components/status.tsx";
 import { formatCount, formatMemory, formatNumber, formatTimestamp } from "../format.ts";
 import { navigateTo, useUiLocation } from "../navigation.ts";
+import { wallTimeOf } from "../wall-time.ts";
 import { Plot } from "./plot.tsx";
-import { type Usage, wallTimeOf } from "./use-usage.ts";
+import type { Usage } from "./use-usage.ts";
 
 const CPUS = new Intl.NumberFormat(undefined, { maximumFractionDigits: 2 });
 

@@ -4,7 +4,8 @@ import type { AccountingReport, Grouping } from "../../../src/contract/usage/acc
 import { apiFetch } from "../api/credential.ts";
 import { HttpError } from "../api/proxy.ts";
 import { useUiLocation } from "../navigation.ts";
-import { resolveTime, wallTimeOf } from "./use-usage.ts";
+import { wallTimeOf } from "../wall-time.ts";
+import { resolveTime } from "./use-usage.ts";
 
 const DAY_MS = 86_400_000;
 const POLL_MS = 30_000;

@@ -5,6 +5,7 @@ import { fetchView } from "../api/history.ts";
 import { HttpError } from "../api/proxy.ts";
 import { sleep } from "../api/refetch-limiter.ts";
 import { useUiLocation } from "../navigation.ts";
+import { wallTimeOf } from "../wall-time.ts";
 
 /** Parameters of /tepui/v1/usage. Without any, the whole cluster or the selected namespace. */
 export type UsageScope = Readonly<
@@ -62,12 +63,6 @@ export function useUsage(
     usage: data ?? null,
     error: error instanceof HttpError ? error.message : "Cannot connect to the master",
   };
-}
-
-/** Returns null for the present and for a log index. */
-export function wallTimeOf(at: string): number | null {
-  const ms = /^\d{13}$/.test(at) ? Number(at) : /^\d*$/.test(at) ? Number.NaN : Date.parse(at);
-  return Number.isNaN(ms) ? null : ms;
 }
 
 /** Converts a log index to its time. Waits first, unless the position is the present. */

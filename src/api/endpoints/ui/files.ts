@@ -16,7 +16,10 @@ export function redirectToUi({ method, url = "", headers }: IncomingMessage): Re
   return method === "GET" && isRoot && headers.accept?.includes("text/html") ? redirect("/ui/") : null;
 }
 
-export async function uiReply({ ui }: ApiContext, { rest }: PathRequest): Promise<Reply> {
+export async function uiReply(
+  { ui }: Pick<ApiContext, "ui">,
+  { rest }: Pick<PathRequest, "rest">,
+): Promise<Reply> {
   const file = await ui(rest);
   if (file === null)
     return text(

@@ -1,15 +1,17 @@
 // `tepui debug`: a debugger for the event log. Runs one command from its arguments, or starts a prompt.
 import { setImmediate } from "node:timers/promises";
-import { openRecording } from "../../client/recording.ts";
-import { withSourceArgument } from "../../flags/log-source.ts";
 import { Command } from "commander";
 import { EXIT } from "../../../host/exit-codes.ts";
+import { openRecording } from "../../client/recording.ts";
+import { parsePort } from "../../flags/common-settings.ts";
+import { withSourceArgument } from "../../flags/log-source.ts";
 import { type Setting, withSettings } from "../../flags/settings.ts";
 import { print, printJson } from "../../output/terminal.ts";
 import { DEBUG_COMMANDS_HELP } from "./commands.ts";
 import { runDebugCommand } from "./dispatch.ts";
 import { runPrompt } from "./prompt.ts";
 import { type Cancellation, type Reply, startDebugSession } from "./session.ts";
+import { serveUi } from "./ui.ts";
 
 const settings: readonly Setting[] = [
   {
@@ -17,11 +19,26 @@ const settings: readonly Setting[] = [
     description: "log position to start at, in the same form as for goto",
     defaultText: "the end of the log",
   },
+  {
+    flags: "--ui",
+    description: "serve a read-only web UI for the log on 127.0.0.1",
+    variable: "TEPUI_DEBUG_UI",
+  },
+  {
+    flags: "--port <p>",
+    description: "port for --ui",
+    default: 0,
+    defaultText: "any free port",
+    parse: parsePort,
+    variable: "TEPUI_DEBUG_PORT",
+  },
   { flags: "--json", description: "print each result as a JSON object" },
 ];
 
 interface DebugFlags {
   readonly at?: string;
+  readonly ui?: boolean;
+  readonly port: number;
   readonly json?: boolean;
 }
 
@@ -39,6 +56,8 @@ export function debugCommand(): Command {
 }
 
 async function debug(source: string, args: readonly string[], flags: DebugFlags): Promise<void> {
+  if (flags.ui === true && args.length > 0)
+    throw new Error("--ui cannot be combined with a debugger command");
   const cancellation: Cancellation = { isCanceled: false };
   const history = await openRecording(source, async () => {
     await setImmediate();
@@ -47,6 +66,7 @@ async function debug(source: string, args: readonly string[], flags: DebugFlags)
   const show = (reply: Reply): void => (flags.json === true ? printJson(reply.json) : print(reply.lines));
   try {
     const session = await startDebugSession(source, history, flags.at);
+    if (flags.ui === true) return await serveUi(session, flags.port, show);
     if (args.length === 0) return await runPrompt(session, cancellation, show);
     const reply = await runDebugCommand(session, args.join(" "));
     show(reply);

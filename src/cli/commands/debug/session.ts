@@ -9,8 +9,8 @@ import {
   parseExpression,
   type Table,
 } from "../../../debugger/index.ts";
-import { POSITION_FORMATS, parsePosition } from "../../../debugger/position/parse.ts";
-import { resolvePosition as resolveInSpan } from "../../../debugger/position/resolve.ts";
+import { POSITION_FORMATS, parsePosition } from "../../../host/log-position/parse.ts";
+import { resolvePosition as resolveInSpan } from "../../../host/log-position/resolve.ts";
 import type { OfflineHistory } from "../../../host/log-tools/offline-history.ts";
 import type { Event } from "../../../state/events.ts";
 import { type Line, printNotice } from "../../output/terminal.ts";
@@ -68,8 +68,7 @@ export async function collectNames({ history, names, at }: DebugSession): Promis
   await history.log.readState(at, (state) => names.addFrom(state));
 }
 
-export const POSITION_HELP =
-  `an offset (+10, -10), ${POSITION_FORMATS}`;
+export const POSITION_HELP = `an offset (+10, -10), ${POSITION_FORMATS}`;
 
 /** Resolves a position to an entry index. @throws Error that lists the valid forms */
 export async function resolvePosition({ history, at }: DebugSession, text: string): Promise<number> {

@@ -1,12 +1,12 @@
 // `tepui queue`: the waiting work in order, with the reason and the expected start of each.
 import { Command } from "commander";
-import { type HistoryClient, withHistory } from "../../client/history.ts";
-import { atSetting, logSetting, type SourceFlags } from "../../flags/log-source.ts";
 import type { QueuePage, QueueRow } from "../../../host/format/pending-workloads.ts";
 import { formatTimestamp } from "../../../kernel/timestamps.ts";
+import { type HistoryClient, withHistory } from "../../client/history.ts";
 import { RejectedError } from "../../client/http.ts";
 import { queryLeader } from "../../client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
+import { atSetting, logSetting, type SourceFlags } from "../../flags/log-source.ts";
 import { type NamespaceFlags, withNamespace } from "../../flags/namespace-scope.ts";
 import { type Setting, wholeNumber, withSettings } from "../../flags/settings.ts";
 import { table } from "../../output/table.ts";
@@ -42,11 +42,13 @@ export function queueCommand(): Command {
 
 async function show(search: string | undefined, flags: QueueFlags): Promise<void> {
   const query = { ...(search && { search }), ...(flags.namespace && { namespace: flags.namespace }) };
-  const page = await withHistory(flags, (history) => fetchRows(history, query, flags.limit)).catch((error: unknown) => {
-    throw error instanceof RejectedError && flags.log === undefined
-      ? new RejectedError("the leader is too old to list the queue")
-      : error;
-  });
+  const page = await withHistory(flags, (history) => fetchRows(history, query, flags.limit)).catch(
+    (error: unknown) => {
+      throw error instanceof RejectedError && flags.log === undefined
+        ? new RejectedError("the leader is too old to list the queue")
+        : error;
+    },
+  );
   if (flags.json === true) printJson(page);
   else
     print([

@@ -1,8 +1,5 @@
 // `tepui whatif`: replays a recorded log under a different allocation policy and reports the differences.
 import { writeFile } from "node:fs/promises";
-import { locateRange } from "../../../host/log-source/locate.ts";
-import { withLogSource } from "../../../host/log-source/open.ts";
-import { logSetting } from "../../flags/log-source.ts";
 import { setImmediate } from "node:timers/promises";
 import { Command } from "commander";
 import { parseResources } from "../../../allocator/index.ts";
@@ -15,10 +12,13 @@ import {
 } from "../../../debugger/index.ts";
 import { parseInitialWeights } from "../../../host/config/initial-weights.ts";
 import { EXIT } from "../../../host/exit-codes.ts";
+import { locateRange } from "../../../host/log-source/locate.ts";
+import { withLogSource } from "../../../host/log-source/open.ts";
 import { readLogRange } from "../../../host/log-tools/whatif.ts";
 import { asId } from "../../../kernel/ids.ts";
 import type { QuotaAmounts, RoleQuota } from "../../../state/events.ts";
 import { type LogPosition, POSITION_FORMATS, parseLogPosition } from "../../flags/log-position.ts";
+import { logSetting } from "../../flags/log-source.ts";
 import { type Setting, withSettings } from "../../flags/settings.ts";
 import { createProgressBar, type ProgressBar } from "../../output/progress-bar.ts";
 import { print, printJson, printNotice } from "../../output/terminal.ts";
@@ -82,7 +82,8 @@ export function whatifCommand(): Command {
 
 async function run(flags: WhatifFlags): Promise<void> {
   const { log, from } = flags;
-  if (log === undefined) throw new Error("--log is required: specify a master's data directory or an exported log");
+  if (log === undefined)
+    throw new Error("--log is required: specify a master's data directory or an exported log");
   const policy = await toAlternativePolicy(flags);
   const bar = createProgressBar(process.stderr);
   const stop = (): void => {
@@ -109,7 +110,8 @@ async function compare(
     const { snapshot, entries } = await withLogSource(log, async (source) => {
       const { after, last, notices } = await locateRange(source, from, to);
       for (const notice of notices) printNotice(notice);
-      if (to !== undefined && last <= after) throw new Error(`--to (entry ${last}) must be later than --from (entry ${after})`);
+      if (to !== undefined && last <= after)
+        throw new Error(`--to (entry ${last}) must be later than --from (entry ${after})`);
       return await readLogRange(source.dataDirectory, after, last);
     });
     const work = whatif(snapshot, entries, policy);

@@ -2,8 +2,6 @@
 // position, because the allocator is deterministic.
 
 import { Command } from "commander";
-import { type HistoryClient, withHistory } from "../../client/history.ts";
-import { atSetting, logSetting, type SourceFlags } from "../../flags/log-source.ts";
 import { type DiagnosisReport, reportLines } from "../../../frameworks/diagnosis/format.ts";
 import { pendingReason } from "../../../host/format/pending-reason.ts";
 import {
@@ -15,10 +13,12 @@ import {
 import { formatWhyReport } from "../../../host/format/why-report.ts";
 import { isTerminal } from "../../../state/statuses.ts";
 import type { Readable, WhyReport } from "../../../state/why.ts";
+import { type HistoryClient, withHistory } from "../../client/history.ts";
 import { RejectedError } from "../../client/http.ts";
 import { queryLeader, sendToLeader } from "../../client/masters.ts";
 import { isPodTask, kubectlCommand } from "../../client/pod-tasks.ts";
 import { mastersSetting } from "../../flags/common-settings.ts";
+import { atSetting, logSetting, type SourceFlags } from "../../flags/log-source.ts";
 import { type NamespaceFlags, withNamespace } from "../../flags/namespace-scope.ts";
 import { parseRequirements } from "../../flags/resource-amounts.ts";
 import { type Setting, withSettings } from "../../flags/settings.ts";
@@ -61,7 +61,9 @@ export function whyCommand(): Command {
       "<framework-or-task>",
       "id or name of a framework, a task, a service, a job or a Docker container, or a group or a role",
     );
-  return withNamespace(withSettings(command, settings)).action((name: string, flags: WhyFlags) => withHistory(flags, (history) => explain(name, flags, history)));
+  return withNamespace(withSettings(command, settings)).action((name: string, flags: WhyFlags) =>
+    withHistory(flags, (history) => explain(name, flags, history)),
+  );
 }
 
 async function explain(name: string, flags: WhyFlags, history: HistoryClient): Promise<void> {
@@ -257,23 +259,26 @@ async function promptForMatch(subject: string, reports: readonly Report[]): Prom
 }
 
 function createSource(history: HistoryClient, flags: WhyFlags): Source {
-  const tryGet = <View>(view: string, query: QueueFilter = {}) => history.tryGet(view, query) as Promise<View | undefined>;
+  const tryGet = <View>(view: string, query: QueueFilter = {}) =>
+    history.tryGet(view, query) as Promise<View | undefined>;
   return {
     reports: (subject, needs) =>
       // Older masters call the parameter `wanted`.
-      queryReports(history, flags, { subject, ...(needs === undefined ? {} : { wanted: needs, needs }) }).catch(
-        (error: unknown) => {
-          if (!(error instanceof RejectedError)) throw error;
-          const hint = history.isRecording ? "" : "; see tepui state";
-          throw new SubjectNotFoundError(`${error.message}${hint}`, { cause: error });
-        },
-      ),
+      queryReports(history, flags, {
+        subject,
+        ...(needs === undefined ? {} : { wanted: needs, needs }),
+      }).catch((error: unknown) => {
+        if (!(error instanceof RejectedError)) throw error;
+        const hint = history.isRecording ? "" : "; see tepui state";
+        throw new SubjectNotFoundError(`${error.message}${hint}`, { cause: error });
+      }),
     async diagnoses(search) {
       const query = { search, now: `${history.now}` };
       return (await tryGet<{ diagnoses: readonly DiagnosisReport[] }>("diagnoses", query))?.diagnoses ?? [];
     },
     queue: (filter) => tryGet<QueuePage>("queue", { ...filter, limit: `${QUEUE_ROWS_MAX}` }),
-    pendingWorkload: async (name) => (await tryGet<PendingWorkload>(`waiting/${encodeURIComponent(name)}`)) ?? null,
+    pendingWorkload: async (name) =>
+      (await tryGet<PendingWorkload>(`waiting/${encodeURIComponent(name)}`)) ?? null,
   };
 }
 
@@ -288,6 +293,8 @@ async function queryReports(
     ? queryLeader(`/tepui/v1/why?${new URLSearchParams(query)}`, target)
     : history.get("why", query));
   // An entry without a framework holds only a diagnosis.
-  const reports = (response as readonly (Report & { text?: unknown })[]).filter((each) => "framework" in each);
+  const reports = (response as readonly (Report & { text?: unknown })[]).filter(
+    (each) => "framework" in each,
+  );
   return history.isRecording ? reports.map(({ text: _, ...report }) => report) : reports;
 }

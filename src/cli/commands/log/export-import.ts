@@ -1,9 +1,9 @@
 // `tepui log export` and `tepui log import`: a master's log as one file.
 import { Command } from "commander";
-import { findDataDirectory } from "../../../host/log-source/open.ts";
 import { Interrupted } from "../../../host/exit-codes.ts";
 import { DirInUse } from "../../../host/lock/dir-in-use.ts";
 import { lockDir } from "../../../host/lock/dir-lock.ts";
+import { findDataDirectory } from "../../../host/log-source/open.ts";
 import { exportLog, importLog, type LogExportSummary } from "../../../host/log-tools/export-import.ts";
 import { print } from "../../output/terminal.ts";
 

@@ -1,13 +1,12 @@
 // `tepui log`: inspects an event log.
 
 import { Command } from "commander";
-import { locateRange } from "../../../host/log-source/locate.ts";
-import { type LogSource, withLogSource } from "../../../host/log-source/open.ts";
-import { withSourceArgument } from "../../flags/log-source.ts";
 import { describeEvent, inspect, toWallClockEvent } from "../../../debugger/index.ts";
 import { EXIT } from "../../../host/exit-codes.ts";
 import { plainJson } from "../../../host/format/plain-json.ts";
 import { readableEvent } from "../../../host/format/readable-statuses.ts";
+import { locateRange } from "../../../host/log-source/locate.ts";
+import { type LogSource, withLogSource } from "../../../host/log-source/open.ts";
 import {
   type Damage,
   decodeLogEntry,
@@ -20,6 +19,7 @@ import type { Entry } from "../../../state/codec.ts";
 import type { Event } from "../../../state/events.ts";
 import type { ClusterState } from "../../../state/model.ts";
 import { type LogPosition, POSITION_FORMATS, parseLogPosition } from "../../flags/log-position.ts";
+import { withSourceArgument } from "../../flags/log-source.ts";
 import { table } from "../../output/table.ts";
 import { print, printJson, printNotice } from "../../output/terminal.ts";
 import { exportCommand, importCommand } from "./export-import.ts";
@@ -126,8 +126,7 @@ async function cat(source: LogSource, flags: CatFlags): Promise<void> {
       printEvent({ index, term, time: content.wall, ...printed }, flags.json === true);
     });
   }
-  if (printed === 0)
-    printNotice("no events in this range");
+  if (printed === 0) printNotice("no events in this range");
 }
 
 interface EventLine {

@@ -1,10 +1,10 @@
 // `tepui log verify`: checks a log for corruption.
 import { Command } from "commander";
-import { type LogSource, withLogSource } from "../../../host/log-source/open.ts";
-import { withSourceArgument } from "../../flags/log-source.ts";
 import { EXIT } from "../../../host/exit-codes.ts";
+import { type LogSource, withLogSource } from "../../../host/log-source/open.ts";
 import { verifyLog } from "../../../host/log-tools/verify.ts";
 import { formatCount } from "../../../kernel/text/format-count.ts";
+import { withSourceArgument } from "../../flags/log-source.ts";
 import { createProgressBar } from "../../output/progress-bar.ts";
 import { print, printJson } from "../../output/terminal.ts";
 

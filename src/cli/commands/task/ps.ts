@@ -2,9 +2,8 @@
 
 import { Command } from "commander";
 import { withHistory } from "../../client/history.ts";
-import { fetchPastTasks } from "../../client/past-tasks.ts";
-import { atSetting, logSetting, type SourceFlags } from "../../flags/log-source.ts";
 import { clusterTarget } from "../../client/masters.ts";
+import { fetchPastTasks } from "../../client/past-tasks.ts";
 import {
   type ClusterTask,
   displayName,
@@ -13,6 +12,7 @@ import {
   matchesAll,
 } from "../../client/tasks.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
+import { atSetting, logSetting, type SourceFlags } from "../../flags/log-source.ts";
 import { type NamespaceFlags, withNamespace } from "../../flags/namespace-scope.ts";
 import { withSettings } from "../../flags/settings.ts";
 import { table } from "../../output/table.ts";
@@ -47,9 +47,7 @@ async function ps(terms: readonly string[], flags: PsFlags): Promise<void> {
   const all = await (flags.log === undefined && flags.at === undefined
     ? fetchTasks(clusterTarget(flags))
     : withHistory(flags, (history) => fetchPastTasks(history, flags.namespace)));
-  const tasks = all.filter(
-    (task) => (flags.all === true || !task.isOver) && matchesAll(terms, task),
-  );
+  const tasks = all.filter((task) => (flags.all === true || !task.isOver) && matchesAll(terms, task));
   if (flags.json === true) printJson(tasks);
   else if (flags.quiet === true) print(tasks.map(({ id }) => id));
   else print(tasksTable(tasks));

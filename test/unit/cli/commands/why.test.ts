@@ -1,13 +1,13 @@
 // Runs `tepui why` against a stub master that diagnoses the records of a services store.
 
 import { once } from "node:events";
-import { diagnoseByName } from "../../../../src/history/index.ts";
-import { inflateValue } from "../../../../src/api/store/inflate.ts";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { inflateValue } from "../../../../src/api/store/inflate.ts";
 import { whyCommand } from "../../../../src/cli/commands/explain/why.ts";
 import { captureOutput } from "../../../../src/cli/output/terminal.ts";
+import { diagnoseByName } from "../../../../src/history/index.ts";
 import { FORMAT_VERSION } from "../../../../src/state/format.ts";
 import { completeRecord } from "../../../records/complete.ts";
 import { app, VERSION } from "../../frameworks/services/placement/samples.ts";
@@ -51,7 +51,9 @@ async function why({ cluster }: { readonly cluster: Cluster }, subject: string):
     else if (pathname === "/metrics") response.end("tepui_agent_removals_delayed 4\n");
     else if (pathname === "/tepui/v1/history/diagnoses")
       response.end(
-        JSON.stringify({ diagnoses: diagnoseByName(cluster.state, searchParams.get("search") ?? "", inflateValue) }),
+        JSON.stringify({
+          diagnoses: diagnoseByName(cluster.state, searchParams.get("search") ?? "", inflateValue),
+        }),
       );
     else response.writeHead(404).end("No framework, task or role");
   }).listen(0, "127.0.0.1");

@@ -1,7 +1,7 @@
 // Parsing of log positions, with the clock fixed at noon local time on December 21.
 import { describe, expect, it } from "vitest";
-import { type LogSpan, resolvePosition } from "../../../../src/debugger/position/resolve.ts";
 import { parseLogPosition, parseWallTime } from "../../../../src/cli/flags/log-position.ts";
+import { type LogSpan, resolvePosition } from "../../../../src/host/log-position/resolve.ts";
 
 const NOW = new Date(2026, 11, 21, 12, 0, 0).getTime();
 const MINUTE = 60_000;
@@ -36,12 +36,22 @@ describe("a log position", () => {
     expect(parseWallTime(text, NOW)).toBe(ms);
   });
 
-  it.each(["abc", "", "-5", "25:00", "2026-13-01", "2026-02-30", "10 months", "14:5", "1.5", "03:12 IST", "03:12 Mars/Olympus", "03:12+25"])(
-    "rejects %j and lists the valid forms",
-    (text) => {
-      expect(() => parseLogPosition(text)).toThrow(/a log index, 14:05, .* 10m/);
-    },
-  );
+  it.each([
+    "abc",
+    "",
+    "-5",
+    "25:00",
+    "2026-13-01",
+    "2026-02-30",
+    "10 months",
+    "14:5",
+    "1.5",
+    "03:12 IST",
+    "03:12 Mars/Olympus",
+    "03:12+25",
+  ])("rejects %j and lists the valid forms", (text) => {
+    expect(() => parseLogPosition(text)).toThrow(/a log index, 14:05, .* 10m/);
+  });
 });
 
 describe("in a recording that ends at 03:18 in Berlin, just after daylight saving time has started", () => {
@@ -66,7 +76,10 @@ describe("in a recording that ends at 03:18 in Berlin, just after daylight savin
     ["91", "ends at entry 90, 2026-03-29 03:18:00 +02:00", "after", short],
     ["9", "starts at entry 10, 2026-03-29 03:03:00 +02:00", "before", short],
   ])("%s gives %s", (text, notice, place, span) => {
-    expect(resolvePosition(parseLogPosition(text), span)).toMatchObject({ place, notice: expect.stringContaining(notice) });
+    expect(resolvePosition(parseLogPosition(text), span)).toMatchObject({
+      place,
+      notice: expect.stringContaining(notice),
+    });
   });
 
   it("counts from the current time while the master runs", () => {

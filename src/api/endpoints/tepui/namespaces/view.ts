@@ -13,9 +13,14 @@ import type { GatedContext } from "../../../context.ts";
 
 type Millis = ReadonlyMap<string, number>;
 
+interface ViewContext extends Partial<Pick<GatedContext, "namespaceReports">> {
+  readonly master: Pick<GatedContext["master"], "state">;
+  readonly gate: Pick<GatedContext["gate"], "canView">;
+}
+
 /** Omits the namespaces that the client may not view. */
 export function viewNamespaces(
-  { master, gate, namespaceReports }: GatedContext,
+  { master, gate, namespaceReports }: ViewContext,
   principal: Principal | null,
   namespaces: readonly Namespace[],
 ): readonly NamespaceInfo[] {

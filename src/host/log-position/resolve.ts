@@ -27,12 +27,13 @@ export interface ResolvedPosition {
 }
 
 /** A time of day this soon after the end of a recording refers to that day, although the day before is in the log. */
-const SAME_DAY_MS_MAX = 3_600_000;
+export const SAME_DAY_MS_MAX = 3_600_000;
 
 /** @param notBefore the start of the range that this position ends */
 export function resolvePosition(position: LogPosition, span: LogSpan, notBefore = 0): ResolvedPosition {
   const { first, last, zone } = span;
-  if (position.kind === "end") return resolvePosition({ kind: "index", index: span[position.end].index }, span);
+  if (position.kind === "end")
+    return resolvePosition({ kind: "index", index: span[position.end].index }, span);
   if (position.kind === "index") {
     const { index } = position;
     const place = placeOf(index, first.index, last.index);
@@ -67,7 +68,11 @@ function placeOf(value: number, first: number, last: number): ResolvedPosition["
   return value < first ? "before" : value > last ? "after" : "inside";
 }
 
-function outsideNotice(what: string, place: ResolvedPosition["place"], { first, last, zone }: LogSpan): string {
+function outsideNotice(
+  what: string,
+  place: ResolvedPosition["place"],
+  { first, last, zone }: LogSpan,
+): string {
   if (place === "inside") return "";
   return place === "before"
     ? `${what} is outside the log, which starts at ${describeEntry(first, zone)}; nothing earlier is known`
@@ -90,6 +95,7 @@ function wallTimeOf(position: TimePosition, span: LogSpan, notBefore: number): n
   const day = on(today) <= present ? today : today - 1;
   const [latest, next] = [on(day), on(day + 1)];
   // If neither is in the recording, the user means the nearer one.
-  const isNextMeant = span.now === null && next - present < Math.max(SAME_DAY_MS_MAX, span.first.wall - latest);
+  const isNextMeant =
+    span.now === null && next - present < Math.max(SAME_DAY_MS_MAX, span.first.wall - latest);
   return isNextMeant || latest < notBefore ? next : latest;
 }
