@@ -167,6 +167,7 @@ const PART_BY_EVENT: { readonly [Kind in Event["kind"]]: StatePart | null } = {
   ImageRemoved: "images",
   ConditionRaised: "cluster",
   ConditionCleared: "cluster",
+  ActionSkipped: "cluster",
   SecretReencrypted: null,
   WeightsUpdated: "roles",
   QuotasUpdated: "roles",

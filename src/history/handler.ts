@@ -46,7 +46,7 @@ import { roleRows } from "./views/roles.ts";
 import { searchObjects } from "./views/search.ts";
 import { serviceDetail, serviceRows } from "./views/services.ts";
 import type { Inflate } from "./views/store-records.ts";
-import type { Decoders } from "./views/task-status/outcome.ts";
+import { type Decoders, withRecordedKill } from "./views/task-status/outcome.ts";
 import { workloadTasks } from "./views/task-status/workload-tasks.ts";
 import { type TaskStatusFormatter, taskDetail, taskList, taskStatusList } from "./views/tasks.ts";
 import { parseRolePolicies, whatifView } from "./views/whatif.ts";
@@ -479,7 +479,9 @@ async function explainAt(
       (each) => why(state, now, each, resources, dependencies.decodeStatus) ?? [],
     );
     const rendered = reports.map((report) => {
-      const readable = JSON.parse(whyJson(report)) as Readable<WhyReport>;
+      const readable = JSON.parse(
+        whyJson(withRecordedKill(state, report, dependencies.inflate)),
+      ) as Readable<WhyReport>;
       return { ...readable, text: dependencies.formatWhy(readable) };
     });
     return withDiagnoses(rendered, diagnoses);
@@ -517,7 +519,10 @@ function briefReports(
   const briefs = (subject: string, needs: Resources | null) =>
     findSubjects(state, subject, dependencies.matchTaskName(subject))
       .slice(0, BRIEF_SUBJECTS_MAX)
-      .flatMap((each) => whyBrief(state, now, each, needs, dependencies.formatAgentVerdict) ?? []);
+      .flatMap(
+        (each) =>
+          whyBrief(state, now, each, needs, dependencies.formatAgentVerdict, dependencies.decodeStatus) ?? [],
+      );
   const workload = findPendingWorkload(state, name, dependencies.inflate);
   if (workload === null) return briefs(name, requested);
   const own = parseResources(formatResourceRequest(workload.needs));

@@ -20,6 +20,8 @@ export const MARKS_PER_SEGMENT_MAX = 1_000;
 export const MARKS_FOLDED_MAX = 20_000;
 /** The task ids and hostnames by which a search finds a folded mark. */
 export const MARK_NAMES_MAX = 32;
+/** The different details or hosts that a folded line names. */
+export const MARK_DETAILS_LISTED_MAX = 5;
 export const MARK_TEXT_CHARACTERS_MAX = 300;
 /** The differences of each kind in a comparison. */
 export const COMPARED_ROWS_MAX = 200;

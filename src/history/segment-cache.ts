@@ -18,7 +18,7 @@ export interface CachedSegment {
 }
 
 /** The file format. Segments in another format are deleted and rebuilt. */
-const FORMAT = `stretch-3-${FORMAT_VERSION}`;
+const FORMAT = `stretch-4-${FORMAT_VERSION}`;
 const MARKS_SUFFIX = ".marks";
 const FILE_NAME = /^([0-9a-f]{14})-([0-9a-f]{14})-([0-9a-f]{12})-([0-9a-f]{12})\.([a-z0-9-]+)(\.[a-z]+)$/;
 

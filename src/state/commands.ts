@@ -3,6 +3,7 @@
 
 import type { MemberRole } from "../access/namespaces.ts";
 import type { ConstraintCache, ConversionType, SlicedCycles } from "../allocator/index.ts";
+import type { KillReason } from "../kernel/declarations/kill-cause.ts";
 import type { EndCause } from "../kernel/declarations/launch-failure.ts";
 import type { EncodedMessage, StoredTaskInfo } from "../kernel/encoded-message.ts";
 import type {
@@ -24,7 +25,7 @@ import type { UserRequest } from "../kernel/user-request.ts";
 import type { Resources } from "../placement/resources/resources.ts";
 import type { BackupCheckCommand, VolumeBackupCommand } from "./backups/types.ts";
 import type { AgentCorrections, QuotaAmounts, RoleWeight } from "./events.ts";
-import type { SetCondition } from "./health/types.ts";
+import type { RecordSkip, SetCondition } from "./health/types.ts";
 import type { ImageCommand } from "./images/types.ts";
 import type {
   AccessToken,
@@ -157,6 +158,7 @@ type CommandBody =
       readonly taskId: TaskId;
       readonly agentId: AgentId | null;
       readonly policy: Opaque | null;
+      readonly reason?: KillReason;
       /** Set if the task will be replaced: what the replacement needs, or nothing if it is no larger. */
       readonly restart?: Resources;
       /** The agent of the replacement, if it cannot run on the task's own. */
@@ -262,6 +264,7 @@ type CommandBody =
   | VolumeBackupCommand
   | BackupCheckCommand
   | SetCondition
+  | RecordSkip
   | ReencryptSecret
   | { readonly kind: "release-agent"; readonly agentId: AgentId }
   /** All masters can read `format`. */

@@ -58,6 +58,7 @@ import {
 import { decideCreateToken, decideRevokeToken } from "./decide/tokens.ts";
 import { decideUpdateWeights } from "./decide/weights.ts";
 import { decideSetCondition } from "./health/conditions.ts";
+import { decideRecordSkip } from "./health/skips.ts";
 import { decideImages } from "./images/decide.ts";
 import { OFFERS_BYTES_MAX, OFFERS_PER_CYCLE_MAX } from "./limits.ts";
 import type { ClusterState, Offer } from "./model.ts";
@@ -131,6 +132,8 @@ function dispatch(state: ClusterState, command: Command, context: Context): Deci
   switch (command.kind) {
     case "lead":
       return decideLead(state, command, context);
+    case "record-skip":
+      return decideRecordSkip(state, command, context.wall);
     case "set-condition":
       return decideSetCondition(state, command);
     case "request-backup-check":

@@ -1,6 +1,7 @@
 // Events are the content of the log. Each is a fact in the past tense and carries everything `evolve` needs, including
 // deadlines, so replay never reads settings or clocks. A new kind or a changed field needs a new format version.
 
+import type { KillReason } from "../kernel/declarations/kill-cause.ts";
 import type { EncodedMessage, StoredTaskInfo } from "../kernel/encoded-message.ts";
 import type {
   AgentId,
@@ -19,7 +20,7 @@ import type {
 import type { UserRequest } from "../kernel/user-request.ts";
 import type { Resources } from "../placement/resources/resources.ts";
 import type { VolumeBackupEvent } from "./backups/types.ts";
-import type { ConditionEvent } from "./health/types.ts";
+import type { ActionSkipped, ConditionEvent } from "./health/types.ts";
 import type { ImageEvent } from "./images/types.ts";
 import type {
   AccessToken,
@@ -66,6 +67,7 @@ type EventBody =
   | VolumeBackupEvent
   | ImageEvent
   | ConditionEvent
+  | ActionSkipped
   | SecretReencrypted
   | OperationEvent
   | TaskEvent
@@ -495,6 +497,8 @@ export type TaskEvent =
       readonly taskId: TaskId;
       readonly agentId: AgentId;
       readonly policy: Opaque | null;
+      /** Only for the call that begins the kill. Since format 13. */
+      readonly reason?: KillReason;
     };
 
 export interface TaskLaunched {

@@ -109,3 +109,9 @@ export const TOKEN_CERTIFICATES_SINCE = 13;
 
 /** The first format with restart holds. */
 export const RESTART_HOLDS_SINCE = 13;
+
+/** The first format that records why a framework kills a task. */
+export const KILL_REASONS_SINCE = 13;
+
+/** The first format with the event ActionSkipped. */
+export const SKIPS_SINCE = 13;

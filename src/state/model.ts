@@ -12,6 +12,8 @@ import type {
   MinAllocatable,
   RoleConstraints,
 } from "../allocator/index.ts";
+import type { KillReason } from "../kernel/declarations/kill-cause.ts";
+import type { Skip } from "../kernel/declarations/skips.ts";
 import type { EncodedMessage, StoredTaskInfo } from "../kernel/encoded-message.ts";
 import type {
   AgentId,
@@ -78,6 +80,8 @@ export interface ClusterState {
   absentAgents: Map<AgentId, Millis>;
   /** When an agent was last marked unreachable under the removal rate limit. Omitted if that never happened. */
   rateLimitedRemovalAt?: Millis;
+  /** What the leaders have decided not to do. Immutable. Since format 13. */
+  skips?: readonly Skip[];
   /** Agents with an unfinished drain, for `expire`. */
   draining: Map<AgentId, true>;
   maintenance: Maintenance;
@@ -321,7 +325,7 @@ export interface Task {
   /** The uuid of the last acknowledged update. If the agent retries it, the master acknowledges it immediately. */
   acknowledgedUuid: string | null;
   /** A pending KILL, which the agent may not have received yet. `policy` is the call's KillPolicy. */
-  kill: { readonly policy: Opaque | null } | null;
+  kill: { readonly policy: Opaque | null; readonly reason?: KillReason } | null;
   /** False once the task is terminal or unreachable. */
   holdsResources: boolean;
   /** Omitted unless the task is on the cluster network or backs a virtual address. */

@@ -12,26 +12,20 @@ import {
   sum,
 } from "../allocator/index.ts";
 import { isBuiltIn } from "../kernel/built-in/frameworks.ts";
+import { type KillReason, killText } from "../kernel/declarations/kill-cause.ts";
+import { taskEndOf } from "../kernel/declarations/launch-failure.ts";
 import type { Workload } from "../kernel/declarations/workload.ts";
 import type { AgentId, FrameworkId, Millis, OfferId, RoleName, TaskId } from "../kernel/ids.ts";
 import { pushAll } from "../kernel/lists.ts";
 import type { WaitReason } from "../placement/reason.ts";
+import { type DecodeMessage, killReasonOf } from "./declarations/kills.ts";
 import { declaredReadiness } from "./declarations/readiness.ts";
 import { workloadOf } from "./declarations/workloads.ts";
 import { executorsOn } from "./evolve/executors.ts";
 import { launchProblemOf } from "./health/launches.ts";
 import { after, findExecutor } from "./lookups.ts";
 import { findMaintenance, machineText } from "./machines.ts";
-import type {
-  Agent,
-  ClusterState,
-  Deactivation,
-  Framework,
-  Offer,
-  OperatorAction,
-  Task,
-  TaskStatus,
-} from "./model.ts";
+import type { Agent, ClusterState, Deactivation, Framework, Offer, OperatorAction, Task } from "./model.ts";
 import { unavailableReasons } from "./named-volumes/model.ts";
 import { allocateOptions } from "./requirements.ts";
 import { isRestoring } from "./restore/model.ts";
@@ -104,8 +98,6 @@ export interface OfferView {
   readonly optimistic?: true;
 }
 
-type DecodeMessage = (status: TaskStatus) => { readonly message?: string; readonly reason?: string };
-
 export interface TaskView {
   readonly id: TaskId;
   readonly state: Task["state"];
@@ -124,6 +116,10 @@ export interface TaskView {
   readonly readiness?: "pending" | "unready";
   /** The message of its terminal status. */
   readonly message?: string;
+  /** Why it was killed, or is being killed. `text` follows the word "because". */
+  readonly kill?: KillReason & { readonly text: string };
+  /** Set if the agent saw the command exit. */
+  readonly exitCode?: number;
   /** It was killed while its agent was being drained or shut down. */
   readonly wasDrained?: true;
   /** While its agent is absent: the state of each of its named volumes, with the remedies. */
@@ -292,6 +288,7 @@ export function why(
         : {
             ...taskView(state, framework, task),
             ...endOf(task, decode),
+            ...killView(killReasonOf(task, decode)),
             ...volumeProblemsOf(state, framework, task, now),
             ...(group === undefined ? {} : { group }),
           },
@@ -395,11 +392,23 @@ function taskView(state: ClusterState, framework: Framework, task: Task): TaskVi
   };
 }
 
-function endOf({ statuses }: Task, decode: DecodeMessage): Pick<TaskView, "message" | "wasDrained"> {
+function endOf(
+  { statuses }: Task,
+  decode: DecodeMessage,
+): Pick<TaskView, "message" | "wasDrained" | "exitCode"> {
   const last = statuses.at(-1);
   if (last === undefined || !isTerminal(last.state)) return {};
-  const { message, reason } = decode(last);
-  return { ...(message && { message }), ...(reason === "REASON_AGENT_DRAINING" && { wasDrained: true }) };
+  const fields = decode(last);
+  const [{ message, reason }, { exitCode }] = [fields, taskEndOf(fields)];
+  return {
+    ...(message && { message }),
+    ...(reason === "REASON_AGENT_DRAINING" && { wasDrained: true }),
+    ...(exitCode !== undefined && { exitCode }),
+  };
+}
+
+export function killView(reason: KillReason | undefined): Pick<TaskView, "kill"> {
+  return reason === undefined ? {} : { kill: { ...reason, text: killText(reason) } };
 }
 
 function groupView(framework: Framework, task: Task, size: number): GroupView {

@@ -24,6 +24,7 @@ export const FULL_ONLY: readonly string[] = [
   "test/system/cli/{addresses,operator-commands,shutdown,simulate,slow-servers,up-signals,workload-names}.test.ts",
   "test/system/containers/{cluster-network,firewall,networks,nft-versions,old-connections,pods,proxy,termination}.test.ts",
   "test/system/continuity/{all-events,new-cluster,repairs}.test.ts",
+  "test/system/services/causes.test.ts",
   "test/system/doctor/**",
   "test/system/images/cluster-images.test.ts",
   "test/system/logs/{cluster,old-agent}.test.ts",

@@ -107,7 +107,7 @@ export function formatDuration(ms: number): string {
 /** The master writes times in UTC and sizes in megabytes. */
 export function formatCause(text: string): string {
   return text
-    .replace(/(?<=(?:attempt at|\d at|since|until) )\d{4}-[\d-]+T[\d:]+Z/g, (time) =>
+    .replace(/(?<=(?:(?:attempt|first|last|[\d:]) at|since|until) )\d{4}-[\d-]+T[\d:]+Z/g, (time) =>
       formatTimestamp(Date.parse(time)),
     )
     .replace(

@@ -84,6 +84,8 @@ export type ContainerPhase = "launching" | "running" | "ended";
 
 export type TerminationCause =
   | "kill"
+  /** KILL_CONTAINER, as from `tepui stop`. */
+  | "user"
   | "completion-time"
   /** Too many health checks have failed. */
   | "unhealthy"
@@ -149,6 +151,8 @@ export interface ContainerRecord {
   volumes?: readonly string[];
   /** Why the agent stops the container for its disk usage, unless it has exceeded its own allocation. */
   eviction?: string;
+  /** The last signal that a user has sent, as with `docker kill`. */
+  userSignal?: number;
   /** The namespace that the container had at its launch. */
   namespace?: string;
   /** URIs that remain to be fetched. Removed when the fetch completes. */

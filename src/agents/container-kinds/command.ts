@@ -2,6 +2,7 @@
 // executors.
 
 import { durationMs } from "../../contract/durations.ts";
+import { withKillLabels } from "../../kernel/declarations/kill-cause.ts";
 import { type EndCause, withEnd } from "../../kernel/declarations/launch-failure.ts";
 import { describeWaitStatus, isSignaled, toShellExitCode } from "../../kernel/wait-status.ts";
 import { type ContainerRecord, isTerminal, type TaskRecord } from "../checkpoints/records.ts";
@@ -85,6 +86,14 @@ function exitStatus(core: Core, container: ContainerRecord, task: TaskRecord, ex
     cause,
     exitCode: toShellExitCode(waitStatus),
   });
+  // A process may survive a signal, so only the exit code shows that the signal ended it.
+  const { ending, userSignal } = container;
+  if (
+    ending === null &&
+    userSignal !== undefined &&
+    toShellExitCode(waitStatus) === toShellExitCode(userSignal)
+  )
+    return commandStatus(core, task, container, withKillLabels(fields, { cause: "user" }));
   const explained =
     exit.failedToFork === true ? withCause(fields, "process-limit", forkMessage(core, container)) : fields;
   return commandStatus(core, task, container, withFullVolume(core, container, explained));

@@ -11,7 +11,7 @@ import type { ContainerLaunchRequest, ContainerPath } from "../supervisor/contai
 import type { CallReply } from "../supervisor/effects.ts";
 import type { AgentApi } from "./api.ts";
 import type { Exchange, HandlerResult } from "./call-endpoint.ts";
-import { SIGNAL_MAX } from "./container-control.ts";
+import { SIGNAL_MAX, signalForUser } from "./container-control.ts";
 
 type ContainerCallResult = Promise<HandlerResult<AgentResponse>>;
 
@@ -82,7 +82,7 @@ export async function killContainer(
   if (signal !== SIGTERM && signal !== SIGKILL) {
     const controls = id.parent === undefined ? agent.controls(asId(id.value)) : undefined;
     if (controls !== undefined && signal >= 1 && signal <= SIGNAL_MAX)
-      return await controls.signal(signal).then(() => ({ status: 200, text: "" }));
+      return await signalForUser(agent, id.value, controls, signal).then(() => ({ status: 200, text: "" }));
     return {
       status: 400,
       text: `Unsupported signal ${signal}: expecting ${SIGTERM} (SIGTERM) or ${SIGKILL} (SIGKILL)`,

@@ -104,7 +104,18 @@ async function signal(api: AgentApi, container: ContainerRecord, query: URLSearc
   const number = integerIn(query, "signal") ?? 0;
   if (number < 1 || number > SIGNAL_MAX)
     throw new Refusal(400, `Expecting 'signal' to be from 1 to ${SIGNAL_MAX}`);
-  await controlsOf(api, container).signal(number);
+  await signalForUser(api.agent, container.containerId, controlsOf(api, container), number);
+}
+
+export function signalForUser(
+  agent: AgentApi["agent"],
+  id: string,
+  controls: ContainerControls,
+  signal: number,
+): Promise<void> {
+  // The signal must not wait for the agent's disk.
+  agent.containers.call({ do: "record-signal", path: [id], signal }).catch(() => undefined);
+  return controls.signal(signal);
 }
 
 async function changeLimits(

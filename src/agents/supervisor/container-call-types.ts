@@ -34,5 +34,7 @@ export type ContainerCall =
     }
   /** Checkpoints the limits that the runtime has applied. */
   | { readonly do: "record-limits"; readonly path: ContainerPath; readonly limits: ContainerLimits }
+  /** Notes a signal that goes to the runtime directly, as the possible cause of an exit. */
+  | { readonly do: "record-signal"; readonly path: ContainerPath; readonly signal: number }
   /** Removes the container's record and files. A running container is removed only if `forced` is set. */
   | { readonly do: "remove"; readonly path: ContainerPath; readonly forced?: true };

@@ -49,6 +49,9 @@ export function handleContainerCall(core: Core, call: ContainerCall, requestId: 
       container.limits = call.limits;
       saveContainer(core, container);
       return { status: 200, text: "" };
+    case "record-signal":
+      container.userSignal = call.signal;
+      return { status: 200, text: "" };
     case "remove":
       return remove(core, container, call.forced === true);
   }
@@ -195,7 +198,7 @@ function signal(
   { signal: name, by }: Extract<ContainerCall, { readonly do: "signal" }>,
 ): CallReply {
   if (!isTaskless(container)) {
-    terminateContainer(core, container, "kill", name === "SIGKILL" ? 0 : container.graceMs, by);
+    terminateContainer(core, container, "user", name === "SIGKILL" ? 0 : container.graceMs, by);
     return { status: 200, text: "" };
   }
   if (container.phase === "launching") terminateContainer(core, container, "kill", 0);

@@ -12,11 +12,11 @@ import { withStatus } from "../views/tasks.ts";
 import { releaseVolumes } from "../volumes/volumes.ts";
 import { type Core, containerOf, emitEffect, forgetTask, saveTask } from "./core.ts";
 import { resizeExecutor } from "./resizing.ts";
-import { toHex, withDrainingReason, withMoveReason } from "./statuses.ts";
+import { toHex, withDrainingReason, withKillCause, withMoveReason } from "./statuses.ts";
 
 /** Appends an update. Returns false if it was dropped because the task is terminal or its queue is full. */
 export function enqueueStatus(core: Core, task: TaskRecord, update: TaskStatus): boolean {
-  const status = withDrainingReason(core, task, withMoveReason(task, update));
+  const status = withDrainingReason(core, task, withMoveReason(task, withKillCause(core, task, update)));
   const isFull = task.updates.length >= UPDATES_PENDING_MAX && !isTerminal(status.state);
   const isAccepted = !isTerminal(task.state) && !isFull;
   core.counters.statusUpdates[isAccepted ? "valid" : "invalid"] += 1;

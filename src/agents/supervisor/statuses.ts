@@ -12,12 +12,13 @@ import type {
   TaskStatusReason,
 } from "../../contract/types.ts";
 import { ipVersionOf } from "../../kernel/address.ts";
+import { type KillCause, killReason, withKillLabels } from "../../kernel/declarations/kill-cause.ts";
 import { withEnd } from "../../kernel/declarations/launch-failure.ts";
 import { randomUuid } from "../../kernel/random.ts";
-import type { ContainerRecord, TaskRecord } from "../checkpoints/records.ts";
+import type { ContainerRecord, TaskRecord, TerminationCause } from "../checkpoints/records.ts";
 import { imageStatusLabels } from "../checks/image-check.ts";
 import { emptyCheckStatus } from "../checks/outcome.ts";
-import { type Core, hasCapability, isPausing } from "./core.ts";
+import { type Core, containerOf, hasCapability, isPausing } from "./core.ts";
 
 const MS_PER_SECOND = 1000;
 
@@ -97,6 +98,22 @@ export function withMoveReason({ movedVolume }: TaskRecord, status: TaskStatus):
   if (movedVolume === undefined || status.state !== "TASK_KILLED") return status;
   const message = `${status.message ?? "Killed"}, as requested by the move of volume "${movedVolume}"`;
   return { ...withEnd(status, { cause: "volume-moved" }), reason: "REASON_CONTAINER_PREEMPTED", message };
+}
+
+/** The other causes show in the status' reason or health, or the master knows them. */
+const KILL_CAUSES: Partial<Record<TerminationCause, KillCause>> = {
+  user: "user",
+  "group-failed": "task-group",
+  "parent-gone": "executor-stopped",
+  "executor-shutdown": "executor-stopped",
+  "agent-shutdown": "agent-shutdown",
+};
+
+export function withKillCause(core: Core, task: TaskRecord, status: TaskStatus): TaskStatus {
+  if (status.state !== "TASK_KILLED" && status.state !== "TASK_FAILED") return status;
+  const ending = containerOf(core, task)?.ending;
+  const cause = ending && KILL_CAUSES[ending.cause];
+  return cause ? withKillLabels(status, killReason(cause, ending.by)) : status;
 }
 
 /** The state of a task that never ran: TASK_DROPPED for partition-aware frameworks, otherwise TASK_LOST. */

@@ -93,8 +93,8 @@ export function terminateContainer(
     return;
   }
   const duringLaunch = container.phase === "launching";
-  const sinceMs =
-    core.now.steadyMs + (cause === "kill" && graceMs > 0 ? backendRemovalMs(core, container) : 0);
+  const isRequested = cause === "kill" || cause === "user";
+  const sinceMs = core.now.steadyMs + (isRequested && graceMs > 0 ? backendRemovalMs(core, container) : 0);
   const requester = by === undefined ? {} : { by };
   container.ending = { cause, duringLaunch, sinceMs, killAtMs: sinceMs + graceMs, ...requester };
   saveContainer(core, container);

@@ -27,3 +27,6 @@ export const PRUNE_HOLD_MS_MAX = 120_000;
 export const BACKUP_UPLOAD_CHECK_MS = 2_000;
 export const BACKUP_UPLOAD_RETRY_MS = 60_000;
 export const BACKUP_UPLOAD_MS_MAX = 1_800_000;
+
+/** A scheduled backup is recorded as skipped once it is this late, or late by its whole interval. */
+export const BACKUP_OVERDUE_MS = 10 * 60_000;

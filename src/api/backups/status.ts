@@ -1,5 +1,7 @@
 // The response with the state of a volume's backups, verification and restore.
+
 import type { VolumeBackupStatus } from "../../contract/backups/views.ts";
+import { describeSkips } from "../../kernel/declarations/skips.ts";
 import { isUnused } from "../../state/backups/model.ts";
 import { dataPathOf, findNamedVolume, replacesAbsentCopy } from "../../state/named-volumes/model.ts";
 import type { VolumeName } from "../../state/named-volumes/types.ts";
@@ -25,6 +27,7 @@ export function statusReply(
     isRequested: backups?.request !== undefined,
     newest: backups?.newest ?? null,
     failure: backups?.failure ?? null,
+    ...(backups?.skips && { skips: describeSkips(backups.skips, state.wall, `Volume ${name}`) }),
     isUnused: isUnused(state, volume),
     isRepositoryDamaged: state.backupRepository?.damage !== undefined,
     drop: backups?.drop ?? null,

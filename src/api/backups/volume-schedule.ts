@@ -1,13 +1,21 @@
 // Starts the restores, backups and verifications of volumes, and says why each of the others waits.
+
 import type { BackupJobResult } from "../../contract/backups/frames.ts";
 import type { BackupActivity } from "../../contract/backups/views.ts";
 import { backupObstacle, checkBackupLimit } from "../../state/backups/decide.ts";
-import { backupDueAt } from "../../state/backups/model.ts";
+import { backupDueAt, isUnused } from "../../state/backups/model.ts";
 import { BACKUP_CHECKS_SINCE } from "../../state/backups/types.ts";
+import { wouldRecordSkip } from "../../state/health/skips.ts";
+import type { RecordSkip } from "../../state/health/types.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { persistentVolumeOf } from "../../state/named-volumes/model.ts";
 import type { NamedVolume, VolumePlace } from "../../state/named-volumes/types.ts";
-import { AGENT_BACKUPS_RUNNING_MAX, BACKUPS_RUNNING_MAX, OWNER_BACKUPS_RUNNING_MAX } from "./limits.ts";
+import {
+  AGENT_BACKUPS_RUNNING_MAX,
+  BACKUP_OVERDUE_MS,
+  BACKUPS_RUNNING_MAX,
+  OWNER_BACKUPS_RUNNING_MAX,
+} from "./limits.ts";
 import type { Maintenance } from "./maintenance.ts";
 import type { RunnerOptions, Running, WorkRunner } from "./runner.ts";
 import { effectiveOwner } from "./tags.ts";
@@ -64,7 +72,24 @@ export class VolumeSchedule {
       .map((volume) => ({ volume, at: backupDueAt(volume, wallMs) }))
       .filter(({ at }) => at <= wallMs)
       .sort((a, b) => a.at - b.at);
-    for (const { volume } of due) attempt("backup", volume, () => this.#backUp(state, volume));
+    for (const { volume, at } of due) {
+      attempt("backup", volume, () => this.#backUp(state, volume));
+      if (this.#waits.get(keyOf("backup", volume)) != null && isOverdue(volume, wallMs - at))
+        this.#recordSkip(state, volume, wallMs);
+    }
+  }
+
+  /** A command that fails is submitted again at the next scan. */
+  #recordSkip(state: ClusterState, volume: NamedVolume, wallMs: number): void {
+    if (isUnused(state, volume)) return;
+    const { owner, name, hostname } = volume;
+    const isAvailable = (backupObstacle(state, volume) ?? this.#absence(volume)) === null;
+    const command: RecordSkip = {
+      kind: "record-skip",
+      volume: { owner, name },
+      ...(isAvailable ? { reason: "backup-busy" } : { reason: "backup-unavailable", about: hostname }),
+    };
+    if (wouldRecordSkip(state, command, wallMs)) void this.#options.master.submit(command);
   }
 
   /** Like the next two, returns why the job waits, or null. */
@@ -131,6 +156,14 @@ export class VolumeSchedule {
       ? null
       : `agent ${volume.hostname} already runs ${count} backups`;
   }
+}
+
+/** The user who has requested a backup is told why it waits. */
+function isOverdue({ backups }: NamedVolume, lateMs: number): boolean {
+  return (
+    backups?.request === undefined &&
+    lateMs >= Math.min(backups?.policy.intervalMs ?? Infinity, BACKUP_OVERDUE_MS)
+  );
 }
 
 /** A disconnected agent is expected back. */

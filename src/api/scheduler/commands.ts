@@ -7,6 +7,7 @@ import type {
   SchedulerCallAcceptInverseOffers,
   SchedulerCallReconcileTask,
 } from "../../contract/types.ts";
+import { isKillCause, killReason } from "../../kernel/declarations/kill-cause.ts";
 import type { EncodedMessage } from "../../kernel/encoded-message.ts";
 import {
   type AgentId,
@@ -98,6 +99,7 @@ function taskCommandOf(call: SchedulerCall, frameworkId: FrameworkId): Command |
       taskId: asId<TaskId>(kill.task_id.value),
       agentId,
       policy,
+      reason: killReason(isKillCause(kill.cause) ? kill.cause : "framework", kill.detail),
       ...restart,
       ...(kill.restart?.agent_id && { restartOn: asId<AgentId>(kill.restart.agent_id.value) }),
     };

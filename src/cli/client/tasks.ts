@@ -1,8 +1,10 @@
 // Lists the cluster's tasks from the leader's `/state`, and finds a task by ID or name.
+
 import { namespaceNameOf } from "../../contract/auth/namespaces.ts";
 import { absolutePath, hostNameOf } from "../../frameworks/shared/definitions/paths.ts";
 import { formatAddress } from "../../kernel/address.ts";
 import { jobName } from "../../kernel/built-in/task-ids.ts";
+import { type KillCause, labeledKill } from "../../kernel/declarations/kill-cause.ts";
 import { isTerminal } from "../../kernel/task-states.ts";
 import { type ClusterTarget, queryLeader } from "./masters.ts";
 
@@ -18,6 +20,8 @@ export interface ClusterTask {
   };
   /** For example `TASK_RUNNING`. */
   readonly state: string;
+  /** Set if the task was killed. */
+  readonly killCause?: KillCause;
   /** The time of the latest status update, which may repeat the state; null if unknown. */
   readonly since: string | null;
   /** Such as `31000-31001` and `31080->80/tcp`. */
@@ -62,6 +66,7 @@ export interface LegacyTask {
   readonly statuses?: readonly {
     readonly state: string;
     readonly timestamp: number;
+    readonly labels?: readonly { readonly key: string; readonly value?: string }[];
     readonly container_status?: {
       readonly container_id?: ContainerId;
       readonly network_infos?: readonly NetworkInfo[];
@@ -148,6 +153,7 @@ function toClusterTask(
   const run = containers.length === 0 ? ["latest"] : containers;
   const executor = task.executor_id === "" ? task.id : task.executor_id;
   const last = task.statuses?.findLast(({ state }) => state === task.state);
+  const killCause = last && labeledKill({ labels: last })?.cause;
   return {
     id: task.id,
     name: task.name,
@@ -159,6 +165,7 @@ function toClusterTask(
       address: agent === undefined ? null : agent.pid.replace(/^.*@/, ""),
     },
     state: task.state,
+    ...(killCause && { killCause }),
     since: last === undefined ? null : `${new Date(last.timestamp * 1_000).toISOString().slice(0, 19)}Z`,
     ports: portsOf(task),
     ...(task.resources.gpus ? { gpus: Number(task.resources.gpus) } : {}),

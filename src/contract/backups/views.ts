@@ -1,4 +1,6 @@
 // The responses of the backup endpoints. Times are milliseconds since the epoch.
+
+import type { DescribedSkip } from "../../kernel/declarations/skips.ts";
 import type { BackupPolicy } from "../../kernel/volumes/backup-policy.ts";
 
 export const BACKUP_PATHS = {
@@ -109,6 +111,8 @@ export interface VolumeBackupStatus {
   readonly activity?: BackupActivity;
   /** Set if the last attempt failed. */
   readonly failure: { readonly at: number; readonly error: string } | null;
+  /** Why scheduled backups were not made. Omitted if all were. */
+  readonly skips?: readonly DescribedSkip[];
   /** Only in the response that starts a restore: the time of the backup's data, and its age on the leader's clock. */
   readonly chosenBackup?: { readonly at: number; readonly ageMs: number };
   readonly restore: {

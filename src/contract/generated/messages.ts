@@ -2324,6 +2324,8 @@ export interface SchedulerCallKill {
   readonly agent_id?: AgentID;
   readonly kill_policy?: KillPolicy;
   readonly restart?: SchedulerCallKillRestart;
+  readonly cause?: string;
+  readonly detail?: string;
 }
 
 export interface SchedulerCallKillRestart {

@@ -2060,6 +2060,8 @@ export const messageRows: Readonly<Record<string, MessageRow>> = {
     ["agent_id", 2, "optional", "AgentID"],
     ["kill_policy", 3, "optional", "KillPolicy"],
     ["restart", 1001, "optional", "SchedulerCallKillRestart"],
+    ["cause", 1002, "optional", "string"],
+    ["detail", 1003, "optional", "string"],
   ]],
   SchedulerCallKillRestart: ["mesos.v1.scheduler.Call.Kill.Restart", [
     ["resources", 1, "repeated", "Resource"],

@@ -62,7 +62,7 @@ export function removeWorkload(step: Step, path: string): boolean {
   if (workload === undefined) return false;
   workload.replacing = 0;
   for (const task of workload.tasks.values()) {
-    killTask(step, workload, task);
+    killTask(step, workload, task, "deleted");
     save(step, { kind: "task", path, index: task.index, value: undefined });
   }
   save(step, { kind: "progress", path, value: undefined });

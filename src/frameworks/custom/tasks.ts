@@ -1,6 +1,7 @@
 // Follows the tasks of a user's framework: status updates, kills, and adoption after a restore.
 
 import type { TaskStatus } from "../../contract/types.ts";
+import type { KillCause } from "../../kernel/declarations/kill-cause.ts";
 import { isAtNamespaceLimit, taskEndOf } from "../../kernel/declarations/launch-failure.ts";
 import type { Random } from "../../kernel/ports.ts";
 import { randomUuid } from "../../kernel/random.ts";
@@ -55,17 +56,30 @@ export function handleStatus(step: Step, status: TaskStatus): void {
   });
 }
 
-export function killTask(step: Step, workload: WorkloadRecord, task: TaskRecord): void {
+export function killTask(step: Step, workload: WorkloadRecord, task: TaskRecord, cause?: KillCause): void {
   if (task.isKilled || hasEnded(task)) return;
   saveTask(step, workload, { ...task, isKilled: true });
-  sendKill(step, refOf(task));
+  sendKill(step, refOf(task), cause);
 }
 
-function sendKill({ state: { kills, workloads }, actions, nowMs }: Step, task: TaskRef): void {
-  const { replacing = 0 } = workloads.get(parseTaskId(task.taskId).path) ?? {};
-  actions.push({ kind: "kill", ...task, ...(replacing > 0 && { restart: {} }) });
+function sendKill(
+  { state: { kills, workloads }, actions, nowMs }: Step,
+  task: TaskRef,
+  cause?: KillCause,
+): void {
+  const workload = workloads.get(parseTaskId(task.taskId).path);
+  const { replacing = 0 } = workload ?? {};
+  const reason = { cause: cause ?? killCauseIn(workload, task) };
+  actions.push({ kind: "kill", ...task, reason, ...(replacing > 0 && { restart: {} }) });
   kills.delete(task.taskId);
   kills.set(task.taskId, { task, dueMs: nowMs + TASK_RETRY_MS });
+}
+
+function killCauseIn(workload: WorkloadRecord | undefined, { taskId }: TaskRef): KillCause {
+  if (workload === undefined) return "deleted";
+  const task = workload.tasks.get(parseTaskId(taskId).index);
+  if (task?.id !== taskId || hasEnded(task)) return "superseded";
+  return task.version === workload.definition.version ? "framework" : "update";
 }
 
 export function repeatKills(step: Step): void {

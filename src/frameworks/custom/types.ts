@@ -1,5 +1,5 @@
 // The public types of `tepui/framework`: what a user's core receives and returns.
-import type { Demand, EndCause, TaskRequest, VolumeRequest } from "../sdk/index.ts";
+import type { Demand, EndCause, KillCause, TaskRequest, VolumeRequest } from "../sdk/index.ts";
 
 /**
  * The logic of a framework. Its functions must be pure: synchronous, and without I/O, clocks or changes to their
@@ -93,6 +93,8 @@ export interface Task {
   readonly message?: string;
   /** Once it has ended: why, if its last status update has a code. */
   readonly cause?: EndCause;
+  /** Why it was killed, if it was. */
+  readonly killCause?: KillCause;
   /** Once its command has exited: the exit code, as a shell reports it. */
   readonly exitCode?: number;
 }

@@ -15,7 +15,7 @@ export function failureCause(
       readonly message: string;
       readonly neverStarted?: boolean;
     },
-  details: Pick<FailureCause, "restarts" | "nextAttemptAt" | "task">,
+  details: Pick<FailureCause, "restarts" | "nextAttemptAt" | "task" | "earlierHosts">,
 ): FailureCause {
   const { state, message, neverStarted } = failure;
   const launchFailure = launchFailureCode(failure);

@@ -46,7 +46,12 @@ const LABELS: Readonly<Record<Cause["kind"], string>> = {
   "waiting-for-offer": "waiting for an offer",
 };
 
-const KIND_NAMES = { service: "Service", job: "Job", container: "Container" } as const;
+const KIND_NAMES = {
+  service: "Service",
+  job: "Job",
+  container: "Container",
+  kubernetes: "Kubernetes cluster",
+} as const;
 
 export function describeDiagnosis(diagnosis: Diagnosis): DiagnosisReport {
   const { kind, name, wanted, running } = diagnosis;
@@ -56,7 +61,8 @@ export function describeDiagnosis(diagnosis: Diagnosis): DiagnosisReport {
     text: formatCause(cause),
   }));
   const counts = formatCounts(running, wanted);
-  const verdict = causes.length === 0 ? ", no problem found" : "";
+  // The diagnosis of a Kubernetes cluster has only skips.
+  const verdict = causes.length === 0 && kind !== "kubernetes" ? ", no problem found" : "";
   return {
     ...diagnosis,
     causes,
@@ -89,7 +95,12 @@ export function causeLine(cause: DescribedCause): string {
   return `${displayLabel(cause)}: ${cause.text}`;
 }
 
-export function reportLines({ summary, causes, autoscaling = [] }: DiagnosisReport): readonly string[] {
+export function reportLines({
+  summary,
+  causes,
+  autoscaling = [],
+  skips = [],
+}: DiagnosisReport): readonly string[] {
   return [
     summary,
     ...causes
@@ -98,6 +109,7 @@ export function reportLines({ summary, causes, autoscaling = [] }: DiagnosisRepo
         `  ${causeLine(cause)}`,
         ...("details" in cause ? cause.details : []).map((detail) => `    ${detail}`),
       ]),
+    ...skips.map(({ text }) => `  ${text}`),
     ...autoscaling.map((line) => `  autoscaling: ${line}`),
   ];
 }
@@ -142,9 +154,10 @@ function formatCause(cause: Cause): string {
   }
 }
 
-function formatFailure({ message, restarts, nextAttemptAt, task }: FailureCause): string {
+function formatFailure({ message, restarts, nextAttemptAt, task, earlierHosts }: FailureCause): string {
   const next = nextAttemptAt === null ? "" : `; next attempt at ${timeText(nextAttemptAt)}`;
-  return `${message} (on ${task.host}); ${formatRestarts(restarts)}${next}`;
+  const earlier = earlierHosts === undefined ? "" : `; earlier failures on ${earlierHosts.join(", ")}`;
+  return `${message} (on ${task.host}${earlier}); ${formatRestarts(restarts)}${next}`;
 }
 
 function formatRestarts(restarts: number): string {

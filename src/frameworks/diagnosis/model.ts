@@ -2,10 +2,12 @@
 // Times are wall-clock milliseconds.
 
 import type { EndCause } from "../../kernel/declarations/launch-failure.ts";
+import type { DescribedSkip } from "../../kernel/declarations/skips.ts";
 import type { AbsentAgent, WaitReason } from "../../placement/reason.ts";
+import { CAUSES_PER_KIND_MAX } from "./limits.ts";
 
 export interface Diagnosis {
-  readonly kind: "service" | "job" | "container";
+  readonly kind: "service" | "job" | "container" | "kubernetes";
   readonly name: string;
   /** The desired instance count. Null for jobs, containers, and for services that run on every agent. */
   readonly wanted: number | null;
@@ -15,6 +17,8 @@ export interface Diagnosis {
   readonly causes: readonly Cause[];
   /** For an autoscaled service: its policy, why it holds the count, and its latest decisions. */
   readonly autoscaling?: readonly string[];
+  /** What its scheduler and the master have recently decided not to do. Omitted if there is nothing. */
+  readonly skips?: readonly DescribedSkip[];
 }
 
 export type Cause = FailureCause | InstanceCause | SchedulerCause | WaitReason;
@@ -31,6 +35,8 @@ export interface FailureCause {
   readonly nextAttemptAt: number | null;
   /** The last task that failed. Its stderr is on its agent. */
   readonly task: { readonly id: string; readonly agentId: string; readonly host: string };
+  /** The latest agents of the earlier failures, unless all were on the agent of `task`. */
+  readonly earlierHosts?: readonly string[];
 }
 
 export type InstanceCause =
@@ -91,5 +97,17 @@ export function isPrimary(cause: Cause): boolean {
 export function relevantCauses(causes: readonly Cause[]): readonly Cause[] {
   const real = causes.filter((cause) => !isTransient(cause));
   const candidates = real.length > 0 ? real : causes;
-  return candidates.filter(({ kind }, at) => candidates.findIndex((other) => other.kind === kind) === at);
+  const seen = new Map<Cause["kind"], Set<string>>();
+  return candidates.filter((cause) => {
+    const variants = seen.get(cause.kind) ?? new Set();
+    if (variants.size >= CAUSES_PER_KIND_MAX || variants.has(variantOf(cause))) return false;
+    seen.set(cause.kind, variants.add(variantOf(cause)));
+    return true;
+  });
+}
+
+/** Causes of one kind differ if they are on different agents, or are different failures. */
+function variantOf(cause: Cause): string {
+  if ("agent" in cause) return cause.agent.id;
+  return "task" in cause ? `${cause.task.agentId} ${cause.message}` : "";
 }

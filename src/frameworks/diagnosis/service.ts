@@ -111,7 +111,8 @@ function failureCauses(service: ServiceRecords, live: readonly Instance[]): read
     return [{ kind: "health-check", check: healthCheckText(spec), message, restarts: count }];
   const nextAttemptAt = isWaiting ? (delay?.until ?? null) : null;
   const restarts = count - Number(isWaiting || outcome !== undefined);
-  const cause = failureCause(failure, { restarts, nextAttemptAt, task: { id, agentId, host } });
+  const earlier = streak?.hosts && { earlierHosts: streak.hosts };
+  const cause = failureCause(failure, { restarts, nextAttemptAt, task: { id, agentId, host }, ...earlier });
   // A running instance may crash again, but it proves that the launch works now.
   return cause.kind !== "crash-loop" && hasLaunched(service, live) ? [] : [cause];
 }

@@ -1,6 +1,7 @@
 // Assembles one Kubernetes cluster for the framework runtime: storage, certificates, scheduling, volumes and names.
 
 import type { Socket } from "node:net";
+import type { Skip } from "../../kernel/declarations/skips.ts";
 import type { RuntimePorts } from "../runtime/core.ts";
 import { describeRecord, RecordError } from "../runtime/records/codec.ts";
 import type { BuiltInFramework, Recovered, Term } from "../runtime/runner.ts";
@@ -40,6 +41,7 @@ export interface ActiveCluster {
   update(spec: ClusterSpec): void;
   status(): ClusterStatus;
   pendingPods(): PendingPods;
+  skips(): readonly Skip[];
   nodeAgents(): readonly string[];
   kubeconfig(user: KubeconfigUser, gateway: string): Promise<IssuedKubeconfig>;
 }
@@ -165,6 +167,7 @@ async function recover(context: TermContext): Promise<Recovered<ActiveCluster>> 
         return { ...status, reason: reasons.filter(Boolean).join("; ") || null };
       },
       pendingPods: () => driver.pendingPods(),
+      skips: () => driver.skips(),
       nodeAgents: () => driver.status().nodes.map(({ agentId }) => agentId),
       async kubeconfig({ principal, holder }, gateway) {
         const group = holder && (await grants.add(holder, clock.wallMs()));

@@ -2,6 +2,7 @@
 
 import type { VolumeListing } from "../../contract/named-volumes.ts";
 import type { InverseOffer, Offer, OfferOperation, TaskStatus } from "../../contract/types.ts";
+import type { KillReason } from "../../kernel/declarations/kill-cause.ts";
 import type { Random } from "../../kernel/ports.ts";
 import type { UserRequest } from "../../kernel/user-request.ts";
 import type { Demand, DisruptionBudgets, PreemptionNotice } from "../sdk/scheduler/demand.ts";
@@ -101,6 +102,8 @@ export type SchedulerAction =
   /** Without `graceSeconds`, the task's own kill policy applies. `restart` has the scalars of its replacement, if it gets one. */
   | ({
       readonly kind: "kill";
+      /** Required, so that no kill is left unexplained by accident. */
+      readonly reason: KillReason;
       readonly graceSeconds?: number;
       readonly restart?: Readonly<Record<string, number>>;
       /** The agent of the replacement, if it cannot run on the task's own. */

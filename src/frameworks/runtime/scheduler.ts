@@ -167,6 +167,7 @@ export class Scheduler {
           kill: {
             ...toTaskIds(action),
             ...toKillPolicy(action),
+            ...action.reason,
             ...killRestartField(action.restart, action.restartOn),
           },
         });

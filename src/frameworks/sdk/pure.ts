@@ -2,6 +2,7 @@
 
 export type { AdmissionRequest, AdmissionVerdict } from "../../contract/admission/api.ts";
 export type { Declaration } from "../../kernel/declarations/entry.ts";
+export type { KillCause, KillReason } from "../../kernel/declarations/kill-cause.ts";
 export {
   type EndCause,
   isAtNamespaceLimit,

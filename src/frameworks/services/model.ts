@@ -2,7 +2,9 @@
 // the CLI read it.
 
 import type { Offer } from "../../contract/types.ts";
+import type { KillReason } from "../../kernel/declarations/kill-cause.ts";
 import type { LaunchFailureCode, TaskEnd } from "../../kernel/declarations/launch-failure.ts";
+import type { Skip } from "../../kernel/declarations/skips.ts";
 import type { Skewed } from "../runtime/steady-time.ts";
 import type { PathId } from "../shared/definitions/types.ts";
 import type { Place } from "../shared/placement/place.ts";
@@ -144,6 +146,8 @@ export interface InstanceTask extends TaskEnd {
   readonly isReady?: boolean;
   /** Adopted after a restore. It runs a version that was lost, which may differ from the instance's. */
   readonly isVersionLost?: true;
+  /** Why the scheduler kills it. The KILL may be sent later, or by the next leader. */
+  readonly kill?: KillReason;
 }
 
 export interface IpAddress {
@@ -219,6 +223,11 @@ export interface TaskFailure extends Skewed, TaskEnd {
   readonly launchFailure?: LaunchFailureCode;
   readonly specVersion: string;
   readonly at: number;
+}
+
+/** What the scheduler has decided not to do for a run spec. */
+export interface Skips {
+  readonly skips: readonly Skip[];
 }
 
 /** The state of a run spec's autoscaling. */

@@ -2,6 +2,7 @@
 
 import { formatMember, type MemberRef } from "../../access/namespaces.ts";
 import { describeEvent } from "../../debugger/index.ts";
+import { skipAt } from "../../kernel/declarations/skips.ts";
 import { familiarName, shortId } from "../../kernel/images/short-names.ts";
 import { namespacesOfOwner } from "../../kernel/namespaced-names.ts";
 import { isBuiltInPrincipal } from "../../state/built-in/principal.ts";
@@ -10,6 +11,7 @@ import { auditSubjects } from "../../state/evolve/audit-log.ts";
 import { CONDITION_PREDICATES } from "../../state/health/conditions.ts";
 import type { ClusterState, MachineId } from "../../state/model.ts";
 import type { MarkContent, Subject } from "./model.ts";
+import { skipContent } from "./skip-marks.ts";
 import { atPath, hostOf, ownedFramework } from "./subjects.ts";
 
 /** The defaults are those of an operator's action. */
@@ -23,6 +25,7 @@ export function clusterMark(event: Event, state: ClusterState): MarkContent | nu
     frameworkContent(event, state) ??
     policyContent(event, state) ??
     storageContent(event) ??
+    skippedContent(event) ??
     otherAction(event, state);
   if (content === null) return null;
   const access = { kind: event.kind, about: auditSubjects(event) ?? [] };
@@ -206,6 +209,15 @@ function storageContent(event: Event): Content | null {
       return imageContent(event, event.id, "removed");
     case "VolumeRestored":
       return volumeContent(event.name, "restored from a backup");
+    case "VolumeBackupFinished":
+      return "error" in event.outcome
+        ? {
+            ...volumeContent(event.name, "backup failed"),
+            kind: "failure",
+            severity: "warning",
+            detail: event.outcome.error,
+          }
+        : null;
     case "VolumeRestoreFailed":
       return { ...volumeContent(event.name, "not restored"), detail: event.error };
     case "VolumeCreated":
@@ -215,6 +227,18 @@ function storageContent(event: Event): Content | null {
     default:
       return null;
   }
+}
+
+function skippedContent(event: Event): Content | null {
+  if (event.kind !== "ActionSkipped") return null;
+  const content = skipContent(skipAt(0, event.reason, event.about));
+  if (event.volume !== undefined) return { ...volumeContent(event.volume.name, content.action), ...content };
+  // Whoever may see that agents have disconnected may see why nothing follows.
+  return {
+    subject: named("master", "", "The leader"),
+    access: { kind: "AgentDisconnected", about: [] },
+    ...content,
+  };
 }
 
 function imageContent(

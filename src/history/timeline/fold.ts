@@ -1,8 +1,10 @@
 // Folds repeated and related marks into one. All lists are newest first.
+
 import { groupBy } from "../../kernel/lists.ts";
 import { formatCount } from "../../kernel/text/format-count.ts";
 import { MARK_NAMES_MAX } from "../limits.ts";
 import { countOf, type Mark } from "./model.ts";
+import { combineDetails, hostsText } from "./tallies.ts";
 
 /** Longer than the longest default backoff of a crashing service. */
 export const REPEAT_GAP_MS = 15 * 60_000;
@@ -44,7 +46,7 @@ function compactMarks(marks: readonly Mark[]): readonly Mark[] {
   const keyOf = (mark: Mark): string => {
     const { action, by, access, restricted, outage, subject } = mark;
     const owner = subject.type === "task" ? parentKey(mark) : subject.id;
-    return JSON.stringify([subject.type, owner, action, by, access, restricted?.access, outage]);
+    return JSON.stringify([subject.type, owner, action, by, access, restricted, outage]);
   };
   return groupRuns(marks, keyOf, BURST_GAP_MS).map((group) => {
     const { parent, ...merged } = merge(group);
@@ -83,7 +85,7 @@ function merge(group: Group): Mark {
   const count = group.reduce((sum, mark) => sum + countOf(mark), 0);
   const first = group.map(firstOf).reduce((a, b) => (b.index < a.index ? b : a));
   const names = [...new Set(group.flatMap((mark) => mark.names ?? []))].slice(0, MARK_NAMES_MAX);
-  return { ...newest, names, repeats: { count, first } };
+  return { ...newest, ...combineDetails(group, count), names, repeats: { count, first } };
 }
 
 /** The workloads that a framework declares have its id and their own names. */
@@ -106,7 +108,8 @@ function mergeBurst(group: Group): Mark {
   const { subject, parent, action } = merged;
   const objects = formatCount(countSubjects(group), subject.type);
   const count = countOf(merged) > countSubjects(group) ? countOf(merged) : 1;
-  const detail = listNames([...new Set(group.map((mark) => mark.subject.name))]);
+  const names = listNames([...new Set(group.map((mark) => mark.subject.name))]);
+  const detail = [names, hostsText(group)].filter(Boolean).join("; ");
   const line = { ...merged, repeats: { count, first: firstOf(merged) }, detail };
   if (parent !== undefined)
     return { ...line, subject: parent, action: `${objects} ${action.replace(`${subject.type} `, "")}` };

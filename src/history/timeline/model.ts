@@ -1,7 +1,7 @@
 // A mark is one notable change, in the terms that users have for it. The timeline and the time slider show marks.
 import type { MarkAccess } from "../../state/visibility/mark-access.ts";
 
-/** `order` is any other action of an operator or a user. */
+/** `skip` is a decision not to act. `order` is any other action of an operator or a user. */
 export type MarkKind =
   | "election"
   | "agent"
@@ -11,6 +11,7 @@ export type MarkKind =
   | "job"
   | "container"
   | "preemption"
+  | "skip"
   | "order";
 
 export interface Subject {
@@ -45,6 +46,10 @@ export interface MarkContent {
   readonly action: string;
   readonly by?: string | undefined;
   readonly detail?: string | undefined;
+  /** Where a task failed. A folded line counts the failures on each host. */
+  readonly host?: string | undefined;
+  /** How often it happened, if one event records it more than once. */
+  readonly times?: number;
   /** Replaces `detail` for a user who also has this access. */
   readonly restricted?: { readonly detail: string; readonly access: MarkAccess };
   /** Further names by which a search finds the mark, such as a task id and a hostname. */
@@ -65,12 +70,17 @@ export interface LogPosition {
 export interface Mark extends MarkContent, LogPosition {
   /** Set if the mark stands for several. Its own position is that of the newest. */
   readonly repeats?: { readonly count: number; readonly first: LogPosition };
+  /** Set if the marks that it stands for differ in their details or hosts. */
+  readonly tallies?: Readonly<Record<"detail" | "host", Tally>> & { readonly latest: string | undefined };
 }
+
+/** The most frequent values, each with its count. */
+export type Tally = readonly (readonly [value: string, count: number])[];
 
 export function markText({ subject, action, by }: MarkContent): string {
   return `${subject.name} ${action}${by === undefined ? "" : ` by ${by}`}`;
 }
 
-export function countOf({ repeats }: Mark): number {
-  return repeats?.count ?? 1;
+export function countOf({ repeats, times = 1 }: Mark): number {
+  return repeats?.count ?? times;
 }

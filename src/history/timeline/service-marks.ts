@@ -5,7 +5,9 @@ import { SERVICES_RECORDS } from "../../frameworks/services/store/records.ts";
 import { isDeepEqual } from "../../kernel/deep-equal.ts";
 import { asId } from "../../kernel/ids.ts";
 import { formatCount } from "../../kernel/text/format-count.ts";
+import { failureMarks } from "./failure-marks.ts";
 import type { MarkContent } from "./model.ts";
+import { skipMarks } from "./skip-marks.ts";
 import type { KeyChange, StoreChange } from "./store-change.ts";
 import { atPath } from "./subjects.ts";
 
@@ -28,7 +30,8 @@ export function serviceMarks(change: StoreChange): readonly MarkContent[] {
   return [
     ...change.changes("wanted/").map((each) => versionMark(change, each, versionName)),
     ...change.changes("autoscaler/").flatMap((each) => autoscalingMark(each) ?? []),
-    ...change.changes("failure/").flatMap((each) => failureMark(each) ?? []),
+    ...failureMarks(change),
+    ...skipMarks(change.changes("skips/"), SERVICES_RECORDS.skips, (id) => atPath("service", id)),
     ...change.changes("instance/").flatMap((each) => replacementMark(change, each) ?? []),
     ...change.changes("deployment/").flatMap((each) => completionMarks(change, each)),
   ];
@@ -103,30 +106,6 @@ function fieldText(field: string, old: Definition, next: Definition): string {
   if (field === "container" && oldImage !== image) return `image ${oldImage ?? "none"} → ${image ?? "none"}`;
   const isNumber = typeof old[field] === "number" && typeof next[field] === "number";
   return isNumber ? `${field} ${old[field]} → ${next[field]}` : `${field} changed`;
-}
-
-/** The other states are the agent's fault, and have a mark of their own. */
-const FAILURES = new Map([
-  ["TASK_FAILED", "crashed"],
-  ["TASK_ERROR", "failed to launch"],
-  ["TASK_FINISHED", "exited"],
-  ["TASK_KILLED", "failed its health check"],
-]);
-
-function failureMark({ id, before, after }: KeyChange): MarkContent | null {
-  const failure = tryDecode(SERVICES_RECORDS.failure, after);
-  const action = FAILURES.get(failure?.state ?? "");
-  if (failure === undefined || action === undefined) return null;
-  if (tryDecode(SERVICES_RECORDS.failure, before)?.taskId === failure.taskId) return null;
-  const { taskId, agentId, host, message, neverStarted } = failure;
-  return {
-    ...atPath("service", id),
-    kind: "failure",
-    severity: "critical",
-    action: neverStarted === true ? "failed to start" : action,
-    detail: `on ${host}${message ? `: ${message}` : ""}`,
-    names: [taskId, agentId, host],
-  };
 }
 
 /** The scheduler replaces an instance when it stops counting it. */

@@ -20,6 +20,8 @@ export function taskMark(event: Event, state: ClusterState): MarkContent | null 
       return victimMark(event, state);
     case "PreemptionStarted":
       return preemptorMark(event, state);
+    case "PreemptionBackedOff":
+      return backoffMark(event, state);
     default:
       return null;
   }
@@ -49,7 +51,7 @@ function failureMark(event: EventOf<"TaskStatusUpdated">, state: ClusterState): 
   if (isFailed && (type === "service" || type === "container")) return null;
   const outcome = isFailed ? "failed" : "lost";
   const action = type === "task" ? outcome : `task ${outcome}`;
-  return { ...content, kind: "failure", severity: "critical", action, detail: `on ${host}` };
+  return { ...content, kind: "failure", severity: "critical", action, host, detail: `on ${host}` };
 }
 
 function lossMark(event: EventOf<"TaskUnreachable">, state: ClusterState): MarkContent | null {
@@ -79,6 +81,7 @@ function victimMark(event: EventOf<"TaskKillRequested">, state: ClusterState): M
     severity: "warning",
     action: found.content.subject.type === "task" ? "preempted" : "task preempted",
     detail: detail(true),
+    host: found.host,
     ...(access === undefined ? {} : { restricted: { detail: detail(false), access } }),
   };
 }
@@ -93,6 +96,12 @@ function preemptorMark(
   const detail = `${formatCount(count, "task")} on ${hostOf(state, preemption.agentId)}`;
   const names = [preemption.role];
   return { ...owner, kind: "preemption", severity: "neutral", action: "started a preemption", detail, names };
+}
+
+function backoffMark({ backoff }: EventOf<"PreemptionBackedOff">, state: ClusterState): MarkContent | null {
+  const owner = ownerOfWork(state, { ...backoff, name: backoff.name ?? "" });
+  const action = "preempts no further tasks for a while, because its launch failed";
+  return owner === undefined ? null : { ...owner, kind: "skip", severity: "warning", action };
 }
 
 /** The services and jobs name their demand after the service's path or the job's id. */

@@ -5,8 +5,9 @@ import { JOBS_RECORDS } from "../../frameworks/jobs/core/records.ts";
 import { REGISTRY_RECORDS } from "../../frameworks/kubernetes/records/registry.ts";
 import { tryDecode } from "../../frameworks/runtime/records/codec.ts";
 import type { MarkContent } from "./model.ts";
+import { skipMarks } from "./skip-marks.ts";
 import type { KeyChange, StoreChange } from "./store-change.ts";
-import { atPath, ownedContainer, ownedJob } from "./subjects.ts";
+import { atPath, type Owned, ownedContainer, ownedJob } from "./subjects.ts";
 
 type Content = Pick<MarkContent, "action"> & Partial<MarkContent>;
 
@@ -19,7 +20,11 @@ export function jobMarks(change: StoreChange): readonly MarkContent[] {
       action: `job ${after === undefined ? "deleted" : before === undefined ? "created" : "changed"}`,
     }),
   );
-  return [...definitions, ...change.changes("run/").flatMap((each) => runMark(each) ?? [])];
+  return [
+    ...definitions,
+    ...change.changes("run/").flatMap((each) => runMark(each) ?? []),
+    ...skipMarks(change.changes("progress/"), JOBS_RECORDS.progress, ownedJob),
+  ];
 }
 
 const CAUSES = { request: "", schedule: " on schedule", dependencies: " after its dependencies" } as const;
@@ -45,6 +50,14 @@ function runMark({ id, before, after }: KeyChange): MarkContent | null {
 }
 
 export function containerMarks(change: StoreChange): readonly MarkContent[] {
+  const ownerOf = (id: string, container: StoredState) => ownedContainer(id, container, undefined);
+  return [
+    ...lifecycleMarks(change),
+    ...skipMarks(change.changes("container-state/"), CONTAINER_RECORDS["container-state"], ownerOf),
+  ];
+}
+
+function lifecycleMarks(change: StoreChange): readonly MarkContent[] {
   return change.changes("container-state/").flatMap(({ id, before, after }) => {
     const [old, next] = [
       tryDecode(CONTAINER_RECORDS["container-state"], before),
@@ -92,19 +105,36 @@ function exitContent(
 }
 
 export function kubernetesMarks(change: StoreChange): readonly MarkContent[] {
+  const ownerOf = (name: string) => {
+    const cluster = tryDecode(REGISTRY_RECORDS.cluster, change.after(`cluster/${name}`));
+    return cluster && ownedCluster(cluster.spec);
+  };
+  return [
+    ...clusterSpecMarks(change),
+    ...skipMarks(change.changes("summary/"), REGISTRY_RECORDS.summary, ownerOf),
+  ];
+}
+
+function ownedCluster({ name, role }: { readonly name: string; readonly role: string }): Owned {
+  const path = role === "*" ? name : `/${role}/${name}`;
+  return {
+    subject: atPath("kubernetes", path).subject,
+    access: atPath("kubernetes", role === "*" ? "/" : path).access,
+  };
+}
+
+function clusterSpecMarks(change: StoreChange): readonly MarkContent[] {
   return change.changes("cluster/").flatMap(({ before, after }) => {
     const [old, next] = [
       tryDecode(REGISTRY_RECORDS.cluster, before),
       tryDecode(REGISTRY_RECORDS.cluster, after),
     ];
     if (next === undefined) return [];
-    const { name, role, generation } = next.spec;
-    const path = role === "*" ? name : `/${role}/${name}`;
+    const { generation } = next.spec;
     const changed = generation === old?.spec.generation ? "scaled" : "upgraded";
     const verb = old === undefined ? "created" : next.deletion === undefined ? changed : "deleted";
     return {
-      subject: atPath("kubernetes", path).subject,
-      access: atPath("kubernetes", role === "*" ? "/" : path).access,
+      ...ownedCluster(next.spec),
       kind: "deployment",
       severity: "neutral",
       action: `Kubernetes ${verb}`,

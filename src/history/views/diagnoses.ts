@@ -16,9 +16,11 @@ import { findBuiltInStore } from "../../state/built-in/principal.ts";
 import { claimConflicts } from "../../state/claims/conflicts.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { mountedVolumes } from "./pool/container-records.ts";
+import { clusterDiagnoses } from "./pool/kubernetes.ts";
 import { withVolumeCauses } from "./pool/volume-causes.ts";
 import { preemptionDiagnoser } from "./preemption-causes.ts";
 import { createDiagnosisEnvironment } from "./queue/environment.ts";
+import { withSkips } from "./skips.ts";
 import { type Inflate, readRecord, readRecords } from "./store-records.ts";
 import { unreadableDiagnoser } from "./unreadable-records.ts";
 
@@ -36,7 +38,7 @@ export function serviceDiagnoser(state: ClusterState, inflate: Inflate, wallMs?:
     new Map(readRecords(state, "marathon", prefix, inflate));
   const [specs, desiredVersions] = [read("spec/"), read("wanted/")];
   const [failures, delays] = [read("failure/"), read("delay/")];
-  const autoscalers = read("autoscaler/");
+  const [autoscalers, skips] = [read("autoscaler/"), read("skips/")];
   const instances = groupBy(read("instance/").values(), ({ specId }) => specId);
   const deployments = new Map<string, StoredDeployment>();
   for (const deployment of read("deployment/").values())
@@ -55,7 +57,9 @@ export function serviceDiagnoser(state: ClusterState, inflate: Inflate, wallMs?:
     );
     const autoscaler = autoscalers.get(id);
     const autoscaling = autoscaler && { autoscaling: autoscalingLines(autoscaler) };
-    const withVolumes = withVolumeCauses(state, withPreemption(diagnosis), volumeRequestsOf(spec), wallMs);
+    const volumes = volumeRequestsOf(spec);
+    const own = withSkips(state, withPreemption(diagnosis), skips.get(id)?.skips, volumes);
+    const withVolumes = withVolumeCauses(state, own, volumes, wallMs);
     return describeDiagnosis({ ...withConflicts(withVolumes, id), ...autoscaling });
   };
   const awaitedBy = new Map<object, readonly string[]>();
@@ -138,9 +142,9 @@ export function jobDiagnosis(
   const diagnosis = diagnoseJob(id, runs, last, createDiagnosisEnvironment(state, "jobs"));
   const { work } = runs[0]?.run ?? last ?? {};
   const volumes = work === undefined ? [] : volumeRequestsOfJob(id, work);
-  const report = describeDiagnosis(
-    withVolumeCauses(state, preemptionDiagnoser(state, "jobs")(diagnosis), volumes, wallMs),
-  );
+  const skips = readRecord(state, "jobs", `progress/${id}`, inflate)?.skips;
+  const own = withSkips(state, preemptionDiagnoser(state, "jobs")(diagnosis), skips, volumes);
+  const report = describeDiagnosis(withVolumeCauses(state, own, volumes, wallMs));
   return unreadableDiagnoser(state, "jobs")(id, report, report);
 }
 
@@ -168,7 +172,8 @@ function containerDiagnoses(
           home !== undefined && absence({ ...home, host: home.hostname })?.state === "unreachable",
       });
       const diagnosis = withVolumeCauses(state, withConflicts(own, pathOf(each, id)), volumes, wallMs);
-      return orUnreadable(each.namespace, diagnosis, describeDiagnosis(diagnosis)) ?? [];
+      const report = describeDiagnosis(withSkips(state, diagnosis, each.skips, volumes));
+      return orUnreadable(each.namespace, diagnosis, report) ?? [];
     });
 }
 
@@ -193,5 +198,9 @@ export function diagnoseByName(
   }
   const both = [diagnose(path), jobDiagnosis(state, name, inflate, wallMs)];
   const containers = containerDiagnoses(state, (each) => each === path, inflate, wallMs);
-  return [...both.filter((each) => each !== undefined), ...containers];
+  return [
+    ...both.filter((each) => each !== undefined),
+    ...containers,
+    ...clusterDiagnoses(state, name).map(describeDiagnosis),
+  ];
 }

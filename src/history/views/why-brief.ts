@@ -4,6 +4,7 @@
 import { type AgentVerdict, type Resources, scalarOf } from "../../allocator/index.ts";
 import { scalarResources } from "../../frameworks/sdk/placement/needs.ts";
 import { asId, type Millis } from "../../kernel/ids.ts";
+import type { DecodeMessage } from "../../state/declarations/kills.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { visibleDemands } from "../../state/scheduling/reports/report.ts";
 import { victimText } from "../../state/scheduling/reports/report-text.ts";
@@ -29,13 +30,14 @@ export function whyBrief(
   subject: WhySubject,
   requested: Resources | null,
   formatVerdict: AgentVerdictFormatter,
+  decode?: DecodeMessage,
 ): object | null {
   const framework = state.frameworks.get(subject.frameworkId);
   const declared =
     "taskId" in subject || visibleDemands(state, subject.frameworkId).length > 0
       ? null
       : toResources(toResourceRequest(framework?.spec.minimums?.[0]?.minimum));
-  const report = why(state, now, subject, requested ?? declared);
+  const report = why(state, now, subject, requested ?? declared, decode);
   if (report === null) return null;
   const needs = amountsOf(report.wanted);
   const counts: Partial<Record<AgentVerdict["verdict"]["kind"], number>> = {};

@@ -68,9 +68,8 @@ function describeTask({ task, at }: Report): string[] {
   const where = task.hostname ?? task.agentId;
   const lines = [
     `Task ${task.id} is ${task.state} on ${where}, launched ${formatSpan(at - task.launchedAt)} ago: ${task.resources}.`,
+    ...endLines(task),
   ];
-  if (task.message !== undefined) lines.push(`  it ended with: ${task.message}`);
-  if (task.wasDrained) lines.push("  it was killed because its agent was drained or shut down");
   if (task.workload !== undefined)
     lines.push(`  it belongs to the ${task.workload.kind} ${task.workload.path}`);
   if (task.readiness !== undefined)
@@ -79,11 +78,28 @@ function describeTask({ task, at }: Report): string[] {
   if (task.agentConnection !== "connected") lines.push(`  its agent is ${task.agentConnection}`);
   for (const problem of task.volumeProblems ?? []) lines.push(`  ${problem}`);
   if (task.preempted !== undefined) lines.push(`  it ${victimText(task.preempted)}`);
-  else if (task.killAsked) lines.push("  its framework has requested a kill");
+  else if (task.killAsked && task.kill === undefined) lines.push("  its framework has requested a kill");
   if (task.unacknowledged !== null) {
     lines.push(`  its framework has not acknowledged ${task.unacknowledged}, which blocks later updates`);
   }
   return lines;
+}
+
+function endLines({
+  state,
+  kill,
+  message,
+  exitCode,
+  wasDrained,
+  preempted,
+}: NonNullable<Report["task"]>): string[] {
+  const ending = message === undefined ? [] : [`  it ended with: ${message}`];
+  // A preemption has a line of its own, and an older master reports only a drain.
+  if (kill === undefined || preempted !== undefined)
+    return wasDrained ? [...ending, "  it was killed because its agent was drained or shut down"] : ending;
+  const cause = `  it ${isTerminal(state) ? "was" : "is being"} killed because ${kill.text}`;
+  // The message of a killed command names only the signal.
+  return [cause, ...(exitCode === undefined ? ending : [`  its exit code was ${exitCode}`])];
 }
 
 function describePreemption({ demands = [], victims = [] }: Report): string[] {

@@ -1,5 +1,7 @@
 // Why a task ended or could not be launched. Its status carries codes in labels, so that no reader has to match its message.
+
 import { causeInMessage, exitCodeInMessage, launchFailureInMessage } from "../upgrade.ts";
+import { type KillCause, type KillSource, killCauseOf } from "./kill-cause.ts";
 
 export const LAUNCH_FAILURE_LABEL = "tepui.launch.failure";
 /** Earlier releases take any value of LAUNCH_FAILURE_LABEL for a failed launch, so the other causes have their own key. */
@@ -46,13 +48,13 @@ export interface TaskEnd {
   readonly cause?: EndCause;
   /** As a shell reports it: 128 plus the number of a signal. Omitted unless the agent saw the command exit. */
   readonly exitCode?: number;
+  /** Omitted if the task ended by itself. */
+  readonly killCause?: KillCause;
 }
 
-interface EndSource extends LaunchFailureSource {
+interface EndSource extends LaunchFailureSource, KillSource {
   readonly cause?: EndCause;
   readonly exitCode?: number | null;
-  readonly state?: string;
-  readonly reason?: string;
 }
 
 /** A TaskStatus, or a record of one. */
@@ -82,7 +84,12 @@ export function taskEndOf(status: EndSource): TaskEnd {
     | EndCause
     | undefined;
   const exitCode = Number(status.exitCode ?? labelOf(status, EXIT_CODE_LABEL) ?? exitCodeInMessage(message));
-  return { ...(cause && { cause }), ...(Number.isInteger(exitCode) && { exitCode }) };
+  const killCause = cause === "volume-moved" ? "volume-move" : killCauseOf(status);
+  return {
+    ...(cause && { cause }),
+    ...(Number.isInteger(exitCode) && { exitCode }),
+    ...(killCause && { killCause }),
+  };
 }
 
 /** Adds the codes to the labels of a status. A cause replaces an earlier one. */

@@ -21,6 +21,7 @@ import { automaticFormat } from "../../state/decide/format.ts";
 import { type Decision, decide } from "../../state/decide.ts";
 import type { Effect } from "../../state/effects.ts";
 import type { Event } from "../../state/events.ts";
+import { wouldRecordSkip } from "../../state/health/skips.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { type Policy, policyChanges } from "../../state/policy.ts";
 import { ELECTION_AGENT_WAIT_MS } from "../../state/scheduling/limits.ts";
@@ -296,7 +297,9 @@ export class LeaderTerm {
   }
 
   private recordDelayedRemovals(agents: number): void {
-    const { logger, settings } = this.options.master;
+    const { logger, settings, clock } = this.options.master;
+    const skip = { kind: "record-skip", reason: "removal-delayed" } as const;
+    if (agents > 0 && wouldRecordSkip(this.state(), skip, clock.wallMs())) this.submitInternal(skip);
     if (agents > 0 && this.delayedRemovals === 0)
       logger.warn("limiting the rate at which agents are marked unreachable; the masters may be cut off", {
         agents,

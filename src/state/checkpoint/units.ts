@@ -80,6 +80,7 @@ function headOf(state: ClusterState): unknown {
     digests,
     ...operatorsHead(state),
     ...(state.rateLimitedRemovalAt === undefined ? {} : { rateLimitedRemovalAt: state.rateLimitedRemovalAt }),
+    ...(state.skips === undefined ? {} : { skips: state.skips }),
     ...(state.backupRepository === undefined ? {} : { backupRepository: state.backupRepository }),
     ...(state.restore === undefined ? {} : { restore: state.restore }),
     ...(state.builtInPrincipal === undefined ? {} : { builtInPrincipal: state.builtInPrincipal }),

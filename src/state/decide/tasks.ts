@@ -3,9 +3,10 @@
 import type { Millis } from "../../kernel/ids.ts";
 import { pushAll } from "../../kernel/lists.ts";
 import type { Command, Context } from "../commands.ts";
+import { withKillReason } from "../declarations/kills.ts";
 import type { Effect } from "../effects.ts";
 import type { Event } from "../events.ts";
-import { PREEMPTION_SINCE } from "../format.ts";
+import { KILL_REASONS_SINCE, PREEMPTION_SINCE } from "../format.ts";
 import { findExecutor, findTask, isConnected } from "../lookups.ts";
 import type { ClusterState, Task } from "../model.ts";
 import { initializedVolumes } from "../named-volumes/launch.ts";
@@ -26,7 +27,7 @@ type CommandOf<Kind extends Command["kind"]> = Extract<Command, { kind: Kind }>;
  */
 export function decideKill(
   state: ClusterState,
-  { frameworkId, taskId, agentId, policy }: CommandOf<"kill">,
+  { frameworkId, taskId, agentId, policy, reason }: CommandOf<"kill">,
   { wall }: Context,
 ): Decision {
   const found = connectedFramework(state, frameworkId);
@@ -40,7 +41,10 @@ export function decideKill(
   if (!unreachable && isTerminal(task.state)) return dropped();
   const event = { kind: "TaskKillRequested", frameworkId, taskId, agentId: task.agentId, policy } as const;
   const effects = unreachable ? [reconcileTask(state, framework, taskId, agentId, wall)] : [];
-  return { ...accepted([event]), effects };
+  // An earlier call, a preemption or the agent may have begun the kill for another reason.
+  const isFirst = task.kill === null && task.state !== "TASK_KILLING";
+  const hasReason = reason !== undefined && isFirst && state.format >= KILL_REASONS_SINCE;
+  return { ...accepted([hasReason ? { ...event, reason } : event]), effects };
 }
 
 /**
@@ -103,7 +107,7 @@ export function decideUpdateStatus(
       frameworkId,
       taskId,
       agentId,
-      status: withPreemptionReason(task, status),
+      status: withKillReason(task, withPreemptionReason(task, status)),
       latestState,
     },
   ]);

@@ -3,6 +3,7 @@
 import { VOLUME_BACKUP_EVENTS } from "../backups/events.ts";
 import { BUILT_IN_EVENTS } from "../built-in/record.ts";
 import { CONDITION_EVENTS } from "../health/conditions.ts";
+import { SKIP_EVENTS } from "../health/skips.ts";
 import { IMAGE_EVENTS } from "../images/events.ts";
 import { VOLUME_EVENTS } from "../named-volumes/events.ts";
 import { NAMESPACE_EVENTS } from "../namespaces/events.ts";
@@ -43,6 +44,7 @@ export const EVENT_KINDS: EventKinds = {
   ...IMAGE_EVENTS,
   ...VOLUME_BACKUP_EVENTS,
   ...CONDITION_EVENTS,
+  ...SKIP_EVENTS,
   ...RESTORE_EVENTS,
   ...REENCRYPTION_EVENTS,
 };

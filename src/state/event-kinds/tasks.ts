@@ -1,5 +1,7 @@
 // Task events.
+
 import { formatResources, sum } from "../../allocator/index.ts";
+import { killText } from "../../kernel/declarations/kill-cause.ts";
 import type { FrameworkId } from "../../kernel/ids.ts";
 import type { CopyOnWrite } from "../checkpoint/copy-on-write.ts";
 import type { AgentMessage, Effect } from "../effects.ts";
@@ -108,7 +110,7 @@ export const TASK_EVENTS = {
     evolve: taskKillRequested,
     preserve: (cow, { frameworkId, taskId }) => preserveTask(cow, frameworkId, taskId),
     effects: killRequestedEffects,
-    text: taskText,
+    text: (e) => `${taskText(e)}${e.reason === undefined ? "" : `, because ${killText(e.reason)}`}`,
   },
 } satisfies Partial<EventKinds>;
 

@@ -110,7 +110,9 @@ export function taskRecovered(state: ClusterState, event: EventOf<"TaskRecovered
 }
 
 export function taskKillRequested(state: ClusterState, event: EventOf<"TaskKillRequested">): void {
-  taskOf(state, event.frameworkId, event.taskId).kill = { policy: event.policy };
+  const task = taskOf(state, event.frameworkId, event.taskId);
+  const { policy, reason = task.kill?.reason } = event;
+  task.kill = reason === undefined ? { policy } : { policy, reason };
 }
 
 /** Frees the task's resources. Idempotent. */

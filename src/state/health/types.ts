@@ -1,4 +1,6 @@
 // Conditions are lasting problems of masters and agents. The leader records them, so that the history can show them.
+
+import type { SkipReason } from "../../kernel/declarations/skips.ts";
 import type { WallMillis } from "../../kernel/ids.ts";
 
 export const CONDITIONS_SINCE = 10;
@@ -39,4 +41,20 @@ export interface SetCondition {
   readonly kind: "set-condition";
   readonly condition: Condition;
   readonly isRaised: boolean;
+}
+
+/** A decision of the master not to act. */
+interface MasterSkip {
+  readonly reason: SkipReason;
+  readonly about?: string;
+  /** Omitted if the decision concerns the whole cluster. */
+  readonly volume?: { readonly owner: string; readonly name: string };
+}
+
+export interface RecordSkip extends MasterSkip {
+  readonly kind: "record-skip";
+}
+
+export interface ActionSkipped extends MasterSkip {
+  readonly kind: "ActionSkipped";
 }

@@ -1,5 +1,6 @@
 // The state, commands and events of named volumes.
 
+import type { Skip } from "../../kernel/declarations/skips.ts";
 import type { AgentId, ExecutorId, FrameworkId, TaskId, WallMillis } from "../../kernel/ids.ts";
 import type { BackupPolicy, BackupSize } from "../../kernel/volumes/backup-policy.ts";
 import type { MovePhase, MoveReport } from "../../kernel/volumes/moves.ts";
@@ -97,6 +98,8 @@ export interface VolumeBackups {
   readonly newest?: BackupResult & { readonly at: number };
   /** The first sharp drop in size that no user has accepted. No retention deletes the backup before it. Since format 12. */
   readonly drop?: SizeDrop & { readonly at: number };
+  /** Why scheduled backups were not made. Since format 13. */
+  readonly skips?: readonly Skip[];
   /** Set if the last attempt failed. */
   readonly failure?: { readonly at: number; readonly error: string };
 }

@@ -35,6 +35,9 @@ test("agents that return before their turn lose no task", async () => {
   expect(list.stderr).toContain("--agent-removal-rate-limit: 2");
   expect(doctor.stdout).toMatch(/--agent-removal-rate-limit:\s+2/);
   expect(await readFile(join(cluster.dataDirectory, "logs/m1.log"), "utf8")).toContain("limiting the rate");
+  expect(await (await fetch(`http://${api}/tepui/v1/history/timeline`)).text()).toContain(
+    "The leader did not mark timed-out agents unreachable",
+  );
 
   for (const agent of cluster.agents) agent.start();
   await cluster.ready();

@@ -187,6 +187,17 @@ afterAll(async () => {
   await rm(directory, { recursive: true, force: true });
 });
 
+test("the pages of a service and its task show why the task was killed and not restarted", async () => {
+  const healthChecks = [{ ...HEALTH, maxConsecutiveFailures: 1 }];
+  await create("/once", { ...PORT, healthChecks, labels: { TEPUI_RESTART: "none" } });
+  const { skips } = await diagnosed("/once", (report) => report.skips !== undefined);
+  await page.goto(`http://${cluster.apis[0]}/ui/services/%2Fonce`);
+  await page.locator(".skipped", { hasText: "its restart policy forbids it" }).waitFor();
+  await page.goto(`http://${cluster.apis[0]}/ui/why/${skips?.[0]?.about}`);
+  await page.getByText("Cause of the kill: it failed its health check").waitFor();
+  await fetch(`http://${cluster.services?.api}/v2/apps/once?force=true`, { method: "DELETE" });
+});
+
 test.each(CASES)("%s", (name, _app, label, text) => expectEveryClient(name, label, text));
 
 test("image pull", () => expectEveryClient("image", "image pull failed", /none:1/));

@@ -18,6 +18,7 @@ import { flushSegment } from "../../../src/host/log-tools/history-cache.ts";
 import { compressors } from "../../../src/host/node/compression.ts";
 import { createNodeDisk } from "../../../src/host/node/disk.ts";
 import { historyQueryHelpers } from "../../../src/host/read-replica/query-helpers.ts";
+import { skipAt, withSkip } from "../../../src/kernel/declarations/skips.ts";
 import { encodeEntry } from "../../../src/state/codec.ts";
 import { FORMAT_VERSION } from "../../../src/state/format.ts";
 import type { Reader } from "../../../src/state/read-filter.ts";
@@ -81,8 +82,15 @@ function deploy(cluster: PreemptingCluster, id: string, version: string, fields:
   ]);
 }
 
-function crash(cluster: PreemptingCluster, id: string, taskId: string): void {
-  const failure = { taskId, agentId: "a", host: "host-1", state: "TASK_FAILED", message: "status 3" };
+function crash(cluster: PreemptingCluster, id: string, taskId: string, fields = {}): void {
+  const failure = {
+    taskId,
+    agentId: "a",
+    host: "host-1",
+    state: "TASK_FAILED",
+    message: "status 3",
+    ...fields,
+  };
   write(cluster, "marathon", { [`failure/${id}`]: failure });
 }
 
@@ -111,6 +119,66 @@ test("describes a service's changes, folds its crashes and hides them from other
     "bank/ledger created by lee (2 instances)",
     "Master m1 was elected leader (term 1)",
   ]);
+});
+
+test.each([
+  [12, () => "status 3", "on b: status 3 (6 times); on a: status 3 (6 times)"],
+  [12, (i: number) => `port ${i}`, "on b (6 times), a (6 times); the latest: on b: port 11"],
+  [MARKS_PER_SEGMENT_MAX + 20, () => "status 3", "on b: status 3 (510 times); on a: status 3 (510 times)"],
+])("a line of %i crashes has the place and cause of each", async (count, messageOf, detail) => {
+  const cluster = new PreemptingCluster();
+  for (let i = 0; i < count; i++)
+    crash(cluster, "/web", `web.${i}`, { host: "ab"[i % 2], message: messageOf(i) });
+  const { lines } = await follow(cluster, MARKS_PER_SEGMENT_MAX + 10);
+  expect(await lines({ search: "web" })).toEqual([`web crashed ×${count} (${detail})`]);
+});
+
+test("marks all crashes of one write, which stores only the last as the service's failure", async () => {
+  const cluster = new PreemptingCluster();
+  const instances = (condition: string, end: object) =>
+    Object.fromEntries(
+      ["a", "b"].map((host) => {
+        const tasks = { _app: { id: host, hostPorts: [], ipAddresses: [], ...end } };
+        return [`instance/${host}`, { specId: "/web", condition, place: { agentId: host, host }, tasks }];
+      }),
+    );
+  const end = { state: "TASK_FAILED", message: "status 3" };
+  write(cluster, "marathon", instances("Running", {}));
+  write(cluster, "marathon", {
+    ...instances("Scheduled", end),
+    "failure//web": { taskId: "b", host: "b", ...end },
+  });
+  expect(await (await follow(cluster)).lines({ search: "web" })).toEqual([
+    "web crashed ×2 (on b: status 3; on a: status 3)",
+  ]);
+});
+
+test("marks each skip of the frameworks and the master once, for those who may see the object", async () => {
+  const cluster = new PreemptingCluster();
+  const first = [{ ...skipAt(1, "deadline-missed", "night"), count: 4 }];
+  const second = withSkip(first, skipAt(2, "deadline-missed", "night"));
+  for (const [successCount, skips] of [first, second, second].entries())
+    write(cluster, "jobs", {
+      "progress/shop.report": { schedules: {}, met: [], successCount, failureCount: 0, skips },
+    });
+  const skips = [skipAt(1, "retries-exhausted"), { ...skipAt(1, "restored"), reason: "of-a-later-release" }];
+  write(cluster, "marathon", { "skips//shop/web": { skips } });
+  write(cluster, "docker", { "container-state/a": { namespace: "shop", name: "a", skips } });
+  write(cluster, "kubernetes", {
+    "cluster/dev": { spec: { name: "dev", role: "shop" } },
+    "summary/dev": { minNodes: 0, addOns: [], store: null, skips: [skipAt(1, "node-upgrade-failing", "a")] },
+  });
+  for (let i = 0; i < 2; i++) cluster.do({ kind: "record-skip", reason: "removal-delayed" });
+  const { lines } = await follow(cluster);
+  const leader = expect.stringMatching(/^The leader did not mark .* not replaced$/);
+  expect(await lines({ problems: "true" }, member("shop"))).toEqual([
+    leader,
+    "shop/dev did not upgrade a node because new nodes fail to start (agent a)",
+    "shop/a did not restart a task because no attempts were left",
+    "shop/web did not restart a task because no attempts were left",
+    "shop/report skipped a run because its starting deadline had passed ×5 (schedule night)",
+  ]);
+  expect(await lines({ problems: "true" }, member("bank"))).toEqual([leader]);
 });
 
 test("does not fold the crashes before and after a deployment", async () => {

@@ -16,7 +16,7 @@ test.each([
   ],
   [
     'Command exited with status 0, as requested by the move of volume "data"',
-    { cause: "volume-moved", exitCode: 0 },
+    { cause: "volume-moved", exitCode: 0, killCause: "volume-move" },
   ],
   ["Failed to launch container (unknown-user): the program exited with status 1", { cause: "unknown-user" }],
   ["The workload policy of namespace 'shop' does not allow devices", { cause: "workload-policy" }],

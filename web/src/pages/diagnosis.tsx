@@ -17,10 +17,11 @@ interface Cause {
 }
 
 export interface Diagnosis {
-  readonly kind: "service" | "job" | "container";
+  readonly kind: "service" | "job" | "container" | "kubernetes";
   readonly summary: string;
   readonly causes: readonly Cause[];
   readonly autoscaling?: readonly string[];
+  readonly skips?: readonly { readonly text: string }[];
 }
 
 /** Matches the CLI's text output. The API keeps the label "health check" for compatibility. */
@@ -33,12 +34,13 @@ export function DiagnosisNotices({ name }: { readonly name: string }) {
   const { data } = useView<{ diagnoses: readonly Diagnosis[] }>("diagnoses", { search: name });
   const workload = useWorkloadTasks(name).data;
   const kind = name.startsWith("/") ? "service" : "job";
-  const causes = data?.diagnoses.find((diagnosis) => diagnosis.kind === kind)?.causes ?? [];
+  const { causes = [], skips } = data?.diagnoses.find((diagnosis) => diagnosis.kind === kind) ?? {};
   const failed = workload?.lastFailure ?? null;
   const explained = failed === null ? undefined : causes.find((cause) => isExplainedBy(cause, failed));
   return (
     <>
       <CauseNotices causes={causes.filter((cause) => cause !== explained)} />
+      <SkipNotices skips={skips} />
       {failed !== null && (
         <LastFailure
           task={failed}
@@ -60,6 +62,15 @@ export function CauseNotices({ causes }: { readonly causes: readonly Cause[] }) 
         <Details lines={details} />
       </div>
     ));
+}
+
+/** What a scheduler or the master has decided not to do. */
+export function SkipNotices({ skips = [] }: { readonly skips: Diagnosis["skips"] }) {
+  return skips.map(({ text }) => (
+    <p className="muted skipped" key={text}>
+      {formatCause(text)}.
+    </p>
+  ));
 }
 
 export function Details({ lines }: { readonly lines: readonly string[] }) {

@@ -15,7 +15,7 @@ import {
   formatState,
 } from "../format.ts";
 import { navigateTo, useUiLocation } from "../navigation.ts";
-import { CauseNotices, Details, type Diagnosis } from "./diagnosis.tsx";
+import { CauseNotices, Details, type Diagnosis, SkipNotices } from "./diagnosis.tsx";
 import { QueueTable } from "./queue.tsx";
 import { WhatIf } from "./what-if.tsx";
 
@@ -44,7 +44,12 @@ interface Report {
   /** The service or job that the report is about. */
   readonly of?: string;
   readonly framework: { readonly id: string; readonly name: string; readonly state: string };
-  readonly task: { readonly id: string; readonly state: string; readonly hostname: string | null } | null;
+  readonly task: {
+    readonly id: string;
+    readonly state: string;
+    readonly hostname: string | null;
+    readonly kill?: { readonly text: string };
+  } | null;
   readonly needs: Resources;
   /** Sentences on waiting and preempted tasks. Older masters omit the field. */
   readonly preemption?: readonly string[];
@@ -116,12 +121,13 @@ function Reports({ subject, needs, of }: ReportsProps) {
   const diagnosesView = useView<{ diagnoses: readonly Diagnosis[] }>("diagnoses", { search: subject });
   const diagnoses = diagnosesView.data?.diagnoses ?? [];
   if (diagnoses.length > 0)
-    return diagnoses.map(({ summary, causes }) => (
+    return diagnoses.map(({ summary, causes, skips }) => (
       <div className="report" key={summary}>
         <header className="page-header">
           <h1>{summary}</h1>
         </header>
         <CauseNotices causes={causes} />
+        <SkipNotices skips={skips} />
       </div>
     ));
   if (data === null) return <Loading error={error} />;
@@ -156,6 +162,7 @@ function ReportSection({ report, of }: { readonly report: Report; readonly of: s
         </Link>
       </header>
       <p className="headline sentence">{headline(report)}</p>
+      {task?.kill && <p className="sentence">Cause of the kill: {task.kill.text}.</p>}
       {task === null ? (
         <Details lines={report.preemption ?? []} />
       ) : (

@@ -1,10 +1,12 @@
 // The pages of Kubernetes clusters and pods.
+
 import type { KubernetesSummary } from "../../../src/frameworks/kubernetes/core/summary.ts";
 import { Link } from "../components/link.tsx";
 import { PropertyList } from "../components/property-list.tsx";
 import { ErrorMessage, Loading, StateLabel } from "../components/status.tsx";
 import { type Column, Table } from "../components/table.tsx";
 import { formatCount, formatMemory, formatNumber, formatResource } from "../format.ts";
+import { type Diagnosis, SkipNotices } from "../pages/diagnosis.tsx";
 import { CPU_COLUMN, MEMORY_COLUMN } from "../pages/lists.tsx";
 import {
   AGENT_COLUMN,
@@ -31,6 +33,7 @@ interface Cluster {
   readonly mem: number;
   /** Absent if the masters run an earlier release. */
   readonly summary?: KubernetesSummary | null;
+  readonly skips?: Diagnosis["skips"];
 }
 
 interface Pod {
@@ -136,6 +139,7 @@ export function ClusterPage({ name }: { readonly name: string }) {
           <StateLabel name={state} />
         </header>
         <ErrorMessage error={error} />
+        <SkipNotices skips={cluster.skips} />
         <div className="cards">
           <article>
             <h2>Kubernetes cluster</h2>

@@ -14,6 +14,9 @@ import type {
   Resource as WireResource,
   TaskStatus as WireStatus,
 } from "../../../contract/types.ts";
+import { killLabels, labeledKill } from "../../../kernel/declarations/kill-cause.ts";
+import { taskEndOf } from "../../../kernel/declarations/launch-failure.ts";
+import { isTerminal } from "../../../kernel/task-states.ts";
 import { add, NO_RESOURCES, type Resources, scalarOf } from "../../../placement/resources/resources.ts";
 import { agentTotal } from "../../../state/agent-resources.ts";
 import { isOfferable } from "../../../state/evolve/availability.ts";
@@ -159,8 +162,16 @@ export function taskJson(task: Task): Json {
   };
 }
 
+/** This format has no `reason`, so a label stands for a reason that names the cause of a kill. */
+function labelsWithKillCause(status: WireStatus): WireStatus["labels"] {
+  const { killCause: cause } = taskEndOf(status);
+  if (cause === undefined || cause === labeledKill(status)?.cause) return status.labels;
+  return { labels: [...killLabels({ cause }), ...(status.labels?.labels ?? [])] };
+}
+
 function statusJson(state: string, status: WireStatus): Json {
-  const { container_status, healthy, labels } = status;
+  const { container_status, healthy } = status;
+  const labels = isTerminal(state) ? labelsWithKillCause(status) : status.labels;
   const { executor_pid: _pid, ...containerStatus } = container_status ?? {};
   return {
     state,

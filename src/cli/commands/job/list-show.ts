@@ -23,7 +23,7 @@ import { withSettings } from "../../flags/settings.ts";
 import { table, truncateCell } from "../../output/table.ts";
 import { type Line, messageLines, print, printJson } from "../../output/terminal.ts";
 import { watchSetting, withWatch } from "../../output/watch.ts";
-import { fetchCausesLine } from "../explain/diagnosis.ts";
+import { fetchCausesLine, fetchDiagnoses } from "../explain/diagnosis.ts";
 import { expectedStartLines, tryFetchQueue } from "../explain/queue.ts";
 import { failureLines } from "./failures.ts";
 import { rankLines } from "./gang.ts";
@@ -114,7 +114,10 @@ async function show(name: string, flags: ServiceFlags & { readonly run?: string 
   const queue = isWaiting
     ? await tryFetchQueue(flags.master, { kind: "job", workload: job.id, limit: `${QUEUED_RUNS_SHOWN_MAX}` })
     : undefined;
-  if (flags.json === true) return printJson({ ...job, ...(queue && { queue: queue.rows }) });
+  const skips = (await fetchDiagnoses(flags.master, { search: job.id })).find(
+    ({ kind }) => kind === "job",
+  )?.skips;
+  if (flags.json === true) return printJson({ ...job, ...(queue && { queue: queue.rows }), skips });
   const schedules = job.schedules.map((schedule) => [
     schedule.id,
     formatSchedule(schedule),
@@ -133,6 +136,7 @@ async function show(name: string, flags: ServiceFlags & { readonly run?: string 
     ...nextRunLinesOfResponse(job.schedules, Date.now()),
     ...configLines(job.run.configs),
     ...runsTable(job),
+    ...(skips === undefined ? [] : ["", ...skips.map(({ text }) => text)]),
     ...(run?.gang === true ? await rankLines(client, name, run.id) : []),
     ...(run?.failures === undefined ? [] : await failureLines(client, name, run, flags.master)),
   ]);

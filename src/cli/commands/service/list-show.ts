@@ -96,10 +96,8 @@ function formatStatus(diagnosis: DiagnosisReport | undefined): string {
   const causes = diagnosis?.causes.filter(isPrimary) ?? [];
   // Beside an absent agent, the volume's own cause only adds the remedies.
   const isAbsent = causes.some(({ kind }) => kind === "volume-agent-absent");
-  return causes
-    .filter(({ kind }) => !isAbsent || kind !== "named-volume")
-    .map(displayLabel)
-    .join(", ");
+  const labels = causes.filter(({ kind }) => !isAbsent || kind !== "named-volume").map(displayLabel);
+  return [...new Set(labels)].join(", ");
 }
 
 /** Tasks on absent agents, which the scheduler may still report as running and healthy. */
@@ -222,7 +220,7 @@ async function causeLines(
       "",
       "no diagnosis available: it requires up-to-date masters and permission to read the cluster's history",
     ];
-  const isQuiet = diagnosis.causes.length === 0 && diagnosis.autoscaling === undefined;
+  const isQuiet = diagnosis.causes.length === 0 && (diagnosis.autoscaling ?? diagnosis.skips) === undefined;
   return isQuiet ? [] : ["", ...(await linesWithStderr(diagnosis, master))];
 }
 

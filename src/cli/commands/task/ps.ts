@@ -1,6 +1,7 @@
 // `tepui ps`: lists the tasks in the cluster.
 
 import { Command } from "commander";
+import { killSummary } from "../../../kernel/declarations/kill-cause.ts";
 import { withHistory } from "../../client/history.ts";
 import { clusterTarget } from "../../client/masters.ts";
 import { fetchPastTasks } from "../../client/past-tasks.ts";
@@ -55,6 +56,7 @@ async function ps(terms: readonly string[], flags: PsFlags): Promise<void> {
 
 export function tasksTable(tasks: readonly ClusterTask[]): readonly Line[] {
   const hasGpus = tasks.some(({ gpus }) => gpus !== undefined);
+  const hasCauses = tasks.some(({ killCause }) => killCause !== undefined);
   const rows = tasks.map((task) => [
     task.id,
     displayName(task, task.framework.name),
@@ -64,9 +66,20 @@ export function tasksTable(tasks: readonly ClusterTask[]): readonly Line[] {
     task.since ?? "",
     ...(hasGpus ? [String(task.gpus ?? "")] : []),
     task.ports.join(", "),
+    ...(hasCauses ? [task.killCause === undefined ? "" : killSummary(task.killCause)] : []),
   ]);
   return table(
-    ["ID", "NAME", "FRAMEWORK", "AGENT", "STATE", "SINCE", ...(hasGpus ? ["GPUS"] : []), "PORTS"],
+    [
+      "ID",
+      "NAME",
+      "FRAMEWORK",
+      "AGENT",
+      "STATE",
+      "SINCE",
+      ...(hasGpus ? ["GPUS"] : []),
+      "PORTS",
+      ...(hasCauses ? ["CAUSE"] : []),
+    ],
     rows,
   );
 }

@@ -201,7 +201,7 @@ async function run(
           }
           if (session?.hasStarted !== true && !EXIT_STATES.has(update.state)) onUpdate(update, output);
           ports.update(update);
-          session?.update(update, () => void framework.kill(taskId).catch(() => undefined));
+          session?.update(update, () => killForUser(framework, taskId, "the session has ended"));
         },
         // The pending notices report all other reasons in more detail.
         onWaiting: (_id, reason) => {
@@ -293,7 +293,7 @@ function handleInterrupts(
   teardown: () => Promise<void>,
 ): { launched(): void; refused(): void; end(): void } {
   let [isLaunched, isInterrupted] = [false, false];
-  const kill = (): void => void framework.kill(taskId).catch(() => undefined);
+  const kill = (): void => killForUser(framework, taskId, "tepui run was interrupted");
   const end = (): void => void process.off("SIGINT", interrupt).off("SIGTERM", interrupt);
   const interrupt = (): void => {
     end();
@@ -318,6 +318,10 @@ function handleInterrupts(
       if (isInterrupted) void teardown();
     },
   };
+}
+
+function killForUser(framework: Framework, taskId: string, detail: string): void {
+  framework.kill(taskId, undefined, undefined, { cause: "user", detail }).catch(() => undefined);
 }
 
 function isEvicted(status: TaskStatus): boolean {

@@ -40,6 +40,7 @@ export function printHealth(status: VolumeBackupStatus): void {
     print(`Backup ${verification?.backupId} was verified at ${formatTime(result.at)}.`);
   else if (result) printNotice(`Backup ${verification?.backupId} failed its verification: ${result.error}`);
   if (failure) printNotice(`The last backup failed at ${formatTime(failure.at)}: ${failure.error}`);
+  for (const { text } of status.skips ?? []) printNotice(text);
   warnOfDrop(status);
 }
 

@@ -2,6 +2,7 @@
 
 import type { VolumeInfo, VolumeListing, VolumeRequest } from "../../../contract/named-volumes.ts";
 import type { Offer, TaskInfo } from "../../../contract/types.ts";
+import type { Skip } from "../../../kernel/declarations/skips.ts";
 import type { SchedulerAction } from "../../runtime/core.ts";
 import type { OfferControl } from "../../runtime/offer-control.ts";
 import type { Reconciler } from "../../runtime/reconciler.ts";
@@ -21,6 +22,7 @@ export interface Tracked extends Container {
   readonly restartDelayMs?: number;
   /** In steady time, like all deadlines of the core. */
   readonly restartAt?: number;
+  readonly skips?: readonly Skip[];
 }
 
 export interface Home {

@@ -142,6 +142,7 @@ export function stopContainer(step: Step, container: Tracked, request: StopReque
   if (killDelayMs === 0 && home !== undefined)
     call(step, {
       kind: "kill",
+      reason: { cause: "user" },
       taskId: task.id,
       agentId: home.agentId,
       graceSeconds: stop.graceSeconds,
@@ -160,7 +161,13 @@ function cancelGoal(step: Step, container: Tracked): Progress {
   }
   const stop = { cause: "kill", signal: SIGKILL, killAt: step.nowMs, graceSeconds: 0 } as const;
   save(step, container, { task: { ...task, stop, isStoppedByUser: true } });
-  call(step, { kind: "kill", taskId: task.id, agentId: home.agentId, graceSeconds: 0 });
+  call(step, {
+    kind: "kill",
+    taskId: task.id,
+    agentId: home.agentId,
+    graceSeconds: 0,
+    reason: { cause: "user" },
+  });
   return task.isUnreachable ? deferredStop(container) : "pending";
 }
 

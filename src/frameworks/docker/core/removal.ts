@@ -14,7 +14,8 @@ export function removeContainer(step: Step, container: Tracked): void {
   if (home === undefined) return;
   const { agentId } = home;
   saveLeftover(step, { id, agentId, ...(task === undefined ? {} : { taskId: task.id }) });
-  if (task !== undefined) call(step, { kind: "kill", taskId: task.id, agentId, graceSeconds: 0 });
+  if (task !== undefined)
+    call(step, { kind: "kill", taskId: task.id, agentId, graceSeconds: 0, reason: { cause: "deleted" } });
 }
 
 /** The layer has been removed, or its agent has left the cluster. */

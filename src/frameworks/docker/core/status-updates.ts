@@ -9,7 +9,7 @@ import { LOST_LAUNCHES_MAX, NAMESPACE_LIMIT_RETRY_MS } from "./limits.ts";
 import { handleProbe, isProbe } from "./lost-agents.ts";
 import type { Task, Tracked } from "./model.ts";
 import { STOPPED_WHILE_STARTING, unreachableRefusal } from "./operations.ts";
-import { restartOnKill } from "./restarts.ts";
+import { restartGroupOf, restartOnKill } from "./restarts.ts";
 import { call, changed, containerIdOf, type Step, save, saveLeftover, schedule } from "./step.ts";
 import {
   abandonGoal,
@@ -18,6 +18,7 @@ import {
   KILLED_EXIT_CODE,
   markExited,
   markRunning,
+  skipping,
 } from "./transitions.ts";
 
 /** Docker's exit code for a container that was running when its machine went down. */
@@ -55,7 +56,8 @@ function handleStrayTask(step: Step, status: TaskStatus): void {
     if (leftover?.taskId === taskId) saveLeftover(step, changed(leftover, { taskId: undefined }));
   } else if (status.state !== "TASK_UNREACHABLE") {
     const agent = status.agent_id === undefined ? {} : { agentId: status.agent_id.value };
-    call(step, { kind: "kill", taskId, ...agent, graceSeconds: 0 });
+    const cause = leftover?.taskId === taskId ? "deleted" : "superseded";
+    call(step, { kind: "kill", taskId, ...agent, graceSeconds: 0, reason: { cause } });
   }
 }
 
@@ -63,7 +65,9 @@ function handleStrayTask(step: Step, status: TaskStatus): void {
 function markUnreachable(step: Step, container: Tracked, task: Task): void {
   if (task.isUnreachable) return;
   const refusal = unreachableRefusal(container);
-  save(step, container, { task: { ...task, isUnreachable: true }, error: refusal.message });
+  const wouldRestart = restartGroupOf(container) !== undefined && !task.isStoppedByUser;
+  const skip = wouldRestart && skipping(step, container, "data-unreachable", container.home?.hostname);
+  save(step, container, { task: { ...task, isUnreachable: true }, error: refusal.message, ...skip });
   step.outcomes.push([container.id, { kind: "unreachable", ...refusal }]);
 }
 
@@ -79,6 +83,7 @@ export function sendKillIfDue(step: Step, container: Tracked): void {
   if (task?.stop === undefined || home === undefined || task.stop.killAt > step.nowMs) return;
   call(step, {
     kind: "kill",
+    reason: { cause: "user" },
     taskId: task.id,
     agentId: home.agentId,
     graceSeconds: task.stop.graceSeconds,
@@ -157,7 +162,11 @@ function handleFailedLaunch(step: Step, before: Tracked, task: Task, status: Tas
     save(step, container, {});
   } else if (isAtNamespaceLimit(status) && container.goal === "start") {
     const restartAt = step.nowMs + NAMESPACE_LIMIT_RETRY_MS;
-    save(step, container, { error: `waiting: ${status.message}`, restartAt });
+    save(step, container, {
+      error: `waiting: ${status.message}`,
+      restartAt,
+      ...skipping(step, container, "namespace-limit"),
+    });
   } else failGoal(step, container, launchFailureOf(container, status));
 }
 

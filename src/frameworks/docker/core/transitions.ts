@@ -1,5 +1,7 @@
 // The transitions of a container's lifecycle: its command starts, exits or cannot be started. Restart policies and
 // automatic removal apply here.
+
+import { isSkipDue, type SkipReason, skipAt, withSkip } from "../../../kernel/declarations/skips.ts";
 import { toSteady, withSkew } from "../../runtime/steady-time.ts";
 import type { Container } from "../model.ts";
 import { RESTART_DELAY_MS_MAX, RESTART_DELAY_MS_MIN, RESTART_DELAY_RESET_MS } from "./limits.ts";
@@ -62,6 +64,8 @@ export function markExited(step: Step, container: Tracked, task: Task, exit: Exi
   const resumes = exit.isMoved === true && !container.definition.hostConfig.AutoRemove;
   const next = resumes ? RESUME : policyRestart(step, container, exitCode, ranMs);
   const restart = task.isStoppedByUser ? undefined : next;
+  const wantsRetry = exitCode !== 0 && container.definition.hostConfig.RestartPolicy.Name === "on-failure";
+  const isGivenUp = wantsRetry && next === undefined && !task.isStoppedByUser;
   const exited = save(step, container, {
     status: "exited",
     exitCode,
@@ -72,11 +76,23 @@ export function markExited(step: Step, container: Tracked, task: Task, exit: Exi
     finishedAt: Math.max(step.wallMs, (container.finishedAt ?? 0) + 1),
     health: container.health && { ...container.health, status: "unhealthy" },
     ...(stop?.cause === "restart" ? newStart() : (restart ?? { ports: [] })),
+    ...(isGivenUp && skipping(step, container, "retries-exhausted")),
   });
   if (stop !== undefined && stop.cause !== "kill") emit(step, exited, "stop");
   emit(step, exited, "die", { exitCode: String(exitCode), execDuration: String(Math.floor(ranMs / 1_000)) });
   step.outcomes.push([container.id, { kind: "exited" }]);
   if (exited.goal === undefined && exited.definition.hostConfig.AutoRemove) removeContainer(step, exited);
+}
+
+/** Returns the change that records a decision not to start the container. */
+export function skipping(
+  { wallMs }: Step,
+  { skips }: Tracked,
+  reason: SkipReason,
+  about?: string,
+): Change<Tracked> {
+  const skip = skipAt(wallMs, reason, about);
+  return isSkipDue(skips, skip) ? { skips: withSkip(skips, skip) } : {};
 }
 
 export function newStart(): Change<Tracked> {
@@ -93,7 +109,14 @@ export function failGoal(step: Step, container: Tracked, failure: StartFailure):
     return;
   }
   const retry = goal === "restart" && isTransient ? policyRestart(step, container, exitCode, 0) : undefined;
-  const failed = save(step, container, { ...(retry ?? abandonGoal(container)), exitCode, error: message });
+  const reason = isTransient ? "retries-exhausted" : "restart-impossible";
+  const skip = goal === "restart" && retry === undefined && skipping(step, container, reason);
+  const failed = save(step, container, {
+    ...(retry ?? abandonGoal(container)),
+    ...skip,
+    exitCode,
+    error: message,
+  });
   if (failed.goal === undefined && failed.definition.hostConfig.AutoRemove) removeContainer(step, failed);
 }
 

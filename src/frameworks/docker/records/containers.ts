@@ -1,4 +1,6 @@
 // The schemas of the records that the core writes.
+
+import { skips } from "../../runtime/records/causes.ts";
 import { type RecordTypes, recordType } from "../../runtime/records/codec.ts";
 import type { Exact } from "../../runtime/records/schemas.ts";
 import {
@@ -101,6 +103,7 @@ const state = record<StoredState>(
     task,
     restartDelayMs: number,
     restartAt: number,
+    skips,
   },
 );
 

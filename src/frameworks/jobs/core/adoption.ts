@@ -1,4 +1,5 @@
 // Adopts the runs and attempts that were started after the backup from which the store was restored.
+
 import { taskEndOf, withEnd } from "../../../kernel/declarations/launch-failure.ts";
 import { readTaskLabel } from "../../../kernel/declarations/task-labels.ts";
 import { CREATOR_LABEL } from "../../../kernel/declarations/workload.ts";
@@ -10,6 +11,7 @@ import type { Job, JobsState, Run, RunCause, RunState, Task } from "./model.ts";
 import { PARAMETERS_VARIABLE, parametersIn, withParameters } from "./parameters.ts";
 import { addRun, refreshWaiting } from "./runs.ts";
 import { setScheduleAlarm } from "./schedules.ts";
+import { recordMissedRuns } from "./skips.ts";
 import { handleStatusUpdate } from "./status-updates.ts";
 import {
   type ParsedTaskId,
@@ -31,7 +33,11 @@ export function adjustToRestore(step: Step, idBase: number): void {
     if (checkpoints.length === 0) continue;
     const schedules = Object.fromEntries(checkpoints.map(([id, at]) => [id, Math.max(at, wallMs)]));
     const next = saveProgress(step, job, { schedules });
-    for (const schedule of next.definition.schedules) setScheduleAlarm(step, next, schedule);
+    for (const schedule of next.definition.schedules) {
+      const checkpoint = job.progress.schedules[schedule.id] ?? wallMs;
+      recordMissedRuns(step, job.definition.id, schedule, "restored", [checkpoint, wallMs]);
+      setScheduleAlarm(step, next, schedule);
+    }
   }
   for (const runState of state.runs.values())
     if (runState.run.end === undefined) saveRun(step, runState, { ...runState.run, idBase });

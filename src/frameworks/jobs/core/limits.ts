@@ -16,6 +16,8 @@ export const RUN_PARAMETERS_CHARACTERS_MAX = 32_000;
 export const WAITING_RUNS_MAX = 100;
 /** How late a missed run of a schedule without a deadline may be created. */
 export const MISSED_RUN_SECONDS_DEFAULT = 900;
+/** The missed runs of a schedule that are counted after one outage. */
+export const MISSED_RUNS_COUNTED_MAX = 100;
 /** The failed tasks of a run that its summary describes. It has the indexes of all. */
 export const FAILURES_LISTED_MAX = 20;
 /** The schedules of one job. */

@@ -1,7 +1,9 @@
 // The in-memory state of the jobs framework: jobs, runs and tasks. Records are immutable and persisted individually.
 // The maps that hold them are mutable, and only the core modifies them.
 
+import type { KillReason } from "../../../kernel/declarations/kill-cause.ts";
 import type { LaunchFailureCode, TaskEnd } from "../../../kernel/declarations/launch-failure.ts";
+import type { Skip } from "../../../kernel/declarations/skips.ts";
 import type { OfferControl } from "../../runtime/offer-control.ts";
 import type { Reconciler } from "../../runtime/reconciler.ts";
 import type { Skewed } from "../../runtime/steady-time.ts";
@@ -48,6 +50,7 @@ export interface JobProgress {
   readonly failureCount: number;
   readonly lastSuccessAt?: number;
   readonly lastFailureAt?: number;
+  readonly skips?: readonly Skip[];
   /** The principal that created the job. Absent without authentication. */
   readonly createdBy?: string;
 }
@@ -71,6 +74,8 @@ export interface Run extends Skewed {
   readonly replaces?: readonly string[];
   /** Set when the run is being stopped. It finishes when its last task has terminated. */
   readonly stopping?: RunResult;
+  /** With `stopping`: why its tasks are killed. */
+  readonly kill?: KillReason;
   readonly end?: RunResult & { readonly at: number };
 }
 

@@ -1,5 +1,6 @@
 // User operations on jobs: create, update, delete, start and stop.
 
+import { killReason } from "../../../kernel/declarations/kill-cause.ts";
 import { err, ok, type Result } from "../../../kernel/result.ts";
 import { validateLabels } from "../../shared/definitions/labels.ts";
 import { PLACEMENT_CONSTRAINTS_MAX } from "../../shared/definitions/limits.ts";
@@ -140,7 +141,7 @@ export function removeJob(step: Step, id: string, stopRuns: boolean): Result<Job
   unlinkJob(state, id);
   writes.push({ kind: "job", id, value: undefined }, { kind: "progress", id, value: undefined });
   for (const runState of active)
-    stopRun(step, runState, { outcome: "stopped", message: "the job was deleted" });
+    stopRun(step, runState, { outcome: "stopped", message: "the job was deleted" }, { cause: "deleted" });
   for (const runId of [...(state.runsByJob.get(id) ?? [])]) {
     if (state.runs.get(runId)?.run.end !== undefined) deleteRun(step, runId);
   }
@@ -169,6 +170,11 @@ export function stopJobRun(step: Step, jobId: string, runId: string): Result<Run
   if (!step.state.jobs.has(jobId)) return err({ kind: "job-not-found" });
   const runState = step.state.runs.get(runId);
   if (runState?.run.jobId !== jobId) return err({ kind: "run-not-found" });
-  stopRun(step, runState, { outcome: "stopped", message: "stopped by a user" });
+  stopRun(
+    step,
+    runState,
+    { outcome: "stopped", message: "stopped by a user" },
+    killReason("user", step.user),
+  );
   return ok(runState.run);
 }

@@ -1,7 +1,7 @@
 // Recovers from lost calls: repeats kills after a subscription, and tells the reconciler which tasks are live.
 import type { TaskRef } from "../../runtime/core.ts";
 import type { JobsState } from "./model.ts";
-import { isEnding, killTasks, refreshWantedRoles } from "./runs.ts";
+import { endingReason, isEnding, killTasks, refreshWantedRoles } from "./runs.ts";
 import { type Step, taskIdOf } from "./step.ts";
 
 export function onSubscribed(step: Step, frameworkId: string): void {
@@ -11,7 +11,7 @@ export function onSubscribed(step: Step, frameworkId: string): void {
     writes.push({ kind: "framework", value: frameworkId });
   }
   for (const runState of state.runs.values())
-    if (runState.live > 0 && isEnding(runState)) killTasks(step, runState);
+    if (runState.live > 0 && isEnding(runState)) killTasks(step, runState, endingReason(runState));
   refreshWantedRoles(state);
   state.offerControl.onSubscribed();
   state.reconciler.onSubscribed();

@@ -1,6 +1,7 @@
 // The schemas of the jobs framework's records.
 
 import { converted } from "../../../contract/schema/requests.ts";
+import { kill, skips } from "../../runtime/records/causes.ts";
 import { type RecordTypes, recordType } from "../../runtime/records/codec.ts";
 import {
   boolean,
@@ -68,7 +69,7 @@ const pair = converted(
 
 const progress = record<JobProgress>(
   { schedules: dictionary(number), met: strings, successCount: number, failureCount: number },
-  { metRuns: list(pair), lastSuccessAt: number, lastFailureAt: number, createdBy: string },
+  { metRuns: list(pair), lastSuccessAt: number, lastFailureAt: number, createdBy: string, skips },
 );
 
 const outcome = constant("succeeded", "failed", "stopped");
@@ -91,6 +92,7 @@ const run = record<Run>(
     createdBy: string,
     idBase: number,
     replaces: strings,
+    kill,
     stopping: record({ outcome }, { message: string }),
     end: record({ outcome, at: number }, { message: string }),
   },
@@ -111,6 +113,7 @@ const task = record<Task>(
   {
     skewMs: number,
     cause: code(),
+    killCause: code(),
     exitCode: number,
     idBase: number,
     isUnstarted: flag,

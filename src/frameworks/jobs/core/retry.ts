@@ -16,7 +16,7 @@ export function retryRun(
   const runState = step.state.runs.get(runId);
   if (runState === undefined || !step.state.jobs.has(runState.run.jobId))
     return err({ kind: "run-not-found" });
-  const { end, stopping, replaces: _, ...run } = runState.run;
+  const { end, stopping, replaces: _, kill: _kill, ...run } = runState.run;
   if (end === undefined && (stopping !== undefined || all))
     return err({ kind: "cannot-retry", reason: `run ${runId} has not finished` });
   const hasFailures = end === undefined ? runState.failed > 0 : end.outcome !== "succeeded";

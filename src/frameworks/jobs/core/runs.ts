@@ -1,6 +1,8 @@
 // The run lifecycle: create, stop, finish and delete. A run's result and its effect on dependent jobs are persisted
 // atomically, so dependents are triggered exactly once.
 
+import type { KillReason } from "../../../kernel/declarations/kill-cause.ts";
+import { skipAt } from "../../../kernel/declarations/skips.ts";
 import { below } from "../../../kernel/random.ts";
 import { toSteady, withSkew } from "../../runtime/steady-time.ts";
 import type { RunParameters } from "../definitions/types.ts";
@@ -9,6 +11,7 @@ import { CLOCK_AHEAD_MS_MAX, FINISHED_RUNS_MAX } from "./limits.ts";
 import type { Job, JobsState, Run, RunCause, RunResult, RunState, Task } from "./model.ts";
 import { writersAmong } from "./one-writer.ts";
 import { parentParameters, withParameters } from "./parameters.ts";
+import { recordSkip } from "./skips.ts";
 import { retryAtOf, roleOf, type Step, saveProgress, saveRun, saveTask, setAlarm, taskIdOf } from "./step.ts";
 
 const SECOND_MS = 1_000;
@@ -119,24 +122,29 @@ export function isEnding({ run, tasks, live, finished }: RunState): boolean {
   return run.stopping !== undefined || (run.work.gang === true && tasks.size > live + finished);
 }
 
+/** For a run that `isEnding`. An earlier release stored no reason with a stopping run. */
+export function endingReason({ run }: RunState): KillReason {
+  return run.stopping === undefined ? { cause: "gang-member-ended" } : (run.kill ?? { cause: "framework" });
+}
+
 function isActive({ runs }: JobsState, runId: string): boolean {
   const runState = runs.get(runId);
   return runState !== undefined && runState.run.end === undefined;
 }
 
 /** Kills the run's tasks. The run finishes when all of them have terminated. */
-export function stopRun(step: Step, runState: RunState, stopping: RunResult): void {
+export function stopRun(step: Step, runState: RunState, stopping: RunResult, kill: KillReason): void {
   if (runState.run.end !== undefined || runState.run.stopping !== undefined) return;
-  saveRun(step, runState, { ...runState.run, stopping });
+  saveRun(step, runState, { ...runState.run, stopping, kill });
   refreshWaiting(step, runState);
-  killTasks(step, runState);
+  killTasks(step, runState, kill);
   finishRunIfDone(step, runState);
 }
 
-export function killTasks(step: Step, { run, tasks }: RunState): void {
+export function killTasks(step: Step, { run, tasks }: RunState, reason: KillReason): void {
   for (const task of tasks.values()) {
     const { phase, agentId } = task;
-    if (phase === "live") step.actions.push({ kind: "kill", taskId: taskIdOf(run, task), agentId });
+    if (phase === "live") step.actions.push({ kind: "kill", taskId: taskIdOf(run, task), agentId, reason });
   }
 }
 
@@ -171,6 +179,9 @@ function finishRun(step: Step, runState: RunState, result: RunResult): void {
   pruneHistory(step, jobId, runState.run.id);
   for (const id of step.room.onFinished(state, runState)) deleteRun(step, id);
   if (result.outcome === "succeeded") startDependents(step, jobId, runState.run.id);
+  else
+    for (const id of state.dependents.get(jobId) ?? [])
+      recordSkip(step, id, skipAt(wallMs, "dependency-failed", jobId));
 }
 
 export function recordResult(step: Step, job: Job, { outcome }: RunResult): void {
@@ -194,6 +205,7 @@ export function startDependents(step: Step, jobId: string, runId?: string): void
     const next = saveProgress(step, job, progress);
     if (isComplete && (step.room.allowsOverlap(id) || activeRuns(step.state, id).length === 0))
       createRun(step, next, { cause: { kind: "dependencies" }, parameters: parentParameters(runs, jobId) });
+    else if (isComplete) recordSkip(step, id, skipAt(step.wallMs, "store-full"));
   }
 }
 
@@ -243,10 +255,15 @@ export function handleLaunchTimeout(step: Step, runState: RunState): void {
   const seconds = Math.round((runState.run.launchBy - runState.run.createdAt) / SECOND_MS);
   const earlier = runState.run.replaces?.find((id) => isActive(step.state, id));
   const reason = earlier === undefined ? "" : `, because run ${earlier} had not finished`;
-  stopRun(step, runState, {
-    outcome: "failed",
-    message: `no task could be launched within ${seconds} s${reason}`,
-  });
+  stopRun(
+    step,
+    runState,
+    {
+      outcome: "failed",
+      message: `no task could be launched within ${seconds} s${reason}`,
+    },
+    { cause: "start-timeout" },
+  );
 }
 
 /** Records the end of an attempt, then schedules a retry or finishes the run if it is complete. */

@@ -1,5 +1,7 @@
 // Creates runs for due schedules. A schedule's checkpoint is persisted atomically with the runs it creates, so each
 // occurrence runs at most once, even across failovers and clock changes.
+
+import { type Skip, skipAt } from "../../../kernel/declarations/skips.ts";
 import type { Schedule } from "../definitions/types.ts";
 import {
   CATCH_UP_RUNS_PER_STEP_MAX,
@@ -10,6 +12,7 @@ import {
 import type { Job, JobsState, RunState } from "./model.ts";
 import type { JobsPorts } from "./ports.ts";
 import { activeRuns, createRun, stopRun } from "./runs.ts";
+import { recordMissedRuns, recordSkip } from "./skips.ts";
 import { type Step, saveProgress, setAlarm } from "./step.ts";
 
 const SECOND_MS = 1_000;
@@ -34,10 +37,13 @@ export function runDueSchedule(step: Step, jobId: string, scheduleId: string): v
   const checkpoint = job?.progress.schedules[scheduleId];
   if (job === undefined || schedule === undefined || checkpoint === undefined || !schedule.enabled) return;
   const due = dueTimes(step, schedule, checkpoint);
-  const nextCheckpoint = due.at(-1) ?? skipExpired(step, schedule, checkpoint);
+  const expiredUntil = skipExpired(step, schedule, checkpoint);
+  const nextCheckpoint = due.at(-1) ?? expiredUntil;
   if (nextCheckpoint === checkpoint) return;
   const schedules = { ...job.progress.schedules, [scheduleId]: nextCheckpoint };
   const next = saveProgress(step, job, { schedules });
+  recordMissedRuns(step, jobId, schedule, "deadline-missed", [checkpoint, expiredUntil]);
+  recordMissedRuns(step, jobId, schedule, "later-run-due", [expiredUntil, (due[0] ?? 0) - 1]);
   for (const at of due) triggerRun(step, next, schedule, at);
   setScheduleAlarm(step, next, schedule);
 }
@@ -80,10 +86,16 @@ function triggerRun(step: Step, { definition }: Job, schedule: Schedule, at: num
   if (active.length === 0 || mayOverlap) createRun(step, job, request);
   else if (schedule.concurrencyPolicy === "REPLACE") {
     const message = "replaced by a newer run";
-    for (const runState of active) stopRun(step, runState, { outcome: "stopped", message });
+    for (const runState of active)
+      stopRun(step, runState, { outcome: "stopped", message }, { cause: "newer-run" });
     const replaces = active.filter(({ run }) => run.end === undefined).map(({ run }) => run.id);
     createRun(step, job, { ...request, ...(replaces.length === 0 ? {} : { replaces }) });
-  }
+  } else recordSkip(step, definition.id, overlapSkip(schedule, active, at));
+}
+
+function overlapSkip(schedule: Schedule, active: readonly RunState[], at: number): Skip {
+  if (schedule.concurrencyPolicy === "FORBID") return skipAt(at, "run-active", active[0]?.run.id);
+  return skipAt(at, isBackedUp(schedule, active) ? "runs-waiting" : "store-full");
 }
 
 /** Without a deadline, the runs of a job that fits nowhere would fill the store. */

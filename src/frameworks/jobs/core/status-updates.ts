@@ -2,14 +2,17 @@
 // restart policy.
 
 import type { TaskStatus } from "../../../contract/types.ts";
+import { type KillReason, killReason } from "../../../kernel/declarations/kill-cause.ts";
 import { endFields, isAtNamespaceLimit, taskEndOf } from "../../../kernel/declarations/launch-failure.ts";
+import { type SkipReason, skipAt } from "../../../kernel/declarations/skips.ts";
 import { maxOf } from "../../../kernel/lists.ts";
 import { isTerminal } from "../../../kernel/task-states.ts";
 import { toSteady, withSkew } from "../../runtime/steady-time.ts";
 import type { RestartSpec, RunSpec } from "../definitions/types.ts";
 import { LOST_LAUNCHES_MAX, NAMESPACE_LIMIT_RETRY_MS, UNREACHABLE_MS_MAX } from "./limits.ts";
 import type { JobsState, RunState, Task } from "./model.ts";
-import { finishAttempt, isEnding, killTasks, refreshWaiting, stopRun } from "./runs.ts";
+import { endingReason, finishAttempt, isEnding, killTasks, refreshWaiting, stopRun } from "./runs.ts";
+import { recordSkip } from "./skips.ts";
 import { parseTaskId, type Step, saveTask, setAlarm, taskIdOf } from "./step.ts";
 
 const SECOND_MS = 1_000;
@@ -31,7 +34,8 @@ export function handleStatusUpdate(step: Step, status: TaskStatus): void {
   const found = withReturned(step, findTask(step, taskId), status);
   const isFinished = isTerminal(status.state) || status.state === "TASK_UNKNOWN";
   if (found?.task.phase !== "live") {
-    if (!isFinished && status.state !== "TASK_UNREACHABLE") step.actions.push(killAction(status));
+    if (!isFinished && status.state !== "TASK_UNREACHABLE")
+      step.actions.push(killAction(status, { cause: "superseded" }));
     return;
   }
   const { runState, task } = found;
@@ -39,7 +43,8 @@ export function handleStatusUpdate(step: Step, status: TaskStatus): void {
   else if (status.state === "TASK_UNREACHABLE") markUnreachable(step, runState, task);
   else {
     updateTaskState(step, runState, task, status);
-    if (isEnding(runState) && status.state !== "TASK_KILLING") step.actions.push(killAction(status));
+    if (isEnding(runState) && status.state !== "TASK_KILLING")
+      step.actions.push(killAction(status, endingReason(runState)));
   }
 }
 
@@ -73,9 +78,13 @@ function findTask({ state }: Step, taskId: string): Found | undefined {
   return { runState, task };
 }
 
-function killAction({ task_id, agent_id }: TaskStatus) {
+function endedMember({ index, host }: Task): KillReason {
+  return killReason("gang-member-ended", `task ${index} on ${host}`);
+}
+
+function killAction({ task_id, agent_id }: TaskStatus, reason: KillReason) {
   const agent = agent_id === undefined ? {} : { agentId: agent_id.value };
-  return { kind: "kill", taskId: task_id.value, ...agent } as const;
+  return { kind: "kill", taskId: task_id.value, ...agent, reason } as const;
 }
 
 function updateTaskState(step: Step, runState: RunState, task: Task, status: TaskStatus): void {
@@ -139,6 +148,7 @@ function handleTerminalStatus(step: Step, runState: RunState, task: Task, status
     unreachableSince: _,
     launchFailure: _failure,
     cause: _cause,
+    killCause: _killCause,
     exitCode: _exitCode,
     ...before
   } = task;
@@ -176,7 +186,7 @@ function drainedHostOf(runState: RunState, task: Task, status: TaskStatus): stri
 function succeed(step: Step, runState: RunState, ended: Task): void {
   finishAttempt(step, runState, { ...ended, phase: "succeeded" });
   if (runState.run.work.untilRank0 === true && ended.index === 0)
-    stopRun(step, runState, { outcome: "succeeded" });
+    stopRun(step, runState, { outcome: "succeeded" }, endedMember(ended));
 }
 
 /** The first task that ends decides whether the gang fails or starts again. The others are killed, and count nothing. */
@@ -193,13 +203,11 @@ function breakGang(step: Step, runState: RunState, ended: Task, status: TaskStat
   const task = afterFailure(step, runState, { ...ended, failures }, status);
   if (task.phase === "failed") {
     saveTask(step, runState, task);
-    stopRun(step, runState, {
-      outcome: "failed",
-      message: `task ${task.index}: ${task.message ?? task.state}`,
-    });
+    const message = `task ${task.index}: ${task.message ?? task.state}`;
+    stopRun(step, runState, { outcome: "failed", message }, endedMember(task));
   } else {
     finishAttempt(step, runState, task);
-    killTasks(step, runState);
+    killTasks(step, runState, endedMember(task));
   }
 }
 
@@ -208,14 +216,20 @@ function messageOf({ message, reason }: TaskStatus, { timeLimitSeconds }: RunSpe
   return `the task exceeded its time limit of ${timeLimitSeconds} s`;
 }
 
-function afterFailure({ nowMs, wallMs }: Step, { run }: RunState, task: Task, status: TaskStatus): Task {
+function afterFailure(step: Step, { run }: RunState, task: Task, status: TaskStatus): Task {
+  const { nowMs, wallMs } = step;
   const { restart } = run.work;
+  const skipRetry = (reason: SkipReason) =>
+    recordSkip(step, run.jobId, skipAt(wallMs, reason, taskIdOf(run, task)));
   if (status.reason === "REASON_CONTAINER_PREEMPTED")
     return { ...task, preemptions: (task.preemptions ?? 0) + 1, lost: 0, phase: "waiting" };
-  if (isAtNamespaceLimit(status))
+  if (isAtNamespaceLimit(status)) {
+    recordSkip(step, run.jobId, skipAt(wallMs, "namespace-limit"));
     return { ...task, ...UNSTARTED, phase: "waiting", retryAt: wallMs + NAMESPACE_LIMIT_RETRY_MS };
+  }
   if (neverStarted(task, status)) {
     const lost = task.lost + 1;
+    if (lost >= LOST_LAUNCHES_MAX) skipRetry("retries-exhausted");
     return { ...task, ...UNSTARTED, lost, phase: lost < LOST_LAUNCHES_MAX ? "waiting" : "failed" };
   }
   if (task.cause === DRAINED.cause)
@@ -224,8 +238,12 @@ function afterFailure({ nowMs, wallMs }: Step, { run }: RunState, task: Task, st
   const failures = task.failures + (isLost ? 0 : 1);
   // A retry cannot change the workload policy.
   const isRefused = status.reason === "REASON_TASK_UNAUTHORIZED" && task.cause === "workload-policy";
-  if (isRefused || !canRetry(restart, failures, toSteady(run, run.createdAt), nowMs))
-    return { ...task, failures, phase: "failed" };
+  const obstacle = isRefused
+    ? "restart-impossible"
+    : retryObstacle(restart, failures, toSteady(run, run.createdAt), nowMs);
+  // Without retries, a task's own failure needs no further explanation.
+  if (obstacle !== null && (restart.policy !== "NEVER" || isLost)) skipRetry(obstacle);
+  if (obstacle !== null) return { ...task, failures, phase: "failed" };
   const retryAt = isLost ? wallMs : wallMs + backoffMs(restart, failures);
   return { ...task, failures, lost: 0, phase: "waiting", retryAt };
 }
@@ -236,10 +254,16 @@ function neverStarted({ startedAt }: Task, { state, reason }: TaskStatus): boole
   return state === "TASK_UNKNOWN" || state === "TASK_DROPPED" || reason === "REASON_INVALID_OFFERS";
 }
 
-function canRetry(restart: RestartSpec, failures: number, createdAt: number, nowMs: number): boolean {
-  const { policy, retries, activeDeadlineSeconds } = restart;
-  if (policy === "NEVER" || failures > (retries ?? Number.POSITIVE_INFINITY)) return false;
-  return activeDeadlineSeconds === undefined || nowMs < createdAt + activeDeadlineSeconds * SECOND_MS;
+function retryObstacle(
+  restart: RestartSpec,
+  failures: number,
+  createdAt: number,
+  nowMs: number,
+): SkipReason | null {
+  const { policy, retries, activeDeadlineSeconds = Number.POSITIVE_INFINITY } = restart;
+  if (policy === "NEVER") return "restart-policy";
+  if (failures > (retries ?? Number.POSITIVE_INFINITY)) return "retries-exhausted";
+  return nowMs < createdAt + activeDeadlineSeconds * SECOND_MS ? null : "retry-deadline";
 }
 
 function backoffMs(

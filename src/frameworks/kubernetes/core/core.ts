@@ -1,5 +1,6 @@
 // Puts the core of one Kubernetes cluster on the step driver.
 
+import { type Skip, skipAt } from "../../../kernel/declarations/skips.ts";
 import { StepDriver } from "../../runtime/driver.ts";
 import { OfferControl } from "../../runtime/offer-control.ts";
 import { Reconciler } from "../../runtime/reconciler.ts";
@@ -73,6 +74,11 @@ export class KubernetesCore {
     return pendingPodsOf({ state: this.state, ports: this.#ports, now: this.#ports.clock.monotonicMs() });
   }
 
+  /** The decisions not to act that hold now. */
+  skips(): readonly Skip[] {
+    return [...this.state.skipped].map(([reason, host]) => skipAt(this.#ports.clock.wallMs(), reason, host));
+  }
+
   stop(cause?: Error): void {
     this.#driver.stop(cause);
   }
@@ -105,6 +111,7 @@ function restore(spec: ClusterSpec, stored: Stored, ports: CorePorts): State {
     nodeEndedAt: now,
     executors: new Map(),
     failures: new Map(),
+    skipped: new Map(),
     terminating: new Map(),
     maintenance: new Map(),
     offers: new Map(),

@@ -3,6 +3,7 @@
 import { CLUSTER_NETWORK } from "../../../contract/cluster-network.ts";
 import type { TaskStatus } from "../../../contract/types.ts";
 import { formatAddress } from "../../../kernel/address.ts";
+import type { KillCause } from "../../../kernel/declarations/kill-cause.ts";
 import { matchRegex } from "../../../placement/constraints/regex.ts";
 import { checkAgent } from "../../../placement/feasible.ts";
 import { hasGpus } from "../../../placement/gpu-reserve.ts";
@@ -117,12 +118,13 @@ export function launchExecutor(step: Step, kind: ExecutorKind, offers: AgentOffe
 }
 
 /** A node's executor first evicts its pods. */
-export function stopExecutor(step: Step, executor: Executor): void {
-  if (executor.record.goal !== "stopping") setGoal(step, executor, "stopping");
+export function stopExecutor(step: Step, executor: Executor, cause: KillCause): void {
+  if (executor.record.goal !== "stopping") setGoal(step, executor, "stopping", cause);
   executor.repeatAt = step.now + REPEAT_MS;
   const { id: taskId, agentId, kind } = executor.record;
   step.calls.push({
     kind: "kill",
+    reason: { cause: executor.record.killCause ?? cause },
     taskId,
     agentId,
     ...(kind === "node" ? { graceSeconds: EVICTION_SECONDS } : {}),
@@ -166,7 +168,8 @@ export function superviseExecutors(step: Step): void {
     if (isGivenUp(step, executor)) forgetExecutor(step, executor);
     else if (record.goal === "running" && isMaintenanceNear(step, record.agentId))
       setGoal(step, executor, "leaving");
-    else if (record.goal === "stopping" && now >= executor.repeatAt) stopExecutor(step, executor);
+    else if (record.goal === "stopping" && now >= executor.repeatAt)
+      stopExecutor(step, executor, "framework");
   }
   releaseVacatedAgents(step);
 }
@@ -212,8 +215,8 @@ function releaseVacatedAgents({ state, calls }: Step): void {
   }
 }
 
-function setGoal(step: Step, executor: Executor, goal: ExecutorRecord["goal"]): void {
-  executor.record = { ...executor.record, goal };
+function setGoal(step: Step, executor: Executor, goal: ExecutorRecord["goal"], killCause?: KillCause): void {
+  executor.record = { ...executor.record, goal, ...(killCause && { killCause }) };
   step.entries.push([EXECUTOR_KEY_PREFIX + executor.record.id, JSON.stringify(executor.record)]);
 }
 

@@ -3,6 +3,8 @@
 
 import type { AcceptBudget } from "../../../contract/calls/accept.ts";
 import type { ExecutorInfo, Offer, TaskInfo } from "../../../contract/types.ts";
+import type { KillCause } from "../../../kernel/declarations/kill-cause.ts";
+import type { SkipReason } from "../../../kernel/declarations/skips.ts";
 import type { MaintenanceWindow, Site } from "../../../placement/feasible.ts";
 import type { Resources } from "../../../placement/resources/resources.ts";
 import type {
@@ -94,6 +96,8 @@ export interface ExecutorRecord {
   readonly info: Omit<ExecutorInfo, "data"> & { readonly data: string };
   /** `leaving`: its agent is draining. `stopping`: its task is being killed. */
   readonly goal: "running" | "leaving" | "stopping";
+  /** With the goal `stopping`. */
+  readonly killCause?: KillCause;
 }
 
 /** What status updates have told about a task. */
@@ -199,6 +203,8 @@ export interface Failure {
 }
 
 export interface State {
+  /** What the core has decided not to do since the start of the last tick, and on which host. */
+  readonly skipped: Map<SkipReason, string>;
   spec: ClusterSpec;
   frameworkId: string | undefined;
   isSubscribed: boolean;

@@ -30,7 +30,7 @@ import { suitsNode, vacantSites } from "./sites.ts";
 export function superviseNodes(step: Step): void {
   const { state } = step;
   const nodes = executorsOf(state, "node");
-  for (const node of nodes) if (node.record.goal === "leaving") stopExecutor(step, node);
+  for (const node of nodes) if (node.record.goal === "leaving") stopExecutor(step, node, "drain");
   if (state.listed.size < 2) return;
   const busy = busyAgents(state);
   for (const node of nodes.filter(isActive)) {
@@ -66,7 +66,7 @@ function observeReadiness(step: Step, node: Executor): void {
       node.record,
       `the node is not ready: ${ready?.message ?? node.message ?? "it has not registered"}`,
     );
-    stopExecutor(step, node);
+    stopExecutor(step, node, "start-timeout");
   }
 }
 
@@ -94,7 +94,7 @@ function stopIfIdle(step: Step, node: Executor): void {
   const waiting = waitingPods(state);
   if (waiting.some(({ trial }) => trial.keptNode === node)) return;
   const isAwaited = waiting.some(({ pod }) => !isDaemon(pod) && suitsNode(step, pod, node));
-  if (!isAwaited || now >= node.idleSince + NODE_UNUSED_MS_MIN) stopExecutor(step, node);
+  if (!isAwaited || now >= node.idleSince + NODE_UNUSED_MS_MIN) stopExecutor(step, node, "idle");
 }
 
 /** Whether the node was tried in vain, and so many are idle that the next trials would have to wait. */
@@ -127,7 +127,8 @@ function upgradeNextNode(step: Step, nodes: readonly Executor[]): void {
     (state.pending.size > 0 || isBelowMinimum) &&
     [...state.failures.values()].some(({ kind }) => kind === "node") &&
     nodes.every(({ record }) => record.generation !== state.spec.generation);
-  if (!hasUnplacedPods && !areNodesFailing) stopExecutor(step, outdated);
+  if (areNodesFailing) state.skipped.set("node-upgrade-failing", outdated.record.hostname);
+  else if (!hasUnplacedPods) stopExecutor(step, outdated, "update");
 }
 
 /** Without controllers, nothing would replace the evicted pods, and all nodes would look safe to stop. */

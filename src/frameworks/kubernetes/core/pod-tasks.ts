@@ -85,7 +85,13 @@ export function endUnknownTask({ calls }: Step, { task_id, agent_id, executor_id
   if (state === "TASK_UNREACHABLE" || agent_id === undefined) return;
   const agentId = agent_id.value;
   if (executor_id === undefined)
-    calls.push({ kind: "kill", taskId: task_id.value, agentId, graceSeconds: 0 });
+    calls.push({
+      kind: "kill",
+      taskId: task_id.value,
+      agentId,
+      graceSeconds: 0,
+      reason: { cause: "superseded" },
+    });
   else calls.push({ kind: "shutdown", executorId: executor_id.value, agentId });
 }
 
@@ -98,7 +104,7 @@ export function supervisePodTasks({ state, now, calls }: Step): void {
     if (now < task.repeatAt) continue;
     task.repeatAt = now + REPEAT_MS;
     if (task.isConfirmed && now >= (task.orphanedSince ?? now) + REPEAT_MS)
-      calls.push({ kind: "kill", taskId: task.id, agentId: task.agentId });
+      calls.push({ kind: "kill", taskId: task.id, agentId: task.agentId, reason: { cause: "pod-deleted" } });
   }
 }
 

@@ -1,4 +1,6 @@
 // Keeps the control plane's replicas running. A replica is replaced by starting the new one first, one at a time.
+
+import type { KillCause } from "../../../kernel/declarations/kill-cause.ts";
 import { launchExecutor, offersForExecutor, stopExecutor } from "./executors.ts";
 import { REPLICA_SPREAD_WAIT_MS, REPLICA_SURGE_WAIT_MS } from "./limits.ts";
 import { executorsOf, isActive, requestOffers } from "./lookups.ts";
@@ -26,13 +28,25 @@ export function isControlPlaneUpToDate(state: State): boolean {
 export function convergeReplicas(step: Step): void {
   const { state, now } = step;
   const surplus = surplusReplica(step);
-  if (surplus !== undefined) stopExecutor(step, surplus);
+  if (surplus !== undefined) stopExecutor(step, surplus, surplusCause(state, surplus));
+  else if (failuresOf(state).some(({ isSuperseded }) => !isSuperseded))
+    for (const { record } of replicasOf(state).outgoing)
+      state.skipped.set("control-plane-failing", record.hostname);
   if (missingReplicas(state) > 0 && state.replicaWantedSince === undefined) {
     state.replicaWantedSince = now;
     requestOffers(state);
   }
   while (missingReplicas(state) > 0 && launchReplica(step));
   if (missingReplicas(state) === 0) state.replicaWantedSince = undefined;
+}
+
+function surplusCause({ spec }: State, { record }: Executor): KillCause {
+  if (record.goal === "leaving") return "drain";
+  return record.generation === spec.generation ? "scale-down" : "update";
+}
+
+function failuresOf({ failures }: State) {
+  return [...failures.values()].filter(({ kind }) => kind === "control-plane");
 }
 
 function launchReplica(step: Step): boolean {
@@ -55,7 +69,7 @@ function surplusReplica({ state, now }: Step): Executor | undefined {
   if (!all.every(({ isConfirmed }) => isConfirmed)) return undefined;
   if (all.length <= state.spec.replicas) {
     const lacksRoom = now >= (state.replicaWantedSince ?? now) + REPLICA_SURGE_WAIT_MS;
-    const hasFailures = [...state.failures.values()].some(({ kind }) => kind === "control-plane");
+    const hasFailures = failuresOf(state).length > 0;
     return lacksRoom && !hasFailures && all.filter(isHealthy).length > 2 ? outgoing[0] : undefined;
   }
   const unhealthy = outgoing.find((replica) => !isHealthy(replica));

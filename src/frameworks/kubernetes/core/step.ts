@@ -37,6 +37,7 @@ export function runStep(step: Step, input: Input): void {
   if (isTick) state.tickAt = now + TICK_MS;
   if (!state.isSubscribed) return;
   if (isTick) {
+    state.skipped.clear();
     forgetOldOffers(step);
     superviseExecutors(step);
     superviseNodes(step);

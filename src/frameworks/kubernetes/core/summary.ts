@@ -1,5 +1,6 @@
 // What a Kubernetes cluster publishes in the list of clusters, for the web UI, `tepui kubernetes status`, `why` and `queue`.
 
+import type { Skip } from "../../../kernel/declarations/skips.ts";
 /** Followed by the cluster's name. */
 export const SUMMARY_KEY_PREFIX = "summary/";
 
@@ -21,6 +22,7 @@ export interface KubernetesSummary {
   readonly store: StoreUsage | null;
   /** Omitted if there are none. */
   readonly pendingPods?: PendingPods;
+  readonly skips?: readonly Skip[];
 }
 
 /** The pods without a node whose demand does not tell the whole reason, or that have none. */

@@ -1,6 +1,7 @@
 // Connects the core to Kubernetes: informers and the extender's requests become inputs, and actions become API calls.
 
 import type { Duplex } from "node:stream";
+import type { Skip } from "../../../kernel/declarations/skips.ts";
 import { type Deferred, deferred } from "../../../kernel/deferred.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import type { Logger, Timer } from "../../../kernel/ports.ts";
@@ -145,6 +146,10 @@ export class Driver implements RunningCore {
 
   pendingPods(): PendingPods {
     return this.#core.pendingPods();
+  }
+
+  skips(): readonly Skip[] {
+    return this.#core.skips();
   }
 
   budgets(): DisruptionBudgets {

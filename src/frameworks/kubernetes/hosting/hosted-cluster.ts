@@ -74,7 +74,7 @@ export class HostedCluster {
     const summary = { minNodes: spec.minNodes ?? 0, addOns: Object.keys(spec.addOns ?? {}), store };
     const pendingPods = this.active?.pendingPods();
     const pods = pendingPods?.listed.length ? { pendingPods } : {};
-    await this.#options.registry.publishSummary(spec, { ...summary, ...pods });
+    await this.#options.registry.publishSummary(spec, { ...summary, ...pods }, this.active?.skips());
   }
 
   /** Each step is idempotent, and the registry entry goes last, so a new leader starts over. */

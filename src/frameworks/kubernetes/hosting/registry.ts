@@ -2,6 +2,7 @@
 
 import { chargeTo } from "../../../kernel/declarations/entry.ts";
 import { declareGauges, declareObject } from "../../../kernel/declarations/objects.ts";
+import { isSkipDue, type Skip, withSkip } from "../../../kernel/declarations/skips.ts";
 import type { Clock } from "../../../kernel/ports.ts";
 import type { UserRequest } from "../../../kernel/user-request.ts";
 import { RequestError } from "../../runtime/errors.ts";
@@ -143,8 +144,18 @@ export class Registry {
     return this.#set("api-servers", name, servers);
   }
 
-  /** Writes only a change. The declaration lets the namespace's members see the summary. */
-  async publishSummary(spec: ClusterSpec, summary: KubernetesSummary): Promise<void> {
+  /**
+   * Writes only a change. The declaration lets the namespace's members see the summary.
+   * @param skipped is added to the stored skips
+   */
+  async publishSummary(
+    spec: ClusterSpec,
+    current: KubernetesSummary,
+    skipped: readonly Skip[] = [],
+  ): Promise<void> {
+    let skips = this.#get("summary", spec.name)?.skips;
+    for (const skip of skipped) if (isSkipDue(skips, skip)) skips = withSkip(skips, skip);
+    const summary = { ...current, ...(skips && { skips }) };
     const [key, value] = [SUMMARY_KEY_PREFIX + spec.name, this.#encode("summary", spec.name, summary)];
     if (this.find(spec.name) === undefined || this.#entries.get(key)?.value === value) return;
     const { store } = summary;

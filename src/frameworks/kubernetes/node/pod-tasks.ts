@@ -1,6 +1,8 @@
 // Ties each pod on a node to a task: the task ends when the pod has ended, a kill evicts the pod, and a pod without a task
 // is deleted. A task's terminal status frees its resources, so it is sent only after the pod's processes have exited.
 // A pod gets the condition `DisruptionTarget` before it is deleted, so that a Job can ignore its failure.
+
+import type { KillCause } from "../../../kernel/declarations/kill-cause.ts";
 import { type Deferred, deferred } from "../../../kernel/deferred.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import type { Logger } from "../../../kernel/ports.ts";
@@ -31,6 +33,8 @@ export interface PodApi {
 export interface Outcome {
   readonly state: "TASK_FINISHED" | "TASK_FAILED" | "TASK_KILLED";
   readonly message: string;
+  /** Omitted after a KILL, whose cause the master knows. */
+  readonly killCause?: KillCause;
 }
 
 export interface PodTaskPorts {
@@ -201,7 +205,8 @@ export class PodTasks {
       .catch((error) => this.#warn(`kill ${task.id}`, error))
       .then(() => {
         this.#tasks.delete(task.id);
-        this.#ports.report(task.id, outcome);
+        const killCause = killCauseOf(task, outcome);
+        this.#ports.report(task.id, { ...outcome, ...(killCause && { killCause }) });
         task.ended.resolve();
       });
     const pod = this.#pods.get(task.pod.uid);
@@ -291,9 +296,23 @@ function outcomeOf({ seen, kill }: PodTask, exists: boolean): Outcome | undefine
   return { state: "TASK_FAILED", message: describeFailure(seen) };
 }
 
+function killCauseOf({ kill, seen }: PodTask, { state }: Outcome): KillCause | undefined {
+  if (state === "TASK_KILLED" && kill === undefined) return "pod-deleted";
+  if (state === "TASK_KILLED") return kill?.cause.reason === "NodeStopped" ? "executor-stopped" : undefined;
+  if (state !== "TASK_FAILED") return undefined;
+  if (seen?.status?.reason === "DeadlineExceeded") return "time-limit";
+  const isOutOfMemory = containersOf(seen?.status).some(
+    (each) => each.state?.terminated?.reason === "OOMKilled",
+  );
+  return isOutOfMemory ? "out-of-memory" : undefined;
+}
+
+function containersOf(status: Pod["status"]) {
+  return [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
+}
+
 function describeFailure({ status = {} }: Pod): string {
-  const containers = [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])];
-  const exits = containers.flatMap(({ name, state }) => {
+  const exits = containersOf(status).flatMap(({ name, state }) => {
     const { exitCode = 0, reason = "Error" } = state?.terminated ?? {};
     return exitCode === 0 ? [] : [`container ${name} exited with status ${exitCode} (${reason})`];
   });

@@ -1,7 +1,9 @@
 // A node on a prepared host: registers its Node, reports its readiness, and passes pods and their tasks to `PodTasks`.
+
 import { durationMs } from "../../../contract/durations.ts";
 import { TASK_GPUS_LABEL } from "../../../contract/executor-labels.ts";
 import type { TaskInfo } from "../../../contract/types.ts";
+import { killLabels } from "../../../kernel/declarations/kill-cause.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import type { Timer } from "../../../kernel/ports.ts";
 import { splitList } from "../../../kernel/split-list.ts";
@@ -56,10 +58,13 @@ export class RunningNode implements ExecutorHandlers {
       clock: executor.clock,
       logger,
       killProcesses: (uid) => killPodProcesses(node.cgroup, uid),
-      report: (taskId, { state, message }) => {
+      report: (taskId, { state, message, killCause: cause }) => {
         this.#memory.remove(taskId);
         this.#turns.remove((task) => task.taskId === taskId);
-        void executor.update(taskId, state, { message });
+        void executor.update(taskId, state, {
+          message,
+          ...(cause && { labels: { labels: killLabels({ cause }) } }),
+        });
       },
     });
     this.#startTimeout = executor.clock.after(NODE_READY_TIMEOUT_MS, () =>

@@ -2,7 +2,7 @@
 
 import { assertDefined } from "../../../kernel/assert.ts";
 import { encodeRecord, type RecordTypes, recordType, typeOfKey } from "../../runtime/records/codec.ts";
-import { constant, number, record, string, stringMap } from "../../runtime/records/schemas.ts";
+import { code, constant, number, record, string, stringMap } from "../../runtime/records/schemas.ts";
 import type { ExecutorRecord } from "../core/model.ts";
 
 /** The other fields of the ExecutorInfo are only passed on to the masters, which validate them. */
@@ -22,7 +22,7 @@ const executor = record<ExecutorRecord>(
     info,
     goal: constant("running", "leaving", "stopping"),
   },
-  { apiServer: string },
+  { apiServer: string, killCause: code() },
 );
 
 export const CORE_RECORDS: RecordTypes<{ framework: string; executor: ExecutorRecord }> = {

@@ -1,4 +1,6 @@
 // The records in the list of Kubernetes clusters.
+
+import { skips } from "../../runtime/records/causes.ts";
 import { type RecordTypes, recordType } from "../../runtime/records/codec.ts";
 import {
   anyObject,
@@ -73,7 +75,7 @@ const pod = record<PodReason>(
 
 const summary = record<KubernetesSummary>(
   { minNodes: number, addOns: strings, store: nullable(record({ usedMb: number, quotaMb: number }, {})) },
-  { pendingPods: record({ listed: list(pod), unlisted: number }, {}) },
+  { pendingPods: record({ listed: list(pod), unlisted: number }, {}), skips },
 );
 
 /** Each key is the kind, a slash and the cluster's name. */

@@ -16,6 +16,7 @@ import type {
   SchedulerEventSubscribed,
   TaskStatus,
 } from "../../../contract/types.ts";
+import type { KillReason } from "../../../kernel/declarations/kill-cause.ts";
 import { toError } from "../../../kernel/errors.ts";
 import { resolvePlatform } from "../default-platform.ts";
 import { FrameworkError } from "../errors.ts";
@@ -315,16 +316,18 @@ export class Framework {
    * Kills a task.
    * @param grace seconds from SIGTERM to SIGKILL, or a KillPolicy; defaults to the task's own kill policy
    * @param restart for a task in a restart group that will be replaced: the resources of its replacement, or `{}` for the same
+   * @param reason why, for `tepui why`, `tepui ps` and the web UI
    */
   kill(
     taskId: string,
     grace?: number | MessageInit<KillPolicy>,
     restart?: Demand["resources"],
+    reason?: KillReason,
   ): Promise<void> {
     const policy = grace === undefined ? {} : { kill_policy: toKillPolicy(grace) };
     return this.call({
       type: "KILL",
-      kill: { task_id: { value: taskId }, ...policy, ...killRestartField(restart) },
+      kill: { task_id: { value: taskId }, ...policy, ...killRestartField(restart), ...reason },
     });
   }
 

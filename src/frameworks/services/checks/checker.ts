@@ -159,8 +159,8 @@ export class Checker {
     const result = { kind: "health", taskId: checked.taskId, check: probe.check } as const;
     if (verdict.kind === "healthy") this.#report({ ...result, isHealthy: true });
     else if (verdict.kind === "unhealthy") {
-      const { cause, shouldKill } = verdict;
-      this.#report({ ...result, isHealthy: false, cause, shouldKill });
+      const { cause, shouldKill, isSpared } = verdict;
+      this.#report({ ...result, isHealthy: false, cause, shouldKill, ...(isSpared && { isSpared }) });
       this.#logFailure("health-check.failed", checked, probe, cause);
     }
     this.#schedule(checked, this.#delay(check, hadPassed, verdict, attempt), () =>

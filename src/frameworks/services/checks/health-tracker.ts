@@ -9,7 +9,12 @@ export type Verdict =
   /** The result is ignored: a failure during the grace period, or a 1xx status with `ignoreHttp1xx`. */
   | { readonly kind: "ignored" }
   | { readonly kind: "healthy" }
-  | { readonly kind: "unhealthy"; readonly cause: string; readonly shouldKill: boolean };
+  | {
+      readonly kind: "unhealthy";
+      readonly cause: string;
+      readonly shouldKill: boolean;
+      readonly isSpared?: true;
+    };
 
 export class HealthTracker {
   readonly #probe: HealthProbe;
@@ -18,6 +23,7 @@ export class HealthTracker {
   hasPassed: boolean;
   #failures: number;
   #silentSince: number | undefined;
+  #silentFailures = 0;
 
   /** @param startedAt in steady time */
   constructor(task: InstanceTask, probe: HealthProbe, startedAt: number) {
@@ -36,14 +42,17 @@ export class HealthTracker {
       this.hasPassed = true;
       this.#failures = 0;
       this.#silentSince = undefined;
+      this.#silentFailures = 0;
       return { kind: "healthy" };
     }
     if (!this.hasPassed && nowMs < this.#startedAt + graceMs) return { kind: "ignored" };
     if (this.hasPassed && result.kind === "failed" && result.isHostSilent) {
       this.#silentSince ??= nowMs;
+      this.#silentFailures++;
+      const isSpared = failuresMax > 0 && this.#failures + this.#silentFailures >= failuresMax;
       // In a partition, the kill would arrive only after the repair, when the task is healthy again.
       if (nowMs < this.#silentSince + SILENT_HOST_GRACE_MS)
-        return { kind: "unhealthy", cause, shouldKill: false };
+        return { kind: "unhealthy", cause, shouldKill: false, ...(isSpared && { isSpared }) };
     }
     this.#failures++;
     return { kind: "unhealthy", cause, shouldKill: failuresMax > 0 && this.#failures >= failuresMax };

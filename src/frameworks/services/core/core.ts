@@ -12,7 +12,7 @@ import type { AdmissionVerdict, PreemptionNotice } from "../../sdk/pure.ts";
 import { type Namespaces, NO_NAMESPACES } from "../../shared/definitions/namespaces.ts";
 import type { PathId } from "../../shared/definitions/types.ts";
 import type { MarathonEvent } from "../interfaces.ts";
-import type { Autoscaler, Instance, RunSpec, ServicesState } from "../model.ts";
+import type { Autoscaler, Instance, RunSpec, ServicesState, Skips } from "../model.ts";
 import type { Action } from "./actions.ts";
 import { LAUNCH_CONFIRM_TIMEOUT_MS, OFFER_TIMEOUT_MS, REVIVE_INTERVAL_MS_MIN } from "./limits.ts";
 import { OfferTallies } from "./offers/offer-tally.ts";
@@ -62,6 +62,7 @@ export interface Core {
   /** The last address written to the instances of each agent. */
   readonly agentAddresses: Map<string, string>;
   readonly autoscalers: Map<PathId, Autoscaler>;
+  readonly skips: Map<PathId, Skips>;
   readonly agents: KnownAgents;
   /** Queued run specs that have left instances for agents without an offer. */
   readonly spreadWaits: Map<PathId, { readonly untilMs: number; readonly awaited: Set<string> }>;
@@ -154,6 +155,7 @@ export function newCore(random: Random, placement: Core["placement"]): Core {
     expungedOf: new Map(),
     agentAddresses: new Map(),
     autoscalers: new Map(),
+    skips: new Map(),
     agents: new KnownAgents(),
     spreadWaits: new Map(),
     moves: new Map(),

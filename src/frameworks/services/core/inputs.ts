@@ -21,6 +21,8 @@ export type Input =
       readonly cause?: string;
       /** The check reached `maxConsecutiveFailures`, so the instance must be killed. */
       readonly shouldKill?: boolean;
+      /** It would be killed, if its host responded at all. */
+      readonly isSpared?: true;
     }
   /** The combined result of a task's readiness checks. */
   | { readonly kind: "readiness"; readonly taskId: string; readonly isReady: boolean }

@@ -114,3 +114,6 @@ export const EXPUNGED_SURPLUS_MAX = 16;
 export const REPLACEMENTS_COUNTED_MAX = 100;
 /** For this long after its instance on an agent has ended, a run spec for every agent states demand for that agent. */
 export const VACANCY_MS_MAX = 300_000;
+
+/** The agents of earlier failures that the diagnosis of a crash loop names. */
+export const FAILURE_HOSTS_MAX = 5;

@@ -1,4 +1,6 @@
 // The schemas of the services' records.
+
+import { kill, skips } from "../../runtime/records/causes.ts";
 import { type RecordTypes, recordType } from "../../runtime/records/codec.ts";
 import {
   boolean,
@@ -32,6 +34,7 @@ import type {
   Instance,
   InstanceTask,
   RunSpec,
+  Skips,
   TaskFailure,
 } from "../model.ts";
 
@@ -109,7 +112,9 @@ const task = record<InstanceTask>(
     checks: list(nullable(health)),
     isReady: boolean,
     isVersionLost: flag,
+    kill,
     cause: code(),
+    killCause: code(),
     exitCode: number,
   },
 );
@@ -206,7 +211,14 @@ const failure = record<StoredFailure>(
     specVersion: string,
     at: number,
   },
-  { skewMs: number, cause: code(), exitCode: number, launchFailure: code(), neverStarted: flag },
+  {
+    skewMs: number,
+    cause: code(),
+    killCause: code(),
+    exitCode: number,
+    launchFailure: code(),
+    neverStarted: flag,
+  },
 );
 
 export const SERVICES_RECORDS: RecordTypes<{
@@ -220,6 +232,7 @@ export const SERVICES_RECORDS: RecordTypes<{
   autoscaler: Autoscaler;
   delay: Delay;
   failure: StoredFailure;
+  skips: Skips;
 }> = {
   framework: recordType(string),
   group: recordType(record({ id: string, dependencies: strings, version: string }, { enforceRole: boolean })),
@@ -231,4 +244,5 @@ export const SERVICES_RECORDS: RecordTypes<{
   autoscaler: recordType(autoscaler),
   delay: recordType(record({ specVersion: string, ms: number, until: number }, { skewMs: number })),
   failure: recordType(failure),
+  skips: recordType(record({ skips }, {})),
 };

@@ -1,6 +1,7 @@
 // The lists of Kubernetes clusters and pods. They come from tasks, stated demand and the clusters' summaries, because the history omits
 // Kubernetes' objects.
 
+import type { Diagnosis } from "../../../frameworks/diagnosis/model.ts";
 import {
   type KubernetesSummary,
   type PendingPods,
@@ -9,6 +10,7 @@ import {
 import { REGISTRY_RECORDS } from "../../../frameworks/kubernetes/records/registry.ts";
 import { tryDecode } from "../../../frameworks/runtime/records/codec.ts";
 import { isKubernetes, KUBERNETES_STORE, kubernetesClusterOf } from "../../../kernel/built-in/frameworks.ts";
+import { describeSkips } from "../../../kernel/declarations/skips.ts";
 import { findBuiltInStore } from "../../../state/built-in/principal.ts";
 import type { ClusterState, Framework, Task } from "../../../state/model.ts";
 import { visibleDemands } from "../../../state/scheduling/reports/report.ts";
@@ -40,6 +42,7 @@ export function clusterRows(state: ClusterState) {
       mem,
       pending: pendingPods(state, framework).size,
       summary: settingsOf(state, framework),
+      skips: skipsOf(state, framework),
     };
   });
 }
@@ -85,6 +88,27 @@ export function podReasons(state: ClusterState): ReadonlyMap<Framework, PendingP
       summaryOf(state, each)?.pendingPods ?? { listed: [], unlisted: 0 },
     ]),
   );
+}
+
+/** Only for a cluster with skips. @param subject the name of its framework */
+export function clusterDiagnoses(state: ClusterState, subject: string): readonly Diagnosis[] {
+  return clustersOf(state).flatMap((framework) => {
+    const skips = framework.spec.name === subject ? skipsOf(state, framework) : [];
+    if (skips.length === 0) return [];
+    const running = [...framework.tasks.values()].filter((task) => task.state === "TASK_RUNNING").length;
+    return {
+      kind: "kubernetes",
+      name: frameworkWorkload(framework).name,
+      wanted: null,
+      running,
+      causes: [],
+      skips,
+    };
+  });
+}
+
+function skipsOf(state: ClusterState, framework: Framework) {
+  return describeSkips(summaryOf(state, framework)?.skips, state.wall, "The cluster");
 }
 
 function summaryOf(state: ClusterState, { spec }: Framework) {

@@ -50,7 +50,12 @@ export type ResourceFit =
 const MILLIS = 1_000;
 const ROWS_MAX = 20;
 /** The framework names of the built-in schedulers. Their services and jobs are listed individually. */
-export const BUILT_IN_FRAMEWORKS = { service: "marathon", job: "jobs", container: "docker" } as const;
+export const BUILT_IN_FRAMEWORKS = {
+  service: "marathon",
+  job: "jobs",
+  container: "docker",
+  kubernetes: "kubernetes",
+} as const;
 
 /** Returns the first rows and the total count. */
 export function pendingView(state: ClusterState, inflate: Inflate) {

@@ -5,9 +5,11 @@ import { instanceIdOf } from "../../../frameworks/services/core/tasks/find-task.
 import type { TaskFailure } from "../../../frameworks/services/model.ts";
 import { workloadsOf } from "../../../kernel/built-in/frameworks.ts";
 import { jobIdOf } from "../../../kernel/built-in/task-ids.ts";
+import { killReason } from "../../../kernel/declarations/kill-cause.ts";
 import { declaredReadiness } from "../../../state/declarations/readiness.ts";
 import { workloadOf } from "../../../state/declarations/workloads.ts";
 import type { ClusterState, Framework, Task } from "../../../state/model.ts";
+import { killView, type WhyReport } from "../../../state/why.ts";
 import { type Inflate, readRecord } from "../store-records.ts";
 import { type DecodeStatus, describeTermination, type Termination, terminationOf } from "./termination.ts";
 
@@ -45,4 +47,13 @@ export function outcomeOf(state: ClusterState, framework: Framework, task: Task,
 /** A service records TASK_KILLED only for a failed health check, and any exit is a failure. */
 export function recordedTermination({ state, ...failure }: TaskFailure): Termination {
   return { ...describeTermination(state, { ...failure, healthy: state !== "TASK_KILLED" }), isFailure: true };
+}
+
+/** Before log format 13, only the service's last failure tells that the scheduler killed a task for its health. */
+export function withRecordedKill(state: ClusterState, report: WhyReport, inflate: Inflate): WhyReport {
+  const { task } = report;
+  if (task?.state !== "TASK_KILLED" || task.kill !== undefined) return report;
+  const failure = readRecord(state, "marathon", `failure/${task.workload?.path}`, inflate);
+  if (failure?.taskId !== task.id) return report;
+  return { ...report, task: { ...task, ...killView(killReason("health-check", failure.message)) } };
 }

@@ -6,6 +6,7 @@ import { contains, NO_RESOURCES, type Resources, withoutExclusive } from "../../
 import type { ExecutorId, FrameworkId, TaskId, WallMillis } from "../../../kernel/ids.ts";
 import { agentTotal, agentTotalWith } from "../../agent-resources.ts";
 import type { RegisterAgent } from "../../commands.ts";
+import { withKillReason } from "../../declarations/kills.ts";
 import type { AgentCorrections, Event, ExecutorRef, TaskRef } from "../../events.ts";
 import { executorsOn } from "../../evolve/executors.ts";
 import { frameworkOf, taskOf } from "../../lookups.ts";
@@ -218,7 +219,7 @@ function terminateTask(
   draft: Draft,
   wall: WallMillis,
 ): void {
-  const status = statusOfTask(task, { state: taskState, reason, message }, wall);
+  const status = withKillReason(task, statusOfTask(task, { state: taskState, reason, message }, wall));
   draft.events.push({
     kind: "TaskStatusUpdated",
     ...taskRef(framework, task),

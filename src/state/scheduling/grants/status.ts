@@ -1,9 +1,9 @@
 // The reason and message in a preempted task's terminal status. The master adds them, so agents need no support.
 
-import { utf8ToBytes } from "@noble/hashes/utils.js";
 import { encodedMessageBytes } from "../../../kernel/encoded-message.ts";
 import { amountText } from "../../../placement/refusal-text.ts";
 import { concatChunks } from "../../checkpoint/concat.ts";
+import { delimitedField } from "../../codec/protobuf-fields.ts";
 import type { Task, TaskStatus } from "../../model.ts";
 import type { PreemptedFor, Reason } from "../model.ts";
 
@@ -39,11 +39,6 @@ export function withPreemptionReason({ preempted, terms, kill }: Task, status: T
   const wire = typeof status.wire === "string" ? encodedMessageBytes(status.wire) : status.wire;
   if (!(wire instanceof Uint8Array)) return { ...status, wire: { ...wire, message, reason } };
   // In protobuf, the last occurrence of a field wins.
-  const text = utf8ToBytes(message);
-  const fields = Uint8Array.from([REASON_TAG, REASONS[reason], MESSAGE_TAG, ...varint(text.length)]);
-  return { ...status, wire: concatChunks([wire, fields, text]) };
-}
-
-function varint(value: number): readonly number[] {
-  return value < 0x80 ? [value] : [(value & 0x7f) | 0x80, ...varint(value >>> 7)];
+  const fields = [Uint8Array.of(REASON_TAG, REASONS[reason]), delimitedField(MESSAGE_TAG, message)];
+  return { ...status, wire: concatChunks([wire, ...fields]) };
 }

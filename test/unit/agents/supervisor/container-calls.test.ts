@@ -1,7 +1,9 @@
 // Containers launched through the agent API.
+
 import { expect, test } from "vitest";
 import { NESTED_DEPTH_MAX } from "../../../../src/agents/limits.ts";
 import type { ContainerLaunchRequest } from "../../../../src/agents/supervisor/container-call-types.ts";
+import { taskEndOf } from "../../../../src/kernel/declarations/launch-failure.ts";
 import { FRAMEWORK, Rig, runCommand } from "../rig/rig.ts";
 
 async function rigWithTask() {
@@ -123,4 +125,21 @@ test("containers nest up to NESTED_DEPTH_MAX", async () => {
     status: 400,
     text: expect.stringContaining("(NESTED_DEPTH_MAX)"),
   });
+});
+
+test.each([
+  [{ do: "signal", signal: "SIGTERM" }, "user"],
+  [{ do: "record-signal", signal: 9 }, "user"],
+  [{ do: "record-signal", signal: 1 }, undefined],
+] as const)("after %j, a task that ends with code 137 has the kill cause %s", async (call, cause) => {
+  const rig = new Rig();
+  const agent = await rig.startAgent();
+  await rig.run(runCommand("a", "exit:137:5000"));
+  void agent.containers.call({ ...call, path: [agent.status().tasks[0]?.containerId ?? ""] });
+  for (let i = 0; i < 5; i++) {
+    await rig.clock.advance(2_000);
+    for (const status of rig.master.statuses("a")) rig.master.acknowledge(status, FRAMEWORK);
+  }
+  const { exitCode, killCause } = taskEndOf(rig.master.statuses("a").at(-1) ?? {});
+  expect([exitCode, killCause]).toEqual([expect.any(Number), cause]);
 });

@@ -1,7 +1,9 @@
 // Task groups: pods that the agent runs itself, and groups for custom executors.
+
 import { expect, test } from "vitest";
 import type { RunGroup } from "../../../../src/contract/agent-protocol.ts";
 import type { Resource, TaskInfo, TaskStatus } from "../../../../src/contract/types.ts";
+import { taskEndOf } from "../../../../src/kernel/declarations/launch-failure.ts";
 import { commandTask, executorInfo, FRAMEWORK, framework, Rig, seconds } from "../rig/rig.ts";
 
 const { command: _none, ...pod } = executorInfo("pod", { type: "DEFAULT" });
@@ -161,6 +163,10 @@ test("keeps a pod and its tasks running across an agent restart", async () => {
   await acknowledgeAll(rig, 2_000);
   expect([statesOf(rig, "a").at(-1), statesOf(rig, "b").at(-1)]).toEqual(["TASK_KILLED", "TASK_KILLED"]);
   expect(agent.status()).toMatchObject({ containers: 0, tasks: [] });
+  expect(["a", "b"].map((id) => taskEndOf(rig.master.statuses(id).at(-1) ?? {}).killCause)).toEqual([
+    undefined,
+    "task-group",
+  ]);
 });
 
 test("kills all tasks on executor shutdown, each within its own grace period", async () => {

@@ -156,3 +156,21 @@ test("a restore that differs from its backup keeps the former data despite --rep
     keptAs: expect.stringContaining("data-replaced"),
   });
 });
+
+test("a scheduled backup that is late by its interval is recorded once", async () => {
+  const { master, scan, request, volume } = await start();
+  await request("a");
+  await master.submit({ kind: "request-backup-prune" });
+  await master.submit({
+    kind: "back-up-volume",
+    owner: "b",
+    name: "data",
+    changes: { intervalMs: 10_000 },
+    isRequested: false,
+  });
+  await scan();
+  expect(volume("b").backups?.skips).toBeUndefined();
+  await scan(15_000);
+  await scan(1_000);
+  expect(volume("b").backups?.skips).toMatchObject([{ reason: "backup-busy", count: 1 }]);
+});

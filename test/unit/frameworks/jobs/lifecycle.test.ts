@@ -208,7 +208,9 @@ describe("a retry", () => {
     for (const state of ["TASK_FINISHED", "TASK_UNREACHABLE", "TASK_UNKNOWN"] as const)
       await core.status(taskId, state);
     await core.status(taskId, "TASK_RUNNING", { agent_id: { value: "a0" } });
-    expect(core.sent("kill")).toEqual([{ kind: "kill", taskId, agentId: "a0" }]);
+    expect(core.sent("kill")).toEqual([
+      { kind: "kill", taskId, agentId: "a0", reason: { cause: "superseded" } },
+    ]);
     expect(core.runs()[0]?.end).toBeUndefined();
   });
 });
@@ -286,7 +288,7 @@ describe("a run", () => {
     await core.jobs.stopRun("a", runId);
     await core.jobs.stopRun("a", runId);
     await core.status(taskId, "TASK_KILLING");
-    expect(core.sent("kill")).toEqual([{ kind: "kill", taskId, agentId: "a0" }]);
+    expect(core.sent("kill")).toEqual([{ kind: "kill", taskId, agentId: "a0", reason: { cause: "user" } }]);
     await core.status(taskId, "TASK_RUNNING");
     core.failOver();
     await core.jobs.handle({ kind: "subscribed", frameworkId: "F" });

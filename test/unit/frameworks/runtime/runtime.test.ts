@@ -32,7 +32,10 @@ async function toyFramework(name: string) {
         send: (actions) => actions.forEach(ports.send),
       });
       const kill = (taskId: string) =>
-        outbox.add({ entries: [["count", String(++count)]], actions: [{ kind: "kill", taskId }] });
+        outbox.add({
+          entries: [["count", String(++count)]],
+          actions: [{ kind: "kill", taskId, reason: { cause: "user" } }],
+        });
       return {
         core: { count: () => count, kill },
         roles: ["toys"],

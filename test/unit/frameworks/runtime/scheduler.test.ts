@@ -47,8 +47,8 @@ it.each<[SchedulerAction, object]>([
     { type: "ACCEPT_INVERSE_OFFERS", accept_inverse_offers: { inverse_offer_ids: ids } },
   ],
   [
-    { kind: "kill", taskId: "t", agentId: "a" },
-    { type: "KILL", kill: taskOnAgent },
+    { kind: "kill", reason: { cause: "user" }, taskId: "t", agentId: "a" },
+    { type: "KILL", kill: { ...taskOnAgent, cause: "user" } },
   ],
   [
     { kind: "reconcile", tasks: [{ taskId: "t" }, { taskId: "t", agentId: "a" }] },
@@ -94,7 +94,7 @@ it.each([
 ] as const)("logs the response %j at the level %s", async (response, level, message) => {
   const { master, scheduler, logger } = await subscribed();
   master.respond = () => response;
-  scheduler.send({ kind: "kill", taskId: "t" });
+  scheduler.send({ kind: "kill", reason: { cause: "user" }, taskId: "t" });
   await until(() => logger.warn.mock.calls.length + logger.debug.mock.calls.length > 0);
   expect(logger[level]).toHaveBeenCalledWith(message, { call: "kill", error: expect.any(String) });
 });

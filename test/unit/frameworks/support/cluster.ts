@@ -233,6 +233,10 @@ export class TestCluster {
     return resources.filter(({ reservations = [] }) => reservations.length > 0);
   }
 
+  killCauses(): readonly string[] {
+    return this.calls.flatMap((call) => (call.kind === "kill" ? call.reason.cause : []));
+  }
+
   /** The tasks that are not terminal, including those on unreachable agents. */
   alive(agentId?: string): readonly AgentTask[] {
     return [...this.tasks.values()].filter(

@@ -58,7 +58,7 @@ function callOf(action: Exclude<SchedulerAction, { kind: "roles" }>): SchedulerC
     case "kill":
       return {
         type: "KILL",
-        kill: { ...idsOf(action), ...killRestartField(action.restart, action.restartOn) },
+        kill: { ...idsOf(action), ...action.reason, ...killRestartField(action.restart, action.restartOn) },
       };
     case "reconcile":
       return { type: "RECONCILE", reconcile: { tasks: action.tasks.map(idsOf) } };

@@ -403,7 +403,14 @@ export class Cluster {
   }
 
   kill(frameworkId: FrameworkId, taskId: string, agentId: AgentId | null = null): readonly Effect[] {
-    return this.do({ kind: "kill", frameworkId, taskId: asId(taskId), agentId, policy: null });
+    return this.do({
+      kind: "kill",
+      frameworkId,
+      taskId: asId(taskId),
+      agentId,
+      policy: null,
+      reason: { cause: "framework" },
+    });
   }
 
   framework(frameworkId: FrameworkId): Framework {

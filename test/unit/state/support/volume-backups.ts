@@ -37,6 +37,11 @@ function backUp(cluster: Cluster, volume: VolumeName, error: string | null): voi
   const sizes = cluster.state.format >= BACKUP_CHECKS_SINCE ? { bytes: 0, pausedMs: 1, drop } : {};
   const outcome = error === null ? { backupId: "0123abcd", ...sizes } : { error };
   cluster.try({ kind: "finish-volume-backup", ...volume, turn, request, outcome });
+  cluster.try({
+    kind: "record-skip",
+    reason: "backup-busy",
+    volume: { owner: volume.owner, name: volume.name },
+  });
 }
 
 /** Leaves some restores running, so that other commands meet them. */

@@ -102,7 +102,7 @@ function adoptInstance(core: Core, desired: RunSpec, launch: readonly Survivor[]
   // The responses have the tasks' states, addresses and health.
   for (const task of activeTasks(instance)) core.reconciler.request(task);
   const isOutdated = launch.some((task) => task.isClaimed && classify(core, task).state === "changed");
-  if (isOutdated) killInstance(core, instance, "Running");
+  if (isOutdated) killInstance(core, instance, "Running", { cause: "update" });
   return instance;
 }
 

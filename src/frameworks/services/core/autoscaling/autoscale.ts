@@ -1,6 +1,7 @@
 // Decides the instance count of an autoscaled run spec from the usage of its tasks. A decision is no deployment: it would
 // lock the service against its users for as long as the new instances wait for resources.
 
+import type { SkipReason } from "../../../../kernel/declarations/skips.ts";
 import { SHARING_HINT } from "../../../shared/definitions/one-writer.ts";
 import { exclusiveVolumesOf } from "../../definitions/mounted-volumes.ts";
 import type { Autoscaler, Instance, RunSpec } from "../../model.ts";
@@ -13,19 +14,22 @@ import {
 } from "../limits.ts";
 import type { UsageReport } from "../ports.ts";
 import { instanceCountOf, withInstanceCount, withinBounds, withoutMoreWriters } from "../run-spec.ts";
+import { recordSkip } from "../state/skips.ts";
 import { type Reading, type Recommendation, recommend } from "./recommend.ts";
 import { amendDefinition, putAutoscaler } from "./records.ts";
 import { stableCount, withRecommendation } from "./window.ts";
 
 interface Verdict extends Pick<Autoscaler, "lower" | "status"> {
   readonly scale?: Recommendation;
+  readonly skip?: SkipReason;
 }
 
 export function autoscale(core: Core, report: UsageReport): void {
   const { specId } = report;
   const [spec, record] = [core.state.specs.get(specId), core.autoscalers.get(specId)];
   if (spec === undefined || record === undefined) return;
-  const { scale, ...verdict } = decideForOneWriter(core, spec, record, report);
+  const { scale, skip, ...verdict } = decideForOneWriter(core, spec, record, report);
+  if (skip !== undefined) recordSkip(core, specId, skip);
   const { policy, version, decisions } = record;
   const from = instanceCountOf(spec);
   const made = scale === undefined ? [] : [{ at: core.wallMs, from, to: scale.count, reason: scale.reason }];
@@ -41,6 +45,7 @@ function decideForOneWriter(core: Core, spec: RunSpec, record: Autoscaler, repor
   const [volume] = exclusiveVolumesOf(spec.definition);
   return {
     ...verdict,
+    ...(verdict.skip === "autoscaling-maximum" && { skip: "autoscaling-one-writer" }),
     status: `adds no instances, because they would all write to volume ${volume}. ${SHARING_HINT}`,
   };
 }
@@ -54,12 +59,16 @@ function decide(core: Core, spec: RunSpec, record: Autoscaler, report: UsageRepo
   if (bounded !== current) {
     const reason = `the ${bounded > current ? "minimum" : "maximum"} is ${bounded}`;
     return bounded > current && report.refusal !== undefined
-      ? { lower: [], status: `cannot add instances: ${report.refusal}` }
+      ? { lower: [], status: `cannot add instances: ${report.refusal}`, skip: "autoscaling-blocked" }
       : { lower: [], scale: { count: bounded, reason } };
   }
   const wanted = recommend(policy, current, readingsOf(core, report));
   if (wanted === undefined)
-    return { lower, status: `paused: ${report.error ?? "no ready instance has a usage sample yet"}` };
+    return {
+      lower,
+      status: `paused: ${report.error ?? "no ready instance has a usage sample yet"}`,
+      ...(report.error !== undefined && { skip: "autoscaling-no-usage" }),
+    };
   return wanted.count > current
     ? grow(core, record, current, wanted, report)
     : shrink(core, record, current, wanted);
@@ -73,10 +82,11 @@ function grow(
   { specId, refusal }: UsageReport,
 ): Verdict {
   if (current === policy.maxInstances)
-    return { lower: [], status: "the use is above the target at the maximum" };
+    return { lower: [], status: "the use is above the target at the maximum", skip: "autoscaling-maximum" };
   // The masters enforce quotas and limits when they launch, so a queued instance shows that one is reached.
   const obstacle = core.launchQueue.has(specId) ? "earlier ones are still waiting to be launched" : refusal;
-  if (obstacle !== undefined) return { lower: [], status: `cannot add instances: ${obstacle}` };
+  if (obstacle !== undefined)
+    return { lower: [], status: `cannot add instances: ${obstacle}`, skip: "autoscaling-blocked" };
   const step = Math.max(current, SCALE_UP_INSTANCES_MIN);
   const allowed = Math.min(count, current + step, policy.maxInstances);
   const bound = allowed === policy.maxInstances ? "the maximum" : "the largest step";

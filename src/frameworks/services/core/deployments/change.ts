@@ -1,6 +1,7 @@
 // Applies changes to the desired state. Each change gets a version and is compared with the previous state; the
 // difference becomes a deployment.
 
+import { killReason } from "../../../../kernel/declarations/kill-cause.ts";
 import { isDeepEqual } from "../../../../kernel/deep-equal.ts";
 import { randomUuid } from "../../../../kernel/random.ts";
 import { err, ok, type Result } from "../../../../kernel/result.ts";
@@ -32,6 +33,7 @@ import {
 import { rollbackTarget } from "../state/healthy-versions.ts";
 import { restoresDigests, withImagePolicy } from "../state/image-policy.ts";
 import { ServicePorts } from "../state/service-ports.ts";
+import { forgetSkips } from "../state/skips.ts";
 import {
   pruneDeletedSpecs,
   storeDeletion,
@@ -133,7 +135,7 @@ export function pathsWithMoreWork(
 
 function deleteVolumes(core: Core, specId: PathId): void {
   for (const instance of instancesOf(core, specId)) {
-    if (hasVolumes(instance)) killInstance(core, instance, "Decommissioned");
+    if (hasVolumes(instance)) killInstance(core, instance, "Decommissioned", { cause: "deleted" });
   }
 }
 
@@ -149,10 +151,11 @@ export function killInstances(
     ? changeDesiredState(core, (desired) => scaledDown(desired, instances), options)
     : ok(undefined);
   if (!scaled.ok) return scaled;
+  const reason = killReason("user", core.user);
   for (const instance of instances) {
-    if (options.wipe === true) killInstance(core, instance, "Decommissioned");
-    else if (isScaled) retireInstance(core, instance);
-    else killInstance(core, instance, instance.goal);
+    if (options.wipe === true) killInstance(core, instance, "Decommissioned", reason);
+    else if (isScaled) retireInstance(core, instance, reason);
+    else killInstance(core, instance, instance.goal, reason);
   }
   return ok({ instances, ...(scaled.value === undefined ? {} : { changed: scaled.value }) });
 }
@@ -242,6 +245,7 @@ function setDesiredSpec(core: Core, id: PathId, spec: RunSpec | undefined): void
   core.dirty.add(id);
   if (spec !== undefined && old !== undefined && configVersionOf(old) === configVersionOf(spec)) return;
   core.offerTallies.delete(id);
+  if (spec === undefined) forgetSkips(core, id);
   if (spec !== undefined || !core.state.lastFailures.has(id)) return;
   core.state.lastFailures.delete(id);
   persist(core, { kind: "failure", id, value: undefined });

@@ -1,6 +1,7 @@
 // Converges the instances of a run spec to its target: scales them, and performs rolling updates within the bounds of
 // the upgrade strategy. Decisions depend only on the current state, so they resume unchanged after a failover.
 
+import type { KillReason } from "../../../../kernel/declarations/kill-cause.ts";
 import { partition } from "../../../../kernel/lists.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
 import type { ReplacementCheck } from "../../interfaces.ts";
@@ -28,6 +29,7 @@ import {
 } from "../run-spec.ts";
 import { checkMoves } from "../spread/moves.ts";
 import { markHealthy, wasHealthy } from "../state/healthy-versions.ts";
+import { recordSkip } from "../state/skips.ts";
 import { resetStaleDelay } from "./backoff.ts";
 import { pruneExpunged } from "./expunged.ts";
 import {
@@ -46,6 +48,9 @@ import { withoutOutcome } from "./outcomes.ts";
 import { queueRoomOf } from "./queue-room.ts";
 import { checksFor, finishChecks, heldInstances } from "./replacement-checks.ts";
 import { checkTimeouts } from "./timeouts.ts";
+
+const UPDATE = { cause: "update" } as const;
+const SCALE_DOWN = { cause: "scale-down" } as const;
 
 export function convergeAll(core: Core): void {
   // Run specs that become dirty during the loop are visited again.
@@ -67,7 +72,8 @@ function converge(core: Core, specId: PathId): void {
   forgetOutcomes(core, specId, spec);
   pruneExpunged(core, specId);
   core.state.deferred.delete(specId);
-  if (spec === undefined || instanceCountOf(spec) === 0) retireAll(core, specId);
+  if (spec === undefined) retireAll(core, specId, { cause: "deleted" });
+  else if (instanceCountOf(spec) === 0) retireAll(core, specId, SCALE_DOWN);
   else if (isOnEveryAgent(spec)) convergeEveryAgent(core, spec, target.isReplacing);
   else if (target.isReplacing) rollingUpdate(core, spec);
   else scale(core, spec);
@@ -115,9 +121,9 @@ function wantedCount(spec: RunSpec, { ended }: InstancesByGoal): number {
   return Math.min(remaining, restartPolicyOf(spec)?.concurrency ?? remaining);
 }
 
-function retireAll(core: Core, specId: PathId): void {
+function retireAll(core: Core, specId: PathId, reason: KillReason): void {
   for (const instance of instancesOf(core, specId))
-    if (instance.goal === "Running") retireInstance(core, instance);
+    if (instance.goal === "Running") retireInstance(core, instance, reason);
 }
 
 function recordHealth(core: Core, spec: RunSpec): void {
@@ -131,6 +137,9 @@ function recordHealth(core: Core, spec: RunSpec): void {
 function scale(core: Core, spec: RunSpec): void {
   const groups = instancesByGoal(core, spec);
   const [leaving, staying] = partition(groups.live, (each) => mustMove(core, spec, each));
+  const pinned =
+    core.draining.size + core.maintenance.size > 0 && staying.find((each) => isLeaving(core, each));
+  if (pinned) recordSkip(core, pinned.specId, "instance-pinned", pinned.place?.host);
   const count = wantedCount(spec, groups);
   if (leaving.length === 0) {
     retireSurplus(core, spec, staying, staying.length - count);
@@ -229,13 +238,19 @@ function killOld(
   const held = heldInstances(core, checksFor(core, spec, stopping, replaced));
   let removed = 0;
   for (const instance of stopping.filter((each) => !held.has(each))) {
-    if (isResident(spec)) killInstance(core, instance, "Running", versionOf(spec));
+    const reason = replacementReason(core, spec, instance);
+    if (isResident(spec)) killInstance(core, instance, "Running", reason, versionOf(spec));
     else {
-      retireInstance(core, instance);
+      retireInstance(core, instance, reason);
       if (instance.condition !== "Killing" && !core.state.instances.has(instance.id)) removed++;
     }
   }
   return removed;
+}
+
+function replacementReason(core: Core, spec: RunSpec, instance: Instance): KillReason {
+  if (!mustMove(core, spec, instance)) return UPDATE;
+  return { cause: instance.isMoving === true ? "rebalance" : "drain" };
 }
 
 function withinSpare(core: Core, old: readonly Instance[], spare: number): readonly Instance[] {
@@ -259,7 +274,8 @@ export function firstChecksOf(core: Core, spec: RunSpec): readonly ReplacementCh
 
 function retireSurplus(core: Core, spec: RunSpec, live: readonly Instance[], surplus: number): void {
   if (surplus <= 0) return;
-  for (const instance of inKillOrder(core, spec, live).slice(0, surplus)) retireInstance(core, instance);
+  for (const instance of inKillOrder(core, spec, live).slice(0, surplus))
+    retireInstance(core, instance, SCALE_DOWN);
 }
 
 /**
@@ -274,7 +290,7 @@ function addInstances(
   existing: number,
 ): void {
   for (const instance of stopped.slice(0, Math.max(0, count))) {
-    killInstance(core, instance, "Running", versionOf(spec));
+    killInstance(core, instance, "Running", UPDATE, versionOf(spec));
   }
   // An instance that is still stopping returns to its volumes afterwards: a new one would start with empty volumes.
   const stopping = isResident(spec)
@@ -300,12 +316,12 @@ function convergeEveryAgent(core: Core, spec: RunSpec, isReplacing: boolean): vo
   const served = new Set<string | undefined>();
   const stable = new Set(settledInstances(core, spec, current));
   for (const instance of inKillOrder(core, spec, current).toReversed()) {
-    if (served.has(instance.place?.agentId)) retireInstance(core, instance);
+    if (served.has(instance.place?.agentId)) retireInstance(core, instance, SCALE_DOWN);
     else if (!isReplacing || stable.has(instance)) served.add(instance.place?.agentId);
   }
   for (const each of ended) if (!isFailed(each)) served.add(each.place?.agentId);
   const [replaced, others] = partition(old, ({ place }) => served.has(place?.agentId));
-  for (const instance of replaced) retireInstance(core, instance);
+  for (const instance of replaced) retireInstance(core, instance, UPDATE);
   // Vacated agents still count. Otherwise each kill would lower the minimum and allow the next kill.
   const vacated = vacatedAgents(core, spec.definition.id);
   for (const agentId of served) vacated.delete(agentId);

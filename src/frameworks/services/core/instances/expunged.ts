@@ -10,7 +10,7 @@ import { targetOf } from "../deployments/deployments.ts";
 import { EXPUNGED_SURPLUS_MAX } from "../limits.ts";
 import { configVersionOf, instanceCountOf, isOnEveryAgent } from "../run-spec.ts";
 import { instanceIdOf } from "../tasks/find-task.ts";
-import { isIdle, killTasks, putInstance, removeInstance, withoutMove } from "./instances.ts";
+import { isIdle, killTasks, putInstance, removeInstance, withKill, withoutMove } from "./instances.ts";
 import { isLeaving } from "./leaving-agents.ts";
 import { stableInstances } from "./min-healthy-time.ts";
 
@@ -44,7 +44,7 @@ export function handleExpungedStatus(core: Core, { task_id, state }: TaskStatus)
   }
   const isTakenBack = !states.every(isEnding) && isNeeded(core, instance);
   if (isTakenBack) putInstance(core, instance);
-  else if (!states.every(isEnding)) killTasks(core, next);
+  else if (!states.every(isEnding)) killTasks(core, withKill(next, { cause: "superseded" }));
   core.lastCallAt.delete(instance.id);
   forget(core, instance);
   return !isTakenBack;

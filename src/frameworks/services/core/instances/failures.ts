@@ -4,14 +4,19 @@ import { toSteady, withSkew } from "../../../runtime/steady-time.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
 import type { Instance, TaskFailure } from "../../model.ts";
 import { type Core, instancesOf, persist, steadySince } from "../core.ts";
-import { STABLE_MS_MAX, STABLE_MS_MIN, STABLE_UPTIME_FACTOR } from "../limits.ts";
+import { FAILURE_HOSTS_MAX, STABLE_MS_MAX, STABLE_MS_MIN, STABLE_UPTIME_FACTOR } from "../limits.ts";
 import { isReady } from "./instances.ts";
 
 export interface RecordedFailure extends TaskFailure {
   /** The task failed before its agent had started it. */
   readonly neverStarted?: boolean;
   /** Absent after recovery, for lost tasks, and in records of older releases. */
-  readonly streak?: { readonly count: number; readonly stableAfterMs: number };
+  readonly streak?: {
+    readonly count: number;
+    readonly stableAfterMs: number;
+    /** Where the earlier failures were, unless all were on `host`. Latest first. */
+    readonly hosts?: readonly string[];
+  };
 }
 
 /** Terminal states caused by the task itself. TASK_KILLED is recorded only for failed health checks. */
@@ -31,11 +36,14 @@ export function recordFailure(
   const before: RecordedFailure | undefined = core.state.lastFailures.get(specId);
   const uptimeMs = condition === "Running" ? core.nowMs - steadySince(instance) : 0;
   const continues = before?.specVersion === specVersion && uptimeMs < STABLE_MS_MAX;
+  const location = { agentId: place?.agentId ?? "", host: place?.host ?? "" };
+  const earlier = continues && before.streak ? [before.host, ...(before.streak.hosts ?? [])] : [];
+  const hosts = [...new Set(earlier)].slice(0, FAILURE_HOSTS_MAX);
   const streak = {
+    ...(hosts.some((host) => host !== location.host) && { hosts }),
     count: (continues ? (before.streak?.count ?? 0) : 0) + 1,
     stableAfterMs: Math.min(Math.max(uptimeMs * STABLE_UPTIME_FACTOR, STABLE_MS_MIN), STABLE_MS_MAX),
   };
-  const location = { agentId: place?.agentId ?? "", host: place?.host ?? "" };
   const neverStarted =
     termination.state === "TASK_FAILED" && (condition === "Provisioned" || condition === "Staging");
   const failure = withSkew(

@@ -1,5 +1,6 @@
 // State transitions of a single instance. Each one updates the store entry and the indexes, and emits the event.
 
+import type { KillReason } from "../../../../kernel/declarations/kill-cause.ts";
 import { minOf } from "../../../../kernel/lists.ts";
 import { randomUuid } from "../../../../kernel/random.ts";
 import { isTerminal } from "../../../../kernel/task-states.ts";
@@ -135,8 +136,18 @@ export function removeInstance(core: Core, instance: Instance, condition: Condit
  * Kills the instance's tasks. `goal` decides what follows: "Running" relaunches it (on its volumes, and as `version` if
  * given), "Stopped" retains it with its volumes, and "Decommissioned" removes it.
  */
-export function killInstance(core: Core, instance: Instance, goal: Goal, version?: string): void {
-  const next = { ...withoutNotice(instance), goal, specVersion: version ?? instance.specVersion };
+export function killInstance(
+  core: Core,
+  instance: Instance,
+  goal: Goal,
+  reason: KillReason,
+  version?: string,
+): void {
+  const next = {
+    ...withKill(withoutNotice(instance), reason),
+    goal,
+    specVersion: version ?? instance.specVersion,
+  };
   const isLost = instance.condition === "Unreachable" || instance.condition === "UnreachableInactive";
   if (isIdle(instance)) requeueOrRemove(core, next, instance.condition);
   // The kill cannot be delivered now; if the agent returns, the task is killed as unknown. A replacement has to wait
@@ -155,8 +166,15 @@ export function killInstance(core: Core, instance: Instance, goal: Goal, version
  * Stops an instance that is no longer needed, and retains its volumes. Only an explicit request decommissions an
  * instance with volumes.
  */
-export function retireInstance(core: Core, instance: Instance): void {
-  killInstance(core, instance, hasVolumes(instance) ? "Stopped" : "Decommissioned");
+export function retireInstance(core: Core, instance: Instance, reason: KillReason): void {
+  killInstance(core, instance, hasVolumes(instance) ? "Stopped" : "Decommissioned", reason);
+}
+
+/** A task keeps the first reason. */
+export function withKill(instance: Instance, kill: KillReason): Instance {
+  if (isIdle(instance)) return instance;
+  const tasks = Object.entries(instance.tasks).map(([name, task]) => [name, { kill, ...task }]);
+  return { ...instance, tasks: Object.fromEntries(tasks) };
 }
 
 /** Sends a KILL for each non-terminal task and records the time for retries. */
@@ -165,8 +183,9 @@ export function killTasks(core: Core, instance: Instance): void {
   const agent = instance.place === undefined ? {} : { agentId: instance.place.agentId };
   const restart = restartOnKill(core, instance);
   for (const task of Object.values(instance.tasks)) {
+    const reason = task.kill ?? { cause: "framework" };
     if (!isTerminal(task.state ?? ""))
-      sendCall(core, { kind: "kill", taskId: task.id, ...agent, ...restart });
+      sendCall(core, { kind: "kill", taskId: task.id, reason, ...agent, ...restart });
   }
 }
 

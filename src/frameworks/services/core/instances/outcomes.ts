@@ -1,10 +1,12 @@
 // Applies restart policies. An instance that is not restarted stays in the store with its outcome, and counts towards
 // the run spec's instances until the configuration changes. The next leader therefore does not run it again.
+
 import type { TaskStatus } from "../../../../contract/types.ts";
 import type { Condition, Instance, Outcome } from "../../model.ts";
 import { type Core, specOf } from "../core.ts";
 import { type RestartPolicy, restartPolicyOf } from "../restart-policy.ts";
 import { configVersionOf, isOnEveryAgent } from "../run-spec.ts";
+import { recordSkip } from "../state/skips.ts";
 import { hasVolumes } from "./instances.ts";
 
 /** `interrupted`: the cluster ended the task. `requested`: a user or the scheduler did, or it was never launched. */
@@ -27,10 +29,18 @@ export function applyRestartPolicy(
   const outcome = cause === "succeeded" ? "complete" : "failed";
   const isCounted = cause === "succeeded" || cause === "failed";
   const restarts = isCounted ? withRestart(core, instance, policy, configVersionOf(spec)) : instance.restarts;
+  const isExhausted = isCounted && (restarts?.count ?? 0) > policy.attemptsMax;
   const isFinal =
     (policy.condition === "none" && cause !== "requested") ||
     (policy.condition === "on-failure" && cause === "succeeded") ||
-    (isCounted && (restarts?.count ?? 0) > policy.attemptsMax);
+    isExhausted;
+  if (isFinal && (outcome === "failed" || policy.condition === "any"))
+    recordSkip(
+      core,
+      instance.specId,
+      isExhausted ? "retries-exhausted" : "restart-policy",
+      status.task_id.value,
+    );
   const next = restarts === undefined ? instance : { ...instance, restarts };
   const stopped = (each: Outcome): Instance => ({ ...next, goal: "Stopped", outcome: each });
   if (isFinal) return stopped(outcome);

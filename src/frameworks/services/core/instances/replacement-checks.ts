@@ -9,6 +9,7 @@ import type { Instance, RunSpec } from "../../model.ts";
 import { type CheckState, type Core, persist, specOf } from "../core.ts";
 import { CHECK_PENDING_RETRY_MS, CHECK_REFUSED_RETRY_MS, HELD_SPECS_RECORDED_MAX } from "../limits.ts";
 import { configVersionOf, isResident, stopsFirst, volumeRequestsOf } from "../run-spec.ts";
+import { recordSkip } from "../state/skips.ts";
 import { isReady } from "./instances.ts";
 import { peersOf } from "./peers.ts";
 
@@ -102,7 +103,9 @@ export function finishChecks(core: Core, specId: PathId): number {
   }
   if (states.size === 0) core.checks.delete(specId);
   const verdicts = [...states.values()].flatMap(({ verdict }) => verdict ?? []);
-  recordHold(core, specId, verdicts.find(({ status }) => status === "refused") ?? verdicts[0]);
+  const refusal = verdicts.find(({ status }) => status === "refused");
+  if (refusal !== undefined) recordSkip(core, specId, "replacement-refused");
+  recordHold(core, specId, refusal ?? verdicts[0]);
   return askAtMs;
 }
 

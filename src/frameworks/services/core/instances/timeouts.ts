@@ -6,7 +6,8 @@ import type { Instance } from "../../model.ts";
 import { type Core, specOf, steadySince } from "../core.ts";
 import { KILL_RETRY_MS } from "../limits.ts";
 import { checkNotice } from "../preemption/notice.ts";
-import { unreachableTimeoutsOf } from "../run-spec.ts";
+import { isPinned, unreachableTimeoutsOf } from "../run-spec.ts";
+import { recordSkip } from "../state/skips.ts";
 import { expungeInstance } from "./expunged.ts";
 import { graceMsOf, hasVolumes, killTasks, putInstance } from "./instances.ts";
 import { shutdownDelayMs } from "./shutdown-delay.ts";
@@ -43,7 +44,11 @@ function applyUnreachableStrategy(core: Core, instance: Instance): number {
   const spec = specOf(core, instance);
   const strategy =
     spec === undefined ? { inactiveAfterMs: 0, expungeAfterMs: 0 } : unreachableTimeoutsOf(spec);
-  if (strategy === undefined || hasVolumes(instance)) return NEVER;
+  if (strategy === undefined || hasVolumes(instance)) {
+    const reason = spec === undefined || isPinned(spec) ? "data-unreachable" : "replacement-disabled";
+    if (instance.goal === "Running") recordSkip(core, instance.specId, reason, instance.place?.host);
+    return NEVER;
+  }
   const { inactiveAfterMs, expungeAfterMs } = strategy;
   const isInactive = instance.condition === "UnreachableInactive";
   const lostAt = isInactive ? steadySince(instance) - inactiveAfterMs : steadySince(instance);

@@ -1,5 +1,6 @@
 // The moves of a rebalance. A moving instance is replaced like one on a draining agent. The mark is persisted with the
 // instance, so the next leader continues.
+
 import type { PathId } from "../../../shared/definitions/types.ts";
 import type { Move } from "../../interfaces.ts";
 import type { Instance, RunSpec } from "../../model.ts";
@@ -7,6 +8,7 @@ import type { Core } from "../core.ts";
 import { putInstance, withoutMove } from "../instances/instances.ts";
 import { MOVE_TIMEOUT_MS } from "../limits.ts";
 import { instanceCountOf } from "../run-spec.ts";
+import { recordSkip } from "../state/skips.ts";
 
 const NO_AGENTS: ReadonlySet<string | undefined> = new Set();
 
@@ -21,6 +23,7 @@ export function startMoves(core: Core, moves: readonly Move[]): void {
 export function checkMoves(core: Core, specId: PathId): number {
   const deadline = (core.moves.get(specId)?.progressAt ?? Number.POSITIVE_INFINITY) + MOVE_TIMEOUT_MS;
   if (core.nowMs < deadline) return deadline;
+  recordSkip(core, specId, "rebalance-timeout");
   for (const instance of movingInstances(core, specId)) putInstance(core, withoutMove(instance));
   return Number.POSITIVE_INFINITY;
 }

@@ -1,7 +1,16 @@
 // The persisted state of the services, as one entry per store key. The core orders entries so that every prefix of them
 // is a state that it can recover from.
 import type { PathId } from "../../../shared/definitions/types.ts";
-import type { Autoscaler, Delay, Deployment, Group, Instance, RunSpec, TaskFailure } from "../../model.ts";
+import type {
+  Autoscaler,
+  Delay,
+  Deployment,
+  Group,
+  Instance,
+  RunSpec,
+  Skips,
+  TaskFailure,
+} from "../../model.ts";
 
 /** An undefined `value` deletes the key. */
 export type StateEntry =
@@ -31,6 +40,7 @@ export type StateEntry =
   /** The run specs in `before` and `after` have their own `spec` entries, so only their versions need to be stored. */
   | { readonly kind: "deployment"; readonly id: string; readonly value: Deployment | undefined }
   | { readonly kind: "autoscaler"; readonly id: PathId; readonly value: Autoscaler | undefined }
+  | { readonly kind: "skips"; readonly id: PathId; readonly value: Skips | undefined }
   | { readonly kind: "delay"; readonly id: PathId; readonly value: Delay | undefined }
   | { readonly kind: "failure"; readonly id: PathId; readonly value: TaskFailure | undefined };
 

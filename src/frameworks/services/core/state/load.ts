@@ -10,6 +10,7 @@ import { indexExpunged } from "../instances/expunged.ts";
 import { addIndexes } from "../instances/instances.ts";
 import { roleOf, versionOf } from "../run-spec.ts";
 import type { StateEntry } from "./entries.ts";
+import { forgetSkips } from "./skips.ts";
 
 export function load(core: Core, entries: Iterable<StateEntry>): void {
   const desiredVersions = new Map<PathId, string>();
@@ -26,6 +27,7 @@ export function load(core: Core, entries: Iterable<StateEntry>): void {
     else if (entry.kind === "deployment") deployments.push(entry.value);
     else if (entry.kind === "delay") core.state.delays.set(entry.id, entry.value);
     else if (entry.kind === "autoscaler") core.autoscalers.set(entry.id, entry.value);
+    else if (entry.kind === "skips") core.skips.set(entry.id, entry.value);
     else core.state.lastFailures.set(entry.id, entry.value);
   }
   for (const { version } of core.state.groups.values())
@@ -36,6 +38,8 @@ export function load(core: Core, entries: Iterable<StateEntry>): void {
   loadVersions(core, specs, desiredVersions);
   resumeDeployments(core, deployments, desiredVersions);
   restorePolicies(core);
+  // An earlier release leaves the key when it deletes a service.
+  for (const id of core.skips.keys()) if (!core.state.specs.has(id)) forgetSkips(core, id);
   for (const spec of core.state.specs.values()) {
     core.servicePorts.use(spec);
     core.offerControl.addRole(roleOf(spec));

@@ -2,6 +2,7 @@
 // persisted.
 
 import type { TaskStatus } from "../../../../contract/types.ts";
+import { killReason } from "../../../../kernel/declarations/kill-cause.ts";
 import { delegatedReadinessCheck, withDelegatedChecks } from "../../checks/delegation.ts";
 import type { Health, Instance, InstanceTask } from "../../model.ts";
 import { isRunByAgent } from "../../placement/task-info/checks.ts";
@@ -9,6 +10,7 @@ import { type Core, emitEvent, specOf } from "../core.ts";
 import { recordFailure } from "../instances/failures.ts";
 import { killInstance, putInstance, putInstanceInMemory } from "../instances/instances.ts";
 import { healthChecksOf } from "../run-spec.ts";
+import { recordSkip } from "../state/skips.ts";
 import { findTask } from "./find-task.ts";
 
 export interface HealthResult {
@@ -18,6 +20,7 @@ export interface HealthResult {
   readonly isHealthy: boolean;
   readonly cause?: string;
   readonly shouldKill?: boolean;
+  readonly isSpared?: true;
 }
 
 export function handleHealthResult(core: Core, result: HealthResult): void {
@@ -34,6 +37,8 @@ export function handleHealthResult(core: Core, result: HealthResult): void {
   // A check that has never passed may not suit the task's own version.
   const isDoubtful = task.isVersionLost && healthOfCheck(task, result.check ?? 0)?.firstSuccess === undefined;
   if (result.shouldKill === true && !isDoubtful) killUnhealthy(core, after, task, result);
+  else if (result.shouldKill === true) recordSkip(core, instance.specId, "version-lost", task.id);
+  else if (result.isSpared) recordSkip(core, instance.specId, "host-silent", task.id);
 }
 
 export function handleReadinessResult(
@@ -163,5 +168,5 @@ function killUnhealthy(
     slaveId: instance.place?.agentId ?? null,
   });
   recordFailure(core, instance, { taskId: task.id, state: "TASK_KILLED", message: cause });
-  killInstance(core, instance, "Running");
+  killInstance(core, instance, "Running", killReason("health-check", cause));
 }

@@ -2,7 +2,7 @@
 // killed.
 
 import type { NetworkInfo, TaskStatus } from "../../../../contract/types.ts";
-import { endFields, taskEndOf } from "../../../../kernel/declarations/launch-failure.ts";
+import { endFields, isAtNamespaceLimit, taskEndOf } from "../../../../kernel/declarations/launch-failure.ts";
 import { isTerminal } from "../../../../kernel/task-states.ts";
 import type { Condition, Instance, InstanceTask, IpAddress } from "../../model.ts";
 import { type Core, emitEvent, sendCall, specOf } from "../core.ts";
@@ -20,6 +20,7 @@ import {
 import { recordDrain } from "../instances/leaving-agents.ts";
 import { applyRestartPolicy } from "../instances/outcomes.ts";
 import { hasEnded, runsAtMostOnce } from "../restart-policy.ts";
+import { recordSkip } from "../state/skips.ts";
 import { findTask, instanceIdOf } from "./find-task.ts";
 import { emitHealthEvents, withHealth, withReadiness } from "./health.ts";
 import { acceptDigest, withImageCheck } from "./images.ts";
@@ -92,7 +93,7 @@ export function handleStatusUpdate(core: Core, status: TaskStatus): void {
 function relaunch(core: Core, taskId: string): void {
   const instance = findTask(core, taskId)?.instance;
   if (instance === undefined || isIdle(instance) || instance.condition === "Killing") return;
-  killInstance(core, instance, instance.goal);
+  killInstance(core, instance, instance.goal, { cause: "image-mismatch" });
 }
 
 /** Kills a task whose instance was removed or requeued. Tasks whose ids are not instance task ids are ignored. */
@@ -101,7 +102,7 @@ function killUnknownTask(core: Core, { task_id, state, agent_id }: TaskStatus): 
     isTerminal(state) || state === "TASK_UNREACHABLE" || state === "TASK_UNKNOWN" || state === "TASK_KILLING";
   if (isGone || instanceIdOf(task_id.value) === undefined) return;
   const agent = agent_id === undefined ? {} : { agentId: agent_id.value };
-  sendCall(core, { kind: "kill", taskId: task_id.value, ...agent });
+  sendCall(core, { kind: "kill", taskId: task_id.value, ...agent, reason: { cause: "superseded" } });
 }
 
 /** A reconciliation response can be older than the latest update. */
@@ -136,10 +137,12 @@ function withStatus(core: Core, task: InstanceTask, status: TaskStatus): Instanc
   const startedAt = task.startedAt ?? (status.state === "TASK_RUNNING" ? ms : undefined);
   const addresses = addressesOf(status);
   const containerId = status.container_status?.container_id?.value;
+  // The agent reported the result of the health check in an earlier status.
+  const message = isKilledByCheck(status) ? (task.message ?? status.message) : status.message;
   return {
     ...task,
     state: status.state,
-    ...(status.message === undefined ? {} : { message: status.message }),
+    ...(message === undefined ? {} : { message }),
     ...(isTerminal(status.state) && taskEndOf(status)),
     ...(startedAt === undefined ? {} : { startedAt }),
     ...(containerId === undefined ? {} : { containerId }),
@@ -178,7 +181,7 @@ function updateCondition(core: Core, instance: Instance, status: TaskStatus): vo
   // The instance should be killed, but its agent is unreachable, or was when the KILL was sent.
   const needsKill =
     condition !== "Killing" && (instance.goal !== "Running" || instance.condition === "Killing");
-  if (needsKill) killInstance(core, next, instance.goal);
+  if (needsKill) killInstance(core, next, instance.goal, { cause: "superseded" });
   else if (isDrained(instance, status) && !runsAtMostOnce(specOf(core, instance)))
     putInstance(core, { ...next, goal: "Decommissioned" });
   else putInstance(core, next);
@@ -188,7 +191,7 @@ function updateCondition(core: Core, instance: Instance, status: TaskStatus): vo
 function staysInactive(core: Core, instance: Instance, condition: Condition): boolean {
   if (condition === "Unreachable") putInstance(core, instance);
   else if (targetFor(core, instance) === undefined)
-    killInstance(core, { ...instance, condition }, "Decommissioned");
+    killInstance(core, { ...instance, condition }, "Decommissioned", { cause: "update" });
   else return false;
   return true;
 }
@@ -216,15 +219,17 @@ function handleTermination(core: Core, instance: Instance, condition: Condition,
     status.reason !== "REASON_INVALID_OFFERS"
   )
     delayLaunches(core, instance, status.reason?.endsWith("_UNAUTHORIZED") === true);
+  if (isAtNamespaceLimit(status)) recordSkip(core, instance.specId, "namespace-limit");
   if (next.outcome !== "complete") recordIfFailed(core, instance, condition, status);
   const tasks = Object.fromEntries(
-    Object.entries(instance.tasks).map(([name, { id, state, message, exitCode, ipAddresses }]) => [
+    Object.entries(instance.tasks).map(([name, { id, state, message, exitCode, killCause, ipAddresses }]) => [
       name,
       {
         id,
         ...(state && { state }),
         ...(message && { message }),
         ...(exitCode !== undefined && { exitCode }),
+        ...(killCause && { killCause }),
         hostPorts: [],
         ipAddresses,
       },
@@ -239,10 +244,10 @@ function handleTermination(core: Core, instance: Instance, condition: Condition,
 }
 
 function recordIfFailed(core: Core, instance: Instance, condition: Condition, status: TaskStatus): void {
-  const { task_id, state, message = "", healthy, reason } = status;
-  if (reason === "REASON_CONTAINER_PREEMPTED") return;
+  const { task_id, state, message = "", reason } = status;
+  if (reason === "REASON_CONTAINER_PREEMPTED" || recordFailedContainer(core, instance, status)) return;
   const wasKilled = instance.condition === "Killing";
-  const isUnhealthy = state === "TASK_KILLED" && healthy === false;
+  const isUnhealthy = isKilledByCheck(status);
   const isCleanExit = condition === "Finished" || condition === "Killed";
   // An agent that kills an unhealthy task sends TASK_KILLING first, just as for a requested kill.
   if (isCleanExit && !isUnhealthy && (wasKilled || state !== "TASK_FINISHED")) return;
@@ -255,6 +260,23 @@ function recordIfFailed(core: Core, instance: Instance, condition: Condition, st
     message: isUnhealthy ? (previous ?? message) : message,
     ...endFields(status),
   });
+}
+
+function isKilledByCheck({ state, healthy }: TaskStatus): boolean {
+  return state === "TASK_KILLED" && healthy === false;
+}
+
+/** The agent kills a pod's other containers after one has failed, so the last status does not have the cause. */
+function recordFailedContainer(core: Core, instance: Instance, last: TaskStatus): boolean {
+  if (last.state !== "TASK_KILLED") return false;
+  const failed = Object.values(instance.tasks).find(
+    ({ id, state, killCause }) =>
+      id !== last.task_id.value && (state === "TASK_FAILED" || killCause === "health-check"),
+  );
+  if (failed === undefined) return false;
+  const { id: taskId, state = "", message = "" } = failed;
+  recordFailure(core, instance, { taskId, state, message, ...endFields(failed) });
+  return true;
 }
 
 function emitStatusUpdate(core: Core, instance: Instance, task: InstanceTask, status: TaskStatus): void {

@@ -172,6 +172,11 @@ describe("exits", () => {
     await world.advance(20_000);
     expect(world.get("limited")).toMatchObject({ status: "exited", exitCode: 3, restartCount: 2 });
     expect(["limited", "succeeds", "forever"].map((id) => world.runsOf(id).length)).toEqual([3, 1, 8]);
+    expect(["limited", "succeeds", "forever"].map((id) => world.get(id)?.skips?.[0]?.reason)).toEqual([
+      "retries-exhausted",
+      undefined,
+      undefined,
+    ]);
     expect(world.get("forever")).toMatchObject({ status: "restarting", restartDelayMs: 12_800 });
     void world.stop("forever");
     await world.advance(60_000);

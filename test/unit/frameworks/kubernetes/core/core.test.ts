@@ -103,6 +103,8 @@ describe("the control plane", () => {
     expect(rig.status.isUpToDate).toBe(true);
     expect(rig.agentsOf("control-plane")).toEqual(["a", "b", "c"]);
     expectOneTaskPerPod(rig);
+    expect(new Set(rig.cluster.killCauses())).toContain("update");
+    expect(rig.core.skips()).toEqual([]);
   });
 
   test("is upgraded without evicting a second pod while the first waits for a slow node", async () => {
@@ -116,6 +118,18 @@ describe("the control plane", () => {
       expect([...rig.pods.keys()].some((name) => nodeOf(rig, name) !== undefined)).toBe(true);
     });
     expect(rig.status.isUpToDate).toBe(true);
+  });
+
+  test.each([
+    ["control-plane", "control-plane-failing"],
+    ["node", "node-upgrade-failing"],
+  ])("records that an upgrade stops at a failing %s", async (failing, reason) => {
+    const rig = await started({ a: 4, b: 4 }, { minNodes: 2 });
+    rig.failureOf = (kind) => (kind === failing ? "no such program" : undefined);
+    rig.update({ generation: 2 });
+    const reasons = new Set();
+    await rig.run(240_000, () => reasons.add(rig.core.skips()[0]?.reason));
+    expect(reasons).toEqual(new Set([undefined, reason]));
   });
 
   test("keeps the old replica and the nodes while an upgrade fails", async () => {

@@ -6,7 +6,7 @@ import {
 } from "../../../../../src/frameworks/services/core/autoscaling/recommend.ts";
 import type { AppDefinition } from "../../../../../src/frameworks/services/definitions/types.ts";
 import { Requests, sleep } from "../definitions/samples.ts";
-import { definitionOf, failOver, running, SECOND, taskIdsOf, web } from "./scenario.ts";
+import { definitionOf, failOver, running, SECOND, skipsOf, taskIdsOf, web } from "./scenario.ts";
 import { World } from "./world.ts";
 
 const POLICY = { minInstances: 1, maxInstances: 10, targetCpuPercent: 50, stabilizationWindowSeconds: 60 };
@@ -76,6 +76,7 @@ test("a service grows in bounded steps up to its maximum, without new versions o
   await world.clock.advance(SECOND);
   expect(taskIdsOf(world)).toHaveLength(10);
   expect(taskIdsOf(world)).toContain(first);
+  expect(skipsOf(world)).toEqual(["autoscaling-maximum"]);
   expect(world.services.state().versions.get("/web")?.size).toBe(1);
   expect(recordOf(world)).toMatchObject({
     status: expect.stringContaining("maximum"),
@@ -117,6 +118,7 @@ test("it holds the count during a deployment, at 0, and while more instances can
   const full = await autoscaled({ cpus: 2 }, new World({ agents: 1 }));
   expect(await load(full, 2_000, 30)).toBe(5);
   expect(recordOf(full)).toMatchObject({ status: expect.stringContaining("waiting to be launched") });
+  expect(skipsOf(full)).toEqual(["autoscaling-blocked"]);
 });
 
 test("a change of the policy restarts nothing, and its removal lasts", async () => {

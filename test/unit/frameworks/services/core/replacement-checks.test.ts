@@ -8,7 +8,7 @@ import type { AppDefinition } from "../../../../../src/frameworks/services/defin
 import type { ReplacementCheck } from "../../../../../src/frameworks/services/interfaces.ts";
 import { replacementChecker } from "../../../../../src/frameworks/services/placement/admission.ts";
 import { PLAIN } from "../placement/samples.ts";
-import { commandsOf, failOver, running, SECOND, taskIdsOf, web } from "./scenario.ts";
+import { commandsOf, failOver, running, SECOND, skipsOf, taskIdsOf, web } from "./scenario.ts";
 import { World } from "./world.ts";
 
 const STOPS_FIRST = { upgradeStrategy: { minimumHealthCapacity: 0, maximumOverCapacity: 0 } };
@@ -98,8 +98,10 @@ test("a rebalance without surge stops nothing while no other agent can take the 
   const { moves } = await world.runUntilSettled(world.services.rebalance(["/web"], { dryRun: false }));
   await world.clock.advance(60 * SECOND);
   expect([moves.length, taskIdsOf(world)]).toEqual([1, before]);
+  expect(skipsOf(world)).toEqual(["replacement-refused"]);
   masters.verdict = PASSED;
   await world.clock.advance(60 * SECOND);
+  expect(world.cluster.killCauses()).toEqual(["rebalance"]);
   expect(
     world
       .tasksOf("/web")

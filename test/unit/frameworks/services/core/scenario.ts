@@ -80,3 +80,9 @@ export function failOver(world: World): void {
   world.kill();
   world.start();
 }
+
+/** The reasons in the store, latest first. */
+export function skipsOf(world: World): readonly string[] {
+  const entry = world.store.get("skips//web");
+  return entry?.kind === "skips" ? (entry.value?.skips.map(({ reason }) => reason) ?? []) : [];
+}

@@ -12,7 +12,7 @@ import { knownAgentsOf } from "../../../../../src/frameworks/services/placement/
 import { placeInstance } from "../../../../../src/frameworks/services/placement/place-instance.ts";
 import { seededRandom } from "../../../../../src/kernel/random.ts";
 import { app, ports, scalar } from "../placement/samples.ts";
-import { failOver, instancesOf, running, SECOND, taskIdsOf, web } from "./scenario.ts";
+import { failOver, instancesOf, running, SECOND, skipsOf, taskIdsOf, web } from "./scenario.ts";
 import { World } from "./world.ts";
 
 /** The agent `east.1` is in the zone `east`. */
@@ -201,6 +201,7 @@ describe("a rebalance", () => {
     await world.clock.advance(MOVE_TIMEOUT_MS + SECOND);
     expect(taskIdsOf(world)).toEqual(before);
     expect(instancesOf(world).map(({ isMoving }) => isMoving)).toEqual([undefined, undefined, undefined]);
+    expect(skipsOf(world)).toEqual(["rebalance-timeout"]);
   });
 
   test("respects constraints, volumes and deployments", async () => {

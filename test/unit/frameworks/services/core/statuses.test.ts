@@ -105,7 +105,9 @@ test.each([
   const world = new World();
   await sendStatus(world, taskId, state, { agent_id: { value: "a1" } });
   await world.clock.advance(100);
-  expect(killsOf(world)).toEqual(isKilled ? [{ kind: "kill", taskId, agentId: "a1" }] : []);
+  expect(killsOf(world)).toEqual(
+    isKilled ? [{ kind: "kill", taskId, agentId: "a1", reason: { cause: "superseded" } }] : [],
+  );
 });
 
 describe("the launch backoff", () => {

@@ -1,0 +1,87 @@
+// The marks of a service's failed tasks. A service stores only its last failure, so the others of the same write are
+// found in the records of their instances.
+import { tryDecode } from "../../frameworks/runtime/records/codec.ts";
+import type { RecordedFailure } from "../../frameworks/services/core/instances/failures.ts";
+import type { Instance, InstanceTask } from "../../frameworks/services/model.ts";
+import { SERVICES_RECORDS } from "../../frameworks/services/store/records.ts";
+import { asId } from "../../kernel/ids.ts";
+import type { MarkContent } from "./model.ts";
+import type { StoreChange } from "./store-change.ts";
+import { atPath } from "./subjects.ts";
+
+type Failure = Pick<RecordedFailure, "taskId" | "agentId" | "host" | "state" | "message" | "neverStarted">;
+
+/** The other states are the agent's fault, and have a mark of their own. */
+const ACTIONS = new Map([
+  ["TASK_FAILED", "crashed"],
+  ["TASK_ERROR", "failed to launch"],
+  ["TASK_FINISHED", "exited"],
+  ["TASK_KILLED", "failed its health check"],
+]);
+
+export function failureMarks(change: StoreChange): readonly MarkContent[] {
+  const recorded = new Map<string, readonly [last: Failure, previous: Failure | undefined]>();
+  for (const { id, before, after } of change.changes("failure/")) {
+    const [previous, last] = [before, after].map((text) => tryDecode(SERVICES_RECORDS.failure, text));
+    if (last !== undefined && last.taskId !== previous?.taskId) recorded.set(id, [last, previous]);
+  }
+  if (recorded.size === 0) return [];
+  const others = change.changes("instance/").flatMap(({ before, after }) => {
+    const [old, next] = [before, after].map((text) => tryDecode(SERVICES_RECORDS.instance, text));
+    const marked = old && recorded.get(old.specId)?.map((each) => each?.taskId);
+    if (old === undefined || marked === undefined || tasksOf(old).some(({ id }) => marked.includes(id)))
+      return [];
+    return marksOf(old.specId, failureOf(change, old, next));
+  });
+  return [...others, ...[...recorded].flatMap(([id, [last]]) => marksOf(id, last))];
+}
+
+function marksOf(id: string, failure: Failure | undefined): readonly MarkContent[] {
+  const action = ACTIONS.get(failure?.state ?? "");
+  if (failure === undefined || action === undefined) return [];
+  const { taskId, agentId, host, message, neverStarted } = failure;
+  return [
+    {
+      ...atPath("service", id),
+      kind: "failure",
+      severity: "critical",
+      action: neverStarted === true ? "failed to start" : action,
+      host,
+      detail: `on ${host}${message ? `: ${message}` : ""}`,
+      names: [taskId, agentId, host],
+    },
+  ];
+}
+
+function failureOf(change: StoreChange, old: Instance, next: Instance | undefined): Failure | undefined {
+  if (old.place === undefined || old.condition === "Scheduled") return undefined;
+  const { agentId, host } = old.place;
+  const hasEnded = next?.incarnation !== old.incarnation || next.condition === "Scheduled";
+  for (const task of tasksOf(old)) {
+    const after = tasksOf(next).find(({ id }) => id === task.id);
+    const place = { taskId: task.id, agentId, host };
+    if (task.kill === undefined && after?.kill?.cause === "health-check")
+      return { ...place, state: "TASK_KILLED", message: after.kill.detail ?? "" };
+    const state = after?.state ?? reportedState(change, task);
+    const isUnwanted =
+      state === "TASK_FINISHED" && old.condition !== "Killing" && next?.outcome !== "complete";
+    const isUnhealthy =
+      state === "TASK_KILLED" && task.kill === undefined && after?.killCause === "health-check";
+    if (hasEnded && (state === "TASK_FAILED" || state === "TASK_ERROR" || isUnwanted || isUnhealthy)) {
+      const neverStarted =
+        state === "TASK_FAILED" && old.condition === "Provisioned" && after?.exitCode === undefined;
+      return { ...place, state, message: after?.message ?? "", neverStarted };
+    }
+  }
+  return undefined;
+}
+
+/** For an instance that the same write removes or relaunches. The master keeps its task until after the write. */
+function reportedState(change: StoreChange, { id, state }: InstanceTask): string | undefined {
+  const frameworkId = tryDecode(SERVICES_RECORDS.framework, change.before("framework")) ?? "";
+  return change.state.frameworks.get(asId(frameworkId))?.tasks.get(asId(id))?.state ?? state;
+}
+
+function tasksOf(instance: Instance | undefined): readonly InstanceTask[] {
+  return Object.values(instance?.tasks ?? {});
+}

@@ -1,0 +1,47 @@
+// Why a task was killed. The master adds the reason of a KILL call to the terminal status, so agents and executors need
+// no support.
+import {
+  type KillReason,
+  type KillSource,
+  killLabels,
+  killReason,
+  labeledKill,
+  withKillLabels,
+} from "../../kernel/declarations/kill-cause.ts";
+import { taskEndOf } from "../../kernel/declarations/launch-failure.ts";
+import { encodedMessageBytes } from "../../kernel/encoded-message.ts";
+import { isTerminal } from "../../kernel/task-states.ts";
+import { concatChunks } from "../checkpoint/concat.ts";
+import { delimitedField } from "../codec/protobuf-fields.ts";
+import type { Task, TaskStatus } from "../model.ts";
+
+/** The protobuf tags of TaskStatus.labels (12), Labels.labels (1), Label.key (1) and Label.value (2). */
+const TAGS = { labels: 0x62, label: 0x0a, key: 0x0a, value: 0x12 } as const;
+
+export type DecodeMessage = (status: TaskStatus) => KillSource & { readonly message?: string };
+
+/** A task that finishes or fails before the kill arrives keeps its status. */
+export function withKillReason({ kill }: Task, status: TaskStatus): TaskStatus {
+  if (kill?.reason === undefined || status.state !== "TASK_KILLED") return status;
+  const wire = typeof status.wire === "string" ? encodedMessageBytes(status.wire) : status.wire;
+  if (!(wire instanceof Uint8Array)) return { ...status, wire: withKillLabels(wire, kill.reason) };
+  const labels = killLabels(kill.reason).map(({ key, value }) =>
+    delimitedField(TAGS.label, [delimitedField(TAGS.key, key), delimitedField(TAGS.value, value)]),
+  );
+  // In protobuf, a second occurrence of a message is merged into the first.
+  return { ...status, wire: concatChunks([wire, delimitedField(TAGS.labels, labels)]) };
+}
+
+/** Returns why the task was killed, or is being killed. */
+export function killReasonOf({ statuses, kill }: Task, decode: DecodeMessage): KillReason | undefined {
+  const last = statuses.at(-1);
+  if (last === undefined || !isTerminal(last.state)) return kill?.reason;
+  const fields = decode(last);
+  const { killCause } = taskEndOf({ ...fields, state: last.state });
+  if (killCause === undefined) return undefined;
+  const labeled = labeledKill(fields);
+  if (labeled?.cause === killCause) return labeled;
+  // The agent reported the result of the health check before it killed the task.
+  const running = statuses.findLast(({ state }) => state === "TASK_RUNNING");
+  return killReason(killCause, killCause === "health-check" && running ? decode(running).message : undefined);
+}

@@ -1,0 +1,99 @@
+// The cause of a kill, from the KILL call or the agent's status to `why` and the web UI's views.
+import { expect, test } from "vitest";
+import { statusToWire } from "../../../src/api/convert/statuses.ts";
+import { encodeStatus } from "../../../src/contract/codec/encoded-status.ts";
+import type { TaskStatus } from "../../../src/contract/types.ts";
+import { terminationOf } from "../../../src/history/views/task-status/termination.ts";
+import { formatWhyReport } from "../../../src/host/format/why-report.ts";
+import { assertDefined } from "../../../src/kernel/assert.ts";
+import { type KillReason, withKillLabels } from "../../../src/kernel/declarations/kill-cause.ts";
+import { withEnd } from "../../../src/kernel/declarations/launch-failure.ts";
+import { asId, type TaskId } from "../../../src/kernel/ids.ts";
+import { FORMAT_VERSION, ROLLBACK_FORMAT } from "../../../src/state/format.ts";
+import { why, whyJson } from "../../../src/state/why.ts";
+import { Cluster } from "../state/support/cluster.ts";
+
+const TERMINATED: Partial<TaskStatus> = withEnd(
+  { message: "Command terminated with signal Terminated" },
+  { cause: "killed", exitCode: 143 },
+);
+
+function running(format = FORMAT_VERSION) {
+  const cluster = new Cluster();
+  cluster.do({ kind: "raise-format", format });
+  const ids = { frameworkId: cluster.subscribe(), taskId: asId<TaskId>("t") };
+  cluster.agent();
+  cluster.launch("t");
+  let updates = 0;
+  const report = (fields: Partial<TaskStatus>) => {
+    const status = { task_id: { value: "t" }, state: "TASK_KILLED", ...fields } as const;
+    const wire = encodeStatus(status).bytes;
+    cluster.update(ids.frameworkId, "t", {
+      state: status.state,
+      uuid: `0${updates++}`,
+      at: cluster.state.time,
+      wire,
+    });
+  };
+  report({ state: "TASK_RUNNING", message: "Health check failed (3 of 3): timeout" });
+  const explained = () =>
+    assertDefined(why(cluster.state, cluster.state.time, ids, null, statusToWire) ?? undefined, "report");
+  return {
+    cluster,
+    report,
+    task: () => cluster.task(ids.frameworkId, "t"),
+    kill: (reason: KillReason) => cluster.do({ kind: "kill", ...ids, agentId: null, policy: null, reason }),
+    text: () => formatWhyReport(JSON.parse(whyJson(explained()))).join("\n"),
+  };
+}
+
+test("the first KILL's reason is shown instead of the signal", () => {
+  const { kill, report, text, task } = running();
+  const detail = `Status 500 ${"ü".repeat(150)}`;
+  kill({ cause: "health-check", detail });
+  kill({ cause: "deleted" });
+  expect(text()).toContain("it is being killed because it failed its health check");
+  report(TERMINATED);
+  expect(text()).toContain(
+    `it was killed because it failed its health check: ${detail}\n  its exit code was 143`,
+  );
+  expect(text()).not.toContain("Terminated");
+  expect(terminationOf(task(), statusToWire)).toMatchObject({
+    isFailure: true,
+    reason: "health check failed",
+    message: detail,
+  });
+});
+
+test.each<[string, Partial<TaskStatus>]>([
+  ["it failed its health check: Health check failed (3 of 3): timeout", { ...TERMINATED, healthy: false }],
+  ["a user stopped it: kim", withKillLabels(TERMINATED, { cause: "user", detail: "kim" })],
+  ["it ran out of memory", { state: "TASK_FAILED", reason: "REASON_CONTAINER_LIMITATION_MEMORY" }],
+  ["it exceeded its time limit", { state: "TASK_FAILED", reason: "REASON_MAX_COMPLETION_TIME_REACHED" }],
+  [
+    "its volume was moved to another agent",
+    withEnd({ reason: "REASON_CONTAINER_PREEMPTED" } as const, { cause: "volume-moved" }),
+  ],
+])("the agent's cause wins over a KILL that came too late: %s", (cause, status) => {
+  const { kill, report, text } = running();
+  kill({ cause: "update", detail: "late" });
+  report(status);
+  expect(text()).toContain(`it was killed because ${cause}\n`);
+});
+
+test("a KILL changes nothing about a drain that has begun, or about a crash", () => {
+  const [drained, crashed] = [running(), running()];
+  drained.report({ state: "TASK_KILLING", reason: "REASON_AGENT_DRAINING" });
+  for (const { kill } of [drained, crashed]) kill({ cause: "gang-member-ended" });
+  drained.report({ ...TERMINATED, reason: "REASON_AGENT_DRAINING" });
+  crashed.report({ state: "TASK_FAILED" });
+  expect(drained.text()).toContain("killed because its agent was drained");
+  expect(crashed.text()).not.toContain("killed because");
+});
+
+test("the state gets no reason and no skip before the upgrade is finalized", () => {
+  const { cluster, kill, task } = running(ROLLBACK_FORMAT);
+  kill({ cause: "update" });
+  cluster.do({ kind: "record-skip", reason: "removal-delayed" });
+  expect([task().kill, cluster.state.skips]).toStrictEqual([{ policy: null }, undefined]);
+});
