@@ -93,7 +93,7 @@ function normalized(text: string): string {
   return text.trim().toLowerCase();
 }
 
-function isLabelName(name: string): name is LabelName {
+export function isLabelName(name: string): name is LabelName {
   return Object.hasOwn(LABELS, name);
 }
 

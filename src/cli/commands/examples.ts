@@ -359,6 +359,11 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
       "tepui recover --data-dir /var/lib/tepui/master --member m1=10.0.0.1:5052,10.0.0.1:5050",
     ],
   ],
+  "bundle create": [
+    ["On a master's machine, bundle the last two hours", "tepui bundle create incident.tepui --from 2h"],
+    ["Redact an export or a backup", "tepui bundle create incident.tepui --log backup.tepui"],
+  ],
+  "bundle show": [["Show the versions and doctor's findings", "tepui bundle show incident.tepui"]],
   doctor: [
     ["Check this machine; some checks need root", "tepui doctor host"],
     ["Check a cluster", "tepui doctor cluster --master 10.0.0.1:5050"],

@@ -235,6 +235,11 @@ export const COMMAND_GROUPS: readonly CommandGroup[] = [
         load: async () => (await import("./doctor/doctor.ts")).doctorCommand(),
       },
       {
+        name: "bundle",
+        summary: "create a support bundle with a redacted log",
+        load: async () => (await import("./log/bundle.ts")).bundleCommand(),
+      },
+      {
         name: "why",
         summary: "explain why a service, job or task is not running",
         load: async () => (await import("./explain/why.ts")).whyCommand(),

@@ -13,7 +13,7 @@ import {
   RELEASE_TIMEOUT_MS,
   STORE_RETRY_MS,
 } from "./limits.ts";
-import { encodeRecord, recordType, tryDecode } from "./records/codec.ts";
+import { encodeRecord, type RecordType, recordType, tryDecode } from "./records/codec.ts";
 import { record, string } from "./records/schemas.ts";
 
 export const LEASE_KEY = "lease";
@@ -29,7 +29,7 @@ interface Holder {
   readonly address: string;
 }
 
-const HOLDER = recordType(record<Holder>({ id: string, address: string }, {}));
+export const HOLDER: RecordType<Holder> = recordType(record<Holder>({ id: string, address: string }, {}));
 
 export interface LeaseOptions {
   readonly store: KeyStore;

@@ -46,6 +46,7 @@ import { type DnsConfig, dnsContact, type RunningDns, startDns } from "../dns/dn
 import { addressesToListenOn } from "../dns/own-addresses.ts";
 import { EXIT } from "../exit-codes.ts";
 import { lockDir, warnIfNoFlock } from "../lock/dir-lock.ts";
+import { readBundleFile } from "../log-tools/log-dir.ts";
 import type { LoggingOptions } from "../logging/pino-logger.ts";
 import { resolveHostIp } from "../net/host-ip.ts";
 import { reportedMasters } from "../net/reported-masters.ts";
@@ -135,6 +136,11 @@ export async function runMaster(config: MasterConfig): Promise<RunningMaster> {
   const own = config.members.find(({ id }) => id === config.self);
   if (own === undefined)
     throw new Error(`--id ${config.self} is not among the members: give it with --member`);
+  // The tools unpack a support bundle into a directory that looks like a master's.
+  if ((await readBundleFile(config.dataDirectory)) !== undefined)
+    throw new Error(
+      `${config.dataDirectory} holds the redacted log of a support bundle, on which no master can run`,
+    );
   const access = await openMasterAccess(config.access ?? NO_AUTHENTICATION, config.logger);
   const whitelist = await watchWhitelist(config.whitelistPath ?? null, config.logger);
   const ip = resolveHostIp(parseAddressOrThrow(own.apiAddress).host);

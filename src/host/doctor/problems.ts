@@ -8,6 +8,12 @@ export type ListedProblem = Omit<Problem, "kind"> & {
   readonly kind: Problem["kind"] | "backup-failed" | "backup-stale";
 };
 
+export interface DoctorReport {
+  readonly findings: readonly (Finding & { readonly scope: "host" | "cluster" })[];
+  /** Undefined if the list was not read. */
+  readonly problems: readonly ListedProblem[] | undefined;
+}
+
 export interface MasterBackups {
   readonly self: string;
   /** Null if the master has no backup directory. Omitted by older masters. */

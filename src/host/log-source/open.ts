@@ -7,7 +7,7 @@ import { hasCode } from "../../kernel/errors.ts";
 import { HARD_STATE_FILE_NAME, LogCorruptionError } from "../../log/index.ts";
 import { isLockedOnThisHost } from "../lock/dir-lock.ts";
 import { unpackExport } from "../log-tools/export-import.ts";
-import { LOG_DIR } from "../log-tools/log-dir.ts";
+import { BUNDLE_FILE, LOG_DIR } from "../log-tools/log-dir.ts";
 import { openCacheDir, openTempDir } from "./cache.ts";
 
 export interface LogSource {
@@ -28,8 +28,6 @@ interface OpenOptions {
   readonly isCached?: boolean;
 }
 
-/** In the log directory of a support bundle. */
-export const BUNDLE_FILE = "bundle.json";
 const SOURCES = "a master's data directory, an export, a backup or a support bundle";
 const SEGMENT_OR_SNAPSHOT = /^[0-9a-f]{16}-/;
 

@@ -22,11 +22,13 @@ import { FAILURES_FILE } from "../daemons/failure-counts.ts";
 import { compressors } from "../node/compression.ts";
 import { PRIVATE_DIR_MODE, PRIVATE_FILE_MODE } from "../node/disk.ts";
 import { RESERVE_FILE } from "../node/disk-reserve.ts";
-import { LOG_DIR } from "./log-dir.ts";
+import { BUNDLE_FILE, LOG_DIR } from "./log-dir.ts";
 
 const HEADER_BYTES = 32;
 const MAGIC = "TEPUIEXP";
 const VERSION = 1;
+/** The same layout. Earlier releases refuse this version, so they cannot restore a cluster from placeholders. */
+const BUNDLE_VERSION = 2;
 const SUFFIX_AT = 12;
 const SUFFIX_BYTES = 8;
 const MANIFEST_BYTES_MAX = 64 * 1024 * 1024;
@@ -95,7 +97,7 @@ export async function exportLog(
       await beforeWrite?.(bytes.length);
       await out.write(bytes);
     };
-    await write(encodeHeader(compressor));
+    await write(encodeHeader(compressor, isBundle(manifest) ? BUNDLE_VERSION : VERSION));
     await packAll(new ChunkCompressor(compressor, write), manifest, opened);
     await out.finish();
   } catch (error) {
@@ -163,6 +165,10 @@ export async function importLog(
   const partial = join(dataDirectory, `${LOG_DIR}.importing`);
   try {
     const manifest = await unpackExport(file, partial, signal);
+    if (isBundle(manifest))
+      throw new Error(
+        `${file} is a support bundle, whose commands and variables are placeholders: a cluster needs a backup or an export`,
+      );
     const summary = summaryOf(manifest);
     if (manifest.isLive === true && transform === undefined)
       throw new Error(
@@ -263,6 +269,10 @@ async function readManifest(file: string, content: ContentReader): Promise<Manif
   return { files, ...(typeof id === "string" ? { id } : {}), isLive: isLive === true };
 }
 
+function isBundle({ files }: Manifest): boolean {
+  return files.some(({ path }) => path === BUNDLE_FILE);
+}
+
 function isManifestFile(value: unknown): value is ManifestFile {
   if (typeof value !== "object" || value === null || !("path" in value) || !("bytes" in value)) return false;
   const { path, bytes } = value;
@@ -303,11 +313,11 @@ async function unpackFile(content: ContentReader, path: string, bytes: number): 
   }
 }
 
-function encodeHeader(compressor: Compressor): Uint8Array {
+function encodeHeader(compressor: Compressor, version: number): Uint8Array {
   const bytes = new Uint8Array(HEADER_BYTES);
   const view = new DataView(bytes.buffer);
   bytes.set(new TextEncoder().encode(MAGIC));
-  view.setUint32(8, VERSION, true);
+  view.setUint32(8, version, true);
   bytes.set(new TextEncoder().encode(compressor.suffix), SUFFIX_AT);
   view.setUint32(HEADER_BYTES - 4, crc32c(bytes, 0, HEADER_BYTES - 4), true);
   return bytes;
@@ -320,8 +330,9 @@ function decodeHeader(file: string, bytes: Uint8Array): Compressor {
     throw new LogCorruptionError(file, 0, "not an exported log");
   if (view.getUint32(HEADER_BYTES - 4, true) !== crc32c(bytes, 0, HEADER_BYTES - 4))
     throw new LogCorruptionError(file, 0, "header checksum mismatch");
-  if (view.getUint32(8, true) !== VERSION)
-    throw new Error(`${file} has version ${view.getUint32(8, true)}, this program reads ${VERSION}`);
+  const version = view.getUint32(8, true);
+  if (version !== VERSION && version !== BUNDLE_VERSION)
+    throw new Error(`${file} has version ${version}, this program reads ${VERSION} and ${BUNDLE_VERSION}`);
   const suffix = text.decode(bytes.subarray(SUFFIX_AT, SUFFIX_AT + SUFFIX_BYTES)).replace(/\0+$/, "");
   const compressor = compressors().find((each) => each.suffix === suffix);
   if (compressor === undefined) throw new Error(`this Node.js cannot read ${suffix}; use 22.15 or newer`);

@@ -1,6 +1,6 @@
 // Exports a range of a log: the state before it, and its entries. Replaying it gives byte-identical states. No master
 // can become leader with it, because its only voter is a placeholder.
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { asId, asIndex } from "../../kernel/ids.ts";
@@ -8,7 +8,7 @@ import { type LogEntry, openLog } from "../../log/index.ts";
 import { LogStorage } from "../../master/storage/log-storage.ts";
 import { createNodeDisk } from "../node/disk.ts";
 import { exportLog, type LogExportSummary } from "./export-import.ts";
-import { entriesFrom, LOG_DIR } from "./log-dir.ts";
+import { BUNDLE_FILE, entriesFrom, LOG_DIR, readBundleFile } from "./log-dir.ts";
 
 export interface Slice {
   /** The first and last entry index. */
@@ -27,13 +27,27 @@ export async function exportSlice(
   file: string,
   slice: Slice,
 ): Promise<LogExportSummary> {
+  // A slice of a support bundle must stay marked as redacted.
+  const report = await readBundleFile(dataDirectory);
+  return await exportEntries(file, slice, entriesOf(dataDirectory, slice), () => report);
+}
+
+/** @param report returns the content of BUNDLE_FILE, if any, after the entries have been read */
+export async function exportEntries(
+  file: string,
+  slice: Slice,
+  entries: AsyncIterable<LogEntry>,
+  report: () => string | undefined,
+  signal?: AbortSignal,
+): Promise<LogExportSummary> {
   const dir = await mkdtemp(join(tmpdir(), "tepui-slice-"));
   try {
     const disk = createNodeDisk(dir);
     const storage = await LogStorage.open(await openLog({ disk, directory: LOG_DIR }));
-    await fill(storage, entriesOf(dataDirectory, slice), slice);
-    await storage.close();
-    return await exportLog(dir, file);
+    await fill(storage, entries, slice).finally(() => storage.close());
+    const content = report();
+    if (content !== undefined) await writeFile(join(dir, LOG_DIR, BUNDLE_FILE), content);
+    return await exportLog(dir, file, signal);
   } finally {
     await rm(dir, { recursive: true, force: true });
   }
@@ -59,7 +73,7 @@ async function fill(
   await storage.append({ entries: batch });
 }
 
-async function* entriesOf(dataDirectory: string, { first, last }: Slice): AsyncGenerator<LogEntry> {
+export async function* entriesOf(dataDirectory: string, { first, last }: Slice): AsyncGenerator<LogEntry> {
   let next = first;
   for await (const entry of entriesFrom(dataDirectory, first)) {
     if (entry.index > next) break;

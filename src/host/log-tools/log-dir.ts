@@ -1,9 +1,10 @@
 // Read-only access to a master's log directory and archive, for tools: the effective entries, and the state at any
 // index. The master may be running.
 
-import { stat } from "node:fs/promises";
+import { readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { applyEntry, decodeLogEntry, stateFromSnapshot } from "../../debugger/index.ts";
+import { hasCode } from "../../kernel/errors.ts";
 import { maxOf } from "../../kernel/lists.ts";
 import {
   LogCorruptionError,
@@ -21,6 +22,8 @@ import { createReadOnlyNodeDisk } from "../node/disk.ts";
 export { decodeLogEntry };
 
 export const LOG_DIR = "log";
+/** The report of a support bundle. A log directory that has this file is redacted. */
+export const BUNDLE_FILE = "bundle.json";
 export const HISTORY_DIR = "history";
 
 /**
@@ -34,6 +37,14 @@ export async function* logRecords(dataDirectory: string, from = 0): AsyncGenerat
     throw new Error(`${directory} is not a log directory; specify a master's data directory`);
   }
   yield* readLog({ ...readOptions(dataDirectory), from });
+}
+
+/** Undefined unless the log is that of a support bundle. */
+export function readBundleFile(dataDirectory: string): Promise<string | undefined> {
+  return readFile(join(dataDirectory, LOG_DIR, BUNDLE_FILE), "utf8").catch((error: unknown) => {
+    if (hasCode(error, "ENOENT") || hasCode(error, "ENOTDIR")) return undefined;
+    throw error;
+  });
 }
 
 /** The options for the readers in src/log. */

@@ -1,7 +1,9 @@
 // The shell examples of the README and the task pages, split into commands.
 import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
-import { join } from "node:path";
+import { mkdir, symlink, writeFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { assertDefined } from "../../../src/kernel/assert.ts";
 
 export const ROOT = join(import.meta.dirname, "../../..");
 
@@ -67,4 +69,12 @@ function isComplete(command: string): boolean {
   // Most commands have no quotes or operators, and starting bash for each would take seconds.
   if (/^tepui [\w ./:=@,*+-]*(?: #[^\n]*)?(?<!\\)$/.test(command)) return true;
   return !command.endsWith("\\") && spawnSync("bash", ["-n", "-c", command]).stderr.length === 0;
+}
+
+/** Stands in for `npm run build`: makes `tepui/sdk` and `tepui/simulation` resolve to the tests' bundle. */
+export async function linkBuiltPackage(dir: string): Promise<void> {
+  const launcher = assertDefined(process.env.TEPUI_TEST_LAUNCHER, "the bundle's launcher");
+  await mkdir(join(dir, "node_modules"));
+  await symlink(dirname(dirname(launcher)), join(dir, "node_modules/tepui"));
+  await writeFile(join(dir, "package.json"), JSON.stringify({ type: "module" }));
 }

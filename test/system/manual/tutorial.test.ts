@@ -1,13 +1,13 @@
 // Runs the tutorial and the example schedulers on an isolated machine. The tutorial kills a master, so it cannot
 // share a cluster with the other examples.
-import { mkdir, readFile, symlink, writeFile } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { readFile, writeFile } from "node:fs/promises";
+import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { assertDefined } from "../../../src/kernel/assert.ts";
 import type { Daemon, Machine } from "../../machines/machine.ts";
 import { createSite, type Site } from "../../machines/site.ts";
 import { eventually } from "../../support/cluster.ts";
-import { examplesIn, ROOT } from "./examples.ts";
+import { examplesIn, linkBuiltPackage, ROOT } from "./examples.ts";
 
 const TUTORIAL = "docs/start/tutorial.md";
 const NODE = [process.execPath, join(ROOT, "scripts/node24.mjs")];
@@ -97,12 +97,4 @@ test("the guide's scheduler files pass their simulation test and launch three ta
 async function saveFilesOf(page: string): Promise<void> {
   for (const [, name = "", code = ""] of (await readFile(join(ROOT, page), "utf8")).matchAll(NAMED_BLOCK))
     await writeFile(join(machine.home, name), code);
-}
-
-/** Stands in for `npm run build`: makes `tepui/sdk` and `tepui/simulation` resolve to the tests' bundle. */
-async function linkBuiltPackage(dir: string): Promise<void> {
-  const launcher = assertDefined(process.env.TEPUI_TEST_LAUNCHER, "the bundle's launcher");
-  await mkdir(join(dir, "node_modules"));
-  await symlink(dirname(dirname(launcher)), join(dir, "node_modules/tepui"));
-  await writeFile(join(dir, "package.json"), JSON.stringify({ type: "module" }));
 }

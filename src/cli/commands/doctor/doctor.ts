@@ -1,6 +1,7 @@
 // `tepui doctor`: checks this machine or a cluster, and says how to fix each finding.
 import { Argument, Command, InvalidArgumentError } from "commander";
 import type { Finding, Status } from "../../../host/doctor/finding.ts";
+import type { DoctorReport } from "../../../host/doctor/problems.ts";
 import { EXIT } from "../../../host/exit-codes.ts";
 import { groupBy } from "../../../kernel/lists.ts";
 import { jsonSetting, servicesSetting } from "../../flags/client-settings.ts";
@@ -87,20 +88,38 @@ async function run(scope: Scope | undefined, flags: DoctorFlags, command: Comman
   if (flags.production === true && scope === "host")
     throw new Error("--production checks a cluster, so it cannot be used with the scope host");
   const hasMaster = flags.production === true || command.getOptionValueSource("master") !== "default";
+  const { findings, problems } = await runChecks(scope, flags, hasMaster);
+  const counts = countsOf(findings);
+  if (counts.failure > 0) process.exitCode = EXIT.failed;
+  if (flags.json === true) return printJson({ counts, findings, problems });
+  printFindings(findings);
+}
+
+export async function runChecks(
+  scope: Scope | undefined,
+  flags: DoctorFlags,
+  hasMaster: boolean,
+): Promise<DoctorReport> {
   const host =
     scope === "cluster" ? [] : await hostFindings(flags.daemonSettings, scope === "host" || !hasMaster);
   const checksCluster = scope === undefined ? hasMaster : scope === "cluster";
   const cluster = checksCluster ? await clusterReport(flags) : null;
   const findings = [...inScope("host", host), ...inScope("cluster", cluster?.findings ?? [])];
+  return { findings, problems: cluster?.problems };
+}
+
+function countsOf(findings: readonly Finding[]): Readonly<Record<Status, number>> {
   const count = (status: Status) => findings.filter((each) => each.status === status).length;
-  const counts = {
+  return {
     ok: count("ok"),
     warning: count("warning"),
     failure: count("failure"),
     skipped: count("skipped"),
   };
-  if (counts.failure > 0) process.exitCode = EXIT.failed;
-  if (flags.json === true) return printJson({ counts, findings, problems: cluster?.problems });
+}
+
+export function printFindings(findings: DoctorReport["findings"]): void {
+  const counts = countsOf(findings);
   for (const each of SCOPES) {
     const lines = findings.filter((found) => found.scope === each).flatMap(formatFinding);
     if (lines.length > 0) print([each === "host" ? "Host" : "Cluster", ...lines.flatMap(messageLines), ""]);

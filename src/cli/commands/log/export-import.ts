@@ -66,7 +66,7 @@ export async function withDataDirLock(
 }
 
 /** Aborts the action on Ctrl-C or SIGTERM, so that it can remove its partial output. */
-async function withAbortOnSignal(action: (signal: AbortSignal) => Promise<void>): Promise<void> {
+export async function withAbortOnSignal(action: (signal: AbortSignal) => Promise<void>): Promise<void> {
   const controller = new AbortController();
   const abort = (): void => controller.abort(new Interrupted());
   process.once("SIGINT", abort).once("SIGTERM", abort);

@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import { pick, seededRandom } from "../../../../src/kernel/random.ts";
 import { SEED } from "../../../support/seeded.ts";
 import { type ClusterSpec, generateCluster } from "./clusters.ts";
-import type { Subject } from "./connect.ts";
+import { accepts, type Subject } from "./connect.ts";
 import { Generator, readSchemas } from "./generator.ts";
 import { SUBJECTS } from "./subjects.ts";
 import { Trial } from "./trial.ts";
@@ -48,14 +48,6 @@ function disagreementOf(offered: Trial, granted: Trial, statesDemand = true): st
   return statesDemand && granted.launched.length < expected
     ? `the framework launches ${offered.launched.length} tasks, but the master grants ${granted.launched.length}`
     : undefined;
-}
-
-function accepts(subject: Subject<unknown>, definition: unknown): boolean {
-  try {
-    return subject.isValid(definition);
-  } catch {
-    return false;
-  }
 }
 
 describe.each(Object.entries(SUBJECTS))("a generated %s", (kind, subject) => {

@@ -2,6 +2,7 @@
 import type { RunningCore, RuntimePorts } from "../../../../src/frameworks/runtime/core.ts";
 import { Scheduler } from "../../../../src/frameworks/runtime/scheduler.ts";
 import { steadyClock } from "../../../../src/frameworks/runtime/steady-time.ts";
+import { pushAll } from "../../../../src/kernel/lists.ts";
 import { FRAMEWORK_ID } from "../../frameworks/support/scripted-agent.ts";
 import type { Trial } from "./trial.ts";
 
@@ -14,6 +15,14 @@ export interface Subject<Definition> {
   statesDemand?(definition: Definition): boolean;
   /** Starts the framework, and submits the definition. */
   start(trial: Trial, definition: Definition): Promise<void>;
+}
+
+export function accepts(subject: Subject<unknown>, definition: unknown): boolean {
+  try {
+    return subject.isValid(definition);
+  } catch {
+    return false;
+  }
 }
 
 export function settingsOf({ platform }: Trial) {
@@ -29,7 +38,7 @@ export async function connect<Core extends RunningCore & { readonly roles: reado
   const core = await start({
     clock: steadyClock(trial.clock),
     random: trial.random,
-    persist: async () => undefined,
+    persist: async (groups) => pushAll(trial.persisted, groups.flat()),
     send: (action) => scheduler?.send(action),
     refreshDemand: () => scheduler?.refreshDemand(),
   });

@@ -14,7 +14,11 @@ const container = {
   imageId: "sha256:1",
   imageReference: "busybox",
   config: { Hostname: "", User: "", Env: [], Cmd: ["serve"], WorkingDir: "", Labels: {} },
-  hostConfig: { NetworkMode: "default", RestartPolicy: { Name: "no" }, PortBindings: {} },
+  hostConfig: {
+    NetworkMode: "default",
+    RestartPolicy: { Name: "no", MaximumRetryCount: 0 },
+    PortBindings: {},
+  },
   mounts: [],
 };
 

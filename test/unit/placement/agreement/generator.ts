@@ -36,6 +36,8 @@ interface Field {
   /** Such as `app.container.volumes.mode`. */
   readonly path: string;
   readonly change: Change;
+  /** Those of the field's own texts that are not constants, such as `app.env.*`. */
+  readonly textPaths: readonly string[];
 }
 
 export class Generator {
@@ -68,6 +70,10 @@ export class Generator {
     return { definitions, missing: missing.map(({ path }) => path) };
   }
 
+  textFields(): readonly string[] {
+    return [...new Set(this.#fields.flatMap(({ textPaths }) => textPaths))];
+  }
+
   vary(definition: unknown): unknown {
     let varied = definition;
     for (let left = below(this.#random, CHANGES_MAX); left >= 0; left--) {
@@ -93,8 +99,19 @@ export class Generator {
         const object = isObject(value) ? value : this.#object(schema, path);
         return { ...object, [name]: change(object[name]) };
       };
-      return [{ path: at, change: wrap(() => this.#value(inner, at)) }, ...within(inner, at, wrap)];
+      return [
+        { path: at, change: wrap(() => this.#value(inner, at)), textPaths: this.#textPaths(inner, at) },
+        ...within(inner, at, wrap),
+      ];
     });
+  }
+
+  #textPaths(schema: Schema, path: string): readonly string[] {
+    const { anyOf, items, additionalProperties, type, enum: constants } = this.#resolve(schema);
+    if (anyOf !== undefined) return anyOf.flatMap((each) => this.#textPaths(each, path));
+    if (items !== undefined) return this.#textPaths(items, path);
+    if (additionalProperties !== undefined) return this.#textPaths(additionalProperties, `${path}.*`);
+    return type === "string" && constants === undefined ? [path] : [];
   }
 
   /** Discards a value of another variant, in which the field would be ignored. */

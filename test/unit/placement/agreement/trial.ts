@@ -53,6 +53,9 @@ export class Trial {
   readonly unusedGrants = new Map<number, string>();
   /** Why the master has refused launches. */
   readonly refusals: string[] = [];
+  readonly events: Event[] = [];
+  /** What the core has persisted, before its framework encodes it. */
+  readonly persisted: unknown[] = [];
   onRunning: (task: AgentTask) => void = noop;
   readonly #master = new LocalMaster(this.clock);
   readonly #api: SimMasterApi;
@@ -109,6 +112,7 @@ export class Trial {
   }
 
   #onEvent(event: Event): void {
+    this.events.push(event);
     if (event.kind === "PreemptionStarted")
       this.unusedGrants.set(event.preemption.id, event.preemption.agentId);
     if (event.kind === "PreemptionEnded" && this.#isUsedOrReplaced(event)) this.unusedGrants.delete(event.id);

@@ -1,0 +1,17 @@
+// The texts that replace redacted values.
+import { createHmac, randomBytes } from "node:crypto";
+
+const KEY_BYTES = 32;
+const DIGITS = 16;
+
+/** Returns equal placeholders for equal values. All have the same length, and are valid as names, hosts and paths. */
+export type Hide = (value: string | Uint8Array) => string;
+
+/** The key is never stored, so nobody can test a guess against a placeholder. */
+export function newPlaceholders(): Hide {
+  const key = randomBytes(KEY_BYTES);
+  return (value) =>
+    value.length === 0
+      ? ""
+      : `redacted-${createHmac("sha256", key).update(value).digest("hex").slice(0, DIGITS)}`;
+}
