@@ -48,7 +48,7 @@ const QUEUE = `preemption preempted statements active demand demands demandId de
   volumeId target loop crashLoops`;
 const ACCESS = `token tokens tokenId onlyAt claims groups tokenNamespace parentTokenId certificateId createdBy certificate
   certificates revokedCertificates holder namespaces deletedNamespaces remains member members confined principals
-  formerPrincipals root hostMounts registries sharedStorage max`;
+  formerPrincipals root hostMounts registries sharedStorage`;
 const NETWORK = `network networks allocation range virtualRange subnet lastSubnet address addresses lastAddress namesByAddress
   countsByGroup localNetworks encryption stage aliases links services ports protocol declared backends`;
 const VOLUMES = `volume volumes namedVolumes named source persistenceId users place other move moveId copyId side tag repository
@@ -78,6 +78,7 @@ export const clusterRule: Rule = allow(
     value: unlessText(allow("kind ranges items")),
     predicate: allow("kind value regex"),
     config: dictionary(hidden),
+    max: dictionary(hidden),
     failure: dictionary(hidden),
     digests: dictionary(hidden),
     fences: allow("id agentId subnet hosts ports task frameworkId taskId", { statuses: taskStatus }),

@@ -43,7 +43,7 @@ const RULES: Readonly<Record<keyof StoredTypes, Rule | undefined>> = {
 };
 
 /** Stores and Mesos' messages have their own tests. The allocator repeats other parts of the state. */
-const SKIPPED = /\.(wire|stores|put|allocator|info|fences\.task\.statuses)$/;
+const SKIPPED = /\.(wire|cluster\.(stores|put|allocator)|kubernetes\.info|fences\.task\.statuses)$/;
 
 const file = join(import.meta.dirname, "stored-types.ts");
 const program = createProgram([file]);
