@@ -19,7 +19,15 @@ export {
 } from "./session/debug-log.ts";
 export { type Expression, parseExpression } from "./session/expression.ts";
 export { diffSummaries, formatDifference, summarizeState } from "./session/state-diff.ts";
-export { CLUSTER_VARIABLES, findTableBySingular, TABLES, type Table, type Value } from "./session/tables.ts";
+export {
+  CLUSTER_VARIABLES,
+  defineTable,
+  findTableBySingular,
+  STATE_TABLES,
+  type Table,
+  type Tables,
+  type Value,
+} from "./session/tables.ts";
 export { toWallClockEvent } from "./wall-clock-event.ts";
 export type { OfferHolder } from "./whatif/offer-diff.ts";
 export { mean, type StatsRow } from "./whatif/stats.ts";

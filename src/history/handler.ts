@@ -18,6 +18,7 @@ import {
 } from "./limits.ts";
 import { compareInventories, takeInventory } from "./timeline/compare.ts";
 import { eventSearchText, summarizeEvent, withDecodedStatus } from "./timeline/event-summary.ts";
+import { lastChanges, workloadMatcher } from "./timeline/last-change.ts";
 import { nameMatcher } from "./timeline/name-matcher.ts";
 import { type MarkSource, marksView, timelineView } from "./timeline/view.ts";
 import { agentDetail, agentRows } from "./views/agents.ts";
@@ -160,6 +161,7 @@ const VIEW_NAMES = [
   "events",
   "marks",
   "timeline",
+  "last-change",
   "compare",
   "span",
   "whatif",
@@ -182,6 +184,7 @@ const PAST_VIEWS: ReadonlySet<string | undefined> = new Set([
   "events",
   "marks",
   "timeline",
+  "last-change",
   "compare",
   "span",
   "whatif",
@@ -207,7 +210,9 @@ export async function handleHistoryRequest(
   if (view === "deployers") return await deployers(filter === null ? unfiltered : null, query, dependencies);
   if (view === "span") return { status: 200, value: span(historyReader) };
   if (view === "marks") return await marks({ reader: unfiltered, filter }, query, dependencies);
-  if (view === "timeline") return await timeline({ reader: unfiltered, filter }, at, query);
+  if (view === "timeline") return await timeline({ reader: unfiltered, filter }, at, query, dependencies);
+  if (view === "last-change")
+    return await lastChange(historyReader, { reader: unfiltered, filter }, at, query, dependencies);
   if (view === "compare") return await compare(historyReader, filter, at, query, dependencies);
   if (view === "events") return await events(historyReader, query, dependencies);
   if (view === "why") return await explainAt(historyReader, at, query, dependencies);
@@ -381,16 +386,39 @@ async function timeline(
   source: MarkSource,
   at: PointInTime,
   query: HistoryRequest["query"],
+  { parseTime }: HistoryDependencies,
 ): Promise<HistoryResponse> {
+  const from = parsePointInTime(query.from, parseTime);
+  if (from === null) return { status: 400, value: `"from" must be ${POINT_IN_TIME_SYNTAX}` };
   const value = await timelineView(source, {
+    from: { index: from.kind === "index" ? from.index : 0, wall: from.kind === "wall" ? from.ms : 0 },
     to: at.kind === "wall" ? at.ms : Infinity,
     before: Math.min(parseCount(query.before, Infinity), at.kind === "index" ? at.index : Infinity),
     search: query.search ?? "",
     isProblemsOnly: query.problems === "true",
+    isChangesOnly: query.changes === "true",
     limit: parseCount(query.limit, ROWS_PER_RESPONSE_DEFAULT),
     later: parseCount(query.later, 0),
   });
   return { status: 200, value };
+}
+
+async function lastChange(
+  historyReader: HistorySource,
+  source: MarkSource,
+  at: PointInTime,
+  { subject = "" }: HistoryRequest["query"],
+  { matchTaskName, inflate }: HistoryDependencies,
+): Promise<HistoryResponse> {
+  if (subject === "")
+    return { status: 400, value: "Missing parameter: subject must name a workload or a task" };
+  const found = await historyReader.readState(at, ({ state, index }) => ({
+    index,
+    matches: workloadMatcher(state, subject, matchTaskName(subject), inflate),
+  }));
+  if (found === null) return beforeStart(historyReader);
+  const changes = await lastChanges(source, found.index, found.matches);
+  return { status: 200, value: { changes, since: historyReader.span().first.wallMin } };
 }
 
 async function compare(

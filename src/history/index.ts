@@ -1,6 +1,8 @@
 // Indexed access to the cluster's state at any point in its log, for the web UI, the CLI and other tools.
 
 export { type ChangeNotification, ChangeTracker } from "./change-tracker.ts";
+export { changedDefinitions } from "./debugger/definitions.ts";
+export { viewTables } from "./debugger/tables.ts";
 export { decodeSegmentAnchor, LogFollower } from "./follower.ts";
 export {
   type HistoryDependencies,
@@ -12,6 +14,9 @@ export {
 export { HistoryReader } from "./history-reader.ts";
 export type { LoggedEntry } from "./segment.ts";
 export { type CachedSegment, oldestSegment, SegmentCache } from "./segment-cache.ts";
+export type { LastChange } from "./timeline/last-change.ts";
+export { nameMatcher } from "./timeline/name-matcher.ts";
+export type { Timeline, TimelineLine } from "./timeline/view.ts";
 export { diagnoseByName } from "./views/diagnoses.ts";
 export { overviewFrom, type Totals } from "./views/overview.ts";
 export type { QueuePage, QueueRow } from "./views/queue/model.ts";

@@ -14,7 +14,7 @@ export const CHECKPOINTS_MAX = 24;
 export const CACHE_BYTES_MAX = 1_073_741_824;
 /** The uncompressed size of one segment. */
 export const SEGMENT_BYTES_MAX = 1_073_741_824;
-/** In a segment with more marks, repeats are folded, and then the marks are downsampled. */
+/** In a segment with more marks, repeats are folded, and then the marks are downsampled. Changes do not count. */
 export const MARKS_PER_SEGMENT_MAX = 1_000;
 /** One page of the timeline folds about this many marks. */
 export const MARKS_FOLDED_MAX = 20_000;
@@ -23,6 +23,9 @@ export const MARK_NAMES_MAX = 32;
 /** The different details or hosts that a folded line names. */
 export const MARK_DETAILS_LISTED_MAX = 5;
 export const MARK_TEXT_CHARACTERS_MAX = 300;
+/** The changed fields that a mark lists, and the length of their names and values. `compare` has all of them in full. */
+export const MARK_FIELDS_MAX = 20;
+export const MARK_VALUE_CHARACTERS_MAX = 120;
 /** The differences of each kind in a comparison. */
 export const COMPARED_ROWS_MAX = 200;
 export const MARKS_PER_RESPONSE_MAX = 500;

@@ -113,10 +113,17 @@ const VIEW_DOCS: Readonly<Record<string, OperationDoc>> = {
       ...AT,
       search: [STRING, "The name of a service, job, namespace, agent, user or task."],
       problems: [BOOLEAN, "Selects only warnings and failures."],
+      changes: [BOOLEAN, "Selects only the changes of services, jobs, containers and Kubernetes clusters."],
+      from: [STRING, "The first log index or time."],
       before: [INTEGER, "The `older` field of the previous page."],
       limit: [INTEGER, "The approximate number of lines."],
       later: [INTEGER, "The approximate number of lines after `at` to return in `later`."],
     },
+  }),
+  "last-change": ok("Find the last change of a workload and its author", UNSPECIFIED, {
+    query: { ...AT, subject: [STRING, "The name of a service, job, container, group, pod or task."] },
+    required: ["subject"],
+    responses: NOT_FOUND,
   }),
   compare: ok("Compare the cluster at two points in time", UNSPECIFIED, {
     query: { ...AT, from: [STRING, "The log index or time to compare with."] },

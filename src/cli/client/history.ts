@@ -35,8 +35,8 @@ export interface HistoryClient {
   get(view: string, query?: Query): Promise<unknown>;
   /** For optional details. Does not wait for a leader, and returns undefined if the request fails. */
   tryGet(view: string, query?: Query): Promise<unknown>;
-  /** Converts a bound of a range to a query parameter, and tells the user if it is outside the log. */
-  bound(position: LogPosition): Promise<string>;
+  /** Converts a period to the parameters `from` and `at`, and tells the user if it is outside the log. */
+  period(since: LogPosition | undefined, until: LogPosition | undefined): Promise<Query>;
 }
 
 interface Backend extends Pick<HistoryClient, "isRecording" | "get" | "tryGet"> {
@@ -115,10 +115,14 @@ async function createClient(backend: Backend, at: LogPosition | undefined): Prom
     isRecording,
     get: (view, query) => backend.get(view, { ...selected.atQuery, ...query }),
     tryGet: (view, query) => backend.tryGet(view, { ...selected.atQuery, ...query }),
-    async bound(position) {
-      const { point, notice } = resolvePosition(position, await backend.span());
-      if (notice !== "") printNotice(notice);
-      return toParameter(point);
+    async period(since, until) {
+      if ((since ?? until) === undefined) return {};
+      const span = await backend.span();
+      const from = since && resolvePosition(since, span);
+      const to = until && resolvePosition(until, span, from?.point.kind === "wall" ? from.point.ms : 0);
+      for (const each of [from, to]) if (each?.notice) printNotice(each.notice);
+      if (from && to && isLater(from.point, to.point)) throw new Error("the period ends before it starts");
+      return { ...(from && { from: toParameter(from.point) }), ...(to && { at: toParameter(to.point) }) };
     },
   };
 }
@@ -132,6 +136,10 @@ function select(at: LogPosition, span: LogSpan): Pick<HistoryClient, "atQuery" |
     return { atQuery: { at: `${Math.max(point.index, first.index + 1)}` }, now: 0, endsEarlier: null };
   if (place === "inside") return { atQuery: { at: toParameter(point) }, now: point.ms, endsEarlier: null };
   return { atQuery: { at: `${last.index}` }, now: last.wall, endsEarlier: describeEntry(last, zone) };
+}
+
+function isLater(a: ResolvedPosition["point"], b: ResolvedPosition["point"]): boolean {
+  return a.kind === "index" ? b.kind === "index" && a.index > b.index : b.kind === "wall" && a.ms > b.ms;
 }
 
 function toParameter(point: ResolvedPosition["point"]): string {

@@ -378,6 +378,10 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ["Follow one job", "tepui queue train --watch"],
     ["See what was waiting ten minutes ago", "tepui queue --at 10m"],
   ],
+  events: [
+    ["See what happened to a service in the last hour", "tepui events web --since 1h"],
+    ["Find who changed what in an exported log", "tepui events --changes --log incident.tepui"],
+  ],
   why: [
     ["Explain why a service is not running", "tepui why web"],
     ["Explain why it was not running ten minutes ago", "tepui why web --at 10m"],

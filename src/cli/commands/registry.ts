@@ -250,6 +250,11 @@ export const COMMAND_GROUPS: readonly CommandGroup[] = [
         load: async () => (await import("./explain/queue.ts")).queueCommand(),
       },
       {
+        name: "events",
+        summary: "list what happened, and who changed what",
+        load: async () => (await import("./explain/events.ts")).eventsCommand(),
+      },
+      {
         name: "debug",
         summary: "step through a cluster's history",
         load: async () => (await import("./debug/debug.ts")).debugCommand(),

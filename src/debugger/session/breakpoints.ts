@@ -20,6 +20,8 @@ export interface EventFilter {
   readonly about: readonly ReadonlySet<string>[];
   /** Lowercase substrings that the event's text must contain, ignoring case. */
   readonly substrings: readonly string[];
+  /** Further tests of the event's text. */
+  readonly matchers?: readonly ((text: string) => boolean)[];
   readonly formatEvent: (event: Event) => string;
 }
 
@@ -95,11 +97,14 @@ function valueAt({ watched, condition }: Breakpoint, state: ClusterState | null)
   return expression === null || state === null ? true : expression.evaluate(state);
 }
 
-export function matchesEvent(event: Event, { about, substrings: words, formatEvent }: EventFilter): boolean {
+export function matchesEvent(
+  event: Event,
+  { about, substrings: words, matchers = [], formatEvent }: EventFilter,
+): boolean {
   if (!about.every((ids) => mentionsAnyId(event, ids))) return false;
-  if (words.length === 0) return true;
+  if (words.length + matchers.length === 0) return true;
   const line = formatEvent(event).toLowerCase();
-  return words.every((word) => line.includes(word));
+  return words.every((word) => line.includes(word)) && matchers.every((matches) => matches(line));
 }
 
 /** Whether any string nested in the value equals one of the IDs. */

@@ -1,7 +1,14 @@
 // Parses debugger expressions with jsep. The language differs from JavaScript in three ways: strings have no escapes, quotes are
 // optional in `task(web-1)` and `state == failed`, and `!` binds more weakly than a comparison.
 import jsep from "jsep";
-import { CLUSTER_VARIABLES, findTableBySingular, TABLES, type Table, type Value } from "./tables.ts";
+import {
+  CLUSTER_VARIABLES,
+  findTableBySingular,
+  STATE_TABLES,
+  type Table,
+  type Tables,
+  type Value,
+} from "./tables.ts";
 
 /** The jsep nodes that the language uses. jsep also produces others, such as arrays, which the compiler rejects. */
 export type SyntaxNode =
@@ -30,12 +37,12 @@ export type SyntaxNode =
 export class ExpressionError extends Error {}
 
 /** @throws ExpressionError */
-export function parseSyntax(text: string): SyntaxNode {
-  return new Parser(normalize(text)).parse();
+export function parseSyntax(text: string, tables: Tables): SyntaxNode {
+  return new Parser(normalize(text, tables), tables).parse();
 }
 
-export function findTable(name: string): Table | undefined {
-  return Object.hasOwn(TABLES, name) ? TABLES[name] : undefined;
+export function findTable(tables: Tables, name: string): Table | undefined {
+  return Object.hasOwn(tables, name) ? tables[name] : undefined;
 }
 
 const DEPTH_MAX = 50;
@@ -59,17 +66,14 @@ jsep.removeAllUnaryOps();
 jsep.addUnaryOp("-");
 jsep.addLiteral("none", null);
 
-const ROW_NAMES = Object.values(TABLES)
-  .map(({ singular }) => singular)
-  .join("|");
-const NON_JAVASCRIPT = new RegExp(
-  String.raw`"[^"]*"|'[^']*'|(?<![a-z_])(${ROW_NAMES})\s*\(\s*([^\s"'()][^"'()]*?)\s*\)|\s`,
-  "g",
-);
-
 /** Quotes the name in `task(web-1)`, escapes backslashes in strings, and replaces Unicode whitespace. */
-function normalize(text: string): string {
-  return text.replace(NON_JAVASCRIPT, (match, row?: string, name?: string) =>
+function normalize(text: string, tables: Tables): string {
+  const rowNames = Object.values(tables).map(({ singular }) => singular);
+  const nonJavaScript = new RegExp(
+    String.raw`"[^"]*"|'[^']*'|(?<![a-z_])(${rowNames.join("|")})\s*\(\s*([^\s"'()][^"'()]*?)\s*\)|\s`,
+    "g",
+  );
+  return text.replace(nonJavaScript, (match, row?: string, name?: string) =>
     (row === undefined ? match.trim() || " " : `${row}("${name}")`).replaceAll("\\", "\\\\"),
   );
 }
@@ -95,6 +99,12 @@ class Parser extends (jsep as unknown as { Jsep: new (text: string) => Jsep }).J
   #isAfterComparison = false;
   /** The table whose filter is being parsed. */
   #table: Table | undefined;
+  readonly #tables: Tables;
+
+  constructor(text: string, tables: Tables) {
+    super(text);
+    this.#tables = tables;
+  }
 
   override throwError(message: string): never {
     throw new ExpressionError(message.replace(/^./, (first) => first.toLowerCase()));
@@ -130,7 +140,7 @@ class Parser extends (jsep as unknown as { Jsep: new (text: string) => Jsep }).J
 
   override gobbleTokenProperty(node: SyntaxNode): SyntaxNode {
     const outer = this.#table;
-    if (node.type === "Identifier") this.#table = findTable(node.name);
+    if (node.type === "Identifier") this.#table = findTable(this.#tables, node.name);
     const result = super.gobbleTokenProperty(node);
     this.#table = outer;
     return result;
@@ -147,13 +157,23 @@ class Parser extends (jsep as unknown as { Jsep: new (text: string) => Jsep }).J
     const [name = ""] = /^\w*/.exec(this.expr.slice(this.index)) ?? [];
     const names = [
       KEYWORDS,
-      Object.keys(TABLES),
+      Object.keys(STATE_TABLES),
       Object.keys(CLUSTER_VARIABLES),
       this.#table?.columns ?? [],
     ].flat();
-    return names.includes(name) || findTableBySingular(name) !== undefined
+    return names.includes(name) ||
+      findTableBySingular(STATE_TABLES, name) !== undefined ||
+      this.#isAtTableReference()
       ? undefined
-      : this.#gobble(/^[a-z_][\w.-]*/i);
+      : this.#gobble(/^[a-z_][\w./-]*/i);
+  }
+
+  /** `jobs` and `services` are also the names of a framework and a principal, so what follows them decides. */
+  #isAtTableReference(): boolean {
+    const [, name = "", next, column = ""] = /^(\w+)\s*([.([])(\w*)/.exec(this.expr.slice(this.index)) ?? [];
+    if (next === "(") return findTableBySingular(this.#tables, name) !== undefined;
+    const table = findTable(this.#tables, name);
+    return table !== undefined && (next === "[" || [...table.states, ...table.columns].includes(column));
   }
 
   #gobble(pattern: RegExp): string | undefined {

@@ -10,8 +10,8 @@ import {
   findTableBySingular,
   type Row,
   shortenState,
-  TABLES,
   type Table,
+  type Tables,
   type TaskNameMatcher,
   type Value,
 } from "./tables.ts";
@@ -19,17 +19,29 @@ import {
 export interface Expression {
   /** The source text. */
   readonly text: string;
+  /** The long-running workloads that the expression names. */
+  readonly workloads?: readonly NamedWorkload[];
   evaluate(state: ClusterState): Value;
+}
+
+interface NamedWorkload {
+  exists(state: ClusterState): boolean;
+  hasStarted(state: ClusterState): boolean;
 }
 
 const CHARACTERS_MAX = 2_000;
 
-export function parseExpression(text: string, matchTaskName: TaskNameMatcher): Result<Expression, string> {
+export function parseExpression(
+  text: string,
+  tables: Tables,
+  matchTaskName: TaskNameMatcher,
+): Result<Expression, string> {
   if (text.trim() === "") return err("expected a condition, such as tasks.running >= 3");
   if (text.length > CHARACTERS_MAX) return err(`a condition can have at most ${CHARACTERS_MAX} characters`);
   try {
-    const evaluate = compile(parseSyntax(text), { matchTaskName, columns: [] });
-    return ok({ text: text.trim(), evaluate: (state) => evaluate(state, null) });
+    const workloads: NamedWorkload[] = [];
+    const evaluate = compile(parseSyntax(text, tables), { tables, workloads, matchTaskName, columns: [] });
+    return ok({ text: text.trim(), workloads, evaluate: (state) => evaluate(state, null) });
   } catch (error) {
     if (error instanceof ExpressionError) return err(error.message);
     throw error;
@@ -45,6 +57,9 @@ export function isTruthy(value: Value): boolean {
 type Evaluator = (state: ClusterState, row: Row | null) => Value;
 
 interface Scope {
+  readonly tables: Tables;
+  /** Filled in during the compilation. */
+  readonly workloads: NamedWorkload[];
   readonly matchTaskName: TaskNameMatcher;
   /** The columns of the table being filtered; empty outside a filter. */
   readonly columns: readonly string[];
@@ -89,14 +104,14 @@ function compileReference(node: SyntaxNode, column: string | null, scope: Scope)
   if (isName && column === null && scope.columns.includes(name))
     return (_state, row) => row?.cell(name) ?? null;
   if (isName && column === null && variable !== undefined) return variable;
-  const rowTable = findTableBySingular(name);
+  const rowTable = findTableBySingular(scope.tables, name);
   if (rowTable !== undefined) return compileLookup(rowTable, node, column, scope);
-  const table = findTable(name);
+  const table = findTable(scope.tables, name);
   if (table !== undefined && (isName || filter !== null)) {
     const where = filter && compile(filter, { ...scope, columns: table.columns });
     return compileSum(table, where, column);
   }
-  const names = [...scope.columns, ...Object.keys(TABLES), ...Object.keys(CLUSTER_VARIABLES)];
+  const names = [...scope.columns, ...Object.keys(scope.tables), ...Object.keys(CLUSTER_VARIABLES)];
   if (names.includes(name)) throw new ExpressionError(`unexpected ".", "(" or "[" after "${name}"`);
   throw unknownName(`unknown name "${name}"`, name, names);
 }
@@ -113,7 +128,7 @@ function compileLookup(
   table: Table,
   node: SyntaxNode,
   column: string | null,
-  { matchTaskName }: Scope,
+  { matchTaskName, workloads }: Scope,
 ): Evaluator {
   const [argument, extra] =
     node.type === "CallExpression" && node.callee.type === "Identifier" ? node.arguments : [];
@@ -121,18 +136,26 @@ function compileLookup(
     throw new ExpressionError(`specify which ${table.singular}: ${table.singular}("NAME")`);
   const name = argument.value;
   validateColumn(table, column, table.columns);
-  return (state) => {
+  const find = (state: ClusterState): Row | null => {
     let found: Row | null = null;
     for (const row of table.rows(state)) {
       if (!row.hasName(name, matchTaskName)) continue;
       found = row;
       if (row.cell("is_over") !== true) break;
     }
-    return column === null ? found !== null : (found?.cell(column) ?? null);
+    return found;
   };
+  const exists = (state: ClusterState): boolean => find(state) !== null;
+  if (column === null) return exists;
+  if (table.startedState !== undefined)
+    workloads.push({ exists, hasStarted: (state) => find(state)?.cell("state") === table.startedState });
+  return (state) => find(state)?.cell(column) ?? null;
 }
 
-const TEXT_COLUMNS = "id name host state kept_out roles suppressed framework agent role".split(" ");
+const TEXT_COLUMNS = [
+  ..."id name host state kept_out roles suppressed framework agent role".split(" "),
+  ..."version cause runs schedule moving_to kind reason message".split(" "),
+];
 
 /** Counts rows (`tasks`), counts rows in one state (`tasks.running`), or sums a column (`tasks.cpus`). */
 function compileSum(table: Table, where: Evaluator | null, column: string | null): Evaluator {
@@ -140,7 +163,7 @@ function compileSum(table: Table, where: Evaluator | null, column: string | null
   const isState = column !== null && !table.columns.includes(column);
   if (column !== null && !isState && TEXT_COLUMNS.includes(column))
     throw new ExpressionError(
-      `cannot sum the text column ${table.singular}s.${column}; use ${table.singular}("NAME").${column}`,
+      `cannot sum the text column "${column}"; use ${table.singular}("NAME").${column}`,
     );
   return (state) => {
     let sum = 0;
@@ -155,7 +178,7 @@ function compileSum(table: Table, where: Evaluator | null, column: string | null
 
 function validateColumn(table: Table, column: string | null, valid: readonly string[]): void {
   if (column !== null && !valid.includes(column))
-    throw unknownName(`${table.singular}s have no column "${column}"`, column, valid);
+    throw unknownName(`${table.singular} rows have no column "${column}"`, column, valid);
 }
 
 function unknownName(message: string, name: string, valid: readonly string[]): ExpressionError {

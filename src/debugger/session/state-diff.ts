@@ -3,7 +3,7 @@
 import { maxOf } from "../../kernel/lists.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { storeIdOf } from "../../state/stores.ts";
-import { CLUSTER_VARIABLES, TABLES, type Value } from "./tables.ts";
+import { CLUSTER_VARIABLES, type Tables, type Value } from "./tables.ts";
 
 export interface Difference {
   /** The object's kind: `task`, `agent`, `leader` and so on. */
@@ -26,23 +26,30 @@ interface ObjectSummary {
 
 /** Usage columns are left out, because they only repeat the changes of tasks and offers. */
 const COMPARED_COLUMNS: Readonly<Record<string, readonly string[]>> = {
+  services: ["state", "instances", "running", "healthy", "cause"],
+  jobs: ["state", "active", "succeeded", "failed"],
+  volumes: ["state", "agent", "size", "moving_to"],
+  queue: ["kind", "tasks", "reason"],
   agents: ["host", "state", "kept_out", "cpus", "mem", "disk", "gpus"],
   frameworks: ["name", "state", "roles", "suppressed"],
   tasks: ["state", "framework", "agent", "kill_asked"],
   roles: ["weight"],
 };
 
-export function summarizeState(state: ClusterState): StateSummary {
+export function summarizeState(state: ClusterState, tables: Tables): StateSummary {
   const summary = new Map<string, ObjectSummary>();
   for (const name of ["leader", "term", "format"])
     summary.set(name, { what: name, id: null, fields: { value: CLUSTER_VARIABLES[name]?.(state) ?? null } });
   for (const [name, columns] of Object.entries(COMPARED_COLUMNS)) {
-    const table = TABLES[name];
+    const table = tables[name];
     if (table === undefined) continue;
+    // Rows can share a name, as the waiting runs of one job do.
+    const counts = new Map<string, number>();
     for (const row of table.rows(state)) {
       const id = String(row.cell("id") ?? row.cell("name"));
       const fields = Object.fromEntries(columns.map((column) => [column, row.cell(column)]));
-      summary.set(`${table.singular} ${id}`, { what: table.singular, id, fields });
+      if (row.cell("id") === null) counts.set(id, (counts.get(id) ?? 0) + 1);
+      summary.set(`${table.singular} ${id} ${counts.get(id)}`, { what: table.singular, id, fields });
     }
   }
   for (const store of state.stores.all.values()) {

@@ -1,5 +1,5 @@
 // Exposes the state as queryable tables: agents, frameworks, tasks, offers and roles. Cells are computed lazily,
-// because a table can have hundreds of thousands of rows. The frameworks' key-value stores are not included.
+// because a table can have hundreds of thousands of rows. src/history/debugger adds the web UI's lists.
 import { type Resources, scalarOf } from "../../allocator/index.ts";
 import { formatAddress } from "../../kernel/address.ts";
 import type { Agent, ClusterState, Framework, Offer, Task } from "../../state/model.ts";
@@ -9,12 +9,17 @@ import { usesOf } from "../../state/usage.ts";
 
 export type Value = number | string | boolean | null;
 
+/** By name. */
+export type Tables = Readonly<Record<string, Table>>;
+
 export interface Table {
   /** The singular of the table's name: `task`. */
   readonly singular: string;
   readonly columns: readonly string[];
   /** The possible values of the `state` column. */
   readonly states: readonly string[];
+  /** The state that ends the first start of a long-running workload. */
+  readonly startedState: string | undefined;
   rows(state: ClusterState): Iterable<Row>;
 }
 
@@ -32,6 +37,7 @@ type Columns<Item> = Readonly<Record<string, (item: Item, state: ClusterState) =
 interface TableDefinition<Item> {
   readonly singular: string;
   readonly states?: readonly string[];
+  readonly startedState?: string;
   readonly columns: Columns<Item>;
   items(state: ClusterState): Iterable<Item>;
   names(item: Item): readonly string[];
@@ -59,11 +65,12 @@ class ItemRow<Item> implements Row {
   }
 }
 
-function defineTable<Item>(definition: TableDefinition<Item>): Table {
+export function defineTable<Item>(definition: TableDefinition<Item>): Table {
   return {
     singular: definition.singular,
     columns: Object.keys(definition.columns),
     states: definition.states ?? [],
+    startedState: definition.startedState,
     *rows(state) {
       for (const item of definition.items(state)) yield new ItemRow(item, state, definition);
     },
@@ -217,11 +224,11 @@ const roles = defineTable<{ readonly name: string; readonly weight: number }>({
   columns: { name: ({ name }) => name, weight: ({ weight }) => weight },
 });
 
-export const TABLES: Readonly<Record<string, Table>> = { agents, frameworks, tasks, offers, roles };
+export const STATE_TABLES: Tables = { agents, frameworks, tasks, offers, roles };
 
 /** Finds a table by its singular name. */
-export function findTableBySingular(singular: string): Table | undefined {
-  return Object.values(TABLES).find((candidate) => candidate.singular === singular);
+export function findTableBySingular(tables: Tables, singular: string): Table | undefined {
+  return Object.values(tables).find((candidate) => candidate.singular === singular);
 }
 
 /** Cluster-wide values that expressions can use by name. */

@@ -1,7 +1,6 @@
 // The `compare` view: what differs between two states of the cluster.
 
 import { fromStoredJob } from "../../frameworks/jobs/definitions/stored.ts";
-import { redacted } from "../../frameworks/shared/auth/redaction.ts";
 import { isDocker, workloadsOf } from "../../kernel/built-in/frameworks.ts";
 import { isDeepEqual } from "../../kernel/deep-equal.ts";
 import { isTerminal } from "../../kernel/task-states.ts";
@@ -10,6 +9,7 @@ import type { ClusterState } from "../../state/model.ts";
 import { canViewRole } from "../../state/visibility/hidden-roles.ts";
 import { COMPARED_ROWS_MAX } from "../limits.ts";
 import { amountsOf } from "../views/amounts.ts";
+import { toVisible } from "../views/definition.ts";
 import { type Inflate, readRecords } from "../views/store-records.ts";
 import { quotaText } from "./cluster-marks.ts";
 import type { Subject } from "./model.ts";
@@ -103,7 +103,16 @@ function roleSettings(state: ClusterState) {
 export type Comparison = ReturnType<typeof compareInventories>;
 
 /** @param isRedacted whether the user must not read the confidential values of a path */
-export function compareInventories(old: Inventory, next: Inventory, isRedacted: (path: string) => boolean) {
+export function compareInventories(
+  old: Inventory,
+  next: Inventory,
+  isRedacted: (path: string) => boolean,
+  rowsMax = COMPARED_ROWS_MAX,
+) {
+  const limited = <Item, Row>(items: readonly Item[], toRow: (item: Item) => Row) => ({
+    total: items.length,
+    rows: items.slice(0, rowsMax).map(toRow),
+  });
   const definitions = (name: "services" | "jobs") =>
     limited(
       differences(old[name], next[name], (a, b) => changedFields(a, b).length === 0),
@@ -111,7 +120,7 @@ export function compareInventories(old: Inventory, next: Inventory, isRedacted: 
         const show = (value: object | null) => {
           if (value === null) return null;
           const { version: _, versionInfo: _info, ...definition } = value as Record<string, unknown>;
-          return isRedacted(`/${row.subject.name}`) ? redacted(definition) : definition;
+          return toVisible(definition, isRedacted(`/${row.subject.name}`));
         };
         const fields = row.before === null || row.after === null ? [] : changedFields(row.before, row.after);
         return { subject: row.subject, fields, before: show(row.before), after: show(row.after) };
@@ -147,10 +156,6 @@ function differences<Value>(
     }))
     .filter(({ before, after }) => before === null || after === null || !isSame(before, after))
     .sort((a, b) => (a.subject.name < b.subject.name ? -1 : 1));
-}
-
-function limited<Item, Row>(items: readonly Item[], toRow: (item: Item) => Row) {
-  return { total: items.length, rows: items.slice(0, COMPARED_ROWS_MAX).map(toRow) };
 }
 
 function countMissing(ids: ReadonlySet<string> | null, other: ReadonlySet<string> | null): number {

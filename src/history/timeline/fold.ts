@@ -13,8 +13,9 @@ const BURST_GAP_MS = 60_000;
 const BURST_SIZE_MIN = 3;
 const NAMES_LISTED_MAX = 5;
 
-export function repeatKey({ subject, action, by }: Mark): string {
-  return `${subject.type} ${subject.id} ${action} ${by}`;
+/** A change that lists its fields repeats no other. */
+export function repeatKey({ subject, action, by, change, index }: Mark): string {
+  return `${subject.type} ${subject.id} ${action} ${by} ${change?.fields === undefined ? "" : index}`;
 }
 
 /** Returns a `repeatKey` that changes at a service's deployments, so that crashes before and after one stay apart. */
@@ -36,9 +37,11 @@ export function foldMarks(marks: readonly Mark[]): readonly Mark[] {
 
 /** Reduces a segment's marks for storage. Unlike the other lists, these are oldest first. */
 export function limitMarks(marks: readonly Mark[], count: number): readonly Mark[] {
-  return marks.length <= count
-    ? marks
-    : downsampleMarks(compactMarks(marks.toReversed()).toReversed(), count);
+  if (marks.length <= count) return marks;
+  // All changes are kept, because `why` would otherwise name an older one as the last.
+  const others = marks.filter(({ change }) => change === undefined);
+  const sample = downsampleMarks(compactMarks(others.toReversed()).toReversed(), count);
+  return [...marks.filter(({ change }) => change !== undefined), ...sample].sort((a, b) => a.index - b.index);
 }
 
 /** Folds only marks that the same users may view. */
@@ -96,7 +99,9 @@ export function parentKey({ parent }: Mark): string {
 function burstKey(mark: Mark): string | null {
   const { subject, parent, action, by } = mark;
   if (subject.type === "agent") return `agent ${action} ${by}`;
-  return parent === undefined ? null : `${parentKey(mark)} ${action} ${by}`;
+  return parent === undefined || mark.change?.fields !== undefined
+    ? null
+    : `${parentKey(mark)} ${action} ${by}`;
 }
 
 function countSubjects(group: Group): number {

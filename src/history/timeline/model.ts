@@ -1,4 +1,5 @@
 // A mark is one notable change, in the terms that users have for it. The timeline and the time slider show marks.
+import type { FieldChange } from "../../frameworks/shared/definitions/diff-fields.ts";
 import type { MarkAccess } from "../../state/visibility/mark-access.ts";
 
 /** `skip` is a decision not to act. `order` is any other action of an operator or a user. */
@@ -38,6 +39,16 @@ export interface Subject {
   readonly frameworkId?: string;
 }
 
+/** A change to what a workload should run, as opposed to something that happened to it. */
+export interface WorkloadChange {
+  /** An operation, such as scaling or a restart, leaves the rest of the definition as it is. */
+  readonly kind: "definition" | "operation" | "deletion";
+  /** Confidential values require the permission `view_environment`. */
+  readonly fields?: readonly (FieldChange & { readonly isConfidential?: true })[];
+  /** The number of changed fields that are not listed. */
+  readonly unlisted?: number;
+}
+
 export interface MarkContent {
   readonly kind: MarkKind;
   readonly severity: "neutral" | "success" | "warning" | "critical";
@@ -45,6 +56,7 @@ export interface MarkContent {
   /** Completes a sentence that starts with the subject's name: `v7 deployed`. */
   readonly action: string;
   readonly by?: string | undefined;
+  readonly change?: WorkloadChange;
   readonly detail?: string | undefined;
   /** Where a task failed. A folded line counts the failures on each host. */
   readonly host?: string | undefined;

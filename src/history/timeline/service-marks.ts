@@ -5,8 +5,9 @@ import { SERVICES_RECORDS } from "../../frameworks/services/store/records.ts";
 import { isDeepEqual } from "../../kernel/deep-equal.ts";
 import { asId } from "../../kernel/ids.ts";
 import { formatCount } from "../../kernel/text/format-count.ts";
+import { definitionChange } from "./definition-change.ts";
 import { failureMarks } from "./failure-marks.ts";
-import type { MarkContent } from "./model.ts";
+import type { MarkContent, WorkloadChange } from "./model.ts";
 import { skipMarks } from "./skip-marks.ts";
 import type { KeyChange, StoreChange } from "./store-change.ts";
 import { atPath } from "./subjects.ts";
@@ -27,8 +28,10 @@ export function serviceMarks(change: StoreChange): readonly MarkContent[] {
     if (own.length >= VERSIONS_MAX) return "new version";
     return `v${own.filter((key) => key <= `spec/${id}@${version}`).length}`;
   };
+  const versions = change.changes("wanted/");
+  const authors = authorsByVersion(change, versions);
   return [
-    ...change.changes("wanted/").map((each) => versionMark(change, each, versionName)),
+    ...versions.map((each) => ({ ...versionMark(change, each, versionName), by: authors.get(each.after) })),
     ...change.changes("autoscaler/").flatMap((each) => autoscalingMark(each) ?? []),
     ...failureMarks(change),
     ...skipMarks(change.changes("skips/"), SERVICES_RECORDS.skips, (id) => atPath("service", id)),
@@ -37,42 +40,57 @@ export function serviceMarks(change: StoreChange): readonly MarkContent[] {
   ];
 }
 
+/** A request lists only its first paths, but all services that it changes get the same version. */
+function authorsByVersion(change: StoreChange, versions: readonly KeyChange[]) {
+  const authors = new Map<string | undefined, string>();
+  for (const { id, after } of versions) {
+    const request = change.request(id);
+    if (request !== undefined && after !== undefined) authors.set(after, request.principal);
+  }
+  return authors;
+}
+
 function versionMark(
   change: StoreChange,
   { id, before, after }: KeyChange,
   versionName: (id: string, version: string) => string,
 ): MarkContent {
-  const mark = (action: string, detail?: string): MarkContent => ({
+  const mark = (action: string, what: WorkloadChange, detail?: string): MarkContent => ({
     ...atPath("service", id),
     kind: "deployment",
     severity: "neutral",
     action,
     detail,
+    change: what,
   });
   const [oldVersion, version] = [
     tryDecode(SERVICES_RECORDS.wanted, before),
     tryDecode(SERVICES_RECORDS.wanted, after),
   ];
-  if (version === undefined) return mark("deleted");
+  if (version === undefined) return mark("deleted", { kind: "deletion" });
   const definitionOf = (text: string | undefined): Definition | undefined => {
     const spec = tryDecode(SERVICES_RECORDS.spec, text);
     return spec && { ...spec.definition };
   };
   const next = definitionOf(change.after(`spec/${id}@${version}`));
-  if (oldVersion === undefined) return mark("created", next && summaryOf(next));
+  if (oldVersion === undefined) return mark("created", { kind: "definition" }, next && summaryOf(next));
   const old = definitionOf(change.before(`spec/${id}@${oldVersion}`));
   const fields = old && next && changedFields(old, next);
   const detail = old && next && fields?.map((field) => fieldText(field, old, next)).join(", ");
-  if (version < oldVersion) return mark(`rolled back to ${versionName(id, version)}`, detail);
-  if (fields?.length === 0) return mark("restarted");
+  if (version < oldVersion)
+    return mark(`rolled back to ${versionName(id, version)}`, definitionChange(old, next), detail);
+  if (fields?.length === 0) return mark("restarted", { kind: "operation" });
   if (old && next && fields?.every((field) => field === "instances" || field === "scaling"))
-    return mark(`scaled from ${instancesOf(old)} to ${instancesOf(next)}`);
+    return mark(`scaled from ${instancesOf(old)} to ${instancesOf(next)}`, { kind: "operation" });
   if (
     fields?.includes("autoscaling") &&
     fields.every((field) => /^(autoscaling|instances|scaling)$/.test(field))
   )
-    return mark(next?.autoscaling === undefined ? "autoscaling turned off" : "autoscaling set");
-  return mark(`${versionName(id, version)} deployed`, detail);
+    return mark(
+      next?.autoscaling === undefined ? "autoscaling turned off" : "autoscaling set",
+      definitionChange(old, next),
+    );
+  return mark(`${versionName(id, version)} deployed`, definitionChange(old, next), detail);
 }
 
 function autoscalingMark({ id, before, after }: KeyChange): MarkContent | null {
@@ -81,7 +99,14 @@ function autoscalingMark({ id, before, after }: KeyChange): MarkContent | null {
   );
   if (next === undefined || isDeepEqual(old, next)) return null;
   const action = `autoscaled from ${next.from} to ${next.to}`;
-  return { ...atPath("service", id), kind: "deployment", severity: "neutral", action, detail: next.reason };
+  return {
+    ...atPath("service", id),
+    kind: "deployment",
+    severity: "neutral",
+    action,
+    detail: next.reason,
+    change: { kind: "operation" },
+  };
 }
 
 function instancesOf({ instances, scaling }: Definition): number {
@@ -142,7 +167,7 @@ function completionMarks(change: StoreChange, { before, after }: KeyChange): rea
   const isCompleted = (id: string): boolean =>
     change.after(`wanted/${id}`) !== undefined &&
     change.after(`wanted/${id}`) === change.before(`wanted/${id}`) &&
-    change.requestedAction(id) === undefined;
+    change.request(id) === undefined;
   return [...new Set(actions.map(({ specId }) => specId))].filter(isCompleted).map((id) => ({
     ...atPath("service", id),
     kind: "deployment",

@@ -1,4 +1,5 @@
 // A write to a built-in framework's store, seen as changes of single keys.
+import type { UserRequest } from "../../kernel/user-request.ts";
 import type { StoreChanged } from "../../state/events.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { type StoredEntry, shownValue } from "../../state/stores.ts";
@@ -16,7 +17,7 @@ export class StoreChange {
   readonly state: ClusterState;
   readonly #entries: ReadonlyMap<string, StoredEntry>;
   readonly #written: ReadonlyMap<string, string | undefined>;
-  readonly #actions = new Map<string, string>();
+  readonly #requests = new Map<string, UserRequest>();
 
   constructor(event: StoreChanged, entries: ReadonlyMap<string, StoredEntry>, state: ClusterState) {
     this.state = state;
@@ -25,8 +26,8 @@ export class StoreChange {
       ...event.put.map((each) => [each.key, shownValue(each)] as const),
       ...event.deleted.map((key) => [key, undefined] as const),
     ]);
-    for (const { action, about } of event.onBehalfOf ?? [])
-      for (const path of about) this.#actions.set(path, action);
+    for (const request of event.onBehalfOf ?? [])
+      for (const path of request.about) this.#requests.set(path, request);
   }
 
   /** Omits keys that were written with the same value. */
@@ -58,7 +59,7 @@ export class StoreChange {
   }
 
   /** What a user requested for the path. Unknown on a cluster without authentication. */
-  requestedAction(path: string): string | undefined {
-    return this.#actions.get(path);
+  request(path: string): UserRequest | undefined {
+    return this.#requests.get(path);
   }
 }

@@ -26,6 +26,11 @@ export function ownedJob(id: string): Owned {
   return atPath("job", pathOfJob(id), id);
 }
 
+export function ownedCluster({ name, role }: { readonly name: string; readonly role: string }): Owned {
+  if (role !== "*") return atPath("kubernetes", `/${role}/${name}`);
+  return { subject: atPath("kubernetes", name).subject, access: atPath("kubernetes", "/").access };
+}
+
 export function ownedFramework(framework: Framework): Owned {
   return {
     subject: { type: "framework", id: framework.id, name: framework.spec.name },

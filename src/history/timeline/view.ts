@@ -4,31 +4,40 @@ import type { ReadFilter } from "../../state/read-filter.ts";
 import type { HistoryReader } from "../history-reader.ts";
 import { MARKS_FOLDED_MAX, MARKS_PER_RESPONSE_MAX } from "../limits.ts";
 import { downsampleMarks, foldMarks, parentKey, REPEAT_GAP_MS, repeatKey } from "./fold.ts";
-import { countOf, type Mark, markText } from "./model.ts";
+import { countOf, type LogPosition, type Mark, markText } from "./model.ts";
 import { nameMatcher } from "./name-matcher.ts";
 
 export interface MarkSource {
-  readonly reader: Pick<HistoryReader, "marksBySegment">;
+  readonly reader: Pick<HistoryReader, "marksBySegment" | "now">;
   readonly filter: ReadFilter | null;
 }
 
 export interface TimelineQuery {
+  /** The first log index and the first wall time. */
+  readonly from: LogPosition;
   /** The last wall time. */
   readonly to: number;
   /** The last log index, for paging. */
   readonly before: number;
   readonly search: string;
   readonly isProblemsOnly: boolean;
+  readonly isChangesOnly: boolean;
   readonly limit: number;
   /** The number of lines after `to` to return as well. */
   readonly later: number;
 }
 
+export type Timeline = Awaited<ReturnType<typeof timelineView>>;
+export type TimelineLine = ReturnType<typeof toDetailedLine>;
+
 export async function timelineView(source: MarkSource, query: TimelineQuery) {
-  const { to, before, later } = query;
+  const { from, to, later } = query;
+  const before = Math.min(query.before, source.reader.now().index);
   const select = markSelector(source.filter, query);
-  const earlier = await readPage(source.reader.marksBySegment(0, to, "newest-first"), query.limit, (marks) =>
-    select(marks.filter(({ wall, index }) => wall <= to && index <= before).reverse()),
+  const earlier = await readPage(
+    marksBetween(source, from, { index: before, wall: to }),
+    query.limit,
+    select,
   );
   const following = await readPage(
     source.reader.marksBySegment(to, Infinity, "oldest-first"),
@@ -37,16 +46,32 @@ export async function timelineView(source: MarkSource, query: TimelineQuery) {
   );
   const older = new Map(earlier.beyond.toReversed().map((mark) => [repeatKey(mark), mark.wall]));
   return {
+    /** The last log index that was searched. */
+    index: before,
     lines: foldMarks(earlier.marks).map((mark) => {
-      const line = toLine(mark);
+      const line = toDetailedLine(mark);
       /** The repeats began on an older page, so `first` is not their start. */
       const hasEarlier = line.first.wall - (older.get(repeatKey(mark)) ?? -Infinity) <= REPEAT_GAP_MS;
       return { ...line, hasEarlier };
     }),
     /** The `before` of the next page; null at the start of the log. */
     older: earlier.beyond[0]?.index ?? null,
-    later: foldMarks(following.marks.toReversed()).map(toLine),
+    later: foldMarks(following.marks.toReversed()).map(toDetailedLine),
   };
+}
+
+/** Yields the marks by segment, newest first. Both ends are included. */
+export async function* marksBetween(
+  { reader }: MarkSource,
+  from: LogPosition,
+  to: LogPosition,
+): AsyncGenerator<readonly Mark[]> {
+  const isInRange = ({ wall, index }: Mark): boolean =>
+    wall >= from.wall && wall <= to.wall && index >= from.index && index <= to.index;
+  for await (const marks of reader.marksBySegment(from.wall, to.wall, "newest-first")) {
+    yield marks.filter(isInRange).reverse();
+    if ((marks[0]?.index ?? Infinity) < from.index) return;
+  }
 }
 
 /**
@@ -80,9 +105,10 @@ function lineKey(mark: Mark): string {
   return subject.type === "agent" || parent !== undefined ? `${parentKey(mark)} ${action}` : repeatKey(mark);
 }
 
-function markSelector(
+/** Selects the marks that the user may view, and removes from them what the user may not. */
+export function markSelector(
   filter: ReadFilter | null,
-  { search, isProblemsOnly }: Pick<TimelineQuery, "search" | "isProblemsOnly">,
+  { search = "", isProblemsOnly, isChangesOnly }: Partial<TimelineQuery> = {},
 ): (marks: readonly Mark[]) => readonly Mark[] {
   const matches = nameMatcher(search);
   const isProblem = ({ severity, outage }: Mark): boolean =>
@@ -91,9 +117,11 @@ function markSelector(
     marks
       .filter(
         (mark) =>
-          (!isProblemsOnly || isProblem(mark)) && filter?.at(mark.wall).canViewMark(mark.access) !== false,
+          (!isProblemsOnly || isProblem(mark)) &&
+          (!isChangesOnly || mark.change !== undefined) &&
+          filter?.at(mark.wall).canViewMark(mark.access) !== false,
       )
-      .map((mark) => withDetail(mark, filter))
+      .map((mark) => withVisibleValues(withDetail(mark, filter), filter))
       .filter((mark) => matches === null || matches(searchText(mark)));
 }
 
@@ -102,6 +130,16 @@ function withDetail(mark: Mark, filter: ReadFilter | null): Mark {
   const isAllowed =
     restricted !== undefined && filter?.at(mark.wall).canViewMark(restricted.access) !== false;
   return isAllowed ? { ...mark, detail: restricted.detail } : mark;
+}
+
+function withVisibleValues(mark: Mark, filter: ReadFilter | null): Mark {
+  const { change, subject, wall } = mark;
+  if (change?.fields === undefined) return mark;
+  const isRedacted = filter?.at(wall).isRedacted(`/${subject.name}`) === true;
+  const fields = change.fields.map(({ isConfidential, ...each }) =>
+    isConfidential && isRedacted ? { field: each.field } : each,
+  );
+  return { ...mark, change: { ...change, fields } };
 }
 
 function searchText(mark: Mark): string {
@@ -115,6 +153,11 @@ function toLine(mark: Mark) {
   return { index, wall, kind, text, severity, subject, action, by, detail, count: countOf(mark), first };
 }
 
+/** @param mark from a `markSelector` */
+export function toDetailedLine(mark: Mark) {
+  return { ...toLine(mark), change: mark.change ?? null };
+}
+
 export interface MarksQuery {
   readonly from: number;
   readonly to: number;
@@ -126,7 +169,7 @@ export interface MarksQuery {
 /** Repeats are not folded, so that the slider shows when each one happened. Oldest first. */
 export async function marksView({ reader, filter }: MarkSource, { from, to, limit, isNewest }: MarksQuery) {
   const count = Math.min(limit, MARKS_PER_RESPONSE_MAX);
-  const select = markSelector(filter, { search: "", isProblemsOnly: false });
+  const select = markSelector(filter);
   const isShown = ({ wall, outage }: Mark): boolean =>
     wall >= from && wall <= to && (outage === undefined || outage.effect === "unreachable");
   const segments: (readonly Mark[])[] = [];

@@ -1,13 +1,19 @@
 // The marks of jobs, Docker containers and Kubernetes clusters.
 
-import { CONTAINER_RECORDS, type StoredState } from "../../frameworks/docker/records/containers.ts";
+import {
+  CONTAINER_RECORDS,
+  type StoredDefinition,
+  type StoredState,
+} from "../../frameworks/docker/records/containers.ts";
 import { JOBS_RECORDS } from "../../frameworks/jobs/core/records.ts";
-import { REGISTRY_RECORDS } from "../../frameworks/kubernetes/records/registry.ts";
+import { fromStoredJob } from "../../frameworks/jobs/definitions/stored.ts";
+import { type ClusterRecord, REGISTRY_RECORDS } from "../../frameworks/kubernetes/records/registry.ts";
 import { tryDecode } from "../../frameworks/runtime/records/codec.ts";
+import { definitionChange } from "./definition-change.ts";
 import type { MarkContent } from "./model.ts";
 import { skipMarks } from "./skip-marks.ts";
 import type { KeyChange, StoreChange } from "./store-change.ts";
-import { atPath, type Owned, ownedContainer, ownedJob } from "./subjects.ts";
+import { ownedCluster, ownedContainer, ownedJob } from "./subjects.ts";
 
 type Content = Pick<MarkContent, "action"> & Partial<MarkContent>;
 
@@ -18,6 +24,7 @@ export function jobMarks(change: StoreChange): readonly MarkContent[] {
       kind: "job",
       severity: "neutral",
       action: `job ${after === undefined ? "deleted" : before === undefined ? "created" : "changed"}`,
+      change: after === undefined ? { kind: "deletion" } : definitionChange(jobOf(before), jobOf(after)),
     }),
   );
   return [
@@ -25,6 +32,11 @@ export function jobMarks(change: StoreChange): readonly MarkContent[] {
     ...change.changes("run/").flatMap((each) => runMark(each) ?? []),
     ...skipMarks(change.changes("progress/"), JOBS_RECORDS.progress, ownedJob),
   ];
+}
+
+function jobOf(text: string | undefined): object | undefined {
+  const job = tryDecode(JOBS_RECORDS.job, text);
+  return job && fromStoredJob(job);
 }
 
 const CAUSES = { request: "", schedule: " on schedule", dependencies: " after its dependencies" } as const;
@@ -53,8 +65,32 @@ export function containerMarks(change: StoreChange): readonly MarkContent[] {
   const ownerOf = (id: string, container: StoredState) => ownedContainer(id, container, undefined);
   return [
     ...lifecycleMarks(change),
+    ...change.changes("container/").flatMap((each) => updateMark(change, each) ?? []),
     ...skipMarks(change.changes("container-state/"), CONTAINER_RECORDS["container-state"], ownerOf),
   ];
+}
+
+function updateMark(change: StoreChange, { id, before, after }: KeyChange): MarkContent | null {
+  const old = tryDecode(CONTAINER_RECORDS.container, before);
+  const next = old && tryDecode(CONTAINER_RECORDS.container, after);
+  const container =
+    next && tryDecode(CONTAINER_RECORDS["container-state"], change.after(`container-state/${id}`));
+  if (old === undefined || next === undefined || container === undefined) return null;
+  const update = definitionChange(updatableSettings(old), updatableSettings(next));
+  if (update.fields?.length === 0) return null;
+  return {
+    ...ownedContainer(id, container, next),
+    kind: "container",
+    severity: "neutral",
+    action: "container updated",
+    change: update,
+  };
+}
+
+/** `docker update` changes the limits and the restart policy. The other settings can be confidential. */
+function updatableSettings({ definition: { hostConfig } }: StoredDefinition): object {
+  const limits = Object.entries(hostConfig).filter(([, value]) => typeof value === "number");
+  return { ...Object.fromEntries(limits), RestartPolicy: hostConfig.RestartPolicy };
 }
 
 function lifecycleMarks(change: StoreChange): readonly MarkContent[] {
@@ -80,15 +116,19 @@ function lifecycleMarks(change: StoreChange): readonly MarkContent[] {
   });
 }
 
+const REMOVED: Content = { action: "removed", change: { kind: "deletion" } };
+
 function containerContent(old: StoredState | undefined, next: StoredState | undefined): Content | null {
-  if (old === undefined) return { action: "created" };
-  if (next === undefined) return old.status === "removing" ? null : { action: "removed" };
-  if (next.status === "removing" && old.status !== "removing") return { action: "removed" };
-  if (next.goal === "start" && old.goal !== "start") return { action: "started" };
+  if (old === undefined) return { action: "created", change: { kind: "definition" } };
+  if (next === undefined) return old.status === "removing" ? null : REMOVED;
+  if (next.status === "removing" && old.status !== "removing") return REMOVED;
+  if (next.goal === "start" && old.goal !== "start")
+    return { action: "started", change: { kind: "operation" } };
   if (next.finishedAt !== old.finishedAt) return exitContent(next, old.task?.isStoppedByUser === true);
   if (next.error !== "" && next.error !== old.error && old.goal === "start")
     return { kind: "failure", severity: "critical", action: "failed to start", detail: next.error };
-  if (next.task?.isStoppedByUser === true && old.task?.isStoppedByUser !== true) return { action: "stopped" };
+  if (next.task?.isStoppedByUser === true && old.task?.isStoppedByUser !== true)
+    return { action: "stopped", change: { kind: "operation" } };
   if (next.health?.status === "unhealthy" && old.health?.status !== "unhealthy")
     return { kind: "failure", severity: "warning", action: "became unhealthy" };
   return null;
@@ -115,14 +155,6 @@ export function kubernetesMarks(change: StoreChange): readonly MarkContent[] {
   ];
 }
 
-function ownedCluster({ name, role }: { readonly name: string; readonly role: string }): Owned {
-  const path = role === "*" ? name : `/${role}/${name}`;
-  return {
-    subject: atPath("kubernetes", path).subject,
-    access: atPath("kubernetes", role === "*" ? "/" : path).access,
-  };
-}
-
 function clusterSpecMarks(change: StoreChange): readonly MarkContent[] {
   return change.changes("cluster/").flatMap(({ before, after }) => {
     const [old, next] = [
@@ -138,6 +170,17 @@ function clusterSpecMarks(change: StoreChange): readonly MarkContent[] {
       kind: "deployment",
       severity: "neutral",
       action: `Kubernetes ${verb}`,
+      change:
+        verb === "deleted"
+          ? { kind: "deletion" }
+          : definitionChange(old && clusterSettings(old), clusterSettings(next)),
     };
   });
+}
+
+/** Omits the addresses of etcd and of the downloads, which can contain credentials. */
+function clusterSettings({
+  spec: { replicas, minNodes, generation, addOns, nodeIdleTimeoutMs, pauseImage },
+}: ClusterRecord): object {
+  return { replicas, minNodes, generation, addOns, nodeIdleTimeoutMs, pauseImage };
 }

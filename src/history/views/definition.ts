@@ -32,7 +32,7 @@ export function definitionView(state: ClusterState, query: DefinitionQuery, infl
 }
 
 /** The digest of a config file would let a viewer confirm a guess at its content. */
-function toVisible(definition: object, isRedacted: boolean): object {
+export function toVisible(definition: object, isRedacted: boolean): object {
   if (!isRedacted) return definition;
   const withoutDigests = JSON.stringify(definition, (name, value) =>
     name === "contentKey" ? undefined : value,

@@ -25,6 +25,6 @@ export async function findDeployers(
   return deployers;
 }
 
-function isDeployment({ kind, action }: Mark): boolean {
-  return kind === "deployment" ? action !== "deleted" : action === "job created" || action === "job changed";
+function isDeployment({ change }: Mark): boolean {
+  return change !== undefined && change.kind !== "deletion";
 }

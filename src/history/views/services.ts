@@ -68,7 +68,7 @@ interface Deployment {
   readonly startedAt: number;
 }
 
-export type ServiceRow = ReturnType<typeof serviceRow>;
+export type ServiceRow = ReturnType<typeof serviceRow> & { readonly healthy: number };
 
 /** The condition of an instance that is waiting for an offer. */
 const WAITING = "Scheduled";
@@ -82,17 +82,48 @@ const FAILING: ReadonlySet<string | undefined> = new Set([
 ]);
 
 export function* serviceRows(state: ClusterState, inflate: Inflate): Generator<ServiceRow> {
+  const rowOf = serviceRowReader(state, inflate);
+  for (const id of serviceIds(state, inflate)) {
+    const row = rowOf(id);
+    if (row !== undefined) yield row;
+  }
+}
+
+export function* serviceIds(state: ClusterState, inflate: Inflate): Generator<string> {
+  for (const [id] of readRecords(state, STORE, "wanted/", inflate)) yield id;
+}
+
+/** Reads the store once. @returns a function that returns a service's row, or undefined for an unknown service */
+export function serviceRowReader(
+  state: ClusterState,
+  inflate: Inflate,
+): (id: string) => ServiceRow | undefined {
   const specs = new Map(readRecords(state, STORE, "spec/", inflate));
   const instances = instancesBySpec(state, inflate);
   const deployments = [...readRecords(state, STORE, "deployment/", inflate)].map(([, each]) => each);
   const diagnose = serviceDiagnoser(state, inflate);
-  for (const [id, version] of readRecords(state, STORE, "wanted/", inflate)) {
-    const spec = specs.get(`${id}@${version}`);
-    if (spec !== undefined) yield serviceRow(spec, instances.get(id) ?? [], deployments, diagnose(id));
-  }
+  return (id) => {
+    const spec = specs.get(`${id}@${readRecord(state, STORE, `wanted/${id}`, inflate)}`);
+    const own = instances.get(id) ?? [];
+    return (
+      spec && {
+        ...serviceRow(spec, own, deployments, diagnose(id)),
+        healthy: countHealthy(state, own, inflate),
+      }
+    );
+  };
 }
 
-function instancesBySpec(state: ClusterState, inflate: Inflate): ReadonlyMap<string, readonly Instance[]> {
+/** Counts the instances that may receive traffic. */
+export function countHealthy(state: ClusterState, instances: readonly Instance[], inflate: Inflate): number {
+  return instances.filter(({ id, goal }) => goal === "Running" && isInstanceServing(state, id, inflate))
+    .length;
+}
+
+export function instancesBySpec(
+  state: ClusterState,
+  inflate: Inflate,
+): ReadonlyMap<string, readonly Instance[]> {
   const all = [...readRecords(state, STORE, "instance/", inflate)].map(([, instance]) => instance);
   return groupBy(all, ({ specId }) => specId);
 }
@@ -217,7 +248,7 @@ function instanceRows(instances: readonly Instance[]): readonly ReturnType<typeo
 
 /** Returns null for an unknown ID. */
 export function serviceDetail(state: ClusterState, id: string, inflate: Inflate): object | null {
-  const row = [...serviceRows(state, inflate)].find((each) => each.id === id);
+  const row = serviceRowReader(state, inflate)(id);
   if (row === undefined) return null;
   const instances = instancesBySpec(state, inflate).get(id) ?? [];
   const [frameworkId] = [...readRecords(state, STORE, "framework", inflate)].map(([, value]) => value);

@@ -6,15 +6,17 @@ import { confinedRunSpec } from "../../frameworks/jobs/definitions/namespaces.ts
 import { parseJob } from "../../frameworks/jobs/definitions/parse.ts";
 import type { JobDefinition, Schedule } from "../../frameworks/jobs/definitions/types.ts";
 import { checkJobPolicy } from "../../frameworks/jobs/place-task.ts";
+import { diffFields } from "../../frameworks/shared/definitions/diff-fields.ts";
 import type { Namespaces } from "../../frameworks/shared/definitions/namespaces.ts";
 import { commonGrants } from "../../frameworks/shared/tasks/policy.ts";
 import { jobName } from "../../kernel/built-in/task-ids.ts";
 import { MultiError } from "../format/multi-error.ts";
 import type { ServicesClient } from "./client.ts";
 import { formatValidationError } from "./client.ts";
+import { summarizeConfig } from "./config-summary.ts";
 import type { Fields } from "./definition-files.ts";
 import { type NamespacesInfo, parseNamespaces } from "./namespace-info.ts";
-import { diffFields, type SpecChange } from "./preview.ts";
+import type { SpecChange } from "./preview.ts";
 
 export interface DesiredJob {
   readonly definition: JobDefinition;
@@ -123,9 +125,14 @@ export function diffJob(definition: JobDefinition, before: Fields | undefined): 
   const { id } = definition;
   if (before === undefined) {
     const run = { instances: 1, ...(after.run as Fields) };
-    return { id, kind: "new", fields: [...diffFields("", {}, run)], summary: summarizeJob(definition) };
+    return {
+      id,
+      kind: "new",
+      fields: diffFields({}, run, summarizeConfig),
+      summary: summarizeJob(definition),
+    };
   }
-  const fields = [...diffFields("", before, after)];
+  const fields = diffFields(before, after, summarizeConfig);
   return fields.length === 0 ? undefined : { id, kind: "changed", fields };
 }
 

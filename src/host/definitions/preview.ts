@@ -22,11 +22,15 @@ import { addedClaims } from "../../frameworks/services/discovery/claims.ts";
 import { labelErrors } from "../../frameworks/services/discovery/label-errors.ts";
 import type { DesiredState, RunSpec } from "../../frameworks/services/model.ts";
 import { NULL_NUMBER } from "../../frameworks/shared/definitions/combinators.ts";
+import {
+  diffFields,
+  type FieldChange,
+  formatFieldChange,
+  formatFieldValue,
+} from "../../frameworks/shared/definitions/diff-fields.ts";
 import { type FieldWarning, toFieldWarnings } from "../../frameworks/shared/definitions/field-warnings.ts";
 import { NO_NAMESPACES } from "../../frameworks/shared/definitions/namespaces.ts";
 import type { Rejection } from "../../frameworks/shared/definitions/rejection.ts";
-import type { ConfigFile } from "../../frameworks/shared/definitions/types.ts";
-import { isDeepEqual } from "../../kernel/deep-equal.ts";
 import { isObject } from "../../kernel/is-object.ts";
 import { pushAll } from "../../kernel/lists.ts";
 import type { Result } from "../../kernel/result.ts";
@@ -49,13 +53,6 @@ export interface SpecChange {
   readonly fields: readonly FieldChange[];
   /** Describes a new item that is not a service, such as a job. */
   readonly summary?: string;
-}
-
-export interface FieldChange {
-  /** `container.docker.image` */
-  readonly field: string;
-  readonly before?: unknown;
-  readonly after?: unknown;
 }
 
 interface InfoResponse extends NamespacesInfo {
@@ -182,7 +179,7 @@ export function diffSpecs(before: DesiredState, after: DesiredState): readonly S
   return ids.flatMap((id): readonly SpecChange[] => {
     const [old, next] = [before.specs.get(id), after.specs.get(id)];
     if (next === undefined) return [{ id, kind: "deleted", fields: [] }];
-    const fields = [...diffFields("", comparableFields(old, old), comparableFields(next, old))];
+    const fields = diffFields(comparableFields(old, old), comparableFields(next, old), summarizeConfig);
     if (fields.length === 0) return [];
     return [{ id, kind: old === undefined ? "new" : "changed", fields }];
   });
@@ -196,42 +193,6 @@ function comparableFields(spec: RunSpec | undefined, old: RunSpec | undefined): 
   if (!("versionInfo" in rest)) return rest;
   const { versionInfo: _info, ...app } = rest;
   return app;
-}
-
-export function* diffFields(field: string, before: unknown, after: unknown): Generator<FieldChange> {
-  if (isDeepEqual(before, after)) return;
-  if (/(^|\.)configs$/.test(field) && Array.isArray(before ?? after)) {
-    yield* diffConfigs(
-      field,
-      before as readonly ConfigFile[] | undefined,
-      after as readonly ConfigFile[] | undefined,
-    );
-    return;
-  }
-  if (Array.isArray(before) && Array.isArray(after) && before.length === after.length) {
-    for (const [at, each] of before.entries()) yield* diffFields(`${field}(${at})`, each, after[at]);
-    return;
-  }
-  if (!isObject(before) || !isObject(after)) {
-    yield { field, ...(before === undefined ? {} : { before }), ...(after === undefined ? {} : { after }) };
-    return;
-  }
-  for (const name of new Set([...Object.keys(before), ...Object.keys(after)])) {
-    yield* diffFields(field === "" ? name : `${field}.${name}`, before[name], after[name]);
-  }
-}
-
-/** One change per file, such as `configs(/etc/nginx/nginx.conf)`, with its size and digest instead of its content. */
-function* diffConfigs(
-  field: string,
-  before: readonly ConfigFile[] = [],
-  after: readonly ConfigFile[] = [],
-): Generator<FieldChange> {
-  const byPath = (files: readonly ConfigFile[]) =>
-    new Map(files.map((file) => [file.containerPath, summarizeConfig(file)]));
-  const [old, next] = [byPath(before), byPath(after)];
-  for (const path of new Set([...old.keys(), ...next.keys()]))
-    yield* diffFields(`${field}(${path})`, old.get(path), next.get(path));
 }
 
 /** Lists each changed field. New items get a one-line summary. */
@@ -259,16 +220,5 @@ function summarize(fields: readonly FieldChange[]): string {
   const image = isObject(docker) ? docker.image : undefined;
   const workload = image ?? newValue("cmd") ?? newValue("args");
   const count = instances === 1 ? "1 instance" : `${instances} instances`;
-  return workload === undefined ? count : `${count} of ${formatValue(workload)}`;
-}
-
-function formatFieldChange({ after, before, field }: FieldChange): string {
-  if (before === undefined) return `${field}: ${formatValue(after)} (new)`;
-  return after === undefined
-    ? `${field}: ${formatValue(before)} (removed)`
-    : `${field}: ${formatValue(before)} → ${formatValue(after)}`;
-}
-
-function formatValue(value: unknown): string {
-  return typeof value === "string" ? value : JSON.stringify(value);
+  return workload === undefined ? count : `${count} of ${formatFieldValue(workload)}`;
 }

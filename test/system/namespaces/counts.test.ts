@@ -103,3 +103,43 @@ test("further tokens give a namespace no further key-value stores", async () => 
   ]);
   expect(await put(bank)).toContain("revision");
 });
+
+test("events and why show a bad change only to its team, and the debugger finds the outage in an export", async () => {
+  const viewer = await cluster.member("vic", "bank", "viewer");
+  const follower = cluster.workstation.start("events", ["tepui", "events", "--follow", "--json"], {
+    env: bank,
+  });
+  const deploy = (DB: string) =>
+    call(bank, "PUT", "/v2/apps/bank/api?force=true", {
+      ...IDLE,
+      cmd: 'case "$DB" in *1) exec sleep 600;; esac; exit 3',
+      instances: 2,
+      env: { DB },
+      upgradeStrategy: { minimumHealthCapacity: 0, maximumOverCapacity: 0 },
+    });
+  await deploy("db-v1");
+  await expect.poll(follower.log, POLL).toContain("bank/api deployment finished");
+  await deploy("db-v2");
+  await expect.poll(follower.log, POLL).toContain("bank/api crashed");
+  await follower.stop();
+  expect(follower.log().match(/bank.api v2 deployed by bank:lee/g)).toHaveLength(1);
+  expect(follower.log()).not.toContain("shop");
+
+  const change = "env.DB: db-v1 → db-v2";
+  expect(await run(bank, "tepui why api")).toMatch(
+    new RegExp(`Last change: bank/api v2 deployed by bank:lee.*\n +${change}`),
+  );
+  const viewed = await run(viewer, "tepui events api --since 1h && tepui why api");
+  expect(viewed.match(/env.DB: changed/g)).toHaveLength(2);
+  expect(viewed).not.toContain("db-v");
+  const listed = await run(shop, "tepui events --json");
+  expect(listed).toContain("Namespace shop created");
+  expect(listed).not.toMatch(/bank|db-v/);
+  expect(await run(shop, "tepui why /bank/api 2>&1 || true")).not.toContain("Last change");
+
+  const [{ index }] = JSON.parse(await run(bank, "tepui events api --changes --limit 1 --json"));
+  const debugged = await cluster.masters[0]?.run(`tepui log export /var/lib/tepui/master /var/lib/outage.tepui
+    printf '%s\\n' 'bisect service(bank/api).healthy < 2' 'diff ${index - 1} last' | tepui debug /var/lib/outage.tepui`);
+  expect(Number(/^Entry (\d+)/m.exec(debugged ?? "")?.[1])).toBeGreaterThanOrEqual(index);
+  expect(debugged).toContain(`~ service bank/api, changed by bank:lee\n    ${change}`);
+});

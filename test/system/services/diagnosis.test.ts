@@ -220,20 +220,24 @@ test("a service that keeps crashing is in a crash loop while it runs", async () 
 test("a pending job has the same placement causes", async () => {
   await cli("job", "run", "--name", "batch", "--role", "small", "--cpus", "0.2", "-d", "--", "true");
   await diagnosed("batch", ({ causes }) => causes.length > 0);
-  expect(await cli("why", "batch")).toMatch(/^Job \/batch: 0 running\.\n {2}quota: role small [^\n]*\n$/);
+  expect(await cli("why", "batch")).toMatch(
+    /^Job \/batch: 0 running\.\n {2}quota: role small [^\n]*\nLast change: batch job created.*\n$/,
+  );
 });
 
 test("reports a job's failed last run", async () => {
   await cli("job", "run", "--name", "broken", "--", "exit 3");
   expect(await cli("why", "broken")).toMatch(
-    /^Job \/broken: 0 running\.\n {2}last run failed: [^\n]*status 3[^\n]*\n$/,
+    /^Job \/broken: 0 running\.\n {2}last run failed: [^\n]*status 3[^\n]*\nLast change: broken job created.*\n$/,
   );
 });
 
 test("reports a lost agent as soon as the master notices", async () => {
   for (const name of ["web", "data/db"])
     await diagnosed(name, ({ running, causes }) => running === 1 && causes.length === 0);
-  expect(await cli("why", "web")).toBe("Service /web: 1 of 1 running, no problem found.\n");
+  expect(await cli("why", "web")).toMatch(
+    /^Service \/web: 1 of 1 running, no problem found\.\nLast change: web created.*\n$/,
+  );
   await cluster.agents[0]?.stop("SIGKILL");
   try {
     await expectEveryClient("web", "agent unreachable", /has been (disconnected|unreachable)/);

@@ -12,6 +12,7 @@ import {
   replay,
   summarizeState,
 } from "../../../src/debugger/index.ts";
+import { TABLES } from "../../../src/host/log-tools/debug-views.ts";
 import type { Entry } from "../../../src/state/codec.ts";
 import type { ClusterState } from "../../../src/state/model.ts";
 import { Cluster, taskSpec } from "../state/support/cluster.ts";
@@ -80,7 +81,7 @@ function createDebugLog(all: readonly Entry[], size: number): DebugLog {
 }
 
 function parse(text: string): Expression {
-  const expression = parseExpression(text, matchTaskName);
+  const expression = parseExpression(text, TABLES, matchTaskName);
   if (!expression.ok) throw new Error(expression.error);
   return expression.value;
 }
@@ -110,9 +111,11 @@ describe("expressions", () => {
     ["tasks>1and\u00a0agents>0", true],
     ["task(nobody).cpus == none", true],
     ["leader ~ M", true],
+    ["tasks[framework != jobs and id != job-1 and id != queue.1 and role != shop/batch]", 3],
+    ["tasks > jobs.running and none == service(shop/web).healthy", true],
     [String.raw`"a\n\"`, "a\\n\\"],
   ])("%s", (text, value) => {
-    const expression = parseExpression(text, matchTaskName);
+    const expression = parseExpression(text, TABLES, matchTaskName);
     if (value === null && !expression.ok) expect(expression.error).toContain("nonsense");
     else expect(parse(text).evaluate(stateAfter(entries.length))).toEqual(value);
   });
@@ -136,7 +139,7 @@ describe("expressions", () => {
     ["leader.id", 'after "leader"'],
     ["[1]", "not supported"],
   ])("rejects %s with a helpful message", (text, message) => {
-    const expression = parseExpression(text, matchTaskName);
+    const expression = parseExpression(text, TABLES, matchTaskName);
     expect(expression.ok ? "" : expression.error).toContain(message);
   });
 });
@@ -189,7 +192,9 @@ describe("bisect", () => {
 
 it("formats the differences between two states", () => {
   const between = (from: number, to: number) =>
-    diffSummaries(summarizeState(stateAfter(from)), summarizeState(stateAfter(to))).map(formatDifference);
+    diffSummaries(summarizeState(stateAfter(from), TABLES), summarizeState(stateAfter(to), TABLES)).map(
+      formatDifference,
+    );
   expect(between(0, 1)).toContain("  leader: none → m1");
   const launched = entries.findIndex(({ events }) => events.some(({ kind }) => kind === "TaskLaunched")) + 1;
   expect(between(launched - 1, launched)).toContain("+ task a: state staging, framework pi, agent host:5051");

@@ -1,5 +1,6 @@
 // The debugger's commands. Each takes the rest of its input line and returns a result as both JSON and text.
-import { TABLES } from "../../../debugger/index.ts";
+import { TABLES } from "../../../host/log-tools/debug-views.ts";
+import { diffPositions } from "./diff.ts";
 import { markPosition } from "./manual-bisect.ts";
 import {
   addBreakpoint,
@@ -9,14 +10,7 @@ import {
   runToBreakpoint,
   step,
 } from "./navigate.ts";
-import {
-  bisectCondition,
-  diffPositions,
-  explainWaiting,
-  exportEntries,
-  listEvents,
-  printValue,
-} from "./queries.ts";
+import { bisectCondition, explainWaiting, exportEntries, listEvents, printValue } from "./queries.ts";
 import {
   type DebugSession,
   parseBreakpoint,
@@ -120,13 +114,13 @@ export const DEBUG_COMMANDS: readonly DebugCommand[] = [
     name: "print",
     aliases: ["p"],
     usage: "VALUE",
-    text: 'print a value, such as tasks.running or task("web").state',
+    text: 'print a value, such as tasks.running or service("shop/web").healthy',
     run: printValue,
   },
   {
     name: "why",
     usage: "NAME [RESOURCES]",
-    text: "explain why a framework or task is waiting; RESOURCES: cpus:1;mem:64",
+    text: "explain a service, job, task or framework; RESOURCES: cpus:1;mem:64",
     run: explainWaiting,
   },
   {

@@ -1,5 +1,6 @@
 // Dispatches a debugger input line to its command, and provides help and tab completion.
-import { findTableBySingular, TABLES } from "../../../debugger/index.ts";
+import { findTableBySingular } from "../../../debugger/index.ts";
+import { TABLES } from "../../../host/log-tools/debug-views.ts";
 import { closestMatch } from "../../../kernel/suggest.ts";
 import { escapeControls } from "../../output/terminal.ts";
 import { DEBUG_COMMANDS, type DebugCommand } from "./commands.ts";
@@ -43,22 +44,22 @@ function helpReply(word: string): Reply {
     lines: [
       ...lines,
       "",
-      "FILTER     terms that an event must contain, task NAME, agent NAME, framework NAME, optionally followed by: if CONDITION",
-      "CONDITION  an expression, such as: tasks.running >= 3 && leader == m1, or: tasks[framework == pi].failed > 0",
+      "FILTER     terms that an event must contain, service|job|volume|task|agent|framework NAME, optionally followed by: if CONDITION",
+      "CONDITION  an expression, such as: tasks.running >= 3 && leader == m1, or: service(shop/web).healthy < 2",
       `POSITION   ${POSITION_HELP}`,
       "An empty line repeats step, back, continue or reverse. Ctrl-C cancels a search. Ctrl-D exits.",
     ],
   };
 }
 
-const KINDS = ["task", "agent", "framework"];
+const KINDS = ["service", "job", "volume", "queued", "task", "agent", "framework"];
 
 /** Returns the completions and the word being completed, as readline expects them. */
 export async function completeLine(
   session: DebugSession,
   line: string,
 ): Promise<readonly [string[], string]> {
-  const word = /"[^"]*$|[\w.:-]*$/.exec(line)?.[0] ?? "";
+  const word = /"[^"]*$|[\w.:/-]*$/.exec(line)?.[0] ?? "";
   const before = line.slice(0, line.length - word.length);
   const all = await candidates(session, before, word);
   return [
@@ -80,7 +81,9 @@ async function candidates(session: DebugSession, before: string, word: string): 
   if (KINDS.includes(kind)) return await objectNames(session, kind);
   const command = before.trim();
   if (command === "why")
-    return (await Promise.all(["framework", "task"].map((each) => objectNames(session, each)))).flat();
+    return (
+      await Promise.all(["service", "job", "framework", "task"].map((each) => objectNames(session, each)))
+    ).flat();
   const table = /^(\w+)\./.exec(word)?.[1] ?? "";
   if (Object.hasOwn(TABLES, table)) {
     const { states = [], columns = [] } = TABLES[table] ?? {};
@@ -90,7 +93,7 @@ async function candidates(session: DebugSession, before: string, word: string): 
 }
 
 async function objectNames({ history, at }: DebugSession, kind: string): Promise<readonly string[]> {
-  const table = findTableBySingular(kind);
+  const table = findTableBySingular(TABLES, kind);
   const column = ["name", "host"].find((each) => table?.columns.includes(each)) ?? "id";
   return await history.log.readState(at, (state) => [
     ...new Set([...(table?.rows(state) ?? [])].map((row) => quoted(String(row.cell(column))))),

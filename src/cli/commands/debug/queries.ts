@@ -1,13 +1,12 @@
 // The debugger's commands that query the current position or a range of the log.
 
+import { bisect, entriesUpTo, matchesEvent } from "../../../debugger/index.ts";
 import {
-  bisect,
-  diffSummaries,
-  entriesUpTo,
-  formatDifference,
-  matchesEvent,
-  summarizeState,
-} from "../../../debugger/index.ts";
+  type LastChange,
+  lastChangeFields,
+  lastChangeLines,
+  withLastChange,
+} from "../../../host/format/timeline-lines.ts";
 import { exportSlice } from "../../../host/log-tools/export-slice.ts";
 import { pushAll } from "../../../kernel/lists.ts";
 import { shellWord } from "../../../kernel/text/shell-word.ts";
@@ -19,6 +18,7 @@ import {
   entryAt,
   parseEventFilter,
   queryPosition,
+  queryView,
   type Reply,
   requireExpression,
   resolvePosition,
@@ -37,31 +37,22 @@ export async function printValue(session: DebugSession, rest: string): Promise<R
 export async function explainWaiting(session: DebugSession, rest: string): Promise<Reply> {
   const [subject = "", needs] = splitArguments(rest);
   const query = { at: queryPosition(session), subject, ...(needs === undefined ? {} : { needs }) };
-  const { status, value } = await session.history.query({ path: "why", query });
-  if (status !== 200 || !Array.isArray(value)) throw new Error(String(value));
-  const reports = value as readonly { readonly text: readonly string[] }[];
+  const last = subject === "" ? undefined : ((await queryView(session, "last-change", query)) as LastChange);
+  const reports = (await queryView(session, "why", query).catch((error: Error) => {
+    throw withLastChange(error, last);
+  })) as readonly { readonly text: readonly string[] }[];
+  const lines = reports
+    .filter(({ text }) => text.length > 0)
+    .flatMap(({ text }, i) => [...(i === 0 ? [] : [""]), ...text]);
   return {
-    json: reports,
-    lines: reports
-      .filter(({ text }) => text.length > 0)
-      .flatMap(({ text }, i) => [...(i === 0 ? [] : [""]), ...text]),
-  };
-}
-
-export async function diffPositions(session: DebugSession, rest: string): Promise<Reply> {
-  const { log } = session.history;
-  const [from, to] = await Promise.all(splitArguments(rest).map((word) => resolvePosition(session, word)));
-  const before = from ?? Math.max(log.first, session.at - 1);
-  const after = to ?? session.at;
-  const differences = diffSummaries(
-    await log.readState(before, summarizeState),
-    await log.readState(after, summarizeState),
-  );
-  const lines = differences.map(formatDifference);
-  const head = `From ${before} to ${after}`;
-  return {
-    json: { from: before, to: after, differences },
-    lines: lines.length === 0 ? [`${head}: no relevant changes`] : [head, ...lines],
+    json: reports.map((report) => ({ ...report, ...lastChangeFields(last) })),
+    lines: [
+      ...lines,
+      ...lastChangeLines(
+        last,
+        reports.some((report) => "diagnoses" in report),
+      ),
+    ],
   };
 }
 
@@ -106,12 +97,16 @@ export async function bisectCondition(session: DebugSession, rest: string): Prom
   if (found === null) {
     const value = await log.readState(last, (state) => expression.evaluate(state));
     const text = `The condition is ${Boolean(value)} throughout entries ${start} to ${last}.`;
-    return { json: null, lines: [text], isNotFound: true };
+    const hint = value === null ? ["It has no value at the end, so check the names in it."] : [];
+    return { json: null, lines: [text, ...hint], isNotFound: true };
   }
   const entry = await entryAt(session, found.index);
   if (entry === null) throw new Error(`entry ${found.index} is no longer in the log`);
   const note = `${expression.text}: ${found.isTrue ? "changed from false to true" : "changed from true to false"}`;
-  const reply = await moveToEntry(session, entry, new Set([found.event]), [note]);
+  const startup = found.isFirstStart
+    ? ["This is the service's first start. The condition does not change after that start."]
+    : [];
+  const reply = await moveToEntry(session, entry, new Set([found.event]), [note, ...startup]);
   return { ...reply, json: { ...(reply.json as object), condition: expression.text, isTrue: found.isTrue } };
 }
 

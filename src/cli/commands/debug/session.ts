@@ -7,10 +7,12 @@ import {
   findTableBySingular,
   type IndexedEntry,
   parseExpression,
+  STATE_TABLES,
   type Table,
 } from "../../../debugger/index.ts";
 import { POSITION_FORMATS, parsePosition } from "../../../host/log-position/parse.ts";
 import { resolvePosition as resolveInSpan } from "../../../host/log-position/resolve.ts";
+import { nameMatcher, TABLES } from "../../../host/log-tools/debug-views.ts";
 import type { OfflineHistory } from "../../../host/log-tools/offline-history.ts";
 import type { Event } from "../../../state/events.ts";
 import { type Line, printNotice } from "../../output/terminal.ts";
@@ -94,7 +96,7 @@ function clampToLog({ first, last }: OfflineHistory["log"], index: number): numb
 
 /** @throws Error if the expression is invalid */
 export function requireExpression({ history }: DebugSession, text: string): Expression {
-  const read = parseExpression(text, history.log.matchTaskName);
+  const read = parseExpression(text, TABLES, history.log.matchTaskName);
   if (read.ok) return read.value;
   throw new Error(`${text.trim() === "" ? "" : `"${text.trim()}": `}${read.error}`);
 }
@@ -119,21 +121,28 @@ export async function parseEventFilter(session: DebugSession, text: string): Pro
   const terms = splitArguments(text).filter((word) => word !== "event");
   const idSets: ReadonlySet<string>[] = [];
   const rest: string[] = [];
+  const workloads: string[] = [];
   for (let i = 0; i < terms.length; i++) {
     const word = terms[i] ?? "";
     const name = terms[i + 1];
-    const table = findTableBySingular(word);
-    if (table === undefined || name === undefined) rest.push(word.toLowerCase());
-    else {
-      idSets.push(await resolveIds(session, table, name));
+    const table = findTableBySingular(TABLES, word);
+    const ids = table === undefined || name === undefined ? [] : await resolveIds(session, table, name);
+    if (name !== undefined && findTableBySingular(STATE_TABLES, word) !== undefined) {
+      // The object may have existed only at other positions, so its name also counts as an ID.
+      idSets.push(new Set([name, ...ids]));
       i++;
-    }
+    } else if (name !== undefined && (ids.length > 0 || (table !== undefined && name.includes("/")))) {
+      // A workload appears in store keys and task IDs, where the web UI's search finds it.
+      workloads.push(name);
+      i++;
+    } else rest.push(word.toLowerCase());
   }
   const formatEvent = (event: Event): string => {
     const line = describeEvent(event);
     return `${line}\n${session.names.substitute(line)}`;
   };
-  return terms.length === 0 ? null : { about: idSets, substrings: rest, formatEvent };
+  const matchers = workloads.flatMap((name) => nameMatcher(name) ?? []);
+  return terms.length === 0 ? null : { about: idSets, substrings: rest, matchers, formatEvent };
 }
 
 /** Splits at whitespace, except inside quotes. */
@@ -141,24 +150,21 @@ export function splitArguments(text: string): readonly string[] {
   return [...text.matchAll(/"([^"]*)"|'([^']*)'|(\S+)/g)].map(([, a, b, c]) => a ?? b ?? c ?? "");
 }
 
-/**
- * The IDs of the objects with this name at the current position or at the end of the log. The name itself also counts
- * as an ID.
- */
+/** The IDs of the objects with this name at the current position or at the end of the log. */
 async function resolveIds(
   { history, at }: DebugSession,
   table: Table,
   name: string,
-): Promise<ReadonlySet<string>> {
+): Promise<readonly string[]> {
   const { log } = history;
-  const ids = new Set<string>([name]);
+  const ids = new Set<string>();
   for (const index of new Set([at, log.last])) {
     await log.readState(index, (state) => {
       for (const row of table.rows(state))
         if (row.hasName(name, log.matchTaskName)) ids.add(String(row.cell("id") ?? row.cell("name")));
     });
   }
-  return ids;
+  return [...ids];
 }
 
 /** Null for Raft's internal entries. */
@@ -167,4 +173,15 @@ export async function entryAt({ history }: DebugSession, index: number): Promise
   const segment = await history.log.segmentAt(index);
   for (const entry of segment.entries()) if (entry.index === index) return entry;
   return null;
+}
+
+/** Runs one of the web UI's views. @throws Error with the view's message */
+export async function queryView(
+  { history }: DebugSession,
+  path: string,
+  query: Readonly<Record<string, string>>,
+): Promise<unknown> {
+  const { status, value } = await history.query({ path, query });
+  if (status !== 200) throw new Error(String(value));
+  return value;
 }

@@ -1,13 +1,17 @@
 // The debugger's `show` command: an overview of the cluster, or one of its tables.
-import { CLUSTER_VARIABLES, TABLES, type Value } from "../../../debugger/index.ts";
+import { CLUSTER_VARIABLES, type Value } from "../../../debugger/index.ts";
+import { TABLES } from "../../../host/log-tools/debug-views.ts";
 import { closestMatch } from "../../../kernel/suggest.ts";
 import { table } from "../../output/table.ts";
 import type { Line } from "../../output/terminal.ts";
 import { formatTime } from "./format-entry.ts";
-import { type DebugSession, queryPosition, type Reply } from "./session.ts";
+import { type DebugSession, queryPosition, queryView, type Reply } from "./session.ts";
 
 /** Applies to text output only. JSON output has all rows. */
 const ROWS_PRINTED_MAX = 100;
+
+/** These columns matter most when they are zero. */
+const COUNT_COLUMNS = ["running", "healthy"];
 
 interface Overview {
   readonly index: number;
@@ -25,11 +29,7 @@ interface Overview {
 type Amounts = Readonly<Record<"cpus" | "mem" | "gpus", number>>;
 
 export async function showOverview(session: DebugSession): Promise<Reply> {
-  const { status, value } = await session.history.query({
-    path: "overview",
-    query: { at: queryPosition(session) },
-  });
-  if (status !== 200) throw new Error(String(value));
+  const value = await queryView(session, "overview", { at: queryPosition(session) });
   const { index, time, leader, agents, frameworks, tasks, total, used, offered, waiting } = value as Overview;
   const rows = [
     ["leader", leader === null ? "none" : `${leader.id}, term ${leader.term}`],
@@ -76,7 +76,10 @@ export async function showTable({ history, at }: DebugSession, args: readonly st
 function formatTable(columns: readonly string[], cells: readonly (readonly Value[])[]): readonly Line[] {
   const nonEmpty = columns
     .map((_, i) => i)
-    .filter((i) => cells.some((row) => Boolean(row[i]) && row[i] !== "no"));
+    .filter(
+      (i) =>
+        COUNT_COLUMNS.includes(columns[i] ?? "") || cells.some((row) => Boolean(row[i]) && row[i] !== "no"),
+    );
   const headers = nonEmpty.map((i) => (columns[i] ?? "").toUpperCase().replace("_", " "));
   const rows = cells.slice(0, ROWS_PRINTED_MAX).map((row) => nonEmpty.map((i) => formatCell(row[i] ?? null)));
   const more = cells.length - rows.length;

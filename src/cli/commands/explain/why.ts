@@ -10,7 +10,9 @@ import {
   type PendingWorkload,
   type QueuePage,
 } from "../../../host/format/pending-workloads.ts";
+import { lastChangeFields, lastChangeLines, withLastChange } from "../../../host/format/timeline-lines.ts";
 import { formatWhyReport } from "../../../host/format/why-report.ts";
+import { isBuiltIn } from "../../../kernel/built-in/frameworks.ts";
 import { isTerminal } from "../../../state/statuses.ts";
 import type { Readable, WhyReport } from "../../../state/why.ts";
 import { type HistoryClient, withHistory } from "../../client/history.ts";
@@ -26,6 +28,7 @@ import { promptLine } from "../../output/confirm.ts";
 import { messageLines, print, printJson, printNotice } from "../../output/terminal.ts";
 import { delayedRemovalsNotice } from "../cluster/delayed-removals.ts";
 import { linesWithStderr } from "./diagnosis.ts";
+import { fetchLastChange } from "./last-change.ts";
 import { expectedStartLines } from "./queue.ts";
 
 const LEADER_TIMEOUT_MS = 10_000;
@@ -83,28 +86,46 @@ async function explain(name: string, flags: WhyFlags, history: HistoryClient): P
       if (diagnoses.length === 0) diagnoses = await source.diagnoses(`${subject}/`);
       // The user may see a service without seeing its scheduler.
       if (diagnoses.length > 0) return [];
-      throw error;
+      throw withLastChange(error, await fetchLastChange(history, flags.master, subject));
     },
   );
+  // Only the built-in frameworks record definitions.
+  const hasDefinition =
+    diagnoses.length + pods.length > 0 || reports.some(({ framework }) => isBuiltIn(framework));
+  const last = hasDefinition ? await fetchLastChange(history, flags.master, subject) : undefined;
+  const [changed, changeLines] = [lastChangeFields(last), lastChangeLines(last, diagnoses.length > 0)];
   // Ended tasks of that name belonged to earlier pods.
   if (unstated.length > 0 && reports.every(({ task }) => task !== null && isTerminal(task.state)))
-    return flags.json === true ? printJson([{ queue: unstated }]) : print(podReasonLines(unstated));
+    return flags.json === true
+      ? printJson([{ queue: unstated, ...changed }])
+      : print([...podReasonLines(unstated), ...changeLines]);
   const filter = queueFilter(subject, diagnoses, reports);
   const queue = filter && (await source.queue(filter));
   const queued = queue === undefined || queue.total === 0 ? {} : { queue: queue.rows };
   if (diagnoses.length === 0) {
-    if (flags.json === true) return printJson(reports.map((report) => ({ ...report, ...queued })));
+    if (flags.json === true)
+      return printJson(reports.map((report) => ({ ...report, ...queued, ...changed })));
     const selected = await promptForMatch(subject, preferActive(reports));
     const texts = selected.map((each) => [
       ...waitingLines(subject, each, pods),
       ...formatWhyReport(each).flatMap(messageLines),
       ...podLines(subject, each),
     ]);
-    return print([...podReasonLines(unstated), ...joinReports(texts), ...expectedStartLines(queue)]);
+    return print([
+      ...podReasonLines(unstated),
+      ...joinReports(texts),
+      ...expectedStartLines(queue),
+      ...changeLines,
+    ]);
   }
   if (flags.json === true)
     return printJson(
-      (reports.length === 0 ? [{}] : reports).map((report) => ({ ...report, diagnoses, ...queued })),
+      (reports.length === 0 ? [{}] : reports).map((report) => ({
+        ...report,
+        diagnoses,
+        ...queued,
+        ...changed,
+      })),
     );
   for (const diagnosis of diagnoses)
     print(
@@ -113,6 +134,7 @@ async function explain(name: string, flags: WhyFlags, history: HistoryClient): P
         : reportLines(diagnosis).flatMap(messageLines),
     );
   for (const line of expectedStartLines(queue)) print(`  ${line}`);
+  print(changeLines);
   // The allocator's report helps only when the diagnosis finds nothing but a missing offer.
   const showsOffers =
     flags.needs !== undefined || diagnoses.some(({ causes }) => causes[0]?.kind === "waiting-for-offer");
@@ -219,10 +241,10 @@ async function fetchReports(
 ): Promise<readonly Report[]> {
   const found = await source.reports(subject, needs).catch((error: Error) => error);
   if (found instanceof Error && !(found instanceof SubjectNotFoundError)) throw found;
-  const isBuiltIn = ({ framework, task }: Report) =>
+  const isOfWorkload = ({ framework, task }: Report) =>
     (task !== null || diagnosis !== undefined) && BUILT_IN_FRAMEWORK_NAMES.includes(framework.name);
   const pending =
-    found instanceof Error || found.every(isBuiltIn) ? await source.pendingWorkload(subject) : null;
+    found instanceof Error || found.every(isOfWorkload) ? await source.pendingWorkload(subject) : null;
   if (pending !== null)
     return await source.reports(pending.frameworkId, needs ?? formatResourceRequest(pending.needs));
   if (!(found instanceof Error)) return found;

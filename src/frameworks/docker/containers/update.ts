@@ -5,6 +5,7 @@ import type { Engine } from "../engine.ts";
 import { EngineError } from "../http/errors.ts";
 import type { Call, Reply } from "../http/route.ts";
 import type { Container } from "../model.ts";
+import { userRequestOf } from "../state/audit.ts";
 import type { HostConfig } from "./api-types.ts";
 import { invalid, type Warn } from "./request/decode.ts";
 import { UPDATE_REQUEST } from "./request/fields.ts";
@@ -28,7 +29,8 @@ export async function updateContainer({ engine, caller, params, json }: Call): P
   const definition = { ...container.definition, hostConfig };
   validateRunOptions(definition);
   await resize(engine, container, hostConfig, change, warn);
-  await engine.containers.update(container.id, { definition });
+  const audit = userRequestOf(caller, "updated container", container.name);
+  await engine.containers.update(container.id, { definition }, audit);
   engine.events.emit(containerEvent(container, "update"));
   return { status: 200, body: { Warnings } };
 }
