@@ -29,7 +29,7 @@ export async function bootstrap(
       await world.run(world.loop.now + STEP_MS * 1_000);
     }
   };
-  if ((options.namespaces ?? options.secrets) !== undefined) world.builtIns.start();
+  if ((options.namespaces ?? options.networks ?? options.secrets) !== undefined) world.builtIns.start();
   world.start();
   await runUntil(() => world.isReady());
   if (!hasFailed()) await configureRoles(world, commands);
@@ -45,7 +45,7 @@ export async function bootstrap(
 
 async function configureServices(
   world: ClusterWorld,
-  { namespaces = {}, secrets = {} }: SimulationOptions,
+  { namespaces = {}, networks = [], secrets = {} }: SimulationOptions,
 ): Promise<void> {
   const refused = (subject: string) => (error: unknown) => {
     throw new Error(`${subject} was rejected: ${errorMessage(error)}`, { cause: error });
@@ -54,6 +54,8 @@ async function configureServices(
     await world.operator
       .post("/tepui/v1/namespaces", { name, ...spec })
       .catch(refused(`namespace "${name}"`));
+  for (const name of networks)
+    await world.operator.post("/tepui/v1/networks", { name }).catch(refused(`network "${name}"`));
   await withServices(world, async (client) => {
     for (const [name, value] of Object.entries(secrets))
       await client

@@ -24,6 +24,7 @@ const KNOWN = {
     preemption: true,
     roles: true,
     namespaces: true,
+    networks: true,
     secrets: true,
     seed: true,
     seeds: true,
@@ -99,6 +100,7 @@ export function checkSimulationOptions(options: SimulationOptions): void {
   if (typeof agents !== "number" && !Array.isArray(agents))
     throw new Error('"agents" must be a number, or a list such as [{ zone: "a", count: 2 }]');
   if (Array.isArray(namespaces)) throw new Error('"namespaces" must be an object such as { shop: {} }');
+  if (!Array.isArray(options.networks ?? [])) throw new Error('"networks" must be a list of names');
   for (const spec of typeof agents === "number" ? [] : agents) checkOptions("an agent", spec);
   for (const spec of Object.values(roles)) checkOptions("a role", spec);
   for (const spec of Object.values(namespaces)) checkOptions("a namespace", spec);

@@ -28,6 +28,8 @@ export interface SimulationOptions {
   readonly roles?: Readonly<Record<string, RoleSpec>>;
   /** Namespaces by name, such as `{ shop: { limits: { cpus: 8 } } }`. Default: none. */
   readonly namespaces?: Readonly<Record<string, NamespaceSpec>>;
+  /** The named networks to create, such as `["shop/backend"]`. Default: none. */
+  readonly networks?: readonly string[];
   /** The values of secrets by name, such as `{ "shop/db-password": "test" }`. Default: none. */
   readonly secrets?: Readonly<Record<string, string>>;
   /** Runs the test with each seed from 1 to this number, and stops at the first failure. Default: one run, with `seed`. */

@@ -121,7 +121,13 @@ export class ClusterWorld {
       current = clusterOptions(options, true);
       this.#reconfigureForServices();
     };
-    this.builtIns = new BuiltIns({ environment, operator: this.operator, probes: this.probes, onStart });
+    this.builtIns = new BuiltIns({
+      environment,
+      operator: this.operator,
+      probes: this.probes,
+      state: () => this.state(),
+      onStart,
+    });
   }
 
   /** `host:port` of each master. */

@@ -1,8 +1,11 @@
 // The services processes of a simulated cluster, and their API. They run only after `start`.
+import { LEASE_KEY } from "../../frameworks/runtime/lease.ts";
 import { Store } from "../../frameworks/sdk/index.ts";
 import type { ServicesApi } from "../../frameworks/services/api/server.ts";
 import { NO_NAMESPACES } from "../../frameworks/shared/definitions/namespaces.ts";
 import { SERVICES_STORE } from "../../frameworks/shared/tasks/secrets.ts";
+import { findBuiltInStore } from "../../state/built-in/principal.ts";
+import type { ClusterState } from "../../state/model.ts";
 import type { ClusterEnvironment } from "../machines/machine.ts";
 import type { Operator } from "../operator.ts";
 import type { TaskProbes } from "../task-probes.ts";
@@ -16,6 +19,7 @@ interface BuiltInsOptions {
   readonly environment: ClusterEnvironment;
   readonly operator: Operator;
   readonly probes: TaskProbes;
+  readonly state: () => ClusterState;
   /** Called once, before the processes start. */
   readonly onStart: () => void;
 }
@@ -34,7 +38,13 @@ export class BuiltIns {
 
   /** The machine on which both frameworks are active. */
   get active(): ServicesMachine | undefined {
-    return this.machines.find(({ services, jobs }) => services !== undefined && jobs !== undefined);
+    const running = this.machines.filter(
+      ({ services, jobs }) => services !== undefined && jobs !== undefined,
+    );
+    if (running.length < 2) return running[0];
+    // A paused or partitioned process does not know that it has lost the lease.
+    const lease = findBuiltInStore(this.#options.state(), SERVICES_STORE)?.entries.get(LEASE_KEY);
+    return running.find(({ address }) => lease?.value.includes(JSON.stringify(address)));
   }
 
   /** Like a load balancer, it passes each request to the active process. */

@@ -46,6 +46,7 @@ export type ServicesParts = Partial<
 >;
 
 export class ServicesMachine extends Machine {
+  readonly address: string = `${this.name}:${API_PORT}`;
   readonly #partsOf: (ports: ProcessPorts) => ServicesParts;
   #process: Runtime | null = null;
   #jobs: { readonly core: RunningJobs | undefined } | undefined;
@@ -75,7 +76,7 @@ export class ServicesMachine extends Machine {
     const network = this.world.network.port(this.name, life);
     const platform = resolvePlatform({ clock, random, connect: () => new SimTransport(network, clock) });
     const masters = membersOf(this.world.options).map(({ apiAddress }) => apiAddress);
-    const address = `${this.name}:${API_PORT}`;
+    const { address } = this;
     void network.listen(address, (connection) => ({
       onFrame: (frame) => connection.send(frame),
       onClose: () => undefined,

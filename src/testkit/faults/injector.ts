@@ -161,7 +161,15 @@ function loseZone({ cluster: { world }, on, random }: Injection): ActiveFault {
   if (unknown !== undefined) throw new Error(`there is no zone "${unknown}"${suggest(unknown, known)}`);
   const zones = on.length > 0 ? on : [pick(random, known)];
   const agents = world.agents.filter(({ zone }) => zone !== undefined && zones.includes(zone));
-  return { ...takeDown(agents, (machine) => machine.losePower()), on: zones };
+  for (const machine of agents) {
+    machine.outages++;
+    machine.losePower();
+  }
+  const restore = (machine: Machine): void => {
+    machine.outages--;
+    machine.start();
+  };
+  return { on: zones, end: () => agents.forEach(restore) };
 }
 
 function kill(machine: Machine): void {

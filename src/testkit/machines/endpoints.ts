@@ -6,7 +6,7 @@ import { agentJson } from "../../api/endpoints/legacy/views.ts";
 import type { PathRequest } from "../../api/endpoints/request.ts";
 import { getInventory } from "../../api/endpoints/tepui/inventory.ts";
 import { createNamespace, getNamespaces } from "../../api/endpoints/tepui/namespaces/handlers.ts";
-import { listNetworks } from "../../api/endpoints/tepui/networks.ts";
+import { createNetwork, listNetworks } from "../../api/endpoints/tepui/networks.ts";
 import { cancelMove, moveVolume } from "../../api/endpoints/tepui/volume-moves.ts";
 import { createVolume, listVolumes, removeVolume } from "../../api/endpoints/tepui/volumes.ts";
 import { legacyJson, type Reply } from "../../api/http/reply.ts";
@@ -21,6 +21,7 @@ export const ENDPOINTS: Readonly<Record<string, Handler>> = {
   "POST /tepui/v1/namespaces": createNamespace,
   "GET /tepui/v1/networks": (context, request) =>
     listNetworks({ ...context, agentLinks: new AgentLinks() }, request),
+  "POST /tepui/v1/networks": createNetwork,
   "POST /tepui/v1/inventory": getInventory,
   "POST /tepui/v1/admission": checkAdmission,
   "GET /tepui/v1/volumes": listVolumes,

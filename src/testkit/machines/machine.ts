@@ -84,6 +84,8 @@ export abstract class Machine<World extends MachineEnvironment = ClusterEnvironm
   life: Incarnation | null = null;
   /** The machine has failed permanently and is never restarted. */
   isAbandoned = false;
+  /** The number of faults that keep the machine's zone without power. The end of another fault cannot start it meanwhile. */
+  outages = 0;
   /** The simulator injects occasional disk errors. */
   hasDiskFaults = false;
   /** The disk has had errors or lost data at some point, so archive files may be missing. */
@@ -116,7 +118,7 @@ export abstract class Machine<World extends MachineEnvironment = ClusterEnvironm
   }
 
   start(): void {
-    if (this.life !== null) return;
+    if (this.life !== null || this.outages > 0) return;
     const life: Incarnation = { name: this.name, alive: true };
     this.life = life;
     this.#threads = [life];

@@ -31,6 +31,8 @@ export interface SimClockOptions {
 }
 
 export class SimClock implements Clock {
+  /** Keeps the SDK from warning of unreachable masters. */
+  readonly isSimulated = true;
   readonly #options: SimClockOptions;
   readonly #startedAt: Micros;
 

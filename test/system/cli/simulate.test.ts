@@ -59,7 +59,7 @@ test("the CLI deploys, updates and explains services in a simulated cluster that
     (await promisify(execFile)(program, [...args, ...words], { env })).stdout;
   try {
     await once(simulation.stdout, "data");
-    await eventually("the service to run", async () => /web.* running .*a2/.test(await tepui("ps")));
+    await eventually("the service to run", async () => /web.* a2.* running /.test(await tepui("ps")));
     await writeFile(file, `${web}env: { DB: db2 }\n`);
     expect(await tepui("service", "apply", "--force", file)).toContain("/web is updated");
     simulation.stdin.write("leader dies for 5s\nservices process dies\nzone lost on b for 1h\n");

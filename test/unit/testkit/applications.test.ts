@@ -93,6 +93,7 @@ test("the standby replaces the instances of a lost zone, in the same way for the
         faults: [
           { fault: "zone lost", on: "b", ...lasting },
           { fault: "services process dies", ...lasting },
+          { fault: "agent restarts", on: "a3", at: 1, for: 1 },
         ],
       });
       expect(cluster.service("web").healthy).toBe(2);
@@ -195,6 +196,21 @@ test("a file is applied although the services process dies meanwhile, and views 
     await cluster.apply(WEB);
     cluster.always(() => cluster.service("web").healthy === 1);
     await cluster.run("10s", { faults: [{ fault: "leader dies", at: 0, for: "2s" }] });
+  });
+});
+
+test("a file with a named network is applied while the former active process is paused", async () => {
+  await run({ networks: ["backend"] }, async (cluster) => {
+    await cluster.run("10s", {
+      faults: [{ fault: "services process dies", on: "services2", at: 0, for: "5s" }],
+    });
+    await cluster.run(1, { faults: [{ fault: "process pause", on: "services1", at: 0, for: "10m" }] });
+    await cluster.apply({
+      id: "/db",
+      container: { docker: { image: "db" } },
+      networks: [{ name: "backend" }],
+    });
+    expect(cluster.now()).toBeLessThan(60_000);
   });
 });
 

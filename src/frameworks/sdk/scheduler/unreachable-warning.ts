@@ -17,8 +17,8 @@ export class UnreachableWarning {
   failed(master: string, reason: string): void {
     const now = this.#clock.monotonicMs();
     this.#sinceMs ??= now;
-    // Simulations partition the network on purpose.
-    if (isSimulated()) return;
+    // Simulations partition the network on purpose. Their services processes are known only by their clocks.
+    if (isSimulated() || "isSimulated" in this.#clock) return;
     if (this.#hasWarned || now - this.#sinceMs < WARNING_DELAY_MS) return;
     this.#hasWarned = true;
     const seconds = Math.round((now - this.#sinceMs) / 1000);
