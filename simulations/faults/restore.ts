@@ -1,9 +1,9 @@
 // Backup and restore: copies the leader's log, and later gives every master a new cluster's log made from that copy.
-import { asMillis } from "../../src/kernel/ids.ts";
-import type { Clock, Random } from "../../src/kernel/ports.ts";
+import type { Random } from "../../src/kernel/ports.ts";
 import { bootstrapGroup } from "../../src/master/storage/new-group.ts";
 import { generateGroupId } from "../../src/raft/index.ts";
 import { LOG_DIRECTORY, type MasterMachine, membersOf } from "../../src/testkit/machines/master-machine.ts";
+import { INSTANT_CLOCK } from "../../src/testkit/virtual/sim-clock.ts";
 import { type DiskImage, SimDisk } from "../../src/testkit/virtual/sim-disk.ts";
 
 export interface Backup {
@@ -11,16 +11,6 @@ export interface Backup {
   readonly index: number;
   readonly image: DiskImage;
 }
-
-/** A backup takes no virtual time. */
-const INSTANT: Clock = {
-  wallMs: () => asMillis(0),
-  monotonicMs: () => asMillis(0),
-  after(_ms, action) {
-    queueMicrotask(action);
-    return { cancel: () => undefined };
-  },
-};
 
 /**
  * Must be called while the event loop is not running.
@@ -36,7 +26,7 @@ export async function takeBackup(
     return ready === true && commitIndex === committed && lastIndex === committed;
   });
   if (leader === undefined) return null;
-  const disk = new SimDisk({ random, clock: INSTANT });
+  const disk = new SimDisk({ random, clock: INSTANT_CLOCK });
   disk.restore(leader.disk.image());
   const members = membersOf({ masters: masters.length });
   const { index } = await bootstrapGroup(disk.mount(), LOG_DIRECTORY, {

@@ -209,8 +209,14 @@ export interface ExecutorStream {
   close(): void;
 }
 
+interface SettingsSource extends Pick<AgentOptions, "settings" | "issueToken"> {
+  readonly runtime: Pick<Runtime, "name">;
+  readonly sandboxes: Pick<Sandboxes, "absolute">;
+  readonly volumes: Pick<Volumes, "absolute">;
+}
+
 /** Builds the supervisor's settings from the agent's options and the defaults. */
-export function toSupervisorSettings(options: AgentOptions): SupervisorSettings {
+export function toSupervisorSettings(options: SettingsSource): SupervisorSettings {
   const { settings } = options;
   return {
     machineIdentity: settings.machineIdentity ?? { machineId: null, bootId: null },

@@ -6,7 +6,7 @@ import type { AgentMachineOptions } from "./machines/agent-machine.ts";
 import type { AgentSpec } from "./types.ts";
 
 /** The resources, attributes and speed of one agent. */
-export interface Hardware extends Pick<AgentMachineOptions, "info" | "gpus"> {
+export interface Hardware extends Pick<AgentMachineOptions, "info" | "gpus" | "clusterNetwork"> {
   readonly slowness: number;
   /** The hostname. Default: `a` and the agent's number. */
   readonly name?: string;
@@ -47,8 +47,12 @@ function toHardware(spec: AgentSpec): Hardware {
     slowness,
     info: infoWith([]),
     ...(spec.ports === undefined && { setupInfo: infoWith(WEB_PORTS) }),
-    gpus: Array.from({ length: gpus }, (_, i) => `simulated.com/gpu=${i}`),
+    gpus: gpuNames(gpus),
   };
+}
+
+export function gpuNames(count: number): readonly string[] {
+  return Array.from({ length: count }, (_, i) => `simulated.com/gpu=${i}`);
 }
 
 function scalars(amounts: Readonly<Record<string, number>>): readonly Resource[] {

@@ -7,11 +7,11 @@ import type { SimulatedBackups } from "./machines/machine.ts";
 import type { Cluster, SimulationOptions, SimulationReport } from "./types.ts";
 import { ClusterWorld, type WorldOptions } from "./world.ts";
 
-export type Test = (cluster: Cluster) => unknown;
-
 export interface AttemptOptions {
   readonly seed: string;
   readonly options: SimulationOptions;
+  /** The moment that `options.from` names. */
+  readonly fork?: WorldOptions["fork"];
   readonly test: (cluster: Cluster, world: ClusterWorld) => unknown;
   /** Selects the planned faults to inject. @param run counted from 1 @param number position in that run's plan */
   readonly shouldInject: (run: number, number: number) => boolean;
@@ -45,7 +45,7 @@ export async function attempt({
     failure ??= { error };
     world.loop.stop();
   };
-  const world = new ClusterWorld({ ...worldOptions(seed, options), ...parts }, failed);
+  const world = new ClusterWorld({ ...worldOptions(seed, options, parts.fork), ...parts }, failed);
   const onAbort = (): void => failed(signal?.reason);
   if (signal?.aborted === true) onAbort();
   signal?.addEventListener("abort", onAbort);
@@ -69,7 +69,12 @@ export async function attempt({
   signal?.removeEventListener("abort", onAbort);
   for (const each of world.processes.values()) each.detach();
   return {
-    report: { seed, hash: world.trace.hash(), virtualMs: cluster.now() },
+    report: {
+      seed,
+      hash: world.trace.hash(),
+      virtualMs: cluster.now(),
+      ...(world.forkReport && { fork: world.forkReport() }),
+    },
     failure,
     world,
     faults: cluster.faults,

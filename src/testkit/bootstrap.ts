@@ -2,6 +2,7 @@
 import { errorMessage } from "../kernel/errors.ts";
 import { expandAgentSpecs } from "./agent-specs.ts";
 import { withServices } from "./built-ins/requests.ts";
+import type { Fork } from "./fork/fork.ts";
 import { configureRoles, roleCommands } from "./roles.ts";
 import type { SimulationOptions } from "./types.ts";
 import type { ClusterWorld, WorldOptions } from "./world.ts";
@@ -10,15 +11,17 @@ const BOOTSTRAP_TIMEOUT_MS = 300_000;
 const STEP_MS = 100;
 
 /** @throws Error if an option is invalid */
-export function worldOptions(seed: string, options: SimulationOptions): WorldOptions {
+export function worldOptions(seed: string, options: SimulationOptions, fork?: Fork): WorldOptions {
   const { masters = 3, agents = 3, tasks = () => undefined, preemption } = options;
+  if (fork !== undefined)
+    return { seed, masters, agents: fork.agents, taskBehavior: fork.behavior.under(tasks), preemption, fork };
   return { seed, masters, agents: expandAgentSpecs(agents), taskBehavior: tasks, preemption };
 }
 
 /** Runs the world until a leader is elected, every agent has registered, and the options are applied. */
 export async function bootstrap(
   world: ClusterWorld,
-  options: SimulationOptions,
+  options: SimulationOptions & { readonly services?: boolean },
   hasFailed: () => boolean,
 ): Promise<void> {
   const commands = roleCommands(options.roles ?? {});
@@ -29,9 +32,13 @@ export async function bootstrap(
       await world.run(world.loop.now + STEP_MS * 1_000);
     }
   };
-  if ((options.namespaces ?? options.networks ?? options.secrets) !== undefined) world.builtIns.start();
+  const isConfigured = (options.namespaces ?? options.networks ?? options.secrets) !== undefined;
+  const { services = isConfigured || world.fork?.hasServices === true } = options;
+  if (services && world.fork === undefined) world.builtIns.start();
   world.start();
   await runUntil(() => world.isReady());
+  // The waiting work of a fork would otherwise go to the agents that happen to register first.
+  if (services) world.builtIns.start();
   if (!hasFailed()) await configureRoles(world, commands);
   if (hasFailed() || world.builtIns.machines.length === 0) return;
   const configuring = configureServices(world, options);

@@ -92,6 +92,7 @@ function formatReport({
     ...lists.flat(),
     ...(isMinimal || faults.length < 2 ? [] : [SHRINK_HINT]),
     ...(isNondeterministic ? [formatNondeterminism(used)] : []),
+    ...(report.fork?.notes ?? []),
     `master log: npx tepui log cat ${shellWord(logDir)}`,
   ].join("\n");
 }

@@ -11,6 +11,7 @@ export type {
   ServiceView,
   VolumeView,
 } from "./built-ins/types.ts";
+export type { ForkReport } from "./fork/types.ts";
 export { simulate } from "./simulate.ts";
 export type {
   AgentSpec,

@@ -19,6 +19,8 @@ function namesOf<Options>(options: Record<keyof Options, true>): readonly string
 
 const KNOWN = {
   "simulate()": namesOf<SimulationOptions>({
+    from: true,
+    at: true,
     masters: true,
     agents: true,
     preemption: true,
@@ -107,8 +109,19 @@ export function checkSimulationOptions(options: SimulationOptions): void {
   for (const [name, count] of Object.entries({ masters, seeds }))
     if (!Number.isInteger(count) || count < 1)
       throw new Error(`"${name}" must be a positive integer, got ${JSON.stringify(count)}`);
+  checkFork(options);
   if (options.seed !== undefined && options.seeds !== undefined)
     throw new Error(
       '"seed" and "seeds" cannot be combined; to reproduce a failure, replace "seeds" with its "seed"',
     );
+}
+
+function checkFork(options: SimulationOptions): void {
+  const { from, at, agents } = options;
+  // An unset variable must not turn a test of an incident into a test of an empty cluster.
+  if ("from" in options && !(from instanceof URL) && (typeof from !== "string" || from === ""))
+    throw new Error(`"from" must be a path or a file URL, got ${JSON.stringify(from)}`);
+  if (from === undefined && at !== undefined) throw new Error('"at" requires "from", the log to fork');
+  if (from !== undefined && agents !== undefined)
+    throw new Error('"agents" and "from" cannot be combined: a fork has the recorded agents');
 }

@@ -1,9 +1,10 @@
 // Runs a test in a simulated cluster. If it fails, reruns it to find a minimal list of faults.
 
-import { type Attempt, attempt, randomSeed, type Test } from "./attempt.ts";
+import { type Attempt, type AttemptOptions, attempt, randomSeed } from "./attempt.ts";
 import type { InjectedFault } from "./cluster.ts";
 import { durationToMs } from "./durations.ts";
 import { annotateError, writeLog } from "./failure.ts";
+import { loadFork } from "./fork/fork.ts";
 import { checkSimulationOptions } from "./options.ts";
 import { withoutOtherListeners } from "./process/uncaught.ts";
 import { currentProcess } from "./process/user-process.ts";
@@ -32,10 +33,12 @@ export async function simulate(
 ): Promise<SimulationReport> {
   if (currentProcess() !== undefined) throw new Error("simulate() cannot be called inside a simulation");
   checkSimulationOptions(options);
+  const { from, at, masters = 3 } = options;
+  const fork = from === undefined ? undefined : await loadFork(from, at, masters);
   const run = async (seed: string): Promise<SimulationReport> => {
-    const first = await attempt({ seed, options, test, shouldInject: () => true });
+    const first = await attempt({ seed, options, fork, test, shouldInject: () => true });
     if (first.failure === undefined) return first.report;
-    throw await new FailureAnalysis(seed, options, test, first).explain();
+    throw await new FailureAnalysis({ seed, options, fork, test }, first).explain();
   };
   return withoutOtherListeners(async () => {
     const { seed, seeds } = options;
@@ -45,19 +48,19 @@ export async function simulate(
   });
 }
 
+type Run = Omit<AttemptOptions, "shouldInject">;
+
 /** Shrinks and reports a failed run. */
 class FailureAnalysis {
-  readonly #seed: string;
+  readonly #run: Run;
   readonly #options: SimulationOptions;
-  readonly #test: Test;
   readonly #first: Attempt;
   /** The most recent failing attempt. */
   #failing: Attempt;
 
-  constructor(seed: string, options: SimulationOptions, test: Test, first: Attempt) {
-    this.#seed = seed;
-    this.#options = options;
-    this.#test = test;
+  constructor(run: Run, first: Attempt) {
+    this.#run = run;
+    this.#options = run.options;
     this.#first = first;
     this.#failing = first;
   }
@@ -102,9 +105,7 @@ class FailureAnalysis {
   async #try(faults: readonly InjectedFault[]): Promise<Attempt> {
     const selected = new Set(faults.map(({ run, number }) => `${run} ${number}`));
     const result = await attempt({
-      seed: this.#seed,
-      options: this.#options,
-      test: this.#test,
+      ...this.#run,
       shouldInject: (run, number) => selected.has(`${run} ${number}`),
     });
     if (result.failure !== undefined) this.#failing = result;

@@ -8,7 +8,12 @@ import type { ClusterState } from "../state/model.ts";
 import { durationToMs } from "./durations.ts";
 import { checkOptions } from "./options.ts";
 import type { StartingTask, TaskBehavior } from "./types.ts";
-import { behaviorFromEnvironment, COMMAND_VARIABLES, type CommandBehavior } from "./virtual/sim-runtime.ts";
+import {
+  behaviorFromEnvironment,
+  COMMAND_VARIABLES,
+  type CommandBehavior,
+  idsOf,
+} from "./virtual/sim-runtime.ts";
 
 /** Returns undefined to derive the behavior from the task's command. */
 export type TaskBehaviorProvider = (task: StartingTask) => TaskBehavior | undefined;
@@ -23,7 +28,7 @@ export function startingTask(
   { frameworks }: ClusterState,
 ): StartingTask {
   const { environment, image } = spec;
-  const { MESOS_TASK_ID: id = "", MESOS_FRAMEWORK_ID: framework = "" } = environment;
+  const { taskId: id, frameworkId: framework } = idsOf(spec);
   const workload = workloadInId(frameworks.get(asId(framework))?.spec ?? { name: "" }, id);
   return {
     id,
@@ -88,7 +93,7 @@ function defaultBehavior(task: StartingTask): CommandBehavior {
 const STEP = /^(?:exec )?(?:(sleep) (\d+(?:\.\d+)?)([smhd]?)|(exit) (\d+)|(true|false|echo\b.*|:))$/;
 
 /** Interprets simple commands such as `sleep 30; exit 1`. Returns undefined for any other command. */
-function interpretCommand(line: string): CommandBehavior | undefined {
+export function interpretCommand(line: string): CommandBehavior | undefined {
   let runMs = 0;
   let exitCode = 0;
   for (const part of line.split(/;|&&/)) {

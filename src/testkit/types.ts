@@ -12,12 +12,20 @@ import type {
   ServiceView,
   VolumeView,
 } from "./built-ins/types.ts";
+import type { ForkReport } from "./fork/types.ts";
 
 /** A duration such as `"10 minutes"`, `"1m 30s"` or `"500 ms"`, or a number of milliseconds. */
 export type Duration = string | number;
 
 /** Options of `simulate`. */
 export interface SimulationOptions {
+  /**
+   * Starts from a real cluster's log: a master's data directory, an export, a backup or a support bundle. Its agents, running
+   * tasks and waiting work continue. The log is read once, and never changed. Default: an empty cluster.
+   */
+  readonly from?: string | URL;
+  /** The moment of `from`: an entry's index, or a time as in `tepui why --at`, such as `"03:12 UTC"`. Default: the end of the log. */
+  readonly at?: string | number | Date;
   /** Number of masters. Default: 3. */
   readonly masters?: number;
   /** Number of agents, or a list of agent specs. Default: 3 agents with 4 CPUs and 8 GB of memory each. */
@@ -63,6 +71,8 @@ export interface SimulationReport {
   readonly hash: string;
   /** Virtual time that the test took, in milliseconds. */
   readonly virtualMs: number;
+  /** With `from`: what was replayed, and where the log's knowledge ends. */
+  readonly fork?: ForkReport;
 }
 
 /** Describes a group of identical agents. */
@@ -221,7 +231,7 @@ export interface UntilOptions extends RunOptions {
   readonly within?: Duration;
 }
 
-/** The simulated cluster that a test receives. Masters are named m1, m2, … and agents a1, a2, …. */
+/** The simulated cluster that a test receives. Masters are named m1, m2, … and agents a1, a2, …, or as recorded. */
 export interface Cluster {
   /** The seed that reproduces this run. */
   readonly seed: string;

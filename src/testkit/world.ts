@@ -7,7 +7,9 @@ import type { ClusterState } from "../state/model.ts";
 import { DEFAULT_POLICY } from "../state/policy.ts";
 import type { Hardware } from "./agent-specs.ts";
 import { BuiltIns } from "./built-ins/built-ins.ts";
-import { SETUP_POLICY, SETUP_SETTINGS } from "./built-ins/setup-settings.ts";
+import { DEFAULT_SETTINGS, SETUP_POLICY, SETUP_SETTINGS } from "./built-ins/setup-settings.ts";
+import { type Fork, startFork } from "./fork/fork.ts";
+import type { ForkReport } from "./fork/types.ts";
 import { createAgentFakes, fakeClusterNetwork } from "./machines/agent-fakes.ts";
 import { AgentMachine, type AgentMachineOptions } from "./machines/agent-machine.ts";
 import type {
@@ -18,6 +20,7 @@ import type {
   SimulatedBackups,
 } from "./machines/machine.ts";
 import { MasterMachine, membersOf } from "./machines/master-machine.ts";
+import { CLOSED_PORT } from "./machines/ports.ts";
 import { Operator } from "./operator.ts";
 import { RealIoTracker } from "./process/real-io.ts";
 import { UserProcess } from "./process/user-process.ts";
@@ -36,6 +39,8 @@ export interface WorldOptions {
   readonly agents: readonly Hardware[];
   readonly taskBehavior: TaskBehaviorProvider;
   readonly preemption?: boolean | undefined;
+  /** The recorded moment at which the cluster starts. */
+  readonly fork?: Fork | undefined;
   /** Exposes the masters on real ports, for schedulers outside the simulation. */
   readonly listeners?: MasterListeners;
   readonly backups?: SimulatedBackups;
@@ -51,8 +56,6 @@ const CLUSTER_NETWORK = { range: "10.64.0.0/12", virtualRange: "10.80.0.0/16" };
 const SYNC_MS: Range = { low: 1, high: 10 };
 /** Delay before restarting a process that exited by itself. */
 const RESTART_MS = 1_000;
-/** A closed port, so that a real request to a simulated agent cannot reach a real agent on this host. */
-const CLOSED_PORT = 1;
 const LAUNCH_MS: Range = { low: 10, high: 500 };
 
 export class ClusterWorld {
@@ -69,6 +72,8 @@ export class ClusterWorld {
   readonly builtIns: BuiltIns;
   /** Called after a task's container has been signaled or has ended. */
   onTaskStopping: () => void = () => undefined;
+  /** Set once a fork has started. */
+  forkReport: (() => ForkReport) | undefined;
   readonly #options: WorldOptions;
   /** The process in which the user's functions describe the behavior of tasks. */
   readonly #behaviors: UserProcess;
@@ -85,6 +90,8 @@ export class ClusterWorld {
     const { loop, trace } = this;
     this.#options = options;
     this.#failed = failed;
+    this.#state = options.fork?.recording.state;
+    if (this.#state !== undefined) loop.epochMs = this.#state.wall;
     const random = seededRandom(`${seed} network`);
     this.network = new SimNetwork({ loop, trace, random, options: NETWORK });
     this.transfers = new SimTransfers(loop, seededRandom(`${seed} transfers`));
@@ -118,6 +125,7 @@ export class ClusterWorld {
       return machine;
     });
     const onStart = (): void => {
+      if (options.fork !== undefined) return;
       current = clusterOptions(options, true);
       this.#reconfigureForServices();
     };
@@ -130,13 +138,19 @@ export class ClusterWorld {
     });
   }
 
+  get fork(): Fork | undefined {
+    return this.#options.fork;
+  }
+
   /** `host:port` of each master. */
   get masterAddresses(): readonly string[] {
     return this.operator.connection.masters;
   }
 
   start(): void {
-    for (const machine of [...this.masters, ...this.agents]) machine.start();
+    const { fork } = this.#options;
+    if (fork === undefined) for (const machine of [...this.masters, ...this.agents]) machine.start();
+    else this.forkReport = startFork(fork, this, this.#newProcess("(recorded)").platform);
   }
 
   /** A process restarted under the same name finds its earlier files. */
@@ -222,7 +236,11 @@ export class ClusterWorld {
     this.loop.schedule(RESTART_MS * 1_000, life, () => machine.start());
   }
 
-  #agentOptions(name: string, number: number, { info, gpus = [], slowness }: Hardware): AgentMachineOptions {
+  #agentOptions(
+    name: string,
+    number: number,
+    { info, gpus = [], slowness, clusterNetwork }: Hardware,
+  ): AgentMachineOptions {
     const { probes, trace } = this;
     const machine = (): AgentMachine => this.agents[number] as AgentMachine;
     const containerOf = (id: ContainerId) => machine().runtime.containers.get(id);
@@ -235,6 +253,7 @@ export class ClusterWorld {
       name: "containerd",
       info,
       gpus,
+      ...(clusterNetwork && { clusterNetwork }),
       transfers: this.transfers,
       port: CLOSED_PORT,
       observer: {
@@ -269,10 +288,10 @@ function times({ low, high }: Range, factor: number): Range {
  * time.
  */
 function clusterOptions(
-  { seed, masters, agents, preemption }: WorldOptions,
+  { seed, masters, agents, preemption, fork }: WorldOptions,
   hasServices: boolean,
 ): ClusterOptions {
-  const policy = hasServices ? SETUP_POLICY : DEFAULT_POLICY;
+  const policy = fork?.recording.state.policy ?? (hasServices ? SETUP_POLICY : DEFAULT_POLICY);
   // A leader without a fault domain refuses agents that have one.
   const region = agents.find(({ info }) => info.domain !== undefined)?.info.domain?.fault_domain?.region.name;
   return {
@@ -288,10 +307,9 @@ function clusterOptions(
       syncErrorProbability: 0,
       capacityBytes: Number.POSITIVE_INFINITY,
     },
-    settings: {
-      ...(hasServices
-        ? { ...SETUP_SETTINGS, network: CLUSTER_NETWORK }
-        : { frameworkReconnectMs: 600_000, agentReconnectMs: 75_000 }),
+    principal: fork?.principal,
+    settings: fork?.settings ?? {
+      ...(hasServices ? { ...SETUP_SETTINGS, network: CLUSTER_NETWORK } : DEFAULT_SETTINGS),
       ...(region !== undefined && { domain: { region, zone: "masters" } }),
     },
     policy: { ...policy, preemption: preemption ?? policy.preemption },

@@ -224,7 +224,7 @@ export class WorkloadsWorld extends FrameworkWorld {
       for (const rollBack of rollBacks) rollBack();
       if (etcdMark !== undefined) etcd?.restored(etcdMark);
       const clocks = machines.map(
-        ({ oscillator }) => steadyMs(this.loop.now, oscillator) + oscillator.wallOffsetMs,
+        ({ oscillator }) => steadyMs(this.loop, oscillator) + oscillator.wallOffsetMs,
       );
       this.#checkers.restored();
       this.#checkers.runsOnce.restored(minOf(clocks));

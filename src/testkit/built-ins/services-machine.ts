@@ -93,7 +93,8 @@ export class ServicesMachine extends Machine {
       probeTask = async () => ({ kind: "failed", error: "the simulation has no probes" }),
       fetchUsage = async () => ({}),
     }: ServicesParts = this.#partsOf(ports);
-    const scheduler = { masters, platform, gpus: true, ...(info && { info }) };
+    const { principal } = this.world.options;
+    const scheduler = { masters, platform, gpus: true, info: { ...info, ...(principal && { principal }) } };
     const services = servicesFramework({
       logger,
       store,
@@ -105,7 +106,7 @@ export class ServicesMachine extends Machine {
       admission: new Admission({ masters, platform }),
       fetchAgents: () => fetchAgents(masters, platform),
       fetchUsage,
-      fetchPrincipal: async () => undefined,
+      fetchPrincipal: async () => principal,
     });
     this.#process = new FrameworkRuntime(services, {
       clock,

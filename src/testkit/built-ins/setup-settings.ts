@@ -7,8 +7,9 @@ import { type Policy, policyOf } from "../../state/policy.ts";
 const { agentReconnectTimeout, ...policy } = NEW_CLUSTER;
 
 export const SETUP_POLICY: Policy = policyOf(policy);
+export const DEFAULT_SETTINGS: Settings = { frameworkReconnectMs: 600_000, agentReconnectMs: 75_000 };
 export const SETUP_SETTINGS: Settings = {
-  frameworkReconnectMs: 600_000,
+  ...DEFAULT_SETTINGS,
   agentReconnectMs: agentReconnectTimeout * 1_000,
   agentRemovalLimit: parseAgentRemovalLimit(undefined),
 };

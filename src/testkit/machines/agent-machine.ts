@@ -2,19 +2,35 @@
 
 import { type Agent, createAgent } from "../../agents/agent.ts";
 import type { AgentOptions, AgentSettings } from "../../agents/agent-types.ts";
+import type { ContainerSpec } from "../../agents/runtime.ts";
+import type { NetworkSpec } from "../../contract/container-options/network-types.ts";
 import type { Resource } from "../../contract/types.ts";
+import type { ContainerId } from "../../kernel/ids.ts";
 import type { Clock, Random } from "../../kernel/ports.ts";
 import { seededRandom } from "../../kernel/random.ts";
 import type { Incarnation } from "../virtual/event-loop.ts";
 import { steadyMs } from "../virtual/sim-clock.ts";
+import type { DiskImage } from "../virtual/sim-disk.ts";
 import { SimRuntime, type SimRuntimeOptions } from "../virtual/sim-runtime.ts";
 import type { SimTransfers } from "../virtual/sim-transfers.ts";
 import { SimVolumes } from "../virtual/sim-volumes.ts";
 import { type ClusterEnvironment, Machine } from "./machine.ts";
 import { membersOf } from "./master-machine.ts";
+import { AGENT_IP } from "./ports.ts";
 
 const HTTP_PORT = 5051;
 const MISCONFIGURED_CPUS = 0.1;
+
+export const WORK_DIRECTORY = { absolute: (path: string): string => `/var/lib/tepui/${path}` };
+
+/** What a machine has while its agent process is down. */
+export interface AgentContents {
+  readonly disk: DiskImage;
+  /** The paths of the volumes. */
+  readonly volumes: readonly string[];
+  readonly containers: readonly { readonly spec: ContainerSpec; readonly ageMs: number }[];
+  readonly networks: readonly { readonly id: ContainerId; readonly network: NetworkSpec }[];
+}
 
 export interface AgentMachineOptions
   extends Pick<SimRuntimeOptions, "name" | "observer" | "faults" | "behavior">,
@@ -69,6 +85,14 @@ export class AgentMachine extends Machine {
     this.#deps = { ...this.#deps, ...changes };
   }
 
+  /** Call it before the first start. */
+  restore({ disk, volumes, containers, networks }: AgentContents): void {
+    this.disk.restore(disk);
+    for (const path of volumes) this.volumes.add(path);
+    for (const { id, network } of networks) void this.#deps.networks.join(id, network);
+    for (const { spec, ageMs } of containers) this.runtime.add(spec, ageMs);
+  }
+
   override losePower(): void {
     super.losePower();
     this.runtime.loseAll();
@@ -82,14 +106,14 @@ export class AgentMachine extends Machine {
     const agent = createAgent({
       ...(backups && { backups }),
       clock,
-      steadyMs: () => steadyMs(this.world.loop.now, this.oscillator),
+      steadyMs: () => steadyMs(this.world.loop, this.oscillator),
       random,
       network: network.port(this.name, life),
       disk: this.disk.mount(),
       runtime: this.runtime.mount(life),
       sandboxes: {
-        create: async (path) => `/var/lib/tepui/${path}`,
-        absolute: (path) => `/var/lib/tepui/${path}`,
+        ...WORK_DIRECTORY,
+        create: async (path) => WORK_DIRECTORY.absolute(path),
         remove: async () => undefined,
       },
       volumes: this.volumes.mount(life),
@@ -124,16 +148,17 @@ export class AgentMachine extends Machine {
   }
 
   #settings(): AgentSettings {
-    const { info, gpus = [], port = HTTP_PORT } = this.#deps;
+    const { info } = this.#deps;
     const resources = (info.resources ?? []).map((each) => (this.isMisconfigured ? withFewCpus(each) : each));
-    return {
-      info: { hostname: this.name, port, ...info, resources },
-      ip: "127.0.0.1",
-      port,
-      gpus,
-      sandboxMount: "/mnt/mesos/sandbox",
-    };
+    return agentSettings(this.name, { ...this.#deps, info: { ...info, resources } });
   }
+}
+
+export function agentSettings(
+  hostname: string,
+  { info, gpus = [], port = HTTP_PORT }: Pick<AgentMachineOptions, "info" | "gpus" | "port">,
+): AgentSettings {
+  return { info: { hostname, port, ...info }, ip: AGENT_IP, port, gpus, sandboxMount: "/mnt/mesos/sandbox" };
 }
 
 function withFewCpus(resource: Resource): Resource {

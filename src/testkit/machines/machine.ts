@@ -32,6 +32,8 @@ export interface ClusterOptions extends HardwareOptions {
   readonly masters: number;
   readonly settings: Settings;
   readonly policy: Policy;
+  /** The principal of the services and the jobs. Only a fork of a cluster with authentication has one. */
+  readonly principal?: string | undefined;
   readonly raft: Partial<RaftTuning>;
   readonly log: Partial<LogLimits>;
   /** Size and age limits of each master's log archive. Null disables the archive. */

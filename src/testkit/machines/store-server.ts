@@ -17,6 +17,7 @@ import {
 import { changeLine, heartbeatLine } from "../../api/store/watchers.ts";
 import type { MemberId } from "../../kernel/ids.ts";
 import type { Connection, ConnectionHandler } from "../../kernel/ports.ts";
+import { builtInPrincipalOf } from "../../state/built-in/principal.ts";
 import { checkClaims } from "../../state/claims/check.ts";
 import { findStore, type RecentChange, type StoreName, storeIdOf } from "../../state/stores.ts";
 import { routeStore } from "../../state/upgrade/secrets.ts";
@@ -83,12 +84,17 @@ export class StoreServer {
       reply(connection, await this.#serve([method, path, body], pathname, searchParams));
       return;
     }
-    const name = parseStoreName(pathname.slice(STORES_PATH.length), "");
+    const name = parseStoreName(pathname.slice(STORES_PATH.length), this.#principal());
     if (!name.ok || name.value === null) reply(connection, [400, "Missing store name"]);
     else if (!this.#context.isLeading()) reply(connection, this.#redirect());
     else if (method === "POST")
       reply(connection, await this.#change(name.value, body, searchParams.has("reserve")));
     else await this.#read(connection, name.value, searchParams);
+  }
+
+  /** Simulated clients do not authenticate. In a fork of a cluster with authentication, they act as the services. */
+  #principal(): string {
+    return builtInPrincipalOf(this.#context.master.state()) ?? "";
   }
 
   async #serve(
@@ -99,7 +105,16 @@ export class StoreServer {
     if (!this.#context.isLeading()) return this.#redirect();
     const handler = ENDPOINTS[`${method} ${path}`];
     if (handler === undefined) return [404, `A simulated master does not serve ${method} ${path}`];
-    const request = { method, target, query, body, jsonp: null, principal: null, rest: "" };
+    const name = this.#principal();
+    const request = {
+      method,
+      target,
+      query,
+      body,
+      jsonp: null,
+      principal: name === "" ? null : { name },
+      rest: "",
+    };
     const response = await handler({ ...this.#context, gate: ALLOW_ALL_GATE }, request);
     return response.status === 307 ? this.#redirect() : [response.status, String(response.body)];
   }

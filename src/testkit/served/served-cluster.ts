@@ -12,6 +12,7 @@ import type { ApplyResult } from "../built-ins/types.ts";
 import { scheduleFault } from "../faults/injector.ts";
 import { toFaultName } from "../faults/names.ts";
 import { type PlannedFault, planFaults } from "../faults/plan.ts";
+import type { Fork } from "../fork/fork.ts";
 import type { MasterListeners } from "../machines/machine.ts";
 import { PLAINTEXT } from "../machines/store-server.ts";
 import type { Fault, SimulationOptions } from "../types.ts";
@@ -21,6 +22,8 @@ import { openHistory } from "./history.ts";
 export interface ServedOptions extends Pick<SimulationOptions, "masters" | "agents" | "seed" | "tasks"> {
   /** Whether the services and the jobs run. */
   readonly services: boolean;
+  /** Replaces `agents`. */
+  readonly fork?: Fork | undefined;
   /** Port of the first master. The others use the following ports. */
   readonly port: number;
   /** Ratio of virtual to real time. The simulation runs slower if the host cannot keep up. */
@@ -59,8 +62,8 @@ export class ServedCluster {
     const { masters = 3, seed = randomSeed(), port, speed } = options;
     this.seed = String(seed);
     this.#speed = speed;
-    this.addresses = Array.from({ length: masters }, (_, i) => formatAddress({ host: HOST, port: port + i }));
-    const world = worldOptions(this.seed, options);
+    this.addresses = Array.from({ length: masters }, (_, i) => servedAddress(port, `m${i + 1}`));
+    const world = worldOptions(this.seed, options, options.fork);
     this.#options = options;
     this.#onFault = options.onFault;
     this.#world = new ClusterWorld({ ...world, listeners: this.#listeners(options) }, options.onError);
@@ -70,13 +73,15 @@ export class ServedCluster {
   /** Resolves when the cluster is ready. @throws Error if a port is in use */
   async start(): Promise<void> {
     const { builtIns } = this.#world;
-    if (this.#options.services) {
-      await builtIns.listen(HOST);
-      builtIns.start();
-    }
+    if (this.#options.services) await builtIns.listen(HOST);
     await bootstrap(this.#world, this.#options, () => this.#isClosed || this.#listenError !== undefined);
     if (this.#listenError !== undefined) throw this.#listenError;
     this.#running = this.#advance();
+  }
+
+  /** What a fork assumes. */
+  get notes(): readonly string[] {
+    return this.#world.forkReport?.().notes ?? [];
   }
 
   /** Does not wait for the deployment. @throws Error if the file is invalid or refused */
@@ -126,8 +131,7 @@ export class ServedCluster {
   }
 
   #listeners({ port, version, ui }: ServedOptions): MasterListeners {
-    const numberOf = (name: string): number => Number(name.slice(1)) - 1;
-    const address = (name: string): string => this.addresses[numberOf(name)] ?? "";
+    const address = (name: string): string => servedAddress(port, name);
     return {
       address,
       open: async (name, deps) => {
@@ -149,6 +153,15 @@ export class ServedCluster {
       },
     };
   }
+}
+
+/** @param port that of the first master */
+export function servedAddress(port: number, master: string): string {
+  return formatAddress({ host: HOST, port: port + numberOf(master) });
+}
+
+function numberOf(master: string): number {
+  return Number(master.slice(1)) - 1;
 }
 
 function describeFault({ name, on }: PlannedFault): string {

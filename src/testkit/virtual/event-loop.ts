@@ -40,6 +40,8 @@ export class EventLoop {
   /** The loop that last ran an event in this thread. Uncaught errors are attributed to it. */
   static #newest: EventLoop | null = null;
   now: Micros = 0;
+  /** Virtual time 0 on an accurate wall clock. Default: 2026-01-01T00:00:00Z. */
+  epochMs = 1_767_225_600_000;
   events = 0;
   readonly #heap: ScheduledEvent[] = [];
   #order = 0;

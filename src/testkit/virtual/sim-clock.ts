@@ -13,15 +13,23 @@ export interface Oscillator {
   wallOffsetMs: number;
 }
 
-/** Virtual time 0 on an accurate wall clock: 2026-01-01T00:00:00Z. */
-const EPOCH_MS = 1_767_225_600_000;
 /** Maximum timer lateness. */
 const LATENESS_US_MAX = 300;
 
 /** The machine's wall clock without offset or jumps, in milliseconds since the epoch. */
-export function steadyMs(now: Micros, { rate }: Oscillator): number {
-  return Math.floor(EPOCH_MS + (now / 1_000) * rate);
+export function steadyMs({ now, epochMs }: EventLoop, { rate }: Oscillator): number {
+  return Math.floor(epochMs + (now / 1_000) * rate);
 }
+
+/** For disk operations that take no virtual time. */
+export const INSTANT_CLOCK: Clock = {
+  wallMs: () => asMillis(0),
+  monotonicMs: () => asMillis(0),
+  after(_ms, action) {
+    queueMicrotask(action);
+    return { cancel: () => undefined };
+  },
+};
 
 export interface SimClockOptions {
   readonly loop: EventLoop;
@@ -43,7 +51,9 @@ export class SimClock implements Clock {
 
   wallMs(): Millis {
     const { loop, oscillator } = this.#options;
-    return asMillis(Math.floor(EPOCH_MS + oscillator.wallOffsetMs + (loop.now / 1_000) * oscillator.rate));
+    return asMillis(
+      Math.floor(loop.epochMs + oscillator.wallOffsetMs + (loop.now / 1_000) * oscillator.rate),
+    );
   }
 
   monotonicMs(): Millis {

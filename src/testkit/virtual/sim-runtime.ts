@@ -61,7 +61,7 @@ export interface SimContainer {
 }
 
 /** Docker's containers have no Mesos variables, but the path of a sandbox has the ids too. */
-function idsOf({ environment, sandbox }: ContainerSpec): Pick<SimContainer, "frameworkId" | "taskId"> {
+export function idsOf({ environment, sandbox }: ContainerSpec): Pick<SimContainer, "frameworkId" | "taskId"> {
   const { MESOS_FRAMEWORK_ID: frameworkId, MESOS_TASK_ID: taskId = "" } = environment;
   if (frameworkId !== undefined) return { frameworkId, taskId };
   const [, framework = "", executor = ""] = /\/frameworks\/([^/]+)\/executors\/([^/]+)/.exec(sandbox) ?? [];
@@ -179,6 +179,12 @@ export class SimRuntime {
   }
 
   #start(mounted: Mounted, spec: ContainerSpec): ContainerStarted {
+    mounted.watched.add(spec.id);
+    return this.add(spec, 0);
+  }
+
+  /** Adds a container that has been running for `ageMs`. */
+  add(spec: ContainerSpec, ageMs: number): ContainerStarted {
     const { loop, observer, machine, behavior: getBehavior } = this.#options;
     const behavior = getBehavior(spec);
     const { runMs } = behavior;
@@ -188,17 +194,16 @@ export class SimRuntime {
       ...idsOf(spec),
       spec,
       pid: this.#nextPid++,
-      startedAt: loop.now,
+      startedAt: loop.now - ageMs * 1_000,
       behavior,
       life: { name: `container ${spec.id}`, alive: true },
       waitStatus: null,
       signalled: false,
     };
     this.containers.set(spec.id, container);
-    mounted.watched.add(spec.id);
     observer.started(container);
     const end = (): void => this.exit(container, container.behavior.exitCode);
-    if (Number.isFinite(runMs)) loop.schedule(runMs * 1_000, container.life, end);
+    if (Number.isFinite(runMs)) loop.schedule((runMs - ageMs) * 1_000, container.life, end);
     if (this.bugs.losesContainer?.(container)) this.#vanish(container);
     if (this.bugs.startsTwice?.(container)) observer.started(container);
     return { id: spec.id, pid: container.pid };

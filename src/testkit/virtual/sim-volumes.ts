@@ -28,13 +28,14 @@ export class SimVolumes {
     this.#failure = 0;
   }
 
+  add(path: string): void {
+    if (!this.dirs.has(path)) this.dirs.set(path, ++this.#made);
+  }
+
   mount(life: Incarnation): Volumes {
     return {
       absolute: (path) => `/var/lib/tepui/${path}`,
-      create: ({ path }) =>
-        this.#operate(life, () => {
-          if (!this.dirs.has(path)) this.dirs.set(path, ++this.#made);
-        }),
+      create: ({ path }) => this.#operate(life, () => this.add(path)),
       remove: ({ path }) =>
         this.#operate(life, () => {
           this.dirs.delete(path);

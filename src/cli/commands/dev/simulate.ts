@@ -6,14 +6,19 @@ import { uiFiles } from "../../../host/ui-files.ts";
 import { packageVersion } from "../../../host/version.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { parseFault } from "../../../testkit/faults/parse.ts";
-import { ServedCluster } from "../../../testkit/served/served-cluster.ts";
+import { type Fork, loadFork } from "../../../testkit/fork/fork.ts";
+import { ServedCluster, servedAddress } from "../../../testkit/served/served-cluster.ts";
 import { DEFAULT_PORT, parsePort } from "../../flags/common-settings.ts";
+import { atSetting, logSetting, type SourceFlags } from "../../flags/log-source.ts";
 import { positiveNumber, type Setting, wholeNumber, withSettings } from "../../flags/settings.ts";
 import { megabytes } from "../../flags/sizes.ts";
 import { print, printNotice } from "../../output/terminal.ts";
 import { untilStopped } from "../../stop-signal.ts";
 
 const settings: readonly Setting[] = [
+  { ...logSetting, description: `continue a real cluster; ${logSetting.description}` },
+  { flags: "--from <source>", description: "the same as --log" },
+  { ...atSetting, defaultText: "the end of the log" },
   {
     flags: "--masters <n>",
     description: "number of masters; should be odd",
@@ -58,7 +63,8 @@ const settings: readonly Setting[] = [
   { flags: "--no-services", description: "do not start the scheduler for services and jobs" },
 ];
 
-interface SimulateFlags {
+interface SimulateFlags extends SourceFlags {
+  readonly from?: string;
   readonly masters: number;
   readonly agents: number;
   readonly cpus: number;
@@ -88,17 +94,34 @@ export function simulateCommand(): Command {
   return withSettings(command, settings).action(simulate);
 }
 
-async function simulate({
-  agents,
-  cpus,
-  mem,
-  zones = [],
-  apply = [],
-  ...flags
-}: SimulateFlags): Promise<void> {
+/** The log decides these. */
+const RECORDED = {
+  agents: "--agents",
+  zones: "--zones",
+  cpus: "--cpus",
+  mem: "--mem",
+  services: "--no-services",
+};
+
+async function forkOf(command: Command): Promise<Fork | undefined> {
+  const { log, from = log, at, masters, port } = command.opts<SimulateFlags>();
+  if (log !== undefined && from !== log) throw new Error("--from is the same as --log; specify only one");
+  if (from === undefined && at !== undefined) throw new Error("--at requires --log");
+  if (from === undefined) return undefined;
+  for (const [name, flag] of Object.entries(RECORDED))
+    if (command.getOptionValueSource(name) === "cli")
+      throw new Error(`${flag} cannot be used with a log: a fork has the recorded agents and services`);
+  return await loadFork(from, at, masters, { address: (name) => servedAddress(port, name) });
+}
+
+async function simulate(
+  { agents, cpus, mem, zones = [], apply = [], at: _at, ...flags }: SimulateFlags,
+  command: Command,
+): Promise<void> {
   if (apply.length > 0 && !flags.services) throw new Error("--apply cannot be used with --no-services");
   if (zones.length > agents)
     throw new Error(`${zones.length} zones need at least as many agents; set --agents`);
+  const fork = await forkOf(command);
   const stopped = untilStopped();
   const cluster = new ServedCluster({
     ...flags,
@@ -106,6 +129,7 @@ async function simulate({
       const zone = zones[i % zones.length];
       return { cpus, mem, ...(zone !== undefined && { zone }) };
     }),
+    fork,
     version: packageVersion(),
     ui: uiFiles(),
     onFault: (event) => print(event),
@@ -119,6 +143,7 @@ async function simulate({
     await cluster.close();
     throw error;
   }
+  for (const note of cluster.notes) printNotice(note);
   print(`masters at ${cluster.addresses.join(", ")}, seed ${cluster.seed}`);
   const lines = createInterface({ input: process.stdin });
   lines.on("line", (line) => injectFault(cluster, line));

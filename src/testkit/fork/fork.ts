@@ -1,0 +1,117 @@
+// A moment of a recorded cluster, from which simulations continue. For the cluster, it is as if every master, agent and services
+// process had restarted at that moment, while the containers kept running.
+import { fileURLToPath } from "node:url";
+import type { Platform } from "../../frameworks/sdk/platform.ts";
+import { SETUP_PRINCIPAL } from "../../kernel/built-in/frameworks.ts";
+import { builtInPrincipalOf } from "../../state/built-in/principal.ts";
+import type { Settings } from "../../state/commands.ts";
+import { activeRanges } from "../../state/network/subnets.ts";
+import { DEFAULT_SETTINGS, SETUP_SETTINGS } from "../built-ins/setup-settings.ts";
+import type { AgentMachine } from "../machines/agent-machine.ts";
+import type { Machine, MasterListeners } from "../machines/machine.ts";
+import { membersOf } from "../machines/master-machine.ts";
+import type { EventLoop } from "../virtual/event-loop.ts";
+import type { DiskImage } from "../virtual/sim-disk.ts";
+import type { SimNetwork } from "../virtual/sim-network.ts";
+import { taskLives } from "../whatif/recording/task-lives.ts";
+import { masterDisk } from "./disks.ts";
+import { hasServices, type OutsideFramework, outsideFrameworks } from "./outside-frameworks.ts";
+import { type RecordedAgent, recordedAgents } from "./recorded-agents.ts";
+import { RecordedBehavior } from "./recorded-behavior.ts";
+import { type Position, type Recording, readRecording } from "./recording.ts";
+import { ReplayScheduler } from "./replay-scheduler.ts";
+import { forkReport } from "./report.ts";
+import type { ForkReport } from "./types.ts";
+
+/** Immutable, so all seeds share one. */
+export interface Fork {
+  readonly recording: Recording;
+  readonly masterDisk: DiskImage;
+  readonly settings: Settings;
+  readonly hasServices: boolean;
+  /** The principal of the services and the jobs, in a cluster with authentication. */
+  readonly principal: string | undefined;
+  readonly agents: readonly RecordedAgent[];
+  readonly outside: readonly OutsideFramework[];
+  readonly behavior: RecordedBehavior;
+}
+
+interface ForkedWorld {
+  readonly loop: EventLoop;
+  readonly network: SimNetwork;
+  readonly masters: readonly Machine[];
+  readonly masterAddresses: readonly string[];
+  /** In the order of `Fork.agents`. */
+  readonly agents: readonly AgentMachine[];
+}
+
+/** @throws Error if the source is unreadable, or does not have the position */
+export async function loadFork(
+  from: string | URL,
+  at: Position | undefined,
+  masters: number,
+  listeners?: Pick<MasterListeners, "address">,
+): Promise<Fork> {
+  const recording = await readRecording(from instanceof URL ? fileURLToPath(from) : from, at);
+  const { state, index, later } = recording;
+  const lives = taskLives(later);
+  return {
+    recording,
+    masterDisk: await masterDisk(state, index, membersOf({ masters }, listeners)),
+    settings: recordedSettings(recording),
+    hasServices: hasServices(state),
+    principal: builtInPrincipalOf(state) || undefined,
+    agents: await recordedAgents(recording, lives),
+    outside: [...outsideFrameworks(recording, lives).values()],
+    behavior: new RecordedBehavior(recording, lives),
+  };
+}
+
+/**
+ * Starts the masters, the agents and the replayed frameworks. Call it at virtual time 0.
+ * @param platform for the replayed frameworks
+ * @returns a function that reports on the simulation so far
+ */
+export function startFork(fork: Fork, world: ForkedWorld, platform: Partial<Platform>): () => ForkReport {
+  for (const machine of world.masters) {
+    machine.disk.restore(fork.masterDisk);
+    machine.start();
+  }
+  for (const [i, { name, contents, startsAfterMs, hasLostPower }] of fork.agents.entries()) {
+    const machine = world.agents[i] as AgentMachine;
+    machine.restore(contents);
+    const life = { name, alive: true };
+    if (hasLostPower) {
+      machine.losePower();
+      world.network.poweredOff(name, life);
+    }
+    if (startsAfterMs === 0) machine.start();
+    else if (startsAfterMs !== undefined)
+      world.loop.schedule(startsAfterMs * 1_000, life, () => machine.start());
+  }
+  const schedulers = fork.outside.map((each) => new ReplayScheduler(each, world.masterAddresses, platform));
+  return () =>
+    forkReport(
+      fork,
+      schedulers.reduce((sum, { missedLaunches }) => sum + missedLaunches, 0),
+    );
+}
+
+/** The log does not have the masters' flags, but it has their effects. */
+function recordedSettings({ state, earlier, later }: Recording): Settings {
+  const timeoutsIn = (entries: Recording["later"]): readonly number[] =>
+    entries.flatMap(({ time, events }) =>
+      events.flatMap((event) => {
+        if (event.kind === "LeaderElected") return [event.agentDeadline - time];
+        return event.kind === "AgentDisconnected" ? [event.deadline - time] : [];
+      }),
+    );
+  const usual = builtInPrincipalOf(state) === SETUP_PRINCIPAL ? SETUP_SETTINGS : DEFAULT_SETTINGS;
+  const [domain, network] = [state.leader?.domain, activeRanges(state.network, null)];
+  return {
+    ...SETUP_SETTINGS,
+    agentReconnectMs: timeoutsIn(earlier).at(-1) ?? timeoutsIn(later)[0] ?? usual.agentReconnectMs,
+    ...(domain && { domain }),
+    ...(network && { network }),
+  };
+}

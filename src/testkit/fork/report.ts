@@ -1,0 +1,38 @@
+// Tells the user what a fork assumes, and where the log's knowledge ends.
+import { NAMES_REPORTED_MAX } from "./limits.ts";
+import type { OutsideFramework } from "./outside-frameworks.ts";
+import type { RecordedAgent } from "./recorded-agents.ts";
+import type { Recording } from "./recording.ts";
+import type { ForkReport } from "./types.ts";
+
+interface ForkFacts {
+  readonly recording: Recording;
+  readonly agents: readonly RecordedAgent[];
+  readonly outside: readonly OutsideFramework[];
+}
+
+export function forkReport({ recording, agents, outside }: ForkFacts, missedLaunches: number): ForkReport {
+  const { path, index, description, state, later } = recording;
+  const knownUntil = new Date(later.at(-1)?.wall ?? state.wall).toISOString();
+  const withTasks = outside.filter(
+    ({ id, launches }) => launches.length + (state.frameworks.get(id)?.tasks.size ?? 0) > 0,
+  );
+  const replayed = [...new Set(withTasks.map(({ spec }) => spec.name))];
+  const down = agents.filter(({ startsAfterMs }) => startsAfterMs !== 0).map(({ name }) => name);
+  const notes = [
+    `forked from ${path} at ${description}`,
+    `the log is known until ${knownUntil}; the requests and faults that it has after the fork are not repeated`,
+    "running job tasks end as recorded, and other job tasks take their job's usual time, unless the test says otherwise",
+    replayed.length > 0 &&
+      `the tasks of ${listOf(replayed)} start and end as recorded; their schedulers do not run, so a lost task is not replaced`,
+    missedLaunches > 0 &&
+      `${missedLaunches} of their recorded launches did not fit into the simulated cluster`,
+    down.length > 0 && `these agents were down, and return only as recorded: ${listOf(down)}`,
+  ].filter((note) => note !== false);
+  return { source: path, index, time: new Date(state.wall).toISOString(), knownUntil, replayed, notes };
+}
+
+function listOf(names: readonly string[]): string {
+  const more = names.length - NAMES_REPORTED_MAX;
+  return `${names.slice(0, NAMES_REPORTED_MAX).join(", ")}${more > 0 ? ` and ${more} more` : ""}`;
+}
