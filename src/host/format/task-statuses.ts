@@ -1,9 +1,13 @@
 // The fields of a task in `/state` that `tepui ps` uses. They are listed one by one, because a namespace's viewer may
 // not read others, such as labels.
+
 import { statusToWire } from "../../api/convert/statuses.ts";
 import { resourceAmounts } from "../../api/endpoints/legacy/views.ts";
 import { agentPid } from "../../api/operator/views.ts";
 import { taskInfoOf } from "../../contract/codec/encoded.ts";
+import { killLabels } from "../../kernel/declarations/kill-cause.ts";
+import { taskEndOf } from "../../kernel/declarations/launch-failure.ts";
+import { isTerminal } from "../../kernel/task-states.ts";
 import type { Agent, Task } from "../../state/model.ts";
 
 export function formatTaskStatuses(task: Task, agent: Agent | undefined): object {
@@ -30,9 +34,12 @@ export function formatTaskStatuses(task: Task, agent: Agent | undefined): object
 }
 
 function statusFields(status: Task["statuses"][number]): object {
-  const { timestamp = 0, container_status } = statusToWire(status);
+  const wire = statusToWire(status);
+  const { timestamp = 0, container_status } = wire;
+  const cause = isTerminal(status.state) ? taskEndOf(wire).killCause : undefined;
   return {
     state: status.state,
+    labels: cause && killLabels({ cause }),
     timestamp,
     container_status: container_status && {
       container_id: container_status.container_id,

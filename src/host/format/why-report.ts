@@ -97,7 +97,9 @@ function endLines({
   // A preemption has a line of its own, and an older master reports only a drain.
   if (kill === undefined || preempted !== undefined)
     return wasDrained ? [...ending, "  it was killed because its agent was drained or shut down"] : ending;
-  const cause = `  it ${isTerminal(state) ? "was" : "is being"} killed because ${kill.text}`;
+  // Nobody has seen the end of a task that is lost with its agent.
+  const end = state === "TASK_KILLED" || state === "TASK_FAILED" ? "was killed" : "was lost";
+  const cause = `  it ${isTerminal(state) ? end : "is being killed"} because ${kill.text}`;
   // The message of a killed command names only the signal.
   return [cause, ...(exitCode === undefined ? ending : [`  its exit code was ${exitCode}`])];
 }

@@ -85,7 +85,8 @@ test("ps, why and the web UI's list name the cause of each kill", async () => {
   expect(text).toMatch(/it was killed because it failed its health check: .*ECONNREFUSED/);
   expect(text).not.toContain("Terminated");
   expect(await why("user")).toMatch(/because a user stopped it: .*kim/);
-  expect(await kim("tepui ps -a sick")).toMatch(/CAUSE\n.* killed .*health check failed/);
+  for (const flags of ["", "--at last"])
+    expect(await kim(`tepui ps -a sick ${flags}`)).toMatch(/CAUSE\n.* killed .*health check failed/);
   expect(await view("tasks")).toContain('"reason":"scaled down"');
 });
 

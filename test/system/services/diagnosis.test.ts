@@ -194,7 +194,7 @@ test("the pages of a service and its task show why the task was killed and not r
   await page.goto(`http://${cluster.apis[0]}/ui/services/%2Fonce`);
   await page.locator(".skipped", { hasText: "its restart policy forbids it" }).waitFor();
   await page.goto(`http://${cluster.apis[0]}/ui/why/${skips?.[0]?.about}`);
-  await page.getByText("Cause of the kill: it failed its health check").waitFor();
+  await page.getByText("Cause: it failed its health check").waitFor();
   await fetch(`http://${cluster.services?.api}/v2/apps/once?force=true`, { method: "DELETE" });
 });
 

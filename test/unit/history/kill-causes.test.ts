@@ -1,8 +1,11 @@
 // The cause of a kill, from the KILL call or the agent's status to `why` and the web UI's views.
+
 import { expect, test } from "vitest";
 import { statusToWire } from "../../../src/api/convert/statuses.ts";
 import { encodeStatus } from "../../../src/contract/codec/encoded-status.ts";
 import type { TaskStatus } from "../../../src/contract/types.ts";
+import { relevantCauses } from "../../../src/frameworks/diagnosis/model.ts";
+import { withRecordedKill } from "../../../src/history/views/task-status/outcome.ts";
 import { terminationOf } from "../../../src/history/views/task-status/termination.ts";
 import { formatWhyReport } from "../../../src/host/format/why-report.ts";
 import { assertDefined } from "../../../src/kernel/assert.ts";
@@ -11,6 +14,7 @@ import { withEnd } from "../../../src/kernel/declarations/launch-failure.ts";
 import { asId, type TaskId } from "../../../src/kernel/ids.ts";
 import { FORMAT_VERSION, ROLLBACK_FORMAT } from "../../../src/state/format.ts";
 import { why, whyJson } from "../../../src/state/why.ts";
+import { completeRecord } from "../../records/complete.ts";
 import { Cluster } from "../state/support/cluster.ts";
 
 const TERMINATED: Partial<TaskStatus> = withEnd(
@@ -41,6 +45,7 @@ function running(format = FORMAT_VERSION) {
   return {
     cluster,
     report,
+    explained,
     task: () => cluster.task(ids.frameworkId, "t"),
     kill: (reason: KillReason) => cluster.do({ kind: "kill", ...ids, agentId: null, policy: null, reason }),
     text: () => formatWhyReport(JSON.parse(whyJson(explained()))).join("\n"),
@@ -96,4 +101,35 @@ test("the state gets no reason and no skip before the upgrade is finalized", () 
   kill({ cause: "update" });
   cluster.do({ kind: "record-skip", reason: "removal-delayed" });
   expect([task().kill, cluster.state.skips]).toStrictEqual([{ policy: null }, undefined]);
+});
+
+test("in an older log, the service's last failure tells that a health check failed", () => {
+  const { cluster, report, explained } = running(ROLLBACK_FORMAT);
+  report(TERMINATED);
+  const key = "failure//web";
+  const value = JSON.stringify(
+    completeRecord(key, { taskId: "t", state: "TASK_KILLED", message: "timeout" }),
+  );
+  cluster.do({
+    kind: "change-store",
+    store: { owner: "", name: "marathon" },
+    expect: [],
+    put: [{ key, value }],
+    deleted: [],
+  });
+  const { task, ...rest } = explained();
+  const ofService = { ...rest, task: task && { ...task, workload: { kind: "service", path: "/web" } } };
+  expect(withRecordedKill(cluster.state, ofService, String).task?.kill?.text).toBe(
+    "it failed its health check: timeout",
+  );
+});
+
+test("a diagnosis names each absent agent once", () => {
+  const on = (id: string) =>
+    ({
+      kind: "agent-unreachable",
+      agent: { id, host: id, state: "unreachable", since: 0 },
+      taskIds: [],
+    }) as const;
+  expect(relevantCauses(["a", "b", "a"].map(on))).toEqual(["a", "b"].map(on));
 });

@@ -2,7 +2,8 @@
 
 import { expect, test } from "vitest";
 import { expectedStartLines, queueLines } from "../../../src/cli/commands/explain/queue.ts";
-import { queueView } from "../../../src/history/index.ts";
+import { diagnoseByName, queueView } from "../../../src/history/index.ts";
+import { skipAt } from "../../../src/kernel/declarations/skips.ts";
 import { asId, asMillis } from "../../../src/kernel/ids.ts";
 import { createReadFilter } from "../../../src/state/read-filter.ts";
 import { Explainer } from "../../../src/state/scheduling/reports/explainer.ts";
@@ -129,6 +130,14 @@ test("a pod has its cluster's reason, with or without demand, and only its names
       ],
       deleted: [],
     });
+  publish({ skips: [skipAt(cluster.state.wall, "node-upgrade-failing", "a1")] });
+  const skipsFor = (namespace: string) =>
+    diagnoseByName(
+      createReadFilter(undefined, namespace)?.state(cluster.state) ?? cluster.state,
+      "kubernetes-dev",
+      String,
+    )[0]?.skips;
+  expect([skipsFor("shop")?.length, skipsFor("bank")]).toEqual([1, undefined]);
   publish({ minNodes: 0, addOns: [], store: null });
   expect(view("shop").rows).toMatchObject([{ position: 1, kind: "kubernetes", name: "default/web" }]);
   publish({ pendingPods: { listed: [{ name: 1 }], unlisted: 7 } });

@@ -162,7 +162,7 @@ function ReportSection({ report, of }: { readonly report: Report; readonly of: s
         </Link>
       </header>
       <p className="headline sentence">{headline(report)}</p>
-      {task?.kill && <p className="sentence">Cause of the kill: {task.kill.text}.</p>}
+      {task?.kill && <p className="sentence">Cause: {task.kill.text}.</p>}
       {task === null ? (
         <Details lines={report.preemption ?? []} />
       ) : (

@@ -54,6 +54,7 @@ export function withRecordedKill(state: ClusterState, report: WhyReport, inflate
   const { task } = report;
   if (task?.state !== "TASK_KILLED" || task.kill !== undefined) return report;
   const failure = readRecord(state, "marathon", `failure/${task.workload?.path}`, inflate);
-  if (failure?.taskId !== task.id) return report;
+  // The scheduler records the failure before the kill, so a record with a cause is from a status of the agent.
+  if (failure?.taskId !== task.id || failure.cause !== undefined) return report;
   return { ...report, task: { ...task, ...killView(killReason("health-check", failure.message)) } };
 }

@@ -75,6 +75,7 @@ test("a silent host makes a task unhealthy at once, and kills it only after the 
     expect(verdicts).toMatchObject(
       [false, false, true].map((shouldKill) => ({ kind: "unhealthy", shouldKill })),
     );
+    expect(verdicts.map((each) => "isSpared" in each)).toEqual([true, true, false]);
   }
 });
 
