@@ -21,7 +21,7 @@ export const FULL_ONLY: readonly string[] = [
   "test/system/{application,cloud,java,limits,load,network}/**",
   "test/system/agents/{draining,full-disk,hosted-runtime,kills,layers,misconfiguration,recovery,volumes}.test.ts",
   "test/system/backups/{damage-debian,lost-machine}.test.ts",
-  "test/system/cli/{addresses,operator-commands,shutdown,simulate,slow-servers,up-signals,workload-names}.test.ts",
+  "test/system/cli/{addresses,operator-commands,shutdown,simulate,simulate-fork,slow-servers,up-signals,workload-names}.test.ts",
   "test/system/containers/{cluster-network,firewall,networks,nft-versions,old-connections,pods,proxy,termination}.test.ts",
   "test/system/continuity/{all-events,new-cluster,repairs}.test.ts",
   "test/system/services/causes.test.ts",

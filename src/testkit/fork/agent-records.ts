@@ -33,7 +33,11 @@ import { isTerminal } from "../../state/statuses.ts";
 import type { AgentContents } from "../machines/agent-machine.ts";
 import { bareTask, commandTask, readStatus, startedAt, withPlaceholders } from "./recorded-messages.ts";
 
-type AgentRecords = Omit<AgentContents, "disk"> & { readonly changes: readonly Change[] };
+type AgentRecords = Omit<AgentContents, "disk"> & {
+  readonly changes: readonly Change[];
+  /** The ids of the tasks that run without their recorded definition. */
+  readonly refused: readonly string[];
+};
 
 /** The log says only that an image has a HEALTHCHECK. These are Docker's defaults. */
 const IMAGE_CHECK = {
@@ -53,8 +57,8 @@ export function agentRecords(state: ClusterState, agent: Agent, settings: Superv
   const isLive = (task: Task) =>
     !isTerminal(task.state) || frameworkOf(state, task.frameworkId).unreachableTasks.has(task.id);
   const live = tasks.filter(isLive);
-  for (const group of groupBy(live, (task) => task.group?.number ?? task).values())
-    launch(core, state, group);
+  const groups = groupBy(live, (task) => task.group?.number ?? task);
+  const refused = [...groups.values()].flatMap((group) => launch(core, state, group));
   for (const task of live) catchUp(core, state, task);
   for (const task of tasks) if (!isLive(task)) addEnded(core, state, task);
   const containers = live.flatMap((task) => {
@@ -65,7 +69,7 @@ export function agentRecords(state: ClusterState, agent: Agent, settings: Superv
   const networks = [...core.containers.values()].flatMap(({ phase, spec: { id, network } }) =>
     phase === "running" && network !== undefined && network.owner === undefined ? [{ id, network }] : [],
   );
-  return { changes: takeChanges(core), volumes: [...core.volumes.keys()], containers, networks };
+  return { changes: takeChanges(core), volumes: [...core.volumes.keys()], containers, networks, refused };
 }
 
 /** The monotonic clock stands still, so that no timer fires. */
@@ -88,10 +92,10 @@ function register(core: Core, state: ClusterState, agent: Agent): void {
       input(core, state.wall, { ...effect, kind: "volume-created", path: effect.location.path });
 }
 
-/** @param group one task, or the tasks of one task group */
-function launch(core: Core, state: ClusterState, group: readonly Task[]): void {
+/** @param group one task, or the tasks of one task group @returns the ids of those that the agent refuses */
+function launch(core: Core, state: ClusterState, group: readonly Task[]): readonly string[] {
   const [first] = group;
-  if (first === undefined) return;
+  if (first === undefined) return [];
   const framework = frameworkInfoOf(state, first);
   const executor = podOf(state, first);
   const tasks = group.map(commandTask);
@@ -100,10 +104,12 @@ function launch(core: Core, state: ClusterState, group: readonly Task[]): void {
       ? tasks.map((task) => ({ kind: "run", framework, task }) as const)
       : [{ kind: "run-group", framework, executor, tasks } as const];
   for (const frame of frames) receive(core, state, withScope(frame, state));
+  const refused: string[] = [];
   for (const task of group) {
     const record = findTask(core, task.frameworkId, task.id);
     // The task ran, although this agent refuses it: it may use a device of the real machine, for example.
     if (record?.containerId === null) {
+      refused.push(task.id);
       forgetTask(core, record);
       receive(core, state, { kind: "run", framework, task: { ...bareTask(task), resources: [] } });
     }
@@ -111,6 +117,7 @@ function launch(core: Core, state: ClusterState, group: readonly Task[]): void {
     if (container !== undefined && task.state !== "TASK_STAGING")
       start(core, container, startedAt(task), lastReport(task));
   }
+  return refused;
 }
 
 function start(core: Core, container: ContainerRecord, wallMs: number, status: TaskStatus | undefined): void {

@@ -9,5 +9,5 @@ export const REPLAY_RETRY_MS = 1_000;
 /** How much later than the end of a task's process the log may record it. */
 export const RUN_TIME_ERROR_MS_MAX = 2_000;
 
-/** How many frameworks or agents a note names. */
+/** How many frameworks, agents or tasks a note names. */
 export const NAMES_REPORTED_MAX = 10;

@@ -19,7 +19,7 @@ import { laterEvents, type Recording, wasUp } from "./recording.ts";
 
 export interface RecordedAgent extends Hardware {
   readonly name: string;
-  readonly contents: AgentContents;
+  readonly contents: AgentContents & { readonly refused: readonly string[] };
   /** From the moment of the fork. Undefined if the agent is down until the end of the log. */
   readonly startsAfterMs: number | undefined;
   /** Its containers are gone. */

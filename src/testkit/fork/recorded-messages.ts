@@ -4,7 +4,7 @@ import { resourcesToWire } from "../../api/convert/resources.ts";
 import { readTaskInfo } from "../../contract/codec/encoded.ts";
 import { decodeStatus } from "../../contract/codec/encoded-status.ts";
 import { mapSecrets } from "../../contract/redact-secrets.ts";
-import type { TaskInfo, TaskStatus as WireStatus } from "../../contract/types.ts";
+import type { CommandInfo, TaskInfo, TaskStatus as WireStatus } from "../../contract/types.ts";
 import type { Task, TaskStatus } from "../../state/model.ts";
 
 /** The value of every recorded secret. */
@@ -31,7 +31,19 @@ export function bareTask({ id, agentId, role, resources }: Launch): TaskInfo {
 export function commandTask(launch: Launch): TaskInfo {
   const { executor, ...info } = { ...bareTask(launch), ...decodeInfo(launch) };
   const container = info.container ?? executor?.container;
-  return withPlaceholders({ ...info, ...(container && { container }) });
+  return withPlaceholders({
+    ...info,
+    command: withoutIds(info.command ?? {}),
+    ...(container && { container }),
+  });
+}
+
+/** The simulation identifies containers by these variables, whose values a support bundle redacts. The agent sets them too. */
+function withoutIds(command: CommandInfo): CommandInfo {
+  const variables = command.environment?.variables?.filter(
+    ({ name }) => name !== "MESOS_TASK_ID" && name !== "MESOS_FRAMEWORK_ID",
+  );
+  return variables === undefined ? command : { ...command, environment: { variables } };
 }
 
 function decodeInfo({ wire, role }: Launch): TaskInfo | undefined {

@@ -24,7 +24,16 @@ export class ReplayScheduler {
     }));
     const info = { capabilities, ...(spec.principal !== null && { principal: spec.principal }) };
     const { name, user } = spec;
-    this.#framework = new Framework({ masters, platform, name, user, frameworkId: id, roles, info })
+    this.#framework = new Framework({
+      masters,
+      platform,
+      name,
+      user,
+      frameworkId: id,
+      roles,
+      suppressedRoles: roles,
+      info,
+    })
       .on("offers", (offers) => this.#onOffers(offers))
       .on("update", ({ state }) => {
         if (state === "TASK_ERROR" || state === "TASK_DROPPED") this.#missed += 1;

@@ -19,6 +19,7 @@ export function forkReport({ recording, agents, outside }: ForkFacts, missedLaun
   );
   const replayed = [...new Set(withTasks.map(({ spec }) => spec.name))];
   const down = agents.filter(({ startsAfterMs }) => startsAfterMs !== 0).map(({ name }) => name);
+  const refused = agents.flatMap(({ contents }) => contents.refused);
   const notes = [
     `forked from ${path} at ${description}`,
     `the log is known until ${knownUntil}; the requests and faults that it has after the fork are not repeated`,
@@ -27,6 +28,8 @@ export function forkReport({ recording, agents, outside }: ForkFacts, missedLaun
       `the tasks of ${listOf(replayed)} start and end as recorded; their schedulers do not run, so a lost task is not replaced`,
     missedLaunches > 0 &&
       `${missedLaunches} of their recorded launches did not fit into the simulated cluster`,
+    refused.length > 0 &&
+      `these tasks run without their checks, variables and volumes, because a simulated agent refuses their definitions: ${listOf(refused)}`,
     down.length > 0 && `these agents were down, and return only as recorded: ${listOf(down)}`,
   ].filter((note) => note !== false);
   return { source: path, index, time: new Date(state.wall).toISOString(), knownUntil, replayed, notes };

@@ -5,7 +5,7 @@ import { simulate } from "../../../src/testkit/index.ts";
 import { type Moment, momentsOf, runningIn, SHOP_LOG } from "../../forks/moments.ts";
 
 /** TEPUI_FORKS=1000 forks at every entry. */
-const FORKS = Number(process.env.TEPUI_FORKS ?? 12);
+const FORKS = Number(process.env.TEPUI_FORKS ?? 8);
 const OPTIONS = { masters: 1, shrinkFor: 0 };
 
 function spread(moments: readonly Moment[], count: number): readonly Moment[] {

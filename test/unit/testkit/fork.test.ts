@@ -5,6 +5,8 @@ import { Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, onTestFinished, test, vi } from "vitest";
+import { writeBundle } from "../../../src/host/bundle/write-bundle.ts";
+import { withLogSource } from "../../../src/host/log-source/open.ts";
 import { type Cluster, type SimulationOptions, simulate } from "../../../src/testkit/index.ts";
 import { SimNetwork } from "../../../src/testkit/virtual/sim-network.ts";
 import { momentsOf, runningIn, SHOP_LOG, whenRunning } from "../../forks/moments.ts";
@@ -91,6 +93,22 @@ test("a deployment in progress completes", async () => {
   });
 });
 
+test("a support bundle that starts in the middle of an update continues like the log", async () => {
+  const [file, at] = [join(directory, "bundle"), whenRunning(moments, "shop_web", 4).index];
+  const range = { first: at, last: moments.at(-1)?.index ?? 0 };
+  await withLogSource(SHOP_LOG, ({ dataDirectory }) => writeBundle({ dataDirectory, file, ...range }), {
+    isCached: false,
+  });
+  const { fork } = await simulate({ ...FORK, from: file, at }, async (cluster) => {
+    for (const [path, count] of Object.entries(SERVICES))
+      cluster.always(() => cluster.service(path).healthy >= count);
+    await cluster.run("40 seconds");
+    expect(containerIds(cluster)).toEqual(moments.at(-1)?.running.filter(isLasting).sort());
+    expect(cluster.job("batch/train").succeeded).toBe(1);
+  });
+  expect(fork?.notes.join()).not.toContain("refuses");
+});
+
 test("running job tasks end as recorded, and the gang that has a hold starts when it did", async () => {
   const at = new Date(whenRunning(moments, "encode", 3).wall + 10_000);
   await simulate({ ...FORK, at }, async (cluster) => {
@@ -140,6 +158,36 @@ test("a failure says what was replayed and where the log ends, and its own log c
   );
   await expect(failing).rejects.not.toThrow("different run");
   await simulate({ ...FORK, from: FORK.logDir }, (cluster) => expect(cluster.agents()).toHaveLength(3));
+});
+
+test("a machine that is down returns when it did, and an unhealthy task stays unhealthy", async () => {
+  const logDir = join(directory, "outage");
+  let [at, isHung] = [new Date(), false];
+  const tasks: SimulationOptions["tasks"] = ({ service, agent }) => ({
+    healthy: () => !(isHung && service === "/shop/web" && agent === "host-1"),
+  });
+  const outage = simulate({ ...FORK, logDir, tasks }, async (cluster) => {
+    const faults = [{ fault: "agent lost", on: "host-2", at: 0, for: "80s" }] as const;
+    await cluster.run("60s", { faults });
+    isHung = true;
+    await cluster.run("4s");
+    at = new Date();
+    await cluster.run("25s");
+    throw new Error("write the log");
+  });
+  await expect(outage).rejects.toThrow("write the log");
+  const { fork } = await simulate({ ...FORK, from: logDir, at }, async (cluster) => {
+    const webOnHost1 = () =>
+      cluster.containers({ agent: "host-1" }).filter(({ task }) => task.includes("web"));
+    const [hung] = webOnHost1();
+    await cluster.run("12s");
+    expect(cluster.tasks({ id: hung?.task ?? "" })).toMatchObject([{ state: "TASK_KILLED" }]);
+    expect(cluster.agents({ name: "host-2" })).toMatchObject([{ state: "unreachable" }]);
+    expect(cluster.containers({ agent: "host-2" })).toEqual([]);
+    await cluster.run("6s");
+    expect(cluster.agents({ name: "host-2" })).toMatchObject([{ state: "connected" }]);
+  });
+  expect(fork?.notes.at(-1)).toMatch(/were down.*host-2/);
 });
 
 test("the source is read once for all seeds, and is not changed", async () => {
