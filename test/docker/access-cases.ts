@@ -34,6 +34,10 @@ export function accessCases(current: () => DockerCluster): void {
     try {
       expect(await viewer.run("docker ps -a --format '{{.Names}}'")).toBe("private\n");
       expect(await viewer.run("docker inspect private")).not.toContain("hunter2");
+      await client.run("docker update --pids-limit 30 private");
+      expect(await viewer.run("tepui why private")).toMatch(
+        /Last change: shop.private container updated by shop:.*\n +PidsLimit: .*30/,
+      );
       for (const command of ["rm private", "logs private", "cp private:/etc/passwd .", "volume create"])
         expect(await viewer.shell(`docker ${command}`)).toMatchObject(denied("Permission denied"));
       for (const other of [outsider, root]) {

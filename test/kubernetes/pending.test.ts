@@ -49,6 +49,7 @@ test("a gated pod and one without its claim have reasons, and start no node", as
   await vi.waitFor(() => create(pod("gated", { schedulingGates: [{ name: "example.com/quota" }] })), POLL);
   await create(workload("DaemonSet", "logs", "800m"), pod("db", { volumes }));
   await expect.poll(() => why("db"), POLL).toMatch(/^default.db is waiting: its claim data does not exist/);
+  expect(await why("db")).toMatch(/Last change: \S*dev Kubernetes created by /);
   expect(await run("tepui queue")).toMatch(/default.gated +kubernetes .*scheduling gates.*example.com.quota/);
   expect(await run("tepui kubernetes show dev")).toContain("0 running, 2 waiting");
   expect(await run("kubectl get nodes -o name")).toBe("");
