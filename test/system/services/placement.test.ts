@@ -165,6 +165,6 @@ test("a service follows its load within the namespace's limits", async () => {
   expect(await timeline()).toMatch(/autoscaled from \d to 1/);
   const [last] = await tasksOf("busy");
   await shop.run("tepui service update busy --no-autoscaling");
-  await expect.poll(() => why("busy"), POLL).not.toContain("autoscaling");
+  await expect.poll(() => why("busy"), POLL).not.toMatch(/^ {2}autoscaling/m);
   expect(await tasksOf("busy")).toMatchObject([{ id: last?.id }]);
 });
