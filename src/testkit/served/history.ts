@@ -10,6 +10,7 @@ import {
 import { historyQueryHelpers } from "../../host/read-replica/query-helpers.ts";
 import { assert } from "../../kernel/assert.ts";
 import type { LogIndex } from "../../kernel/ids.ts";
+import type { ClusterState } from "../../state/model.ts";
 import { decodeSnapshot, encodeSnapshot } from "../../state/snapshot.ts";
 import { IDENTITY_COMPRESSOR } from "../virtual/identity-compressor.ts";
 import { SimDisk } from "../virtual/sim-disk.ts";
@@ -17,15 +18,20 @@ import { SimDisk } from "../virtual/sim-disk.ts";
 /** In real time. */
 const NOTIFY_MS = 250;
 
-/** Call it before the master starts, while its state has no uncommitted events. */
-export async function openHistory({
-  master,
-  clock,
-  random,
-}: Pick<ApiOptions, "master" | "clock" | "random">): Promise<HistoryService> {
-  const state = decodeSnapshot(encodeSnapshot(master.state()));
+/**
+ * Call it before the master starts, while its state has no uncommitted events.
+ * @param start the snapshot of a fork, which the master has not loaded yet
+ */
+export async function openHistory(
+  { master, clock, random }: Pick<ApiOptions, "master" | "clock" | "random">,
+  start: { readonly state: ClusterState; readonly index: number } = {
+    state: master.state(),
+    index: master.status().appliedIndex,
+  },
+): Promise<HistoryService> {
+  const state = decodeSnapshot(encodeSnapshot(start.state));
   assert(state.ok, "a snapshot that was just encoded can be decoded");
-  const follower = new LogFollower(state.value, master.status().appliedIndex).startCollecting();
+  const follower = new LogFollower(state.value, start.index).startCollecting();
   const cache = await SegmentCache.open(new SimDisk({ clock, random }).mount(), [IDENTITY_COMPRESSOR]);
   const reader = new HistoryReader(cache, [follower]);
   const tracker = new ChangeTracker(follower);

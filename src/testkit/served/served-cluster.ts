@@ -141,7 +141,7 @@ export class ServedCluster {
           ...deps,
           advertised,
           secrets: PLAINTEXT,
-          history: await openHistory(deps),
+          history: await openHistory(deps, this.#options.fork?.recording),
           memberApiAddress: address,
           ...(ui === undefined ? {} : { ui }),
         });

@@ -12,7 +12,7 @@ const SIZE = { cpus: 0.1, mem: 32 };
 const VOLUME = { containerPath: "data", mode: "RW", persistent: { size: 10 } };
 const DEFINITIONS = {
   apps: {
-    id: "/db",
+    id: "/data/db",
     ...SIZE,
     cmd: "sleep 9999",
     role: "data",
@@ -74,10 +74,11 @@ test.each([FORMAT_10_RELEASE, PREVIOUS_RELEASE])(
         headers: { "Content-Type": "application/json" },
         body: JSON.stringify(definition),
       };
-      await eventually(
-        kind,
-        async () => (await fetch(`http://${real.services?.api}/v2/${kind}`, request)).ok,
-      );
+      await eventually(kind, async () => {
+        const response = await fetch(`http://${real.services?.api}/v2/${kind}`, request);
+        if (!response.ok) throw new Error(await response.text());
+        return true;
+      });
     }
     await eventually("the tasks to run", async () => (await runningTasks(api)).length === 3);
     const [tasks, at] = [await runningTasks(api), new Date().toISOString()];
@@ -96,7 +97,7 @@ test.each([FORMAT_10_RELEASE, PREVIOUS_RELEASE])(
     const { master, run } = await serve("--from", join(real.dataDirectory, "m1"), "--at", at);
     expect(await run("service", "ls")).toMatch(/db.*pod/s);
     expect(await runningTasks(master)).toEqual(tasks);
-    await run("service", "restart", "db");
+    await run("service", "restart", "data/db");
     expect((await runningTasks(master)).filter((id) => !tasks.includes(id))).toHaveLength(1);
     // Clients and the masters' proxy take their addresses from this state.
     const state = JSON.stringify(await getJson(`http://${master}/state`));
