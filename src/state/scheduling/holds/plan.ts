@@ -135,23 +135,28 @@ export class Planner {
     const { cursor, occupancy } = this.#request;
     const known = new Set([...this.#held, ...cursor.agentIds]);
     const slots = [...known].flatMap((agentId) => this.#slotsOn(agentId));
+    // No slot after this time can be chosen.
+    const latest = slots.map(({ at }) => at).sort((a, b) => a - b)[this.#count - 1];
     const agentIds = [...occupancy.state.allocator.agents.keys()];
     const workEnd = this.work + PASS_WORK_MAX;
     let seen = 0;
     for (; seen < agentIds.length && this.work < workEnd; seen++) {
       const agentId = agentIds[(cursor.next + seen) % agentIds.length];
-      if (agentId !== undefined && !known.has(agentId)) pushAll(slots, this.#slotsOn(agentId));
+      if (agentId !== undefined && !known.has(agentId)) pushAll(slots, this.#slotsOn(agentId, latest));
     }
     cursor.next = seen < agentIds.length ? (cursor.next + seen) % agentIds.length : 0;
     return slots;
   }
 
-  #slotsOn(agentId: AgentId): readonly Slot[] {
+  #slotsOn(agentId: AgentId, latest?: number): readonly Slot[] {
     const { shares, occupancy, placement, demand, excluded } = this.#request;
     const agent = occupancy.state.allocator.agents.get(agentId);
     this.work += 1 / AGENTS_PER_WORK;
     if (agent === undefined || excluded.has(agentId)) return [];
     if (!placement.fitsInto(agent.total) || !placement.allows(agentId, agent)) return [];
+    this.work += occupancy.on(agentId).length;
+    let room = shares.ledger.room(agentId, agent.free);
+    if (latest !== undefined && !this.#mayFitBy(latest, room, occupancy.on(agentId))) return [];
     const seniors = this.#seniors.get(agentId) ?? [];
     const ends = inOrder([
       ...occupancy
@@ -159,10 +164,8 @@ export class Planner {
         .map((each) => ({ resources: each.resources, end: this.#endOf(each), isSenior: false })),
       ...seniors.map(({ hold, resources }) => ({ resources, end: this.#endOfHolder(hold), isSenior: true })),
     ]);
-    this.work += occupancy.on(agentId).length;
     const slots: Slot[] = [];
     const max = demand.onePerAgent ? 1 : this.#count;
-    let room = shares.ledger.room(agentId, agent.free);
     let taken = sum(seniors.map(({ resources }) => resources));
     const fill = (moment: Moment, blockers: number): void => {
       const open = placement.roomOn(agentId, room);
@@ -180,6 +183,18 @@ export class Planner {
       fill(moment, index + 1);
     }
     return slots;
+  }
+
+  /** A quick test of the scalars, which spares most agents the search for slots when a hold is renewed. */
+  #mayFitBy(time: number, room: Resources, occupants: readonly Occupant[]): boolean {
+    for (const { name, value } of this.#request.demand.resources) {
+      let missing = value.kind === "scalar" ? value.millis - scalarOf(room, name) : 0;
+      for (const each of occupants)
+        if (missing > 0 && (this.#endOf(each)?.at ?? Number.POSITIVE_INFINITY) <= time)
+          missing -= scalarOf(each.resources, name);
+      if (missing > 0) return false;
+    }
+    return true;
   }
 
   /** A role whose guarantee is satisfied now still replaces each task that ends, and passes the hold to do so. */

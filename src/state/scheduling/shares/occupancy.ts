@@ -1,7 +1,7 @@
 // What occupies each agent, and until when. One instance serves one decision.
 import { exclusiveOf, type Resources } from "../../../allocator/index.ts";
 import type { AgentId, Millis, RoleName } from "../../../kernel/ids.ts";
-import { groupBy } from "../../../kernel/lists.ts";
+import { groupBy, pushAll } from "../../../kernel/lists.ts";
 import { findExecutor } from "../../lookups.ts";
 import type { ClusterState, Framework, Task } from "../../model.ts";
 import { evictionOf } from "../demand/terms.ts";
@@ -46,7 +46,10 @@ export class Occupancy {
   }
 
   on(agentId: AgentId): readonly Occupant[] {
-    const occupants = this.#known.get(agentId) ?? [...this.#running(agentId), ...this.#starting(agentId)];
+    const known = this.#known.get(agentId);
+    if (known !== undefined) return known;
+    const occupants = this.#running(agentId);
+    if (this.#granted.has(agentId)) pushAll(occupants, this.#starting(agentId));
     this.#known.set(agentId, occupants);
     return occupants;
   }
@@ -61,17 +64,21 @@ export class Occupancy {
     };
   }
 
-  *#running(agentId: AgentId): Generator<Occupant> {
+  #running(agentId: AgentId): Occupant[] {
+    const occupants: Occupant[] = [];
     for (const [frameworkId, taskIds] of this.state.agents.get(agentId)?.tasks ?? []) {
       const framework = this.state.frameworks.get(frameworkId);
       if (framework === undefined) continue;
       this.work += taskIds.size;
-      const tasks = [...taskIds.keys()]
-        .flatMap((id) => framework.tasks.get(id) ?? [])
-        .filter((task) => task.holdsResources && !this.#victims.has(task));
-      for (const task of tasks) yield this.#ofTask(framework, task);
-      if (framework.executors.has(agentId)) yield* this.#executors(framework, agentId, tasks);
+      const tasks: Task[] = [];
+      for (const id of taskIds.keys()) {
+        const task = framework.tasks.get(id);
+        if (task?.holdsResources === true && !this.#victims.has(task)) tasks.push(task);
+      }
+      for (const task of tasks) occupants.push(this.#ofTask(framework, task));
+      if (framework.executors.has(agentId)) pushAll(occupants, this.#executors(framework, agentId, tasks));
     }
+    return occupants;
   }
 
   #ofTask(framework: Framework, task: Task): Occupant {

@@ -354,15 +354,29 @@ export class Search {
   #candidatesOn(agentId: AgentId): Candidate[] {
     const { ledger } = this.#shares;
     const candidates: Candidate[] = [];
+    const mayHaveAny = this.#mayHaveCandidatesOn(agentId);
     const source = { ledger, agentId, reasonAgainst: (task: Task) => this.#reasonAgainst(task) };
     for (const [frameworkId, taskIds] of this.#taskIdsFor(agentId)) {
       if (this.#options.hold === undefined && !this.#frameworks.has(frameworkId)) continue;
-      addCandidates(candidates, source, frameworkOf(ledger.state, frameworkId), taskIds.keys());
+      if (mayHaveAny)
+        addCandidates(candidates, source, frameworkOf(ledger.state, frameworkId), taskIds.keys());
       this.work += taskIds.size;
     }
     this.work += CANDIDATE_WORK * (1 + candidates.length);
     this.hasCandidates ||= candidates.length > 0;
     return this.#stuck.includes(agentId) ? candidates.filter(({ reason }) => reason !== null) : candidates;
+  }
+
+  /** Most demand may preempt only lower priorities of its own role, and most agents have none. */
+  #mayHaveCandidatesOn(agentId: AgentId): boolean {
+    const { isEntitled, debts, demand } = this.claimant;
+    if (isEntitled || debts.length > 0) return true;
+    const { hold, now } = this.#options;
+    for (const task of this.#shares.ledger.tasksOn(agentId)) {
+      if ((task.priority ?? 0) < demand.priority && task.role === demand.role) return true;
+      if (hold !== undefined && evictionOf(task, hold.id, now) !== null) return true;
+    }
+    return false;
   }
 
   /** The agent's tasks, and those on other agents whose end would free quota. */
