@@ -44,6 +44,7 @@ export const BENCHMARKS: readonly Benchmark[] = [
     runsOtherSources: true,
   },
   { name: "simulator", about: "the speed of simulations", seconds: 60, tables: ["simulator"] },
+  { name: "whatif", about: "tepui whatif on a day of 100 agents", seconds: 90, tables: ["whatif"] },
   {
     name: "fleet",
     about: "failover with 50,000 agents",

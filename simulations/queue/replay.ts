@@ -1,11 +1,7 @@
 // Runs the jobs of a trace as gangs of one-CPU tasks, with the real allocator, queue and jobs core, in virtual time.
 import { assert } from "../../src/kernel/assert.ts";
-import { seededRandom } from "../../src/kernel/random.ts";
 import { listQueue } from "../../src/state/scheduling/reports/listing.ts";
-import { addAgents } from "../worlds/queue/agent.ts";
-import { QuickCluster } from "../worlds/queue/cluster.ts";
-import { JOBS, workloadOfTask } from "../worlds/queue/cores.ts";
-import { QuickScheduler } from "../worlds/queue/scheduler.ts";
+import { QueueWorld, workloadOfTask } from "../worlds/queue/world.ts";
 import { type Outcome, outcomeOf, type TraceJob } from "./trace.ts";
 
 const HOUR_MS = 3_600_000;
@@ -30,7 +26,6 @@ export interface Replay extends Outcome {
 
 export async function replay(trace: readonly TraceJob[], options: ReplayOptions): Promise<Replay> {
   const { processors, cpusPerAgent, backfill, askEvery } = options;
-  const cluster = new QuickCluster({}, 24 * HOUR_MS);
   const jobs = new Map(trace.map((job, at) => [`j${at}`, job]));
   const behaviorOf = (taskId: string) => ({
     runMs: 1_000 * (jobs.get(workloadOfTask(taskId))?.runSeconds ?? 0),
@@ -38,16 +33,15 @@ export async function replay(trace: readonly TraceJob[], options: ReplayOptions)
   const sizes = Array.from({ length: Math.ceil(processors / cpusPerAgent) }, (_, at) =>
     Math.min(cpusPerAgent, processors - at * cpusPerAgent),
   );
-  addAgents(
-    cluster,
-    sizes.map((cpus, at) => ({ name: `a${at}`, cpus, behaviorOf })),
-  );
-  const { core } = new QuickScheduler(cluster, JOBS, {
+  const world = new QueueWorld({
+    policy: {},
+    idlePassMs: 24 * HOUR_MS,
     roles: ["*"],
-    random: seededRandom(1),
     latencyMs: 1,
-    repeatFactor: 10_000,
+    behaviorOf,
   });
+  const { cluster } = world;
+  for (const [at, cpus] of sizes.entries()) world.addAgent(`a${at}`, cpus);
   const [starts, ends, expected] = [
     new Map<string, number>(),
     new Map<TraceJob, number>(),
@@ -76,7 +70,7 @@ export async function replay(trace: readonly TraceJob[], options: ReplayOptions)
   };
   for (const [at, [id, { submitAt, processors: instances, limitSeconds }]] of [...jobs].entries()) {
     const run = { gang: true, instances, backfill, mem: 1_024, timeLimitSeconds: Math.ceil(limitSeconds) };
-    cluster.clock.after(1_000 * submitAt, () => core?.run(id, run));
+    cluster.clock.after(1_000 * submitAt, () => world.runJob(id, run));
     if (at % askEvery === 0) cluster.clock.after(1_000 * submitAt + ASK_AFTER_MS, () => ask(id));
   }
   const serialMs =

@@ -1,4 +1,4 @@
-// The time-travel debugger: replay, inspection, expressions, bisection and what-if simulation.
+// The time-travel debugger: replay, inspection, expressions, bisection and what-if reports.
 export { settingsText } from "../state/event-kinds/texts.ts";
 export { describeEvent } from "./describe.ts";
 export * from "./replay.ts";
@@ -30,6 +30,6 @@ export {
 } from "./session/tables.ts";
 export { toWallClockEvent } from "./wall-clock-event.ts";
 export type { OfferHolder } from "./whatif/offer-diff.ts";
-export { mean, type StatsRow } from "./whatif/stats.ts";
+export type { PolicyOverride, WhatifReport } from "./whatif/report.ts";
+export { mean, type StatsRow, type TaskStats, type WorkloadRow } from "./whatif/stats.ts";
 export { renderSharesSvg } from "./whatif/svg.ts";
-export { type PolicyOverride, type Progress, type WhatifReport, whatif } from "./whatif/whatif.ts";

@@ -50,7 +50,7 @@ import type { Inflate } from "./views/store-records.ts";
 import { type Decoders, withRecordedKill } from "./views/task-status/outcome.ts";
 import { workloadTasks } from "./views/task-status/workload-tasks.ts";
 import { type TaskStatusFormatter, taskDetail, taskList, taskStatusList } from "./views/tasks.ts";
-import { parseRolePolicies, whatifView } from "./views/whatif.ts";
+import { parseRolePolicies, type RunWhatif, whatifView } from "./views/whatif.ts";
 import { type AgentVerdictFormatter, whyBrief } from "./views/why-brief.ts";
 
 export interface HistoryRequest {
@@ -97,8 +97,7 @@ export interface HistoryDependencies extends TaskStatusFormatter {
   /** Formats a report as lines of text. */
   readonly formatWhy: (report: Readable<WhyReport>) => readonly string[];
   readonly formatAgentVerdict: AgentVerdictFormatter;
-  /** Yields to the event loop. */
-  readonly yieldToEventLoop: () => Promise<void>;
+  readonly runWhatif: RunWhatif;
 }
 
 const VIEWS: Readonly<
@@ -566,7 +565,7 @@ const WHATIF_MS = 3_600_000;
 async function whatifSince(
   historyReader: HistorySource,
   { from, weights, quotas, preemption }: HistoryRequest["query"],
-  { parseTime, yieldToEventLoop }: HistoryDependencies,
+  { parseTime, runWhatif }: HistoryDependencies,
 ): Promise<HistoryResponse> {
   const policy = parseRolePolicies(weights, quotas, preemption);
   if (!policy.ok) return { status: 400, value: policy.error };
@@ -575,7 +574,7 @@ async function whatifSince(
   const start = requestedStart.kind === "now" ? hourAgo(historyReader) : requestedStart;
   const part = await historyReader.slice(start, WHATIF_EVENTS_MAX);
   if (part === null) return beforeStart(historyReader);
-  const view = await whatifView(part, policy.value, yieldToEventLoop);
+  const view = await whatifView(part, policy.value, runWhatif);
   return view.ok ? { status: 200, value: view.value } : { status: 400, value: view.error };
 }
 

@@ -38,6 +38,9 @@ export const ROWS_PER_RESPONSE_MAX = 1_000;
 export const ROWS_PER_RESPONSE_DEFAULT = 100;
 /** A what-if request simulates at most this many of the newest events, which takes a few seconds. */
 export const WHATIF_EVENTS_MAX = 100_000;
+/** The time and the memory after which its thread is stopped. */
+export const WHATIF_MS_MAX = 60_000;
+export const WHATIF_HEAP_MB_MAX = 2_048;
 /** Further problems of one kind are only counted. */
 export const PROBLEMS_PER_KIND_MAX = 5;
 /** A deployment that takes longer is reported as stuck. Kubernetes' progress deadline has the same default. */

@@ -34,7 +34,7 @@ export const FULL_ONLY: readonly string[] = [
   "test/system/replication/{clock-jumps,mutants,network-faults,recover,replay,restore,restored-follower}.test.ts",
   "test/system/replication/{simulated-cluster,truncated-logs,wiped-initial-member}.test.ts",
   "test/system/runtimes/{agent-cgroups,container-options,image-config}.test.ts",
-  "test/system/scheduling/{gangs,offer-policy,placement,restarts,unused-grants}.test.ts",
+  "test/system/scheduling/{gangs,offer-policy,placement,restarts,unused-grants,whatif-fidelity}.test.ts",
   "test/system/security/{oidc-login,rotation,secured-cluster,setup}.test.ts",
   "test/system/services/{clients,config-files,data,diagnosis,http-routing,placement}.test.ts",
   "test/system/upgrades/{log-format,passwords,secrets,workloads}.test.ts",

@@ -35,7 +35,7 @@ export async function checkAdmission(context: GatedContext, request: PathRequest
   const denial = authorizeOwnFramework(context.gate, request.principal, framework);
   if (denial !== null) return denial;
   if (framework === undefined) return badRequest("Framework cannot be found");
-  const query = parseQuery(fields, framework);
+  const query = parseAdmissionQuery(fields, framework);
   if (typeof query === "string") return badRequest(query);
   const reason = authorizeTasks(context, request, framework, query);
   if (reason !== null) return forbidden(reason);
@@ -54,7 +54,10 @@ async function decide({ admission, clock }: GatedContext, query: Query): Promise
   return { status, reason, ...(choice.status !== "refused" && { agentId: choice.chosen.target.id }) };
 }
 
-function parseQuery(fields: Readonly<Record<string, unknown>>, framework: Framework): Query | string {
+export function parseAdmissionQuery(
+  fields: Readonly<Record<string, unknown>>,
+  framework: Framework,
+): Query | string {
   const { role, tasks: list, replaces = [], agentId, excludedAgentIds = [] } = fields;
   if (!isString(role) || !(agentId === undefined || isString(agentId)))
     return '"role" and "agentId" must be strings';

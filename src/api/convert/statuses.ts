@@ -6,12 +6,18 @@ import type { TaskStatus as WireStatus } from "../../contract/types.ts";
 import { assert } from "../../kernel/assert.ts";
 import type { TaskStatus } from "../../state/model.ts";
 
-export function statusToWire({ wire, data }: TaskStatus): WireStatus {
+export function statusToWire(status: TaskStatus): WireStatus {
+  const wire = tryStatusToWire(status);
+  assert(wire !== undefined, "a status that was validated on arrival can be decoded");
+  return wire;
+}
+
+/** For readers of logs. Returns undefined if the status cannot be decoded. */
+export function tryStatusToWire({ wire, data }: TaskStatus): WireStatus | undefined {
   const bytes = typeof wire === "string" ? Buffer.from(wire, "latin1") : wire;
   if (!(bytes instanceof Uint8Array)) return bytes as unknown as WireStatus;
   const decoded = decodeStatus({ bytes, data: data ?? null });
-  assert(decoded.ok, "a status that was validated on arrival can be decoded", { bytes: bytes.length });
-  return decoded.value;
+  return decoded.ok ? decoded.value : undefined;
 }
 
 /** @param previous the status that supplies the fields that a master cannot know */

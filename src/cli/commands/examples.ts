@@ -392,6 +392,14 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
       "tepui whatif --log /var/lib/tepui/master --weights web=3",
     ],
     ["Show what preemption would have done", "tepui whatif --log /var/lib/tepui/master --preemption"],
+    [
+      "Show the effect of two more machines like node3",
+      "tepui whatif --log /var/lib/tepui/master --add-agents node3=2",
+    ],
+    [
+      "Check that a new definition would have fit without a rack",
+      "tepui whatif --log /var/lib/tepui/master --apply shop.yaml --without rack=r2",
+    ],
   ],
   completion: [
     ["Enable completion in bash (add this line to ~/.bashrc)", "source <(tepui completion bash)"],

@@ -261,7 +261,7 @@ export const COMMAND_GROUPS: readonly CommandGroup[] = [
       },
       {
         name: "whatif",
-        summary: "replay the event log with different settings",
+        summary: "replay the event log with other settings, agents or files",
         load: async () => (await import("./explain/whatif.ts")).whatifCommand(),
       },
     ],

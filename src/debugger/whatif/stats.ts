@@ -1,16 +1,11 @@
-// Collects the statistics of a run, recorded or simulated, by role and by framework within a role: offers, task starts,
-// wait times and shares over time.
+// Collects the statistics of a run, recorded or simulated, by role, framework, service, job and namespace: offers, task
+// starts, wait times and shares over time.
 import { allocatedOf, type Resources, scalarOf, totals, withAncestors } from "../../allocator/index.ts";
 import { type AgentId, compareText, type FrameworkId, type RoleName } from "../../kernel/ids.ts";
 import type { ClusterState, Offer } from "../../state/model.ts";
 import { OFFERS_COMPARED_MAX, SAMPLES_COUNT } from "./limits.ts";
 
-export interface StatsRow {
-  readonly role: RoleName;
-  /** Null for the role's total. The share of a total includes the child roles. */
-  readonly frameworkId: FrameworkId | null;
-  readonly name: string | null;
-  readonly offers: number;
+export interface TaskStats {
   readonly started: number;
   /** Tasks that were still pending at the end. Their wait so far is included in the wait times. */
   readonly waiting: number;
@@ -21,6 +16,22 @@ export interface StatsRow {
   /** Null if no task was requested. */
   readonly meanWaitMs: number | null;
   readonly p99WaitMs: number | null;
+  /** Tasks that were stopped, or whose run failed, while they were pending. */
+  readonly withdrawn: number;
+}
+
+export interface WorkloadRow extends TaskStats {
+  readonly kind: "service" | "job" | "namespace";
+  /** The path of a service or a job, or the name of a namespace. */
+  readonly name: string;
+}
+
+export interface StatsRow extends TaskStats {
+  readonly role: RoleName;
+  /** Null for the role's total. The share of a total includes the child roles. */
+  readonly frameworkId: FrameworkId | null;
+  readonly name: string | null;
+  readonly offers: number;
   /** The unweighted dominant share of the resources that tasks use, from 0 to 1. Excludes outstanding offers. */
   readonly meanShare: number;
   /** The dominant share of outstanding offers. It is large for frameworks that hold on to offers. */
@@ -41,6 +52,9 @@ export interface OfferRecord {
 
 export interface RunStats {
   readonly rows: readonly StatsRow[];
+  /** The services and jobs that had a task to start, or lost one. */
+  readonly workloads: readonly WorkloadRow[];
+  readonly namespaces: readonly WorkloadRow[];
   /** The mean fraction of each of the cluster's resources that tasks use. */
   readonly utilization: Readonly<Record<string, number>>;
 }
@@ -51,29 +65,37 @@ export interface RunResult {
   readonly offers: readonly OfferRecord[];
 }
 
-interface Counts {
-  readonly role: RoleName;
-  readonly frameworkId: FrameworkId | null;
-  name: string | null;
-  offers: number;
+interface Tally {
+  withdrawn: number;
   started: number;
   waiting: number;
   preempted: number;
   lostCpuSeconds: number;
   readonly waits: number[];
+}
+
+interface Counts extends Tally {
+  readonly role: RoleName;
+  readonly frameworkId: FrameworkId | null;
+  name: string | null;
+  offers: number;
   readonly shares: number[];
   readonly offered: number[];
   /** The change in the number of pending tasks at each sample. */
   readonly waitingChanges: number[];
 }
 
-export interface FrameworkRole {
+export interface Owner {
+  readonly workload?: { readonly kind: "service" | "job"; readonly path: string } | undefined;
   readonly frameworkId: FrameworkId;
   readonly role: RoleName;
 }
 
 export class StatsCollector {
   readonly #counts: Map<string, Counts> = new Map();
+  /** Every top-level role is counted as a namespace, because it may become one. */
+  readonly #workloads: Map<string, Tally & Pick<WorkloadRow, "kind" | "name">> = new Map();
+  readonly #namespaces: Set<string> = new Set();
   readonly #offers: OfferRecord[] = [];
   /** The sum over all samples, by resource name. */
   readonly #utilization: Map<string, number> = new Map();
@@ -91,28 +113,22 @@ export class StatsCollector {
     for (const counts of this.#roleAndFrameworkCounts({ frameworkId, role })) counts.offers += 1;
   }
 
-  started(owner: FrameworkRole, requestedAt: number, at: number): void {
-    for (const counts of this.#roleAndFrameworkCounts(owner)) {
-      counts.started += 1;
-      this.#recordWait(counts, requestedAt, at);
-    }
+  started(owner: Owner, requestedAt: number, at: number): void {
+    this.#recordWait(owner, "started", requestedAt, Math.min(at, this.#until));
   }
 
   /** Counts a task that is still pending at the end of the run. */
-  stillWaiting(owner: FrameworkRole, requestedAt: number): void {
-    for (const counts of this.#roleAndFrameworkCounts(owner)) {
-      counts.waiting += 1;
-      this.#recordWait(counts, requestedAt, this.#until + 1);
-    }
+  stillWaiting(owner: Owner, requestedAt: number): void {
+    this.#recordWait(owner, "waiting", requestedAt, this.#until + 1);
   }
 
   /** Counts the wait of a task that its framework gave up on. */
-  withdrawn(owner: FrameworkRole, requestedAt: number, at: number): void {
-    for (const counts of this.#roleAndFrameworkCounts(owner)) this.#recordWait(counts, requestedAt, at);
+  withdrawn(owner: Owner, requestedAt: number, at: number): void {
+    this.#recordWait(owner, "withdrawn", requestedAt, at);
   }
 
-  preempted(owner: FrameworkRole, resources: Resources, ranMs: number): void {
-    for (const counts of this.#roleAndFrameworkCounts(owner)) {
+  preempted(owner: Owner, resources: Resources, ranMs: number): void {
+    for (const counts of this.#talliesOf(owner)) {
       counts.preempted += 1;
       counts.lostCpuSeconds += (scalarOf(resources, "cpus") * ranMs) / 1_000_000;
     }
@@ -129,7 +145,12 @@ export class StatsCollector {
     const utilization = Object.fromEntries(
       [...this.#utilization].map(([name, sum]) => [name, sum / SAMPLES_COUNT]),
     );
-    return { stats: { rows, utilization }, offers: this.#offers };
+    const all = [...this.#workloads]
+      .sort(([a], [b]) => compareText(a, b))
+      .map(([, tally]) => withWaits(tally));
+    const workloads = all.filter(({ kind }) => kind !== "namespace");
+    const namespaces = all.filter(({ kind, name }) => kind === "namespace" && this.#namespaces.has(name));
+    return { stats: { rows, workloads, namespaces, utilization }, offers: this.#offers };
   }
 
   #timeOf(sample: number): number {
@@ -142,15 +163,42 @@ export class StatsCollector {
     return Math.max(0, Math.ceil(((time - this.#from) * (SAMPLES_COUNT - 1)) / span));
   }
 
-  #recordWait({ waits, waitingChanges }: Counts, requestedAt: number, until: number): void {
-    waits.push(Math.min(until, this.#until) - requestedAt);
+  #recordWait(
+    owner: Owner,
+    outcome: "started" | "waiting" | "withdrawn",
+    since: number,
+    until: number,
+  ): void {
+    const requestedAt = Math.min(since, this.#until);
+    for (const tally of this.#talliesOf(owner)) {
+      tally[outcome] += 1;
+      tally.waits.push(Math.min(until, this.#until) - requestedAt);
+    }
     const [first, last] = [this.#sampleAt(requestedAt), this.#sampleAt(until)];
-    waitingChanges[first] = (waitingChanges[first] ?? 0) + 1;
-    waitingChanges[last] = (waitingChanges[last] ?? 0) - 1;
+    for (const { waitingChanges } of this.#roleAndFrameworkCounts(owner)) {
+      waitingChanges[first] = (waitingChanges[first] ?? 0) + 1;
+      waitingChanges[last] = (waitingChanges[last] ?? 0) - 1;
+    }
+  }
+
+  #talliesOf(owner: Owner): readonly Tally[] {
+    const { role, workload } = owner;
+    return [
+      ...this.#roleAndFrameworkCounts(owner),
+      this.#workloadTally("namespace", role.split("/")[0] ?? role),
+      ...(workload === undefined ? [] : [this.#workloadTally(workload.kind, workload.path)]),
+    ];
+  }
+
+  #workloadTally(kind: WorkloadRow["kind"], name: string): Tally {
+    const tally = this.#workloads.get(`${name} ${kind}`) ?? { kind, name, ...newTally() };
+    this.#workloads.set(`${name} ${kind}`, tally);
+    return tally;
   }
 
   #sample(state: ClusterState): void {
     const { allocator } = state;
+    for (const name of state.namespaces.keys()) this.#namespaces.add(name);
     const offered = offeredAmounts(state);
     const roles = new Set<RoleName>();
     for (const { frameworkId, role } of allocator.clients.values()) {
@@ -183,7 +231,7 @@ export class StatsCollector {
     return used;
   }
 
-  #roleAndFrameworkCounts({ role, frameworkId }: FrameworkRole): readonly Counts[] {
+  #roleAndFrameworkCounts({ role, frameworkId }: Owner): readonly Counts[] {
     return [this.#countsFor(role, null), this.#countsFor(role, frameworkId)];
   }
 
@@ -191,9 +239,8 @@ export class StatsCollector {
     const key = keyOf({ role, frameworkId });
     const existing = this.#counts.get(key);
     if (existing !== undefined) return existing;
-    const numbers = { name: null, offers: 0, started: 0, waiting: 0, preempted: 0, lostCpuSeconds: 0 };
-    const lists = { waits: [], shares: [], offered: [], waitingChanges: [] };
-    const counts = { role, frameworkId, ...numbers, ...lists };
+    const lists = { shares: [], offered: [], waitingChanges: [] };
+    const counts = { role, frameworkId, name: null, offers: 0, ...newTally(), ...lists };
     this.#counts.set(key, counts);
     return counts;
   }
@@ -240,15 +287,28 @@ function keyOf({
   readonly role: string;
   readonly frameworkId: string | null;
 }): string {
-  return JSON.stringify([role, frameworkId]);
+  // A role has no spaces.
+  return `${role} ${frameworkId ?? ""}`;
 }
 
 function compareCounts(a: Counts, b: Counts): number {
   return compareText(a.role, b.role) || compareText(a.frameworkId ?? "", b.frameworkId ?? "");
 }
 
-function toRow({ waits, shares, offered, waitingChanges, ...counts }: Counts): StatsRow {
+function newTally(): Tally {
+  return { started: 0, waiting: 0, withdrawn: 0, preempted: 0, lostCpuSeconds: 0, waits: [] };
+}
+
+function withWaits<Counted extends Tally>({ waits, ...counts }: Counted) {
   const sorted = waits.sort((a, b) => a - b);
+  return {
+    ...counts,
+    meanWaitMs: sorted.length === 0 ? null : mean(sorted),
+    p99WaitMs: sorted[Math.ceil(sorted.length * 0.99) - 1] ?? null,
+  };
+}
+
+function toRow({ shares, offered, waitingChanges, ...counts }: Counts): StatsRow {
   const filled = Array.from({ length: SAMPLES_COUNT }, (_, at) => shares[at] ?? 0);
   let waitingNow = 0;
   const waitingTasks = filled.map((_, at) => {
@@ -256,9 +316,7 @@ function toRow({ waits, shares, offered, waitingChanges, ...counts }: Counts): S
     return waitingNow;
   });
   return {
-    ...counts,
-    meanWaitMs: sorted.length === 0 ? null : mean(sorted),
-    p99WaitMs: sorted[Math.ceil(sorted.length * 0.99) - 1] ?? null,
+    ...withWaits(counts),
     meanShare: mean(filled),
     meanOffered: offered.reduce((sum, part) => sum + part, 0) / SAMPLES_COUNT,
     shares: filled,

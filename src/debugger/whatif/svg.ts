@@ -2,8 +2,8 @@
 // policy and the simulated other policy. The similarity of the first two shows how reliable the third is.
 
 import { maxOf } from "../../kernel/lists.ts";
+import type { WhatifReport } from "./report.ts";
 import type { RunStats, StatsRow } from "./stats.ts";
-import type { WhatifReport } from "./whatif.ts";
 
 const WIDTH = 1_240;
 const PANEL_HEIGHT = 250;
@@ -21,6 +21,8 @@ const TICKS_MAX = 8;
 /** The Okabe-Ito palette, which is safe for color blindness. Dashed lines are used when the colors repeat. */
 const COLORS = ["#0072b2", "#d55e00", "#009e73", "#cc79a7", "#e69f00", "#56b4e9"];
 
+type Plotted = Pick<WhatifReport, "from" | "until" | "recorded" | "baseline" | "other">;
+
 interface Plot {
   readonly left: number;
   readonly title: string;
@@ -33,7 +35,7 @@ interface Plot {
 /**
  * Plots the roles that have the largest shares or pending tasks in any run. All panels use the same colors and scales.
  */
-export function renderSharesSvg(report: WhatifReport): string {
+export function renderSharesSvg(report: Plotted): string {
   const runs: readonly (readonly [RunStats, string])[] = [
     [report.recorded, "actual history"],
     [report.baseline, "recorded policy, simulated"],
@@ -76,7 +78,7 @@ function selectRoles(runs: readonly RunStats[]): readonly string[] {
 }
 
 function panel(
-  { from, until }: WhatifReport,
+  { from, until }: Plotted,
   stats: RunStats,
   roles: readonly string[],
   title: string,

@@ -29,6 +29,10 @@ export function hasConfigs(json: string): boolean {
   return json.includes(CONFIGS_FIELD);
 }
 
+export function configKeysIn(json: string): readonly string[] {
+  return json.match(FILE_KEYS) ?? [];
+}
+
 /** The key of a store entry that holds the file in base64. */
 export function configKeyOf(file: Content): string {
   return KEY_PREFIX + createHash("sha256").update(bytesOf(file)).digest("hex");
@@ -93,7 +97,7 @@ export class ConfigStore {
   #inline(entry: StoreEntry, files: ReadonlyMap<string, string>): StoreEntry {
     if (entry.secret === true || !entry.value.includes('"contentKey":')) return entry;
     // The files of an unreadable entry must stay too, so the text is searched.
-    const keys = entry.value.match(FILE_KEYS) ?? [];
+    const keys = configKeysIn(entry.value);
     this.#references.set(entry.key, keys);
     // A record that an operator has corrected may have other white space.
     const hasFiles = hasConfigs(entry.value) || keys.some((key) => files.has(key));

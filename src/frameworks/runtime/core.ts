@@ -31,6 +31,11 @@ export interface RuntimePorts<Entry> {
   logFormat?(): number;
   /** Throws if `persist` would refuse the entry. */
   checkEntry?(entry: Entry): void;
+  /**
+   * Set by a simulation that loses calls only with their connection. The core then omits its periodic checks for lost calls
+   * and for steps of the wall clock, so that idle time costs nothing.
+   */
+  readonly isReliable?: true;
   /** For the step driver. Absent in unit tests. */
   readonly supervisor?: Supervisor;
 }

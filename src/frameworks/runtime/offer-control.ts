@@ -27,6 +27,8 @@ interface Role {
 const NEVER = Number.NEGATIVE_INFINITY;
 
 export class OfferControl {
+  /** If false, a REVIVE without an offer is never repeated. */
+  isPeriodic = true;
   readonly #options: OfferControlOptions;
   /** A role is never removed, because other work may need it soon. */
   readonly #roles = new Map<string, Role>();
@@ -145,7 +147,7 @@ export class OfferControl {
     const earliest = this.#revivedAt + intervalMsMin;
     if (phase === "suppressed") return resumesAtOnce ? NEVER : earliest;
     if (request === "always" || (request === "new-work" && phase === "offered")) return earliest;
-    return repeats ? Math.max(earliest, since + repeatMs) : Number.POSITIVE_INFINITY;
+    return repeats && this.isPeriodic ? Math.max(earliest, since + repeatMs) : Number.POSITIVE_INFINITY;
   }
 
   #markRevived(role: Role, nowMs: number): void {

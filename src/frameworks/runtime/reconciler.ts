@@ -5,6 +5,8 @@ import type { SchedulerAction, TaskRef } from "./core.ts";
 import { RECONCILE_ALL_INTERVAL_MS, RECONCILE_TASKS_MAX } from "./limits.ts";
 
 export class Reconciler {
+  /** If false, all tasks are reconciled only after a subscription. */
+  isPeriodic = true;
   readonly #retryMs: number;
   /** The tasks that wait for a status update, in the order of their deadlines. */
   readonly #unconfirmed = new Map<string, { readonly task: TaskRef; readonly at: number }>();
@@ -60,7 +62,7 @@ export class Reconciler {
     if (requested.length > 0) this.#requested = [];
     if (this.#reconcileAllAt === undefined) return [];
     if (nowMs < this.#reconcileAllAt) return explicitCalls([...requested, ...this.#overdue(nowMs)]);
-    this.#reconcileAllAt = nowMs + RECONCILE_ALL_INTERVAL_MS;
+    this.#reconcileAllAt = this.isPeriodic ? nowMs + RECONCILE_ALL_INTERVAL_MS : Number.POSITIVE_INFINITY;
     this.#unconfirmed.clear();
     this.#retryAt = Number.POSITIVE_INFINITY;
     const tasks = liveTasks();

@@ -2,13 +2,11 @@
 
 import { launchedTasks } from "../../contract/calls/accept.ts";
 import type { Offer, SchedulerEventFailure } from "../../contract/types.ts";
-import { assertNever } from "../../kernel/assert.ts";
 import { errorMessage } from "../../kernel/errors.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import { Framework, FrameworkError, type FrameworkOptions } from "../sdk/index.ts";
-import { killRestartField } from "../sdk/scheduler/restarts.ts";
-import { killPolicyWithGrace } from "../sdk/tasks/task-request.ts";
-import type { ExecutorInput, ExecutorRef, RunningCore, SchedulerAction, TaskRef } from "./core.ts";
+import { callOf } from "./calls.ts";
+import type { ExecutorInput, RunningCore, SchedulerAction } from "./core.ts";
 import { RequestError } from "./errors.ts";
 import { REFUSED_ACCEPT_SECONDS } from "./limits.ts";
 
@@ -148,35 +146,6 @@ export class Scheduler {
   #call(action: SchedulerAction): Promise<void> {
     const framework = this.#framework;
     switch (action.kind) {
-      case "accept": {
-        const accept = { offer_ids: toOfferIds(action), operations: action.operations, ...toFilters(action) };
-        return framework.call({ type: "ACCEPT", accept });
-      }
-      case "decline":
-        return framework.call({
-          type: "DECLINE",
-          decline: { offer_ids: toOfferIds(action), ...toFilters(action) },
-        });
-      case "accept-inverse-offers": {
-        const accept_inverse_offers = { inverse_offer_ids: toOfferIds(action) };
-        return framework.call({ type: "ACCEPT_INVERSE_OFFERS", accept_inverse_offers });
-      }
-      case "kill":
-        return framework.call({
-          type: "KILL",
-          kill: {
-            ...toTaskIds(action),
-            ...toKillPolicy(action),
-            ...action.reason,
-            ...killRestartField(action.restart, action.restartOn),
-          },
-        });
-      case "message":
-        return framework.call({ type: "MESSAGE", message: { ...toExecutorIds(action), data: action.data } });
-      case "shutdown":
-        return framework.call({ type: "SHUTDOWN", shutdown: toExecutorIds(action) });
-      case "reconcile":
-        return framework.call({ type: "RECONCILE", reconcile: { tasks: action.tasks.map(toTaskIds) } });
       case "roles":
         return framework.updatePreferences({ roles: action.roles });
       case "revive":
@@ -184,29 +153,9 @@ export class Scheduler {
       case "suppress":
         return framework.suppress(action.roles);
       default:
-        return assertNever(action);
+        return framework.call(callOf(action));
     }
   }
-}
-
-function toOfferIds({ offerIds }: { readonly offerIds: readonly string[] }) {
-  return offerIds.map((value) => ({ value }));
-}
-
-function toFilters({ refuseSeconds }: { readonly refuseSeconds: number }) {
-  return { filters: { refuse_seconds: refuseSeconds } };
-}
-
-function toTaskIds({ taskId, agentId }: TaskRef) {
-  return { task_id: { value: taskId }, ...(agentId === undefined ? {} : { agent_id: { value: agentId } }) };
-}
-
-function toKillPolicy({ graceSeconds }: { readonly graceSeconds?: number }) {
-  return graceSeconds === undefined ? {} : { kill_policy: killPolicyWithGrace(graceSeconds) };
-}
-
-function toExecutorIds({ executorId, agentId }: ExecutorRef) {
-  return { executor_id: { value: executorId }, agent_id: { value: agentId } };
 }
 
 function toExecutorInput({ agent_id, executor_id, status }: SchedulerEventFailure): ExecutorInput {

@@ -25,8 +25,7 @@ export class Admission {
    * @throws FrameworkError if the masters reject the request or no leader responds
    */
   async check(request: AdmissionRequest): Promise<AdmissionVerdict> {
-    const tasks = request.tasks.map((task): unknown => JSON.parse(encodeJson(messageTypes.TaskInfo, task)));
-    const body = JSON.stringify({ ...request, tasks });
+    const body = JSON.stringify(admissionFields(request));
     const post = { method: "POST", path: ADMISSION_PATH, body, mayBeMissing: true } as const;
     const { status, text } = await this.#client.requestText(post);
     if (status === 404) return { status: "passed", reason: "" };
@@ -38,4 +37,10 @@ export class Admission {
   close(): void {
     this.#client.close();
   }
+}
+
+/** The JSON object in the body of the request. */
+export function admissionFields(request: AdmissionRequest): Readonly<Record<string, unknown>> {
+  const tasks = request.tasks.map((task): unknown => JSON.parse(encodeJson(messageTypes.TaskInfo, task)));
+  return { ...request, tasks };
 }

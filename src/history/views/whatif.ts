@@ -1,7 +1,7 @@
 // The what-if view: simulates the most recent part of the log with other weights, quotas or preemption, and returns the series
 // that the web UI plots.
 import { parseMillis, WEIGHT_MILLIS_MAX } from "../../allocator/index.ts";
-import { type StatsRow, type WhatifReport, whatif } from "../../debugger/index.ts";
+import type { StatsRow, WhatifReport } from "../../debugger/index.ts";
 import { asId } from "../../kernel/ids.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
 import { splitList } from "../../kernel/split-list.ts";
@@ -18,18 +18,20 @@ export interface RolePolicies {
 /** The number of points per series, enough for a full-width chart. */
 const POINTS = 100;
 
-/** @param rest yields to the event loop */
+/** The simulation is not pure code, so the host provides it. An error is a message for the user. */
+export type RunWhatif = (
+  snapshot: LogSlice["snapshot"],
+  entries: LogSlice["entries"],
+  policies: RolePolicies,
+) => Promise<Result<WhatifReport, string>>;
+
 export async function whatifView(
   slice: LogSlice,
   policies: RolePolicies,
-  yieldToEventLoop: () => Promise<void>,
+  run: RunWhatif,
 ): Promise<Result<object, string>> {
-  const work = whatif(slice.snapshot, slice.entries, { plain: false, ...policies });
-  for (;;) {
-    const next = work.next();
-    if (next.done === true) return next.value.ok ? ok(toView(next.value.value)) : next.value;
-    await yieldToEventLoop();
-  }
+  const report = await run(slice.snapshot, slice.entries, policies);
+  return report.ok ? ok(toView(report.value)) : report;
 }
 
 function toView({ from, until, baseline, other }: WhatifReport): object {

@@ -1,5 +1,5 @@
 // The decoding and formatting functions that the host provides to history queries.
-import { setTimeout as pause } from "node:timers/promises";
+
 import { inflateValue } from "../../api/store/inflate.ts";
 import { decodeStatus } from "../../contract/codec/encoded-status.ts";
 import { taskNameMatcher } from "../../contract/codec/task-name.ts";
@@ -7,6 +7,7 @@ import type { HistoryDependencies } from "../../history/index.ts";
 import { encodedMessageBytes } from "../../kernel/encoded-message.ts";
 import { formatTaskStatuses } from "../format/task-statuses.ts";
 import { describeAgent, formatWhyReport } from "../format/why-report.ts";
+import { whatifInThread } from "./whatif-thread.ts";
 
 export const historyQueryHelpers: HistoryDependencies = {
   parseTime: Date.parse,
@@ -24,5 +25,5 @@ export const historyQueryHelpers: HistoryDependencies = {
     const status = decodeStatus({ bytes, data: null });
     return status.ok ? status.value : {};
   },
-  yieldToEventLoop: () => pause(0),
+  runWhatif: whatifInThread(),
 };

@@ -37,6 +37,11 @@ export class SearchSchedule {
     return wasBehind;
   }
 
+  /** The demands of the last pass. */
+  all(): Iterable<SearchProgress> {
+    return this.#current.values();
+  }
+
   /** Makes every demand due. */
   restart(): void {
     this.#current = new Map();

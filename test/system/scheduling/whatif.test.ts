@@ -1,5 +1,5 @@
 // Tests `tepui whatif` on a recorded log: tables, SVG chart, JSON and usage errors.
-import { mkdtemp, readFile, rm } from "node:fs/promises";
+import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -7,6 +7,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { tepui } from "../../support/tepui.ts";
 
 const LOG = fileURLToPath(new URL("../../histories/v3", import.meta.url));
+const QUEUE_LOG = fileURLToPath(new URL("../../unit/testkit/whatif/queue.tepui", import.meta.url));
 let dir: string;
 
 beforeAll(async () => {
@@ -34,6 +35,21 @@ test("replays a recorded log under plain DRF and prints tables, assumptions and 
   const report = JSON.parse(json.stdout) as { baseline: { rows: unknown[] }; from: number; until: number };
   expect(report.baseline.rows.length).toBeGreaterThan(0);
   expect(report.until).toBeGreaterThan(report.from);
+});
+
+test("replays an export with other agents and a file, and reports each service, job and namespace", async () => {
+  const file = join(dir, "web.yaml");
+  await writeFile(file, "id: /shop/web\ncmd: serve\ncpus: 0.1\nmem: 32\ninstances: 7\n");
+  const unknown = await tepui(["whatif", "--log", QUEUE_LOG, "--without", "elsewhere"]);
+  const [, hostname = ""] =
+    /no agent has the hostname "elsewhere".*known values: ([^,\s]+)/.exec(unknown.stderr) ?? [];
+  const agents = ["--without", hostname, "--add-agents", `${hostname}=12`];
+  const { stdout, stderr } = await tepui(["whatif", "--log", QUEUE_LOG, ...agents, "--apply", file]);
+  expect(stdout, stderr).toContain(`Removed agents: ${hostname}`);
+  expect(stdout).toMatch(/^service +\/shop\/web +4 → 7 /m);
+  expect(stdout).toMatch(/^job +\/lab\/unlimited +12 +0 +\d\d\.\d+ s → 0\./m);
+  expect(stdout).toMatch(/^namespace +lab /m);
+  expect(stdout).toMatch(/2[34] of 24 job runs start within 5 s/);
 });
 
 test("explains invalid arguments", async () => {

@@ -166,7 +166,7 @@ test("routes requests to views by path", async () => {
         formatTaskStatuses: () => ({}),
         formatAgentVerdict: () => "",
         inflate: (packed) => packed,
-        yieldToEventLoop: async () => undefined,
+        runWhatif: async () => ({ ok: false, error: "unused" }),
         parseTime: Date.parse,
       },
     );

@@ -4,34 +4,19 @@ import {
   type OfferHolder,
   type StatsRow,
   settingsText,
+  type TaskStats,
   type WhatifReport,
+  type WorkloadRow,
 } from "../../../debugger/index.ts";
 import type { RoleQuota } from "../../../state/events.ts";
 import { table } from "../../output/table.ts";
 import type { Line } from "../../output/terminal.ts";
-
-const ASSUMPTIONS = `Assumptions:
-- Demand consists of the tasks that were launched in the log and the waiting tasks that frameworks stated with REQUEST.
-- A task is pending from the time its framework stated it. If the framework states nothing, it is pending from the time the
-  framework subscribed, revived offers, or last declined an offer that would have fit it.
-- Tasks run as long as they did in the log, on any agent that their stated demand allows. Ports are always available.
-- A task that never ran takes as long as the last similar task that finished. Otherwise it runs until it is withdrawn.
-- A preempted task terminates one second after it is killed, and starts again from the beginning.
-- Nothing is held for the restart of a long-running task, so its replacement waits like a new task.
-- A framework responds to an offer after its usual delay, launches the first tasks that fit, and declines the rest with
-  the filter duration it used in the log. A real framework might have responded differently to different offers.`.split(
-  "\n",
-);
-
-const OLD_LOG_NOTICE = [
-  "This part of the log is older than format 9 and records no demand. Tasks that never ran are missing from the",
-  "simulation, and the instances of services are never preempted.",
-  "",
-];
+import { formatAccuracy, formatAssumptions, listNames } from "./whatif-assumptions.ts";
 
 /** The report warns if the simulated baseline's role shares differ from the recorded ones by at least this much. */
 const SHARE_ERROR_WARNING = 0.1;
 const OFFERS_LISTED_MAX = 5;
+const WORKLOADS_LISTED_MAX = 30;
 
 export function formatWhatifReport(report: WhatifReport): readonly Line[] {
   const { recorded, baseline, other } = report;
@@ -39,9 +24,12 @@ export function formatWhatifReport(report: WhatifReport): readonly Line[] {
   const from = new Date(report.from).toISOString();
   return [
     `Replayed ${seconds} s from ${from}. Alternative policy: ${formatPolicy(report.policy)}.`,
-    "Each column shows recorded policy → alternative policy (difference). Both are simulated. USED is the mean dominant",
+    ...formatChanges(report.changes),
+    "Each column shows no change → your change (difference). Both are simulated. USED is the mean dominant",
     "share used by tasks; OFFERED is the mean dominant share held in offers.",
     "",
+    ...workloadTable(baseline.workloads, other.workloads),
+    ...workloadTable(baseline.namespaces, other.namespaces),
     ...comparisonTable(baseline.rows, other.rows),
     "",
     ...formatUtilization(report),
@@ -49,13 +37,50 @@ export function formatWhatifReport(report: WhatifReport): readonly Line[] {
     "",
     ...formatOfferChanges(report),
     "",
-    "Accuracy of the simulation under the recorded policy (actual → simulated):",
+    "Accuracy of the simulation without a change (actual → simulated):",
     "",
     ...comparisonTable(recorded.rows.filter(isRoleRow), baseline.rows.filter(isRoleRow)),
     formatShareError(shareDistance(recorded.rows, baseline.rows)),
+    ...formatAccuracy(report),
     "",
-    ...(report.recordsDemand ? [] : OLD_LOG_NOTICE),
-    ...ASSUMPTIONS,
+    ...formatAssumptions(report),
+  ];
+}
+
+function formatChanges({ addedAgents, removedAgents, applied }: WhatifReport["changes"]): readonly string[] {
+  const lists = { "Added agents": addedAgents, "Removed agents": removedAgents, Applied: applied };
+  return Object.entries(lists).flatMap(([label, names]) =>
+    names.length === 0 ? [] : `${label}: ${listNames(names)}.`,
+  );
+}
+
+/** The largest changes of the mean wait come first. */
+function workloadTable(before: readonly WorkloadRow[], after: readonly WorkloadRow[]): readonly Line[] {
+  const byKey = (rows: readonly WorkloadRow[]) =>
+    new Map(rows.map((row) => [`${row.kind} ${row.name}`, row]));
+  const [old, next] = [byKey(before), byKey(after)];
+  const rows = [...new Map([...old, ...next])].map(([key, { kind, name }]) => {
+    const [a, b] = [old.get(key) ?? EMPTY_ROW, next.get(key) ?? EMPTY_ROW];
+    const lost = [
+      formatChange(a.preempted, b.preempted, COUNT),
+      formatChange(a.withdrawn, b.withdrawn, COUNT),
+    ];
+    return {
+      size: Math.abs((a.meanWaitMs ?? 0) - (b.meanWaitMs ?? 0)),
+      cells: [kind, name, ...waitCells(a, b), ...lost],
+    };
+  });
+  if (rows.length === 0) return [];
+  const listed = rows.sort((a, b) => b.size - a.size).slice(0, WORKLOADS_LISTED_MAX);
+  return [
+    ...table(
+      ["KIND", "NAME", "STARTED", "WAITING", "MEAN WAIT", "P99 WAIT", "PREEMPTED", "WITHDRAWN"],
+      listed.map(({ cells }) => cells),
+    ),
+    ...(rows.length > listed.length
+      ? [`${rows.length - listed.length} more are in the output of --json.`]
+      : []),
+    "",
   ];
 }
 
@@ -127,6 +152,7 @@ const EMPTY_ROW = {
   offers: 0,
   started: 0,
   waiting: 0,
+  withdrawn: 0,
   preempted: 0,
   lostCpuSeconds: 0,
   meanWaitMs: null,
@@ -150,12 +176,18 @@ const PERCENT: Unit = {
   text: (permille) => `${(permille / 10).toFixed(1)} %`,
 };
 
-function comparisonCells(a: StatsRow, b: RowValues): readonly string[] {
+function waitCells(a: TaskStats, b: TaskStats): readonly string[] {
   return [
     formatChange(a.started, b.started, COUNT),
     formatChange(a.waiting, b.waiting, COUNT),
     formatChange(a.meanWaitMs, b.meanWaitMs, SECONDS),
     formatChange(a.p99WaitMs, b.p99WaitMs, SECONDS),
+  ];
+}
+
+function comparisonCells(a: StatsRow, b: RowValues): readonly string[] {
+  return [
+    ...waitCells(a, b),
     formatChange(a.meanShare, b.meanShare, PERCENT),
     formatChange(a.meanOffered, b.meanOffered, PERCENT),
     formatChange(a.offers, b.offers, COUNT),

@@ -1,22 +1,18 @@
-// `tepui whatif`: replays a recorded log under a different allocation policy and reports the differences.
+// `tepui whatif`: replays a recorded log with another policy, other agents or other definitions, and reports the differences.
 import { writeFile } from "node:fs/promises";
-import { setImmediate } from "node:timers/promises";
 import { Command } from "commander";
 import { parseResources } from "../../../allocator/index.ts";
-import {
-  type PolicyOverride,
-  type Progress,
-  renderSharesSvg,
-  type WhatifReport,
-  whatif,
-} from "../../../debugger/index.ts";
+import { renderSharesSvg, type WhatifReport } from "../../../debugger/index.ts";
 import { parseInitialWeights } from "../../../host/config/initial-weights.ts";
+import { readApplication } from "../../../host/definitions/application.ts";
 import { EXIT } from "../../../host/exit-codes.ts";
 import { locateRange } from "../../../host/log-source/locate.ts";
 import { withLogSource } from "../../../host/log-source/open.ts";
 import { readLogRange } from "../../../host/log-tools/whatif.ts";
 import { asId } from "../../../kernel/ids.ts";
 import type { QuotaAmounts, RoleQuota } from "../../../state/events.ts";
+import { appliedFile } from "../../../testkit/whatif/replay/files.ts";
+import { type Question, whatif } from "../../../testkit/whatif/whatif.ts";
 import { type LogPosition, POSITION_FORMATS, parseLogPosition } from "../../flags/log-position.ts";
 import { logSetting } from "../../flags/log-source.ts";
 import { type Setting, withSettings } from "../../flags/settings.ts";
@@ -25,11 +21,16 @@ import { print, printJson, printNotice } from "../../output/terminal.ts";
 import { loadPolicyOverrides, type PolicyFlags, policySettings } from "./policy-flags.ts";
 import { formatWhatifReport } from "./whatif-report.ts";
 
+const append = (text: string, before: unknown) => [
+  ...(Array.isArray(before) ? (before as string[]) : []),
+  text,
+];
+
 const settings: readonly Setting[] = [
   logSetting,
   {
     flags: "--from <position>",
-    description: `apply the alternative policy after this log position: ${POSITION_FORMATS} (default: the start of the log)`,
+    description: `apply the change after this log position: ${POSITION_FORMATS} (default: the start of the log)`,
     parse: parseLogPosition,
   },
   {
@@ -48,7 +49,7 @@ const settings: readonly Setting[] = [
     description:
       'alternative quota, such as "eng=cpus:4;mem:1024/cpus:8"; "eng=/cpus:8" sets only limits and "eng=none" removes the quota; can be repeated',
     default: [],
-    parse: (text, before) => [...(Array.isArray(before) ? (before as string[]) : []), text],
+    parse: append,
   },
   {
     flags: "--policy <name>",
@@ -56,6 +57,26 @@ const settings: readonly Setting[] = [
       "base policy that the other flags modify: recorded, drf (equal weights and no quotas), or random (the recorded policy with random sorters)",
     choices: ["recorded", "drf", "random"],
     default: "recorded",
+  },
+  {
+    flags: "--add-agents <agent=count>",
+    description: "add machines like the agent with this hostname or id, such as node3=2; comma-separated",
+    separator: ",",
+    default: [],
+  },
+  {
+    flags: "--without <agents>",
+    description:
+      "remove agents by hostname, id, zone=NAME, region=NAME or an attribute such as rack=r2; comma-separated",
+    separator: ",",
+    default: [],
+  },
+  {
+    flags: "--apply <file>",
+    description:
+      "use the services or jobs in this file instead of their recorded definitions; can be repeated",
+    default: [],
+    parse: append,
   },
   ...policySettings,
   { flags: "--svg <file>", description: "write a plot of the roles' shares over time to this file" },
@@ -69,13 +90,16 @@ interface WhatifFlags extends PolicyFlags {
   readonly weights: readonly string[];
   readonly quota: readonly string[];
   readonly policy: "recorded" | "drf" | "random";
+  readonly addAgents: readonly string[];
+  readonly without: readonly string[];
+  readonly apply: readonly string[];
   readonly svg?: string;
   readonly json?: boolean;
 }
 
 export function whatifCommand(): Command {
   const command = new Command("whatif").description(
-    "replay a recorded log with different weights, quotas or allocation settings, and show the differences",
+    "replay a recorded log with different agents, definitions, weights, quotas or settings, and show the differences",
   );
   return withSettings(command, settings).action(run);
 }
@@ -84,7 +108,7 @@ async function run(flags: WhatifFlags): Promise<void> {
   const { log, from } = flags;
   if (log === undefined)
     throw new Error("--log is required: specify a master's data directory or an exported log");
-  const policy = await toAlternativePolicy(flags);
+  const question = await toQuestion(flags);
   const bar = createProgressBar(process.stderr);
   const stop = (): void => {
     bar.end();
@@ -92,7 +116,7 @@ async function run(flags: WhatifFlags): Promise<void> {
     process.exit(EXIT.interrupted);
   };
   process.once("SIGINT", stop);
-  const report = await compare(log, from, flags.to, policy, bar);
+  const report = await compare(log, from, flags.to, question, bar);
   process.off("SIGINT", stop);
   if (flags.svg !== undefined) await writeFile(flags.svg, renderSharesSvg(report));
   if (flags.json === true) printJson(report);
@@ -103,7 +127,7 @@ async function compare(
   log: string,
   from: LogPosition | undefined,
   to: LogPosition | undefined,
-  policy: PolicyOverride,
+  question: Question,
   bar: ProgressBar,
 ): Promise<WhatifReport> {
   try {
@@ -114,43 +138,42 @@ async function compare(
         throw new Error(`--to (entry ${last}) must be later than --from (entry ${after})`);
       return await readLogRange(source.dataDirectory, after, last);
     });
-    const work = whatif(snapshot, entries, policy);
-    for (;;) {
-      const next = work.next();
-      if (next.done !== true) {
-        showProgress(bar, next.value);
-        await setImmediate();
-        continue;
-      }
-      if (!next.value.ok) throw new Error(next.value.error);
-      return next.value.value;
-    }
+    const report = await whatif(snapshot, entries, question, (percent, stage) => {
+      if (process.stderr.isTTY) bar.update(percent, 100, stage);
+    });
+    if (!report.ok) throw new Error(report.error);
+    return report.value;
   } finally {
     bar.end();
   }
 }
 
-const STAGES = ["recording", "recorded policy", "other policy"] as const;
-
-function showProgress(bar: ProgressBar, { stage, done, total }: Progress): void {
-  const percent = Math.floor((100 * done) / total);
-  if (process.stderr.isTTY)
-    bar.update(STAGES.indexOf(stage) * 100 + percent, 300, `% of three runs: ${stage}`);
-}
-
-async function toAlternativePolicy(flags: WhatifFlags): Promise<PolicyOverride> {
-  const { policy, weights, quota } = flags;
+async function toQuestion(flags: WhatifFlags): Promise<Question> {
+  const { policy, weights, quota, addAgents, without, apply } = flags;
   const settings = { ...SORTERS[policy], ...(await loadPolicyOverrides(flags)) };
-  if (policy === "recorded" && weights.length + quota.length + Object.keys(settings).length === 0)
+  if (
+    policy === "recorded" &&
+    [weights, quota, addAgents, without, apply, Object.keys(settings)].flat().length === 0
+  )
     throw new Error(
-      "specify an alternative policy with --policy, --weights, --quota or one of the master's allocation flags",
+      "specify an alternative policy with --policy, --weights, --quota or one of the master's allocation flags, or another change with --add-agents, --without or --apply",
     );
   return {
     plain: policy === "drf",
     settings,
     weights: parseInitialWeights(weights),
     quotas: quota.map(parseQuota),
+    addAgents: addAgents.map(parseAddedAgents),
+    without,
+    files: await Promise.all(apply.map(async (file) => appliedFile(file, await readApplication(file)))),
   };
+}
+
+function parseAddedAgents(text: string): { like: string; count: number } {
+  const [, like, count = "1"] = /^\s*([^=\s]+)\s*(?:=\s*([1-9]\d*)\s*)?$/.exec(text) ?? [];
+  if (like === undefined)
+    throw new Error(`--add-agents "${text}" is not of the form agent=count, such as node3=2`);
+  return { like, count: Number(count) };
 }
 
 const SORTERS = {

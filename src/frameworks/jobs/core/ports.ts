@@ -19,6 +19,8 @@ import type { JobsStoreEntry } from "./store-entries.ts";
 export interface JobsPorts extends RuntimePorts<JobsStoreEntry> {
   readonly calendar: Calendar;
   readonly place: PlaceTask;
+  /** A replay gives a new run the id that it had in the log, because ids order the runs of one millisecond. */
+  recordedRunId?(jobId: string, cause: Run["cause"]): string | undefined;
 }
 
 export interface Calendar {

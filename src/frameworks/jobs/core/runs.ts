@@ -33,7 +33,7 @@ export function createRun(step: Step, { definition, progress }: Job, request: Ru
   const createdBy = (request.cause.kind === "request" ? step.user : undefined) ?? progress.createdBy;
   const run: Run = withSkew(
     {
-      id: newRunId(step),
+      id: step.ports.recordedRunId?.(definition.id, request.cause) ?? newRunId(step),
       ...next,
       createdAt: wallMs,
       ...(createdBy === undefined ? {} : { createdBy }),

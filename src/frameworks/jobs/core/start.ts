@@ -23,9 +23,11 @@ import { transactionsOf } from "./transactions.ts";
 
 /** @param entries the whole store, in any order */
 export function startJobs(ports: JobsPorts, entries: Iterable<JobsStoreEntry>): RunningJobs {
-  const { clock } = ports;
+  const { clock, isReliable = false } = ports;
   const state = restoreJobsState(entries, clock.now().nowMs, ports);
   const { offerControl, reconciler } = state;
+  const sleepMsMax = isReliable ? Number.POSITIVE_INFINITY : SLEEP_MS_MAX;
+  for (const each of [offerControl, reconciler]) each.isPeriodic = !isReliable;
   /** Starts at infinity, so that the first step checks for checkpoints left in the future by a wrong clock. */
   let lastMs = Number.POSITIVE_INFINITY;
   const room = new StoreRoom(ports.supervisor);
@@ -49,7 +51,7 @@ export function startJobs(ports: JobsPorts, entries: Iterable<JobsStoreEntry>): 
       },
       wakeInMs: (now) => {
         const dueAt = Math.min(offerControl.dueAt, reconciler.dueAt);
-        return Math.min(nextAlarms(state, now).inMs, dueAt - now.nowMs, SLEEP_MS_MAX);
+        return Math.min(nextAlarms(state, now).inMs, dueAt - now.nowMs, sleepMsMax);
       },
       check: () => checkInvariants(state),
       perform(actions) {

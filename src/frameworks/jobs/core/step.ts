@@ -16,7 +16,7 @@ import type { StoreRoom } from "./store-room.ts";
 
 export interface Step extends Now {
   readonly state: JobsState;
-  readonly ports: Pick<JobsPorts, "calendar" | "place" | "random">;
+  readonly ports: Pick<JobsPorts, "calendar" | "place" | "random" | "recordedRunId">;
   readonly guard: Guard;
   /** The principal whose request the step executes. */
   readonly user?: string | undefined;

@@ -31,6 +31,7 @@ import type { Demand, DisruptionBudgets, PreemptionNotice } from "./demand.ts";
 import { DemandReporter } from "./demand-reporter.ts";
 import { HeldOffers } from "./held-offers.ts";
 import { readFrameworkId, writeFrameworkId } from "./id-file.ts";
+import { splitInverseOffers } from "./inverse-offers.ts";
 import { type OfferPreferences, toOfferConstraints, toOfferFilters } from "./offer-preferences.ts";
 import { killRestartField } from "./restarts.ts";
 import { type SubscribeParams, Subscription } from "./subscription.ts";
@@ -469,13 +470,9 @@ export class Framework {
 
   /** Handlers of `inverseOffers` vacate the agent, so they must not receive preemptions. */
   private async onInverseOffers(offers: readonly InverseOffer[]): Promise<void> {
-    const maintenance = offers.filter(({ preempted_task_ids = [] }) => preempted_task_ids.length === 0);
+    const { maintenance, notices } = splitInverseOffers(offers);
     if (maintenance.length > 0) await this.emit("inverseOffers", maintenance);
-    for (const { id, unavailability, preempted_task_ids = [] } of offers) {
-      const taskIds = preempted_task_ids.map(({ value }) => value);
-      const killAtMs = Number(unavailability.start.nanoseconds / 1_000_000n);
-      if (taskIds.length > 0) await this.emit("preemption", { inverseOfferId: id.value, taskIds, killAtMs });
-    }
+    for (const notice of notices) await this.emit("preemption", notice);
   }
 
   private async onUpdate(status: TaskStatus): Promise<void> {

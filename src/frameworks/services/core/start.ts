@@ -75,6 +75,7 @@ class CoreServices implements RunningServices {
     this.checkReplacement = ports.checkReplacement;
     this.core = Object.assign(core, ports.clock.now(), { restore: ports.restore });
     core.namespaces = ports.namespaces ?? core.namespaces;
+    for (const each of [core.offerControl, core.reconciler]) each.isPeriodic = ports.isReliable !== true;
     core.servicePorts.reserve(ports.reservedPorts ?? []);
     load(core, adjustToRestore(core, entries));
     this.driver = new StepDriver<Core, Input, StateEntry, Action>(

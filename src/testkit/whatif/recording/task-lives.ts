@@ -1,5 +1,5 @@
 // What a log says about each task: when it ran, when it was healthy, and how it ended. All times are cluster times.
-import { statusToWire } from "../../../api/convert/statuses.ts";
+import { tryStatusToWire } from "../../../api/convert/statuses.ts";
 import type { TaskStatus as WireStatus } from "../../../contract/types.ts";
 import { isAtNamespaceLimit } from "../../../kernel/declarations/launch-failure.ts";
 import type { Millis } from "../../../kernel/ids.ts";
@@ -40,7 +40,7 @@ export function taskLives(entries: Iterable<Entry>): ReadonlyMap<string, TaskLif
   return lives;
 }
 
-export function lifeOf(
+function lifeOf(
   lives: Map<string, TaskLife>,
   task: { readonly frameworkId: string; readonly taskId: string },
 ): TaskLife {
@@ -68,11 +68,11 @@ function readStatus(life: TaskLife, status: TaskStatus, latestState: TaskStateNa
   if (life.end !== undefined && life.end.state !== latestState) return;
   if (status.state === "TASK_RUNNING") {
     life.runningAt ??= life.end?.at ?? at;
-    addHealth(life.health, statusToWire(status).healthy, at);
+    addHealth(life.health, tryStatusToWire(status)?.healthy, at);
   }
   if (!isTerminal(latestState)) return;
-  const wire: Partial<WireStatus> = status.state === latestState ? statusToWire(status) : {};
-  const { reason, message, labels, healthy } = wire;
+  const wire = status.state === latestState ? tryStatusToWire(status) : undefined;
+  const { reason, message, labels, healthy } = wire ?? {};
   const end = {
     state: latestState,
     ...(reason && { reason }),

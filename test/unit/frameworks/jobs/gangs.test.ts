@@ -140,7 +140,7 @@ test("a retry gives all ranks their retries back, also those that had succeeded"
   await lab.run(30);
   const { run } = lab.runOf("train") ?? expect.unreachable();
   expect(run.end?.outcome).toBe("failed");
-  void lab.jobs.core?.jobs.retry(run, { work: run.work, all: false });
+  void lab.jobs.api?.retry(run, { work: run.work, all: false });
   await lab.run(30);
   expect([lab.starts("train").length, lab.runOf("train")?.run.end?.outcome]).toEqual([8, "succeeded"]);
 });

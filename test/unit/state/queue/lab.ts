@@ -1,16 +1,15 @@
 // A quick cluster with the real jobs and services cores, which records what starts and what is killed. Times are seconds.
-import { addAgents, type TaskBehavior } from "../../../../simulations/worlds/queue/agent.ts";
-import { QuickCluster } from "../../../../simulations/worlds/queue/cluster.ts";
-import { JOBS, SERVICES, workloadOfTask } from "../../../../simulations/worlds/queue/cores.ts";
-import { QuickScheduler } from "../../../../simulations/worlds/queue/scheduler.ts";
-import { seededRandom } from "../../../../src/kernel/random.ts";
+import { QueueWorld, workloadOfTask } from "../../../../simulations/worlds/queue/world.ts";
 import { checkInvariants } from "../../../../src/state/check-invariants.ts";
 import type { Event } from "../../../../src/state/events.ts";
 import { listQueue, type QueueEntry } from "../../../../src/state/scheduling/reports/listing.ts";
+import type { QuickBehavior } from "../../../../src/testkit/quick/agent.ts";
 import { roleCommands } from "../../../../src/testkit/roles.ts";
 import type { RoleSpec } from "../../../../src/testkit/types.ts";
 
 export const FOREVER = Number.POSITIVE_INFINITY;
+
+type TaskBehavior = QuickBehavior & { readonly fails?: boolean };
 
 interface LabOptions {
   /** The CPUs of each agent. Agents are in the racks r0 and r1 by turns. */
@@ -18,32 +17,36 @@ interface LabOptions {
   readonly preemption?: boolean;
   readonly roles?: Readonly<Record<string, RoleSpec>>;
   readonly latencyMs?: number;
+  readonly hasStores?: boolean;
 }
 
-export class Lab {
-  readonly cluster: QuickCluster;
+export class Lab extends QueueWorld {
   readonly agents;
-  readonly jobs;
-  readonly services;
   readonly events: Event[] = [];
   readonly launches: { readonly name: string; readonly at: number; readonly agentId: string }[] = [];
   /** The job or service of each task that the master has killed for other work, with the reason. */
   readonly victims: string[] = [];
-  readonly #behaviors = new Map<string, (taskId: string) => TaskBehavior>();
+  /** By job or service. */
+  readonly behaviors: Map<string, (taskId: string) => TaskBehavior>;
 
-  constructor({ cpus, preemption = false, roles = {}, latencyMs = 5 }: LabOptions) {
-    const cluster = new QuickCluster({ preemption }, 500);
-    const behaviorOf = (taskId: string) =>
-      this.#behaviors.get(workloadOfTask(taskId))?.(taskId) ?? { runMs: FOREVER };
-    const options = { roles: ["a", "b", "c"], random: seededRandom(1), latencyMs };
-    this.cluster = cluster;
-    this.agents = addAgents(
-      cluster,
-      cpus.map((each, at) => ({ name: `a${at}`, cpus: each, rack: `r${at % 2}`, behaviorOf })),
-    );
+  constructor({ cpus, preemption = false, roles = {}, latencyMs = 5, hasStores = false }: LabOptions) {
+    const behaviors: Lab["behaviors"] = new Map();
+    const behaviorOf = (taskId: string): QuickBehavior => {
+      const behavior = behaviors.get(workloadOfTask(taskId))?.(taskId) ?? { runMs: FOREVER };
+      return behavior.fails === true ? { ...behavior, end: { state: "TASK_FAILED" } } : behavior;
+    };
+    super({
+      policy: { preemption },
+      idlePassMs: 500,
+      roles: ["a", "b", "c"],
+      latencyMs,
+      behaviorOf,
+      hasStores,
+    });
+    const { cluster } = this;
+    this.behaviors = behaviors;
+    this.agents = cpus.map((each, at) => this.addAgent(`a${at}`, each, `r${at % 2}`));
     for (const command of roleCommands(roles)) cluster.submit(command);
-    this.jobs = new QuickScheduler(cluster, JOBS, options);
-    this.services = new QuickScheduler(cluster, SERVICES, options);
     cluster.listeners.push({
       onEvent: (event, state) => {
         this.events.push(event);
@@ -68,8 +71,8 @@ export class Lab {
     run: object = {},
     behavior: (taskId: string) => Partial<TaskBehavior> = () => ({}),
   ): Promise<void> {
-    this.#behaviors.set(id, (taskId) => ({ runMs: seconds * 1_000, ...behavior(taskId) }));
-    this.jobs.core?.run(id, { role: "a", ...run });
+    this.behaviors.set(id, (taskId) => ({ runMs: seconds * 1_000, ...behavior(taskId) }));
+    this.runJob(id, { role: "a", ...run });
     await this.run(1);
   }
 
@@ -80,8 +83,8 @@ export class Lab {
   }
 
   async service(id: string, app: object, stopSeconds = 0): Promise<void> {
-    this.#behaviors.set(id, () => ({ runMs: FOREVER, stopMs: stopSeconds * 1_000 }));
-    this.services.core?.put(id, { role: "a", ...app });
+    this.behaviors.set(id, () => ({ runMs: FOREVER, stopMs: stopSeconds * 1_000 }));
+    this.putService(id, { role: "a", ...app });
     await this.run(1);
   }
 
@@ -104,6 +107,6 @@ export class Lab {
   }
 
   runOf(jobId: string) {
-    return [...(this.jobs.core?.jobs.state().runs.values() ?? [])].find(({ run }) => run.jobId === jobId);
+    return [...(this.jobs.api?.state().runs.values() ?? [])].find(({ run }) => run.jobId === jobId);
   }
 }

@@ -1,6 +1,5 @@
 // A service keeps its resources and its quota while a job array with one-hour tasks waits for them.
-import { describe, expect, onTestFinished, test, vi } from "vitest";
-import { ADMISSION } from "../../../../simulations/worlds/queue/cores.ts";
+import { describe, expect, test } from "vitest";
 import { RESTART_HOLD_MS } from "../../../../src/state/scheduling/restarts/limits.ts";
 import { Lab } from "./lab.ts";
 
@@ -130,10 +129,6 @@ test("an instance takes its quota to another agent when its own is gone", async 
 test.each([{}, { a: { limits: { cpus: 5 } } }])(
   "a stop-first update keeps the room on its new agent while the instance stops (quotas: %j)",
   async (roles) => {
-    const check = vi
-      .spyOn(ADMISSION, "check")
-      .mockResolvedValue({ status: "passed", reason: "", agentId: "a1" });
-    onTestFinished(() => check.mockRestore());
     const lab = new Lab({ preemption: true, cpus: [4, 4], roles });
     await lab.service("/a/db", { ...DB, constraints: [["hostname", "IS", "a0"]] }, 4);
     await lab.run(100);

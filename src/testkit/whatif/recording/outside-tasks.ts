@@ -1,9 +1,11 @@
-// Extracts a workload from a log, independent of the offers that were made: each framework's tasks with their request
-// times and durations, its responses to offers, and the lifecycle events of frameworks and agents.
+// Finds the tasks that outside frameworks wanted, with their request times, demand and durations.
 // A task is requested when its framework first states demand for it. Without stated demand, the estimate is the latest
 // of: the start of the recording, the framework joining the role, its last REVIVE after a suppression, and its last
 // decline of an offer that the task would have fit. A preempted task and its relaunch count as one task.
-import { contains, formatResources, type Resources, sum } from "../../allocator/index.ts";
+import { contains, formatResources, type Resources, sum } from "../../../allocator/index.ts";
+import { DEMAND_LABEL } from "../../../contract/queue-labels.ts";
+import type { StatsCollector } from "../../../debugger/whatif/stats.ts";
+import { readTaskLabel } from "../../../kernel/declarations/task-labels.ts";
 import {
   asId,
   asMillis,
@@ -11,31 +13,26 @@ import {
   type Millis,
   type RoleName,
   type TaskId,
-} from "../../kernel/ids.ts";
-import type { Entry } from "../../state/codec.ts";
-import type { Event, EventOf, TaskLaunched } from "../../state/events.ts";
-import { evolve } from "../../state/evolve.ts";
-import { PREEMPTION_SINCE } from "../../state/format.ts";
-import { findTask } from "../../state/lookups.ts";
-import type { ClusterState } from "../../state/model.ts";
-import { withoutQueueFields } from "../../state/scheduling/demand/older-formats.ts";
-import type { Demand } from "../../state/scheduling/model.ts";
-import { isTerminal } from "../../state/statuses.ts";
-import { launchesOf } from "../../state/task-groups.ts";
-import { DECLINES_RETAINED_MAX, STEPS_PER_REPORT, UNSERVED_WAIT_MS_MIN } from "./limits.ts";
-import { type OfferBehavior, OfferBehaviorReader } from "./offer-behavior.ts";
+} from "../../../kernel/ids.ts";
+import type { Event, EventOf, TaskLaunched } from "../../../state/events.ts";
+import { PREEMPTION_SINCE } from "../../../state/format.ts";
+import { findTask } from "../../../state/lookups.ts";
+import type { ClusterState } from "../../../state/model.ts";
+import type { Demand } from "../../../state/scheduling/model.ts";
+import type { TaskTerms } from "../../../state/scheduling/queue-model.ts";
+import { isTerminal } from "../../../state/statuses.ts";
+import { launchesOf } from "../../../state/task-groups.ts";
+import { DECLINES_RETAINED_MAX, UNSERVED_WAIT_MS_MIN } from "../limits.ts";
 import { RecordedDemand, type Wait } from "./recorded-demand.ts";
-import { type RunResult, StatsCollector } from "./stats.ts";
 
 export interface RecordedTask {
   readonly frameworkId: FrameworkId;
   readonly taskId: TaskId;
   readonly role: RoleName;
-  /**
-   * The scalar resources of the task and of an executor that it started. Ports are ignored: another agent would offer
-   * other ports.
-   */
+  /** It includes an executor that the task started. Ports count only if the framework stated them. */
   readonly demand: Demand;
+  /** What the task itself declared. */
+  readonly terms?: TaskTerms;
   readonly requestedAt: Millis;
   /** Null if the task was still running at the end of the recording, or if its duration is unknown. */
   durationMs: number | null;
@@ -43,11 +40,7 @@ export interface RecordedTask {
   withdrawnAt: Millis | null;
 }
 
-export interface Recording {
-  readonly from: Millis;
-  readonly until: Millis;
-  /** Changes to frameworks, agents, weights, quotas, budgets and settings. Excludes offer and task events. */
-  readonly lifecycleEvents: readonly { readonly at: Millis; readonly event: Event }[];
+export interface OutsideTasks {
   /** In launch order, followed by the tasks that never ran. */
   readonly tasks: readonly RecordedTask[];
   /** The tasks that were running at the start. Their duration counts from then. */
@@ -56,42 +49,7 @@ export interface Recording {
   readonly statingFrameworks: ReadonlySet<FrameworkId>;
   /** False if the log's format was too old, at some point, to record demand. */
   readonly recordsDemand: boolean;
-  readonly behaviors: ReadonlyMap<FrameworkId, OfferBehavior>;
-  /** The statistics of the actual history. */
-  readonly run: RunResult;
 }
-
-const LIFECYCLE_EVENTS: ReadonlySet<Event["kind"]> = new Set<Event["kind"]>([
-  "LeaderElected",
-  "FrameworkSubscribed",
-  "FrameworkUpdated",
-  "FrameworkDisconnected",
-  "FrameworkRemoved",
-  "FrameworkSuppressed",
-  "FrameworkRevived",
-  "AgentRegistered",
-  "AgentReregistered",
-  "AgentResumed",
-  "AgentCorrected",
-  "AgentDisconnected",
-  "AgentUnreachable",
-  "AgentRemoved",
-  "AgentDeactivated",
-  "AgentReactivated",
-  "AgentDrainStarted",
-  "AgentDrained",
-  "AgentNetworkChanged",
-  "NetworkRangesSet",
-  "MaintenanceScheduled",
-  "MaintenanceStarted",
-  "MaintenanceStopped",
-  "AgentResourcesConverted",
-  "ExecutorExited",
-  "WeightsUpdated",
-  "QuotasUpdated",
-  "PolicyChanged",
-  "DemandStated",
-]);
 
 /** The events that change one framework's stated demand, other than launches. */
 const DEMAND_EVENTS: ReadonlySet<Event["kind"]> = new Set<Event["kind"]>([
@@ -116,26 +74,11 @@ interface TrackedTask {
   endedAt: Millis | null;
 }
 
-/** Yields the number of entries processed. @param state the state before the first entry; it is advanced to the end */
-export function* record(state: ClusterState, entries: readonly Entry[]): Generator<number, Recording> {
-  const until = asMillis(Math.max(state.time, entries.at(-1)?.time ?? state.time));
-  // The empty state before bootstrap has no time.
-  const from = state.time > 0 ? state.time : (entries[0]?.time ?? state.time);
-  const builder = new RecordingBuilder(state, from, until);
-  for (const [done, entry] of entries.entries()) {
-    if (done % STEPS_PER_REPORT === 0) yield done;
-    for (const event of entry.events) builder.read(event, entry.time);
-  }
-  return builder.finish();
-}
-
-class RecordingBuilder {
+export class OutsideTaskReader {
   readonly #state: ClusterState;
   readonly #from: Millis;
-  readonly #until: Millis;
   readonly #stats: StatsCollector;
-  readonly #behaviorReader: OfferBehaviorReader;
-  readonly #lifecycleEvents: { at: Millis; event: Event }[] = [];
+  readonly #isOutside: (id: FrameworkId) => boolean;
   readonly #tasks: RecordedTask[] = [];
   readonly #running: RecordedTask[] = [];
   readonly #demand: RecordedDemand = new RecordedDemand();
@@ -150,19 +93,29 @@ class RecordingBuilder {
   readonly #since: Map<string, Millis> = new Map();
   readonly #declines: Map<string, DeclinedOffer[]> = new Map();
 
-  constructor(state: ClusterState, from: Millis, until: Millis) {
+  /** @param state the caller applies each event between `before` and `after` */
+  constructor(state: ClusterState, stats: StatsCollector, isOutside: (id: FrameworkId) => boolean) {
+    const from = state.time;
     this.#state = state;
     this.#from = from;
-    this.#until = until;
-    this.#stats = new StatsCollector(from, until);
-    this.#behaviorReader = new OfferBehaviorReader();
+    this.#stats = stats;
+    this.#isOutside = isOutside;
     for (const framework of state.frameworks.values()) {
       for (const task of framework.tasks.values()) {
-        if (!task.holdsResources) continue;
+        if (!task.holdsResources || !isOutside(framework.id)) continue;
         const { id: taskId, agentId, role, resources, priority } = task;
         const owner = { frameworkId: framework.id, taskId };
-        const demand = this.#unstatedDemand(owner, role, scalarsOf(resources), priority);
-        const running = { ...owner, role, demand, requestedAt: from, durationMs: null, withdrawnAt: null };
+        const gang = task.terms?.gang !== undefined && { id: task.terms.gang, gang: { colocateBy: null } };
+        const demand = { ...this.#unstatedDemand(owner, role, scalarsOf(resources), priority), ...gang };
+        const running = {
+          ...owner,
+          role,
+          demand,
+          terms: ownTerms(task.terms),
+          requestedAt: from,
+          durationMs: null,
+          withdrawnAt: null,
+        };
         this.#running.push(running);
         this.#open.set(keyOf(framework.id, taskId), {
           ...owner,
@@ -176,19 +129,20 @@ class RecordingBuilder {
     }
   }
 
-  read(event: Event, time: Millis): void {
-    this.#stats.advance(this.#state, time);
-    if (LIFECYCLE_EVENTS.has(event.kind)) this.#lifecycleEvents.push({ at: time, event });
-    this.#behaviorReader.read(this.#state, event, time);
+  before(event: Event, time: Millis): void {
+    if ("frameworkId" in event && event.frameworkId !== undefined && !this.#isOutside(event.frameworkId))
+      return;
     this.#readOffers(event, time);
     this.#readTasks(event, time);
-    evolve(this.#state, event, time);
+  }
+
+  after(event: Event, time: Millis): void {
     if (DEMAND_EVENTS.has(event.kind) && "frameworkId" in event) this.#readDemand(event.frameworkId, time);
     if (event.kind === "LeaderElected")
       for (const id of this.#state.frameworks.keys()) this.#readDemand(id, time);
   }
 
-  finish(): Recording {
+  finish(): OutsideTasks {
     for (const { task, startedAt, endedAt } of this.#ended)
       if (endedAt !== null) task.durationMs = endedAt - startedAt;
     for (const wait of this.#demand.unserved()) this.#neverLaunched(wait);
@@ -196,15 +150,10 @@ class RecordingBuilder {
     for (const { task, startedAt, endedAt } of [...this.#preempted.values()].flat())
       task.durationMs = (endedAt ?? startedAt) - startedAt;
     return {
-      from: this.#from,
-      until: this.#until,
-      lifecycleEvents: this.#lifecycleEvents,
       tasks: this.#tasks,
       running: this.#running,
       statingFrameworks: this.#statingFrameworks,
       recordsDemand: this.#recordsDemand,
-      behaviors: this.#behaviorReader.behaviors(this.#state, this.#until),
-      run: this.#stats.finish(this.#state),
     };
   }
 
@@ -212,15 +161,16 @@ class RecordingBuilder {
     const statement = this.#state.preemption.statements.get(frameworkId);
     const isRecorded = this.#state.format >= PREEMPTION_SINCE;
     this.#recordsDemand &&= isRecorded;
+    if (!this.#isOutside(frameworkId)) return;
     if (statement !== undefined || !isRecorded) this.#statingFrameworks.add(frameworkId);
-    this.#demand.update(frameworkId, statement?.demands.map(withoutQueueFields) ?? [], time);
+    this.#demand.update(frameworkId, statement?.demands ?? [], time);
   }
 
   /** The task is assumed to run as long as the latest task of the same demand that finished, or else indefinitely. */
   #neverLaunched({ frameworkId, demand: stated, since, withdrawnAt }: Wait): void {
     if (withdrawnAt !== null && withdrawnAt - since < UNSERVED_WAIT_MS_MIN) return;
     const { role, name } = stated;
-    const demand = { ...stated, resources: scalarsOf(stated.resources) };
+    const demand = withResources(stated, scalarsOf(stated.resources));
     const budget = this.#state.preemption.statements
       .get(frameworkId)
       ?.budgets.find((each) => each.name === name);
@@ -247,7 +197,6 @@ class RecordingBuilder {
   }
 
   #readOffers(event: Event, time: Millis): void {
-    if (event.kind === "OffersMade") for (const offer of event.offers) this.#stats.offered(offer);
     if (event.kind === "OffersAccepted" && event.unused.length > 0)
       this.#recordDecline(event.frameworkId, event.role, event.unused, time);
     if (event.kind === "OffersDeclined") {
@@ -304,16 +253,30 @@ class RecordingBuilder {
     if (first === undefined) return;
     const { frameworkId, role, agentId, priority = 0 } = first;
     const total = sum(launches.map(allocatedBy));
-    const wait = this.#demand.take({ frameworkId, role, agentId, resources: total, priority }, time);
+    const demandId = first.terms?.demandId ?? readTaskLabel(first.wire, DEMAND_LABEL) ?? first.terms?.gang;
+    const wait = this.#demand.take(
+      { frameworkId, role, agentId, resources: total, priority, demandId },
+      time,
+    );
     for (const launch of launches) {
       const { taskId } = launch;
       const resources = scalarsOf(allocatedBy(launch));
       const demand =
         wait === undefined
           ? this.#unstatedDemand(launch, role, resources, priority)
-          : { ...wait.demand, resources, onePerAgent: wait.demand.onePerAgent && launches.length === 1 };
+          : {
+              ...withResources(wait.demand, resources, launch === first),
+              onePerAgent: wait.demand.onePerAgent && launches.length === 1,
+            };
       const requestedAt = wait?.since ?? this.#unstatedRequestTime(frameworkId, role, resources, time);
-      const task = this.#taskFor({ frameworkId, taskId, role, demand, requestedAt });
+      const task = this.#taskFor({
+        frameworkId,
+        taskId,
+        role,
+        demand,
+        terms: ownTerms(launch.terms),
+        requestedAt,
+      });
       this.#stats.started(task, requestedAt, time);
       this.#open.set(keyOf(frameworkId, taskId), {
         frameworkId,
@@ -370,7 +333,6 @@ class RecordingBuilder {
       return;
     }
     this.#open.delete(key);
-    this.#stats.preempted(task, task.demand.resources, time - startedAt);
     const others = this.#preempted.get(shapeOf(task)) ?? [];
     others.push({ ...open, endedAt: time });
     this.#preempted.set(shapeOf(task), others);
@@ -408,6 +370,17 @@ function allocatedBy({ resources, executor }: TaskLaunched): Resources {
   return sum([resources, executor?.starts?.resources ?? []]);
 }
 
+/** The replay creates the named volumes separately. */
+function withResources({ volumeDiskMb: _, ...demand }: Demand, scalars: Resources, hasPorts = true): Demand {
+  const ports = demand.resources.filter(({ value }) => hasPorts && value.kind !== "scalar");
+  return { ...demand, resources: sum([scalars, ports]) };
+}
+
+/** Omits what the recorded offers added. */
+function ownTerms({ demandId: _id, backfillOf: _backfill, ...terms }: TaskTerms = {}): TaskTerms {
+  return terms;
+}
+
 function scalarsOf(resources: Resources): Resources {
   return resources.filter(({ value }) => value.kind === "scalar");
 }
@@ -425,6 +398,6 @@ function workOf(frameworkId: FrameworkId, demand: Demand): string {
   return `${shapeOf({ frameworkId, role: demand.role, demand })} ${demand.name}`;
 }
 
-export function keyOf(frameworkId: FrameworkId, other: string): string {
+function keyOf(frameworkId: FrameworkId, other: string): string {
   return JSON.stringify([frameworkId, other]);
 }

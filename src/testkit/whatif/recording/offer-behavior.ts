@@ -1,8 +1,8 @@
 // Infers from the log how each framework responds to offers: its response time and its decline filters.
-import type { FrameworkId, Millis } from "../../kernel/ids.ts";
-import type { Event } from "../../state/events.ts";
-import type { ClusterState, Offer } from "../../state/model.ts";
-import { HOLDS_OFFERS_AFTER_MS, REFUSE_MS_DEFAULT } from "./limits.ts";
+import type { FrameworkId, Millis } from "../../../kernel/ids.ts";
+import type { Event } from "../../../state/events.ts";
+import type { ClusterState, Offer } from "../../../state/model.ts";
+import { HOLDS_OFFERS_AFTER_MS, REFUSE_MS_DEFAULT } from "../limits.ts";
 
 interface RecordedFilter {
   readonly at: Millis;
@@ -84,6 +84,15 @@ function unansweredOffersRemovedBy(state: ClusterState, event: Event): readonly 
 
 /** Returns the duration of the most recent filter at `now`, or of the first filter if there is none yet. */
 export function refuseMsAt(filters: readonly RecordedFilter[], now: Millis): number {
+  return (filters[countUntil(filters, now) - 1] ?? filters[0])?.refuseMs ?? REFUSE_MS_DEFAULT;
+}
+
+/** When the recorded framework next declined an offer. */
+export function nextResponseAt({ declines }: OfferBehavior, now: Millis): number {
+  return declines[countUntil(declines, now)]?.at ?? Number.MAX_SAFE_INTEGER;
+}
+
+function countUntil(filters: readonly RecordedFilter[], now: Millis): number {
   let low = 0;
   let high = filters.length;
   while (low < high) {
@@ -92,5 +101,5 @@ export function refuseMsAt(filters: readonly RecordedFilter[], now: Millis): num
     if (at <= now) low = middle + 1;
     else high = middle;
   }
-  return (filters[low - 1] ?? filters[0])?.refuseMs ?? REFUSE_MS_DEFAULT;
+  return low;
 }

@@ -1,26 +1,24 @@
 // Tests what-if simulation of stated demand: tasks that waited and never ran, preemption and lending.
+
 import { expect, test } from "vitest";
-import { formatWhatifReport } from "../../../src/cli/commands/explain/whatif-report.ts";
-import { type PolicyOverride, type WhatifReport, whatif } from "../../../src/debugger/index.ts";
-import { createClusterState, encodeSnapshot } from "../../../src/state/snapshot.ts";
-import { Cluster } from "../state/support/cluster.ts";
-import { joinNetwork, networkReport } from "../state/support/network.ts";
-import { quotaOf, WaitingCluster } from "./waiting-cluster.ts";
+import { formatWhatifReport } from "../../../../src/cli/commands/explain/whatif-report.ts";
+import type { PolicyOverride, WhatifReport } from "../../../../src/debugger/index.ts";
+import { createClusterState, encodeSnapshot } from "../../../../src/state/snapshot.ts";
+import { whatif } from "../../../../src/testkit/whatif/whatif.ts";
+import { quotaOf, WaitingCluster } from "../../debugger/waiting-cluster.ts";
+import { Cluster } from "../../state/support/cluster.ts";
+import { joinNetwork, networkReport } from "../../state/support/network.ts";
 
 const FRONT = { framework: "marathon", role: "web", name: "/web/front", protectsOtherTasks: true };
 const RENDER = { framework: "jobs", role: "batch", name: "render" };
 
-function simulate(cluster: Cluster, policy: Partial<PolicyOverride>): WhatifReport {
+async function simulate(cluster: Cluster, policy: Partial<PolicyOverride>): Promise<WhatifReport> {
   // The simulation ends at the last entry.
   cluster.subscribe({ name: "last" });
   const override = { plain: false, settings: {}, weights: [], quotas: [], ...policy };
-  const work = whatif(encodeSnapshot(createClusterState()), cluster.entries(), override);
-  for (;;) {
-    const next = work.next();
-    if (next.done !== true) continue;
-    if (!next.value.ok) throw new Error(next.value.error);
-    return next.value.value;
-  }
+  const report = await whatif(encodeSnapshot(createClusterState()), cluster.entries(), override);
+  if (!report.ok) throw new Error(report.error);
+  return report.value;
 }
 
 function rowsOf(report: WhatifReport, role: string) {
@@ -35,11 +33,11 @@ function limitedService(): WaitingCluster {
   return cluster;
 }
 
-test("a raised quota starts the instances that the limit blocked", () => {
+test("a raised quota starts the instances that the limit blocked", async () => {
   const cluster = limitedService();
   cluster.start({ ...FRONT, count: 5 });
   cluster.run(20_000);
-  const report = simulate(cluster, { quotas: [quotaOf("web", { limit: 4 })] });
+  const report = await simulate(cluster, { quotas: [quotaOf("web", { limit: 4 })] });
   expect(rowsOf(report, "web")).toMatchObject({
     recorded: { started: 2, waiting: 3, p99WaitMs: 20_000 },
     baseline: { started: 2, waiting: 3 },
@@ -50,18 +48,18 @@ test("a raised quota starts the instances that the limit blocked", () => {
   expect(report.recordsDemand).toBe(true);
 });
 
-test("tasks that need the cluster network start once an agent has joined it", () => {
+test("tasks that need the cluster network start once an agent has joined it", async () => {
   const cluster = limitedService();
   for (const id of cluster.state.agents.keys()) joinNetwork(cluster, id, networkReport("10.0.0.1"));
   const selector = { kind: "attribute", name: "tepui.network" } as const;
   const constraints = [[{ selector, predicate: { kind: "text-equals", value: "cluster" } }]] as const;
   cluster.start({ ...FRONT, count: 5, demand: { constraints } });
   cluster.run(2_000);
-  const rows = rowsOf(simulate(cluster, { quotas: [quotaOf("web", { limit: 4 })] }), "web");
+  const rows = rowsOf(await simulate(cluster, { quotas: [quotaOf("web", { limit: 4 })] }), "web");
   expect(rows).toMatchObject({ recorded: { started: 2 }, baseline: { started: 2 }, other: { started: 4 } });
 });
 
-test("a task waits from its statement until its withdrawal, across a short gap", () => {
+test("a task waits from its statement until its withdrawal, across a short gap", async () => {
   const cluster = limitedService();
   const id = cluster.start({ ...FRONT, count: 2 });
   for (const [ms, waiting] of [
@@ -74,13 +72,13 @@ test("a task waits from its statement until its withdrawal, across a short gap",
     cluster.setWaiting(id, waiting);
   }
   cluster.run(20_000);
-  const rows = rowsOf(simulate(cluster, { quotas: [quotaOf("web", { limit: 4 })] }), "web");
+  const rows = rowsOf(await simulate(cluster, { quotas: [quotaOf("web", { limit: 4 })] }), "web");
   const waited = { started: 2, waiting: 0, p99WaitMs: 10_000 };
   expect(rows).toMatchObject({ recorded: waited, baseline: waited, other: { started: 3, waiting: 0 } });
-  expect([0, 150, 399].map((sample) => rows.other?.shares[sample])).toEqual([2 / 8, 3 / 8, 2 / 8]);
+  expect([1, 150, 399].map((sample) => rows.other?.shares[sample])).toEqual([2 / 8, 3 / 8, 2 / 8]);
 });
 
-test("a framework that revives before it states demand is not blocked by its own filter", () => {
+test("a framework that revives before it states demand is not blocked by its own filter", async () => {
   const cluster = limitedService();
   const frameworkId = cluster.start({ ...FRONT, count: 0, refuseMs: 300_000 });
   cluster.run(250);
@@ -88,17 +86,17 @@ test("a framework that revives before it states demand is not blocked by its own
   cluster.wait(200);
   cluster.setWaiting(frameworkId, 2);
   cluster.run(500);
-  expect(rowsOf(simulate(cluster, {}), "web")).toMatchObject({
+  expect(rowsOf(await simulate(cluster, {}), "web")).toMatchObject({
     recorded: { started: 2 },
     baseline: { started: 2 },
   });
 });
 
-test("a task that never ran stays off the agents that its demand excludes", () => {
+test("a task that never ran stays off the agents that its demand excludes", async () => {
   const cluster = limitedService();
   cluster.start({ ...FRONT, count: 1, demand: { excludedAgentIds: [...cluster.state.agents.keys()] } });
   cluster.run(5_000);
-  const { other } = rowsOf(simulate(cluster, { quotas: [quotaOf("web", { limit: 4 })] }), "web");
+  const { other } = rowsOf(await simulate(cluster, { quotas: [quotaOf("web", { limit: 4 })] }), "web");
   expect(other).toMatchObject({ started: 0, waiting: 1 });
 });
 
@@ -113,8 +111,8 @@ function fullCluster(preemption: boolean, job: Partial<Parameters<WaitingCluster
   return cluster;
 }
 
-test("turning preemption on shows the victims, the lost work and the shorter wait", () => {
-  const report = simulate(fullCluster(false), { settings: { preemption: true } });
+test("turning preemption on shows the victims, the lost work and the shorter wait", async () => {
+  const report = await simulate(fullCluster(false), { settings: { preemption: true } });
   const [web, batch] = [rowsOf(report, "web"), rowsOf(report, "batch")];
   expect(web).toMatchObject({ baseline: { started: 0, waiting: 2 }, other: { started: 2, waiting: 0 } });
   expect(web.other?.p99WaitMs).toBeLessThan(4_000);
@@ -123,15 +121,17 @@ test("turning preemption on shows the victims, the lost work and the shorter wai
   expect(formatWhatifReport(report).join("\n")).toMatch(/^batch +0 → 2 \(\+2\) +0 → 2\d /m);
 });
 
-test("simulated preemption respects the recorded budgets", () => {
+test("simulated preemption respects the recorded budgets", async () => {
   const budgets = [{ name: "render", taskIdPrefixes: ["render-"], minHealthy: 3 }];
-  const report = simulate(fullCluster(false, { budgets }), { settings: { preemption: true } });
+  const report = await simulate(fullCluster(false, { budgets }), { settings: { preemption: true } });
   expect(rowsOf(report, "batch").other).toMatchObject({ preempted: 1 });
   expect(rowsOf(report, "web").other).toMatchObject({ started: 1, waiting: 1 });
 });
 
-test("turning preemption off lets the recorded victims finish, without their second attempts", () => {
-  const report = simulate(fullCluster(true, { durationMs: 13_000 }), { settings: { preemption: false } });
+test("turning preemption off lets the recorded victims finish, without their second attempts", async () => {
+  const report = await simulate(fullCluster(true, { durationMs: 13_000 }), {
+    settings: { preemption: false },
+  });
   const preempted = { started: 6, preempted: 2, waiting: 0 };
   expect(rowsOf(report, "batch")).toMatchObject({
     recorded: preempted,
@@ -142,25 +142,25 @@ test("turning preemption off lets the recorded victims finish, without their sec
   expect(other?.meanWaitMs).toBeGreaterThan(baseline?.meanWaitMs ?? 0);
 });
 
-test("turning preemption on lends an unused guarantee", () => {
+test("turning preemption on lends an unused guarantee", async () => {
   const cluster = new WaitingCluster(4, false);
   cluster.setQuota("web", { guarantee: 2 });
   cluster.start({ ...RENDER, count: 4 });
   cluster.run(20_000);
-  const report = simulate(cluster, { settings: { preemption: true } });
+  const report = await simulate(cluster, { settings: { preemption: true } });
   expect(rowsOf(report, "batch")).toMatchObject({ baseline: { started: 2 }, other: { started: 4 } });
   expect(formatWhatifReport(report).join("\n")).toMatch(
     /Mean utilization: cpus (49|50)\.\d % → (9\d|100)\.\d %/,
   );
 });
 
-test("the report says that a log before format 9 has no demand", () => {
+test("the report says that a log before format 9 has no demand", async () => {
   const cluster = new Cluster();
   cluster.subscribe();
   cluster.agent();
   cluster.launch("task");
   cluster.wait(5_000);
-  const report = simulate(cluster, { settings: { preemption: true } });
+  const report = await simulate(cluster, { settings: { preemption: true } });
   expect(rowsOf(report, "dev").other).toMatchObject({ started: 1 });
   expect(formatWhatifReport(report).join("\n")).toContain("older than format 9 and records no demand");
 });

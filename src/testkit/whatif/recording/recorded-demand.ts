@@ -1,11 +1,11 @@
 // Follows the demand that frameworks stated in a log, to find when each task began to wait and which tasks never ran.
 // A statement has only counts, so launches are assigned to the longest waits.
 
-import type { FrameworkId, Millis } from "../../kernel/ids.ts";
-import { groupBy, pushAll } from "../../kernel/lists.ts";
-import { demandKey, demandsMatching, type Launch } from "../../state/scheduling/demand/demands.ts";
-import type { Demand } from "../../state/scheduling/model.ts";
-import { DEMAND_GAP_MS_MAX, WAITS_PER_DEMAND_MAX } from "./limits.ts";
+import type { FrameworkId, Millis } from "../../../kernel/ids.ts";
+import { groupBy, pushAll } from "../../../kernel/lists.ts";
+import { demandKey, demandsMatching, type Launch } from "../../../state/scheduling/demand/demands.ts";
+import type { Demand } from "../../../state/scheduling/model.ts";
+import { DEMAND_GAP_MS_MAX, WAITS_PER_DEMAND_MAX } from "../limits.ts";
 
 /** The time that one task spent in its framework's demand. */
 export interface Wait {

@@ -1,17 +1,14 @@
 // Tests what-if simulation on a history with two roles, in which the role with the higher weight starves the other.
+
 import { describe, expect, it } from "vitest";
-import {
-  type PolicyOverride,
-  renderSharesSvg,
-  type WhatifReport,
-  whatif,
-} from "../../../src/debugger/index.ts";
-import { type AgentId, asId, type FrameworkId, type RoleName } from "../../../src/kernel/ids.ts";
-import type { Entry } from "../../../src/state/codec.ts";
-import type { Offer } from "../../../src/state/model.ts";
-import type { Policy } from "../../../src/state/policy.ts";
-import { createClusterState, encodeSnapshot } from "../../../src/state/snapshot.ts";
-import { Cluster, scalars, taskSpec } from "../state/support/cluster.ts";
+import { type PolicyOverride, renderSharesSvg, type WhatifReport } from "../../../../src/debugger/index.ts";
+import { type AgentId, asId, type FrameworkId, type RoleName } from "../../../../src/kernel/ids.ts";
+import type { Entry } from "../../../../src/state/codec.ts";
+import type { Offer } from "../../../../src/state/model.ts";
+import type { Policy } from "../../../../src/state/policy.ts";
+import { createClusterState, encodeSnapshot } from "../../../../src/state/snapshot.ts";
+import { whatif } from "../../../../src/testkit/whatif/whatif.ts";
+import { Cluster, scalars, taskSpec } from "../../state/support/cluster.ts";
 
 const SAME: PolicyOverride = { plain: false, settings: {}, weights: [], quotas: [] };
 const RANDOM: Partial<Policy> = { roleSorter: "random", frameworkSorter: "random" };
@@ -69,14 +66,10 @@ function launchOn(cluster: Cluster, offer: Offer, task: string): void {
   cluster.accept([offer], [taskSpec(task, offer.agentId, { resources })]);
 }
 
-function run({ snapshot, entries }: History, policy: PolicyOverride): WhatifReport {
-  const work = whatif(snapshot, entries, policy);
-  for (;;) {
-    const next = work.next();
-    if (next.done !== true) continue;
-    if (!next.value.ok) throw new Error(next.value.error);
-    return next.value.value;
-  }
+async function run({ snapshot, entries }: History, policy: PolicyOverride): Promise<WhatifReport> {
+  const report = await whatif(snapshot, entries, policy);
+  if (!report.ok) throw new Error(report.error);
+  return report.value;
 }
 
 function rowOf(report: WhatifReport, arm: "recorded" | "baseline" | "other", role: RoleName) {
@@ -89,8 +82,8 @@ describe("whatif", () => {
   const history = record();
   const equal: PolicyOverride = { ...SAME, weights: [{ role: RICH, weightMillis: 1_000 }] };
 
-  it("shifts wait time from the starved role to the other under different weights", () => {
-    const report = run(history, equal);
+  it("shifts wait time from the starved role to the other under different weights", async () => {
+    const report = await run(history, equal);
     const waits = (role: RoleName) => [
       rowOf(report, "baseline", role).meanWaitMs ?? 0,
       rowOf(report, "other", role).meanWaitMs ?? 0,
@@ -101,8 +94,8 @@ describe("whatif", () => {
     expect(richAfter).toBeGreaterThan(richBefore);
   });
 
-  it("launches the recorded tasks at about the recorded times in the baseline", () => {
-    const report = run(history, SAME);
+  it("launches the recorded tasks at about the recorded times in the baseline", async () => {
+    const report = await run(history, SAME);
     for (const role of [RICH, POOR]) {
       const [recorded, simulated] = [rowOf(report, "recorded", role), rowOf(report, "baseline", role)];
       expect(simulated).toMatchObject({ started: recorded.started, waiting: 0 });
@@ -112,25 +105,25 @@ describe("whatif", () => {
     }
   });
 
-  it("finds no difference under the same policy", () => {
-    const report = run(history, { ...SAME, weights: [{ role: RICH, weightMillis: 100_000 }] });
+  it("finds no difference under the same policy", async () => {
+    const report = await run(history, { ...SAME, weights: [{ role: RICH, weightMillis: 100_000 }] });
     expect(report.other).toEqual(report.baseline);
     expect(report.offers).toMatchObject({ differing: 0, first: [] });
     expect(report.offers.moments).toBeGreaterThan(0);
   });
 
-  it("counts pending tasks over time: all but one at the start, none at the end", () => {
-    const report = run(history, SAME);
+  it("counts pending tasks over time: all but one at the start, none at the end", async () => {
+    const report = await run(history, SAME);
     for (const arm of ["recorded", "baseline"] as const) {
       const { waitingTasks, started } = rowOf(report, arm, POOR);
-      expect(waitingTasks[0]).toBe(started - 1);
+      expect(waitingTasks[1]).toBe(started - 1);
       expect(waitingTasks.at(-1)).toBe(0);
       expect(waitingTasks.every((count, at) => count <= (waitingTasks[at - 1] ?? count))).toBe(true);
     }
   });
 
-  it("lists the first offers that differ, with their recipients in each run", () => {
-    const { offers, from } = run(history, equal);
+  it("lists the first offers that differ, with their recipients in each run", async () => {
+    const { offers, from } = await run(history, equal);
     const [first] = offers.first;
     expect(first?.at).toBeGreaterThanOrEqual(from);
     expect(first?.before.map(({ role }) => role)).toEqual([RICH]);
@@ -138,7 +131,7 @@ describe("whatif", () => {
     expect(offers.differing).toBeLessThanOrEqual(offers.moments);
   });
 
-  it("makes no offers from deactivated agents, and completes recorded drains", () => {
+  it("makes no offers from deactivated agents, and completes recorded drains", async () => {
     const config = { maxGraceNanos: null, markGone: false };
     const drained = record(new Map(), (cluster, second, agents) => {
       for (const agentId of second === 5 ? agents.slice(1) : [])
@@ -150,7 +143,7 @@ describe("whatif", () => {
     expect(
       drained.entries.flatMap(({ events }) => events).filter(({ kind }) => kind === "AgentDrained"),
     ).toHaveLength(3);
-    const report = run(drained, SAME);
+    const report = await run(drained, SAME);
     for (const role of [RICH, POOR]) {
       const [recorded, simulated] = [rowOf(report, "recorded", role), rowOf(report, "baseline", role)];
       expect(simulated.started).toBe(recorded.started);
@@ -158,7 +151,7 @@ describe("whatif", () => {
     }
   });
 
-  it("skips idle weeks in a few steps, and processes the events after them", () => {
+  it("skips idle weeks in a few steps, and processes the events after them", async () => {
     const cluster = new Cluster();
     const framework = cluster.subscribe({ name: "f", roles: [RICH] });
     const snapshot = encodeSnapshot(cluster.state);
@@ -174,12 +167,12 @@ describe("whatif", () => {
     for (const offer of cluster.allocate()) launchOn(cluster, offer, "late");
     cluster.wait(1_000);
     cluster.status(framework, "late", "TASK_RUNNING");
-    const report = run({ snapshot, entries: cluster.entries().slice(before) }, SAME);
+    const report = await run({ snapshot, entries: cluster.entries().slice(before) }, SAME);
     expect(report.offers.moments).toBeLessThan(100);
     expect(rowOf(report, "baseline", RICH)).toMatchObject({ started: 1, waiting: 0 });
   });
 
-  it("starts at the first entry when given a whole log", () => {
+  it("starts at the first entry when given a whole log", async () => {
     const cluster = new Cluster();
     const id = cluster.subscribe({ roles: [RICH] });
     cluster.agent(scalars({ cpus: 1, mem: 1_024 }));
@@ -187,18 +180,18 @@ describe("whatif", () => {
     cluster.wait(TASK_MS);
     cluster.acknowledge(id, "t", cluster.status(id, "t", "TASK_FINISHED").uuid);
     const entries = cluster.entries();
-    const report = run({ snapshot: encodeSnapshot(createClusterState()), entries }, SAME);
+    const report = await run({ snapshot: encodeSnapshot(createClusterState()), entries }, SAME);
     expect(report.from).toBe(entries[0]?.time);
     expect(rowOf(report, "recorded", RICH).meanShare).toBeGreaterThan(0.9);
   });
 
-  it("is deterministic", () => {
-    expect(run(history, equal)).toEqual(run(history, equal));
+  it("is deterministic", async () => {
+    expect(await run(history, equal)).toEqual(await run(history, equal));
   });
 
-  it("enforces quota limits", () => {
+  it("enforces quota limits", async () => {
     const limits = [["cpus", 1_000] as const];
-    const report = run(history, {
+    const report = await run(history, {
       ...SAME,
       quotas: [{ role: RICH, quota: { guarantees: [], limits } }],
     });
@@ -207,27 +200,25 @@ describe("whatif", () => {
     expect(rowOf(report, "other", RICH).started).toBeLessThanOrEqual(12);
   });
 
-  it("treats plain DRF as equal weights", () => {
-    expect(run(history, { ...SAME, plain: true }).other).toEqual(run(history, equal).other);
+  it("treats plain DRF as equal weights", async () => {
+    expect((await run(history, { ...SAME, plain: true })).other).toEqual((await run(history, equal)).other);
   });
 
-  it("makes the low-weight role wait longer under the random sorter, deterministically", () => {
-    const random = run(history, { ...SAME, settings: RANDOM });
+  it("makes the low-weight role wait longer under the random sorter, deterministically", async () => {
+    const random = await run(history, { ...SAME, settings: RANDOM });
     const [before, after] = [rowOf(random, "baseline", POOR), rowOf(random, "other", POOR)];
     expect(after.meanWaitMs).toBeGreaterThan(before.meanWaitMs ?? 0);
-    expect(run(history, { ...SAME, settings: RANDOM })).toEqual(random);
+    expect(await run(history, { ...SAME, settings: RANDOM })).toEqual(random);
   });
 
-  it("rejects roles that no framework has", () => {
+  it("rejects roles that no framework has", async () => {
     const policy = { ...SAME, weights: [{ role: asId<RoleName>("nobody"), weightMillis: 1_000 }] };
-    const result = [...whatif(history.snapshot, history.entries, policy)];
-    expect(result).toEqual([]);
-    const last = whatif(history.snapshot, history.entries, policy).next().value;
+    const last = await whatif(history.snapshot, history.entries, policy);
     expect(last).toMatchObject({ ok: false, error: expect.stringContaining("known roles: poor, rich") });
   });
 
-  it("plots both runs as well-formed SVG", () => {
-    const svg = renderSharesSvg(run(history, equal));
+  it("plots both runs as well-formed SVG", async () => {
+    const svg = renderSharesSvg(await run(history, equal));
     expect(svg.match(/<polyline /g)).toHaveLength(12);
     expect(svg).not.toMatch(/NaN|Infinity|undefined/);
     expect(unclosed(svg)).toEqual([]);
@@ -247,37 +238,43 @@ describe("whatif with recorded settings", () => {
   const waits = (report: WhatifReport, arm: "recorded" | "baseline" | "other") =>
     [RICH, POOR].map((role) => rowOf(report, arm, role).meanWaitMs ?? 0);
 
-  it("uses the recorded settings in the baseline, including their changes", () => {
-    const report = run(late, SAME);
+  it("uses the recorded settings in the baseline, including their changes", async () => {
+    const report = await run(late, SAME);
     for (const wait of [...waits(report, "recorded"), ...waits(report, "baseline")])
       expect(wait).toBeGreaterThanOrEqual(LATE * 1_000);
     for (const [at, wait] of waits(report, "baseline").entries())
       expect(Math.abs(wait - (waits(report, "recorded")[at] ?? 0))).toBeLessThan(2_500);
   });
 
-  it("reports differences only if the settings differ from the recorded ones", () => {
-    const same = run(late, { ...SAME, settings: { allocationIntervalMs: 2_000, roleSorter: "drf" } });
+  it("reports differences only if the settings differ from the recorded ones", async () => {
+    const same = await run(late, { ...SAME, settings: { allocationIntervalMs: 2_000, roleSorter: "drf" } });
     expect(same.other).toEqual(same.baseline);
     expect(same.offers.differing).toBe(0);
-    const other = run(late, { ...SAME, settings: { whitelist: null } });
+    const other = await run(late, { ...SAME, settings: { whitelist: null } });
     for (const [at, wait] of waits(other, "other").entries())
       expect(wait).toBeLessThan((waits(other, "baseline")[at] ?? 0) - 5_000);
   });
 
-  it("applies an overridden setting throughout, and replays changes to the others", () => {
-    const never = run(late, { ...SAME, settings: { whitelist: new Set() } });
+  it("applies an overridden setting throughout, and replays changes to the others", async () => {
+    const never = await run(late, { ...SAME, settings: { whitelist: new Set() } });
     expect(never.offers.moments).toBeGreaterThan(0);
     for (const role of [RICH, POOR])
       expect(rowOf(never, "other", role)).toMatchObject({ offers: 0, started: 0, waiting: 12 });
   });
 
-  it("frees hoarded resources for another role with an offer timeout or optimistic offers", () => {
+  it("frees hoarded resources for another role with an offer timeout or optimistic offers", async () => {
     const hoarded = hoarding();
-    const timeout = run(hoarded, { ...SAME, settings: { offerTimeoutMs: 3_000 } });
+    const timeout = await run(hoarded, { ...SAME, settings: { offerTimeoutMs: 3_000 } });
     expect(rowOf(timeout, "baseline", POOR)).toMatchObject({ started: 1, meanWaitMs: 60_000 });
-    expect(rowOf(timeout, "other", POOR)).toMatchObject({ started: 1, meanWaitMs: 3_000 });
-    const optimistic = run(hoarded, { ...SAME, settings: { optimisticAfterMs: 5_000 } });
-    expect(rowOf(optimistic, "other", POOR)).toMatchObject({ started: 1, meanWaitMs: 4_000 });
+    expect(rowOf(timeout, "other", POOR)).toMatchObject({
+      started: 1,
+      meanWaitMs: expect.closeTo(3_000, -2),
+    });
+    const optimistic = await run(hoarded, { ...SAME, settings: { optimisticAfterMs: 5_000 } });
+    expect(rowOf(optimistic, "other", POOR)).toMatchObject({
+      started: 1,
+      meanWaitMs: expect.closeTo(4_000, -2),
+    });
     const { meanOffered } = rowOf(timeout, "baseline", RICH);
     expect(meanOffered).toBeGreaterThan(0.9);
     expect(rowOf(timeout, "baseline", RICH).meanShare).toBe(0);
@@ -306,7 +303,7 @@ function hoarding(): History {
 describe("renderSharesSvg", () => {
   it("escapes role names", () => {
     const shares = [0, 0.5, 1];
-    const waits = { waiting: 0, meanWaitMs: null, p99WaitMs: null, waitingTasks: [0, 0, 0] };
+    const waits = { waiting: 0, withdrawn: 0, meanWaitMs: null, p99WaitMs: null, waitingTasks: [0, 0, 0] };
     const counts = {
       offers: 0,
       started: 0,
@@ -317,11 +314,14 @@ describe("renderSharesSvg", () => {
       meanOffered: 0,
     };
     const role = asId<RoleName>('a<b&"c"\u0007');
-    const stats = { rows: [{ role, frameworkId: null, name: null, ...counts, shares }], utilization: {} };
+    const stats = {
+      rows: [{ role, frameworkId: null, name: null, ...counts, shares }],
+      workloads: [],
+      namespaces: [],
+      utilization: {},
+    };
     const arms = { recorded: stats, baseline: stats, other: stats };
-    const offers = { moments: 0, differing: 0, first: [] };
-    const policy = { plain: false, settings: {}, weights: [], quotas: [] };
-    const svg = renderSharesSvg({ from: 0, until: 1_000, policy, recordsDemand: true, ...arms, offers });
+    const svg = renderSharesSvg({ from: 0, until: 1_000, ...arms });
     expect(svg).toContain("a&lt;b&amp;&quot;c&quot;\ufffd");
     expect(unclosed(svg)).toEqual([]);
   });

@@ -1,0 +1,136 @@
+// The leader's periodic commands in the quick cluster. A master submits them ten times a second. Here they keep that
+// rhythm, but run only after a change or a timeout, so the cost of a run does not depend on its length.
+import type { Millis } from "../../kernel/ids.ts";
+import type { Clock, Timer } from "../../kernel/ports.ts";
+import { allocationGapMs } from "../../master/leader/allocation-triggers.ts";
+import { ALLOCATION_GAP_MS, DEADLINE_CHECK_MS } from "../../master/limits.ts";
+import type { Command } from "../../state/commands.ts";
+import { hasExpired } from "../../state/decide/deadlines.ts";
+import type { Event } from "../../state/events.ts";
+import type { ClusterState } from "../../state/model.ts";
+import { ELECTION_AGENT_WAIT_MS } from "../../state/scheduling/limits.ts";
+import { hasDisconnectedAgents, hasPreemptionWork } from "../../state/scheduling/pass.ts";
+import { SearchSchedule } from "../../state/scheduling/schedule.ts";
+import { nextExpiry, nextOptimisticOffer, nextQueueTimeout, nextSearch } from "./timeouts.ts";
+
+interface Leader {
+  readonly state: ClusterState;
+  readonly now: Millis;
+  readonly clock: Clock;
+  readonly idlePassMs: number;
+  submit(command: Command): unknown;
+}
+
+/** These change neither an allocation cycle nor a pass. */
+const BOOKKEEPING: ReadonlySet<Event["kind"]> = new Set(["TaskStatusAcknowledged", "StoreChanged"]);
+/** These change a pass only if the last one has seen outstanding offers. */
+const UNUSED_OFFERS: ReadonlySet<Event["kind"]> = new Set(["OffersMade", "OffersDeclined", "FiltersExpired"]);
+
+export class LeaderTimers {
+  searches: SearchSchedule = new SearchSchedule();
+  readonly #leader: Leader;
+  readonly #tick: Alarm;
+  readonly #cycle: Alarm;
+  #electedAt = Number.NEGATIVE_INFINITY;
+  #lastPass = { at: Number.NEGATIVE_INFINITY, sawOffers: false };
+  /** A search before this time has missed a change or a timeout. */
+  #staleBefore = 0;
+  #idleAt = 0;
+
+  constructor(leader: Leader) {
+    this.#leader = leader;
+    this.#tick = new Alarm(leader.clock, () => this.#onTick());
+    this.#cycle = new Alarm(leader.clock, () => this.#allocate());
+    this.#tickAt(0);
+  }
+
+  startTerm(): void {
+    this.searches = new SearchSchedule();
+    this.#electedAt = this.#leader.now;
+  }
+
+  onEvents(events: readonly Event[]): void {
+    const { now } = this.#leader;
+    this.#tickAt(now);
+    if (events.every(({ kind }) => BOOKKEEPING.has(kind))) return;
+    if (this.#lastPass.sawOffers || !events.every(({ kind }) => UNUSED_OFFERS.has(kind)))
+      this.#staleBefore = now + 1;
+    const gapMs = allocationGapMs(events);
+    if (gapMs === null) this.#periodicCycleAt(now);
+    else this.#cycle.setNoLaterThan(now + gapMs);
+  }
+
+  #allocate(): void {
+    this.#leader.submit({ kind: "allocate" });
+    this.#periodicCycleAt(nextOptimisticOffer(this.#leader.state, this.#leader.now));
+  }
+
+  #onTick(): void {
+    const { state, now, idlePassMs } = this.#leader;
+    if (now >= this.#idleAt) {
+      this.#idleAt = roundUp(now + 1, idlePassMs);
+      this.#staleBefore = Math.max(this.#staleBefore, now);
+      this.#periodicCycleAt(now);
+    }
+    if (hasExpired(state, now)) this.#leader.submit({ kind: "expire" });
+    if (hasPreemptionWork(state)) this.#serveQueue();
+    this.#tickAt(Math.min(this.#idleAt, nextExpiry(state)));
+  }
+
+  #serveQueue(): void {
+    const { state, now } = this.#leader;
+    if (state.preemption.active.size > 0) {
+      this.#leader.submit({ kind: "advance-preemptions" });
+      this.#tickAt(now);
+    }
+    if (nextQueueTimeout(state, this.#staleBefore) <= now) this.#staleBefore = now;
+    const awaitsAgents = now - this.#electedAt < ELECTION_AGENT_WAIT_MS && hasDisconnectedAgents(state);
+    if (this.#nextPass() <= now && !awaitsAgents) {
+      this.#lastPass = { at: now, sawOffers: state.offers.size > 0 };
+      this.#staleBefore = Math.min(this.#staleBefore, now);
+      this.#leader.submit({ kind: "preempt" });
+    }
+    this.#tickAt(Math.min(this.#nextPass(), nextQueueTimeout(state, this.#staleBefore)));
+  }
+
+  #nextPass(): number {
+    return this.#lastPass.at < this.#staleBefore ? 0 : nextSearch(this.searches, this.#staleBefore);
+  }
+
+  #tickAt(time: number): void {
+    this.#tick.setNoLaterThan(roundUp(Math.max(time, this.#leader.now + 1), DEADLINE_CHECK_MS));
+  }
+
+  #periodicCycleAt(time: number): void {
+    const intervalMs = this.#leader.state.policy.allocationIntervalMs;
+    const requestAt = roundUp(time + 1 - ALLOCATION_GAP_MS, intervalMs);
+    this.#cycle.setNoLaterThan(requestAt + ALLOCATION_GAP_MS);
+  }
+}
+
+/** A timer that keeps the earliest of the requested times. */
+class Alarm {
+  readonly #clock: Clock;
+  readonly #action: () => void;
+  #at = Number.POSITIVE_INFINITY;
+  #timer: Timer | undefined;
+
+  constructor(clock: Clock, action: () => void) {
+    this.#clock = clock;
+    this.#action = action;
+  }
+
+  setNoLaterThan(at: number): void {
+    if (at >= this.#at) return;
+    this.#at = at;
+    this.#timer?.cancel();
+    this.#timer = this.#clock.after(at - this.#clock.monotonicMs(), () => {
+      this.#at = Number.POSITIVE_INFINITY;
+      this.#action();
+    });
+  }
+}
+
+function roundUp(time: number, intervalMs: number): number {
+  return Math.ceil(time / intervalMs) * intervalMs;
+}
