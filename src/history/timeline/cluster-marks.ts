@@ -233,7 +233,7 @@ function skippedContent(event: Event): Content | null {
   if (event.kind !== "ActionSkipped") return null;
   const content = skipContent(skipAt(0, event.reason, event.about));
   if (event.volume !== undefined) return { ...volumeContent(event.volume.name, content.action), ...content };
-  // Whoever may see that agents have disconnected may see why nothing follows.
+  // A user who may see that agents have disconnected may see why nothing follows.
   return {
     subject: named("master", "", "The leader"),
     access: { kind: "AgentDisconnected", about: [] },

@@ -1,4 +1,4 @@
-// Why a task was killed. Whoever decides on the kill names the cause, and the task's terminal status carries it: in its
+// Why a task was killed. The deciding component names the cause, and the task's terminal status carries it: in its
 // reason if Mesos has one for the cause, and otherwise in a label.
 
 const CAUSE_LABEL = "tepui.end.kill-cause";

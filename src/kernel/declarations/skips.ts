@@ -121,7 +121,7 @@ export interface DescribedSkip extends Skip {
   readonly text: string;
 }
 
-export function isSkipReason(code: string): code is SkipReason {
+function isSkipReason(code: string): code is SkipReason {
   return Object.hasOwn(REASONS, code);
 }
 

@@ -73,7 +73,7 @@ test.each<[string, Parameters<typeof running>[0], (world: World) => unknown]>([
   expect(skipsOf(world)).toEqual([]);
 });
 
-test("a decision that lasts is written once per interval, whoever leads", async () => {
+test("a decision that lasts is written once per interval, also across failovers", async () => {
   const world = await running();
   const written = new Set();
   for (let round = 0; round < 6; round++) {
