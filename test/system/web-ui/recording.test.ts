@@ -43,7 +43,7 @@ describe("the running cluster", () => {
     const tasks = await kim("tepui ps -a --json");
     const at = new Date().toISOString().slice(11);
     await kim(`tepui service rm huge; tepui service run crash ${RUN} --cpus 0.1 --detach -- 'exit 3'`);
-    await eventually("a crash", async () => (await kim("tepui ps -aq crash failed")).trim() !== "");
+    await eventually("a crash", async () => (await kim("tepui why crash")).includes("crash loop"));
     await cluster.servers[0]?.run(`tepui log export /var/lib/tepui/master ${file}`);
 
     expect(await kim(`tepui ps -a --json --at ${at}`)).toBe(tasks);
@@ -106,11 +106,12 @@ describe("tepui debug --ui", () => {
       "the page to load",
       async () => (await main.getByText(/Loading…|Checking for/).count()) === 0,
     );
-    const name = /^(New |Edit|Scale|Restart$|Stop|Delete|Remove|Add|Drain|Run now|Tear|Create|Roll|Shell)/;
+    const name = /^(New |Edit|Scale|Restart$|Stop|Delete|Remove|Add|Drain|Run now|Tear|Create\b|Roll|Shell)/;
     expect(
       await main.getByRole("button", { name }).or(main.getByRole("link", { name })).allInnerTexts(),
     ).toEqual([]);
     expect(await main.textContent()).not.toMatch(/Cannot connect|Health unknown/);
+    expect(await page.locator("a[href^=http]").count()).toBe(0);
     expect(problems).toEqual([]);
   }
 
@@ -126,6 +127,7 @@ describe("tepui debug --ui", () => {
   test.each(
     Object.entries({
       why: "vault",
+"why/%2Fbank%2Fvault": "900",
       preemptions: "Preemptions",
       timeline: "shop/web",
       compare: "shop/web",
@@ -135,10 +137,10 @@ describe("tepui debug --ui", () => {
       "services/%2Fshop%2Fcrash": "exit code 3",
       "services/%2Fshop%2Fweb": "nginx",
       "services/%2Fshop%2Fweb?show=logs": "stays on the agents",
-      "services/%2Fshop%2Fweb/edit": "Not in the recording",
+      "services/%2Fshop%2Fweb/edit": "Page not available",
       jobs: "report",
       "jobs/shop.report": "report",
-      "new/jobs": "Not in the recording",
+      "new/jobs": "Page not available",
       containers: "Containers",
       docker: "Projects",
       kubernetes: "Clusters",
@@ -152,8 +154,8 @@ describe("tepui debug --ui", () => {
       namespaces: "kim",
       roles: "shop",
       offers: "Offers",
-      secrets: "Not in the recording",
-      tokens: "Not in the recording",
+      secrets: "Page not available",
+      tokens: "Page not available",
     }),
   )("shows /%s without actions", async (path, text) => {
     await page.goto(path);

@@ -28,7 +28,7 @@ export function NotFound() {
 export function NotRecorded() {
   return (
     <div className="empty">
-      <h1>Not in the recording</h1>
+      <h1>Page not available</h1>
       <p>{NOT_RECORDED}</p>
     </div>
   );

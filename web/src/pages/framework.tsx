@@ -1,6 +1,7 @@
 // The framework details page: allocation, roles and tasks.
 
 import { TearDownFramework } from "../actions/cluster-actions.tsx";
+import { isRecording } from "../recording.ts";
 import { useView } from "../api/history.ts";
 import { Link } from "../components/link.tsx";
 import { PropertyList } from "../components/property-list.tsx";
@@ -80,7 +81,8 @@ function Allocation({ framework }: { readonly framework: Framework }) {
 function Details({ framework }: { readonly framework: Framework }) {
   const { id, registeredAt, user, principal, page } = framework;
   // The framework supplies this URL, so other schemes, such as `javascript:`, are not linked.
-  const webUiLink = page !== null && /^https?:\/\//.test(page) && (
+  // Browsers may connect to a link's host before a click, so a recorded address is not linked either.
+  const webUiLink = isRecording() ? (page ?? false) : page !== null && /^https?:\/\//.test(page) && (
     <a key="page" href={page} rel="noreferrer">
       {page}
     </a>

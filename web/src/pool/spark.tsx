@@ -1,5 +1,6 @@
 // The list of Spark applications.
 import { type Column, Table } from "../components/table.tsx";
+import { isRecording } from "../recording.ts";
 import { CPU_COLUMN, MEMORY_COLUMN } from "../pages/lists.tsx";
 import { countColumn, NAMESPACE_COLUMN, NONE, ObjectLink, STATE_COLUMN, timeColumn } from "./links.tsx";
 
@@ -36,7 +37,7 @@ const COLUMNS: readonly Column<Application>[] = [
     width: 0.8,
     // The application supplies this URL, so other schemes, such as `javascript:`, are not linked.
     render: ({ page }) =>
-      page !== null && /^https?:\/\//.test(page) ? (
+      !isRecording() && page !== null && /^https?:\/\//.test(page) ? (
         <a href={page} rel="noreferrer">
           Spark UI
         </a>

@@ -1,5 +1,6 @@
 // The Compare page: what differs between an earlier point in time and the selected one.
 import type { ReactNode } from "react";
+import { currentRecording } from "../recording.ts";
 import { useHistoryQuery, useView } from "../api/history.ts";
 import { Diff } from "../components/diff.tsx";
 import { Chip } from "../components/list-header.tsx";
@@ -54,6 +55,7 @@ export function ComparePage() {
   if (span === null) return <Loading error={error} />;
   const to = Date.parse(at) || span.last.time;
   const requested = Date.parse(query.from ?? "") || to - HOUR_MS;
+  const end = currentRecording()?.end ?? Math.max(span.last.time, to, Date.now());
   const from = new Date(Math.max(requested, span.first.time)).toISOString();
   const setFrom = (time: string): void => navigateTo({ ...uiLocation, query: { from: time } });
   return (
@@ -62,6 +64,7 @@ export function ComparePage() {
         <h1>Compare</h1>
         <span className="muted">
           {formatDateTime(Date.parse(from))}
+          {requested > end && " (after the end of the history)"}
           {requested < span.first.time && " (start of the history)"} →{" "}
           {at === "" ? "now" : formatDateTime(to)}
         </span>
