@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { COMMANDS } from "../../src/cli/commands/registry.ts";
+import { parseMembers } from "../../src/cli/flags/member-addresses.ts";
 import { captureOutput } from "../../src/cli/output/terminal.ts";
 import { createProgram } from "../../src/cli/program.ts";
 import { Framework, runTasks } from "../../src/frameworks/sdk/index.ts";
@@ -12,7 +13,9 @@ import { lockDir } from "../../src/host/lock/dir-lock.ts";
 import { locate } from "../../src/host/log-source/locate.ts";
 import { withLogSource } from "../../src/host/log-source/open.ts";
 import { exportLog } from "../../src/host/log-tools/export-import.ts";
-import { startTestCluster, statusOf } from "../support/cluster.ts";
+import { restoreLog } from "../../src/host/log-tools/restore.ts";
+import { eventually, freePorts, startTestCluster, statusOf } from "../support/cluster.ts";
+import { startTepui } from "../support/tepui.ts";
 
 let recorded: string;
 /** The last entry before the second task. */
@@ -36,6 +39,21 @@ async function tepui(line: string): Promise<{ readonly stdout: string; readonly 
   } finally {
     write.mockRestore();
   }
+}
+
+/** `tepui simulate` runs until it is stopped, so it needs a process. */
+async function serve(source: string) {
+  const { child, stdout, ended } = startTepui([
+    "simulate",
+    "--log",
+    join(dir, source),
+    "--port",
+    `${await freePorts()}`,
+  ]);
+  await eventually("the simulation to start", () => stdout() !== "" || child.exitCode !== null).finally(() =>
+    child.kill(),
+  );
+  return await ended;
 }
 
 const messagesOf = (line: string): Promise<string> => tepui(line).then(({ stderr }) => stderr, String);
@@ -69,6 +87,7 @@ beforeAll(async () => {
     blocks: 0,
     bavail: 0,
   }));
+  await tepui("bundle create @bundle --log @export");
   const bytes = await readFile(join(dir, "export"));
   await writeFile(join(dir, "truncated"), bytes.subarray(0, bytes.length >> 1));
   await writeFile(join(dir, "empty"), "");
@@ -82,7 +101,7 @@ afterAll(async () => {
   await rm(dir, { recursive: true });
 });
 
-const SOURCES = ["directory", "directory/log", "export", "backup"];
+const SOURCES = ["directory", "directory/log", "export", "backup", "bundle"];
 const BROKEN = {
   truncated: /truncated is corrupt at byte \d+: the file ends .* copied completely/,
   empty: /not an exported log/,
@@ -100,11 +119,14 @@ const TOOLS = [
   { tool: "queue", prints: /POSITION|No work is waiting/, position: "--at" },
   { tool: "why shop", prints: /Framework "shop"/, position: "--at" },
   { tool: "whatif --policy drf", prints: /MEAN WAIT/, position: "--from" },
+  { tool: "events", prints: /joined the cluster/, position: "--until" },
+  { tool: "simulate", prints: /^masters at /m, position: "--at" },
 ];
 
 describe.each(TOOLS)("$tool", ({ tool, prints, position }) => {
   test.each(SOURCES)("reads the %s", async (source) => {
-    expect((await tepui(`${tool} --log @${source}`)).stdout).toMatch(prints);
+    const { stdout } = await (tool === "simulate" ? serve(source) : tepui(`${tool} --log @${source}`));
+    expect(stdout).toMatch(prints);
   });
 
   test.each(Object.entries(BROKEN))("refuses the source %s", async (source, message) => {
@@ -176,6 +198,18 @@ test("reports the corruption at which a directory's log ends", async () => {
   await writeFile(join(dir, "corrupt/log", segments.at(-2) ?? ""), "");
   for (const tool of ["queue", "debug print leader", "whatif --policy drf --to 9"])
     expect(await messagesOf(`${tool} --log @corrupt`)).toContain(`${segments.at(-2)} is corrupt`);
+});
+
+test("a log that starts with a snapshot knows nothing before it", async () => {
+  await tepui(`debug @export export @slice ${middle} last`);
+  expect((await tepui("ps -aq --log @slice --at first")).stdout).toBe("early\n");
+  for (const tool of ["ps", "debug print leader", "simulate"])
+    await expect(tepui(`${tool} --log @slice --at 3`)).rejects.toThrow(`starts at entry ${middle - 1}, `);
+});
+
+test("reads a restored directory before its master has started", async () => {
+  await restoreLog(join(dir, "backup"), join(dir, "restored"), parseMembers(["m1=127.0.0.1:2,127.0.0.1:1"]));
+  expect((await tepui("ps -aq late --log @restored")).stdout).toBe("late\n");
 });
 
 test("recognizes the directory of a running master", async () => {

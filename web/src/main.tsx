@@ -52,7 +52,7 @@ function showSignIn(hasExpired: boolean): void {
   render(<SignInPage hasExpired={hasExpired} onSignIn={showCluster} />);
 }
 
-/** Only a recording signs in through a link. On a cluster, a link could sign its reader in as somebody else. */
+/** Only a recording signs in through a link. On a cluster, a link could sign its reader in as another user. */
 async function adoptLinkToken(): Promise<void> {
   if (!location.hash.startsWith(RECORDING_TOKEN_PREFIX)) return;
   const credential = { header: `Bearer ${location.hash.slice(RECORDING_TOKEN_PREFIX.length)}` };

@@ -127,7 +127,7 @@ describe("tepui debug --ui", () => {
   test.each(
     Object.entries({
       why: "vault",
-"why/%2Fbank%2Fvault": "900",
+      "why/%2Fbank%2Fvault": "900",
       preemptions: "Preemptions",
       timeline: "shop/web",
       compare: "shop/web",

@@ -1,13 +1,13 @@
 // The framework details page: allocation, roles and tasks.
 
 import { TearDownFramework } from "../actions/cluster-actions.tsx";
-import { isRecording } from "../recording.ts";
 import { useView } from "../api/history.ts";
 import { Link } from "../components/link.tsx";
 import { PropertyList } from "../components/property-list.tsx";
 import { ErrorMessage, Loading, StateLabel } from "../components/status.tsx";
 import { formatDateTime, formatMemory, formatNumber, formatResource } from "../format.ts";
 import { useUiLocation } from "../navigation.ts";
+import { isRecording } from "../recording.ts";
 import { type FrameworkRow, TaskList } from "./lists.tsx";
 
 interface Framework extends FrameworkRow {
@@ -82,11 +82,14 @@ function Details({ framework }: { readonly framework: Framework }) {
   const { id, registeredAt, user, principal, page } = framework;
   // The framework supplies this URL, so other schemes, such as `javascript:`, are not linked.
   // Browsers may connect to a link's host before a click, so a recorded address is not linked either.
-  const webUiLink = isRecording() ? (page ?? false) : page !== null && /^https?:\/\//.test(page) && (
-    <a key="page" href={page} rel="noreferrer">
-      {page}
-    </a>
-  );
+  const webUiLink = isRecording()
+    ? (page ?? false)
+    : page !== null &&
+      /^https?:\/\//.test(page) && (
+        <a key="page" href={page} rel="noreferrer">
+          {page}
+        </a>
+      );
   return (
     <article>
       <h2>Details</h2>

@@ -1,7 +1,7 @@
 // The list of Spark applications.
 import { type Column, Table } from "../components/table.tsx";
-import { isRecording } from "../recording.ts";
 import { CPU_COLUMN, MEMORY_COLUMN } from "../pages/lists.tsx";
+import { isRecording } from "../recording.ts";
 import { countColumn, NAMESPACE_COLUMN, NONE, ObjectLink, STATE_COLUMN, timeColumn } from "./links.tsx";
 
 interface Application {

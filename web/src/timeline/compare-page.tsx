@@ -1,6 +1,5 @@
 // The Compare page: what differs between an earlier point in time and the selected one.
 import type { ReactNode } from "react";
-import { currentRecording } from "../recording.ts";
 import { useHistoryQuery, useView } from "../api/history.ts";
 import { Diff } from "../components/diff.tsx";
 import { Chip } from "../components/list-header.tsx";
@@ -8,6 +7,7 @@ import { ErrorMessage, Loading } from "../components/status.tsx";
 import { toYaml } from "../editor/to-yaml.ts";
 import { formatDateTime, formatNumber } from "../format.ts";
 import { navigateTo, useUiLocation } from "../navigation.ts";
+import { currentRecording } from "../recording.ts";
 import { SubjectLink } from "./subject-link.tsx";
 import { TimeField } from "./time-field.tsx";
 import "./timeline.css";
