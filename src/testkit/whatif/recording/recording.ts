@@ -63,6 +63,7 @@ export async function record(
   onProgress: (share: number) => Promise<void>,
 ): Promise<Recording & Observed> {
   const snapshot = encodeSnapshot(state);
+  const lives = taskLives(entries, state);
   const reader = new LogReader(state, entries, unknowns);
   for (const [done, entry] of entries.entries()) {
     if (done % ENTRIES_PER_REPORT === 0) await onProgress(done / entries.length);
@@ -72,7 +73,7 @@ export async function record(
     const from = entries[at - 1]?.time ?? until;
     return until - from < PAUSE_MS_MIN ? [] : { from, until };
   });
-  return { ...reader.finish(), snapshot, pauses, lives: taskLives(entries) };
+  return { ...reader.finish(), snapshot, pauses, lives };
 }
 
 class LogReader {

@@ -5,7 +5,7 @@ import { isAtNamespaceLimit } from "../../../kernel/declarations/launch-failure.
 import type { Millis } from "../../../kernel/ids.ts";
 import type { Entry } from "../../../state/codec.ts";
 import type { Event } from "../../../state/events.ts";
-import type { TaskStateName, TaskStatus } from "../../../state/model.ts";
+import type { ClusterState, TaskStateName, TaskStatus } from "../../../state/model.ts";
 import { isTerminal } from "../../../state/statuses.ts";
 import { launchesOf } from "../../../state/task-groups.ts";
 
@@ -33,9 +33,15 @@ export function taskKey(frameworkId: string, taskId: string): string {
   return `${frameworkId} ${taskId}`;
 }
 
-/** Returns the lives by `taskKey`. If an id is used again, its first task counts. */
-export function taskLives(entries: Iterable<Entry>): ReadonlyMap<string, TaskLife> {
+/**
+ * Returns the lives by `taskKey`. If an id is used again, its first task counts.
+ * @param start the state before the entries, whose tasks may have been killed already
+ */
+export function taskLives(entries: Iterable<Entry>, start?: ClusterState): ReadonlyMap<string, TaskLife> {
   const lives = new Map<string, TaskLife>();
+  for (const { tasks } of start?.frameworks.values() ?? [])
+    for (const { frameworkId, id, kill } of tasks.values())
+      if (start && kill !== null) lives.set(taskKey(frameworkId, id), { killedAt: start.time, health: [] });
   for (const { time, events } of entries) for (const event of events) readEvent(lives, event, time);
   return lives;
 }

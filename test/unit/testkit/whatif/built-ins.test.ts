@@ -78,6 +78,18 @@ describe("without a change", () => {
     expectReproduced(report);
   });
 
+  test("a task that is being preempted at the start does not end that way again", async () => {
+    const lab = newLab([1]);
+    await lab.job("low", 30, {}, () => ({ stopMs: 10_000 }));
+    await lab.job("high", 5, { priority: 1 });
+    await lab.run(3);
+    const log = lab.record();
+    await endAfter(lab, 60);
+    const report = await ask(log);
+    expect(rowOf(report.baseline, "/low")).toMatchObject({ started: 1, preempted: 1 });
+    expectReproduced(report);
+  });
+
   test("a long log, whose baseline runs in another thread, gives the same result there", async () => {
     const lab = newLab([500]);
     const log = lab.record();
