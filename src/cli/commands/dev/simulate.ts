@@ -16,9 +16,13 @@ import { print, printNotice } from "../../output/terminal.ts";
 import { untilStopped } from "../../stop-signal.ts";
 
 const settings: readonly Setting[] = [
-  { ...logSetting, description: `continue a real cluster; ${logSetting.description}` },
+  {
+    ...logSetting,
+    variable: "TEPUI_SIMULATE_LOG",
+    description: `continue a real cluster; ${logSetting.description}`,
+  },
   { flags: "--from <source>", description: "the same as --log" },
-  { ...atSetting, defaultText: "the end of the log" },
+  { ...atSetting, variable: "TEPUI_SIMULATE_AT", defaultText: "the end of the log" },
   {
     flags: "--masters <n>",
     description: "number of masters; should be odd",
@@ -60,7 +64,11 @@ const settings: readonly Setting[] = [
     description: "deploy a file of services or jobs at the start; repeatable",
     separator: ",",
   },
-  { flags: "--no-services", description: "do not start the scheduler for services and jobs" },
+  {
+    flags: "--with-services",
+    description:
+      "run the scheduler for services and jobs, with the settings of tepui setup; --apply and --log imply it",
+  },
 ];
 
 interface SimulateFlags extends SourceFlags {
@@ -73,7 +81,7 @@ interface SimulateFlags extends SourceFlags {
   readonly speed: number;
   readonly zones?: readonly string[];
   readonly apply?: readonly string[];
-  readonly services: boolean;
+  readonly withServices?: boolean;
   readonly seed?: string;
 }
 
@@ -100,7 +108,6 @@ const RECORDED = {
   zones: "--zones",
   cpus: "--cpus",
   mem: "--mem",
-  services: "--no-services",
 };
 
 async function forkOf(command: Command): Promise<Fork | undefined> {
@@ -118,7 +125,6 @@ async function simulate(
   { agents, cpus, mem, zones = [], apply = [], at: _at, ...flags }: SimulateFlags,
   command: Command,
 ): Promise<void> {
-  if (apply.length > 0 && !flags.services) throw new Error("--apply cannot be used with --no-services");
   if (zones.length > agents)
     throw new Error(`${zones.length} zones need at least as many agents; set --agents`);
   const fork = await forkOf(command);
@@ -130,6 +136,7 @@ async function simulate(
       return { cpus, mem, ...(zone !== undefined && { zone }) };
     }),
     fork,
+    services: flags.withServices === true || apply.length > 0 || fork !== undefined,
     version: packageVersion(),
     ui: uiFiles(),
     onFault: (event) => print(event),

@@ -27,8 +27,8 @@ const SETTINGS: readonly Setting[] = [
     parse: wholeNumber(1, 1_000_000),
     variable: "TEPUI_QUEUE_LIMIT",
   },
-  logSetting,
-  atSetting,
+  { ...logSetting, variable: "TEPUI_QUEUE_LOG" },
+  { ...atSetting, variable: "TEPUI_QUEUE_AT" },
   watchSetting,
 ];
 

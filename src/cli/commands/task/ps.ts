@@ -36,8 +36,8 @@ export function psCommand(): Command {
     withSettings(command, [
       { flags: "-a, --all", description: "include the completed tasks that the masters still retain" },
       { flags: "-q, --quiet", description: "print only task ids, as in tepui stop $(tepui ps -q web)" },
-      logSetting,
-      atSetting,
+      { ...logSetting, variable: "TEPUI_PS_LOG" },
+      { ...atSetting, variable: "TEPUI_PS_AT" },
       watchSetting,
       ...operatorSettings,
     ]),
