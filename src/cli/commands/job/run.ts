@@ -3,86 +3,25 @@
 import { type Command, InvalidArgumentError } from "commander";
 import { describeRun } from "../../../frameworks/jobs/definitions/demand.ts";
 import { parseJob } from "../../../frameworks/jobs/definitions/parse.ts";
-import type { RunSpec } from "../../../frameworks/jobs/definitions/types.ts";
 import { fromCrontab } from "../../../frameworks/jobs/schedule/cron.ts";
 import type { Fields } from "../../../host/definitions/definition-files.ts";
-import { qualifyPath } from "../../../host/definitions/namespace-scope.ts";
 import { jobName } from "../../../kernel/built-in/task-ids.ts";
 import { type JobView, jobPath } from "../../client/jobs.ts";
 import { createServicesClient } from "../../client/services.ts";
-import { containerSettings, validateContainerFlags } from "../../flags/container-flags.ts";
-import { toGpuConstraints } from "../../flags/gpu-flags.ts";
-import { parseSeconds } from "../../flags/health-flags.ts";
 import { withPositionalName } from "../../flags/namespace-scope.ts";
-import { parseNetwork } from "../../flags/port-flags.ts";
-import { prioritySetting } from "../../flags/priority-flags.ts";
 import { toOption } from "../../flags/setting-values.ts";
-import { positiveNumber, type Setting, wholeNumber, withSettings } from "../../flags/settings.ts";
-import { megabytes } from "../../flags/sizes.ts";
-import {
-  toDockerSpec,
-  toMounts,
-  toNetwork,
-  toWorkloadFields,
-  type WorkloadFlags,
-} from "../../flags/workload-flags.ts";
+import { type Setting, withSettings } from "../../flags/settings.ts";
 import { print, printJson } from "../../output/terminal.ts";
 import { warnOfNeverFitting } from "../explain/never-fits.ts";
 import { undefinedIfNotFound } from "../service/progress.ts";
-import { type NamespacedRunFlags, secretSetting } from "../task/run-namespace.ts";
 import { defineJob } from "./apply.ts";
 import { type FollowFlags, followSettings } from "./follow.ts";
-import { type GangFlags, gangSettings, toGangFields, validateGangFlags } from "./gang.ts";
 import { nextRunLinesOfResponse } from "./next-runs.ts";
+import { type RunSpecFlags, runSpecSettings, toRunSpec, validateRunSpecFlags } from "./run-spec.ts";
 import { environmentOf, startRun } from "./start-retry.ts";
 
-const COUNT_MAX = 1_000_000;
-
 const definitionSettings: readonly Setting[] = [
-  {
-    flags: "-n, --instances <n>",
-    description: "number of tasks; each gets its own TEPUI_INDEX, starting at 0",
-    default: 1,
-    parse: wholeNumber(1, COUNT_MAX),
-  },
-  {
-    flags: "--parallel <n>",
-    description: "maximum number of tasks that run at once",
-    defaultText: "all",
-    parse: wholeNumber(1, COUNT_MAX),
-  },
-  ...gangSettings,
-  { flags: "--image <image>", description: "Docker image name, or the path of an OCI archive on the agent" },
-  { flags: "--cpus <n>", description: "CPUs per task", default: 0.1, parse: positiveNumber },
-  {
-    flags: "--mem <size>",
-    description: "memory per task, in MB or as in 4G",
-    default: 128,
-    parse: megabytes,
-  },
-  {
-    flags: "--retries <n>",
-    description: "how many times to retry a task that fails or is lost with its agent",
-    defaultText: "no retries",
-    parse: wholeNumber(0, COUNT_MAX),
-  },
-  {
-    flags: "--time-limit <time>",
-    description: "kill a task and count it as failed after this long, such as 10m",
-    parse: parseSeconds,
-  },
-  {
-    flags: "--backfill",
-    description: "also use resources that are held for other work, and be preempted when that work can start",
-  },
-  {
-    flags: "--grace-period <time>",
-    description: "time between SIGTERM and SIGKILL when a task is stopped or preempted, such as 1m",
-    defaultText: "the agent's",
-    parse: parseSeconds,
-  },
-  { ...prioritySetting, default: 0 },
-  { flags: "--role <role>", description: "role to use resources from", defaultText: "*" },
+  ...runSpecSettings,
   {
     flags: "--cron <expression>",
     description: "run on a cron schedule instead of now, such as '0 3 * * *'",
@@ -95,19 +34,6 @@ const definitionSettings: readonly Setting[] = [
     separator: ",",
     parse: (text) => text.trim(),
   },
-  {
-    flags: "--network <name>",
-    description: "network to join: host, bridge, cluster, a named network or a CNI network",
-    defaultText: "host",
-    parse: parseNetwork,
-  },
-  // Job definitions have no fields for these two.
-  ...containerSettings.filter(({ flags }) => !/^--(hostname|memory-limit) /.test(flags)),
-  secretSetting,
-  {
-    flags: "-u, --user <user>",
-    description: "user to run as, in the image or, without an image, on the agent",
-  },
 ];
 
 const settings: readonly Setting[] = [
@@ -116,17 +42,8 @@ const settings: readonly Setting[] = [
   ...followSettings,
 ];
 
-interface RunFlags extends FollowFlags, WorkloadFlags, GangFlags, Pick<NamespacedRunFlags, "envSecret"> {
+interface RunFlags extends FollowFlags, RunSpecFlags {
   readonly name?: string;
-  readonly instances: number;
-  readonly parallel?: number;
-  readonly retries?: number;
-  readonly timeLimit?: number;
-  readonly backfill?: boolean;
-  readonly gracePeriod?: number;
-  readonly priority: number;
-  readonly role?: string;
-  readonly network?: string;
   readonly cron?: string;
   readonly timezone: string;
   readonly after?: readonly string[];
@@ -148,7 +65,7 @@ async function run(args: readonly string[], flags: RunFlags, command: Command): 
     return command.error("error: --cron and --after cannot be used together");
   if (cron === undefined && command.getOptionValueSource("timezone") === "cli")
     return command.error("error: --timezone requires --cron");
-  const flagError = validateContainerFlags(flags) ?? validateGangFlags(flags);
+  const flagError = validateRunSpecFlags(flags);
   if (flagError !== null) return command.error(`error: ${flagError}`);
   const client = await createServicesClient(flags);
   const existing = await undefinedIfNotFound(client.get<JobView>(jobPath(name)));
@@ -217,46 +134,4 @@ function inheritedTriggers(
   if (existing === undefined || (cron ?? after) !== undefined) return {};
   const { schedules, dependencies = [] } = existing;
   return { schedules, dependencies };
-}
-
-function toRunSpec(args: readonly string[], flags: RunFlags): Partial<RunSpec> {
-  const { image, instances, network, parallel, priority, retries, role, timeLimit } = flags;
-  const volumes = toMounts(flags);
-  const constraints = toGpuConstraints(flags).map(([attribute, operator, value]) => ({
-    attribute,
-    operator,
-    value,
-  }));
-  return {
-    ...withSecrets(toWorkloadFields(args, flags), flags),
-    ...toGangFields(flags),
-    instances,
-    priority,
-    ...(flags.backfill === true && { backfill: true }),
-    ...(flags.gracePeriod !== undefined && { taskKillGracePeriodSeconds: flags.gracePeriod }),
-    ...(parallel === undefined ? {} : { parallel }),
-    ...(role === undefined ? {} : { role }),
-    ...(network === undefined ? {} : { networks: [toNetwork(network)] }),
-    ...(timeLimit === undefined ? {} : { timeLimitSeconds: Math.ceil(timeLimit) }),
-    ...(retries === undefined ? {} : { restart: { policy: "ON_FAILURE", retries } as RunSpec["restart"] }),
-    ...(volumes.length === 0 ? {} : { volumes }),
-    ...(constraints.length === 0 ? {} : { placement: { constraints } }),
-    ...(image === undefined
-      ? {}
-      : {
-          docker: { ...toDockerSpec(image, flags), ...(flags.pull === true ? { forcePullImage: true } : {}) },
-        }),
-  };
-}
-
-function withSecrets(run: Partial<RunSpec>, flags: RunFlags): Partial<RunSpec> {
-  const { envSecret } = flags;
-  if (envSecret === undefined) return run;
-  const references = envSecret.map(([variable]) => [variable, { secret: variable }]);
-  const sources = envSecret.map(([variable, name]) => [variable, { source: qualifyPath(name, flags) }]);
-  return {
-    ...run,
-    env: { ...run.env, ...Object.fromEntries(references) },
-    secrets: Object.fromEntries(sources),
-  };
 }

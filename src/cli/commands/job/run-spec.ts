@@ -1,0 +1,144 @@
+// The flags that describe the tasks of a job or of a submission.
+import type { RunSpec } from "../../../frameworks/jobs/definitions/types.ts";
+import { qualifyPath } from "../../../host/definitions/namespace-scope.ts";
+import type { ServiceFlags } from "../../flags/client-settings.ts";
+import { containerSettings, validateContainerFlags } from "../../flags/container-flags.ts";
+import { toGpuConstraints } from "../../flags/gpu-flags.ts";
+import { parseSeconds } from "../../flags/health-flags.ts";
+import { parseNetwork } from "../../flags/port-flags.ts";
+import { prioritySetting } from "../../flags/priority-flags.ts";
+import { positiveNumber, type Setting, wholeNumber } from "../../flags/settings.ts";
+import { megabytes } from "../../flags/sizes.ts";
+import {
+  toDockerSpec,
+  toMounts,
+  toNetwork,
+  toWorkloadFields,
+  type WorkloadFlags,
+} from "../../flags/workload-flags.ts";
+import { type NamespacedRunFlags, secretSetting } from "../task/run-namespace.ts";
+import { type GangFlags, gangSettings, toGangFields, validateGangFlags } from "./gang.ts";
+
+const COUNT_MAX = 1_000_000;
+
+export const runSpecSettings: readonly Setting[] = [
+  {
+    flags: "-n, --instances <n>",
+    description: "number of tasks; each gets its own TEPUI_INDEX, starting at 0",
+    default: 1,
+    parse: wholeNumber(1, COUNT_MAX),
+  },
+  {
+    flags: "--parallel <n>",
+    description: "maximum number of tasks that run at once",
+    defaultText: "all",
+    parse: wholeNumber(1, COUNT_MAX),
+  },
+  ...gangSettings,
+  { flags: "--image <image>", description: "Docker image name, or the path of an OCI archive on the agent" },
+  { flags: "--cpus <n>", description: "CPUs per task", default: 0.1, parse: positiveNumber },
+  {
+    flags: "--mem <size>",
+    description: "memory per task, in MB or as in 4G",
+    default: 128,
+    parse: megabytes,
+  },
+  {
+    flags: "--retries <n>",
+    description: "how many times to retry a task that fails or is lost with its agent",
+    defaultText: "no retries",
+    parse: wholeNumber(0, COUNT_MAX),
+  },
+  {
+    flags: "--time-limit <time>",
+    description: "kill a task and count it as failed after this long, such as 10m",
+    parse: parseSeconds,
+  },
+  {
+    flags: "--backfill",
+    description: "also use resources that are held for other work, and be preempted when that work can start",
+  },
+  {
+    flags: "--grace-period <time>",
+    description: "time between SIGTERM and SIGKILL when a task is stopped or preempted, such as 1m",
+    defaultText: "the agent's",
+    parse: parseSeconds,
+  },
+  { ...prioritySetting, default: 0 },
+  { flags: "--role <role>", description: "role to use resources from", defaultText: "*" },
+  {
+    flags: "--network <name>",
+    description: "network to join: host, bridge, cluster, a named network or a CNI network",
+    defaultText: "host",
+    parse: parseNetwork,
+  },
+  // Job definitions have no fields for these two.
+  ...containerSettings.filter(({ flags }) => !/^--(hostname|memory-limit) /.test(flags)),
+  secretSetting,
+  {
+    flags: "-u, --user <user>",
+    description: "user to run as, in the image or, without an image, on the agent",
+  },
+];
+
+export interface RunSpecFlags
+  extends ServiceFlags,
+    WorkloadFlags,
+    GangFlags,
+    Pick<NamespacedRunFlags, "envSecret"> {
+  readonly instances: number;
+  readonly parallel?: number;
+  readonly retries?: number;
+  readonly timeLimit?: number;
+  readonly backfill?: boolean;
+  readonly gracePeriod?: number;
+  readonly priority: number;
+  readonly role?: string;
+  readonly network?: string;
+}
+
+export function validateRunSpecFlags(flags: RunSpecFlags): string | null {
+  return validateContainerFlags(flags) ?? validateGangFlags(flags);
+}
+
+export function toRunSpec(args: readonly string[], flags: RunSpecFlags): Partial<RunSpec> {
+  const { image, instances, network, parallel, priority, retries, role, timeLimit } = flags;
+  const volumes = toMounts(flags);
+  const constraints = toGpuConstraints(flags).map(([attribute, operator, value]) => ({
+    attribute,
+    operator,
+    value,
+  }));
+  return {
+    ...withSecrets(toWorkloadFields(args, flags), flags),
+    ...toGangFields(flags),
+    instances,
+    priority,
+    ...(flags.backfill === true && { backfill: true }),
+    ...(flags.gracePeriod !== undefined && { taskKillGracePeriodSeconds: flags.gracePeriod }),
+    ...(parallel === undefined ? {} : { parallel }),
+    ...(role === undefined ? {} : { role }),
+    ...(network === undefined ? {} : { networks: [toNetwork(network)] }),
+    ...(timeLimit === undefined ? {} : { timeLimitSeconds: Math.ceil(timeLimit) }),
+    ...(retries === undefined ? {} : { restart: { policy: "ON_FAILURE", retries } as RunSpec["restart"] }),
+    ...(volumes.length === 0 ? {} : { volumes }),
+    ...(constraints.length === 0 ? {} : { placement: { constraints } }),
+    ...(image === undefined
+      ? {}
+      : {
+          docker: { ...toDockerSpec(image, flags), ...(flags.pull === true ? { forcePullImage: true } : {}) },
+        }),
+  };
+}
+
+function withSecrets(run: Partial<RunSpec>, flags: RunSpecFlags): Partial<RunSpec> {
+  const { envSecret } = flags;
+  if (envSecret === undefined) return run;
+  const references = envSecret.map(([variable]) => [variable, { secret: variable }]);
+  const sources = envSecret.map(([variable, name]) => [variable, { source: qualifyPath(name, flags) }]);
+  return {
+    ...run,
+    env: { ...run.env, ...Object.fromEntries(references) },
+    secrets: Object.fromEntries(sources),
+  };
+}
