@@ -27,8 +27,8 @@ export interface BundleRequest extends Partial<Pick<BundleReport, "doctor" | "pr
 
 /** Leaves no file behind on failure. */
 export async function writeBundle(request: BundleRequest): Promise<BundleReport> {
-  const { dataDirectory, file, last, signal } = request;
-  const { first, digested } = await survey(request);
+  const { dataDirectory, file, signal } = request;
+  const { first, last, digested } = await survey(request);
   const hide = newPlaceholders();
   const snapshot = first === 1 ? undefined : redactState(await stateBefore(dataDirectory, first), hide);
   const state = stateFromSnapshot(snapshot);
@@ -42,12 +42,12 @@ export async function writeBundle(request: BundleRequest): Promise<BundleReport>
       request.onProgress?.(entry.index - first + 1, last - first + 1);
     }
   }
-  const report = () => reportOf({ ...request, first }, state.value, hide);
+  const report = () => reportOf({ ...request, first, last }, state.value, hide);
   await exportEntries(file, slice, entries(), () => JSON.stringify(report(), null, 2), signal);
   return report();
 }
 
-/** Finds the first entry from which the log replays to the end, and the entries whose state has a recorded digest. */
+/** Finds the part of the range that replays without a gap, and the entries whose state has a recorded digest. */
 async function survey({ dataDirectory, first: wanted, last, signal }: BundleRequest) {
   const digested = new Set<number>();
   let [afterGap, next] = [wanted, wanted];
@@ -60,8 +60,8 @@ async function survey({ dataDirectory, first: wanted, last, signal }: BundleRequ
       if (event.kind === "DigestRecorded") digested.add(event.index);
   }
   const first = afterGap === wanted ? wanted : (await oldestKnownState(dataDirectory, afterGap)) + 1;
-  if (first > last) throw new Error("the log has no entries in this range");
-  return { first, digested };
+  if (first >= next) throw new Error("the log has no entries in this range");
+  return { first, last: next - 1, digested };
 }
 
 /** Applies each redacted entry to `state`. That proves that it replays, and gives the digests that replace the recorded ones. */

@@ -7,7 +7,7 @@ import { taskStatus, wire } from "./messages.ts";
 import type { Hide } from "./placeholders.ts";
 import { dockerConfig } from "./records.ts";
 import { allow, dictionary, hidden, kept, keptIf, type Rule, text, unlessText } from "./rules.ts";
-import { storeEntries, storeKeys, stores } from "./stores.ts";
+import { remains, storeEntries, storeKeys, stores } from "./stores.ts";
 import { skips } from "./values.ts";
 
 const imageConfig = unlessText(
@@ -47,7 +47,7 @@ const QUEUE = `preemption preempted statements active demand demands demandId de
   stuckAgentIds grant unusedGrants hold holds held heldFor usedHold standing parts restarts restartHolds releases claim
   volumeId target loop crashLoops`;
 const ACCESS = `token tokens tokenId onlyAt claims groups tokenNamespace parentTokenId certificateId createdBy certificate
-  certificates revokedCertificates holder namespaces deletedNamespaces remains member members confined principals
+  certificates revokedCertificates holder namespaces deletedNamespaces member members confined principals
   formerPrincipals root hostMounts registries sharedStorage`;
 const NETWORK = `network networks allocation range virtualRange subnet lastSubnet address addresses lastAddress namesByAddress
   countsByGroup localNetworks encryption stage aliases links services ports protocol declared backends`;
@@ -60,6 +60,7 @@ export const clusterRule: Rule = allow(
   {
     wire,
     stores,
+    remains,
     put: storeEntries,
     deleted: storeKeys,
     secret: allow("storeId frameworkId taskId agentId executorId", {

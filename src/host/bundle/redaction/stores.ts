@@ -79,6 +79,12 @@ export const stores: Rule = (value, hide, parent) => {
   return { ...redacted, recent: new Map(recent) };
 };
 
+/** What a deleted namespace has left includes the keys of other frameworks' stores. See `remainKey`. */
+export const remains: Rule = text((remain, hide) => {
+  const [prefix, store = ""] = /^store entries [^/]*\/([^/]*)\//.exec(remain) ?? [];
+  return prefix === undefined ? remain : prefix + redactKey(store, remain.slice(prefix.length), hide);
+});
+
 /** A task's reference to a store entry follows the entry's key. */
 export const secretReference: Rule = (value, hide) => {
   const { name = "", key } = value as { readonly name?: string; readonly key?: string };

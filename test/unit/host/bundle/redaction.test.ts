@@ -13,6 +13,7 @@ import { redactDoctor } from "../../../../src/host/bundle/report.ts";
 import { checkBackups, checkProblems } from "../../../../src/host/doctor/problems.ts";
 import { endFields } from "../../../../src/kernel/declarations/launch-failure.ts";
 import { packValue } from "../../../../src/state/codec/packing.ts";
+import { remainKey } from "../../../../src/state/namespaces/remains.ts";
 import type { StoreValue } from "../../../../src/state/stores.ts";
 import { completeRecord } from "../../../records/complete.ts";
 import { RECORDED_RELEASES, recorded, TYPES_BY_STORE } from "../../../records/recorded.ts";
@@ -48,6 +49,9 @@ it.each(
     "an unknown store": {
       ...change("other", [{ key: MARKER, value: `{"id":"${MARKER}"}` }]),
       deleted: [MARKER],
+    },
+    "the keys that a deleted namespace has left": {
+      remains: [remainKey({ kind: "store entries", name: `a/other/${MARKER}` })],
     },
     "an unknown kind of record": change("jobs", [{ key: `later/${MARKER}`, value: `{"id":"${MARKER}"}` }]),
     "an invalid record": change("jobs", [{ key: "job/a", value: `{"id":"${MARKER}"}` }]),

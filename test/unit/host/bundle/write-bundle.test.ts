@@ -76,7 +76,7 @@ it("starts after the entries that a follower has received only as a snapshot", a
   await storage.resetTo({ ...point(20), membership });
   await append(21);
   await storage.close();
-  const { log } = await writeBundle({ dataDirectory, file: join(dir, "gap"), first: 1, last: 21 });
+  const { log } = await writeBundle({ dataDirectory, file: join(dir, "gap"), first: 1, last: 99 });
   expect(log).toMatchObject({ first: 21, last: 21 });
 });
 
