@@ -4,6 +4,7 @@ import { applyEntry } from "../../src/debugger/index.ts";
 import { withLogSource } from "../../src/host/log-source/open.ts";
 import { decodeLogEntry, entriesFrom } from "../../src/host/log-tools/log-dir.ts";
 import { assertDefined } from "../../src/kernel/assert.ts";
+import type { Event } from "../../src/state/events.ts";
 import { createClusterState } from "../../src/state/snapshot.ts";
 import type { Cluster } from "../../src/testkit/index.ts";
 
@@ -14,6 +15,7 @@ export interface Moment {
   readonly wall: number;
   /** Cluster time. */
   readonly time: number;
+  readonly events: readonly Event[];
   /** `FRAMEWORK/TASK` for the running tasks on connected agents, unless they are being killed. */
   readonly running: readonly string[];
 }

@@ -11,3 +11,6 @@ export const RUN_TIME_ERROR_MS_MAX = 2_000;
 
 /** How many frameworks, agents or tasks a note names. */
 export const NAMES_REPORTED_MAX = 10;
+
+/** How far a fork may move forward, to include the launches that were on their way to the masters. */
+export const LAUNCH_IN_FLIGHT_MS_MAX = 1_000;

@@ -1,4 +1,6 @@
 // Reads what a fork needs from a recorded log: the state at one moment, and the entries around it.
+
+import type { IndexedEntry } from "../../debugger/session/debug-log.ts";
 import type { LogPosition } from "../../host/log-position/parse.ts";
 import { type Located, locate } from "../../host/log-source/locate.ts";
 import { type LogSource, withLogSource } from "../../host/log-source/open.ts";
@@ -7,7 +9,8 @@ import { errorMessage } from "../../kernel/errors.ts";
 import type { Entry } from "../../state/codec.ts";
 import type { Event } from "../../state/events.ts";
 import type { ClusterState } from "../../state/model.ts";
-import { FORK_ENTRIES_MAX } from "./limits.ts";
+import { completeLaunches } from "./launches-in-flight.ts";
+import { FORK_ENTRIES_MAX, LAUNCH_IN_FLIGHT_MS_MAX } from "./limits.ts";
 import { prepareState } from "./prepare-state.ts";
 import { readableStatus } from "./recorded-messages.ts";
 
@@ -34,23 +37,41 @@ export function readRecording(path: string, at: Position | undefined): Promise<R
 
 async function read(source: LogSource, at: Position | undefined): Promise<Recording> {
   const { path, dataDirectory } = source;
-  const { index, wall, description } = await locateInside(source, at);
-  const state = await stateBefore(dataDirectory, index + 1);
-  if (state.clusterId === null) throw new Error(`the cluster does not exist yet at ${description}`);
-  prepareState(state, Math.max(0, wall - state.wall));
-  const [earlier, later]: [Entry[], Entry[]] = [[], []];
+  const requested = await locateInside(source, at);
+  const state = await stateBefore(dataDirectory, requested.index + 1);
+  if (state.clusterId === null) throw new Error(`the cluster does not exist yet at ${requested.description}`);
+  const { earlier, later, next } = await entriesAround(dataDirectory, requested.index, state.time);
+  const applied = completeLaunches(state, next);
+  const index = next[applied - 1]?.index ?? requested.index;
+  const moved = applied === 0 ? "" : `, moved to entry ${index} to include launches that had begun`;
+  prepareState(state, Math.max(0, requested.wall - state.wall));
+  const recording = {
+    path,
+    index,
+    description: `${requested.description}${moved}`,
+    state,
+    earlier: [...earlier, ...later.slice(0, applied)],
+    later: later.slice(applied),
+  };
+  // The frameworks that subscribed later keep their ids, so a new one must not get the same.
+  for (const { event } of laterEvents(recording))
+    if (event.kind === "FrameworkSubscribed" && event.minted) state.minted.frameworks += 1;
+  return recording;
+}
+
+/** `next` has the first of the later entries, with all their events. @param time the cluster time of entry `index` */
+async function entriesAround(dataDirectory: string, index: number, time: number) {
+  const [earlier, later, next]: [Entry[], Entry[], IndexedEntry[]] = [[], [], []];
   for await (const entry of entriesFrom(dataDirectory, Math.max(0, index - FORK_ENTRIES_MAX))) {
     if (entry.index > index + FORK_ENTRIES_MAX) break;
     const content = decodeLogEntry(entry);
     if (content === null) continue;
     const events = content.events.filter(({ kind }) => !IGNORED.has(kind)).map(readable);
     (entry.index > index ? later : earlier).push({ ...content, events });
+    if (entry.index > index && content.time <= time + LAUNCH_IN_FLIGHT_MS_MAX)
+      next.push({ index: entry.index, content });
   }
-  const recording = { path, index, description, state, earlier, later };
-  // The frameworks that subscribed later keep their ids, so a new one must not get the same.
-  for (const { event } of laterEvents(recording))
-    if (event.kind === "FrameworkSubscribed" && event.minted) state.minted.frameworks += 1;
-  return recording;
+  return { earlier, later, next };
 }
 
 function readable(event: Event): Event {

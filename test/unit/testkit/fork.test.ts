@@ -122,6 +122,16 @@ test("running job tasks end as recorded, and the gang that has a hold starts whe
   });
 });
 
+test("a launch that was stored, but had not reached the masters, is not lost", async () => {
+  const launch = moments.find(({ events }) =>
+    events.some((each) => each.kind === "TaskLaunched" && each.taskId.includes("train")),
+  );
+  const { fork } = await simulate({ ...FORK, at: Number(launch?.index) - 1 }, (cluster) =>
+    cluster.until(() => cluster.job("batch/train").succeeded === 1, { within: "10 seconds" }),
+  );
+  expect(fork?.notes[0]).toContain(`moved to entry ${launch?.index}`);
+});
+
 test("the test overrides the recorded end of a job's task", async () => {
   const tasks: SimulationOptions["tasks"] = ({ job }) =>
     job === "/batch/broken" ? { runsFor: "20s" } : undefined;
