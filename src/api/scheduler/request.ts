@@ -126,7 +126,10 @@ function validateQueueFields({
   time_limit,
   backfill,
   count = 1,
+  owner = "",
 }: Request): string | null {
+  if (owner.length > DEMAND_NAME_CHARACTERS_MAX)
+    return `Its 'owner' has more than ${DEMAND_NAME_CHARACTERS_MAX} characters (DEMAND_NAME_CHARACTERS_MAX)`;
   if (id === undefined && (gang === true || backfill === true || time_limit !== undefined))
     return "It needs an 'id', because it sets 'gang', 'time_limit' or 'backfill'";
   if ([id, colocate_by].some((text) => text === "" || (text?.length ?? 0) > DEMAND_NAME_CHARACTERS_MAX))
@@ -138,9 +141,10 @@ function validateQueueFields({
     : null;
 }
 
-function queueFieldsOf({ id, gang, colocate_by, time_limit, backfill, waiting_since }: Request) {
+function queueFieldsOf({ id, gang, colocate_by, time_limit, backfill, waiting_since, owner }: Request) {
   return {
     ...(id !== undefined && { id }),
+    ...(owner && { owner }),
     ...(gang === true && { gang: { colocateBy: colocate_by ?? null } }),
     ...(time_limit !== undefined && { timeLimitMs: durationMs(time_limit) }),
     ...(backfill === true && { backfill }),

@@ -1993,6 +1993,7 @@ export interface Request {
   readonly uses_gpu_reserve?: boolean;
   readonly maintenance_lead?: DurationInfo;
   readonly volume_disk_mb?: number;
+  readonly owner?: string;
 }
 
 export interface Resource {

@@ -1769,6 +1769,7 @@ export const messageRows: Readonly<Record<string, MessageRow>> = {
     ["uses_gpu_reserve", 1020, "optional", "bool"],
     ["maintenance_lead", 1021, "optional", "DurationInfo"],
     ["volume_disk_mb", 1022, "optional", "uint64"],
+    ["owner", 1023, "optional", "string"],
   ]],
   Resource: ["mesos.v1.Resource", [
     ["name", 1, "required", "string"],

@@ -76,6 +76,8 @@ export interface Demand extends Needs {
   /** Unique in the framework. Offers for the demand and its launches name it. This and `wait` exist since format 12. */
   readonly id?: string;
   readonly wait?: Wait;
+  /** The user, as in the accounting records. Since format 13. */
+  readonly owner?: string;
 }
 
 export interface RequestedDemand extends Demand {

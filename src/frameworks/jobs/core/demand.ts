@@ -13,6 +13,7 @@ export function demandOf(state: JobsState): readonly Demand[] {
     return {
       ...demand,
       id: run.id,
+      ...(run.createdBy !== undefined && { owner: run.createdBy }),
       count: launchableCount(runState),
       waitingSinceMs: run.createdAt,
       // A task that has been preempted waits for its turn, or it might never finish.

@@ -61,6 +61,8 @@ export interface Demand {
   readonly backfill?: boolean;
   /** Orders the demands of a role, in milliseconds since the epoch. Default: when the master first saw the demand. */
   readonly waitingSinceMs?: number;
+  /** The user whose past usage orders the demand within its role. Give the tasks the label `TEPUI_CREATED_BY` with this name. */
+  readonly owner?: string;
 }
 
 /** Limits on the preemption of a framework's tasks. */

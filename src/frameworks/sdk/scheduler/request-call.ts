@@ -92,13 +92,14 @@ function namespacesByConstraints(requests: readonly Request[]): readonly string[
 }
 
 function toRequest(demand: Demand, role: string): Request {
-  const { name, count = 1, priority = 0, id, waitingSinceMs } = demand;
+  const { name, count = 1, priority = 0, id, waitingSinceMs, owner } = demand;
   return {
     count,
     ...(name !== undefined && { name: name.slice(0, DEMAND_NAME_CHARACTERS_MAX) }),
     ...(priority !== 0 && { priority }),
     ...(demand.preemptible === true && { preemptible: true }),
     ...(id !== undefined && { id }),
+    ...(owner && { owner: owner.slice(0, DEMAND_NAME_CHARACTERS_MAX) }),
     ...(waitingSinceMs !== undefined && { waiting_since: nanoseconds(waitingSinceMs) }),
     ...Object.fromEntries(Object.values(wireFieldsOf(needsOf(demand, role), demand)).flatMap(Object.entries)),
   };

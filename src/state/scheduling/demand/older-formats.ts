@@ -29,7 +29,7 @@ function inFormat12(
   wallMs: number,
 ): readonly RequestedDemand[] {
   let checks = 0;
-  return demands.flatMap((demand) => {
+  return demands.flatMap(({ owner: _user, ...demand }) => {
     const { agentIds, dynamicPorts, networks, usesVolumeOptions, acceptedRoles, volumeDiskMb, ...rest } =
       demand;
     const { reservationOwner: _owner, usesGpuReserve: _reserve, maintenanceLeadMs, ...older } = rest;

@@ -22,6 +22,7 @@ export interface QueueEntry {
   readonly name: string;
   /** The demand's id, such as that of the run. */
   readonly id: string | null;
+  readonly owner: string | null;
   /** The waiting tasks, and the resources of one. */
   readonly count: number;
   readonly resources: Resources;
@@ -71,6 +72,7 @@ export function listQueue(state: ClusterState, now: Millis): readonly QueueEntry
       role,
       name,
       id,
+      owner: demand.owner ?? null,
       count,
       resources,
       priority,
