@@ -1,5 +1,6 @@
 // The services record why they kill a task, and why they do not restart, replace or kill one.
 import { expect, test } from "vitest";
+import { RESTART_LABELS } from "../../../../src/frameworks/services/core/restart-policy.ts";
 import { SKIP_REPEAT_MS } from "../../../../src/kernel/declarations/skips.ts";
 import {
   deployed,
@@ -85,14 +86,40 @@ test("a decision that lasts is written once per interval, also across failovers"
   expect(written.size).toBe(2);
 });
 
-test("a pod's failure is that of the container that crashed, and not of the one that was then killed", async () => {
+function deployedWithSidecar(labels = {}) {
   const resources = { cpus: 0.1, mem: 32, disk: 0, gpus: 0 };
   const containers = ["main", "sidecar"].map((name) => ({
     name,
     resources,
     exec: { command: { shell: "run" } },
   }));
-  const world = await deployed(webPod({ containers }));
+  return deployed(webPod({ containers, labels }));
+}
+
+const CRASH = [0, "TASK_FAILED"] as const;
+const SIDECAR_KILL = [
+  [1, "TASK_KILLING"],
+  [1, "TASK_KILLED"],
+] as const;
+
+// The status updates of two tasks can arrive in any order.
+test.each([
+  { updates: [CRASH, ...SIDECAR_KILL], isCrash: true },
+  { updates: [...SIDECAR_KILL, CRASH], isCrash: true },
+  { updates: [[0, "TASK_KILLING"], ...SIDECAR_KILL, [0, "TASK_KILLED"]] as const, isCrash: false },
+])("a pod's crash starts the backoff and counts as an attempt: $updates", async ({ updates, isCrash }) => {
+  const world = await deployedWithSidecar({ [RESTART_LABELS.attemptsMax]: "5" });
+  const ids = taskIdsOf(world);
+  for (const [at, state] of updates) {
+    world.cluster.setTaskState(ids[at] ?? "", state);
+    await world.clock.advance(100);
+  }
+  expect(world.services.state().delays.has("/web")).toBe(isCrash);
+  expect(instancesOf(world).some(({ restarts }) => restarts?.count === 1)).toBe(isCrash);
+});
+
+test("a pod's failure is that of the container that crashed, and not of the one that was then killed", async () => {
+  const world = await deployedWithSidecar();
   const [main = "", sidecar = ""] = taskIdsOf(world);
   world.cluster.setTaskState(main, "TASK_FAILED", { message: "status 3" });
   await world.clock.advance(SECOND);

@@ -48,7 +48,14 @@ export function applyRestartPolicy(
   return wouldLoseCount ? stopped("restarting") : next;
 }
 
-function causeOf({ condition: before, tasks }: Instance, condition: Condition, status: TaskStatus): Cause {
+/** After a container has failed, the agent kills the rest of its pod. The pod then ends like one that was killed. */
+export function isCrashedPod(instance: Instance): boolean {
+  const tasks = Object.values(instance.tasks);
+  return tasks.length > 1 && tasks.some(({ state, kill }) => state === "TASK_FAILED" && kill === undefined);
+}
+
+function causeOf(instance: Instance, condition: Condition, status: TaskStatus): Cause {
+  const { condition: before, tasks } = instance;
   const { reason, healthy } = status;
   if (condition === "Finished") return "succeeded";
   if (reason === "REASON_INVALID_OFFERS" || (condition === "Dropped" && before === "Provisioned"))
@@ -56,7 +63,7 @@ function causeOf({ condition: before, tasks }: Instance, condition: Condition, s
   if (reason === "REASON_CONTAINER_PREEMPTED" || reason === "REASON_AGENT_DRAINING") return "interrupted";
   if (healthy === false || Object.values(tasks).some(({ health }) => health?.isHealthy === false))
     return "failed";
-  if (before === "Killing") return "requested";
+  if (before === "Killing" && !isCrashedPod(instance)) return "requested";
   if (condition === "Failed" || condition === "Error") return "failed";
   return before === "Provisioned" ? "requested" : "interrupted";
 }

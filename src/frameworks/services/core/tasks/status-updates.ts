@@ -18,7 +18,7 @@ import {
   requeueOrRemove,
 } from "../instances/instances.ts";
 import { recordDrain } from "../instances/leaving-agents.ts";
-import { applyRestartPolicy } from "../instances/outcomes.ts";
+import { applyRestartPolicy, isCrashedPod } from "../instances/outcomes.ts";
 import { hasEnded, runsAtMostOnce } from "../restart-policy.ts";
 import { recordSkip } from "../state/skips.ts";
 import { findTask, instanceIdOf } from "./find-task.ts";
@@ -209,15 +209,14 @@ function isDrained(instance: Instance, { state, reason }: TaskStatus): boolean {
   return isDrainKill && instance.goal === "Running" && !hasVolumes(instance);
 }
 
+function needsBackoff(instance: Instance, { state, reason }: TaskStatus): boolean {
+  if (reason === "REASON_INVALID_OFFERS" || reason === "REASON_CONTAINER_PREEMPTED") return false;
+  return isCrashedPod(instance) || (instance.condition !== "Killing" && BACKOFF_STATES.has(state));
+}
+
 function handleTermination(core: Core, instance: Instance, condition: Condition, status: TaskStatus): void {
   const next = applyRestartPolicy(core, instance, condition, status);
-  const wasKilled = instance.condition === "Killing";
-  if (
-    !wasKilled &&
-    !hasEnded(next) &&
-    BACKOFF_STATES.has(status.state) &&
-    status.reason !== "REASON_INVALID_OFFERS"
-  )
+  if (!hasEnded(next) && needsBackoff(instance, status))
     delayLaunches(core, instance, status.reason?.endsWith("_UNAUTHORIZED") === true);
   if (isAtNamespaceLimit(status)) recordSkip(core, instance.specId, "namespace-limit");
   if (next.outcome !== "complete") recordIfFailed(core, instance, condition, status);
