@@ -386,6 +386,8 @@ export interface ContainerExit {
   readonly waitStatus: number;
   /** The kernel killed one of the container's processes for exceeding its memory limit, or its namespace's. */
   readonly outOfMemory: boolean | "namespace";
+  /** Omitted without a memory cgroup, and on cgroup v2 before Linux 5.19. */
+  readonly peakMemoryBytes?: number;
   /** A `fork` failed at a limit of processes. It is not checkpointed. */
   readonly failedToFork?: boolean;
   /** The exit was not observed and the status is a guess, because the machine rebooted or the shim was killed. */

@@ -13,7 +13,7 @@ import {
 } from "../allocator/index.ts";
 import { isBuiltIn } from "../kernel/built-in/frameworks.ts";
 import { type KillReason, killText } from "../kernel/declarations/kill-cause.ts";
-import { taskEndOf } from "../kernel/declarations/launch-failure.ts";
+import { exitFields, taskEndOf } from "../kernel/declarations/launch-failure.ts";
 import type { Workload } from "../kernel/declarations/workload.ts";
 import type { AgentId, FrameworkId, Millis, OfferId, RoleName, TaskId } from "../kernel/ids.ts";
 import { pushAll } from "../kernel/lists.ts";
@@ -120,6 +120,7 @@ export interface TaskView {
   readonly kill?: KillReason & { readonly text: string };
   /** Set if the agent saw the command exit. */
   readonly exitCode?: number;
+  readonly peakMemoryBytes?: number;
   /** It was killed while its agent was being drained or shut down. */
   readonly wasDrained?: true;
   /** While its agent is absent: the state of each of its named volumes, with the remedies. */
@@ -395,15 +396,15 @@ function taskView(state: ClusterState, framework: Framework, task: Task): TaskVi
 function endOf(
   { statuses }: Task,
   decode: DecodeMessage,
-): Pick<TaskView, "message" | "wasDrained" | "exitCode"> {
+): Pick<TaskView, "message" | "wasDrained" | "exitCode" | "peakMemoryBytes"> {
   const last = statuses.at(-1);
   if (last === undefined || !isTerminal(last.state)) return {};
   const fields = decode(last);
-  const [{ message, reason }, { exitCode }] = [fields, taskEndOf(fields)];
+  const { message, reason } = fields;
   return {
     ...(message && { message }),
     ...(reason === "REASON_AGENT_DRAINING" && { wasDrained: true }),
-    ...(exitCode !== undefined && { exitCode }),
+    ...exitFields(taskEndOf(fields)),
   };
 }
 

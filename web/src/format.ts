@@ -55,6 +55,10 @@ export function formatMemory(megabytes: number): string {
   return megabytes >= 1024 ? `${formatNumber(megabytes / 1024)} GB` : `${formatNumber(megabytes)} MB`;
 }
 
+export function formatPeakMemory(bytes: number | undefined): string {
+  return bytes === undefined ? "–" : formatBytes(bytes);
+}
+
 const BYTE_UNITS = ["bytes", "KB", "MB", "GB", "TB"];
 
 export function formatBytes(bytes: number): string {

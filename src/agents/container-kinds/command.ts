@@ -3,7 +3,7 @@
 
 import { durationMs } from "../../contract/durations.ts";
 import { withKillLabels } from "../../kernel/declarations/kill-cause.ts";
-import { type EndCause, withEnd } from "../../kernel/declarations/launch-failure.ts";
+import { type EndCause, exitFields, withEnd } from "../../kernel/declarations/launch-failure.ts";
 import { describeWaitStatus, isSignaled, toShellExitCode } from "../../kernel/wait-status.ts";
 import { type ContainerRecord, isTerminal, type TaskRecord } from "../checkpoints/records.ts";
 import { resumeChecks, startChecks } from "../checks/checks.ts";
@@ -75,24 +75,24 @@ function sendTerminalUpdate(
 }
 
 function exitStatus(core: Core, container: ContainerRecord, task: TaskRecord, exit: ContainerExit) {
-  if (exit.outOfMemory) return agentStatus(core, task, outOfMemory(core, container, exit));
+  const { waitStatus } = exit;
+  const measured = { ...exitFields(exit), exitCode: toShellExitCode(waitStatus) };
+  const overLimit = (limitation: StatusFields) =>
+    agentStatus(
+      core,
+      task,
+      exit.isUnseen ? limitation : withEnd(limitation, { cause: "killed", ...measured }),
+    );
+  if (exit.outOfMemory) return overLimit(outOfMemory(core, container, exit));
   if (container.ending?.duringLaunch) return agentStatus(core, task, killedDuringLaunch);
   if (container.ending?.cause === "disk-limit") {
-    return agentStatus(core, task, outOfDisk(allocatedDiskMb(core, container), container.eviction));
+    return overLimit(outOfDisk(allocatedDiskMb(core, container), container.eviction));
   }
-  const { waitStatus } = exit;
   const cause = container.ending !== null ? "killed" : isSignaled(waitStatus) ? "signaled" : "exited";
-  const fields = withEnd(exitStatusFields(container, waitStatus), {
-    cause,
-    exitCode: toShellExitCode(waitStatus),
-  });
+  const fields = withEnd(exitStatusFields(container, waitStatus), { cause, ...measured });
   // A process may survive a signal, so only the exit code shows that the signal ended it.
   const { ending, userSignal } = container;
-  if (
-    ending === null &&
-    userSignal !== undefined &&
-    toShellExitCode(waitStatus) === toShellExitCode(userSignal)
-  )
+  if (ending === null && userSignal !== undefined && measured.exitCode === toShellExitCode(userSignal))
     return commandStatus(core, task, container, withKillLabels(fields, { cause: "user" }));
   const explained =
     exit.failedToFork === true ? withCause(fields, "process-limit", forkMessage(core, container)) : fields;

@@ -4,6 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { TaskCounts } from "../../frameworks/jobs/core/summary.ts";
 import type { ConfigFile } from "../../frameworks/shared/definitions/types.ts";
 import { jobName } from "../../kernel/built-in/task-ids.ts";
+import type { TaskExit } from "../../kernel/declarations/launch-failure.ts";
 import { RejectedError } from "./http.ts";
 import { NotFoundError, type ServicesClient } from "./services.ts";
 
@@ -44,7 +45,7 @@ interface HistoryView {
 }
 
 /** An older services process sends no counts and no failures. */
-export interface RunSummary {
+export interface RunSummary extends TaskExit {
   readonly id: string;
   readonly createdAt: string;
   readonly counts?: TaskCounts;
@@ -61,7 +62,7 @@ interface FinishedRunView extends RunSummary {
   readonly tasks: readonly string[];
 }
 
-export interface TaskView {
+export interface TaskView extends TaskExit {
   readonly id: string;
   readonly index?: number;
   readonly status: string;

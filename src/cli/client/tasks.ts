@@ -5,10 +5,11 @@ import { absolutePath, hostNameOf } from "../../frameworks/shared/definitions/pa
 import { formatAddress } from "../../kernel/address.ts";
 import { jobName } from "../../kernel/built-in/task-ids.ts";
 import { type KillCause, labeledKill } from "../../kernel/declarations/kill-cause.ts";
+import { exitFields, type TaskExit, taskEndOf } from "../../kernel/declarations/launch-failure.ts";
 import { isTerminal } from "../../kernel/task-states.ts";
 import { type ClusterTarget, queryLeader } from "./masters.ts";
 
-export interface ClusterTask {
+export interface ClusterTask extends TaskExit {
   readonly id: string;
   readonly name: string;
   readonly framework: { readonly id: string; readonly name: string };
@@ -166,6 +167,7 @@ function toClusterTask(
     },
     state: task.state,
     ...(killCause && { killCause }),
+    ...(last && exitFields(taskEndOf({ labels: last }))),
     since: last === undefined ? null : `${new Date(last.timestamp * 1_000).toISOString().slice(0, 19)}Z`,
     ports: portsOf(task),
     ...(task.resources.gpus ? { gpus: Number(task.resources.gpus) } : {}),

@@ -41,7 +41,14 @@ const task = record<TaskRecord>(
     host: string,
     ports: list(number),
   },
-  { message: string, cause: code(), killCause: code(), exitCode: number, isKilled: flag },
+  {
+    message: string,
+    cause: code(),
+    killCause: code(),
+    exitCode: number,
+    peakMemoryBytes: number,
+    isKilled: flag,
+  },
 );
 
 export function recordsOf({ storedSpec, storedState }: AnyCore): CustomRecords {

@@ -97,6 +97,8 @@ export interface Task {
   readonly killCause?: KillCause;
   /** Once its command has exited: the exit code, as a shell reports it. */
   readonly exitCode?: number;
+  /** Once its command has exited: its highest memory usage, if its agent has measured it. */
+  readonly peakMemoryBytes?: number;
 }
 
 /** The lifecycle of a task. The last four phases are final. */

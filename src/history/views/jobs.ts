@@ -1,8 +1,9 @@
 // The job list and details views, read from the jobs framework's store.
 
 import type { Run as JobRun, Task as JobTask } from "../../frameworks/jobs/core/model.ts";
-import { summarizeTasks } from "../../frameworks/jobs/core/summary.ts";
+import { exitOfRun, summarizeTasks } from "../../frameworks/jobs/core/summary.ts";
 import { jobName } from "../../kernel/built-in/task-ids.ts";
+import { exitFields, type TaskExit } from "../../kernel/declarations/launch-failure.ts";
 import { groupBy } from "../../kernel/lists.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { type Inflate, readRecord, readRecords } from "./store-records.ts";
@@ -50,7 +51,7 @@ interface Run {
   readonly end?: { readonly outcome: string; readonly message?: string; readonly at: number };
 }
 
-type Task = Pick<JobTask, "index" | "attempt" | "idBase" | "phase" | "state" | "host" | "message">;
+type Task = Pick<JobTask, "index" | "attempt" | "idBase" | "phase" | "state" | "host" | "message"> & TaskExit;
 
 export type JobRow = ReturnType<typeof jobRow>;
 
@@ -154,12 +155,13 @@ function runRow(run: Run, tasks: readonly Task[], hasTasks: boolean) {
   const { id, jobId, createdAt, cause, end, work } = run;
   const isWaiting = end === undefined && tasks.length === 0;
   const { counts, failedIndices, failures } = summarizeTasks(run, tasks);
-  const taskRow = ({ index, attempt, idBase = 0, state, host, message }: Task) => ({
+  const taskRow = ({ index, attempt, idBase = 0, state, host, message, ...task }: Task) => ({
     id: `${jobId}_${id}.${index}.${idBase + attempt}`,
     index,
     state,
     host,
     message: message ?? null,
+    ...exitFields(task),
   });
   return {
     id,
@@ -170,6 +172,7 @@ function runRow(run: Run, tasks: readonly Task[], hasTasks: boolean) {
     message: end?.message ?? null,
     wanted: work.instances,
     counts,
+    ...exitOfRun(run, tasks),
     failedIndices,
     failures: failures.map(taskRow),
     tasks: hasTasks ? tasks.map(taskRow) : [],

@@ -6,7 +6,7 @@ import { resourceAmounts } from "../../api/endpoints/legacy/views.ts";
 import { agentPid } from "../../api/operator/views.ts";
 import { taskInfoOf } from "../../contract/codec/encoded.ts";
 import { killLabels } from "../../kernel/declarations/kill-cause.ts";
-import { taskEndOf } from "../../kernel/declarations/launch-failure.ts";
+import { exitLabels, taskEndOf } from "../../kernel/declarations/launch-failure.ts";
 import { isTerminal } from "../../kernel/task-states.ts";
 import type { Agent, Task } from "../../state/model.ts";
 
@@ -36,10 +36,10 @@ export function formatTaskStatuses(task: Task, agent: Agent | undefined): object
 function statusFields(status: Task["statuses"][number]): object {
   const wire = statusToWire(status);
   const { timestamp = 0, container_status } = wire;
-  const cause = isTerminal(status.state) ? taskEndOf(wire).killCause : undefined;
+  const end = isTerminal(status.state) ? taskEndOf(wire) : undefined;
   return {
     state: status.state,
-    labels: cause && killLabels({ cause }),
+    labels: end && [...(end.killCause ? killLabels({ cause: end.killCause }) : []), ...exitLabels(end)],
     timestamp,
     container_status: container_status && {
       container_id: container_status.container_id,

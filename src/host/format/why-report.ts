@@ -5,6 +5,7 @@ import { isBuiltIn } from "../../kernel/built-in/frameworks.ts";
 import { pushAll } from "../../kernel/lists.ts";
 import { isTerminal } from "../../kernel/task-states.ts";
 import { formatSpan } from "../../kernel/text/span.ts";
+import { formatSize } from "../../kernel/volumes/backup-texts.ts";
 import { AWAITS_AGENTS } from "../../state/restore/model.ts";
 import { victimText } from "../../state/scheduling/reports/report-text.ts";
 import type { Readable, WhyReport } from "../../state/why.ts";
@@ -70,6 +71,9 @@ function describeTask({ task, at }: Report): string[] {
     `Task ${task.id} is ${task.state} on ${where}, launched ${formatSpan(at - task.launchedAt)} ago: ${task.resources}.`,
     ...endLines(task),
   ];
+  if (task.exitCode !== undefined) lines.push(`  its exit code was ${task.exitCode}`);
+  if (task.peakMemoryBytes !== undefined)
+    lines.push(`  its peak memory was ${formatSize(task.peakMemoryBytes)}`);
   if (task.workload !== undefined)
     lines.push(`  it belongs to the ${task.workload.kind} ${task.workload.path}`);
   if (task.readiness !== undefined)
@@ -100,8 +104,9 @@ function endLines({
   // Nobody has seen the end of a task that is lost with its agent.
   const end = state === "TASK_KILLED" || state === "TASK_FAILED" ? "was killed" : "was lost";
   const cause = `  it ${isTerminal(state) ? end : "is being killed"} because ${kill.text}`;
-  // The message of a killed command names only the signal.
-  return [cause, ...(exitCode === undefined ? ending : [`  its exit code was ${exitCode}`])];
+  // The message of a killed command names only the signal, unless it names the limit that the command exceeded.
+  const isOverLimit = kill.cause === "out-of-memory" || kill.cause === "disk-limit";
+  return exitCode === undefined || isOverLimit ? [cause, ...ending] : [cause];
 }
 
 function describePreemption({ demands = [], victims = [] }: Report): string[] {

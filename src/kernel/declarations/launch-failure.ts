@@ -7,6 +7,7 @@ export const LAUNCH_FAILURE_LABEL = "tepui.launch.failure";
 /** Earlier releases take any value of LAUNCH_FAILURE_LABEL for a failed launch, so the other causes have their own key. */
 const CAUSE_LABEL = "tepui.end.cause";
 export const EXIT_CODE_LABEL = "tepui.end.exit-code";
+const PEAK_MEMORY_LABEL = "tepui.end.peak-memory-bytes";
 
 /** `unavailable` refers to the container runtime, and `launch-failed` is any other cause. Later releases may add codes. */
 export type LaunchFailureCode =
@@ -27,7 +28,7 @@ export type EndCause =
   | "exited"
   /** A signal that the agent did not send ended the command. */
   | "signaled"
-  /** The agent stopped the command. */
+  /** The agent stopped the command, or the kernel did because it was out of memory. */
   | "killed"
   | "volume-moved"
   /** Its agent was drained, or taken down for maintenance. */
@@ -48,13 +49,19 @@ export interface TaskEnd {
   readonly cause?: EndCause;
   /** As a shell reports it: 128 plus the number of a signal. Omitted unless the agent saw the command exit. */
   readonly exitCode?: number;
+  /** The highest memory usage of its cgroup, including the page cache. Omitted if the kernel did not measure it. */
+  readonly peakMemoryBytes?: number;
   /** Omitted if the task ended by itself. */
   readonly killCause?: KillCause;
 }
 
+/** What an agent measures when a command exits. */
+export type TaskExit = Pick<TaskEnd, "exitCode" | "peakMemoryBytes">;
+
 interface EndSource extends LaunchFailureSource, KillSource {
   readonly cause?: EndCause;
   readonly exitCode?: number | null;
+  readonly peakMemoryBytes?: number;
 }
 
 /** A TaskStatus, or a record of one. */
@@ -84,10 +91,12 @@ export function taskEndOf(status: EndSource): TaskEnd {
     | EndCause
     | undefined;
   const exitCode = Number(status.exitCode ?? labelOf(status, EXIT_CODE_LABEL) ?? exitCodeInMessage(message));
+  const peakMemoryBytes = Number(status.peakMemoryBytes ?? labelOf(status, PEAK_MEMORY_LABEL));
   const killCause = cause === "volume-moved" ? "volume-move" : killCauseOf(status);
   return {
     ...(cause && { cause }),
     ...(Number.isInteger(exitCode) && { exitCode }),
+    ...(Number.isSafeInteger(peakMemoryBytes) && peakMemoryBytes > 0 && { peakMemoryBytes }),
     ...(killCause && { killCause }),
   };
 }
@@ -95,14 +104,31 @@ export function taskEndOf(status: EndSource): TaskEnd {
 /** Adds the codes to the labels of a status. A cause replaces an earlier one. */
 export function withEnd<Status extends object>(
   status: Status & Pick<LaunchFailureSource, "labels">,
-  { cause, exitCode }: TaskEnd & { readonly cause: EndCause },
+  end: TaskEnd & { readonly cause: EndCause },
 ): Status {
   const labels = [
     ...(status.labels?.labels ?? []).filter(({ key }) => key !== CAUSE_LABEL),
-    { key: CAUSE_LABEL, value: cause },
-    ...(exitCode === undefined ? [] : [{ key: EXIT_CODE_LABEL, value: `${exitCode}` }]),
+    { key: CAUSE_LABEL, value: end.cause },
+    ...exitLabels(end),
   ];
   return { ...status, labels: { labels } };
+}
+
+export function exitLabels({
+  exitCode,
+  peakMemoryBytes,
+}: TaskExit): readonly { key: string; value: string }[] {
+  return [
+    ...(exitCode === undefined ? [] : [{ key: EXIT_CODE_LABEL, value: `${exitCode}` }]),
+    ...(peakMemoryBytes === undefined ? [] : [{ key: PEAK_MEMORY_LABEL, value: `${peakMemoryBytes}` }]),
+  ];
+}
+
+export function exitFields({ exitCode, peakMemoryBytes }: TaskExit): TaskExit {
+  return {
+    ...(exitCode !== undefined && { exitCode }),
+    ...(peakMemoryBytes !== undefined && { peakMemoryBytes }),
+  };
 }
 
 /** The fields for a record of the status. Earlier releases read `launchFailure`. */

@@ -76,7 +76,12 @@ export function describeRuntime(config: ConformanceCase): void {
     test("appends the command's output to the sandbox's stdout and stderr files", async () => {
       const spec = await shell("echo out; echo err >&2");
       await writeFile(join(spec.sandbox, "stdout"), "before\n");
-      expect(await run(spec)).toEqual({ id: spec.id, waitStatus: 0, outOfMemory: false });
+      expect(await run(spec)).toEqual({
+        id: spec.id,
+        waitStatus: 0,
+        outOfMemory: false,
+        peakMemoryBytes: expect.any(Number),
+      });
       expect(await readOutput(spec, "stdout")).toBe("before\nout\n");
       expect(await readOutput(spec, "stderr")).toBe("err\n");
     });
@@ -351,7 +356,12 @@ export function describeRuntime(config: ConformanceCase): void {
 
     test("reports the exit code as a wait(2) status", async () => {
       const spec = await shell("exit 7");
-      expect(await run(spec)).toEqual({ id: spec.id, waitStatus: 7 * 256, outOfMemory: false });
+      expect(await run(spec)).toEqual({
+        id: spec.id,
+        waitStatus: 7 * 256,
+        outOfMemory: false,
+        peakMemoryBytes: expect.any(Number),
+      });
     });
 
     test("runs as the named user, with that user's groups", async () => {
@@ -412,6 +422,7 @@ export function describeRuntime(config: ConformanceCase): void {
       const spec = await shell("x=$(head -c 200000000 /dev/zero | tr '\\0' 'x'); echo survived", { limits });
       const exit = await run(spec);
       expect(exit.outOfMemory).toBe(true);
+      expect((exit.peakMemoryBytes ?? 0) / limits.memoryBytes).toBeCloseTo(1, 1);
       expect(exit.waitStatus).not.toBe(0);
     });
 
@@ -495,7 +506,7 @@ export function describeRuntime(config: ConformanceCase): void {
     });
 
     test("containers survive a SIGKILL of the agent, and exits during the downtime are reported", async () => {
-      const ended = await shell("sleep 0.3; exit 9");
+      const ended = await shell("sleep 0.3; dd if=/dev/zero of=/dev/null bs=20M count=1; exit 9");
       const killed = await shell("while :; do sleep 0.05; done");
       const going = await shell("trap 'exit 4' TERM; echo up; while :; do sleep 0.05; done");
       const pids = await launchInKilledAgent(config.plan(), [ended, killed, going]);
@@ -506,6 +517,8 @@ export function describeRuntime(config: ConformanceCase): void {
       for (const spec of [ended, killed, going])
         expect(await other.runtime.recover(spec.id)).not.toBe("gone");
       expect((await other.exitOf(ended.id)).waitStatus).toBe(9 * 256);
+      expect((await other.exitOf(ended.id)).peakMemoryBytes).toBeGreaterThan(20 * 1024 * 1024);
+      expect((await other.exitOf(killed.id)).peakMemoryBytes).toBeLessThan(20 * 1024 * 1024);
       expect((await other.exitOf(killed.id)).waitStatus).toBe(SIGKILL);
       expect(other.exits.some((exit) => exit.id === going.id)).toBe(false);
       await eventually(async () => (await readOutput(going, "stdout")) === "up\n");

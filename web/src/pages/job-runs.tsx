@@ -1,14 +1,22 @@
 // The runs of a job: the counts of their tasks, and the failed tasks of one run.
 import type { FormEvent } from "react";
 import type { TaskCounts } from "../../../src/frameworks/jobs/core/summary.ts";
+import type { TaskExit } from "../../../src/kernel/declarations/launch-failure.ts";
 import { RetryAction } from "../actions/service-actions.tsx";
 import { Link } from "../components/link.tsx";
 import { StateLabel } from "../components/status.tsx";
-import { formatDateTime, formatDuration, formatNumber, formatState, formatTimestamp } from "../format.ts";
+import {
+  formatDateTime,
+  formatDuration,
+  formatNumber,
+  formatPeakMemory,
+  formatState,
+  formatTimestamp,
+} from "../format.ts";
 import { navigateTo, useUiLocation } from "../navigation.ts";
 import "./job-runs.css";
 
-export interface Run {
+export interface Run extends TaskExit {
   readonly id: string;
   readonly state: string;
   readonly cause: string;
@@ -19,12 +27,12 @@ export interface Run {
   readonly counts: TaskCounts;
   readonly failedIndices: string;
   /** The first of the failed tasks. */
-  readonly failures: readonly {
+  readonly failures: readonly (TaskExit & {
     readonly index: number;
     readonly state: string;
     readonly host: string;
     readonly message: string | null;
-  }[];
+  })[];
 }
 
 const COUNTS = [
@@ -99,15 +107,17 @@ function Failures({ run: { id, counts, failedIndices, failures, wanted } }: { re
             <tr>
               <th>Index</th>
               <th>Reason</th>
+              <ExitHeaders />
               <th className="optional">Host</th>
               <th>Output</th>
             </tr>
           </thead>
           <tbody>
-            {failures.map(({ index, state, host, message }) => (
+            {failures.map(({ index, state, host, message, ...exit }) => (
               <tr key={index}>
                 <td>{index}</td>
                 <td className="wrapped">{message ?? formatState(state)}</td>
+                <ExitCells exit={exit} />
                 <td className="optional">{host}</td>
                 <td>
                   <Link page={page} query={logsOf(`${index}`)}>
@@ -145,12 +155,13 @@ export function RunTable({ history }: { readonly history: readonly Run[] }) {
               {title}
             </th>
           ))}
+          <ExitHeaders />
           <th className="optional">Duration</th>
           <th className="optional">Trigger</th>
         </tr>
       </thead>
       <tbody>
-        {history.map(({ id, state, startedAt, endedAt, cause, counts, message }) => (
+        {history.map(({ id, state, startedAt, endedAt, cause, counts, message, ...exit }) => (
           <tr key={id}>
             <td>
               <Link page={page} query={{ run: id }}>
@@ -166,11 +177,30 @@ export function RunTable({ history }: { readonly history: readonly Run[] }) {
                 {formatNumber(counts[name])}
               </td>
             ))}
+            <ExitCells exit={exit} />
             <td className="optional">{endedAt === null ? "" : formatDuration(endedAt - startedAt)}</td>
             <td className="optional">{TRIGGER_LABELS[cause] ?? cause}</td>
           </tr>
         ))}
       </tbody>
     </table>
+  );
+}
+
+function ExitHeaders() {
+  return (
+    <>
+      <th className="number optional">Exit code</th>
+      <th className="number optional">Peak memory</th>
+    </>
+  );
+}
+
+function ExitCells({ exit }: { readonly exit: TaskExit }) {
+  return (
+    <>
+      <td className="number optional">{exit.exitCode ?? "–"}</td>
+      <td className="number optional">{formatPeakMemory(exit.peakMemoryBytes)}</td>
+    </>
   );
 }

@@ -7,7 +7,7 @@ import { useIsOffered } from "../api/identity.ts";
 import { Link } from "../components/link.tsx";
 import { PropertyList } from "../components/property-list.tsx";
 import { Loading, StateLabel } from "../components/status.tsx";
-import { formatDateTime, formatMemory, formatResource } from "../format.ts";
+import { formatDateTime, formatMemory, formatPeakMemory, formatResource } from "../format.ts";
 import { useUiLocation } from "../navigation.ts";
 import { ObjectLink, type TaskWorkload } from "../pool/links.tsx";
 import { OBJECT_KINDS } from "../pool/object-kinds.ts";
@@ -186,6 +186,7 @@ function Overview({ task, at }: OverviewProps) {
             ["ID", <code key="id">{task.id}</code>],
             ["Role", task.role],
             ["Resources", `${formatResource("cpus", task.cpus)}, ${formatMemory(task.mem)}`],
+            ...exitProperties(task),
           ]}
         />
       </article>
@@ -210,6 +211,14 @@ function Overview({ task, at }: OverviewProps) {
       <TaskEvents id={task.id} since={task.launchedAt} at={at} />
     </div>
   );
+}
+
+function exitProperties({ termination }: Task): readonly (readonly [string, string])[] {
+  if (termination === null) return [];
+  return [
+    ["Exit code", `${termination.exitCode ?? "–"}`],
+    ["Peak memory", formatPeakMemory(termination.peakMemoryBytes)],
+  ];
 }
 
 function TaskEvents({ id, since, at }: { readonly id: string; readonly since: number; readonly at: string }) {

@@ -6,6 +6,7 @@ import { StateLabel } from "../components/status.tsx";
 export interface Termination {
   readonly isFailure: boolean;
   readonly exitCode: number | null;
+  readonly peakMemoryBytes?: number;
   readonly cause?: string;
   readonly reason: string | null;
   readonly message: string;

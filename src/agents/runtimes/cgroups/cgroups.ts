@@ -1,5 +1,5 @@
-// Creates and removes cgroups, lists their processes and counts OOM kills. Cgroups are passed as absolute directory
-// paths, one per hierarchy.
+// Creates and removes cgroups, lists their processes and reads their memory counters. Cgroups are passed as absolute
+// directory paths, one per hierarchy.
 import {
   existsSync,
   mkdirSync,
@@ -92,6 +92,15 @@ export async function outOfMemoryKills(dirs: readonly string[]): Promise<number>
     }
   }
   return kills;
+}
+
+/** The kernel keeps the peak until the cgroup is removed, so it needs no sampling and outlasts the agent. */
+export function peakMemoryIn(dirs: readonly string[]): { readonly peakMemoryBytes?: number } {
+  const file = dirs
+    .flatMap((dir) => [`${dir}/memory.peak`, `${dir}/memory.max_usage_in_bytes`])
+    .find(existsSync);
+  const peakMemoryBytes = file === undefined ? 0 : Number(readText(file));
+  return peakMemoryBytes > 0 ? { peakMemoryBytes } : {};
 }
 
 /**

@@ -51,6 +51,7 @@ import {
   findTask,
   listAgentContainers,
   listTasksById,
+  peakMemoryOf,
   ranOutOfMemory,
   removeContainer,
   resizeTerminalOf,
@@ -554,7 +555,7 @@ class ContainerdRuntime implements Runtime {
     const isUnseen = exitStatus === "lost" ? ({ isUnseen: true } as const) : {};
     const waitStatus = exitStatus === "lost" ? WAIT_STATUS_KILLED : waitStatusOfCode(exitStatus);
     const outOfMemory = (await ranOutOfMemory(state.session, id)) || tracked.outOfMemory;
-    const exit = { waitStatus, outOfMemory, ...isUnseen };
+    const exit = { waitStatus, outOfMemory, ...peakMemoryOf(state.session, id), ...isUnseen };
     const forks = waitStatus !== 0 && failedToFork(state.session, id) && { failedToFork: true };
     await state.session.records.write(id, { stage: "ended", pid: tracked.pid, ...exit });
     await deleteStoppedTask(state.session, id).catch((error: unknown) => {

@@ -7,7 +7,7 @@ import { asId, type ContainerId } from "../../../kernel/ids.ts";
 import type { Clock } from "../../../kernel/ports.ts";
 import { assertHostPaths, assertUser } from "../../policy/host-checks.ts";
 import { type ContainerSpec, RuntimeFailure, type TerminalSize, type WithoutSlot } from "../../runtime.ts";
-import { cgroupPids, readText, removeCgroups } from "../cgroups/cgroups.ts";
+import { cgroupPids, peakMemoryIn, readText, removeCgroups } from "../cgroups/cgroups.ts";
 import { outOfMemoryIn } from "../cgroups/namespace-cgroups.ts";
 import { SETTLE_POLL_MS, SETTLE_ROUNDS } from "../limits.ts";
 import { pause } from "../pause.ts";
@@ -290,6 +290,11 @@ async function ownCgroups(session: Session, id: string): Promise<readonly string
 /** Whether the container had an OOM kill. Must be called before its task is deleted. */
 export function ranOutOfMemory(session: Session, id: string): Promise<boolean | "namespace"> {
   return outOfMemoryIn(cgroupDirsOf(session, id));
+}
+
+/** Must be called before the container's task is deleted. */
+export function peakMemoryOf(session: Session, id: string): ReturnType<typeof peakMemoryIn> {
+  return peakMemoryIn(cgroupDirsOf(session, id));
 }
 
 /** Must be called before the container's task is deleted. */

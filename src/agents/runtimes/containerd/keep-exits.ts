@@ -7,7 +7,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import type { ContainerId } from "../../../kernel/ids.ts";
-import { detectHierarchies } from "../cgroups/cgroups.ts";
+import { detectHierarchies, peakMemoryIn } from "../cgroups/cgroups.ts";
 import { namespacesBelow, outOfMemoryIn } from "../cgroups/namespace-cgroups.ts";
 import { SHIM_POLL_MS } from "../limits.ts";
 import { isAlive, type ProcessIdentity, pidExists } from "../proc.ts";
@@ -47,10 +47,10 @@ async function recordExit(id: ContainerId, { pid, group }: RunningRecord): Promi
   if (state !== undefined && state.status !== "STOPPED") return;
   running.delete(id);
   if (state === undefined) return;
-  const outOfMemory =
-    memory !== undefined && (await outOfMemoryIn([containerCgroup(memory, directory, id, group)]));
+  const cgroups = memory === undefined ? [] : [containerCgroup(memory, directory, id, group)];
+  const outOfMemory = await outOfMemoryIn(cgroups);
   const waitStatus = waitStatusOfCode(state.exitStatus);
-  await records.complete(id, { stage: "ended", pid, waitStatus, outOfMemory });
+  await records.complete(id, { stage: "ended", pid, waitStatus, outOfMemory, ...peakMemoryIn(cgroups) });
 }
 
 for (const id of await records.list()) {

@@ -18,6 +18,7 @@ export type LifecycleRecord =
       readonly pid: number;
       readonly waitStatus: number;
       readonly outOfMemory: boolean | "namespace";
+      readonly peakMemoryBytes?: number;
       readonly isUnseen?: true;
     };
 

@@ -23,7 +23,7 @@ import {
   type VolumeMount,
 } from "../../runtime.ts";
 import { AgentCgroups } from "../cgroups/agent-cgroups.ts";
-import { removeEmptyCgroups } from "../cgroups/cgroups.ts";
+import { peakMemoryIn, removeEmptyCgroups } from "../cgroups/cgroups.ts";
 import { createDelegation, type Delegation } from "../cgroups/delegation.ts";
 import { outOfMemoryIn } from "../cgroups/namespace-cgroups.ts";
 import { containerStatistics } from "../cgroups/statistics.ts";
@@ -507,6 +507,7 @@ class ProcessRuntime implements Runtime {
 
   async #report(id: ContainerId, task: Task, state: RuntimeState, exit: ExitStatus): Promise<void> {
     const outOfMemory = await outOfMemoryIn(ownCgroups(task.launch));
+    const peak = peakMemoryIn(task.launch.cgroups);
     // After a reboot, or on another host, the recorded PIDs belong to other processes.
     if (task.launch.bootId === state.bootId) {
       // Keep the cgroups until the exit is checkpointed, so that a restarted agent can still detect the OOM kill.
@@ -517,7 +518,7 @@ class ProcessRuntime implements Runtime {
     }
     await this.#cleanups.run(state.records.dirOf(id), state.bootId);
     await waitUntilFlushed(state.records.dirOf(id), this.#clock);
-    if (this.#state === state && this.#watches.has(id)) state.handler({ id, ...exit, outOfMemory });
+    if (this.#state === state && this.#watches.has(id)) state.handler({ id, ...exit, outOfMemory, ...peak });
   }
 
   #waitUntilCopied(id: ContainerId, { shim }: StartedRecord, { records }: RuntimeState): Promise<void> {

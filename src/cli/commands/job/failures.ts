@@ -3,6 +3,7 @@ import { jobName } from "../../../kernel/built-in/task-ids.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { COUNTS_ONLY, jobPath, type RunSummary, type RunView } from "../../client/jobs.ts";
 import type { ServicesClient } from "../../client/services.ts";
+import { exitColumns } from "../../output/exit-columns.ts";
 import { table } from "../../output/table.ts";
 import type { Line } from "../../output/terminal.ts";
 import { readStderrTail } from "../explain/diagnosis.ts";
@@ -18,13 +19,19 @@ export async function failureLines(
   { id, counts, failedIndices = "", failures = [] }: RunSummary,
   masters: readonly string[],
 ): Promise<readonly Line[]> {
-  const rows = failures.map(({ index, host, status, message }) => [`${index}`, host, message ?? status]);
+  const exits = exitColumns(failures);
+  const rows = failures.map((task) => [
+    `${task.index}`,
+    task.host,
+    ...exits.cells(task),
+    task.message ?? task.status,
+  ]);
   const unlisted = (counts?.failed ?? 0) - rows.length;
   const target = `${jobName(jobId)} --run ${id}`;
   return [
     "",
     `Failed tasks of run ${id}: ${shortened(failedIndices)}`,
-    ...table(["INDEX", "HOST", "REASON"], rows),
+    ...table(["INDEX", "HOST", ...exits.headers, "REASON"], rows),
     ...(unlisted > 0 ? [`and ${unlisted} more`] : []),
     ...(await stderrLines(client, jobId, id, masters).catch((error: unknown) => ["", unavailable(error)])),
     "",

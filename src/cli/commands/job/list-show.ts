@@ -20,6 +20,7 @@ import { createServicesClient } from "../../client/services.ts";
 import { jsonSetting, type ServiceFlags, serviceSettings } from "../../flags/client-settings.ts";
 import { isInScope } from "../../flags/namespace-scope.ts";
 import { withSettings } from "../../flags/settings.ts";
+import { exitColumns } from "../../output/exit-columns.ts";
 import { table, truncateCell } from "../../output/table.ts";
 import { type Line, messageLines, print, printJson } from "../../output/terminal.ts";
 import { watchSetting, withWatch } from "../../output/watch.ts";
@@ -159,11 +160,13 @@ async function listRuns(name: string, flags: ServiceFlags): Promise<void> {
 }
 
 function runsTable(job: JobView): readonly Line[] {
-  const rows = runsOf(job).map(runRow);
+  const runs = runsOf(job);
+  const exits = exitColumns(runs);
+  const rows = runs.map((run) => [...runRow(run), ...exits.cells(run), formatNotes(run)]);
   const counts = ["WAITING", "RUNNING", "SUCCEEDED", "FAILED"];
   return rows.length === 0
     ? []
-    : ["", ...table(["RUN", "STATE", ...counts, "CREATED (UTC)", "FINISHED", ""], rows)];
+    : ["", ...table(["RUN", "STATE", ...counts, "CREATED (UTC)", "FINISHED", ...exits.headers, ""], rows)];
 }
 
 function runRow(run: ListedRun): readonly string[] {
@@ -176,7 +179,6 @@ function runRow(run: ListedRun): readonly string[] {
     ),
     formatTimestamp(createdAt),
     formatTimestamp(finishedAt),
-    formatNotes(run),
   ];
 }
 

@@ -16,6 +16,7 @@ import { type OperatorFlags, operatorSettings } from "../../flags/client-setting
 import { atSetting, logSetting, type SourceFlags } from "../../flags/log-source.ts";
 import { type NamespaceFlags, withNamespace } from "../../flags/namespace-scope.ts";
 import { withSettings } from "../../flags/settings.ts";
+import { exitColumns } from "../../output/exit-columns.ts";
 import { table } from "../../output/table.ts";
 import { type Line, print, printJson } from "../../output/terminal.ts";
 import { watchSetting, withWatch } from "../../output/watch.ts";
@@ -57,6 +58,7 @@ async function ps(terms: readonly string[], flags: PsFlags): Promise<void> {
 export function tasksTable(tasks: readonly ClusterTask[]): readonly Line[] {
   const hasGpus = tasks.some(({ gpus }) => gpus !== undefined);
   const hasCauses = tasks.some(({ killCause }) => killCause !== undefined);
+  const exits = exitColumns(tasks);
   const rows = tasks.map((task) => [
     task.id,
     displayName(task, task.framework.name),
@@ -66,6 +68,7 @@ export function tasksTable(tasks: readonly ClusterTask[]): readonly Line[] {
     task.since ?? "",
     ...(hasGpus ? [String(task.gpus ?? "")] : []),
     task.ports.join(", "),
+    ...exits.cells(task),
     ...(hasCauses ? [task.killCause === undefined ? "" : killSummary(task.killCause)] : []),
   ]);
   return table(
@@ -78,6 +81,7 @@ export function tasksTable(tasks: readonly ClusterTask[]): readonly Line[] {
       "SINCE",
       ...(hasGpus ? ["GPUS"] : []),
       "PORTS",
+      ...exits.headers,
       ...(hasCauses ? ["CAUSE"] : []),
     ],
     rows,

@@ -341,6 +341,8 @@ function exitCode(status: TaskStatus): number {
   // A task that was preempted or killed by its health check counts as failed, not interrupted.
   if (status.reason === "REASON_CONTAINER_PREEMPTED") return EXIT.failed;
   if (status.state === "TASK_KILLED" && status.healthy !== false) return EXIT.interrupted;
+  // Scripts rely on this code for a task that has exceeded its memory or its disk space.
+  if (status.reason?.startsWith("REASON_CONTAINER_LIMITATION")) return EXIT.failed;
   // A task can fail with exit code 0, for example after exceeding its time limit.
   return taskEndOf(status).exitCode || EXIT.failed;
 }

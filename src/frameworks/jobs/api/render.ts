@@ -1,10 +1,11 @@
 // Renders jobs, schedules and runs in Metronome's JSON format. Tepui's extensions are included only if they differ from
 // their defaults.
 
+import { exitFields } from "../../../kernel/declarations/launch-failure.ts";
 import type { Job, JobProgress, JobsState, Run, RunState, Task } from "../core/model.ts";
 import { activeRuns } from "../core/runs.ts";
 import { taskIdOf } from "../core/step.ts";
-import { summarizeTasks } from "../core/summary.ts";
+import { exitOfRun, summarizeTasks } from "../core/summary.ts";
 import { NO_DEADLINE_SECONDS } from "../definitions/deadlines.ts";
 import { DEFAULT_RESTART } from "../definitions/schema.ts";
 import type { JobDefinition, JobUcr, RestartSpec, RunSpec, Schedule } from "../definitions/types.ts";
@@ -140,6 +141,7 @@ function renderSummary({ run, tasks }: RunState): object {
   const { counts, failedIndices, failures } = summarizeTasks(run, tasks.values());
   return {
     counts,
+    ...exitOfRun(run, [...tasks.values()]),
     ...(run.work.gang === true && { gang: true }),
     ...(counts.failed === 0
       ? {}
@@ -170,6 +172,7 @@ function renderTask(run: Run, task: Task): object {
     completedAt: timeOrNull(endedAt),
     host,
     agentId,
+    ...exitFields(task),
     ...(message === undefined ? {} : { message }),
   };
 }

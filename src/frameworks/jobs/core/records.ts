@@ -115,6 +115,7 @@ const task = record<Task>(
     cause: code(),
     killCause: code(),
     exitCode: number,
+    peakMemoryBytes: number,
     idBase: number,
     isUnstarted: flag,
     preemptions: number,

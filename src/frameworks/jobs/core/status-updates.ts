@@ -150,6 +150,7 @@ function handleTerminalStatus(step: Step, runState: RunState, task: Task, status
     cause: _cause,
     killCause: _killCause,
     exitCode: _exitCode,
+    peakMemoryBytes: _peak,
     ...before
   } = task;
   const { state } = status;

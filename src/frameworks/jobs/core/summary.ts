@@ -1,4 +1,6 @@
 // Counts the tasks of a run and names the failed ones, for the API and the web UI.
+
+import type { TaskExit } from "../../../kernel/declarations/launch-failure.ts";
 import { FAILURES_LISTED_MAX } from "./limits.ts";
 import type { Task } from "./model.ts";
 
@@ -35,6 +37,22 @@ export function summarizeTasks<Each extends Pick<Task, "index" | "phase">>(
   };
   const failedIndices = formatIndices(failed.map(({ index }) => index));
   return { counts, failedIndices, failures: failed.slice(0, FAILURES_LISTED_MAX) };
+}
+
+/** The highest peak memory of a run's tasks. A finished run also has the exit code of the first task with its outcome. */
+export function exitOfRun(
+  { end }: { readonly end?: { readonly outcome: string } },
+  tasks: readonly Pick<Task, "phase" | "endedAt" | keyof TaskExit>[],
+): TaskExit {
+  // The failure of a gang's task makes its peers fail later.
+  const [first] = tasks
+    .filter(({ phase }) => phase === end?.outcome)
+    .sort((a, b) => (a.endedAt ?? 0) - (b.endedAt ?? 0));
+  const peakMemoryBytes = tasks.reduce((peak, task) => Math.max(peak, task.peakMemoryBytes ?? 0), 0);
+  return {
+    ...(first?.exitCode !== undefined && { exitCode: first.exitCode }),
+    ...(peakMemoryBytes > 0 && { peakMemoryBytes }),
+  };
 }
 
 /** Formats ascending numbers as `3,17,20-25`. */

@@ -49,10 +49,14 @@ export async function prepareCgroup(delegated: string): Promise<NodeCgroup> {
   return { version: 2, root: PODS_CGROUP, pidsDirectory: pods, memoryDirectory: pods };
 }
 
+/** The directories in one hierarchy where the kubelet may put the pod. */
+export function podCgroups(root: string, uid: string): readonly string[] {
+  return QOS_CGROUPS.map((qos) => join(root, "kubepods", qos, `pod${uid}`));
+}
+
 /** Needs neither the API server nor the kubelet. With `pids.max` at 0, the kubelet cannot restart the containers. */
 export async function killPodProcesses({ pidsDirectory }: NodeCgroup, uid: string): Promise<void> {
-  for (const qos of QOS_CGROUPS) {
-    const directory = join(pidsDirectory, "kubepods", qos, `pod${uid}`);
+  for (const directory of podCgroups(pidsDirectory, uid)) {
     await writeFile(join(directory, "pids.max"), "0", { flag: "r+" }).catch(ignoreRemoved);
     for (let pids = await pidsBelow(directory); pids.length > 0; pids = await pidsBelow(directory)) {
       for (const pid of pids) kill(pid);

@@ -35,6 +35,7 @@ export interface Outcome {
   readonly message: string;
   /** Omitted after a KILL, whose cause the master knows. */
   readonly killCause?: KillCause;
+  readonly exitCode?: number;
 }
 
 export interface PodTaskPorts {
@@ -206,7 +207,12 @@ export class PodTasks {
       .then(() => {
         this.#tasks.delete(task.id);
         const killCause = killCauseOf(task, outcome);
-        this.#ports.report(task.id, { ...outcome, ...(killCause && { killCause }) });
+        const exitCode = exitCodeOf(task.seen?.status);
+        this.#ports.report(task.id, {
+          ...outcome,
+          ...(killCause && { killCause }),
+          ...(exitCode !== undefined && { exitCode }),
+        });
         task.ended.resolve();
       });
     const pod = this.#pods.get(task.pod.uid);
@@ -305,6 +311,15 @@ function killCauseOf({ kill, seen }: PodTask, { state }: Outcome): KillCause | u
     (each) => each.state?.terminated?.reason === "OOMKilled",
   );
   return isOutOfMemory ? "out-of-memory" : undefined;
+}
+
+/** That of the first failed container. Init containers come last, because the kubelet kills the sidecars among them. */
+function exitCodeOf(status: Pod["status"]): number | undefined {
+  if (status?.phase === "Succeeded") return 0;
+  const codes = [...(status?.containerStatuses ?? []), ...(status?.initContainerStatuses ?? [])].map(
+    ({ state }) => state?.terminated?.exitCode,
+  );
+  return codes.find(Boolean) ?? (codes.includes(undefined) ? undefined : codes[0]);
 }
 
 function containersOf(status: Pod["status"]) {

@@ -4,6 +4,7 @@ import { durationMs } from "../../../contract/durations.ts";
 import { TASK_GPUS_LABEL } from "../../../contract/executor-labels.ts";
 import type { TaskInfo } from "../../../contract/types.ts";
 import { killLabels } from "../../../kernel/declarations/kill-cause.ts";
+import { exitLabels } from "../../../kernel/declarations/launch-failure.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import type { Timer } from "../../../kernel/ports.ts";
 import { splitList } from "../../../kernel/split-list.ts";
@@ -20,6 +21,7 @@ import type { NodeSettings } from "./configuration.ts";
 import { GpuTurns } from "./gpu-turns.ts";
 import { NODE_READY_TIMEOUT_MS, START_FAILURES_MAX } from "./limits.ts";
 import { CNI_CACHE, DEVICE_PLUGINS } from "./paths.ts";
+import { PeakMemory } from "./peak-memory.ts";
 import { createPodApi, podsOfNode } from "./pod-api.ts";
 import { PodTasks } from "./pod-tasks.ts";
 import { PodsMemory } from "./pods-memory.ts";
@@ -38,6 +40,7 @@ export class RunningNode implements ExecutorHandlers {
   readonly #client: KubernetesClient;
   readonly #pods: PodTasks;
   readonly #memory: PodsMemory;
+  readonly #peaks: PeakMemory;
   readonly #turns = new GpuTurns();
   readonly #informers: { stop(): void }[] = [];
   readonly #stopping = new AbortController();
@@ -53,18 +56,20 @@ export class RunningNode implements ExecutorHandlers {
     this.#node = node;
     this.#client = this.#clientOf("executor");
     this.#memory = new PodsMemory(node.cgroup, executor.clock, logger);
+    this.#peaks = new PeakMemory(node.cgroup, executor.clock);
     this.#pods = new PodTasks({
       api: createPodApi(this.#client, node.settings.nodeName, executor.clock),
       clock: executor.clock,
       logger,
       killProcesses: (uid) => killPodProcesses(node.cgroup, uid),
-      report: (taskId, { state, message, killCause: cause }) => {
+      report: (taskId, { state, message, killCause: cause, ...exit }) => {
         this.#memory.remove(taskId);
         this.#turns.remove((task) => task.taskId === taskId);
-        void executor.update(taskId, state, {
-          message,
-          ...(cause && { labels: { labels: killLabels({ cause }) } }),
-        });
+        const labels = [
+          ...(cause ? killLabels({ cause }) : []),
+          ...exitLabels({ ...exit, ...this.#peaks.remove(taskId) }),
+        ];
+        void executor.update(taskId, state, { message, ...(labels.length > 0 && { labels: { labels } }) });
       },
     });
     this.#startTimeout = executor.clock.after(NODE_READY_TIMEOUT_MS, () =>
@@ -97,6 +102,7 @@ export class RunningNode implements ExecutorHandlers {
     const pod = parseData<PodTaskData>(task.data);
     const start = () => void this.#node.context.executor.update(id, "TASK_RUNNING");
     this.#turns.add({ taskId: id, podUid: pod.uid, devices: splitList(gpus), start });
+    this.#peaks.add(id, pod.uid);
     this.#pods.launch(id, pod, period && durationMs(period, 0));
   }
 

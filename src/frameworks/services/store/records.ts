@@ -116,6 +116,7 @@ const task = record<InstanceTask>(
     cause: code(),
     killCause: code(),
     exitCode: number,
+    peakMemoryBytes: number,
   },
 );
 
@@ -216,6 +217,7 @@ const failure = record<StoredFailure>(
     cause: code(),
     killCause: code(),
     exitCode: number,
+    peakMemoryBytes: number,
     launchFailure: code(),
     neverStarted: flag,
   },

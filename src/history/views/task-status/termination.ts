@@ -31,6 +31,7 @@ export interface Termination {
   readonly isFailure: boolean;
   /** As a shell reports it: 128 plus the number of a signal. */
   readonly exitCode: number | null;
+  readonly peakMemoryBytes?: number;
   readonly cause?: EndCause;
   readonly killCause?: KillCause;
   /** A few words, such as "out of memory" or "exit code 3". */
@@ -50,7 +51,7 @@ export function describeTermination(state: string, fields: StatusFields): Termin
   // The records of earlier releases have no `killCause`.
   const { cause, exitCode = null, killCause = cause === "agent-drained" ? "drain" : undefined } = end;
   if (killCause === "health-check")
-    return { isFailure: true, exitCode: null, killCause, reason: killSummary(killCause), message };
+    return { isFailure: true, ...end, exitCode, reason: killSummary(killCause), message };
   const isFailure = state !== "TASK_FINISHED" && state !== "TASK_KILLED";
   // The records of services and jobs have no reason.
   const failure = REASONS[reason] ?? (launchFailureCode(fields) === undefined ? null : "launch failed");

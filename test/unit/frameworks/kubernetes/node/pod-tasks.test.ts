@@ -27,6 +27,7 @@ function node({ isBound = true } = {}) {
   };
   const calls: string[] = [];
   const reports: string[] = [];
+  const exitCodes: (number | undefined)[] = [];
   const events: string[] = [];
   async function respond<Value>(action: () => Value): Promise<Value> {
     if (!world.isReachable) throw new Error("connection refused");
@@ -54,11 +55,14 @@ function node({ isBound = true } = {}) {
       calls.push(`SIGKILL ${uid}`);
       return world.exited;
     },
-    report: (id, { state, message }) => void reports.push(`${id} ${state} ${message}`),
+    report: (id, { state, message, exitCode }) => {
+      reports.push(`${id} ${state} ${message}`);
+      exitCodes.push(exitCode);
+    },
   });
   tasks.launch("t", ID);
   if (isBound) tasks.podChanged(pod());
-  return { tasks, clock, world, calls, reports, events };
+  return { tasks, clock, world, calls, reports, events, exitCodes };
 }
 
 const OUT_OF_MEMORY = [{ name: "app", state: { terminated: { exitCode: 137, reason: "OOMKilled" } } }];
@@ -80,6 +84,21 @@ test.each<[Pod, string]>([
   await clock.advance(5000);
   expect(reports).toEqual([`t ${expected}`]);
   expect(calls).toEqual(["SIGKILL u1"]);
+});
+
+const exitedWith = (...codes: number[]) =>
+  codes.map((exitCode) => ({ name: "c", state: { terminated: { exitCode } } }));
+
+test.each<[Pod["status"], number | undefined]>([
+  [{ phase: "Succeeded", containerStatuses: exitedWith(0), initContainerStatuses: exitedWith(143) }, 0],
+  [{ phase: "Failed", containerStatuses: exitedWith(0, 3), initContainerStatuses: exitedWith(143) }, 3],
+  [{ phase: "Failed", containerStatuses: [{ name: "c" }], initContainerStatuses: exitedWith(0, 2) }, 2],
+  [{ phase: "Running", containerStatuses: [{ name: "c" }], initContainerStatuses: exitedWith(0) }, undefined],
+])("a task has the exit code of its pod's failed container: %#", async (status, exitCode) => {
+  const { tasks, clock, exitCodes } = node();
+  tasks.podDeleted(pod(status));
+  await clock.advance(0);
+  expect(exitCodes).toEqual([exitCode]);
 });
 
 test("the task of a force-deleted pod ends only after its processes have exited", async () => {
