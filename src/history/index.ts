@@ -22,7 +22,6 @@ export { overviewFrom, type Totals } from "./views/overview.ts";
 export type { QueuePage, QueueRow } from "./views/queue/model.ts";
 export {
   BUILT_IN_FRAMEWORKS,
-  findPendingWorkload,
   formatResourceRequest,
   type PendingWorkload,
 } from "./views/queue/pending.ts";

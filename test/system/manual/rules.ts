@@ -33,6 +33,10 @@ export const RULES: readonly Rule[] = [
     command: /^npm run build |^node scripts\/node24/,
     skip: "needs the README's file; see tutorial.test.ts",
   },
+  {
+    command: /^(sudo -E tepui bundle|tepui why shop\/web) .*incident\.tepui/,
+    skip: "post-mortem.test.ts runs it",
+  },
   { command: /^spark-submit /, skip: "downloads Spark; `npm run test:spark` runs it" },
   {
     command: /^tepui kubernetes |^helm |^kubectl /,
