@@ -107,6 +107,9 @@ export const NEEDS_SINCE = 13;
 /** The first format in which a token records the certificate that requested it. */
 export const TOKEN_CERTIFICATES_SINCE = 13;
 
+/** The first format in which fair share spares work in progress, namespaces have time limits, and tasks can be extended. */
+export const TIME_LIMITS_SINCE = 13;
+
 /** The first format with restart holds. */
 export const RESTART_HOLDS_SINCE = 13;
 

@@ -8,6 +8,7 @@ import {
   type RegexLimits,
 } from "../allocator/index.ts";
 import { assert } from "../kernel/assert.ts";
+import { TIME_LIMIT_HORIZON_MS } from "./scheduling/limits.ts";
 
 /** Immutable. Whitelisted hosts are sorted. */
 export interface Policy extends Required<OfferRules> {
@@ -25,6 +26,8 @@ export interface Policy extends Required<OfferRules> {
   readonly preemption: boolean;
   /** The time from a victim's inverse offer to its kill. Since format 9. */
   readonly preemptionNoticeMs: number;
+  /** Fair share spares a task whose time limit ends within this time. At 0, it also ignores lost work. Since format 13. */
+  readonly fairShareProtectionMs: number;
 }
 
 /** A subset of the settings in log form: plain data, with sets as lists. */
@@ -52,6 +55,7 @@ const SETTINGS: { readonly [Name in keyof Policy]: Setting<Policy[Name]> } = {
   regexLimits: plain<Policy["regexLimits"]>(DEFAULT_REGEX_LIMITS),
   preemption: plain<Policy["preemption"]>(false),
   preemptionNoticeMs: plain<Policy["preemptionNoticeMs"]>(1_000),
+  fairShareProtectionMs: plain<Policy["fairShareProtectionMs"]>(TIME_LIMIT_HORIZON_MS),
 };
 
 /** The default role. */

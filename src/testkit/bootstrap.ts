@@ -12,10 +12,16 @@ const STEP_MS = 100;
 
 /** @throws Error if an option is invalid */
 export function worldOptions(seed: string, options: SimulationOptions, fork?: Fork): WorldOptions {
-  const { masters = 3, agents = 3, tasks = () => undefined, preemption } = options;
+  const { masters = 3, agents = 3, tasks = () => undefined, preemption, fairShareProtectionMs } = options;
+  if (
+    fairShareProtectionMs !== undefined &&
+    !(Number.isFinite(fairShareProtectionMs) && fairShareProtectionMs >= 0)
+  )
+    throw new Error("fairShareProtectionMs must be a number, and not negative");
+  const common = { seed, masters, preemption, fairShareProtectionMs };
   if (fork !== undefined)
-    return { seed, masters, agents: fork.agents, taskBehavior: fork.behavior.under(tasks), preemption, fork };
-  return { seed, masters, agents: expandAgentSpecs(agents), taskBehavior: tasks, preemption };
+    return { ...common, agents: fork.agents, taskBehavior: fork.behavior.under(tasks), fork };
+  return { ...common, agents: expandAgentSpecs(agents), taskBehavior: tasks };
 }
 
 /** Runs the world until a leader is elected, every agent has registered, and the options are applied. */

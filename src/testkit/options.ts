@@ -24,6 +24,7 @@ const KNOWN = {
     masters: true,
     agents: true,
     preemption: true,
+    fairShareProtectionMs: true,
     roles: true,
     namespaces: true,
     networks: true,

@@ -32,6 +32,8 @@ export interface SimulationOptions {
   readonly agents?: number | readonly AgentSpec[];
   /** Turns preemption on, like `tepui master --preemption`. Default: only in a cluster with services or jobs. */
   readonly preemption?: boolean;
+  /** Like `tepui master --fair-share-protection`. With 0, fair share ignores time limits and lost work. Default: 7 days. */
+  readonly fairShareProtectionMs?: number;
   /** Quotas and weights by role name, such as `{ web: { guarantees: { cpus: 4 } } }`. Default: none. */
   readonly roles?: Readonly<Record<string, RoleSpec>>;
   /** Namespaces by name, such as `{ shop: { limits: { cpus: 8 } } }`. Default: none. */

@@ -39,6 +39,7 @@ export interface WorldOptions {
   readonly agents: readonly Hardware[];
   readonly taskBehavior: TaskBehaviorProvider;
   readonly preemption?: boolean | undefined;
+  readonly fairShareProtectionMs?: number | undefined;
   /** The recorded moment at which the cluster starts. */
   readonly fork?: Fork | undefined;
   /** Exposes the masters on real ports, for schedulers outside the simulation. */
@@ -288,7 +289,7 @@ function times({ low, high }: Range, factor: number): Range {
  * time.
  */
 function clusterOptions(
-  { seed, masters, agents, preemption, fork }: WorldOptions,
+  { seed, masters, agents, preemption, fairShareProtectionMs, fork }: WorldOptions,
   hasServices: boolean,
 ): ClusterOptions {
   const policy = fork?.recording.state.policy ?? (hasServices ? SETUP_POLICY : DEFAULT_POLICY);
@@ -312,7 +313,11 @@ function clusterOptions(
       ...(hasServices ? { ...SETUP_SETTINGS, network: CLUSTER_NETWORK } : DEFAULT_SETTINGS),
       ...(region !== undefined && { domain: { region, zone: "masters" } }),
     },
-    policy: { ...policy, preemption: preemption ?? policy.preemption },
+    policy: {
+      ...policy,
+      preemption: preemption ?? policy.preemption,
+      fairShareProtectionMs: fairShareProtectionMs ?? policy.fairShareProtectionMs,
+    },
     raft: { tickMs: 100, heartbeatMs: 500, electionMinMs: 1_000, electionMaxMs: 2_000 },
     log: {},
     archive: null,

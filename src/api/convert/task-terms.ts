@@ -1,5 +1,10 @@
-// Reads what a task declares to the queue: its demand, its gang and its time limit.
-import { DEMAND_LABEL, GANG_LABEL } from "../../contract/queue-labels.ts";
+// Reads what a task declares to the queue: its demand, its gang, its time limit and its lost work.
+import {
+  DEMAND_LABEL,
+  GANG_LABEL,
+  LOST_SECONDS_LABEL,
+  PREEMPTIBLE_LABEL,
+} from "../../contract/queue-labels.ts";
 import type { DurationInfo, TaskInfo } from "../../contract/types.ts";
 import { DEMAND_NAME_CHARACTERS_MAX } from "../../state/scheduling/limits.ts";
 import type { TaskTerms } from "../../state/scheduling/queue-model.ts";
@@ -12,7 +17,8 @@ export function termsOf(info: TaskInfo): { readonly terms: TaskTerms } | undefin
   const gang = labelOf(info, GANG_LABEL);
   const limit = info.max_completion_time;
   const grace = info.kill_policy?.grace_period;
-  if ((demandId ?? gang ?? limit ?? grace) === undefined) return undefined;
+  const lost = labelOf(info, LOST_SECONDS_LABEL);
+  if ((demandId ?? gang ?? limit ?? grace ?? lost) === undefined) return undefined;
   const graceMs = grace === undefined ? 0 : durationMs(grace);
   return {
     terms: {
@@ -21,6 +27,8 @@ export function termsOf(info: TaskInfo): { readonly terms: TaskTerms } | undefin
       // The agent gives a task its grace period after the limit.
       ...(limit !== undefined && { timeLimitMs: durationMs(limit) + graceMs }),
       ...(grace !== undefined && { graceMs }),
+      ...(labelOf(info, PREEMPTIBLE_LABEL)?.trim().toLowerCase() === "true" && { isPreemptible: true }),
+      ...(lost !== undefined && /^\d{1,9}$/.test(lost.trim()) && { lostMs: Number(lost) * 1_000 }),
     },
   };
 }

@@ -2,7 +2,12 @@
 
 import { pathOfJob } from "../../contract/auth/service-rules.ts";
 import { PRIORITY_LABEL } from "../../contract/priority-label.ts";
-import { DEMAND_LABEL, GANG_LABEL } from "../../contract/queue-labels.ts";
+import {
+  DEMAND_LABEL,
+  GANG_LABEL,
+  LOST_SECONDS_LABEL,
+  PREEMPTIBLE_LABEL,
+} from "../../contract/queue-labels.ts";
 import type { TaskInfo } from "../../contract/types.ts";
 import type { Address } from "../../kernel/address.ts";
 import { CREATOR_LABEL, WORKLOAD_LABEL, workloadLabel } from "../../kernel/declarations/workload.ts";
@@ -103,6 +108,8 @@ function taskOf(
     ...labelsOf({
       ...(priority === 0 ? undefined : { [PRIORITY_LABEL]: String(priority) }),
       [runSpec.gang === true ? GANG_LABEL : DEMAND_LABEL]: request.runId,
+      ...(runSpec.backfill === true && { [PREEMPTIBLE_LABEL]: "true" }),
+      ...(request.lostSeconds !== undefined && { [LOST_SECONDS_LABEL]: String(request.lostSeconds) }),
       [WORKLOAD_LABEL]: workloadLabel({ kind: "job", path: pathOfJob(jobId) }).value,
       ...(request.createdBy === undefined ? undefined : { [CREATOR_LABEL]: request.createdBy }),
       ...(placement && { [placement.key]: placement.value }),

@@ -34,6 +34,9 @@ export const SEARCH_WORK_PER_PAUSE_MS = 50;
 export const SEARCH_PAUSE_MS_MIN = 200;
 export const SEARCH_PAUSE_MS_MAX = 1_000;
 
+/** Fair share spares an attempt until it has run this many times as long as the earlier attempts together. */
+export const LOST_WORK_FACTOR = 2;
+
 /** How long a task that fits into unused resources is left to ordinary offers. */
 export const ORDINARY_OFFER_WAIT_MS = 500;
 /** How long a preemption waits for its killed victims. */

@@ -298,5 +298,5 @@ export type DemandVerdict =
   /** `protectedBy` is empty if the tasks that may be preempted are too small. */
   | { readonly kind: "no-victims"; readonly protectedBy: readonly Protection[] };
 
-/** `share`: the victim's role would end up with a lower share than the demand's. */
-export type Protection = "guarantee" | "budget" | "share";
+/** `share`: the victim's role would end up with a lower share than the demand's. For the last two, see victims/lost-work.ts. */
+export type Protection = "guarantee" | "budget" | "share" | "time-limit" | "lost-work";

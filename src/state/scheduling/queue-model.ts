@@ -81,6 +81,10 @@ export interface TaskTerms {
   readonly graceMs?: number;
   /** See `Grant`. */
   readonly backfillOf?: number;
+  /** Fair share may preempt the task within its time limit. This and the following fields exist since format 13. */
+  readonly isPreemptible?: true;
+  /** For how long its earlier attempts ran before they were preempted. */
+  readonly lostMs?: number;
 }
 
 /** In cluster time. */

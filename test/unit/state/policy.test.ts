@@ -39,6 +39,7 @@ const OTHER: Policy = {
   regexLimits: { memoryBytes: 9_000, programSize: 7 },
   preemption: true,
   preemptionNoticeMs: 3_000,
+  fairShareProtectionMs: 0,
 };
 
 const policies = fc.record(

@@ -10,6 +10,7 @@ import { parseListedRoles } from "../../../host/config/listed-roles.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { parseSize } from "../../../kernel/text/sizes.ts";
 import { DEFAULT_POLICY, type Policy, policyOf } from "../../../state/policy.ts";
+import { parseSeconds } from "../../flags/health-flags.ts";
 import { positiveNumber, type Setting, validated, wholeNumber } from "../../flags/settings.ts";
 
 const SECONDS_MAX = 10_000_000;
@@ -27,6 +28,7 @@ export interface OfferFlags {
   readonly filterGpuResources: "true" | "false";
   readonly preemption?: boolean;
   readonly preemptionNotice: number;
+  readonly fairShareProtection?: number;
   readonly roles?: string;
   readonly offerConstraintsRe2MaxMem: string;
   readonly offerConstraintsRe2MaxProgramSize: number;
@@ -43,6 +45,13 @@ export const preemptionSettings: readonly Setting[] = [
     description: "time from a preempted task's inverse offer to its kill, which its grace period follows",
     default: 1,
     parse: parseDelay,
+  },
+  {
+    flags: "--fair-share-protection <time>",
+    description:
+      "fair share preempts no task whose time limit ends within this time, such as 48h; with 0, it ignores time limits and lost work",
+    defaultText: "7d",
+    parse: parseSeconds,
   },
 ];
 
@@ -149,6 +158,7 @@ export function policyOverrides(flags: Partial<OfferFlags>): Partial<Policy> {
     filterGpuResources: parseIfSet(flags.filterGpuResources, (text) => text === "true"),
     regexLimits: regexLimits(flags),
     preemption: flags.preemption,
+    fairShareProtectionMs: parseIfSet(flags.fairShareProtection, (seconds) => Math.round(seconds * 1_000)),
     preemptionNoticeMs: parseIfSet(flags.preemptionNotice, (seconds) => Math.round(seconds * 1_000)),
   };
   return Object.fromEntries(Object.entries(settings).filter(([, value]) => value !== undefined));

@@ -114,6 +114,7 @@ interface UpFlags {
   readonly once?: boolean;
   readonly preemption?: boolean;
   readonly preemptionNotice: number;
+  readonly fairShareProtection?: number;
   readonly logLevel: LogLevel;
 }
 
@@ -325,6 +326,8 @@ function clusterOptions(
   ];
   const preemptionFlags =
     flags.preemption === true ? ["--preemption", "--preemption-notice", String(flags.preemptionNotice)] : [];
+  if (flags.fairShareProtection !== undefined)
+    preemptionFlags.push("--fair-share-protection", String(flags.fairShareProtection));
   const socket = dockerSocketOf(flags, dataDirectory);
   const servicesFlags = [...logFlags, ...(socket === undefined ? [] : ["--docker-socket", socket])];
   return {

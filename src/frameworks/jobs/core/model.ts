@@ -121,6 +121,8 @@ export interface Task extends Skewed, TaskEnd {
   readonly lost: number;
   /** The attempts that were preempted. Absent if there were none. */
   readonly preemptions?: number;
+  /** For how long those attempts ran, in whole seconds. */
+  readonly lostSeconds?: number;
   /** The attempts that a drain ended. Absent if there were none. */
   readonly drains?: number;
   readonly phase: TaskPhase;

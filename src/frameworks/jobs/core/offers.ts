@@ -259,6 +259,7 @@ function requestOf({ state }: Step, run: Run, id: AttemptId): TaskToPlace {
     createdAt,
     createdBy,
     owner,
+    lostSeconds: state.runs.get(runId)?.tasks.get(index)?.lostSeconds,
     ...scheduled,
   };
 }
@@ -274,6 +275,7 @@ function newLaunchedTask(
     failures: previous?.failures ?? 0,
     lost: previous?.lost ?? 0,
     ...(previous?.preemptions === undefined ? {} : { preemptions: previous.preemptions }),
+    ...(previous?.lostSeconds === undefined ? {} : { lostSeconds: previous.lostSeconds }),
     ...(previous?.drains === undefined ? {} : { drains: previous.drains }),
     phase: "live",
     state: "TASK_STAGING",

@@ -51,6 +51,8 @@ export interface TaskToPlace {
   readonly createdBy?: string | undefined;
   /** The job's `owner` label. */
   readonly owner?: string | undefined;
+  /** For how long the preempted attempts ran. */
+  readonly lostSeconds?: number | undefined;
   /** The addresses of a gang's tasks, by index. */
   readonly peers?: readonly Address[];
 }

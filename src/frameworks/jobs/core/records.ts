@@ -119,6 +119,7 @@ const task = record<Task>(
     idBase: number,
     isUnstarted: flag,
     preemptions: number,
+    lostSeconds: number,
     drains: number,
     message: string,
     launchFailure: code(),

@@ -165,6 +165,7 @@ function handleTerminalStatus(step: Step, runState: RunState, task: Task, status
       ...messageField,
       ...endFields(status),
       ...(drainedHost !== undefined && DRAINED),
+      ...(status.reason === "REASON_CONTAINER_PREEMPTED" && { lostSeconds: lostSecondsOf(step, task) }),
       endedAt: step.wallMs,
     },
     step,
@@ -173,6 +174,13 @@ function handleTerminalStatus(step: Step, runState: RunState, task: Task, status
   else if (runState.run.stopping !== undefined) finishAttempt(step, runState, { ...ended, phase: "stopped" });
   else if (runState.run.work.gang === true) breakGang(step, runState, ended, status);
   else finishAttempt(step, runState, afterFailure(step, runState, ended, status));
+}
+
+/** Adds the attempt that has just been preempted. */
+function lostSecondsOf({ nowMs }: Step, task: Task): number {
+  return (
+    (task.lostSeconds ?? 0) + Math.ceil(Math.max(0, nowMs - toSteady(task, task.launchedAt)) / SECOND_MS)
+  );
 }
 
 /** A gang's task can fail because it has lost a drained peer, even before that peer has exited. */

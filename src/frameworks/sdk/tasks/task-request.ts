@@ -8,7 +8,7 @@ import {
   volumeRequests,
 } from "../../../contract/named-volumes.ts";
 import { PRIORITY_LABEL } from "../../../contract/priority-label.ts";
-import { DEMAND_LABEL, GANG_LABEL } from "../../../contract/queue-labels.ts";
+import { DEMAND_LABEL, GANG_LABEL, PREEMPTIBLE_LABEL } from "../../../contract/queue-labels.ts";
 import type {
   CommandInfo,
   CommandInfoURI,
@@ -97,6 +97,8 @@ export interface TaskRequest {
   readonly gangId?: string;
   /** The agent kills the task after it has run for this long. It then ends as TASK_FAILED. */
   readonly timeLimitSeconds?: number;
+  /** Lets another role's fair share preempt the task within its time limit. Default: false. */
+  readonly preemptible?: boolean;
   /** The task ends by itself, so `tepui agents drain --wait` waits for it. Default: true with a time limit or in a gang. */
   readonly batch?: boolean;
   /** What the task belongs to. `tepui why`, the web UI and the history name the task after it. */
@@ -197,6 +199,7 @@ function labelFields({
   createdBy,
   demandId,
   gangId,
+  preemptible,
   timeLimitSeconds,
   batch = timeLimitSeconds !== undefined || gangId !== undefined,
 }: TaskRequest): Pick<TaskInfo, "labels"> {
@@ -207,6 +210,7 @@ function labelFields({
     ...creatorLabels(createdBy),
     ...(demandId === undefined ? [] : [{ key: DEMAND_LABEL, value: demandId }]),
     ...(gangId === undefined ? [] : [{ key: GANG_LABEL, value: gangId }]),
+    ...(preemptible === true ? [{ key: PREEMPTIBLE_LABEL, value: "true" }] : []),
     ...(batch ? [BATCH_LABEL] : []),
   ];
   return labels.length === 0 ? {} : { labels: { labels } };

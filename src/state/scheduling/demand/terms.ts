@@ -1,7 +1,7 @@
 // The terms of a launch. They come from the task and from its offers, whose terms apply whatever the task says.
 import type { FrameworkId, Millis } from "../../../kernel/ids.ts";
 import { maxOf, minOf } from "../../../kernel/lists.ts";
-import { QUEUE_SINCE } from "../../format.ts";
+import { QUEUE_SINCE, TIME_LIMITS_SINCE } from "../../format.ts";
 import { after, frameworkOf } from "../../lookups.ts";
 import type { ClusterState, Framework, Opaque, Task } from "../../model.ts";
 import { EVICTION_GRACE_MS_MAX, OVERRUN_MS, TASK_START_MS_MAX } from "../limits.ts";
@@ -37,6 +37,8 @@ export function recordedTerms(
     ...(Number.isFinite(timeLimitMs) && { timeLimitMs }),
     ...(isEvictable && own?.graceMs !== undefined && { graceMs: own.graceMs }),
     ...(Number.isFinite(backfillOf) && { backfillOf }),
+    ...(state.format >= TIME_LIMITS_SINCE && own?.isPreemptible && { isPreemptible: own.isPreemptible }),
+    ...(state.format >= TIME_LIMITS_SINCE && own?.lostMs !== undefined && { lostMs: own.lostMs }),
   };
   return Object.keys(terms).length === 0 ? undefined : terms;
 }

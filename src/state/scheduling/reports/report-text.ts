@@ -13,6 +13,8 @@ const PROTECTIONS: Readonly<Record<Protection, string>> = {
   guarantee: "their role's guarantee",
   budget: "the healthy minimum of their service",
   share: "their role's fair share",
+  "time-limit": "their time limit (fair share lets them finish)",
+  "lost-work": "the work that they have lost to earlier preemptions",
 };
 
 export function progressesText({

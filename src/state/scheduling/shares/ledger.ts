@@ -58,6 +58,7 @@ export class Ledger {
   /** The unreserved scalars that no task uses, in thousandths by name. Maintained only if a role has a quota. */
   readonly #unused: Map<string, number>;
   readonly #tasks = new Map<AgentId, readonly Task[]>();
+  readonly #nothing = emptyNode(null, null);
 
   constructor(state: ClusterState) {
     this.state = state;
@@ -149,7 +150,7 @@ export class Ledger {
 
   /** Returns the dominant share of the resources. */
   sizeOf(resources: Resources): number {
-    return this.share(emptyNode(null, null), resources);
+    return this.share(this.#nothing, resources);
   }
 
   /** Returns the nodes of two different roles at the level where their paths diverge. */

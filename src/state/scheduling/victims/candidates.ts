@@ -5,9 +5,10 @@ import type { AgentId, Millis, TaskId } from "../../../kernel/ids.ts";
 import { groupBy } from "../../../kernel/lists.ts";
 import { findExecutor } from "../../lookups.ts";
 import type { Framework, Task } from "../../model.ts";
-import type { Reason, Victim } from "../model.ts";
+import type { Protection, Reason, Victim } from "../model.ts";
 import { hasRestartHold } from "../restarts/lookups.ts";
 import type { Ledger } from "../shares/ledger.ts";
+import { lostMsOf, protectsWork, workProtectionOf } from "./lost-work.ts";
 
 /** `resources` are those on the agent that is being searched. */
 export interface Candidate extends Omit<Victim, "taskIds" | "agentId"> {
@@ -19,16 +20,21 @@ export interface Candidate extends Omit<Victim, "taskIds" | "agentId"> {
   /** The highest among the tasks. */
   readonly priority: number;
   readonly launchedAt: Millis;
+  /** Its share of the cluster times the run time that it would lose. 0 unless the reason is fair share. */
+  readonly lostWork: number;
 }
 
 export interface CandidateSource {
   readonly ledger: Ledger;
   readonly agentId: AgentId;
+  readonly now: Millis;
+  /** Receives the protections of the tasks that are left out. */
+  readonly protectedBy: Set<Protection>;
   /** Returns the reason to preempt the task. A reason by priority has yet to be compared with the task's. */
   reasonAgainst(task: Task): Reason | null;
 }
 
-/** Adds the framework's tasks, groups and gangs that there is a reason to preempt, even if they are protected. */
+/** Adds the framework's tasks, groups and gangs that there is a reason to preempt, even if a quota or a budget protects them. */
 export function addCandidates(
   candidates: Candidate[],
   source: CandidateSource,
@@ -71,13 +77,16 @@ interface Unit {
 }
 
 function candidateOf(
-  { ledger, agentId }: CandidateSource,
+  source: CandidateSource,
   framework: Framework,
   { first, tasks, reason, isAlone }: Unit,
 ): Candidate | null {
+  const { ledger, agentId, now } = source;
   const priority = tasks.reduce((max, task) => Math.max(max, task.priority ?? 0), first.priority ?? 0);
   if (reason.kind === "priority" && priority >= reason.priority) return null;
   if (tasks.some((task) => task.preempted !== undefined || ledger.victims.has(task))) return null;
+  const countsWork = reason.kind === "fair-share" && protectsWork(ledger.state);
+  if (countsWork && isSpared(source, tasks)) return null;
   // Its end would free nothing.
   if (hasRestartHold(ledger.state, first)) return null;
   const { role, executorId, launchedAt, terms } = first;
@@ -87,6 +96,7 @@ function candidateOf(
   const ofExecutor = isFreed ? executor.resources : NO_RESOURCES;
   const total = add(resourcesOf(tasks), ofExecutor);
   const local = tasks.filter((task) => task.agentId === agentId);
+  const isDying = tasks.every((task) => task.kill !== null);
   return {
     frameworkId: framework.id,
     role,
@@ -95,10 +105,19 @@ function candidateOf(
     resources: local.length === tasks.length ? total : add(resourcesOf(local), ofExecutor),
     total,
     gangSize: terms?.gang === undefined ? 0 : tasks.length,
-    reason: tasks.every((task) => task.kill !== null) ? null : reason,
+    reason: isDying ? null : reason,
     priority,
     launchedAt,
+    lostWork: countsWork && !isDying ? ledger.sizeOf(total) * lostMsOf(ledger.state, first, now) : 0,
   };
+}
+
+function isSpared({ ledger, now, protectedBy }: CandidateSource, tasks: readonly Task[]): boolean {
+  return tasks.some((task) => {
+    const protection = workProtectionOf(ledger.state, task, now);
+    if (protection !== null) protectedBy.add(protection);
+    return protection !== null;
+  });
 }
 
 function resourcesOf(tasks: readonly Task[]): Resources {

@@ -355,7 +355,13 @@ export class Search {
     const { ledger } = this.#shares;
     const candidates: Candidate[] = [];
     const mayHaveAny = this.#mayHaveCandidatesOn(agentId);
-    const source = { ledger, agentId, reasonAgainst: (task: Task) => this.#reasonAgainst(task) };
+    const source = {
+      ledger,
+      agentId,
+      now: this.#options.now,
+      protectedBy: this.protectedBy,
+      reasonAgainst: (task: Task) => this.#reasonAgainst(task),
+    };
     for (const [frameworkId, taskIds] of this.#taskIdsFor(agentId)) {
       if (this.#options.hold === undefined && !this.#frameworks.has(frameworkId)) continue;
       if (mayHaveAny)

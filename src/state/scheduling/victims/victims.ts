@@ -38,10 +38,12 @@ export function chooseVictims(
   const needed = withoutUnnecessary(choice, chosen, missing);
   const last = needed.at(-1);
   if (last === undefined || needed.length === 1) return needed;
+  const lostWork = lostWorkOf(needed);
   const single = candidates.find(
     (each) =>
       compareTiers(claimant, each, last) <= 0 &&
       each.gangSize <= last.gangSize &&
+      each.lostWork <= lostWork &&
       without(missing, freedBy(choice, each)).length === 0 &&
       select(choice, [each], missing).isEnough,
   );
@@ -51,21 +53,32 @@ export function chooseVictims(
 /** Sorts in place, the preferred victim first. */
 export function sortCandidates(claimant: Claimant, candidates: Candidate[]): readonly Candidate[] {
   return candidates.sort(
-    (a, b) => compareTiers(claimant, a, b) || a.gangSize - b.gangSize || b.launchedAt - a.launchedAt,
+    (a, b) =>
+      compareTiers(claimant, a, b) ||
+      a.gangSize - b.gangSize ||
+      a.lostWork - b.lostWork ||
+      b.launchedAt - a.launchedAt,
   );
 }
 
-/** Sorts the plan with the preferred victims first: by tier, then the fewest tasks, then the youngest. */
+/** Sorts the plan with the preferred victims first: by tier, then the least lost work, then the fewest tasks, then the youngest. */
 export function comparePlans(claimant: Claimant, a: Plan, b: Plan): number {
   const [lastA, lastB] = [a.victims.at(-1), b.victims.at(-1)];
   if (lastA === undefined || lastB === undefined) return a.victims.length - b.victims.length;
   return (
-    compareTiers(claimant, lastA, lastB) || taskCount(a) - taskCount(b) || lastB.launchedAt - lastA.launchedAt
+    compareTiers(claimant, lastA, lastB) ||
+    lostWorkOf(a.victims) - lostWorkOf(b.victims) ||
+    taskCount(a) - taskCount(b) ||
+    lastB.launchedAt - lastA.launchedAt
   );
 }
 
 export function taskCount({ victims }: Plan): number {
   return victims.reduce((count, { tasks }) => count + tasks.length, 0);
+}
+
+function lostWorkOf(victims: readonly Candidate[]): number {
+  return victims.reduce((all, { lostWork }) => all + lostWork, 0);
 }
 
 /** Tasks that are being killed anyway come first, and then those that have to leave held resources. */

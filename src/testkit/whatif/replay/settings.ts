@@ -2,7 +2,7 @@
 import type { PolicyOverride } from "../../../debugger/whatif/report.ts";
 import type { Command } from "../../../state/commands.ts";
 import type { Event, RoleQuota, RoleWeight } from "../../../state/events.ts";
-import { PREEMPTION_SINCE } from "../../../state/format.ts";
+import { PREEMPTION_SINCE, TIME_LIMITS_SINCE } from "../../../state/format.ts";
 import { type Policy, withChanges } from "../../../state/policy.ts";
 import { noteRefusal, type Replay, ScenarioError } from "./context.ts";
 
@@ -19,6 +19,8 @@ export class ReplayedSettings {
     this.#override = override;
     this.#recorded = cluster.state.policy;
     if (settings.preemption === true) cluster.submit({ kind: "raise-format", format: PREEMPTION_SINCE });
+    if (settings.fairShareProtectionMs !== undefined)
+      cluster.submit({ kind: "raise-format", format: TIME_LIMITS_SINCE });
     const weightResets = plain
       ? [...cluster.state.weights.keys()].map((role) => ({ role, weightMillis: 1_000 }))
       : [];

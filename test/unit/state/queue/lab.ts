@@ -15,6 +15,7 @@ interface LabOptions {
   /** The CPUs of each agent. Agents are in the racks r0 and r1 by turns. */
   readonly cpus: readonly number[];
   readonly preemption?: boolean;
+  readonly fairShareProtectionMs?: number;
   readonly roles?: Readonly<Record<string, RoleSpec>>;
   readonly latencyMs?: number;
   readonly hasStores?: boolean;
@@ -29,14 +30,21 @@ export class Lab extends QueueWorld {
   /** By job or service. */
   readonly behaviors: Map<string, (taskId: string) => TaskBehavior>;
 
-  constructor({ cpus, preemption = false, roles = {}, latencyMs = 5, hasStores = false }: LabOptions) {
+  constructor({
+    cpus,
+    preemption = false,
+    roles = {},
+    latencyMs = 5,
+    hasStores = false,
+    ...policy
+  }: LabOptions) {
     const behaviors: Lab["behaviors"] = new Map();
     const behaviorOf = (taskId: string): QuickBehavior => {
       const behavior = behaviors.get(workloadOfTask(taskId))?.(taskId) ?? { runMs: FOREVER };
       return behavior.fails === true ? { ...behavior, end: { state: "TASK_FAILED" } } : behavior;
     };
     super({
-      policy: { preemption },
+      policy: { preemption, ...policy },
       idlePassMs: 500,
       roles: ["a", "b", "c"],
       latencyMs,

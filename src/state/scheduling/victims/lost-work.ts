@@ -1,0 +1,34 @@
+// Keeps fair share from wasting work. Guarantees and priorities ignore these protections.
+//
+// A task whose time limit ends soon enough is left to finish. Any other task may be preempted, but its next attempt is
+// spared for twice as long as all earlier attempts ran. Every job therefore ends, and loses less than 1.5 times its length.
+import type { Millis } from "../../../kernel/ids.ts";
+import { TIME_LIMITS_SINCE } from "../../format.ts";
+import type { ClusterState, Task } from "../../model.ts";
+import { LOST_WORK_FACTOR } from "../limits.ts";
+import type { Protection } from "../model.ts";
+
+export function protectsWork({ format, policy }: ClusterState): boolean {
+  return format >= TIME_LIMITS_SINCE && policy.fairShareProtectionMs > 0;
+}
+
+/** Returns what keeps fair share from preempting the task, or null. */
+export function workProtectionOf(state: ClusterState, task: Task, now: Millis): Protection | null {
+  const { terms, deadline, kill } = task;
+  if (terms === undefined || kill !== null) return null;
+  if (deadline !== undefined) {
+    if (deadline.overrunAt < now) return null;
+    const hasOptedIn = terms.isPreemptible === true || terms.backfillOf !== undefined;
+    if (!hasOptedIn && deadline.endsBy - now <= state.policy.fairShareProtectionMs) return "time-limit";
+  }
+  return ageOf(state, task, now) < LOST_WORK_FACTOR * (terms.lostMs ?? 0) ? "lost-work" : null;
+}
+
+/** The run time that the task and its earlier attempts will have lost if it is preempted now. */
+export function lostMsOf(state: ClusterState, task: Task, now: Millis): number {
+  return ageOf(state, task, now) + (task.terms?.lostMs ?? 0);
+}
+
+function ageOf({ wall, time }: ClusterState, { launchedAt }: Task, now: Millis): number {
+  return Math.max(0, wall + (now - time) - launchedAt);
+}
