@@ -10,6 +10,7 @@ export const source = join(root, "src");
 
 /** Chunks are at the same depth in dist as the modules in src, so that relative paths stay valid. */
 const CHUNKS = "chunks/[name]-[hash].js";
+const DIST_PLACEHOLDER = "tepui-dist:";
 
 const CLI = join(source, "cli/main.ts");
 /** The modules whose dynamic imports are commands. */
@@ -17,7 +18,7 @@ const COMMAND_LOADERS = [CLI, join(source, "cli/commands/registry.ts")];
 
 /**
  * `new URL("./worker.ts", import.meta.url)` refers to a separate entry point, which must remain its own file. The
- * referring code ends up in a chunk, so the URL is rewritten relative to the chunk directory.
+ * referring code ends up in a chunk or in another worker's file, so the URL is rewritten relative to that file.
  * @param found receives the entry points
  */
 function findWorkers(found) {
@@ -29,10 +30,12 @@ function findWorkers(found) {
         return code.replace(/new URL\(\s*"(\.[^"]*)\.ts",\s*import\.meta\.url\s*,?\s*\)/g, (_, path) => {
           const name = relative(source, join(dirname(id), path));
           found.add(name);
-          return `new URL("../${name}.js", import.meta.url)`;
+          return `new URL("${DIST_PLACEHOLDER}${name}.js", import.meta.url)`;
         });
       },
     },
+    renderChunk: (code, { fileName }) =>
+      code.replaceAll(DIST_PLACEHOLDER, "../".repeat(fileName.split("/").length - 1)),
   };
 }
 

@@ -65,6 +65,8 @@ test("why and whatif use the recorded policy", async () => {
     return reasonsOf(report).every((reason) => reason === "not-whitelisted") ? report : undefined;
   });
   await Promise.all([takes, refuses].map((framework) => framework.stop()));
+  const view = await fetch(`http://${leader.api}/tepui/v1/history/whatif?preemption=true`);
+  expect(await view.text()).toMatch(/"after":\{"started":[1-9]/);
   await cluster.stop({ keepTasks: false });
 
   const data = `${cluster.dataDirectory}/${leader.name}`;
@@ -87,8 +89,6 @@ test("why and whatif use the recorded policy", async () => {
   const same = await tepui(["whatif", "--log", data, "--from", "3", ...RULES, "--json"]);
   const { baseline, other } = JSON.parse(same.stdout) as { baseline: unknown; other: unknown };
   expect(other).toEqual(baseline);
-  const view = await fetch(`http://${leader.api}/tepui/v1/history/whatif?preemption=true`);
-  expect(await view.text()).toMatch(/"after":\{"started":[1-9]/);
 });
 
 /** Launches tasks that leave less than the minimum allocatable resources on their agent. */

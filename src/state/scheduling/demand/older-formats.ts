@@ -65,7 +65,7 @@ function* ruledOut(state: ClusterState, demand: Demand, older: Demand, wallMs: n
   }
 }
 
-export function withoutQueueFields(demand: RequestedDemand): Demand {
+function withoutQueueFields(demand: RequestedDemand): Demand {
   const {
     id: _id,
     gang: _gang,
