@@ -5,6 +5,7 @@ import type {
   AgentProperties,
   AllocateOptions,
   ConstraintCache,
+  Hold,
   MinAllocatable,
   RequirementsSource,
   RoleConstraints,
@@ -32,9 +33,7 @@ export function allocateOptions(
     seed: `${state.clusterId}-O${state.minted.offers}`,
     outstanding: () => state.offers.values(),
     ...(state.conditions.size === 0 ? {} : { reservedOnly: agentsToAvoid(state) }),
-    ...(active.size + holds.size + restartHolds.size === 0
-      ? {}
-      : { holds: [...holdsOf(state, now), ...allocatorHoldsOf(state, now), ...keptForRestarts(state)] }),
+    ...(active.size + holds.size + restartHolds.size === 0 ? {} : { holds: allHolds(state, now) }),
     ...(state.policy.preemption && state.allocator.quotas.size > 0 ? { lending: lendingOf(state) } : {}),
     ...(state.namespaces.size < 2 ? {} : { shareLimits: shareLimitsOf(state, competingNamespaces(state)) }),
     requirements: {
@@ -85,4 +84,9 @@ export function agentPropertiesOf(state: ClusterState, agentId: AgentId): AgentP
 function attributesAsText(spec: AgentSpec | undefined): AgentProperties {
   const attributes = Object.entries(spec?.attributes ?? {}).map(([name, text]) => ({ name, text }));
   return { hostname: spec?.hostname ?? "", region: null, zone: null, attributes };
+}
+
+/** What the allocator keeps for grants, for the first blocked demands of the queue, and for restarts. */
+export function allHolds(state: ClusterState, now: Millis): readonly Hold[] {
+  return [...holdsOf(state, now), ...allocatorHoldsOf(state, now), ...keptForRestarts(state)];
 }

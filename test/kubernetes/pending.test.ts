@@ -100,3 +100,10 @@ test("kube-scheduler's own reason is shown, also after a restart", async () => {
     .toMatch(/^default.fpga is waiting: .*Insufficient example.com.fpga/);
   expect(await why("fpga")).not.toMatch(/preemption:|deallocate/);
 });
+
+test("the task of a short pod has its exit code and its peak memory", async () => {
+  const command = ["sh", "-c", "dd if=/dev/zero of=/dev/null bs=20M count=1; exit 3"];
+  const containers = [{ name: "short", image: "busybox", command }];
+  await vi.waitFor(() => create(pod("short", { containers, restartPolicy: "Never" })), POLL);
+  await expect.poll(() => run("tepui ps -a short"), POLL).toMatch(/ failed .+ 3 +2\d(\.\d)? MB/);
+});

@@ -5,16 +5,18 @@ import { GPU_TYPE_ATTRIBUTE } from "../../kernel/agents/gpu-type.ts";
 import { conditionKey } from "../../state/health/conditions.ts";
 import type { Agent, ClusterState } from "../../state/model.ts";
 import { amountsOf } from "./amounts.ts";
+import { heldByAgent } from "./held.ts";
 import { countTasks } from "./maintenance.ts";
 import { agentUsage } from "./usage.ts";
 
 export type AgentRow = ReturnType<typeof agentRow>;
 
 export function* agentRows(state: ClusterState): Generator<AgentRow> {
-  for (const agent of state.agents.values()) yield agentRow(state, agent);
+  const held = heldByAgent(state);
+  for (const agent of state.agents.values()) yield agentRow(state, agent, held);
 }
 
-export function agentRow(state: ClusterState, agent: Agent) {
+export function agentRow(state: ClusterState, agent: Agent, held = heldByAgent(state)) {
   const { spec, connection } = agent;
   const total = amountsOf(spec.resources);
   const used = agentUsage(state, agent);
@@ -38,6 +40,7 @@ export function agentRow(state: ClusterState, agent: Agent) {
     diskPressure: has("disk-full") ? "full" : has("disk-low") ? "low" : "none",
     gpus: total.gpus,
     gpusUsed: used.gpus,
+    ...(held.has(agent.id) && { held: amountsOf(held.get(agent.id) ?? []) }),
     ...(total.gpus > 0 && { gpuType: spec.attributes[GPU_TYPE_ATTRIBUTE] ?? null }),
   };
 }

@@ -1,6 +1,7 @@
 // The cluster overview: leader, agent and task counts, and resource totals.
 import type { ClusterState } from "../../state/model.ts";
 import { type Amounts, amountsOf, sumOf } from "./amounts.ts";
+import { heldByAgent } from "./held.ts";
 import { isWaitingForOffers } from "./queue/pending.ts";
 import { clusterUsage } from "./usage.ts";
 
@@ -44,6 +45,7 @@ export function overviewFrom(state: ClusterState, { agents, tasks, total }: Tota
     tasks,
     total,
     used: clusterUsage(state),
+    held: sumOf(heldByAgent(state).values()),
     waiting: [...state.frameworks.values()]
       .filter(isWaitingForOffers)
       .slice(0, WAITING_LISTED_MAX)

@@ -1,9 +1,10 @@
 // The role list view: each role's dominant share, weight and quota usage.
 
-import { dominantShare, type Quota, withAncestors } from "../../allocator/index.ts";
+import { dominantShare, type Quota, type Resources, scalarOf, withAncestors } from "../../allocator/index.ts";
 import type { RoleName } from "../../kernel/ids.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { canViewRole } from "../../state/visibility/hidden-roles.ts";
+import { heldByRole } from "./held.ts";
 
 type Sums = Map<string, number>;
 
@@ -13,15 +14,22 @@ const MILLIS = 1_000;
 
 export function* roleRows(state: ClusterState): Generator<RoleRow> {
   const offered = offeredByRole(state);
+  const held = heldByRole(state);
   const members = new Map<RoleName, number>();
   for (const { spec } of state.frameworks.values())
     for (const role of spec.roles) members.set(role, (members.get(role) ?? 0) + 1);
   for (const name of state.allocator.roles.keys())
     if (canViewRole(state, name))
-      yield roleRow(state, name, members.get(name) ?? 0, offered.get(name) ?? new Map());
+      yield roleRow(
+        state,
+        name,
+        members.get(name) ?? 0,
+        offered.get(name) ?? new Map(),
+        held.get(name) ?? [],
+      );
 }
 
-function roleRow(state: ClusterState, name: RoleName, frameworks: number, offered: Sums) {
+function roleRow(state: ClusterState, name: RoleName, frameworks: number, offered: Sums, held: Resources) {
   const { allocator, policy } = state;
   const role = allocator.roles.get(name);
   const allocated = role?.allocated ?? new Map<string, number>();
@@ -48,19 +56,25 @@ function roleRow(state: ClusterState, name: RoleName, frameworks: number, offere
     mem: used("mem"),
     cpusOffered: (offered.get("cpus") ?? 0) / MILLIS,
     memOffered: (offered.get("mem") ?? 0) / MILLIS,
-    quota: quotaRows(role?.quota ?? null, used),
+    quota: quotaRows(role?.quota ?? null, used, held),
   };
 }
 
-function quotaRows(quota: Quota | null, used: (name: string) => number) {
+function quotaRows(quota: Quota | null, used: (name: string) => number, held: Resources) {
   if (quota === null) return [];
   const names = new Set([...quota.guarantees.keys(), ...quota.limits.keys()]);
-  return [...names].map((name) => ({
-    name,
-    used: used(name),
-    guarantee: (quota.guarantees.get(name) ?? 0) / MILLIS,
-    limit: quota.limits.has(name) ? (quota.limits.get(name) ?? 0) / MILLIS : null,
-  }));
+  return [...names].map((name) => {
+    const limit = quota.limits.has(name) ? (quota.limits.get(name) ?? 0) / MILLIS : null;
+    // Work may wait for quota that the role's own tasks still use.
+    const unused = Math.min(scalarOf(held, name) / MILLIS, (limit ?? Infinity) - used(name));
+    return {
+      name,
+      used: used(name),
+      ...(unused > 0 && { held: unused }),
+      guarantee: (quota.guarantees.get(name) ?? 0) / MILLIS,
+      limit,
+    };
+  });
 }
 
 /** Each role's sum includes its child roles. */

@@ -93,6 +93,11 @@ export function* serviceIds(state: ClusterState, inflate: Inflate): Generator<st
   for (const [id] of readRecords(state, STORE, "wanted/", inflate)) yield id;
 }
 
+/** Returns the version that the service is meant to run. */
+export function findSpec(state: ClusterState, id: string, inflate: Inflate) {
+  return readRecord(state, STORE, `spec/${id}@${readRecord(state, STORE, `wanted/${id}`, inflate)}`, inflate);
+}
+
 /** Reads the store once. @returns a function that returns a service's row, or undefined for an unknown service */
 export function serviceRowReader(
   state: ClusterState,

@@ -3,6 +3,9 @@
 import { expect, test } from "vitest";
 import { expectedStartLines, queueLines } from "../../../src/cli/commands/explain/queue.ts";
 import { diagnoseByName, queueView } from "../../../src/history/index.ts";
+import { agentRows } from "../../../src/history/views/agents.ts";
+import { overview } from "../../../src/history/views/overview.ts";
+import { roleRows } from "../../../src/history/views/roles.ts";
 import { skipAt } from "../../../src/kernel/declarations/skips.ts";
 import { asId, asMillis } from "../../../src/kernel/ids.ts";
 import { createReadFilter } from "../../../src/state/read-filter.ts";
@@ -31,14 +34,21 @@ function fullCluster(max: object = {}, preemption = false) {
 
 test("a namespace sees its position and start in the whole queue, and no other names", () => {
   const { cluster, bank, shop, view } = fullCluster();
-  cluster.request(bank, { demands: [demand("bank", 2, { name: "secret", id: "1", timeLimitMs: HOUR_MS })] });
+  cluster.request(bank, {
+    demands: [demand("bank", 2, { name: "secret", id: "1", owner: "banker", timeLimitMs: HOUR_MS })],
+  });
   cluster.tick();
-  cluster.request(shop, { demands: [demand("shop", 1, { name: "sweep", count: 3 }), demand("shop", 9)] });
+  cluster.request(shop, {
+    demands: [
+      demand("shop", 1, { name: "sweep", count: 3, id: "2", owner: "kim", priority: 5 }),
+      demand("shop", 9),
+    ],
+  });
   expect(view().rows.map(({ name }) => name)).toEqual(["secret", "sweep", "work"]);
   const page = view("shop");
   expect(JSON.stringify(page)).not.toMatch(/bank|secret/);
   expect(queueLines(page).slice(1)).toEqual([
-    expect.stringMatching(/^2 +sweep +framework +3 +cpus:1 +1m30s +in 1h58m +\w/),
+    expect.stringMatching(/^2 +sweep +framework +3 +cpus:1 +kim +5 +1m30s +in 1h58m +\w/),
     expect.stringMatching(
       /^3 +work .+ unknown +no agent has 9 CPUs \(the largest has 2\); request less, or add a larger agent$/,
     ),
@@ -47,6 +57,22 @@ test("a namespace sees its position and start in the whole queue, and no other n
     expect.stringMatching(/Z \(in 1h58m\); sweep is number 2 of 3 /),
   ]);
   expect(view("shop", 0)).toMatchObject({ total: 2, length: 3, rows: [] });
+});
+
+test("the allocation shows the idle resources that a hold keeps, also to another namespace", () => {
+  const cluster = new PreemptingCluster({ preemption: false });
+  for (const name of ["bank", "shop"]) cluster.do(createNamespace(name, { policy: { max: {} } }));
+  const bank = cluster.team("bank");
+  cluster.run(bank, cluster.cpuAgent(4), { a: 1 }, { terms: { timeLimitMs: HOUR_MS } });
+  cluster.quota("bank", {}, { cpus: 8 });
+  expect(overview(cluster.state).held.cpus).toBe(0);
+  cluster.request(bank, { demands: [demand("bank", 4, { id: "1" })] });
+  cluster.tick();
+  expect(overview(cluster.state)).toMatchObject({ used: { cpus: 1 }, held: { cpus: 3 } });
+  expect([...roleRows(cluster.state)].flatMap(({ quota }) => quota)).toMatchObject([{ used: 1, held: 4 }]);
+  const rows = [...agentRows(createReadFilter(undefined, "shop")?.state(cluster.state) ?? cluster.state)];
+  expect(rows).toMatchObject([{ cpusUsed: 1, held: { cpus: 3 } }]);
+  expect(JSON.stringify(rows)).not.toContain("bank");
 });
 
 test("work that may use no agent is not called too large", () => {
@@ -84,7 +110,7 @@ test("runs that are not stated as demand follow the queue, with their reason", (
   });
   const task = { index: 0, attempt: 1, state: "TASK_ERROR", phase: "waiting", retryAt: 1 };
   const records = {
-    "run/new": run("new", 2),
+    "run/new": run("new", 2, { createdBy: "kim" }),
     "run/refused": run("refused", 1),
     "task/refused/0": { ...task, cause: "namespace-limit", message: "too many" },
     "run/serial": run("serial", 3, { work: { ...work, parallel: 1 } }),
@@ -99,7 +125,7 @@ test("runs that are not stated as demand follow the queue, with their reason", (
   cluster.do({ kind: "change-store", store: { owner: "", name: "jobs" }, expect: [], put, deleted: [] });
   expect(view().rows).toMatchObject([
     { position: null, name: "/shop/a", id: "refused", count: 2, reason: "at-limit", message: "too many" },
-    { position: null, id: "new", reason: "not-stated" },
+    { position: null, id: "new", owner: "kim", reason: "not-stated" },
   ]);
 });
 

@@ -7,6 +7,8 @@ import "./action.css";
 interface ActionProps {
   /** The label of the button and of the dialog's confirm button: `Stop`. */
   readonly title: string;
+  /** The label of the button that leaves the dialog without acting. `Cancel` by default. */
+  readonly dismissTitle?: string;
   /** The dialog's heading: `Stop web-1?` */
   readonly heading: string;
   /** Describes the effect of the action. */
@@ -24,6 +26,7 @@ interface ActionProps {
 export function Action(props: ActionProps) {
   const {
     title,
+    dismissTitle = "Cancel",
     heading,
     children,
     preview,
@@ -65,7 +68,7 @@ export function Action(props: ActionProps) {
         )}
         <footer>
           <button type="button" onClick={() => dialog.current?.close()}>
-            {result === undefined ? "Cancel" : "Close"}
+            {result === undefined ? dismissTitle : "Close"}
           </button>
           {result === undefined && (
             <button

@@ -4,6 +4,7 @@ import { operatorCall } from "../api/proxy.ts";
 import { formatCount } from "../format.ts";
 import { Action } from "./action.tsx";
 import { DrainedVolumes } from "./drained-volumes.tsx";
+import { OwnerNote } from "./owner-note.tsx";
 
 interface AgentActionsProps {
   readonly id: string;
@@ -64,11 +65,13 @@ export function AgentActions({ id, host, tasks, isDeactivated }: AgentActionsPro
 interface TearDownFrameworkProps {
   readonly id: string;
   readonly name: string;
-  readonly tasks: number;
+  readonly owner?: string | null;
+  readonly tasks?: number;
   readonly isAvailable: boolean;
 }
 
-export function TearDownFramework({ id, name, tasks, isAvailable }: TearDownFrameworkProps) {
+export function TearDownFramework({ id, name, owner = null, tasks, isAvailable }: TearDownFrameworkProps) {
+  const victims = tasks === undefined ? "all of its tasks" : formatCount(tasks, "task");
   const tearDown = async (): Promise<string> => {
     await operatorCall("leader", "TEARDOWN", { framework_id: { value: id } });
     return `Tore down ${name}.`;
@@ -82,9 +85,10 @@ export function TearDownFramework({ id, name, tasks, isAvailable }: TearDownFram
       isAvailable={isAvailable}
       run={tearDown}
     >
+      <OwnerNote subject="framework" owner={owner} />
       <p>
-        {tasks === 0 ? "The framework has no tasks." : `This kills ${formatCount(tasks, "task")}.`} The
-        framework cannot subscribe again with the same ID.
+        {tasks === 0 ? "The framework has no tasks." : `This kills ${victims}.`} The framework cannot
+        subscribe again with the same ID.
       </p>
     </Action>
   );

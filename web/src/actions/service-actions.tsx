@@ -8,6 +8,7 @@ import { EditLink } from "../editor/links.tsx";
 import { formatCount, formatDateTime, formatNumber } from "../format.ts";
 import { Action } from "./action.tsx";
 import { DeleteAction } from "./delete-action.tsx";
+import { OwnerNote } from "./owner-note.tsx";
 
 interface Service {
   readonly id: string;
@@ -235,6 +236,35 @@ export function RetryAction({ id, runId, isAvailable }: RetryActionProps) {
       run={retry}
     >
       <p>This repeats the tasks that have not succeeded, with the command and the resources that they had.</p>
+    </Action>
+  );
+}
+
+interface CancelRunProps {
+  readonly id: string;
+  readonly runId: string;
+  readonly owner: string | null;
+}
+
+export function CancelRun({ id, runId, owner }: CancelRunProps) {
+  const permissions = usePermissions(pathOfJob(id));
+  const cancel = async (): Promise<string> => {
+    await proxyRequest(`services/v1/jobs/${encodeURIComponent(id)}/runs/${runId}/actions/stop`, "POST", {});
+    return `Canceled run ${runId}.`;
+  };
+  return (
+    <Action
+      title="Cancel run"
+      heading={`Cancel this run of ${jobName(id)}?`}
+      permissions={permissions}
+      isDangerous
+      dismissTitle="Keep run"
+      run={cancel}
+    >
+      <OwnerNote subject="run" owner={owner} />
+      <p>
+        Run <code>{runId}</code> leaves the queue, and any of its tasks that have started are killed.
+      </p>
     </Action>
   );
 }

@@ -50,10 +50,12 @@ export function AgentPage({ id }: { readonly id: string }) {
         <div className="cards">
           <article className="allocation">
             <h2>Allocation</h2>
-            <UsageBar label="CPUs" used={data.cpusUsed} total={data.cpus} />
-            <UsageBar label="Memory" used={data.memUsed} total={data.mem} isMemory />
-            <UsageBar label="Disk" used={data.diskUsed} total={data.disk} isMemory />
-            {data.gpus > 0 && <UsageBar label="GPUs" used={data.gpusUsed} total={data.gpus} />}
+            <UsageBar label="CPUs" used={data.cpusUsed} held={data.held?.cpus} total={data.cpus} />
+            <UsageBar label="Memory" used={data.memUsed} held={data.held?.mem} total={data.mem} isMemory />
+            <UsageBar label="Disk" used={data.diskUsed} held={data.held?.disk} total={data.disk} isMemory />
+            {data.gpus > 0 && (
+              <UsageBar label="GPUs" used={data.gpusUsed} held={data.held?.gpus} total={data.gpus} />
+            )}
             <p className="muted">
               {frameworks.length === 0 && "No framework has tasks on this agent."}
               {frameworks.map((framework) => (

@@ -3,7 +3,7 @@ import { useState } from "react";
 import { formatAddress } from "../../../src/kernel/address.ts";
 import { useIsMember } from "../api/identity.ts";
 import { Link } from "../components/link.tsx";
-import { Meter } from "../components/meter.tsx";
+import { heldText, Meter } from "../components/meter.tsx";
 import { StateLabel } from "../components/status.tsx";
 import { type Column, Table } from "../components/table.tsx";
 import { formatMemory, formatNumber } from "../format.ts";
@@ -29,6 +29,7 @@ export interface AgentRow {
   readonly diskPressure: "none" | "low" | "full";
   readonly gpus: number;
   readonly gpusUsed: number;
+  readonly held?: Readonly<Record<"cpus" | "mem" | "disk" | "gpus", number>>;
   readonly gpuType?: string | null;
 }
 
@@ -96,10 +97,11 @@ function agentColumns(samples: Usage["byAgent"] = {}): readonly Column<AgentRow>
       field: "cpusUsed",
       title: "Allocated CPUs",
       width: 1.5,
-      render: ({ id, cpus, cpusUsed }) => (
+      render: ({ id, cpus, cpusUsed, held }) => (
         <Gauge
           label="CPUs"
           allocated={cpusUsed}
+          held={held?.cpus}
           total={cpus}
           used={samples[id]?.cpusUsed}
           format={formatNumber}
@@ -111,10 +113,11 @@ function agentColumns(samples: Usage["byAgent"] = {}): readonly Column<AgentRow>
       title: "Allocated memory",
       width: 1.8,
       isOptional: true,
-      render: ({ id, mem, memUsed }) => (
+      render: ({ id, mem, memUsed, held }) => (
         <Gauge
           label="Memory"
           allocated={memUsed}
+          held={held?.mem}
           total={mem}
           used={samples[id]?.memUsed}
           format={formatMemory}
@@ -127,10 +130,10 @@ function agentColumns(samples: Usage["byAgent"] = {}): readonly Column<AgentRow>
       width: 1.4,
       isOptional: true,
       hasValue: ({ gpus }) => gpus > 0,
-      render: ({ gpus, gpusUsed, gpuType }) =>
+      render: ({ gpus, gpusUsed, held, gpuType }) =>
         gpus > 0 && (
           <>
-            <Gauge label="GPUs" allocated={gpusUsed} total={gpus} format={formatNumber} />
+            <Gauge label="GPUs" allocated={gpusUsed} held={held?.gpus} total={gpus} format={formatNumber} />
             <span className="cell-note">{gpuType}</span>
           </>
         ),
@@ -140,9 +143,9 @@ function agentColumns(samples: Usage["byAgent"] = {}): readonly Column<AgentRow>
       title: "Allocated disk",
       width: 1.8,
       isOptional: true,
-      render: ({ disk, diskUsed, diskPressure }) => (
+      render: ({ disk, diskUsed, held, diskPressure }) => (
         <>
-          <Gauge label="Disk" allocated={diskUsed} total={disk} format={formatMemory} />
+          <Gauge label="Disk" allocated={diskUsed} held={held?.disk} total={disk} format={formatMemory} />
           {diskPressure !== "none" && (
             <span className="cell-note error">{diskPressure === "full" ? "disk full" : "low on space"}</span>
           )}
@@ -155,13 +158,14 @@ function agentColumns(samples: Usage["byAgent"] = {}): readonly Column<AgentRow>
 interface GaugeProps {
   readonly label: string;
   readonly allocated: number;
+  readonly held: number | undefined;
   readonly total: number;
   /** What the agent has measured. */
   readonly used?: number | undefined;
   readonly format: (value: number) => string;
 }
 
-function Gauge({ label, allocated, total, used, format }: GaugeProps) {
+function Gauge({ label, allocated, held = 0, total, used, format }: GaugeProps) {
   const text = `${format(allocated)} of ${format(total)}`;
   // The allocation is the whole agent's, but the samples cover only the tasks in view.
   const [{ namespace }, isMember] = [useUiLocation(), useIsMember()];
@@ -169,9 +173,15 @@ function Gauge({ label, allocated, total, used, format }: GaugeProps) {
   const note = user === "" ? "used" : `used by ${user}`;
   return (
     <span className="gauge compact">
-      <Meter label={`${label}: ${text} allocated`} parts={[allocated]} total={total} />
+      <Meter
+        label={`${label}: ${text} allocated${heldText(held, format)}`}
+        parts={[allocated]}
+        held={held}
+        total={total}
+      />
       <span>
         {text}
+        {held > 0 && <span className="cell-note">{format(held)} held</span>}
         {used !== undefined && <span className="cell-note">{`${format(used)} ${note}`}</span>}
       </span>
     </span>

@@ -26,6 +26,7 @@ interface Overview {
   readonly total: Resources;
   readonly used: Resources;
   readonly offered: Resources;
+  readonly held?: Resources;
 }
 
 const PENDING_ROWS_MAX = 5;
@@ -66,7 +67,7 @@ export function OverviewPage() {
 }
 
 /** A member, and a user who has selected a namespace, sees its quota instead of the cluster's capacity. */
-function Allocation({ overview: { total, used, offered } }: { readonly overview: Overview }) {
+function Allocation({ overview: { total, used, offered, held } }: { readonly overview: Overview }) {
   const { namespace: selected } = useUiLocation();
   const { role, memberships = [] } = useIdentity() ?? {};
   const own = memberships.map(({ namespace }) => namespace);
@@ -85,9 +86,18 @@ function Allocation({ overview: { total, used, offered } }: { readonly overview:
   return (
     <article className="summary allocation">
       <h2>Allocation</h2>
-      <UsageBar label="CPUs" used={used.cpus} offered={offered.cpus} total={total.cpus} />
-      <UsageBar label="Memory" used={used.mem} offered={offered.mem} total={total.mem} isMemory />
-      {total.gpus > 0 && <UsageBar label="GPUs" used={used.gpus} offered={offered.gpus} total={total.gpus} />}
+      <UsageBar label="CPUs" used={used.cpus} offered={offered.cpus} held={held?.cpus} total={total.cpus} />
+      <UsageBar
+        label="Memory"
+        used={used.mem}
+        offered={offered.mem}
+        held={held?.mem}
+        total={total.mem}
+        isMemory
+      />
+      {total.gpus > 0 && (
+        <UsageBar label="GPUs" used={used.gpus} offered={offered.gpus} held={held?.gpus} total={total.gpus} />
+      )}
     </article>
   );
 }

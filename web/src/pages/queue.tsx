@@ -1,9 +1,12 @@
 // The Pending page: the waiting work in order, with the reason and the expected start of each.
 import type { QueueRow } from "../../../src/history/views/queue/model.ts";
+import { TearDownFramework } from "../actions/cluster-actions.tsx";
+import { CancelRun } from "../actions/service-actions.tsx";
 import { Link } from "../components/link.tsx";
 import { type Column, Table } from "../components/table.tsx";
 import { formatCause, formatDuration, formatNumber, formatResources, formatTimestamp } from "../format.ts";
 import { useSelectedTime } from "../health/use-masters.ts";
+import { useUiLocation } from "../navigation.ts";
 
 const SECOND_MS = 1_000;
 
@@ -13,12 +16,35 @@ const COLUMNS: readonly Column<QueueRow>[] = [
     field: "position",
     title: "Position",
     isNumber: true,
-    width: 1.2,
+    width: 1.6,
     isOptional: true,
     render: ({ position }) => (position === null ? "–" : formatNumber(position)),
   },
-  { field: "waitMs", title: "Wait", isNumber: true, isOptional: true, render: (row) => <Wait row={row} /> },
-  { field: "expectedStart", title: "Expected start", width: 2, render: (row) => <Start row={row} /> },
+  {
+    field: "owner",
+    title: "Owner",
+    width: 1.4,
+    isOptional: true,
+    hasValue: ({ owner }) => Boolean(owner),
+    render: ({ owner }) => owner ?? "–",
+  },
+  {
+    field: "priority",
+    title: "Priority",
+    isNumber: true,
+    width: 1.3,
+    isOptional: true,
+    render: ({ priority }) => priority ?? "–",
+  },
+  {
+    field: "waitMs",
+    width: 1.3,
+    title: "Wait",
+    isNumber: true,
+    isOptional: true,
+    render: (row) => <Wait row={row} />,
+  },
+  { field: "expectedStart", title: "Expected start", width: 2.2, render: (row) => <Start row={row} /> },
   {
     field: "message",
     title: "Reason",
@@ -26,6 +52,7 @@ const COLUMNS: readonly Column<QueueRow>[] = [
     isOptional: true,
     render: ({ message }) => <div className="cell-text sentence">{formatCause(message)}</div>,
   },
+  { field: "", title: "Actions", width: 2.1, render: (row) => <Cancel row={row} /> },
 ];
 
 export function QueueTable() {
@@ -34,11 +61,24 @@ export function QueueTable() {
       title="Pending workloads"
       path="queue"
       columns={COLUMNS}
-      rowKey={({ position, kind, frameworkId, name, id }) => [position, kind, frameworkId, name, id].join()}
+      rowKey={keyOf}
       sort="position"
       emptyMessage="No pending workloads."
     />
   );
+}
+
+/** An open dialog must stay while its row moves up. Without an id, only the position tells the demands of one name apart. */
+function keyOf({ position, kind, frameworkId, name, id }: QueueRow): string {
+  return kind === "job" && id !== null ? id : [kind, frameworkId, name, id ?? position].join();
+}
+
+/** A service or a pod would only be queued again. */
+function Cancel({ row: { kind, name, workload, id, frameworkId, owner } }: { readonly row: QueueRow }) {
+  if (useUiLocation().at !== "") return null;
+  if (kind === "job" && id !== null) return <CancelRun id={workload} runId={id} owner={owner} />;
+  if (kind !== "framework" || frameworkId === null) return null;
+  return <TearDownFramework id={frameworkId} name={`the framework of ${name}`} owner={owner} isAvailable />;
 }
 
 function Workload({ row }: { readonly row: QueueRow }) {

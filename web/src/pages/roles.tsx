@@ -3,7 +3,7 @@
 import { useView } from "../api/history.ts";
 import { Link } from "../components/link.tsx";
 import { ListHeader } from "../components/list-header.tsx";
-import { Meter } from "../components/meter.tsx";
+import { heldText, Meter } from "../components/meter.tsx";
 import { ErrorMessage, Loading } from "../components/status.tsx";
 import {
   formatCount,
@@ -18,6 +18,7 @@ import { navigateTo, useUiLocation } from "../navigation.ts";
 interface Quota {
   readonly name: string;
   readonly used: number;
+  readonly held?: number;
   readonly guarantee: number;
   readonly limit: number | null;
 }
@@ -117,7 +118,8 @@ function RoleCard({ role }: { readonly role: Role }) {
 
 /** The bar's full width is the limit; a line marks the guarantee. */
 export function QuotaBar({ quota, label = "Quota" }: { readonly quota: Quota; readonly label?: string }) {
-  const { name, used, guarantee, limit } = quota;
+  const { name, used, held = 0, guarantee, limit } = quota;
+  const usage = `${formatResource(name, used)} allocated${heldText(held, (amount) => formatResource(name, amount))}`;
   const bounds = [
     ...(guarantee > 0 ? [`${formatResource(name, guarantee)} guaranteed`] : []),
     ...(limit === null ? [] : [`limit ${formatResource(name, limit)}`]),
@@ -126,13 +128,14 @@ export function QuotaBar({ quota, label = "Quota" }: { readonly quota: Quota; re
     <div className="bar">
       <span className="bar-label sentence">{label}</span>
       <Meter
-        label={`${formatResourceName(name)}: ${formatResource(name, used)} allocated, ${bounds}`}
+        label={`${formatResourceName(name)}: ${usage}, ${bounds}`}
         parts={[used]}
-        total={limit ?? Math.max(guarantee * 1.25, used)}
+        held={held}
+        total={limit ?? Math.max(guarantee * 1.25, used + held)}
         mark={guarantee}
       />
       <span className="bar-value">
-        {formatResource(name, used)} allocated; {bounds}
+        {usage}; {bounds}
       </span>
     </div>
   );

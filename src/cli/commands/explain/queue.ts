@@ -35,7 +35,7 @@ const SETTINGS: readonly Setting[] = [
 export function queueCommand(): Command {
   const command = new Command("queue")
     .description("list the waiting work in order, with the reason and the expected start of each")
-    .argument("[filter]", "list only work whose name, kind, role or reason contains this text");
+    .argument("[filter]", "list only work whose name, kind, owner, role or reason contains this text");
   withSettings(command, [...SETTINGS, ...operatorSettings]);
   return withNamespace(command, undefined, "show only this namespace").action(withWatch(show));
 }
@@ -87,11 +87,24 @@ export function queueLines({ now, total, rows }: QueuePage): readonly Line[] {
     row.kind,
     `${row.count ?? "-"}${row.isGang ? " (gang)" : ""}`,
     formatResources(row.resources),
+    row.owner ?? "-",
+    `${row.priority ?? "-"}`,
     row.waitMs === null ? "-" : formatSpan(row.waitMs),
     formatStart(row.expectedStart, now),
     row.message,
   ]);
-  const headers = ["POSITION", "NAME", "KIND", "TASKS", "EACH", "WAIT", "EXPECTED START", "REASON"];
+  const headers = [
+    "POSITION",
+    "NAME",
+    "KIND",
+    "TASKS",
+    "EACH",
+    "OWNER",
+    "PRIORITY",
+    "WAIT",
+    "EXPECTED START",
+    "REASON",
+  ];
   const more =
     total > rows.length ? [`and ${total - rows.length} more; raise --limit, or give a filter`] : [];
   return [...table(headers, cells), ...more];

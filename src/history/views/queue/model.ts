@@ -15,6 +15,8 @@ export type QueueRow = {
   readonly id: string | null;
   readonly frameworkId: string | null;
   readonly role: string;
+  /** The user who submitted or created the work. Null without authentication, and for a Kubernetes pod. */
+  readonly owner: string | null;
   /** The waiting tasks. Null if the framework does not state them. */
   readonly count: number | null;
   /** Of one task. Memory and disk are in MB. */

@@ -4,6 +4,7 @@
 import { decidingCause, isAtLimit } from "../../../frameworks/diagnosis/format.ts";
 import type { Run, Task } from "../../../frameworks/jobs/core/model.ts";
 import type { PendingPods } from "../../../frameworks/kubernetes/core/summary.ts";
+import { priorityOf } from "../../../frameworks/services/core/run-spec.ts";
 import { isBuiltIn, JOBS_FRAMEWORK } from "../../../kernel/built-in/frameworks.ts";
 import { jobName } from "../../../kernel/built-in/task-ids.ts";
 import { asId } from "../../../kernel/ids.ts";
@@ -16,7 +17,7 @@ import { unfilteredState } from "../../../state/visibility/unfiltered.ts";
 import { serviceDiagnoser } from "../diagnoses.ts";
 import { activeRuns } from "../jobs.ts";
 import { containerRecords } from "../pool/container-records.ts";
-import { serviceRows } from "../services.ts";
+import { findSpec, serviceRows } from "../services.ts";
 import type { Inflate } from "../store-records.ts";
 import type { QueueRow } from "./model.ts";
 import { pendingFrameworks } from "./pending.ts";
@@ -55,6 +56,7 @@ function rowOf(
     id: fields.id ?? null,
     frameworkId: fields.frameworkId ?? null,
     role: fields.role,
+    owner: fields.owner ?? null,
     count: fields.count,
     resources: fields.resources ?? {},
     priority: fields.priority ?? null,
@@ -83,19 +85,35 @@ function* services(context: Context): Generator<QueueRow> {
     if (limit === undefined && status !== "waiting") continue;
     const message = decidingCause(causes)?.text ?? NOT_STATED;
     const reason = limit === undefined ? "not-stated" : "at-limit";
-    yield rowOf({ kind: "service", name, role, count, resources: { cpus, mem }, reason, message });
+    const spec = findSpec(state, name, inflate);
+    const terms = spec && { owner: spec.createdBy ?? null, priority: priorityOf(spec) };
+    yield rowOf({ kind: "service", name, role, count, resources: { cpus, mem }, reason, message, ...terms });
   }
+}
+
+export function containerPath({
+  namespace,
+  name,
+}: {
+  readonly namespace: string;
+  readonly name: string;
+}): string {
+  return namespace === "" ? `/${name}` : `/${namespace}/${name}`;
 }
 
 function* containers(context: Context): Generator<QueueRow> {
   const stated = statedNames(context, "container");
-  for (const { namespace, name, goal, task, error } of containerRecords(context.state, context.inflate)) {
-    const path = namespace === "" ? `/${name}` : `/${namespace}/${name}`;
+  for (const { namespace, name, goal, task, error, createdBy } of containerRecords(
+    context.state,
+    context.inflate,
+  )) {
+    const path = containerPath({ namespace, name });
     if (goal === "start" && task === undefined && !stated.has(path))
       yield rowOf({
         kind: "container",
         name: path,
         role: namespace || "*",
+        owner: createdBy,
         count: 1,
         message: error || NOT_STATED,
       });
@@ -135,6 +153,7 @@ function* frameworks({ state }: Context): Generator<QueueRow> {
       name,
       frameworkId,
       role: spec.roles.join(),
+      owner: spec.principal,
       count: null,
       resources,
       message,
@@ -181,6 +200,7 @@ function runRow(run: Run, tasks: readonly Task[], now: number, usual: Reason): Q
     kind: "job",
     name: jobName(jobId),
     workload: jobId,
+    owner: run.createdBy ?? null,
     id,
     role,
     count,

@@ -22,6 +22,7 @@ import { absentVolumeReasons } from "../pool/volume-causes.ts";
 import type { Inflate } from "../store-records.ts";
 import { createDiagnosisEnvironment } from "./environment.ts";
 import type { QueuePage, QueueRow } from "./model.ts";
+import { ownerReader } from "./owners.ts";
 import { amountsOf, frameworkReason } from "./pending.ts";
 import { unstatedRows } from "./unstated.ts";
 
@@ -48,9 +49,10 @@ export function queueView(state: ClusterState, now: number, query: ListQuery, in
   const notes = new Map(
     [...pods].flatMap(([{ id }, { listed }]) => listed.map(({ name, reason }) => [`${id} ${name}`, reason])),
   );
-  const rows = entries.map((entry) =>
-    withNote(rowOf(state, entry), notes.get(`${entry.frameworkId} ${entry.name}`)),
-  );
+  const ownerOf = ownerReader(state, inflate);
+  const rows = entries
+    .map((entry) => withNote(rowOf(state, entry), notes.get(`${entry.frameworkId} ${entry.name}`)))
+    .map((row) => ({ ...row, owner: row.owner ?? ownerOf(row) ?? null }));
   const explain = rowExplainer(state, inflate);
   const explained = [
     ...rows.map(explain),
@@ -132,6 +134,7 @@ function rowOf(state: ClusterState, entry: QueueEntry): QueueRow {
     id,
     frameworkId,
     role,
+    owner: entry.owner,
     count,
     resources: amountsOf(entry.resources),
     priority,

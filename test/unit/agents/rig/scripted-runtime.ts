@@ -130,7 +130,10 @@ export class ScriptedMachine {
     this.launched.push(spec);
     const pid = this.#nextPid++;
     this.containers.set(spec.id, { spec, pid, exit: null, watcher: report });
-    if (verb === "oom") this.clock.after(1, () => this.exit(spec.id, 9, { outOfMemory: true }));
+    if (verb === "oom")
+      this.clock.after(1, () =>
+        this.exit(spec.id, 9, { outOfMemory: true, peakMemoryBytes: spec.limits.memoryBytes }),
+      );
     if (verb === "exit" && second === undefined) this.exit(spec.id, Number(first) * 256);
     else if (verb === "exit") this.clock.after(Number(second), () => this.exit(spec.id, Number(first) * 256));
     return { id: spec.id, pid };

@@ -2,6 +2,7 @@
 import { spawnSync } from "node:child_process";
 import { describe, expect, test } from "vitest";
 import type { TaskInfo } from "../../../../src/contract/types.ts";
+import { taskEndOf } from "../../../../src/kernel/declarations/launch-failure.ts";
 import { FRAMEWORK, framework, Rig, runCommand, seconds } from "../rig/rig.ts";
 
 async function startRig(options: ConstructorParameters<typeof Rig>[0] = {}): Promise<Rig> {
@@ -58,6 +59,7 @@ describe("a command task's updates", () => {
       reason: "REASON_CONTAINER_LIMITATION_MEMORY",
       message: expect.stringContaining("64 MB"),
     });
+    expect(taskEndOf(lastStatus(rig, "t") ?? {})).toMatchObject({ exitCode: 137, peakMemoryBytes: 2 ** 26 });
   });
 
   test.each(["image-not-found", "unknown-user", "command-not-found", "launch-failed"])(

@@ -3,6 +3,7 @@
 import { expect, test } from "vitest";
 import { scalarOf } from "../../../../src/allocator/index.ts";
 import { queueView } from "../../../../src/history/index.ts";
+import { overview } from "../../../../src/history/views/overview.ts";
 import { type AgentId, asId, type RoleName } from "../../../../src/kernel/ids.ts";
 import type { LaunchGroup } from "../../../../src/state/commands.ts";
 import { ROLLBACK_FORMAT } from "../../../../src/state/format.ts";
@@ -45,6 +46,12 @@ function setUp(
   const crash = () => cluster.report(owner, "db", "TASK_FAILED");
   return { cluster, agentId, owner, other, wire, offeredCpus, crash };
 }
+
+test("the overview shows the resources of a crashed task as held", () => {
+  const { cluster, crash } = setUp();
+  crash();
+  expect(overview(cluster.state)).toMatchObject({ used: { cpus: 0 }, held: { cpus: 1 } });
+});
 
 test.each([
   ["a stated restart", STATED, RESTART_HOLD_MS],
