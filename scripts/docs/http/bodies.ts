@@ -27,8 +27,14 @@ import type {
 import type { AccountingReport } from "../../../src/contract/usage/accounting.ts";
 import type { IssuedCertificate } from "../../../src/frameworks/docker/hosting/issuer.ts";
 import type { renderJob, renderRun, renderSchedule } from "../../../src/frameworks/jobs/api/render.ts";
+import type { RunsResponse, renderRunDetail } from "../../../src/frameworks/jobs/api/runs.ts";
 import type { renderChronosJob } from "../../../src/frameworks/jobs/definitions/chronos.ts";
 import type { ChronosJob } from "../../../src/frameworks/jobs/definitions/chronos-schema.ts";
+import type {
+  RunIds,
+  RunUpdate,
+  SubmissionRequest,
+} from "../../../src/frameworks/jobs/definitions/run-requests.ts";
 import type {
   DayMatch,
   JobDefinition,
@@ -303,6 +309,11 @@ export interface Bodies {
   JobRunRequest: RunParameters;
   JobRetryRequest: RetryRequest;
   JobRun: Returned<typeof renderRun> & { frameworkId?: string };
+  SubmissionRequest: Omit<SubmissionRequest, "run"> & { run: WithDefaults<RunSpec> };
+  RunIdsRequest: RunIds;
+  RunUpdateRequest: RunIds & RunUpdate;
+  Run: Returned<typeof renderRunDetail>;
+  Runs: RunsResponse<Bodies["Run"]>;
   JobQueue: { jobId: string; runs: { runId: string }[] }[];
   ChronosJobRequest: WithDefaults<ChronosJob>;
   ChronosJob: Returned<typeof renderChronosJob>;

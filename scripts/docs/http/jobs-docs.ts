@@ -81,6 +81,34 @@ export const METRONOME_DOCS: RouteDocs = {
   "PUT /v0/scheduled-jobs/{id}": ok("Replace a job and its schedules", typed("Job"), REPLACE_JOB),
 };
 
+export const RUNS_DOCS: RouteDocs = {
+  "GET /v1/runs": ok("List submissions and the runs of jobs, oldest first", typed("Runs"), {
+    query: {
+      id: [STRING, "Only these runs, separated by commas."],
+      name: [STRING, "Only the runs with this name or job ID."],
+    },
+  }),
+  "POST /v1/runs": returns(201, "Submit a one-off run", typed("Run"), {
+    body: typed("SubmissionRequest"),
+    responses: {
+      409: ["A run in `after` cannot succeed, or the upgrade is not finalized.", typed("Message")],
+      ...INVALID,
+    },
+  }),
+  "POST /v1/runs/actions/stop": ok("Stop runs", typed("Runs"), {
+    body: typed("RunIdsRequest"),
+    responses: INVALID,
+  }),
+  "POST /v1/runs/actions/update": ok("Hold, release, change or extend runs", typed("Runs"), {
+    body: typed("RunUpdateRequest"),
+    responses: INVALID,
+  }),
+  "POST /v1/runs/actions/delete": ok("Delete finished submissions", typed("Runs"), {
+    body: typed("RunIdsRequest"),
+    responses: INVALID,
+  }),
+};
+
 const CHRONOS_JOBS = json(arrayOf(ref("ChronosJob")));
 const NO_JOB = { 404: ["No such job.", TEXT] } as const;
 

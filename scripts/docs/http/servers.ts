@@ -16,7 +16,7 @@ import { AGENT_SUMMARIES, EXECUTOR_SUMMARIES, MASTER_SUMMARIES, SCHEDULER_SUMMAR
 import { DNS_DOCS } from "./dns-docs.ts";
 import { HISTORY_DOCS } from "./history-docs.ts";
 import { IMAGE_DOCS } from "./image-docs.ts";
-import { CHRONOS_DOCS, METRONOME_DOCS } from "./jobs-docs.ts";
+import { CHRONOS_DOCS, METRONOME_DOCS, RUNS_DOCS } from "./jobs-docs.ts";
 import {
   ACCESS_DOCS,
   CLUSTER_DOCS,
@@ -150,6 +150,11 @@ export function servers(): readonly Server[] {
       "Services",
       "Compatible with Marathon's REST API. The ID of an app, pod or group and the name of a secret may contain slashes.",
       SERVICES_DOCS,
+    ],
+    [
+      "Jobs: runs by ID",
+      "A request for several runs lists those for which it failed in `errors`.",
+      RUNS_DOCS,
     ],
     ["Jobs: Metronome API", "Compatible with Metronome's REST API.", METRONOME_DOCS],
     [

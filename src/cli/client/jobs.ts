@@ -38,6 +38,7 @@ export interface ScheduleView {
 }
 
 interface HistoryView {
+  readonly definedBy?: string;
   readonly successCount: number;
   readonly failureCount: number;
   readonly successfulFinishedRuns: readonly FinishedRunView[];
@@ -49,6 +50,9 @@ export interface RunSummary extends TaskExit {
   readonly id: string;
   readonly createdAt: string;
   readonly counts?: TaskCounts;
+  readonly owner?: string;
+  readonly hold?: { readonly by?: string };
+  readonly after?: readonly string[];
   readonly gang?: boolean;
   readonly failedIndices?: string;
   readonly failures?: readonly TaskView[];
@@ -80,7 +84,7 @@ export interface RunView extends RunSummary {
 
 /** The framework name under which jobs run. */
 export const JOBS_FRAMEWORK = "jobs";
-const POLL_MS = 300;
+export const POLL_MS = 300;
 const WITH_RUNS = "embed=activeRuns&embed=history";
 
 /** Leaves out the lists of tasks, which have up to 10,000 entries for each run. */

@@ -75,6 +75,14 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ["Delete the retained volumes of a deleted service", "tepui service volumes data/db --rm"],
   ],
   "service logs": [["Follow the output of all instances", "tepui service logs -f web"]],
+  "job submit": [
+    ["Queue a command and print its id", "tepui job submit train --cpus 2 --time-limit 2h -- ./train.sh"],
+    ["Run another one when it has succeeded", "tepui job submit --after train -- ./report.sh"],
+  ],
+  "job wait": [["Wait for two runs", "tepui job wait 20261224180000Ab3dE 20261224180002x9YzQ"]],
+  "job hold": [["Keep a waiting run from starting", "tepui job hold 20261224180000Ab3dE"]],
+  "job release": [["Let a held run start", "tepui job release 20261224180000Ab3dE"]],
+  "job update": [["Give a run more time", "tepui job update 20261224180000Ab3dE --time-limit 12h"]],
   "job run": [
     ["Run a job and wait for it to finish", "tepui job run --name hello -- 'echo hello $TEPUI_INDEX'"],
     [

@@ -23,6 +23,8 @@ const LABELS: Readonly<Record<Cause["kind"], string>> = {
   "run-failed": "last run failed",
   "container-state": "state",
   dependency: "waiting for a dependency",
+  predecessor: "waiting for a dependency",
+  "on-hold": "on hold",
   starting: "starting",
   "claim-conflict": "conflict",
   "update-held": "update held back",
@@ -54,19 +56,20 @@ const KIND_NAMES = {
 } as const;
 
 export function describeDiagnosis(diagnosis: Diagnosis): DiagnosisReport {
-  const { kind, name, wanted, running } = diagnosis;
+  const { kind, name, wanted, running, run } = diagnosis;
   const causes = diagnosis.causes.map((cause) => ({
     ...cause,
     label: isAtLimit(cause) ? "waiting at a limit" : LABELS[cause.kind],
     text: formatCause(cause),
   }));
-  const counts = formatCounts(running, wanted);
+  const counts = run?.outcome ?? formatCounts(running, wanted);
+  const subject = run === undefined ? KIND_NAMES[kind] : `Run ${run.id} of`;
   // The diagnosis of a Kubernetes cluster has only skips.
   const verdict = causes.length === 0 && kind !== "kubernetes" ? ", no problem found" : "";
   return {
     ...diagnosis,
     causes,
-    summary: `${KIND_NAMES[kind]} ${kind === "job" ? jobName(name) : name}: ${counts}${verdict}.`,
+    summary: `${subject} ${kind === "job" ? jobName(name) : name}: ${counts}${verdict}.`,
   };
 }
 
@@ -135,6 +138,8 @@ function formatCause(cause: Cause): string {
     case "claim-conflict":
     case "update-held":
     case "unreadable-record":
+    case "on-hold":
+    case "predecessor":
     case "container-state":
       return cause.message;
     case "run-failed":

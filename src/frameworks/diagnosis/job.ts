@@ -1,5 +1,6 @@
 // Diagnoses the active runs of a job, with the same causes as a service.
 
+import { jobName } from "../../kernel/built-in/task-ids.ts";
 import type { Run, Task } from "../jobs/core/model.ts";
 import { describeRun } from "../jobs/definitions/demand.ts";
 import { volumeRequestsOfJob } from "../jobs/definitions/volumes.ts";
@@ -13,12 +14,16 @@ export interface ActiveRun {
   readonly tasks: readonly Task[];
 }
 
-/** @param last the most recently finished run; used only if no run is active */
+/**
+ * @param last the most recently finished run; used only if no run is active
+ * @param active all active runs of the job, if `runs` has only some
+ */
 export function diagnoseJob(
   name: string,
   runs: readonly ActiveRun[],
   last: Run | undefined,
   environment: Environment,
+  active: readonly Run[] = runs.map(({ run }) => run),
 ): Diagnosis {
   const running = runs
     .flatMap(({ tasks }) => tasks)
@@ -26,7 +31,9 @@ export function diagnoseJob(
   const causes = runs.flatMap((activeRun) => [
     ...activeRun.tasks.flatMap((task) => taskCauses(activeRun.run, task, environment)),
     ...(isPending(activeRun)
-      ? (earlierWriter(activeRun.run, runs) ?? environment.placement(taskOfRun(activeRun.run)))
+      ? (deferralOf(activeRun.run) ??
+        earlierWriter(activeRun.run, active) ??
+        environment.placement(taskOfRun(activeRun.run)))
       : []),
   ]);
   if (runs.length === 0 && last?.end?.outcome === "failed")
@@ -34,14 +41,37 @@ export function diagnoseJob(
   return { kind: "job", name, wanted: null, running, causes: relevantCauses(causes) };
 }
 
+/** Why the run is not in the queue, if a user has asked for that. */
+export function deferralOf({ id, hold, after }: Run) {
+  const causes: Extract<Cause, { kind: "on-hold" | "predecessor" }>[] = [];
+  if (hold !== undefined) {
+    const message = `run ${id} is held by ${hold.by ?? "a user"}; release it with tepui job release ${id}`;
+    causes.push({ kind: "on-hold", message });
+  }
+  if (after !== undefined) {
+    const others = after.length === 1 ? "has" : `and ${after.length - 1} more have`;
+    causes.push({
+      kind: "predecessor",
+      message: `run ${id} starts when run ${after[0]} ${others} succeeded`,
+    });
+  }
+  return causes.length === 0 ? undefined : causes;
+}
+
+/** Why a job with dependencies has no run. @param unmet the jobs that have yet to succeed */
+export function unmetDependencies(id: string, unmet: readonly string[]): string {
+  return `the job runs after the next success of ${unmet.map(jobName).join(" and ")}, because earlier successes do not count; to run it now, use tepui job start ${jobName(id)}`;
+}
+
 function earlierWriter(
   { id, jobId, work, replaces = [] }: Run,
-  runs: readonly ActiveRun[],
+  active: readonly Run[],
 ): readonly Cause[] | undefined {
-  const earlier = runs.find(({ run }) => replaces.includes(run.id) && run.stopping === undefined);
+  if (replaces.length === 0) return undefined;
+  const earlier = active.find((run) => replaces.includes(run.id) && run.stopping === undefined);
   const [volume] = exclusiveVolumes(volumeRequestsOfJob(jobId, work));
   if (earlier === undefined || volume === undefined) return undefined;
-  const reason = `run ${id} waits for run ${earlier.run.id}, which writes to volume ${volume}. ${SHARING_HINT}`;
+  const reason = `run ${id} waits for run ${earlier.id}, which writes to volume ${volume}. ${SHARING_HINT}`;
   return [{ kind: "named-volume", reason }];
 }
 

@@ -9,6 +9,8 @@ import { CAUSES_PER_KIND_MAX } from "./limits.ts";
 export interface Diagnosis {
   readonly kind: "service" | "job" | "container" | "kubernetes";
   readonly name: string;
+  /** Set if the diagnosis is about one run of the job. */
+  readonly run?: { readonly id: string; readonly outcome: string | null };
   /** The desired instance count. Null for jobs, containers, and for services that run on every agent. */
   readonly wanted: number | null;
   /** The number of instances or tasks that are running on connected agents. */
@@ -62,6 +64,8 @@ export type InstanceCause =
   | { readonly kind: "unreadable-record"; readonly message: string }
   | { readonly kind: "container-state"; readonly message: string; readonly isSecondary?: true }
   | { readonly kind: "run-failed"; readonly runId: string; readonly message: string }
+  /** A run is held, or a run or a job starts only after others have succeeded. */
+  | { readonly kind: "on-hold" | "predecessor"; readonly message: string }
   /** The deployment has not reached this service, because it waits for the listed ones. */
   | { readonly kind: "dependency"; readonly services: readonly string[] }
   | { readonly kind: "starting"; readonly count: number };
@@ -108,6 +112,7 @@ export function relevantCauses(causes: readonly Cause[]): readonly Cause[] {
 
 /** Causes of one kind differ if they are on different agents, or are different failures. */
 function variantOf(cause: Cause): string {
+  if (cause.kind === "on-hold" || cause.kind === "predecessor") return cause.message;
   if ("agent" in cause) return cause.agent.id;
   return "task" in cause ? `${cause.task.agentId} ${cause.message}` : "";
 }

@@ -137,6 +137,11 @@ export class StepDriver<Step, Input extends Kinded, Entry, Effect> {
     }
   }
 
+  /** For an operation that awaits something before its step, and so must pass `audit` itself. */
+  get currentRequest(): UserRequest | undefined {
+    return this.#currentRequest;
+  }
+
   /** Cancels the timer and rejects all pending and later steps. */
   stop(cause?: Error): void {
     this.#timer?.timer.cancel();

@@ -5,7 +5,9 @@ import {
   type StoredDefinition,
   type StoredState,
 } from "../../frameworks/docker/records/containers.ts";
+import type { Run } from "../../frameworks/jobs/core/model.ts";
 import { JOBS_RECORDS } from "../../frameworks/jobs/core/records.ts";
+import { updateBetween } from "../../frameworks/jobs/core/update-run.ts";
 import { fromStoredJob } from "../../frameworks/jobs/definitions/stored.ts";
 import { type ClusterRecord, REGISTRY_RECORDS } from "../../frameworks/kubernetes/records/registry.ts";
 import { tryDecode } from "../../frameworks/runtime/records/codec.ts";
@@ -50,7 +52,7 @@ function runMark({ id, before, after }: KeyChange): MarkContent | null {
   if (end === undefined)
     return before === undefined
       ? { ...content, severity: "neutral", action: `run started${CAUSES[cause.kind]}` }
-      : null;
+      : updateMarkOf(content, tryDecode(JOBS_RECORDS.run, before), run);
   if (tryDecode(JOBS_RECORDS.run, before)?.end !== undefined) return null;
   return {
     ...content,
@@ -59,6 +61,21 @@ function runMark({ id, before, after }: KeyChange): MarkContent | null {
     action: `run ${end.outcome}`,
     detail: `after ${Math.round((end.at - createdAt) / 1_000)} s${end.message ? `: ${end.message}` : ""}`,
   };
+}
+
+function updateMarkOf(
+  content: Omit<MarkContent, "severity" | "action">,
+  before: Run | undefined,
+  run: Run,
+): MarkContent | null {
+  const update = before && updateBetween(before, run);
+  if (update === undefined) return null;
+  const { held, ...changes } = update;
+  const action = held === undefined ? "run updated" : held ? "run held" : "run released";
+  const detail = Object.entries(changes)
+    .map((pair) => pair.join(" "))
+    .join(", ");
+  return { ...content, severity: "neutral", action, ...(detail !== "" && { detail }) };
 }
 
 export function containerMarks(change: StoreChange): readonly MarkContent[] {

@@ -4,9 +4,10 @@ import { autoscalingLines } from "../../frameworks/diagnosis/autoscaling.ts";
 import { type ContainerState, diagnoseContainer } from "../../frameworks/diagnosis/container.ts";
 import type { Environment } from "../../frameworks/diagnosis/environment.ts";
 import { type DiagnosisReport, describeDiagnosis } from "../../frameworks/diagnosis/format.ts";
-import { diagnoseJob } from "../../frameworks/diagnosis/job.ts";
-import type { Diagnosis } from "../../frameworks/diagnosis/model.ts";
+import { diagnoseJob, unmetDependencies } from "../../frameworks/diagnosis/job.ts";
+import type { Cause, Diagnosis } from "../../frameworks/diagnosis/model.ts";
 import { canSpread, diagnoseService } from "../../frameworks/diagnosis/service.ts";
+import type { Run } from "../../frameworks/jobs/core/model.ts";
 import { volumeRequestsOfJob } from "../../frameworks/jobs/definitions/volumes.ts";
 import { volumeRequestsOf } from "../../frameworks/services/core/run-spec.ts";
 import type { Instance } from "../../frameworks/services/model.ts";
@@ -15,6 +16,7 @@ import { groupBy } from "../../kernel/lists.ts";
 import { findBuiltInStore } from "../../state/built-in/principal.ts";
 import { claimConflicts } from "../../state/claims/conflicts.ts";
 import type { ClusterState } from "../../state/model.ts";
+import { findRun, withTasks } from "./jobs.ts";
 import { mountedVolumes } from "./pool/container-records.ts";
 import { clusterDiagnoses } from "./pool/kubernetes.ts";
 import { withVolumeCauses } from "./pool/volume-causes.ts";
@@ -125,27 +127,52 @@ function conflictDiagnoser(state: ClusterState) {
   };
 }
 
+/** @param name a job's id, the name of submissions, or a run's id */
 export function jobDiagnosis(
   state: ClusterState,
-  id: string,
+  name: string,
   inflate: Inflate,
   wallMs?: number,
 ): DiagnosisReport | undefined {
-  const read = <Prefix extends string>(prefix: Prefix) =>
-    new Map(readRecords(state, "jobs", prefix, inflate));
-  if (!findBuiltInStore(state, "jobs")?.entries.has(`job/${id}`)) return undefined;
-  const jobRuns = [...read("run/").values()].filter(({ jobId }) => jobId === id);
-  const last = jobRuns.toSorted((a, b) => (a.end?.at ?? 0) - (b.end?.at ?? 0)).at(-1);
-  const runs = jobRuns
-    .filter(({ end }) => end === undefined)
-    .map((run) => ({ run, tasks: [...read(`task/${run.id}/`).values()] }));
-  const diagnosis = diagnoseJob(id, runs, last, createDiagnosisEnvironment(state, "jobs"));
+  const only = findRun(state, name, inflate);
+  const id = only?.jobId ?? name;
+  const named = [...readRecords(state, "jobs", "run/", inflate)].flatMap(([, run]) =>
+    run.jobId === id ? run : [],
+  );
+  const isJob = only === undefined && findBuiltInStore(state, "jobs")?.entries.has(`job/${id}`) === true;
+  // A finished submission is no result of a job with its name.
+  const selected = only
+    ? [only]
+    : named.filter((run) => (isJob ? !(run.isSubmission && run.end) : run.isSubmission));
+  if (!isJob && selected.length === 0) return undefined;
+  const last = selected.toSorted((a, b) => (a.end?.at ?? 0) - (b.end?.at ?? 0)).at(-1);
+  const isActive = ({ end }: Run) => end === undefined;
+  const runs = withTasks(state, inflate, selected.filter(isActive));
+  const found = diagnoseJob(
+    id,
+    runs,
+    last,
+    createDiagnosisEnvironment(state, "jobs"),
+    named.filter(isActive),
+  );
+  const diagnosis = {
+    ...found,
+    ...(only && { run: { id: only.id, outcome: only.end?.outcome ?? null } }),
+    ...(isJob && runs.length === 0 && { causes: [...found.causes, ...dependencyCauses(state, id, inflate)] }),
+  };
   const { work } = runs[0]?.run ?? last ?? {};
   const volumes = work === undefined ? [] : volumeRequestsOfJob(id, work);
-  const skips = readRecord(state, "jobs", `progress/${id}`, inflate)?.skips;
+  const skips = isJob ? readRecord(state, "jobs", `progress/${id}`, inflate)?.skips : undefined;
   const own = withSkips(state, preemptionDiagnoser(state, "jobs")(diagnosis), skips, volumes);
   const report = describeDiagnosis(withVolumeCauses(state, own, volumes, wallMs));
   return unreadableDiagnoser(state, "jobs")(id, report, report);
+}
+
+function dependencyCauses(state: ClusterState, id: string, inflate: Inflate): readonly Cause[] {
+  const { dependencies = [] } = readRecord(state, "jobs", `job/${id}`, inflate) ?? {};
+  const met = readRecord(state, "jobs", `progress/${id}`, inflate)?.met ?? [];
+  const unmet = dependencies.map((each) => each.id).filter((each) => !met.includes(each));
+  return unmet.length === 0 ? [] : [{ kind: "predecessor", message: unmetDependencies(id, unmet) }];
 }
 
 function containerDiagnoses(

@@ -2,6 +2,7 @@
 
 import type { Run as JobRun, Task as JobTask } from "../../frameworks/jobs/core/model.ts";
 import { exitOfRun, summarizeTasks } from "../../frameworks/jobs/core/summary.ts";
+import { definitionOfRun } from "../../frameworks/jobs/definitions/run-requests.ts";
 import { jobName } from "../../kernel/built-in/task-ids.ts";
 import { exitFields, type TaskExit } from "../../kernel/declarations/launch-failure.ts";
 import { groupBy } from "../../kernel/lists.ts";
@@ -47,26 +48,46 @@ interface Run {
   readonly jobId: string;
   readonly work: RunSpec;
   readonly createdAt: number;
+  readonly createdBy?: string;
   readonly cause: { readonly kind: string };
   readonly end?: { readonly outcome: string; readonly message?: string; readonly at: number };
 }
 
 type Task = Pick<JobTask, "index" | "attempt" | "idBase" | "phase" | "state" | "host" | "message"> & TaskExit;
 
-export type JobRow = ReturnType<typeof jobRow>;
+export type JobRow = ReturnType<typeof jobRow> & {
+  /** The row stands for the submissions of one name, and has no definition. */
+  readonly isOneOff?: true;
+};
 
 export function* jobRows(state: ClusterState, inflate: Inflate): Generator<JobRow> {
   const progress = new Map(readRecords(state, STORE, "progress/", inflate));
   const runs = runsByJob(state, inflate);
   const placed = new Set([...readRecords(state, STORE, "task/", inflate)].map(([key]) => key.split("/")[0]));
-  for (const [id, job] of readRecords(state, STORE, "job/", inflate)) {
-    const jobRuns = runs.get(id) ?? [];
-    const isWaiting = jobRuns.some((run) => run.end === undefined && !placed.has(run.id));
-    yield { ...jobRow(job, progress.get(id), jobRuns), ...(isWaiting ? { state: "waiting" } : {}) };
+  const rowOf = (job: Definition, counts: Progress | undefined, own: readonly Run[]) => {
+    const isWaiting = own.some((run) => run.end === undefined && !placed.has(run.id));
+    return { ...jobRow(job, counts, own), ...(isWaiting ? { state: "waiting" } : {}) };
+  };
+  const jobs = new Map(readRecords(state, STORE, "job/", inflate));
+  for (const [id, job] of jobs)
+    yield rowOf(job, progress.get(id), runs.get(id)?.filter((run) => !(run.isSubmission && run.end)) ?? []);
+  for (const [id, named] of runs) {
+    const latest = jobs.has(id) ? undefined : named.findLast(({ isSubmission }) => isSubmission);
+    if (latest !== undefined)
+      yield {
+        ...rowOf(definitionOfRun(id, latest.work), countResults(named), named),
+        when: "one-off",
+        isOneOff: true,
+      };
   }
 }
 
-function runsByJob(state: ClusterState, inflate: Inflate): ReadonlyMap<string, readonly Run[]> {
+function countResults(runs: readonly Run[]): Progress {
+  const successCount = runs.filter(({ end }) => end?.outcome === "succeeded").length;
+  return { successCount, failureCount: runs.filter(({ end }) => end !== undefined).length - successCount };
+}
+
+function runsByJob(state: ClusterState, inflate: Inflate): ReadonlyMap<string, readonly JobRun[]> {
   const all = [...readRecords(state, STORE, "run/", inflate)].map(([, run]) => run);
   return groupBy(all, ({ jobId }) => jobId);
 }
@@ -77,10 +98,20 @@ export function activeRuns(
   inflate: Inflate,
   isSelected: (run: JobRun) => boolean,
 ): readonly { readonly run: JobRun; readonly tasks: readonly JobTask[] }[] {
-  const active = new Map<string, { run: JobRun; tasks: JobTask[] }>();
-  for (const [id, run] of readRecords(state, STORE, "run/", inflate))
-    if (run.end === undefined && run.stopping === undefined && isSelected(run))
-      active.set(id, { run, tasks: [] });
+  const all = [...readRecords(state, STORE, "run/", inflate)].map(([, run]) => run);
+  return withTasks(
+    state,
+    inflate,
+    all.filter((run) => (run.end ?? run.stopping) === undefined && isSelected(run)),
+  );
+}
+
+export function withTasks(
+  state: ClusterState,
+  inflate: Inflate,
+  runs: readonly JobRun[],
+): ReturnType<typeof activeRuns> {
+  const active = new Map(runs.map((run) => [run.id, { run, tasks: [] as JobTask[] }]));
   const runOf = (key: string) => active.get(key.split("/").at(-2) ?? "");
   for (const [key, task] of readRecords(state, STORE, "task/", inflate, (each) => runOf(each) !== undefined))
     runOf(key)?.tasks.push(task);
@@ -167,6 +198,7 @@ function runRow(run: Run, tasks: readonly Task[], hasTasks: boolean) {
     id,
     state: end?.outcome ?? (isWaiting ? "waiting" : "running"),
     cause: cause.kind,
+    ...(run.createdBy !== undefined && { owner: run.createdBy }),
     startedAt: createdAt,
     endedAt: end?.at ?? null,
     message: end?.message ?? null,

@@ -1,5 +1,7 @@
 // Adds to the diagnosis of a service or a job which of its tasks was preempted.
+
 import { type Diagnosis, isPermanent, relevantCauses } from "../../frameworks/diagnosis/model.ts";
+import { parseTaskId } from "../../frameworks/jobs/core/step.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { reportVictimsAmong, victimIndex } from "../../state/scheduling/reports/report.ts";
 import { victimText } from "../../state/scheduling/reports/report-text.ts";
@@ -14,7 +16,9 @@ export function preemptionDiagnoser(
     // A past preemption matters only while a replacement is waiting.
     const isWaiting = diagnosis.causes.some((cause) => "remedy" in cause && !isPermanent(cause));
     const victims = victimsOf(diagnosis.name).filter(({ holdsResources }) => holdsResources || isWaiting);
-    const [latest] = reportVictimsAmong(state, victims);
+    const [latest] = reportVictimsAmong(state, victims).filter(
+      ({ taskId }) => diagnosis.run === undefined || parseTaskId(taskId)?.runId === diagnosis.run.id,
+    );
     if (latest === undefined) return diagnosis;
     const { taskId, preemptedFor } = latest;
     const cause = { taskId, preemptedFor: preemptedFor?.name ?? null, message: victimText(latest) };

@@ -415,7 +415,7 @@ function claimProblems(state: ClusterState): readonly Problem[] {
 }
 
 function jobProblems(state: ClusterState, inflate: Inflate): readonly Problem[] {
-  const failed = [...jobRows(state, inflate)].filter((job) => job.state === "failed");
+  const failed = [...jobRows(state, inflate)].filter((job) => job.state === "failed" && !job.isOneOff);
   return failed.map(({ id, lastRunAt }, position) => {
     // A diagnosis reads all runs, and the later jobs are only counted.
     const [cause] = position < PROBLEMS_PER_KIND_MAX ? (jobDiagnosis(state, id, inflate)?.causes ?? []) : [];

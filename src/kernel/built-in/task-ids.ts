@@ -20,6 +20,11 @@ export function jobIdIn(name: string): string {
   return name.split("/").filter(Boolean).join(".") || name;
 }
 
+/** A run's id is a timestamp and five random characters. */
+export function isRunId(text: string): boolean {
+  return /^\d{14}[A-Za-z0-9]{5}$/.test(text);
+}
+
 export function jobIdOf(path: string): string {
   return path.slice(1).replaceAll("/", ".");
 }

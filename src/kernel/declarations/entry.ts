@@ -85,6 +85,9 @@ export function chargeTo(namespace: string | undefined): { readonly declares?: D
   return namespace === undefined || namespace === "" ? {} : { declares: { chargedTo: [namespace] } };
 }
 
+/** An item of `needs`. The releases up to log format 12 would start a held or dependent run at once. */
+export const SUBMISSIONS_FEATURE = "a submission or a held run";
+
 /** The field for an entry whose workload mounts shared storage or a subpath. */
 export function needsVolumeOptions(isUsed: boolean): Pick<Declaration, "needs"> {
   return isUsed ? { needs: ["shared storage or a subpath"] } : {};

@@ -61,11 +61,13 @@ export function whyCommand(): Command {
   const command = new Command("why")
     .description("explain why a service, a job or a task is not running, or why a framework gets no offers")
     .argument(
-      "<framework-or-task>",
-      "id or name of a framework, a task, a service, a job or a Docker container, or a group or a role",
+      "<framework-or-task...>",
+      "id or name of a framework, a task, a service, a job, a run or a Docker container, or a group or a role",
     );
-  return withNamespace(withSettings(command, settings)).action((name: string, flags: WhyFlags) =>
-    withHistory(flags, (history) => explain(name, flags, history)),
+  return withNamespace(withSettings(command, settings)).action((names: readonly string[], flags: WhyFlags) =>
+    withHistory(flags, async (history) => {
+      for (const name of names) await explain(name, flags, history);
+    }),
   );
 }
 
@@ -157,7 +159,7 @@ function queueFilter(
   if (diagnosis !== undefined)
     return others.length > 0 || diagnosis.causes.length === 0
       ? undefined
-      : { kind: diagnosis.kind, workload: diagnosis.name };
+      : { kind: diagnosis.kind, workload: diagnosis.name, ...(diagnosis.run && { id: diagnosis.run.id }) };
   const [report, ...rest] = preferActive(reports);
   if (report?.demands === undefined || rest.length > 0) return undefined;
   const isDemand = report.demands.some(({ name }) => name === subject);

@@ -16,6 +16,7 @@ import { print, printJson, printNotice } from "../../output/terminal.ts";
 import { warnOfNeverFitting } from "../explain/never-fits.ts";
 import { requireNewFields } from "../service/new-fields.ts";
 import { nextRunLines } from "./next-runs.ts";
+import { reportDefiners, reportEarlierSuccesses } from "./notices.ts";
 
 interface ApplyFlags extends ServiceFlags {
   readonly dryRun?: boolean;
@@ -57,6 +58,9 @@ async function applyJobs(desired: readonly DesiredJob[], flags: ApplyFlags): Pro
     );
     for (const job of toSend) await sendJob(client, job);
   }
+  const replaced = existing.filter(({ id }) => changed.has(id));
+  await reportDefiners(client, flags.dryRun === true ? "would replace" : "replaced", replaced);
+  for (const { definition } of toSend) reportEarlierSuccesses(definition, existing);
   for (const notice of activeRunNotices(existing, changes)) printNotice(notice);
   if (flags.json === true) return printJson({ ...preview, ...warnings });
   const lines =
@@ -82,7 +86,7 @@ export function activeRunNotices(
     .map(({ id }) => jobName(id))
     .map(
       (name) =>
-        `${name}: waiting and running runs keep the old definition; to replace them, run tepui job stop ${name}, then tepui job start ${name}`,
+        `${name}: waiting and running runs keep the old definition; to change their priority, limit or resources, run tepui job update ${name}; to replace them, run tepui job stop ${name}, then tepui job start ${name}`,
     );
 }
 

@@ -16,7 +16,13 @@ const STDERR_TASKS_MAX = 3;
 export async function failureLines(
   client: ServicesClient,
   jobId: string,
-  { id, counts, failedIndices = "", failures = [] }: RunSummary,
+  {
+    id,
+    counts,
+    failedIndices = "",
+    failures = [],
+    isSubmission,
+  }: RunSummary & { readonly isSubmission?: boolean },
   masters: readonly string[],
 ): Promise<readonly Line[]> {
   const exits = exitColumns(failures);
@@ -27,7 +33,7 @@ export async function failureLines(
     task.message ?? task.status,
   ]);
   const unlisted = (counts?.failed ?? 0) - rows.length;
-  const target = `${jobName(jobId)} --run ${id}`;
+  const target = isSubmission === true ? id : `${jobName(jobId)} --run ${id}`;
   return [
     "",
     `Failed tasks of run ${id}: ${shortened(failedIndices)}`,

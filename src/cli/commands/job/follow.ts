@@ -39,13 +39,17 @@ export async function followRun(
   flags: FollowFlags,
   isNew: (task: ClusterTask) => boolean = () => true,
 ): Promise<void> {
+  // The masters of an older release diagnose only whole jobs.
+  const subject = "isSubmission" in started ? started.id : jobId;
   const obstacle =
-    started.gang === true ? await fetchCausesLine(flags.master, "job", jobId, isPermanent) : undefined;
+    started.gang === true ? await fetchCausesLine(flags.master, "job", subject, isPermanent) : undefined;
   if (obstacle !== undefined) printNotice(`waiting: ${obstacle}`);
   if (flags.detach === true) return flags.json === true ? printJson(started) : print(started.id);
   const name = jobName(jobId);
   const onInterrupt = (): void => {
-    printNotice(`run ${started.id} continues in the background; stop it with tepui job stop ${name}`);
+    printNotice(
+      `run ${started.id} continues in the background; stop it with tepui job stop ${subject === jobId ? name : subject}`,
+    );
     process.exit(EXIT.interrupted);
   };
   process.once("SIGINT", onInterrupt);
@@ -54,7 +58,7 @@ export async function followRun(
     master: flags.master,
     follow: () => latest.completedAt === null,
   }).catch((error: Error) => error);
-  void reportWaitingReason(jobId, flags.master, () => latest, obstacle);
+  void reportWaitingReason(subject, flags.master, () => latest, obstacle);
   const finished = await waitForRun(client, jobId, started.id, (run) => {
     const state = formatRunState(run);
     if ((run.drains ?? 0) > (latest.drains ?? 0))
@@ -73,7 +77,7 @@ export async function followRun(
 
 /** Prints why none of the run's tasks is running after a short delay, and again whenever the reason changes. */
 async function reportWaitingReason(
-  jobId: string,
+  subject: string,
   masters: readonly string[],
   latest: () => RunView,
   printed: string | undefined,
@@ -84,7 +88,7 @@ async function reportWaitingReason(
     if (completedAt !== null) return;
     if (status === "ACTIVE" && counts?.running !== 0) continue;
     // A run whose launch was refused at a limit of its namespace stays STARTING.
-    const reason = await fetchCausesLine(masters, "job", jobId, (each) =>
+    const reason = await fetchCausesLine(masters, "job", subject, (each) =>
       "task" in each ? taskEndOf(each).cause === "namespace-limit" : status !== "STARTING",
     );
     if (reason === undefined || reason === lastPrinted) continue;

@@ -3,9 +3,8 @@
 import type { Command } from "commander";
 import { pathOfJob } from "../../../contract/auth/service-rules.ts";
 import { configLines } from "../../../host/definitions/config-summary.ts";
-import { jobName } from "../../../kernel/built-in/task-ids.ts";
+import { isRunId, jobName } from "../../../kernel/built-in/task-ids.ts";
 import {
-  fetchJob,
   fetchJobs,
   formatTimestamp,
   type JobView,
@@ -16,7 +15,8 @@ import {
   type ScheduleView,
   selectRun,
 } from "../../client/jobs.ts";
-import { createServicesClient } from "../../client/services.ts";
+import { fetchRuns, isActive, queryRuns, type RunDetail, throwErrors } from "../../client/runs.ts";
+import { createServicesClient, type ServicesClient } from "../../client/services.ts";
 import { jsonSetting, type ServiceFlags, serviceSettings } from "../../flags/client-settings.ts";
 import { isInScope } from "../../flags/namespace-scope.ts";
 import { withSettings } from "../../flags/settings.ts";
@@ -29,6 +29,7 @@ import { expectedStartLines, tryFetchQueue } from "../explain/queue.ts";
 import { failureLines } from "./failures.ts";
 import { rankLines } from "./gang.ts";
 import { nextRunLinesOfResponse } from "./next-runs.ts";
+import { fetchLatestRun, fetchTarget, resolveIds } from "./targets.ts";
 
 const STATE_NAMES = {
   INITIAL: "waiting",
@@ -55,17 +56,17 @@ export function addListAndShow(parent: Command): void {
     parent
       .command("show")
       .description(
-        "show a job's schedules, its runs with their task counts, and the failed tasks of its latest run",
+        "show runs, or a job with its schedules and runs, with the failed tasks and the reason for a wait",
       )
-      .argument("<name>", "job name")
+      .argument("<name...>", "a job name, or run ids")
       .action(withWatch(show)),
     [{ flags: "--run <id>", description: "show the failed tasks of this run instead" }, ...settings],
   );
   withSettings(
     parent
       .command("runs")
-      .description("list a job's runs, newest first, with the reasons for failures")
-      .argument("<name>", "job name")
+      .description("list submissions and the runs of jobs, newest first, with the reasons for failures")
+      .argument("[name]", "only this job, or the submissions of this name")
       .action(withWatch(listRuns)),
     settings,
   );
@@ -108,9 +109,77 @@ function formatCommand({ run: { cmd, args = [], docker, ucr } }: JobView): strin
   return truncateCell(cmd ?? (args.length > 0 ? args.join(" ") : (docker?.image ?? ucr?.image.id ?? "")));
 }
 
-async function show(name: string, flags: ServiceFlags & { readonly run?: string }): Promise<void> {
+interface ShowFlags extends ServiceFlags {
+  readonly run?: string;
+}
+
+async function show(names: readonly string[], flags: ShowFlags): Promise<void> {
   const client = await createServicesClient(flags);
-  const job = await fetchJob(client, name, flags.json);
+  const [name = "", ...others] = names;
+  if (others.length > 0 || isRunId(name))
+    return await showRuns(
+      client,
+      await resolveIds(names, async (each) => [await fetchLatestRun(client, each)]),
+      flags,
+    );
+  const target = await fetchTarget(client, name, flags.json);
+  await ("jobId" in target
+    ? showRuns(client, [flags.run ?? target.id], flags)
+    : showJob(client, target, flags));
+}
+
+async function showRuns(client: ServicesClient, ids: readonly string[], flags: ServiceFlags): Promise<void> {
+  const { runs, errors } = await fetchRuns(client, ids);
+  const [run, ...others] = runs;
+  if (flags.json === true) printJson(runs);
+  else if (run !== undefined)
+    print([...detailsTable(runs), ...(others.length > 0 ? [] : await runLines(client, run, flags))]);
+  throwErrors({ errors });
+}
+
+async function runLines(
+  client: ServicesClient,
+  run: RunDetail,
+  { master }: ServiceFlags,
+): Promise<readonly Line[]> {
+  const { id, jobId, command, cpus, mem, gpus, timeLimitSeconds, counts } = run;
+  const isWaiting = isActive(run) && counts?.waiting !== 0;
+  const reason = isWaiting ? await fetchCausesLine(master, "job", id) : undefined;
+  return [
+    "",
+    `Command:    ${command}`,
+    `Tasks:      ${formatCounts(run)}`,
+    `Per task:   ${cpus} CPUs, ${mem} MB${gpus > 0 ? `, ${gpus} GPUs` : ""}`,
+    `Time limit: ${timeLimitSeconds === null ? "none" : `${timeLimitSeconds} s`}`,
+    ...(isActive(run) ? [] : [`Finished:   ${formatTimestamp(run.completedAt)} UTC`]),
+    ...(reason === undefined ? [] : ["", ...messageLines(`waiting: ${reason}`)]),
+    ...expectedStartLines(isWaiting ? await tryFetchQueue(master, { kind: "job", id }) : undefined),
+    ...(run.gang === true ? await rankLines(client, jobId, id) : []),
+    ...(run.failures === undefined ? [] : await failureLines(client, jobId, run, master)),
+  ];
+}
+
+export function detailsTable(runs: readonly RunDetail[]): readonly Line[] {
+  const exits = exitColumns(runs);
+  const rows = runs.map((run) => [
+    run.id,
+    jobName(run.jobId),
+    run.owner ?? "-",
+    run.outcome ?? stateOf(run),
+    `${run.priority}`,
+    formatTimestamp(run.createdAt),
+    ...exits.cells(run),
+    formatNotes(run),
+  ]);
+  return table(["RUN", "NAME", "OWNER", "STATE", "PRIORITY", "CREATED (UTC)", ...exits.headers, ""], rows);
+}
+
+function stateOf({ status, hold, counts }: ListedRun): string {
+  return hold !== undefined && counts?.running === 0 ? "held" : STATE_NAMES[status];
+}
+
+async function showJob(client: ServicesClient, job: JobView, flags: ShowFlags): Promise<void> {
+  const { id: name } = job;
   const isWaiting = job.activeRuns?.some(({ status, counts }) => status === "INITIAL" || counts?.waiting);
   const queue = isWaiting
     ? await tryFetchQueue(flags.master, { kind: "job", workload: job.id, limit: `${QUEUED_RUNS_SHOWN_MAX}` })
@@ -147,33 +216,48 @@ function formatSchedule({ cron, dayMatch, interval }: ScheduleView): string {
   return `${cron ?? interval ?? ""}${dayMatch === "EITHER" ? " (either day)" : ""}`;
 }
 
-async function listRuns(name: string, flags: ServiceFlags): Promise<void> {
-  const job = await fetchJob(await createServicesClient(flags), name, flags.json);
-  const { activeRuns = [], history } = job;
-  if (flags.json === true) return printJson({ activeRuns, history });
+async function listRuns(name: string | undefined, flags: ServiceFlags): Promise<void> {
+  const client = await createServicesClient(flags);
+  const target = name === undefined ? undefined : await fetchTarget(client, name, flags.json);
+  if (target !== undefined && !("jobId" in target)) return listRunsOfJob(target, flags);
+  const { runs } = await queryRuns(client, target && { name: target.jobId });
+  const listed = runs
+    .filter(({ jobId }) => target !== undefined || isInScope(pathOfJob(jobId), flags))
+    .reverse();
+  if (flags.json === true) printJson(listed);
+  else
+    print(listed.length === 0 ? "There are no runs. Start one with tepui job submit." : detailsTable(listed));
+}
+
+function listRunsOfJob(job: JobView, flags: ServiceFlags): void {
+  const { id: name, activeRuns = [], history } = job;
   const [, ...lines] = runsTable(job);
-  print(
-    lines.length === 0
-      ? `${jobName(name)} has not run yet; start it with tepui job start ${jobName(name)}`
-      : lines,
-  );
+  if (flags.json === true) printJson({ activeRuns, history });
+  else
+    print(
+      lines.length === 0
+        ? `${jobName(name)} has not run yet; start it with tepui job start ${jobName(name)}`
+        : lines,
+    );
 }
 
 function runsTable(job: JobView): readonly Line[] {
   const runs = runsOf(job);
   const exits = exitColumns(runs);
-  const rows = runs.map((run) => [...runRow(run), ...exits.cells(run), formatNotes(run)]);
+  const isShared = new Set(runs.map(({ owner }) => owner)).size > 1;
+  const ownerCell = (text = "-") => (isShared ? [text] : []);
+  const rows = runs.map((run) => [...runRow(run), ...exits.cells(run), ...ownerCell(run.owner), formatNotes(run)]);
   const counts = ["WAITING", "RUNNING", "SUCCEEDED", "FAILED"];
   return rows.length === 0
     ? []
-    : ["", ...table(["RUN", "STATE", ...counts, "CREATED (UTC)", "FINISHED", ...exits.headers, ""], rows)];
+    : ["", ...table(["RUN", "STATE", ...counts, "CREATED (UTC)", "FINISHED", ...exits.headers, ...ownerCell("OWNER"), ""], rows)];
 }
 
 function runRow(run: ListedRun): readonly string[] {
-  const { id, status, counts, createdAt, finishedAt } = run;
+  const { id, counts, createdAt, finishedAt } = run;
   return [
     id,
-    STATE_NAMES[status],
+    stateOf(run),
     ...[counts?.waiting, counts?.running, counts?.succeeded, counts?.failed].map(
       (count) => `${count ?? "-"}`,
     ),
@@ -190,9 +274,12 @@ function formatNotes({ message, preemptions = 0, drains = 0 }: RunSummary): stri
   return [...(message === undefined ? [] : [message]), ...preempted, ...drained].join("; ");
 }
 
-export function formatRunState({ status, counts }: RunView): string {
+export function formatRunState(run: RunView): string {
+  const total = Object.values<number>({ ...run.counts }).reduce((sum, count) => sum + count, 0);
+  return run.status !== "ACTIVE" || total <= 1 ? stateOf(run) : formatCounts(run);
+}
+
+function formatCounts({ counts }: RunView): string {
   const entries = Object.entries<number>({ ...counts }).filter(([, count]) => count > 0);
-  const total = entries.reduce((sum, [, count]) => sum + count, 0);
-  if (status !== "ACTIVE" || total <= 1) return STATE_NAMES[status];
   return entries.map(([name, count]) => `${count} ${name}`).join(", ");
 }

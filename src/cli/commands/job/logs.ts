@@ -1,9 +1,9 @@
 // `tepui job logs`: prints the output of the tasks of an active or finished run.
+
 import { type Command, InvalidArgumentError } from "commander";
 import { parseTaskId } from "../../../frameworks/jobs/core/step.ts";
 import { jobName } from "../../../kernel/built-in/task-ids.ts";
 import {
-  fetchJob,
   JOBS_FRAMEWORK,
   type JobView,
   jobPath,
@@ -12,13 +12,14 @@ import {
   runsOf,
 } from "../../client/jobs.ts";
 import { clusterTarget } from "../../client/masters.ts";
-import { createServicesClient } from "../../client/services.ts";
+import { createServicesClient, type ServicesClient } from "../../client/services.ts";
 import { type ClusterTask, locateTasks } from "../../client/tasks.ts";
 import { serviceSettings } from "../../flags/client-settings.ts";
 import { timeSettings } from "../../flags/log-flags.ts";
 import { withSettings } from "../../flags/settings.ts";
 import { copyLogs, type LogsFlags, tailSetting } from "../service/logs.ts";
 import { undefinedIfNotFound } from "../service/progress.ts";
+import { fetchTarget, TARGETS } from "./targets.ts";
 
 const MASTER_TIMEOUT_SECONDS = 10;
 
@@ -34,8 +35,8 @@ export function addLogs(parent: Command): void {
   withSettings(
     parent
       .command("logs")
-      .description("print the output of a job's latest run, whether active or finished")
-      .argument("<name>", "job name")
+      .description("print the output of runs, or of a job's latest run, whether active or finished")
+      .argument("<name...>", TARGETS)
       .action(logs),
     [
       { flags: "--run <id>", description: "print this run instead (see tepui job runs)" },
@@ -63,10 +64,35 @@ function parseIndices(text: string): readonly Range[] {
   });
 }
 
-async function logs(jobId: string, flags: RunLogsFlags): Promise<void> {
+async function logs(names: readonly string[], flags: RunLogsFlags): Promise<void> {
   const client = await createServicesClient(flags);
-  const runId = selectedRunId(await fetchJob(client, jobId), flags);
-  if (flags.failed === true) await requireRunFeature(client, jobId, "--failed");
+  const selections: Selection[] = [];
+  for (const name of new Set(names)) selections.push(await selectionOf(client, name, flags));
+  const notFound = selections.map((each) => each.notFound).join("; ");
+  await copyLogs((tasks) => selections.flatMap(({ select }) => select(tasks)), notFound, flags);
+}
+
+interface Selection {
+  readonly select: (tasks: readonly ClusterTask[]) => readonly ClusterTask[];
+  readonly notFound: string;
+}
+
+async function selectionOf(client: ServicesClient, name: string, flags: RunLogsFlags): Promise<Selection> {
+  const target = await fetchTarget(client, name);
+  if ("jobId" in target) {
+    const { run = target.id, previous } = flags;
+    return await selectTasks(client, target.jobId, previous === true ? undefined : run, { ...flags, run });
+  }
+  if (flags.failed === true) await requireRunFeature(client, name, "--failed");
+  return await selectTasks(client, name, selectedRunId(target, flags), flags);
+}
+
+async function selectTasks(
+  client: ServicesClient,
+  jobId: string,
+  runId: string | undefined,
+  flags: RunLogsFlags,
+): Promise<Selection> {
   const run =
     runId === undefined
       ? undefined
@@ -92,7 +118,7 @@ async function logs(jobId: string, flags: RunLogsFlags): Promise<void> {
   const name = jobName(jobId);
   const subject = `${flags.previous === true ? "the previous run of " : ""}${flags.run ?? name}`;
   const which = flags.failed === true ? "failed tasks" : "tasks";
-  await copyLogs(select, `no ${which} found for ${subject}; see tepui job runs ${name}`, flags);
+  return { select, notFound: `no ${which} found for ${subject}; see tepui job runs ${name}` };
 }
 
 /** Skips the runs that have launched nothing. */

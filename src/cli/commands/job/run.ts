@@ -5,8 +5,8 @@ import { describeRun } from "../../../frameworks/jobs/definitions/demand.ts";
 import { parseJob } from "../../../frameworks/jobs/definitions/parse.ts";
 import { fromCrontab } from "../../../frameworks/jobs/schedule/cron.ts";
 import type { Fields } from "../../../host/definitions/definition-files.ts";
-import { jobName } from "../../../kernel/built-in/task-ids.ts";
-import { type JobView, jobPath } from "../../client/jobs.ts";
+import { isRunId, jobName } from "../../../kernel/built-in/task-ids.ts";
+import { fetchJob, type JobView } from "../../client/jobs.ts";
 import { createServicesClient } from "../../client/services.ts";
 import { withPositionalName } from "../../flags/namespace-scope.ts";
 import { toOption } from "../../flags/setting-values.ts";
@@ -17,6 +17,7 @@ import { undefinedIfNotFound } from "../service/progress.ts";
 import { defineJob } from "./apply.ts";
 import { type FollowFlags, followSettings } from "./follow.ts";
 import { nextRunLinesOfResponse } from "./next-runs.ts";
+import { reportDefiners, reportEarlierSuccesses } from "./notices.ts";
 import { type RunSpecFlags, runSpecSettings, toRunSpec, validateRunSpecFlags } from "./run-spec.ts";
 import { environmentOf, startRun } from "./start-retry.ts";
 
@@ -52,7 +53,7 @@ interface RunFlags extends FollowFlags, RunSpecFlags {
 export function addRun(parent: Command): void {
   const command = parent
     .command("run")
-    .description("run a job and wait for it, or schedule it; exits with 1 if the run fails")
+    .description("define a job, run it and wait for it, or schedule it; exits with 1 if the run fails")
     .usage("[--name] NAME [options] [-- COMMAND [ARGUMENT …]]")
     .argument("[command...]", "a shell command line as a single argument, or a program and its arguments");
   withPositionalName(withSettings(command, settings)).action(run);
@@ -65,10 +66,12 @@ async function run(args: readonly string[], flags: RunFlags, command: Command): 
     return command.error("error: --cron and --after cannot be used together");
   if (cron === undefined && command.getOptionValueSource("timezone") === "cli")
     return command.error("error: --timezone requires --cron");
+  if (after?.some(isRunId))
+    return command.error("error: a job cannot depend on a single run; use tepui job submit --after");
   const flagError = validateRunSpecFlags(flags);
   if (flagError !== null) return command.error(`error: ${flagError}`);
   const client = await createServicesClient(flags);
-  const existing = await undefinedIfNotFound(client.get<JobView>(jobPath(name)));
+  const existing = await undefinedIfNotFound(fetchJob(client, name));
   const exists = existing !== undefined;
   const hasDefinition = args.length > 0 || image !== undefined;
   if (!hasDefinition && !exists)
@@ -82,6 +85,17 @@ async function run(args: readonly string[], flags: RunFlags, command: Command): 
     ? await defineJob(client, toJobDefinition(name, args, flags, existing), exists)
     : undefined;
   if (job === undefined) return await startRun(client, name, { env: environmentOf(flags) }, flags);
+  const before = exists ? [existing] : [];
+  await reportDefiners(
+    client,
+    "replaced",
+    before,
+    "; tepui job submit runs a command without defining a job",
+  );
+  reportEarlierSuccesses(job, [
+    ...before,
+    ...(await Promise.all((after ?? []).map((id) => fetchJob(client, id)))),
+  ]);
   const parsed = parseJob(job);
   // A gang that starts now reports the same reason when it is followed.
   if (parsed.ok && (parsed.value.run.gang !== true || (cron ?? after) !== undefined))

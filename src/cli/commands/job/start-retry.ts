@@ -1,4 +1,5 @@
 // `tepui job start` and `retry`: run an existing job without changing its definition.
+
 import type { Command } from "commander";
 import { parseTaskId } from "../../../frameworks/jobs/core/step.ts";
 import type { RetryRequest, RunParameters } from "../../../frameworks/jobs/definitions/types.ts";
@@ -9,6 +10,7 @@ import { parseSeconds } from "../../flags/health-flags.ts";
 import { withSettings } from "../../flags/settings.ts";
 import { megabytes } from "../../flags/sizes.ts";
 import { type FollowFlags, followRun, followSettings } from "./follow.ts";
+import { fetchTarget } from "./targets.ts";
 
 interface StartFlags extends FollowFlags {
   readonly env?: readonly string[];
@@ -39,7 +41,7 @@ export function addStartAndRetry(parent: Command): void {
       .description(
         "repeat the failed tasks of the latest run, with the command that they had, and wait for it",
       )
-      .argument("<name>", "job name")
+      .argument("<name>", "job name or run id")
       .action(retry),
     [
       { flags: "--failed", description: "repeat the tasks that have not succeeded, which is the default" },
@@ -74,12 +76,15 @@ export async function startRun(
   await followRun(client, jobId, await client.send("POST", jobPath(jobId, "/runs"), parameters), flags);
 }
 
-async function retry(jobId: string, flags: RetryFlags, command: Command): Promise<void> {
+async function retry(name: string, flags: RetryFlags, command: Command): Promise<void> {
   const { all = false, failed, mem, timeLimit } = flags;
   if (all && failed === true) return command.error("error: --failed and --all cannot be used together");
   const client = await createServicesClient(flags);
-  const path = jobPath(jobId, `/runs/${selectRun(await fetchJob(client, jobId), flags.run).id}`);
-  await requireRunFeature(client, jobId, "retries");
+  const target = await fetchTarget(client, name);
+  const [jobId, runId] =
+    "jobId" in target ? [target.jobId, flags.run ?? target.id] : [name, selectRun(target, flags.run).id];
+  const path = jobPath(jobId, `/runs/${runId}`);
+  if (!("jobId" in target)) await requireRunFeature(client, jobId, "retries");
   const before = await client.get<RunView>(path);
   const request: RetryRequest = {
     all,

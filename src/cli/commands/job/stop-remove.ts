@@ -1,18 +1,40 @@
 // `tepui job stop` and `rm`.
 import type { Command } from "commander";
 import { sortByDependencies } from "../../../host/definitions/job-plan.ts";
-import { jobName } from "../../../kernel/built-in/task-ids.ts";
+import { isRunId, jobName } from "../../../kernel/built-in/task-ids.ts";
 import { fetchJob, type JobView, jobPath, waitForRun } from "../../client/jobs.ts";
-import { createServicesClient, NotFoundError } from "../../client/services.ts";
+import {
+  changeRuns,
+  fetchRuns,
+  idsOf,
+  isActive,
+  OlderServicesError,
+  queryRuns,
+  throwErrors,
+  waitForRuns,
+} from "../../client/runs.ts";
+import { createServicesClient, NotFoundError, type ServicesClient } from "../../client/services.ts";
 import { type ServiceFlags, serviceSettings } from "../../flags/client-settings.ts";
 import { withSettings } from "../../flags/settings.ts";
 import { print } from "../../output/terminal.ts";
+import { reportDefiners } from "./notices.ts";
+import {
+  allUsersSetting,
+  fetchTarget,
+  reportOwners,
+  resolveActive,
+  resolveIds,
+  selectByName,
+  TARGETS,
+  type TargetFlags,
+} from "./targets.ts";
 
-interface StopFlags extends ServiceFlags {
+interface StopFlags extends ServiceFlags, TargetFlags {
   readonly run?: string;
+  readonly detach?: boolean;
 }
 
-interface RemoveFlags extends ServiceFlags {
+interface RemoveFlags extends ServiceFlags, TargetFlags {
   readonly force?: boolean;
 }
 
@@ -20,34 +42,65 @@ export function addStopAndRemove(parent: Command): void {
   withSettings(
     parent
       .command("stop")
-      .description("stop a job's active runs and wait for them to exit; its schedules stay enabled")
-      .argument("<name>", "job name")
+      .description("stop runs and wait for them to exit; a job's schedules stay enabled")
+      .argument("<name...>", TARGETS)
       .action(stop),
-    [{ flags: "--run <id>", description: "stop only this run (see tepui job runs)" }, ...serviceSettings],
+    [
+      { flags: "--run <id>", description: "stop only this run (see tepui job runs)" },
+      { flags: "-d, --detach", description: "do not wait for the tasks to exit" },
+      allUsersSetting,
+      ...serviceSettings,
+    ],
   );
   withSettings(
     parent
       .command("rm")
-      .description("delete jobs with their schedules and run history")
-      .argument("<name...>", "job names")
+      .description("delete jobs with their schedules and run history, or submissions")
+      .argument("<name...>", "job names, or ids or names of submissions")
       .action(removeAll),
-    [{ flags: "--force", description: "also stop active runs" }, ...serviceSettings],
+    [{ flags: "--force", description: "also stop active runs" }, allUsersSetting, ...serviceSettings],
   );
 }
 
-async function stop(name: string, flags: StopFlags): Promise<void> {
+async function stop(names: readonly string[], flags: StopFlags, command: Command): Promise<void> {
+  const [name = "", ...others] = names;
+  if (flags.run !== undefined && others.length > 0) return command.error("error: --run takes one job name");
   const client = await createServicesClient(flags);
+  try {
+    const ids =
+      flags.run === undefined
+        ? await resolveActive(client, names, flags)
+        : selectRuns(
+            { id: name, activeRuns: (await queryRuns(client, { name })).runs.filter(isActive) },
+            flags.run,
+          );
+    const result = await changeRuns(client, "stop", ids);
+    const runs = result.runs.filter(({ outcome }) => outcome === null || outcome === "stopped");
+    reportOwners("stopped", { ...result, runs });
+    if (flags.detach !== true) await waitForRuns(client, idsOf(runs.filter(isActive)));
+    for (const { id } of result.runs) print(id);
+    throwErrors(result);
+  } catch (error) {
+    if (!(error instanceof OlderServicesError) || names.some(isRunId)) throw error;
+    for (const each of names) await stopOnOlderServices(client, each, flags);
+  }
+}
+
+async function stopOnOlderServices(client: ServicesClient, name: string, flags: StopFlags): Promise<void> {
   const ids = selectRuns(await fetchJob(client, name), flags.run);
   for (const id of ids) await client.send("POST", jobPath(name, `/runs/${id}/actions/stop`));
   for (const id of ids) {
-    await waitForRun(client, name, id);
+    if (flags.detach !== true) await waitForRun(client, name, id);
     print(id);
   }
 }
 
-function selectRuns({ id: jobId, activeRuns = [] }: JobView, only: string | undefined): readonly string[] {
+function selectRuns(
+  { id: jobId, activeRuns = [] }: Pick<JobView, "id" | "activeRuns">,
+  only: string | undefined,
+): readonly string[] {
   const name = jobName(jobId);
-  const ids = activeRuns.map(({ id }) => id);
+  const ids = idsOf(activeRuns);
   if (only !== undefined && !ids.includes(only))
     throw new NotFoundError(`job ${name} has no active run ${only}; see tepui job runs ${name}`);
   if (ids.length === 0) throw new NotFoundError(`job ${name} has no active runs`);
@@ -56,14 +109,46 @@ function selectRuns({ id: jobId, activeRuns = [] }: JobView, only: string | unde
 
 async function removeAll(names: readonly string[], flags: RemoveFlags): Promise<void> {
   const client = await createServicesClient(flags);
-  const jobs = await Promise.all(names.map((name) => fetchJob(client, name)));
+  const targets = await Promise.all(
+    names.filter((name) => !isRunId(name)).map((name) => fetchTarget(client, name)),
+  );
+  const jobs = targets.filter((each) => "schedules" in each);
   for (const { id, activeRuns = [] } of jobs) {
     if (activeRuns.length > 0 && flags.force !== true)
       throw new Error(`job ${jobName(id)} has an active run; use --force to stop it`);
   }
+  await removeSubmissions(
+    client,
+    names.filter((name) => !idsOf(jobs).includes(name)),
+    flags,
+  );
+  const owned = jobs.flatMap(({ activeRuns = [] }) => activeRuns.filter(({ owner }) => owner !== undefined));
+  const stopped = await fetchRuns(client, idsOf(owned));
   // Delete dependents first: a job cannot be deleted while another depends on it.
   for (const name of sortByDependencies(jobs).reverse()) {
     await client.send("DELETE", jobPath(name, `?stopCurrentJobRuns=${flags.force === true}`));
     print(`${jobName(name)} deleted`);
   }
+  reportOwners("stopped", stopped);
+  await reportDefiners(client, "deleted", jobs);
+}
+
+async function removeSubmissions(
+  client: ServicesClient,
+  names: readonly string[],
+  flags: RemoveFlags,
+): Promise<void> {
+  const ids = await resolveIds(names, async (name) => {
+    const selected = selectByName(await queryRuns(client, { name }), (run) => run.isSubmission, flags);
+    if (selected.length === 0) throw new NotFoundError(`you have no submissions named ${jobName(name)}`);
+    return selected;
+  });
+  if (flags.force === true) {
+    const submissions = (await fetchRuns(client, ids)).runs.filter((run) => run.isSubmission);
+    await waitForRuns(client, idsOf((await changeRuns(client, "stop", idsOf(submissions))).runs));
+  }
+  const result = await changeRuns(client, "delete", ids);
+  reportOwners("deleted", result);
+  for (const { id } of result.runs) print(`${id} deleted`);
+  throwErrors(result);
 }

@@ -8,6 +8,7 @@ import type { Rights } from "../../shared/auth/rights.ts";
 import type { Rejection } from "../../shared/definitions/rejection.ts";
 import type { JobsState } from "../core/model.ts";
 import type { JobRejection, RunningJobs } from "../core/ports.ts";
+import { checkPredecessors } from "../core/submissions/predecessors.ts";
 import type { RunSpec } from "../definitions/types.ts";
 import { volumeRequestsOfJob } from "../definitions/volumes.ts";
 
@@ -65,6 +66,25 @@ export function restrictedJobs(jobs: RunningJobs, rights: Rights): RunningJobs {
       if (runSpec !== undefined) await rights.loadUserVerdicts(requirementsOfJob(id, runSpec));
       authorize(id, runSpecOf(id));
       return await change("started job", id, () => jobs.start(id, ...rest));
+    },
+    async submit(submission) {
+      const { id, run } = submission.definition;
+      await rights.loadUserVerdicts(requirementsOfJob(id, run));
+      authorize(id, run);
+      const { after } = submission;
+      const rejection =
+        after.length === 0 ? null : checkPredecessors(visibleJobs(jobs.state(), rights), after);
+      return rejection === null
+        ? await change("submitted job", id, () => jobs.submit(submission))
+        : err(rejection);
+    },
+    async update(run, update) {
+      authorize(run.jobId);
+      return await change("changed a run of job", run.jobId, () => jobs.update(run, update));
+    },
+    async removeSubmission(run) {
+      authorize(run.jobId);
+      return await change("deleted a run of job", run.jobId, () => jobs.removeSubmission(run));
     },
     async retry(run, retry) {
       await rights.loadUserVerdicts(requirementsOfJob(run.jobId, retry.work));

@@ -264,6 +264,7 @@ export function rejectionReply(rejection: JobRejection, request: ApiRequest): Re
     case "run-not-found":
       return runNotFound(request);
     case "cannot-retry":
+    case "conflict":
       return message(409, rejection.reason);
     case "already-exists":
       return message(409, "Job with this id already exists");

@@ -1,4 +1,5 @@
 // Applies the rules of namespaces to the jobs that are defined or started through the API.
+
 import { pathOfJob } from "../../../contract/auth/service-rules.ts";
 import { err, ok, type Result } from "../../../kernel/result.ts";
 import { isRedacted, REDACTED_ERROR } from "../../shared/auth/redaction.ts";
@@ -9,6 +10,7 @@ import type { RunningJobs } from "../core/ports.ts";
 import { checkGang } from "../definitions/gangs.ts";
 import { confinedRunSpec } from "../definitions/namespaces.ts";
 import { validationRejection } from "../definitions/parse.ts";
+import { definitionOfRun } from "../definitions/run-requests.ts";
 import type { JobDefinition } from "../definitions/types.ts";
 import { checkJobPolicy } from "../place-task.ts";
 import { JobForbidden } from "./authorization.ts";
@@ -34,11 +36,19 @@ export function namespacedJobs(jobs: RunningJobs, current: () => Namespaces): Ru
       if (definition !== undefined) admit({ ...definition, run: withParameters(definition.run, parameters) });
       return await jobs.start(id, parameters);
     },
+    submit: async (submission) =>
+      await jobs.submit({ ...submission, definition: admit(submission.definition) }),
+    async update(run, update) {
+      const { held: _, ...changes } = update;
+      const work = jobs.state().runs.get(run.id)?.run.work;
+      if (work !== undefined && Object.keys(changes).length > 0)
+        admit(definitionOfRun(run.jobId, { ...work, ...changes }));
+      return await jobs.update(run, update);
+    },
     async retry(run, retry) {
-      const definition = definitionOf(run.jobId);
       // The run may be older than the namespace and its policy.
       const work = confinedRunSpec(run.jobId, retry.work, current());
-      if (definition !== undefined) admit({ ...definition, run: work });
+      admit(definitionOfRun(run.jobId, work));
       return await jobs.retry(run, { ...retry, work });
     },
   };

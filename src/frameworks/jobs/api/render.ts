@@ -86,8 +86,16 @@ export function renderSchedule(stored: Schedule, next?: number): object {
   };
 }
 
-function summaryOf({ successCount, failureCount, lastSuccessAt, lastFailureAt }: JobProgress): object {
+function summaryOf({
+  successCount,
+  failureCount,
+  lastSuccessAt,
+  lastFailureAt,
+  createdBy,
+  definedBy = createdBy,
+}: JobProgress): object {
   return {
+    ...(definedBy !== undefined && { definedBy }),
     successCount,
     failureCount,
     lastSuccessAt: timeOrNull(lastSuccessAt),
@@ -142,6 +150,9 @@ function renderSummary({ run, tasks }: RunState): object {
   return {
     counts,
     ...exitOfRun(run, [...tasks.values()]),
+    ...(run.createdBy !== undefined && { owner: run.createdBy }),
+    ...(run.end === undefined && run.hold && { hold: run.hold }),
+    ...(run.end === undefined && run.after && { after: run.after }),
     ...(run.work.gang === true && { gang: true }),
     ...(counts.failed === 0
       ? {}

@@ -13,6 +13,7 @@ import type { JobsHandler, JobsRoute } from "./context.ts";
 import { getJobDefinition, postJobDefinition } from "./definitions.ts";
 import * as metronome from "./metronome.ts";
 import { namespacedJobs } from "./namespaces.ts";
+import { deleteRuns, getRuns, postSubmission, stopRuns, updateRuns } from "./runs.ts";
 
 type Row = readonly [method: JobsRoute["method"], path: string, handle: JobsHandler];
 
@@ -37,6 +38,14 @@ const METRONOME: readonly Row[] = [
   ["PUT", "/v0/scheduled-jobs/{id}", metronome.putScheduledJob],
 ];
 
+const RUNS: readonly Row[] = [
+  ["GET", "/v1/runs", getRuns],
+  ["POST", "/v1/runs", postSubmission],
+  ["POST", "/v1/runs/actions/stop", stopRuns],
+  ["POST", "/v1/runs/actions/update", updateRuns],
+  ["POST", "/v1/runs/actions/delete", deleteRuns],
+];
+
 const CHRONOS: readonly Row[] = [
   ["GET", "/jobs", chronos.listJobs],
   ["GET", "/jobs/search", chronos.searchJobs],
@@ -58,6 +67,7 @@ export const JOB_ROUTES: readonly JobsRoute[] = [
   { method: "GET", path: `${DEFINITIONS}/{id}`, permission: "view", handle: getJobDefinition },
   { method: "POST", path: DEFINITIONS, permission: "change", handle: postJobDefinition, body: "json" },
   ...METRONOME.map(routeOf),
+  ...RUNS.map(routeOf),
   ...["/v1/scheduler", "/scheduler"].flatMap((base) =>
     CHRONOS.map(([method, path, handle]) => routeOf([method, base + path, handle])),
   ),

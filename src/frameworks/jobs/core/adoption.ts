@@ -22,6 +22,7 @@ import {
   saveTask,
   taskIdOf,
 } from "./step.ts";
+import { SUBMISSION_VARIABLE } from "./submissions/submit.ts";
 
 /**
  * The occurrences up to now may have run already, so they are skipped. Later attempts get task ids that nobody has seen.
@@ -43,11 +44,16 @@ export function adjustToRestore(step: Step, idBase: number): void {
     if (runState.run.end === undefined) saveRun(step, runState, { ...runState.run, idBase });
 }
 
-export function classify({ jobs, runs }: JobsState, { info }: Survivor): Finding {
-  const run = runs.get(parseTaskId(info.task_id.value)?.runId ?? "")?.run;
+export function classify(state: JobsState, task: Survivor): Finding {
+  const { info } = task;
+  const run = state.runs.get(parseTaskId(info.task_id.value)?.runId ?? "")?.run;
   // A run can end before the agent of one of its tasks has returned.
-  const hasOwner = run === undefined ? jobs.has(info.name) : run.end === undefined;
+  const hasOwner = run === undefined ? jobOfSurvivor(state, task) !== undefined : run.end === undefined;
   return { state: hasOwner ? "adopted" : "orphan", kind: "job", owner: info.name };
+}
+
+function jobOfSurvivor({ jobs }: JobsState, task: Survivor): Job | undefined {
+  return variableOf(task, SUBMISSION_VARIABLE) === undefined ? jobs.get(task.info.name) : undefined;
 }
 
 export function adopt(step: Step, { tasks, finished = [] }: Survivors, idBase: number): void {
@@ -61,7 +67,7 @@ export function adopt(step: Step, { tasks, finished = [] }: Survivors, idBase: n
   });
   for (const [runId, ofRun] of groupBy(attempts, (each) => each.runId)) {
     const [first] = ofRun;
-    const job = step.state.jobs.get(first?.info.name ?? "");
+    const job = first && jobOfSurvivor(step.state, first);
     const known = step.state.runs.get(runId);
     const runState = known ?? (job && first && adoptRun(step, job, first, idBase));
     if (runState === undefined || first === undefined || runState.run.end !== undefined) continue;

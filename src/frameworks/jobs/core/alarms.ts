@@ -4,14 +4,17 @@ import { heapPop } from "../../../kernel/heap.ts";
 import type { Now } from "../../runtime/steady-time.ts";
 import { ALARMS_PER_STEP_MAX, ORPHAN_DELETES_PER_STEP_MAX } from "./limits.ts";
 import type { Alarm, JobsState, RunState } from "./model.ts";
-import { handleLaunchTimeout, refreshWaiting, refreshWantedRoles } from "./runs.ts";
+import { deleteRun, handleLaunchTimeout, refreshWaiting, refreshWantedRoles } from "./runs.ts";
 import { runDueSchedule } from "./schedules.ts";
 import { handleUnreachableTimeout } from "./status-updates.ts";
 import { isEarlier, retryAtOf, type Step, setAlarm } from "./step.ts";
+import { reviewPredecessors } from "./submissions/predecessors.ts";
+import { expiredSubmissions } from "./submissions/retention.ts";
 
 /** Handles one batch. If more alarms are due, the next step runs immediately. */
 export function handleAlarms(step: Step): void {
   refreshWantedRoles(step.state);
+  for (const id of expiredSubmissions(step.state, step.nowMs)) deleteRun(step, id);
   for (let handled = 0; handled < ALARMS_PER_STEP_MAX; handled++) {
     const { alarms, inMs } = nextAlarms(step.state, step);
     if (inMs > 0) return;
@@ -46,6 +49,7 @@ function handleAlarm(step: Step, alarm: Alarm): void {
     const runState = step.state.runs.get(alarm.runId);
     if (runState === undefined) return;
     if (alarm.kind === "launch-deadline") handleLaunchTimeout(step, runState);
+    else if (alarm.kind === "predecessors") reviewPredecessors(step, runState);
     else handleTaskAlarm(step, runState, alarm);
   }
 }

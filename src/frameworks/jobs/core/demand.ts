@@ -3,7 +3,7 @@ import type { Demand } from "../../sdk/pure.ts";
 import { describeTask } from "../definitions/demand.ts";
 import type { JobsState } from "./model.ts";
 import { sortedWaitingRuns } from "./offers.ts";
-import { launchableCount } from "./runs.ts";
+import { launchableCount, queuedAt } from "./runs.ts";
 
 export function demandOf(state: JobsState): readonly Demand[] {
   return sortedWaitingRuns(state).map((runState) => {
@@ -15,7 +15,7 @@ export function demandOf(state: JobsState): readonly Demand[] {
       id: run.id,
       ...(run.createdBy !== undefined && { owner: run.createdBy }),
       count: launchableCount(runState),
-      waitingSinceMs: run.createdAt,
+      waitingSinceMs: queuedAt(run),
       // A task that has been preempted waits for its turn, or it might never finish.
       ...(backfill === true && ![...ready].some(wasPreempted) && { backfill }),
     };

@@ -6,7 +6,8 @@ import type { JobsState, RunState } from "./model.ts";
 export function checkInvariants({ runs, runsByJob, waiting }: JobsState): number {
   let records = runs.size;
   for (const [id, runState] of runs) {
-    assert(runsByJob.get(runState.run.jobId)?.has(id) === true, "a job lacks its run", { id });
+    const { jobId, isSubmission } = runState.run;
+    assert(isSubmission || runsByJob.get(jobId)?.has(id) === true, "a job lacks its run", { id });
     checkCounters(runState);
     records += runState.tasks.size;
   }

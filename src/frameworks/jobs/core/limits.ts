@@ -2,6 +2,12 @@
 
 /** Finished runs retained per job. Successful and unsuccessful runs are counted separately. */
 export const FINISHED_RUNS_MAX = 10;
+/** Finished submissions retained per owner. */
+export const FINISHED_SUBMISSIONS_MAX = 1_000;
+/** A finished submission is deleted after this time. */
+export const FINISHED_SUBMISSION_MS_MAX = 7 * 24 * 3_600_000;
+/** The runs that one request names, including those that a submission waits for. */
+export const RUNS_PER_REQUEST_MAX = 500;
 /** The tasks of one namespace's finished runs, which its limit `store` does not count. The oldest runs are deleted. */
 export const NAMESPACE_FINISHED_TASKS_MAX = 100_000;
 /** Counting them visits all runs, so it is done only after this many further tasks. */

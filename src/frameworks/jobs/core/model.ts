@@ -13,10 +13,14 @@ export interface JobsState {
   frameworkId?: string;
   readonly jobs: Map<string, Job>;
   readonly runs: Map<string, RunState>;
-  /** Run ids by job, oldest first. Includes deleted jobs that still have active runs. */
+  /** Run ids by job, oldest first. Includes deleted jobs that still have active runs, but no submissions. */
   readonly runsByJob: Map<string, Set<string>>;
   /** By job: the jobs that depend on it. */
   readonly dependents: Map<string, Set<string>>;
+  /** By run: the submissions that wait for it. */
+  readonly successors: Map<string, Set<string>>;
+  /** By owner: the ids of the finished submissions, in the order in which they finished. */
+  readonly finishedSubmissions: Map<string | undefined, Set<string>>;
   /** The runs that have tasks waiting for an offer. */
   readonly waiting: Set<string>;
   /** The roles of the waiting runs. It may have further roles until the next offer or timer. */
@@ -53,18 +57,22 @@ export interface JobProgress {
   readonly skips?: readonly Skip[];
   /** The principal that created the job. Absent without authentication. */
   readonly createdBy?: string;
+  /** The principal that stored the current definition. */
+  readonly definedBy?: string;
 }
 
-/** One run of a job. Unless noted, the times of runs and tasks are wall clock milliseconds. */
+/** One run of a job, or a submission. Unless noted, the times of runs and tasks are wall clock milliseconds. */
 export interface Run extends Skewed {
   /** The creation timestamp in seconds, or the previous run's if that is later, followed by five random characters. */
   readonly id: string;
   readonly jobId: string;
-  /** The job's run spec when the run was created. */
+  /** A one-off run that belongs to no job. Its `jobId` is only a name, which a job and other submissions may also have. */
+  readonly isSubmission?: true;
+  /** The job's run spec when the run was created, with the later updates of the run. */
   readonly work: RunSpec;
   readonly createdAt: number;
   readonly cause: RunCause;
-  /** The principal that requested the run, or else the creator of the job. */
+  /** The owner: the principal that requested the run, or else the creator of the job. */
   readonly createdBy?: string;
   /** The run fails if no task has been launched by this time, which is NO_DEADLINE by default. */
   readonly launchBy: number;
@@ -72,6 +80,12 @@ export interface Run extends Skewed {
   readonly idBase?: number;
   /** The runs that this run replaces, or that write to its volumes. It starts after they have finished. */
   readonly replaces?: readonly string[];
+  /** The runs that have yet to succeed before this submission starts. Never empty. */
+  readonly after?: readonly string[];
+  /** The run launches no tasks until it is released. */
+  readonly hold?: { readonly by?: string };
+  /** From the creation until the end of `after` or `hold`. This time does not count as waiting in the queue. */
+  readonly deferredMs?: number;
   /** Set when the run is being stopped. It finishes when its last task has terminated. */
   readonly stopping?: RunResult;
   /** With `stopping`: why its tasks are killed. */
@@ -147,6 +161,7 @@ export type TaskPhase = "live" | "waiting" | "succeeded" | "failed" | "stopped";
 export type Alarm =
   | { readonly at: number; readonly kind: "schedule"; readonly jobId: string; readonly scheduleId: string }
   | { readonly at: number; readonly kind: "launch-deadline"; readonly runId: string }
+  | { readonly at: number; readonly kind: "predecessors"; readonly runId: string }
   | { readonly at: number; readonly kind: "retry"; readonly runId: string; readonly index: number }
   | { readonly at: number; readonly kind: "unreachable"; readonly runId: string; readonly index: number }
   | { readonly at: number; readonly kind: "delete-orphans" };

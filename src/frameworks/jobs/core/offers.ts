@@ -18,8 +18,8 @@ import { DECLINE_SECONDS, DECLINE_VOLUME_SECONDS, LAUNCHES_PER_STEP_MAX } from "
 import type { JobsState, Run, RunState, Task } from "./model.ts";
 import { hasAbandonedWriter } from "./one-writer.ts";
 import type { TaskPlacement, TaskToPlace } from "./ports.ts";
-import { canLaunch, compareByAge, launchableCount, refreshWaiting, refreshWantedRoles } from "./runs.ts";
-import { type Step, saveTask, taskIdOf } from "./step.ts";
+import { canLaunch, compareByWait, launchableCount, refreshWaiting, refreshWantedRoles } from "./runs.ts";
+import { jobOf, type Step, saveTask, taskIdOf } from "./step.ts";
 
 interface OfferPlan extends Candidate {
   readonly offer: Offer;
@@ -117,7 +117,7 @@ function followLaunches({ run, tasks }: RunState, volumes: VolumePlacement): voi
 export function sortedWaitingRuns(state: JobsState): readonly RunState[] {
   const runStates = [...state.waiting].flatMap((id) => state.runs.get(id) ?? []);
   return runStates.sort(({ run: a }, { run: b }) => {
-    return b.work.priority - a.work.priority || compareByAge(a, b);
+    return b.work.priority - a.work.priority || compareByWait(a, b);
   });
 }
 
@@ -247,7 +247,7 @@ function nextId(run: Run, index: number, previous: Task | undefined, attempt: nu
 function requestOf({ state }: Step, run: Run, id: AttemptId): TaskToPlace {
   const { id: runId, jobId, work, cause, createdAt, createdBy } = run;
   const { index, attempt } = id;
-  const owner = state.jobs.get(jobId)?.definition.labels.owner;
+  const owner = jobOf(state, run)?.definition.labels.owner;
   const scheduled = cause.kind === "schedule" ? { scheduledAt: cause.at } : {};
   return {
     taskId: taskIdOf(run, id),

@@ -3,13 +3,13 @@ import type { VolumeListing } from "../../../contract/named-volumes.ts";
 import { exclusiveVolumes } from "../../shared/definitions/one-writer.ts";
 import { volumeRequestsOfJob } from "../definitions/volumes.ts";
 import type { JobsState, Run, RunState } from "./model.ts";
-import { parseTaskId, taskIdOf } from "./step.ts";
+import { jobOf, parseTaskId, taskIdOf } from "./step.ts";
 
 function exclusiveVolumesOf(
-  { jobs }: JobsState,
-  { jobId, work }: Pick<Run, "jobId" | "work">,
+  state: JobsState,
+  run: Pick<Run, "jobId" | "work" | "isSubmission">,
 ): readonly string[] {
-  return exclusiveVolumes(volumeRequestsOfJob(jobId, work), jobs.get(jobId)?.definition.labels);
+  return exclusiveVolumes(volumeRequestsOfJob(run.jobId, run.work), jobOf(state, run)?.definition.labels);
 }
 
 /** The ids of those runs that write to a volume of the new one. */

@@ -5,6 +5,7 @@ import { err, ok, type Result } from "../../../kernel/result.ts";
 import { validateLabels } from "../../shared/definitions/labels.ts";
 import { PLACEMENT_CONSTRAINTS_MAX } from "../../shared/definitions/limits.ts";
 import { atMost } from "../../shared/definitions/violations.ts";
+import { definitionOfRun, type Submission } from "../definitions/run-requests.ts";
 import type { JobDefinition, RunParameters, Schedule } from "../definitions/types.ts";
 import { JOB_CHARACTERS_MAX, JOB_SCHEDULES_MAX, RUN_PARAMETERS_CHARACTERS_MAX } from "./limits.ts";
 import type { Job, JobsState, Run } from "./model.ts";
@@ -12,6 +13,7 @@ import type { JobRejection } from "./ports.ts";
 import { activeRuns, createRun, deleteRun, recordResult, startDependents, stopRun } from "./runs.ts";
 import { setScheduleAlarm } from "./schedules.ts";
 import { NO_PROGRESS, type Step, saveProgress } from "./step.ts";
+import { purgeSubmissions, submissionsNamed, submit } from "./submissions/submit.ts";
 
 export function defineJob(
   step: Step,
@@ -33,6 +35,7 @@ export function defineJob(
   const createdBy = job.progress.createdBy ?? step.user;
   const next = saveProgress(step, job, {
     ...(createdBy === undefined ? {} : { createdBy }),
+    ...(step.user !== undefined && { definedBy: step.user }),
     schedules: initialCheckpoints(step, definition, existing),
     met: job.progress.met.filter((met) =>
       definition.dependencies.some((dependency) => dependency.id === met),
@@ -133,7 +136,7 @@ function validateDependencies({ jobs }: JobsState, { id, dependencies }: JobDefi
 export function removeJob(step: Step, id: string, stopRuns: boolean): Result<Job, JobRejection> {
   const { state, writes } = step;
   const job = state.jobs.get(id);
-  if (job === undefined) return err({ kind: "job-not-found" });
+  if (job === undefined) return removeSubmissions(step, id, stopRuns);
   const dependents = [...(state.dependents.get(id) ?? [])];
   if (dependents.length > 0) return err({ kind: "has-dependents", dependents });
   const active = activeRuns(state, id);
@@ -146,6 +149,22 @@ export function removeJob(step: Step, id: string, stopRuns: boolean): Result<Job
     if (state.runs.get(runId)?.run.end !== undefined) deleteRun(step, runId);
   }
   return ok(job);
+}
+
+/** The web UI and a namespace's contents list the submissions of one name as a job. */
+function removeSubmissions(step: Step, name: string, stopRuns: boolean): Result<Job, JobRejection> {
+  const submissions = submissionsNamed(step.state, name);
+  const latest = submissions.at(-1);
+  if (latest === undefined) return err({ kind: "job-not-found" });
+  if (!stopRuns && submissions.some(({ run }) => run.end === undefined))
+    return err({ kind: "has-active-runs" });
+  purgeSubmissions(step, submissions);
+  return ok({ definition: definitionOfRun(name, latest.run.work), progress: NO_PROGRESS });
+}
+
+export function submitRun(step: Step, submission: Submission): Result<Run, JobRejection> {
+  const rejection = validateDefinition(step.state, submission.definition);
+  return rejection === null ? submit(step, submission) : err(rejection);
 }
 
 export function startJob(step: Step, id: string, parameters: RunParameters = {}): Result<Run, JobRejection> {
@@ -167,14 +186,12 @@ export function markSucceeded(step: Step, id: string): Result<Job, JobRejection>
 }
 
 export function stopJobRun(step: Step, jobId: string, runId: string): Result<Run, JobRejection> {
-  if (!step.state.jobs.has(jobId)) return err({ kind: "job-not-found" });
-  const runState = step.state.runs.get(runId);
-  if (runState?.run.jobId !== jobId) return err({ kind: "run-not-found" });
-  stopRun(
-    step,
-    runState,
-    { outcome: "stopped", message: "stopped by a user" },
-    killReason("user", step.user),
-  );
+  const { state, user } = step;
+  const runState = state.runs.get(runId);
+  if (runState?.run.jobId !== jobId)
+    return err({ kind: state.jobs.has(jobId) ? "run-not-found" : "job-not-found" });
+  const { createdBy = user } = runState.run;
+  const message = `stopped by ${user === undefined || user === createdBy ? "a user" : user}`;
+  stopRun(step, runState, { outcome: "stopped", message }, killReason("user", user));
   return ok(runState.run);
 }

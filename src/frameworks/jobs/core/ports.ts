@@ -12,6 +12,7 @@ import type { Adopter } from "../../runtime/survivors.ts";
 import type { OpenOffer } from "../../sdk/placement/offer.ts";
 import type { Demand } from "../../sdk/pure.ts";
 import type { Namespaces } from "../../shared/definitions/namespaces.ts";
+import type { RunUpdate, Submission } from "../definitions/run-requests.ts";
 import type { JobDefinition, RunParameters, RunSpec, Schedule } from "../definitions/types.ts";
 import type { Job, JobsState, Run } from "./model.ts";
 import type { JobsStoreEntry } from "./store-entries.ts";
@@ -19,6 +20,12 @@ import type { JobsStoreEntry } from "./store-entries.ts";
 export interface JobsPorts extends RuntimePorts<JobsStoreEntry> {
   readonly calendar: Calendar;
   readonly place: PlaceTask;
+  /** Asks the masters to raise the time limit of running tasks. It rejects with their reason. */
+  extendTasks?(request: {
+    readonly frameworkId: string;
+    readonly taskIds: readonly string[];
+    readonly timeLimitSeconds: number;
+  }): Promise<void>;
   /** A replay gives a new run the id that it had in the log, because ids order the runs of one millisecond. */
   recordedRunId?(jobId: string, cause: Run["cause"]): string | undefined;
 }
@@ -96,6 +103,11 @@ export interface RunningJobs {
   ): Promise<Result<Job, JobRejection>>;
   remove(jobId: string, options?: { readonly stopRuns?: boolean }): Promise<Result<Job, JobRejection>>;
   start(jobId: string, parameters?: RunParameters): Promise<Result<Run, JobRejection>>;
+  submit(submission: Submission): Promise<Result<Run, JobRejection>>;
+  /** The time limit also applies to the running tasks, and all else only to the waiting ones. */
+  update(run: Pick<Run, "id" | "jobId">, update: RunUpdate): Promise<Result<Run, JobRejection>>;
+  /** Deletes a finished submission. */
+  removeSubmission(run: Pick<Run, "id" | "jobId">): Promise<Result<Run, JobRejection>>;
   /** Repeats the tasks of the run that have not succeeded. */
   retry(run: Pick<Run, "id" | "jobId">, retry: Retry): Promise<Result<Run, JobRejection>>;
   /** Records a successful run without running anything, and triggers dependent jobs. */
@@ -118,7 +130,7 @@ export interface Retry {
 }
 
 export type JobRejection =
-  | { readonly kind: "cannot-retry"; readonly reason: string }
+  | { readonly kind: "cannot-retry" | "conflict"; readonly reason: string }
   | { readonly kind: "already-exists" }
   | { readonly kind: "job-not-found" }
   | { readonly kind: "run-not-found" }

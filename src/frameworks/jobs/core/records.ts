@@ -69,7 +69,14 @@ const pair = converted(
 
 const progress = record<JobProgress>(
   { schedules: dictionary(number), met: strings, successCount: number, failureCount: number },
-  { metRuns: list(pair), lastSuccessAt: number, lastFailureAt: number, createdBy: string, skips },
+  {
+    metRuns: list(pair),
+    lastSuccessAt: number,
+    lastFailureAt: number,
+    createdBy: string,
+    definedBy: string,
+    skips,
+  },
 );
 
 const outcome = constant("succeeded", "failed", "stopped");
@@ -92,6 +99,10 @@ const run = record<Run>(
     createdBy: string,
     idBase: number,
     replaces: strings,
+    isSubmission: flag,
+    after: strings,
+    hold: record({}, { by: string }),
+    deferredMs: number,
     kill,
     stopping: record({ outcome }, { message: string }),
     end: record({ outcome, at: number }, { message: string }),
@@ -130,6 +141,9 @@ const task = record<Task>(
   },
 );
 
+/** The first log format in which a run may have `isSubmission`, `after` or `hold`, which earlier releases ignore. */
+export const SUBMISSIONS_SINCE = 13;
+
 export const JOBS_RECORDS: RecordTypes<{
   framework: string;
   job: StoredJob;
@@ -140,6 +154,7 @@ export const JOBS_RECORDS: RecordTypes<{
   framework: recordType(string),
   job: recordType(job),
   progress: recordType(progress),
-  run: recordType(run),
+  // `since` makes the runtime follow the log format.
+  run: { ...recordType(run), since: SUBMISSIONS_SINCE },
   task: recordType(task),
 };

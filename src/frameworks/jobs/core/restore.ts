@@ -8,6 +8,8 @@ import { setScheduleAlarm } from "./schedules.ts";
 import { setUnreachableAlarm } from "./status-updates.ts";
 import { NO_PROGRESS, newState, retryAtOf, roleOf, setAlarm, setTask } from "./step.ts";
 import type { JobsStoreEntry } from "./store-entries.ts";
+import { watchPredecessors } from "./submissions/predecessors.ts";
+import { restoreHistory } from "./submissions/retention.ts";
 
 /** @param entries in any order */
 export function restoreJobsState(
@@ -28,8 +30,10 @@ export function restoreJobsState(
   const runs = values("run").flatMap(({ value }) => value ?? []);
   for (const run of runs.sort(compareByAge)) {
     addRun(state, run);
+    watchPredecessors(state, run, nowMs);
     if (run.end === undefined) state.offerControl.addRole(roleOf(run.work));
   }
+  restoreHistory(state, runs);
   for (const entry of values("task")) addTask(state, entry, nowMs);
   for (const [id, runState] of state.runs) if (canLaunch(state, runState)) state.waiting.add(id);
   for (const job of state.jobs.values())

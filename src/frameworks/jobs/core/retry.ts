@@ -1,10 +1,13 @@
 // Repeats tasks within their run, so that the run's counts stay complete and its dependents get the same run id.
+
 import { err, ok, type Result } from "../../../kernel/result.ts";
 import { NO_DEADLINE } from "./launch-deadline.ts";
 import type { Run, Task } from "./model.ts";
 import type { JobRejection, Retry } from "./ports.ts";
 import { finishRunIfDone, refreshWaiting } from "./runs.ts";
 import { type Step, saveRun, saveTask } from "./step.ts";
+import { checkPredecessors, watchPredecessors } from "./submissions/predecessors.ts";
+import { removeFromHistory } from "./submissions/retention.ts";
 
 /** @param idBase of the latest restore, which may have lost attempts of an earlier retry; 0 without one */
 export function retryRun(
@@ -14,19 +17,23 @@ export function retryRun(
   idBase: number,
 ): Result<Run, JobRejection> {
   const runState = step.state.runs.get(runId);
-  if (runState === undefined || !step.state.jobs.has(runState.run.jobId))
+  if (runState === undefined || !(runState.run.isSubmission || step.state.jobs.has(runState.run.jobId)))
     return err({ kind: "run-not-found" });
   const { end, stopping, replaces: _, kill: _kill, ...run } = runState.run;
   if (end === undefined && (stopping !== undefined || all))
     return err({ kind: "cannot-retry", reason: `run ${runId} has not finished` });
   const hasFailures = end === undefined ? runState.failed > 0 : end.outcome !== "succeeded";
   if (!all && !hasFailures) return err({ kind: "cannot-retry", reason: `run ${runId} has no failed tasks` });
+  const rejection = checkPredecessors(step.state, run.after ?? []);
+  if (rejection !== null) return err(rejection);
   // The tasks come first, because a crash between two transactions must not leave an active run with nothing to do.
   for (const task of [...runState.tasks.values()]) {
     if (task.phase === "live" || (task.phase === "succeeded" && !all && work.gang !== true)) continue;
     if (task.phase !== "waiting" || end !== undefined) saveTask(step, runState, waitingAgain(task));
   }
   saveRun(step, runState, { ...run, work, launchBy: NO_DEADLINE, ...(idBase > 0 && { idBase }) });
+  removeFromHistory(step.state, run);
+  watchPredecessors(step.state, run, step.nowMs);
   refreshWaiting(step, runState);
   // A run may have been stopped just as its last task succeeded.
   finishRunIfDone(step, runState);

@@ -12,13 +12,24 @@ import type { Job, JobsState, Run, RunCause, RunResult, RunState, Task } from ".
 import { writersAmong } from "./one-writer.ts";
 import { parentParameters, withParameters } from "./parameters.ts";
 import { recordSkip } from "./skips.ts";
-import { retryAtOf, roleOf, type Step, saveProgress, saveRun, saveTask, setAlarm, taskIdOf } from "./step.ts";
+import {
+  jobOf,
+  retryAtOf,
+  roleOf,
+  type Step,
+  saveProgress,
+  saveRun,
+  saveTask,
+  setAlarm,
+  taskIdOf,
+} from "./step.ts";
+import { addToHistory, removeFromHistory } from "./submissions/retention.ts";
 
 const SECOND_MS = 1_000;
 const ID_ALPHABET = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
 const ID_SUFFIX_LENGTH = 5;
 
-export interface RunRequest {
+export interface RunRequest extends Pick<Run, "isSubmission" | "after" | "hold"> {
   readonly cause: RunCause;
   readonly parameters?: RunParameters;
   readonly replaces?: readonly string[];
@@ -68,13 +79,26 @@ export function compareByAge(a: Run, b: Run): number {
   return toSteady(a, a.createdAt) - toSteady(b, b.createdAt) || (a.id < b.id ? -1 : 1);
 }
 
+export function compareByWait(a: Run, b: Run): number {
+  return toSteady(a, queuedAt(a)) - toSteady(b, queuedAt(b)) || compareByAge(a, b);
+}
+
+export function queuedAt({ createdAt, deferredMs = 0 }: Run): number {
+  return createdAt + deferredMs;
+}
+
+/** Otherwise a run could be held for a week, and then pass all that have waited for resources. */
+export function queuedNow({ nowMs }: Step, run: Run): Pick<Run, "deferredMs"> {
+  return { deferredMs: Math.max(0, nowMs - toSteady(run, run.createdAt)) };
+}
+
 /** Adds a run without tasks to the state. */
 export function addRun(state: JobsState, run: Run): RunState {
   const runState: RunState = { run, tasks: new Map(), live: 0, finished: 0, failed: 0, ready: new Set() };
   state.runs.set(run.id, runState);
   if (run.id > state.lastRunId) state.lastRunId = run.id;
   const runs = state.runsByJob.get(run.jobId) ?? new Set();
-  state.runsByJob.set(run.jobId, runs.add(run.id));
+  if (!run.isSubmission) state.runsByJob.set(run.jobId, runs.add(run.id));
   setLaunchAlarm(state, run);
   return runState;
 }
@@ -106,7 +130,8 @@ export function refreshWantedRoles(state: JobsState): void {
 
 export function canLaunch(state: JobsState, runState: RunState): boolean {
   const { run } = runState;
-  if (run.end !== undefined || run.stopping !== undefined || launchableCount(runState) <= 0) return false;
+  if ((run.end ?? run.stopping ?? run.hold ?? run.after) !== undefined || launchableCount(runState) <= 0)
+    return false;
   return !(run.replaces ?? []).some((id) => isActive(state, id));
 }
 
@@ -169,6 +194,12 @@ function finishRun(step: Step, runState: RunState, result: RunResult): void {
   const { jobId } = runState.run;
   saveRun(step, runState, { ...runState.run, end: { ...result, at: wallMs } });
   state.waiting.delete(runState.run.id);
+  notifySuccessors(step, runState.run);
+  if (runState.run.isSubmission) {
+    for (const id of addToHistory(state, runState.run)) deleteRun(step, id);
+    for (const id of step.room.onFinished(state, runState)) deleteRun(step, id);
+    return;
+  }
   const job = state.jobs.get(jobId);
   if (job === undefined) {
     deleteRun(step, runState.run.id);
@@ -182,6 +213,24 @@ function finishRun(step: Step, runState: RunState, result: RunResult): void {
   else
     for (const id of state.dependents.get(jobId) ?? [])
       recordSkip(step, id, skipAt(wallMs, "dependency-failed", jobId));
+}
+
+/** A failure spreads through alarms, because a chain of submissions can be too long for one step. */
+function notifySuccessors(step: Step, { id, end }: Run): void {
+  const { state, nowMs } = step;
+  for (const runId of state.successors.get(id) ?? []) {
+    const successor = state.runs.get(runId);
+    if (end?.outcome !== "succeeded") setAlarm(state, { at: nowMs, kind: "predecessors", runId });
+    else if (successor !== undefined) dropSucceededPredecessors(step, successor);
+  }
+}
+
+export function dropSucceededPredecessors(step: Step, runState: RunState): void {
+  const { after: before = [], ...run } = runState.run;
+  const after = before.filter((id) => step.state.runs.get(id)?.run.end?.outcome !== "succeeded");
+  if (after.length === before.length) return;
+  saveRun(step, runState, { ...run, ...(after.length > 0 ? { after } : queuedNow(step, run)) });
+  refreshWaiting(step, runState);
 }
 
 export function recordResult(step: Step, job: Job, { outcome }: RunResult): void {
@@ -230,6 +279,9 @@ export function deleteRun(step: Step, runId: string): void {
   if (runState === undefined) return;
   state.runs.delete(runId);
   state.waiting.delete(runId);
+  state.successors.delete(runId);
+  for (const id of runState.run.after ?? []) state.successors.get(id)?.delete(runId);
+  removeFromHistory(state, runState.run);
   const others = state.runsByJob.get(runState.run.jobId);
   others?.delete(runId);
   if (others?.size === 0) state.runsByJob.delete(runState.run.jobId);
@@ -245,7 +297,7 @@ export function deleteRun(step: Step, runId: string): void {
 export function handleLaunchTimeout(step: Step, runState: RunState): void {
   const { run, tasks } = runState;
   if (run.end !== undefined || tasks.size > 0 || run.launchBy === NO_DEADLINE) return;
-  const job = step.state.jobs.get(run.jobId);
+  const job = jobOf(step.state, run);
   const launchBy = job === undefined ? run.launchBy : launchDeadlineOf(job.definition, run);
   if (launchBy > run.launchBy) {
     saveRun(step, runState, { ...run, launchBy });

@@ -1,5 +1,6 @@
 // Records the runs and retries that a job does not start. The records are part of the job's progress, so a schedule's
 // checkpoint is persisted with the runs that it has skipped.
+
 import {
   isSkipDue,
   type Skip,
@@ -9,12 +10,18 @@ import {
 } from "../../../kernel/declarations/skips.ts";
 import type { Schedule } from "../definitions/types.ts";
 import { MISSED_RUNS_COUNTED_MAX } from "./limits.ts";
+import type { Run } from "./model.ts";
 import { type Step, saveProgress } from "./step.ts";
 
 export function recordSkip(step: Step, jobId: string, skip: Skip): void {
   const job = step.state.jobs.get(jobId);
   if (job !== undefined && isSkipDue(job.progress.skips, skip))
     saveProgress(step, job, { skips: withSkip(job.progress.skips, skip) });
+}
+
+/** A submission has no progress, and must not write to that of a job with its name. */
+export function recordRunSkip(step: Step, { jobId, isSubmission }: Run, skip: Skip): void {
+  if (!isSubmission) recordSkip(step, jobId, skip);
 }
 
 /** Records the schedule's occurrences in the range (`afterMs`, `untilMs`], if there are any. */

@@ -9,7 +9,7 @@ import { checkInvariants } from "./invariants.ts";
 import { SLEEP_MS_MAX } from "./limits.ts";
 import { confineRoles } from "./namespace-roles.ts";
 import { handleOffers, needsVolumes } from "./offers.ts";
-import { defineJob, markSucceeded, removeJob, startJob, stopJobRun } from "./operations.ts";
+import { defineJob, markSucceeded, removeJob, startJob, stopJobRun, submitRun } from "./operations.ts";
 import type { JobsInput, JobsPorts, RunningJobs } from "./ports.ts";
 import { liveTasks, onSubscribed } from "./reconciliation.ts";
 import { restoreJobsState } from "./restore.ts";
@@ -19,7 +19,9 @@ import { handleStatusUpdate } from "./status-updates.ts";
 import type { Step } from "./step.ts";
 import type { JobsStoreEntry } from "./store-entries.ts";
 import { namespaceOfJob, StoreRoom } from "./store-room.ts";
+import { removeSubmission } from "./submissions/submit.ts";
 import { transactionsOf } from "./transactions.ts";
+import { updateRun } from "./update-run.ts";
 
 /** @param entries the whole store, in any order */
 export function startJobs(ports: JobsPorts, entries: Iterable<JobsStoreEntry>): RunningJobs {
@@ -80,6 +82,17 @@ export function startJobs(ports: JobsPorts, entries: Iterable<JobsStoreEntry>): 
     },
     remove: (id, { stopRuns = false } = {}) => driver.run((step) => removeJob(step, id, stopRuns)),
     start: (id, parameters) => driver.run((step) => startJob(step, id, parameters), addsTo(id)),
+    submit(submission) {
+      const { id } = submission.definition;
+      const refusal = ports.quarantine?.refusalFor(id);
+      if (refusal !== undefined) return Promise.reject(refusal);
+      return driver.run((step) => submitRun(step, submission), addsTo(id));
+    },
+    update({ id }, update) {
+      const audit = driver.currentRequest;
+      return updateRun({ state, ports }, id, update, (apply) => driver.run(apply, { audit }));
+    },
+    removeSubmission: ({ id }) => driver.run((step) => removeSubmission(step, id)),
     retry: ({ id, jobId }, retry) =>
       driver.run((step) => retryRun(step, id, retry, counterBase), addsTo(jobId)),
     markSucceeded: (id) => driver.run((step) => markSucceeded(step, id)),

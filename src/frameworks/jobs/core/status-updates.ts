@@ -12,7 +12,7 @@ import type { RestartSpec, RunSpec } from "../definitions/types.ts";
 import { LOST_LAUNCHES_MAX, NAMESPACE_LIMIT_RETRY_MS, UNREACHABLE_MS_MAX } from "./limits.ts";
 import type { JobsState, RunState, Task } from "./model.ts";
 import { endingReason, finishAttempt, isEnding, killTasks, refreshWaiting, stopRun } from "./runs.ts";
-import { recordSkip } from "./skips.ts";
+import { recordRunSkip } from "./skips.ts";
 import { parseTaskId, type Step, saveTask, setAlarm, taskIdOf } from "./step.ts";
 
 const SECOND_MS = 1_000;
@@ -229,11 +229,11 @@ function afterFailure(step: Step, { run }: RunState, task: Task, status: TaskSta
   const { nowMs, wallMs } = step;
   const { restart } = run.work;
   const skipRetry = (reason: SkipReason) =>
-    recordSkip(step, run.jobId, skipAt(wallMs, reason, taskIdOf(run, task)));
+    recordRunSkip(step, run, skipAt(wallMs, reason, taskIdOf(run, task)));
   if (status.reason === "REASON_CONTAINER_PREEMPTED")
     return { ...task, preemptions: (task.preemptions ?? 0) + 1, lost: 0, phase: "waiting" };
   if (isAtNamespaceLimit(status)) {
-    recordSkip(step, run.jobId, skipAt(wallMs, "namespace-limit"));
+    recordRunSkip(step, run, skipAt(wallMs, "namespace-limit"));
     return { ...task, ...UNSTARTED, phase: "waiting", retryAt: wallMs + NAMESPACE_LIMIT_RETRY_MS };
   }
   if (neverStarted(task, status)) {

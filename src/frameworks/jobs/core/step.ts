@@ -16,7 +16,10 @@ import type { StoreRoom } from "./store-room.ts";
 
 export interface Step extends Now {
   readonly state: JobsState;
-  readonly ports: Pick<JobsPorts, "calendar" | "place" | "random" | "recordedRunId">;
+  readonly ports: Pick<
+    JobsPorts,
+    "calendar" | "place" | "random" | "recordedRunId" | "logFormat" | "quarantine"
+  >;
   readonly guard: Guard;
   /** The principal whose request the step executes. */
   readonly user?: string | undefined;
@@ -35,6 +38,8 @@ export function newState(): JobsState {
     runs: new Map(),
     runsByJob: new Map(),
     dependents: new Map(),
+    successors: new Map(),
+    finishedSubmissions: new Map(),
     waiting: new Set(),
     wantedRoles: new Set(),
     offerControl: new OfferControl([DEFAULT_ROLE], { repeatMs: REVIVE_INTERVAL_MS }),
@@ -49,6 +54,11 @@ export function newState(): JobsState {
 /** Returns the role whose offers the run's tasks use. */
 export function roleOf({ role = DEFAULT_ROLE }: RunSpec): string {
   return role;
+}
+
+/** Undefined for a submission, and for the run of a deleted job. */
+export function jobOf({ jobs }: JobsState, run: Pick<Run, "jobId" | "isSubmission">): Job | undefined {
+  return run.isSubmission ? undefined : jobs.get(run.jobId);
 }
 
 export function setAlarm({ alarms, scheduleAlarms }: JobsState, alarm: Alarm): void {

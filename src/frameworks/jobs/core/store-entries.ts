@@ -1,7 +1,12 @@
 // The persisted state of the jobs framework: one entry per store key.
 
 import { pathOfJob } from "../../../contract/auth/service-rules.ts";
-import { type Declaration, digestsIn, needsVolumeOptions } from "../../../kernel/declarations/entry.ts";
+import {
+  type Declaration,
+  digestsIn,
+  needsVolumeOptions,
+  SUBMISSIONS_FEATURE,
+} from "../../../kernel/declarations/entry.ts";
 import { declareObject } from "../../../kernel/declarations/objects.ts";
 import { decodeRecord, encodeRecord } from "../../runtime/records/codec.ts";
 import { fromStoredJob, toStoredJob } from "../definitions/stored.ts";
@@ -44,11 +49,13 @@ export function declarationOf(entry: JobsStoreEntry): Declaration {
   const [jobId, run] =
     entry.kind === "job" ? [entry.id, entry.value.run] : [entry.value.jobId, entry.value.work];
   const [paths, images] = [[pathOfJob(jobId)], digestsIn([run.docker?.image, run.ucr?.image.id])];
+  const { isSubmission, hold }: Partial<Run> = entry.kind === "run" ? entry.value : {};
   return {
     paths,
-    ...(entry.kind === "job" && declareObject("job", jobId)),
+    ...((entry.kind === "job" || isSubmission) && declareObject("job", jobId)),
     ...(images.length > 0 && { images }),
     ...needsVolumeOptions(jobUsesVolumeOptions(run)),
+    ...((isSubmission ?? hold) && { needs: [SUBMISSIONS_FEATURE] }),
   };
 }
 

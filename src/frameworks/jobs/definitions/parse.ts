@@ -53,7 +53,7 @@ export function parseRetry(json: unknown): Result<RetryRequest, Rejection> {
   return parseAndValidate(retrySchema, json, () => []);
 }
 
-function parseAndValidate<Value>(
+export function parseAndValidate<Value>(
   schema: Schema<Value>,
   json: unknown,
   validate: (value: Value) => readonly Detail[],

@@ -107,9 +107,10 @@ function failureRecord(failure: TaskFailure): TaskRecord {
 
 function findJob(state: ClusterState, id: string, { inflate }: Decoders): Workload | null {
   const store = "jobs";
-  // Only the job's record is subject to the read filter, so this check also guards its runs.
-  if (readRecord(state, store, `job/${id}`, inflate) === undefined) return null;
   const runs = new Map(readRecords(state, store, "run/", inflate));
+  // The records of jobs and submissions are subject to the read filter, so this check also guards their tasks.
+  const isSubmitted = [...runs.values()].some(({ jobId, isSubmission }) => isSubmission && jobId === id);
+  if (!isSubmitted && readRecord(state, store, `job/${id}`, inflate) === undefined) return null;
   const records: TaskRecord[] = [];
   for (const [key, task] of readRecords(state, store, "task/", inflate)) {
     const run = runs.get(key.slice(0, key.indexOf("/")));

@@ -65,7 +65,8 @@ const services = allow(
 );
 
 const jobs = allow(
-  `id jobId dependencies ownDeadlines met metRuns createdBy replaces cause kind scheduleId stopping end outcome kill killCause
+  `id jobId dependencies ownDeadlines met metRuns createdBy definedBy replaces after hold by
+  cause kind scheduleId stopping end outcome kill killCause
   schedules timezone concurrencyPolicy missedRuns cron cronText interval phase state agentId host launchFailure`,
   { labels, skips, run: definition, work: definition, message: statusMessage },
 );

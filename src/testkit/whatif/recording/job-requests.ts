@@ -1,14 +1,18 @@
 // Recovers what users asked of the jobs framework from the changes of its records. Runs that a schedule or a dependency
 // created are no requests: the replayed core creates them itself.
+
 import type { Run, RunCause } from "../../../frameworks/jobs/core/model.ts";
 import { compareByAge } from "../../../frameworks/jobs/core/runs.ts";
 import type { JobsStoreEntry } from "../../../frameworks/jobs/core/store-entries.ts";
+import { updateBetween } from "../../../frameworks/jobs/core/update-run.ts";
+import type { RunUpdate } from "../../../frameworks/jobs/definitions/run-requests.ts";
 import type { JobDefinition } from "../../../frameworks/jobs/definitions/types.ts";
 
 export type JobRequest = { readonly jobId: string } & (
   | { readonly kind: "define"; readonly definition: JobDefinition }
   | { readonly kind: "remove" | "mark-succeeded" }
   | { readonly kind: "start" | "stop"; readonly run: Run }
+  | { readonly kind: "update"; readonly run: Run; readonly update: RunUpdate }
   | { readonly kind: "retry"; readonly run: Run; readonly all: boolean }
 );
 
@@ -51,7 +55,8 @@ export class JobRequestReader {
           ? { kind: "define", jobId: entry.id, definition: entry.value }
           : [],
       ),
-      ...ofRuns,
+      // A retry makes its own changes to the run.
+      ...ofRuns.filter((each) => each.kind !== "update" || !retries.has(each.run.id)),
       ...[...retries].flatMap(([id, all]): JobRequest | [] => {
         const run = this.#runs.get(id)?.run;
         return run === undefined ? [] : { kind: "retry", jobId: run.jobId, run, all };
@@ -71,10 +76,12 @@ export class JobRequestReader {
       this.runIds.set(causeKey(jobId, cause), ids);
       if (cause.kind === "request") requests.push({ kind: "start", jobId, run });
     }
+    const update = before && updateBetween(before, run);
+    if (update !== undefined) requests.push({ kind: "update", jobId, run, update });
     if (stopping?.outcome === "stopped" && before?.stopping === undefined)
       requests.push({ kind: "stop", jobId, run });
     if (before?.end !== undefined && end === undefined) retries.set(id, false);
-    if (before?.end === undefined && end?.outcome === "succeeded")
+    if (before?.end === undefined && end?.outcome === "succeeded" && !run.isSubmission)
       this.#successes.set(jobId, (this.#successes.get(jobId) ?? 0) + 1);
     return requests;
   }

@@ -1,8 +1,10 @@
 // Sends the recorded requests to the real jobs core.
+
 import type { RunCause } from "../../../frameworks/jobs/core/model.ts";
 import { PARAMETERS_VARIABLE, parametersIn } from "../../../frameworks/jobs/core/parameters.ts";
 import type { JobRejection, RunningJobs } from "../../../frameworks/jobs/core/ports.ts";
 import type { JobsStoreEntry } from "../../../frameworks/jobs/core/store-entries.ts";
+import { definitionOfRun } from "../../../frameworks/jobs/definitions/run-requests.ts";
 import { jobName, pathOfJob } from "../../../kernel/built-in/task-ids.ts";
 import type { Result } from "../../../kernel/result.ts";
 import { jobsCore } from "../../quick/cores.ts";
@@ -62,9 +64,14 @@ export class ReplayedJobs {
         return definition && jobs.define({ ...definition, schedules: [], dependencies: [] }, "upsert");
       }
       case "start": {
-        const parameters = request.run.work.env[PARAMETERS_VARIABLE];
+        const { isSubmission, work, after = [], hold } = request.run;
+        if (isSubmission)
+          return jobs.submit({ definition: definitionOfRun(jobId, work), after, held: hold !== undefined });
+        const parameters = work.env[PARAMETERS_VARIABLE];
         return jobs.start(jobId, typeof parameters === "string" ? parametersIn(parameters) : {});
       }
+      case "update":
+        return jobs.update(request.run, request.update);
       case "stop":
         return jobs.stopRun(jobId, request.run.id);
       case "retry":

@@ -1,0 +1,115 @@
+// Types and requests for `/v1/runs`, which addresses submissions and the runs of jobs by their ids.
+import { setTimeout as sleep } from "node:timers/promises";
+import type { RunsResponse } from "../../frameworks/jobs/api/runs.ts";
+import { RUNS_PER_REQUEST_MAX } from "../../frameworks/jobs/core/limits.ts";
+import type { RunCause, RunResult } from "../../frameworks/jobs/core/model.ts";
+import type { RunUpdate } from "../../frameworks/jobs/definitions/run-requests.ts";
+import { formatValidationError } from "../../host/definitions/client.ts";
+import { MultiError } from "../../host/format/multi-error.ts";
+import { AccessDeniedError, isAccessDenied, RejectedError } from "./http.ts";
+import { POLL_MS, type RunView } from "./jobs.ts";
+import { NotFoundError, type ServicesClient } from "./services.ts";
+
+export interface RunDetail extends RunView {
+  readonly jobId: string;
+  readonly isSubmission: boolean;
+  readonly trigger: RunCause["kind"];
+  readonly outcome: RunResult["outcome"] | null;
+  readonly command: string;
+  readonly role: string;
+  readonly cpus: number;
+  readonly mem: number;
+  readonly gpus: number;
+  readonly priority: number;
+  readonly timeLimitSeconds: number | null;
+}
+
+export type Runs = RunsResponse<RunDetail>;
+
+const PATH = "/v1/runs";
+
+export class OlderServicesError extends RejectedError {}
+
+/** These routes never respond with 404 themselves. */
+function explainMissingRoute(error: unknown): never {
+  if (!(error instanceof NotFoundError)) throw error;
+  throw new OlderServicesError(
+    "the active services process runs an older release without submissions; upgrade it",
+  );
+}
+
+export function submitRun(client: ServicesClient, body: object): Promise<RunDetail> {
+  return client.send<RunDetail>("POST", PATH, body).catch(explainMissingRoute);
+}
+
+/** Oldest first. */
+export function queryRuns(
+  client: ServicesClient,
+  query: Readonly<Record<string, string>> = {},
+): Promise<Runs> {
+  return client.get<Runs>(`${PATH}?${new URLSearchParams(query)}`).catch(explainMissingRoute);
+}
+
+export function fetchRuns(client: ServicesClient, ids: readonly string[]): Promise<Runs> {
+  return inBatches(ids, (batch) => queryRuns(client, { id: batch.join() }));
+}
+
+export function changeRuns(
+  client: ServicesClient,
+  action: "stop" | "update" | "delete",
+  ids: readonly string[],
+  update: RunUpdate = {},
+): Promise<Runs> {
+  return inBatches(ids, (batch) =>
+    client
+      .send<Runs>("POST", `${PATH}/actions/${action}`, { ...update, ids: batch })
+      .catch(explainMissingRoute),
+  );
+}
+
+async function inBatches(
+  ids: readonly string[],
+  send: (ids: readonly string[]) => Promise<Runs>,
+): Promise<Runs> {
+  const responses: Runs[] = [];
+  for (let at = 0; at < ids.length; at += RUNS_PER_REQUEST_MAX)
+    responses.push(await send(ids.slice(at, at + RUNS_PER_REQUEST_MAX)));
+  return {
+    user: responses[0]?.user ?? null,
+    runs: responses.flatMap(({ runs }) => runs),
+    errors: responses.flatMap(({ errors }) => errors),
+  };
+}
+
+/** Returns the runs in the order in which they finish, and errors for those that do not exist. */
+export async function waitForRuns(
+  client: ServicesClient,
+  ids: readonly string[],
+): Promise<Omit<Runs, "user">> {
+  let result: Omit<Runs, "user"> = { runs: [], errors: [] };
+  for (let active = ids; active.length > 0; ) {
+    const { runs, errors } = await fetchRuns(client, active);
+    result = {
+      runs: [...result.runs, ...runs.filter((run) => !isActive(run))],
+      errors: [...result.errors, ...errors],
+    };
+    active = idsOf(runs.filter(isActive));
+    if (active.length > 0) await sleep(POLL_MS);
+  }
+  return result;
+}
+
+export function isActive({ completedAt }: RunView): boolean {
+  return completedAt === null;
+}
+
+export function idsOf(runs: readonly { readonly id: string }[]): readonly string[] {
+  return runs.map(({ id }) => id);
+}
+
+/** A command reports these after it has handled the other runs. */
+export function throwErrors({ errors }: Pick<Runs, "errors">): void {
+  const messages = [...new Set(errors.map(formatValidationError))];
+  if (errors.some(({ status }) => isAccessDenied(status))) throw new AccessDeniedError(messages.join("; "));
+  if (messages.length > 0) throw new MultiError(messages);
+}
