@@ -499,6 +499,8 @@ export interface ChangeStore {
   readonly adopts?: boolean;
   /** The change may use the owner's reserve. */
   readonly usesReserve?: boolean;
+  /** The client reported no version, like the services processes up to log format 12. */
+  readonly isUnversioned?: boolean;
   /** Records the claims of work that already runs, even if they conflict. */
   readonly forceClaims?: true;
 }

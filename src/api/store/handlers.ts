@@ -64,8 +64,9 @@ export function changeStore(context: ApiContext, request: PathRequest): Reply | 
   const [store, usesReserve] = [name.value, query.has("reserve")];
   const refusal = put.length === 0 ? undefined : whyFull(context, principal, store, usesReserve);
   if (refusal !== undefined) return errorJson(413, { kind: "too-large", message: refusal });
+  const [adopts, isUnversioned] = [context.gate.isSecured, !query.has("client-version")];
   return context.master
-    .submit({ kind: "change-store", store, adopts: context.gate.isSecured, usesReserve, ...sealed })
+    .submit({ kind: "change-store", store, adopts, usesReserve, isUnversioned, ...sealed })
     .then((outcome) => replyToChange(context, outcome, { target, principal }, store));
 }
 

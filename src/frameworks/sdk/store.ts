@@ -137,7 +137,7 @@ export class Store implements KeyStore {
     });
     const { status, text } = await this.#client.requestText({
       method: "POST",
-      path: this.#pathWith(change.useReserve === true ? { reserve: "" } : {}),
+      path: this.#pathWith(change.useReserve === true ? { reserve: "", ...this.#versionQuery } : {}),
       body,
     });
     if (status === 200) return ok(JSON.parse(text) as StoreChanged);

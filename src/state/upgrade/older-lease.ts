@@ -1,6 +1,8 @@
 // Keeps a services process of an earlier release from becoming the active one while a definition uses a feature that it
 // would ignore. It would mount an empty local volume in place of shared storage, for example.
+
 import { DOCKER_FRAMEWORK, JOBS_FRAMEWORK, SERVICES_FRAMEWORK } from "../../kernel/built-in/frameworks.ts";
+import { SUBMISSIONS_FEATURE } from "../../kernel/declarations/entry.ts";
 import type { ChangeStore } from "../commands.ts";
 import type { ClusterState } from "../model.ts";
 import { findStore, storeIdOf } from "../stores.ts";
@@ -13,10 +15,10 @@ export function servicesStoreId({ stores, builtInPrincipal = "" }: ClusterState)
   return storeIdOf(findStore(stores, name) ?? name);
 }
 
-/** Whether a services process from before log format 11 acquires the lease. Later ones always use the store's reserve. */
-function isOlderLeaseWrite({ store, put, usesReserve }: ChangeStore): boolean {
+/** Services processes always use the store's reserve since log format 11, and report their version since format 13. */
+function isOlderLeaseWrite({ store, put, usesReserve, isUnversioned }: ChangeStore): boolean {
   return (
-    usesReserve !== true &&
+    (usesReserve !== true || isUnversioned === true) &&
     store.name === SERVICES_FRAMEWORK &&
     put.some(({ key }) => key === SERVICES_LEASE_KEY)
   );
@@ -27,7 +29,9 @@ export function checkOlderLease({ stores }: ClusterState, change: ChangeStore): 
   if (!isOlderLeaseWrite(change)) return null;
   for (const name of [SERVICES_FRAMEWORK, JOBS_FRAMEWORK, DOCKER_FRAMEWORK])
     for (const { key, declares } of findStore(stores, { ...change.store, name })?.entries.values() ?? []) {
-      const [feature] = declares?.needs ?? [];
+      const feature = declares?.needs?.find(
+        (each) => change.usesReserve !== true || each === SUBMISSIONS_FEATURE,
+      );
       if (feature !== undefined)
         return `Upgrade this services process: ${declares?.paths?.[0] ?? key} uses ${feature}, which its release ignores`;
     }

@@ -178,10 +178,13 @@ function ignoreNotFound(error: unknown): void {
 interface JobActionsProps {
   readonly id: string;
   /** The IDs of the active runs. */
-  readonly activeRuns: readonly string[];
+  readonly activeRuns: readonly { readonly id: string; readonly owner?: string }[];
+  /** The name has only submissions, so there is no definition to edit or to run. */
+  readonly isOneOff: boolean;
 }
 
-export function JobActions({ id, activeRuns }: JobActionsProps) {
+export function JobActions({ id, activeRuns, isOneOff }: JobActionsProps) {
+  const owners = [...new Set(activeRuns.flatMap(({ owner }) => owner ?? []))];
   const name = jobName(id);
   const permissions = usePermissions(pathOfJob(id));
   const path = `services/v1/jobs/${encodeURIComponent(id)}/runs`;
@@ -191,13 +194,19 @@ export function JobActions({ id, activeRuns }: JobActionsProps) {
   };
   const stop = async (): Promise<string> => {
     for (const run of activeRuns)
-      await proxyRequest(`${path}/${run}/actions/stop`, "POST", {}).catch(ignoreNotFound);
+      await proxyRequest(`${path}/${run.id}/actions/stop`, "POST", {}).catch(ignoreNotFound);
     return `Stopping ${name}.`;
   };
   return (
     <span className="actions">
-      <EditLink kind="jobs" id={id} />
-      <Action title="Run now" heading={`Run ${name} now?`} permissions={permissions} run={runNow}>
+      {!isOneOff && <EditLink kind="jobs" id={id} />}
+      <Action
+        title="Run now"
+        heading={`Run ${name} now?`}
+        permissions={permissions}
+        isAvailable={!isOneOff}
+        run={runNow}
+      >
         <p>This starts one run, in addition to any scheduled runs.</p>
       </Action>
       <Action
@@ -208,7 +217,11 @@ export function JobActions({ id, activeRuns }: JobActionsProps) {
         isAvailable={activeRuns.length > 0}
         run={stop}
       >
-        <p>This stops {formatCount(activeRuns.length, "active run")}. The job's schedules stay enabled.</p>
+        <p>
+          This stops {formatCount(activeRuns.length, "active run")}.
+          {isOneOff ? "" : " The job's schedules stay enabled."}
+        </p>
+        {owners.length > 0 && <p>This work belongs to {owners.join(", ")}.</p>}
       </Action>
       <DeleteAction kind="job" id={id} permissions={permissions} />
     </span>

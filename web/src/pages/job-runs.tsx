@@ -20,6 +20,7 @@ export interface Run extends TaskExit {
   readonly id: string;
   readonly state: string;
   readonly cause: string;
+  readonly owner?: string;
   readonly startedAt: number;
   readonly endedAt: number | null;
   readonly message: string | null;

@@ -99,6 +99,7 @@ export function JobsPage() {
 }
 
 interface Job extends JobRow {
+  readonly isOneOff?: true;
   readonly history: readonly Run[];
 }
 
@@ -109,13 +110,13 @@ export function JobPage({ id }: { readonly id: string }) {
   const nextRunAt = details?.nextRunAt ?? null;
   if (data === null) return <Loading error={error} />;
   const { name, state, description, runs, when, cpus, mem, succeeded, failed, history } = data;
-  const activeRuns = history.filter(({ endedAt }) => endedAt === null).map((run) => run.id);
+  const activeRuns = history.filter(({ endedAt }) => endedAt === null);
   return (
     <section>
       <header className="page-header">
         <h1>{name}</h1>
         <StateLabel name={state} />
-        {at === "" && <JobActions id={id} activeRuns={activeRuns} />}
+        {at === "" && <JobActions id={id} activeRuns={activeRuns} isOneOff={data.isOneOff === true} />}
       </header>
       <ErrorMessage error={error} />
       <WorkloadTabs id={id}>
@@ -123,7 +124,7 @@ export function JobPage({ id }: { readonly id: string }) {
         <DiagnosisNotices name={id} />
         <div className="cards">
           <article>
-            <h2>Definition</h2>
+            <h2>{data.isOneOff ? "Latest submission" : "Definition"}</h2>
             <PropertyList
               items={[
                 ...(description === "" ? [] : [["Description", description] as const]),
@@ -135,7 +136,7 @@ export function JobPage({ id }: { readonly id: string }) {
               ]}
             />
           </article>
-          <DefinitionDetails id={id} />
+          {!data.isOneOff && <DefinitionDetails id={id} />}
         </div>
         <h2 className="section-title">Runs</h2>
         <div className="scroll">

@@ -246,11 +246,31 @@ function runsTable(job: JobView): readonly Line[] {
   const exits = exitColumns(runs);
   const isShared = new Set(runs.map(({ owner }) => owner)).size > 1;
   const ownerCell = (text = "-") => (isShared ? [text] : []);
-  const rows = runs.map((run) => [...runRow(run), ...exits.cells(run), ...ownerCell(run.owner), formatNotes(run)]);
+  const rows = runs.map((run) => [
+    ...runRow(run),
+    ...exits.cells(run),
+    ...ownerCell(run.owner),
+    formatNotes(run),
+  ]);
   const counts = ["WAITING", "RUNNING", "SUCCEEDED", "FAILED"];
   return rows.length === 0
     ? []
-    : ["", ...table(["RUN", "STATE", ...counts, "CREATED (UTC)", "FINISHED", ...exits.headers, ...ownerCell("OWNER"), ""], rows)];
+    : [
+        "",
+        ...table(
+          [
+            "RUN",
+            "STATE",
+            ...counts,
+            "CREATED (UTC)",
+            "FINISHED",
+            ...exits.headers,
+            ...ownerCell("OWNER"),
+            "",
+          ],
+          rows,
+        ),
+      ];
 }
 
 function runRow(run: ListedRun): readonly string[] {

@@ -86,5 +86,5 @@ export function parseRunUpdate(json: unknown): Result<RunIds & RunUpdate, Reject
 }
 
 function validateCount({ length }: readonly string[], path: string): readonly Detail[] {
-  return detailsOf(atMost(length, path, "runs", { RUNS_PER_REQUEST_MAX }));
+  return detailsOf([...atMost(length, path, "runs", { RUNS_PER_REQUEST_MAX })]);
 }

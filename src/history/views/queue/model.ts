@@ -25,8 +25,8 @@ export type QueueRow = {
   readonly isGang: boolean;
   readonly waitingSince: number | null;
   readonly waitMs: number | null;
-  /** `not-stated`: the work waits for something else than its turn, which `message` names. */
-  readonly reason: WaitReport["kind"] | "not-stated";
+  /** `not-stated`, `on-hold` and `predecessor`: the work waits for something else than its turn, which `message` names. */
+  readonly reason: WaitReport["kind"] | "not-stated" | "on-hold" | "predecessor";
   /** The deciding cause and its remedy, as `tepui why` prints them. */
   readonly message: string;
   /** The typed form of `message`, with the details. */

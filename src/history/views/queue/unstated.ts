@@ -2,7 +2,9 @@
 // for its next attempt, and no more than DEMANDS_MAX demands.
 
 import { decidingCause, isAtLimit } from "../../../frameworks/diagnosis/format.ts";
+import { deferralOf } from "../../../frameworks/diagnosis/job.ts";
 import type { Run, Task } from "../../../frameworks/jobs/core/model.ts";
+import { queuedAt } from "../../../frameworks/jobs/core/runs.ts";
 import type { PendingPods } from "../../../frameworks/kubernetes/core/summary.ts";
 import { priorityOf } from "../../../frameworks/services/core/run-spec.ts";
 import { isBuiltIn, JOBS_FRAMEWORK } from "../../../kernel/built-in/frameworks.ts";
@@ -189,13 +191,13 @@ function usualReason(state: ClusterState): Reason {
 }
 
 function runRow(run: Run, tasks: readonly Task[], now: number, usual: Reason): QueueRow | undefined {
-  const { id, jobId, createdAt, work } = run;
+  const { id, jobId, work } = run;
   const { instances, parallel = instances, role = "*", cpus, mem, gpus, priority, gang = false } = work;
   const delayed = tasks.filter(({ phase }) => phase === "waiting");
   const live = tasks.filter(({ phase }) => phase === "live").length;
   const count = Math.min(parallel - live, instances - tasks.length + delayed.length);
   if (!(count > 0)) return undefined;
-  const { reason, message } = retryReason(delayed) ?? usual;
+  const { reason, message } = deferralReason(run) ?? retryReason(delayed) ?? usual;
   return rowOf({
     kind: "job",
     name: jobName(jobId),
@@ -207,11 +209,16 @@ function runRow(run: Run, tasks: readonly Task[], now: number, usual: Reason): Q
     resources: gpus > 0 ? { cpus, mem, gpus } : { cpus, mem },
     priority,
     isGang: gang,
-    waitingSince: createdAt,
-    waitMs: Math.max(0, now - createdAt),
+    waitingSince: queuedAt(run),
+    waitMs: Math.max(0, now - queuedAt(run)),
     reason,
     message,
   });
+}
+
+function deferralReason(run: Run): Reason | undefined {
+  const [cause] = deferralOf(run) ?? [];
+  return cause && { reason: cause.kind, message: cause.message };
 }
 
 function retryReason(delayed: readonly Task[]): Reason | undefined {

@@ -3,7 +3,12 @@
 
 import { namedVolume } from "../../../../src/contract/named-volumes.ts";
 import type { Run } from "../../../../src/frameworks/jobs/core/model.ts";
-import type { PlaceTask, RunningJobs, TaskToPlace } from "../../../../src/frameworks/jobs/core/ports.ts";
+import type {
+  JobsPorts,
+  PlaceTask,
+  RunningJobs,
+  TaskToPlace,
+} from "../../../../src/frameworks/jobs/core/ports.ts";
 import { startJobs } from "../../../../src/frameworks/jobs/core/start.ts";
 import {
   type JobsStoreEntry,
@@ -54,6 +59,8 @@ export class JobsWorld {
   readonly cluster: TestCluster;
   wallOffsetMs = 0;
   isStoreFull = false;
+  /** For the next start. */
+  extraPorts: Pick<JobsPorts, "logFormat" | "extendTasks"> = {};
   jobs: RunningJobs | undefined;
   readonly store = new Map<string, string>();
 
@@ -112,6 +119,7 @@ export class JobsWorld {
       random: this.random,
       calendar: createCalendar(),
       place,
+      ...this.extraPorts,
       ...(restore && { restore }),
       supervisor: {
         onException: (error: unknown) => void Promise.reject(error),
