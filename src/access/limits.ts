@@ -1,5 +1,8 @@
 // The limits of workload policies and of the groups in tokens.
 
+/** A time limit of a namespace, or of a task that is extended. */
+export const TIME_LIMIT_SECONDS_MAX = 2 ** 31 - 1;
+
 /** Capabilities, host directories or registries in one rule of a workload policy. */
 export const POLICY_VALUES_MAX = 64;
 /** The length of one such value. */

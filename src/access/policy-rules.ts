@@ -3,6 +3,7 @@ import { isObject } from "../kernel/is-object.ts";
 import { err, ok, type Result } from "../kernel/result.ts";
 import { POLICY_VALUE_CHARACTERS_MAX, POLICY_VALUES_MAX } from "./limits.ts";
 import { parseMaxima } from "./maxima.ts";
+import { describeTimeLimits, parseTimeLimits } from "./time-limits.ts";
 import { RULE_NAMES, type WorkloadPolicy } from "./workload-policy.ts";
 
 export type PolicyField = keyof typeof RULE_NAMES;
@@ -58,7 +59,12 @@ export function normalizeRuleValue(field: ListField, text: string): string {
 export function parsePolicyChanges(json: unknown): Result<Partial<WorkloadPolicy>, string> {
   if (!isObject(json)) return err('"policy" must be an object');
   const changes: Record<string, unknown> = {};
-  const { max, ...rules } = json;
+  const { max, timeLimits, ...rules } = json;
+  if (timeLimits !== undefined) {
+    const limits = parseTimeLimits(timeLimits);
+    if (!limits.ok) return limits;
+    changes.timeLimits = limits.value;
+  }
   if (max !== undefined) {
     const maxima = parseMaxima(max);
     if (!maxima.ok) return maxima;
@@ -110,5 +116,6 @@ export function describePolicy(policy: WorkloadPolicy): string {
     return policy[field] === true ? RULE_NAMES[field] : `${RULE_NAMES[field]}=${text}`;
   });
   const maxima = Object.entries(policy.max ?? {}).map(([name, value]) => `max-${name}=${value}`);
-  return [...rules, ...maxima].join(" ");
+  const times = policy.timeLimits === undefined ? [] : [`time limits: ${describeTimeLimits(policy)}`];
+  return [...rules, ...maxima, ...times].join(" ");
 }

@@ -24,6 +24,16 @@ export interface WorkloadPolicy {
   readonly dockerSocket?: boolean;
   /** Limits besides the quota. A change replaces all of them. */
   readonly max?: NamespaceMaxima;
+  /** A change replaces both. */
+  readonly timeLimits?: TimeLimits;
+}
+
+/** How long the batch tasks of a namespace may run. */
+export interface TimeLimits {
+  /** For a task that sets no time limit. Default: the maximum. */
+  readonly defaultSeconds?: number;
+  /** A task with a longer time limit is refused. Default: no maximum. */
+  readonly maxSeconds?: number;
 }
 
 /** An absent field sets no limit. */
@@ -119,4 +129,4 @@ export const RULE_NAMES = {
   userNamespaces: "user-namespaces",
   sharedStorage: "shared-storage",
   dockerSocket: "docker-socket",
-} as const satisfies Readonly<Record<Exclude<keyof WorkloadPolicy, "max">, string>>;
+} as const satisfies Readonly<Record<Exclude<keyof WorkloadPolicy, "max" | "timeLimits">, string>>;

@@ -147,6 +147,7 @@ const toAgentFields: Readonly<Record<string, Readonly<Record<string, Check>>>> =
     secretError: isOptionalString,
   },
   kill: taskFields,
+  extend: { ...taskFields, timeLimitMs: isNumber },
   acknowledge: { ...taskFields, uuid: isBytes },
   "framework-message": { ...executorFields, data: isBytes },
   "shutdown-executor": executorFields,

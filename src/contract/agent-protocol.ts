@@ -274,6 +274,13 @@ export type ToAgent =
       readonly executorId: string;
       readonly data: Uint8Array;
     }
+  /** Raises the task's `max_completion_time`. Since log format 13. */
+  | {
+      readonly kind: "extend";
+      readonly frameworkId: string;
+      readonly taskId: string;
+      readonly timeLimitMs: number;
+    }
   | { readonly kind: "shutdown-executor"; readonly frameworkId: string; readonly executorId: string }
   /** The framework was removed: kill its executors and tasks, and drop its updates. */
   | { readonly kind: "shutdown-framework"; readonly frameworkId: string }

@@ -19,6 +19,10 @@ export function durationMs(duration: DurationInfo | undefined, defaultMs: number
   return Math.max(0, Number(duration.nanoseconds / NANOSECONDS_PER_MS));
 }
 
+export function durationOfMs(ms: number): DurationInfo {
+  return { nanoseconds: BigInt(Math.round(ms)) * NANOSECONDS_PER_MS };
+}
+
 /** Formats like Mesos, in the largest unit that gives at least 1: `15mins`, `1.5secs`. */
 export function formatMesosDuration(ms: number): string {
   for (const [name, size] of units) if (ms >= size) return `${ms / size}${name}`;

@@ -76,6 +76,7 @@ const LABELS = {
   TEPUI_CONCURRENCY: on(["service"], count),
   TEPUI_PRIORITY: on(["service"], int32),
   TEPUI_BATCH: on(["service"], flag),
+  TEPUI_TIME_LIMIT_SECONDS: on(["service", "container"], seconds),
   TEPUI_HANDOVER_SECONDS: on(["service", "container"], seconds),
   TEPUI_IMAGE_HEALTHCHECK: on(["service", "container"], flag),
   TEPUI_UNHANDLED_SIGNAL_GRACE_SECONDS: on(["service", "container"], seconds),

@@ -1,9 +1,9 @@
 // The JSON bodies of /tepui/v1/namespaces.
 import type { NamespaceUsage } from "../access/maxima.ts";
 import type { MemberRole, NamespaceMember } from "../access/namespaces.ts";
-import type { NamespaceMaxima, WorkloadPolicy } from "../access/workload-policy.ts";
+import type { NamespaceMaxima, TimeLimits, WorkloadPolicy } from "../access/workload-policy.ts";
 
-export type { MemberRole, NamespaceMaxima, NamespaceMember, NamespaceUsage, WorkloadPolicy };
+export type { MemberRole, NamespaceMaxima, NamespaceMember, NamespaceUsage, TimeLimits, WorkloadPolicy };
 
 /** Amounts by resource name. `mem` and `disk` are in MB. */
 export type ResourceAmounts = Readonly<Record<string, number>>;

@@ -116,6 +116,7 @@ const PART_BY_EVENT: { readonly [Kind in Event["kind"]]: StatePart | null } = {
   TaskNetworksChanged: "networks",
   DemandStated: "frameworks",
   TaskHealthChanged: null,
+  TaskTimeLimitExtended: "frameworks",
   PreemptionStarted: "tasks",
   PreemptionBackedOff: null,
   PreemptionAccepted: null,

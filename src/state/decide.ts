@@ -74,6 +74,7 @@ import { isRestoring } from "./restore/model.ts";
 import { decideRequest } from "./scheduling/demand/request.ts";
 import { decideAdvancePreemptions } from "./scheduling/grants/advance.ts";
 import { withRestartHolds } from "./scheduling/grants/restart-changes.ts";
+import { decideExtendTasks } from "./scheduling/holds/extension.ts";
 import { decideSchedulingPass } from "./scheduling/pass.ts";
 import { decideReencryptSecret } from "./secrets/reencryption.ts";
 import { decideRoutedChange } from "./upgrade/secrets.ts";
@@ -204,6 +205,8 @@ function dispatch(state: ClusterState, command: Command, context: Context): Deci
       return isRestoring(state) ? accepted([]) : decideAllocate(state, context);
     case "request":
       return decideRequest(state, command, context);
+    case "extend-tasks":
+      return decideExtendTasks(state, command, context.now);
     case "preempt":
       return isRestoring(state) ? accepted([]) : decideSchedulingPass(state, context);
     case "advance-preemptions":

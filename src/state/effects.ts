@@ -169,6 +169,12 @@ export type AgentMessage =
       readonly executorId: ExecutorId;
       readonly data: Uint8Array;
     }
+  | {
+      readonly kind: "extend";
+      readonly frameworkId: FrameworkId;
+      readonly taskId: TaskId;
+      readonly timeLimitMs: number;
+    }
   | { readonly kind: "shutdown-executor"; readonly frameworkId: FrameworkId; readonly executorId: ExecutorId }
   | { readonly kind: "shutdown-framework"; readonly frameworkId: FrameworkId }
   /** The complete list of the agent's persistent volumes. `registeredAt` is the time of its first registration. */

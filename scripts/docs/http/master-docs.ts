@@ -326,6 +326,16 @@ export const VOLUME_DOCS: RouteDocs = {
       "The built-in frameworks read it after a restore. Requires `use_stores` for their principal.",
     body: UNSPECIFIED,
   }),
+  "PUT /tepui/v1/task-time-limits": ok(
+    "Extend the time limit of running tasks; needs `teardown_frameworks` for their framework's principal",
+    undefined,
+    {
+      body: typed("TaskTimeLimitsRequest"),
+      responses: {
+        409: ["The limit is shorter, exceeds the namespace's maximum, or would delay a hold.", TEXT],
+      },
+    },
+  ),
   "POST /tepui/v1/admission": ok("Check whether tasks could start, and pull their images", UNSPECIFIED, {
     description:
       "The body is the SDK's `AdmissionRequest`, and the response its `AdmissionVerdict`. Requires `use_stores` for the framework's principal, and the permissions of the launch.",

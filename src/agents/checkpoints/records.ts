@@ -51,7 +51,8 @@ export interface TaskRecord {
   readonly taskId: string;
   /** Null for a task that was rejected before it got a container. */
   readonly containerId: ContainerId | null;
-  readonly info: TaskInfo;
+  /** Only `max_completion_time` changes. */
+  info: TaskInfo;
   /** The id of the task's group. A custom executor receives all tasks of a group at once. */
   readonly group?: string;
   /** Paths of the volumes that an executor's task uses. A command task's volumes are recorded on its container. */

@@ -1,7 +1,7 @@
 // Lifecycle hooks for the container of a command task or of a task in a pod. The agent does the work of Mesos' built-in
 // executors.
 
-import { durationMs } from "../../contract/durations.ts";
+import { durationMs, durationOfMs } from "../../contract/durations.ts";
 import { withKillLabels } from "../../kernel/declarations/kill-cause.ts";
 import { type EndCause, exitFields, withEnd } from "../../kernel/declarations/launch-failure.ts";
 import { describeWaitStatus, isSignaled, toShellExitCode } from "../../kernel/wait-status.ts";
@@ -11,7 +11,15 @@ import { forkMessage } from "../policy/namespace-groups.ts";
 import type { ContainerExit } from "../runtime.ts";
 import { allocatedDiskMb } from "../sandboxes/disk-consumers.ts";
 import { volumeMessage } from "../sandboxes/disk-rules.ts";
-import { type Core, setSteadyDeadline, tasksIn } from "../supervisor/core.ts";
+import {
+  type Core,
+  containerOf,
+  findTask,
+  saveContainer,
+  saveTask,
+  setSteadyDeadline,
+  tasksIn,
+} from "../supervisor/core.ts";
 import { dropTask } from "../supervisor/drop-task.ts";
 import { resizeExecutor } from "../supervisor/resizing.ts";
 import { enqueueStatus } from "../supervisor/status-streams.ts";
@@ -47,6 +55,20 @@ function setCompletionDeadline(core: Core, container: ContainerRecord, task: Tas
   const limit = task.info.max_completion_time;
   if (limit === undefined) return;
   container.completeByMs = core.now.steadyMs + durationMs(limit, 0);
+  setSteadyDeadline(core, `complete:${container.containerId}`, container.completeByMs);
+}
+
+/** Idempotent. The new limit is stored in the TaskInfo, from which restored masters learn it. */
+export function extendTask(core: Core, frameworkId: string, taskId: string, timeLimitMs: number): void {
+  const task = findTask(core, frameworkId, taskId);
+  const addedMs = timeLimitMs - durationMs(task?.info.max_completion_time, timeLimitMs);
+  if (task === undefined || isTerminal(task.state) || addedMs <= 0) return;
+  task.info = { ...task.info, max_completion_time: durationOfMs(timeLimitMs) };
+  saveTask(core, task);
+  const container = containerOf(core, task);
+  if (container?.completeByMs == null || container.ending !== null) return;
+  container.completeByMs += addedMs;
+  saveContainer(core, container);
   setSteadyDeadline(core, `complete:${container.containerId}`, container.completeByMs);
 }
 

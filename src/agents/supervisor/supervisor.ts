@@ -10,6 +10,7 @@ import type { Change } from "../checkpoints/checkpoints.ts";
 import type { ContainerRecord, VolumeIdentity } from "../checkpoints/records.ts";
 import { isTerminal } from "../checkpoints/records.ts";
 import { onCheckCompleted, onCheckDue } from "../checks/checks.ts";
+import { extendTask } from "../container-kinds/command.ts";
 import { SANDBOX_SWEEP_MS, SANDBOXES_RETAINED_MAX } from "../limits.ts";
 import { networkJoined } from "../networks/recovery.ts";
 import { replacePolicies, setPolicy } from "../policy/policies.ts";
@@ -219,6 +220,9 @@ function handleFrame(core: Core, frame: MasterFrame): void {
       return;
     case "kill":
       killTask(core, frame.frameworkId, frame.taskId, frame.killPolicy ?? null);
+      return;
+    case "extend":
+      extendTask(core, frame.frameworkId, frame.taskId, frame.timeLimitMs);
       return;
     case "acknowledge":
       handleAcknowledgement(core, frame);

@@ -69,7 +69,7 @@ function decodeReportsFrame(frame: Uint8Array): AgentReport | null {
 /** Converts a message from the cluster to its agent protocol form. */
 export function toAgentMessage(message: Exclude<AgentMessage, { readonly kind: "network-config" }>): ToAgent {
   if (message.kind === "volumes") return volumesMessage(message);
-  if (message.kind === "copy-volumes") return message;
+  if (message.kind === "copy-volumes" || message.kind === "extend") return message;
   if (message.kind === "drain") return { kind: "drain", order: toDrainRequest(message.config) };
   const { frameworkId } = message;
   switch (message.kind) {

@@ -42,6 +42,7 @@ import { expositionReply, snapshotReply } from "../metrics/replies.ts";
 import { changeNetworkEncryption, getNetworkEncryption } from "../network/encryption.ts";
 import { setTaskNetworks } from "../network/task-networks.ts";
 import { downloadReply, proxyRequest } from "../proxy/handler.ts";
+import { extendTasks } from "../scheduler/extend-tasks.ts";
 import { changeStore, getStores, removeStore } from "../store/handlers.ts";
 import { getStoreKeyIds, getStoreKeys, reencryptSecrets } from "../store-keys/endpoints.ts";
 import { forwardedUsageReply, usageReply } from "../usage/endpoint.ts";
@@ -177,6 +178,7 @@ export const PATH_HANDLERS: Readonly<Record<Exclude<PathName, CallPath>, Endpoin
   "DELETE /tepui/v1/networks": deleteNetwork,
   "GET /tepui/v1/network-encryption": getNetworkEncryption,
   "POST /tepui/v1/network-encryption": changeNetworkEncryption,
+  "PUT /tepui/v1/task-time-limits": extendTasks,
   "PUT /tepui/v1/task-networks": setTaskNetworks,
   "GET /tepui/v1/virtual-addresses": listVirtualAddresses,
   "POST /tepui/v1/virtual-addresses": declareBackends,

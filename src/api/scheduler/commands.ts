@@ -31,13 +31,14 @@ import { type GroupContext, toLaunchGroup } from "../convert/task-groups.ts";
 import { taskSpec } from "../convert/tasks.ts";
 import { refuseMsOf } from "../convert/times.ts";
 import { hexOf } from "../convert/uuids.ts";
+import { withTimeLimits } from "./time-limits.ts";
 
 /** The call's TaskInfos in their original encoding. */
 export type EncodedTasks = ReadonlyMap<object, EncodedMessage> | null;
 
 /**
  * Returns null for a call that is not implemented. The state is read only for the role of an
- * ACCEPT's offers and the size of the FrameworkInfo.
+ * ACCEPT's offers, its default time limit and the size of the FrameworkInfo.
  * @param encoded TaskInfos missing from it are encoded here
  */
 export function toCommand(
@@ -175,7 +176,7 @@ function acceptOf(
     frameworkId,
     offerIds,
     operations: (accept.operations ?? []).flatMap((operation) =>
-      operationOf(operation, { role, framework, encoded }),
+      operationOf(withTimeLimits(operation, role, state), { role, framework, encoded }),
     ),
     refuseMs: refuseMsOf(accept.filters?.refuse_seconds),
   };

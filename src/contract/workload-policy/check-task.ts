@@ -1,6 +1,8 @@
 // Checks a task against its namespace's workload policy, with the parsers that the agent uses to launch it.
 
+import { checkTimeLimit } from "../../access/time-limits.ts";
 import type { WorkloadPolicy } from "../../access/workload-policy.ts";
+import { askedTimeLimit } from "../batch-tasks.ts";
 import { imageOf, parseContainerOptions } from "../container-options/container-options.ts";
 import { DELEGATED_ADDRESSES_LABEL, requestedAddresses } from "../container-options/delegated-network.ts";
 import { DOCKER_PARAMETERS } from "../container-options/docker-parameters.ts";
@@ -32,7 +34,7 @@ const SANDBOXES = { own: "/", parent: "/" };
  */
 export function checkTaskPolicy(
   { name, policy }: NamespacePolicy,
-  task: Launch & Pick<TaskInfo, "executor" | "labels" | "resources" | "limits">,
+  task: Launch & Pick<TaskInfo, "executor" | "labels" | "resources" | "limits" | "max_completion_time">,
   executor: ExecutorInfo | undefined,
   frameworkUser: string,
 ): PolicyViolation | null {
@@ -49,6 +51,8 @@ export function checkTaskPolicy(
     needsPrivileged(policy, delegates, `the label ${DELEGATED_ADDRESSES_LABEL}`),
   );
   if (denials.length > 0) return violationOf(name, denials);
+  const tooLong = checkTimeLimit({ name, policy }, askedTimeLimit(task));
+  if (tooLong !== null) return { rule: "time-limit", message: tooLong, denials };
   const message = policy.max === undefined ? null : checkMaxima({ name, policy }, askedLimits(task));
   return message === null ? null : { rule: "max", message, denials };
 }

@@ -8,7 +8,7 @@ export type RuleName = (typeof RULE_NAMES)[keyof typeof RULE_NAMES];
 
 export interface PolicyViolation {
   /** That of the first denial. */
-  readonly rule: RuleName | "max";
+  readonly rule: RuleName | "max" | "time-limit";
   readonly message: string;
   /** Empty for the rule `max`. */
   readonly denials: readonly Denial[];

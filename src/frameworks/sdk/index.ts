@@ -28,6 +28,7 @@ export type {
   NamespaceUsage,
   NewNamespace,
   ResourceAmounts,
+  TimeLimits,
   WorkloadPolicy,
 } from "../../contract/namespace-listing.ts";
 export type {
@@ -102,6 +103,7 @@ export {
   type TaskRequest,
   taskInfo,
 } from "./tasks/task-request.ts";
+export { extendTasks, type TaskExtension } from "./time-limits.ts";
 export { Volumes, type VolumesOptions } from "./volumes.ts";
 
 // Deprecated names from earlier releases.

@@ -43,4 +43,4 @@ export function mastersTooOld(): Decision {
 }
 
 const TOO_OLD = "The cluster has a master of an older version: upgrade all masters first";
-const NOT_FINALIZED = "This needs the new log format: finish the upgrade with tepui upgrade finalize";
+export const NOT_FINALIZED = "This needs the new log format: finish the upgrade with tepui upgrade finalize";

@@ -33,11 +33,11 @@ import { executorExited, executorsOn } from "../evolve/executors.ts";
 import { RESUMPTION_SINCE } from "../format.ts";
 import { agentOf, findExecutor, findTask, frameworkOf } from "../lookups.ts";
 import type { AgentSpec, ClusterState, DrainConfig } from "../model.ts";
-import { firstPairs } from "../pairs.ts";
+import { firstPairs, pairsOf } from "../pairs.ts";
 import { groupsOn } from "../task-groups.ts";
 import type { EventKinds } from "./event-kind.ts";
 import { NO_EFFECTS, noEffects, toAgent, toFramework } from "./receivers.ts";
-import { toRunGroupMessages, toRunMessage } from "./tasks.ts";
+import { extensionEffects, toRunGroupMessages, toRunMessage } from "./tasks.ts";
 import { timeText } from "./texts.ts";
 
 export const AGENT_EVENTS = {
@@ -192,6 +192,8 @@ function reregisteredEffects(event: AgentReregistered, state: ClusterState): rea
   // The agent retains the unlisted volumes that are newer than the backup.
   const volumes = volumesEffects(state, agentId, agentOf(state, agentId).inventory?.volumesAt);
   pushAll(effects, [...volumes, ...corrections(state, agentId, event.corrections)]);
+  for (const [frameworkId, taskId] of pairsOf(agentOf(state, agentId).tasks))
+    pushAll(effects, extensionEffects(state, findTask(state, frameworkId, taskId)));
   return effects;
 }
 

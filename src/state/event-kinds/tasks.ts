@@ -18,6 +18,7 @@ import {
 import { UNREACHABLE_TASKS_MAX } from "../limits.ts";
 import { findExecutor, findTask, frameworkOf } from "../lookups.ts";
 import type { ClusterState, Framework, Opaque, Task, TaskStatus } from "../model.ts";
+import { runLimitMsOf } from "../scheduling/demand/terms.ts";
 import { isTerminal } from "../statuses.ts";
 import { changesNothing, type EventKinds, preserveNothing } from "./event-kind.ts";
 import { NO_EFFECTS, toAgent, toFramework, toUpdateEvent } from "./receivers.ts";
@@ -140,6 +141,13 @@ function groupLaunchedEffects(event: TaskGroupLaunched, state: ClusterState): re
     role,
   };
   return [...toAgent(state, agentId, message), ...tasks.map(taskAdded)];
+}
+
+/** Repeated at each registration, because the agent may have missed the message. */
+export function extensionEffects(state: ClusterState, task: Task | undefined): readonly Effect[] {
+  if (task?.terms?.isExtended !== true) return NO_EFFECTS;
+  const { frameworkId, id: taskId, agentId } = task;
+  return toAgent(state, agentId, { kind: "extend", frameworkId, taskId, timeLimitMs: runLimitMsOf(task) });
 }
 
 export function toRunMessage(framework: Framework, task: Task): AgentMessage {

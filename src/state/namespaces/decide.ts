@@ -6,7 +6,7 @@ import { describeRemains } from "../../kernel/declarations/remains.ts";
 import { asId, type RoleName } from "../../kernel/ids.ts";
 import { groupOfAddress, namespaceOwner } from "../../kernel/namespaced-names.ts";
 import { accepted, type Decision, rejected } from "../decide/decision.ts";
-import { mastersTooOld } from "../decide/format.ts";
+import { mastersTooOld, NOT_FINALIZED } from "../decide/format.ts";
 import { decideUpdateQuotas } from "../decide/quotas.ts";
 import type { Event } from "../events.ts";
 import {
@@ -14,6 +14,7 @@ import {
   MAXIMA_SINCE,
   NAMESPACE_IDENTITY_SINCE,
   SHARED_STORAGE_SINCE,
+  TIME_LIMITS_SINCE,
   USER_NAMESPACES_SINCE,
 } from "../format.ts";
 import type { ClusterState } from "../model.ts";
@@ -52,6 +53,8 @@ export function decideNamespace(state: ClusterState, command: NamespaceCommand):
     return mastersTooOld();
   if ("policy" in command && command.policy.dockerSocket !== undefined && state.format < DOCKER_SOCKET_SINCE)
     return mastersTooOld();
+  if ("policy" in command && command.policy.timeLimits !== undefined && state.format < TIME_LIMITS_SINCE)
+    return rejected("namespace-conflict", NOT_FINALIZED);
   switch (command.kind) {
     case "create-namespace":
       return decideCreate(state, command);

@@ -114,6 +114,8 @@ export const DISTANT_START_MS = 3_600_000;
 export const TASK_START_MS_MAX = 600_000;
 /** The master leaves a task that has exceeded its time limit to its agent for this long. */
 export const OVERRUN_MS = 10_000;
+/** The tasks whose time limit one request extends. */
+export const EXTENDED_TASKS_MAX = 10_000;
 /** The grace period of a task that must leave held resources. */
 export const EVICTION_GRACE_MS_MAX = 120_000;
 

@@ -12,7 +12,7 @@ import type {
   WallMillis,
 } from "../../kernel/ids.ts";
 import type { Needs } from "../../placement/needs.ts";
-import type { Grant, QueueHold, Wait } from "./queue-model.ts";
+import type { ExtendTasks, Grant, QueueHold, Wait } from "./queue-model.ts";
 import type { CrashLoop, Restart, RestartHold } from "./restarts/model.ts";
 
 export interface PreemptionState {
@@ -234,6 +234,7 @@ export type PreemptionCommand =
       readonly frameworkId: FrameworkId;
       readonly demands: readonly RequestedDemand[];
     } & Omit<Request, "demands">)
+  | ExtendTasks
   /** Starts preemptions for waiting tasks, and places holds for those that are blocked. */
   | { readonly kind: "preempt" }
   /** Moves the preemptions in progress to their next phase. */

@@ -1,7 +1,7 @@
 // The queue of stated demand: how long each demand has waited, the resources that are held for the first blocked ones,
 // and the terms under which tasks run. All stored records are immutable. Since format 12.
 import type { Resources } from "../../allocator/index.ts";
-import type { AgentId, FrameworkId, Millis, RoleName } from "../../kernel/ids.ts";
+import type { AgentId, FrameworkId, Millis, RoleName, TaskId } from "../../kernel/ids.ts";
 
 /** The master's record of a demand's wait. Times are cluster times. */
 export interface Wait {
@@ -85,6 +85,8 @@ export interface TaskTerms {
   readonly isPreemptible?: true;
   /** For how long its earlier attempts ran before they were preempted. */
   readonly lostMs?: number;
+  /** The time limit is no longer that of the TaskInfo. */
+  readonly isExtended?: true;
 }
 
 /** In cluster time. */
@@ -95,7 +97,20 @@ export interface TaskDeadline {
   readonly overrunAt: Millis;
 }
 
+/** Gives running tasks a longer time limit, either all or none. Since format 13. */
+export interface ExtendTasks {
+  readonly kind: "extend-tasks";
+  readonly frameworkId: FrameworkId;
+  readonly taskIds: readonly TaskId[];
+  /** From the start of each task, without its grace period. */
+  readonly timeLimitMs: number;
+}
+
 export type QueueEvent =
+  | ({ readonly kind: "TaskTimeLimitExtended"; readonly taskId: TaskId } & Pick<
+      ExtendTasks,
+      "frameworkId" | "timeLimitMs"
+    >)
   /** Adds a hold, or replaces the one with its id. */
   | { readonly kind: "HoldPlaced"; readonly hold: QueueHold }
   | { readonly kind: "HoldReleased"; readonly id: number };

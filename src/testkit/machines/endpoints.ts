@@ -11,6 +11,7 @@ import { cancelMove, moveVolume } from "../../api/endpoints/tepui/volume-moves.t
 import { createVolume, listVolumes, removeVolume } from "../../api/endpoints/tepui/volumes.ts";
 import { legacyJson, type Reply } from "../../api/http/reply.ts";
 import { AgentLinks } from "../../api/network/agent-links.ts";
+import { extendTasks } from "../../api/scheduler/extend-tasks.ts";
 
 type Handler = (context: GatedContext, request: PathRequest) => Promise<Reply>;
 
@@ -24,6 +25,7 @@ export const ENDPOINTS: Readonly<Record<string, Handler>> = {
   "POST /tepui/v1/networks": createNetwork,
   "POST /tepui/v1/inventory": getInventory,
   "POST /tepui/v1/admission": checkAdmission,
+  "PUT /tepui/v1/task-time-limits": extendTasks,
   "GET /tepui/v1/volumes": listVolumes,
   "POST /tepui/v1/volumes": createVolume,
   "POST /tepui/v1/volumes/move": moveVolume,

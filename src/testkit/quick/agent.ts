@@ -193,13 +193,23 @@ export class QuickAgent {
   }
 
   #live(process: Process, limitMs = Number.POSITIVE_INFINITY): void {
-    const { runMs, end = { state: "TASK_FINISHED" }, health = [], ignoresLimit, onExit } = process.behavior;
+    const { runMs, health = [], ignoresLimit } = process.behavior;
     for (const { afterMs, isHealthy } of health)
       this.#later(process, afterMs, () => this.#set(process, { state: "TASK_RUNNING", healthy: isHealthy }));
-    const isOverLimit = ignoresLimit !== true && limitMs < runMs;
-    this.#later(process, isOverLimit ? limitMs : runMs, () => {
-      onExit?.();
-      this.#set(process, isOverLimit ? OVER_LIMIT : end);
+    this.#endAfter(process, runMs, ignoresLimit === true ? Number.POSITIVE_INFINITY : limitMs);
+  }
+
+  /** The task is the master's record, so it shows an extension of the limit. */
+  #endAfter(process: Process, runMs: number, limitMs: number): void {
+    const { end = { state: "TASK_FINISHED" }, onExit } = process.behavior;
+    const totalMs = () => process.task.terms?.timeLimitMs ?? 0;
+    const [isOverLimit, beforeMs] = [limitMs < runMs, totalMs()];
+    this.#later(process, Math.min(limitMs, runMs), () => {
+      if (isOverLimit && totalMs() > beforeMs) this.#endAfter(process, runMs - limitMs, totalMs() - beforeMs);
+      else {
+        onExit?.();
+        this.#set(process, isOverLimit ? OVER_LIMIT : end);
+      }
     });
   }
 

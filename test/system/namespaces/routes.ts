@@ -179,6 +179,11 @@ export function masterPaths(work: Work): Probes {
     ...all("other", "GET /tepui/v1/downloads"),
     ...all("other", "GET /tepui/v1/tokens, POST /tepui/v1/tokens, DELETE /tepui/v1/tokens"),
     ...all("other", "GET /tepui/v1/authority, POST /tepui/v1/networks, DELETE /tepui/v1/networks"),
+    "PUT /tepui/v1/task-time-limits": developer({
+      frameworkId: work.frameworkId,
+      taskIds: ["hush-done"],
+      timeLimitSeconds: 60,
+    }),
     "PUT /tepui/v1/task-networks": developer({
       frameworkId: work.frameworkId,
       taskId: "hush-done",

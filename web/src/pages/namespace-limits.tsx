@@ -1,5 +1,6 @@
 // A namespace's quota, and its use of each limit.
 import { limitName, MAXIMA, MAXIMUM_NAMES, type MaximumName } from "../../../src/access/maxima.ts";
+import { defaultTimeLimit, describeTimeLimits } from "../../../src/access/time-limits.ts";
 import type { NamespaceInfo } from "../../../src/contract/namespace-listing.ts";
 import { useView } from "../api/history.ts";
 import { Meter } from "../components/meter.tsx";
@@ -32,6 +33,9 @@ export function NamespaceLimits({ namespace: { policy, used } }: { readonly name
           <Limit key={name} name={name} maximum={policy.max?.[name]} used={used?.[name]} />
         ))}
       </dl>
+      {defaultTimeLimit(policy) !== undefined && (
+        <p>Time limit of batch tasks: {describeTimeLimits(policy)}</p>
+      )}
       <p className="muted">For a limit per agent, the use is the highest on any agent.</p>
     </article>
   );

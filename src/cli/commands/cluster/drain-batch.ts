@@ -1,10 +1,8 @@
 // The first step of `tepui agents drain --wait`: batch tasks get time to finish on the deactivated agent.
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { BATCH_LABEL } from "../../../contract/handover-label.ts";
-import { labelTextsOf, readLabel } from "../../../contract/labels.ts";
+import { isBatchTask } from "../../../contract/batch-tasks.ts";
 import type { Label } from "../../../contract/types.ts";
-import { parseWorkload, WORKLOAD_LABEL } from "../../../kernel/declarations/workload.ts";
 import { isTerminal } from "../../../kernel/task-states.ts";
 import { AccessDeniedError } from "../../client/http.ts";
 import { printNotice } from "../../output/terminal.ts";
@@ -28,15 +26,9 @@ interface TaskRow {
 export function batchTasksOn(agentId: string, { frameworks }: TasksState): readonly string[] {
   return frameworks
     .flatMap(({ tasks }) => tasks)
-    .filter((task) => task.slave_id === agentId && !isTerminal(task.state ?? "") && isBatch(task))
+    .filter((task) => task.slave_id === agentId && !isTerminal(task.state ?? ""))
+    .filter(({ labels = [] }) => isBatchTask({ labels: { labels } }))
     .map(({ name = "" }) => name);
-}
-
-/** Swarm's jobs are services with a concurrency. */
-function isBatch({ labels = [] }: TaskRow): boolean {
-  const texts = labelTextsOf({ labels: { labels } });
-  const isJob = parseWorkload(texts[WORKLOAD_LABEL] ?? "")?.kind === "job";
-  return readLabel(texts, BATCH_LABEL.key) ?? (isJob || readLabel(texts, "TEPUI_CONCURRENCY") !== undefined);
 }
 
 export function batchPlanLines(tasks: readonly string[], seconds: number): readonly string[] {

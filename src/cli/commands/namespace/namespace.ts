@@ -15,6 +15,11 @@ import { type OperatorFlags, operatorSettings, serviceSettings } from "../../fla
 import { type NamespaceFlags, withNamespace } from "../../flags/namespace-scope.ts";
 import { type Amounts, parseAmounts } from "../../flags/resource-amounts.ts";
 import { type Setting, validated, withSettings } from "../../flags/settings.ts";
+import {
+  changedTimeLimits,
+  type NamespaceTimeFlags,
+  namespaceTimeSettings,
+} from "../../flags/time-limit-flags.ts";
 import { print, printJson } from "../../output/terminal.ts";
 import { watchSetting, withWatch } from "../../output/watch.ts";
 import { formatQuotaError } from "../cluster/quota.ts";
@@ -81,6 +86,7 @@ const changeSettings: readonly Setting[] = [
     separator: ",",
     parse: (text) => validated(text, parseMaxFlag),
   },
+  ...namespaceTimeSettings,
   ruleSetting(
     "allow",
     `allow a rule of the workload policy, or add values to it; the rules are ${RULE_LIST}`,
@@ -107,7 +113,7 @@ const roleSetting: Setting = {
   default: "developer",
 };
 
-interface ChangeFlags extends OperatorFlags {
+interface ChangeFlags extends OperatorFlags, NamespaceTimeFlags {
   readonly guarantee?: Amounts;
   readonly limit?: Amounts;
   readonly force?: boolean;
@@ -212,8 +218,20 @@ async function create(name: string, flags: CreateFlags): Promise<void> {
 }
 
 async function update(name: string, flags: ChangeFlags): Promise<void> {
-  if ([flags.guarantee, flags.limit, flags.max, flags.allow, flags.deny].every((flag) => flag === undefined))
-    throw new Error("specify --guarantee, --limit, --max, --allow or --deny");
+  if (
+    [
+      flags.guarantee,
+      flags.limit,
+      flags.max,
+      flags.allow,
+      flags.deny,
+      flags.defaultTimeLimit,
+      flags.maxTimeLimit,
+    ].every((flag) => flag === undefined)
+  )
+    throw new Error(
+      "specify --guarantee, --limit, --max, --default-time-limit, --max-time-limit, --allow or --deny",
+    );
   const { policy } = await fetchNamespace(name, flags);
   await sendChanges(flags, "PUT", pathOf(name), changesOf(policy, flags));
   await show(name, flags);
@@ -230,6 +248,7 @@ function changesOf(policy: WorkloadPolicy, flags: ChangeFlags): NamespaceChanges
   return {
     policy: {
       ...policyChanges(policy, allow, deny),
+      ...changedTimeLimits(policy, flags),
       ...(max && { max: changedMaxima(policy.max ?? {}, max) }),
     },
     force,

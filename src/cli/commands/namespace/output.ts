@@ -2,6 +2,7 @@
 import { formatMaximum, limitName, MAXIMA, MAXIMUM_NAMES } from "../../../access/maxima.ts";
 import { formatMember } from "../../../access/namespaces.ts";
 import { formatRuleValue, POLICY_FIELDS } from "../../../access/policy-rules.ts";
+import { defaultTimeLimit, describeTimeLimits } from "../../../access/time-limits.ts";
 import { RULE_NAMES } from "../../../access/workload-policy.ts";
 import type { NamespaceInfo } from "../../../contract/namespace-listing.ts";
 import { formatAmounts } from "../../flags/resource-amounts.ts";
@@ -41,6 +42,8 @@ export function printNamespace(namespace: NamespaceInfo): void {
     ];
   });
   print(table(["LIMIT", "MAXIMUM", "USED"], limitRows));
+  if (defaultTimeLimit(policy) !== undefined)
+    print(`\nTime limit of batch tasks: ${describeTimeLimits(policy)}`);
   print("");
   print(
     table(

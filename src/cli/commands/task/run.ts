@@ -41,6 +41,7 @@ import {
 import { prioritySetting } from "../../flags/priority-flags.ts";
 import { positiveNumber, type Setting, withSettings } from "../../flags/settings.ts";
 import { megabytes } from "../../flags/sizes.ts";
+import { parseTimeLimit } from "../../flags/time-limit-flags.ts";
 import { printNotice } from "../../output/terminal.ts";
 import { PendingNotices } from "../explain/pending-notices.ts";
 import { type SessionFlags, sessionSettings } from "./exec.ts";
@@ -100,6 +101,12 @@ const settings: readonly Setting[] = [
   { flags: "--role <role>", description: "role to receive offers for", default: "*" },
   { ...prioritySetting, default: 0 },
   {
+    flags: "--time-limit <time>",
+    description: "kill the task after this long, such as 10m; until then, fair share does not preempt it",
+    defaultText: "the namespace's default",
+    parse: parseTimeLimit,
+  },
+  {
     flags: "-u, --user <user>",
     description: "user to run as; looked up in the image, or on the agent if there is no image",
   },
@@ -123,6 +130,7 @@ interface RunFlags extends NamespacedRunFlags, PortFlags, ContainerFlags, Sessio
   readonly mem: number;
   readonly role: string;
   readonly priority: number;
+  readonly timeLimit?: number;
   readonly user?: string;
   readonly uri?: readonly string[];
 }
@@ -325,13 +333,18 @@ function killForUser(framework: Framework, taskId: string, detail: string): void
 }
 
 function isEvicted(status: TaskStatus): boolean {
-  return status.reason === "REASON_CONTAINER_PREEMPTED" || taskEndOf(status).cause === "agent-drained";
+  return (
+    status.reason === "REASON_CONTAINER_PREEMPTED" ||
+    status.reason === "REASON_MAX_COMPLETION_TIME_REACHED" ||
+    taskEndOf(status).cause === "agent-drained"
+  );
 }
 
 function onUpdate(update: TaskStatus, output: TaskOutput): void {
   const detail = update.message === undefined ? "" : `: ${update.message}`;
   const drained = taskEndOf(update).cause === "agent-drained" ? " (its agent was drained)" : "";
-  printNotice(`${update.state}${formatHealth(update)}${detail}${drained}`);
+  const late = update.reason === "REASON_MAX_COMPLETION_TIME_REACHED" ? " (it exceeded its time limit)" : "";
+  printNotice(`${update.state}${formatHealth(update)}${detail}${drained}${late}`);
   if (!hasEnded(update)) output.follow();
 }
 
@@ -357,7 +370,7 @@ function toTaskRequest(id: string, args: readonly string[], flags: RunFlags): Ta
     ...(flags.gpus === undefined ? {} : { gpus: flags.gpus }),
     ...(flags.gpuType === undefined ? {} : { gpuType: flags.gpuType }),
     priority: flags.priority,
-    batch: true,
+    ...(flags.timeLimit === undefined ? {} : { timeLimitSeconds: flags.timeLimit }),
     command: args.length === 1 && only !== undefined && flags.entrypoint === undefined ? only : args,
     ...(flags.image === undefined ? {} : { image: flags.image }),
     ...toPortFields(flags),

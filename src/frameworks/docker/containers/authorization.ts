@@ -1,5 +1,7 @@
 // Checks that the user may launch a container, and that the namespace's workload policy allows it.
 import { taskUser } from "../../../contract/auth/service-rules.ts";
+import { TIME_LIMIT_LABEL } from "../../../contract/batch-tasks.ts";
+import { labelError } from "../../../contract/labels.ts";
 import { checkTaskPolicy } from "../../../contract/workload-policy/check-task.ts";
 import { requestingMemory } from "../../../contract/workload-policy/maxima.ts";
 import type { Denial, PolicyViolation } from "../../../contract/workload-policy/violation.ts";
@@ -40,6 +42,9 @@ export async function authorizeCreate(
   container: Launchable,
   warn: Warn,
 ): Promise<void> {
+  const limit = container.definition.config.Labels[TIME_LIMIT_LABEL];
+  const error = limit === undefined ? undefined : labelError(TIME_LIMIT_LABEL, limit, "container");
+  if (error !== undefined) throw new EngineError(400, `the label ${TIME_LIMIT_LABEL} ${error}`);
   await authorizeUser(caller, container);
   const violation = await currentViolation(engine, container);
   if (violation === null) return;

@@ -1,5 +1,6 @@
 // Builds the task that runs a container once.
 
+import { TIME_LIMIT_LABEL } from "../../../contract/batch-tasks.ts";
 import { SHARED_PREFIX } from "../../../contract/container-options/network-spec.ts";
 import { RUN_OPTIONS_PARAMETER } from "../../../contract/container-options/run-options.ts";
 import { BATCH_LABEL } from "../../../contract/handover-label.ts";
@@ -168,6 +169,7 @@ function labelsOf(container: Launchable): Labels {
     [WORKLOAD_LABEL]: workloadLabel({ kind: "container", path: pathOfContainer(container) }).value,
     [CREATOR_LABEL]: createdBy ?? undefined,
     [BATCH_LABEL.key]: isOneOff(container) ? BATCH_LABEL.value : undefined,
+    [TIME_LIMIT_LABEL]: labels[TIME_LIMIT_LABEL],
     [RESTART_GROUP_LABEL]: restartGroupOf(container),
     "tepui.docker.container": id,
     "tepui.docker.created-by": createdBy ?? undefined,

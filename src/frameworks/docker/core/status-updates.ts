@@ -122,6 +122,8 @@ function reportedExit(status: TaskStatus): Exit | undefined {
   const { cause, exitCode } = taskEndOf(status);
   if (exitCode === undefined) return state === "TASK_FINISHED" ? { exitCode: 0 } : undefined;
   if (reason === "REASON_AGENT_DRAINING") return { exitCode, error: "the container's agent was drained" };
+  if (reason === "REASON_MAX_COMPLETION_TIME_REACHED")
+    return { exitCode, error: "the container exceeded its time limit" };
   if (cause === "volume-moved") return { exitCode, error: "the container's volume is moving" };
   return reason === "REASON_CONTAINER_PREEMPTED" ? { exitCode, error: message } : { exitCode };
 }

@@ -5,6 +5,7 @@ import type { KillReason } from "../../../kernel/declarations/kill-cause.ts";
 import { skipAt } from "../../../kernel/declarations/skips.ts";
 import { below } from "../../../kernel/random.ts";
 import { toSteady, withSkew } from "../../runtime/steady-time.ts";
+import { withDefaultTimeLimit } from "../definitions/namespaces.ts";
 import type { RunParameters } from "../definitions/types.ts";
 import { launchDeadlineOf, NO_DEADLINE, setLaunchAlarm } from "./launch-deadline.ts";
 import { CLOCK_AHEAD_MS_MAX, FINISHED_RUNS_MAX } from "./limits.ts";
@@ -38,7 +39,14 @@ export interface RunRequest extends Pick<Run, "isSubmission" | "after" | "hold">
 export function createRun(step: Step, { definition, progress }: Job, request: RunRequest): Run {
   const { state, wallMs } = step;
   const { parameters, ...cause } = request;
-  const next = { jobId: definition.id, work: withParameters(definition.run, parameters) };
+  const next = {
+    jobId: definition.id,
+    work: withDefaultTimeLimit(
+      definition.id,
+      withParameters(definition.run, parameters),
+      step.room.namespaces,
+    ),
+  };
   const writers =
     request.cause.kind === "request" ? [] : writersAmong(state, activeRuns(state, definition.id), next);
   const createdBy = (request.cause.kind === "request" ? step.user : undefined) ?? progress.createdBy;

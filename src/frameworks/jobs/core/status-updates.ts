@@ -222,6 +222,7 @@ function breakGang(step: Step, runState: RunState, ended: Task, status: TaskStat
 
 function messageOf({ message, reason }: TaskStatus, { timeLimitSeconds }: RunSpec): string | undefined {
   if (reason !== "REASON_MAX_COMPLETION_TIME_REACHED") return message;
+  if (timeLimitSeconds === undefined) return "the task exceeded the default time limit of its namespace";
   return `the task exceeded its time limit of ${timeLimitSeconds} s`;
 }
 

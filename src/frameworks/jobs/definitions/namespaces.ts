@@ -1,4 +1,6 @@
-// The role and the default network of a job in a namespace.
+// The role, the default network and the default time limit of a job in a namespace.
+
+import { defaultTimeLimit } from "../../../contract/auth/namespaces.ts";
 import { pathOfJob } from "../../../contract/auth/service-rules.ts";
 import {
   confinedRole,
@@ -17,4 +19,12 @@ export function confinedRunSpec(id: string, run: RunSpec, namespaces: Namespaces
     networks.length === 0 && (docker ?? ucr) !== undefined && namespaceOf(path, namespaces) !== undefined;
   if (role === previous && !needsNetwork) return run;
   return { ...run, role, networks: needsNetwork ? [defaultNetworkOf(namespaces)] : networks };
+}
+
+/** The masters would add the limit at the launch, but the queue needs it earlier, for backfill. */
+export function withDefaultTimeLimit(id: string, run: RunSpec, namespaces: Namespaces): RunSpec {
+  const seconds = defaultTimeLimit(namespaces.policies.get(namespaceOf(pathOfJob(id), namespaces) ?? ""));
+  return run.timeLimitSeconds !== undefined || seconds === undefined
+    ? run
+    : { ...run, timeLimitSeconds: seconds };
 }

@@ -2,7 +2,7 @@
 import type { Condition, Pod } from "./types.ts";
 
 export interface DisruptionCause {
-  readonly reason: "TaskKilled" | "NodeStopped" | "NoTask" | "NodeLost";
+  readonly reason: "TaskKilled" | "NodeStopped" | "NoTask" | "NodeLost" | "TimeLimit";
   readonly message: string;
 }
 

@@ -137,6 +137,7 @@ export interface Pod extends KubernetesObject {
     readonly schedulingGates?: readonly { readonly name: string }[];
     readonly resourceClaims?: readonly unknown[];
     readonly restartPolicy?: string;
+    readonly activeDeadlineSeconds?: number;
     readonly terminationGracePeriodSeconds?: number;
     readonly volumes?: readonly {
       readonly name?: string;

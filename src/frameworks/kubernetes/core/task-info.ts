@@ -1,5 +1,6 @@
 // Builds the tasks of control plane replicas, nodes and pods.
 
+import { durationOfMs } from "../../../contract/durations.ts";
 import { TASK_CGROUP_LABEL } from "../../../contract/executor-labels.ts";
 import { BATCH_LABEL, HANDOVER_LABEL } from "../../../contract/handover-label.ts";
 import { PRIORITY_LABEL } from "../../../contract/priority-label.ts";
@@ -107,7 +108,11 @@ export function podTaskOf(
   { id, pod, limits, resources, volumes }: PodLaunch,
 ): TaskInfo {
   const { namespace, name, uid } = pod.metadata;
-  const { priority = 0, terminationGracePeriodSeconds = POD_GRACE_SECONDS_DEFAULT } = pod.spec;
+  const {
+    priority = 0,
+    activeDeadlineSeconds,
+    terminationGracePeriodSeconds = POD_GRACE_SECONDS_DEFAULT,
+  } = pod.spec;
   const group = groupOfPod(pod, node.agentId);
   const labels = [
     HANDOVER,
@@ -124,6 +129,9 @@ export function podTaskOf(
     limits: { cpus: { value: limits.cpus }, mem: { value: limits.mem } },
     labels: { labels: volumes.length === 0 ? labels : [...labels, ...volumeLabelsOf(state, pod)] },
     kill_policy: killPolicyOf(Math.min(Math.max(terminationGracePeriodSeconds, 0), EVICTION_SECONDS)),
+    ...(activeDeadlineSeconds !== undefined && {
+      max_completion_time: durationOfMs(activeDeadlineSeconds * 1_000),
+    }),
   };
 }
 

@@ -59,12 +59,19 @@ const NO_TASK: DisruptionCause = {
   message: "The pod was deleted because it has no Tepui task on its node",
 };
 
+const TIME_LIMIT: DisruptionCause = {
+  reason: "TimeLimit",
+  message:
+    "The pod has exceeded the default time limit of its Tepui namespace; set its activeDeadlineSeconds",
+};
+
 interface PodTask {
   readonly id: string;
   readonly pod: PodId;
   readonly launchedAtMs: number;
   /** From the task's kill policy. */
   readonly graceMs: number | undefined;
+  readonly timeLimitMs: number;
   readonly ended: Deferred<void>;
   /** The pod as last seen on this node. */
   seen?: Pod;
@@ -93,9 +100,9 @@ export class PodTasks {
     return [...this.#pods.values()];
   }
 
-  launch(id: string, pod: PodId, graceMs?: number): void {
+  launch(id: string, pod: PodId, graceMs?: number, timeLimitMs: number = Number.POSITIVE_INFINITY): void {
     const launchedAtMs = this.#ports.clock.monotonicMs();
-    const task: PodTask = { id, pod, launchedAtMs, graceMs, ended: deferred() };
+    const task: PodTask = { id, pod, launchedAtMs, graceMs, timeLimitMs, ended: deferred() };
     this.#tasks.set(id, task);
     this.#count(pod.uid, 1);
     this.#advance(task);
@@ -168,6 +175,7 @@ export class PodTasks {
     const outcome = outcomeOf(task, pod !== undefined);
     if (outcome !== undefined) this.#end(task, outcome);
     else if (task.kill !== undefined) this.#advanceKill(task, task.kill);
+    else if (isOverLimit(task, this.#ports.clock.monotonicMs())) this.kill(task.id, undefined, TIME_LIMIT);
     else if (pod === undefined && this.#ports.clock.monotonicMs() >= task.launchedAtMs + BIND_TIMEOUT_MS)
       this.#endIfUnbound(task, { state: "TASK_FAILED", message: "The pod was not bound to the node" });
   }
@@ -256,6 +264,12 @@ export class PodTasks {
   }
 }
 
+/** The kubelet enforces a limit that the pod has set itself. */
+function isOverLimit({ seen, launchedAtMs, timeLimitMs }: PodTask, nowMs: number): boolean {
+  const ownMs = (seen?.spec.activeDeadlineSeconds ?? Number.POSITIVE_INFINITY) * 1000;
+  return seen !== undefined && timeLimitMs < ownMs && nowMs >= launchedAtMs + timeLimitMs;
+}
+
 /** A disruption budget gets the time that the pod does not need to stop, and at least half. */
 function planKill(
   task: PodTask,
@@ -304,6 +318,7 @@ function outcomeOf({ seen, kill }: PodTask, exists: boolean): Outcome | undefine
 
 function killCauseOf({ kill, seen }: PodTask, { state }: Outcome): KillCause | undefined {
   if (state === "TASK_KILLED" && kill === undefined) return "pod-deleted";
+  if (state === "TASK_KILLED" && kill?.cause.reason === "TimeLimit") return "time-limit";
   if (state === "TASK_KILLED") return kill?.cause.reason === "NodeStopped" ? "executor-stopped" : undefined;
   if (state !== "TASK_FAILED") return undefined;
   if (seen?.status?.reason === "DeadlineExceeded") return "time-limit";

@@ -103,7 +103,12 @@ export class RunningNode implements ExecutorHandlers {
     const start = () => void this.#node.context.executor.update(id, "TASK_RUNNING");
     this.#turns.add({ taskId: id, podUid: pod.uid, devices: splitList(gpus), start });
     this.#peaks.add(id, pod.uid);
-    this.#pods.launch(id, pod, period && durationMs(period, 0));
+    this.#pods.launch(
+      id,
+      pod,
+      period && durationMs(period, 0),
+      durationMs(task.max_completion_time, Number.POSITIVE_INFINITY),
+    );
   }
 
   kill(taskId: string, graceMs: number | undefined): void {

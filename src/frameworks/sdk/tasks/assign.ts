@@ -88,6 +88,7 @@ function addTask<Task extends Pending>(
   volumes: VolumePlacement,
 ): boolean {
   const { demand } = kindOf(task);
+  if (plan.offer.demand_id !== undefined && plan.offer.demand_id !== demand.id) return false;
   const { namedVolumes = [] } = demand;
   const needs = needsOf(demand, plan.offer.allocation_info?.role);
   if ((checkOffer(needs, plan.open, context) ?? volumes.check(namedVolumes, plan.offer)) !== null)

@@ -21,7 +21,7 @@ import type { Framework } from "../scheduler/framework.ts";
 import { type Assignment, assign } from "./assign.ts";
 import { PendingWarning } from "./pending-warning.ts";
 import { RefusedTasks } from "./refused-tasks.ts";
-import { demandOfTasks } from "./task-demand.ts";
+import { demandOfTasks, launchOf } from "./task-demand.ts";
 import {
   type SandboxAddress,
   sandboxAddress,
@@ -266,7 +266,7 @@ class TaskRun {
       };
       this.running.set(taskId, { ...running, isReconciling: false });
       this.options.onLaunch?.(taskId, placement.offer);
-      infos.push(taskInfoWith(taskId, request, placement.offer, allocated));
+      infos.push(taskInfoWith(taskId, launchOf(request), placement.offer, allocated));
     }
     const operation: OfferOperation = { type: "LAUNCH", launch: { task_infos: infos } };
     try {

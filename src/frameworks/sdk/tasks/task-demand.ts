@@ -1,6 +1,7 @@
 // Describes what the tasks of `runTasks` need, for offers and for demand.
 
 import { hasVolumeOptions } from "../../../contract/named-volumes.ts";
+import { hashText } from "../../../kernel/random.ts";
 import { portDemandOf } from "../placement/needs.ts";
 import type { Demand } from "../scheduler/demand.ts";
 import { clusterNetworkConstraints, gpuTypeConstraints } from "../scheduler/offer-preferences.ts";
@@ -32,10 +33,23 @@ const KINDS = new WeakMap<object, TaskKind>();
 export function kindOf(task: { readonly request: TaskRequest }): TaskKind {
   const known = KINDS.get(task);
   if (known !== undefined) return known;
-  const demand = describeRequest(task.request);
+  const demand = withTimeLimit(describeRequest(task.request), task.request);
   const kind = { key: JSON.stringify(demand), demand };
   KINDS.set(task, kind);
   return kind;
+}
+
+/** Adds what `runTasks` declares for each task. */
+export function launchOf(request: TaskRequest): TaskRequest {
+  const demandId = request.timeLimitSeconds === undefined ? undefined : kindOf({ request }).demand.id;
+  return { batch: true, ...request, ...(demandId !== undefined && { demandId }) };
+}
+
+/** A demand with a time limit may use held resources. It needs an id, so that no other task takes their offers. */
+function withTimeLimit(demand: Demand, { timeLimitSeconds = 0, killGraceSeconds = 0 }: TaskRequest): Demand {
+  if (!(timeLimitSeconds > 0)) return demand;
+  const limited = { ...demand, timeLimitSeconds: timeLimitSeconds + killGraceSeconds };
+  return { ...limited, id: `tasks-${hashText(JSON.stringify(limited))}` };
 }
 
 function describeRequest(request: TaskRequest): Demand {

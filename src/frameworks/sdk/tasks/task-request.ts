@@ -99,7 +99,7 @@ export interface TaskRequest {
   readonly timeLimitSeconds?: number;
   /** Lets another role's fair share preempt the task within its time limit. Default: false. */
   readonly preemptible?: boolean;
-  /** The task ends by itself, so `tepui agents drain --wait` waits for it. Default: true with a time limit or in a gang. */
+  /** The task ends by itself, so a drain can wait for it, and its namespace's time limits apply. Default: true with a time limit, in a gang and in `runTasks`. */
   readonly batch?: boolean;
   /** What the task belongs to. `tepui why`, the web UI and the history name the task after it. */
   readonly workload?: Workload;

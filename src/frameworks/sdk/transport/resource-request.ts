@@ -18,7 +18,7 @@ export async function requestResource(
     method,
     beforeRetry,
     path: `/tepui/v1/${resource}?${new URLSearchParams(query)}`,
-    mayBeMissing: method === "DELETE" || resource === "task-networks",
+    mayBeMissing: method === "DELETE" || resource === "task-networks" || resource === "task-time-limits",
     ...(body === undefined ? {} : { body }),
   });
   if (status !== 200) throw new FrameworkError("refused", text, status);

@@ -25,6 +25,7 @@ export interface FieldViolation {
 
 const FIELDS: Readonly<Record<string, string>> = {
   root: "/user",
+  "time-limit": "/timeLimitSeconds",
   privileged: "/container/docker/privileged",
   "host-mounts": "/container/volumes",
   "shared-storage": "/container/volumes",

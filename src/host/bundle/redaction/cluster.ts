@@ -80,6 +80,7 @@ export const clusterRule: Rule = allow(
     predicate: allow("kind value regex"),
     config: dictionary(hidden),
     max: dictionary(hidden),
+    timeLimits: dictionary(hidden),
     failure: dictionary(hidden),
     digests: dictionary(hidden),
     fences: allow("id agentId subnet hosts ports task frameworkId taskId", { statuses: taskStatus }),

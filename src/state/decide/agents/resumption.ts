@@ -31,13 +31,14 @@ export function decideResume(state: ClusterState, command: ResumeAgent, context:
     : rejected("agent-not-admitted", `Agent ${agentId} must send its full registration`);
 }
 
-/** Null if a task needs a correction even if the agent has it: a kill to repeat, or a recovery. */
+/** Null if a task needs a correction even if the agent has it: a kill or an extension to repeat, or a recovery. */
 export function digestOf(state: ClusterState, agent: Agent): number | null {
   const digest = new WorkloadDigest();
   for (const [frameworkId, taskIds] of agent.tasks) {
     const { tasks } = frameworkOf(state, frameworkId);
     for (const taskId of taskIds.keys()) {
-      if (tasks.get(taskId)?.kill !== null) return null;
+      const task = tasks.get(taskId);
+      if (task?.kill !== null || task.terms?.isExtended) return null;
       digest.add("task", frameworkId, taskId);
     }
   }

@@ -25,6 +25,7 @@ import type { LimitContext } from "../../namespaces/launch-limits.ts";
 import { filledExecutor, filledTask, opaqueEqual } from "../../opaque.ts";
 import { recordedTerms } from "../../scheduling/demand/terms.ts";
 import type { Grant } from "../../scheduling/queue-model.ts";
+import { withPresumedLoss } from "../../scheduling/victims/lost-work.ts";
 import { withKnownVolumes } from "../../volumes.ts";
 
 /** Mutable state of an ACCEPT while its operations are decided. */
@@ -90,7 +91,11 @@ export function launchTask(launch: LaunchContext, task: TaskSpec): TaskLaunched 
     wire: filledTask(task.wire, executor, role),
     executor: task.executor === null ? null : { executorId: task.executor.executorId, starts },
   };
-  const isPlain = task.priority === undefined && task.terms === undefined && launch.grants.length === 0;
+  const isPlain =
+    task.priority === undefined &&
+    task.terms === undefined &&
+    launch.grants.length === 0 &&
+    !launch.state.policy.preemption;
   return isPlain ? launched : withFields(launched, optionalFields(launch, task, task.executor !== null));
 }
 
@@ -103,11 +108,11 @@ type OptionalFields = Pick<TaskLaunched, "priority" | "terms">;
 
 export function optionalFields(
   launch: LaunchContext,
-  task: OptionalFields,
+  task: OptionalFields & Pick<TaskSpec, "wire">,
   hasExecutor: boolean,
 ): OptionalFields {
   const { priority } = task;
-  const terms = recordedTerms(launch, task.terms, hasExecutor);
+  const terms = recordedTerms(launch, withPresumedLoss(launch, task), hasExecutor);
   return {
     ...(priority !== undefined && launch.state.format >= PREEMPTION_SINCE && { priority }),
     ...(terms !== undefined && { terms }),

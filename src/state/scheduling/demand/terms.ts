@@ -69,6 +69,19 @@ export function startTimeLimit(task: Task, now: Millis): void {
   if (deadline !== undefined && overrunAt < deadline.overrunAt) task.deadline = { ...deadline, overrunAt };
 }
 
+/** The time limit without the grace period, as the agent enforces it. */
+export function runLimitMsOf({ terms }: Task): number {
+  return (terms?.timeLimitMs ?? Number.POSITIVE_INFINITY) - (terms?.graceMs ?? 0);
+}
+
+export function extendTimeLimit(task: Task, runLimitMs: number): void {
+  const { terms, deadline } = task;
+  if (deadline === undefined) return;
+  const addedMs = runLimitMs - runLimitMsOf(task);
+  task.terms = { ...terms, timeLimitMs: runLimitMs + (terms?.graceMs ?? 0), isExtended: true };
+  task.deadline = { endsBy: after(deadline.endsBy, addedMs), overrunAt: after(deadline.overrunAt, addedMs) };
+}
+
 /** Returns why the task must leave when the hold needs its resources, even without `--preemption`. */
 export function evictionOf({ terms, deadline, kill }: Task, holdId: number, now: Millis): Reason | null {
   if (terms === undefined || kill !== null) return null;

@@ -3,8 +3,11 @@ import { formatResources, sum } from "../../../allocator/index.ts";
 import type { Millis } from "../../../kernel/ids.ts";
 import type { EventKinds } from "../../event-kinds/event-kind.ts";
 import { noEffects } from "../../event-kinds/receivers.ts";
+import { extensionEffects, preserveTask } from "../../event-kinds/tasks.ts";
 import { quote, timeText } from "../../event-kinds/texts.ts";
-import { QUEUE_SINCE } from "../../format.ts";
+import { QUEUE_SINCE, TIME_LIMITS_SINCE } from "../../format.ts";
+import { findTask, taskOf } from "../../lookups.ts";
+import { extendTimeLimit } from "../demand/terms.ts";
 import type { Grant, QueueHold, Wait } from "../queue-model.ts";
 
 type ToWall = (time: Millis) => Millis;
@@ -32,6 +35,15 @@ export const QUEUE_EVENTS = {
     preserve: (cow) => cow.preemption(),
     effects: noEffects,
     text: ({ id }) => String(id),
+  },
+  TaskTimeLimitExtended: {
+    since: TIME_LIMITS_SINCE,
+    evolve: (state, { frameworkId, taskId, timeLimitMs }) =>
+      extendTimeLimit(taskOf(state, frameworkId, taskId), timeLimitMs),
+    preserve: (cow, { frameworkId, taskId }) => preserveTask(cow, frameworkId, taskId),
+    effects: ({ frameworkId, taskId }, state) =>
+      extensionEffects(state, findTask(state, frameworkId, taskId)),
+    text: ({ frameworkId, taskId, timeLimitMs }) => `${taskId} of ${frameworkId} to ${timeLimitMs / 1_000} s`,
   },
 } satisfies Partial<EventKinds>;
 

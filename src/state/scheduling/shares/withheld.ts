@@ -75,7 +75,7 @@ export class Withheld {
   }
 }
 
-function leavesFor(occupant: End, { id, startAt }: QueueHold): boolean {
+export function leavesFor(occupant: End, { id, startAt }: QueueHold): boolean {
   return (
     occupant.yieldsTo(id) || (occupant.endsBy !== null && startAt !== null && occupant.endsBy <= startAt)
   );

@@ -111,6 +111,7 @@ export function holdOnce(cluster: Cluster): boolean {
   const request = { kind: "request", frameworkId, budgets: [], protectsOtherTasks: false } as const;
   cluster.accept([offer], [taskSpec(first, agentId, { resources, terms: { timeLimitMs: 60_000 } })]);
   if (!cluster.framework(frameworkId).tasks.has(asId(first))) return false;
+  cluster.try({ kind: "extend-tasks", frameworkId, taskIds: [asId(first)], timeLimitMs: 90_000 });
   const queued = {
     resources,
     agentId,

@@ -1,0 +1,47 @@
+// PUT /tepui/v1/task-time-limits: gives running tasks a longer time limit.
+import { TIME_LIMIT_SECONDS_MAX } from "../../access/limits.ts";
+import { UNNUMBERED_RELEASE } from "../../contract/calls/upgrade.ts";
+import { integer, list, required, text } from "../../contract/schema/combinators.ts";
+import { converted, parseJson, readRequest, shape, where } from "../../contract/schema/requests.ts";
+import { asId, type FrameworkId, type TaskId } from "../../kernel/ids.ts";
+import { findTask } from "../../state/lookups.ts";
+import { EXTENDED_TASKS_MAX } from "../../state/scheduling/limits.ts";
+import { findAnyFramework, frameworkAclObject } from "../../state/visibility/acl-objects.ts";
+import { type GatedContext, replyToOutcome } from "../context.ts";
+import type { PathRequest } from "../endpoints/request.ts";
+import { badRequest, empty, type Reply, text as textReply } from "../http/reply.ts";
+import { ID_CHARACTERS_MAX } from "../limits.ts";
+
+const EXPECTED = `Expecting a body such as {"frameworkId": "…", "taskIds": ["…"], "timeLimitSeconds": 3600}, with at most ${EXTENDED_TASKS_MAX} tasks (EXTENDED_TASKS_MAX)`;
+
+const ID = text({ maxLength: ID_CHARACTERS_MAX });
+
+const REQUEST = shape<{ frameworkId: FrameworkId; taskIds: readonly TaskId[]; timeLimitSeconds: number }>({
+  frameworkId: required(converted(ID, asId<FrameworkId>)),
+  taskIds: required(where(list(converted(ID, asId<TaskId>)), ({ length }) => length <= EXTENDED_TASKS_MAX)),
+  timeLimitSeconds: required(integer({ min: 1, max: TIME_LIMIT_SECONDS_MAX })),
+});
+
+export async function extendTasks(context: GatedContext, request: PathRequest): Promise<Reply> {
+  const fields = readRequest(REQUEST, parseJson(request.body));
+  if (!fields.ok) return badRequest(EXPECTED);
+  const { frameworkId, taskIds, timeLimitSeconds } = fields.value;
+  const state = context.master.state();
+  const framework = findAnyFramework(state, frameworkId);
+  const object = framework === undefined ? {} : frameworkAclObject(framework);
+  const denial = context.gate.authorize(request.principal, [{ permission: "teardown_frameworks", object }]);
+  if (denial !== null) return denial;
+  const older = taskIds
+    .flatMap((id) => findTask(state, frameworkId, id) ?? [])
+    .map(({ agentId }) => state.agents.get(agentId)?.spec)
+    .find((spec) => spec?.version === UNNUMBERED_RELEASE);
+  if (older !== undefined)
+    return textReply(409, `Agent ${older.hostname} cannot extend a time limit: upgrade it first`);
+  const command = {
+    kind: "extend-tasks",
+    frameworkId,
+    taskIds,
+    timeLimitMs: timeLimitSeconds * 1_000,
+  } as const;
+  return await replyToOutcome(context, await context.master.submit(command), empty(200), request.target);
+}
