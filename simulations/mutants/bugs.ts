@@ -53,6 +53,7 @@ export const BUGS = {
   50: "the etcd adapter loses an acknowledged write, or serves a stale read",
   51: "the etcd adapter uses a revision again",
   52: "an etcd watch misses events",
+  55: "fair share keeps a job from ending",
   60: "a move loses a volume",
   61: "a retention deletes a backup that it must keep",
   62: "a volume is no longer backed up",

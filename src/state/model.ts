@@ -342,6 +342,8 @@ export interface Task {
   terms?: TaskTerms & {
     /** The cluster time of the launch, if its restart group had failed recently. Since format 13. */
     readonly relaunchedAt?: Millis;
+    /** Until this cluster time, its lost work protects it from fair share. Since format 13. */
+    readonly sparedUntil?: Millis;
   };
   deadline?: TaskDeadline;
 }

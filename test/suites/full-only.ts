@@ -29,7 +29,7 @@ export const FULL_ONLY: readonly string[] = [
   "test/system/images/cluster-images.test.ts",
   "test/system/logs/{cluster,old-agent}.test.ts",
   "test/system/manual/{post-mortem,secured,up}.test.ts",
-  "test/system/namespaces/{disk,limits,published,reuse,services,waiting}.test.ts",
+  "test/system/namespaces/{disk,limits,published,reuse,services,time-limits,waiting}.test.ts",
   "test/system/packaging/{npm-package,system-packages}.test.ts",
   "test/system/replication/{clock-jumps,mutants,network-faults,recover,replay,restore,restored-follower}.test.ts",
   "test/system/replication/{simulated-cluster,truncated-logs,wiped-initial-member}.test.ts",

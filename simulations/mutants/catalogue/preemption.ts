@@ -12,6 +12,17 @@ const FEATURES: Readonly<Record<string, Mutant["features"]>> = {
   "32b": { apps: false, faults: false },
 };
 
+const BUSY_JOBS = {
+  preemption: true,
+  jobs: true,
+  arrays: true,
+  apps: false,
+  kubernetes: false,
+  constraints: false,
+  faults: false,
+  longHolds: false,
+};
+
 function edit(file: string, old: string, replacement: string): Edit {
   return { file: `src/state/scheduling/${file}.ts`, old, new: replacement };
 }
@@ -78,4 +89,24 @@ export const PREEMPTION_MUTANTS: readonly Mutant[] = [
       "|| counter.healthy >= counter.minHealthy - 1",
     ),
   ),
+  {
+    ...mutant(
+      "55a",
+      322,
+      "Fair share preempts a task within its time limit.",
+      edit("victims/lost-work", 'return "time-limit";', "return null;"),
+    ),
+    world: "workloads",
+    features: { ...BUSY_JOBS, timeLimits: true },
+  },
+  {
+    ...mutant(
+      "55b",
+      10410,
+      "The master forgets what a task's earlier attempts have lost.",
+      edit("demand/terms", "{ lostMs: own.lostMs }", "{}"),
+    ),
+    world: "workloads",
+    features: { ...BUSY_JOBS, timeLimits: false, cron: true },
+  },
 ];

@@ -8,6 +8,7 @@ import { checkQuotaLimits } from "../../checkers/quota-limits.ts";
 import { ServiceInstances } from "../../checkers/services.ts";
 import { Backfill } from "../../checkers/workloads/backfill.ts";
 import { Counters } from "../../checkers/workloads/counters.ts";
+import { JobsEnd } from "../../checkers/workloads/jobs-end.ts";
 import { Kills } from "../../checkers/workloads/kills.ts";
 import { checkLaunch } from "../../checkers/workloads/launches.ts";
 import { Minimums } from "../../checkers/workloads/minimums.ts";
@@ -29,6 +30,7 @@ export class Checkers {
   readonly #instances = new ServiceInstances();
   readonly #counters = new Counters();
   readonly #namespaces = new NamespaceUsage();
+  readonly #jobsEnd: JobsEnd;
   readonly #minimums: Minimums;
   readonly #waits: Waits;
   readonly #backfill: Backfill;
@@ -41,6 +43,7 @@ export class Checkers {
     this.#tenants = tenants;
     this.#preemptions = new PreemptionLog(view.replica);
     this.kills = new Kills(view);
+    this.#jobsEnd = new JobsEnd(view);
     this.#minimums = new Minimums(view);
     this.#waits = new Waits(view);
     this.#backfill = new Backfill(view);
@@ -94,7 +97,8 @@ export class Checkers {
     this.#preemptions.observe(event, wall);
     if (event.kind === "TaskLaunched") checkLaunch(view, event);
     if (this.#isRoutine)
-      for (const checker of [this.kills, this.#minimums, this.#backfill]) checker.observe(event);
+      for (const checker of [this.kills, this.#jobsEnd, this.#minimums, this.#backfill])
+        checker.observe(event);
   }
 
   #after(event: Event): void {

@@ -56,7 +56,8 @@ export const runSpecSettings: readonly Setting[] = [
   },
   {
     flags: "--backfill",
-    description: "also use resources that are held for other work, and be preempted when that work can start",
+    description:
+      "also use resources that are held for other work, and be preempted when that work can start, or for fair share",
   },
   {
     flags: "--grace-period <time>",

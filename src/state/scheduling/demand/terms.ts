@@ -4,7 +4,7 @@ import { maxOf, minOf } from "../../../kernel/lists.ts";
 import { QUEUE_SINCE, TIME_LIMITS_SINCE } from "../../format.ts";
 import { after, frameworkOf } from "../../lookups.ts";
 import type { ClusterState, Framework, Opaque, Task } from "../../model.ts";
-import { EVICTION_GRACE_MS_MAX, OVERRUN_MS, TASK_START_MS_MAX } from "../limits.ts";
+import { EVICTION_GRACE_MS_MAX, LOST_WORK_FACTOR, OVERRUN_MS, TASK_START_MS_MAX } from "../limits.ts";
 import type { Reason } from "../model.ts";
 import type { Grant, TaskTerms } from "../queue-model.ts";
 
@@ -56,7 +56,9 @@ export function adoptedTerms(
 }
 
 export function applyTerms(task: Task, { demandId: _, ...terms }: TaskTerms, now: Millis): void {
-  if (Object.keys(terms).length > 0) task.terms = terms;
+  if (terms.lostMs !== undefined)
+    task.terms = { ...terms, sparedUntil: after(now, LOST_WORK_FACTOR * terms.lostMs) };
+  else if (Object.keys(terms).length > 0) task.terms = terms;
   if (terms.timeLimitMs === undefined) return;
   const endsBy = after(now, terms.timeLimitMs);
   task.deadline = { endsBy, overrunAt: after(endsBy, TASK_START_MS_MAX) };

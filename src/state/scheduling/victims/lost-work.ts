@@ -8,7 +8,6 @@ import { WORKLOAD_LABEL } from "../../../kernel/declarations/workload.ts";
 import type { Millis, RoleName } from "../../../kernel/ids.ts";
 import { TIME_LIMITS_SINCE } from "../../format.ts";
 import type { ClusterState, Framework, Task } from "../../model.ts";
-import { LOST_WORK_FACTOR } from "../limits.ts";
 import type { Protection } from "../model.ts";
 import type { TaskTerms } from "../queue-model.ts";
 
@@ -25,12 +24,12 @@ export function workProtectionOf(state: ClusterState, task: Task, now: Millis): 
     const hasOptedIn = terms.isPreemptible === true || terms.backfillOf !== undefined;
     if (!hasOptedIn && deadline.endsBy - now <= state.policy.fairShareProtectionMs) return "time-limit";
   }
-  return ageOf(state, task, now) < LOST_WORK_FACTOR * (terms.lostMs ?? 0) ? "lost-work" : null;
+  return now < (terms.sparedUntil ?? now) ? "lost-work" : null;
 }
 
 /** The run time that the task and its earlier attempts will have lost if it is preempted now. */
-export function lostMsOf(state: ClusterState, task: Task, now: Millis): number {
-  return ageOf(state, task, now) + (task.terms?.lostMs ?? 0);
+export function lostMsOf({ wall, time }: ClusterState, { launchedAt, terms }: Task, now: Millis): number {
+  return Math.max(0, wall + (now - time) - launchedAt) + (terms?.lostMs ?? 0);
 }
 
 /**
@@ -55,8 +54,4 @@ export function withPresumedLoss(
     if (ranMs > lostMs && readTaskLabel(earlier.wire, WORKLOAD_LABEL) === workload) lostMs = ranMs;
   }
   return lostMs === 0 ? terms : { ...terms, lostMs };
-}
-
-function ageOf({ wall, time }: ClusterState, { launchedAt }: Task, now: Millis): number {
-  return Math.max(0, wall + (now - time) - launchedAt);
 }

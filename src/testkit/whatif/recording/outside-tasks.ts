@@ -31,8 +31,8 @@ export interface RecordedTask {
   readonly role: RoleName;
   /** It includes an executor that the task started. Ports count only if the framework stated them. */
   readonly demand: Demand;
-  /** What the task itself declared. */
-  readonly terms?: TaskTerms;
+  /** What the task itself declared. An extended time limit counts from the launch. */
+  terms?: TaskTerms;
   readonly requestedAt: Millis;
   /** Null if the task was still running at the end of the recording, or if its duration is unknown. */
   durationMs: number | null;
@@ -235,6 +235,7 @@ export class OutsideTaskReader {
     if (event.kind === "TaskUnreachable")
       this.#close(this.#open.get(keyOf(event.frameworkId, event.taskId)), time);
     if (event.kind === "TaskStatusUpdated" && isTerminal(event.latestState)) this.#terminated(event, time);
+    if (event.kind === "TaskTimeLimitExtended") this.#extended(event);
     if (event.kind === "TaskRecovered") this.#recovered(event);
     if (event.kind === "FrameworkRemoved" || event.kind === "AgentRemoved") {
       for (const open of [...this.#open.values()]) {
@@ -245,6 +246,11 @@ export class OutsideTaskReader {
         if (isAffected) this.#close(open, time);
       }
     }
+  }
+
+  #extended({ frameworkId, taskId, timeLimitMs }: EventOf<"TaskTimeLimitExtended">): void {
+    const task = this.#open.get(keyOf(frameworkId, taskId))?.task;
+    if (task) task.terms = { ...task.terms, timeLimitMs: timeLimitMs + (task.terms?.graceMs ?? 0) };
   }
 
   /** A task group is one task in stated demand, and separate tasks in the simulation. */

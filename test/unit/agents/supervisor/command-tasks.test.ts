@@ -84,6 +84,20 @@ describe("a command task's updates", () => {
     expect(rig.machine.launched).toHaveLength(1);
   });
 
+  test("follow an extended completion time, also after a restart of the agent", async () => {
+    const rig = await startRig();
+    await rig.run(runCommand("t", "run", { max_completion_time: seconds(5) }));
+    for (const timeLimitMs of [20_000, 20_000, 10_000])
+      rig.master.send({ kind: "extend", frameworkId: FRAMEWORK, taskId: "t", timeLimitMs });
+    await rig.clock.advance(8_000);
+    rig.kill();
+    await rig.startAgent();
+    await rig.clock.advance(8_000);
+    expect(lastStatus(rig, "t")).toMatchObject({ state: "TASK_RUNNING" });
+    await rig.clock.advance(5_000);
+    expect(lastStatus(rig, "t")).toMatchObject({ reason: "REASON_MAX_COMPLETION_TIME_REACHED" });
+  });
+
   test("report the reason when the task exceeds its completion time", async () => {
     const rig = await startRig();
     await rig.run(runCommand("t", "run", { max_completion_time: seconds(5) }));

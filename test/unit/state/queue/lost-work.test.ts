@@ -1,6 +1,7 @@
 // Fair share lets tasks finish within their time limits, and counts the work that the others have lost.
 import { expect, test } from "vitest";
 import { explainDemand } from "../../../../src/state/scheduling/reports/explain.ts";
+import { demand, PreemptingCluster } from "../support/preempting-cluster.ts";
 import { Lab } from "./lab.ts";
 
 /** A "day" has 24 seconds. A service keeps the share of role `a` high, so the long job is the only possible victim. */
@@ -67,4 +68,57 @@ test.each([
   }
   await lab.run(5);
   expect(lab.victims).toEqual([`long ${reason}`, `long ${reason}`]);
+});
+
+function twoTeams(cpus: number, format?: number) {
+  const cluster = new PreemptingCluster({}, format);
+  return { cluster, agentId: cluster.cpuAgent(cpus), a: cluster.team("a"), b: cluster.team("b") };
+}
+
+test("an older task is the victim if the younger one has lost more in earlier attempts", () => {
+  const { cluster, agentId, a, b } = twoTeams(2);
+  cluster.run(a, agentId, { older: 1 });
+  cluster.run(a, agentId, { repeated: 1 }, { terms: { lostMs: 1_000 } });
+  cluster.wait(5_000);
+  expect(cluster.victimsFor(b, demand("b", 1))).toEqual(["older"]);
+});
+
+test("two young tasks are preempted instead of an old one", () => {
+  const { cluster, agentId, a, b } = twoTeams(4);
+  cluster.run(a, agentId, { old: 2 });
+  cluster.wait(60_000);
+  cluster.run(a, agentId, { young1: 1, young2: 1 });
+  expect(cluster.victimsFor(b, demand("b", 2))).toEqual(["young1", "young2"]);
+});
+
+test("a batch task that states no lost work inherits that of its workload", () => {
+  const { cluster, agentId, a, b } = twoTeams(2);
+  const batch = { wire: { labels: { labels: [{ key: "TEPUI_BATCH", value: "true" }] } } };
+  cluster.run(a, agentId, { base: 1 }, { terms: { timeLimitMs: 3_600_000 } });
+  cluster.run(a, agentId, { first: 1 }, batch);
+  cluster.wait(60_000);
+  expect(cluster.victimsFor(b, demand("b", 1))).toEqual(["first"]);
+  cluster.tick(2_000);
+  cluster.stopKilled();
+  cluster.victimsFor(b);
+  cluster.run(a, agentId, { second: 1 }, batch);
+  cluster.failOver();
+  cluster.wait(110_000);
+  expect(cluster.victimsFor(b, demand("b", 1))).toEqual([]);
+  cluster.tick(20_000);
+  expect(cluster.victims()).toEqual(["second"]);
+});
+
+test("format 12 has the previous rule, and records nothing new", () => {
+  const { cluster, agentId, a, b } = twoTeams(2, 12);
+  cluster.setPolicy({ preemption: true, fairShareProtectionMs: 1 });
+  cluster.run(
+    a,
+    agentId,
+    { x: 1, y: 1 },
+    { terms: { timeLimitMs: 60_000, lostMs: 1_000, isPreemptible: true } },
+  );
+  expect(cluster.task(a, "y").terms).toEqual({ timeLimitMs: 60_000 });
+  expect(cluster.state.policy.fairShareProtectionMs).not.toBe(1);
+  expect(cluster.victimsFor(b, demand("b", 1))).toEqual(["y"]);
 });

@@ -16,7 +16,7 @@ function pod(status: Pod["status"] = { phase: "Running" }, metadata: object = {}
 }
 
 /** A node with the task `t`. `calls` has what reached the API server and the host, and `reports` the terminal statuses. */
-function node({ isBound = true } = {}) {
+function node({ isBound = true, timeLimitMs = Number.POSITIVE_INFINITY } = {}) {
   const clock = new VirtualClock();
   const world = {
     isReachable: true,
@@ -60,7 +60,7 @@ function node({ isBound = true } = {}) {
       exitCodes.push(exitCode);
     },
   });
-  tasks.launch("t", ID);
+  tasks.launch("t", ID, undefined, timeLimitMs);
   if (isBound) tasks.podChanged(pod());
   return { tasks, clock, world, calls, reports, events, exitCodes };
 }
@@ -242,3 +242,18 @@ test("killAll gives disruption budgets the node's grace period, and evicts Daemo
   tasks.podDeleted(daemon);
   expect(await reportsAtEnd).toBe(2);
 });
+
+test.each([
+  [{}, true],
+  [{ activeDeadlineSeconds: 60 }, false],
+])(
+  "a pod is evicted at its task's time limit, unless the kubelet enforces it: %j",
+  async (spec, isEvicted) => {
+    const { tasks, clock, calls } = node({ timeLimitMs: 60_000 });
+    tasks.podChanged({ ...pod(), spec: { ...pod().spec, ...spec } });
+    await clock.advance(59_000);
+    expect(calls).toEqual([]);
+    await clock.advance(4_000);
+    expect(calls.includes("evict 10")).toBe(isEvicted);
+  },
+);
