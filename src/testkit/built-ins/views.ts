@@ -2,6 +2,7 @@
 // services process.
 import { inflateValue as inflate } from "../../api/store/inflate.ts";
 import { reportLines } from "../../frameworks/diagnosis/format.ts";
+import { ConfigStore, configKeysIn, hasConfigs } from "../../frameworks/runtime/config-store.ts";
 import { isServing } from "../../frameworks/services/core/instances/serving.ts";
 import type { Instance } from "../../frameworks/services/model.ts";
 import { absolutePath } from "../../frameworks/shared/definitions/paths.ts";
@@ -11,6 +12,7 @@ import { serviceRows } from "../../history/views/services.ts";
 import { readRecord, readRecords } from "../../history/views/store-records.ts";
 import { jobIdIn } from "../../kernel/built-in/task-ids.ts";
 import { groupBy } from "../../kernel/lists.ts";
+import { findBuiltInStore } from "../../state/built-in/principal.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { suggest } from "../options.ts";
 import type { ClusterWorld } from "../world.ts";
@@ -144,9 +146,19 @@ function readServices(state: ClusterState) {
         versionInfo: __,
         ...definition
       } = { version: undefined, versionInfo: undefined, ...specOf(row.id, row.version)?.definition };
-      return [row.id, { row, instances, definition }] as const;
+      return [row.id, { row, instances, definition: withConfigContents(state, definition) }] as const;
     }),
   );
+}
+
+/** A stored definition has only the keys of its config files. */
+function withConfigContents<Definition>(state: ClusterState, definition: Definition): Definition {
+  const value = JSON.stringify(definition);
+  if (!hasConfigs(value)) return definition;
+  const stored = findBuiltInStore(state, "marathon")?.entries;
+  const files = configKeysIn(value).map((key) => ({ key, value: stored?.get(key)?.value ?? "", version: 0 }));
+  const [inlined] = new ConfigStore([{ key: "definition", value, version: 0 }, ...files]).entries;
+  return JSON.parse(inlined?.value ?? value);
 }
 
 function readDeploying(state: ClusterState): ReadonlySet<string> {

@@ -253,3 +253,23 @@ test.each([
   });
   await expect(running).rejects.toThrow(message);
 });
+
+test("a service that stops before its replacement starts accepts a new config file, in a repeatable run", async () => {
+  const withConfig = (content: string) => ({
+    id: "/web",
+    networks: [{ name: "cluster" }],
+    container: { docker: { image: "db" }, volumes: [{ name: "data", containerPath: "/data" }] },
+    configs: [{ containerPath: "/etc/db.conf", content }],
+  });
+  const update = () =>
+    run({}, async (cluster) => {
+      await cluster.apply(withConfig("old"));
+      await cluster.apply(withConfig("new"));
+      expect(cluster.service("web")).toMatchObject({
+        healthy: 1,
+        definition: { configs: [{ content: "new" }] },
+      });
+      expect((await cluster.apply(cluster.service("web").definition)).changed).toEqual([]);
+    });
+  expect((await update()).hash).toBe((await update()).hash);
+});

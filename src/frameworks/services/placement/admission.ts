@@ -5,6 +5,7 @@ import { errorMessage } from "../../../kernel/errors.ts";
 import { type Admission, FrameworkError } from "../../sdk/index.ts";
 import { placementLabelFor } from "../../sdk/placement/label.ts";
 import type { AdmissionRequest, AdmissionVerdict, Demand } from "../../sdk/pure.ts";
+import { withBlankConfigs } from "../../shared/tasks/config-files.ts";
 import type { FindSecret } from "../../shared/tasks/secrets.ts";
 import { CHECKS_IN_FLIGHT_MAX } from "../core/limits.ts";
 import { isResident, roleOf } from "../core/run-spec.ts";
@@ -50,7 +51,7 @@ function requestOf(check: ReplacementCheck, secret: FindSecret): AdmissionReques
   const demand = peers === undefined ? described : withPeers(described, peers, LABEL_EXCLUDED_VALUES_MAX);
   const label = placementLabelFor(demand);
   const tasks = (launch?.task_infos ?? group?.task_group.tasks ?? []).map((task, at) => ({
-    ...task,
+    ...withBlankConfigs(task),
     task_id: { value: spec.definition.id },
     resources: at === 0 ? resourcesOf(demand) : [],
     labels: { labels: [...(task.labels?.labels ?? []), label] },

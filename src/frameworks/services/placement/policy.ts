@@ -1,6 +1,7 @@
 // Checks an app or a pod against its namespace's workload policy.
 import type { Offer, OfferOperation } from "../../../contract/types.ts";
 import { requestingMemory } from "../../../contract/workload-policy/maxima.ts";
+import { seededRandom } from "../../../kernel/random.ts";
 import { Peers } from "../../../placement/peers.ts";
 import { type Namespaces, namespaceOf } from "../../shared/definitions/namespaces.ts";
 import {
@@ -94,10 +95,19 @@ function sampleGrant(spec: RunSpec, secret: FindSecret): Grant {
     since: 0,
     tasks: {},
   };
+  // A sample is sent to the masters, so it must be the same in every run of a simulation.
+  const generator = seededRandom(specId);
   return {
     offer: SAMPLE_OFFER,
     place: { agentId: "sample", host: "sample", attributes: [], volumes: [] },
-    request: { spec, instance, peers: new Peers([]), random: Math.random, nowMs: 0, secret },
+    request: {
+      spec,
+      instance,
+      peers: new Peers([]),
+      random: () => generator.uint32() / 2 ** 32,
+      nowMs: 0,
+      secret,
+    },
     resources: [],
     volumes: [],
     ports: [],

@@ -1,6 +1,6 @@
 // Builds the volumes of config files. Each refers to the file in the framework's store, which the masters read at launch.
-import { configFileVolume } from "../../../contract/config-file.ts";
-import type { Volume } from "../../../contract/types.ts";
+import { CONFIG_DRIVER, configFileVolume } from "../../../contract/config-file.ts";
+import type { Secret, TaskInfo, Volume } from "../../../contract/types.ts";
 import { configKeyOf } from "../../runtime/config-store.ts";
 import type { ConfigFile } from "../definitions/types.ts";
 import { SERVICES_STORE } from "./secrets.ts";
@@ -18,4 +18,16 @@ export function configVolumesOf(
     const reference = { name: `${store}/${key}` };
     return configFileVolume({ ...file, encoding: "base64" }, { type: "REFERENCE", reference });
   });
+}
+
+/** For the check of a definition that is not stored yet: the masters could not resolve the references to its files. */
+export function withBlankConfigs(task: TaskInfo): TaskInfo {
+  if (task.container?.volumes === undefined) return task;
+  const secret: Secret = { type: "VALUE", value: { data: new TextEncoder().encode("\n") } };
+  const volumes = task.container.volumes.map((volume) =>
+    volume.source?.docker_volume?.driver === CONFIG_DRIVER
+      ? { ...volume, source: { ...volume.source, secret } }
+      : volume,
+  );
+  return { ...task, container: { ...task.container, volumes } };
 }
