@@ -17,7 +17,7 @@ import {
 import { endFields } from "../../../kernel/declarations/launch-failure.ts";
 import { isObject } from "../../../kernel/is-object.ts";
 import { definition } from "./definitions.ts";
-import { allow, byKey, dictionary, hidden, kept, type Rule } from "./rules.ts";
+import { allow, byKey, dictionary, hidden, kept, type Rule, text } from "./rules.ts";
 import { assignment, labels, skips, statusMessage, volumeOptionRule } from "./values.ts";
 
 /** By the kind of record. */
@@ -25,6 +25,15 @@ export type Layout = ReadonlyMap<string, { readonly type: RecordType<unknown>; r
 
 const names = dictionary(kept);
 const hiddenValues = dictionary(hidden);
+
+const JOB_MESSAGE_PREFIX =
+  /^(?:\d+ of \d+ tasks failed; )?(?:task \d+: )?(?:the task exceeded its time limit of [\d.]+ s$)?/;
+
+/** Keeps the jobs framework's own words, which precede or replace the message of a status. */
+const jobMessage = text((message, hide, parent) => {
+  const [prefix = ""] = JOB_MESSAGE_PREFIX.exec(message) ?? [];
+  return `${prefix}${statusMessage(message.slice(prefix.length), hide, parent)}`;
+});
 
 /** Earlier releases recorded how a task ended only in its message. */
 function withEndCodes(rule: Rule): Rule {
@@ -68,7 +77,7 @@ const jobs = allow(
   `id jobId dependencies ownDeadlines met metRuns createdBy definedBy replaces after hold by
   cause kind scheduleId stopping end outcome kill killCause
   schedules timezone concurrencyPolicy missedRuns cron cronText interval phase state agentId host launchFailure`,
-  { labels, skips, run: definition, work: definition, message: statusMessage },
+  { labels, skips, run: definition, work: definition, message: jobMessage },
 );
 
 /** Docker's own structures, which may have any other field. */

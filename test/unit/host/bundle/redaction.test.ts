@@ -152,3 +152,15 @@ it("redacts what doctor quotes from statuses and errors", () => {
   expect(redacted.findings[0]?.message).toBe("no built-in framework is down");
   expect(redacted.problems).toMatchObject([{ kind: "service-failing", id: "/web" }]);
 });
+
+it.each([
+  ["the task exceeded its time limit of 5 s", ""],
+  ["2 of 9 tasks failed; task 3: Command exited with status 1", ""],
+  ["task 3: ", `the task exceeded its time limit of 5 s ${MARKER}`],
+])("keeps %j in the message of a job's run", (kept, confidential) => {
+  const run = recorded("f4763dd8", "jobs").find(({ key }) => key.startsWith("run/"));
+  const end = { at: 0, outcome: "failed", message: kept + confidential };
+  const value = JSON.stringify({ ...JSON.parse(run?.value ?? ""), end });
+  const { put } = redact(change("jobs", [{ key: "run/1", value }]));
+  expect(JSON.parse(put[0]?.value ?? "").end.message).toBe(kept + hide(confidential));
+});
