@@ -1,7 +1,6 @@
 // Formats the report of `tepui why`: the framework and task, then its position in each role's allocation order, then
 // each agent.
 
-import { isBuiltIn } from "../../kernel/built-in/frameworks.ts";
 import { pushAll } from "../../kernel/lists.ts";
 import { isTerminal } from "../../kernel/task-states.ts";
 import { formatSpan } from "../../kernel/text/span.ts";
@@ -42,10 +41,10 @@ export function formatWhyReport(report: Report): readonly string[] {
   return lines;
 }
 
-/** A user's framework states a demand to replace an ended task, and that has a report of its own. */
-function mayNeedOffers({ task, framework }: Report): boolean {
+/** The replacement of a workload's ended task is explained in the report of that workload. */
+function mayNeedOffers({ task }: Report): boolean {
   if (task === null) return true;
-  const isManaged = task.workload !== undefined && !isBuiltIn(framework);
+  const isManaged = task.workload !== undefined;
   return task.state !== "TASK_RUNNING" && !(isManaged && isTerminal(task.state));
 }
 

@@ -133,3 +133,12 @@ test("a diagnosis names each absent agent once", () => {
     }) as const;
   expect(relevantCauses(["a", "b", "a"].map(on))).toEqual(["a", "b"].map(on));
 });
+
+test("the report of a service's ended task does not explain offers", () => {
+  const { report, explained } = running();
+  report(TERMINATED);
+  const ended = JSON.parse(whyJson(explained()));
+  ended.framework = { ...ended.framework, name: "marathon", principal: "services" };
+  ended.task.workload = { kind: "service", path: "/web" };
+  expect(formatWhyReport(ended).join("\n")).not.toContain("The next cycle");
+});
