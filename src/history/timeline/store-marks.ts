@@ -20,7 +20,24 @@ const READERS = new Map<string, (change: StoreChange) => readonly MarkContent[]>
 
 export function storeMarks(event: StoreChanged, state: ClusterState): readonly MarkContent[] {
   const marks = recordMarks(event, state);
-  return event.onBehalfOf === undefined ? marks : withRequests(marks, event.onBehalfOf);
+  if (event.onBehalfOf === undefined) return marks;
+  const entries = state.stores.all.get(storeIdOf(event.store))?.entries;
+  const isService = (path: string): boolean => entries?.has(`wanted/${path}`) === true;
+  return withRequests(
+    marks,
+    event.onBehalfOf.map((request) => withoutUnchanged(request, marks, isService)),
+  );
+}
+
+/** The request for a group names all of its services, even those whose definitions stay the same. */
+function withoutUnchanged(
+  request: UserRequest,
+  marks: readonly MarkContent[],
+  isService: (path: string) => boolean,
+): UserRequest {
+  const isMarked = (path: string): boolean => marks.some(({ subject }) => subject.id === path);
+  if (request.action !== "changed service" || !request.about.some(isMarked)) return request;
+  return { ...request, about: request.about.filter((path) => isMarked(path) || !isService(path)) };
 }
 
 function recordMarks(event: StoreChanged, state: ClusterState): readonly MarkContent[] {

@@ -138,3 +138,12 @@ test("a segment with too many marks keeps every change, and changes are not fold
     "report job created",
   ]);
 });
+
+test("the request for a group does not mark its unchanged services as changed", async () => {
+  const cluster = new PreemptingCluster();
+  deploy(cluster, "/shop/db", "a", {});
+  write(cluster, "marathon", { "wanted//shop/web": "b" }, ["kim", "/shop/db", "/shop/web"]);
+  const timeline = JSON.stringify(await (await follow(cluster, Infinity)).get("timeline", { search: "kim" }));
+  expect(timeline).toContain("shop/web");
+  expect(timeline).not.toContain("shop/db");
+});

@@ -49,12 +49,12 @@ export function member(namespace: string, role: MemberRole = "developer"): Reade
   return { principal, acls: { permissive: false, rules: [] } };
 }
 
-/** An undefined value deletes the key. @param request the user and the path */
+/** An undefined value deletes the key. @param request the user and the paths */
 export function write(
   cluster: PreemptingCluster,
   name: string,
   values: object,
-  request?: [string, string],
+  request?: [string, ...string[]],
 ): void {
   const entries = Object.entries(values);
   cluster.wait(1_000);
@@ -67,7 +67,7 @@ export function write(
     ),
     deleted: entries.flatMap(([key, value]) => (value === undefined ? key : [])),
     ...(request && {
-      onBehalfOf: [{ principal: request[0], action: "changed service", about: [request[1]] }],
+      onBehalfOf: [{ principal: request[0], action: "changed service", about: request.slice(1) }],
     }),
     askedBy: "services",
   });
