@@ -112,6 +112,8 @@ export interface AclObject {
   readonly id?: string;
   /** The Unix user that the object's processes run as. */
   readonly user?: string;
+  /** In a namespace that binds its members to Unix users: the agent's user as which the object's processes run. */
+  readonly boundUser?: string;
   readonly role?: string;
   /** The top-level role of a framework, task or other object that has no `role` or `path` to derive it from. */
   readonly namespace?: string;

@@ -15,6 +15,7 @@ import {
   describeMemberDenial,
   describeMembership,
   findGrant,
+  findUnixUserDenial,
   membershipRules,
   membershipsFor,
 } from "./member-rights.ts";
@@ -174,6 +175,8 @@ function authorizeAction(
   action: Action,
   object: AclObject,
 ): Decision {
+  const userDenial = findUnixUserDenial(principal, action, object);
+  if (userDenial !== undefined) return { isAllowed: false, reason: userDenial };
   const name = principal?.name ?? null;
   const objectName = aclObjectName(action, object);
   const rules = acls?.rules.get(action) ?? [];

@@ -60,8 +60,11 @@ export function hasLostMembership(before: Principal, now: Principal | null): boo
   return (before.memberships ?? []).some(
     (old) =>
       !now?.memberships?.some(
-        ({ namespace, role, since }) =>
-          namespace === old.namespace && since === old.since && isAtLeast(role, old.role),
+        ({ namespace, role, since, unixUser }) =>
+          namespace === old.namespace &&
+          since === old.since &&
+          isAtLeast(role, old.role) &&
+          (unixUser === undefined || old.unixUser === null || unixUser === old.unixUser),
       ),
   );
 }

@@ -9,3 +9,5 @@ export const POLICY_VALUES_MAX = 64;
 export const POLICY_VALUE_CHARACTERS_MAX = 256;
 /** OpenID Connect groups that a login token records. Groups that are members of a namespace are kept first. */
 export const TOKEN_GROUPS_MAX = 100;
+/** The members of one namespace that are bound to Unix users. */
+export const UNIX_USERS_MAX = 1_000;

@@ -3,6 +3,7 @@ import type { AclObject, Action } from "./actions.ts";
 import { isAtLeast, type MemberRole, type Membership, namespaceNameOf } from "./namespaces.ts";
 import type { Principal } from "./principal.ts";
 import type { ServiceRule } from "./service-rules.ts";
+import { denyUnixUser } from "./unix-users.ts";
 
 /** The lowest role that has each action on the objects of its namespace. */
 const REQUIRED_ROLES: ReadonlyMap<Action, MemberRole> = new Map([
@@ -66,6 +67,34 @@ const FRAMEWORK_ACTIONS: ReadonlySet<Action> = new Set([...OWNER_ACTIONS, "regis
 
 /** The cluster's administrators decide the share of the namespace itself. */
 const CHILD_ROLE_ACTIONS: ReadonlySet<Action> = new Set(["update_quotas", "update_weights"]);
+
+/** The actions that run a program as a task's user, or read what that user has written. */
+const USER_ACTIONS: ReadonlySet<Action> = new Set([
+  "run_tasks",
+  "access_sandboxes",
+  "launch_nested_containers_as_user",
+  "launch_nested_containers_under_parent_with_user",
+  "launch_nested_container_sessions_as_user",
+  "launch_nested_container_sessions_under_parent_with_user",
+  "attach_containers_input",
+  "attach_containers_output",
+]);
+
+/** Returns why a binding to a Unix user forbids the action, if it does. No ACL or role overrides that. */
+export function findUnixUserDenial(
+  principal: Principal | null,
+  action: Action,
+  object: AclObject,
+): string | undefined {
+  if (principal?.memberships === undefined || !USER_ACTIONS.has(action)) return undefined;
+  const user = object.boundUser ?? (action === "run_tasks" ? object.user : undefined);
+  const deny = (membership: Membership) => denyUnixUser(principal.name, membership, user);
+  if (user === undefined || principal.role !== "member" || namespacesOf(object).length > 0)
+    return membershipsFor(principal, object).map(deny).find(Boolean);
+  // Frameworks ask whether their client may run tasks as a user, and name no namespace.
+  const denials = principal.memberships.filter(({ role }) => role !== "viewer").map(deny);
+  return denials.includes(undefined) ? undefined : denials[0];
+}
 
 /** Returns the membership that allows the action, if there is one. */
 export function findGrant(principal: Principal, action: Action, object: AclObject): Membership | undefined {

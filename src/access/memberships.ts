@@ -9,6 +9,8 @@ import {
   sinceField,
 } from "./namespaces.ts";
 import type { Principal } from "./principal.ts";
+import { roleAllows } from "./principal-roles.ts";
+import { hasUnixUsers, unixUserOf } from "./unix-users.ts";
 
 /** The part of the cluster state that decides memberships. Both maps are replaced when they change. */
 export interface NamespaceTables {
@@ -28,19 +30,33 @@ export function createMembershipLookup(tables: () => NamespaceTables): (principa
     if (namespaces.size + confined.size === 0) return principal;
     if (namespaces !== indexed) [indexed, index] = [namespaces, indexMembers(namespaces)];
     const keys = memberRefsOf(principal).map(memberKey);
-    const memberships = highestRoles(keys.flatMap((key) => index.get(key) ?? [])).map((each) => ({
-      ...each,
-      ...sinceField(namespaces.get(each.namespace) ?? {}),
-    }));
     const isConfined =
       canBeConfined(principal) && ownRefsOf(principal).some((ref) => confined.has(formatMember(ref)));
     const losesDefaultRole = principal.hasDefaultRole === true && namespaces.size > 0;
+    const effective: Principal =
+      isConfined || losesDefaultRole ? { ...principal, role: "member" } : principal;
+    const memberships = highestRoles(keys.flatMap((key) => index.get(key) ?? [])).map((each) => ({
+      ...each,
+      ...sinceField(namespaces.get(each.namespace) ?? {}),
+      ...unixUserField(effective, namespaces.get(each.namespace)),
+    }));
     return {
-      ...principal,
-      ...(isConfined || losesDefaultRole ? { role: "member" } : {}),
+      ...effective,
       ...(memberships.length === 0 ? {} : { memberships }),
     };
   };
+}
+
+/** A principal that may run tasks through its cluster-wide role needs no binding. */
+function unixUserField(
+  { name, role }: Principal,
+  namespace: Namespace | undefined,
+): Pick<Membership, "unixUser"> {
+  if (!hasUnixUsers(namespace?.policy)) return {};
+  const unixUser = unixUserOf(namespace?.policy, name) ?? null;
+  return unixUser === null && (role === undefined || roleAllows(role, { name }, "run_tasks", {}))
+    ? {}
+    : { unixUser };
 }
 
 /** The other roles were chosen as cluster-wide roles, so membership only adds to them. */

@@ -31,6 +31,8 @@ export interface Namespace {
 export interface Membership extends Pick<Namespace, "since"> {
   readonly namespace: string;
   readonly role: MemberRole;
+  /** The only user whose tasks the member may run and access. Null if other members are bound and this one is not. */
+  readonly unixUser?: string | null;
 }
 
 /**

@@ -4,6 +4,7 @@ import { err, ok, type Result } from "../kernel/result.ts";
 import { POLICY_VALUE_CHARACTERS_MAX, POLICY_VALUES_MAX } from "./limits.ts";
 import { parseMaxima } from "./maxima.ts";
 import { describeTimeLimits, parseTimeLimits } from "./time-limits.ts";
+import { parseUnixUsers } from "./unix-users.ts";
 import { RULE_NAMES, type WorkloadPolicy } from "./workload-policy.ts";
 
 export type PolicyField = keyof typeof RULE_NAMES;
@@ -59,11 +60,16 @@ export function normalizeRuleValue(field: ListField, text: string): string {
 export function parsePolicyChanges(json: unknown): Result<Partial<WorkloadPolicy>, string> {
   if (!isObject(json)) return err('"policy" must be an object');
   const changes: Record<string, unknown> = {};
-  const { max, timeLimits, ...rules } = json;
+  const { max, timeLimits, unixUsers, ...rules } = json;
   if (timeLimits !== undefined) {
     const limits = parseTimeLimits(timeLimits);
     if (!limits.ok) return limits;
     changes.timeLimits = limits.value;
+  }
+  if (unixUsers !== undefined) {
+    const bindings = parseUnixUsers(unixUsers);
+    if (!bindings.ok) return bindings;
+    changes.unixUsers = bindings.value;
   }
   if (max !== undefined) {
     const maxima = parseMaxima(max);
@@ -117,5 +123,6 @@ export function describePolicy(policy: WorkloadPolicy): string {
   });
   const maxima = Object.entries(policy.max ?? {}).map(([name, value]) => `max-${name}=${value}`);
   const times = policy.timeLimits === undefined ? [] : [`time limits: ${describeTimeLimits(policy)}`];
-  return [...rules, ...maxima, ...times].join(" ");
+  const users = (policy.unixUsers ?? []).map(({ principal, user }) => `unix-user:${principal}=${user}`);
+  return [...rules, ...maxima, ...users, ...times].join(" ");
 }

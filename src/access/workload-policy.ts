@@ -22,6 +22,8 @@ export interface WorkloadPolicy {
   readonly sharedStorage?: readonly string[];
   /** A Docker socket with the rights of a developer of the namespace. Absent means false. */
   readonly dockerSocket?: boolean;
+  /** The agents' user as which each member's tasks run. If there are any, no task runs as another. A change replaces all of them. */
+  readonly unixUsers?: readonly { readonly principal: string; readonly user: string }[];
   /** Limits besides the quota. A change replaces all of them. */
   readonly max?: NamespaceMaxima;
   /** A change replaces both. */
@@ -129,4 +131,4 @@ export const RULE_NAMES = {
   userNamespaces: "user-namespaces",
   sharedStorage: "shared-storage",
   dockerSocket: "docker-socket",
-} as const satisfies Readonly<Record<Exclude<keyof WorkloadPolicy, "max" | "timeLimits">, string>>;
+} as const satisfies Readonly<Record<Exclude<keyof WorkloadPolicy, "max" | "timeLimits" | "unixUsers">, string>>;

@@ -69,7 +69,7 @@ export interface AgentOptions {
   /** If omitted, the agent gets no frames of the cluster network. */
   readonly clusterNetwork?: ClusterNetworkLink;
   /** If omitted, the agent holds no cluster images. */
-  readonly images?: Pick<ClusterImages, "start" | "connect" | "receive" | "stop">;
+  readonly images?: Pick<ClusterImages, "start" | "connect" | "receive" | "stop" | "openUpload">;
   /** If omitted, the agent keeps no usage history. */
   readonly usageHistory?: Pick<UsageHistory, "start" | "wake" | "connect" | "receive" | "stop">;
   /** If omitted, the agent neither backs up nor restores volumes. */

@@ -401,7 +401,9 @@ class AgentDriver implements Agent {
     onDnsConfig?.(frame.names ?? null);
     this.#mover?.onRegistered();
     images?.connect(frame.agentId, (report) => {
-      if (frame.takesImages === true) this.#link.send(report);
+      // An older master would send images to an agent that can hold only uploads.
+      if (this.#options.runtime.images === undefined ? frame.takesUploads : frame.takesImages)
+        this.#link.send(report);
     });
     usageHistory?.connect(frame.takesUsage === true ? (report) => this.#link.send(report) : null);
   }
@@ -603,6 +605,7 @@ class AgentDriver implements Agent {
       ...buildRegistration(this.#core, this.#options.version),
       ...(this.#options.backups && { takesBackups: true, checksBackups: true }),
       takesAdmission: true,
+      takesUnixUsers: true,
       ...(this.#mover && { movesVolumes: true }),
     };
     this.#link.register(attempt, clusterNetwork === undefined ? frame : { ...frame, clusterNetwork });

@@ -94,7 +94,8 @@ export class LaunchQueue {
     try {
       if (policy?.violation != null) throw new Error(policy.violation);
       // A command that runs inside another container uses that container's sandbox.
-      if (container.spec.inside === undefined) await this.#options.sandboxes.create(sandbox, user);
+      if (container.spec.inside === undefined)
+        await this.#options.sandboxes.create(sandbox, user, policy?.boundUser !== undefined);
       const joined = await this.#joinNetwork(launch);
       const spec = policy === undefined ? joined : { ...joined, policy };
       if (policy !== undefined) await this.#options.joinNamespace?.(container);

@@ -14,6 +14,7 @@ import type {
   JoinedNetwork,
   NetworkSpec,
 } from "../contract/container-options/network-types.ts";
+import type { LaunchImages } from "../contract/images/frames.ts";
 import type { DiskSpace } from "../contract/metrics/machine.ts";
 import type { CommandInfoURI } from "../contract/types.ts";
 import type { ContainerId } from "../kernel/ids.ts";
@@ -28,8 +29,9 @@ export interface Sandboxes {
   /**
    * Creates the directory and its parents, makes the user its owner and points the `latest` symlink at it. Resolves to
    * the absolute path. Rejects with a message for the framework (unknown user, disk full). Idempotent.
+   * @param isPrivate other users cannot enter it
    */
-  create(relativePath: string, user: string | null): Promise<string>;
+  create(relativePath: string, user: string | null, isPrivate?: boolean): Promise<string>;
   /** Returns a sandbox's absolute path, whether or not it exists. */
   absolute(relativePath: string): string;
   /** Succeeds if the sandbox does not exist. */
@@ -78,6 +80,8 @@ export interface FetchRequest {
   /** The user who reads local files and owns the fetched ones; null for the agent's user. */
   readonly user: string | null;
   readonly uris: readonly CommandInfoURI[];
+  /** Includes the uploads that the master has found for the task's owner, by URI. */
+  readonly granted?: LaunchImages;
   readonly policy?: LaunchPolicy;
   /** Rejects if the namespace has no room for that many more bytes in the sandbox. */
   readonly reserve?: (bytes: number) => Promise<void>;

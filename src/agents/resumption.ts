@@ -17,6 +17,7 @@ export function toResumeFrame(frame: RegisterAgent, { agentId, registration }: R
     registration,
     digest: digest.value(),
     ...(frame.takesVolumeChanges === true && { takesVolumeChanges: true }),
+    ...(frame.takesUnixUsers === true && { takesUnixUsers: true }),
     ...(instance !== undefined && { instance }),
     ...(takesAdmission !== undefined && { takesAdmission }),
     ...(takesBackups !== undefined && { takesBackups }),

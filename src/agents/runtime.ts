@@ -222,6 +222,8 @@ export interface ContainerSpec {
   readonly user?: string;
   /** Absolute host path of the sandbox: the working directory, which also holds the `stdout` and `stderr` files. */
   readonly sandbox: string;
+  /** A directory is uploaded into the sandbox, which then replaces the image's working directory. */
+  readonly hasUpload?: true;
   /** Overrides the agent's limits for `stdout` and `stderr`. */
   readonly logRotation?: Partial<LogRotation>;
   /** Where the sandbox appears inside a container with an image. */
@@ -285,6 +287,8 @@ export interface ContainerSpec {
 /** How a namespace's workload policy applies to one launch. */
 export interface LaunchPolicy {
   readonly namespace: NamespacePolicy;
+  /** The container runs as this user of the agent's machine, whatever its image says, and cannot gain privileges. */
+  readonly boundUser?: string;
   /** Set if the launch must fail, with this message. */
   readonly violation: string | null;
   /** The mounts and image archives whose symlinks must not lead out of the allowed directories. */

@@ -167,6 +167,7 @@ class HttpApi implements Api {
   async close(): Promise<void> {
     this.health?.stop();
     this.context.volumeBackups.scheduler.stop();
+    this.context.imageHolders.stop();
     this.uiListener?.close();
     this.frameworks.endAll();
     this.frameworks.dropPending();
@@ -225,6 +226,7 @@ class HttpApi implements Api {
     this.leading = false;
     this.health?.stop();
     this.context.volumeBackups.scheduler.stop();
+    this.context.imageHolders.stop();
     this.frameworks.endAll();
     this.operators.endLeaderStreams();
     this.context.watchers.endAll();

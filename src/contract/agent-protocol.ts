@@ -154,6 +154,8 @@ export interface RegisterAgent {
   readonly takesRevoked?: boolean;
   /** The agent enforces workload policies, and supports `policy` frames. */
   readonly takesPolicies?: boolean;
+  /** The agent enforces the `unixUsers` of a policy. */
+  readonly takesUnixUsers?: boolean;
   /** The agent supports `backup-job` frames. */
   readonly takesBackups?: boolean;
   /** It also supports the backup jobs of log format 12. */
@@ -193,6 +195,7 @@ export interface ResumeAgent
   readonly registration: number;
   /** The `WorkloadDigest` of what `register` would list. */
   readonly digest: number;
+  readonly takesUnixUsers?: boolean;
   readonly takesVolumeChanges?: boolean;
 }
 
@@ -230,6 +233,8 @@ export type ToAgent =
       readonly policies?: readonly NamespacePolicy[];
       /** The master supports `images-held` and `image-wanted` frames. */
       readonly takesImages?: boolean;
+      /** The master knows the field `holds` of `images-held`. */
+      readonly takesUploads?: boolean;
       /** The master supports `usage-index` and `usage-result` frames. */
       readonly takesUsage?: boolean;
       /** The master supports `retained` frames. */

@@ -68,7 +68,7 @@ function toRejection(error: FileError, action: "read" | "download"): TextRespons
 
 export const FILE_FORBIDDEN: TextResponse = {
   status: 403,
-  text: "No ACL or role grants you access to this file (access_sandboxes, access_mesos_logs). In a namespace, logs and files require the role developer.\n",
+  text: "No ACL or role grants you access to this file (access_sandboxes, access_mesos_logs). In a namespace, logs and files require the role developer. If it binds its members to Unix users, the task must also have your user.\n",
 };
 
 async function browse(source: FileSource, filePath: string, response: ServerResponse): Promise<void> {

@@ -17,7 +17,7 @@ export const IMAGE_DOCS: RouteDocs = {
     responses: MISSING,
   }),
   "POST /tepui/v1/images/tickets": ok(
-    "Get an agent and a ticket to pull, look up, push, fetch, load, import or save images",
+    "Get an agent and a ticket to pull, look up, push, fetch, load, import or save images, or to upload a directory",
     UNSPECIFIED,
     {
       query: SCOPE,

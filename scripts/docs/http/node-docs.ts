@@ -162,6 +162,17 @@ export const AGENT_DOCS: RouteDocs<AgentRoute> = {
       follow: [STRING, "With `true`, continue until the container has exited and all its output is sent."],
     },
   }),
+  "GET /tepui/v1/agent/sandbox-archive": ok(
+    "Read a file or directory of a sandbox as a tar archive",
+    content("application/x-tar"),
+    {
+      ...FILE,
+      query: {
+        path: [STRING, "The sandbox's virtual path, as listed by `/files/debug`."],
+        file: [STRING, "A path in the sandbox. The default is all its contents."],
+      },
+    },
+  ),
   "POST /tepui/v1/agent/container/signal": ok(
     "Send a signal to process 1 of a container with an image",
     UNSPECIFIED,

@@ -156,6 +156,8 @@ export interface ContainerRecord {
   userSignal?: number;
   /** The namespace that the container had at its launch. */
   namespace?: string;
+  /** Its user, if its namespace bound members to Unix users at its launch. */
+  boundUser?: string;
   /** URIs that remain to be fetched. Removed when the fetch completes. */
   uris?: readonly CommandInfoURI[];
   /** The container's own networks and addresses. Absent on the host network. */
@@ -198,6 +200,7 @@ export interface SandboxRecord {
   /** When the container terminated, on the steady clock. */
   readonly endedMs: number;
   readonly namespace?: string;
+  readonly boundUser?: string;
 }
 
 /** Identifies one volume among all that have had the same role and id on this agent. */

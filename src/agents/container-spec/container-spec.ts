@@ -10,6 +10,7 @@ import { hasFlag } from "../../contract/container-options/docker-values.ts";
 import { parseNetworkSpec } from "../../contract/container-options/network-spec.ts";
 import { mountsInSandbox } from "../../contract/container-options/sandbox-mounts.ts";
 import type { LinuxOptions } from "../../contract/container-options/types.ts";
+import { uploadIdOf } from "../../contract/container-options/uris.ts";
 import type { SandboxPaths } from "../../contract/container-options/volumes.ts";
 import { durationMs, formatMesosDuration } from "../../contract/durations.ts";
 import { parseExecutorLabels } from "../../contract/executor-labels.ts";
@@ -206,6 +207,7 @@ export function buildSpec(
     sandboxMount: settings.sandboxMount,
     ...(image === undefined ? {} : { image, agentVariables: agentVariables(environment, options) }),
     ...(placement.images === undefined ? {} : { clusterImages: placement.images }),
+    ...(command.uris?.some(({ value }) => uploadIdOf(value) !== undefined) && { hasUpload: true }),
     ...(image !== undefined && forcesPull(container) ? { pullAlways: true } : {}),
     ...(container?.type === "DOCKER" || options.stopSignal !== undefined
       ? { stop: stopOptions(command, options) }

@@ -91,8 +91,13 @@ export class FetchQueue {
       signal.throwIfAborted();
       if (policy?.violation != null) throw new Error(policy.violation);
       await sandboxes.remove(path);
-      const sandbox = await sandboxes.create(path, null);
-      const request = { sandbox, user: spec.user ?? null, uris };
+      const sandbox = await sandboxes.create(path, null, policy?.boundUser !== undefined);
+      const request = {
+        sandbox,
+        user: spec.user ?? null,
+        uris,
+        ...(spec.clusterImages && { granted: spec.clusterImages }),
+      };
       await (policy === undefined
         ? fetcher.fetch(request, signal)
         : withRoom(container, (reserve) => fetcher.fetch({ ...request, policy, reserve }, signal)));

@@ -4,7 +4,14 @@
 import { createReadStream } from "node:fs";
 import { stat } from "node:fs/promises";
 import { basename, dirname } from "node:path";
-import { isArchive, outputPath, parseSource, redactQuery } from "../../contract/container-options/uris.ts";
+import { addAbortSignal, type Readable } from "node:stream";
+import {
+  isArchive,
+  outputPath,
+  parseSource,
+  redactQuery,
+  uploadIdOf,
+} from "../../contract/container-options/uris.ts";
 import { redactUri } from "../../contract/redact-uri.ts";
 import type { CommandInfoURI } from "../../contract/types.ts";
 import { errorMessage } from "../../kernel/errors.ts";
@@ -12,6 +19,7 @@ import { addressCheck, assertHostPaths } from "../policy/host-checks.ts";
 import type { Fetcher, FetchRequest } from "../ports.ts";
 import { CacheFullError, type Download, DownloadCache } from "./download-cache.ts";
 import { extract } from "./extract.ts";
+import { extractTar } from "./extract-tar.ts";
 import { type FileSource, fileSource, findHostAccount } from "./file-source.ts";
 import { createHttpSource, type HttpSource } from "./http-source.ts";
 import { FETCH_CACHE_BYTES_MAX, FETCH_STALL_MS } from "./limits.ts";
@@ -25,6 +33,7 @@ export interface FetcherOptions extends WriteBudgetOptions {
   readonly cacheDir: string;
   readonly cacheBytesMax?: number;
   readonly stallMs?: number;
+  readonly uploads?: { openUpload(digest: string): Promise<Readable> } | undefined;
   /** The source of the proxy variables. Defaults to `process.env`. */
   readonly environment?: NodeJS.ProcessEnv;
 }
@@ -60,7 +69,10 @@ class SandboxFetcher implements Fetcher {
     this.#http = createHttpSource(options.environment ?? process.env);
   }
 
-  async fetch({ sandbox, user, uris, policy, reserve }: FetchRequest, signal: AbortSignal): Promise<void> {
+  async fetch(
+    { sandbox, user, uris, policy, reserve, granted }: FetchRequest,
+    signal: AbortSignal,
+  ): Promise<void> {
     // Wait for the cache to be emptied: an earlier process's files may fill the disk. A failure affects only cached
     // URIs.
     await this.#cache.emptied.catch(() => undefined);
@@ -69,7 +81,10 @@ class SandboxFetcher implements Fetcher {
       for (const uri of uris) {
         const displayUri = redactUri(uri.value);
         await logToSandbox(sandbox, `Fetching URI '${displayUri}'`);
-        const result = await this.#fetchOne({ uri, user, policy, writer, signal }).catch((error: unknown) => {
+        const item = { uri, user, policy, writer, signal };
+        const fetching =
+          uploadIdOf(uri.value) === undefined ? this.#fetchOne(item) : this.#extractUpload(item, granted);
+        const result = await fetching.catch((error: unknown) => {
           const text = errorMessage(error);
           throw new Error(`Failed to fetch '${displayUri}': ${redactQuery(text, uri.value)}`);
         });
@@ -82,6 +97,20 @@ class SandboxFetcher implements Fetcher {
       await removeFetched(sandbox);
       throw error;
     }
+  }
+
+  async #extractUpload(
+    { uri, writer, signal }: Omit<FetchItem, "name">,
+    granted: FetchRequest["granted"],
+  ): Promise<string> {
+    const digest = granted?.find(([reference]) => reference === uri.value)?.[1].digest;
+    const archive = digest === undefined ? undefined : await this.#options.uploads?.openUpload(digest);
+    if (archive === undefined)
+      throw new Error(
+        "the upload was removed, or belongs to another namespace or Unix user. Submit the directory again",
+      );
+    await extractTar(addAbortSignal(signal, archive), writer);
+    return " and extracted it";
   }
 
   /** @returns a suffix for the log line */

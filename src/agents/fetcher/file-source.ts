@@ -1,9 +1,10 @@
 // Reads a local file with the permissions of the task's user, so that an agent running as root does not expose other
 // users' files.
 import { createReadStream } from "node:fs";
-import { readFile, stat } from "node:fs/promises";
+import { stat } from "node:fs/promises";
 import { userInfo } from "node:os";
-import { type Account, findAccount } from "../runtimes/accounts.ts";
+import type { Account } from "../runtimes/accounts.ts";
+import { findHostUser } from "../runtimes/host-users.ts";
 import { programOutput } from "./program-output.ts";
 
 /** A user that exists only in the image reads host files as `nobody`. */
@@ -34,11 +35,7 @@ export async function fileSource(
 export async function findHostAccount(user: string | null): Promise<Account | null | undefined> {
   const agentUser = userInfo();
   if (user === null || agentUser.uid !== 0) return null;
-  const [passwd, group] = await Promise.all([
-    readFile("/etc/passwd", "latin1"),
-    readFile("/etc/group", "latin1"),
-  ]);
-  const account = findAccount(user, passwd, group);
+  const account = await findHostUser(user);
   return account?.uid === 0 ? null : account;
 }
 

@@ -2,6 +2,7 @@
 // writes through a symlink.
 import { link, lstat, lutimes, mkdir, open, symlink, unlink } from "node:fs/promises";
 import { join } from "node:path";
+import { staysInside } from "../../contract/container-options/uris.ts";
 import { hasCode } from "../../kernel/errors.ts";
 import { FETCHED_FILE_BYTES_MIN } from "./limits.ts";
 import type { WriteBudget } from "./write-budget.ts";
@@ -113,15 +114,4 @@ function splitPath(path: string): readonly string[] {
   const parts = path.split("/").filter((part) => part !== "" && part !== ".");
   if (path.startsWith("/") || parts.includes("..")) throw new Error(`"${path}" leads out of the sandbox`);
   return parts;
-}
-
-/**
- * Allows `..` only at the start of the target, where it ascends through real directories. After a component that may
- * itself be a symlink, its destination is unknown.
- */
-function staysInside(link: readonly string[], target: string): boolean {
-  const parts = target.split("/").filter((part) => part !== "" && part !== ".");
-  const ups = parts.findIndex((part) => part !== "..");
-  const upward = ups < 0 ? parts.length : ups;
-  return !target.startsWith("/") && upward < link.length && !parts.slice(upward).includes("..");
 }

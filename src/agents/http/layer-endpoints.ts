@@ -244,7 +244,10 @@ function layerSubject({ frameworkName, principal, role, user }: Layer): AclObjec
 export function rootSession(object: AclObject): readonly AuthorizationRequest[] {
   return [
     { permission: "launch_nested_container_sessions_under_parent_with_user", object },
-    { permission: "launch_nested_container_sessions_as_user", object: { ...object, user: "root" } },
+    {
+      permission: "launch_nested_container_sessions_as_user",
+      object: { ...object, user: "root", boundUser: "root" },
+    },
   ];
 }
 

@@ -17,6 +17,7 @@ import { CONTROL_HANDLERS } from "./container-control.ts";
 import { LAYER_HANDLERS } from "./layer-endpoints.ts";
 import { serveLogs } from "./logs-endpoint.ts";
 import { metricsSnapshot, metricsText } from "./metrics.ts";
+import { serveSandboxArchive } from "./sandbox-archive.ts";
 import { sandboxSubject } from "./subjects.ts";
 import { serveTunnel } from "./tunnel-endpoint.ts";
 import { UPLOAD_HANDLERS } from "./upload-endpoints.ts";
@@ -54,6 +55,7 @@ export const PATH_HANDLERS: Readonly<Record<AgentPath, PathHandler>> = {
   ...LAYER_HANDLERS,
   ...UPLOAD_HANDLERS,
   "/tepui/v1/agent/logs": serveLogs,
+  "/tepui/v1/agent/sandbox-archive": serveSandboxArchive,
   "/tepui/v1/agent/tunnel": serveTunnel,
   "/tepui/v1/agent/reachability": json(({ prober, masters = [] }) => prober.probe(masters)),
   "/tepui/v1/agent/state": json(({ agent, version }) => ({ version, ...agent.status() })),

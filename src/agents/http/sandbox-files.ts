@@ -74,7 +74,11 @@ interface OpenedEntry {
 /** The directories that contain sandboxes: for tasks and executors, and for standalone containers. */
 const SANDBOX_ROOTS = ["slaves", "containers"] as const;
 
-async function openInSandboxes(workDirectory: string, requestedPath: string): Promise<OpenedEntry | null> {
+/** The caller closes the handle. */
+export async function openInSandboxes(
+  workDirectory: string,
+  requestedPath: string,
+): Promise<OpenedEntry | null> {
   for (const name of SANDBOX_ROOTS) {
     // The directory may not exist yet.
     const root = await realpath(join(workDirectory, name)).catch(() => null);

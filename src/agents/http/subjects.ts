@@ -6,6 +6,7 @@ import { executorAclObject, frameworkScope } from "../../access/workloads.ts";
 import type { ExecutorInfo, FrameworkInfo, Task } from "../../contract/types.ts";
 import { asId } from "../../kernel/ids.ts";
 import type { ContainerRecord } from "../checkpoints/records.ts";
+import { SANDBOX_IN_PATH } from "../sandboxes/layout.ts";
 import { type AgentState, executorContainers, tasksWithin } from "../views/agent-state.ts";
 
 /** Returns the authorization subject of an active or completed framework on this agent. */
@@ -34,18 +35,27 @@ export function sandboxSubject(agentState: AgentState, path: string): AclObject 
   return {
     ...subject,
     ...(isReused && roleOfExecutor(agentState, frameworkId, executorId) === undefined && { isFormer: true }),
-    ...(containerId === undefined ? {} : { id: containerId }),
+    ...(containerId === undefined
+      ? {}
+      : { id: containerId, ...boundUserField(agentState, containerId, path) }),
   };
+}
+
+function boundUserField({ containers, sandboxes }: AgentState, containerId: string, path: string): AclObject {
+  const [sandbox = ""] = SANDBOX_IN_PATH.exec(path) ?? [];
+  const { boundUser } = containers.get(asId(containerId)) ?? sandboxes.get(sandbox) ?? {};
+  return boundUser === undefined ? {} : { boundUser };
 }
 
 /** @param container a top-level container */
 export function containerSubject(agentState: AgentState, container: ContainerRecord): AclObject {
-  const { containerId, frameworkId, sandbox, spec } = container;
+  const { containerId, frameworkId, sandbox, spec, boundUser } = container;
   const executorId = /\/executors\/([^/]+)/.exec(sandbox)?.[1] ?? "";
   const role = commonRole(allocationsOf(agentState, container));
   return {
     ...executorAclObject(frameworkSubject(agentState, frameworkId) ?? {}, executorId, role),
     ...(spec.user === undefined ? {} : { user: spec.user }),
+    ...(boundUser !== undefined && { boundUser }),
     id: containerId,
   };
 }

@@ -1,6 +1,7 @@
 // The cluster images on this agent: reports them to the leader, follows its plan, and fetches them from other agents.
 
 import { randomBytes } from "node:crypto";
+import type { Readable } from "node:stream";
 import { createExpiryGuard } from "../../access/expiry-guard.ts";
 import type {
   ImageOrder,
@@ -10,16 +11,20 @@ import type {
 } from "../../contract/images/frames.ts";
 import { IMAGE_SOURCES_WAIT_MS, IMAGE_TICKET_MS } from "../../contract/images/limits.ts";
 import { type ImageTicket, sign, verify } from "../../contract/images/tickets.ts";
+import { UPLOAD_CACHE_MS } from "../../contract/uploads/limits.ts";
+import { assertDefined } from "../../kernel/assert.ts";
 import { errorMessage } from "../../kernel/errors.ts";
 import type { ImageReceipt } from "../../kernel/images/stored-image.ts";
 import type { Clock, Logger, Timer } from "../../kernel/ports.ts";
 import type { ImagePeers, LocalImages } from "./local-images.ts";
+import type { UploadStore } from "./upload-store.ts";
 
 const SOURCES_RETRY_MS = 500;
 
 export interface ClusterImagesOptions {
   readonly clock: Clock;
   readonly logger: Logger;
+  readonly uploads?: UploadStore;
   readonly readFromPeer: (
     source: ImageSourcesFrame["sources"][number],
     blob: string,
@@ -38,6 +43,7 @@ export class ClusterImages implements ImagePeers {
   readonly #reserved = new Map<string, Timer>();
   readonly #fetches = new Map<string, Promise<void>>();
   readonly #sourceWaiters = new Map<string, (frame: ImageSourcesFrame) => void>();
+  #eviction: Timer | undefined;
   #removals: Promise<void> = Promise.resolve();
   #hasExpired: ReturnType<typeof createExpiryGuard> | undefined;
 
@@ -50,12 +56,17 @@ export class ClusterImages implements ImagePeers {
     return this.#local;
   }
 
+  get uploads(): UploadStore | undefined {
+    return this.#options.uploads;
+  }
+
   async start(local: LocalImages | undefined): Promise<void> {
-    this.#held = new Set(await local?.list());
+    this.#held = new Set([...((await local?.list()) ?? []), ...((await this.uploads?.recover()) ?? [])]);
     this.#local = local;
   }
 
   stop(): void {
+    this.#eviction?.cancel();
     for (const timer of this.#reserved.values()) timer.cancel();
   }
 
@@ -73,6 +84,7 @@ export class ClusterImages implements ImagePeers {
     }
     this.#plan = frame;
     for (const digest of [...frame.kept, ...frame.cached]) this.#release(digest);
+    this.#scheduleEviction();
     this.#drop();
     for (const digest of frame.copied) {
       this.fetch(digest, false).catch((error: unknown) => {
@@ -117,6 +129,12 @@ export class ClusterImages implements ImagePeers {
     return running;
   }
 
+  /** Returns the tar archive of an upload, which it first fetches from another agent if necessary. */
+  async openUpload(digest: string): Promise<Readable> {
+    if (!this.has(digest)) await this.fetch(digest, true);
+    return assertDefined(this.uploads, "the agent has no store for uploads").read(digest);
+  }
+
   isKept(digest: string): boolean {
     return this.#reserved.has(digest) || !this.#plan.cached.includes(digest);
   }
@@ -127,12 +145,15 @@ export class ClusterImages implements ImagePeers {
   }
 
   async #fetch(digest: string, waitsForHolder: boolean): Promise<void> {
-    const { sources, isPrivate } = await this.#findSources(digest, waitsForHolder);
+    const { sources, isPrivate, isUpload } = await this.#findSources(digest, waitsForHolder);
     const failures: string[] = [];
     await this.#removals;
     for (const source of sources) {
       try {
-        await this.#local?.copy(digest, isPrivate, (blob) => this.#options.readFromPeer(source, blob));
+        const read = (blob: string) => this.#options.readFromPeer(source, blob);
+        await (isUpload
+          ? this.uploads?.copy(digest, read(digest))
+          : this.#local?.copy(digest, isPrivate, read));
         this.#held.add(digest);
         return this.#report();
       } catch (error) {
@@ -163,14 +184,25 @@ export class ClusterImages implements ImagePeers {
     return { sources: [], isPrivate: true };
   }
 
-  #drop(): void {
-    const digests = this.#plan.dropped.filter(
-      (digest) => this.#held.has(digest) && !this.#reserved.has(digest),
-    );
+  /** The runtime's garbage collection covers only images. */
+  #scheduleEviction(): void {
+    const spare = () => this.#plan.cached.filter((digest) => this.uploads?.has(digest));
+    if (spare().length === 0) return;
+    this.#eviction ??= this.#options.clock.after(UPLOAD_CACHE_MS, () => {
+      this.#eviction = undefined;
+      this.#drop(spare());
+    });
+  }
+
+  #drop(unwanted = this.#plan.dropped): void {
+    const digests = unwanted.filter((digest) => this.#held.has(digest) && !this.#reserved.has(digest));
     if (digests.length === 0) return;
     this.onPruned(digests);
     this.#removals = this.#removals
-      .then(() => this.#local?.remove(digests))
+      .then(async () => {
+        const images = (await this.uploads?.remove(digests)) ?? digests;
+        if (images.length > 0) await this.#local?.remove(images);
+      })
       .catch((error: unknown) =>
         this.#options.logger.warn("images not removed", { reason: errorMessage(error) }),
       );
@@ -182,8 +214,15 @@ export class ClusterImages implements ImagePeers {
   }
 
   #report(failed?: string): void {
-    if (this.#local === undefined) return;
+    if ((this.#local ?? this.uploads) === undefined) return;
+    const holds = this.#local === undefined ? "uploads" : "both";
     const digests = [...this.#held];
-    this.#send({ kind: "images-held", key: this.#key, digests, ...(failed === undefined ? {} : { failed }) });
+    this.#send({
+      kind: "images-held",
+      key: this.#key,
+      digests,
+      ...(this.uploads && { holds }),
+      ...(failed === undefined ? {} : { failed }),
+    });
   }
 }

@@ -13,6 +13,7 @@ import type { ClusterImages } from "./cluster-images.ts";
 import { prepend } from "./compression.ts";
 import { ImageRefusal, type Intake, type LocalImages } from "./local-images.ts";
 import { readOptions, withUpload } from "./upload.ts";
+import { describeUpload } from "./upload-store.ts";
 
 export interface ImageEndpoint {
   readonly images: ClusterImages;
@@ -36,16 +37,15 @@ export async function serveImages(
   response: ServerResponse,
   admit: (client: ImageTicket["client"]) => Promise<void>,
 ): Promise<void> {
-  const { local } = endpoint.images;
   const ticket = endpoint.images.verifyTicket(String(request.headers[TICKET_HEADER]));
   const body = request[Symbol.asyncIterator]();
   try {
-    if (ticket === undefined || local === undefined)
+    if (ticket === undefined)
       throw new ImageRefusal(403, "The request needs a current image ticket for this agent, from a master");
     connections.assign(request.socket, sharedOwner("image transfers"));
     await admit(ticket.client);
     await transfer(
-      { ...endpoint, local, response, ...(await readOptions(prepend(new Uint8Array(), body))) },
+      { ...endpoint, response, ...(await readOptions(prepend(new Uint8Array(), body))) },
       ticket,
     );
   } catch (error) {
@@ -72,7 +72,22 @@ async function refuse(
   response.end();
 }
 
-function transfer(context: Transfer, ticket: ImageTicket): Promise<void> {
+async function transfer(context: Omit<Transfer, "local">, ticket: ImageTicket): Promise<void> {
+  const { images, response, rest } = context;
+  const { local, uploads } = images;
+  if (ticket.action === "upload" && uploads !== undefined) {
+    const stored = await uploads.add(rest, (digest) => images.reserve(digest));
+    const receipt = images.confirm({ owner: ticket.owner, images: [describeUpload(stored, ticket.user)] });
+    writeResponseHead(response, 200, { "Content-Type": "application/x-ndjson" });
+    response.end(lineOf({ receipt }));
+  } else if (ticket.action === "fetch" && uploads?.has(ticket.digest))
+    await sendBytes(response, uploads.read(ticket.digest));
+  else if (ticket.action !== "upload" && local !== undefined)
+    await transferImage({ ...context, local }, ticket);
+  else throw new ImageRefusal(409, "This agent does not hold what the ticket names");
+}
+
+function transferImage(context: Transfer, ticket: Exclude<ImageTicket, { action: "upload" }>): Promise<void> {
   switch (ticket.action) {
     case "pull":
     case "look-up":

@@ -49,6 +49,7 @@ export async function withUpload<Result>(
   archive: AsyncIterable<Uint8Array>,
   use: (path: string) => Promise<Result>,
   bytesMax = IMAGE_ARCHIVE_BYTES_MAX,
+  limit = { what: "An image archive", name: "IMAGE_ARCHIVE_BYTES_MAX" },
 ): Promise<Result> {
   await mkdir(directory, { recursive: true, mode: 0o700 });
   const { bavail, bsize } = await statfs(directory);
@@ -59,10 +60,7 @@ export async function withUpload<Result>(
     for await (const chunk of decompress(archive)) {
       bytes += chunk.length;
       if (bytes > bytesMax)
-        throw new ImageRefusal(
-          413,
-          `An image archive is limited to ${bytesMax} bytes (IMAGE_ARCHIVE_BYTES_MAX)`,
-        );
+        throw new ImageRefusal(413, `${limit.what} is limited to ${bytesMax} bytes (${limit.name})`);
       if (bytes > spaceBytes)
         throw new ImageRefusal(413, `The agent has disk space for an archive of at most ${spaceBytes} bytes`);
       yield chunk;

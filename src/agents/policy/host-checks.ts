@@ -43,6 +43,8 @@ export function assertUser(
   { uid, gid }: { readonly uid: number; readonly gid: number },
   hasImage: boolean,
 ): void {
+  if (launch?.boundUser !== undefined && uid === 0)
+    throw new Error(`The bound user ${launch.boundUser} has the user id 0 on this agent`);
   if (launch === undefined || (uid !== 0 && (hasImage || gid !== 0))) return;
   const denial = checkRoot(launch.namespace.policy, hasImage);
   if (denial !== null) deny(launch, denial);

@@ -20,6 +20,7 @@ import type { LaunchPolicy } from "../runtime.ts";
 import { NESTED_SANDBOXES } from "../sandboxes/layout.ts";
 import type { Core } from "../supervisor/core.ts";
 import { type AgentState, tasksWithin } from "../views/agent-state.ts";
+import { boundUserOf, checkBoundUser } from "./bound-users.ts";
 
 export function allocatedRole(resources: readonly Resource[] = []): string | undefined {
   return resources.find(({ allocation_info }) => allocation_info?.role !== undefined)?.allocation_info?.role;
@@ -48,8 +49,10 @@ export function launchPolicy(core: Core, container: ContainerRecord): { readonly
   if (namespace === undefined) return {};
   const { spec, uris } = container;
   const [, parent] = lineage(core, container);
+  const boundUser = boundUserOf(core, namespace, container);
   // A command inside a plain process that keeps the user has no access that the process lacks.
-  if (spec.inside !== undefined && spec.image === undefined && spec.user === parent?.spec.user) return {};
+  const isAlike = spec.inside !== undefined && spec.image === undefined && spec.user === parent?.spec.user;
+  if (isAlike && boundUser === undefined) return {};
   const mounts = requestedMounts(core, container);
   const denials = allDenials(
     checkUris(namespace.policy, uris),
@@ -59,7 +62,11 @@ export function launchPolicy(core: Core, container: ContainerRecord): { readonly
   return {
     policy: {
       namespace,
-      violation: violationOf(namespace.name, denials)?.message ?? null,
+      ...(boundUser !== undefined && { boundUser }),
+      violation:
+        checkBoundUser(core, namespace, container, mounts) ??
+        violationOf(namespace.name, denials)?.message ??
+        null,
       hostPaths: paths.filter((path) => path !== undefined).filter(isArchivePath),
       clusterRanges: core.clusterRanges,
     },

@@ -1,5 +1,5 @@
 // Looks up users and groups in the contents of passwd(5) and group(5): the host's files for the process runtime, the
-// image's for containerd. Directory services (LDAP, sssd) are not queried.
+// image's for containerd.
 import { userInfo } from "node:os";
 
 export interface Account {

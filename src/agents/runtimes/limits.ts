@@ -141,3 +141,5 @@ export const UNMOUNT_TIMEOUT_MS = 10_000;
 
 /** How long such a connection waits for the framework, for example during a failover. */
 export const SOCKET_CLIENT_WAIT_MS_MAX = 60_000;
+/** How long the machine's directory service may take to look up a user. */
+export const USER_LOOKUP_TIMEOUT_MS = 5_000;

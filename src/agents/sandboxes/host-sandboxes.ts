@@ -1,16 +1,17 @@
 // Sandboxes as host directories, owned by the task's user, with a `latest` symlink beside them.
-import { chownSync, existsSync, mkdirSync, readFileSync, renameSync, symlinkSync } from "node:fs";
+import { chmodSync, chownSync, existsSync, mkdirSync, renameSync, symlinkSync } from "node:fs";
 import { readdir, readFile, rm, statfs } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import { assert } from "../../kernel/assert.ts";
 import { FORMER_IDS_MAX } from "../limits.ts";
 import type { ContainerLogs, Sandboxes } from "../ports.ts";
-import { RuntimeFailure } from "../runtime.ts";
-import { currentUserName, findAccount } from "../runtimes/accounts.ts";
+import { currentUserName } from "../runtimes/accounts.ts";
 import { diskUsage } from "../runtimes/disk-usage.ts";
+import { findHostUser } from "../runtimes/host-users.ts";
 import { mountPoints, rejectIfMounted } from "../runtimes/mount-points.ts";
 
 const DIR_MODE = 0o755;
+const PRIVATE_DIR_MODE = 0o700;
 
 /** @param workDir the agent's work directory; created if missing */
 export function createHostSandboxes(workDir: string, logs?: ContainerLogs): Sandboxes {
@@ -33,7 +34,8 @@ export function createHostSandboxes(workDir: string, logs?: ContainerLogs): Sand
   };
   return {
     absolute,
-    create: async (relativePath, user) => create(absolute(relativePath), user === agentUser ? null : user),
+    create: async (relativePath, user, isPrivate = false) =>
+      create(absolute(relativePath), user === agentUser ? null : user, isPrivate),
     async remove(relativePath) {
       const path = absolute(relativePath);
       await rejectIfMounted(path, await readMounts());
@@ -50,29 +52,14 @@ export function createHostSandboxes(workDir: string, logs?: ContainerLogs): Sand
 }
 
 /** Uses synchronous calls: they do not wait for the disk, and the thread pool would cost ten times as much. */
-function create(path: string, user: string | null): string {
+async function create(path: string, user: string | null, isPrivate: boolean): Promise<string> {
   mkdirSync(path, { recursive: true, mode: DIR_MODE });
-  if (user !== null && process.getuid?.() === 0) chownToUser(path, user);
+  if (isPrivate) chmodSync(path, PRIVATE_DIR_MODE);
+  // The owner stays unchanged for a user that exists only in the image. The runtime validates that user.
+  const account = user !== null && process.getuid?.() === 0 ? await findHostUser(user) : undefined;
+  if (account !== undefined) chownSync(path, account.uid, account.gid);
   updateLatestLink(path);
   return path;
-}
-
-/** Leaves the owner unchanged for a user that exists only in the image. The runtime validates that user. */
-function chownToUser(path: string, user: string): void {
-  const account = findAccount(user, readText("/etc/passwd"), readText("/etc/group"));
-  if (account !== undefined) chownSync(path, account.uid, account.gid);
-}
-
-/**
- * Reads synchronously: every launch reads the file, so it is in the page cache, and an async read would cost ten times
- * as much.
- */
-function readText(path: string): string {
-  try {
-    return readFileSync(path, "utf8");
-  } catch (error) {
-    throw new RuntimeFailure("launch-failed", `cannot read ${path}`, { cause: error });
-  }
 }
 
 /** Replaces any existing `latest` link atomically. */

@@ -12,6 +12,9 @@ export function sandboxPath(
   return `slaves/${agentId}/frameworks/${frameworkId}/executors/${executorId}/runs/${containerId}`;
 }
 
+/** Finds the result of `sandboxPath` in a longer path. */
+export const SANDBOX_IN_PATH = /slaves\/[^/]+\/frameworks\/[^/]+\/executors\/[^/]+\/runs\/[^/]+/;
+
 export function standaloneSandboxPath(containerId: string): string {
   return `containers/${containerId}`;
 }

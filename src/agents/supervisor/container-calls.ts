@@ -14,7 +14,8 @@ import {
 } from "../container-spec/taskless-spec.ts";
 import { unsupportedFeatures } from "../container-spec/unsupported.ts";
 import { KILL_GRACE_MS, NESTED_DEPTH_MAX } from "../limits.ts";
-import { denyMemberLaunch } from "../policy/launch-policy.ts";
+import { denyNesting } from "../policy/bound-users.ts";
+import { denyMemberLaunch, policyOf } from "../policy/launch-policy.ts";
 import { validateCommand } from "../runtimes/validate-spec.ts";
 import { nestedSandboxPath, standaloneSandboxPath } from "../sandboxes/layout.ts";
 import type { ContainerCall, ContainerLaunchRequest, ContainerPath } from "./container-call-types.ts";
@@ -86,7 +87,9 @@ function launch(core: Core, request: ContainerLaunchRequest, requestId: number):
   const error = validateLaunch(request, parent);
   if (error !== null) return { status: 400, text: error };
   const record = newRecord(core, request, parent);
-  const denial = request.byMember === true ? denyMemberLaunch(core, record) : null;
+  const denial =
+    denyNesting(policyOf(core, record), record) ??
+    (request.byMember === true ? denyMemberLaunch(core, record) : null);
   if (denial !== null) return { status: 403, text: denial };
   const commandError = validateCommand(record.spec);
   if (commandError !== null) return { status: 400, text: `The container cannot be started: ${commandError}` };

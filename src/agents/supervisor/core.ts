@@ -359,8 +359,13 @@ export function forgetContainerIfDone(core: Core, id: ContainerId): void {
   // A nested container's sandbox is a subdirectory of its parent's.
   if (container.parent === undefined) {
     core.history.addExecutor(container);
-    const { sandbox: path, namespace } = container;
-    addSandbox(core, { path, endedMs: core.now.steadyMs, ...(namespace && { namespace }) });
+    const { sandbox: path, namespace, boundUser } = container;
+    addSandbox(core, {
+      path,
+      endedMs: core.now.steadyMs,
+      ...(namespace && { namespace }),
+      ...(boundUser && { boundUser }),
+    });
   } else {
     core.childrenOf.get(container.parent)?.delete(id);
     forgetContainerIfDone(core, container.parent);

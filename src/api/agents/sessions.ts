@@ -3,6 +3,8 @@
 
 import { Packr } from "msgpackr";
 import { sinceField } from "../../access/namespaces.ts";
+import { hasUnixUsers } from "../../access/unix-users.ts";
+import type { WorkloadPolicy } from "../../access/workload-policy.ts";
 import {
   PROTOCOL_VERSION,
   RESUMING_AGENT_FEATURES,
@@ -97,6 +99,7 @@ interface Session {
   /** Whether the agent accepts notifications of revoked certificates. */
   takesRevoked: boolean;
   takesPolicies: boolean;
+  takesUnixUsers: boolean;
   takesRunOptions: boolean;
   takesBackups: boolean;
   checksBackups: boolean;
@@ -175,6 +178,7 @@ export class AgentSessions {
       volumes: null,
       takesRevoked: false,
       takesPolicies: false,
+      takesUnixUsers: false,
       takesRunOptions: false,
       takesBackups: false,
       checksBackups: false,
@@ -272,8 +276,9 @@ export class AgentSessions {
   }
 
   /** An agent that is not connected counts as enforcing them, because its offers are rescinded anyway. */
-  enforcesPolicies(agentId: AgentId): boolean {
-    return this.byAgent.get(agentId)?.takesPolicies !== false;
+  enforcesPolicies(agentId: AgentId, policy: WorkloadPolicy): boolean {
+    const session = this.byAgent.get(agentId);
+    return (hasUnixUsers(policy) ? session?.takesUnixUsers : session?.takesPolicies) !== false;
   }
 
   takesRunOptions(agentId: AgentId): boolean {
@@ -353,6 +358,7 @@ export class AgentSessions {
         : null;
     session.takesRevoked = frame.takesRevoked === true;
     session.takesPolicies = frame.takesPolicies === true;
+    session.takesUnixUsers = frame.takesUnixUsers === true;
     session.takesRunOptions = frame.takesRunOptions === true;
     session.takesBackups = frame.takesBackups === true;
     session.checksBackups = frame.checksBackups === true;
@@ -586,7 +592,7 @@ export class AgentSessions {
       ...(reconnectDelayMs === 0 ? {} : { reconnectDelayMs }),
       ...(drain === undefined ? {} : { drain: toDrainRequest(drain) }),
       ...(names === undefined ? {} : { names: names() }),
-      ...(this.images === undefined ? {} : { takesImages: true }),
+      ...(this.images === undefined ? {} : { takesImages: true, takesUploads: true }),
       ...(this.usage === undefined ? {} : { takesUsage: true }),
       ...this.changedMasters(session),
       takesRetained: true,

@@ -1,7 +1,7 @@
 // /tepui/v1/images: lists, inspects, tags and removes cluster images.
 import type { ImageDetails, ImageInfo } from "../../contract/images/api.ts";
 import { familiarName, parseImageTag } from "../../contract/images/references.ts";
-import { imagesOf } from "../../state/images/catalog.ts";
+import { imagesOf, withoutUploads } from "../../state/images/catalog.ts";
 import type { ClusterImage, ImageCommand } from "../../state/images/types.ts";
 import { type ApiContext, confirmReply, replyToOutcome } from "../context.ts";
 import { parseJsonFields } from "../endpoints/json-body.ts";
@@ -18,7 +18,7 @@ export async function listImages(context: ApiContext, request: PathRequest): Pro
   const scope = authorizeImages(context, request, "view");
   if ("status" in scope) return scope;
   const state = context.master.state();
-  const images = imagesOf(state, scope.owner).map(imageDescriber(context, scope.owner));
+  const images = withoutUploads(imagesOf(state, scope.owner)).map(imageDescriber(context, scope.owner));
   return await confirmReply(context, json({ images }), request.target);
 }
 
@@ -26,7 +26,7 @@ export async function listImages(context: ApiContext, request: PathRequest): Pro
 export async function inspectImage(context: ApiContext, request: PathRequest): Promise<Reply> {
   const scope = authorizeImages(context, request, "view");
   if ("status" in scope) return scope;
-  const image = requestedImage(context, scope.owner, request.query.get("reference"));
+  const image = requestedEntry(context, scope.owner, request.query.get("reference"));
   if ("status" in image) return await confirmReply(context, image, request.target);
   if (request.query.get("wait") === "true" && context.imageHolders.copying().has(image.digest))
     await context.imageHolders.nextChange(COPY_WAIT_MS);
@@ -68,7 +68,7 @@ export async function removeImage(context: ApiContext, request: PathRequest): Pr
   const scope = authorizeImages(context, request, "change");
   if ("status" in scope) return scope;
   const reference = request.query.get("reference");
-  const image = requestedImage(context, scope.owner, reference);
+  const image = requestedEntry(context, scope.owner, reference);
   if ("status" in image) return await confirmReply(context, image, request.target);
   const isForced = request.query.get("force") === "true";
   const task = isForced ? undefined : runningImages(context.master.state(), scope.owner).get(image.id);
@@ -90,7 +90,7 @@ export async function pruneImages(context: ApiContext, request: PathRequest): Pr
   const state = context.master.state();
   const running = runningImages(state, scope.owner);
   const pinned = pinnedDigests(state, scope.owner);
-  const unused = imagesOf(state, scope.owner)
+  const unused = withoutUploads(imagesOf(state, scope.owner))
     .filter(({ id, tags }) => (all || tags.length === 0) && (only?.includes(id) ?? true) && !running.has(id))
     .filter((image) => ![image.id, ...digestsOf(image)].some((digest) => pinned.has(digest)));
   return await remove(
@@ -126,10 +126,16 @@ export async function submit(
 }
 
 export function requestedImage(
-  { master }: ApiContext,
+  context: ApiContext,
   owner: string,
   given: string | null,
 ): ClusterImage | Reply {
+  const entry = requestedEntry(context, owner, given);
+  return "upload" in entry ? text(404, `No such image: ${given}`) : entry;
+}
+
+/** Also finds an upload, which clients can inspect and remove, but not read or tag. */
+function requestedEntry({ master }: ApiContext, owner: string, given: string | null): ClusterImage | Reply {
   const reference = given?.trim() ?? "";
   if (reference === "") return badRequest("Specify an image's tag or id");
   return (

@@ -15,6 +15,7 @@ import type { AgentId } from "../../kernel/ids.ts";
 import type { Timer } from "../../kernel/ports.ts";
 import { below } from "../../kernel/random.ts";
 import type { BaseContext } from "../base-context.ts";
+import { UploadSweeper } from "./upload-sweeper.ts";
 
 /** Reports that arrive within this time are handled together. */
 const BATCH_MS = 50;
@@ -35,6 +36,7 @@ export interface Holder {
   readonly address: string;
   readonly key: string;
   readonly send: (frame: ImageOrder) => void;
+  holds?: ImagesHeldFrame["holds"];
   held: Set<string>;
   readonly copying: Set<string>;
   /** The copies that have failed recently. */
@@ -47,12 +49,18 @@ export class ImageHolders {
   readonly #context: BaseContext;
   readonly #agents = new Map<AgentId, Holder>();
   readonly #waiters = new Set<() => void>();
+  readonly #sweeper: UploadSweeper;
   #batch: Timer | null = null;
   /** While it runs, a missing copy may only be on an agent that is about to reconnect. */
   #copyDelay: Timer | null = null;
 
   constructor(context: BaseContext) {
     this.#context = context;
+    this.#sweeper = new UploadSweeper(context, () => this.schedule());
+  }
+
+  stop(): void {
+    this.#sweeper.stop();
   }
 
   receive(agentId: AgentId, report: ImageReport, send: Holder["send"]): void {
@@ -67,6 +75,11 @@ export class ImageHolders {
 
   agents(): readonly Holder[] {
     return [...this.#agents.values()];
+  }
+
+  /** The agents that can hold an upload, or else an image. */
+  agentsFor(isUpload: boolean): readonly Holder[] {
+    return this.agents().filter(({ holds }) => (isUpload ? holds !== undefined : holds !== "uploads"));
   }
 
   /** The holders of every image, in the order of their ids. */
@@ -88,7 +101,7 @@ export class ImageHolders {
   }
 
   /** Picks an agent for a transfer: one that has most of these images, and among those an active one. */
-  choose(digests: readonly string[], candidates = this.agents()): Holder | undefined {
+  choose(digests: readonly string[], candidates: readonly Holder[]): Holder | undefined {
     const scores = candidates.map(
       (agent) =>
         2 * digests.filter((digest) => agent.held.has(digest)).length + Number(this.#isActive(agent)),
@@ -131,8 +144,10 @@ export class ImageHolders {
    */
   reconcile(urgent: readonly string[] = []): void {
     if (!this.#context.isLeading()) return;
-    const catalogs = [...this.#context.master.state().images.values()];
-    const wanted = new Set(catalogs.flatMap(({ images }) => images.map(({ digest }) => digest)));
+    this.#sweeper.start();
+    const entries = [...this.#context.master.state().images.values()].flatMap(({ images }) => images);
+    const wanted = new Set(entries.map(({ digest }) => digest));
+    const uploads = new Set(entries.flatMap(({ digest, upload }) => (upload === undefined ? [] : digest)));
     // An agent that is deactivated or drained may leave at any moment.
     const counted = new Map(
       [...this.byDigest()].map(([digest, all]) => [digest, all.filter((each) => this.#isActive(each))]),
@@ -141,7 +156,7 @@ export class ImageHolders {
     for (const digest of this.#copyDelay === null ? wanted : urgent) {
       const count = counted.get(digest)?.length;
       if (count !== undefined && count < IMAGE_COPIES && !copying.has(digest))
-        this.#copy(digest, urgent.includes(digest));
+        this.#copy(digest, urgent.includes(digest), uploads.has(digest));
     }
     const plans = this.agents()
       .filter(({ held, copying, plan }) => held.size > 0 || copying.size > 0 || plan !== EMPTY_PLAN)
@@ -164,18 +179,19 @@ export class ImageHolders {
     if (!isCommitted) this.schedule();
   }
 
-  #copy(digest: string, isUrgent: boolean): void {
+  #copy(digest: string, isUrgent: boolean, isUpload: boolean): void {
     if (this.agents().filter(({ failed }) => failed.has(digest)).length >= IMAGE_COPY_ATTEMPTS_MAX) return;
-    const candidates = this.agents()
+    const candidates = this.agentsFor(isUpload)
       .filter((agent) => this.#isActive(agent) && !agent.held.has(digest) && !agent.failed.has(digest))
       .filter(({ copying }) => isUrgent || copying.size < AGENT_IMAGE_COPIES_MAX);
     this.choose([], candidates)?.copying.add(digest);
   }
 
-  #onHeld(id: AgentId, { key, digests, failed }: ImagesHeldFrame, send: Holder["send"]): void {
+  #onHeld(id: AgentId, { key, digests, failed, holds }: ImagesHeldFrame, send: Holder["send"]): void {
     const agent = this.#agents.get(id) ?? this.#connect(id, key, send);
     if (agent === undefined) return;
     agent.held = new Set(digests);
+    agent.holds = holds;
     for (const digest of digests) agent.copying.delete(digest);
     if (failed !== undefined && agent.copying.delete(failed)) {
       agent.failed.add(failed);
@@ -209,7 +225,16 @@ export class ImageHolders {
     const sources = [...holders.slice(start), ...holders.slice(0, start)]
       .slice(0, IMAGE_SOURCES_MAX)
       .map((holder) => this.ticketFor(holder, { action: "fetch", digest }));
-    return { digest, isPrivate: entries.every(({ isPrivate }) => isPrivate), sources };
+    const isUpload = entries.some(({ upload }) => upload !== undefined);
+    // Without an entry, the agent could not tell how to store its copy.
+    if (entries.length === 0 && this.#agents.get(asker)?.holds === "uploads")
+      return { digest, isPrivate: true, sources: [] };
+    return {
+      digest,
+      isPrivate: entries.every(({ isPrivate }) => isPrivate),
+      ...(isUpload && { isUpload }),
+      sources,
+    };
   }
 
   /** After a restore, an agent may have images that the catalogs lack and that could not be adopted. */

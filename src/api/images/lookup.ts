@@ -2,11 +2,13 @@
 import type { WorkloadPolicy } from "../../access/workload-policy.ts";
 import type { RunGroup, RunTask } from "../../contract/agent-protocol.ts";
 import { normalizeReference } from "../../contract/container-options/image-reference.ts";
-import type { LaunchImage } from "../../contract/images/frames.ts";
-import type { ContainerInfo, Image } from "../../contract/types.ts";
+import { uploadIdOf } from "../../contract/container-options/uris.ts";
+import type { LaunchImage, LaunchImages } from "../../contract/images/frames.ts";
+import type { ContainerInfo, Image, TaskInfo } from "../../contract/types.ts";
+import { launchedWorkload } from "../../contract/workload-policy/check-task.ts";
 import { checkImage } from "../../contract/workload-policy/images.ts";
 import { namespaceOwner, namespacesOfOwner } from "../../kernel/namespaced-names.ts";
-import { hasTag, imagesOf } from "../../state/images/catalog.ts";
+import { hasTag, imagesOf, withoutUploads } from "../../state/images/catalog.ts";
 import type { ClusterImage } from "../../state/images/types.ts";
 import type { ClusterState } from "../../state/model.ts";
 
@@ -52,13 +54,13 @@ export function ownerOfTask(namespace: string | undefined, principal: string | n
   return namespacesOfOwner(principal ?? "").length === 0 ? (principal ?? "") : null;
 }
 
-/** Tells the agent which of a launch's references are cluster images. Call it after `withScope`. */
+/** Tells the agent which of a launch's references are cluster images or uploads. Call it after `withScope`. */
 export function withImages(frame: RunTask | RunGroup, state: ClusterState, principal: string | null) {
   const owner = ownerOfTask(frame.scope?.namespace, principal);
   if (owner === null || !state.images.has(owner)) return frame;
   const policy = restrictionOf(state, owner);
   // An image that was loaded before the restriction must not run under an allowed name.
-  const usable = imagesOf(state, owner).filter(
+  const usable = withoutUploads(imagesOf(state, owner)).filter(
     (image) => policy === undefined || allowedOrigin(image, policy) !== undefined,
   );
   const holders = frame.kind === "run" ? [frame.task, frame.task.executor] : [frame.executor, ...frame.tasks];
@@ -68,7 +70,26 @@ export function withImages(frame: RunTask | RunGroup, state: ClusterState, princ
     const image = launchImage(usable, { reference, isForced }, policy);
     return image === undefined ? [] : [[reference, image] as const];
   });
-  return images.length === 0 ? frame : { ...frame, images };
+  const uploads = holders.flatMap((holder) =>
+    holder ? launchUploads(imagesOf(state, owner), holder, frame.framework.user) : [],
+  );
+  return images.length + uploads.length === 0 ? frame : { ...frame, images: [...images, ...uploads] };
+}
+
+function launchUploads(
+  catalog: readonly ClusterImage[],
+  launch: Pick<TaskInfo, "command" | "container">,
+  frameworkUser: string,
+): LaunchImages {
+  return (launch.command?.uris ?? []).flatMap(({ value }) => {
+    const wanted = uploadIdOf(value);
+    const entry = wanted === undefined ? undefined : catalog.find(({ id }) => id === wanted);
+    if (entry?.upload === undefined) return [];
+    const { digest, upload } = entry;
+    const isAllowed =
+      upload.user === undefined || upload.user === launchedWorkload(launch, undefined, frameworkUser).user;
+    return isAllowed ? [[value, { digest, reported: digest }] as const] : [];
+  });
 }
 
 interface ImageRequest {

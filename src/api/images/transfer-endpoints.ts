@@ -11,7 +11,8 @@ import { checkImage } from "../../contract/workload-policy/images.ts";
 import { violation } from "../../contract/workload-policy/violation.ts";
 import type { ImageReceipt } from "../../kernel/images/stored-image.ts";
 import { namespacesOfOwner } from "../../kernel/namespaced-names.ts";
-import { hasTag, imagesOf } from "../../state/images/catalog.ts";
+import { UPLOADS_SINCE } from "../../state/format.ts";
+import { hasTag, imagesOf, withoutUploads } from "../../state/images/catalog.ts";
 import { IMAGES_SINCE } from "../../state/images/types.ts";
 import type { ApiContext } from "../context.ts";
 import { isString, parseJsonFields } from "../endpoints/json-body.ts";
@@ -38,8 +39,9 @@ export function issueImageTicket(api: ApiContext, request: PathRequest): Reply {
   if (action === "load" || action === "import")
     return ticketToLoad(context, scope.owner, action, tags, bases);
   if (action === "push" || action === "fetch") return ticketToRead(context, scope.owner, action, reference);
+  if (action === "upload") return ticketToUpload(context, scope.owner);
   if (action === "save") return ticketToSave(context, scope.owner, references);
-  return badRequest('"action" must be pull, look-up, push, fetch, load, import or save');
+  return badRequest('"action" must be pull, look-up, push, fetch, load, import, save or upload');
 }
 
 /** What an agent needs to ask whether the client still has its rights on the owner's images. */
@@ -100,7 +102,7 @@ function ticketToLoad(
   if (denial !== null) return denial;
   if (!isStrings(baseNames) || baseNames.length > TICKET_BASES_MAX)
     return badRequest(`"bases" must list at most ${TICKET_BASES_MAX} images (TICKET_BASES_MAX)`);
-  const own = imagesOf(context.master.state(), owner);
+  const own = withoutUploads(imagesOf(context.master.state(), owner));
   const bases = baseNames.flatMap((name) => findImage(own, name)?.digest ?? []);
   if (given === undefined) return grant(context, { action, owner, bases }, bases);
   if (!isStrings(given)) return badRequest('"tags" must be a list of strings');
@@ -113,6 +115,13 @@ function ticketToLoad(
   }
   const earlier = tags.flatMap((tag) => findImage(own, tag)?.digest ?? []);
   return grant(context, { action, owner, tags, bases }, [...earlier, ...bases]);
+}
+
+function ticketToUpload(context: TicketContext, owner: string): Reply {
+  if (context.master.state().format < UPLOADS_SINCE)
+    return text(409, "Uploads are available after `tepui upgrade finalize`");
+  const user = context.client?.memberships?.[0]?.unixUser;
+  return grant(context, { action: "upload", owner, ...(user && { user }) }, []);
 }
 
 function ticketToSave(context: TicketContext, owner: string, references: unknown): Reply {
@@ -136,9 +145,10 @@ function grant(
   related: readonly string[],
   more = {},
 ): Reply {
-  const agent = imageHolders.choose(related);
+  const isUpload = ticket.action === "upload";
+  const agent = imageHolders.choose(related, imageHolders.agentsFor(isUpload));
   return agent === undefined
-    ? text(409, NO_AGENT)
+    ? text(409, isUpload ? "No connected agent can store an upload" : NO_AGENT)
     : json({ ...imageHolders.ticketFor(agent, { ...ticket, ...(client && { client }) }), ...more });
 }
 
@@ -170,7 +180,9 @@ export async function registerImages(context: ApiContext, request: PathRequest):
   if (receipt?.owner !== owner)
     return badRequest("The receipt is invalid or has expired, or its agent was restarted");
   const { images } = receipt;
-  const denial = images.map(({ origin }) => denySource(context, owner, origin)).find(Boolean);
+  const denial = images
+    .map(({ origin, upload }) => upload === undefined && denySource(context, owner, origin))
+    .find(Boolean);
   if (denial) return denial;
   const before = imagesOf(context.master.state(), owner);
   return await submit(context, request, { kind: "add-images", ...scope, images }, () => {

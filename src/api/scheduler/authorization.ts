@@ -5,6 +5,7 @@ import { taskUser } from "../../access/task-user.ts";
 import { inRole } from "../../access/workloads.ts";
 import type { RequiredPermission } from "../../contract/auth/permissions.ts";
 import type { ExecutorInfo, MasterCall, OfferOperation, TaskInfo } from "../../contract/types.ts";
+import { launchedWorkload } from "../../contract/workload-policy/check-task.ts";
 import type { Accept, Operation } from "../../state/commands.ts";
 import type { ClusterState, FrameworkSpec } from "../../state/model.ts";
 import { findNamedVolume, NAMED_VOLUMES_ROLE } from "../../state/named-volumes/model.ts";
@@ -65,7 +66,7 @@ function authorizeOperation(
 ): Operation {
   const { policy } = authorizer;
   const authorizeTask = (task: TaskInfo | undefined, executor = task?.executor): string | null =>
-    authorizer.checkPermissions([runTaskRequest(task, executor, framework)]) ??
+    authorizer.checkPermissions([runTaskRequest(task, executor, framework, policy?.hasUnixUsers)]) ??
     authorizer.checkSecrets([task, executor]);
   const owner = framework.principal ?? "";
   const newVolume = { role: NAMED_VOLUMES_ROLE, ...(policy === null ? {} : { namespace: policy.namespace }) };
@@ -119,6 +120,7 @@ export function runTaskRequest(
   task: TaskInfo | undefined,
   executor: ExecutorInfo | undefined,
   { user, principal }: FrameworkSpec,
+  hasUnixUsers = false,
 ): RequiredPermission {
   const { parameters } = (task?.container ?? executor?.container)?.docker ?? {};
   const effectiveUser = taskUser(task?.command?.user ?? executor?.command?.user ?? user, parameters);
@@ -126,6 +128,7 @@ export function runTaskRequest(
     permission: "run_tasks",
     object: {
       user: effectiveUser,
+      ...(hasUnixUsers && { boundUser: launchedWorkload(task ?? {}, executor, user).user ?? "" }),
       ...(principal === null ? {} : { principal }),
     },
   };

@@ -212,7 +212,7 @@ export class SchedulerEndpoint {
     const { needs } = SCHEDULER_CALLS.ACCEPT;
     if (command.kind !== "accept") return command;
     const state = master.state();
-    const policy = policyCheckFor(command, state, (id) => this.agents.enforcesPolicies(id));
+    const policy = policyCheckFor(command, state, (id, rules) => this.agents.enforcesPolicies(id, rules));
     const isUnrestricted = policy === null && !hasSecrets;
     if (isUnrestricted && needs.every((permission) => gate.canViewAll(principal, permission))) return command;
     const framework = state.frameworks.get(command.frameworkId);

@@ -1,5 +1,7 @@
 // Enforces the workload policy of the offers' namespace on the launches of an ACCEPT, for every framework.
 import { namespaceNameOf } from "../../access/namespaces.ts";
+import { hasUnixUsers } from "../../access/unix-users.ts";
+import type { WorkloadPolicy } from "../../access/workload-policy.ts";
 import type { ExecutorInfo, TaskInfo } from "../../contract/types.ts";
 import { checkTaskPolicy } from "../../contract/workload-policy/check-task.ts";
 import { checkHostPorts } from "../../contract/workload-policy/host-ports.ts";
@@ -11,6 +13,7 @@ import type { ClusterState } from "../../state/model.ts";
 
 export interface PolicyCheck {
   readonly namespace: string;
+  readonly hasUnixUsers?: boolean;
   /**
    * Returns the reason for the denial, or null.
    * @param tasks one task, or the tasks of a group
@@ -20,12 +23,12 @@ export interface PolicyCheck {
 
 /**
  * Returns null if the offers' role belongs to no namespace.
- * @param enforcesPolicies false for an agent of a release without workload policies
+ * @param enforcesPolicies false for an agent of a release that cannot enforce the policy
  */
 export function policyCheckFor(
   { offerIds, frameworkId }: Accept,
   state: ClusterState,
-  enforcesPolicies: (agentId: AgentId) => boolean,
+  enforcesPolicies: (agentId: AgentId, policy: WorkloadPolicy) => boolean,
 ): PolicyCheck | null {
   if (state.namespaces.size === 0) return null;
   // `decide` rejects offers that differ in role or agent.
@@ -33,7 +36,7 @@ export function policyCheckFor(
   const namespace = offer === undefined ? undefined : state.namespaces.get(namespaceNameOf(offer.role));
   if (offer === undefined || namespace === undefined) return null;
   const { name } = namespace;
-  if (!enforcesPolicies(offer.agentId)) {
+  if (!enforcesPolicies(offer.agentId, namespace.policy)) {
     const { hostname, version } = agentOf(state, offer.agentId).spec;
     const agent = `Agent ${offer.agentId} (${hostname}, version ${version})`;
     const message = `${agent} cannot enforce the workload policy of namespace '${name}': upgrade the agent`;
@@ -42,6 +45,7 @@ export function policyCheckFor(
   const user = state.frameworks.get(frameworkId)?.spec.user ?? "";
   return {
     namespace: name,
+    hasUnixUsers: hasUnixUsers(namespace.policy),
     check(tasks, executor) {
       const ofTasks = tasks.map((task) => checkTaskPolicy(namespace, task, executor, user));
       return mergeViolations(name, [...ofTasks, checkHostPorts(namespace, tasks, executor)])?.message ?? null;

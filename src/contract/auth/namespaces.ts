@@ -1,5 +1,6 @@
 // The parts of namespaces that frameworks and clients use.
 export { type Membership, namespaceNameOf } from "../../access/namespaces.ts";
+export { denyUnixUser, hasUnixUsers, unavailableWithUnixUsers, unixUserOf } from "../../access/unix-users.ts";
 export type { WorkloadPolicy } from "../../access/workload-policy.ts";
 
 /** A task refers to the secret `shop/token` of a namespace as `secret:shop/token`. */

@@ -112,6 +112,7 @@ export const AGENT_PATHS = [
   { path: "/files/debug", needs: ["get_endpoints"] },
   /** A task's output, with timestamps. */
   { path: "/tepui/v1/agent/logs", needs: ["access_sandboxes"] },
+  { path: "/tepui/v1/agent/sandbox-archive", needs: ["access_sandboxes"] },
   containerPath(CONTROL_PATHS.signal, "POST", "kill_nested_containers"),
   containerPath(CONTROL_PATHS.pause, "POST", "kill_nested_containers"),
   containerPath(CONTROL_PATHS.resume, "POST", "kill_nested_containers"),

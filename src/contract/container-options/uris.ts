@@ -7,6 +7,16 @@ export type Source =
   /** A file on the agent's machine. */
   | { readonly kind: "file"; readonly path: string };
 
+/** The URI of an uploaded directory. @param id its id in the catalog of images */
+export function uploadUri(id: string): string {
+  return id.replace("sha256:", "upload://");
+}
+
+/** The inverse of `uploadUri`. Returns undefined for any other URI. */
+export function uploadIdOf(uri: string): string | undefined {
+  return /^upload:\/\/[0-9a-f]{64}$/.test(uri) ? uri.replace("upload://", "sha256:") : undefined;
+}
+
 /** @throws Error whose message does not include the URI */
 export function parseSource(value: string): Source {
   const scheme = /^([a-z][a-z0-9+.-]*):\/\//i.exec(value)?.[1]?.toLowerCase();
@@ -59,4 +69,16 @@ export function redactQuery(message: string, value: string): string {
     (text, secret) => (secret === "" ? text : text.replaceAll(secret, "…")),
     message,
   );
+}
+
+/**
+ * Whether a symlink in an archive stays in the sandbox.
+ * Allows `..` only at the start of the target, where it ascends through real directories. After a component that may
+ * itself be a symlink, its destination is unknown.
+ */
+export function staysInside(link: readonly string[], target: string): boolean {
+  const parts = target.split("/").filter((part) => part !== "" && part !== ".");
+  const ups = parts.findIndex((part) => part !== "..");
+  const upward = ups < 0 ? parts.length : ups;
+  return !target.startsWith("/") && upward < link.length && !parts.slice(upward).includes("..");
 }

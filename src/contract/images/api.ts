@@ -68,6 +68,7 @@ export type TicketRequest =
       readonly tags?: readonly string[];
       readonly bases?: readonly string[];
     }
+  | { readonly action: "upload" }
   | { readonly action: "save"; readonly references: readonly string[] };
 
 export interface TicketResponse {

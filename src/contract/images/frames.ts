@@ -7,6 +7,8 @@ export interface ImagesHeldFrame {
   /** The secret of this agent process, with which the master signs tickets and the agent signs receipts. */
   readonly key: string;
   readonly digests: readonly string[];
+  /** What the agent can hold. By default, it holds only images. */
+  readonly holds?: "uploads" | "both";
   /** A requested copy has failed. */
   readonly failed?: string;
 }
@@ -34,6 +36,7 @@ export interface ImageSourcesFrame {
   readonly kind: "image-sources";
   readonly digest: string;
   readonly isPrivate: boolean;
+  readonly isUpload?: boolean;
   /** `agent` is `host:port`. */
   readonly sources: readonly { readonly agent: string; readonly ticket: string }[];
 }

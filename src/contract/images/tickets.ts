@@ -22,6 +22,8 @@ type ImageAction =
     }
   /** With `pushTo`, the image goes to a registry. An older agent refuses that, but would not respond to a new action. */
   | { readonly action: "save"; readonly digests: readonly string[]; readonly pushTo?: string }
+  /** Stores a directory for tasks' sandboxes. `user` is the Unix user to which the client is bound. */
+  | { readonly action: "upload"; readonly owner: string; readonly user?: string }
   /** Another agent or a builder reads the image's blobs. */
   | { readonly action: "fetch"; readonly digest: string };
 

@@ -1,4 +1,4 @@
-// The limits of files that a client uploads in place of bind mounts.
+// The limits of files that a client uploads in place of bind mounts, or with a job.
 
 /** The uploaded files of one mounted path together. What containers write does not count. */
 export const UPLOAD_BYTES_MAX = 1024 ** 3;
@@ -16,3 +16,9 @@ export const UPLOAD_SLICE_MS = 10;
 export const SECRET_FILE_BYTES_MAX = 256 * 1024;
 /** Such files of one container together. In base64 they fit into a create request. */
 export const SECRET_FILES_BYTES_MAX = 512 * 1024;
+/** The tar archive of a directory for a job: its files, and the headers and padding of its entries. */
+export const UPLOAD_ARCHIVE_BYTES_MAX = UPLOAD_BYTES_MAX + UPLOAD_ENTRIES_MAX * 4_096;
+/** The leader looks for uploads that no job or run needs at this interval, and removes those that it finds twice. */
+export const UPLOAD_SWEEP_MS = 2 * 60_000;
+/** At this interval, an agent deletes its copies of the uploads that enough other agents keep. */
+export const UPLOAD_CACHE_MS = 10 * 60_000;

@@ -1,6 +1,7 @@
 // Checks a task against its namespace's workload policy, with the parsers that the agent uses to launch it.
 
 import { checkTimeLimit } from "../../access/time-limits.ts";
+import { hasUnixUsers } from "../../access/unix-users.ts";
 import type { WorkloadPolicy } from "../../access/workload-policy.ts";
 import { askedTimeLimit } from "../batch-tasks.ts";
 import { imageOf, parseContainerOptions } from "../container-options/container-options.ts";
@@ -10,10 +11,11 @@ import { parseNetworkSpec } from "../container-options/network-spec.ts";
 import type { NetworkSpec } from "../container-options/network-types.ts";
 import { parseExecutorLabels } from "../executor-labels.ts";
 import type { ContainerInfo, ExecutorInfo, TaskInfo } from "../types.ts";
-import { checkContainer, checkEach, checkMounts, checkUris } from "./check-container.ts";
+import { checkContainer, checkEach, checkMounts, checkUris, type Workload } from "./check-container.ts";
 import { checkImage } from "./images.ts";
 import { needsPrivileged } from "./linux-options.ts";
 import { type AskedLimits, checkMaxima } from "./maxima.ts";
+import { checkUnixUser } from "./unix-users.ts";
 import {
   allDenials,
   type Denial,
@@ -38,6 +40,10 @@ export function checkTaskPolicy(
   executor: ExecutorInfo | undefined,
   frameworkUser: string,
 ): PolicyViolation | null {
+  const otherUser = hasUnixUsers(policy)
+    ? checkUnixUser({ name, policy }, launchedWorkload(task, executor, frameworkUser))
+    : null;
+  if (otherUser !== null) return { rule: "unix-users", message: otherUser, denials: [] };
   const runner = executor ?? task.executor;
   // A custom executor interprets its tasks itself, and the agent checks the containers that it launches for them.
   const ofLaunch =
@@ -55,6 +61,23 @@ export function checkTaskPolicy(
   if (tooLong !== null) return { rule: "time-limit", message: tooLong, denials };
   const message = policy.max === undefined ? null : checkMaxima({ name, policy }, askedLimits(task));
   return message === null ? null : { rule: "max", message, denials };
+}
+
+/** The container that the agent launches for the task: its own, or that of its custom executor. */
+export function launchedWorkload(
+  task: Launch & Pick<TaskInfo, "executor">,
+  executor: ExecutorInfo | undefined,
+  frameworkUser: string,
+): Workload {
+  const runner = executor ?? task.executor;
+  return parseLaunch(runner === undefined || runner.type === "DEFAULT" ? task : runner, frameworkUser);
+}
+
+function parseLaunch({ command, container }: Launch, frameworkUser: string) {
+  // The command is omitted because only its environment would be parsed.
+  const { mounts, linux, user: parameter } = parseContainerOptions({}, container, true, SANDBOXES);
+  const user = parameter ?? command?.user ?? (container?.type === "DOCKER" ? undefined : frameworkUser);
+  return { image: imageOf(container), user, mounts, linux };
 }
 
 function askedLimits(task: Pick<TaskInfo, "container" | "executor" | "resources" | "limits">): AskedLimits {
@@ -82,14 +105,12 @@ function checkPod(policy: WorkloadPolicy, container: ContainerInfo | undefined):
 
 function checkLaunch(
   policy: WorkloadPolicy,
-  { command = {}, container }: Launch,
+  launch: Launch,
   frameworkUser: string,
   pod?: ExecutorInfo,
 ): readonly Denial[] {
-  const image = imageOf(container);
-  // The command is omitted because only its environment would be parsed.
-  const { mounts, linux, user: parameter } = parseContainerOptions({}, container, true, SANDBOXES);
-  const user = parameter ?? command.user ?? (container?.type === "DOCKER" ? undefined : frameworkUser);
+  const { command = {}, container } = launch;
+  const { image, user, mounts, linux } = parseLaunch(launch, frameworkUser);
   const sharesIpc = linux.sharesIpc === true && (pod === undefined || sharesHostIpc(pod));
   const network = networkOf(container) ?? networkOf(pod?.container);
   return allDenials(

@@ -8,9 +8,9 @@ export type RuleName = (typeof RULE_NAMES)[keyof typeof RULE_NAMES];
 
 export interface PolicyViolation {
   /** That of the first denial. */
-  readonly rule: RuleName | "max" | "time-limit";
+  readonly rule: RuleName | "max" | "time-limit" | "unix-users";
   readonly message: string;
-  /** Empty for the rule `max`. */
+  /** Empty if no `--allow` would help. */
   readonly denials: readonly Denial[];
 }
 

@@ -3,6 +3,7 @@
 import { errorReply, json, jsonList, message, type Reply } from "../shared/api/reply.ts";
 import { type ApiRequest, bodyOf } from "../shared/api/request.ts";
 import { type MountedRoute, mount, type RequestScope, type RouteSpec } from "../shared/api/route.ts";
+import { runningAs } from "../shared/auth/launch-requirements.ts";
 import { visibleDefinition } from "../shared/auth/redaction.ts";
 import type { Rights } from "../shared/auth/rights.ts";
 import type { AnyWorkload, Workloads } from "./framework.ts";
@@ -54,7 +55,7 @@ async function put({ core, workloads, rights, request, path }: Context): Promise
   const body = bodyOf(request);
   const spec = body.ok ? parseSpec(core, path, body.value) : body;
   if (!spec.ok) return errorReply(spec.error);
-  const requirements = { users: [spec.value.user || "root"], ...usesOf(core, path, spec.value) };
+  const requirements = { ...runningAs(path, [spec.value.user || "root"]), ...usesOf(core, path, spec.value) };
   await rights?.loadUserVerdicts(requirements);
   const rejection = rights?.checkLaunch(requirements);
   if (rejection !== undefined) return errorReply(rejection);

@@ -1,6 +1,7 @@
 // The client of the cluster's images. It does not need a subscribed framework.
 
 import type { Readable } from "node:stream";
+import { uploadUri } from "../../contract/container-options/uris.ts";
 import type {
   AddedImage,
   ImageDetails,
@@ -128,6 +129,14 @@ export class Images {
     return only(await this.#upload("import", archive, config, options));
   }
 
+  /**
+   * Stores a tar archive of a directory, and returns a URI with which the owner's tasks fetch it into their sandboxes. The
+   * masters remove it after a few minutes, unless a job or a run has the URI in its `artifacts`.
+   */
+  async upload(archive: Readable, scope: ImageScope = {}): Promise<string> {
+    return uploadUri(only(await this.#upload("upload", archive, undefined, scope)).image.id);
+  }
+
   /** Returns a tar archive that is both an OCI layout and in the format of `docker save`. */
   async save(references: readonly string[], scope: ImageScope = {}): Promise<Readable> {
     const grant = await this.#ticket({ action: "save", references }, scope);
@@ -176,7 +185,7 @@ export class Images {
   }
 
   async #upload(
-    action: "load" | "import",
+    action: "load" | "import" | "upload",
     archive: Readable,
     config: Readonly<Record<string, unknown>> | undefined,
     options: ImageLoadOptions,

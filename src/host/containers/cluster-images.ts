@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { ClusterImages } from "../../agents/images/cluster-images.ts";
 import type { ImageEndpoint } from "../../agents/images/endpoint.ts";
 import { readFromPeer } from "../../agents/images/peer-client.ts";
+import { UploadStore } from "../../agents/images/upload-store.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import { nodeClock } from "../node/clock.ts";
 import type { OpenTls } from "../tls/api-tls.ts";
@@ -19,6 +20,7 @@ export async function openClusterImages(
   const images = new ClusterImages({
     clock: nodeClock,
     logger,
+    uploads: new UploadStore(join(workDirectory, "uploads"), uploads),
     readFromPeer: (source, blob) => readFromPeer(source, blob, tls?.files.current() ?? null),
   });
   return { images, uploads };

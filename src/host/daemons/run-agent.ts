@@ -341,6 +341,7 @@ function buildAgent(
     volumes: createHostVolumes(workDirectory, new Quotas(config.logger), config.diskWatchMs != null),
     boundPorts: async () => (await listeningSockets()).map(({ port }) => port),
     fetcher: createFetcher({
+      uploads: parts.images,
       cacheDir: config.fetcherCache?.dir ?? join(workDirectory, "fetched"),
       ...(config.fetcherCache === undefined ? {} : { cacheBytesMax: config.fetcherCache.bytesMax }),
     }),

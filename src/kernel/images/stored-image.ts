@@ -11,6 +11,11 @@ export interface StoredImage {
   readonly config: string;
   readonly created: string;
   readonly labels: readonly (readonly [name: string, value: string])[];
+  /**
+   * Set if it is not an image, but a directory that was uploaded for tasks' sandboxes. If the uploader is bound to a Unix
+   * user, only that user's tasks get it. Since format 13.
+   */
+  readonly upload?: { readonly user?: string };
 }
 
 export interface ImageTag {

@@ -12,6 +12,11 @@ export function imagesOf(state: ClusterState, owner: string): Images {
   return state.images.get(owner)?.images ?? [];
 }
 
+/** Leaves out the uploaded directories, which share the catalog. */
+export function withoutUploads(images: Images): Images {
+  return images.filter(({ upload }) => upload === undefined);
+}
+
 export function hasTag({ tags }: ClusterImage, tag: string): boolean {
   return tags.some(({ name }) => name === tag);
 }

@@ -3,6 +3,7 @@ import { limitMessage } from "../../access/maxima.ts";
 import { namespacesOfOwner } from "../../kernel/namespaced-names.ts";
 import { accepted, type Decision, dropped, rejected } from "../decide/decision.ts";
 import { mastersTooOld } from "../decide/format.ts";
+import { UPLOADS_SINCE } from "../format.ts";
 import type { ClusterState } from "../model.ts";
 import { applyImageEvent, hasTag, imagesOf } from "./catalog.ts";
 import { IMAGE_TAGS_MAX, OWNER_IMAGE_CONFIG_BYTES_MAX, OWNER_IMAGES_MAX } from "./limits.ts";
@@ -11,6 +12,12 @@ import { type ClusterImage, IMAGES_SINCE, type ImageCommand, type ImageEvent } f
 
 export function decideImages(state: ClusterState, command: ImageCommand): Decision {
   if (state.format < IMAGES_SINCE) return mastersTooOld();
+  if (
+    command.kind === "add-images" &&
+    state.format < UPLOADS_SINCE &&
+    command.images.some(({ upload }) => upload)
+  )
+    return mastersTooOld();
   const missing = namespacesOfOwner(command.owner).find((name) => !state.namespaces.has(name));
   if (missing !== undefined) return rejected("namespace-unknown", `Namespace '${missing}' does not exist`);
   const before = imagesOf(state, command.owner);
@@ -20,8 +27,15 @@ export function decideImages(state: ClusterState, command: ImageCommand): Decisi
   const excess =
     checkLimits(after) ??
     (command.kind === "add-images" ? checkSize(state, command.owner, before, after) : null);
-  if (excess !== null) return rejected("operation-conflict", excess);
+  if (excess !== null) return rejected("operation-conflict", excess + uploadsHint(after));
   return events.length === 0 ? dropped() : accepted(events);
+}
+
+function uploadsHint(images: readonly ClusterImage[]): string {
+  const uploads = images.filter(({ upload }) => upload !== undefined);
+  return uploads.length === 0
+    ? ""
+    : `\nThat includes ${imagesMb(uploads)} MB in ${uploads.length} uploads of jobs, which are removed with their jobs and runs`;
 }
 
 /** Returns the name of an image that is missing, or else the events. */

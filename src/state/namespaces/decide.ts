@@ -1,6 +1,7 @@
 // Decides the creation, change and deletion of namespaces. A namespace and its quota change in one log entry.
 
 import { namespaceNameOf } from "../../access/namespaces.ts";
+import { hasUnixUsers } from "../../access/unix-users.ts";
 import { DEFAULT_WORKLOAD_POLICY } from "../../access/workload-policy.ts";
 import { describeRemains } from "../../kernel/declarations/remains.ts";
 import { asId, type RoleName } from "../../kernel/ids.ts";
@@ -15,6 +16,7 @@ import {
   NAMESPACE_IDENTITY_SINCE,
   SHARED_STORAGE_SINCE,
   TIME_LIMITS_SINCE,
+  UNIX_USERS_SINCE,
   USER_NAMESPACES_SINCE,
 } from "../format.ts";
 import type { ClusterState } from "../model.ts";
@@ -55,6 +57,8 @@ export function decideNamespace(state: ClusterState, command: NamespaceCommand):
     return mastersTooOld();
   if ("policy" in command && command.policy.timeLimits !== undefined && state.format < TIME_LIMITS_SINCE)
     return rejected("namespace-conflict", NOT_FINALIZED);
+  const refusal = "policy" in command ? checkUnixUsers(state, command) : null;
+  if (refusal !== null) return refusal;
   switch (command.kind) {
     case "create-namespace":
       return decideCreate(state, command);
@@ -69,6 +73,17 @@ export function decideNamespace(state: ClusterState, command: NamespaceCommand):
     case "release-principal":
       return decideRelease(state, command.member);
   }
+}
+
+function checkUnixUsers(state: ClusterState, { name, policy: changes }: NamespaceSettings): Decision | null {
+  if (changes.unixUsers !== undefined && state.format < UNIX_USERS_SINCE) return mastersTooOld();
+  const policy = { ...state.namespaces.get(name)?.policy, ...changes };
+  return policy.privileged === true && hasUnixUsers(policy)
+    ? rejected(
+        "namespace-conflict",
+        `Namespace '${name}' cannot both bind members to Unix users and allow the rule privileged, with which a task can become any user`,
+      )
+    : null;
 }
 
 function decideCreate(

@@ -263,7 +263,7 @@ export function agentPaths(work: Work): Probes {
     ...all("developer", "/tepui/v1/agent/tunnel", {
       suffixes: [`?container=${work.containerId}&port=80&protocol=tcp`],
     }),
-    ...all("developer", "/files/browse, /tepui/v1/agent/logs", {
+    ...all("developer", "/files/browse, /tepui/v1/agent/logs, /tepui/v1/agent/sandbox-archive", {
       suffixes: sandboxes.map((path) => `?path=${path}`),
     }),
     ...all(

@@ -1,7 +1,11 @@
 // The leader's part of cluster images, with scripted agents.
 import { expect, test } from "vitest";
+import { describeUpload } from "../../../src/agents/images/upload-store.ts";
 import type { BaseContext } from "../../../src/api/base-context.ts";
 import { ImageHolders } from "../../../src/api/images/holders.ts";
+import { withImages } from "../../../src/api/images/lookup.ts";
+import { UploadSweeper } from "../../../src/api/images/upload-sweeper.ts";
+import { uploadUri } from "../../../src/contract/container-options/uris.ts";
 import type { ImageOrder } from "../../../src/contract/images/frames.ts";
 import {
   ARCHIVE_IMAGES_MAX,
@@ -10,6 +14,9 @@ import {
   TICKET_BASES_MAX,
   TICKET_TAGS_MAX,
 } from "../../../src/contract/images/limits.ts";
+import { UPLOAD_SWEEP_MS } from "../../../src/contract/uploads/limits.ts";
+import { declarationOf } from "../../../src/frameworks/jobs/core/store-entries.ts";
+import { parseJob } from "../../../src/frameworks/jobs/definitions/parse.ts";
 import type { AgentId } from "../../../src/kernel/ids.ts";
 import { seededRandom } from "../../../src/kernel/random.ts";
 import { FORMAT_VERSION } from "../../../src/state/format.ts";
@@ -122,4 +129,52 @@ test("a ticket request is validated before an agent is chosen", async () => {
     [{ action: "copy", digest }, '"action" must be'],
   ];
   for (const [body, text] of cases) expect(await request(body)).toContain(text);
+});
+
+test("an upload stays for as long as a job declares it, and is then removed", async () => {
+  const { master, port } = await startApi();
+  const upload = describeUpload({ digest, bytes: 1 }, undefined);
+  await master.submit({ kind: "raise-format", format: FORMAT_VERSION });
+  await master.submit({ kind: "add-images", owner: "", images: [upload] });
+  const post = (path: string, body: object) =>
+    sendRequest(port, { method: "POST", path: `/tepui/v1/${path}`, body: JSON.stringify(body) });
+  const clock = new ManualClock();
+  new UploadSweeper(
+    { master, clock, isLeading: () => true } as unknown as BaseContext,
+    () => undefined,
+  ).start();
+  const isKeptAfterSweep = async () => {
+    clock.advance(UPLOAD_SWEEP_MS);
+    await post("images/prune", { all: true });
+    return master.state().images.size > 0;
+  };
+  expect(await isKeptAfterSweep()).toBe(true);
+  const job = parseJob({
+    id: "a",
+    run: { cmd: "true", cpus: 1, mem: 32, artifacts: [{ uri: uploadUri(upload.id) }] },
+  });
+  const { images } = declarationOf({ kind: "job", id: "a", value: job.ok ? job.value : undefined });
+  await post("stores/mine", { put: { a: { value: "", declares: { images } } } });
+  expect([await isKeptAfterSweep(), await isKeptAfterSweep()]).toEqual([true, true]);
+  expect((await post("images/tickets", { action: "fetch", reference: upload.id })).text).toContain(
+    "No such image",
+  );
+  await post("stores/mine", { delete: ["a"] });
+  expect([await isKeptAfterSweep(), await isKeptAfterSweep()]).toEqual([true, false]);
+});
+
+test("only the tasks of an upload's owner and Unix user get it", () => {
+  const [cluster, upload] = [new Cluster(), describeUpload({ digest, bytes: 1 }, "kim")];
+  cluster.do({ kind: "raise-format", format: FORMAT_VERSION });
+  cluster.do({ kind: "add-images", owner: "ours", images: [upload] });
+  cluster.do({ kind: "add-images", owner: "theirs", images: [image] });
+  const isGranted = (principal: string, user: string) => {
+    const task = { command: { user, uris: [{ value: uploadUri(upload.id) }] } };
+    return "images" in withImages({ kind: "run", framework: {}, task } as never, cluster.state, principal);
+  };
+  expect([isGranted("ours", "kim"), isGranted("ours", "lee"), isGranted("theirs", "kim")]).toEqual([
+    true,
+    false,
+    false,
+  ]);
 });

@@ -87,6 +87,7 @@ const TESTED_ELSEWHERE: Readonly<Record<string, string>> = {
   NAMESPACES_MAX: "state/decide/namespaces.test.ts",
   NAMESPACE_MEMBERS_MAX: "state/decide/namespaces.test.ts",
   CONFINED_PRINCIPALS_MAX: "state/decide/namespaces.test.ts",
+  UNIX_USERS_MAX: "access/unix-users.test.ts",
   POLICY_VALUES_MAX: "access/namespaces.test.ts",
   POLICY_VALUE_CHARACTERS_MAX: "access/namespaces.test.ts",
   TOKEN_GROUPS_MAX: "api/auth/namespaces.test.ts",

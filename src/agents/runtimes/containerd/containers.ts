@@ -1,10 +1,11 @@
 // The lifecycle of one container in containerd: snapshot, container object, task and cleanup.
 
-import { access, appendFile, readdir, writeFile } from "node:fs/promises";
+import { access, appendFile, readdir, stat, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { status } from "@grpc/grpc-js";
 import { asId, type ContainerId } from "../../../kernel/ids.ts";
 import type { Clock } from "../../../kernel/ports.ts";
+import { chownContents } from "../../fetcher/sandbox-files.ts";
 import { assertHostPaths, assertUser } from "../../policy/host-checks.ts";
 import { type ContainerSpec, RuntimeFailure, type TerminalSize, type WithoutSlot } from "../../runtime.ts";
 import { cgroupPids, peakMemoryIn, readText, removeCgroups } from "../cgroups/cgroups.ts";
@@ -37,7 +38,8 @@ import { readImageRecord, writeImageRecord } from "./image-record.ts";
 import type { ReadyImage } from "./images/image-store.ts";
 import { ensureLaunchImage } from "./images/launch-image.ts";
 import { cgroupDirsOf, type Session } from "./session.ts";
-import { containerOptions } from "./spec/container-options.ts";
+import { admitBoundUser } from "./spec/bound-user.ts";
+import { containerOptions, workingDirOf } from "./spec/container-options.ts";
 import { prepareOutput, resolveUser } from "./spec/image-accounts.ts";
 import { checkSandboxMounts, removeMounts } from "./spec/mounts.ts";
 import { OCI_SPEC_TYPE, type OciOptions, ociSpec } from "./spec/oci-spec.ts";
@@ -193,9 +195,14 @@ async function prepareContainer(
   context: VolumeContext,
 ) {
   const { mounts } = context;
-  const account = await resolveUser(spec.user ?? image.settings.user, image.name, mounts);
+  const account =
+    (await admitBoundUser(spec, mounts, workingDirOf(spec, image))) ??
+    (await resolveUser(spec.user ?? image.settings.user, image.name, mounts));
   assertUser(spec.policy, account, true);
   await assertHostPaths(spec.policy);
+  // The fetcher does not know the image's users.
+  if (spec.hasUpload === true && account.uid !== 0 && (await stat(spec.sandbox)).uid === 0)
+    await chownContents(spec.sandbox, account);
   await prepareOutput(join(spec.sandbox, "stdout"), account);
   await prepareOutput(join(spec.sandbox, "stderr"), account);
   const prepared = await prepareContainerVolumes(session, spec, account, context);

@@ -270,7 +270,8 @@ export class ExecProcesses {
   async #processOf(spec: ContainerSpec, containerId: ContainerId): Promise<object> {
     const { init: pendingInit, users } = this.#templateOf(containerId);
     const init = await pendingInit;
-    const { user } = spec;
+    const isBound = spec.policy?.boundUser !== undefined;
+    const user = isBound ? undefined : spec.user;
     if (user !== undefined && !users.has(user)) {
       const found = this.#userOf(user, containerId);
       users.set(user, found);
@@ -287,6 +288,8 @@ export class ExecProcesses {
       env: mergeEnvironment(init.env, spec.environment, spec.agentVariables),
       ...(account === undefined || isOwnUser ? {} : { user: account }),
       ...(spec.workingFolder === undefined ? {} : { cwd: spec.workingFolder }),
+      // The runtime enters the directory as root, and the user may have replaced it with a symlink.
+      ...(isBound && { cwd: "/proc/1/cwd" }),
       ...(spec.hasAllCapabilities === true ? { capabilities: await allCapabilities() } : {}),
       ...terminalOf(spec.io?.terminal ?? null),
     };

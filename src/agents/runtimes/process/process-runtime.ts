@@ -193,6 +193,8 @@ class ProcessRuntime implements Runtime {
         "a task with an image needs an agent with --runtime containerd",
       );
     }
+    if (spec.policy?.boundUser !== undefined && !this.#switchUser)
+      throw new Error(`This agent does not switch users, so it cannot run a task as ${spec.user}`);
     const identity = await this.#identityFor(spec.user);
     assertUser(spec.policy, identity?.account ?? agentIds(), false);
     await assertHostPaths(spec.policy);
@@ -433,6 +435,7 @@ class ProcessRuntime implements Runtime {
       env: state.tools.env,
       ...(network === undefined ? {} : { network }),
       ...(identity === undefined ? {} : { runAs: identity }),
+      ...(spec.policy?.boundUser !== undefined && { noNewPrivileges: true }),
       environment: spec.environment,
       argv: [program, ...spec.argv.slice(1)],
       ...terminalOf(spec),

@@ -26,6 +26,8 @@ export interface CommandOptions {
   readonly network?: readonly string[];
   /** Absolute path of setpriv(1) and the user to switch to; absent to keep the agent's user. */
   readonly runAs?: { readonly setpriv: string; readonly account: Account };
+  /** With `runAs`: setuid programs gain no privileges. */
+  readonly noNewPrivileges?: boolean;
   /** Command prefix that sets rlimits; empty for none. */
   readonly rlimitPrefix?: readonly string[];
   /** Absolute path of env(1). */
@@ -120,7 +122,10 @@ function terminalLines({ terminal, runAs }: Pick<ShimOptions, "terminal" | "runA
 
 /** The exec chain: each helper program applies one setting and execs the next, ending with the command. */
 function commandLine(options: CommandOptions): string[] {
-  const runAs = options.runAs === undefined ? [] : setprivLine(options.runAs.setpriv, options.runAs.account);
+  const runAs =
+    options.runAs === undefined
+      ? []
+      : setprivLine(options.runAs.setpriv, options.runAs.account, options.noNewPrivileges);
   const reserved = Object.entries(options.environment).filter(([name]) => !isPlain(name));
   const env =
     reserved.length === 0 ? [] : [options.env, ...reserved.map(([name, value]) => `${name}=${value}`)];
@@ -129,9 +134,16 @@ function commandLine(options: CommandOptions): string[] {
   return [options.setsid, ...terminal, ...prefix, ...runAs, ...env, ...options.argv];
 }
 
-function setprivLine(setpriv: string, account: Account): string[] {
+function setprivLine(setpriv: string, account: Account, noNewPrivileges = false): string[] {
   const groups = account.groups.length === 0 ? "--clear-groups" : `--groups=${account.groups.join(",")}`;
-  return [setpriv, `--reuid=${account.uid}`, `--regid=${account.gid}`, groups, "--"];
+  return [
+    setpriv,
+    `--reuid=${account.uid}`,
+    `--regid=${account.gid}`,
+    groups,
+    ...(noNewPrivileges ? ["--no-new-privs"] : []),
+    "--",
+  ];
 }
 
 function isPlain(name: string): boolean {

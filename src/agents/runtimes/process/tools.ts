@@ -1,9 +1,9 @@
 // Locates the system programs that the shim uses, once at startup.
 
-import { readFileSync } from "node:fs";
 import type { LinuxOptions } from "../../../contract/container-options/types.ts";
 import { RuntimeFailure } from "../../runtime.ts";
-import { type Account, currentUserName, findAccount } from "../accounts.ts";
+import { type Account, currentUserName } from "../accounts.ts";
+import { findHostUser } from "../host-users.ts";
 import { findProgram } from "../programs.ts";
 
 export interface Tools {
@@ -54,7 +54,7 @@ export interface Identity {
 /** Returns the user to switch to, or undefined for the agent's own user. Rejects with a RuntimeFailure. */
 export async function findIdentity(user: string | undefined, tools: Tools): Promise<Identity | undefined> {
   if (user === undefined || user === tools.agentUser) return undefined;
-  const account = findAccount(user, readAccounts("/etc/passwd"), readAccounts("/etc/group"));
+  const account = await findHostUser(user);
   if (account === undefined) {
     throw new RuntimeFailure("unknown-user", `no user "${user}" in /etc/passwd of this agent`);
   }
@@ -68,12 +68,4 @@ export async function findIdentity(user: string | undefined, tools: Tools): Prom
     throw new RuntimeFailure("launch-failed", "changing users needs setpriv: install the package util-linux");
   }
   return { account, setpriv: tools.setpriv };
-}
-
-function readAccounts(path: string): string {
-  try {
-    return readFileSync(path, "utf8");
-  } catch {
-    return "";
-  }
 }

@@ -11,6 +11,7 @@ import {
   type Principal,
 } from "../../../access/principal.ts";
 import { generateToken } from "../../../access/tokens.ts";
+import { unixUserOf } from "../../../access/unix-users.ts";
 import { DEFAULT_PORTS, parseAddress } from "../../../kernel/address.ts";
 import { namespacePrincipal } from "../../../kernel/namespaced-names.ts";
 import type { CreateToken } from "../../../state/commands.ts";
@@ -116,6 +117,12 @@ export async function createToken(
     formerPrincipalsOf(context.master.state(), namespace).includes(principal) &&
     collisionsIn(context)(principal, namespace).length === 0;
   const name = isFormer && named === principal ? principal : namespacePrincipal(namespace, principal);
+  const unixUser = unixUserOf(context.master.state().namespaces.get(namespace)?.policy, name);
+  if (unixUser !== undefined && name !== client?.name && authorize(context, client, undefined) !== null)
+    return text(
+      403,
+      `'${name}' is bound to the Unix user ${unixUser}, so only an admin of the cluster can create its tokens`,
+    );
   const claims = { tokenNamespace: namespace };
   return await issueToken(
     context,

@@ -93,7 +93,7 @@ async function connect(flags: ImageFlags): Promise<Client> {
 }
 
 /** Without services, the masters default to the client's own principal. */
-async function ownerOf(flags: ImageFlags): Promise<ImageScope> {
+export async function ownerOf(flags: Pick<ImageFlags, "owner" | "master" | "timeout">): Promise<ImageScope> {
   if (flags.owner !== undefined) return { owner: flags.owner };
   const { servicesOwners = [] } = (await queryLeader(
     "/tepui/v1/volumes",

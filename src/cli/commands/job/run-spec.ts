@@ -77,6 +77,11 @@ export const runSpecSettings: readonly Setting[] = [
   ...containerSettings.filter(({ flags }) => !/^--(hostname|memory-limit) /.test(flags)),
   secretSetting,
   {
+    flags: "--upload <directory>",
+    description:
+      "copy a local directory of up to 1 GiB into each task's working directory, except what its .tepuiignore lists",
+  },
+  {
     flags: "-u, --user <user>",
     description: "user to run as, in the image or, without an image, on the agent",
   },
@@ -96,10 +101,21 @@ export interface RunSpecFlags
   readonly priority: number;
   readonly role?: string;
   readonly network?: string;
+  readonly upload?: string;
+  /** Set by `withUpload`. */
+  readonly uploadUri?: string;
 }
 
 export function validateRunSpecFlags(flags: RunSpecFlags): string | null {
   return validateContainerFlags(flags) ?? validateGangFlags(flags);
+}
+
+/** Uploads the directory of `--upload`, and returns the flags for `toRunSpec`. */
+export async function withUpload<Flags extends RunSpecFlags>(jobId: string, flags: Flags): Promise<Flags> {
+  if (flags.upload === undefined) return flags;
+  // The tar library would slow down the start of every job command.
+  const { uploadDirectory } = await import("./upload.ts");
+  return { ...flags, uploadUri: await uploadDirectory(flags.upload, jobId, flags.master) };
 }
 
 export function toRunSpec(args: readonly string[], flags: RunSpecFlags): Partial<RunSpec> {
@@ -113,6 +129,7 @@ export function toRunSpec(args: readonly string[], flags: RunSpecFlags): Partial
   return {
     ...withSecrets(toWorkloadFields(args, flags), flags),
     ...toGangFields(flags),
+    ...(flags.uploadUri !== undefined && { artifacts: [{ uri: flags.uploadUri }] }),
     instances,
     priority,
     ...(flags.backfill === true && { backfill: true }),

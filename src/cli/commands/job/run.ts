@@ -18,7 +18,13 @@ import { defineJob } from "./apply.ts";
 import { type FollowFlags, followSettings } from "./follow.ts";
 import { nextRunLinesOfResponse } from "./next-runs.ts";
 import { reportDefiners, reportEarlierSuccesses } from "./notices.ts";
-import { type RunSpecFlags, runSpecSettings, toRunSpec, validateRunSpecFlags } from "./run-spec.ts";
+import {
+  type RunSpecFlags,
+  runSpecSettings,
+  toRunSpec,
+  validateRunSpecFlags,
+  withUpload,
+} from "./run-spec.ts";
 import { environmentOf, startRun } from "./start-retry.ts";
 
 const definitionSettings: readonly Setting[] = [
@@ -82,7 +88,7 @@ async function run(args: readonly string[], flags: RunFlags, command: Command): 
   if (strayFlag !== undefined)
     return command.error(`error: ${strayFlag} redefines the job, so its command or --image is also required`);
   const job = hasDefinition
-    ? await defineJob(client, toJobDefinition(name, args, flags, existing), exists)
+    ? await defineJob(client, toJobDefinition(name, args, await withUpload(name, flags), existing), exists)
     : undefined;
   if (job === undefined) return await startRun(client, name, { env: environmentOf(flags) }, flags);
   const before = exists ? [existing] : [];

@@ -13,7 +13,13 @@ import { print, printJson, printNotice } from "../../output/terminal.ts";
 import { warnOfNeverFitting } from "../explain/never-fits.ts";
 import { followRun } from "./follow.ts";
 import { detailsTable } from "./list-show.ts";
-import { type RunSpecFlags, runSpecSettings, toRunSpec, validateRunSpecFlags } from "./run-spec.ts";
+import {
+  type RunSpecFlags,
+  runSpecSettings,
+  toRunSpec,
+  validateRunSpecFlags,
+  withUpload,
+} from "./run-spec.ts";
 import { fetchLatestRun, resolveIds } from "./targets.ts";
 
 const DEFAULT_NAME = "submission";
@@ -75,7 +81,7 @@ async function submit(args: readonly string[], flags: SubmitFlags, command: Comm
     printNotice(`--after ${jobName(each)} is run ${latest.id} (${latest.outcome ?? "not finished"})`);
     return [latest];
   });
-  const run = toRunSpec(args, flags);
+  const run = toRunSpec(args, await withUpload(name, flags));
   const submitted = await submitRun(client, { name, run, after, held: flags.hold === true });
   const parsed = parseJob({ id: name, run: { ...run, role: submitted.role } });
   // A gang reports the same reason when it is followed.

@@ -30,6 +30,7 @@ import { printNamespace, printNamespaces } from "./output.ts";
 import { parseRuleFlag, policyChanges, RULE_LIST } from "./policy-flags.ts";
 import { policyWarnings } from "./policy-warnings.ts";
 import { removeNamespace } from "./remove.ts";
+import { bindingNotes, changedBindings } from "./unix-users.ts";
 
 const PATH = "/tepui/v1/namespaces";
 const NAME_HELP = "name of the namespace";
@@ -164,6 +165,15 @@ export function namespaceCommand(): Command {
     .argument("<name>", NAME_HELP)
     .argument("<member>", `${MEMBER_HELP}, or the name of a token`)
     .action(removeMember);
+  add("bind-user", "run a member's tasks as a Unix user; members without a binding can then run nothing")
+    .argument("<name>", NAME_HELP)
+    .argument("<member>", "a principal, or the name of a token")
+    .argument("<user>", "name of a user on the agents")
+    .action(bindUser);
+  add("unbind-user", "remove a member's binding to a Unix user")
+    .argument("<name>", NAME_HELP)
+    .argument("<member>", "a principal, or the name of a token")
+    .action((name, member, flags) => bindUser(name, member, undefined, flags));
   add("release", "restore the cluster-wide rights that a principal lost when it became a member")
     .argument("<member>", "a principal or token:ID")
     .action(release);
@@ -305,6 +315,25 @@ async function removeMember(name: string, text: string, flags: OperatorFlags): P
   const member = resolveMember(await fetchNamespace(name, flags), text);
   await sendToLeader(clusterTarget(flags), "DELETE", pathOf(name, "members", member));
   report(flags, { namespace: name, removed: member }, `Removed ${member} from namespace ${name}.`);
+}
+
+async function bindUser(
+  name: string,
+  member: string,
+  user: string | undefined,
+  flags: OperatorFlags,
+): Promise<void> {
+  const before = await fetchNamespace(name, flags);
+  await sendChanges(flags, "PUT", pathOf(name), { policy: changedBindings(before, member, user) });
+  const after = await fetchNamespace(name, flags);
+  const outcome = user === undefined ? "has no Unix user" : `runs tasks as ${user}`;
+  report(
+    flags,
+    { namespace: name, member, user: user ?? null },
+    `${member} ${outcome} in namespace ${name}.`,
+  );
+  for (const note of [...bindingNotes(before, after), ...(await policyWarnings(after.name, flags))])
+    print(note, process.stderr);
 }
 
 async function release(member: string, flags: OperatorFlags): Promise<void> {

@@ -32,6 +32,11 @@ export function printNamespace(namespace: NamespaceInfo): void {
     print(`No members. Create a token for one with: tepui tokens create NAME --namespace ${name}`);
   else print(table(["MEMBER", "ROLE", "TOKEN ID"], memberRows));
   print("");
+  const userRows = (policy.unixUsers ?? []).map(({ principal, user }) => [principal, user]);
+  if (userRows.length > 0) {
+    print(table(["PRINCIPAL", "UNIX USER"], userRows));
+    print("");
+  }
   const limitRows = MAXIMUM_NAMES.map((each) => {
     const [{ per }, used] = [MAXIMA[each], namespace.used?.[each]];
     const maximum = policy.max?.[each];

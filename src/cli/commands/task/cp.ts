@@ -1,36 +1,43 @@
-// `tepui cp`: copies files to and from a running task. The files travel as a tar archive, which preserves names,
-// permissions and links.
+// `tepui cp`: copies files to a running task, and from a running or finished one. The files travel as a tar archive,
+// which preserves names, permissions and links.
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { stat } from "node:fs/promises";
-import { basename, dirname, resolve } from "node:path";
+import { mkdir, stat } from "node:fs/promises";
+import { basename, dirname, join, resolve } from "node:path";
 import { PassThrough } from "node:stream";
 import { Command } from "commander";
-import { clusterTarget } from "../../client/masters.ts";
+import { MultiError } from "../../../host/format/multi-error.ts";
+import { errorMessage } from "../../../kernel/errors.ts";
 import { assertNotPod } from "../../client/pod-tasks.ts";
-import { fetchTasks, findTask } from "../../client/tasks.ts";
-import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
+import type { ClusterTask } from "../../client/tasks.ts";
+import { operatorSettings } from "../../flags/client-settings.ts";
 import { withNamespace } from "../../flags/namespace-scope.ts";
-import { withSettings } from "../../flags/settings.ts";
+import { wholeNumber, withSettings } from "../../flags/settings.ts";
+import { type CopyFlags, findTasksToCopy } from "./cp-tasks.ts";
 import { openTaskFiles, type TaskFiles } from "./task-files.ts";
 
 export function cpCommand(): Command {
   const command = new Command("cp")
-    .description("Copy files and directories to or from a running task.")
+    .description("Copy files and directories to a running task, or from a running or finished one.")
     .argument(
       "<from>",
-      "local path, TASK:PATH (relative to the task's working directory), or - for a tar archive on standard input or output",
+      "local path, TASK:PATH or RUN:PATH (relative to the task's working directory), or - for a tar archive on standard input or output",
     )
     .argument(
       "<to>",
       "destination in the same form; if it is an existing directory, the source is copied into it",
     );
   return withNamespace(
-    withSettings(
-      command,
-      operatorSettings.filter(({ flags }) => flags !== "--json"),
-    ),
+    withSettings(command, [
+      {
+        flags: "--task <index>",
+        description: "the task of a run to copy to or from",
+        defaultText: "all, each into a directory named after its index",
+        parse: wholeNumber(0, Number.MAX_SAFE_INTEGER),
+      },
+      ...operatorSettings.filter(({ flags }) => flags !== "--json"),
+    ]),
   ).action(copy);
 }
 
@@ -46,7 +53,7 @@ function parseTaskPath(text: string): TaskPath | null {
   return { task: text.slice(0, colon), path: text.slice(colon + 1) || "." };
 }
 
-async function copy(from: string, to: string, flags: OperatorFlags): Promise<void> {
+async function copy(from: string, to: string, flags: CopyFlags): Promise<void> {
   const parsed = [from, to].map(parseTaskPath);
   // `/shop/db:logs` is a local path, unless the other path is local too.
   const [source = null, target = null] = parsed.some(Boolean)
@@ -56,10 +63,13 @@ async function copy(from: string, to: string, flags: OperatorFlags): Promise<voi
   if (taskPath === null || (source !== null && target !== null)) {
     throw new Error("exactly one of the two paths must be in a task, such as web:logs");
   }
-  const task = findTask(taskPath.task, await fetchTasks(clusterTarget(flags)));
+  const task = await findTasksToCopy(taskPath.task, flags);
+  if (task instanceof Map) {
+    if (source === null || to === "-")
+      throw new Error(`run ${taskPath.task} has several tasks; choose one with --task`);
+    return await copyOutOfEach(task, source.path, to);
+  }
   assertNotPod(task, "cp");
-  if (task.isOver || task.agent.address === null)
-    throw new Error(`task ${task.id} is not running (${task.state})`);
   const files = await openTaskFiles(task);
   if (source !== null && to === "-") await files.download(source.path, process.stdout);
   else if (source !== null) await copyOut(files, source.path, to);
@@ -67,7 +77,26 @@ async function copy(from: string, to: string, flags: OperatorFlags): Promise<voi
   else await copyIn(files, from, taskPath.path);
 }
 
+/** A task that has failed may lack the path, which must not hold back the results of the others. */
+async function copyOutOfEach(
+  tasks: ReadonlyMap<number, ClusterTask>,
+  path: string,
+  to: string,
+): Promise<void> {
+  const failures: string[] = [];
+  for (const [index, task] of tasks) {
+    const directory = join(to, `${index}`);
+    await mkdir(directory, { recursive: true });
+    await openTaskFiles(task)
+      .then((files) => copyOut(files, path, directory))
+      .catch((error: unknown) => failures.push(errorMessage(error)));
+  }
+  if (failures.length > 0) throw new MultiError(failures);
+}
+
 async function copyOut(files: TaskFiles, path: string, to: string): Promise<void> {
+  // A directory's contents have no name that could be changed.
+  if (/(^|\/)\.\/*$/.test(path)) await mkdir(to, { recursive: true });
   const isDir = await stat(to).then(
     (stats) => stats.isDirectory(),
     () => false,

@@ -1,11 +1,15 @@
-// The role, the network and the secrets of `tepui run` in a namespace.
+// The role, the user, the network and the secrets of `tepui run` in a namespace.
 import { InvalidArgumentError } from "commander";
-import { NAMESPACE_SECRET_PREFIX } from "../../../contract/auth/namespaces.ts";
+import {
+  type Membership,
+  NAMESPACE_SECRET_PREFIX,
+  namespaceNameOf,
+} from "../../../contract/auth/namespaces.ts";
 import { CLUSTER_NETWORK } from "../../../contract/cluster-network.ts";
 import type { NetworkListing } from "../../../contract/network-listing.ts";
 import type { TaskRequest } from "../../../frameworks/sdk/index.ts";
 import { isScoped, qualifyPath, requireNamespace } from "../../../host/definitions/namespace-scope.ts";
-import { queryLeader } from "../../client/masters.ts";
+import { type ClusterTarget, queryLeader } from "../../client/masters.ts";
 import { isInScope, type NamespaceFlags } from "../../flags/namespace-scope.ts";
 import type { Setting } from "../../flags/settings.ts";
 
@@ -25,6 +29,7 @@ export interface NamespacedRunFlags extends NamespaceFlags {
   readonly master: readonly string[];
   readonly role: string;
   readonly image?: string;
+  readonly user?: string;
   readonly network?: string;
   readonly envSecret?: readonly (readonly [variable: string, name: string])[];
 }
@@ -34,10 +39,20 @@ export async function withNamespaceDefaults<Flags extends NamespacedRunFlags>(fl
   const role = flags.role === "*" ? requireNamespace(flags) : flags.role;
   if (!isInScope(role, flags))
     throw new Error(`role ${role} is not in namespace ${flags.namespace}; use ${flags.namespace}/${role}`);
-  if (flags.image === undefined || flags.network !== undefined) return { ...flags, role };
   const target = { masters: flags.master, deadlineMs: performance.now() };
+  const user = flags.user ?? (await fetchBoundUser(target, role));
+  const scoped = { ...flags, role, ...(user && { user }) };
+  if (flags.image === undefined || flags.network !== undefined) return scoped;
   const { range } = (await queryLeader("/tepui/v1/networks", target)) as NetworkListing;
-  return { ...flags, role, network: range === null ? "bridge" : CLUSTER_NETWORK };
+  return { ...scoped, network: range === null ? "bridge" : CLUSTER_NETWORK };
+}
+
+/** The command itself waits for masters that do not respond. */
+async function fetchBoundUser(target: ClusterTarget, role: string): Promise<Membership["unixUser"]> {
+  const { memberships } = (await queryLeader("/tepui/v1/whoami", target).catch(() => ({}))) as {
+    readonly memberships?: readonly Membership[];
+  };
+  return memberships?.find(({ namespace }) => namespace === namespaceNameOf(role))?.unixUser;
 }
 
 export function toSecretFields(flags: NamespacedRunFlags): Pick<TaskRequest, "secrets"> {

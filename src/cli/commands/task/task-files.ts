@@ -1,4 +1,5 @@
-// The files of a running task. The agent serves those of a container with an image. For a plain process, on an older
+// The files of a task. The agent serves those of a running container with an image, and a finished task's sandbox.
+// For a plain process, on an older
 // agent, and for a user who may not act as root in the container, sh and tar run in the task instead.
 import { constants } from "node:fs";
 import { PassThrough, type Readable, type Writable } from "node:stream";
@@ -6,6 +7,7 @@ import { pipeline } from "node:stream/promises";
 import { AgentError } from "../../../frameworks/sdk/agent/client.ts";
 import { readArchive, statPath, writeArchive } from "../../../frameworks/sdk/agent/files.ts";
 import { agentClient } from "../../client/agents.ts";
+import { FileNotFoundError, getFromAgent } from "../../client/sandbox-file.ts";
 import type { ClusterTask } from "../../client/tasks.ts";
 import { startSession } from "./container-session.ts";
 
@@ -18,7 +20,9 @@ export interface TaskFiles {
 }
 
 export async function openTaskFiles(task: ClusterTask): Promise<TaskFiles> {
-  const [client, agent, container] = [agentClient(), task.agent.address ?? "", task.containers.at(-1) ?? ""];
+  if (task.agent.address === null) throw new Error(`the agent of task ${task.id} is no longer registered`);
+  if (task.isOver) return inSandbox(task, task.agent.address);
+  const [client, agent, container] = [agentClient(), task.agent.address, task.containers.at(-1) ?? ""];
   const stat = (path: string) =>
     statPath(client, agent, { container, path }).catch((error: unknown) => {
       if (error instanceof AgentError) return undefined;
@@ -35,6 +39,25 @@ export async function openTaskFiles(task: ClusterTask): Promise<TaskFiles> {
     },
     upload: (path, archive) =>
       writeArchive(client, agent, { container, path }, archive, { asContainerUser: true }),
+  };
+}
+
+function inSandbox({ id, state, sandbox }: ClusterTask, agent: string): TaskFiles {
+  const refuse = () =>
+    Promise.reject(new Error(`task ${id} is not running (${state}), so files can only be copied from it`));
+  return {
+    isDirectory: refuse,
+    upload: refuse,
+    async download(file, output) {
+      const path = `/tepui/v1/agent/sandbox-archive?${new URLSearchParams({ path: sandbox, file })}`;
+      const archive = await getFromAgent(agent, path).catch((error: unknown) => {
+        if (!(error instanceof FileNotFoundError)) throw error;
+        throw new Error(
+          `cannot copy from task ${id}: ${error.body.trim() || "its agent runs an older release"}`,
+        );
+      });
+      await pipeline(archive, output, { end: false });
+    },
   };
 }
 

@@ -1,4 +1,6 @@
 // Authorizes the requests of the Engine API with the masters, as the user for whom the client certificate stands.
+
+import { unavailableWithUnixUsers } from "../../../contract/auth/namespaces.ts";
 import type { Clock } from "../../../kernel/ports.ts";
 import type { Gate } from "../../shared/auth/gate.ts";
 import type { Rights } from "../../shared/auth/rights.ts";
@@ -36,6 +38,11 @@ export async function authorize(
   const path = accessPathOf(namespace);
   const denial = access === "change" ? rights.checkChange(path) : rights.checkView(path);
   if (denial !== undefined) throw new EngineError(403, denial.body.message);
+  if (rights.isBoundIn(path))
+    throw new EngineError(
+      403,
+      unavailableWithUnixUsers(namespace, "Docker's API. Use tepui run, tepui job or tepui service"),
+    );
   if (namespace !== "") await assertNamespaceExists(options, namespace);
   return { namespace, principal: rights.principal, rights, isRedacted: rights.isRedacted(path), address };
 }

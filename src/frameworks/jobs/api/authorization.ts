@@ -2,9 +2,15 @@
 
 import { pathOfJob, taskUser } from "../../../contract/auth/service-rules.ts";
 import { err, type Result } from "../../../kernel/result.ts";
-import { DEFAULT_USER, type LaunchRequirements, sourcesOf } from "../../shared/auth/launch-requirements.ts";
+import {
+  DEFAULT_USER,
+  type LaunchRequirements,
+  runningAs,
+  sourcesOf,
+} from "../../shared/auth/launch-requirements.ts";
 import { visibleDefinition } from "../../shared/auth/redaction.ts";
 import type { Rights } from "../../shared/auth/rights.ts";
+import { type Namespaces, withBoundUser } from "../../shared/definitions/namespaces.ts";
 import type { Rejection } from "../../shared/definitions/rejection.ts";
 import type { JobsState } from "../core/model.ts";
 import type { JobRejection, RunningJobs } from "../core/ports.ts";
@@ -23,7 +29,7 @@ export class JobForbidden extends Error {
 }
 
 /** Write methods reject with JobForbidden if the principal lacks permission. */
-export function restrictedJobs(jobs: RunningJobs, rights: Rights): RunningJobs {
+export function restrictedJobs(jobs: RunningJobs, rights: Rights, namespaces: Namespaces): RunningJobs {
   const mayView = (id: string): boolean => rights.mayView(pathOfJob(id));
   const runSpecOf = (id: string): RunSpec | undefined => jobs.state().jobs.get(id)?.definition.run;
   const authorize = (id: string, runSpec?: RunSpec): void => {
@@ -54,7 +60,13 @@ export function restrictedJobs(jobs: RunningJobs, rights: Rights): RunningJobs {
         rights.mayViewAll && rights.mayChangeAll ? jobs.state() : visibleJobs(jobs.state(), rights);
       return visibleState;
     },
-    async define(definition, ...rest) {
+    async define(given, ...rest) {
+      // A change of schedules must not make a job from before the binding run as the client's user.
+      const run =
+        given.run === runSpecOf(given.id)
+          ? given.run
+          : withBoundUser(pathOfJob(given.id), given.run, namespaces);
+      const definition = { ...given, run };
       await rights.loadUserVerdicts(requirementsOfJob(definition.id, definition.run));
       authorize(definition.id, definition.run);
       const hidden = definition.dependencies.map(({ id }) => id).filter((id) => !mayView(id));
@@ -67,8 +79,10 @@ export function restrictedJobs(jobs: RunningJobs, rights: Rights): RunningJobs {
       authorize(id, runSpecOf(id));
       return await change("started job", id, () => jobs.start(id, ...rest));
     },
-    async submit(submission) {
-      const { id, run } = submission.definition;
+    async submit(given) {
+      const { id } = given.definition;
+      const run = withBoundUser(pathOfJob(id), given.definition.run, namespaces);
+      const submission = { ...given, definition: { ...given.definition, run } };
       await rights.loadUserVerdicts(requirementsOfJob(id, run));
       authorize(id, run);
       const { after } = submission;
@@ -134,7 +148,7 @@ export function requirementsOfJob(id: string, runSpec: RunSpec): LaunchRequireme
   const { user, docker, secrets, env, volumes } = runSpec;
   return {
     volumes: volumeRequestsOfJob(id, runSpec).map(({ name }) => name),
-    users: [taskUser(user || DEFAULT_USER, docker?.parameters)],
+    ...runningAs(pathOfJob(id), [taskUser(user || DEFAULT_USER, docker?.parameters)]),
     secrets: sourcesOf(secrets, [...Object.values(env), ...volumes]),
   };
 }

@@ -77,7 +77,7 @@ async function admit(
   const { id, run } = parsed.value;
   const denial = rights?.checkChange(pathOfJob(id));
   if (denial !== undefined) return err(denial);
-  const requirements = requirementsOfJob(id, run);
+  const requirements = requirementsOfJob(id, confinedRunSpec(id, run, namespaces()));
   await rights?.loadUserVerdicts(requirements);
   const launchDenial = rights?.checkLaunch(requirements);
   return launchDenial === undefined ? admitJob(parsed.value, namespaces()) : err(launchDenial);

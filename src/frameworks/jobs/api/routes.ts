@@ -84,7 +84,11 @@ export function mountJobRoutes(current: () => RunningJobs | undefined): readonly
     if (refusal !== undefined && (rights?.mayView(pathOfJob(id)) ?? true)) throw refusal;
     const jobs = namespacedJobs(core, namespaces);
     try {
-      return await route.handle(rights === undefined ? jobs : restrictedJobs(jobs, rights), request, scope);
+      return await route.handle(
+        rights === undefined ? jobs : restrictedJobs(jobs, rights, namespaces()),
+        request,
+        scope,
+      );
     } catch (error) {
       if (error instanceof JobForbidden) return errorReply(error.rejection);
       throw error;

@@ -1,6 +1,7 @@
 // The persisted state of the jobs framework: one entry per store key.
 
 import { pathOfJob } from "../../../contract/auth/service-rules.ts";
+import { uploadIdOf } from "../../../contract/container-options/uris.ts";
 import {
   type Declaration,
   digestsIn,
@@ -48,14 +49,15 @@ export function declarationOf(entry: JobsStoreEntry): Declaration {
   if (entry.kind === "progress") return { paths: [pathOfJob(entry.id)] };
   const [jobId, run] =
     entry.kind === "job" ? [entry.id, entry.value.run] : [entry.value.jobId, entry.value.work];
-  const [paths, images] = [[pathOfJob(jobId)], digestsIn([run.docker?.image, run.ucr?.image.id])];
+  const uploads = run.artifacts.flatMap(({ uri }) => uploadIdOf(uri) ?? []);
+  const [paths, images] = [[pathOfJob(jobId)], digestsIn([run.docker?.image, run.ucr?.image.id, ...uploads])];
   const { isSubmission, hold }: Partial<Run> = entry.kind === "run" ? entry.value : {};
   return {
     paths,
     ...((entry.kind === "job" || isSubmission) && declareObject("job", jobId)),
     ...(images.length > 0 && { images }),
     ...needsVolumeOptions(jobUsesVolumeOptions(run)),
-    ...((isSubmission ?? hold) && { needs: [SUBMISSIONS_FEATURE] }),
+    ...((isSubmission ?? hold ?? uploads.length > 0) && { needs: [SUBMISSIONS_FEATURE] }),
   };
 }
 

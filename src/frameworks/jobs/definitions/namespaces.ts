@@ -7,12 +7,14 @@ import {
   defaultNetworkOf,
   type Namespaces,
   namespaceOf,
+  withBoundUser,
 } from "../../shared/definitions/namespaces.ts";
 import type { RunSpec } from "./types.ts";
 
-/** Returns the same object if it already has a permitted role and needs no default network. */
-export function confinedRunSpec(id: string, run: RunSpec, namespaces: Namespaces): RunSpec {
+/** Returns the same object if it already has a permitted role and needs no default network or user. */
+export function confinedRunSpec(id: string, given: RunSpec, namespaces: Namespaces): RunSpec {
   const path = pathOfJob(id);
+  const run = withBoundUser(path, given, namespaces);
   const { role: previous = "*", networks, docker, ucr } = run;
   const role = confinedRole(path, previous, namespaces);
   const needsNetwork =

@@ -1,5 +1,9 @@
 // Who may view and change a Kubernetes cluster. Its administrators are root on its nodes.
-import type { WorkloadPolicy } from "../../../contract/auth/namespaces.ts";
+import {
+  hasUnixUsers,
+  unavailableWithUnixUsers,
+  type WorkloadPolicy,
+} from "../../../contract/auth/namespaces.ts";
 import type { Rights } from "../../shared/auth/rights.ts";
 import type { Namespaces } from "../../shared/definitions/namespaces.ts";
 import { createRejection, type Rejection } from "../../shared/definitions/rejection.ts";
@@ -49,6 +53,11 @@ export async function checkAdministration(
 
 function checkPolicy(namespace: string, policy: WorkloadPolicy | undefined): Rejection | undefined {
   if (policy === undefined) return createRejection(422, `Namespace '${namespace}' does not exist`);
+  if (hasUnixUsers(policy))
+    return createRejection(
+      403,
+      unavailableWithUnixUsers(namespace, "Kubernetes, whose users are root on its nodes"),
+    );
   const missing = Object.entries(REQUIRED_RULES).flatMap(([rule, isAllowed]) =>
     isAllowed(policy) ? [] : rule,
   );

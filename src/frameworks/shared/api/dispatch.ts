@@ -1,11 +1,12 @@
 // Dispatches a request to its route, after the checks that all routes share, in Marathon's order.
 
 import type { IncomingMessage } from "node:http";
+import { unixUserOf } from "../../../contract/auth/namespaces.ts";
 import { decodeText } from "../../../contract/decode-text.ts";
 import { credentialOf, type Gate } from "../auth/gate.ts";
 import type { Rights } from "../auth/rights.ts";
 import type { NamespaceCache } from "../caches/namespace-cache.ts";
-import { NO_NAMESPACES } from "../definitions/namespaces.ts";
+import { type Namespaces, NO_NAMESPACES } from "../definitions/namespaces.ts";
 import { hasMoreValues } from "../definitions/parse-body.ts";
 import { MEMBER_BODY_VALUES_MAX } from "./limits.ts";
 import { isAcceptable, isSupportedContentType } from "./media-types.ts";
@@ -123,12 +124,19 @@ async function callHandler(
     ({ namespace, since }) => since !== cache?.current.since?.get(namespace),
   );
   if (permission === "change" || refreshesNamespaces || isStale) await cache?.refresh();
-  const namespaces = () => cache?.current ?? NO_NAMESPACES;
+  const namespaces = () => forClient(cache?.current ?? NO_NAMESPACES, rights);
   const unknown = rights?.namespaces.find((name) => !namespaces().policies.has(name));
   // Without its policy, a member's workload would run unconfined.
   if (permission === "change" && unknown !== undefined)
     return message(503, `Cannot read namespace '${unknown}' from the masters; try again`);
   return await handle(request, { rights, namespaces });
+}
+
+function forClient(namespaces: Namespaces, rights: Rights | undefined): Namespaces {
+  if (rights?.principal == null) return namespaces;
+  const { principal } = rights;
+  const isBound = rights.namespaces.some((name) => unixUserOf(namespaces.policies.get(name), principal));
+  return isBound ? { ...namespaces, boundPrincipal: principal } : namespaces;
 }
 
 export function notActive(framework: string): Reply {

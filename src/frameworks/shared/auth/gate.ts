@@ -173,10 +173,11 @@ export class Gate {
     return { kind: "admitted", rights, credential };
   }
 
-  /** Whether the client may no longer change the path. False while the masters do not respond. */
+  /** Whether the client may no longer change the path as any Unix user. False while the masters do not respond. */
   async isRevoked(holder: ClientCredential, path: string): Promise<boolean> {
     const admission = await this.admitCredential(holder, "change", true);
-    return admission.kind === "rejected" ? admission.reply.status < 500 : !admission.rights.mayChange(path);
+    if (admission.kind === "rejected") return admission.reply.status < 500;
+    return !admission.rights.mayChange(path) || admission.rights.isBoundIn(path);
   }
 
   /** Whether this process would have learned of a revocation, or the cluster is known to have no authentication. */

@@ -7,10 +7,19 @@ export const DEFAULT_USER = "root";
 
 export interface LaunchRequirements {
   readonly users: readonly string[];
+  /** The same users with their workloads' paths, for the namespaces that bind members to Unix users. */
+  readonly usersByPath?: readonly (readonly [path: string, user: string])[];
   /** The secrets' sources. */
   readonly secrets: readonly string[];
   /** The full names of the named volumes. */
   readonly volumes: readonly string[];
+}
+
+export function runningAs(
+  path: string,
+  users: readonly string[],
+): Pick<LaunchRequirements, "users" | "usersByPath"> {
+  return { users, usersByPath: users.map((user) => [path, user]) };
 }
 
 /** At launch, a reference to a name that the definition does not declare is looked up as a source. */

@@ -1,7 +1,7 @@
 // The per-path permissions of one request's client for services, jobs and secrets. Each denial names the rule that
 // caused it.
 
-import { type Membership, namespaceNameOf } from "../../../contract/auth/namespaces.ts";
+import { denyUnixUser, type Membership, namespaceNameOf } from "../../../contract/auth/namespaces.ts";
 import {
   findRule,
   findViewRule,
@@ -128,13 +128,31 @@ export class Rights {
       if (!this.#users.has(user)) this.#users.set(user, await this.#options.runAs(user));
   }
 
-  checkLaunch({ users, secrets, volumes }: LaunchRequirements): Rejection | undefined {
+  checkLaunch({ users, usersByPath = [], secrets, volumes }: LaunchRequirements): Rejection | undefined {
     const notLoaded = createRejection(503, "The definition changed while it was being authorized; try again");
     return [
+      ...usersByPath.map(([path, user]) => this.#checkUnixUser(path, user)),
       ...users.map((user) => (this.#users.has(user) ? this.#users.get(user) : notLoaded)),
       ...secrets.map((source) => this.checkSecret(source)),
       ...volumes.map((name) => this.#checkVolume(name)),
     ].find((each) => each !== undefined);
+  }
+
+  /** Whether the path's namespace limits the client to one Unix user, or to none. */
+  isBoundIn(path: string): boolean {
+    return this.#membershipOf(path)?.unixUser !== undefined;
+  }
+
+  #checkUnixUser(path: string, user: string): Rejection | undefined {
+    const membership = this.#membershipOf(path);
+    return forbidden(
+      `run_tasks ${user}`,
+      (membership && denyUnixUser(this.principal, membership, user)) ?? null,
+    );
+  }
+
+  #membershipOf(path: string): Membership | undefined {
+    return this.memberships.find(({ namespace }) => namespace === namespaceNameOf(path));
   }
 
   /** A volume without a scope can belong to any top-level service, so it needs permission for every path. */

@@ -1,5 +1,5 @@
 // The role and the default network of the services and jobs in a namespace.
-import { namespaceNameOf, type WorkloadPolicy } from "../../../contract/auth/namespaces.ts";
+import { namespaceNameOf, unixUserOf, type WorkloadPolicy } from "../../../contract/auth/namespaces.ts";
 import { CLUSTER_NETWORK } from "../../../contract/cluster-network.ts";
 
 export interface Namespaces {
@@ -10,6 +10,8 @@ export interface Namespaces {
   readonly hasClusterNetwork: boolean;
   /** The bridge and the CNI networks that the agents report. */
   readonly localNetworks?: readonly string[] | undefined;
+  /** During a request: the client, if one of its namespaces binds it to a Unix user. */
+  readonly boundPrincipal?: string;
 }
 
 export const NO_NAMESPACES: Namespaces = { policies: new Map(), hasClusterNetwork: false };
@@ -24,6 +26,16 @@ export function namespaceOf(pathOrRole: string, { policies }: Namespaces): strin
 export function confinedRole(path: string, role: string, namespaces: Namespaces): string {
   const namespace = namespaceOf(path, namespaces);
   return namespaceOf(role, namespaces) === namespace ? role : (namespace ?? "*");
+}
+
+/** Gives a definition without a user the one to which the client is bound. */
+export function withBoundUser<Definition extends { readonly user?: string }>(
+  path: string,
+  definition: Definition,
+  { policies, boundPrincipal }: Namespaces,
+): Definition {
+  const user = definition.user ? undefined : unixUserOf(policies.get(namespaceNameOf(path)), boundPrincipal);
+  return user === undefined ? definition : { ...definition, user };
 }
 
 /** The master maps the cluster network to the namespace's own network. */

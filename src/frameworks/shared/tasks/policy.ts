@@ -26,6 +26,7 @@ export interface FieldViolation {
 const FIELDS: Readonly<Record<string, string>> = {
   root: "/user",
   "time-limit": "/timeLimitSeconds",
+  "unix-users": "/user",
   privileged: "/container/docker/privileged",
   "host-mounts": "/container/volumes",
   "shared-storage": "/container/volumes",

@@ -4,6 +4,7 @@ import { isDocker } from "../../../kernel/built-in/frameworks.ts";
 import { familiarName, shortId } from "../../../kernel/images/short-names.ts";
 import { groupBy } from "../../../kernel/lists.ts";
 import { namespacesOfOwner } from "../../../kernel/namespaced-names.ts";
+import { withoutUploads } from "../../../state/images/catalog.ts";
 import type { ClusterState, Task } from "../../../state/model.ts";
 import { amountsOf } from "../amounts.ts";
 import type { Inflate } from "../store-records.ts";
@@ -90,7 +91,7 @@ export function imageRows(state: ClusterState, inflate: Inflate) {
   );
   return [...state.images.values()].flatMap(({ owner, images }) => {
     const [namespace = null] = namespacesOfOwner(owner);
-    return images.map(({ id, tags, layerBytes, updatedAt }) => ({
+    return withoutUploads(images).map(({ id, tags, layerBytes, updatedAt }) => ({
       id: shortId(id),
       name: tags.map(({ name }) => familiarName(name)).join(", ") || shortId(id),
       owner,

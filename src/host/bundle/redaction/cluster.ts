@@ -14,9 +14,12 @@ const imageConfig = unlessText(
   allow("architecture os variant created rootfs type diff_ids history", { config: unlessText(dockerConfig) }),
 );
 
-const image = allow("owner images id digest formerDigests created tags name pulled origin origins", {
-  config: text((json, hide) => JSON.stringify(imageConfig(parseStored(json) ?? {}, hide, {}))),
-});
+const image = allow(
+  "owner images id digest formerDigests created tags name pulled origin origins upload user",
+  {
+    config: text((json, hide) => JSON.stringify(imageConfig(parseStored(json) ?? {}, hide, {}))),
+  },
+);
 
 /** The same placeholder as for these bytes inside a TaskInfo, where the event replaces them. */
 const ciphertext = text((value, hide) => hide(Buffer.from(value, "latin1")));
@@ -48,7 +51,7 @@ const QUEUE = `preemption preempted statements active demand demands demandId de
   volumeId target loop crashLoops`;
 const ACCESS = `token tokens tokenId onlyAt claims groups tokenNamespace parentTokenId certificateId createdBy certificate
   certificates revokedCertificates holder namespaces deletedNamespaces member members confined principals
-  formerPrincipals root hostMounts registries sharedStorage`;
+  formerPrincipals root hostMounts registries sharedStorage unixUsers`;
 const NETWORK = `network networks allocation range virtualRange subnet lastSubnet address addresses lastAddress namesByAddress
   countsByGroup localNetworks encryption stage aliases links services ports protocol declared backends`;
 const VOLUMES = `volume volumes namedVolumes named source persistenceId users place other move moveId copyId side tag repository

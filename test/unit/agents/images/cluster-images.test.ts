@@ -1,22 +1,30 @@
 // How an agent follows the leader's plan for its images, and fetches them.
-import { expect, test } from "vitest";
+
+import { mkdtemp, readdir, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { Readable } from "node:stream";
+import { expect, onTestFinished, test } from "vitest";
 import { ClusterImages } from "../../../../src/agents/images/cluster-images.ts";
 import type { LocalImages } from "../../../../src/agents/images/local-images.ts";
+import { UploadStore } from "../../../../src/agents/images/upload-store.ts";
 import type { ImageReport, ImagesPlanFrame } from "../../../../src/contract/images/frames.ts";
 import { IMAGE_TICKET_MS } from "../../../../src/contract/images/limits.ts";
 import { sign } from "../../../../src/contract/images/tickets.ts";
+import { UPLOAD_CACHE_MS } from "../../../../src/contract/uploads/limits.ts";
 import { silentLogger } from "../../../../src/kernel/ports.ts";
 import { ManualClock } from "../../api/support/manual-clock.ts";
 import { newImage } from "../../state/support/images.ts";
 
 const { digest } = newImage(1);
 
-async function start(held: readonly string[] = []) {
+async function start(held: readonly string[] = [], uploads?: UploadStore) {
   const clock = new ManualClock();
   const [asked, removed, reports]: [string[], string[], ImageReport[]] = [[], [], []];
   const images = new ClusterImages({
     clock,
     logger: silentLogger,
+    ...(uploads && { uploads }),
     async *readFromPeer({ agent }) {
       asked.push(agent);
       if (agent === "down") throw new Error("connection refused");
@@ -98,4 +106,19 @@ test("only a current ticket for this agent is accepted", async () => {
   expect(invalid.map((each) => images.verifyTicket(each)).filter(Boolean)).toEqual([]);
   clock.advance(IMAGE_TICKET_MS + 1);
   expect(images.verifyTicket(ticket)).toBeUndefined();
+});
+
+test("an agent deletes the uploads that are dropped or spare, and refuses a damaged copy", async () => {
+  const directory = await mkdtemp(join(tmpdir(), "tepui-uploads-"));
+  onTestFinished(() => rm(directory, { recursive: true }));
+  const store = new UploadStore(join(directory, "kept"), join(directory, "new"));
+  const archive = (text: string) => Readable.from([Buffer.from(text)]);
+  const add = async (text: string) => [(await store.add(archive(text), async () => undefined)).digest];
+  const [kept, cached, dropped] = [await add("kept"), await add("cached"), await add("dropped")];
+  await expect(store.copy(digest, archive("other"))).rejects.toThrow("damaged");
+  const { clock, plan, removed } = await start([], store);
+  plan({ kept, cached, dropped });
+  clock.advance(UPLOAD_CACHE_MS);
+  await expect.poll(() => readdir(join(directory, "kept")), { timeout: 10_000 }).toEqual(kept);
+  expect(removed).toEqual([]);
 });

@@ -12,6 +12,7 @@ import { editsByScope } from "../devices/cdi.ts";
 import { hiddenGpus, withoutMknod } from "../devices/gpus.ts";
 import type { ReadyImage } from "../images/image-store.ts";
 import { cgroupPathOf, type Session } from "../session.ts";
+import { linuxOptionsOf } from "./bound-user.ts";
 import { etcFileMounts } from "./etc-files.ts";
 import { resolveUser } from "./image-accounts.ts";
 import { argvOf } from "./image-command.ts";
@@ -35,7 +36,7 @@ export async function containerOptions(
   hostFiles: readonly string[],
 ): Promise<OciOptions> {
   const { sandbox, sandboxMount } = spec;
-  const requested = withAllCapabilities(spec.linux ?? {}, await readFile("/proc/self/status", "latin1"));
+  const requested = withAllCapabilities(linuxOptionsOf(spec), await readFile("/proc/self/status", "latin1"));
   const linux = spec.gpus?.possible === undefined ? requested : withoutMknod(requested);
   const isBare = linux.isBare === true;
   const command = argvOf(spec, image);
@@ -89,9 +90,10 @@ export async function containerOptions(
 }
 
 export function workingDirOf(
-  { workingFolder, linux, sandboxMount }: ContainerSpec,
+  { workingFolder, linux, sandboxMount, hasUpload }: ContainerSpec,
   image: ReadyImage,
 ): string {
+  if (hasUpload === true) return workingFolder ?? sandboxMount;
   return workingFolder ?? (image.settings.workingDir || (linux?.isBare === true ? "/" : sandboxMount));
 }
 

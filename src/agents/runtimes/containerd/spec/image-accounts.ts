@@ -1,5 +1,6 @@
 // Resolves a user from an image's /etc/passwd and /etc/group.
 
+import { constants } from "node:fs";
 import { type FileHandle, open, readFile } from "node:fs/promises";
 import { errorMessage } from "../../../../kernel/errors.ts";
 import { RuntimeFailure } from "../../../runtime.ts";
@@ -51,7 +52,11 @@ async function readAccountFile(mounts: readonly Mount[], path: string, image: st
 export async function prepareOutput(path: string, owner: Account): Promise<void> {
   let file: FileHandle | undefined;
   try {
-    file = await open(path, "a", 0o644);
+    file = await open(
+      path,
+      constants.O_WRONLY | constants.O_APPEND | constants.O_CREAT | constants.O_NOFOLLOW,
+      0o644,
+    );
     await file.chown(owner.uid, owner.gid);
   } catch (error) {
     throw new RuntimeFailure("launch-failed", `cannot write ${path}: ${(error as Error).message}`, {

@@ -5,6 +5,7 @@ import { taskUser } from "../../../../contract/auth/service-rules.ts";
 import {
   DEFAULT_USER,
   type LaunchRequirements,
+  runningAs,
   sourcesOf,
 } from "../../../shared/auth/launch-requirements.ts";
 import { namedVolumesOf } from "../../definitions/mounted-volumes.ts";
@@ -16,7 +17,7 @@ export function requirementsOfSpec({ kind, definition }: RunSpec): LaunchRequire
     const { user, container, secrets, env = {} } = definition;
     const references = [...Object.values(env), ...(container?.volumes ?? []), container?.docker?.pullConfig];
     return {
-      users: [taskUser(user || DEFAULT_USER, container?.docker?.parameters)],
+      ...runningAs(definition.id, [taskUser(user || DEFAULT_USER, container?.docker?.parameters)]),
       secrets: sourcesOf(secrets, references),
       volumes: named,
     };
@@ -28,7 +29,10 @@ export function requirementsOfSpec({ kind, definition }: RunSpec): LaunchRequire
     ...containers.flatMap((each) => [...Object.values(each.environment ?? {}), each.image?.pullConfig]),
   ];
   return {
-    users: containers.map((each) => taskUser((each.user ?? user) || DEFAULT_USER)),
+    ...runningAs(
+      definition.id,
+      containers.map((each) => taskUser((each.user ?? user) || DEFAULT_USER)),
+    ),
     secrets: sourcesOf(secrets, references),
     volumes: named,
   };

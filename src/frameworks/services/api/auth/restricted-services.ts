@@ -224,6 +224,7 @@ function combinedRequirements(specs: readonly (RunSpec | undefined)[]): LaunchRe
   const all = specs.flatMap((spec) => (spec === undefined ? [] : [requirementsOfSpec(spec)]));
   return {
     users: all.flatMap(({ users }) => users),
+    usersByPath: all.flatMap(({ usersByPath = [] }) => usersByPath),
     secrets: all.flatMap(({ secrets }) => secrets),
     volumes: all.flatMap(({ volumes }) => volumes),
   };

@@ -4,6 +4,7 @@ import { withPlainLabels } from "../../../../contract/labels.ts";
 import { isDeepEqual } from "../../../../kernel/deep-equal.ts";
 import { err, type Result } from "../../../../kernel/result.ts";
 import { validateLabels } from "../../../shared/definitions/labels.ts";
+import { withBoundUser } from "../../../shared/definitions/namespaces.ts";
 import { absolutePath } from "../../../shared/definitions/paths.ts";
 import { createRejection, type Rejection } from "../../../shared/definitions/rejection.ts";
 import type {
@@ -69,7 +70,12 @@ export function normalizeApp(submitted: App, context: AppContext): Result<AppDef
   if (legacyRejection !== undefined) return err(legacyRejection);
   const conflict = findLegacyConflict(resolved);
   if (conflict !== undefined) return err(createRejection(500, conflict));
-  const app = withNamespaceNetwork(resolved, settings.namespaces);
+  // Scaling a service from before the binding must not make it run as the client's user.
+  const owned =
+    stored !== undefined && !stored.user
+      ? resolved
+      : withBoundUser(resolved.id, resolved, settings.namespaces);
+  const app = withNamespaceNetwork(owned, settings.namespaces);
   // Health checks copied from a GET response stay unchanged: adding the default portIndex would restart the app.
   const storedChecks = stored?.healthChecks;
   const isReadBack = storedChecks !== undefined && isDeepEqual(storedChecks, app.healthChecks);

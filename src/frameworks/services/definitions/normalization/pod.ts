@@ -3,6 +3,7 @@
 import { withPlainLabels } from "../../../../contract/labels.ts";
 import { err, type Result } from "../../../../kernel/result.ts";
 import { validateLabels } from "../../../shared/definitions/labels.ts";
+import { withBoundUser } from "../../../shared/definitions/namespaces.ts";
 import { absolutePath } from "../../../shared/definitions/paths.ts";
 import type { Rejection } from "../../../shared/definitions/rejection.ts";
 import { each, toRejection, type Violations, within } from "../../../shared/definitions/violations.ts";
@@ -32,7 +33,9 @@ export interface PodContext {
 
 export function normalizePod(submitted: Pod, context: PodContext): Result<PodDefinition, Rejection> {
   const plain = { ...withPlain(submitted), containers: submitted.containers.map(withPlain) };
-  const connected = withNamespacePodNetwork(plain, context.settings.namespaces);
+  const keepsUser = context.stored !== undefined && !context.stored.definition.user;
+  const owned = keepsUser ? plain : withBoundUser(absolutePath(plain.id), plain, context.settings.namespaces);
+  const connected = withNamespacePodNetwork(owned, context.settings.namespaces);
   const rejection = toRejection([
     ...validatePod(connected, context.settings),
     ...validatePodLabels(submitted, context.stored),

@@ -55,6 +55,7 @@ export async function scan(
   key: string,
   isSkipped: IsSkipped,
   limits = LIMITS,
+  advice = ADVICE,
 ): Promise<Listing> {
   const files = new Map<string, LocalFile>();
   const [pause, racyMs] = [pacer(), Date.now() - PROXY_RACY_MS];
@@ -73,9 +74,9 @@ export async function scan(
     files.set(key, stats.isSymbolicLink() ? { ...file, target: targetOf(path) } : file);
     if (stats.isFile()) bytes += stats.size;
     if (bytes > limits.bytes)
-      throw new Error(`it has more than ${limits.bytes / 2 ** 20} MiB (UPLOAD_BYTES_MAX). ${ADVICE}`);
+      throw new Error(`it has more than ${limits.bytes / 2 ** 20} MiB (UPLOAD_BYTES_MAX). ${advice}`);
     if (files.size > limits.entries)
-      throw new Error(`it has more than ${limits.entries} files (UPLOAD_ENTRIES_MAX). ${ADVICE}`);
+      throw new Error(`it has more than ${limits.entries} files (UPLOAD_ENTRIES_MAX). ${advice}`);
     for (const name of stats.isDirectory() ? namesIn(path) : [])
       if (!name.startsWith(DOWNLOAD_PREFIX)) pending.push({ path: `${path}/${name}`, key: `${key}/${name}` });
   }

@@ -1,0 +1,99 @@
+// On a secured cluster with shared home directories, members run as their own Unix users and bring their own files.
+import { join } from "node:path";
+import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import type { Environment } from "../../machines/machine.ts";
+import { type SetupCluster, startSetupCluster } from "../../machines/setup-cluster.ts";
+import type { Site } from "../../machines/site.ts";
+
+const HOMES = "/var/lib/homes";
+const CONTAINER = `--image busybox --mem 32 -v ${HOMES}:${HOMES}`;
+const BOUND = "is bound to the Unix user kim";
+
+let cluster: SetupCluster;
+let kim: Environment;
+let lee: Environment;
+
+vi.setConfig({ testTimeout: 120_000, hookTimeout: 180_000 });
+
+const run = (env: Environment, script: string) => cluster.workstation.run(`set -e\n${script}`, { env });
+
+async function refusal(env: Environment, script: string): Promise<string> {
+  const { code, stdout, stderr } = await cluster.workstation.shell(script, { env });
+  expect(code, script).not.toBe(0);
+  return stdout + stderr;
+}
+
+/** The image has none of these users. Only the mode of Lee's home protects the files in it. */
+async function prepare({ workstation, servers }: Site): Promise<void> {
+  await workstation.run(`mkdir -p homes/kim homes/lee/paper && echo unpublished > homes/lee/paper/draft
+    chown -R 4001:4001 homes/kim && chown -R 4002:4002 homes/lee && chmod 700 homes/*`);
+  for (const server of servers)
+    await server.run(`printf 'kim:x:4001:4001::/:/bin/sh\\nlee:x:4002:4002::/:/bin/sh\\n' >> /etc/passwd
+      echo optics:x:4100:kim >> /etc/group
+      mkdir ${HOMES} && mount --bind ${join(workstation.home, "homes")} ${HOMES}`);
+}
+
+beforeAll(async () => {
+  cluster = await startSetupCluster({ masters: 1, prepare });
+  await run(
+    cluster.admin,
+    `tepui namespace create lab --allow host-mounts=${HOMES} --allow plain-processes --allow host-network`,
+  );
+  [kim, lee] = await Promise.all([
+    cluster.member("kim", "lab", "admin"),
+    cluster.member("lee", "lab", "developer"),
+  ]);
+  expect(await run(cluster.admin, "tepui namespace bind-user lab kim kim 2>&1")).toContain(
+    "until they are bound: lab:lee",
+  );
+  await run(cluster.admin, "tepui namespace bind-user lab lee lee");
+});
+
+afterAll(() => cluster?.destroy());
+
+test.each([
+  ["container", `job submit -f ${CONTAINER}`],
+  ["process", "run"],
+])("a %s has its member's user and groups, and cannot read a colleague's home", async (name, command) => {
+  const script = `id -G; grep NoNewPrivs /proc/self/status; stat -c mode=%a .; cat ${HOMES}/lee/paper/draft; touch ${HOMES}/kim/${name}`;
+  const output = await run(kim, `tepui ${command} -- '${script}' 2>&1`);
+  for (const line of [/4001 4100/, /NoNewPrivs:\s1/, /mode=700/, /Permission denied/])
+    expect(output).toMatch(line);
+  expect(output).not.toContain("unpublished");
+  expect(await run(kim, `stat -c %u:%g homes/kim/${name}`)).toBe("4001:4001\n");
+});
+
+test("a member cannot choose another user, or enter a colleague's work", async () => {
+  await run(
+    lee,
+    `tepui service run notes ${CONTAINER} -- 'exec sleep 600'\ntepui job run nightly --cron '0 3 1 1 *' -- true`,
+  );
+  expect(await run(lee, `tepui exec notes -- cat ${HOMES}/lee/paper/draft`)).toBe("unpublished\n");
+  const refusals = {
+    "job submit --user lee -- id": BOUND,
+    "run --user lee -- id": BOUND,
+    "job start nightly": BOUND,
+    "service scale notes 2": BOUND,
+    "exec notes -- id": BOUND,
+    "cp notes:stdout .": BOUND,
+    "logs notes": "must also have your user",
+    [`run --image busybox -v ${HOMES}/lee/paper:/paper -- cat /paper/draft`]: `Mount '${HOMES}/lee' instead`,
+    [`run ${CONTAINER} --workdir ${HOMES}/lee/paper -- cat draft`]: "working directory inside the mount",
+    "namespace bind-user lab kim lee": "manage_namespaces",
+    "tokens create lee --namespace lab": "only an admin of the cluster",
+  };
+  for (const [command, reason] of Object.entries(refusals))
+    expect.soft(await refusal(kim, `tepui ${command}`), command).toContain(reason);
+});
+
+test("a directory reaches a gang on all agents, and only its owner copies the results", async () => {
+  await run(kim, "mkdir project && echo 42 > project/input && chmod 600 project/input");
+  const script = "mkdir out; echo $(cat input) $HOST > out/result";
+  const id = (
+    await run(kim, `tepui job submit --upload project --gang -n 3 --cpus 3 ${CONTAINER} -- '${script}'`)
+  ).trim();
+  await run(kim, `tepui job wait ${id}; tepui cp ${id}:out results`);
+  expect(await run(kim, "sort -u results/[012]/out/result")).toMatch(/^(42 \S+\n){3}$/);
+  expect(await refusal(lee, `tepui cp ${id}:out copied`)).toContain("must also have your user");
+  expect(JSON.parse(await run(kim, "tepui namespace show lab --json")).used.images).toBe(1);
+});
