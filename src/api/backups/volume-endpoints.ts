@@ -21,6 +21,7 @@ import { openAccess } from "./secrets.ts";
 import { statusReply } from "./status.ts";
 import { submit } from "./submit.ts";
 import { effectiveOwner, nameTag } from "./tags.ts";
+import { hasUnixUsers, unavailableWithUnixUsers } from "../../access/unix-users.ts";
 
 /** `…/status` responds from the state, and everything else from the repository. */
 export async function getVolumeBackups(context: ApiContext, request: PathRequest): Promise<Reply> {
@@ -100,6 +101,9 @@ function authorizeCommand(
   { principal }: PathRequest,
   { owner }: VolumeName,
 ): Reply | null {
+  const [namespace = ""] = namespacesOfOwner(owner);
+  if (hasUnixUsers(master.state().namespaces.get(namespace)?.policy))
+    return text(403, unavailableWithUnixUsers(namespace, "a backup's command, which would run in any member's task"));
   const isByPath = namespacesOfOwner(owner).length > 0 || isBuiltInPrincipal(master.state(), owner);
   return isByPath || owner === principal?.name
     ? null

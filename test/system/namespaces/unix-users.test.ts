@@ -66,7 +66,7 @@ test.each([
 test("a member cannot choose another user, or enter a colleague's work", async () => {
   await run(
     lee,
-    `tepui service run notes ${CONTAINER} -- 'exec sleep 600'\ntepui job run nightly --cron '0 3 1 1 *' -- true`,
+    `tepui service run notes ${CONTAINER} -v notes:/notes -- 'exec sleep 600'\ntepui job run nightly --cron '0 3 1 1 *' -- true`,
   );
   expect(await run(lee, `tepui exec notes -- cat ${HOMES}/lee/paper/draft`)).toBe("unpublished\n");
   const refusals = {
@@ -79,11 +79,20 @@ test("a member cannot choose another user, or enter a colleague's work", async (
     "logs notes": "must also have your user",
     [`run --image busybox -v ${HOMES}/lee/paper:/paper -- cat /paper/draft`]: `Mount '${HOMES}/lee' instead`,
     [`run ${CONTAINER} --workdir ${HOMES}/lee/paper -- cat draft`]: "working directory inside the mount",
+    "volume backup-policy notes --command id": "a backup's command",
     "namespace bind-user lab kim lee": "manage_namespaces",
     "tokens create lee --namespace lab": "only an admin of the cluster",
   };
   for (const [command, reason] of Object.entries(refusals))
     expect.soft(await refusal(kim, `tepui ${command}`), command).toContain(reason);
+});
+
+test("a pod from a file gets its member's user, and only that member enters it", async () => {
+  const [image, exec] = [{ kind: "DOCKER", id: "busybox" }, { command: { shell: "exec sleep 600" } }];
+  const pod = { id: "pair", containers: [{ name: "first", resources: { cpus: 0.1, mem: 32 }, image, exec }] };
+  await run(lee, `echo '${JSON.stringify(pod)}' > pod.json; tepui service apply pod.json`);
+  expect(await run(lee, "tepui exec first -- id -u")).toBe("4002\n");
+  expect(await refusal(kim, "tepui exec first -- id -u")).toContain(BOUND);
 });
 
 test("a directory reaches a gang on all agents, and only its owner copies the results", async () => {
