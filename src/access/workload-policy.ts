@@ -131,4 +131,6 @@ export const RULE_NAMES = {
   userNamespaces: "user-namespaces",
   sharedStorage: "shared-storage",
   dockerSocket: "docker-socket",
-} as const satisfies Readonly<Record<Exclude<keyof WorkloadPolicy, "max" | "timeLimits" | "unixUsers">, string>>;
+} as const satisfies Readonly<
+  Record<Exclude<keyof WorkloadPolicy, "max" | "timeLimits" | "unixUsers">, string>
+>;

@@ -63,7 +63,9 @@ export async function runCommand(
   if (task === undefined) throw new TransientError("the volume's tasks are starting or stopping");
   // Any member may have set the command before the binding.
   if (task.boundUser !== undefined)
-    throw new Error(`the command cannot run in a task of the bound Unix user ${task.boundUser}; remove it from the policy`);
+    throw new Error(
+      `the command cannot run in a task of the bound Unix user ${task.boundUser}; remove it from the policy`,
+    );
   signal.throwIfAborted();
   const own = [...containerPath(core, task), `backup-${randomUuid(core.random)}`];
   const request = { path: own, kind: "debug", command: { value }, isEphemeral: true, byMember } as const;

@@ -1,5 +1,6 @@
 // /tepui/v1/volume-backups, /tepui/v1/volume-verifications and /tepui/v1/volume-restores. A backup is authorized like its volume.
 
+import { hasUnixUsers, unavailableWithUnixUsers } from "../../access/unix-users.ts";
 import { BACKUP_ID_CHARACTERS, VOLUME_TAG } from "../../contract/backups/tags.ts";
 import type { VolumeBackupInfo, VolumeBackupListing } from "../../contract/backups/views.ts";
 import { namespacesOfOwner } from "../../kernel/namespaced-names.ts";
@@ -21,7 +22,6 @@ import { openAccess } from "./secrets.ts";
 import { statusReply } from "./status.ts";
 import { submit } from "./submit.ts";
 import { effectiveOwner, nameTag } from "./tags.ts";
-import { hasUnixUsers, unavailableWithUnixUsers } from "../../access/unix-users.ts";
 
 /** `…/status` responds from the state, and everything else from the repository. */
 export async function getVolumeBackups(context: ApiContext, request: PathRequest): Promise<Reply> {
@@ -103,7 +103,10 @@ function authorizeCommand(
 ): Reply | null {
   const [namespace = ""] = namespacesOfOwner(owner);
   if (hasUnixUsers(master.state().namespaces.get(namespace)?.policy))
-    return text(403, unavailableWithUnixUsers(namespace, "a backup's command, which would run in any member's task"));
+    return text(
+      403,
+      unavailableWithUnixUsers(namespace, "a backup's command, which would run in any member's task"),
+    );
   const isByPath = namespacesOfOwner(owner).length > 0 || isBuiltInPrincipal(master.state(), owner);
   return isByPath || owner === principal?.name
     ? null

@@ -79,7 +79,7 @@ test("a member cannot choose another user, or enter a colleague's work", async (
     "logs notes": "must also have your user",
     [`run --image busybox -v ${HOMES}/lee/paper:/paper -- cat /paper/draft`]: `Mount '${HOMES}/lee' instead`,
     [`run ${CONTAINER} --workdir ${HOMES}/lee/paper -- cat draft`]: "working directory inside the mount",
-    "volume backup-policy notes --command id": "a backup's command",
+    "volume backup notes --every 1h --command id": "a backup's command",
     "namespace bind-user lab kim lee": "manage_namespaces",
     "tokens create lee --namespace lab": "only an admin of the cluster",
   };
