@@ -40,5 +40,5 @@ export const FULL_ONLY: readonly string[] = [
   "test/system/services/{clients,config-files,data,diagnosis,http-routing,placement}.test.ts",
   "test/system/upgrades/{log-format,passwords,secrets,workloads}.test.ts",
   "test/system/volumes/older-release.test.ts",
-  "test/system/web-ui/{errands,namespaces,recording,task-page}.test.ts",
+  "test/system/web-ui/{errands,namespaces,queue,recording,task-page}.test.ts",
 ];

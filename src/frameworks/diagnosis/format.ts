@@ -1,5 +1,6 @@
 // Formats a diagnosis. Reports include this text, so that the CLI, the debugger and the web UI show the same wording.
 import { jobName } from "../../kernel/built-in/task-ids.ts";
+import { formatSize } from "../../kernel/volumes/backup-texts.ts";
 import { absenceText } from "../../placement/reason.ts";
 import { timeText } from "../../placement/refusal-text.ts";
 import { type Cause, type Diagnosis, type FailureCause, isPrimary } from "./model.ts";
@@ -57,10 +58,11 @@ const KIND_NAMES = {
 
 export function describeDiagnosis(diagnosis: Diagnosis): DiagnosisReport {
   const { kind, name, wanted, running, run } = diagnosis;
+  const exit = formatExit(diagnosis);
   const causes = diagnosis.causes.map((cause) => ({
     ...cause,
     label: isAtLimit(cause) ? "waiting at a limit" : LABELS[cause.kind],
-    text: formatCause(cause),
+    text: formatCause(cause) + (cause.kind === "run-failed" && run === undefined ? exit : ""),
   }));
   const counts = run?.outcome ?? formatCounts(running, wanted);
   const subject = run === undefined ? KIND_NAMES[kind] : `Run ${run.id} of`;
@@ -69,7 +71,7 @@ export function describeDiagnosis(diagnosis: Diagnosis): DiagnosisReport {
   return {
     ...diagnosis,
     causes,
-    summary: `${subject} ${kind === "job" ? jobName(name) : name}: ${counts}${verdict}.`,
+    summary: `${subject} ${kind === "job" ? jobName(name) : name}: ${counts}${verdict}${run === undefined ? "" : exit}.`,
   };
 }
 
@@ -167,4 +169,12 @@ function formatFailure({ message, restarts, nextAttemptAt, task, earlierHosts }:
 
 function formatRestarts(restarts: number): string {
   return restarts === 1 ? "1 restart" : `${restarts} restarts`;
+}
+
+function formatExit({ exit: { exitCode, peakMemoryBytes } = {} }: Diagnosis): string {
+  const parts = [
+    ...(exitCode === undefined ? [] : [`exit code ${exitCode}`]),
+    ...(peakMemoryBytes === undefined ? [] : [`peak memory ${formatSize(peakMemoryBytes)}`]),
+  ];
+  return parts.length === 0 ? "" : ` (${parts.join(", ")})`;
 }

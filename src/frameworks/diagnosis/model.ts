@@ -1,7 +1,7 @@
 // The result of diagnosing a service, a job or a Docker container: the causes that prevent it from running as defined.
 // Times are wall-clock milliseconds.
 
-import type { EndCause } from "../../kernel/declarations/launch-failure.ts";
+import type { EndCause, TaskExit } from "../../kernel/declarations/launch-failure.ts";
 import type { DescribedSkip } from "../../kernel/declarations/skips.ts";
 import type { AbsentAgent, WaitReason } from "../../placement/reason.ts";
 import { CAUSES_PER_KIND_MAX } from "./limits.ts";
@@ -11,6 +11,8 @@ export interface Diagnosis {
   readonly name: string;
   /** Set if the diagnosis is about one run of the job. */
   readonly run?: { readonly id: string; readonly outcome: string | null };
+  /** The exit code and the peak memory of that run or of the last one, if none is active. */
+  readonly exit?: TaskExit;
   /** The desired instance count. Null for jobs, containers, and for services that run on every agent. */
   readonly wanted: number | null;
   /** The number of instances or tasks that are running on connected agents. */

@@ -8,6 +8,7 @@ import { diagnoseJob, unmetDependencies } from "../../frameworks/diagnosis/job.t
 import type { Cause, Diagnosis } from "../../frameworks/diagnosis/model.ts";
 import { canSpread, diagnoseService } from "../../frameworks/diagnosis/service.ts";
 import type { Run } from "../../frameworks/jobs/core/model.ts";
+import { exitOfRun } from "../../frameworks/jobs/core/summary.ts";
 import { volumeRequestsOfJob } from "../../frameworks/jobs/definitions/volumes.ts";
 import { volumeRequestsOf } from "../../frameworks/services/core/run-spec.ts";
 import type { Instance } from "../../frameworks/services/model.ts";
@@ -155,8 +156,10 @@ export function jobDiagnosis(
     createDiagnosisEnvironment(state, "jobs"),
     named.filter(isActive),
   );
+  const [ended] = last === undefined || runs.length > 0 ? [] : withTasks(state, inflate, [last]);
   const diagnosis = {
     ...found,
+    ...(ended && { exit: exitOfRun(ended.run, ended.tasks) }),
     ...(only && { run: { id: only.id, outcome: only.end?.outcome ?? null } }),
     ...(isJob && runs.length === 0 && { causes: [...found.causes, ...dependencyCauses(state, id, inflate)] }),
   };

@@ -177,7 +177,7 @@ test("Docker's client says why it waits, can cancel, and gets only the container
   await expect.poll(() => patient.log(), POLL).toContain("tepui: waiting");
   await expect
     .poll(() => shop.run("tepui queue container"), POLL)
-    .toMatch(/^POSITION.+\n\d +\/shop\/patient .+ kim .+\n$/);
+    .toMatch(/^POSITION.+\n\d +\/shop\/patient .+ shop:kim .+\n$/);
   expect(await shop.run("tepui why patient")).toMatch(/\n {2}insufficient resources: no agent has .+ free/);
   expect(await shop.run("docker ps -a")).toMatch(/Created \(waiting; see tepui queue\) +patient/);
 

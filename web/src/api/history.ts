@@ -116,7 +116,7 @@ const DEPENDENCIES: Readonly<Record<string, readonly string[]>> = {
   overview: ["cluster", "agents", "frameworks", "tasks", "offers"],
   waiting: ["agents", "frameworks", "tasks", "offers", "stores"],
   queue: ["cluster", "agents", "frameworks", "tasks", "roles", "stores"],
-  agents: ["cluster", "agents", "tasks", "maintenance"],
+  agents: ["cluster", "agents", "frameworks", "tasks", "maintenance"],
   frameworks: ["frameworks", "tasks", "offers"],
   tasks: ["tasks", "frameworks", "agents", "stores"],
   roles: ["roles", "frameworks", "tasks", "offers"],

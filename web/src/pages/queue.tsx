@@ -23,7 +23,7 @@ const COLUMNS: readonly Column<QueueRow>[] = [
   {
     field: "owner",
     title: "Owner",
-    width: 1.4,
+    width: 1.8,
     isOptional: true,
     hasValue: ({ owner }) => Boolean(owner),
     render: ({ owner }) => owner ?? "–",
@@ -52,7 +52,7 @@ const COLUMNS: readonly Column<QueueRow>[] = [
     isOptional: true,
     render: ({ message }) => <div className="cell-text sentence">{formatCause(message)}</div>,
   },
-  { field: "", title: "Actions", width: 2.1, render: (row) => <Cancel row={row} /> },
+  { field: "", title: "Actions", width: 2.3, render: (row) => <Cancel row={row} /> },
 ];
 
 export function QueueTable() {
@@ -114,7 +114,8 @@ function Wait({ row }: { readonly row: QueueRow }) {
 
 function Start({ row }: { readonly row: QueueRow }) {
   const [now, start] = [useNow(row), row.expectedStart];
-  if (start === null) return <span className="muted">unknown</span>;
+  if (start === null)
+    return <span className="muted">{row.reason === "on-hold" ? "on hold" : "unknown"}</span>;
   if (start - now < SECOND_MS) return "now";
   return (
     <>

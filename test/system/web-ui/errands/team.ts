@@ -28,13 +28,13 @@ async function limits(site: ErrandSite): Promise<void> {
   const page = await site.open("lee");
   await page
     .getByRole("article", { name: "Quota of bank" })
-    .getByText(/allocated; limit 11 CPUs/)
+    .getByText(/allocated(, .+ held)?; limit 11 CPUs/)
     .waitFor();
   assert.equal(await page.getByRole("heading", { name: "Allocation" }).count(), 0);
   await assertUsable(page);
   await follow(page, "bank");
   await page.getByText(/^[\d.]+ MB of 7 MB$/).waitFor();
-  await page.getByText(/allocated; limit 11 CPUs/).waitFor();
+  await page.getByText(/allocated(, .+ held)?; limit 11 CPUs/).waitFor();
   assert.match((await page.locator(".limits").textContent()) ?? "", /pids.*no limit.*published-ports/s);
   await page.getByText(/^bank:lee developer, with the token \w{8}$/).waitFor();
   await assertUsable(page);
