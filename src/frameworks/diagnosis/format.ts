@@ -27,6 +27,7 @@ const LABELS: Readonly<Record<Cause["kind"], string>> = {
   predecessor: "waiting for a dependency",
   "on-hold": "on hold",
   starting: "starting",
+  stopping: "stopping",
   "claim-conflict": "conflict",
   "update-held": "update held back",
   "unreadable-record": "unreadable record",
@@ -150,6 +151,8 @@ function formatCause(cause: Cause): string {
       return `the deployment waits for ${cause.services.join(", ")} before it deploys this service`;
     case "starting":
       return `${cause.count} launching: the agent pulls the image and fetches artifacts`;
+    case "stopping":
+      return `${cause.count} must stop before the replacements start`;
     case "offers-declined":
       return cause.reasons.join(", ");
     case "preempted":

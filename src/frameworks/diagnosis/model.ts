@@ -70,7 +70,7 @@ export type InstanceCause =
   | { readonly kind: "on-hold" | "predecessor"; readonly message: string }
   /** The deployment has not reached this service, because it waits for the listed ones. */
   | { readonly kind: "dependency"; readonly services: readonly string[] }
-  | { readonly kind: "starting"; readonly count: number };
+  | { readonly kind: "starting" | "stopping"; readonly count: number };
 
 type SchedulerCause =
   | { readonly kind: "named-volume"; readonly reason: string }
@@ -86,7 +86,7 @@ type SchedulerCause =
 
 /** Whether the cause is a normal phase of a launch rather than a problem. */
 export function isTransient({ kind }: Cause): boolean {
-  return kind === "dependency" || kind === "starting" || kind === "waiting-for-offer";
+  return kind === "dependency" || kind === "starting" || kind === "stopping" || kind === "waiting-for-offer";
 }
 
 /** Whether the work would not start even if all other tasks ended. */

@@ -55,7 +55,21 @@ export function diagnoseService(service: ServiceRecords, environment: Environmen
   ]);
   const completed = instances.filter(({ outcome }) => outcome === "complete").length;
   const wanted = isOnEveryAgent(spec) ? null : Math.max(0, instanceCountOf(spec) - completed);
-  return { kind: "service", name: spec.definition.id, wanted, running: running.length, causes };
+  const isUnexplained = causes.length === 0 && running.length < (wanted ?? 0);
+  return {
+    kind: "service",
+    name: spec.definition.id,
+    wanted,
+    running: running.length,
+    causes: isUnexplained ? stoppingCauses(instances) : causes,
+  };
+}
+
+function stoppingCauses(instances: readonly Instance[]): readonly Cause[] {
+  const count = instances.filter(
+    ({ goal, condition }) => goal !== "Running" && (condition === "Running" || condition === "Killing"),
+  ).length;
+  return count === 0 ? [] : [{ kind: "stopping", count }];
 }
 
 const STARTING: ReadonlySet<string> = new Set(["Provisioned", "Staging", "Starting"]);

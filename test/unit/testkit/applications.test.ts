@@ -273,3 +273,14 @@ test("a service that stops before its replacement starts accepts a new config fi
     });
   expect((await update()).hash).toBe((await update()).hash);
 });
+
+test("why names the instances that an update waits for", async () => {
+  const upgradeStrategy = { minimumHealthCapacity: 0, maximumOverCapacity: 0 };
+  const app = { id: "/db", cmd: "serve", instances: 2, upgradeStrategy, taskKillGracePeriodSeconds: 60 };
+  await simulate({ seed: 1, tasks: () => ({ stopsAfter: "30 s" }) }, async (cluster) => {
+    await cluster.apply(app);
+    await cluster.apply({ ...app, cmd: "serve again" }, { wait: false });
+    await cluster.run("10 s");
+    expect(cluster.why("db")).toContain("2 must stop before the replacements start");
+  });
+});

@@ -126,6 +126,7 @@ function printReport({ createdAt, program, log, processes, doctor }: BundleRepor
     "",
   ]);
   if (doctor === undefined) print("doctor did not run, because the bundle was created from a file");
-  else printFindings(doctor.findings);
+  // The texts of the problems are redacted, so they are listed by kind below.
+  else printFindings(doctor.findings.filter(({ check, status }) => check !== "problems" || status === "ok"));
   for (const { kind, id, view } of doctor?.problems ?? []) print(`Problem: ${kind} (${id ?? view})`);
 }
