@@ -41,4 +41,5 @@ export const FULL_ONLY: readonly string[] = [
   "test/system/upgrades/{log-format,passwords,secrets,workloads}.test.ts",
   "test/system/volumes/older-release.test.ts",
   "test/system/web-ui/{errands,namespaces,queue,recording,task-page}.test.ts",
+  "test/system/workflows/{snakemake,submissions}.test.ts",
 ];

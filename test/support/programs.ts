@@ -173,6 +173,17 @@ export async function ensureGangPrograms(): Promise<string> {
   return join(path, "../..");
 }
 
+/** Returns the directory with the program `snakemake`. */
+export async function ensureSnakemake(): Promise<string> {
+  await ensurePrograms(["python3"]);
+  const packages = ["snakemake==9.*", "snakemake-executor-plugin-cluster-generic==1.*"];
+  const directory = await installOnce("snakemake", async (to) => {
+    await run("/usr/bin/python3", ["-m", "venv", to]);
+    await run(join(to, "bin/pip"), ["install", "--quiet", "--no-compile", ...packages]);
+  });
+  return join(directory, "bin");
+}
+
 /** Returns the path of buildx. */
 export async function ensureBuildx(env = process.env): Promise<string> {
   const advice = "put docker-buildx on the PATH";

@@ -5,7 +5,7 @@ import type { SchedulerSettings } from "../runtime/scheduler.ts";
 import type { KeyStore } from "../sdk/index.ts";
 import type { NamespaceCache } from "../shared/caches/namespace-cache.ts";
 import type { SecretCache } from "../shared/caches/secret-cache.ts";
-import type { RunningJobs } from "./core/ports.ts";
+import type { JobsPorts, RunningJobs } from "./core/ports.ts";
 import { JOBS_RECORDS } from "./core/records.ts";
 import { startJobs } from "./core/start.ts";
 import {
@@ -21,7 +21,7 @@ import { createCalendar } from "./schedule/calendar.ts";
 
 const FRAMEWORK_NAME = "jobs";
 
-export interface JobsFrameworkOptions {
+export interface JobsFrameworkOptions extends Pick<JobsPorts, "extendTasks"> {
   readonly store: KeyStore;
   readonly scheduler: Omit<SchedulerSettings, "name">;
   /** Shared with the services. */
@@ -34,6 +34,7 @@ export function jobsFramework({
   scheduler,
   secrets,
   namespaces,
+  ...ownPorts
 }: JobsFrameworkOptions): BuiltInFramework<JobsStoreEntry, RunningJobs> {
   return {
     store,
@@ -51,6 +52,7 @@ export function jobsFramework({
       const jobs = startJobs(
         {
           ...ports,
+          ...ownPorts,
           calendar: createCalendar(),
           place: newTaskPlacement(secrets.find),
         },

@@ -1,6 +1,7 @@
 // Runs the services process: wires the services, jobs, Kubernetes and Docker frameworks to the real clock, network and
 // certificates, and starts their REST API.
 
+import { extendTasks } from "../../frameworks/sdk/time-limits.ts";
 import { randomUUID } from "node:crypto";
 import { resolve } from "node:path";
 import { namespaceNameOf } from "../../access/namespaces.ts";
@@ -211,7 +212,7 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
     probe: createProbe(tls === null ? null : withoutCertificate(trust)),
   });
   jobs = runtime.add(
-    jobsFramework({ store: new Store({ masters, name: JOBS_STORE }), scheduler, secrets, namespaces }),
+    jobsFramework({ store: new Store({ masters, name: JOBS_STORE }), scheduler, secrets, namespaces, extendTasks: (extension) => extendTasks({ masters, platform }, extension) }),
   );
   leadership = {
     now: () => ({ isLeader: runtime.isLeader, services: runtime.core, address: runtime.leader }),

@@ -1,5 +1,6 @@
 // A machine that runs the services process: the services and jobs frameworks, with the production code and SDK.
 
+import { extendTasks } from "../../frameworks/sdk/time-limits.ts";
 import type { RunningJobs } from "../../frameworks/jobs/core/ports.ts";
 import { jobsFramework } from "../../frameworks/jobs/framework.ts";
 import { JOBS_STORE } from "../../frameworks/jobs/place-task.ts";
@@ -118,7 +119,7 @@ export class ServicesMachine extends Machine {
       probe: (other) => probe(network, clock, other),
     });
     const jobsStore = new Store({ masters, name: JOBS_STORE, platform });
-    this.#jobs = this.#process.add(jobsFramework({ store: jobsStore, scheduler, secrets, namespaces }));
+    this.#jobs = this.#process.add(jobsFramework({ store: jobsStore, scheduler, secrets, namespaces, extendTasks: (extension) => extendTasks({ masters, platform }, extension) }));
     this.addFrameworks(this.#process, ports);
     this.#process.start();
   }

@@ -1,4 +1,5 @@
 // The real cores of the jobs and the services, for the quick cluster.
+import { asId } from "../../kernel/ids.ts";
 import type { TaskStatus } from "../../contract/types.ts";
 import type { JobsPorts, RunningJobs } from "../../frameworks/jobs/core/ports.ts";
 import { startJobs } from "../../frameworks/jobs/core/start.ts";
@@ -25,9 +26,13 @@ export function jobsCore(
 ): CoreKind<JobsStoreEntry, RunningJobs> {
   return {
     keyOf: storeKeyOf,
-    start(ports, entries) {
+    start(ports, entries, cluster) {
+      const extendTasks: JobsPorts["extendTasks"] = async ({ frameworkId, taskIds, timeLimitSeconds }) => {
+        const decision = cluster.submit({ kind: "extend-tasks", frameworkId: asId(frameworkId), taskIds: taskIds.map((id) => asId(id)), timeLimitMs: timeLimitSeconds * 1_000 });
+        if (decision.kind === "rejected") throw new Error(decision.rejection.message);
+      };
       const place = newTaskPlacement(noSecret);
-      const jobs = startJobs({ ...ports, ...extra, calendar: createCalendar(), place }, entries);
+      const jobs = startJobs({ ...ports, ...extra, calendar: createCalendar(), place, extendTasks }, entries);
       return {
         api: jobs,
         async handle(input) {

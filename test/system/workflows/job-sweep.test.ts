@@ -13,7 +13,7 @@ const SWEEP = `f() { case $TEPUI_INDEX.$TEPUI_ATTEMPT in 1.1|2.1|7.1) echo "dive
 
 let directory: string;
 let cluster: TestCluster;
-const tokens = { developer: "", viewer: "" };
+const tokens = { developer: "", viewer: "", outsider: "" };
 
 type User = "admin" | keyof typeof tokens;
 
@@ -131,4 +131,23 @@ test("after a restart, a retry within the policy repeats only the failed tasks a
   await expect
     .poll(async () => (await as("developer", "job logs report")).stdout, POLL)
     .toBe(`from ${runId}\n`);
+});
+
+test("a submission is hidden from other teams, and only its id or its owner stops it", async () => {
+  await outputOf("admin", "namespace create shop --allow plain-processes --allow host-network --allow root=all");
+  tokens.outsider = (await outputOf("admin", "tokens create sam --namespace shop --role developer")).trim();
+  const submit = async (user: User) => (await outputOf(user, "job submit /lab/a5 --hold -- true")).trim();
+  const [own, id] = await Promise.all([submit("developer"), submit("admin")]);
+  const refusals = [
+    ["outsider", `job show ${id}`, /not found/],
+    ["outsider", `job stop ${id}`, /not found/],
+    ["outsider", `job submit --after ${id} -- true`, /does not exist/],
+    ["outsider", "job submit /lab/a5 -- true", /Permission denied/],
+    ["viewer", `job release ${id}`, /viewer/],
+    ["developer", "job submit -v /etc:/host -- true", /rule /],
+  ] as const;
+  for (const [user, line, error] of refusals) expect((await as(user, line)).stderr, line).toMatch(error);
+  expect(await as("outsider", `why ${id}`)).toMatchObject({ code: 1, stdout: "" });
+  expect(await as("developer", "job stop a5")).toMatchObject({ stdout: `${own}\n`, stderr: expect.stringContaining(`skipped run ${id}, which belongs to root`) });
+  expect(await outputOf("viewer", `why ${id}`)).toContain("is held by root");
 });

@@ -96,3 +96,13 @@ test("a run that the restore has lost continues with its arguments and environme
   const launches = [...world.tasks.values()].map(({ request: { work } }) => `${work.cmd} ${work.env.RATE}`);
   expect(launches).toEqual(["true '--dry-run' 2", "true '--dry-run' 2"]);
 });
+
+test("a lost submission is not adopted by a job of the same name", async () => {
+  const world = new JobsWorld({ behave: () => ({ seconds: 100 }) });
+  void world.jobs?.define(job("a"), "create");
+  await world.advance(1);
+  const backup = new Map(world.store);
+  void world.jobs?.submit({ definition: job("a"), after: [], held: false });
+  await world.advance(10);
+  expect(restore(world, backup)).toEqual(["orphan"]);
+});

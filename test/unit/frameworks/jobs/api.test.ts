@@ -1,7 +1,7 @@
 // Metronome's and Chronos' REST APIs, called as their clients call them.
 import { beforeEach, expect, it } from "vitest";
 import { JOB_ROUTES } from "../../../../src/frameworks/jobs/api/routes.ts";
-import { RUN_PARAMETERS_CHARACTERS_MAX } from "../../../../src/frameworks/jobs/core/limits.ts";
+import { RUN_PARAMETERS_CHARACTERS_MAX, RUNS_PER_REQUEST_MAX } from "../../../../src/frameworks/jobs/core/limits.ts";
 import { NO_NAMESPACES } from "../../../../src/frameworks/shared/definitions/namespaces.ts";
 import { JobsWorld } from "./world.ts";
 
@@ -243,4 +243,14 @@ it("retries a stopped run, including the tasks that it never launched", async ()
   await world.advance(60);
   expect((await call("GET", path)).body.status).toBe("SUCCESS");
   expect([...world.started.values()]).toEqual([1, 1, 2, 2, 1, 1]);
+});
+
+it("stops the runs that exist among up to RUNS_PER_REQUEST_MAX ids", async () => {
+  const { id } = (await call("POST", "/v1/runs", { name: "once", run: { cmd: "true" }, held: true })).body;
+  const unknown = Array.from({ length: RUNS_PER_REQUEST_MAX - 1 }, (_, at) => `${at}`);
+  expect((await call("POST", "/v1/runs/actions/stop", { ids: [...unknown, id, "more"] })).status).toBe(422);
+  expect((await call("POST", "/v1/runs/actions/stop", { ids: [...unknown, id] })).body).toMatchObject({
+    runs: [{ id, outcome: "stopped" }],
+    errors: unknown.map((each) => ({ id: each, status: 404 })),
+  });
 });

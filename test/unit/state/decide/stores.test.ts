@@ -1,3 +1,4 @@
+import { SUBMISSIONS_FEATURE } from "../../../../src/kernel/declarations/entry.ts";
 import { expect, test } from "vitest";
 import type { ChangeStore } from "../../../../src/state/commands.ts";
 import { FORMAT_VERSION } from "../../../../src/state/format.ts";
@@ -186,6 +187,17 @@ test("a store behaves like a Map, also after a restore, and its changes reproduc
     }),
     { numRuns: 50, seed: 16 },
   );
+});
+
+test("a services process of log format 12 gets no lease while a submission exists", () => {
+  const cluster = clusterAtLatestFormat();
+  const lease = change({ store: { ...WEB, name: "marathon" }, ...put("lease"), usesReserve: true });
+  const acquire = (isUnversioned: boolean) => cluster.try({ ...lease, isUnversioned }).decision.kind;
+  const need = (key: string, feature: string) => cluster.do(change({ store: { ...WEB, name: "jobs" }, put: [{ key, value: "", declares: { needs: [feature] } }] }));
+  need("a", "subpaths");
+  expect(acquire(true)).toBe("accepted");
+  need("b", SUBMISSIONS_FEATURE);
+  expect([acquire(true), acquire(false)]).toEqual(["rejected", "accepted"]);
 });
 
 test("an older services process gets no lease while an entry needs a newer one", () => {

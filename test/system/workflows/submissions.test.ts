@@ -1,0 +1,73 @@
+// Two members of one namespace submit, change and stop work, on a cluster with the settings of `tepui setup`.
+import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import type { Environment } from "../../machines/machine.ts";
+import { type SetupCluster, startSetupCluster } from "../../machines/setup-cluster.ts";
+
+const POLL = { timeout: 40_000, interval: 1_000 };
+
+let cluster: SetupCluster;
+let users: readonly Environment[];
+
+vi.setConfig({ testTimeout: 120_000, hookTimeout: 180_000 });
+
+/** Returns both output streams. */
+const runAs = (user: number) => async (script: string) =>
+  (await cluster.workstation.run(`set -e; exec 2>&1; ${script}`, { env: users[user] ?? {} })).trim();
+const [admin, kim, lee] = [runAs(0), runAs(1), runAs(2)];
+
+beforeAll(async () => {
+  cluster = await startSetupCluster({ masters: 1, agents: 1 });
+  users = [cluster.admin];
+  await admin("tepui namespace create lab --allow plain-processes --allow host-network --allow root=all --max share=100");
+  users = [...users, ...(await Promise.all(["kim", "lee"].map((name) => cluster.member(name, "lab", "developer"))))];
+});
+
+afterAll(() => cluster?.destroy());
+
+test("replacing a colleague's job says so, and stopping by name leaves their run", async () => {
+  const kims = await kim("tepui job run a5 -d -- sleep 900");
+  expect(await lee("tepui job run a5 -d -- sleep 901")).toContain("replaced the job /lab/a5, which kim had defined");
+  expect(await lee("tepui job stop a5")).toContain(`skipped run ${kims}, which belongs to kim`);
+  expect(await lee("! tepui job stop a5")).toContain("no active runs of yours");
+  expect(await kim(`echo '{"id": "a5", "run": {"cmd": "true"}}' | tepui job apply -`)).toMatch(/lee had defined.*keep the old definition.*tepui job update/s);
+  expect(await lee(`tepui job stop ${kims}`)).toContain(`stopped run ${kims}, which belongs to kim`);
+  expect(await kim(`tepui job show ${kims}`)).toMatch(/kim +stopped .* stopped by lee/);
+});
+
+test("--after a job that has succeeded runs a submission, and says why a job waits", async () => {
+  await kim("tepui job run prepare -- true");
+  const reason = "runs after the next success of /lab/prepare";
+  expect(await kim("tepui job run report --after prepare -- true")).toContain(reason);
+  expect(await kim("tepui why report")).toContain(reason);
+  expect(await kim("tepui job submit --after prepare -f -- 'echo $((6 * 7))'")).toMatch(/\(succeeded\).*^42$/ms);
+});
+
+test("held and dependent submissions say why they wait, and survive a restart", async () => {
+  const first = await kim("tepui job submit --cpus 64 -- echo one 2>/dev/null");
+  const second = await lee(`tepui job submit --after ${first} -- echo two`);
+  await kim(`tepui job hold ${first}; tepui job update ${first} --cpus 1 --priority 7 --time-limit 5m`);
+  for (const server of cluster.masters) {
+    await cluster.stop(server, "services", "SIGKILL");
+    await cluster.start(server, "services");
+  }
+  await expect.poll(() => kim(`tepui job show ${first}`), POLL).toMatch(/held +7 .*300 s.*held by kim/s);
+  for (const command of [`why ${first} ${second}`, "queue"])
+    expect(await kim(`tepui ${command}`)).toMatch(new RegExp(`held by kim.*starts when run ${first}`, "s"));
+  expect(await kim(`tepui job release ${first}; tepui job wait ${first} ${second}`)).toMatch(/kim +succeeded.*lee +succeeded/s);
+  expect(await kim(`tepui job logs ${first} ${second}`)).toMatch(/^one$.*^two$/ms);
+  expect(await kim("tepui job ls")).not.toContain("submission");
+  expect(await kim(`tepui job rm ${first}; ! tepui job wait ${first}`)).toContain("not found");
+});
+
+test("a running submission is extended beyond its time limit", async () => {
+  const started = `${cluster.workstation.home}/started`;
+  const id = await kim(`tepui job submit --time-limit 10 -- 'touch ${started}; sleep 14'`);
+  await kim(`until [ -e ${started} ]; do sleep 0.2; done; tepui job update ${id} --time-limit 1m`);
+  expect(await kim(`tepui job wait ${id}`)).toContain("succeeded");
+});
+
+test("purging the namespace deletes its submissions", async () => {
+  await kim("tepui job submit --hold -- true; tepui job submit long -- sleep 900");
+  await admin("tepui namespace rm lab --purge");
+  expect(JSON.parse(await admin("tepui job runs --json"))).toEqual([]);
+});
