@@ -1,7 +1,6 @@
 // Runs the services process: wires the services, jobs, Kubernetes and Docker frameworks to the real clock, network and
 // certificates, and starts their REST API.
 
-import { extendTasks } from "../../frameworks/sdk/time-limits.ts";
 import { randomUUID } from "node:crypto";
 import { resolve } from "node:path";
 import { namespaceNameOf } from "../../access/namespaces.ts";
@@ -29,6 +28,7 @@ import { FrameworkRuntime } from "../../frameworks/runtime/runtime.ts";
 import { Admission } from "../../frameworks/sdk/admission.ts";
 import { resolvePlatform } from "../../frameworks/sdk/default-platform.ts";
 import { Store } from "../../frameworks/sdk/index.ts";
+import { extendTasks } from "../../frameworks/sdk/time-limits.ts";
 import { createServicesApi, type ServicesApi } from "../../frameworks/services/api/server.ts";
 import { createProber } from "../../frameworks/services/checks/prober.ts";
 import type { DefinitionSettings } from "../../frameworks/services/definitions/index.ts";
@@ -212,7 +212,13 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
     probe: createProbe(tls === null ? null : withoutCertificate(trust)),
   });
   jobs = runtime.add(
-    jobsFramework({ store: new Store({ masters, name: JOBS_STORE }), scheduler, secrets, namespaces, extendTasks: (extension) => extendTasks({ masters, platform }, extension) }),
+    jobsFramework({
+      store: new Store({ masters, name: JOBS_STORE }),
+      scheduler,
+      secrets,
+      namespaces,
+      extendTasks: (extension) => extendTasks({ masters, platform }, extension),
+    }),
   );
   leadership = {
     now: () => ({ isLeader: runtime.isLeader, services: runtime.core, address: runtime.leader }),

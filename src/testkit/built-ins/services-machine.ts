@@ -1,6 +1,5 @@
 // A machine that runs the services process: the services and jobs frameworks, with the production code and SDK.
 
-import { extendTasks } from "../../frameworks/sdk/time-limits.ts";
 import type { RunningJobs } from "../../frameworks/jobs/core/ports.ts";
 import { jobsFramework } from "../../frameworks/jobs/framework.ts";
 import { JOBS_STORE } from "../../frameworks/jobs/place-task.ts";
@@ -11,6 +10,7 @@ import { Admission } from "../../frameworks/sdk/admission.ts";
 import { resolvePlatform } from "../../frameworks/sdk/default-platform.ts";
 import { Store } from "../../frameworks/sdk/index.ts";
 import type { Platform } from "../../frameworks/sdk/platform.ts";
+import { extendTasks } from "../../frameworks/sdk/time-limits.ts";
 import type { StateEntry } from "../../frameworks/services/core/state/entries.ts";
 import { type ServicesFrameworkOptions, servicesFramework } from "../../frameworks/services/framework.ts";
 import type { Services } from "../../frameworks/services/interfaces.ts";
@@ -119,7 +119,15 @@ export class ServicesMachine extends Machine {
       probe: (other) => probe(network, clock, other),
     });
     const jobsStore = new Store({ masters, name: JOBS_STORE, platform });
-    this.#jobs = this.#process.add(jobsFramework({ store: jobsStore, scheduler, secrets, namespaces, extendTasks: (extension) => extendTasks({ masters, platform }, extension) }));
+    this.#jobs = this.#process.add(
+      jobsFramework({
+        store: jobsStore,
+        scheduler,
+        secrets,
+        namespaces,
+        extendTasks: (extension) => extendTasks({ masters, platform }, extension),
+      }),
+    );
     this.addFrameworks(this.#process, ports);
     this.#process.start();
   }

@@ -1,5 +1,5 @@
 // The real cores of the jobs and the services, for the quick cluster.
-import { asId } from "../../kernel/ids.ts";
+
 import type { TaskStatus } from "../../contract/types.ts";
 import type { JobsPorts, RunningJobs } from "../../frameworks/jobs/core/ports.ts";
 import { startJobs } from "../../frameworks/jobs/core/start.ts";
@@ -15,6 +15,7 @@ import { instanceIdOf } from "../../frameworks/services/core/tasks/find-task.ts"
 import { replacementChecker } from "../../frameworks/services/placement/admission.ts";
 import { knownAgentsOf } from "../../frameworks/services/placement/listed-agents.ts";
 import { placeInstance } from "../../frameworks/services/placement/place-instance.ts";
+import { asId } from "../../kernel/ids.ts";
 import { checkAdmission, listActiveAgents, listNamespaces } from "./master-queries.ts";
 import type { CoreKind } from "./scheduler.ts";
 
@@ -28,7 +29,12 @@ export function jobsCore(
     keyOf: storeKeyOf,
     start(ports, entries, cluster) {
       const extendTasks: JobsPorts["extendTasks"] = async ({ frameworkId, taskIds, timeLimitSeconds }) => {
-        const decision = cluster.submit({ kind: "extend-tasks", frameworkId: asId(frameworkId), taskIds: taskIds.map((id) => asId(id)), timeLimitMs: timeLimitSeconds * 1_000 });
+        const decision = cluster.submit({
+          kind: "extend-tasks",
+          frameworkId: asId(frameworkId),
+          taskIds: taskIds.map((id) => asId(id)),
+          timeLimitMs: timeLimitSeconds * 1_000,
+        });
         if (decision.kind === "rejected") throw new Error(decision.rejection.message);
       };
       const place = newTaskPlacement(noSecret);

@@ -134,7 +134,10 @@ test("after a restart, a retry within the policy repeats only the failed tasks a
 });
 
 test("a submission is hidden from other teams, and only its id or its owner stops it", async () => {
-  await outputOf("admin", "namespace create shop --allow plain-processes --allow host-network --allow root=all");
+  await outputOf(
+    "admin",
+    "namespace create shop --allow plain-processes --allow host-network --allow root=all",
+  );
   tokens.outsider = (await outputOf("admin", "tokens create sam --namespace shop --role developer")).trim();
   const submit = async (user: User) => (await outputOf(user, "job submit /lab/a5 --hold -- true")).trim();
   const [own, id] = await Promise.all([submit("developer"), submit("admin")]);
@@ -148,6 +151,9 @@ test("a submission is hidden from other teams, and only its id or its owner stop
   ] as const;
   for (const [user, line, error] of refusals) expect((await as(user, line)).stderr, line).toMatch(error);
   expect(await as("outsider", `why ${id}`)).toMatchObject({ code: 1, stdout: "" });
-  expect(await as("developer", "job stop a5")).toMatchObject({ stdout: `${own}\n`, stderr: expect.stringContaining(`skipped run ${id}, which belongs to root`) });
+  expect(await as("developer", "job stop a5")).toMatchObject({
+    stdout: `${own}\n`,
+    stderr: expect.stringContaining(`skipped run ${id}, which belongs to root`),
+  });
   expect(await outputOf("viewer", `why ${id}`)).toContain("is held by root");
 });

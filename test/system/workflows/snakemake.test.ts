@@ -32,13 +32,17 @@ let snakemake: string;
 vi.setConfig({ testTimeout: 600_000, hookTimeout: 400_000 });
 
 const run = (script: string) => cluster.workstation.run(script, { env });
-const runsOf = async (rule: string): Promise<readonly RunDetail[]> => JSON.parse(await run(`tepui job runs snakemake-${rule} --json`));
+const runsOf = async (rule: string): Promise<readonly RunDetail[]> =>
+  JSON.parse(await run(`tepui job runs snakemake-${rule} --json`));
 
 beforeAll(async () => {
   snakemake = `${await ensureSnakemake()}/snakemake --profile ${PROFILE}`;
   cluster = await startSetupCluster({ masters: 1, agents: 1 });
   const { workstation, admin } = cluster;
-  await workstation.run("tepui namespace create lab --allow plain-processes --allow host-network --allow root=all --max share=100", { env: admin });
+  await workstation.run(
+    "tepui namespace create lab --allow plain-processes --allow host-network --allow root=all --max share=100",
+    { env: admin },
+  );
   env = await cluster.member("kim", "lab", "developer");
   await workstation.write(join(workstation.home, "Snakefile"), SNAKEFILE);
 });
@@ -51,7 +55,9 @@ test("50 jobs run as submissions, and Snakemake reports the one that fails", asy
   expect([code, written.length], stderr).toEqual([1, 49]);
   const runs = await runsOf("part");
   const failed = runs.filter(({ id }) => !written.includes(id));
-  expect(failed).toMatchObject([{ outcome: "failed", owner: "kim", mem: 500, timeLimitSeconds: 600, priority: 3 }]);
+  expect(failed).toMatchObject([
+    { outcome: "failed", owner: "lab:kim", mem: 500, timeLimitSeconds: 600, priority: 3 },
+  ]);
   expect(stderr).toContain(`external_jobid: ${failed[0]?.id}`);
   expect(await run(`tepui job logs ${failed[0]?.id} 2>&1`)).toContain("diverged-42");
   expect(JSON.parse(await run("tepui job ls --json"))).toEqual([]);
@@ -71,8 +77,11 @@ test("Ctrl-C during the submissions stops all runs, and cancelling 50 ids takes 
   expect(ids.length).toBeGreaterThanOrEqual(50);
 
   // The sidecar would hide a cancel command that stops nothing, so it is also measured alone.
-  const curl = 'curl -fsS -o /dev/null --cacert "$TEPUI_CA" -H "Authorization: Bearer $TEPUI_TOKEN" --json {}';
-  await run(`${curl} https://$TEPUI_MASTER/tepui/v1/pass/services/v1/jobs/lab.snakemake-nap/runs/{${ids}}/actions/retry`);
+  const curl =
+    'curl -fsS -o /dev/null --cacert "$TEPUI_CA" -H "Authorization: Bearer $TEPUI_TOKEN" --json {}';
+  await run(
+    `${curl} https://$TEPUI_MASTER/tepui/v1/pass/services/v1/jobs/lab.snakemake-nap/runs/{${ids}}/actions/retry`,
+  );
   expect(await outcomes()).toEqual([null]);
   await run(`timeout 2 ${PROFILE}/cancel.sh ${ids.join(" ")}`);
   await expect.poll(outcomes, { timeout: 20_000, interval: 1_000 }).toEqual(["stopped"]);

@@ -18,20 +18,29 @@ const [admin, kim, lee] = [runAs(0), runAs(1), runAs(2)];
 beforeAll(async () => {
   cluster = await startSetupCluster({ masters: 1, agents: 1 });
   users = [cluster.admin];
-  await admin("tepui namespace create lab --allow plain-processes --allow host-network --allow root=all --max share=100");
-  users = [...users, ...(await Promise.all(["kim", "lee"].map((name) => cluster.member(name, "lab", "developer"))))];
+  await admin(
+    "tepui namespace create lab --allow plain-processes --allow host-network --allow root=all --max share=100",
+  );
+  users = [
+    ...users,
+    ...(await Promise.all(["kim", "lee"].map((name) => cluster.member(name, "lab", "developer")))),
+  ];
 });
 
 afterAll(() => cluster?.destroy());
 
 test("replacing a colleague's job says so, and stopping by name leaves their run", async () => {
   const kims = await kim("tepui job run a5 -d -- sleep 900");
-  expect(await lee("tepui job run a5 -d -- sleep 901")).toContain("replaced the job /lab/a5, which kim had defined");
-  expect(await lee("tepui job stop a5")).toContain(`skipped run ${kims}, which belongs to kim`);
+  expect(await lee("tepui job run a5 -d -- sleep 901")).toContain(
+    "replaced the job /lab/a5, which lab:kim had defined",
+  );
+  expect(await lee("tepui job stop a5")).toContain(`skipped run ${kims}, which belongs to lab:kim`);
   expect(await lee("! tepui job stop a5")).toContain("no active runs of yours");
-  expect(await kim(`echo '{"id": "a5", "run": {"cmd": "true"}}' | tepui job apply -`)).toMatch(/lee had defined.*keep the old definition.*tepui job update/s);
-  expect(await lee(`tepui job stop ${kims}`)).toContain(`stopped run ${kims}, which belongs to kim`);
-  expect(await kim(`tepui job show ${kims}`)).toMatch(/kim +stopped .* stopped by lee/);
+  expect(await kim(`echo '{"id": "a5", "run": {"cmd": "true"}}' | tepui job apply -`)).toMatch(
+    /lee had defined.*keep the old definition.*tepui job update/s,
+  );
+  expect(await lee(`tepui job stop ${kims}`)).toContain(`stopped run ${kims}, which belongs to lab:kim`);
+  expect(await kim(`tepui job show ${kims}`)).toMatch(/kim +stopped .* stopped by lab:lee/);
 });
 
 test("--after a job that has succeeded runs a submission, and says why a job waits", async () => {
@@ -39,7 +48,9 @@ test("--after a job that has succeeded runs a submission, and says why a job wai
   const reason = "runs after the next success of /lab/prepare";
   expect(await kim("tepui job run report --after prepare -- true")).toContain(reason);
   expect(await kim("tepui why report")).toContain(reason);
-  expect(await kim("tepui job submit --after prepare -f -- 'echo $((6 * 7))'")).toMatch(/\(succeeded\).*^42$/ms);
+  expect(await kim("tepui job submit --after prepare -f -- 'echo $((6 * 7))'")).toMatch(
+    /\(succeeded\).*^42$/ms,
+  );
 });
 
 test("held and dependent submissions say why they wait, and survive a restart", async () => {
@@ -50,10 +61,14 @@ test("held and dependent submissions say why they wait, and survive a restart", 
     await cluster.stop(server, "services", "SIGKILL");
     await cluster.start(server, "services");
   }
-  await expect.poll(() => kim(`tepui job show ${first}`), POLL).toMatch(/held +7 .*300 s.*held by kim/s);
+  await expect.poll(() => kim(`tepui job show ${first}`), POLL).toMatch(/held +7 .*300 s.*held by lab:kim/s);
   for (const command of [`why ${first} ${second}`, "queue"])
-    expect(await kim(`tepui ${command}`)).toMatch(new RegExp(`held by kim.*starts when run ${first}`, "s"));
-  expect(await kim(`tepui job release ${first}; tepui job wait ${first} ${second}`)).toMatch(/kim +succeeded.*lee +succeeded/s);
+    expect(await kim(`tepui ${command}`)).toMatch(
+      new RegExp(`held by lab:kim.*starts when run ${first}`, "s"),
+    );
+  expect(await kim(`tepui job release ${first}; tepui job wait ${first} ${second}`)).toMatch(
+    /kim +succeeded.*lee +succeeded/s,
+  );
   expect(await kim(`tepui job logs ${first} ${second}`)).toMatch(/^one$.*^two$/ms);
   expect(await kim("tepui job ls")).not.toContain("submission");
   expect(await kim(`tepui job rm ${first}; ! tepui job wait ${first}`)).toContain("not found");

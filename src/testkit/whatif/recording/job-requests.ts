@@ -8,7 +8,11 @@ import { updateBetween } from "../../../frameworks/jobs/core/update-run.ts";
 import type { RunUpdate } from "../../../frameworks/jobs/definitions/run-requests.ts";
 import type { JobDefinition } from "../../../frameworks/jobs/definitions/types.ts";
 
-export type JobRequest = { readonly jobId: string } & (
+export type JobRequest = {
+  readonly jobId: string;
+  /** Of the new job or run. The order of the queue depends on it. */
+  readonly owner?: string | undefined;
+} & (
   | { readonly kind: "define"; readonly definition: JobDefinition }
   | { readonly kind: "remove" | "mark-succeeded" }
   | { readonly kind: "start" | "stop"; readonly run: Run }
@@ -46,13 +50,16 @@ export class JobRequestReader {
     const runs = entries
       .flatMap((entry) => (entry.kind === "run" ? (entry.value ?? []) : []))
       .sort(compareByAge);
+    const creators = new Map(
+      entries.flatMap((entry) => (entry.kind === "progress" ? [[entry.id, entry.value?.createdBy]] : [])),
+    );
     const retries = new Map<string, boolean>();
     const ofRuns = runs.flatMap((run) => this.#readRun(run, retries));
     for (const entry of entries) if (entry.kind === "task") this.#readTask(entry, retries);
     return [
       ...entries.flatMap((entry): JobRequest | [] =>
         entry.kind === "job" && entry.value
-          ? { kind: "define", jobId: entry.id, definition: entry.value }
+          ? { kind: "define", jobId: entry.id, definition: entry.value, owner: creators.get(entry.id) }
           : [],
       ),
       // A retry makes its own changes to the run.
@@ -74,7 +81,7 @@ export class JobRequestReader {
       const ids = this.runIds.get(causeKey(jobId, cause)) ?? [];
       ids.push(id);
       this.runIds.set(causeKey(jobId, cause), ids);
-      if (cause.kind === "request") requests.push({ kind: "start", jobId, run });
+      if (cause.kind === "request") requests.push({ kind: "start", jobId, run, owner: run.createdBy });
     }
     const update = before && updateBetween(before, run);
     if (update !== undefined) requests.push({ kind: "update", jobId, run, update });

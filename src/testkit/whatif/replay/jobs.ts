@@ -46,10 +46,16 @@ export class ReplayedJobs {
     cluster.clock.after(at - cluster.now, async () => {
       await this.applying;
       const jobs = this.process.scheduler?.start();
-      const result = jobs && (await this.#send(jobs, request));
+      const result = jobs && (await this.#sendAsOwner(jobs, request));
       if (result?.ok === false && request.kind !== "stop")
         unknowns.add("refused-request", `${request.kind} ${jobName(request.jobId)}: ${result.error.kind}`);
     });
+  }
+
+  #sendAsOwner(jobs: RunningJobs, request: JobRequest) {
+    const { owner: principal, kind: action } = request;
+    const send = () => this.#send(jobs, request);
+    return principal === undefined ? send() : jobs.onBehalfOf({ principal, action, about: [] }, send);
   }
 
   #send(jobs: RunningJobs, request: JobRequest): Promise<Result<unknown, JobRejection>> | undefined {

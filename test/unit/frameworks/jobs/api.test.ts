@@ -1,7 +1,10 @@
 // Metronome's and Chronos' REST APIs, called as their clients call them.
 import { beforeEach, expect, it } from "vitest";
 import { JOB_ROUTES } from "../../../../src/frameworks/jobs/api/routes.ts";
-import { RUN_PARAMETERS_CHARACTERS_MAX, RUNS_PER_REQUEST_MAX } from "../../../../src/frameworks/jobs/core/limits.ts";
+import {
+  RUN_PARAMETERS_CHARACTERS_MAX,
+  RUNS_PER_REQUEST_MAX,
+} from "../../../../src/frameworks/jobs/core/limits.ts";
 import { NO_NAMESPACES } from "../../../../src/frameworks/shared/definitions/namespaces.ts";
 import { JobsWorld } from "./world.ts";
 

@@ -176,7 +176,7 @@ test("whatif recovers a submission and its updates from the records", async () =
   const reader = new JobRequestReader([]);
   const read = () => reader.read([...world.store].flatMap(([key, text]) => parseStoreEntry(key, text) ?? []));
   const run = await submit("once", { held: true });
-  expect(read()).toMatchObject([{ kind: "start", run: { isSubmission: true, hold: {} } }]);
+  expect(read()).toMatchObject([{ kind: "start", owner: "kim", run: { isSubmission: true, hold: {} } }]);
   await update(run, { held: false, priority: 2 });
   expect(read()).toMatchObject([{ kind: "update", update: { held: false, priority: 2 } }]);
 });

@@ -1,5 +1,5 @@
-import { SUBMISSIONS_FEATURE } from "../../../../src/kernel/declarations/entry.ts";
 import { expect, test } from "vitest";
+import { SUBMISSIONS_FEATURE } from "../../../../src/kernel/declarations/entry.ts";
 import type { ChangeStore } from "../../../../src/state/commands.ts";
 import { FORMAT_VERSION } from "../../../../src/state/format.ts";
 import { STORE_OWNER_CHARACTERS_MAX, STORE_RESERVE_CHARACTERS_MAX } from "../../../../src/state/limits.ts";
@@ -193,7 +193,10 @@ test("a services process of log format 12 gets no lease while a submission exist
   const cluster = clusterAtLatestFormat();
   const lease = change({ store: { ...WEB, name: "marathon" }, ...put("lease"), usesReserve: true });
   const acquire = (isUnversioned: boolean) => cluster.try({ ...lease, isUnversioned }).decision.kind;
-  const need = (key: string, feature: string) => cluster.do(change({ store: { ...WEB, name: "jobs" }, put: [{ key, value: "", declares: { needs: [feature] } }] }));
+  const need = (key: string, feature: string) =>
+    cluster.do(
+      change({ store: { ...WEB, name: "jobs" }, put: [{ key, value: "", declares: { needs: [feature] } }] }),
+    );
   need("a", "subpaths");
   expect(acquire(true)).toBe("accepted");
   need("b", SUBMISSIONS_FEATURE);

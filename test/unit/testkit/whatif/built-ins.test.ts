@@ -1,13 +1,16 @@
 // Replays logs of the real services and jobs cores: unchanged, with other agents, and with other definitions.
+
 import { describe, expect, test } from "vitest";
 import { QueueWorld, type RecordedLog } from "../../../../simulations/worlds/queue/world.ts";
 import { formatWhatifReport } from "../../../../src/cli/commands/explain/whatif-report.ts";
 import type { WhatifReport } from "../../../../src/debugger/index.ts";
 import { readApplication } from "../../../../src/host/definitions/application.ts";
+import { assertDefined } from "../../../../src/kernel/assert.ts";
 import { asId } from "../../../../src/kernel/ids.ts";
 import { PARALLEL_TASKS_MIN } from "../../../../src/testkit/whatif/limits.ts";
 import { appliedFile } from "../../../../src/testkit/whatif/replay/files.ts";
 import { type Question, whatif } from "../../../../src/testkit/whatif/whatif.ts";
+import { job } from "../../frameworks/jobs/world.ts";
 import { FOREVER, Lab } from "../../state/queue/lab.ts";
 
 const CHECKED = { cpus: 1, healthChecks: [{ protocol: "COMMAND", command: { value: "check" } }] };
@@ -70,6 +73,27 @@ describe("without a change", () => {
     expectReproduced(report);
     expect(report.unknowns).toEqual([]);
     expect(report.other).toEqual(report.baseline);
+  });
+
+  test("submissions are released, extended and started after each other as they were", async () => {
+    const lab = newLab([2]);
+    const log = lab.record();
+    const jobs = assertDefined(lab.jobs.api, "the jobs");
+    const submit = async (name: string, held: boolean, after: readonly string[]) => {
+      lab.behaviors.set(name, () => ({ runMs: 100_000 }));
+      void jobs.submit({ definition: job(name, { run: { role: "a", timeLimitSeconds: 60 } }), held, after });
+      await lab.run(10);
+      return assertDefined(lab.runOf(name), name).run;
+    };
+    const first = await submit("first", true, []);
+    await submit("second", false, [first.id]);
+    void jobs.update(first, { held: false });
+    await lab.run(30);
+    void jobs.update(first, { timeLimitSeconds: 200 });
+    await endAfter(lab, 200);
+    const report = await ask(log);
+    expect(rowOf(report.baseline, "/second")).toMatchObject({ started: 1, meanWaitMs: seconds(110) });
+    expectReproduced(report);
   });
 
   test("the running tasks, the waiting runs and the hold of the start continue", async () => {
