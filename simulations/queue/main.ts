@@ -6,17 +6,24 @@ import { type Cell, cost, rate, reference } from "../../bench/suite/table.ts";
 import { type Replay, replay } from "./replay.ts";
 import { type Outcome, parseTrace, scheduleByEasy } from "./trace.ts";
 
-const options = parseOptions("Schedules the jobs of a trace as gangs, in virtual time.", {
+const options = parseOptions("Schedules the jobs of a trace in virtual time.", {
   file: ["", "the trace, in the Standard Workload Format"],
-  jobs: [2_000, "how many of its jobs to run"],
-  processors: [256, "the cluster's CPUs"],
+  jobs: [5_000, "how many of its jobs to run"],
+  skip: [0, "how many jobs to leave out before those"],
+  teams: [4, "the number of teams, among which users are divided by their id"],
+  processors: [100, "the cluster's CPUs"],
   cpusPerAgent: [32, "the CPUs of each agent"],
-  askEvery: [10, "every nth job asks for its expected start"],
-  only: ["", "default or backfill"],
+  askEvery: [10, "every nth job asks for its estimated start"],
+  only: ["default", "default or backfill"],
 });
 
-function cellsOf({ utilization, meanWaitHours, longestWaitHours }: Outcome) {
-  return [rate(100 * utilization, "%"), cost(meanWaitHours, "h"), cost(longestWaitHours, "h")] as const;
+function cellsOf({ utilization, meanWaitHours, lightWaitHours, longestWaitHours }: Outcome) {
+  return [
+    rate(100 * utilization, "%"),
+    cost(meanWaitHours, "h"),
+    cost(lightWaitHours, "h"),
+    cost(longestWaitHours, "h"),
+  ] as const;
 }
 
 function forecastRow({ forecasts }: Replay): readonly Cell[] {
@@ -39,7 +46,12 @@ function forecastRow({ forecasts }: Replay): readonly Cell[] {
 
 async function main(): Promise<void> {
   const parts = selectParts(options.only, ["default", "backfill"]);
-  const trace = parseTrace(readFileSync(options.file, "utf8"), options.processors, options.jobs);
+  const trace = parseTrace(
+    readFileSync(options.file, "utf8"),
+    options.processors,
+    options.jobs,
+    options.skip,
+  );
   if (trace.length === 0)
     throw new Error(`${options.file} has no job that fits ${options.processors} processors`);
   const easy = scheduleByEasy(trace, options.processors);
@@ -49,19 +61,17 @@ async function main(): Promise<void> {
     const backfill = part === "backfill";
     const result = await replay(trace, { ...options, backfill, askEvery: backfill ? 0 : options.askEvery });
     const name = backfill ? "Tepui, preemptible backfill" : "Tepui";
-    const [utilization, mean, longest] = cellsOf(result);
-    // The references launch in no time, which is worth about a second for each job that goes first.
-    const slackHours = backfill ? 0 : 0.05;
-    rows.push([name, utilization, mean, longest, cost(100 * result.lostShare, "%")]);
-    targets.push(
-      {
-        name: `${name}: utilization`,
-        figure: utilization,
-        bound: 100 * easy.utilization - (backfill ? 0 : 1),
-      },
-      { name: `${name}: mean wait`, figure: mean, bound: easy.meanWaitHours + slackHours },
-      { name: `${name}: longest wait`, figure: longest, bound: easy.longestWaitHours + slackHours },
-    );
+    const [utilization, mean, light, longest] = cellsOf(result);
+    const lost = cost(100 * result.lostShare, "%");
+    rows.push([name, utilization, mean, light, longest, lost]);
+    if (!backfill)
+      targets.push(
+        { name: "Utilization", figure: utilization, bound: 100 * easy.utilization - 1 },
+        { name: "Mean wait", figure: mean, bound: 0.9 * easy.meanWaitHours },
+        { name: "Light users' mean wait", figure: light, bound: 0.85 * easy.lightWaitHours },
+        { name: "Longest wait", figure: longest, bound: 1.15 * easy.longestWaitHours },
+        { name: "Lost work", figure: lost, bound: 0.5 },
+      );
     console.error(`${name}: ${JSON.stringify({ ...result, forecasts: undefined })}`);
     const columns = [
       "Jobs that asked",
@@ -75,7 +85,7 @@ async function main(): Promise<void> {
   }
   report({
     id: "queue-trace",
-    columns: ["Scheduler", "Utilization", "Mean wait", "Longest wait", "Lost work"],
+    columns: ["Scheduler", "Utilization", "Mean wait", "Light users' mean wait", "Longest wait", "Lost work"],
     rows,
     targets,
   });

@@ -1,10 +1,10 @@
-// The queue schedules a trace as EASY backfill does.
+// The queue schedules a trace at least as well as EASY backfill.
 import { expect, test } from "vitest";
 import { between, pick, seededRandom } from "../../src/kernel/random.ts";
 import { replay } from "./replay.ts";
 import { parseTrace, scheduleByEasy } from "./trace.ts";
 
-test("a random trace has the waits of EASY backfill, and most expected starts are exact", async () => {
+test("the trace of one user has shorter waits than with EASY backfill, and most estimated starts are exact", async () => {
   const random = seededRandom("trace");
   const lines = Array.from({ length: 40 }, (_, at) =>
     [
@@ -21,10 +21,16 @@ test("a random trace has the waits of EASY backfill, and most expected starts ar
   );
   const trace = parseTrace(["; a comment", ...lines, "41 50000 -1 10 17 -1 -1 -1 -1"].join("\r\n"), 16, 100);
   const easy = scheduleByEasy(trace, 16);
-  const result = await replay(trace, { processors: 16, cpusPerAgent: 4, backfill: false, askEvery: 1 });
+  const result = await replay(trace, {
+    processors: 16,
+    cpusPerAgent: 4,
+    teams: 4,
+    backfill: false,
+    askEvery: 1,
+  });
   expect([trace.length, easy.meanWaitHours > 1]).toEqual([40, true]);
-  expect(result.meanWaitHours).toBeCloseTo(easy.meanWaitHours, 2);
-  expect(result.longestWaitHours).toBeCloseTo(easy.longestWaitHours, 1);
+  expect(result.meanWaitHours).toBeLessThan(easy.meanWaitHours - 0.1);
+  expect(result.longestWaitHours).toBeLessThan(easy.longestWaitHours + 0.05);
   const exact = result.forecasts.filter(({ errorHours }) => Math.abs(errorHours ?? 1) < 0.01);
   expect(exact.length).toBeGreaterThan(result.forecasts.length / 2);
 });

@@ -1,19 +1,23 @@
-// Runs the jobs of a trace as gangs of one-CPU tasks, with the real allocator, queue and jobs core, in virtual time.
+// Runs the jobs of a trace with the real allocator, queue and jobs core and the settings of `tepui setup`, in virtual time.
+// A job has one task for each processor, and is a gang if it has several.
+import { NEW_CLUSTER } from "../../src/host/setup/new-cluster.ts";
 import { assert } from "../../src/kernel/assert.ts";
 import { listQueue } from "../../src/state/scheduling/reports/listing.ts";
 import { QueueWorld, workloadOfTask } from "../worlds/queue/world.ts";
-import { type Outcome, outcomeOf, type TraceJob } from "./trace.ts";
+import { type Outcome, outcomeOf, type TraceJob, workOf } from "./trace.ts";
 
 const HOUR_MS = 3_600_000;
-/** A job that still waits this long after its submission may ask for its expected start. */
+/** A job that still waits this long after its submission may ask for its estimated start. */
 const ASK_AFTER_MS = 10_000;
 
 export interface ReplayOptions {
   readonly processors: number;
   readonly cpusPerAgent: number;
+  /** A user's team is the user id modulo this number. No team has a limit, as with `share=100`. */
+  readonly teams: number;
   /** All jobs opt into preemptible backfill. A preempted job starts from the beginning. */
   readonly backfill: boolean;
-  /** Every nth job asks for its expected start; 0 for none. */
+  /** Every nth job asks for its estimated start; 0 for none. */
   readonly askEvery: number;
 }
 
@@ -25,7 +29,7 @@ export interface Replay extends Outcome {
 }
 
 export async function replay(trace: readonly TraceJob[], options: ReplayOptions): Promise<Replay> {
-  const { processors, cpusPerAgent, backfill, askEvery } = options;
+  const { processors, cpusPerAgent, teams, backfill, askEvery } = options;
   const jobs = new Map(trace.map((job, at) => [`j${at}`, job]));
   const behaviorOf = (taskId: string) => ({
     runMs: 1_000 * (jobs.get(workloadOfTask(taskId))?.runSeconds ?? 0),
@@ -34,9 +38,9 @@ export async function replay(trace: readonly TraceJob[], options: ReplayOptions)
     Math.min(cpusPerAgent, processors - at * cpusPerAgent),
   );
   const world = new QueueWorld({
-    policy: {},
+    policy: { preemption: NEW_CLUSTER.preemption },
     idlePassMs: 24 * HOUR_MS,
-    roles: ["*"],
+    roles: Array.from({ length: teams }, (_, at) => `team${at}`),
     latencyMs: 1,
     behaviorOf,
   });
@@ -68,9 +72,16 @@ export async function replay(trace: readonly TraceJob[], options: ReplayOptions)
     if (entry !== undefined)
       expected.set(id, entry.expectedStart && entry.expectedStart - cluster.clock.wallMs() + cluster.now);
   };
-  for (const [at, [id, { submitAt, processors: instances, limitSeconds }]] of [...jobs].entries()) {
-    const run = { gang: true, instances, backfill, mem: 1_024, timeLimitSeconds: Math.ceil(limitSeconds) };
-    cluster.clock.after(1_000 * submitAt, () => world.runJob(id, run));
+  for (const [at, [id, { submitAt, processors: instances, limitSeconds, user }]] of [...jobs].entries()) {
+    const run = {
+      role: `team${user % teams}`,
+      gang: instances > 1,
+      instances,
+      backfill,
+      mem: 1_024,
+      timeLimitSeconds: Math.ceil(limitSeconds),
+    };
+    cluster.clock.after(1_000 * submitAt, () => world.runJob(id, run, `user${user}`));
     if (at % askEvery === 0) cluster.clock.after(1_000 * submitAt + ASK_AFTER_MS, () => ask(id));
   }
   const serialMs =
@@ -82,6 +93,6 @@ export async function replay(trace: readonly TraceJob[], options: ReplayOptions)
     const waitHours = (start - 1_000 * (jobs.get(id)?.submitAt ?? 0)) / HOUR_MS;
     return { waitHours, errorHours: at === null ? null : (start - at) / HOUR_MS };
   });
-  const workMs = 1_000 * trace.reduce((sum, job) => sum + job.runSeconds * job.processors, 0);
+  const workMs = 1_000 * workOf(trace);
   return { ...outcomeOf(ends, processors), lostShare: lostMs / workMs, forecasts };
 }

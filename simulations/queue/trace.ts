@@ -1,5 +1,6 @@
 // Reads a trace in the Standard Workload Format of the Parallel Workloads Archive, and schedules it by the textbook's
 // EASY backfill for reference.
+import { groupBy, maxOf } from "../../src/kernel/lists.ts";
 
 /** Times are in seconds from the first job's submission. */
 export interface TraceJob {
@@ -8,6 +9,8 @@ export interface TraceJob {
   /** The requested time, or the run time if that is longer or the trace has none. */
   readonly limitSeconds: number;
   readonly processors: number;
+  /** 0 if the trace has no users. */
+  readonly user: number;
 }
 
 export interface Outcome {
@@ -15,45 +18,54 @@ export interface Outcome {
   readonly utilization: number;
   /** A wait is the time in the system less the run time, so it includes lost work. */
   readonly meanWaitHours: number;
+  /** Of the half of the users who consumed least. */
+  readonly lightWaitHours: number;
   readonly longestWaitHours: number;
 }
 
-/** Returns the first jobs that have a run time and fit. */
-export function parseTrace(text: string, processorsMax: number, count: number): readonly TraceJob[] {
+/** Returns the first jobs that have a run time and fit, after `skip` of them. */
+export function parseTrace(
+  text: string,
+  processorsMax: number,
+  count: number,
+  skip = 0,
+): readonly TraceJob[] {
   const rows = text.split("\n").filter((line) => /^\s*\d/.test(line));
   const jobs = rows
     .map((line) => {
-      const [, submitAt = 0, , runSeconds = 0, allocated = 0, , , requested = 0, limit = 0] = line
-        .trim()
-        .split(/\s+/)
-        .map(Number);
+      const [, submitAt = 0, , runSeconds = 0, allocated = 0, , , requested = 0, limit = 0, , , user = 0] =
+        line.trim().split(/\s+/).map(Number);
       return {
         submitAt,
         runSeconds,
         limitSeconds: Math.max(limit, runSeconds),
         processors: Math.max(allocated, requested),
+        user: Math.max(0, user),
       };
     })
     .filter(({ runSeconds, processors }) => runSeconds > 0 && processors > 0 && processors <= processorsMax)
-    .slice(0, count);
+    .slice(skip, skip + count);
   return jobs.map((job) => ({ ...job, submitAt: job.submitAt - (jobs[0]?.submitAt ?? 0) }));
 }
 
 /** @param ends when each job ended */
 export function outcomeOf(ends: ReadonlyMap<TraceJob, number>, processors: number): Outcome {
-  let [work, waited, longest, last] = [0, 0, 0, 0];
-  for (const [job, end] of ends) {
-    const wait = end - job.submitAt - job.runSeconds;
-    work += job.runSeconds * job.processors;
-    waited += wait;
-    longest = Math.max(longest, wait);
-    last = Math.max(last, end);
-  }
+  const jobs = [...ends.keys()];
+  const waitOf = (job: TraceJob) => ((ends.get(job) ?? 0) - job.submitAt - job.runSeconds) / 3_600;
+  const meanWaitOf = (all: readonly TraceJob[]) =>
+    all.reduce((sum, job) => sum + waitOf(job), 0) / all.length;
+  const byUser = [...groupBy(jobs, ({ user }) => user).values()].sort((a, b) => workOf(a) - workOf(b));
   return {
-    utilization: work / processors / last,
-    meanWaitHours: waited / ends.size / 3_600,
-    longestWaitHours: longest / 3_600,
+    utilization: workOf(jobs) / processors / maxOf(ends.values()),
+    meanWaitHours: meanWaitOf(jobs),
+    lightWaitHours: meanWaitOf(byUser.slice(0, Math.max(1, Math.floor(byUser.length / 2))).flat()),
+    longestWaitHours: maxOf(jobs.map(waitOf)),
   };
+}
+
+/** In processor seconds. */
+export function workOf(jobs: readonly TraceJob[]): number {
+  return jobs.reduce((sum, job) => sum + job.runSeconds * job.processors, 0);
 }
 
 /** Lifka, "The ANL/IBM SP scheduling system" (1995): a later job may start if it does not delay the first that waits. */

@@ -73,6 +73,7 @@ export {
   type FrameworkSettings,
   type Hold,
   type Lending,
+  type OfferGate,
   type OfferRules,
   type OutstandingOffer,
   type Quota,

@@ -235,6 +235,15 @@ export interface AllocateOptions extends OfferRules {
   readonly shareLimits?: ReadonlyMap<RoleName, Quota["limits"]>;
   /** By default, unused guarantees are not lent. */
   readonly lending?: Lending;
+  readonly gate?: OfferGate;
+}
+
+/** Lets the queue decide among the clients whose waiting work it orders. */
+export interface OfferGate {
+  /** The next client is considered instead. Not asked for an offer toward a guarantee. */
+  skips(offer: Allocation): boolean;
+  /** The resources count as the client's in this cycle, but are offered to no framework. */
+  keeps(offer: Allocation): boolean;
 }
 
 /** Resources that the cycle offers to no client, and that count against the role's quota. They need not be free yet. */

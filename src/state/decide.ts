@@ -76,6 +76,7 @@ import { decideAdvancePreemptions } from "./scheduling/grants/advance.ts";
 import { withRestartHolds } from "./scheduling/grants/restart-changes.ts";
 import { decideExtendTasks } from "./scheduling/holds/extension.ts";
 import { decideSchedulingPass } from "./scheduling/pass.ts";
+import { contestOptions } from "./scheduling/shares/contest.ts";
 import { decideReencryptSecret } from "./secrets/reencryption.ts";
 import { decideRoutedChange } from "./upgrade/secrets.ts";
 
@@ -333,7 +334,8 @@ function decideForOperator(state: ClusterState, command: OperatorCommand, contex
 function decideAllocate(state: ClusterState, context: Context): Decision {
   const { now } = context;
   const options = allocateOptions(state, context.constraintCache, now);
-  const limited = { ...options, offersMax: OFFERS_PER_CYCLE_MAX };
+  const contest = context.searches && contestOptions(state, context, context.searches);
+  const limited = { ...options, ...contest, offersMax: OFFERS_PER_CYCLE_MAX };
   const allocations =
     context.cycles?.next(state.allocator, now, limited, state.minted.offers) ??
     allocate(state.allocator, now, limited);

@@ -70,7 +70,7 @@ const VIEW_DOCS: Readonly<Record<string, OperationDoc>> = {
   "definitions/{id}": view("Get the definition of a service or job", "HistoryDefinition", {
     version: [STRING, "A version of the service. Default: the current one."],
   }),
-  queue: list("List the waiting work in order, with reasons and expected starts", "HistoryQueue"),
+  queue: list("List the waiting work in order, with reasons and estimated starts", "HistoryQueue"),
   waiting: view("List pending workloads", "HistoryPendingList"),
   "waiting/{id}": view("Get a pending service or job", "HistoryPending"),
   problems: view("List the problems of agents, workloads and credentials", "HistoryProblems", NOW),

@@ -1,7 +1,9 @@
 // A job's task takes held resources only if it does not delay the holder: at the start that `tepui queue` has promised, the
-// holder must still fit beside the tasks whose time limits have not ended.
+// holder must still fit beside the tasks whose time limits have not ended. The only exceptions are those of the order.
 import type { Event, TaskLaunched } from "../../../src/state/events.ts";
+import { topLevelRole } from "../../../src/state/namespaces/held.ts";
 import type { QueueHold } from "../../../src/state/scheduling/queue-model.ts";
+import { RecentUsage } from "../../../src/state/scheduling/shares/recent-usage.ts";
 import { nameOf, SHOP, type Work } from "../../actors/users/objects.ts";
 import { type Check, createCheck } from "../check.ts";
 import { capacityOf, totalCpus } from "../preemption/usage.ts";
@@ -35,7 +37,7 @@ export class Backfill {
     const work = view.workOf(event.taskId);
     if (work?.kind !== "job") return;
     for (const hold of view.state.preemption.holds.values())
-      if (!this.#mayPass(work, hold)) this.#check(event, work, hold);
+      if (!this.#mayPass(work, hold) && !this.#hasUsedLess(work, hold)) this.#check(event, work, hold);
     if (!work.gang) this.#turns.delete(nameOf(work));
   }
 
@@ -48,6 +50,19 @@ export class Backfill {
       work.role === role ||
       work.role === SHOP ||
       (this.#turns.get(nameOf(work)) ?? id) < id
+    );
+  }
+
+  /** Among jobs, the team with the lower usage goes first. With a time limit, up to twice the holder's usage is allowed. */
+  #hasUsedLess(work: Work, hold: QueueHold): boolean {
+    const { state } = this.#view;
+    if (this.#view.objectNamed(hold)?.kind !== "job") return false;
+    const usage = new RecentUsage(state, state.time);
+    const [own, other] = [topLevelRole(work.role), topLevelRole(hold.role)];
+    const sinceOfferHours = OFFER_MS / 3_600_000 / usage.weightOf(own);
+    return (
+      usage.ofTeam(own) - sinceOfferHours <=
+      (work.timeLimitSeconds === undefined ? 1 : 2) * usage.ofTeam(other)
     );
   }
 

@@ -1,7 +1,8 @@
 // Nothing waits beside room that it may use. Each kind of room has a deadline, which runs for as long as the work has that
 // room without a break and launches nothing.
+import type { QueueHold } from "../../../src/state/scheduling/queue-model.ts";
 import { ARRAY, CRON } from "../../actors/users/jobs.ts";
-import { markerOf, type Waiting } from "../../actors/users/objects.ts";
+import { GRACE_SECONDS, markerOf, type Waiting } from "../../actors/users/objects.ts";
 import { SILENT_ROLE } from "../../actors/users/teams.ts";
 import { CheckFailure } from "../check.ts";
 import { isWithin, lineageOf } from "../preemption/usage.ts";
@@ -14,6 +15,7 @@ const DEADLINES = {
   "room-is-used": { ms: 45_000, message: "work waits beside free room" },
   // A hold counts on a task without a time limit for five minutes.
   "holds-end": { ms: 420_000, message: "work waits beside room that stays held" },
+  "idle-holds-are-bounded": { ms: 45_000, message: "a short job waits beside a hold whose start is unknown" },
   // Covers the backoff after crashes.
   "guarantee-reclaimed": { ms: 180_000, message: "a guarantee is not reclaimed although victims exist" },
   "entitled-demand-starts": { ms: 600_000, message: "smaller tasks pass a job for ever" },
@@ -22,6 +24,8 @@ type Room = keyof typeof DEADLINES;
 
 /** A task that runs for longer outlasts the simulation. */
 const SHORT_MS_MAX = 60_000;
+/** Five minutes, less the grace period. */
+const SHORT_LIMIT_SECONDS_MAX = 300 - GRACE_SECONDS;
 
 export class Waits {
   readonly #view: ClusterView;
@@ -66,10 +70,17 @@ export class Waits {
     const rooms: Record<Room, boolean> = {
       "room-is-used": isFree && !isHeld,
       "holds-end": isHeld && view.options.has.longHolds && !tasks.some(hasLongLimit) && !tasks.some(isShort),
+      "idle-holds-are-bounded": isHeld && this.#mayPassOpenHolds(waiting, uses),
       "guarantee-reclaimed": !isFree && this.#mayReclaim(waiting, tasks, executors),
       "entitled-demand-starts": this.#getsTurn(waiting, uses),
     };
     return (Object.keys(rooms) as Room[]).filter((room) => rooms[room]);
+  }
+
+  #mayPassOpenHolds(waiting: Waiting, uses: readonly Use[]): boolean {
+    if ((waiting.work.timeLimitSeconds ?? Infinity) > SHORT_LIMIT_SECONDS_MAX) return false;
+    const binding = this.#heldForOthers(waiting, ({ isOpenEnded }) => !isOpenEnded);
+    return hasRoom(this.#view, waiting, [...uses, ...binding]);
   }
 
   /** Takes the unprotected tasks of other roles from one agent, for as long as those keep their guarantees. */
@@ -128,11 +139,11 @@ export class Waits {
   }
 
   /** The holds that `tepui queue` lists. */
-  #heldForOthers({ work }: Waiting): readonly Use[] {
+  #heldForOthers({ work }: Waiting, counts: (hold: QueueHold) => boolean = () => true): readonly Use[] {
     const view = this.#view;
     // Each run of a job has its own hold.
     const others = [...view.state.preemption.holds.values()].filter(
-      (hold) => work.kind === "job" || !isSame(view.objectNamed(hold), work),
+      (hold) => counts(hold) && (work.kind === "job" || !isSame(view.objectNamed(hold), work)),
     );
     const restarts = [...view.state.preemption.restartHolds.values()].filter(
       ({ taskIds }) => !taskIds.some((id) => isSame(view.workOf(id), work)),

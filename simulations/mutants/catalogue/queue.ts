@@ -5,6 +5,7 @@ const FEATURES: Readonly<Record<string, Mutant["features"]>> = {
   "27c": { preemption: true, priorities: true, apps: false },
   "42a": { preemption: false, apps: false },
   "43a": { preemption: false, timeLimits: false, apps: false },
+  "43b": { preemption: false, timeLimits: true, apps: false },
   "44a": { preemption: true, priorities: true },
   "45a": { timeLimits: true, preemption: false, apps: false },
 };
@@ -40,6 +41,13 @@ export const QUEUE_MUTANTS: readonly Mutant[] = [
     298,
     "A hold waits for ever for a task that has no time limit.",
     edit("holds/plan", "? halfWaitMs : timeoutMs)) return null;", "? halfWaitMs : Infinity)) return null;"),
+  ),
+  mutant(
+    "43b",
+    1,
+    "A hold that waits for a task without a time limit lets no other work pass.",
+    edit("holds/exceptions", "if (isIdle !== true) return false;", "return false;"),
+    edit("holds/exceptions", "hold.isOpenEnded && endsWithin(", "false && endsWithin("),
   ),
   mutant(
     "44a",

@@ -113,9 +113,11 @@ export class QueueWorld {
     void this.jobs.api?.define(definition.value, "upsert");
   }
 
-  runJob(id: string, run: object): void {
+  runJob(id: string, run: object, user?: string): void {
+    const start = () => void this.jobs.api?.start(id);
     this.defineJob(id, run);
-    void this.jobs.api?.start(id);
+    if (user === undefined) start();
+    else this.jobs.api?.onBehalfOf({ principal: user, action: "started job", about: [] }, start);
   }
 
   /** Creates or replaces an app. */

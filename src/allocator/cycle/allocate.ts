@@ -116,11 +116,7 @@ export class AllocationCycle {
       ? new QuotaHeadroom(s, this.#traits, shareLimits, options.lending?.wanted)
       : null;
     for (const { role, resources, agentId, withheld } of options.holds ?? []) {
-      if (agentId !== null && withheld?.length !== 0)
-        this.#held.set(
-          agentId,
-          add(this.#held.get(agentId) ?? NO_RESOURCES, exclusiveOf(withheld ?? resources)),
-        );
+      if (agentId !== null && withheld?.length !== 0) this.#withhold(agentId, withheld ?? resources);
       this.#charge(role, resources, agentId === null ? null : agentOf(s, agentId));
     }
     const isOptimistic = (options.optimisticAfterMs ?? null) !== null;
@@ -130,6 +126,10 @@ export class AllocationCycle {
     for (const { role, resources, agentId } of this.#optimistic?.optimistic() ?? []) {
       this.#charge(role, resources, agentOf(s, agentId));
     }
+  }
+
+  #withhold(agentId: AgentId, resources: Resources): void {
+    this.#held.set(agentId, add(this.#held.get(agentId) ?? NO_RESOURCES, exclusiveOf(resources)));
   }
 
   #charge(role: RoleName, resources: Resources, agent: AgentEntry | null): void {
@@ -273,7 +273,9 @@ export class AllocationCycle {
     this.#observer?.onAllocated(remainder.agentId, client, resources);
     this.#charge(client.role, resources, remainder.agent);
     const isWhole = resources === remainder.agent.free;
-    this.#allocations.add(client, remainder.agentId, resources, isWhole);
+    if (this.#options.gate?.keeps(toAllocation(client, remainder.agentId, resources)) === true)
+      this.#withhold(remainder.agentId, resources);
+    else this.#allocations.add(client, remainder.agentId, resources, isWhole);
     remainder.resources = isWhole ? NO_RESOURCES : without(remainder.resources, resources);
   }
 
@@ -298,7 +300,8 @@ export class AllocationCycle {
     if (eligible.length === 0) return null;
     const offer =
       this.#headroomFor(client)?.shrinkToQuota(client.role, eligible, remainder.agent) ?? eligible;
-    return offer.length > 0 && this.#passesFilters(remainder, client, offer) ? offer : null;
+    if (offer.length === 0 || !this.#passesFilters(remainder, client, offer)) return null;
+    return this.#options.gate?.skips(toAllocation(client, remainder.agentId, offer)) === true ? null : offer;
   }
 
   #guaranteePass(remainder: AgentRemainder, headroom: QuotaHeadroom): SorterPass {
@@ -363,6 +366,14 @@ export function initialRemainder({
   agent,
 }: Pick<CandidateAgent, "agentId" | "agent">): AgentRemainder {
   return { agentId, agent, resources: agent.free };
+}
+
+function toAllocation(
+  { frameworkId, role }: RankedClient,
+  agentId: AgentId,
+  resources: Resources,
+): Allocation {
+  return { frameworkId, role, agentId, resources };
 }
 
 function enterAll(): boolean {

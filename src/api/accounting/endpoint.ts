@@ -11,29 +11,29 @@ import { badRequest, legacyJson, type Reply, text } from "../http/reply.ts";
 import { createTimeSlicer } from "../metrics/time-slicer.ts";
 import { parseAccountingQuery } from "./query.ts";
 import { type AccountingViewer, buildReport } from "./report.ts";
+import { buildStandings } from "./standings.ts";
 
 export const accountingReply: EndpointHandler = ({ master, clock, gate }, { query, principal }) =>
   accountingReplyAt(master.state(), master.now(), query, viewerOf(gate, principal), clock);
 
 /** @param clusterNow on the cluster clock */
 export async function accountingReplyAt(
-  { ledger, time, wall }: ClusterState,
+  state: ClusterState,
   clusterNow: number,
   query: URLSearchParams,
   viewer: AccountingViewer,
   clock: Clock,
 ): Promise<Reply> {
+  const { ledger, time, wall } = state;
   if (ledger === undefined) return text(501, NOT_RECORDED);
   const now = Math.max(time, clusterNow);
   const parsed = parseAccountingQuery(query, wall + (now - time));
   if (!parsed.ok) return badRequest(parsed.error);
-  const report = await buildReport(
-    { ledger, time, wall, now },
-    parsed.value,
-    viewer,
-    createTimeSlicer(clock),
-  );
-  return legacyJson(JSON.stringify(report), null);
+  const [report, standings] = await Promise.all([
+    buildReport({ ledger, time, wall, now }, parsed.value, viewer, createTimeSlicer(clock)),
+    buildStandings(state, now, parsed.value, viewer, createTimeSlicer(clock)),
+  ]);
+  return legacyJson(JSON.stringify({ ...report, standings }), null);
 }
 
 const NOT_RECORDED =

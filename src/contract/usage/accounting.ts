@@ -31,6 +31,19 @@ export interface AccountingPeriod extends ResourceHours {
   readonly largest: readonly ResourceHours[];
 }
 
+/** The place of a namespace among all namespaces, or of a user within a namespace. The lowest usage goes first. */
+export interface QueueStanding {
+  readonly namespace: string;
+  /** Only in a report by user. Null if unknown. */
+  readonly user?: string | null;
+  /** From 1, among those with any usage. Those that the client may not view count too. */
+  readonly position: number;
+  /** The usage in hours of the whole cluster, by its dominant resource. It halves every week. */
+  readonly clusterHours: number;
+  /** Only in a report by namespace. The order divides the usage by it. */
+  readonly weight?: number;
+}
+
 export interface AccountingReport {
   readonly by: Grouping;
   /** What the report covers, in ISO 8601. Times are rounded outward to the hours, days or months that the cluster keeps. */
@@ -44,6 +57,8 @@ export interface AccountingReport {
   /** The length of each of `periods`, in UTC. */
   readonly step: "hour" | "day" | "month";
   readonly periods: readonly AccountingPeriod[];
+  /** As of now, whatever the period. Empty in a report by job, and omitted by older masters. */
+  readonly standings?: readonly QueueStanding[];
 }
 
 export const NAME_FIELDS: Readonly<Record<Grouping, readonly (keyof AccountingNames)[]>> = {

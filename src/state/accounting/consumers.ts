@@ -24,19 +24,29 @@ export function accountKey({ id }: Framework, labels: Labels): string {
   return labels.workload === "" && labels.user === "" ? id : `${id}\n${labels.workload}\n${labels.user}`;
 }
 
-/** What a framework does not declare is its own. The built-in frameworks' principal is no user. */
+/** What a framework does not declare is its own. */
 export function consumerOf(
-  { spec }: Framework,
+  framework: Framework,
   labels: Labels,
   builtInPrincipal: string | undefined,
 ): Consumer {
-  const { kind, path } = parseWorkload(labels.workload) ?? { kind: "framework", path: spec.name };
+  const { kind, path } = parseWorkload(labels.workload) ?? { kind: "framework", path: framework.spec.name };
+  const user = accountedUser(framework, labels.user, builtInPrincipal);
+  return { kind: detachString(shorten(kind)), name: detachString(shorten(path)), user: detachString(user) };
+}
+
+/** The built-in frameworks' principal is no user. */
+export function accountedUser(
+  { spec }: Framework,
+  declared: string | undefined,
+  builtInPrincipal: string | undefined,
+): string {
   const principal = spec.principal === builtInPrincipal ? null : spec.principal;
-  return { kind: shorten(kind), name: shorten(path), user: shorten(labels.user || (principal ?? "")) };
+  return shorten(declared || (principal ?? ""));
 }
 
 function shorten(text: string): string {
-  if (text.length <= ACCOUNTING_NAME_CHARACTERS_MAX) return detachString(text);
+  if (text.length <= ACCOUNTING_NAME_CHARACTERS_MAX) return text;
   // Half of a surrogate pair would not survive a snapshot.
-  return detachString(text.slice(0, ACCOUNTING_NAME_CHARACTERS_MAX).replace(/[\ud800-\udbff]$/, ""));
+  return text.slice(0, ACCOUNTING_NAME_CHARACTERS_MAX).replace(/[\ud800-\udbff]$/, "");
 }

@@ -30,7 +30,12 @@ export function advanceLedger(state: ClusterState, ledger: Ledger, time: number,
 
 /** All usage up to the cluster time `now`, in periods that may overlap. Later events do not change the result. */
 export function usageUntil(clocks: Clocks, ledger: Ledger, now: number): readonly Period[] {
-  return [...ledger.periods, ...periodsOfAccounts(clocks, ledger, now), ...periodsOfCharges(ledger)];
+  return [...ledger.periods, ...openPeriods(clocks, ledger, now)];
+}
+
+/** The part of that usage which is not in the ledger's periods yet. */
+export function openPeriods(clocks: Clocks, ledger: Ledger, now: number): readonly Period[] {
+  return [...periodsOfAccounts(clocks, ledger, now), ...periodsOfCharges(ledger)];
 }
 
 /** Keeps the usage so far from the members of a new namespace that reuses the name. */

@@ -90,6 +90,24 @@ export const HOLDS_PER_TOP_ROLE_MAX = 16;
 /** The demands that can keep another from getting a hold. Each costs a scan of the agents. */
 export const RIVALS_MAX = 16;
 
+/** Past usage counts half after this time. */
+export const USAGE_HALF_LIFE_HOURS = 7 * 24;
+/** Usage that differs by no more than this factor is similar. */
+export const SIMILAR_USAGE_FACTOR = 2;
+/** A holder keeps its place against older demand of users whose usage is this many times higher. */
+export const NEWCOMER_USAGE_FACTOR = 100;
+/** How much longer a demand must have waited to go before one with lower usage, and before one of its own size. */
+export const SENIORITY_MS = 15 * 60_000;
+export const SAME_SIZE_SENIORITY_MS = 14 * 24 * 3_600_000;
+/** The demands that one pass considers for that. */
+export const SENIORS_MAX = 64;
+/** Tasks of users with lower or similar usage may delay a holder if they end before it has waited this long. */
+export const HOLD_SLACK_MS = 12 * 3_600_000;
+/** A pass that skips demands first serves the front of the queue, until this many demands have found no room. */
+export const FRONT_MISSES_MAX = 8;
+/** The demands that one allocation cycle compares with offers. It makes its further offers by DRF alone. */
+export const CONTEST_CHECKS_MAX = 25_000;
+
 /** A demand that has launched a task this recently is not blocked. */
 export const PROGRESS_MS = 1_000;
 /** A demand that has launched a task this recently still competes for its agents. */
@@ -107,6 +125,10 @@ export const MAINTENANCE_MARGIN_MS = 60_000;
 export const TIME_LIMIT_HORIZON_MS = 7 * 24 * 3_600_000;
 /** A hold waits for a task without a time limit until the task has run this long, or half as long as the demand has waited. */
 export const OPEN_ENDED_TIMEOUT_MS_MIN = 300_000;
+/** After such a task has run this long, other work may use the hold. Tasks with at most this time limit may do so at once. */
+export const IDLE_HOLD_MS_MAX = 300_000;
+/** The users whom one hold remembers for such tasks. Beyond that, it admits no task without a time limit. */
+export const BLOCKING_USERS_MAX = 64;
 /** A hold that starts later than this, and later than its demand has waited, yields to roles below their fair share. */
 export const DISTANT_START_MS = 3_600_000;
 

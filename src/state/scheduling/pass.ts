@@ -8,7 +8,10 @@
 //   - The tasks get a *grant*: room that only their framework is offered. Victims are preempted for it if necessary.
 //   - The demand is blocked. If it is the first of its role, it gets a *hold*, which collects resources as tasks end.
 //
+// While runs of several users wait, recent usage orders them (shares/queue-order.ts). They then share one hold, and get
+// grants for the resources that they compete for (shares/contest.ts).
 // Other tasks may use held resources as *backfill* if they end before the holder starts, or agree to be preempted then.
+// The shortest go first, and some may delay the holder for a bounded time (holds/exceptions.ts).
 // A long-running task that ends leaves a *restart hold*, which only its replacement may use (restarts/model.ts).
 // The pass only returns events. grants/advance.ts then notifies and kills a grant's victims, and offers its resources.
 // If the framework launches nothing into them, the demand avoids that agent (demand/unused-grants.ts).
@@ -42,20 +45,20 @@ import type { ClusterState } from "../model.ts";
 import { wholeOf } from "./demand/demands.ts";
 import { Grants } from "./grants/grants.ts";
 import { Holds, staleHolds } from "./holds/holds.ts";
-import { FIRST_REQUEST_WAIT_MS, PASS_WORK_MAX } from "./limits.ts";
+import { FIRST_REQUEST_WAIT_MS, FRONT_MISSES_MAX, PASS_WORK_MAX } from "./limits.ts";
 import { type RestartEvent, restartEvents } from "./restarts/model.ts";
 import { reviewRestartHolds } from "./restarts/review.ts";
 import { SearchSchedule } from "./schedule.ts";
 import { Claimant } from "./shares/claimant.ts";
 import { Ledger } from "./shares/ledger.ts";
-import { inQueueOrder } from "./shares/order.ts";
+import { type OrderContext, shortestFirst } from "./shares/queue-order.ts";
 import { Shares } from "./shares/shares.ts";
 import { waitingDemands, waitingGuarantees } from "./shares/waiting.ts";
 import { type Due, type Pass, retryGang, Turn } from "./turn.ts";
 import { preemptRestartHolds } from "./victims/restart-holds.ts";
 import { recentOffers } from "./victims/room.ts";
 
-type PassContext = Pick<Context, "now" | "wall" | "searches">;
+type PassContext = Pick<Context, "wall" | "searches"> & OrderContext;
 
 /** Decides the `preempt` command. */
 export function decideSchedulingPass(state: ClusterState, context: PassContext): Decision {
@@ -75,13 +78,9 @@ export function decideSchedulingPass(state: ClusterState, context: PassContext):
   const queued = serveRestarts(pass, due);
 
   // 4. Give each other demand its turn, in the order of the queue, until the pass reaches its limits.
-  const blocked: Due[] = [];
-  for (const waiting of inTurnOrder(pass, queued, wasBehind)) {
-    schedule.isBehind = isFull(pass);
-    if (schedule.isBehind) break;
-    if (waiting.reclaims !== undefined) Turn.take(pass, waiting, (turn) => turn.reclaim());
-    else if (Turn.take(pass, waiting, (turn) => turn.serve()) === "blocked") blocked.push(waiting);
-  }
+  const isPartial = wasBehind || demands.some(({ progress }) => progress.dueAt > context.now);
+  if (isPartial && pass.holds.order.isContested) serveFront(pass, demands);
+  const blocked = takeTurns(pass, schedule, queued, wasBehind);
 
   // 5. Let the gangs that have nowhere else to go try the free resources of the agents that they avoid.
   const unserved = blocked.filter((waiting) => !retryGang(pass, waiting));
@@ -154,7 +153,7 @@ function serveRestarts(pass: Pass, due: readonly Due[]): readonly Due[] {
   const served = new Set<Due>();
   restarts.withoutQuota(() => {
     for (const waiting of owners.sort((a, b) => a.progress.searchedAt - b.progress.searchedAt)) {
-      if (pass.grants.isFull || (pass.isPaced && workOf(pass) >= PASS_WORK_MAX / 2)) break;
+      if (isHalfFull(pass)) break;
       // No ordinary offer has the held resources, so they are granted again even after an unused grant.
       const avoided = waiting.avoided.filter(
         (each) => !restarts.of(waiting).some(({ agentId }) => agentId === each.agentId),
@@ -186,10 +185,44 @@ function takeRestartHolds(pass: Pass, blocked: readonly Due[]): readonly Restart
   return [];
 }
 
-/** After a pass that ended early, the demands that it did not reach go first. */
-function inTurnOrder({ shares, holds }: Pass, due: readonly Due[], wasBehind: boolean): readonly Due[] {
-  const ordered = [...inQueueOrder(shares, due, (each) => holds.of(each)?.id)];
-  return wasBehind ? ordered.sort((a, b) => a.progress.searchedAt - b.progress.searchedAt) : ordered;
+/** Without this, free resources would go to whichever run a pass happens to reach. */
+function serveFront(pass: Pass, demands: readonly Due[]): void {
+  const { holds } = pass;
+  let misses = 0;
+  for (const waiting of holds.order.sorted(demands)) {
+    if (!holds.order.ranks(waiting) || holds.isServed(waiting)) continue;
+    if (misses >= FRONT_MISSES_MAX || isHalfFull(pass) || holds.isBehindHolder(waiting)) return;
+    if (!Turn.take(pass, waiting, (turn) => turn.serveFromUnused())) misses++;
+  }
+}
+
+/** Returns the blocked demands. After a pass that ended early, the demands that it did not reach go first. */
+function takeTurns(
+  pass: Pass,
+  schedule: SearchSchedule,
+  due: readonly Due[],
+  wasBehind: boolean,
+): readonly Due[] {
+  const ordered = pass.holds.order.sorted(due.filter((each) => !pass.holds.isServed(each)));
+  if (wasBehind) ordered.sort((a, b) => a.progress.searchedAt - b.progress.searchedAt);
+  const blocked: Due[] = [];
+  for (const waiting of wasBehind ? ordered : withBackfillLast(pass, ordered)) {
+    schedule.isBehind = isFull(pass);
+    if (schedule.isBehind) break;
+    if (waiting.reclaims !== undefined) Turn.take(pass, waiting, (turn) => turn.reclaim());
+    else if (Turn.take(pass, waiting, (turn) => turn.serve()) === "blocked") blocked.push(waiting);
+  }
+  return blocked;
+}
+
+/** Lazy, because each turn may place a hold. */
+function* withBackfillLast(pass: Pass, ordered: readonly Due[]): Generator<Due> {
+  const behind: Due[] = [];
+  for (const waiting of ordered) {
+    if (!isHalfFull(pass) && pass.holds.isBehindHolder(waiting)) behind.push(waiting);
+    else yield waiting;
+  }
+  yield* shortestFirst(behind);
 }
 
 /** The smallest demand goes first, which puts the least work at risk. */
@@ -200,6 +233,10 @@ function inBackfillOrder({ shares }: Pass, blocked: readonly Due[]): readonly Du
 
 function isFull(pass: Pass): boolean {
   return pass.grants.isFull || (pass.isPaced && workOf(pass) >= PASS_WORK_MAX);
+}
+
+function isHalfFull(pass: Pass): boolean {
+  return pass.grants.isFull || (pass.isPaced && workOf(pass) >= PASS_WORK_MAX / 2);
 }
 
 function workOf({ searchWork, holds, grants }: Pass): number {

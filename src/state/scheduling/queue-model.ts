@@ -50,6 +50,10 @@ export interface QueueHold {
    * keeps only quota, and leaves the agents to other roles.
    */
   readonly awaitsQuota: boolean;
+  /** It waits for a task without a time limit that has run for IDLE_HOLD_MS_MAX. This and the next exist since format 13. */
+  readonly isIdle?: true;
+  /** The users of all such tasks since the hold was placed, by `userKey`. */
+  readonly blockingUsers?: readonly string[];
 }
 
 /** The terms on which a demand gets its resources. */

@@ -93,14 +93,24 @@ export class Turn {
 
   /** Leaves the demand's tasks to ordinary offers, or else grants them room, or else holds resources for them. */
   serve(): "served" | "blocked" {
-    const count = this.#pass.grants.allowedCount(this.#waiting, this.#isHolder ? 1 : this.#waiting.count);
+    const count = this.#pass.grants.allowedCount(this.#waiting, this.#isHolder ? 1 : this.#dueCount());
     const ordinary = this.#leaveToOffers(count);
     const isGranted = this.#grantRoom(count, ordinary);
     const isBlocked = count > 0 && !isGranted && !ordinary.isPromising;
     const isUnfinished = this.#isUnfinished();
     if (isBlocked) this.#hold();
+    else if (isGranted && this.#isHolder && this.#pass.holds.order.ranks(this.#waiting))
+      this.#grantUnused(this.#dueCount() - count);
     this.#scheduleNext(isGranted, isUnfinished);
     return isBlocked ? "blocked" : "served";
+  }
+
+  /** Grants unused resources, or else places a hold. It is cheaper than `serve`, because it looks for no victims. */
+  serveFromUnused(): boolean {
+    const isGranted = this.#grantUnused(this.#dueCount());
+    if (!isGranted && !this.#isHolder) this.#hold();
+    this.#pass.searchWork += this.#search.work;
+    return isGranted;
   }
 
   /** Frees a guarantee for a framework that states no demand. The allocator then offers it. */
@@ -136,9 +146,28 @@ export class Turn {
     this.#pass.searchWork += this.#search.work;
   }
 
-  /** A gang and a holder need a grant. So does a demand that may preempt, once it has waited too long for an offer. */
+  #dueCount(): number {
+    return this.#pass.holds.order.countOf(this.#waiting);
+  }
+
+  #grantUnused(wanted: number): boolean {
+    if (wanted <= 0) return false;
+    const { grants, holds, recentOffers: offers } = this.#pass;
+    const { withheld, until } = holds.accessOf(this.#waiting);
+    const count = grants.allowedCount(this.#waiting, wanted);
+    const room = findRoom(this.#search, { count, withheld, offers, victims: null });
+    return this.#grant(this.#select(room, []), { until, backfillOf: null });
+  }
+
+  /**
+   * A gang, a holder and a run in a contested queue need a grant. So does a demand that may preempt, once it has waited
+   * too long for an offer.
+   */
   #leaveToOffers(count: number): Ordinary {
-    const usesOffers = this.#waiting.demand.gang === undefined && !this.#isHolder;
+    const usesOffers =
+      this.#waiting.demand.gang === undefined &&
+      !this.#isHolder &&
+      !this.#pass.holds.order.ranks(this.#waiting);
     this.#search.restrict(this.#pass.holds.all);
     const tasks = usesOffers ? this.#search.placeInUnused(count) : [];
     const unservedMs = this.#unservedMs(tasks.length > 0);

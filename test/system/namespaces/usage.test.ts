@@ -23,7 +23,7 @@ const usage = async (env: Environment, by: string): Promise<AccountingReport> =>
   JSON.parse(await run(env, `tepui usage --since 7d --by ${by} --json`));
 
 beforeAll(async () => {
-  cluster = await startSetupCluster({ masters: 1, agents: 1 });
+  cluster = await startSetupCluster({ masters: 1, agents: 1, resources: "cpus:4;mem:2048" });
   const rules = "--allow plain-processes --allow host-network --allow root=all";
   await run(cluster.admin, `tepui namespace create bank ${rules} && tepui namespace create shop ${rules}`);
   [kim, lee] = await Promise.all([
@@ -89,4 +89,18 @@ test("the Usage page charts a year, and exports it", async () => {
   ]);
   expect(download.suggestedFilename()).toMatch(/^usage-by-job-.+\.csv$/);
   expect(await readFile(await download.path(), "utf8")).toContain('"shop","job","/shop/sweep","shop:kim"');
+});
+
+test("a colleague's job is next after those of a member who has used more", async () => {
+  const sam = await cluster.member("sam", "shop", "developer");
+  await run(kim, "tepui job run first -d --cpus 3 -- 'echo up; exec sleep 600'");
+  await vi.waitFor(() => run(kim, "tepui job logs first | grep up"), POLL);
+  await run(kim, "tepui job run more -d --cpus 3 --instances 8 -- sleep 600");
+  await run(sam, "tepui job run one -d --cpus 3 -- echo next");
+  await expect.poll(() => run(sam, "tepui queue"), POLL).toMatch(/^1 +\/shop\/one /m);
+  await run(kim, "tepui job stop first");
+  await vi.waitFor(() => run(sam, "tepui job logs one | grep next"), POLL);
+  const standings = await run(sam, "tepui usage; tepui usage --by user");
+  expect(standings).toMatch(/\n[12] +shop +1 +0\.\d+\n.+\n1 +shop +shop:sam .+\n2 +shop +shop:kim /s);
+  expect(standings).not.toContain("bank");
 });

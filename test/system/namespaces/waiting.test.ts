@@ -58,7 +58,7 @@ beforeAll(async () => {
 
 afterAll(() => cluster?.destroy());
 
-test("the queue has positions, reasons and expected starts, also after a restart", async () => {
+test("the queue has positions, reasons and estimated starts, also after a restart", async () => {
   await bank.run("tepui job run second -d --cpus 2 --time-limit 1800 -- true");
   await expect.poll(() => bank.run("tepui queue"), POLL).toContain("held for it");
   await shop.run(`tepui job run sweep -d --cpus 1 --instances 3 -- true
@@ -73,7 +73,7 @@ test("the queue has positions, reasons and expected starts, also after a restart
     const { length, total, now, rows } = await queueOf(shop);
     expect({ length, total }).toEqual({ length: 3, total: 2 });
     const sweep = rows.find(({ name }) => name === "/shop/sweep");
-    expect(rows.map(({ position }) => position)).toEqual([2, 3]);
+    expect(rows.map(({ position }) => position)).toEqual([1, 2]);
     expect(sweep).toMatchObject({ kind: "job", count: 3, resources: { cpus: 1 } });
     expect(sweep?.reason).not.toBe("lasting-tasks");
     expect(((sweep?.expectedStart ?? 0) - now) / 600_000).toBeCloseTo(9, 0);
@@ -84,7 +84,7 @@ test("the queue has positions, reasons and expected starts, also after a restart
   );
   for (const command of ["why", "job show"])
     expect(await shop.run(`tepui ${command} sweep`)).toMatch(
-      /expected start: .+ \(in 1h\d\dm\); run \w+ is number/,
+      /estimated start: .+ \(in 1h\d\dm\) if all tasks run until their time limits.+; run \w+ is number/,
     );
 });
 

@@ -18,13 +18,18 @@ import { SET_REPOSITORY } from "../state/support/volume-backups.ts";
 
 const HOUR_MS = 3_600_000;
 
-/** The namespace bank fills the only agent for an hour. */
-function fullCluster(max: object = {}, preemption = false) {
+/** One namespace fills the only agent for an hour. */
+function fullCluster(max: object = {}, preemption = false, filler: "bank" | "shop" = "bank") {
   const cluster = new PreemptingCluster({ preemption });
   cluster.do(createNamespace("bank"));
   cluster.do(createNamespace("shop", { policy: { max } }));
   const [bank, shop] = [cluster.team("bank"), cluster.team("shop")];
-  cluster.run(bank, cluster.cpuAgent(2), { a: 1, b: 1 }, { terms: { timeLimitMs: HOUR_MS } });
+  cluster.run(
+    { bank, shop }[filler],
+    cluster.cpuAgent(2),
+    { a: 1, b: 1 },
+    { terms: { timeLimitMs: HOUR_MS } },
+  );
   const view = (namespace?: string, limit = 100) => {
     const state = createReadFilter(undefined, namespace)?.state(cluster.state) ?? cluster.state;
     return queueView(state, state.wall + 90_000, { limit }, String);
@@ -33,7 +38,7 @@ function fullCluster(max: object = {}, preemption = false) {
 }
 
 test("a namespace sees its position and start in the whole queue, and no other names", () => {
-  const { cluster, bank, shop, view } = fullCluster();
+  const { cluster, bank, shop, view } = fullCluster({}, false, "shop");
   cluster.request(bank, {
     demands: [demand("bank", 2, { name: "secret", id: "1", owner: "banker", timeLimitMs: HOUR_MS })],
   });
@@ -52,9 +57,12 @@ test("a namespace sees its position and start in the whole queue, and no other n
     expect.stringMatching(
       /^3 +work .+ unknown +no agent has 9 CPUs \(the largest has 2\); request less, or add a larger agent$/,
     ),
+    "The estimates apply if all tasks run until their time limits and no other work arrives.",
   ]);
   expect(expectedStartLines(page)).toEqual([
-    expect.stringMatching(/Z \(in 1h58m\); sweep is number 2 of 3 /),
+    expect.stringMatching(
+      /Z \(in 1h58m\) if all tasks run until their time limits.+; sweep is number 2 of 3 /,
+    ),
   ]);
   expect(view("shop", 0)).toMatchObject({ total: 2, length: 3, rows: [] });
 });
@@ -83,7 +91,7 @@ test("work that may use no agent is not called too large", () => {
   ]);
 });
 
-test("at the limit tasks, demand has that reason and no expected start, and kills nothing", () => {
+test("at the limit tasks, demand has that reason and no estimated start, and kills nothing", () => {
   for (const [tasks, victims] of [
     [1, 1],
     [0, 0],

@@ -1,4 +1,4 @@
-// The Pending page: the waiting work in order, with the reason and the expected start of each.
+// The Pending page: the waiting work in order, with the reason and the estimated start of each.
 import type { QueueRow } from "../../../src/history/views/queue/model.ts";
 import { TearDownFramework } from "../actions/cluster-actions.tsx";
 import { CancelRun } from "../actions/service-actions.tsx";
@@ -44,7 +44,7 @@ const COLUMNS: readonly Column<QueueRow>[] = [
     isOptional: true,
     render: (row) => <Wait row={row} />,
   },
-  { field: "expectedStart", title: "Expected start", width: 2.2, render: (row) => <Start row={row} /> },
+  { field: "expectedStart", title: "Estimated start", width: 2.2, render: (row) => <Start row={row} /> },
   {
     field: "message",
     title: "Reason",
@@ -57,14 +57,19 @@ const COLUMNS: readonly Column<QueueRow>[] = [
 
 export function QueueTable() {
   return (
-    <Table
-      title="Pending workloads"
-      path="queue"
-      columns={COLUMNS}
-      rowKey={keyOf}
-      sort="position"
-      emptyMessage="No pending workloads."
-    />
+    <>
+      <Table
+        title="Pending workloads"
+        path="queue"
+        columns={COLUMNS}
+        rowKey={keyOf}
+        sort="position"
+        emptyMessage="No pending workloads."
+      />
+      <p className="muted">
+        Starts are estimated as if all tasks ran until their time limits and no other work arrived.
+      </p>
+    </>
   );
 }
 

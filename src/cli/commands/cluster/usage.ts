@@ -45,7 +45,7 @@ const SETTINGS: readonly Setting[] = [
 
 export function usageCommand(): Command {
   const command = new Command("usage").description(
-    "show the CPU, memory and GPU hours that were allocated in a period of the last year",
+    "show the CPU, memory and GPU hours that were allocated in a period of the last year, and the standing in the queue",
   );
   withSettings(command, [...SETTINGS, ...operatorSettings]);
   return withNamespace(command, undefined, "show only this namespace").action(show);
@@ -55,7 +55,7 @@ async function show(flags: UsageFlags, command: Command): Promise<void> {
   if (flags.csv === true && flags.json === true) command.error("error: --csv and --json exclude each other");
   const report = await fetchReport(flags);
   if (flags.json === true) printJson(report);
-  else print(flags.csv === true ? csvLines(report) : usageLines(report));
+  else print(flags.csv === true ? csvLines(report) : [...usageLines(report), ...standingLines(report)]);
 }
 
 function fetchReport(flags: UsageFlags): Promise<AccountingReport> {
@@ -87,6 +87,23 @@ export function usageLines({ by, from, to, recordedSince, rows, total }: Account
     "GPU HOURS",
   ];
   return [`Allocated ${period}:`, ...table(headers, cells)];
+}
+
+function standingLines({ by, standings = [] }: AccountingReport): readonly Line[] {
+  if (standings.length === 0) return [];
+  const isByUser = by === "user";
+  const cells = standings.map(({ position, namespace, user, weight, clusterHours }) => [
+    `${position}`,
+    namespace,
+    isByUser ? (user ?? "(unknown)") : `${weight}`,
+    formatHours(clusterHours),
+  ]);
+  return [
+    "",
+    `Standing in the queue, where the lowest recent usage ${isByUser ? "in a namespace" : "per weight"} goes first:`,
+    ...table(["POSITION", "NAMESPACE", isByUser ? "USER" : "WEIGHT", "RECENT USAGE"], cells),
+    "Recent usage is in hours of the whole cluster, and halves every week.",
+  ];
 }
 
 function hoursCells(hours: ResourceHours): readonly string[] {

@@ -1,4 +1,4 @@
-// `tepui queue`: the waiting work in order, with the reason and the expected start of each.
+// `tepui queue`: the waiting work in order, with the reason and the estimated start of each.
 import { Command } from "commander";
 import type { QueuePage, QueueRow } from "../../../host/format/pending-workloads.ts";
 import { formatTimestamp } from "../../../kernel/timestamps.ts";
@@ -14,6 +14,8 @@ import { type Line, print, printJson } from "../../output/terminal.ts";
 import { watchSetting, withWatch } from "../../output/watch.ts";
 
 type Query = Readonly<Record<string, string>>;
+
+const ASSUMPTIONS = "if all tasks run until their time limits and no other work arrives";
 
 interface QueueFlags extends OperatorFlags, NamespaceFlags, SourceFlags {
   readonly limit: number;
@@ -34,7 +36,7 @@ const SETTINGS: readonly Setting[] = [
 
 export function queueCommand(): Command {
   const command = new Command("queue")
-    .description("list the waiting work in order, with the reason and the expected start of each")
+    .description("list the waiting work in order, with the reason and the estimated start of each")
     .argument("[filter]", "list only work whose name, kind, owner, role or reason contains this text");
   withSettings(command, [...SETTINGS, ...operatorSettings]);
   return withNamespace(command, undefined, "show only this namespace").action(withWatch(show));
@@ -102,12 +104,17 @@ export function queueLines({ now, total, rows }: QueuePage): readonly Line[] {
     "OWNER",
     "PRIORITY",
     "WAIT",
-    "EXPECTED START",
+    "ESTIMATED START",
     "REASON",
   ];
   const more =
     total > rows.length ? [`and ${total - rows.length} more; raise --limit, or give a filter`] : [];
-  return [...table(headers, cells), ...more];
+  const hasEstimates = rows.some(({ expectedStart }) => expectedStart !== null && !isDue(expectedStart, now));
+  return [
+    ...table(headers, cells),
+    ...more,
+    ...(hasEstimates ? [`The estimates apply ${ASSUMPTIONS}.`] : []),
+  ];
 }
 
 function restartLines({ now, restartHolds = [] }: QueuePage): readonly Line[] {
@@ -132,7 +139,7 @@ export function expectedStartLines(page: QueuePage | undefined): readonly string
     .map(({ expectedStart, position, kind, name, id }) => {
       const subject = kind === "job" ? `run ${id}` : name;
       const time = `${formatTimestamp(expectedStart ?? now).slice(0, 19)}Z`;
-      return `expected start: ${time} (${formatStart(expectedStart, now)}); ${subject} is number ${position} of ${length} in the queue`;
+      return `estimated start: ${time} (${formatStart(expectedStart, now)}) ${ASSUMPTIONS}; ${subject} is number ${position} of ${length} in the queue`;
     });
 }
 

@@ -17,7 +17,7 @@ const DURATION_MS_MAX = 9e12;
 
 /**
  * Leaves out demand that no preemption could satisfy now, and the lowest priorities beyond the master's limit.
- * Namespaces share that limit evenly.
+ * Namespaces share that limit evenly, and so do the owners within each.
  * @param roles the framework's roles
  * @param volumes undefined if they have not been read yet
  */
@@ -34,8 +34,8 @@ export function toRequestCall(
     .filter(({ agentIds, acceptedRoles }) => agentIds?.length !== 0 && acceptedRoles?.length !== 0)
     .flatMap((demand) => withVolumes(demand, demand.role ?? firstRole, volumes) ?? [])
     .sort((a, b) => (b.priority ?? 0) - (a.priority ?? 0));
-  const requests = takeInTurns(byPriority, DEMANDS_MAX, ({ role = firstRole }) => namespaceNameOf(role)).map(
-    (demand) => toRequest(demand, demand.role ?? firstRole),
+  const requests = withinLimit(byPriority, firstRole).map((demand) =>
+    toRequest(demand, demand.role ?? firstRole),
   );
   // Tasks whose budget is left out are safe only if they are protected. Otherwise the master reports the excess.
   const stated = protectOtherTasks ? budgets.slice(0, BUDGETS_MAX) : budgets;
@@ -49,6 +49,18 @@ export function toRequestCall(
     protect_other_tasks: protectOtherTasks,
     ...restartFields(restarts, areRestartsPartial, firstRole),
   };
+}
+
+function withinLimit(demands: readonly Demand[], firstRole: string): readonly Demand[] {
+  if (demands.length <= DEMANDS_MAX) return demands;
+  const teamOf = ({ role = firstRole }: Demand) => namespaceNameOf(role);
+  const parts = groupBy(takeInTurns(demands, DEMANDS_MAX, teamOf), teamOf);
+  const taken = new Set(
+    [...groupBy(demands, teamOf)].flatMap(([team, own]) =>
+      takeInTurns(own, parts.get(team)?.length ?? 0, ({ owner }) => owner),
+    ),
+  );
+  return demands.filter((demand) => taken.delete(demand));
 }
 
 /**

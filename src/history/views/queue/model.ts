@@ -38,7 +38,7 @@ export type QueueRow = {
 };
 
 export interface QueuePage extends Page<QueueRow> {
-  /** The time to which waits and expected starts refer. */
+  /** The time to which waits and estimated starts refer. */
   readonly now: number;
   /** The last position, including work that the user may not view. */
   readonly length: number;

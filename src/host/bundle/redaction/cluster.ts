@@ -48,7 +48,7 @@ const TASKS = `task tasks unreachableTasks completedTasks taskId taskIds executo
 const QUEUE = `preemption preempted statements active demand demands demandId demandKey dropped wait gang colocateBy
   excludedAgentIds acceptedRoles reservationOwner budgets taskIdPrefixes victims notices backoff backoffs launchBackoffs
   stuckAgentIds grant unusedGrants hold holds held heldFor usedHold standing parts restarts restartHolds releases claim
-  volumeId target loop crashLoops`;
+  volumeId target loop crashLoops blockingUsers`;
 const ACCESS = `token tokens tokenId onlyAt claims groups tokenNamespace parentTokenId certificateId createdBy certificate
   certificates revokedCertificates holder namespaces deletedNamespaces member members confined principals
   formerPrincipals root hostMounts registries sharedStorage unixUsers`;

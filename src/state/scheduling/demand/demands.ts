@@ -26,6 +26,26 @@ export function wholeOf(demand: Demand, count: number = demand.count): Demand {
   return demand.gang === undefined ? demand : { ...demand, resources: multiply(demand.resources, count) };
 }
 
+/** A demand with an id, such as a job's run, can be offered resources by name. The queue can therefore enforce its turn. */
+export function isRun({ id }: Demand): boolean {
+  return id !== undefined;
+}
+
+const SIZES = new WeakMap<Resources, string>();
+
+/** Equal for demands whose tasks have the same scalars. */
+export function taskSizeKey({ resources }: Demand): string {
+  const key =
+    SIZES.get(resources) ?? resources.map(({ name }) => `${name}:${scalarOf(resources, name)}`).join();
+  SIZES.set(resources, key);
+  return key;
+}
+
+/** The number of tasks that start together. */
+export function unitOf({ gang, count }: Demand): number {
+  return gang === undefined ? 1 : count;
+}
+
 export function isSameWork(a: Pick<Demand, "role" | "name">, b: Pick<Demand, "role" | "name">): boolean {
   return a.role === b.role && a.name === b.name;
 }
@@ -92,6 +112,6 @@ export function* demandsMatching({ demands }: Pick<Statement, "demands">, launch
   if (!hasExact) yield* smaller;
 }
 
-function coversScalars(a: Resources, b: Resources): boolean {
+export function coversScalars(a: Resources, b: Resources): boolean {
   return b.every(({ name }) => scalarOf(a, name) >= scalarOf(b, name));
 }

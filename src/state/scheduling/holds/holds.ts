@@ -1,7 +1,8 @@
 // The holds during one pass: whom each of them binds, whose turn it is to get one, and the events that change them.
 //
 // A role has one hold for each set of agents. Holds are served oldest first, and a role's next hold is the youngest, so
-// roles take turns, and no two holds wait for each other.
+// roles take turns, and no two holds wait for each other. In a contested queue, all runs share one hold for each set of
+// agents, which belongs to the first of them in the queue's order. A hold for each team would keep more resources idle.
 
 import type { ConstraintCache } from "../../../allocator/index.ts";
 import type { AgentId, Millis } from "../../../kernel/ids.ts";
@@ -11,7 +12,7 @@ import type { Context } from "../../commands.ts";
 import { QUEUE_SINCE } from "../../format.ts";
 import type { ClusterState } from "../../model.ts";
 import { opaqueEqual } from "../../opaque.ts";
-import { wholeOf } from "../demand/demands.ts";
+import { isRun, wholeOf } from "../demand/demands.ts";
 import { DemandFit } from "../demand/fit.ts";
 import { hasLaunchedWithin, stalledAt } from "../demand/waits.ts";
 import {
@@ -29,9 +30,11 @@ import type { PlanCursor, QueueEvent, QueueHold } from "../queue-model.ts";
 import { Claimant } from "../shares/claimant.ts";
 import { Occupancy } from "../shares/occupancy.ts";
 import { compareInRole, hasFairShare } from "../shares/order.ts";
+import { type OrderContext, QueueOrder } from "../shares/queue-order.ts";
 import { type Shares, topOf } from "../shares/shares.ts";
 import { type Waiting, waitingKey } from "../shares/waiting.ts";
 import { Withheld } from "../shares/withheld.ts";
+import { delaysTolerably, passesIdleHold } from "./exceptions.ts";
 import { type HoldPlan, Planner } from "./plan.ts";
 
 /** What one demand may use of the held resources. */
@@ -64,6 +67,7 @@ export function staleHolds(
 
 export class Holds {
   readonly events: QueueEvent[] = [];
+  readonly order: QueueOrder;
   work = 0;
   readonly #shares: Shares;
   readonly #context: Pick<Context, "now" | "wall">;
@@ -82,7 +86,7 @@ export class Holds {
   /** @param waiting all waiting demands */
   constructor(
     shares: Shares,
-    context: Pick<Context, "now" | "wall">,
+    context: Pick<Context, "wall"> & OrderContext,
     cache: ConstraintCache,
     waiting: readonly Waiting[],
   ) {
@@ -94,6 +98,7 @@ export class Holds {
     this.#occupancy = new Occupancy(state, context.now, victims);
     this.#byKey = new Map([...state.preemption.holds.values()].map((hold) => [hold.key, hold]));
     for (const hold of staleHolds(state, waiting, context.now)) this.#release(hold);
+    this.order = new QueueOrder(shares, context, waiting, (each) => this.of(each)?.id);
   }
 
   of({ key }: Waiting): QueueHold | undefined {
@@ -114,7 +119,9 @@ export class Holds {
   }
 
   accessOf(waiting: Waiting): Access {
-    const seniors = this.seniorsOf(waiting);
+    const seniors = this.seniorsOf(waiting).filter(
+      (hold) => !delaysTolerably(this.order, waiting, hold, this.#context.now),
+    );
     const lends = ({ startAt }: QueueHold) =>
       startAt !== null && endsWithin(waiting.demand, startAt - this.#context.now - BACKFILL_MARGIN_MS);
     const until = minOf(seniors.filter(lends).flatMap(({ startAt }) => startAt ?? []));
@@ -127,7 +134,22 @@ export class Holds {
   /** Returns the holds that the demand does not pass. */
   seniorsOf(waiting: Waiting): readonly QueueHold[] {
     const ownId = this.of(waiting)?.id ?? Number.POSITIVE_INFINITY;
-    return [...this.#byKey.values()].filter((hold) => hold.id < ownId && !this.#passes(waiting, hold));
+    return [...this.#byKey.values()].filter((hold) => {
+      const mayBind = this.#areRanked(waiting, hold) ? hold.id !== ownId : hold.id < ownId;
+      return mayBind && !this.#passes(waiting, hold);
+    });
+  }
+
+  /** Whether a run before this one has the hold for all agents that this one can use, so that it can only be backfill. */
+  isBehindHolder(waiting: Waiting): boolean {
+    if (this.#byKey.size === 0 || !isRun(waiting.demand) || this.of(waiting) !== undefined) return false;
+    const holders = this.rivalsOf(waiting).filter((each) => this.of(each) !== undefined);
+    if (holders.length === 0) return false;
+    const { size } = this.#shares.ledger.state.allocator.agents;
+    if (holders.some((each) => this.#usableBy(each).length === size)) return true;
+    this.work += size / AGENTS_PER_WORK;
+    const taken = new Set(holders.flatMap((each) => this.#usableBy(each)));
+    return this.#usableBy(waiting).every((agentId) => taken.has(agentId));
   }
 
   isServed(waiting: Waiting): boolean {
@@ -211,12 +233,13 @@ export class Holds {
     );
     const goesFirst = (other: Waiting): boolean => {
       const { demand } = other;
-      if (demand.role === role)
-        return (
-          demand.priority > priority || (this.of(other) !== undefined && compareInRole(other, waiting) < 0)
-        );
+      const hold = this.of(other);
+      if (demand.role === role && demand.priority > priority) return true;
       // A role that waits for its quota leaves the agents to the others.
-      if (this.of(other)?.awaitsQuota === true) return false;
+      if (demand.role !== role && hold?.awaitsQuota === true) return false;
+      if (this.#areRanked(waiting, other))
+        return hold !== undefined && this.order.isBefore(other, waiting) && !this.#passes(waiting, hold);
+      if (demand.role === role) return hold !== undefined && compareInRole(other, waiting) < 0;
       const isAhead =
         hasFairShare(this.#shares, role, demand.role) && ledger.compareShares(demand.role, role) < 0;
       return isAhead && this.of(waiting) === undefined;
@@ -254,9 +277,17 @@ export class Holds {
     return this.seniorsOf(waiting).filter(({ role }) => topOf(role) === top).length < HOLDS_PER_TOP_ROLE_MAX;
   }
 
+  #areRanked(waiting: Waiting, other: Pick<Waiting, "key">): boolean {
+    return this.order.ranks(waiting) && this.order.ranks(other);
+  }
+
   #passes(waiting: Waiting, hold: QueueHold): boolean {
     const { demand, standing } = waiting;
-    if (demand.role === hold.role) return compareInRole(waiting, hold) < 0;
+    if (passesIdleHold(this.#shares.ledger.state, waiting, hold)) return true;
+    const isRanked = this.#areRanked(waiting, hold);
+    const isFirst = isRanked && this.order.isBefore(waiting, hold);
+    if (demand.role === hold.role) return isRanked ? isFirst : compareInRole(waiting, hold) < 0;
+    if (isFirst && (!hold.isGuaranteed || this.#claimantOf(waiting).rights.isGuaranteed)) return true;
     if (!hold.isGuaranteed) {
       if (standing.isEssential && !hold.standing.isEssential) return true;
       if (
@@ -265,6 +296,8 @@ export class Holds {
       )
         return true;
     }
+    // A run with a time limit has backfill and the holder's slack instead.
+    if (isRanked && demand.timeLimitMs !== undefined) return false;
     const { now } = this.#context;
     const isDistant = (hold.startAt ?? now) - now > Math.max(DISTANT_START_MS, now - hold.stalledAt);
     return isDistant && !hasFairShare(this.#shares, demand.role, hold.role);

@@ -1,8 +1,8 @@
 // Finds where and when a blocked demand can start, from the time limits of what runs.
 //
 // A task without a limit may end at any time, or never. The plan counts on it only while it is younger than the
-// hold's timeout, which grows with the wait. A hold therefore outlasts any stream of tasks that end, and is not kept
-// for long by one that does not.
+// hold's timeout, which grows with the wait. A hold therefore outlasts any stream of tasks that end. While it waits for
+// such a task for more than a few minutes, it is idle, and other work may use it (exceptions.ts).
 import {
   type AllocatorState,
   add,
@@ -15,11 +15,15 @@ import {
 } from "../../../allocator/index.ts";
 import type { AgentId, Millis, RoleName } from "../../../kernel/ids.ts";
 import { groupBy, maxOf, pushAll } from "../../../kernel/lists.ts";
+import { labelsOf } from "../../accounting/consumers.ts";
+import { IDLE_HOLDS_SINCE } from "../../format.ts";
 import type { Framework } from "../../model.ts";
 import type { DemandFit } from "../demand/fit.ts";
 import { stalledAt } from "../demand/waits.ts";
 import {
   AGENTS_PER_WORK,
+  BLOCKING_USERS_MAX,
+  IDLE_HOLD_MS_MAX,
   OPEN_ENDED_TIMEOUT_MS_MIN,
   PASS_WORK_MAX,
   TIME_LIMIT_HORIZON_MS,
@@ -30,10 +34,14 @@ import type { Claimant, Debt } from "../shares/claimant.ts";
 import { protectsOtherTasks } from "../shares/lending.ts";
 import type { Occupancy, Occupant } from "../shares/occupancy.ts";
 import { runsServices } from "../shares/order.ts";
+import { userKey, userOf } from "../shares/recent-usage.ts";
 import { type Shares, topOf } from "../shares/shares.ts";
 import { unreserved, withholdsGuarantee } from "./guarantees.ts";
 
-export type HoldPlan = Pick<QueueHold, "parts" | "startAt" | "isOpenEnded" | "awaitsQuota">;
+export type HoldPlan = Pick<
+  QueueHold,
+  "parts" | "startAt" | "isOpenEnded" | "awaitsQuota" | "isIdle" | "blockingUsers"
+>;
 
 export interface PlanRequest {
   readonly shares: Shares;
@@ -56,6 +64,8 @@ interface Moment {
   readonly at: number;
   readonly knownAt: number;
   readonly isOpenEnded: boolean;
+  /** Of the oldest task without a time limit on the way there. */
+  readonly ageMs: number;
 }
 
 /** Room for one task. */
@@ -67,7 +77,7 @@ interface Slot extends Moment {
 }
 
 const NO_TIME = Number.NEGATIVE_INFINITY;
-const FREE: Moment = { at: -2, knownAt: NO_TIME, isOpenEnded: false };
+const FREE: Moment = { at: -2, knownAt: NO_TIME, isOpenEnded: false, ageMs: 0 };
 const ON_EVICTION: Moment = { ...FREE, at: -1 };
 
 export class Planner {
@@ -112,7 +122,28 @@ export class Planner {
       awaitsQuota:
         claimant.debts.some(({ cause }) => cause === "limit") ||
         withholdsGuarantee(shares, claimant, parts, seniors),
+      ...this.#idleness(moments, parts),
     };
+  }
+
+  #idleness(
+    moments: readonly Moment[],
+    parts: HoldPlan["parts"],
+  ): Pick<HoldPlan, "isIdle" | "blockingUsers"> {
+    const { occupancy, claimant, previous } = this.#request;
+    const { state } = occupancy;
+    const isOld = (moment: Moment | null) => moment !== null && moment.ageMs > IDLE_HOLD_MS_MAX;
+    if (state.format < IDLE_HOLDS_SINCE || !moments.some(isOld))
+      return previous?.blockingUsers === undefined ? {} : { blockingUsers: previous.blockingUsers };
+    const users = new Set(previous?.blockingUsers);
+    const occupants = [
+      ...parts.flatMap(({ agentId }) => occupancy.on(agentId)),
+      ...claimant.debts.flatMap(({ scope }) => this.#occupantsUnder(scope?.role ?? null)),
+    ];
+    for (const each of occupants)
+      if (each.task !== undefined && users.size < BLOCKING_USERS_MAX && isOld(this.#endOf(each)))
+        users.add(userKey(userOf(state, each.framework, each.role, labelsOf(each.task).user)));
+    return { isIdle: true, blockingUsers: [...users] };
   }
 
   /** If the start is known, the slots that come last are chosen, which leaves the most to other demand until then. */
@@ -267,12 +298,12 @@ export class Planner {
     const halfWaitMs = (this.#now - stalledAt(demand, this.#now)) / 2;
     const timeoutMs = Math.max(halfWaitMs, OPEN_ENDED_TIMEOUT_MS_MIN);
     if (ageMs > (protectsOtherTasks(occupancy.state, framework) ? halfWaitMs : timeoutMs)) return null;
-    return { at: this.#now + timeoutMs, knownAt: NO_TIME, isOpenEnded: true };
+    return { at: this.#now + timeoutMs, knownAt: NO_TIME, isOpenEnded: true, ageMs };
   }
 }
 
 function known(at: number): Moment {
-  return { at, knownAt: at, isOpenEnded: false };
+  return { at, knownAt: at, isOpenEnded: false, ageMs: 0 };
 }
 
 /** Sorts what ends by time. Each item's moment is when it and all before it have ended. */
@@ -282,10 +313,11 @@ function inOrder<Item extends { readonly end: Moment | null }>(
   let moment = FREE;
   return items
     .flatMap((item) => (item.end === null ? [] : { item, end: item.end }))
-    .sort((a, b) => a.end.at - b.end.at)
+    .sort((a, b) => a.end.at - b.end.at || a.end.ageMs - b.end.ageMs)
     .map(({ item, end }) => {
       const isOpenEnded = moment.isOpenEnded || end.isOpenEnded;
-      moment = { at: end.at, knownAt: Math.max(moment.knownAt, end.knownAt), isOpenEnded };
+      const ageMs = Math.max(moment.ageMs, end.ageMs);
+      moment = { at: end.at, knownAt: Math.max(moment.knownAt, end.knownAt), isOpenEnded, ageMs };
       return { moment, ...item };
     });
 }

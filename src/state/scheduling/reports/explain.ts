@@ -2,13 +2,13 @@
 
 import type { FrameworkId, Millis } from "../../../kernel/ids.ts";
 import type { ClusterState } from "../../model.ts";
-import { assignPreemptions, backoffOf } from "../demand/demands.ts";
+import { assignPreemptions, backoffOf, unitOf } from "../demand/demands.ts";
 import { launchBackoffOf } from "../demand/failed-launches.ts";
 import type { Demand, DemandVerdict } from "../model.ts";
 import { toVictims } from "../victims/candidates.ts";
 import { findRoom } from "../victims/room.ts";
 import type { Search } from "../victims/search.ts";
-import { QueueView, unitOf } from "./queue-view.ts";
+import { QueueView } from "./queue-view.ts";
 
 /**
  * Reads all agents and possibly all tasks.

@@ -16,6 +16,7 @@ import {
 } from "../../../allocator/index.ts";
 import { heapPop, heapPush } from "../../../kernel/heap.ts";
 import { type AgentId, asId, asWallMillis, type FrameworkId, type Millis } from "../../../kernel/ids.ts";
+import { labelsOf } from "../../accounting/consumers.ts";
 import type { Event } from "../../events.ts";
 import { newTask } from "../../evolve/tasks.ts";
 import { evolve } from "../../evolve.ts";
@@ -33,6 +34,8 @@ import type { Demand, Preemption } from "../model.ts";
 import { decideSchedulingPass } from "../pass.ts";
 import { demandNameOf } from "../restarts/lookups.ts";
 import { SearchSchedule } from "../schedule.ts";
+import { contestOptions } from "../shares/contest.ts";
+import { RecentUsage, userOf } from "../shares/recent-usage.ts";
 import { type Waiting, waitingKey } from "../shares/waiting.ts";
 import { scratchCopy } from "./scratch.ts";
 
@@ -43,7 +46,7 @@ const LAUNCH_WORK = 30;
 const TASKS_PER_WORK = 4;
 
 /**
- * Returns the expected start of each demand by its key, in cluster time. A demand is missing if its start depends on tasks
+ * Returns the estimated start of each demand by its key, in cluster time. A demand is missing if its start depends on tasks
  * without a time limit, or lies beyond the work that a forecast may do.
  * @param queue the demands, in order
  */
@@ -72,6 +75,9 @@ class Forecast {
   readonly #ends: End[] = [];
   readonly #pending: Set<string>;
   readonly #starts = new Map<string, Millis>();
+  readonly #usage: RecentUsage;
+  /** Of the tasks that the forecast has launched. */
+  readonly #owners = new Map<Task, string | undefined>();
   #now: Millis;
   #work: number;
   #launches = 0;
@@ -79,6 +85,7 @@ class Forecast {
   constructor(state: ClusterState, now: Millis, covered: readonly Waiting[], work: number) {
     this.#state = state;
     this.#now = Math.max(now, state.time) as Millis;
+    this.#usage = new RecentUsage(state, now);
     this.#work = work;
     this.#pending = new Set(covered.map(({ key }) => key));
     const demands = new Set(covered.map(({ demand }) => demand));
@@ -148,6 +155,7 @@ class Forecast {
   #setClock(now: Millis): void {
     this.#state.wall = asWallMillis(toWallTime(this.#state, now));
     this.#state.time = now;
+    this.#usage.advance(now - this.#now);
     this.#now = now;
   }
 
@@ -161,7 +169,10 @@ class Forecast {
       if (wanted.length > 0) revive(allocator, id, [...new Set(wanted)]);
     }
     while (this.#goesOn && allocator.live.all > 0) {
-      const allocations = allocate(allocator, this.#now, allocateOptions(state, this.#cache, this.#now));
+      const allocations = allocate(allocator, this.#now, {
+        ...allocateOptions(state, this.#cache, this.#now),
+        ...contestOptions(state, { now: this.#now, usage: this.#usage }, this.#schedule),
+      });
       this.#work += state.frameworks.size + allocator.withFree.size;
       if (allocations.length === 0) return;
       for (const allocation of allocations) if (this.#goesOn) this.#use(allocation);
@@ -198,7 +209,7 @@ class Forecast {
     const state = this.#state;
     const { time: now, wall } = state;
     const workBefore = this.#workLeft;
-    const decision = decideSchedulingPass(state, { now, wall, searches: this.#schedule });
+    const decision = decideSchedulingPass(state, { now, wall, searches: this.#schedule, usage: this.#usage });
     for (const { demands } of state.preemption.statements.values())
       this.#work += DEMAND_WORK * demands.length;
     const started: Preemption[] = [];
@@ -260,6 +271,8 @@ class Forecast {
     frameworkOf(state, frameworkId).tasks.set(taskId, task);
     setPair(agentOf(state, agentId).tasks, frameworkId, taskId, true);
     reduceDemand(state, [event]);
+    this.#owners.set(task, demand.owner);
+    this.#countUsage(task, 1);
     this.#useRestartHold(frameworkId, demand);
     this.#scheduleEnd(task);
     this.#work += LAUNCH_WORK;
@@ -289,7 +302,14 @@ class Forecast {
     if (!frameworkOf(this.#state, frameworkId).tasks.delete(id)) return;
     deletePair(agentOf(this.#state, agentId).tasks, frameworkId, id);
     recoverResources(this.#state.allocator, frameworkId, role, agentId, resources);
+    this.#countUsage(task, -1);
     this.#work += 1;
+  }
+
+  #countUsage(task: Task, sign: 1 | -1): void {
+    const owner = this.#owners.get(task) ?? labelsOf(task).user;
+    const user = userOf(this.#state, frameworkOf(this.#state, task.frameworkId), task.role, owner);
+    this.#usage.count(user, task.resources, sign);
   }
 }
 

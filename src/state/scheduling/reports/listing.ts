@@ -1,14 +1,14 @@
-// Lists the waiting work in order, with the reason and the expected start of each. It is pure and its work is bounded. It
+// Lists the waiting work in order, with the reason and the estimated start of each. It is pure and its work is bounded. It
 // is too slow for the leader's thread, so call it on a replica of the state.
 import type { Resources } from "../../../allocator/index.ts";
 import type { FrameworkId, Millis, RoleName } from "../../../kernel/ids.ts";
+import { partition } from "../../../kernel/lists.ts";
 import type { WaitReason } from "../../../placement/reason.ts";
 import type { ClusterState } from "../../model.ts";
 import { countLimitOf } from "../../namespaces/launch-limits.ts";
 import { canViewWork, unfilteredState } from "../../visibility/unfiltered.ts";
 import { toWallTime } from "../../wall-time.ts";
 import { waitOf } from "../demand/waits.ts";
-import { inQueueOrder } from "../shares/order.ts";
 import { Explainer } from "./explainer.ts";
 import { forecastStarts } from "./forecast.ts";
 import type { WaitReport } from "./queue-report-model.ts";
@@ -51,9 +51,7 @@ export function listQueue(state: ClusterState, now: Millis): readonly QueueEntry
   const all = [...whole.preemption.statements.values()].flatMap(({ frameworkId, demands }) =>
     demands.map((demand) => view.waitingOf(frameworkId, demand)),
   );
-  const queue = inQueueOrder(view.shares, all, (each) =>
-    each.heldOn.length > 0 ? -1 : view.holds.of(each)?.id,
-  );
+  const queue = partition(view.holds.order.sorted(all), ({ heldOn }) => heldOn.length > 0).flat();
   const starts = forecastStarts(
     whole,
     now,

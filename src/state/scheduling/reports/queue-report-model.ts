@@ -15,7 +15,7 @@ export interface WaitReport {
     | "full"
     | "at-limit"
     | "queued";
-  /** For `holding` and `held`: when the holder starts at the latest, in wall-clock time. Null if that is unknown. */
+  /** For `holding` and `held`: when the time limits in the holder's way end, in wall-clock time. Null if that is unknown. */
   readonly startAt?: Millis | null;
   /** For `held` and `behind`: the work that goes first. Null if the user may not view it. */
   readonly ahead?: {

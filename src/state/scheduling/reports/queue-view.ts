@@ -4,7 +4,7 @@ import { ConstraintCache } from "../../../allocator/index.ts";
 import { type AgentId, asWallMillis, type FrameworkId, type Millis } from "../../../kernel/ids.ts";
 import type { ClusterState } from "../../model.ts";
 import { toWallTime } from "../../wall-time.ts";
-import { assignPreemptions, backoffOf } from "../demand/demands.ts";
+import { assignPreemptions, backoffOf, unitOf } from "../demand/demands.ts";
 import { Holds } from "../holds/holds.ts";
 import type { Demand } from "../model.ts";
 import type { QueueHold } from "../queue-model.ts";
@@ -162,9 +162,4 @@ export class QueueView {
       work: { frameworkId: rival.framework.id, role: rival.demand.role, name: rival.demand.name },
     };
   }
-}
-
-/** The number of tasks that start together. */
-export function unitOf({ gang, count }: Demand): number {
-  return gang === undefined ? 1 : count;
 }

@@ -16,6 +16,7 @@ export interface Occupant {
   readonly endsBy: Millis | null;
   /** In wall-clock time. Null if the task is yet to launch. */
   readonly launchedAt: Millis | null;
+  readonly task?: Task;
   /** Whether it is killed when this hold needs its resources. */
   yieldsTo(holdId: number): boolean;
 }
@@ -84,7 +85,7 @@ export class Occupancy {
   #ofTask(framework: Framework, task: Task): Occupant {
     const { role, resources, launchedAt } = task;
     const { endsBy, yieldsTo } = this.endOf(task);
-    return { framework, role, resources: exclusiveOf(resources), endsBy, launchedAt, yieldsTo };
+    return { framework, role, resources: exclusiveOf(resources), endsBy, launchedAt, task, yieldsTo };
   }
 
   /** An executor is expected to end with its last task. */

@@ -1,8 +1,7 @@
-// The order of waiting demand. Roles take turns, the lowest weighted share first. Within a role, the order is by priority
-// and then by age. A launch sends a demand to the back, so that a large array cannot block its role.
+// The standing of a demand within its role: by priority and then by age. A launch sends a demand to the back, so that a
+// large array cannot block its role. queue-order.ts combines this with the usage of teams and users.
 import { workloadsOf } from "../../../kernel/built-in/frameworks.ts";
 import { compareText, type Millis, type RoleName } from "../../../kernel/ids.ts";
-import { groupBy } from "../../../kernel/lists.ts";
 import type { Framework } from "../../model.ts";
 import { waitOf } from "../demand/waits.ts";
 import type { Demand } from "../model.ts";
@@ -19,13 +18,13 @@ export function standingOf(framework: Framework, demand: Demand, now: Millis): S
   return { priority: demand.priority, isEssential, turn: launchedAt ?? since, index };
 }
 
-export function compareStandings(a: Standing, b: Standing): number {
-  return (
-    b.priority - a.priority ||
-    Number(b.isEssential) - Number(a.isEssential) ||
-    a.turn - b.turn ||
-    a.index - b.index
-  );
+/** The part of the standing that goes before usage. */
+export function compareUrgency(a: Standing, b: Standing): number {
+  return b.priority - a.priority || Number(b.isEssential) - Number(a.isEssential);
+}
+
+function compareStandings(a: Standing, b: Standing): number {
+  return compareUrgency(a, b) || a.turn - b.turn || a.index - b.index;
 }
 
 interface Queued {
@@ -36,23 +35,6 @@ interface Queued {
 /** A total order within one role. */
 export function compareInRole(a: Queued, b: Queued): number {
   return compareStandings(a.standing, b.standing) || compareText(a.key, b.key);
-}
-
-/** @param seniority the id of an item's hold, if it has one. Holders come first. */
-export function inQueueOrder<Item extends Queued & { readonly demand: Demand }>(
-  { ledger }: Shares,
-  items: readonly Item[],
-  seniority: (item: Item) => number | undefined,
-): readonly Item[] {
-  const holders = items.filter((item) => seniority(item) !== undefined);
-  const others = items.filter((item) => seniority(item) === undefined).sort(compareInRole);
-  const turns = [...groupBy(others, ({ demand }) => demand.role)]
-    .sort(([a], [b]) => ledger.compareShares(a, b))
-    .flatMap(([, own]) => own.map((item, turn) => ({ item, turn })));
-  return [
-    ...holders.sort((a, b) => (seniority(a) ?? 0) - (seniority(b) ?? 0)),
-    ...turns.sort((a, b) => a.turn - b.turn).map(({ item }) => item),
-  ];
 }
 
 /** Whether the role has at least its fair share, at the level of the role tree where its path leaves the other's. */

@@ -2,6 +2,7 @@
 // their recorded demand, and responds to offers with its recorded delay and filters. A recorded SUPPRESS or teardown waits
 // until the replay has caught up with the work.
 import { builtInKindOf } from "../../../kernel/built-in/frameworks.ts";
+import { creatorLabels } from "../../../kernel/declarations/workload.ts";
 import { toEncodedMessage } from "../../../kernel/encoded-message.ts";
 import { asId, type FrameworkId, type RoleName, type TaskId } from "../../../kernel/ids.ts";
 import { groupBy, partition } from "../../../kernel/lists.ts";
@@ -253,6 +254,9 @@ function taskSpecOf({ pending: { task, demand }, offer, resources }: Match, numb
     },
     invalid: null,
     poisonsOperation: false,
-    wire: toEncodedMessage(new Uint8Array()),
+    wire:
+      demand.owner === undefined
+        ? toEncodedMessage(new Uint8Array())
+        : { labels: { labels: creatorLabels(demand.owner) } },
   };
 }

@@ -99,6 +99,24 @@ test.each([
   const acls = parseAcls(rules);
   if (!acls.ok) throw new Error(acls.error);
   expect(await visible(shop, ADMIN, "by=job", acls.value)).toEqual([...expected, "total 3"]);
+  expect((await request(shop, ADMIN, "by=user", acls.value))?.body).not.toContain("sam");
+});
+
+test("standings halve in a week, and only the namespace's members see them", async () => {
+  const shop = new Shop();
+  shop.run("large", "sam", { cpus: 5_000 });
+  shop.run("small", "kim", { cpus: 1, gpus: 25 });
+  shop.wait(HOUR_MS / 2);
+  for (const id of ["large", "small"]) shop.end(id);
+  shop.wait(7 * DAY_MS);
+  const standings = async (namespace: string, by: string) =>
+    JSON.parse(String((await request(shop, memberOf(namespace), `by=${by}&since=1h`))?.body)).standings;
+  expect(await standings("shop", "user")).toEqual([
+    { namespace: "shop", user: "kim", position: 1, clusterHours: 1 / 16 },
+    { namespace: "shop", user: "sam", position: 2, clusterHours: 1 / 8 },
+  ]);
+  expect(await standings("shop", "namespace")).toMatchObject([{ namespace: "shop", position: 1, weight: 1 }]);
+  expect([await standings("bank", "user"), await standings("bank", "namespace")]).toEqual([[], []]);
 });
 
 test("says why there is no usage while a master of an older version is in the cluster", async () => {

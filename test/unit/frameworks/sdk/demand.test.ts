@@ -93,6 +93,14 @@ test("keeps the highest priorities within the master's limit, and only the frame
   );
 });
 
+test("states a colleague's demand behind an owner who fills the limit", async () => {
+  const { clock, sent, reporter } = subscribedReporter();
+  const many = Array.from({ length: DEMANDS_MAX }, () => ({ resources, owner: "kim" }));
+  reporter.setDemand(() => [...many, { resources, owner: "lee" }]);
+  await clock.advance(DEMAND_DELAY_MS);
+  expect(sent[0]?.requests?.slice(DEMANDS_MAX - 1)).toMatchObject([{ owner: "lee" }]);
+});
+
 test("pins demand to the agent of its named volume", async () => {
   const { clock, sent, reporter } = subscribedReporter();
   reporter.setDemand(() => [{ resources, namedVolumes: [{ name: "data", containerPath: "/data" }] }]);

@@ -36,11 +36,11 @@ it("leaves what the holder does not need to any task", async () => {
 
 it("lets no long task preempt its way into the held resources", async () => {
   const lab = new Lab({ cpus: [4], preemption: true });
-  await lab.job("first", 100, { instances: 4, timeLimitSeconds: 100 });
+  await lab.job("first", 100, { instances: 4, timeLimitSeconds: 100, backfill: true });
   await lab.job("holder", 50, { cpus: 4, timeLimitSeconds: 50 });
-  await lab.job("long", 500, { role: "b", timeLimitSeconds: 500 });
+  await lab.service("/b/long", { role: "b", cpus: 1, upgradeStrategy: { minimumHealthCapacity: 0, maximumOverCapacity: 0 } });
   await lab.run(160);
-  expect([lab.victims, lab.starts("holder"), lab.starts("long")]).toEqual([[], [100], [150]]);
+  expect([lab.victims, lab.starts("holder"), lab.starts("/b/long")]).toEqual([[], [100], [150]]);
 });
 
 it("kills a task that ignores its time limit, even without preemption", async () => {
@@ -98,7 +98,9 @@ it("lists the waiting work with the starts that then occur, and changes nothing"
 });
 
 it("names no work that the user may not view", async () => {
-  const lab = await withHold();
+  const lab = new Lab({ cpus: [4] });
+  await lab.job("first", 100, { role: "b", cpus: 2, timeLimitSeconds: 100 });
+  await lab.job("holder", 50, { cpus: 4 });
   await lab.job("mine", 5, { role: "b" });
   const { state, now } = lab.cluster;
   const entries = listQueue(withOrigin(state, { state, canViewWork: ({ role }) => role === "b" }), now);

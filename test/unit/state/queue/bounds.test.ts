@@ -19,7 +19,7 @@ it.each([
   expect(cluster.state.preemption.holds.size).toBe(max);
 });
 
-it("lists 100,000 waiting tasks, with the expected starts of the first", () => {
+it("lists 100,000 waiting tasks, with the estimated starts of the first", () => {
   const cluster = new PreemptingCluster();
   const frameworkId = cluster.team("lab");
   cluster.run(frameworkId, cluster.cpuAgent(2), { a: 1, b: 1 }, { terms: { timeLimitMs: 60_000 } });

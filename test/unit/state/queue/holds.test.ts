@@ -82,7 +82,7 @@ describe("demand that cannot start", () => {
 
   it("loses its hold when a task without a time limit does not end", async () => {
     const lab = new Lab({ cpus: [4] });
-    await lab.job("endless", FOREVER, { cpus: 2 });
+    await lab.job("endless", FOREVER, { role: "b", cpus: 2 });
     await lab.job("large", 5, { cpus: 3 });
     await lab.job("small", 5, { role: "b" });
     await lab.run(400);

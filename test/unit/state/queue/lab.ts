@@ -18,6 +18,8 @@ interface LabOptions {
   readonly fairShareProtectionMs?: number;
   readonly roles?: Readonly<Record<string, RoleSpec>>;
   readonly latencyMs?: number;
+  /** Tests that span days need a longer one. */
+  readonly idlePassMs?: number;
   readonly hasStores?: boolean;
 }
 
@@ -35,6 +37,7 @@ export class Lab extends QueueWorld {
     preemption = false,
     roles = {},
     latencyMs = 5,
+    idlePassMs = 500,
     hasStores = false,
     ...policy
   }: LabOptions) {
@@ -45,7 +48,7 @@ export class Lab extends QueueWorld {
     };
     super({
       policy: { preemption, ...policy },
-      idlePassMs: 500,
+      idlePassMs,
       roles: ["a", "b", "c"],
       latencyMs,
       behaviorOf,
@@ -76,11 +79,11 @@ export class Lab extends QueueWorld {
   async job(
     id: string,
     seconds: number,
-    run: object = {},
+    { owner, ...run }: { readonly owner?: string; readonly [field: string]: unknown } = {},
     behavior: (taskId: string) => Partial<TaskBehavior> = () => ({}),
   ): Promise<void> {
     this.behaviors.set(id, (taskId) => ({ runMs: seconds * 1_000, ...behavior(taskId) }));
-    this.runJob(id, { role: "a", ...run });
+    this.runJob(id, { role: "a", ...run }, owner);
     await this.run(1);
   }
 

@@ -96,6 +96,14 @@ describe("without a change", () => {
     expectReproduced(report);
   });
 
+  test("runs keep their owners, whose usage orders them", async () => {
+    const lab = newLab([1]);
+    const log = lab.record();
+    for (const [at, owner] of ["kim", "kim", "lee"].entries()) await lab.job(`j${at}`, 30, { owner });
+    await endAfter(lab, 100);
+    expect(rowOf((await ask(log)).baseline, "/j2")?.meanWaitMs).toEqual(seconds(28));
+  });
+
   test("the running tasks, the waiting runs and the hold of the start continue", async () => {
     const report = await ask(tail);
     expect(report.accuracy.runs).toBe(2);
