@@ -69,7 +69,11 @@ export function workOf(jobs: readonly TraceJob[]): number {
 }
 
 /** Lifka, "The ANL/IBM SP scheduling system" (1995): a later job may start if it does not delay the first that waits. */
-export function scheduleByEasy(jobs: readonly TraceJob[], processors: number): Outcome {
+export function scheduleByEasy(
+  jobs: readonly TraceJob[],
+  processors: number,
+  isShortestFirst = false,
+): Outcome {
   const starts = new Map<TraceJob, number>();
   const endOf = (job: TraceJob, seconds: number) => (starts.get(job) ?? 0) + seconds;
   const sizeOf = (all: readonly TraceJob[]) => all.reduce((sum, job) => sum + job.processors, 0);
@@ -77,7 +81,9 @@ export function scheduleByEasy(jobs: readonly TraceJob[], processors: number): O
   for (let now = 0; starts.size < jobs.length; ) {
     running = running.filter((job) => endOf(job, job.runSeconds) > now);
     let first: { readonly job: TraceJob; readonly at: number } | undefined;
-    for (const job of jobs.filter((each) => each.submitAt <= now && !starts.has(each))) {
+    const queue = jobs.filter((each) => each.submitAt <= now && !starts.has(each));
+    while (queue.length > 0) {
+      const job = queue.shift() as TraceJob;
       const freeAt = (at: number) =>
         processors - sizeOf(running.filter((each) => endOf(each, each.limitSeconds) > at));
       const delays =
@@ -90,6 +96,7 @@ export function scheduleByEasy(jobs: readonly TraceJob[], processors: number): O
       } else if (first === undefined) {
         const times = running.map((each) => endOf(each, each.limitSeconds)).sort((a, b) => a - b);
         first = { job, at: times.find((at) => freeAt(at) >= job.processors) ?? now };
+        if (isShortestFirst) queue.sort((a, b) => a.limitSeconds - b.limitSeconds);
       }
     }
     const arrival = jobs.find(({ submitAt }) => submitAt > now)?.submitAt ?? Number.POSITIVE_INFINITY;

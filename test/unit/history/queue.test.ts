@@ -28,7 +28,7 @@ function fullCluster(max: object = {}, preemption = false, filler: "bank" | "sho
     { bank, shop }[filler],
     cluster.cpuAgent(2),
     { a: 1, b: 1 },
-    { terms: { timeLimitMs: HOUR_MS } },
+    { terms: { timeLimitMs: HOUR_MS, isPreemptible: true } },
   );
   const view = (namespace?: string, limit = 100) => {
     const state = createReadFilter(undefined, namespace)?.state(cluster.state) ?? cluster.state;
@@ -71,7 +71,7 @@ test("the allocation shows the idle resources that a hold keeps, also to another
   const cluster = new PreemptingCluster({ preemption: false });
   for (const name of ["bank", "shop"]) cluster.do(createNamespace(name, { policy: { max: {} } }));
   const bank = cluster.team("bank");
-  cluster.run(bank, cluster.cpuAgent(4), { a: 1 }, { terms: { timeLimitMs: HOUR_MS } });
+  cluster.run(bank, cluster.cpuAgent(4), { a: 1 }, { terms: { timeLimitMs: HOUR_MS, isPreemptible: true } });
   cluster.quota("bank", {}, { cpus: 8 });
   expect(overview(cluster.state).held.cpus).toBe(0);
   cluster.request(bank, { demands: [demand("bank", 4, { id: "1" })] });

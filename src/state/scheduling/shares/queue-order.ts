@@ -205,7 +205,9 @@ function sortByUser(entries: readonly Entry[]): readonly Entry[] {
     .flatMap((own) => own.map((entry, turn) => ({ entry, turn })))
     .sort(
       ({ entry: a, turn }, { entry: b, turn: otherTurn }) =>
-        compareUrgency(a.waiting.standing, b.waiting.standing) || a.userHours - b.userHours || turn - otherTurn,
+        compareUrgency(a.waiting.standing, b.waiting.standing) ||
+        a.userHours - b.userHours ||
+        turn - otherTurn,
     )
     .map(({ entry }) => entry);
 }

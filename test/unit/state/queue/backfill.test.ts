@@ -38,7 +38,11 @@ it("lets no long task preempt its way into the held resources", async () => {
   const lab = new Lab({ cpus: [4], preemption: true });
   await lab.job("first", 100, { instances: 4, timeLimitSeconds: 100, backfill: true });
   await lab.job("holder", 50, { cpus: 4, timeLimitSeconds: 50 });
-  await lab.service("/b/long", { role: "b", cpus: 1, upgradeStrategy: { minimumHealthCapacity: 0, maximumOverCapacity: 0 } });
+  await lab.service("/b/long", {
+    role: "b",
+    cpus: 1,
+    upgradeStrategy: { minimumHealthCapacity: 0, maximumOverCapacity: 0 },
+  });
   await lab.run(160);
   expect([lab.victims, lab.starts("holder"), lab.starts("/b/long")]).toEqual([[], [100], [150]]);
 });
