@@ -21,6 +21,7 @@ import { badRequest, forbidden, type Reply, text } from "../http/reply.ts";
 import { authorizeImages } from "./access.ts";
 import { imageDescriber, json, requestedImage, submit } from "./catalog-endpoints.ts";
 import { findImage, restrictionOf } from "./lookup.ts";
+import { NOT_FINALIZED } from "../../state/decide/format.ts";
 
 const NO_AGENT =
   "No connected agent supports cluster images. They need an up-to-date agent that uses containerd";
@@ -119,7 +120,7 @@ function ticketToLoad(
 
 function ticketToUpload(context: TicketContext, owner: string): Reply {
   if (context.master.state().format < UPLOADS_SINCE)
-    return text(409, "Uploads are available after `tepui upgrade finalize`");
+    return text(409, NOT_FINALIZED);
   const user = context.client?.memberships?.[0]?.unixUser;
   return grant(context, { action: "upload", owner, ...(user && { user }) }, []);
 }

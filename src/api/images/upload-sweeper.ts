@@ -43,7 +43,7 @@ export class UploadSweeper {
       const pinned = pinnedDigests(master.state(), owner);
       const ids: string[] = [];
       for (const { id, updatedAt } of uploads.filter((each) => !pinned.has(each.id))) {
-        // Uploading the same files again starts the wait anew.
+        // Uploading the same files again restarts the wait.
         const key = `${id} ${updatedAt} ${owner}`;
         unused.add(key);
         if (this.#unused.has(key)) ids.push(id);
