@@ -11,6 +11,7 @@ import { checkImage } from "../../contract/workload-policy/images.ts";
 import { violation } from "../../contract/workload-policy/violation.ts";
 import type { ImageReceipt } from "../../kernel/images/stored-image.ts";
 import { namespacesOfOwner } from "../../kernel/namespaced-names.ts";
+import { NOT_FINALIZED } from "../../state/decide/format.ts";
 import { UPLOADS_SINCE } from "../../state/format.ts";
 import { hasTag, imagesOf, withoutUploads } from "../../state/images/catalog.ts";
 import { IMAGES_SINCE } from "../../state/images/types.ts";
@@ -21,7 +22,6 @@ import { badRequest, forbidden, type Reply, text } from "../http/reply.ts";
 import { authorizeImages } from "./access.ts";
 import { imageDescriber, json, requestedImage, submit } from "./catalog-endpoints.ts";
 import { findImage, restrictionOf } from "./lookup.ts";
-import { NOT_FINALIZED } from "../../state/decide/format.ts";
 
 const NO_AGENT =
   "No connected agent supports cluster images. They need an up-to-date agent that uses containerd";
@@ -119,8 +119,7 @@ function ticketToLoad(
 }
 
 function ticketToUpload(context: TicketContext, owner: string): Reply {
-  if (context.master.state().format < UPLOADS_SINCE)
-    return text(409, NOT_FINALIZED);
+  if (context.master.state().format < UPLOADS_SINCE) return text(409, NOT_FINALIZED);
   const user = context.client?.memberships?.[0]?.unixUser;
   return grant(context, { action: "upload", owner, ...(user && { user }) }, []);
 }

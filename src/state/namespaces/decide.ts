@@ -76,7 +76,8 @@ export function decideNamespace(state: ClusterState, command: NamespaceCommand):
 }
 
 function checkUnixUsers(state: ClusterState, { name, policy: changes }: NamespaceSettings): Decision | null {
-  if (changes.unixUsers !== undefined && state.format < UNIX_USERS_SINCE) return rejected("namespace-conflict", NOT_FINALIZED);
+  if (changes.unixUsers !== undefined && state.format < UNIX_USERS_SINCE)
+    return rejected("namespace-conflict", NOT_FINALIZED);
   const policy = { ...state.namespaces.get(name)?.policy, ...changes };
   return policy.privileged === true && hasUnixUsers(policy)
     ? rejected(

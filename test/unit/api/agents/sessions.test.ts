@@ -39,6 +39,7 @@ describe("an agent", () => {
       statusesMax: 100,
       registration: expect.any(Number),
       takesImages: true,
+      takesUploads: true,
       takesUsage: true,
       takesRetained: true,
     });
