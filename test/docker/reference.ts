@@ -31,6 +31,8 @@ export async function startReference(): Promise<ReferenceSite> {
     dns: [site.workstation.address],
   };
   await machine.write("/etc/docker/daemon.json", JSON.stringify(settings));
+  // This dockerd creates its own bridge.
+  await machine.run("ip link delete docker0");
   const env = { DOCKER_SERVICE_PREFER_OFFLINE_IMAGE: "1" };
   const dockerd = machine.start("dockerd", [join(dockerdRoot, "usr/sbin/dockerd")], { env });
   await eventually("dockerd to listen", () => dockerd.log().includes("API listen on"));

@@ -62,7 +62,7 @@ export class Machine {
     const { directory, hostname, nameserver } = options;
     for (const name of ["etc", "etc-work", "bin", "bin-work", "var-lib", "home", "logs"])
       await mkdir(join(directory, name), { recursive: true });
-    const etc = { hostname, hosts: "127.0.0.1 localhost", "resolv.conf": `nameserver ${nameserver}` };
+    const etc = { hostname, hosts: debianHosts(hostname), "resolv.conf": `nameserver ${nameserver}` };
     for (const [name, line] of Object.entries(etc))
       await writeFile(join(directory, "etc", name), `${line}\n`);
     const { child, init } = await startInit(options);
@@ -151,6 +151,16 @@ export class Machine {
   async powerOn(): Promise<void> {
     ({ child: this.#unshare, init: this.#init } = await startInit(this.#options));
   }
+}
+
+/** The entries that Debian's installer writes on a machine that uses DHCP. */
+function debianHosts(hostname: string): string {
+  return `127.0.0.1\tlocalhost
+127.0.1.1\t${hostname}
+
+::1     localhost ip6-localhost ip6-loopback
+ff02::1 ip6-allnodes
+ff02::2 ip6-allrouters`;
 }
 
 async function startInit({ directory, hostname, network }: MachineOptions) {

@@ -1,5 +1,6 @@
-// Machines on a private network without a route out, each with `tepui` installed. No hostname resolves. The addresses are those
-// of the manual: the servers are 10.0.0.1, 10.0.0.2 and so on, and the workstation comes after them.
+// Machines on a private network without a route out, each with `tepui` installed. A machine resolves only its own hostname, to
+// 127.0.1.1. The addresses are those of the manual: the servers are 10.0.0.1, 10.0.0.2 and so on, and the workstation comes
+// after them.
 import { mkdir, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -8,11 +9,12 @@ import { createNetwork, type LabNetwork } from "../netns/network.ts";
 import { eventually, TEPUI_COMMAND } from "../support/cluster.ts";
 import { serveImages } from "./images.ts";
 import { Machine } from "./machine.ts";
+import { addOtherInterfaces } from "./other-interfaces.ts";
 
 const SYSTEM_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 /** A network namespace outlives its machine, so remove what a real machine would lose. */
 const RESET_NETWORK = `for type in bridge vxlan wireguard; do
-  for link in $(ip -o link show type $type | cut -d: -f2); do ip link delete $link; done
+  for link in $(ip -o link show type $type | cut -d: -f2 | grep -vw docker0); do ip link delete $link; done
 done
 ip route flush type blackhole
 ip rule flush; ip rule add priority 32766 lookup main; ip rule add priority 32767 lookup default
@@ -45,7 +47,9 @@ export async function createSite(label: string, serverCount: number, command = T
   await mkdir(bin, { recursive: true });
   await writeFile(join(bin, "tepui"), launcherScript(command), { mode: 0o755 });
   const hostnames = Array.from({ length: serverCount }, (_, i) => `host-${i + 1}`);
-  const network = await createNetwork(name, [...hostnames, "workstation"], "10.0.0");
+  const network = await createNetwork(name, [...hostnames, "workstation"], "10.0.0", (host, number) =>
+    addOtherInterfaces(name, host, number),
+  );
   const boot = (hostname: string) =>
     Machine.boot({
       hostname,

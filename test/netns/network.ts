@@ -35,18 +35,24 @@ export interface LabNetwork {
 /**
  * @param lab the prefix of the namespace names
  * @param prefix the first three octets of the hosts' addresses
+ * @param prepare adds the interfaces that precede eth0 in a host's namespace
  */
 export async function createNetwork(
   lab: string,
   hosts: readonly string[],
   prefix = PREFIX,
+  prepare?: (host: string, number: number) => Promise<void>,
 ): Promise<LabNetwork> {
   const bridge = namespaceOf(lab, "bridge");
   await run("ip", ["netns", "add", bridge]);
   await run("ip", ["-netns", bridge, "link", "add", "br0", "type", "bridge"]);
   await run("ip", ["-netns", bridge, "link", "set", "br0", "up"]);
   const address = (host: string) => `${prefix}.${hosts.indexOf(host) + 1}`;
-  for (const host of hosts) await addHost(lab, host, address(host));
+  for (const [at, host] of hosts.entries()) {
+    await run("ip", ["netns", "add", namespaceOf(lab, host)]);
+    await prepare?.(host, at + 1);
+    await addHost(lab, host, address(host));
+  }
   let faulty = new Map<string, string>();
   let droppedBefore = 0;
 
@@ -82,7 +88,6 @@ export function namespaceOf(lab: string, host: string): string {
 async function addHost(lab: string, host: string, address: string): Promise<void> {
   const bridge = namespaceOf(lab, "bridge");
   const own = namespaceOf(lab, host);
-  await run("ip", ["netns", "add", own]);
   await run("ip", [
     ...["-netns", bridge, "link", "add", host],
     ...["type", "veth", "peer", "name", DEVICE, "netns", own],

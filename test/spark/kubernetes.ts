@@ -48,7 +48,8 @@ async function prepare(site: KubernetesSite, python: string, javaOptions: string
   // Spark's processes connect to each other by hostname.
   const machines = [workstation, ...servers];
   const hosts = machines.map(({ address, hostname }) => `${address} ${hostname}`).join("\n");
-  for (const machine of machines) await machine.run(`echo '${hosts}' >> /etc/hosts`);
+  for (const machine of machines)
+    await machine.run(`sed -i /^127.0.1.1/d /etc/hosts; echo '${hosts}' >> /etc/hosts`);
   await workstation.run(`
     cp -r '${join(import.meta.dirname, "chart")}' '${python}'/lib/*/site-packages/pyspark/examples/src/main/python/pi.py .
     echo 'spark.executor.extraJavaOptions ${javaOptions}' > spark-defaults.conf`);

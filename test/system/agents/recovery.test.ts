@@ -4,6 +4,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import type { Problem } from "../../../src/history/views/problems.ts";
 import { assertDefined } from "../../../src/kernel/assert.ts";
 import type { Machine } from "../../machines/machine.ts";
+import { otherAddresses } from "../../machines/other-interfaces.ts";
 import { type SetupCluster, startSetupCluster, workDirectory } from "../../machines/setup-cluster.ts";
 import { eventually } from "../../support/cluster.ts";
 
@@ -73,7 +74,7 @@ test("a master that starts first leaves the containers' name server to the agent
   await host.run(`rm -r ${workDir}/dns-relay; while ss -lunH sport = 53 | grep -q .; do sleep 0.1; done`);
   await cluster.start(host, "master");
   const listeners = async () => (await host.run("ss -lunH sport = 53")).match(/[\d.]+(?=:53 )/g)?.sort();
-  await expect.poll(listeners, POLL).toEqual([host.address, "127.0.0.1"]);
+  await expect.poll(listeners, POLL).toEqual([host.address, "127.0.0.1", ...otherAddresses(1)].sort());
 
   // Another program has the port for a while.
   const gateway = /inet ([\d.]+)/.exec(await host.run("ip -4 address show tepui-vxlan"))?.[1];
