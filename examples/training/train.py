@@ -30,8 +30,9 @@ for epoch in range(first, epochs):
     optimizer.step()
     if rank == 0:
         # The rename is atomic, so a kill never leaves half a checkpoint.
-        torch.save({"model": model.state_dict(), "epochs": epoch + 1}, f"{path}.new")
-        os.replace(f"{path}.new", path)
+        partial = f"{path}.{os.environ.get('TEPUI_ATTEMPT', 'new')}"
+        torch.save({"model": model.state_dict(), "epochs": epoch + 1}, partial)
+        os.replace(partial, path)
         print(f"saved epoch {epoch + 1}")
 
 print(f"rank {rank} has the weight {model.weight.item():.2f}")

@@ -18,6 +18,10 @@ export class RunsOnce {
   readonly #succeeded = new Set<string>();
   /** The run of each occurrence of the only schedule, by time. */
   readonly #occurrences = new Map<string, string | undefined>();
+  /** The agent of each task. */
+  readonly #agents = new Map<string, string>();
+  /** The tasks whose agent has been marked unreachable. A gang starts again without them. */
+  readonly #unreachable = new Set<string>();
 
   get started(): number {
     return this.#byTask.size;
@@ -34,6 +38,10 @@ export class RunsOnce {
   }
 
   observe(event: Event): void {
+    if (event.kind === "TaskLaunched") this.#agents.set(event.taskId, event.agentId);
+    if (event.kind === "AgentUnreachable")
+      for (const [taskId, agentId] of this.#agents)
+        if (agentId === event.agentId) this.#unreachable.add(taskId);
     // A job that is created again starts at its leader's time, which may be behind.
     if (event.kind === "StoreChanged" && event.deleted.includes(`job/${CRON}`)) this.#occurrences.clear();
     if (event.kind !== "TaskStatusUpdated" || event.status.state !== "TASK_FINISHED") return;
@@ -52,8 +60,10 @@ export class RunsOnce {
     check(!this.#byTask.has(taskId), "a task starts twice", details(this.#byTask.get(taskId)));
     this.#byTask.set(taskId, container);
     const unit = unitOf(container);
+    if (this.#isLeftBehind(container)) return;
     const other = this.#latest.get(unit);
-    check(other?.life.alive !== true, `a ${ownerOf(container)?.kind} runs twice`, details(other));
+    const isAlone = other?.life.alive !== true || this.#isLeftBehind(other);
+    check(isAlone, `a ${ownerOf(container)?.kind} runs twice`, details(other));
     check(!this.#succeeded.has(unit), "a task that has succeeded runs again", details(other));
     this.#latest.set(unit, container);
     // All tasks of a gang start again if one is retried.
@@ -63,6 +73,10 @@ export class RunsOnce {
     const first = this.#occurrences.get(at) ?? run;
     check(first === run, "an occurrence of a schedule runs twice", () => ({ at, run, first }));
     this.#occurrences.set(at, run);
+  }
+
+  #isLeftBehind({ taskId, spec }: SimContainer): boolean {
+    return spec.environment.RANK !== undefined && this.#unreachable.has(taskId);
   }
 }
 

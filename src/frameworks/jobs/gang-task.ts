@@ -11,6 +11,8 @@ import type { RunSpec } from "./definitions/types.ts";
 
 /** PyTorch's default. A container with its own address has all ports to itself. */
 const CONTAINER_PORT = 29_500;
+/** Multiples of the golden ratio stay far apart, modulo 1. */
+const PORT_STEP = 0.618_034;
 
 /**
  * The result depends only on the arguments, because a gang is placed once to learn its addresses and again to launch it.
@@ -28,9 +30,9 @@ export function gangAddressOf(
   return { host, port: CONTAINER_PORT };
 }
 
-/** Where the search for a host port starts. */
+/** Where the search for a host port starts. Random positions would give two attempts the same port now and then. */
 export function gangPortPosition({ runId, attempt }: TaskToPlace): number {
-  return seededRandom(`${runId}.${attempt}`).uint32() / 2 ** 32;
+  return (seededRandom(runId).uint32() / 2 ** 32 + attempt * PORT_STEP) % 1;
 }
 
 /** The name is also the container's hostname, which programs such as Spark give to their peers. */

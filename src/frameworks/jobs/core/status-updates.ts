@@ -9,6 +9,7 @@ import { maxOf } from "../../../kernel/lists.ts";
 import { isTerminal } from "../../../kernel/task-states.ts";
 import { toSteady, withSkew } from "../../runtime/steady-time.ts";
 import type { RestartSpec, RunSpec } from "../definitions/types.ts";
+import { volumeRequestsOfJob } from "../definitions/volumes.ts";
 import { LOST_LAUNCHES_MAX, NAMESPACE_LIMIT_RETRY_MS, UNREACHABLE_MS_MAX } from "./limits.ts";
 import type { JobsState, RunState, Task } from "./model.ts";
 import { endingReason, finishAttempt, isEnding, killTasks, refreshWaiting, stopRun } from "./runs.ts";
@@ -103,39 +104,54 @@ function updateTaskState(step: Step, runState: RunState, task: Task, status: Tas
 }
 
 function markUnreachable(step: Step, runState: RunState, task: Task): void {
-  if (isOverdue(step, task)) giveUp(step, runState, task);
-  if (task.unreachableSince !== undefined) return;
-  const lost = { ...task, state: "TASK_UNREACHABLE", unreachableSince: step.nowMs };
-  saveTask(step, runState, lost);
-  setUnreachableAlarm(step.state, runState, lost);
+  const lost = { ...task, state: "TASK_UNREACHABLE", unreachableSince: task.unreachableSince ?? step.nowMs };
+  if (isOverdue(step, runState, lost)) giveUp(step, runState, lost);
+  else if (task.unreachableSince === undefined) {
+    saveTask(step, runState, lost);
+    setUnreachableAlarm(step.state, runState, lost);
+  }
 }
 
 /** Sets the unreachable timeout if the task is unreachable. */
 export function setUnreachableAlarm(
   state: JobsState,
-  { run }: RunState,
+  runState: RunState,
   { index, unreachableSince }: Task,
 ): void {
   if (unreachableSince === undefined) return;
-  const at = unreachableSince + UNREACHABLE_MS_MAX;
-  setAlarm(state, { at, kind: "unreachable", runId: run.id, index });
+  const at = giveUpAt(runState, unreachableSince);
+  setAlarm(state, { at, kind: "unreachable", runId: runState.run.id, index });
+}
+
+/**
+ * A gang's other tasks are idle without this one, so the gang starts again at once, as a service does. It waits only if it
+ * would otherwise fail, or if its volume is on that agent.
+ */
+function giveUpAt(runState: RunState, unreachableSince: number): number {
+  const { run } = runState;
+  const isImmediate =
+    run.work.gang === true &&
+    volumeRequestsOfJob(run.jobId, run.work).length === 0 &&
+    (isEnding(runState) ||
+      retryObstacle(run.work.restart, 0, toSteady(run, run.createdAt), unreachableSince) === null);
+  return unreachableSince + (isImmediate ? 0 : UNREACHABLE_MS_MAX);
 }
 
 /** Asks the masters first, because the agent may have returned while the scheduler was down or disconnected. */
 export function handleUnreachableTimeout(step: Step, runState: RunState, task: Task): void {
-  if (task.phase !== "live" || !isOverdue(step, task)) return;
+  if (task.phase !== "live" || !isOverdue(step, runState, task)) return;
   const ref = { taskId: taskIdOf(runState.run, task), agentId: task.agentId };
   step.state.reconciler.request(ref);
   step.state.reconciler.expect(ref, step.nowMs);
 }
 
-function isOverdue({ nowMs }: Step, { unreachableSince }: Task): boolean {
-  return unreachableSince !== undefined && nowMs >= unreachableSince + UNREACHABLE_MS_MAX;
+function isOverdue({ nowMs }: Step, runState: RunState, { unreachableSince }: Task): boolean {
+  return unreachableSince !== undefined && nowMs >= giveUpAt(runState, unreachableSince);
 }
 
 function giveUp(step: Step, runState: RunState, task: Task): void {
-  const minutes = Math.round(UNREACHABLE_MS_MAX / 60 / SECOND_MS);
-  const message = `the agent was unreachable for ${minutes} min`;
+  const minutes = Math.floor((step.nowMs - (task.unreachableSince ?? step.nowMs)) / 60 / SECOND_MS);
+  const message = `the agent was unreachable${minutes > 0 ? ` for ${minutes} min` : ""}`;
   handleTerminalStatus(step, runState, task, {
     task_id: { value: taskIdOf(runState.run, task) },
     state: "TASK_LOST",
@@ -218,6 +234,7 @@ function breakGang(step: Step, runState: RunState, ended: Task, status: TaskStat
     finishAttempt(step, runState, task);
     killTasks(step, runState, endedMember(task));
   }
+  for (const peer of runState.tasks.values()) setUnreachableAlarm(step.state, runState, peer);
 }
 
 function messageOf({ message, reason }: TaskStatus, { timeLimitSeconds }: RunSpec): string | undefined {

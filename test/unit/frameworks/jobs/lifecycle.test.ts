@@ -268,6 +268,47 @@ describe("an unreachable task", () => {
   );
 });
 
+describe("a gang with an unreachable task", () => {
+  async function startGang(run: Partial<RunSpec>) {
+    const { core, runId } = await startRun({ gang: true, instances: 2, ...run });
+    // A gang is placed twice for each launch.
+    const launch = async () => [
+      ...new Set((await core.offer(["a0"], { demand_id: runId })).map(({ taskId }) => taskId)),
+    ];
+    const [lost, peer] = await launch();
+    for (const taskId of [lost, peer]) await core.status(taskId, "TASK_RUNNING");
+    await core.status(lost, "TASK_UNREACHABLE");
+    return { core, launch, lost, peer };
+  }
+
+  it.each([false, true])(
+    "starts again when its other tasks have ended; with a failover: %s",
+    async (hasFailover) => {
+      const { core, launch, lost, peer } = await startGang({
+        restart: { ...RESTART_ON_FAILURE, retries: 0 },
+      });
+      expect(core.sent("kill")).toMatchObject([{ taskId: peer, reason: { cause: "gang-member-ended" } }]);
+      if (hasFailover) core.failOver();
+      expect(await launch()).toEqual([]);
+      await core.status(peer, "TASK_KILLED");
+      expect(await launch()).toHaveLength(2);
+      await core.status(lost, "TASK_RUNNING");
+      expect(core.sent("kill")).toMatchObject([{ taskId: lost, reason: { cause: "superseded" } }]);
+    },
+  );
+
+  it("waits for the agent if it has no retries, until a preemption restarts it anyway", async () => {
+    const { core, launch, lost, peer } = await startGang({});
+    await core.clock.advance(MINUTE);
+    expect(core.sent("kill")).toEqual([]);
+    await core.status(peer, "TASK_KILLED", { reason: "REASON_CONTAINER_PREEMPTED" });
+    await core.clock.advance(SECOND);
+    expect(core.sent("reconcile")).toMatchObject([{ tasks: [{ taskId: lost }] }]);
+    await core.status(lost, "TASK_UNREACHABLE");
+    expect(await launch()).toHaveLength(2);
+  });
+});
+
 describe("a run", () => {
   it.each<[Partial<RunSpec>, Partial<TaskStatus>, RegExp]>([
     [{}, { message: "exit 3" }, /^exit 3$/],
