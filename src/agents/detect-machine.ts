@@ -1,7 +1,8 @@
 // Detects the machine's hostname, address and resources, with the same defaults as a Mesos agent.
 import { statfs } from "node:fs/promises";
-import { availableParallelism, hostname, networkInterfaces, totalmem } from "node:os";
+import { availableParallelism, hostname, totalmem } from "node:os";
 import type { Resource } from "../contract/types.ts";
+import { defaultAddress } from "./networks/host-interfaces.ts";
 
 const BYTES_PER_MB = 1024 * 1024;
 /** Memory reserved for the system, on machines that have at least twice as much. */
@@ -13,7 +14,7 @@ const DEFAULT_PORTS = { begin: 31_000, end: 32_000 };
 
 export interface DetectedMachine {
   readonly hostname: string;
-  /** The first external IPv4 address, else the first external IPv6 address, else `127.0.0.1`. */
+  /** Advertised if no address is configured and the route to the masters gives none. */
   readonly ip: string;
   readonly cpus: number;
   readonly memMb: number;
@@ -27,7 +28,7 @@ export interface DetectedMachine {
 export async function detectMachine(workDir: string): Promise<DetectedMachine> {
   return {
     hostname: hostname(),
-    ip: firstAddress(),
+    ip: await defaultAddress(),
     cpus: availableParallelism(),
     memMb: withoutReserve(Math.floor(totalmem() / BYTES_PER_MB), MEM_RESERVE_MB),
     diskMb: await diskMb(workDir),
@@ -58,13 +59,6 @@ async function diskMb(dir: string): Promise<number> {
   } catch {
     return DISK_FALLBACK_MB;
   }
-}
-
-function firstAddress(): string {
-  const all = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
-  // A link-local address (fe80::) is unusable without an interface name.
-  const external = all.filter(({ internal, address }) => !internal && !address.startsWith("fe80:"));
-  return (external.find(({ family }) => family === "IPv4") ?? external[0])?.address ?? "127.0.0.1";
 }
 
 function scalar(name: string, value: number): Resource {

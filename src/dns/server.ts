@@ -22,6 +22,8 @@ import { ClusterZone } from "./zone/cluster-zone.ts";
 export interface DnsSettings {
   /** Addresses to listen on. */
   readonly hosts: readonly string[];
+  /** The address at which clients reach this machine. It replaces `alias`, the loopback address of the machine's name. */
+  readonly own?: { readonly address: string; readonly alias: string | undefined };
   readonly port: number;
   /** The HTTP API's port; null disables it. */
   readonly httpPort: number | null;
@@ -52,9 +54,14 @@ export async function startDnsServer(
   onBindError: (address: string, reason: string) => void,
   onLoop: (upstream: string) => void = () => undefined,
 ): Promise<DnsServer> {
-  const zone = new ClusterZone({ ipSources: settings.ipSources, lookup: lookupAddresses });
+  const zone = new ClusterZone({
+    ipSources: settings.ipSources,
+    lookup: (name) => lookupAddresses(name, settings),
+  });
   let dns: DnsListener = { addresses: [], close: () => undefined };
-  const authority = createAuthority(settings, zone, () => dns.addresses.map(({ host }) => host));
+  const authority = createAuthority(settings, zone, () =>
+    settings.own === undefined ? dns.addresses.map(({ host }) => host) : [settings.own.address],
+  );
   const { forwarders: configured } = settings;
   const forwarders = configured === null ? systemNameServers(() => dns.addresses) : () => configured;
   dns = await startDnsListener(
@@ -77,8 +84,9 @@ export async function startDnsServer(
   };
 }
 
-async function lookupAddresses(name: string): Promise<readonly string[]> {
-  return (await lookup(name, { all: true })).map(({ address }) => address);
+async function lookupAddresses(name: string, { own }: DnsSettings): Promise<readonly string[]> {
+  const found = await lookup(name, { all: true });
+  return [...new Set(found.map(({ address }) => (address === own?.alias ? own.address : address)))];
 }
 
 function createAuthority(

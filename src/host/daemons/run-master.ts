@@ -43,7 +43,7 @@ import { runUpload, startBackups } from "../backups/backups.ts";
 import type { BackupSettings } from "../backups/schedule.ts";
 import { type Whitelist, watchWhitelist } from "../config/whitelist.ts";
 import { type DnsConfig, dnsContact, type RunningDns, startDns } from "../dns/dns.ts";
-import { addressesToListenOn } from "../dns/own-addresses.ts";
+import { addressesToListenOn, withOwnAddress } from "../dns/own-addresses.ts";
 import { EXIT } from "../exit-codes.ts";
 import { lockDir, warnIfNoFlock } from "../lock/dir-lock.ts";
 import { readBundleFile } from "../log-tools/log-dir.ts";
@@ -425,7 +425,9 @@ async function startDnsIfEnabled(
   if (dns == null) return null;
   const containerRange = (master.state().network.allocation ?? config.settings.network)?.range;
   const hosts = await addressesToListenOn({ listenHost, advertisedHost, containerRange });
-  const settings = { ...dns, hosts, allowedHosts, version: buildVersion() };
+  const masters = config.members.map(({ apiAddress }) => apiAddress);
+  const addresses = await withOwnAddress(hosts, advertisedHost, masters);
+  const settings = { ...dns, ...addresses, allowedHosts, version: buildVersion() };
   return startDns({ settings, logging }, master, logger);
 }
 

@@ -5,9 +5,9 @@
 
 import { lookup, Resolver } from "node:dns/promises";
 import { readFile, rename, writeFile } from "node:fs/promises";
-import { networkInterfaces } from "node:os";
 import type { NetworkTable } from "../../agents/cluster-network/table.ts";
 import { isInSubnet } from "../../agents/networks/default-bridge.ts";
+import { ownAddresses } from "../../agents/networks/host-interfaces.ts";
 import type { DnsServers } from "../../agents/ports.ts";
 import type { DnsContact } from "../../contract/agent-protocol.ts";
 import { searchDomains } from "../../contract/cluster-network.ts";
@@ -15,7 +15,7 @@ import { Bindings } from "../../dns/protocol/bindings.ts";
 import { openBoth, type SocketPair } from "../../dns/protocol/listener.ts";
 import { ipVersionOf } from "../../kernel/address.ts";
 import type { Logger } from "../../kernel/ports.ts";
-import { isLoopback } from "../net/host-ip.ts";
+import { isLoopback, isOwnAddress } from "../net/host-ip.ts";
 import { lookUpForClient, type NameQuery } from "./network-names.ts";
 import { RelayClient, type RelayPlace } from "./relay-client.ts";
 import { type RelaySources, relayResponder } from "./relay-responder.ts";
@@ -151,9 +151,10 @@ class Relay implements ContainerDnsRelay {
     );
     const hosts = found
       .flat()
-      .map(({ address }) => address)
+      // A master on this machine also listens on its other interfaces, such as docker0.
+      .flatMap(({ address }) => (isOwnAddress(address) ? ownAddresses() : [address]))
       .filter((host) => ipVersionOf(host) === 4);
-    this.#table.listings = hosts.map((host) => ({ host, port }));
+    this.#table.listings = [...new Set(hosts)].map((host) => ({ host, port }));
   }
 
   async #save(contact: DnsContact): Promise<void> {
@@ -195,9 +196,4 @@ class Relay implements ContainerDnsRelay {
       () => false,
     );
   }
-}
-
-function isOwnAddress(address: string): boolean {
-  if (isLoopback(address)) return true;
-  return Object.values(networkInterfaces()).some((all) => all?.some((each) => each.address === address));
 }

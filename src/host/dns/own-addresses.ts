@@ -2,9 +2,11 @@
 // with other answers, so the master must never bind those, even while that agent is stopped.
 import { lookup } from "node:dns/promises";
 import { readdirSync } from "node:fs";
-import { type NetworkInterfaceInfo, networkInterfaces } from "node:os";
+import { hostname, type NetworkInterfaceInfo, networkInterfaces } from "node:os";
 import { isInSubnet } from "../../agents/networks/default-bridge.ts";
+import type { DnsSettings } from "../../dns/server.ts";
 import { ipVersionOf } from "../../kernel/address.ts";
+import { detectAddress, isLoopback, resolveHostIp, resolveLoopbackAlias } from "../net/host-ip.ts";
 
 /** An agent's bridges and tunnel, and the host's end of a container's interface as the CNI plugins name it. */
 const CONTAINER_DEVICE = /^(tepui-.*|veth[0-9a-f]{8})$/;
@@ -47,6 +49,25 @@ export async function addressesToListenOn(
       .map(({ address }) => address)
       .filter((address) => address === advertisedHost || !isForContainers(device, address)),
   );
+}
+
+/**
+ * Finds the address for this machine's records. Its name may resolve to a loopback address, which clients cannot use.
+ * @param hosts the addresses to listen on
+ * @param masters their API addresses
+ */
+export async function withOwnAddress(
+  hosts: readonly string[],
+  advertisedHost: string,
+  masters: readonly string[],
+): Promise<Pick<DnsSettings, "hosts" | "own">> {
+  if (hosts.every(isLoopback) || isLoopback(advertisedHost)) return { hosts };
+  const advertised = await resolveLoopbackAlias(advertisedHost);
+  // Frameworks on this machine register under its hostname.
+  const alias = advertised ?? (await resolveLoopbackAlias(hostname()));
+  const address = (await resolveHostIp(advertisedHost)).ip ?? (await detectAddress(masters));
+  // An agent on this machine sends its queries to the advertised name.
+  return { hosts: [...new Set(hosts.concat(advertised ?? []))], own: { address, alias } };
 }
 
 function readBridgePorts(device: string): readonly string[] {

@@ -1,7 +1,8 @@
 // Resolves a host name to the IP address that a master or agent advertises.
 import { lookup } from "node:dns/promises";
-import { networkInterfaces } from "node:os";
-import { ipVersionOf } from "../../kernel/address.ts";
+import { defaultAddress, ownAddresses } from "../../agents/networks/host-interfaces.ts";
+import { sourceAddressFor } from "../../http/outgoing/source-address.ts";
+import { ipVersionOf, parseAddress } from "../../kernel/address.ts";
 import { errorMessage } from "../../kernel/errors.ts";
 
 const ANY_ADDRESS: ReadonlySet<string> = new Set(["0.0.0.0", "::"]);
@@ -13,8 +14,19 @@ export function isLoopback(host: string): boolean {
 }
 
 export function isOwnAddress(host: string): boolean {
-  const all = Object.values(networkInterfaces()).flatMap((each = []) => each);
-  return isLoopback(host) || all.some(({ address }) => address === host);
+  return isLoopback(host) || ownAddresses().includes(host);
+}
+
+/**
+ * Returns this machine's address on its route to the masters. The first interface may belong to a management network.
+ * @param masters as `host:port`
+ */
+export async function detectAddress(masters: readonly string[]): Promise<string> {
+  const hosts = masters.flatMap((text) => {
+    const address = parseAddress(text, 1);
+    return address.ok ? [address.value.host] : [];
+  });
+  return (await sourceAddressFor(hosts)) ?? (await defaultAddress());
 }
 
 /**
@@ -44,12 +56,22 @@ export async function advertisedIp(
 /** Returns the IP address that a master advertises with its host name. Empty if the lookup fails or times out. */
 export async function resolveHostIp(host: string): Promise<{ readonly ip?: string }> {
   if (ipVersionOf(host) !== null) return { ip: host };
-  const timeout = new Promise<null>((resolve) => setTimeout(resolve, LOOKUP_TIMEOUT_MS, null).unref());
-  const found = await Promise.race([lookup(host).catch(() => null), timeout]);
+  const found = await lookupWithTimeout(host);
   return found === null || isLoopbackAlias(host, found.address) ? {} : { ip: found.address };
 }
 
+/** Returns the loopback address that a name other than localhost resolves to, if it does. */
+export async function resolveLoopbackAlias(host: string): Promise<string | undefined> {
+  const found = await lookupWithTimeout(host);
+  return found !== null && isLoopbackAlias(host, found.address) ? found.address : undefined;
+}
+
+function lookupWithTimeout(host: string): Promise<{ readonly address: string } | null> {
+  const timeout = new Promise<null>((resolve) => setTimeout(resolve, LOOKUP_TIMEOUT_MS, null).unref());
+  return Promise.race([lookup(host).catch(() => null), timeout]);
+}
+
 /** Debian maps a machine's own name to 127.0.1.1 in /etc/hosts, which other machines cannot use. */
-function isLoopbackAlias(host: string, address: string): boolean {
+export function isLoopbackAlias(host: string, address: string): boolean {
   return isLoopback(address) && !isLoopback(host);
 }

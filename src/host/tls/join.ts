@@ -6,6 +6,7 @@ import { type DetectedMachine, detectMachine } from "../../agents/detect-machine
 import { authorizationHeaders, formatAuthorization } from "../../contract/auth/authorization-header.ts";
 import { certificateInfo } from "../../contract/auth/certificate-info.ts";
 import { errorMessage } from "../../kernel/errors.ts";
+import { detectAddress } from "../net/host-ip.ts";
 import {
   AUTHORITY_PATH,
   fetchText,
@@ -36,7 +37,10 @@ export async function joinWithInvitation(
   { hostname, ip }: MachineOverrides,
 ): Promise<Joined> {
   await mkdir(workDirectory, { recursive: true });
-  const machine = await detectMachine(workDirectory);
+  const machine = {
+    ...(await detectMachine(workDirectory)),
+    ip: await detectAddress(parseInvitation(invitation).masters),
+  };
   const self = { name: hostname ?? machine.hostname, hosts: hostsOf(machine, { hostname, ip }) };
   return await joinCluster(invitation, join(workDirectory, "tls"), self);
 }

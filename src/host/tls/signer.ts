@@ -7,6 +7,7 @@ import type { CertificateSigner, Renewal } from "../../api/types.ts";
 import type { KeyPair } from "../../http/ca.ts";
 import { errorMessage } from "../../kernel/errors.ts";
 import { err, ok } from "../../kernel/result.ts";
+import { isLoopbackAlias, isOwnAddress } from "../net/host-ip.ts";
 import { parseBundle } from "./certificates.ts";
 import type { LiveTlsFiles } from "./live-files.ts";
 
@@ -52,7 +53,7 @@ export async function openSigner(
     authority: () => files.current().ca.toString("utf8"),
     async sign({ request, name, hosts: requested, renewal }, from) {
       const isSource = async (host: string) =>
-        (await resolveHost(host)).map(normalizeHost).includes(normalizeHost(from));
+        (await resolveHost(host)).some((address) => isSameMachine(host, address, normalizeHost(from)));
       const hosts: string[] = [];
       for (const host of requested) {
         const isAllowed =
@@ -74,6 +75,12 @@ export async function openSigner(
       }
     },
   };
+}
+
+/** A master's own name may resolve to 127.0.1.1, which is never the source of a connection. */
+function isSameMachine(host: string, address: string, source: string): boolean {
+  if (normalizeHost(address) === source) return true;
+  return isLoopbackAlias(host, address) && isOwnAddress(source);
 }
 
 /** Normalizes a host, because clients ignore case, leading zeros and a trailing dot when they compare hosts. */

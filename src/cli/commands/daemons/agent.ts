@@ -14,7 +14,7 @@ import {
 import type { LogLevel } from "../../../host/logging/levels.ts";
 import { createLogger } from "../../../host/logging/pino-logger.ts";
 import { createVerbosity } from "../../../host/logging/verbosity.ts";
-import { advertisedIp } from "../../../host/net/host-ip.ts";
+import { advertisedIp, detectAddress } from "../../../host/net/host-ip.ts";
 import { rememberMasters } from "../../../host/net/saved-masters.ts";
 import { nodeClock } from "../../../host/node/clock.ts";
 import { withRenewal } from "../../../host/tls/agent-renewal.ts";
@@ -64,7 +64,7 @@ export const settings: readonly Setting[] = [
   {
     flags: "--ip <address>",
     description: "address to advertise to tasks and frameworks",
-    defaultText: "the --listen address",
+    defaultText: "the --listen address; for a wildcard, the address on the route to the masters",
     parse: parseHostFlag,
   },
   {
@@ -255,7 +255,7 @@ async function run(flags: AgentFlags): Promise<void> {
   const joined = flags.join === undefined ? null : await joinWithRetries(flags.join, flags, logger, shutdown);
   const masters = joined?.masters ?? flags.master;
   rememberMasters(masters, flags.workDir);
-  const ip = await advertisedIp(flags.ip, flags.listen);
+  const ip = (await advertisedIp(flags.ip, flags.listen)) ?? (await detectAddress(masters));
   const tls = { ...toApiTls(flags), ...(joined && { paths: joined.tls }) };
   const agent = await runAgent({
     masters,

@@ -47,7 +47,7 @@ const settings: readonly Setting[] = [
   {
     flags: "--ip <address>",
     description: "address to advertise",
-    defaultText: "detected",
+    defaultText: "the address on the route to the masters",
     parse: parseHostFlag,
   },
   {

@@ -1,6 +1,7 @@
 // Finds the agents that run on the client's machine, where its paths mean the same as for the client.
 import { stat } from "node:fs/promises";
 import { hostname, networkInterfaces } from "node:os";
+import { sourceAddressFor } from "../../../http/outgoing/source-address.ts";
 import { ipVersionOf } from "../../../kernel/address.ts";
 import type { AgentSummary } from "../engine.ts";
 
@@ -34,9 +35,15 @@ export function agentsOfClient(
 }
 
 /** An address at which containers on any agent reach the machine that serves the API, if it has one. */
-export function hostGatewayOf(agents: readonly AgentSummary[], own: readonly string[]): string | undefined {
-  return [...agentsOfClient(agents, null, own).map(hostOf), ...own].find(
-    (host) => ipVersionOf(host) === 4 && !isLoopback(host),
+export async function hostGatewayOf(
+  agents: readonly AgentSummary[],
+  own: readonly string[],
+): Promise<string | undefined> {
+  const isUsable = (host: string) => ipVersionOf(host) === 4 && !isLoopback(host);
+  return (
+    agentsOfClient(agents, null, own).map(hostOf).find(isUsable) ??
+    (await sourceAddressFor(agents.map(hostOf).filter(isUsable).slice(0, 1))) ??
+    own.find(isUsable)
   );
 }
 

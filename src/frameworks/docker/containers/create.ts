@@ -200,7 +200,7 @@ function hostPathOf({ Type, Source, options }: ContainerMount): readonly string[
 
 async function gatewayOf({ engine, warn }: Context, { ExtraHosts = [] }: HostConfig) {
   if (!ExtraHosts.some((entry) => HOST_GATEWAY.test(entry))) return {};
-  const hostGateway = hostGatewayOf(await engine.agents.list(), ownHosts());
+  const hostGateway = await hostGatewayOf(await engine.agents.list(), ownHosts());
   if (hostGateway !== undefined) return { hostGateway };
   warn("host-gateway in ExtraHosts is ignored: the API's machine has only loopback addresses");
   return {};

@@ -1,0 +1,44 @@
+// Chooses among the interfaces of this machine.
+import { networkInterfaces } from "node:os";
+import { readRoutes } from "./default-bridge.ts";
+
+/** The bridges and tunnels of Tepui, Docker, Podman and libvirt. Other machines cannot use their addresses. */
+const LOCAL_DEVICE = /^(tepui-|veth|docker|br-[0-9a-f]{12}$|cni|podman|virbr)/;
+
+export interface HostInterface {
+  readonly name: string;
+  readonly address: string;
+}
+
+function listAddresses() {
+  return Object.entries(networkInterfaces()).flatMap(([name, all = []]) =>
+    all.map((each) => ({ ...each, name })),
+  );
+}
+
+export function ownAddresses(): readonly string[] {
+  return listAddresses().map(({ address }) => address);
+}
+
+/** Prefers real interfaces to local bridges, then IPv4, then the interface of the default route. */
+export async function defaultAddress(): Promise<string> {
+  const routes = await readRoutes().catch(() => []);
+  const device = routes.find(({ prefix }) => prefix === 0)?.device;
+  // A link-local address (fe80::) is unusable without an interface name.
+  const external = listAddresses().filter(
+    ({ internal, address }) => !internal && !address.startsWith("fe80:"),
+  );
+  const real = external.filter(({ name }) => name === device || !LOCAL_DEVICE.test(name));
+  const ipv4 = real.filter(({ family }) => family === "IPv4");
+  return (
+    (ipv4.find(({ name }) => name === device) ?? ipv4[0] ?? real[0] ?? external[0])?.address ?? "127.0.0.1"
+  );
+}
+
+/** @param fallback used if the address is behind NAT, or is a routed address on the loopback interface */
+export function interfaceOf(address: string, fallback: string): HostInterface | undefined {
+  if (address.startsWith("127.") || address === "::1") return { name: "lo", address };
+  const external = listAddresses().filter(({ internal }) => !internal);
+  const find = (wanted: string) => external.find((each) => each.address === wanted);
+  return find(address) ?? find(fallback);
+}
