@@ -110,7 +110,8 @@ export interface AgentExit {
   readonly refused?: true;
 }
 
-export interface AgentSettings extends Pick<SupervisorSettings, "info" | "ip" | "port" | "sandboxMount"> {
+export interface AgentSettings
+  extends Pick<SupervisorSettings, "info" | "ip" | "hostInterface" | "port" | "sandboxMount"> {
   /** The machine's identity; unknown if omitted. */
   readonly machineIdentity?: MachineIdentity;
   readonly gpus?: readonly string[];
@@ -223,6 +224,7 @@ export function toSupervisorSettings(options: SettingsSource): SupervisorSetting
     runtime: options.runtime.name,
     info: settings.info,
     ip: settings.ip,
+    hostInterface: settings.hostInterface,
     port: settings.port,
     sandboxMount: settings.sandboxMount,
     gpus: settings.gpus ?? [],

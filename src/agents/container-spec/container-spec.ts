@@ -35,6 +35,7 @@ import type { ContainerLimits, ContainerSpec, StopOptions } from "../runtime.ts"
 import type { SupervisorSettings } from "../supervisor/core.ts";
 import { hasLimits } from "../supervisor/resizing.ts";
 import { toCommandLine } from "./command.ts";
+import { gangVariables } from "./gang-variables.ts";
 import { layerOwner, layerRequestOf } from "./layer.ts";
 import { executorLimits, taskLimits } from "./resource-limits.ts";
 import { requestedTerminal, TERMINAL_VARIABLES } from "./terminal.ts";
@@ -97,7 +98,7 @@ export function commandSpec(
 ): ContainerSpec {
   const command = task.command ?? {};
   const environment = {
-    ...baseEnvironment(placement, executorId, task.container),
+    ...baseEnvironment(placement, executorId, task.container, [task]),
     ...allocationRole(task.resources, placement.framework),
     MESOS_TASK_ID: task.task_id.value,
   };
@@ -126,7 +127,7 @@ export function executorSpec(
   const command = executor.command ?? {};
   const grace = durationMs(executor.shutdown_grace_period, EXECUTOR_SHUTDOWN_GRACE_MS);
   const environment = {
-    ...baseEnvironment(placement, executor.executor_id.value, executor.container),
+    ...baseEnvironment(placement, executor.executor_id.value, executor.container, tasks),
     MESOS_HTTP_COMMAND_EXECUTOR: "0",
     MESOS_EXECUTOR_SHUTDOWN_GRACE_PERIOD: formatMesosDuration(grace),
     ...recoveryEnvironment(placement.framework),
@@ -272,6 +273,7 @@ function baseEnvironment(
   placement: ContainerContext,
   executorId: string,
   container: ContainerInfo | undefined,
+  tasks: readonly TaskInfo[],
 ): Record<string, string> {
   const { settings } = placement;
   const dir = settings.absoluteSandbox(placement.sandbox);
@@ -291,6 +293,7 @@ function baseEnvironment(
     MESOS_SANDBOX: imageOf(container) === undefined ? dir : settings.sandboxMount,
     MESOS_SLAVE_ID: placement.agentId,
     MESOS_SLAVE_PID: `slave(1)@${agent}`,
+    ...gangVariables(tasks, network, settings),
   };
 }
 

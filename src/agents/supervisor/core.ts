@@ -45,6 +45,10 @@ export interface SupervisorSettings {
   readonly info: AgentInfo;
   /** The agent's address as given to tasks and executors, such as `10.0.0.7`. */
   readonly ip: string;
+  /** Looks up the interface at which other machines reach that address. */
+  readonly hostInterface?:
+    | (() => { readonly name: string; readonly address: string } | undefined)
+    | undefined;
   /** Port of the agent's HTTP server. */
   readonly port: number;
   /** Where a sandbox appears in a container with an image. */

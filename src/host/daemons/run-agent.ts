@@ -17,6 +17,7 @@ import { type AgentHttp, startAgentHttp } from "../../agents/http/server.ts";
 import type { ImagePeers } from "../../agents/images/local-images.ts";
 import { TaskLogs } from "../../agents/logs/task-logs.ts";
 import { monitorFirewall } from "../../agents/networks/firewall-monitor.ts";
+import { interfaceOf } from "../../agents/networks/host-interfaces.ts";
 import { HostResolver } from "../../agents/networks/host-resolver.ts";
 import { createNetworks, type NetworkSettings } from "../../agents/networks/networks.ts";
 import type { Runtime } from "../../agents/runtime.ts";
@@ -371,6 +372,7 @@ function buildAgent(
         ...(config.domain == null ? {} : { domain: domainInfo(config.domain) }),
       },
       ip: config.ip ?? machine.ip,
+      hostInterface: () => interfaceOf(config.ip ?? machine.ip, machine.ip),
       port: config.port,
       machineIdentity: identity,
       knownIds,

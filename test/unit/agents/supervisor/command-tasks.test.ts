@@ -346,3 +346,22 @@ describe("killing", () => {
     expect(rig.master.statuses("t")).toHaveLength(before);
   });
 });
+
+const GANG = { labels: { labels: [{ key: "TEPUI_GANG", value: "run" }] } };
+const onNetwork = (name: string) => ({ container: { type: "MESOS", network_infos: [{ name }] } }) as const;
+const OWN_INTERFACE = { variables: [{ name: "NCCL_SOCKET_IFNAME", value: "ib" }] };
+
+test.each([
+  [GANG, ["bond0", "=bond0", "10.0.0.1"]],
+  [{ ...GANG, command: { value: "run", environment: OWN_INTERFACE } }, ["bond0", "ib", "10.0.0.1"]],
+  [{ ...GANG, ...onNetwork("bridge") }, ["eth0", "=eth0", undefined]],
+  [{ ...GANG, ...onNetwork("none") }, ["lo", "=lo", undefined]],
+  [{}, [undefined, undefined, undefined]],
+])("a task with %j gives Gloo, NCCL and Spark %j", async (fields, expected) => {
+  const rig = new Rig({ settings: { hostInterface: () => ({ name: "bond0", address: "10.0.0.1" }) } });
+  await rig.startAgent();
+  await rig.run(runCommand("t", "run", fields));
+  const { environment } = rig.machine.launched[0] ?? expect.unreachable();
+  const names = ["GLOO_SOCKET_IFNAME", "NCCL_SOCKET_IFNAME", "SPARK_LOCAL_IP"];
+  expect(names.map((name) => environment[name])).toEqual(expected);
+});
