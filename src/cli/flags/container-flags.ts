@@ -44,6 +44,11 @@ export const containerSettings: readonly Setting[] = [
     "signal that stops the container, instead of the image's STOPSIGNAL",
   ),
   parameterSetting("shm-size", "--shm-size <size>", "size of /dev/shm, such as 2G, instead of 64M"),
+  repeatableSetting(
+    "ulimit",
+    "--ulimit <limit>",
+    "set a resource limit as NAME=SOFT[:HARD], such as memlock=-1 for unlimited",
+  ),
   repeatableSetting("cap-add", "--cap-add <capability>", "add a Linux capability"),
   repeatableSetting("cap-drop", "--cap-drop <capability>", "drop a Linux capability"),
   repeatableSetting(
@@ -76,6 +81,7 @@ export interface ContainerFlags extends GpuFlags {
   readonly pull?: boolean;
   readonly stopSignal?: string;
   readonly shmSize?: string;
+  readonly ulimit?: readonly string[];
   readonly capAdd?: readonly string[];
   readonly capDrop?: readonly string[];
   readonly securityOpt?: readonly string[];
@@ -158,6 +164,7 @@ function toDockerParameters(flags: ContainerFlags): readonly Parameter[] {
     ["entrypoint", [flags.entrypoint]],
     ["stop-signal", [flags.stopSignal]],
     ["shm-size", [flags.shmSize]],
+    ["ulimit", flags.ulimit],
     ["cap-add", flags.capAdd],
     ["cap-drop", flags.capDrop],
     ["security-opt", flags.securityOpt],

@@ -16,6 +16,7 @@ import type { OptionsDraft } from "./draft.ts";
 import { HOSTNAME } from "./hostname.ts";
 import { parseLogOption } from "./log-options.ts";
 import { isNetworkParameter } from "./network-spec.ts";
+import { splitUlimit } from "./rlimits.ts";
 import { RUN_OPTIONS_PARAMETER } from "./run-options.ts";
 import {
   addCapabilities,
@@ -181,10 +182,8 @@ function parsePidsLimit(value: string, draft: OptionsDraft): string | undefined 
   return /^\s*(-1|\d{1,9})\s*$/.test(value) ? setPidsLimit(Math.max(0, Number(value)), draft) : "an integer";
 }
 
-/** `nofile=1024:4096`, `nofile=4096`. */
 function parseUlimit(value: string, draft: OptionsDraft): string | undefined {
-  const match = /^\s*(\w+)\s*=\s*(-1|\d+)(?::(-1|\d+))?\s*$/.exec(value);
-  const [, name = "", soft = "", hard = soft] = match ?? [];
+  const { name, soft, hard } = splitUlimit(value);
   return setUlimit(name, soft, hard, draft);
 }
 

@@ -1,5 +1,5 @@
 // Parses resource limits (setrlimit(2)) by Docker's and Mesos' names.
-import type { RLimitInfo } from "../types.ts";
+import type { RLimitInfo, RLimitInfoRLimitType } from "../types.ts";
 import type { OptionsDraft } from "./draft.ts";
 import type { ResourceLimit } from "./types.ts";
 
@@ -21,6 +21,34 @@ export function parseRlimit(name: string, soft: string, hard: string): ResourceL
   return { type, soft: `${low}`, hard: `${high}` };
 }
 
+/** Splits `nofile=1024:4096` or `nofile=4096`. The parts of other texts are empty. */
+export function splitUlimit(text: string): {
+  readonly name: string;
+  readonly soft: string;
+  readonly hard: string;
+} {
+  const [, name = "", soft = "", hard = soft] = /^\s*(\w+)\s*=\s*(-1|\d+)(?::(-1|\d+))?\s*$/.exec(text) ?? [];
+  return { name, soft, hard };
+}
+
+export function parseUlimitText(text: string): ResourceLimit | undefined {
+  const { name, soft, hard } = splitUlimit(text);
+  return parseRlimit(name, soft, hard);
+}
+
+/** The last limit of a name counts. RLimitInfo cannot leave only the hard limit unlimited, so that gets the largest number. */
+export function toRlimitInfo(ulimits: readonly string[]): RLimitInfo {
+  const byType = new Map(
+    ulimits.flatMap((text) => parseUlimitText(text) ?? []).map((each) => [each.type, each]),
+  );
+  const toNumber = (amount: string) => Math.min(Number(amount), Number.MAX_SAFE_INTEGER);
+  const rlimits = [...byType.values()].map(({ type, soft, hard }) => ({
+    type: type.replace("RLIMIT_", "RLMT_") as RLimitInfoRLimitType,
+    ...(BigInt(soft) < UNLIMITED && { soft: toNumber(soft), hard: toNumber(hard) }),
+  }));
+  return { rlimits };
+}
+
 function parseAmount(text: string): bigint | undefined {
   if (text === "-1") return UNLIMITED;
   if (!/^\d{1,20}$/.test(text)) return undefined;
@@ -36,6 +64,10 @@ export function parseRlimitInfo(info: RLimitInfo, draft: OptionsDraft): void {
     const limit = isIncomplete ? undefined : parseRlimit(name, `${soft ?? -1}`, `${hard ?? -1}`);
     if (limit === undefined)
       draft.unsupported.push(`the limit ${type} of ContainerInfo.rlimit_info with these values`);
-    else draft.linux.rlimits = [...(draft.linux.rlimits ?? []), limit];
+    else
+      draft.linux.rlimits = [
+        ...(draft.linux.rlimits ?? []).filter((each) => each.type !== limit.type),
+        limit,
+      ];
   }
 }

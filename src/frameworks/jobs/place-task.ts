@@ -1,6 +1,7 @@
 // Builds the LAUNCH operation for a run's task if it fits an offer.
 
 import { pathOfJob } from "../../contract/auth/service-rules.ts";
+import { toRlimitInfo } from "../../contract/container-options/rlimits.ts";
 import { PRIORITY_LABEL } from "../../contract/priority-label.ts";
 import {
   DEMAND_LABEL,
@@ -8,7 +9,7 @@ import {
   LOST_SECONDS_LABEL,
   PREEMPTIBLE_LABEL,
 } from "../../contract/queue-labels.ts";
-import type { TaskInfo } from "../../contract/types.ts";
+import type { ContainerInfo, TaskInfo } from "../../contract/types.ts";
 import type { Address } from "../../kernel/address.ts";
 import { CREATOR_LABEL, WORKLOAD_LABEL, workloadLabel } from "../../kernel/declarations/workload.ts";
 import { matchRegex } from "../../placement/constraints/regex.ts";
@@ -95,7 +96,7 @@ function taskOf(
       : ({ name, type: "SECRET", secret: secretOf(value.secret) } as const),
   );
   const info = containerInfoOf(definition, taskId, NO_PORTS, secretOf, JOBS_STORE);
-  const container = withGangName(info, runSpec, gangAddress);
+  const container = withGangName(withUlimits(info, runSpec), runSpec, gangAddress);
   const placement =
     volumeRequestsOfJob(jobId, runSpec).length === 0
       ? undefined
@@ -119,6 +120,10 @@ function taskOf(
       ? {}
       : { max_completion_time: { nanoseconds: BigInt(timeLimitSeconds) * NS_PER_SECOND } }),
   };
+}
+
+function withUlimits(info: ContainerInfo | undefined, { ulimits }: RunSpec): ContainerInfo | undefined {
+  return ulimits === undefined ? info : { type: "MESOS", ...info, rlimit_info: toRlimitInfo(ulimits) };
 }
 
 function variablesOf(request: TaskToPlace, host: string): Readonly<Record<string, string>> {

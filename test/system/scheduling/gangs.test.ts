@@ -1,7 +1,7 @@
 // A member runs gangs on a secured cluster of two agents, and the commands of docs/guides/gangs.md with the real programs.
 // Each agent has one stand-in GPU, and the guide's image is busybox with the programs mounted from this machine.
 import { existsSync } from "node:fs";
-import { copyFile, mkdir, readFile } from "node:fs/promises";
+import { copyFile, mkdir, readFile, realpath } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import type { JobView, TaskView } from "../../../src/cli/client/jobs.ts";
@@ -67,7 +67,8 @@ function imageWith(programs: string): string {
 }
 
 beforeAll(async () => {
-  const programs = await ensureGangPrograms();
+  // The scripts name their interpreter by its real path.
+  const programs = await realpath(await ensureGangPrograms());
   cluster = await startSetupCluster({ masters: 1, agents: 2, resources: "cpus:4;mem:8192", prepare });
   const rules = [
     `host-mounts=${programs},/usr,/lib,/lib64,/mnt/shared`,
@@ -151,6 +152,26 @@ test("PyTorch resumes from its checkpoint after a killed rank, a restart of the 
   for (const rank of [0, 1]) expect(output).toContain(`rank ${rank} has the weight 0.50`);
 });
 
+test("torchrun finds the right interface on the host network, unless the user names another", async () => {
+  const flags = "--gang -n 2 --gpus 1 --mem 2G --image $IMAGE --config-file train.py:/train.py -e EPOCHS=15";
+  const { stdout } = await shell(
+    `timeout 100 tepui job run nic ${flags} --network host -- torchrun /train.py /tmp/model.pt 2>&1`,
+  );
+  for (const rank of [0, 1]) expect(stdout).toContain(`rank ${rank} has the weight 0.50`);
+  const own = "-e GLOO_SOCKET_IFNAME=ib0 -- 'echo $GLOO_SOCKET_IFNAME $NCCL_SOCKET_IFNAME'";
+  for (const network of ["host", "cluster", "backend"])
+    expect(await run(`tepui job run own --gang --network ${network} ${own}`)).toContain("ib0 =eth0");
+});
+
+test("jobs and submissions get their ulimits, within the namespace's policy", async () => {
+  for (const command of ["run limits", "run limits --image busybox", "submit --follow"]) {
+    const start = (limit: string) =>
+      shell(`tepui job ${command} --ulimit ${limit} -- '[ $(ulimit -l) = 1234 ]'`);
+    expect(await start(`memlock=${1_234 * 1_024}`)).toMatchObject({ code: 0 });
+    expect((await start("rtprio=99")).stderr).toContain("raising RLIMIT_RTPRIO");
+  }
+});
+
 test("Dask runs as a gang", async () => {
   expect(await run(dask)).toMatch(/\b4950$/m);
 });
@@ -174,4 +195,23 @@ test("a gang that can never start says so at once, and the remedy works", async 
   await shows("tepui job runs both").toContain("succeeded");
   // It needs the CPUs that the agents keep for their GPUs.
   await run("timeout 60 tepui job run wide --gang -n 6 --cpus 1 -- true");
+});
+
+test("a gang whose machine loses power starts again when the agent is marked unreachable", async () => {
+  await asAdmin("tepui namespace update vision --max share=100");
+  // The second agent runs no master. Both tasks fit on the first, but only after the blocker has gone.
+  const lost = cluster.servers[1] ?? expect.unreachable();
+  const idle = "'trap exit TERM; echo attempt $TEPUI_ATTEMPT; sleep 600 & wait'";
+  await run(`tepui job run blocker -d --gang -n 2 --gpus 1 --cpus 2.5 --image busybox -- ${idle}`);
+  await shows("tepui job runs blocker").toContain("running");
+  await run(`tepui job run power -d --gang -n 2 --cpus 1 --retries 0 --image busybox -- ${idle}`);
+  await shows("tepui job logs power").toMatch(/(attempt 1.*){2}/s);
+  const hosts = async () => (await tasksOf("power")).map(({ host }) => host).sort();
+  expect(await hosts()).toEqual(["host-1", "host-2"]);
+  await run("tepui job stop blocker");
+  await cluster.network.setLink(lost.hostname, false);
+  await lost.powerOff();
+  // A service is replaced after 56 seconds.
+  await expect.poll(hosts, { ...POLL, interval: 3_000 }).toEqual(["host-1", "host-1"]);
+  await shows("tepui job show power").toMatch(/0 +running .*\n1 +running /);
 });

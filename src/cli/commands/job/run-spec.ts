@@ -107,7 +107,8 @@ export interface RunSpecFlags
 }
 
 export function validateRunSpecFlags(flags: RunSpecFlags): string | null {
-  return validateContainerFlags(flags) ?? validateGangFlags(flags);
+  // A job can have ulimits without an image.
+  return validateContainerFlags({ ...flags, ulimit: [] }) ?? validateGangFlags(flags);
 }
 
 /** Uploads the directory of `--upload`, and returns the flags for `toRunSpec`. */
@@ -142,7 +143,7 @@ export function toRunSpec(args: readonly string[], flags: RunSpecFlags): Partial
     ...(volumes.length === 0 ? {} : { volumes }),
     ...(constraints.length === 0 ? {} : { placement: { constraints } }),
     ...(image === undefined
-      ? {}
+      ? flags.ulimit && { ulimits: flags.ulimit }
       : {
           docker: { ...toDockerSpec(image, flags), ...(flags.pull === true ? { forcePullImage: true } : {}) },
         }),

@@ -77,6 +77,9 @@ export function admitJob(
   if (isRedacted(run)) return invalid("/run", REDACTED_ERROR);
   const violation = checkJobPolicy(id, run, namespaces);
   if (violation === undefined) return ok({ ...definition, run });
+  const { ulimits, ...rest } = run;
+  if (ulimits !== undefined && checkJobPolicy(id, rest, namespaces) === undefined)
+    return invalid("/run/ulimits", violation.error);
   const field = violation.path.replace("/container", "").replace("/fetch", "/artifacts") || "/docker";
   return invalid(`/run${run.ucr === undefined ? field : field.replace("/docker", "/ucr")}`, violation.error);
 }

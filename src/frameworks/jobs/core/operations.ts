@@ -13,7 +13,7 @@ import type { JobRejection } from "./ports.ts";
 import { activeRuns, createRun, deleteRun, recordResult, startDependents, stopRun } from "./runs.ts";
 import { setScheduleAlarm } from "./schedules.ts";
 import { NO_PROGRESS, type Step, saveProgress } from "./step.ts";
-import { purgeSubmissions, submissionsNamed, submit } from "./submissions/submit.ts";
+import { checkFinalized, purgeSubmissions, submissionsNamed, submit } from "./submissions/submit.ts";
 
 export function defineJob(
   step: Step,
@@ -27,7 +27,10 @@ export function defineJob(
   const existing = state.jobs.get(id);
   if (existing !== undefined && mode === "create") return err({ kind: "already-exists" });
   if (existing === undefined && mode === "replace") return err({ kind: "job-not-found" });
-  const rejection = validateDefinition(state, definition);
+  // The previous release would run the job without its ulimits.
+  const rejection =
+    (definition.run.ulimits && checkFinalized(ports, "ulimits outside docker.parameters")) ??
+    validateDefinition(state, definition);
   if (rejection !== null) return err(rejection);
   writes.push({ kind: "job", id, value: definition });
   const job = { definition, progress: existing?.progress ?? NO_PROGRESS };

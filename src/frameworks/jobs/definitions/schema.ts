@@ -163,6 +163,7 @@ export const runSpec = object<RunSpec>({
   env: withDefault(dictionary(environmentValue), {}),
   secrets: withDefault(secrets, {}),
   artifacts: withDefault(list(artifact), []),
+  ulimits: omitIfEmpty(list(text())),
   docker: optional(docker),
   ucr: optional(ucr),
   networks: withDefault(list(network), []),

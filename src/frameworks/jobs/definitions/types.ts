@@ -63,6 +63,8 @@ export interface RunSpec {
   readonly env: Readonly<Record<string, EnvVarValueOrSecret>>;
   readonly secrets: Secrets;
   readonly artifacts: readonly JobArtifact[];
+  /** Resource limits as `NAME=SOFT[:HARD]`, such as `memlock=-1` for unlimited locked memory. */
+  readonly ulimits?: readonly string[];
   readonly docker?: JobDocker;
   readonly ucr?: JobUcr;
   readonly networks: readonly JobNetwork[];

@@ -25,7 +25,7 @@ export const definition: Rule = allow(
   `id name kind type role user dependencies version versionInfo lastScalingAt lastConfigChangeAt
   resources executorResources resourceLimits cpus mem acceptedResourceRoles placement colocateBy
   scaling autoscaling scheduling backoff upgrade upgradeStrategy killSelection unreachableStrategy residency taskLostBehavior
-  restart policy lifecycle
+  restart policy lifecycle ulimits
   container containers docker ucr image linuxInfo seccomp profileName ipcInfo mode volumeMounts mountPath fetch artifacts
   network networks networkName networkNames ipAddress discovery ports portDefinitions portMappings endpoints protocol
   check healthCheck healthChecks readinessChecks http tcp exec endpoint portName scheme ipProtocol`,

@@ -50,3 +50,11 @@ test("the flags of a gang become fields of the job", () => {
     secrets: { TOKEN: { source: "lab/hub" } },
   });
 });
+
+test("--ulimit works with and without an image", () => {
+  const common = { ...flags, master: [], instances: 1, priority: 0, timezone: "UTC", ulimit: ["memlock=-1"] };
+  expect(toJobDefinition("a", ["true"], common).run).toMatchObject({ ulimits: ["memlock=-1"] });
+  const { run } = toJobDefinition("a", [], { ...common, image: "torch" });
+  expect(run).toMatchObject({ docker: { parameters: [{ key: "ulimit", value: "memlock=-1" }] } });
+  expect(run).not.toHaveProperty("ulimits");
+});

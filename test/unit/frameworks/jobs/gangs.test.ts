@@ -6,7 +6,9 @@ import { describeDiagnosis } from "../../../../src/frameworks/diagnosis/format.t
 import { diagnoseJob } from "../../../../src/frameworks/diagnosis/job.ts";
 import { GANG_PEERS_MAX } from "../../../../src/frameworks/jobs/core/limits.ts";
 import { checkGang } from "../../../../src/frameworks/jobs/definitions/gangs.ts";
+import { parseJob } from "../../../../src/frameworks/jobs/definitions/parse.ts";
 import type { RunSpec } from "../../../../src/frameworks/jobs/definitions/types.ts";
+import { gangPortPosition } from "../../../../src/frameworks/jobs/gang-task.ts";
 import { newTaskPlacement } from "../../../../src/frameworks/jobs/place-task.ts";
 import { openOffer, unusedOf } from "../../../../src/frameworks/sdk/placement/offer.ts";
 import type { Namespaces } from "../../../../src/frameworks/shared/definitions/namespaces.ts";
@@ -102,6 +104,20 @@ test("on the cluster network, a task has a name that only this launch uses, and 
     hostname: name,
     network_infos: [{ name: "cluster", labels: { labels: [{ key: "tepui.alias", value: name }] } }],
   });
+});
+
+test("a hundred attempts get a hundred ports, so that a task that is left behind joins no later one", () => {
+  const request = { taskId: "t", jobId: "a", runId: "r", index: 0, work: gang() };
+  const portOf = (attempt: number) => Math.floor(1_000 * gangPortPosition({ ...request, attempt }));
+  expect(new Set(Array.from({ length: 100 }, (_, at) => portOf(at + 1))).size).toBe(100);
+});
+
+test("a plain process gets its ulimits", () => {
+  const ulimits = ["memlock=1", " MEMLOCK=-1", "nofile=10:20"];
+  expect(place(gang({ ulimits }), [...SCALARS, PORTS])?.task?.container?.rlimit_info).toEqual({
+    rlimits: [{ type: "RLMT_MEMLOCK" }, { type: "RLMT_NOFILE", soft: 10, hard: 20 }],
+  });
+  expect(parseJob({ id: "a", run: { cmd: "true", ulimits: ["memory=1"] } }).ok).toBe(false);
 });
 
 test("only a gang gets ranks, and only up to GANG_PEERS_MAX tasks get all peers", () => {
