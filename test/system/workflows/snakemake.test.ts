@@ -72,15 +72,17 @@ test("Ctrl-C during the submissions stops all runs, and cancelling 50 ids takes 
   // Snakemake reports a cancel command that fails or exceeds its 2 s.
   expect(log).not.toContain("cluster-cancel failed");
   const outcomes = async () => [...new Set((await runsOf("nap")).map(({ outcome }) => outcome))];
-  await expect.poll(outcomes, { timeout: 20_000, interval: 1_000 }).toEqual(["stopped"]);
-  const ids = (await runsOf("nap")).map(({ id }) => id);
-  expect(ids.length).toBeGreaterThanOrEqual(50);
+  await expect.poll(outcomes, { timeout: 20_000, interval: 1_000 }).not.toContain(null);
+  // The run that was being submitted may fail first, because Snakemake deletes its script.
+  const runs = await runsOf("nap");
+  const ids = runs.map(({ id }) => id);
+  expect(runs.filter(({ outcome }) => outcome === "stopped").length).toBeGreaterThanOrEqual(50);
 
-  // The sidecar would hide a cancel command that stops nothing, so it is also measured alone.
-  const curl =
-    'curl -fsS -o /dev/null --cacert "$TEPUI_CA" -H "Authorization: Bearer $TEPUI_TOKEN" --json {}';
+  // The sidecar would hide a cancel command that stops nothing, so that is measured alone, on retries that wait.
+  const curl = 'curl -fsS -o /dev/null --cacert "$TEPUI_CA" -H "Authorization: Bearer $TEPUI_TOKEN"';
+  const tooLarge = `--json '{"mem": 9000}'`;
   await run(
-    `${curl} https://$TEPUI_MASTER/tepui/v1/pass/services/v1/jobs/lab.snakemake-nap/runs/{${ids}}/actions/retry`,
+    `${curl} ${tooLarge} https://$TEPUI_MASTER/tepui/v1/pass/services/v1/jobs/lab.snakemake-nap/runs/{${ids}}/actions/retry`,
   );
   expect(await outcomes()).toEqual([null]);
   await run(`timeout 2 ${PROFILE}/cancel.sh ${ids.join(" ")}`);

@@ -40,6 +40,8 @@ const TESTED_ELSEWHERE: Readonly<Record<string, string>> = {
   QUEUED_INSTANCES_MAX: "frameworks/services/core/queue-room.test.ts",
   JOB_CHARACTERS_MAX: "frameworks/jobs/bounds.test.ts",
   NAMESPACE_FINISHED_TASKS_MAX: "frameworks/jobs/bounds.test.ts",
+  FINISHED_SUBMISSIONS_MAX: "frameworks/jobs/submissions.test.ts",
+  RUNS_PER_REQUEST_MAX: "frameworks/jobs/api.test.ts",
   JOB_SCHEDULES_MAX: "frameworks/jobs/bounds.test.ts",
   RUN_PARAMETERS_CHARACTERS_MAX: "frameworks/jobs/api.test.ts",
   WAITING_RUNS_MAX: "frameworks/jobs/waiting.test.ts",
