@@ -94,8 +94,9 @@ function candidateOf(
   const executor = hasOwnExecutor ? findExecutor(framework, agentId, executorId) : undefined;
   const isFreed = executor?.holdsResources === true && executor.role === role;
   const ofExecutor = isFreed ? executor.resources : NO_RESOURCES;
-  const total = add(resourcesOf(tasks), ofExecutor);
-  const local = tasks.filter((task) => task.agentId === agentId);
+  const total = add(tasks.length === 1 ? first.resources : resourcesOf(tasks), ofExecutor);
+  const isLocal = tasks.length === 1 && first.agentId === agentId;
+  const local = isLocal ? tasks : tasks.filter((task) => task.agentId === agentId);
   const isDying = tasks.every((task) => task.kill !== null);
   return {
     frameworkId: framework.id,
