@@ -25,8 +25,12 @@ export function checkContainer(policy: WorkloadPolicy, workload: Workload): read
   const { image, user, network, mounts = [], linux = {} } = workload;
   return allDenials(
     image === undefined ? checkPlainProcess(policy) : checkImage(policy, image),
-    // A plain process already shares the host's namespaces and devices.
-    image === undefined ? null : checkLinuxOptions(linux, policy, network === undefined),
+    // A plain process already shares the host's namespaces and devices, but the agent sets its rlimits as root.
+    checkLinuxOptions(
+      image === undefined ? { rlimits: linux.rlimits ?? [] } : linux,
+      policy,
+      network === undefined,
+    ),
     checkMounts(policy, mounts),
     isRoot(user) || (image === undefined && namesGroup(user)) ? checkRoot(policy, image !== undefined) : null,
     network === undefined && !policy.hostNetwork ? HOST_NETWORK : null,

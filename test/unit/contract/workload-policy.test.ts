@@ -217,6 +217,15 @@ test.each<[string, Task, Changes, string | null]>([
     "root",
   ],
   ["a plain process as root", plain("root"), PLAIN, "root"],
+  [
+    "a plain process with real-time scheduling",
+    {
+      command: { user: "app" },
+      container: { type: "MESOS", rlimit_info: { rlimits: [{ type: "RLMT_RTPRIO" }] } },
+    },
+    { ...PLAIN, ...HOST_NETWORK },
+    "privileged",
+  ],
   ["a plain process with a group", plain("app:disk"), PLAIN, "root"],
   ["a plain process as root, if allowed", plain("root"), { ...PLAIN, root: "all" }, null],
   ["a short image name", mesos({}, "nginx:1"), REGISTRIES, null],
