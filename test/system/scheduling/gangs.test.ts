@@ -158,6 +158,7 @@ test("torchrun finds the right interface on the host network, unless the user na
     `timeout 100 tepui job run nic ${flags} --network host -- torchrun /train.py /tmp/model.pt 2>&1`,
   );
   for (const rank of [0, 1]) expect(stdout).toContain(`rank ${rank} has the weight 0.50`);
+  await run("tepui network create backend");
   const own = "-e GLOO_SOCKET_IFNAME=ib0 -- 'echo $GLOO_SOCKET_IFNAME $NCCL_SOCKET_IFNAME'";
   for (const network of ["host", "cluster", "backend"])
     expect(await run(`tepui job run own --gang --network ${network} ${own}`)).toContain("ib0 =eth0");

@@ -84,6 +84,7 @@ const PLACEMENT: Values = {
   "networks.name": NETWORKS,
   "network|networks": [...NETWORKS, "host", "bridge"],
   subpath: ["a"],
+  ulimits: ["memlock=-1", "nofile=10:20"],
   agentIds: [["a1"], ["a2"], ["a2", "a3"], ["a1", "a2"]],
   NanoCpus: [1e8, 2e9, 4e9],
   "Memory|MemoryReservation": [64 * MB, 1_024 * MB, 4_096 * MB],
