@@ -35,12 +35,11 @@ function describe(state: ClusterState, reason: QueueStatus): WaitReport {
     }
     case "held": {
       const [ahead, startAt] = [visibleWork(state, reason.hold), startOf(state, reason.hold)];
-      const remedy = startAt === null ? "" : "; a task whose time limit ends earlier may use them";
       return {
         kind,
         ahead,
         startAt,
-        text: `the free resources are held for ${nameOf(ahead)}, ${startText(startAt)}${remedy}`,
+        text: `the free resources are held for ${nameOf(ahead)}, ${startText(startAt)}${remedyOf(reason.hold)}`,
       };
     }
     case "behind": {
@@ -57,6 +56,11 @@ function describe(state: ClusterState, reason: QueueStatus): WaitReport {
     case "full":
       return { kind, text: "it waits for tasks to end" };
   }
+}
+
+function remedyOf({ startAt, isOpenEnded }: QueueHold): string {
+  if (isOpenEnded) return "; a task with a short time limit may use them";
+  return startAt === null ? "" : "; a task whose time limit ends earlier may use them";
 }
 
 function visibleWork(
