@@ -79,6 +79,8 @@ export class Search {
   readonly #demand: Demand;
   /** Set for a gang. */
   readonly #rights: Rights | undefined;
+  /** The agents of the demand's restart holds. A replacement gets its room back even if a GPU has become free there. */
+  readonly #homes = new Set<AgentId>();
   #placed = 0;
   #withheld: Withheld | undefined;
   #offered: ReadonlyMap<AgentId, Resources> | undefined;
@@ -129,8 +131,9 @@ export class Search {
     return counts;
   }
 
-  /** Places one task on the agent without victims, if it fits. */
+  /** Places one task on the agent of a restart hold, without victims, if it fits. */
   placeOn(agentId: AgentId): readonly Chosen[] {
+    this.#homes.add(agentId);
     const agent = this.#shares.ledger.state.allocator.agents.get(agentId);
     const isAllowed = agent !== undefined && this.claimant.debts.length === 0 && this.#allows(agentId, agent);
     this.work++;
@@ -346,7 +349,8 @@ export class Search {
   }
 
   #room(agentId: AgentId): Resources {
-    const unreserved = this.placement.roomOn(agentId, this.#shares.ledger.room(agentId));
+    const unused = this.#shares.ledger.room(agentId);
+    const unreserved = this.#homes.has(agentId) ? unused : this.placement.roomOn(agentId, unused);
     const room = without(unreserved, this.#withheld?.on(agentId) ?? NO_RESOURCES);
     return without(room, this.#offered?.get(agentId) ?? NO_RESOURCES);
   }
