@@ -67,6 +67,26 @@ export class JobsUser extends User<RunningJobs> {
     this.want(object, { work: this.define(object, this.#drawTimes(ARRAY_RUN_MS)), count: ARRAY_TASKS });
   }
 
+  /** Each call takes the next step that is due: an endless task, a job for its whole agent, and then two small jobs. */
+  provokeIdleHold(): void {
+    const { view } = this.options;
+    const agent = view.agents().at(-1);
+    const named = (name: string) => objectOf("job", "*", ARRAY + name);
+    if (agent === undefined) return;
+    const start = (name: string, fields: Partial<Work>): void => {
+      const object = named(name);
+      if ([...this.goals.keys()].some((each) => each.name === object.name)) return;
+      const work = this.define(object, { ...fields, constraints: [["hostname", "LIKE", agent.hostname]] });
+      this.want(object, { work, count: 1 });
+    };
+    start("endless", { runMs: 3_600_000 });
+    if (view.tasksOf(named("endless")).length > 0) start("large", { cpus: agent.cpus, runMs: 200 });
+    if (![...view.state.preemption.holds.values()].some(({ name }) => name === nameOf(named("large"))))
+      return;
+    start("short", { runMs: 200, timeLimitSeconds: 60 });
+    start("unlimited", { runMs: 200 });
+  }
+
   removeArrays(): void {
     for (const object of this.goals.keys()) if (object.name.startsWith(ARRAY)) this.want(object, null);
   }

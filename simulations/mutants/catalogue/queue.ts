@@ -4,8 +4,8 @@ import type { Edit, Mutant } from "../mutant.ts";
 const FEATURES: Readonly<Record<string, Mutant["features"]>> = {
   "27c": { preemption: true, priorities: true, apps: false },
   "42a": { preemption: false, apps: false },
-  "43a": { preemption: false, timeLimits: false, apps: false },
-  "43b": { preemption: false, timeLimits: true, apps: false },
+  "43a": { idleHold: true, preemption: false, apps: false },
+  "43b": { idleHold: true, preemption: false, apps: false },
   "44a": { preemption: true, priorities: true },
   "45a": { timeLimits: true, preemption: false, apps: false },
 };
@@ -21,7 +21,7 @@ function mutant(id: string, seed: number, why: string, ...edits: readonly Edit[]
 export const QUEUE_MUTANTS: readonly Mutant[] = [
   mutant(
     "27c",
-    11,
+    125,
     "Victims are killed for a part of a gang.",
     edit(
       "victims/room",
@@ -38,13 +38,13 @@ export const QUEUE_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "43a",
-    298,
+    1495,
     "A hold waits for ever for a task that has no time limit.",
     edit("holds/plan", "? halfWaitMs : timeoutMs)) return null;", "? halfWaitMs : Infinity)) return null;"),
   ),
   mutant(
     "43b",
-    1,
+    1495,
     "A hold that waits for a task without a time limit lets no other work pass.",
     edit("holds/exceptions", "if (isIdle !== true) return false;", "return false;"),
     edit("holds/exceptions", "hold.isOpenEnded && endsWithin(", "false && endsWithin("),

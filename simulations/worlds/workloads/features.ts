@@ -29,6 +29,8 @@ const PROBABILITIES = {
   gangs: 1 / 2,
   timeLimits: 1 / 2,
   cron: 1 / 8,
+  /** Instead of arrays: a job needs a whole agent on which a task without a time limit runs. */
+  idleHold: 1 / 16,
 
   updates: 3 / 4,
   maintenance: 1 / 3,
@@ -80,6 +82,7 @@ export function drawFeatures(seed: string, fixed: Partial<Features>): Features {
   return {
     ...has,
     apps: has.apps || !(has.jobs || has.teams),
+    arrays: has.arrays && !has.idleHold,
     preemption: has.preemption || has.setup,
     restore: has.restore && has.faults,
     clockSteps: has.clockSteps && has.faults,

@@ -62,6 +62,7 @@ export class Incidents {
     const mayMove = !(hasFaults && has.restore);
     return {
       "array-started": [has.arrays, 8_000, () => this.#arrays++ < 2 && this.#tenants.jobs?.startArray()],
+      "hold-provoked": [has.idleHold && !hasFaults, 1_000, () => this.#tenants.jobs?.provokeIdleHold()],
       "team-scaled": [teams.machines.length > 0, pauseMs / 3, () => teams.act()],
       kubectl: [has.kubernetes, pauseMs, () => this.#useKubectl()],
       rebalanced: [has.updates && mayMove, 30_000, () => apps?.rebalance()],
