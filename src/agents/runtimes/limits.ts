@@ -104,6 +104,8 @@ export const REGISTRY_RETRY_AFTER_MS_MAX = 60_000;
 export const REGISTRY_REDIRECTS_MAX = 5;
 /** Maximum size of a token response or an error body. */
 export const REGISTRY_TEXT_BYTES_MAX = 256 * 1024;
+/** The part of a registry's reason for an error that a message repeats. */
+export const REGISTRY_REASON_CHARACTERS_MAX = 300;
 /** Timeout for a credential helper. */
 export const CREDENTIAL_HELPER_MS = 30_000;
 /** Startup timeout of a private containerd. */

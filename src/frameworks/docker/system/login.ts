@@ -24,8 +24,8 @@ export async function login(call: Call): Promise<Reply> {
     await call.engine.images.client.lookUp(reference, options);
   } catch (error) {
     const reason = errorMessage(error).trim();
-    if (reason.includes("rejected the credentials"))
-      throw new EngineError(401, `login failed: ${registry} rejected the credentials`);
+    const rejection = /rejected the credentials.*/.exec(reason)?.[0];
+    if (rejection !== undefined) throw new EngineError(401, `login failed: ${registry} ${rejection}`);
     if (!hasStatus(error, 404)) Status = `Saved the credentials, but could not verify them: ${reason}`;
   }
   return { status: 200, body: { Status, IdentityToken: "" } };

@@ -284,6 +284,29 @@ test.each<[title: string, answer: Serve, reason: string]>([
   await expect(resolved).rejects.toThrow(registry);
 });
 
+const EXPIRED = '{"errors": [{"code": "DENIED", "message": "the token\\nhas expired"}]}';
+
+test.each<[title: string, status: number, challenge: string, body: string]>([
+  ["a 401", 401, "Basic", EXPIRED],
+  ["a 403 after the challenge", 403, "Basic", EXPIRED],
+  ["a 401 without a challenge", 401, "", EXPIRED],
+  ["a header", 401, 'Basic error_description="the token has expired"', ""],
+  ["a token server's 401", 401, "Bearer", '{"details": "the token has expired"}'],
+  [
+    "an OAuth error",
+    400,
+    "Bearer",
+    '{"error": "invalid_grant", "error_description": "the token has expired"}',
+  ],
+])("the error has the registry's own reason from %s", async (_title, status, challenge, body) => {
+  const registry = await serve(({ headers: { host, authorization } }, response) => {
+    const header = `${challenge} realm="http://${host}/token"`;
+    response.writeHead(authorization === undefined ? 401 : status, { "www-authenticate": header }).end(body);
+  });
+  const login = JSON.stringify({ auths: { [registry]: { auth: btoa("kim:old") } } });
+  await expect((await open(registry, login)).resolve()).rejects.toThrow(/: the token has expired$/);
+});
+
 test("the error for an unreachable registry states the host and the cause", async () => {
   const registry = await serve(() => undefined);
   await new Promise((resolve) => servers[0]?.close(resolve));

@@ -4,6 +4,7 @@
 import type { OutgoingClient, TlsSettings } from "../../../../../http/outgoing/client.ts";
 import { REGISTRY_TEXT_BYTES_MAX } from "../../../limits.ts";
 import type { Credentials } from "./docker-config.ts";
+import { readErrorDetail } from "./error-detail.ts";
 import { RegistryFailure } from "./failure.ts";
 import { hostOf, sendRequest } from "./request.ts";
 import { statusFailure } from "./retry.ts";
@@ -76,10 +77,11 @@ async function readToken(request: Parameters<typeof sendRequest>[0]): Promise<st
   const host = hostOf(request.url);
   const response = await sendRequest(request);
   const { status, body } = response;
-  const text = await body.readAll(REGISTRY_TEXT_BYTES_MAX);
-  if (status === 401 || status === 403) throw new RegistryFailure(`${host} rejected the credentials`, false);
-  if (status !== 200 || text === null)
-    throw statusFailure(`${host} returned no token (status ${status})`, response);
+  const detail = status === 200 ? "" : await readErrorDetail(response);
+  if (status === 401 || status === 403)
+    throw new RegistryFailure(`${host} rejected the credentials${detail}`, false);
+  const text = status === 200 ? await body.readAll(REGISTRY_TEXT_BYTES_MAX) : null;
+  if (text === null) throw statusFailure(`${host} returned no token (status ${status})${detail}`, response);
   const { token, access_token: accessToken } = JSON.parse(text.toString("utf8"));
   const found: unknown = token ?? accessToken;
   if (typeof found !== "string") throw new RegistryFailure(`${host} returned no token`, false);

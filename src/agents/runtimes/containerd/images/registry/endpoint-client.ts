@@ -2,10 +2,10 @@
 
 import type { Reference } from "../../../../../contract/container-options/image-reference.ts";
 import type { OutgoingClient } from "../../../../../http/outgoing/client.ts";
-import { REGISTRY_TEXT_BYTES_MAX } from "../../../limits.ts";
 import { authorize, parseChallenge } from "./authorization.ts";
 import { type Credentials, credentialsFor } from "./docker-config.ts";
 import type { Endpoint } from "./endpoints.ts";
+import { readErrorDetail } from "./error-detail.ts";
 import { RegistryFailure } from "./failure.ts";
 import { hostOf, type RegistryRequest, type RegistryResponse, sendRequest } from "./request.ts";
 import { statusFailure } from "./retry.ts";
@@ -47,18 +47,17 @@ export class EndpointClient {
   ): Promise<RegistryResponse> {
     const first = await this.#send(method, path, headers, upload);
     if (first.status !== 401) return await this.#checkStatus(first, subject);
-    first.body.drop();
+    const detail = await readErrorDetail(first);
     const credentials = await this.#credentials();
     const challenge = parseChallenge(first.headers["www-authenticate"] ?? "");
     const { http, reference, signal, isPush } = this.#options;
     const { url, tls } = this.endpoint;
     const context = { http, url, repository: reference.repository, credentials, tls, signal, isPush };
     this.#authorization = challenge === null ? null : await authorize(challenge, context);
-    if (this.#authorization === null) throw this.#forbidden(credentials);
+    if (this.#authorization === null) throw this.#forbidden(credentials, first, detail);
     const second = await this.#send(method, path, headers, upload);
     if (second.status !== 401 && second.status !== 403) return await this.#checkStatus(second, subject);
-    second.body.drop();
-    throw this.#forbidden(credentials);
+    throw this.#forbidden(credentials, second, await readErrorDetail(second));
   }
 
   #send(
@@ -98,38 +97,27 @@ export class EndpointClient {
     }
   }
 
-  #forbidden(credentials: Credentials | null): RegistryFailure {
-    const { host } = this.endpoint;
-    if (credentials === null && this.#options.isPush)
-      return new RegistryFailure(`${host} requires authentication: sign in with docker login`, false);
-    if (credentials === null) {
-      return new RegistryFailure(
-        `${host} requires authentication, but the agent's Docker configuration has no credentials for it`,
-        false,
-      );
-    }
-    const identity = credentials.kind === "password" ? `"${credentials.user}"` : "the agent's credentials";
-    return new RegistryFailure(`${host} denied access for ${identity}`, false);
+  #forbidden(credentials: Credentials | null, { status }: RegistryResponse, detail: string): RegistryFailure {
+    return new RegistryFailure(`${this.endpoint.host} ${this.#denialOf(credentials)}${detail}`, false, {
+      status,
+    });
+  }
+
+  #denialOf(credentials: Credentials | null): string {
+    if (credentials !== null)
+      return `denied access for ${credentials.kind === "password" ? `"${credentials.user}"` : "the agent's credentials"}`;
+    return this.#options.isPush
+      ? "requires authentication (sign in with docker login)"
+      : "requires authentication, but the agent's Docker configuration has no credentials for it";
   }
 
   async #checkStatus(response: RegistryResponse, subject: string): Promise<RegistryResponse> {
-    const { status, body } = response;
+    const { status } = response;
     if ([200, 201, 202, 206].includes(status)) return response;
     const { host } = this.endpoint;
-    const detail = errorDetail(await body.readAll(REGISTRY_TEXT_BYTES_MAX));
+    const detail = await readErrorDetail(response);
     if (status === 403) throw new RegistryFailure(`${host} denied access${detail}`, false, { status });
     if (status === 404) throw new RegistryFailure(`${host} has no ${subject}`, false, { status });
     throw statusFailure(`${host} responded with status ${status}${detail}`, response);
-  }
-}
-
-/** Registries send the error message as JSON; other servers send plain text. */
-function errorDetail(body: Buffer | null): string {
-  const text = (body ?? "").toString().trim();
-  try {
-    const { message } = JSON.parse(text).errors[0];
-    return typeof message === "string" ? `: ${message}` : "";
-  } catch {
-    return /^[\x20-\x7e]{1,200}$/.test(text) ? `: ${text}` : "";
   }
 }

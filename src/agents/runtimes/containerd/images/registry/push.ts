@@ -52,7 +52,8 @@ async function pushBlob(
     (await server.request("HEAD", `blobs/${digest}`, digest, {})).body.drop();
     return false;
   } catch (error) {
-    if (!(error instanceof RegistryFailure) || error.status !== 404) throw error;
+    // The response to a HEAD has no body, so the POST gets the reason for a denial.
+    if (!(error instanceof RegistryFailure) || ![401, 403, 404].includes(error.status ?? 0)) throw error;
   }
   const started = await server.request(
     "POST",

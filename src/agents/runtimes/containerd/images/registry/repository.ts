@@ -151,7 +151,7 @@ function descriptorOf(head: RegistryResponse, requested: string | null): Descrip
 
 /** The server may not support HEAD. If it denies access, only the response to a GET has the reason. */
 function ignoreRefusedHead(error: unknown): null {
-  if (error instanceof RegistryFailure && [400, 403, 405, 501].includes(error.status ?? 0)) return null;
+  if (error instanceof RegistryFailure && [400, 401, 403, 405, 501].includes(error.status ?? 0)) return null;
   throw error;
 }
 
