@@ -2,8 +2,13 @@
 import { NODE_TERMS_MAX } from "./limits.ts";
 import type { NodeSelectorRequirement } from "./types.ts";
 
+export interface NodeRequirement extends NodeSelectorRequirement {
+  /** A CSI driver sets the label once it runs on the node, so a node without the label may still qualify. */
+  readonly isFromDriver?: true;
+}
+
 /** A node must meet all requirements of one term. */
-export type NodeTerms = readonly (readonly NodeSelectorRequirement[])[];
+export type NodeTerms = readonly (readonly NodeRequirement[])[];
 
 export const UNRESTRICTED: NodeTerms = [[]];
 
@@ -21,5 +26,14 @@ function mergeLists(terms: NodeTerms): NodeTerms {
   const isList = (term: NodeTerms[number]) =>
     term.length === 1 && term[0]?.key === key && term[0]?.operator === "In";
   if (key === undefined || !terms.every(isList)) return terms;
-  return [[{ key, operator: "In", values: [...new Set(terms.flat().flatMap(({ values = [] }) => values))] }]];
+  return [
+    [
+      {
+        ...terms[0]?.[0],
+        key,
+        operator: "In",
+        values: [...new Set(terms.flat().flatMap(({ values = [] }) => values))],
+      },
+    ],
+  ];
 }

@@ -33,12 +33,13 @@ export function onPod({ state, ports, now }: Step, pod: Pod): void {
   if (known !== undefined) known.pod = pod;
   else {
     const retry = { retries: 0, retryAt: now, retriedAt: Number.NEGATIVE_INFINITY };
+    const claims = ports.claimsOf(pod);
     state.pending.set(uid, {
       pod,
       size: sizeOf(pod.spec),
       since: now,
-      claims: ports.claimsOf(pod),
-      trial: newTrial(pod, now),
+      claims,
+      trial: newTrial(pod, claims, now),
       ...retry,
     });
   }

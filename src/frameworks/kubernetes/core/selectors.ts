@@ -2,7 +2,7 @@
 
 import type { Site } from "../../../placement/feasible.ts";
 import type { OfferConstraint } from "../../sdk/pure.ts";
-import { allOf, type NodeTerms, UNRESTRICTED } from "../client/node-terms.ts";
+import { allOf, type NodeRequirement, type NodeTerms, UNRESTRICTED } from "../client/node-terms.ts";
 import type { NodeSelectorRequirement, Pod } from "../client/types.ts";
 import { nodeNameOf } from "../model.ts";
 
@@ -60,16 +60,17 @@ export function preferenceFor({ spec }: Pod, labels: Labels): number {
   }, 0);
 }
 
-function isMet(requirement: NodeSelectorRequirement, labels: Labels): boolean {
+function isMet(requirement: NodeRequirement, labels: Labels): boolean {
   const value = labels[requirement.key === NAME ? HOSTNAME : requirement.key];
-  return (value === undefined && PLATFORM_LABEL.test(requirement.key)) || accepts(requirement, value);
+  const isSetLater = requirement.isFromDriver === true || PLATFORM_LABEL.test(requirement.key);
+  return (value === undefined && isSetLater) || accepts(requirement, value);
 }
 
 /** For the master's choice of an agent to preempt on, or to move a volume to. */
 export function constraintsOf(pod: Pod, more: NodeTerms): readonly (readonly OfferConstraint[])[] {
   const isStated = (key: string) => !PLATFORM_LABEL.test(key) && !(key === AGENT_ID && selectedAgents(pod));
   return allOf(termsOf(pod), more).map((term) =>
-    term.filter(({ key }) => isStated(key)).flatMap(toConstraints),
+    term.filter(({ key, isFromDriver }) => !isFromDriver && isStated(key)).flatMap(toConstraints),
   );
 }
 

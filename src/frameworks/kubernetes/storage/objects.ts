@@ -35,6 +35,7 @@ export interface Claim extends KubernetesObject {
 export interface ProvisionedVolume extends KubernetesObject {
   readonly spec: {
     readonly claimRef?: { readonly namespace: string; readonly name: string; readonly uid?: string };
+    readonly csi?: object;
     readonly local?: { readonly path: string };
     readonly accessModes?: readonly string[];
     readonly capacity?: { readonly storage?: string };
@@ -118,7 +119,7 @@ export const UNSUPPORTED_CLAIMS: readonly {
     message:
       "Tepui's named volumes are on one agent: ReadWriteMany and ReadOnlyMany are not supported. " +
       "Use ReadWriteOnce, which the pods of one node can share. For shared storage, create a PersistentVolume of the " +
-      'type nfs and claim it with storageClassName: "", or use the class of a CSI driver',
+      'type nfs and claim it with storageClassName: ""',
   },
   {
     expression: 'object.spec.?volumeMode.orValue("") == "Block"',

@@ -8,6 +8,8 @@ import { type Claim, type ProvisionedVolume, type StorageClass, VOLUME_ANNOTATIO
 const NO_PROVISIONER = "kubernetes.io/no-provisioner";
 /** It takes precedence over `storageClassName`. */
 const CLASS_ANNOTATION = "volume.beta.kubernetes.io/storage-class";
+/** An agent's attributes become labels without a prefix, and Tepui knows the labels with these prefixes. */
+const DRIVER_LABEL = /^(?!(topology\.)?kubernetes\.io\/|tepui\/).+\//;
 
 /** By name, and claims by `NAMESPACE/NAME`. */
 export interface StorageObjects {
@@ -75,5 +77,9 @@ function classOf({ metadata, spec }: Claim | ProvisionedVolume): string {
 function termsOf({ metadata, spec }: ProvisionedVolume): NodeTerms {
   const terms = spec.nodeAffinity?.required?.nodeSelectorTerms;
   if (terms === undefined || metadata.annotations?.[VOLUME_ANNOTATION] !== undefined) return UNRESTRICTED;
-  return terms.map(({ matchExpressions = [] }) => matchExpressions);
+  return terms.map(({ matchExpressions = [] }) =>
+    matchExpressions.map((each) =>
+      spec.csi && DRIVER_LABEL.test(each.key) ? { ...each, isFromDriver: true } : each,
+    ),
+  );
 }

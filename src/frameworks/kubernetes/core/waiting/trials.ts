@@ -1,6 +1,8 @@
 // kube-scheduler has rules that the core does not know. If it leaves a pod off an empty node, the core doubts its own
 // rules for that pod: it tries the other agents' nodes, and preempts only where kube-scheduler has accepted the pod.
+
 import type { Pod } from "../../client/types.ts";
+import type { PodClaims } from "../../storage/claims.ts";
 import {
   NODE_SETTLE_MS,
   NODE_TRIAL_MS,
@@ -14,9 +16,14 @@ import { isUnschedulable, nameOf, requestOffers } from "../lookups.ts";
 import type { Executor, PendingPod, State, Step, Trial } from "../model.ts";
 import { needsUnknownResources } from "../pod-size.ts";
 
-export function newTrial(pod: Pod, now: number): Trial {
-  const isDoubted = needsUnknownResources(pod.spec);
+export function newTrial(pod: Pod, claims: PodClaims, now: number): Trial {
+  const isDoubted = hasUnknownNeeds(pod, claims);
   return { verdicts: new Map(), isDoubted, since: now, rounds: 1, nextRoundAt: Number.POSITIVE_INFINITY };
+}
+
+/** Whether only a running node can show that its agent suits the pod. */
+function hasUnknownNeeds({ spec }: Pod, { terms }: PodClaims): boolean {
+  return needsUnknownResources(spec) || terms.flat().some(({ isFromDriver }) => isFromDriver);
 }
 
 /** Starts over if the pod's claims have changed. */
@@ -24,7 +31,7 @@ export function refreshClaims({ state, ports, now }: Step, pending: PendingPod):
   const { version } = pending.claims;
   pending.claims = ports.claimsOf(pending.pod);
   if (pending.claims.version === version) return;
-  pending.trial = newTrial(pending.pod, now);
+  pending.trial = newTrial(pending.pod, pending.claims, now);
   requestOffers(state);
 }
 
@@ -35,7 +42,7 @@ export function recordVerdicts(step: Step, pending: PendingPod, nodes: readonly 
   if (pending.retries >= POD_UNSEEN_RETRIES_MAX && isUnschedulable(pod)) delete pending.refusedOn;
   const { refusedOn = [] } = pending;
   const isOverturned = refusedOn.some((name) => trial.verdicts.get(name) === "rejected");
-  if (isOverturned) trial.isDoubted = needsUnknownResources(pod.spec);
+  if (isOverturned) trial.isDoubted = hasUnknownNeeds(pod, pending.claims);
   if (isOverturned || step.now >= trial.nextRoundAt) startRound(step, trial);
   for (const name of refusedOn) trial.verdicts.set(name, "accepted");
   askForVerdict(step, pending, nodes);

@@ -90,6 +90,31 @@ describe("a user's local volume", () => {
   });
 });
 
+describe("a volume with a CSI driver's own topology label", () => {
+  const key = "topology.example.com/node";
+  async function withPod(cpus: Record<string, number>, request: string): Promise<Rig> {
+    const rig = await started(cpus);
+    const nodeSelectorTerms = [{ matchExpressions: [{ key, operator: "In", values: ["c"] }] }];
+    const spec = { csi: {}, nodeAffinity: { required: { nodeSelectorTerms } } };
+    rig.storage.volumes.set("disk", { metadata: named("disk"), spec });
+    addClaim(rig, { volumeName: "disk" });
+    rig.isFeasible = (_, node) => node === "c";
+    rig.createPod("db", request, WITH_CLAIM);
+    return rig;
+  }
+
+  test("starts nodes until kube-scheduler accepts one", async () => {
+    const rig = await withPod({ a: 8, b: 4, c: 2 }, "1");
+    await rig.run(60_000);
+    expect(nodeOf(rig, "db")).toBe("c");
+  });
+
+  test("has no demand for agents that kube-scheduler has not accepted", async () => {
+    const rig = await withPod({ a: 2, b: 2 }, "2");
+    await rig.run(10_000, () => expect(demandOf(rig)).toEqual([]));
+  });
+});
+
 describe("a pod that kube-scheduler rejects for a reason of its own", () => {
   test("runs on the last of many agents, with few nodes at a time and no demand", async () => {
     const cpus = Object.fromEntries(Array.from({ length: 28 }, (_, i) => [`n${i}`, 4]));
