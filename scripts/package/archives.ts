@@ -52,7 +52,7 @@ Section: admin
 Priority: optional
 Installed-Size: ${kibibytes}
 Depends: libc6 (>= 2.28), libstdc++6, libgcc-s1, systemd | systemd-standalone-sysusers | systemd-sysusers
-Recommends: containerd.io | containerd, containernetworking-plugins, iptables, nftables, conntrack, iproute2, rsync, wireguard-tools, wireguard-go, restic, attr, ca-certificates
+Recommends: containerd.io | containerd, containernetworking-plugins, iptables, nftables, conntrack, iproute2, rsync, wireguard-tools, wireguard-go, restic, attr, tini, ca-certificates
 Description: cluster manager with the Mesos v1 APIs
  ${MANIFEST.description}.
 `;

@@ -1,6 +1,8 @@
 // The steps that precede the CLI: `npm start`'s platform check, and the shell part of bin/tepui.mjs.
+
 import { spawnSync } from "node:child_process";
-import { cpSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from "node:fs";
+import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
@@ -24,6 +26,13 @@ test.each([
   const { status, stdout, stderr } = spawnSync("npm", ["start"], { cwd: project, env, encoding: "utf8" });
   expect({ status, stderr }).toEqual({ status: 1, stderr: expect.stringContaining(advice) });
   expect(stdout).not.toContain("tepui.mjs");
+});
+
+test("npm's wrapper for Windows needs /bin/sh, so the manual refers to WSL2", async () => {
+  const npm = spawnSync("sh", ["-c", "command -v npm"], { encoding: "utf8" }).stdout.trim();
+  await createRequire(realpathSync(npm))("cmd-shim")(join(ROOT, "bin/tepui.mjs"), join(dir, "tepui"));
+  expect(readFileSync(join(dir, "tepui.cmd"), "utf8")).toContain("_prog=/bin/sh");
+  expect(readFileSync(join(ROOT, "docs/guides/installation.md"), "utf8")).toMatch(/^\| Windows .*WSL2/m);
 });
 
 test.each(["master", "login"])("tepui %s keeps NODE_EXTRA_CA_CERTS on Node 20", (command) => {

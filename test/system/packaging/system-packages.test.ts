@@ -76,6 +76,10 @@ describe("the .deb", { timeout: TIMEOUT_MS }, () => {
     expect(report.split("\n").filter((line) => /tepui(?!.*DelegateSubgroup)/.test(line))).toEqual([]);
   });
 
+  test("it recommends the init process for containers", async () => {
+    expect(await machine.run(`dpkg-deb --field ${dir}/*.deb Recommends`)).toMatch(/\btini\b/);
+  });
+
   test("apt installs containerd with it, but never in place of Docker's", async () => {
     const offered = [packageStanza("containerd", "Filename: c.deb\nSize: 1")];
     const docker = packageStanza(

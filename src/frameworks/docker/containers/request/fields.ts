@@ -19,6 +19,9 @@ import {
   words,
 } from "./decode.ts";
 
+const ONLY_RUNC =
+  "agents run containers with runc. For a GPU, remove the runtime and use --gpus 1, or in Compose " +
+  "deploy.resources.reservations.devices: [{capabilities: [gpu], count: 1}]";
 const WINDOWS = "it applies only to Windows";
 const BLOCK_IO = "agents do not limit block I/O";
 const REAL_TIME = "agents do not schedule containers in real time";
@@ -202,7 +205,7 @@ export const HOST_CONFIG: Fields = {
   UsernsMode: refused(text, "containers use the host's user namespace", "host"),
   ShmSize: honored(integer),
   Sysctls: honored(omitted(textMap)),
-  Runtime: refused(text, "agents run containers with runc", "runc", "io.containerd.runc.v2"),
+  Runtime: refused(text, ONLY_RUNC, "runc", "io.containerd.runc.v2"),
   Isolation: refused(text, WINDOWS, "default"),
   MaskedPaths: refused(texts, SYSTEM_PATHS),
   ReadonlyPaths: refused(texts, SYSTEM_PATHS),

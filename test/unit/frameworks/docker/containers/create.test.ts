@@ -77,6 +77,10 @@ describe("the fields of HostConfig", () => {
     expect(container.definition.hostConfig).not.toHaveProperty(field);
   });
 
+  test("the refusal of the runtime nvidia says how to request a GPU", async () => {
+    await expect(createWith({ Runtime: "nvidia" })).rejects.toThrow(/--gpus.*deploy\.resources/);
+  });
+
   test.each<[string, unknown]>([
     ...Object.entries({
       CgroupParent: "/a",
