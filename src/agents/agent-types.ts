@@ -111,7 +111,10 @@ export interface AgentExit {
 }
 
 export interface AgentSettings
-  extends Pick<SupervisorSettings, "info" | "ip" | "hostInterface" | "port" | "sandboxMount"> {
+  extends Pick<
+    SupervisorSettings,
+    "info" | "ip" | "hostInterface" | "architecture" | "port" | "sandboxMount"
+  > {
   /** The machine's identity; unknown if omitted. */
   readonly machineIdentity?: MachineIdentity;
   readonly gpus?: readonly string[];
@@ -225,6 +228,7 @@ export function toSupervisorSettings(options: SettingsSource): SupervisorSetting
     info: settings.info,
     ip: settings.ip,
     hostInterface: settings.hostInterface,
+    architecture: settings.architecture,
     port: settings.port,
     sandboxMount: settings.sandboxMount,
     gpus: settings.gpus ?? [],

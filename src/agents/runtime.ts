@@ -128,6 +128,8 @@ export interface Runtime {
 }
 
 export interface WantedImage {
+  /** See `ContainerSpec`. Omitted for an image that is only mounted. */
+  readonly architectures?: readonly string[] | undefined;
   readonly name: string;
   readonly logins?: string | undefined;
   readonly pull: "if-missing" | "always";
@@ -232,6 +234,8 @@ export interface ContainerSpec {
   readonly image?: string;
   /** The references in this spec that the master has resolved to cluster images. */
   readonly clusterImages?: LaunchImages;
+  /** Those of the cluster's agents, if they differ. The agent refuses an image that is built only for another of them. */
+  readonly architectures?: readonly string[];
   /** A Docker config (JSON text) with the registry credentials. Defaults to the agent's. */
   readonly imageLogins?: string;
   /** Pull the image even if containerd already has one with that name. */

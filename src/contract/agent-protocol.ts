@@ -138,6 +138,8 @@ export interface RegisterAgent {
   readonly takesVolumeChanges?: boolean;
   /** The agent changes the networks of running containers, and confirms barriers. */
   readonly takesNetworkChanges?: boolean;
+  /** Of the agent's CPU, such as `amd64`. */
+  readonly architecture?: string;
   /** The agent supports `drain` frames. */
   readonly drains?: boolean;
   /** The agent supports `run-group` frames. Older agents close the connection on one. */
@@ -376,6 +378,8 @@ export interface DrainRequest {
 /** Launches one task. Idempotent, so a new leader can resend it. */
 export interface RunTask {
   readonly kind: "run";
+  /** Those of the cluster's agents, if they differ. The agent refuses an image that is built only for another of them. */
+  readonly architectures?: readonly string[];
   /** The references that are cluster images. Older agents ignore it. */
   readonly images?: LaunchImages;
   /** Only for a task in a namespace. */
@@ -408,6 +412,7 @@ export interface RunTasks {
  */
 export interface RunGroup {
   readonly kind: "run-group";
+  readonly architectures?: readonly string[];
   readonly images?: LaunchImages;
   readonly scope?: TaskScope;
   /** Includes the framework id. */

@@ -166,6 +166,7 @@ const PART_BY_EVENT: { readonly [Kind in Event["kind"]]: StatePart | null } = {
   ImageTagged: "images",
   ImageUntagged: "images",
   ImageRemoved: "images",
+  ImageRefused: "agents",
   ConditionRaised: "cluster",
   ConditionCleared: "cluster",
   ActionSkipped: "cluster",

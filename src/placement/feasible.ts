@@ -3,6 +3,7 @@
 
 import type { AgentId } from "../kernel/ids.ts";
 import { lacksVolumeOptions } from "../kernel/volumes/older-agents.ts";
+import { checkArchitecture } from "./architecture.ts";
 import type { TextAttribute } from "./attributes.ts";
 import { findConstraintFailures, type MatchText } from "./constraints/evaluate.ts";
 import type { AgentProperties } from "./constraints/model.ts";
@@ -38,6 +39,8 @@ export function checkAgent(needs: Needs, site: Site, { wallMs, matches }: CheckC
   if (network !== undefined) return { kind: "network", network };
   const failures = needs.constraints === null ? [] : findConstraintFailures(needs.constraints, site, matches);
   if (failures.length > 0) return { kind: "constraint", failures };
+  const mismatch = needs.containerImages && checkArchitecture(needs.containerImages, site.attributes);
+  if (mismatch) return mismatch;
   if (needs.usesVolumeOptions === true && lacksVolumeOptions(site)) return { kind: "volume-options" };
   // A framework also excludes the agents that it has seen fail a check above, which is the better reason.
   if (has(needs.excludedAgentIds, site.agentId)) return { kind: "other-agent" };
@@ -49,8 +52,15 @@ export function checkAgent(needs: Needs, site: Site, { wallMs, matches }: CheckC
 }
 
 /** Whether `checkAgent` reads the attributes. A search skips building sites if it does not. */
-export function readsAttributes({ constraints, networks = [], usesVolumeOptions }: Needs): boolean {
-  return constraints !== null || networks.length > 0 || usesVolumeOptions === true;
+export function readsAttributes({
+  constraints,
+  networks = [],
+  usesVolumeOptions,
+  containerImages,
+}: Needs): boolean {
+  return (
+    constraints !== null || networks.length > 0 || usesVolumeOptions === true || containerImages !== undefined
+  );
 }
 
 /** Returns the agent's zone, region or hostname, or else the text of its attribute of that name. */

@@ -30,6 +30,8 @@ export interface Needs {
   readonly volumeDiskMb?: number;
   /** The container networks that the task joins. */
   readonly networks?: readonly string[];
+  /** The fully qualified images that the task runs. The agent's CPU architecture must suit them. */
+  readonly containerImages?: readonly string[];
   /** The task mounts shared storage or a subpath, which older agents cannot. */
   readonly usesVolumeOptions?: true;
   /** The roles whose reservations the task uses, with `*` for unreserved resources. Default: all that its role may use. */

@@ -64,6 +64,7 @@ const PERMANENT: readonly Refusal["kind"][] = [
   "capability",
   "network",
   "constraint",
+  "architecture",
   "peers",
   "volume-disk",
 ];

@@ -18,6 +18,8 @@ export type WaitReason = ReasonFacts &
 export type ReasonFacts =
   | { readonly kind: "quota"; readonly resource: string; readonly needed: number; readonly quota: QuotaBound }
   | { readonly kind: "constraint"; readonly constraint: string }
+  /** The image is not built for `architecture`, which is that of the agent. */
+  | { readonly kind: "architecture"; readonly image: string; readonly architecture: string }
   | { readonly kind: "network"; readonly network: string }
   | { readonly kind: "port"; readonly port: number | null; readonly isInUse: boolean }
   | {

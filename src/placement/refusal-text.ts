@@ -1,4 +1,5 @@
 // The wording of a refusal. Every message that says why a task does not fit comes from here.
+import { familiarName } from "../kernel/images/short-names.ts";
 import { formatTimestamp } from "../kernel/timestamps.ts";
 import { TOO_OLD_FOR_VOLUME_OPTIONS } from "../kernel/volumes/older-agents.ts";
 import type { AttributeConstraint, PeerRule, Selector } from "./constraints/model.ts";
@@ -70,6 +71,8 @@ function causeOf({ refusal, isPermanent, isNarrowed, site }: Obstacle): string {
       return `${none} satisfies ${ruleText(refusal.rule)}`;
     case "volume-disk":
       return `${none} has a suitable ${refusal.type} disk for a volume of ${refusal.needed / 1_000} MB`;
+    case "architecture":
+      return `${none} can run the image ${familiarName(refusal.image)}, which is not built for ${refusal.architecture}`;
     case "network":
       return `${none} can join the network ${refusal.network}`;
     case "resource": {
@@ -96,6 +99,8 @@ export function remedyOf({ refusal, isPermanent, site }: Obstacle): string {
     case "peers":
     case "constraint":
       return "change the constraint, or add an agent that satisfies it";
+    case "architecture":
+      return `use an image for ${refusal.architecture}, or let the task run on other agents`;
     case "network":
       return "tepui network ls shows why";
     case "resource":
@@ -139,6 +144,8 @@ export function refusalText(refusal: Refusal): string {
       return `ruled out by the constraint ${ruleText(refusal.rule)}`;
     case "volume-disk":
       return `without a suitable ${refusal.type} disk for a volume of ${refusal.needed / 1_000} MB`;
+    case "architecture":
+      return `unable to run the image ${familiarName(refusal.image)} on its ${refusal.architecture} CPU`;
     case "network":
       return `unable to join the network ${refusal.network}`;
     case "resource":

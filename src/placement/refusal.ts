@@ -13,6 +13,8 @@ export type AgentRefusal =
   | { readonly kind: "constraint"; readonly failures: readonly ConstraintFailure[] }
   /** A rule about the workload's other tasks, of which `count` run on agents with this value of the field. */
   | { readonly kind: "peers"; readonly rule: PeerRule; readonly value: string; readonly count: number }
+  /** The image is not built for `architecture`, which is that of the agent. */
+  | { readonly kind: "architecture"; readonly image: string; readonly architecture: string }
   | { readonly kind: "network"; readonly network: string }
   | { readonly kind: "volume-options" }
   | { readonly kind: "maintenance"; readonly endMs: number | null }

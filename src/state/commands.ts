@@ -26,7 +26,7 @@ import type { Resources } from "../placement/resources/resources.ts";
 import type { BackupCheckCommand, VolumeBackupCommand } from "./backups/types.ts";
 import type { AgentCorrections, QuotaAmounts, RoleWeight } from "./events.ts";
 import type { RecordSkip, SetCondition } from "./health/types.ts";
-import type { ImageCommand } from "./images/types.ts";
+import type { ImageCommand, RefuseImage } from "./images/types.ts";
 import type {
   AccessToken,
   AgentSpec,
@@ -261,6 +261,7 @@ type CommandBody =
   | MoveCommand
   | ReclaimVolumes
   | ImageCommand
+  | RefuseImage
   | VolumeBackupCommand
   | BackupCheckCommand
   | SetCondition

@@ -60,6 +60,7 @@ import { decideUpdateWeights } from "./decide/weights.ts";
 import { decideSetCondition } from "./health/conditions.ts";
 import { decideRecordSkip } from "./health/skips.ts";
 import { decideImages } from "./images/decide.ts";
+import { decideRefuseImage } from "./images/refusals.ts";
 import { OFFERS_BYTES_MAX, OFFERS_PER_CYCLE_MAX } from "./limits.ts";
 import type { ClusterState, Offer } from "./model.ts";
 import { decideCreateVolume, decideRemoveVolume, decideResizeVolume } from "./named-volumes/decide.ts";
@@ -180,6 +181,8 @@ function dispatch(state: ClusterState, command: Command, context: Context): Deci
     case "untag-image":
     case "remove-images":
       return decideImages(state, command);
+    case "refuse-image":
+      return decideRefuseImage(state, command, context.now);
     case "kill":
       return decideKill(state, command, context);
     case "acknowledge":

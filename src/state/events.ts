@@ -21,7 +21,7 @@ import type { UserRequest } from "../kernel/user-request.ts";
 import type { Resources } from "../placement/resources/resources.ts";
 import type { VolumeBackupEvent } from "./backups/types.ts";
 import type { ActionSkipped, ConditionEvent } from "./health/types.ts";
-import type { ImageEvent } from "./images/types.ts";
+import type { ImageEvent, ImageRefused } from "./images/types.ts";
 import type {
   AccessToken,
   AgentSpec,
@@ -66,6 +66,7 @@ type EventBody =
   | VolumeEvent
   | VolumeBackupEvent
   | ImageEvent
+  | ImageRefused
   | ConditionEvent
   | ActionSkipped
   | SecretReencrypted

@@ -119,6 +119,9 @@ export const UPLOADS_SINCE = 13;
 /** The first format in which a hold records the users whose tasks without a time limit have kept it waiting. */
 export const IDLE_HOLDS_SINCE = 13;
 
+/** The first format with the event ImageRefused. */
+export const REFUSED_IMAGES_SINCE = 13;
+
 /** The first format with restart holds. */
 export const RESTART_HOLDS_SINCE = 13;
 

@@ -35,7 +35,7 @@ import type { Resources } from "../placement/resources/resources.ts";
 import type { Ledger } from "./accounting/model.ts";
 import type { BackupRepository } from "./backups/types.ts";
 import type { RecordedCondition } from "./health/types.ts";
-import type { ImageCatalog } from "./images/types.ts";
+import type { ImageCatalog, RefusedImage } from "./images/types.ts";
 import type { NamedVolume } from "./named-volumes/types.ts";
 import type { DeletedNamespace, Held } from "./namespaces/model.ts";
 import type { NetworkState, TaskNetwork } from "./network/model.ts";
@@ -390,6 +390,8 @@ export interface AgentSpec {
   /** Canonical text of the attributes, for comparison and display. */
   readonly attributes: Readonly<Record<string, string>>;
   readonly version: string;
+  /** Of its CPU, such as `amd64`. Older agents do not report it, and older masters store it without reading it. */
+  readonly architecture?: string;
   /** The agent supports draining. Missing for agents in logs of older versions. */
   readonly drains?: boolean;
   /** The agent supports task groups. */
@@ -525,6 +527,8 @@ export interface Agent {
   volumesAt?: number;
   /** Set by a restore, until the log has all that the agent has. Since format 11. */
   inventory?: InventoryStatus;
+  /** Oldest first, and possibly expired. Since format 13. */
+  refusedImages?: readonly RefusedImage[];
   /** Omitted while the agent is active. */
   deactivation?: Deactivation;
   /** Live and unreachable tasks on the agent, by framework. */

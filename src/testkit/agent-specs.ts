@@ -6,7 +6,8 @@ import type { AgentMachineOptions } from "./machines/agent-machine.ts";
 import type { AgentSpec } from "./types.ts";
 
 /** The resources, attributes and speed of one agent. */
-export interface Hardware extends Pick<AgentMachineOptions, "info" | "gpus" | "clusterNetwork"> {
+export interface Hardware
+  extends Pick<AgentMachineOptions, "info" | "gpus" | "architecture" | "clusterNetwork"> {
   readonly slowness: number;
   /** The hostname. Default: `a` and the agent's number. */
   readonly name?: string;

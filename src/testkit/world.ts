@@ -240,7 +240,7 @@ export class ClusterWorld {
   #agentOptions(
     name: string,
     number: number,
-    { info, gpus = [], slowness, clusterNetwork }: Hardware,
+    { info, gpus = [], slowness, clusterNetwork, architecture }: Hardware,
   ): AgentMachineOptions {
     const { probes, trace } = this;
     const machine = (): AgentMachine => this.agents[number] as AgentMachine;
@@ -252,6 +252,7 @@ export class ClusterWorld {
         probeContainer: (id, probe) => probes.probeFromAgent(containerOf(id), probe),
       },
       name: "containerd",
+      architecture,
       info,
       gpus,
       ...(clusterNetwork && { clusterNetwork }),

@@ -27,7 +27,7 @@ export const FULL_ONLY: readonly string[] = [
   "test/system/continuity/{all-events,new-cluster,repairs}.test.ts",
   "test/system/services/causes.test.ts",
   "test/system/doctor/**",
-  "test/system/images/cluster-images.test.ts",
+  "test/system/images/{architectures,cluster-images}.test.ts",
   "test/system/logs/{cluster,old-agent}.test.ts",
   "test/system/manual/{post-mortem,secured,up}.test.ts",
   "test/system/namespaces/{disk,limits,published,reuse,services,time-limits,waiting}.test.ts",

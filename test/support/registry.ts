@@ -42,6 +42,7 @@ export class TestRegistry {
 
   /**
    * Pushes an OCI archive as a multi-platform image: for this architecture and for a fictitious one.
+   * Each manifest also gets the tag `TAG-ARCHITECTURE`.
    * @param environment `NAME=value` entries of the image config
    * @returns the digest of the tag
    */
@@ -50,6 +51,7 @@ export class TestRegistry {
     name: string,
     tag: string,
     environment: readonly string[] = [],
+    architectures: readonly string[] = ["other", GO_ARCH],
   ): Promise<string> {
     const { content, read, close } = await openArchive(archive, { os: "linux", architecture: GO_ARCH });
     const readBlob = async (blob: {
@@ -64,7 +66,7 @@ export class TestRegistry {
     const layer = { mediaType: `${inArchive.mediaType}+gzip`, digest, size: packed.length };
     const { config, ...others } = JSON.parse((await readBlob(content.config)).toString());
     const manifests = [];
-    for (const architecture of ["other", GO_ARCH]) {
+    for (const architecture of architectures) {
       const Env = [...config.Env, ...environment, `ARCHITECTURE=${architecture}`];
       const bytes = json({ ...others, architecture, config: { ...config, Env } });
       const configDescriptor = {
@@ -79,7 +81,7 @@ export class TestRegistry {
         layers: [layer],
       });
       const digest = digestOf(manifest);
-      await this.#send("PUT", `${name}/manifests/${digest}`, manifest, MANIFEST);
+      await this.#send("PUT", `${name}/manifests/${tag}-${architecture}`, manifest, MANIFEST);
       const platform = { os: "linux", architecture };
       manifests.push({ mediaType: MANIFEST, digest, size: manifest.length, platform });
     }
@@ -118,7 +120,7 @@ export class TestRegistry {
   }
 }
 
-const GO_ARCH = arch() === "x64" ? "amd64" : arch();
+export const GO_ARCH = arch() === "x64" ? "amd64" : arch();
 
 interface RegistryOptions {
   /** The `http` section of the configuration. */

@@ -3,7 +3,12 @@
 
 import { durationMs, durationOfMs } from "../../contract/durations.ts";
 import { withKillLabels } from "../../kernel/declarations/kill-cause.ts";
-import { type EndCause, exitFields, withEnd } from "../../kernel/declarations/launch-failure.ts";
+import {
+  type EndCause,
+  exitFields,
+  isWrongArchitecture,
+  withEnd,
+} from "../../kernel/declarations/launch-failure.ts";
 import { describeWaitStatus, isSignaled, toShellExitCode } from "../../kernel/wait-status.ts";
 import { type ContainerRecord, isTerminal, type TaskRecord } from "../checkpoints/records.ts";
 import { resumeChecks, startChecks } from "../checks/checks.ts";
@@ -15,6 +20,7 @@ import {
   type Core,
   containerOf,
   findTask,
+  hasCapability,
   saveContainer,
   saveTask,
   setSteadyDeadline,
@@ -23,7 +29,7 @@ import {
 import { dropTask } from "../supervisor/drop-task.ts";
 import { resizeExecutor } from "../supervisor/resizing.ts";
 import { enqueueStatus } from "../supervisor/status-streams.ts";
-import { agentStatus, commandStatus, type StatusFields } from "../supervisor/statuses.ts";
+import { agentStatus, commandStatus, droppedState, type StatusFields } from "../supervisor/statuses.ts";
 import type { ContainerOutcome, LifecycleHooks } from "./hooks.ts";
 import { killedDuringLaunch, notLaunched, outOfDisk, outOfMemory, vanished } from "./terminal-statuses.ts";
 
@@ -72,6 +78,13 @@ export function extendTask(core: Core, frameworkId: string, taskId: string, time
   setSteadyDeadline(core, `complete:${container.containerId}`, container.completeByMs);
 }
 
+/** Frameworks launch such a task again at once, as they do after any offer that turns out to be unusable. */
+function asMisplaced(core: Core, { frameworkId }: TaskRecord, fields: StatusFields): StatusFields {
+  if (!isWrongArchitecture(fields)) return fields;
+  const state = droppedState(hasCapability(core, frameworkId, "PARTITION_AWARE"));
+  return { ...fields, state, reason: "REASON_INVALID_OFFERS" };
+}
+
 function sendTerminalUpdate(
   core: Core,
   container: ContainerRecord,
@@ -86,7 +99,7 @@ function sendTerminalUpdate(
       enqueueStatus(core, task, agentStatus(core, task, vanished));
       return;
     case "not-launched":
-      enqueueStatus(core, task, agentStatus(core, task, notLaunched(outcome)));
+      enqueueStatus(core, task, agentStatus(core, task, asMisplaced(core, task, notLaunched(outcome))));
       return;
     case "cancelled":
       enqueueStatus(core, task, agentStatus(core, task, killedDuringLaunch));

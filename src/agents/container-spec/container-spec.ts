@@ -57,6 +57,7 @@ export interface ContainerContext {
   /** Defaults to the parent's. */
   readonly scope?: TaskScope | undefined;
   readonly images?: LaunchImages | undefined;
+  readonly architectures?: readonly string[] | undefined;
 }
 
 /** A pod has a sandbox but no process, so mounts outside the sandbox, rlimits and capabilities do not apply. */
@@ -207,6 +208,7 @@ export function buildSpec(
     sandbox: settings.absoluteSandbox(sandbox),
     sandboxMount: settings.sandboxMount,
     ...(image === undefined ? {} : { image, agentVariables: agentVariables(environment, options) }),
+    ...(placement.architectures && { architectures: placement.architectures }),
     ...(placement.images === undefined ? {} : { clusterImages: placement.images }),
     ...(command.uris?.some(({ value }) => uploadIdOf(value) !== undefined) && { hasUpload: true }),
     ...(image !== undefined && forcesPull(container) ? { pullAlways: true } : {}),

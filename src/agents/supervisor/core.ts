@@ -49,6 +49,8 @@ export interface SupervisorSettings {
   readonly hostInterface?:
     | (() => { readonly name: string; readonly address: string } | undefined)
     | undefined;
+  /** Of the CPU, such as `amd64`. */
+  readonly architecture?: string | undefined;
   /** Port of the agent's HTTP server. */
   readonly port: number;
   /** Where a sandbox appears in a container with an image. */

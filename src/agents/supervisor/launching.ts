@@ -106,12 +106,12 @@ export function runTasks(core: Core, { framework, tasks }: LaunchTasks): void {
 function runCommand(
   core: Core,
   frameworkId: string,
-  { task: info, scope, images }: RunTask,
+  { task: info, scope, images, architectures }: RunTask,
   { task: volumes }: VolumeClaim,
 ): void {
   const placement = createPlacement(core, frameworkId, info.task_id.value);
   const graceMs = durationMs(info.kill_policy?.grace_period, KILL_GRACE_MS);
-  const own = withVolumes(commandSpec({ ...placement, scope, images }, info), volumes);
+  const own = withVolumes(commandSpec({ ...placement, scope, images, architectures }, info), volumes);
   const spec = withSharedNetwork(core, frameworkId, info, scope, own);
   const error = typeof spec === "string" ? spec : (validateCommand(spec) ?? validateChecks(info, spec));
   if (typeof spec === "string" || error !== null) {

@@ -345,6 +345,7 @@ export function buildRegistration(core: Core, version: string): RegisterAgent {
     instance: core.instance,
     info: infoWithFormerIds(core),
     ip: core.settings.ip,
+    ...(core.settings.architecture && { architecture: core.settings.architecture }),
     version,
     tasksPerRunMax: TASKS_PER_RUN_MAX,
     takesVolumes: true,

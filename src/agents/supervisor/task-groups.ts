@@ -38,6 +38,7 @@ interface Group {
   readonly tasks: readonly TaskInfo[];
   readonly scope: TaskScope | undefined;
   readonly images: LaunchImages | undefined;
+  readonly architectures?: readonly string[] | undefined;
 }
 
 /** Ignores a group that the agent already has, because a new leader may send it again. */
@@ -55,6 +56,7 @@ export function runGroup(core: Core, frame: RunGroup): void {
     executor,
     scope: frame.scope,
     images: frame.images,
+    architectures: frame.architectures,
     tasks: tasks.map((task) => ({ ...task, executor })),
   };
   const running = findExecutor(core, frameworkId, executor.executor_id.value);
@@ -199,7 +201,7 @@ function newPod(core: Core, group: Group, limits: ContainerLimits): ContainerRec
 function newMember(
   core: Core,
   pod: ContainerRecord,
-  { id: group, scope, images }: Group & { readonly id: string },
+  { id: group, scope, images, architectures }: Group & { readonly id: string },
   task: TaskInfo,
   limits: ContainerLimits,
   claim: VolumeClaim | undefined,
@@ -208,7 +210,10 @@ function newMember(
   const placement = createPlacement(core, frameworkId, executorId);
   const inPod = { ...placement, sandbox: nestedSandboxPath(pod.sandbox, placement.containerId), pod };
   const volumes = claim?.task ?? [];
-  const spec = withVolumes(commandSpec({ ...inPod, scope, images }, task, executorId, limits), volumes);
+  const spec = withVolumes(
+    commandSpec({ ...inPod, scope, images, architectures }, task, executorId, limits),
+    volumes,
+  );
   const graceMs = durationMs(task.kill_policy?.grace_period, KILL_GRACE_MS);
   return {
     ...newContainer(inPod, executorId, null, spec, graceMs),

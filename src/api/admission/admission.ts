@@ -1,5 +1,6 @@
 // The one admission check of moves, drains, restores and updates. The masters' state decides whether tasks fit on an
 // agent (src/state/admission). The agent then checks its host ports and its disk, and pulls the images.
+
 import type { AdmissionVerdict } from "../../contract/admission/api.ts";
 import type {
   AdmissionQuery,
@@ -14,6 +15,7 @@ import type { Refusals } from "../../state/admission/refusals.ts";
 import { fixedPortsOf, hasPort, type Launch, resourcesOf } from "../../state/admission/tasks.ts";
 import { findTask } from "../../state/lookups.ts";
 import type { Agent, ClusterState } from "../../state/model.ts";
+import { hasMixedArchitectures } from "../../state/placement/architectures.ts";
 import type { SecretBox } from "../store/secrets.ts";
 import { imagePullsOf } from "./images.ts";
 import {
@@ -84,14 +86,19 @@ export class Admission {
     const { clock, master } = this.#context;
     const deadlineMs = clock.monotonicMs() + ADMISSION_CHOICE_MS_MAX;
     const refusals = new Map<AgentId, string>();
-    for (;;) {
+    for (let asked = 1; ; asked++) {
       const chosen = select(master.state(), refusals);
       if (typeof chosen === "string") return { status: "refused", reason: chosen };
       const { status, reason } = await this.check(chosen);
       if (status !== "refused") return { status, reason, chosen };
       refusals.set(chosen.target.id, reason);
-      if (refusals.size >= ADMISSION_AGENTS_ASKED_MAX || clock.monotonicMs() > deadlineMs)
-        return { status, reason };
+      if (clock.monotonicMs() > deadlineMs) return { status, reason };
+      if (asked % ADMISSION_AGENTS_ASKED_MAX !== 0) continue;
+      if (!hasMixedArchitectures(master.state())) return { status, reason };
+      // The images may still suit the agents of another architecture.
+      for (const { id, spec } of master.state().agents.values())
+        if (spec.architecture === chosen.target.spec.architecture && !refusals.has(id))
+          refusals.set(id, reason);
     }
   }
 

@@ -1,4 +1,5 @@
 // Lists the images that an agent must pull for tasks, with the credentials and the cluster images of a real launch.
+
 import { namespaceNameOf } from "../../access/namespaces.ts";
 import type { ImagePull } from "../../contract/admission/frames.ts";
 import { taskInfoOf } from "../../contract/codec/encoded.ts";
@@ -9,6 +10,7 @@ import { declaredBy } from "../../state/admission/label.ts";
 import type { PlannedTask } from "../../state/admission/tasks.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { frameworkInfo } from "../agents/messages.ts";
+import { withArchitectures } from "../images/architectures.ts";
 import { imageRequests, withImages } from "../images/lookup.ts";
 import { withScope } from "../network/task-scope.ts";
 import type { SecretBox } from "../store/secrets.ts";
@@ -32,7 +34,7 @@ export function imagePullsOf(
     if (launch.secretError !== undefined) return launch.secretError;
     if (launch.kind !== "run") continue;
     for (const image of [
-      ...[launch.task.container, launch.task.executor?.container].flatMap(imagesIn),
+      ...[launch.task.container, launch.task.executor?.container].flatMap((each) => imagesIn(state, each)),
       ...declaredImages(state, planned),
     ]) {
       const pull = { ...image, namespace: namespaceNameOf(role), clusterImages: launch.images };
@@ -50,13 +52,19 @@ function declaredImages(state: ClusterState, task: PlannedTask): readonly Omit<I
     .map(({ name, needsLogin }) => ({ name, pull: needsLogin ? "reach" : "find" }));
 }
 
-function imagesIn(container: ContainerInfo | undefined): readonly Omit<ImagePull, "namespace">[] {
+function imagesIn(
+  state: ClusterState,
+  container: ContainerInfo | undefined,
+): readonly Omit<ImagePull, "namespace">[] {
   const name = imageOf(container);
   if (name === undefined) return [];
   const { imageLogins, mounts } = parseContainerOptions({}, container, true, { own: "/" });
   const isForced = imageRequests(container).some((each) => each.reference === name && each.isForced);
   return [
-    { name, logins: imageLogins, pull: isForced ? "always" : "if-missing" },
+    withArchitectures(
+      { name, logins: imageLogins, pull: isForced ? "always" : "if-missing" } as const,
+      state,
+    ),
     ...mounts.flatMap((mount) =>
       mount.kind === "image"
         ? [{ name: mount.image, logins: mount.logins, pull: "if-missing" } as const]

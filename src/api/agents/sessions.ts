@@ -39,6 +39,7 @@ import type { BackupAgents } from "../backups/agents.ts";
 import type { BaseContext } from "../base-context.ts";
 import { registerCommand, reportCommand } from "../convert/agents.ts";
 import type { HealthMonitor } from "../health/monitor.ts";
+import { imageRefusalsIn, withArchitectures } from "../images/architectures.ts";
 import type { ImageHolders } from "../images/holders.ts";
 import { withImages } from "../images/lookup.ts";
 import {
@@ -249,7 +250,7 @@ export class AgentSessions {
     if (!("framework" in message) || (frame.kind !== "run" && frame.kind !== "run-group")) return frame;
     const { frameworkId, framework } = message;
     const state = this.context.master.state();
-    const launch = withImages(withScope(frame, state), state, framework.principal);
+    const launch = withArchitectures(withImages(withScope(frame, state), state, framework.principal), state);
     return withResolvedSecrets(launch, { frameworkId, framework, state, box: this.secrets });
   }
 
@@ -650,6 +651,10 @@ export class AgentSessions {
       return;
     }
     session.commandsInFlight += 1;
+    // Before the statuses, so that the offers of the freed resources already list the image.
+    if (message.kind === "statuses")
+      for (const refusal of imageRefusalsIn(message.reports, agentId, this.context.master.state()))
+        void this.context.master.submit(refusal);
     this.context.master.submitWithCallback(command, (outcome) => this.afterReport(session, command, outcome));
   }
 

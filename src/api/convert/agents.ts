@@ -114,6 +114,7 @@ function executorOf(frame: { readonly frameworkId: string; readonly executorId: 
 }
 
 function agentSpec({
+  architecture,
   takesNamedVolumes,
   takesVolumeOptions,
   movesVolumes,
@@ -135,6 +136,7 @@ function agentSpec({
     port: info.port ?? AGENT_PORT_DEFAULT,
     resources: resources.value,
     attributes: Object.fromEntries(attributes),
+    ...(typeof architecture === "string" && /^\w{1,16}$/.test(architecture) ? { architecture } : {}),
     ...(drains === true ? { drains } : {}),
     ...(takesGroups === true ? { takesGroups } : {}),
     ...(takesNamedVolumes === true ? { takesNamedVolumes } : {}),

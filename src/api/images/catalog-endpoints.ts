@@ -1,14 +1,15 @@
 // /tepui/v1/images: lists, inspects, tags and removes cluster images.
+
 import type { ImageDetails, ImageInfo } from "../../contract/images/api.ts";
 import { familiarName, parseImageTag } from "../../contract/images/references.ts";
-import { imagesOf, withoutUploads } from "../../state/images/catalog.ts";
+import { digestsOf, imagesOf, withoutUploads } from "../../state/images/catalog.ts";
 import type { ClusterImage, ImageCommand } from "../../state/images/types.ts";
 import { type ApiContext, confirmReply, replyToOutcome } from "../context.ts";
 import { parseJsonFields } from "../endpoints/json-body.ts";
 import type { PathRequest } from "../endpoints/request.ts";
 import { badRequest, legacyJson, type Reply, text } from "../http/reply.ts";
 import { authorizeImages, denyImages } from "./access.ts";
-import { allowedOrigin, digestsOf, findImageOrPrefix, restrictionOf } from "./lookup.ts";
+import { allowedOrigin, findImageOrPrefix, restrictionOf } from "./lookup.ts";
 import { pinnedDigests, runningImages } from "./usage.ts";
 
 /** Shorter than the SDK's request timeout. */

@@ -7,8 +7,8 @@ import type { LaunchImage, LaunchImages } from "../../contract/images/frames.ts"
 import type { ContainerInfo, Image, TaskInfo } from "../../contract/types.ts";
 import { launchedWorkload } from "../../contract/workload-policy/check-task.ts";
 import { checkImage } from "../../contract/workload-policy/images.ts";
-import { namespaceOwner, namespacesOfOwner } from "../../kernel/namespaced-names.ts";
-import { hasTag, imagesOf, withoutUploads } from "../../state/images/catalog.ts";
+import { namespacesOfOwner } from "../../kernel/namespaced-names.ts";
+import { digestsOf, hasTag, imagesOf, ownerOfTask, withoutUploads } from "../../state/images/catalog.ts";
 import type { ClusterImage } from "../../state/images/types.ts";
 import type { ClusterState } from "../../state/model.ts";
 
@@ -30,10 +30,6 @@ export function findImageOrPrefix(
   return findImage(images, reference) ?? (matches.length === 1 ? matches[0] : undefined);
 }
 
-export function digestsOf({ digest, formerDigests, origins }: ClusterImage): readonly string[] {
-  return [digest, ...formerDigests, ...origins.map((origin) => origin.slice(origin.indexOf("@") + 1))];
-}
-
 /** Undefined unless the owner's workload policy restricts registries. */
 export function restrictionOf({ namespaces }: ClusterState, owner: string): WorkloadPolicy | undefined {
   const policy = namespaces.get(namespacesOfOwner(owner)[0] ?? "")?.policy;
@@ -46,12 +42,6 @@ export function allowedOrigin(
   policy: WorkloadPolicy | undefined,
 ): string | undefined {
   return origins.findLast((origin) => policy === undefined || checkImage(policy, origin) === null);
-}
-
-/** Null for a principal whose name would pass for a namespace. */
-export function ownerOfTask(namespace: string | undefined, principal: string | null): string | null {
-  if (namespace !== undefined) return namespaceOwner(namespace);
-  return namespacesOfOwner(principal ?? "").length === 0 ? (principal ?? "") : null;
 }
 
 /** Tells the agent which of a launch's references are cluster images or uploads. Call it after `withScope`. */

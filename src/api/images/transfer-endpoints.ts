@@ -1,5 +1,6 @@
 // Authorizes transfers with tickets, and registers what an agent's receipt confirms. Image data never passes through
 // a master.
+
 import { holderOf } from "../../access/holder.ts";
 import { createPrincipal, type Principal } from "../../access/principal.ts";
 import { normalizeReference } from "../../contract/container-options/image-reference.ts";
@@ -15,6 +16,7 @@ import { NOT_FINALIZED } from "../../state/decide/format.ts";
 import { UPLOADS_SINCE } from "../../state/format.ts";
 import { hasTag, imagesOf, withoutUploads } from "../../state/images/catalog.ts";
 import { IMAGES_SINCE } from "../../state/images/types.ts";
+import { architectureOfImage, architecturesOf } from "../../state/placement/architectures.ts";
 import type { ApiContext } from "../context.ts";
 import { isString, parseJsonFields } from "../endpoints/json-body.ts";
 import type { PathRequest } from "../endpoints/request.ts";
@@ -26,7 +28,8 @@ import { findImage, restrictionOf } from "./lookup.ts";
 const NO_AGENT =
   "No connected agent supports cluster images. They need an up-to-date agent that uses containerd";
 
-type TicketContext = ApiContext & Pick<ImageTicket, "client">;
+type TicketContext = ApiContext &
+  Pick<ImageTicket, "client"> & { readonly architecture?: string | undefined };
 
 export function issueImageTicket(api: ApiContext, request: PathRequest): Reply {
   const scope = authorizeImages(api, request, "change");
@@ -35,10 +38,11 @@ export function issueImageTicket(api: ApiContext, request: PathRequest): Reply {
     request.principal === null ? api : { ...api, client: clientOf(request.principal, scope.owner) };
   if (context.master.state().format < IMAGES_SINCE)
     return text(409, "Cluster images need all masters to be upgraded");
-  const { action, reference, references, tags, bases = [] } = parseJsonFields(request.body);
-  if (action === "pull" || action === "look-up") return ticketToPull(context, scope.owner, action, reference);
+  const { action, reference, references, tags, bases = [], architecture } = parseJsonFields(request.body);
+  if (action === "pull" || action === "look-up")
+    return ticketToPull(context, scope.owner, action, reference, architecture);
   if (action === "load" || action === "import")
-    return ticketToLoad(context, scope.owner, action, tags, bases);
+    return ticketToLoad(preferring(context), scope.owner, action, tags, bases);
   if (action === "push" || action === "fetch") return ticketToRead(context, scope.owner, action, reference);
   if (action === "upload") return ticketToUpload(context, scope.owner);
   if (action === "save") return ticketToSave(context, scope.owner, references);
@@ -60,6 +64,7 @@ function ticketToPull(
   owner: string,
   action: "pull" | "look-up",
   given: unknown,
+  architecture: unknown,
 ): Reply {
   if (!isString(given)) return badRequest('"reference" must be a string');
   const name = parseImageName(given);
@@ -69,7 +74,11 @@ function ticketToPull(
   const ticket = { action, owner, reference: name.value };
   return (
     denySource(context, owner, name.value) ??
-    grant(context, ticket, earlier === undefined ? [] : [earlier.digest])
+    grant(
+      preferring(context, architecture ?? (earlier && architectureOfImage(earlier))),
+      ticket,
+      earlier === undefined ? [] : [earlier.digest],
+    )
   );
 }
 
@@ -139,14 +148,26 @@ function ticketToSave(context: TicketContext, owner: string, references: unknown
   return grant(context, { action: "save", digests }, digests, { images });
 }
 
+/** An agent takes its own platform from a multi-platform image, so the choice of the agent must not be left to chance. */
+function preferring(context: TicketContext, wanted?: unknown): TicketContext {
+  const all = architecturesOf(context.master.state());
+  return all.length > 1
+    ? { ...context, architecture: all.find((each) => each === wanted) ?? all[0] }
+    : context;
+}
+
 function grant(
-  { imageHolders, client }: TicketContext,
+  { imageHolders, client, master, architecture }: TicketContext,
   ticket: ImageTicket,
   related: readonly string[],
   more = {},
 ): Reply {
   const isUpload = ticket.action === "upload";
-  const agent = imageHolders.choose(related, imageHolders.agentsFor(isUpload));
+  const all = imageHolders.agentsFor(isUpload);
+  const preferred = architecture
+    ? all.filter(({ id }) => master.state().agents.get(id)?.spec.architecture === architecture)
+    : [];
+  const agent = imageHolders.choose(related, preferred.length > 0 ? preferred : all);
   return agent === undefined
     ? text(409, isUpload ? "No connected agent can store an upload" : NO_AGENT)
     : json({ ...imageHolders.ticketFor(agent, { ...ticket, ...(client && { client }) }), ...more });

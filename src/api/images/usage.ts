@@ -6,11 +6,11 @@ import { namespacesOfOwner } from "../../kernel/namespaced-names.ts";
 import { isTerminal } from "../../kernel/task-states.ts";
 import { declaredImages } from "../../kernel/upgrade.ts";
 import { isBuiltInStore } from "../../state/built-in/principal.ts";
-import { imagesOf } from "../../state/images/catalog.ts";
+import { imagesOf, ownerOfTask } from "../../state/images/catalog.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { namespaceOfTask } from "../../state/network/task-namespace.ts";
 import { inflateValue } from "../store/inflate.ts";
-import { findImage, imageRequests, ownerOfTask } from "./lookup.ts";
+import { findImage, imageRequests } from "./lookup.ts";
 
 /** Maps the ids of the owner's images that tasks run to one such task each. */
 export function runningImages(state: ClusterState, owner: string): ReadonlyMap<string, string> {

@@ -1,5 +1,6 @@
 // Validates a REQUEST call and converts it to a command.
 
+import { parseImageName } from "../../contract/images/references.ts";
 import type { Request, SchedulerCallRequest } from "../../contract/types.ts";
 import { type AgentId, asId, asWallMillis, type RoleName } from "../../kernel/ids.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
@@ -7,6 +8,7 @@ import type { Needs } from "../../placement/needs.ts";
 import { maxPackedBytes } from "../../state/codec/packed-size.ts";
 import type { Command } from "../../state/commands.ts";
 import type { ClusterState, Framework } from "../../state/model.ts";
+import { hasMixedArchitectures } from "../../state/placement/architectures.ts";
 import {
   BUDGET_PREFIXES_MAX,
   DEMAND_NAME_CHARACTERS_MAX,
@@ -23,7 +25,7 @@ import { durationMs } from "../convert/task-terms.ts";
 export function requestCommand(
   call: SchedulerCallRequest,
   framework: Framework,
-  { preemption }: ClusterState,
+  state: ClusterState,
 ): Result<Command, string> {
   const { requests = [], protect_other_tasks: protectsOtherTasks = false } = call;
   const budgets = (call.budgets ?? []).map(
@@ -40,7 +42,9 @@ export function requestCommand(
   if (budgetError !== null) return err(budgetError);
   const constraints = constraintListFromWire(
     requests.map((request) => request.constraints),
-    preemption.statements.get(framework.id)?.demands.flatMap((each) => each.constraints?.flat() ?? []) ?? [],
+    state.preemption.statements
+      .get(framework.id)
+      ?.demands.flatMap((each) => each.constraints?.flat() ?? []) ?? [],
   );
   if (!constraints.ok) return constraints;
   const demands: RequestedDemand[] = [];
@@ -50,7 +54,11 @@ export function requestCommand(
     const { count, resources } = demand.value;
     // Mesos accepts a request without resources, which asks for nothing.
     if (count > 0 && resources.length > 0)
-      demands.push({ ...demand.value, constraints: constraints.value[index] ?? null });
+      demands.push({
+        ...demand.value,
+        ...imageFieldsOf(state, request),
+        constraints: constraints.value[index] ?? null,
+      });
   }
   const restarts =
     call.restarts &&
@@ -188,6 +196,16 @@ function placementFieldsOf(request: Request): Partial<Needs> {
     }),
     ...(request.uses_gpu_reserve === true && { usesGpuReserve: true }),
   };
+}
+
+/** Images matter only among several architectures. Frameworks repeat their statements, which covers new agents. */
+function imageFieldsOf(
+  state: ClusterState,
+  { container_images = [] }: Request,
+): Pick<Needs, "containerImages"> {
+  if (container_images.length === 0 || !hasMixedArchitectures(state)) return {};
+  const names = container_images.slice(0, DEMAND_NAMES_MAX).map(parseImageName);
+  return { containerImages: names.flatMap((name) => (name.ok ? name.value : [])) };
 }
 
 function roleOf({ resources = [] }: Request, { spec }: Framework): Result<RoleName, string> {

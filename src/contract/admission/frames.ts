@@ -11,6 +11,8 @@ export interface ImagePull {
   readonly pull: "if-missing" | "always" | "find" | "reach";
   /** The namespace of the task's role, whose policy applies. */
   readonly namespace: string;
+  /** As in a `run` frame. */
+  readonly architectures?: readonly string[] | undefined;
   readonly clusterImages?: LaunchImages | undefined;
 }
 

@@ -1994,6 +1994,7 @@ export interface Request {
   readonly maintenance_lead?: DurationInfo;
   readonly volume_disk_mb?: number;
   readonly owner?: string;
+  readonly container_images?: readonly string[];
 }
 
 export interface Resource {

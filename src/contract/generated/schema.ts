@@ -1770,6 +1770,7 @@ export const messageRows: Readonly<Record<string, MessageRow>> = {
     ["maintenance_lead", 1021, "optional", "DurationInfo"],
     ["volume_disk_mb", 1022, "optional", "uint64"],
     ["owner", 1023, "optional", "string"],
+    ["container_images", 1030, "repeated", "string"],
   ]],
   Resource: ["mesos.v1.Resource", [
     ["name", 1, "required", "string"],

@@ -61,7 +61,9 @@ export interface RegistryImage {
 
 /** The body of `POST /tepui/v1/images/tickets`. */
 export type TicketRequest =
-  | { readonly action: "pull" | "look-up" | "push" | "fetch"; readonly reference: string }
+  /** An agent of this CPU architecture pulls, if there is one. */
+  | { readonly action: "pull"; readonly reference: string; readonly architecture?: string }
+  | { readonly action: "look-up" | "push" | "fetch"; readonly reference: string }
   /** `tags` replace those in the archive, which may omit the layers of the images `bases`. */
   | {
       readonly action: "load" | "import";

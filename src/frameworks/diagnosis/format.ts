@@ -38,6 +38,7 @@ const LABELS: Readonly<Record<Cause["kind"], string>> = {
   "insufficient-resources": "insufficient resources",
   "gang-too-large": "cannot start",
   "gang-over-limit": "cannot start",
+  architecture: "CPU architecture",
   "agent-excluded": "agent excluded",
   "offers-declined": "offers declined",
   queue: "queue",

@@ -45,6 +45,8 @@ export interface ImageScope {
 export interface ImagePullOptions extends ImageScope {
   /** The contents of a Docker config.json with the registry's credentials. Default: the agent's own, except for a push. */
   readonly dockerConfig?: string;
+  /** An agent of this CPU architecture pulls, if there is one. Default: that of the tag's current image, or of most agents. */
+  readonly architecture?: string;
   /** Receives the progress of a pull or a push. */
   readonly onProgress?: (progress: ImageProgress) => void;
 }
@@ -84,7 +86,11 @@ export class Images {
 
   /** Pulls an image from its registry on one agent, and adds it to the catalog. */
   async pull(reference: string, options: ImagePullOptions = {}): Promise<AddedImage> {
-    const { receipt } = await this.#askRegistry({ action: "pull", reference }, options);
+    const { architecture } = options;
+    const { receipt } = await this.#askRegistry(
+      { action: "pull", reference, ...(architecture && { architecture }) },
+      options,
+    );
     return only(await this.#register(receipt, options));
   }
 

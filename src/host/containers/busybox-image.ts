@@ -1,14 +1,14 @@
 // Builds a small OCI image archive from this machine's busybox, for examples and tests that must not download anything.
 // The output is reproducible.
+
 import { execFile } from "node:child_process";
 import { createHash } from "node:crypto";
 import { mkdir, readFile, rename, writeFile } from "node:fs/promises";
-import { arch } from "node:os";
 import { dirname } from "node:path";
 import { promisify } from "node:util";
 import { findInstalled } from "../../agents/runtimes/programs.ts";
+import { ociArchitecture } from "../../kernel/agents/architecture.ts";
 
-const ARCHITECTURES: Readonly<Record<string, string>> = { x64: "amd64", ia32: "386" };
 const BLOCK_BYTES = 512;
 
 const PASSWD = ["root:x:0:0:root:/root:/bin/sh", "nobody:x:65534:65534:nobody:/:/bin/false", ""].join("\n");
@@ -44,7 +44,7 @@ export async function writeImageArchive(
   settings: Readonly<Record<string, unknown>>,
 ): Promise<void> {
   const config = json({
-    architecture: ARCHITECTURES[arch()] ?? arch(),
+    architecture: ociArchitecture(process.arch),
     os: "linux",
     config: { Env: ["PATH=/bin:/usr/bin"], Cmd: ["/bin/sh"], ...settings },
     rootfs: { type: "layers", diff_ids: layers.map(digest) },

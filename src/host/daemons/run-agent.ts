@@ -38,6 +38,7 @@ import { createDiskGauge } from "../../contract/metrics/disk-pressure.ts";
 import type { Attribute } from "../../contract/types.ts";
 import type { AllowedHost } from "../../http/origin-guard.ts";
 import type { Verbosity } from "../../http/verbosity.ts";
+import { ociArchitecture } from "../../kernel/agents/architecture.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import type { FaultDomain } from "../../state/model.ts";
 import { type AgentAccessConfig, type OpenedAgentAccess, openAgentAccess } from "../auth/agent-access.ts";
@@ -373,6 +374,7 @@ function buildAgent(
       },
       ip: config.ip ?? machine.ip,
       hostInterface: () => interfaceOf(config.ip ?? machine.ip, machine.ip),
+      architecture: ociArchitecture(process.arch),
       port: config.port,
       machineIdentity: identity,
       knownIds,

@@ -14,6 +14,8 @@ export type LaunchFailureCode =
   | "unavailable"
   | "image-not-found"
   | "image-unusable"
+  /** The image is built for the CPU architecture of other agents. */
+  | "wrong-architecture"
   | "fetch-failed"
   | "unknown-user"
   | "command-not-found"
@@ -76,6 +78,11 @@ export interface LaunchFailureSource {
 export function launchFailureCode(status: LaunchFailureSource): LaunchFailureCode | undefined {
   const code = status.launchFailure ?? labelOf(status, LAUNCH_FAILURE_LABEL);
   return (code ?? launchFailureInMessage(status.message ?? "")) as LaunchFailureCode | undefined;
+}
+
+/** Such a launch is no failure of the workload: the masters remember the image, and the next launch goes elsewhere. */
+export function isWrongArchitecture(status: LaunchFailureSource): boolean {
+  return labelOf(status, LAUNCH_FAILURE_LABEL) === "wrong-architecture";
 }
 
 /** Returns how a task ended, from its terminal status or from a record that has kept this result. */

@@ -48,6 +48,9 @@ function parse(text: string): DeclaredPlacement | null {
       ...(constraints.length > 0 && { constraints }),
       ...(agentIds !== undefined && { agentIds: agentIds.filter(isString).map((id) => asId<AgentId>(id)) }),
       ...(Array.isArray(networks) && { networks: networks.filter(isString).slice(0, DEMAND_NAMES_MAX) }),
+      ...(Array.isArray(json.containerImages) && {
+        containerImages: json.containerImages.filter(isString).slice(0, DEMAND_NAMES_MAX),
+      }),
       ...(Array.isArray(acceptedRoles) && { acceptedRoles: acceptedRoles.filter(isString) }),
       ...(json.usesVolumeOptions === true && { usesVolumeOptions: true }),
       ...(typeof leadSeconds === "number" && leadSeconds > 0 && { maintenanceLeadMs: leadSeconds * 1_000 }),

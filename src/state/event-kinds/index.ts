@@ -5,6 +5,7 @@ import { BUILT_IN_EVENTS } from "../built-in/record.ts";
 import { CONDITION_EVENTS } from "../health/conditions.ts";
 import { SKIP_EVENTS } from "../health/skips.ts";
 import { IMAGE_EVENTS } from "../images/events.ts";
+import { IMAGE_REFUSAL_EVENTS } from "../images/refusals.ts";
 import { VOLUME_EVENTS } from "../named-volumes/events.ts";
 import { NAMESPACE_EVENTS } from "../namespaces/events.ts";
 import { RESTORE_EVENTS } from "../restore/events.ts";
@@ -42,6 +43,7 @@ export const EVENT_KINDS: EventKinds = {
   ...TASK_EVENTS,
   ...VOLUME_EVENTS,
   ...IMAGE_EVENTS,
+  ...IMAGE_REFUSAL_EVENTS,
   ...VOLUME_BACKUP_EVENTS,
   ...CONDITION_EVENTS,
   ...SKIP_EVENTS,

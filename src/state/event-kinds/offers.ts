@@ -15,6 +15,7 @@ import {
 import { agentOf, frameworkOf } from "../lookups.ts";
 import { findMaintenance } from "../machines.ts";
 import type { ClusterState, Offer } from "../model.ts";
+import { imageAttributesOf } from "../placement/architectures.ts";
 import { GpuReserves } from "../placement/gpu-offers.ts";
 import { addedAttributesOf } from "../placement/sites.ts";
 import { withGrantOnWallClock } from "../scheduling/log/queue-events.ts";
@@ -93,7 +94,10 @@ function offersMadeEffects(event: EventOf<"OffersMade">, state: ClusterState): r
   for (const offer of event.offers) {
     const framework = frameworkOf(state, offer.frameworkId);
     const agent = agentOf(state, offer.agentId);
-    const networkAttributes = addedAttributesOf(state, agent, offer.role, gpus.of(offer));
+    const networkAttributes = [
+      ...addedAttributesOf(state, agent, offer.role, gpus.of(offer)),
+      ...imageAttributesOf(state, agent, offer.role, framework.id),
+    ];
     const view: OfferView = {
       offer,
       agent: agent.spec,

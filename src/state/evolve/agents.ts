@@ -1,4 +1,5 @@
 // Applies agent events: registered, disconnected, unreachable, removed.
+
 import {
   addAgent,
   availableOn,
@@ -19,6 +20,7 @@ import { agentOf, frameworkOf, taskOf } from "../lookups.ts";
 import { findMaintenance } from "../machines.ts";
 import type { Agent, AgentSpec, ClusterState } from "../model.ts";
 import { evictOldest, firstPairs } from "../pairs.ts";
+import { invalidateArchitectures } from "../placement/architectures.ts";
 import { volumesAfter } from "../volumes.ts";
 import { isOfferable } from "./availability.ts";
 import { reallocateExecutors, releaseExecutors, removeExecutor } from "./executors.ts";
@@ -43,6 +45,7 @@ export function agentRegistered(
     executors: new Map(),
     offers: new Map(),
   });
+  invalidateArchitectures(state);
   addAgent(state.allocator, event.agentId, event.spec.resources);
   setAgentActive(state.allocator, event.agentId, true);
   setAgentRemote(state.allocator, event.agentId, isRemote(state, event.spec));
@@ -54,6 +57,7 @@ export function agentReregistered(state: ClusterState, event: AgentReregistered,
   removeLostExecutors(state, agent, event.lostExecutors);
   const before = agentTotal(agent);
   agent.spec = event.spec;
+  invalidateArchitectures(state);
   if (!equal(before, agentTotal(agent))) updateAgent(state.allocator, agent.id, agentTotal(agent));
   if (event.attributesChanged === true) clearFiltersOfAgent(state.allocator, agent.id);
   agentResumed(state, event, wall);
@@ -169,6 +173,7 @@ export function agentRemoved(state: ClusterState, event: EventOf<"AgentRemoved">
   removeAgent(state.allocator, agent.id);
   removeOperations(state, { agentId: agent.id });
   state.agents.delete(agent.id);
+  invalidateArchitectures(state);
   state.absentAgents.delete(agent.id);
   state.draining.delete(agent.id);
   state.network.agents.delete(agent.id);

@@ -1,7 +1,9 @@
 // Reads and changes one owner's list of images. `decide` and `evolve` compute the same new list.
+
 import { assert } from "../../kernel/assert.ts";
 import type { WallMillis } from "../../kernel/ids.ts";
 import type { ImageTag, NewImage } from "../../kernel/images/stored-image.ts";
+import { namespaceOwner, namespacesOfOwner } from "../../kernel/namespaced-names.ts";
 import type { ClusterState } from "../model.ts";
 import { IMAGE_TAGS_MAX, OWNER_IMAGES_MAX } from "./limits.ts";
 import type { ClusterImage, ImageEvent } from "./types.ts";
@@ -19,6 +21,16 @@ export function withoutUploads(images: Images): Images {
 
 export function hasTag({ tags }: ClusterImage, tag: string): boolean {
   return tags.some(({ name }) => name === tag);
+}
+
+export function digestsOf({ digest, formerDigests, origins }: ClusterImage): readonly string[] {
+  return [digest, ...formerDigests, ...origins.map((origin) => origin.slice(origin.indexOf("@") + 1))];
+}
+
+/** Null for a principal whose name would pass for a namespace. */
+export function ownerOfTask(namespace: string | undefined, principal: string | null): string | null {
+  if (namespace !== undefined) return namespaceOwner(namespace);
+  return namespacesOfOwner(principal ?? "").length === 0 ? (principal ?? "") : null;
 }
 
 export function applyImageEvent(images: Images, event: ImageEvent, wall: WallMillis): Images {

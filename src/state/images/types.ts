@@ -1,6 +1,6 @@
 // The state, commands and events of cluster images. Which agents hold an image is not in the log: they report it.
 
-import type { WallMillis } from "../../kernel/ids.ts";
+import type { AgentId, Millis, WallMillis } from "../../kernel/ids.ts";
 import type { ImageTag, NewImage, StoredImage } from "../../kernel/images/stored-image.ts";
 
 export const IMAGES_SINCE = 10;
@@ -42,3 +42,21 @@ export type ImageEvent =
   | ({ readonly kind: "ImageTagged"; readonly id: string; readonly tag: string } & ImageChange)
   | ({ readonly kind: "ImageUntagged"; readonly tag: string } & ImageChange)
   | ({ readonly kind: "ImageRemoved"; readonly id: string } & ImageChange);
+
+/** An image that is not built for an agent's CPU architecture. */
+export interface RefusedImage {
+  readonly owner: string;
+  /** Fully qualified. */
+  readonly name: string;
+  readonly until: Millis;
+}
+
+export interface RefuseImage extends Omit<RefusedImage, "until"> {
+  readonly kind: "refuse-image";
+  readonly agentId: AgentId;
+}
+
+export interface ImageRefused extends RefusedImage {
+  readonly kind: "ImageRefused";
+  readonly agentId: AgentId;
+}

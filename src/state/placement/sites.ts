@@ -28,19 +28,21 @@ import type { Agent, AgentSpec, ClusterState } from "../model.ts";
 import { networkAttributesOf } from "../network/offer-attributes.ts";
 import { agentPropertiesOf } from "../requirements.ts";
 import { MAINTENANCE_MARGIN_MS } from "../scheduling/limits.ts";
+import { architectureAttributesOf, imageAttributesOf } from "./architectures.ts";
 
 type Properties = Pick<Site, "hostname" | "region" | "zone" | "attributes">;
 
 /** @param role of the task, which sees only the networks of its own namespace */
-export function siteOf(state: ClusterState, agent: Agent, role = "*"): Site {
+export function siteOf(state: ClusterState, agent: Agent, role = "*", frameworkId?: FrameworkId): Site {
   const { hostname, region, zone, attributes } = textPropertiesOf(state, agent, role);
   const maintenance = maintenanceOf(state, agent);
+  const images = imageAttributesOf(state, agent, role, frameworkId);
   return {
     agentId: agent.id,
     hostname,
     region,
     zone,
-    attributes,
+    attributes: images.length === 0 ? attributes : [...attributes, ...images],
     maintenance,
     closure: closureOf(state, agent),
   };
@@ -54,7 +56,7 @@ export function checkAgentFor(
   agent: Agent,
   context: CheckContext,
 ): AgentRefusal | null {
-  const own = checkAgent(needs, siteOf(state, agent, needs.role), context);
+  const own = checkAgent(needs, siteOf(state, agent, needs.role, frameworkId), context);
   if (own?.kind === "other-agent" || own?.kind === "constraint") return own;
   const [framework, entry] = [
     state.allocator.frameworks.get(frameworkId),
@@ -113,14 +115,15 @@ export function areActiveAgentsOpen({ policy, conditions, maintenance }: Cluster
 
 /** The attributes that the master adds to the agent's own in an offer. */
 export function addedAttributesOf(
-  { network }: ClusterState,
-  { id, spec }: Agent,
+  state: ClusterState,
+  agent: Agent,
   role: string,
   reserve: GpuReserve | undefined,
 ): readonly TextAttribute[] {
   const gpus =
     reserve === undefined ? [] : [{ name: GPU_RESERVE_ATTRIBUTE, text: formatGpuReserve(reserve) }];
-  return withVolumeAttribute([...networkAttributesOf(network, id, namespaceNameOf(role)), ...gpus], spec);
+  const networks = networkAttributesOf(state.network, agent.id, namespaceNameOf(role));
+  return withVolumeAttribute([...networks, ...gpus, ...architectureAttributesOf(state, agent)], agent.spec);
 }
 
 const KNOWN = new WeakMap<

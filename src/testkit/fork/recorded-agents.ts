@@ -85,7 +85,7 @@ function returnsEmpty({ tasks }: Agent, at: number, lives: ReadonlyMap<string, T
 }
 
 function hardwareOf(state: ClusterState, { id, spec }: Agent): Hardware {
-  const { hostname, resources, wire } = spec;
+  const { hostname, resources, wire, architecture } = spec;
   const info = {
     ...(wire as Partial<AgentInfo>),
     hostname,
@@ -93,7 +93,7 @@ function hardwareOf(state: ClusterState, { id, spec }: Agent): Hardware {
   };
   const clusterNetwork = clusterNetworkOf(state, id);
   const gpus = gpuNames(Math.ceil(scalarOf(resources, "gpus") / 1_000));
-  return { slowness: 1, info, gpus, ...(clusterNetwork && { clusterNetwork }) };
+  return { slowness: 1, info, architecture, gpus, ...(clusterNetwork && { clusterNetwork }) };
 }
 
 /** The agent reports what it had reported, so it keeps its subnet. The network carries no traffic. */

@@ -37,6 +37,7 @@ export interface AgentMachineOptions
     Pick<AgentOptions, "fetcher" | "networks" | "clusterNetwork" | "probes"> {
   /** The agent's resources, attributes and domain. */
   readonly info: Omit<AgentSettings["info"], "hostname" | "port" | "id">;
+  readonly architecture?: string | undefined;
   /** The advertised HTTP port. A simulated agent does not listen on it. */
   readonly port?: number;
   /** GPU device names. */
@@ -156,9 +157,21 @@ export class AgentMachine extends Machine {
 
 export function agentSettings(
   hostname: string,
-  { info, gpus = [], port = HTTP_PORT }: Pick<AgentMachineOptions, "info" | "gpus" | "port">,
+  {
+    info,
+    gpus = [],
+    port = HTTP_PORT,
+    architecture,
+  }: Pick<AgentMachineOptions, "info" | "architecture" | "gpus" | "port">,
 ): AgentSettings {
-  return { info: { hostname, port, ...info }, ip: AGENT_IP, port, gpus, sandboxMount: "/mnt/mesos/sandbox" };
+  return {
+    info: { hostname, port, ...info },
+    ip: AGENT_IP,
+    port,
+    architecture,
+    gpus,
+    sandboxMount: "/mnt/mesos/sandbox",
+  };
 }
 
 function withFewCpus(resource: Resource): Resource {

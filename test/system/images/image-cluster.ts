@@ -11,7 +11,11 @@ export type ImageCluster = Awaited<ReturnType<typeof startImageCluster>>;
 export type ImageAgent = ImageCluster["agents"][number];
 
 /** @param registry `host:port` that stands in for Docker Hub, so that no request leaves this machine */
-export async function startImageCluster(directory: string, registry: string, options: TestClusterOptions) {
+export async function startImageCluster(
+  directory: string,
+  registry: string,
+  options: TestClusterOptions & { readonly architectures?: readonly string[] },
+) {
   const hosts = join(directory, "hosts");
   await mkdir(join(hosts, "docker.io"), { recursive: true });
   await writeFile(join(hosts, "docker.io", "hosts.toml"), `server = "http://${registry}"\n`);
@@ -43,7 +47,13 @@ export async function startImageCluster(directory: string, registry: string, opt
   ];
   const agents = await Promise.all(
     Array.from({ length: options.agents ?? 2 }, (_, i) =>
-      startAgent(cluster.dataDirectory, `a${i + 1}`, cluster.port + 1 + 10 * i, flags),
+      startAgent(
+        cluster.dataDirectory,
+        `a${i + 1}`,
+        cluster.port + 1 + 10 * i,
+        flags,
+        options.architectures?.[i],
+      ),
     ),
   );
   const ids = await eventually("the agents to register", async () => {
@@ -62,15 +72,27 @@ export async function startImageCluster(directory: string, registry: string, opt
   };
 }
 
-async function startAgent(dataDirectory: string, name: string, port: number, flags: readonly string[]) {
+/** @param architecture what Node reports to the agent instead of the real one */
+async function startAgent(
+  dataDirectory: string,
+  name: string,
+  port: number,
+  flags: readonly string[],
+  architecture?: string,
+) {
   const directory = join(dataDirectory, `containerd-${name}`);
   const containerd = await startContainerd({ directory, logger: silentLogger, clock: nodeClock });
   const workDirectory = join(dataDirectory, name);
+  const preload = `--import=data:text/javascript,Object.defineProperty(process,'arch',{value:'${architecture}'})`;
+  const options = architecture === undefined ? {} : { env: { NODE_OPTIONS: preload } };
   const start = () =>
-    startTepui([
-      ...["agent", ...flags, "--hostname", name, "--port", `${port}`, "--work-dir", workDirectory],
-      ...["--containerd-address", containerd.address, "--resources", "cpus:4;mem:1024"],
-    ]);
+    startTepui(
+      [
+        ...["agent", ...flags, "--hostname", name, "--port", `${port}`, "--work-dir", workDirectory],
+        ...["--containerd-address", containerd.address, "--resources", "cpus:4;mem:1024"],
+      ],
+      options,
+    );
   let process = start();
   const stop = async (signal: NodeJS.Signals) => {
     process.child.kill(signal);

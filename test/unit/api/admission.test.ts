@@ -3,6 +3,7 @@
 import { describe, expect, test, vi } from "vitest";
 import { parseResources } from "../../../src/allocator/index.ts";
 import { Admission } from "../../../src/api/admission/admission.ts";
+import { ADMISSION_AGENTS_ASKED_MAX } from "../../../src/api/admission/limits.ts";
 import { MoveGate } from "../../../src/api/admission/moves.ts";
 import { RestoreAdmission } from "../../../src/api/admission/restores.ts";
 import type { BaseContext } from "../../../src/api/base-context.ts";
@@ -18,7 +19,7 @@ import { FORMAT_VERSION, ROLLBACK_FORMAT } from "../../../src/state/format.ts";
 import { agentOf, taskOf } from "../../../src/state/lookups.ts";
 import { findNamedVolume } from "../../../src/state/named-volumes/model.ts";
 import { VirtualClock } from "../raft/support/virtual-clock.ts";
-import { Cluster, taskSpec } from "../state/support/cluster.ts";
+import { agentSpec, Cluster, taskSpec } from "../state/support/cluster.ts";
 import { demand } from "../state/support/preempting-cluster.ts";
 import { restoreCommand, SET_REPOSITORY } from "../state/support/volume-backups.ts";
 
@@ -48,8 +49,23 @@ function setUp(format = FORMAT_VERSION, spec = {}) {
   } as unknown as BaseContext;
   const admission = new Admission(ports, null);
   const boundPorts = new Set<number>();
-  const addAgent = ({ mem = 1_000, disk = 100, freeBytes = 1_000, range = "80-81", more = "" } = {}) => {
-    const agentId = cluster.agent(resources(`cpus:4;mem:${mem};disk:${disk};ports:[${range}]${more}`));
+  const addAgent = ({
+    mem = 1_000,
+    disk = 100,
+    freeBytes = 1_000,
+    range = "80-81",
+    more = "",
+    architecture = "amd64",
+  } = {}) => {
+    const total = resources(`cpus:4;mem:${mem};disk:${disk};ports:[${range}]${more}`);
+    const connection = { connectionId: `c${cluster.state.agents.size}`, tasks: [], executors: [] };
+    cluster.do({
+      kind: "register-agent",
+      agentId: null,
+      spec: { ...agentSpec(total), architecture },
+      ...connection,
+    });
+    const agentId = assertDefined([...cluster.state.agents.keys()].at(-1), "the new agent");
     admission.connect(agentId, ({ id, bytes, ports }) => {
       const reason =
         bytes > freeBytes
@@ -90,6 +106,27 @@ test("a move to a named agent needs memory there, beside the tasks of other move
   expect(move("one", addAgent({ mem: 500 }))).toContain("need 600 MB of memory, and it has 500 MB");
   expect(move("one", target)).toBeNull();
   expect(move("two", target)).toContain("need 600 MB of memory, and it has 400 MB");
+});
+
+test("a volume does not move to an architecture that cannot run its task's image", () => {
+  const { cluster, addAgent, launch, move } = setUp();
+  const [source, agentId] = [addAgent(), addAgent({ architecture: "arm64" })];
+  const name = "docker.io/library/db:1";
+  launch("db", source, "mem:1", { containerImages: [name] });
+  cluster.do({ kind: "refuse-image", agentId, owner: "", name });
+  expect(move("db", agentId)).toContain("unable to run the image db:1 on its arm64 CPU");
+  expect(move("db", addAgent())).toBeNull();
+});
+
+test("the check reaches another architecture after many agents of one have refused", async () => {
+  const { context, addAgent } = setUp();
+  for (let i = 0; i <= ADMISSION_AGENTS_ASKED_MAX; i++) addAgent({ architecture: "arm64", freeBytes: 0 });
+  const id = addAgent();
+  const choice = await context.admission.choose(({ agents }, refusals) => {
+    const target = [...agents.values()].find((each) => !refusals.has(each.id));
+    return target === undefined ? "none" : { target, tasks: [], bytes: 1 };
+  });
+  expect(choice).toMatchObject({ status: "passed", chosen: { target: { id } } });
 });
 
 test("a restart hold on the target of a move counts once for other tasks, and not for its own", () => {

@@ -83,7 +83,12 @@ export async function ensureImage(
   const image = await ensureLaunchImage(
     session.images,
     spec,
-    { name: spec.image, logins: spec.imageLogins, pull: spec.pullAlways === true ? "always" : "if-missing" },
+    {
+      name: spec.image,
+      architectures: spec.architectures,
+      logins: spec.imageLogins,
+      pull: spec.pullAlways === true ? "always" : "if-missing",
+    },
     withoutSlot,
     (line) => void report(line),
   );

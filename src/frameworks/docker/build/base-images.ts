@@ -1,7 +1,8 @@
 // Finds the images that a Dockerfile uses, and replaces their names with ids. buildah gets exactly these images
 // from the cluster, and never contacts a registry.
-import { arch } from "node:os";
+
 import { EngineError } from "../http/errors.ts";
+import { ARCHITECTURE } from "../system/architecture.ts";
 import { type Dockerfile, type Instruction, parseError } from "./dockerfile.ts";
 import { expandWords, splitAssignment, type Variables } from "./words.ts";
 
@@ -10,7 +11,6 @@ const FLAGS = /^(?:--\S+\s+)*/;
 /** `--from=NAME`, or the field `from=NAME` of `--mount`. */
 const SOURCE = /(?<=(?:--|--mount=|,)from=)[^\s,]+/g;
 
-const ARCHITECTURE = arch() === "x64" ? "amd64" : arch();
 /** They need no ARG before the first stage. */
 const PLATFORM_ARGUMENTS = ["BUILD", "TARGET"].flatMap((side) =>
   [`PLATFORM=linux/${ARCHITECTURE}`, "OS=linux", `ARCH=${ARCHITECTURE}`, "VARIANT="].map(

@@ -7,6 +7,7 @@ import { BATCH_LABEL } from "../../../contract/handover-label.ts";
 import { layerParameters } from "../../../contract/layers/request.ts";
 import { isOnAgent, namedVolume, type VolumeRequest } from "../../../contract/named-volumes.ts";
 import type { CommandInfo, ContainerInfo, Labels, TaskInfo } from "../../../contract/types.ts";
+import { architectureConstraint } from "../../../kernel/agents/architecture.ts";
 import { RESTART_GROUP_LABEL } from "../../../kernel/declarations/restart-group.ts";
 import { CREATOR_LABEL, WORKLOAD_LABEL, workloadLabel } from "../../../kernel/declarations/workload.ts";
 import {
@@ -20,6 +21,7 @@ import { restartGroupOf } from "../core/restarts.ts";
 import type { Container, ContainerDefinition } from "../model.ts";
 import { pathOfContainer, usesVolumeOptions } from "../model.ts";
 import { taskNetworkFields } from "../networks/task-networks.ts";
+import { ARCHITECTURE } from "../system/architecture.ts";
 import { beforeUpload, secretFileVolumes } from "../uploads/mounts.ts";
 import { clusterVolumeName } from "../volumes/names.ts";
 import type { ContainerConfig } from "./api-types.ts";
@@ -186,11 +188,17 @@ export function describeContainer(container: Launchable): Demand {
   const { definition } = container;
   const { hostConfig, agentIds } = definition;
   const networks = container.endpoints.map(({ taskNetwork }) => taskNetwork);
+  // A builder has no image in the catalog. It runs the programs of base images, which are pulled for the engine's architecture.
+  const isBuilder = definition.isInternal === true && definition.imageId === "";
+  const ofBuilder = isBuilder ? [architectureConstraint((each) => each === ARCHITECTURE)] : [];
   return {
     resources: { ...requestsOf(container) },
     namedVolumes: volumeRequestsOf(container),
-    constraints: [[...clusterNetworkConstraints(networks), ...gpuTypeConstraints(gpuTypeOf(hostConfig))]],
+    constraints: [
+      [...clusterNetworkConstraints(networks), ...gpuTypeConstraints(gpuTypeOf(hostConfig)), ...ofBuilder],
+    ],
     networks,
+    containerImages: [definition.imageReference],
     ...(agentIds && { agentIds }),
     ...(usesVolumeOptions(definition) && { usesVolumeOptions: true }),
   };

@@ -1,13 +1,15 @@
 // Pulls an image into the namespace's catalog, with Docker's progress messages.
+
 import type { ImageDetails, ImageProgress } from "../../../contract/images/api.ts";
+import { ociArchitecture } from "../../../kernel/agents/architecture.ts";
 import { EngineError } from "../http/errors.ts";
 import type { Call } from "../http/route.ts";
+import { ARCHITECTURE } from "../system/architecture.ts";
 import { scopeOf } from "./catalog.ts";
 import { familiarName, repositoryOf, shortId } from "./names.ts";
 import type { Report } from "./progress.ts";
 
 const STATUSES = { exists: "Already exists", downloading: "Downloading", complete: "Pull complete" };
-const ARCHITECTURE_ALIASES: Readonly<Record<string, string>> = { x86_64: "amd64", aarch64: "arm64" };
 
 /**
  * Reports nothing until the registry has the image, so that a missing one is an HTTP error.
@@ -19,6 +21,7 @@ export async function pullImage(
   name: string,
   credentials: { readonly dockerConfig?: string },
   report: Report,
+  platform = "",
 ): Promise<string> {
   const { engine, caller } = call;
   const repository = repositoryOf(name);
@@ -30,7 +33,8 @@ export async function pullImage(
     pending.push({ status: STATUSES[status], progressDetail, id: shortId(layer) });
     if (status !== "exists") for (const message of pending.splice(0)) report(message);
   }
-  const options = { ...scopeOf(call), ...credentials, onProgress };
+  const architecture = partsOf(platform).find((part) => part !== "linux") || ARCHITECTURE;
+  const options = { ...scopeOf(call), ...credentials, architecture, onProgress };
   const { image, digest, isNew } = await engine.images.client.pull(name, options);
   const id = familiarName(name);
   // Docker lists no layers for an image that is up to date.
@@ -45,14 +49,14 @@ export async function pullImage(
 
 /** Agents pull only for their own platform. @param requested `OS[/ARCHITECTURE[/VARIANT]]`, or an architecture */
 export function requirePlatform({ config }: ImageDetails, requested: string): void {
-  const parts = requested.trim().toLowerCase().split("/").slice(0, 2);
-  if (
-    parts.every((part) => part === config.os || (ARCHITECTURE_ALIASES[part] ?? part) === config.architecture)
-  )
-    return;
+  if (partsOf(requested).every((part) => part === config.os || part === config.architecture)) return;
   const own = `${config.os}/${config.architecture}`;
   throw new EngineError(
     400,
     `the platform ${requested} is not supported: the agents use the image for ${own}`,
   );
+}
+
+function partsOf(platform: string): readonly string[] {
+  return platform.trim().toLowerCase().split("/").slice(0, 2).map(ociArchitecture);
 }

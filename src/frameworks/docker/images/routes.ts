@@ -92,7 +92,7 @@ function create(call: Call): Promise<undefined> {
     throw new EngineError(400, "pulling all tags is not supported: name a tag");
   const platform = textParam(query, "platform");
   return streamProgress(response, async (report) => {
-    const id = await pullImage(call, name, pullCredentials(request, name), report);
+    const id = await pullImage(call, name, pullCredentials(request, name), report, platform);
     if (platform !== undefined) requirePlatform(await engine.images.inspect(caller.namespace, id), platform);
   });
 }

@@ -1,10 +1,12 @@
 // GET /version and GET /info. The "host" that they describe is the whole cluster.
-import { arch, machine, release } from "node:os";
+
+import { machine, release } from "node:os";
 import { errorMessage } from "../../../kernel/errors.ts";
 import type { Call, Reply } from "../http/route.ts";
 import { API_VERSION, API_VERSION_MIN } from "../http/versions.ts";
 import type { ContainerStatus } from "../model.ts";
 import { swarmInfo } from "../swarm/nodes.ts";
+import { ARCHITECTURE } from "./architecture.ts";
 
 export interface ServerFacts {
   /** Tepui's version. */
@@ -59,7 +61,7 @@ export function version(facts: ServerFacts): Reply {
     ApiVersion: API_VERSION,
     MinAPIVersion: API_VERSION_MIN,
     Os: "linux",
-    Arch: arch() === "x64" ? "amd64" : arch(),
+    Arch: ARCHITECTURE,
     KernelVersion: release(),
     GitCommit: "",
     GoVersion: "",

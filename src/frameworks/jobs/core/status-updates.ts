@@ -3,7 +3,12 @@
 
 import type { TaskStatus } from "../../../contract/types.ts";
 import { type KillReason, killReason } from "../../../kernel/declarations/kill-cause.ts";
-import { endFields, isAtNamespaceLimit, taskEndOf } from "../../../kernel/declarations/launch-failure.ts";
+import {
+  endFields,
+  isAtNamespaceLimit,
+  isWrongArchitecture,
+  taskEndOf,
+} from "../../../kernel/declarations/launch-failure.ts";
 import { type SkipReason, skipAt } from "../../../kernel/declarations/skips.ts";
 import { maxOf } from "../../../kernel/lists.ts";
 import { isTerminal } from "../../../kernel/task-states.ts";
@@ -254,6 +259,7 @@ function afterFailure(step: Step, { run }: RunState, task: Task, status: TaskSta
     recordRunSkip(step, run, skipAt(wallMs, "namespace-limit"));
     return { ...task, ...UNSTARTED, phase: "waiting", retryAt: wallMs + NAMESPACE_LIMIT_RETRY_MS };
   }
+  if (isWrongArchitecture(status)) return { ...task, ...UNSTARTED, phase: "waiting" };
   if (neverStarted(task, status)) {
     const lost = task.lost + 1;
     if (lost >= LOST_LAUNCHES_MAX) skipRetry("retries-exhausted");

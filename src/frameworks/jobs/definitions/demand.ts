@@ -16,6 +16,7 @@ export function describeTask(jobId: string, work: RunSpec): Demand {
   const constraints = placement.constraints.map(
     ({ attribute, operator, value = "" }): AppConstraint => [attribute, operator, value],
   );
+  const image = work.docker?.image ?? work.ucr?.image.id;
   return {
     name: jobId,
     role,
@@ -25,6 +26,7 @@ export function describeTask(jobId: string, work: RunSpec): Demand {
     usesVolumeOptions: jobUsesVolumeOptions(work),
     constraints: [agentConstraintsOf(constraints, networks)],
     networks: networkNamesOf(networks),
+    ...(image && { containerImages: [image] }),
     // The other tasks of a gang connect to this port.
     ...(gang === true && { gang, dynamicPorts: isOnHostNetwork(work) ? 1 : 0 }),
     ...(colocateBy !== undefined && { colocateBy }),

@@ -1,5 +1,6 @@
 // The labels of an agent's node, and whether a pod's node selector and required node affinity allow that node.
 
+import { ARCHITECTURE_ATTRIBUTE, architectureConstraint } from "../../../kernel/agents/architecture.ts";
 import type { Site } from "../../../placement/feasible.ts";
 import type { OfferConstraint } from "../../sdk/pure.ts";
 import { allOf, type NodeRequirement, type NodeTerms, UNRESTRICTED } from "../client/node-terms.ts";
@@ -19,8 +20,9 @@ const AGENT_FIELDS = new Map<string, "hostname" | "zone" | "region">([
   [ZONE, "zone"],
   [REGION, "region"],
 ]);
-/** The kubelet sets them. An offer does not tell their values. */
+/** The kubelet sets them. An offer tells the architecture only if the agents differ in it. */
 const PLATFORM_LABEL = /^(beta\.)?kubernetes\.io\/(os|arch)$/;
+const ARCHITECTURE_LABEL = /^(beta\.)?kubernetes\.io\/arch$/;
 const INTEGER = /^\d+$/;
 const LABEL_TEXT = /^[A-Za-z0-9]([\w.-]{0,61}[A-Za-z0-9])?$/;
 
@@ -61,14 +63,15 @@ export function preferenceFor({ spec }: Pod, labels: Labels): number {
 }
 
 function isMet(requirement: NodeRequirement, labels: Labels): boolean {
-  const value = labels[requirement.key === NAME ? HOSTNAME : requirement.key];
+  const offered = ARCHITECTURE_LABEL.test(requirement.key) ? labels[ARCHITECTURE_ATTRIBUTE] : undefined;
+  const value = labels[requirement.key === NAME ? HOSTNAME : requirement.key] ?? offered;
   const isSetLater = requirement.isFromDriver === true || PLATFORM_LABEL.test(requirement.key);
   return (value === undefined && isSetLater) || accepts(requirement, value);
 }
 
 /** For the master's choice of an agent to preempt on, or to move a volume to. */
 export function constraintsOf(pod: Pod, more: NodeTerms): readonly (readonly OfferConstraint[])[] {
-  const isStated = (key: string) => !PLATFORM_LABEL.test(key) && !(key === AGENT_ID && selectedAgents(pod));
+  const isStated = (key: string) => !(key === AGENT_ID && selectedAgents(pod));
   return allOf(termsOf(pod), more).map((term) =>
     term.filter(({ key, isFromDriver }) => !isFromDriver && isStated(key)).flatMap(toConstraints),
   );
@@ -81,6 +84,9 @@ export function selectedAgents({ spec }: Pod): { readonly agentIds: readonly str
 }
 
 function toConstraints({ key, operator, values = [] }: NodeSelectorRequirement): readonly OfferConstraint[] {
+  if (ARCHITECTURE_LABEL.test(key))
+    return [architectureConstraint((each) => accepts({ key, operator, values }, each))];
+  if (PLATFORM_LABEL.test(key)) return [];
   const agent = AGENT_FIELDS.get(key);
   const subject = agent === undefined ? { attribute: key } : { agent };
   const [like, unlike] = [

@@ -1,4 +1,5 @@
 // The placement label of a task, from the same description as its demand.
+import { normalizeReference } from "../../../contract/container-options/image-reference.ts";
 import type { Demand } from "../scheduler/demand.ts";
 import { placementLabel } from "../scheduler/placement-label.ts";
 
@@ -9,6 +10,9 @@ export function placementLabelFor(demand: Demand): ReturnType<typeof placementLa
     ...(demand.agentIds && { agentIds: demand.agentIds }),
     ...(ports && { ports }),
     ...(networks.length > 0 && { networks }),
+    ...(demand.containerImages?.length && {
+      containerImages: demand.containerImages.map(normalizeReference),
+    }),
     ...(usesVolumeOptions && { usesVolumeOptions }),
     ...(acceptedRoles && { acceptedRoles }),
     ...(usesGpuReserve && { usesGpuReserve }),

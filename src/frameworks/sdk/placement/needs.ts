@@ -1,5 +1,6 @@
 // Converts a framework's description of a task into what src/placement checks. Offers are matched with the result, and
 // demand is stated with it, so the framework and the master agree on where the task fits.
+import { normalizeReference } from "../../../contract/container-options/image-reference.ts";
 import {
   agentsWithoutRoom,
   VOLUME_SIZE_MB_DEFAULT,
@@ -41,6 +42,9 @@ export function needsOf(demand: WithVolumes, defaultRole = "*"): Needs {
     ...(maintenanceLeadSeconds > 0 && { maintenanceLeadMs: Math.ceil(maintenanceLeadSeconds * 1_000) }),
     ...(demand.volumeDiskMb && { volumeDiskMb: demand.volumeDiskMb }),
     ...(networks.length > 0 && { networks }),
+    ...(demand.containerImages?.length && {
+      containerImages: demand.containerImages.map(normalizeReference),
+    }),
     ...(demand.usesVolumeOptions === true && { usesVolumeOptions: true }),
     ...(acceptedRoles !== undefined && { acceptedRoles }),
     ...(reservationOwner !== undefined && { reservationOwner }),

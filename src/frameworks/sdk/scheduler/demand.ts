@@ -28,6 +28,8 @@ export interface Demand {
   readonly usesGpuReserve?: boolean;
   /** Whether the tasks mount shared storage or a subpath, which older agents cannot. Default: false. */
   readonly usesVolumeOptions?: boolean;
+  /** The images that the tasks run, which rule out agents of another CPU architecture. Default: none. */
+  readonly containerImages?: readonly string[];
   /** Within a role, the tasks may preempt tasks with a lower priority. Launch them with the same priority. Default: 0. */
   readonly priority?: number;
   /** An agent must satisfy all constraints of at least one group. Every attribute is compared as text. Default: all agents. */

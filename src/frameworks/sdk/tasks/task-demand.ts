@@ -54,11 +54,13 @@ function withTimeLimit(demand: Demand, { timeLimitSeconds = 0, killGraceSeconds 
 
 function describeRequest(request: TaskRequest): Demand {
   const { cpus, mem, gpus, gpuType, priority = 0, ports, namedVolumes = [] } = request;
+  const image = request.image ?? request.container?.docker?.image;
   return {
     resources: { cpus, mem, ...(gpus ? { gpus } : {}) },
     priority,
     ...portDemandOf(requestedPorts(ports)),
     networks: networksOf(request),
+    ...(image && { containerImages: [image] }),
     usesVolumeOptions: hasVolumeOptions(namedVolumes),
     namedVolumes: volumesOf(request),
     constraints: [[...clusterNetworkConstraints(networksOf(request)), ...gpuTypeConstraints(gpuType)]],

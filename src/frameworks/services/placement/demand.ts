@@ -10,13 +10,14 @@ import { needsOf, portDemandOf } from "../../sdk/placement/needs.ts";
 import type { Demand, OfferConstraint } from "../../sdk/pure.ts";
 import { networkNamesOf } from "../../shared/placement/networks.ts";
 import { agentConstraintsOf } from "../../shared/placement/offer-constraints.ts";
-import { isOnEveryAgent, isResident, priorityOf, volumeRequestsOf } from "../core/run-spec.ts";
+import { imagesOf, isOnEveryAgent, isResident, priorityOf, volumeRequestsOf } from "../core/run-spec.ts";
 import { usesVolumeOptions } from "../definitions/mounted-volumes.ts";
 import type { Instance, RunSpec } from "../model.ts";
 import { resourceRequestsOf, totalOf } from "./resources/requests.ts";
 import { volumesOf } from "./resources/volumes.ts";
 import { constraintsOf, hasRegionConstraint } from "./spec-constraints.ts";
 import { portsOf } from "./spec-ports.ts";
+import { pinnedReference } from "./task-info/image-policy.ts";
 
 /** The master evaluates each excluded value on each agent. Further values are excluded by agent id only. */
 const EXCLUDED_VALUES_MAX = 100;
@@ -32,6 +33,7 @@ export function describeInstance(spec: RunSpec, homeRegion: string | undefined, 
   const { id, role, networks, labels } = spec.definition;
   const newVolumes = hasVolumes ? [] : volumesOf(spec).filter(({ info }) => isOnRootDisk(info, matchRegex));
   const acceptedRoles = usableRolesOf(spec);
+  const containerImages = imagesOf(spec).map(({ name }) => pinnedReference(name, spec.imagePolicy));
   return {
     name: id,
     role,
@@ -40,6 +42,7 @@ export function describeInstance(spec: RunSpec, homeRegion: string | undefined, 
     ...portDemandOf(portsOf(spec).map(({ hostPort }) => hostPort)),
     constraints: inRegion(agentConstraintsOf(constraintsOf(spec), networks), spec, homeRegion),
     networks: networkNamesOf(networks),
+    ...(containerImages.length > 0 && { containerImages }),
     namedVolumes: volumeRequestsOf(spec),
     usesVolumeOptions: usesVolumeOptions(spec.definition),
     // In the first two cases, the instance has no other agent to go to.

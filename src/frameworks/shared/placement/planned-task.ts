@@ -65,6 +65,7 @@ const TASK = object({
   ports: optional(list(PORT)),
   dynamicPorts: optional(PORT),
   networks: optional(list(text())),
+  containerImages: optional(list(text())),
   acceptedRoles: optional(list(text())),
   constraints: optional(CONSTRAINTS),
   namedVolumes: optional(list(object({ name: required(text()), sizeMb: optional(AMOUNT) }))),

@@ -42,13 +42,13 @@ const FRAMEWORKS = `frameworks completedFrameworks absentFrameworks frameworkId 
   builtInPrincipal offerConstraints constraints selector`;
 const AGENTS = `agent agents goneAgents absentAgents agentId agentIds hostname ip version connectionId replacedConnectionId
   corrections run shutdownExecutors shutdownFrameworks lostExecutors deactivation drain draining
-  maintenance windows machines mode unavailability inverse answer`;
+  maintenance windows machines mode unavailability inverse answer architecture refusedImages`;
 const TASKS = `task tasks unreachableTasks completedTasks taskId taskIds executor executors executorId starts group statuses
   latestState uuid unacknowledged acknowledgedUuid kill grace_period terms deadline`;
 const QUEUE = `preemption preempted statements active demand demands demandId demandKey dropped wait gang colocateBy
   excludedAgentIds acceptedRoles reservationOwner budgets taskIdPrefixes victims notices backoff backoffs launchBackoffs
   stuckAgentIds grant unusedGrants hold holds held heldFor usedHold standing parts restarts restartHolds releases claim
-  volumeId target loop crashLoops blockingUsers`;
+  volumeId target loop crashLoops containerImages blockingUsers`;
 const ACCESS = `token tokens tokenId onlyAt claims groups tokenNamespace parentTokenId certificateId createdBy certificate
   certificates revokedCertificates holder namespaces deletedNamespaces member members confined principals
   formerPrincipals root hostMounts registries sharedStorage unixUsers`;

@@ -120,7 +120,7 @@ export class DemandFit {
   }
 
   #siteOf(agentId: AgentId) {
-    return siteOf(this.#state, agentOf(this.#state, agentId), this.#demand.role);
+    return siteOf(this.#state, agentOf(this.#state, agentId), this.#demand.role, this.#frameworkId);
   }
 
   #textOf(agentId: AgentId) {

@@ -1,5 +1,5 @@
 // Reduces demand to the fields that the cluster's log format can record.
-import type { AgentId } from "../../../kernel/ids.ts";
+import type { AgentId, FrameworkId } from "../../../kernel/ids.ts";
 import { checkAgent } from "../../../placement/feasible.ts";
 import { fitsInto } from "../../../placement/room.ts";
 import { NEEDS_SINCE, QUEUE_SINCE } from "../../format.ts";
@@ -12,11 +12,12 @@ import type { Demand, RequestedDemand } from "../model.ts";
 /** Format 11 cannot record a gang, and would preempt for a part of it. Such demand waits for the upgrade. */
 export function inActiveFormat(
   state: ClusterState,
+  frameworkId: FrameworkId,
   demands: readonly RequestedDemand[],
   wallMs: number,
 ): readonly RequestedDemand[] {
   if (state.format >= NEEDS_SINCE) return demands;
-  const reduced = inFormat12(state, demands, wallMs);
+  const reduced = inFormat12(state, frameworkId, demands, wallMs);
   return state.format >= QUEUE_SINCE
     ? reduced
     : reduced.filter(({ gang }) => gang === undefined).map(withoutQueueFields);
@@ -25,6 +26,7 @@ export function inActiveFormat(
 /** Excludes the agents that the newer fields rule out. Frameworks repeat their statements, which covers new agents. */
 function inFormat12(
   state: ClusterState,
+  frameworkId: FrameworkId,
   demands: readonly RequestedDemand[],
   wallMs: number,
 ): readonly RequestedDemand[] {
@@ -32,7 +34,13 @@ function inFormat12(
   return demands.flatMap(({ owner: _user, ...demand }) => {
     const { agentIds, dynamicPorts, networks, usesVolumeOptions, acceptedRoles, volumeDiskMb, ...rest } =
       demand;
-    const { reservationOwner: _owner, usesGpuReserve: _reserve, maintenanceLeadMs, ...older } = rest;
+    const {
+      reservationOwner: _owner,
+      usesGpuReserve: _reserve,
+      maintenanceLeadMs,
+      containerImages,
+      ...older
+    } = rest;
     const limiting = [
       agentIds,
       dynamicPorts,
@@ -41,25 +49,32 @@ function inFormat12(
       acceptedRoles,
       volumeDiskMb,
       maintenanceLeadMs,
+      containerImages,
     ];
     if (limiting.every((field) => field === undefined)) return older;
     checks += state.agents.size;
     if (checks > OLDER_FORMAT_CHECKS_MAX) return agentIds === undefined ? older : [];
     return {
       ...older,
-      excludedAgentIds: [...older.excludedAgentIds, ...ruledOut(state, demand, older, wallMs)],
+      excludedAgentIds: [...older.excludedAgentIds, ...ruledOut(state, frameworkId, demand, older, wallMs)],
     };
   });
 }
 
-function* ruledOut(state: ClusterState, demand: Demand, older: Demand, wallMs: number): Iterable<AgentId> {
+function* ruledOut(
+  state: ClusterState,
+  frameworkId: FrameworkId,
+  demand: Demand,
+  older: Demand,
+  wallMs: number,
+): Iterable<AgentId> {
   const context = { wallMs, matches: () => null };
   const [before, after] = [
     { ...older, constraints: null },
     { ...demand, constraints: null },
   ];
   for (const [id, { total }] of state.allocator.agents) {
-    const site = { ...siteOf(state, agentOf(state, id), demand.role), closure: null };
+    const site = { ...siteOf(state, agentOf(state, id), demand.role, frameworkId), closure: null };
     const suits = (needs: Demand) => checkAgent(needs, site, context) === null && fitsInto(needs, total);
     if (!suits(after) && suits(before)) yield id;
   }

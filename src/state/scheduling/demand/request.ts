@@ -24,6 +24,7 @@ export function decideRequest(
   const known = state.preemption.statements.get(frameworkId);
   const requested = inActiveFormat(
     state,
+    frameworkId,
     command.demands.filter(({ role }) => roles.has(role)),
     context.wall,
   );

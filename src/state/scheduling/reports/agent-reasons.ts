@@ -67,10 +67,12 @@ export function agentReasons(
   const obstacles = findObstacles(needs, candidates, contextOf(state));
   if (obstacles?.length === 0) return [waitReason({ kind: "no-agents" }, explainObstacle(undefined))];
   // Of the other agents, only those that are out of service matter: the task would fit there.
+  // The architecture is named too, because nothing in the task's definition shows that it rules out agents.
   const relevant = (obstacles ?? []).filter(
-    ({ isPermanent, refusal }, at) => at === 0 || !(isPermanent || "needed" in refusal),
+    ({ isPermanent, refusal }, at) =>
+      at === 0 || refusal.kind === "architecture" || !(isPermanent || "needed" in refusal),
   );
-  return relevant.map((each) => {
+  return relevant.map((each, at) => {
     const obstacle = {
       ...each,
       refusal: asNetwork(each.refusal),
@@ -78,6 +80,8 @@ export function agentReasons(
     };
     const isUnselected = work.isPod && obstacle.refusal.kind === "constraint";
     const facts = factsOf(state, obstacle);
+    if (at > 0 && facts.kind === "architecture")
+      return waitReason(facts, { cause: `${each.site.hostname} is ${refusalText(facts)}`, remedy: null });
     const { cause, remedy } = isUnselected ? NO_NODE_MATCHES : explainObstacle(obstacle);
     const absence =
       facts.kind === "agent-unreachable" &&
@@ -125,7 +129,7 @@ export function* candidatesOf(state: ClusterState, work: Work, isEmpty = false):
   for (const agent of state.agents.values()) {
     const entry = state.allocator.agents.get(agent.id);
     if (entry === undefined) continue;
-    const site = siteOf(state, agent, needs.role);
+    const site = siteOf(state, agent, needs.role, stated?.frameworkId);
     const total = capacityOf(needs, entry.total);
     yield {
       site,
@@ -163,6 +167,7 @@ function factsOf(state: ClusterState, { refusal, isPermanent, site }: Obstacle):
     case "peers":
       return { kind: "constraint", constraint: ruleText(refusal.rule) };
     case "network":
+    case "architecture":
       return refusal;
     case "port":
     case "dynamic-ports":

@@ -14,6 +14,7 @@ const ALWAYS: ReadonlySet<Event["kind"]> = new Set<Event["kind"]>([
   ...(["AgentDeactivated", "AgentReactivated", "AgentDrainStarted"] as const),
   ...(["MaintenanceScheduled", "MaintenanceStarted", "MaintenanceStopped"] as const),
   ...(["NetworkRangesSet", "AgentNetworkChanged", "NetworkCreated"] as const),
+  ...(["ImageAdded", "ImageTagged", "ImageUntagged", "ImageRemoved", "ImageRefused"] as const),
   ...(["VolumeResized", "VolumeRemoved", "VolumeMoved"] as const),
 ]);
 

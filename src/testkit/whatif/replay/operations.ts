@@ -1,4 +1,4 @@
-// Replays elections, and what operators did to namespaces, networks, maintenance and volumes.
+// Replays elections, and what operators did to namespaces, networks, images, maintenance and volumes.
 import { availableOn, contains } from "../../../allocator/index.ts";
 import type { AgentId } from "../../../kernel/ids.ts";
 import type { Command } from "../../../state/commands.ts";
@@ -22,6 +22,10 @@ export function replayOperation(replay: Replay, fleet: Fleet, event: Event): voi
     case "NamespaceCreated":
     case "NamespacePolicyChanged":
     case "NamespaceDeleted":
+    case "ImageAdded":
+    case "ImageTagged":
+    case "ImageUntagged":
+    case "ImageRemoved":
       cluster.apply([event]);
       return;
     case "NetworkCreated":
@@ -52,6 +56,8 @@ function commandOf(state: ClusterState, event: Event): Command | null {
       const { owner, name, sizeMb, agentId } = event;
       return { kind: "create-volume", owner, name, sizeMb, agentId: agentOrAny(state, agentId) };
     }
+    case "ImageRefused":
+      return { kind: "refuse-image", agentId: event.agentId, owner: event.owner, name: event.name };
     case "VolumeResized":
       return { kind: "resize-volume", owner: event.owner, name: event.name, sizeMb: event.sizeMb };
     case "VolumeRemoved":

@@ -94,7 +94,7 @@ export class PendingTasks {
       (each) => isFor(offer, each.demand) && !matches.has(each),
     );
     if (candidates.length === 0) return;
-    const site = siteOf(state, agentOf(state, offer.agentId), offer.role);
+    const site = siteOf(state, agentOf(state, offer.agentId), offer.role, offer.frameworkId);
     const context = { wallMs: state.wall, matches: matchRegex };
     const alone = new Set<string>();
     let room = offer.resources;

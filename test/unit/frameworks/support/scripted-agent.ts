@@ -26,6 +26,7 @@ export interface AgentOptions {
   readonly gpus?: number;
   /** Defaults to the id. */
   readonly hostname?: string;
+  readonly architecture?: string;
   readonly attributes?: readonly Attribute[];
   /** Without it, the agent does not join the cluster network. */
   readonly networkAddress?: string;
@@ -87,6 +88,7 @@ export class ScriptedAgent {
       {
         kind: "register",
         takesVolumeOptions: true,
+        ...(this.options.architecture && { architecture: this.options.architecture }),
         protocolVersion: PROTOCOL_VERSION,
         version: "1",
         agentId: this.id,

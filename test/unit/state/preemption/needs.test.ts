@@ -1,4 +1,5 @@
 // The master grants only the agents on which a framework would launch the task. Demand goes through the SDK and the API.
+
 import { describe, expect, it } from "vitest";
 import { parseResources } from "../../../../src/allocator/index.ts";
 import { requestCommand } from "../../../../src/api/scheduler/request.ts";
@@ -10,8 +11,11 @@ import { type AgentId, asId } from "../../../../src/kernel/ids.ts";
 import { CLUSTER_NETWORK } from "../../../../src/kernel/network-names.ts";
 import type { Result } from "../../../../src/kernel/result.ts";
 import { FORMAT_VERSION, ROLLBACK_FORMAT } from "../../../../src/state/format.ts";
+import { REFUSED_IMAGE_MS } from "../../../../src/state/images/limits.ts";
 import { frameworkOf } from "../../../../src/state/lookups.ts";
+import { checkAgentFor } from "../../../../src/state/placement/sites.ts";
 import { agentSpec } from "../support/cluster.ts";
+import { digestOf, newImage, tagOf } from "../support/images.ts";
 import { joinNetwork, networkReport } from "../support/network.ts";
 import { PreemptingCluster } from "../support/preempting-cluster.ts";
 
@@ -26,7 +30,12 @@ function setUp(format = FORMAT_VERSION) {
     roles: [asId("a")],
     capabilities: ["MULTI_ROLE", "GPU_RESOURCES"],
   });
-  const addAgent = (hostname: string, resources = "cpus:1", attributes: readonly Attribute[] = []) => {
+  const addAgent = (
+    hostname: string,
+    resources = "cpus:1",
+    attributes: readonly Attribute[] = [],
+    architecture?: string,
+  ) => {
     const facts = {
       hostname,
       region: null,
@@ -37,7 +46,7 @@ function setUp(format = FORMAT_VERSION) {
     cluster.do({
       kind: "register-agent",
       agentId: null,
-      spec,
+      spec: { ...spec, ...(architecture && { architecture }) },
       connectionId: hostname,
       tasks: [],
       executors: [],
@@ -104,6 +113,30 @@ describe.each([ROLLBACK_FORMAT, FORMAT_VERSION])("at format %i", (format) => {
     expect(state(needs(right))).toEqual(["right"]);
   });
 
+  it.each([
+    ["web:1", "amd64", "arm64", "older"],
+    [`other@${digestOf(1_000_001)}`, "amd64", "arm64", "older"],
+    ["unknown:1", "amd64", "arm64", "younger"],
+    ["web:1", "arm64", "arm64", "younger"],
+    ["web:1", "s390x", "arm64", "younger"],
+    ["web:1", "amd64", undefined, "younger"],
+  ])("for the amd64 image %s and agents of %s and %s, kills the %s task", (image, first, second, victim) => {
+    const { cluster, frameworkId, addBusyAgent, state } = setUp(format);
+    addBusyAgent("older", "cpus:1", [], first);
+    addBusyAgent("younger", "cpus:1", [], second);
+    const owner = frameworkOf(cluster.state, frameworkId).spec.principal ?? "";
+    cluster.do({
+      kind: "add-images",
+      owner,
+      images: [newImage(1, ["web:1"], { config: '{"architecture":"amd64"}' })],
+    });
+    expect(state({ containerImages: [image] })).toEqual([victim]);
+    const [demand] = cluster.state.preemption.statements.get(frameworkId)?.demands ?? [];
+    expect(demand?.containerImages !== undefined).toBe(
+      format === FORMAT_VERSION && (second ?? first) !== first,
+    );
+  });
+
   it("records only the fields of its format", () => {
     const { cluster, frameworkId, state } = setUp(format);
     const older = {
@@ -132,6 +165,29 @@ describe.each([ROLLBACK_FORMAT, FORMAT_VERSION])("at format %i", (format) => {
       { ...needsOf(format === ROLLBACK_FORMAT ? older : all), ...rest },
     ]);
   });
+});
+
+it("applies an agent's refusal of an image to its architecture and the image's owner, for a limited time", () => {
+  const { cluster, frameworkId, addAgent } = setUp();
+  const agentId = addAgent("a", "cpus:1", [], "arm64");
+  for (const [at, architecture] of ["arm64", "amd64", undefined].entries())
+    addAgent(`a${at}`, "cpus:1", [], architecture);
+  const needs = needsOf({ role: "a", resources: {}, containerImages: ["web:1"] });
+  const refusals = () =>
+    [...cluster.state.agents.values()].map(
+      (agent) =>
+        checkAgentFor(cluster.state, frameworkId, needs, agent, { wallMs: 0, matches: () => null })?.kind ??
+        "",
+    );
+  const refuse = (owner: string) =>
+    cluster.do({ kind: "refuse-image", agentId, owner, name: tagOf("web:1") });
+  refuse("namespace:other");
+  expect(refusals()).toEqual(["", "", "", ""]);
+  refuse(frameworkOf(cluster.state, frameworkId).spec.principal ?? "");
+  expect(refusals()).toEqual(["architecture", "architecture", "", ""]);
+  cluster.tick(REFUSED_IMAGE_MS);
+  cluster.do({ kind: "add-images", owner: "other", images: [newImage(1)] });
+  expect(refusals()).toEqual(["", "", "", ""]);
 });
 
 it("frees a dynamic port, and holds it", () => {

@@ -40,6 +40,9 @@ export function changeImages(cluster: Cluster, a: number, b: number): void {
     { kind: "remove-images", ids: [id] },
   ] as const;
   cluster.try({ ...(commands[a % commands.length] ?? commands[0]), ...change });
+  const [agentId] = cluster.state.agents.keys();
+  if (agentId !== undefined && b % 4 === 0)
+    cluster.try({ kind: "refuse-image", agentId, owner: change.owner, name });
 }
 
 /** Produces every event of images. */
@@ -49,5 +52,7 @@ export function useImage(cluster: Cluster): boolean {
   cluster.do({ kind: "tag-image", id: digestOf(8), tag: tagOf("old:2"), ...change });
   cluster.do({ kind: "untag-image", tag: tagOf("old:1"), ...change });
   cluster.do({ kind: "remove-images", ids: [digestOf(7)], ...change });
+  for (const agentId of [...cluster.state.agents.keys()].slice(0, 1))
+    cluster.do({ kind: "refuse-image", agentId, owner: "web", name: tagOf("old:3") });
   return true;
 }

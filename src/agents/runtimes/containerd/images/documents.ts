@@ -39,6 +39,19 @@ export interface ImageSettings {
   readonly healthCheck: ImageHealthCheck | undefined;
   /** Set if the image is for another architecture. It may still run, natively or through an emulator. */
   readonly warning?: string;
+  /** That architecture. */
+  readonly builtFor?: string;
+}
+
+/** An index has no manifest for the agent's platform. */
+export class MissingPlatform extends Error {
+  /** The architectures that it has for the agent's operating system. */
+  readonly builtFor: readonly unknown[];
+
+  constructor({ os, architecture }: Platform, entries: readonly IndexEntry[]) {
+    super(`the image has no manifest for ${os}/${architecture}`);
+    this.builtFor = entries.flatMap(({ platform }) => (platform?.os === os ? [platform.architecture] : []));
+  }
 }
 
 /** Reads a whole blob. Its size has already been checked. */
@@ -72,7 +85,7 @@ export async function readImage(
   }
   const isForeign = typeof architecture === "string" && !["", platform.architecture].includes(architecture);
   const mismatch = `the image is built for ${architecture}, but this agent runs on ${platform.architecture}`;
-  const warning = isForeign ? { warning: mismatch } : {};
+  const warning = isForeign ? { warning: mismatch, builtFor: architecture } : {};
   return { indexes, manifest, config, layers, diffIds, settings: { ...readSettings(settings), ...warning } };
 }
 
@@ -135,8 +148,7 @@ export function selectPlatformEntry(entries: readonly IndexEntry[], platform: Pl
     entry.platform?.os === platform.os && entry.platform.architecture === platform.architecture;
   const found =
     entries.find(matches) ?? entries.find((entry) => entry.platform === undefined && !isAttestation(entry));
-  if (found === undefined)
-    throw new Error(`the image has no manifest for ${platform.os}/${platform.architecture}`);
+  if (found === undefined) throw new MissingPlatform(platform, entries);
   return { mediaType: found.mediaType, digest: found.digest, size: found.size };
 }
 

@@ -1,11 +1,11 @@
 // Makes a task's image available in containerd: uses a cached image, imports a local archive or pulls from a registry.
 
 import { stat } from "node:fs/promises";
-import { arch } from "node:os";
 import { type ServiceError, status } from "@grpc/grpc-js";
 import { isArchivePath, normalizeReference } from "../../../../contract/container-options/image-reference.ts";
 import type { LaunchImage } from "../../../../contract/images/frames.ts";
 import { OutgoingClient } from "../../../../http/outgoing/client.ts";
+import { ociArchitecture } from "../../../../kernel/agents/architecture.ts";
 import { errorMessage } from "../../../../kernel/errors.ts";
 import { namespaceOwner } from "../../../../kernel/namespaced-names.ts";
 import type { ImagePeers, LocalImages } from "../../../images/local-images.ts";
@@ -80,16 +80,13 @@ interface Pull {
 
 const BYTES_PER_MB = 1024 * 1024;
 
-/** Maps Node's architecture names to GOARCH where they differ. */
-const ARCHITECTURES: Readonly<Record<string, string>> = { x64: "amd64", ia32: "386" };
-
 export function createImageStore(
   connection: Connection,
   snapshotter: string,
   registries: RegistrySettings,
   peers?: ImagePeers,
 ): ImageStore {
-  const platform = { os: "linux", architecture: ARCHITECTURES[arch()] ?? arch() };
+  const platform = { os: "linux", architecture: ociArchitecture(process.arch) };
   const known = new Map<string, string>();
   const closing = new AbortController();
   const http = new OutgoingClient(process.env);

@@ -1,11 +1,33 @@
 // Makes the image behind one reference of a launch available: a cluster image if the master says so, and otherwise the
 // agent's own or the registry's.
+import { isArchivePath } from "../../../../contract/container-options/image-reference.ts";
 import type { NamespacePolicy } from "../../../../contract/workload-policy/violation.ts";
-import type { ContainerSpec, WantedImage, WithoutSlot } from "../../../runtime.ts";
+import { type ContainerSpec, RuntimeFailure, type WantedImage, type WithoutSlot } from "../../../runtime.ts";
+import { MissingPlatform } from "./documents.ts";
 import type { ImageStore, ReadyImage } from "./image-store.ts";
 import type { ProgressListener } from "./pull-progress.ts";
 
-export async function ensureLaunchImage(
+/** Refuses an image that is built for other agents of the cluster. An archive's path means another file on each agent. */
+export async function ensureLaunchImage(...args: Parameters<typeof ensureAnyImage>): Promise<ReadyImage> {
+  const [, , { name, architectures = [] }] = args;
+  function refuseIfForOthers(builtFor: readonly unknown[]): void {
+    const other = architectures.find((each) => builtFor.includes(each));
+    if (other !== undefined && !isArchivePath(name))
+      throw new RuntimeFailure(
+        "wrong-architecture",
+        `the image ${name} is built for ${other}, which is not this agent's architecture`,
+      );
+  }
+  const image = await ensureAnyImage(...args).catch((error: unknown) => {
+    if (error instanceof Error && error.cause instanceof MissingPlatform)
+      refuseIfForOthers(error.cause.builtFor);
+    throw error;
+  });
+  refuseIfForOthers([image.settings.builtFor]);
+  return image;
+}
+
+async function ensureAnyImage(
   store: ImageStore,
   { clusterImages, policy }: Pick<ContainerSpec, "clusterImages" | "policy">,
   { name, logins, pull }: WantedImage,

@@ -2,7 +2,12 @@
 // killed.
 
 import type { NetworkInfo, TaskStatus } from "../../../../contract/types.ts";
-import { endFields, isAtNamespaceLimit, taskEndOf } from "../../../../kernel/declarations/launch-failure.ts";
+import {
+  endFields,
+  isAtNamespaceLimit,
+  isWrongArchitecture,
+  taskEndOf,
+} from "../../../../kernel/declarations/launch-failure.ts";
 import { isTerminal } from "../../../../kernel/task-states.ts";
 import type { Condition, Instance, InstanceTask, IpAddress } from "../../model.ts";
 import { type Core, emitEvent, sendCall, specOf } from "../core.ts";
@@ -219,7 +224,8 @@ function handleTermination(core: Core, instance: Instance, condition: Condition,
   if (!hasEnded(next) && needsBackoff(instance, status))
     delayLaunches(core, instance, status.reason?.endsWith("_UNAUTHORIZED") === true);
   if (isAtNamespaceLimit(status)) recordSkip(core, instance.specId, "namespace-limit");
-  if (next.outcome !== "complete") recordIfFailed(core, instance, condition, status);
+  if (next.outcome !== "complete" && !isWrongArchitecture(status))
+    recordIfFailed(core, instance, condition, status);
   const tasks = Object.fromEntries(
     Object.entries(instance.tasks).map(([name, { id, state, message, exitCode, killCause, ipAddresses }]) => [
       name,

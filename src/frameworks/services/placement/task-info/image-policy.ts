@@ -41,11 +41,15 @@ function usesImageCheck(spec: RunSpec, task: TaskInfo, isNew: boolean): boolean 
   return readLabel(labelTextsOf(task), IMAGE_HEALTHCHECK_LABEL) ?? ofService ?? isNew;
 }
 
-function withImage(container: ContainerInfo, name: string, { digests, pulls }: ImagePolicy): ContainerInfo {
+export function pinnedReference(name: string, { digests }: ImagePolicy = {}): string {
   const digest = digests?.[name];
-  const isPinned = typeof digest === "string";
-  if (!isPinned && pulls !== true) return container;
-  const reference = isPinned ? `${name}@${digest}` : name;
+  return typeof digest === "string" ? `${name}@${digest}` : name;
+}
+
+function withImage(container: ContainerInfo, name: string, policy: ImagePolicy): ContainerInfo {
+  const reference = pinnedReference(name, policy);
+  const isPinned = reference !== name;
+  if (!isPinned && policy.pulls !== true) return container;
   const { docker, mesos } = container;
   if (docker !== undefined) {
     return {

@@ -3,7 +3,7 @@ import { withoutSecrets } from "../../../../../src/contract/redact-secrets.ts";
 import { explainMissingBind } from "../../../../../src/frameworks/docker/containers/bind-advice.ts";
 import { agentsOfClient } from "../../../../../src/frameworks/docker/containers/client-machine.ts";
 import { humanDuration } from "../../../../../src/frameworks/docker/containers/status.ts";
-import { requestsOf } from "../../../../../src/frameworks/docker/containers/task.ts";
+import { describeContainer, requestsOf } from "../../../../../src/frameworks/docker/containers/task.ts";
 import { inspectView } from "../../../../../src/frameworks/docker/containers/views.ts";
 import type { AgentSummary } from "../../../../../src/frameworks/docker/engine.ts";
 import { AGENT_ADDRESS, testEngine } from "./engine.ts";
@@ -254,4 +254,9 @@ test("durations have Docker's wording", () => {
   expect(seconds.map((each) => humanDuration(each * 1_000)).join(", ")).toBe(
     "Less than a second, 1 second, 59 seconds, About a minute, 59 minutes, About an hour, 2 hours, 2 days, 2 weeks, 2 months, 2 years",
   );
+});
+
+test("a container's demand names its image, whose architecture limits the agents", async () => {
+  const { container } = await createWith({});
+  expect(describeContainer(container).containerImages).toEqual(["web"]);
 });

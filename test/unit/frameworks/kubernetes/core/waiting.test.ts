@@ -90,6 +90,22 @@ describe("a user's local volume", () => {
   });
 });
 
+test("a pod that selects an architecture starts a node only on such an agent, and waits only for it", async () => {
+  const rig = new Rig({ a: 8, b: 4, c: 2 });
+  for (const id of "abc") rig.cluster.reconfigure(id, { architecture: id === "c" ? "arm64" : "amd64" });
+  await rig.run(6000);
+  const nodeSelector = { "kubernetes.io/arch": "arm64" };
+  rig.createPod("large", "3", { nodeSelector });
+  await rig.run(4000);
+  expect(demandOf(rig)[0]?.constraints?.[0]).toContainEqual({
+    attribute: "tepui.architecture",
+    notMatches: expect.stringMatching(/^amd64\|arm\|/),
+  });
+  rig.createPod("small", "1", { nodeSelector });
+  await rig.run(4000);
+  expect(nodeLaunches(rig)).toEqual(["c"]);
+});
+
 describe("a volume with a CSI driver's own topology label", () => {
   const key = "topology.example.com/node";
   async function withPod(cpus: Record<string, number>, request: string): Promise<Rig> {
