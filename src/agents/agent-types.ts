@@ -1,14 +1,18 @@
 // The agent's interface to other modules: its options, its operations and its status.
 
 import type { DnsContact } from "../contract/agent-protocol.ts";
+import type { GpuListing } from "../contract/devices/gpu-api.ts";
 import type { DiskStatus } from "../contract/metrics/disk-pressure.ts";
-import type { ExecutorCall, ExecutorEvent, ResourceStatistics } from "../contract/types.ts";
+import type { ExecutorCall, ExecutorEvent, Resource, ResourceStatistics } from "../contract/types.ts";
 import type { ContainerId } from "../kernel/ids.ts";
 import type { Clock, Disk, Logger, Network, Random } from "../kernel/ports.ts";
 import type { BackupJobs } from "./backups/backup-jobs.ts";
 import type { ContainerRecord, MachineIdentity } from "./checkpoints/records.ts";
 import type { ContainerFiles } from "./files/container-files.ts";
 import type { UploadRoom } from "./files/upload-room.ts";
+import { countGpus } from "./gpus/assignment.ts";
+import type { GpuHost } from "./gpus/model.ts";
+import type { GpuCall } from "./gpus/withdrawals.ts";
 import type { ClusterImages } from "./images/cluster-images.ts";
 import {
   EXECUTOR_REGISTRATION_MS_MAX,
@@ -74,6 +78,8 @@ export interface AgentOptions {
   readonly usageHistory?: Pick<UsageHistory, "start" | "wake" | "connect" | "receive" | "stop">;
   /** If omitted, the agent neither backs up nor restores volumes. */
   readonly backups?: BackupJobs;
+  /** If omitted, the agent has the fixed GPUs of its settings. */
+  readonly gpus?: GpuHost | undefined;
   readonly probes: Probes;
   readonly logger: Logger;
   /** `host:port` of every master. Not empty. */
@@ -86,7 +92,10 @@ export interface AgentOptions {
   readonly issueToken?: (container: ContainerRecord) => Promise<string>;
   readonly settings: AgentSettings;
   /** Returns the reason why the agent's current configuration is incompatible with the running workloads, or null. */
-  readonly findIncompatibility?: (workloads: readonly RunningWorkload[]) => Promise<string | null>;
+  readonly findIncompatibility?: (
+    workloads: readonly RunningWorkload[],
+    resources: readonly Resource[],
+  ) => Promise<string | null>;
   /** Called at each registration with the cluster's DNS domain and servers; null if the master sends none. */
   readonly onDnsConfig?: (contact: DnsContact | null) => void;
   /** Rejects if the agent cannot launch a container. */
@@ -119,6 +128,7 @@ export interface AgentSettings
   readonly machineIdentity?: MachineIdentity;
   readonly gpus?: readonly string[];
   readonly gpuSpecDirs?: readonly string[];
+  readonly gpuFile?: string | undefined;
   readonly sandboxRetentionMs?: number;
   /** Interval between checks for containers that exceed their disk allocation. No checks if omitted. */
   readonly diskWatchMs?: number;
@@ -142,6 +152,9 @@ export interface Agent {
   /** Kills every task, unregisters and exits. */
   shutdown(): Promise<void>;
   status(): AgentStatus;
+  listGpus(): GpuListing;
+  /** Resolves after the change is checkpointed. */
+  changeGpu(call: GpuCall): Promise<CallReply>;
   readonly executors: ExecutorEndpoint;
   readonly containers: ContainerEndpoint;
   /** Undefined if the agent runs only plain processes. */
@@ -231,7 +244,10 @@ export function toSupervisorSettings(options: SettingsSource): SupervisorSetting
     architecture: settings.architecture,
     port: settings.port,
     sandboxMount: settings.sandboxMount,
-    gpus: settings.gpus ?? [],
+    gpus: settings.gpus?.length
+      ? settings.gpus
+      : Array.from({ length: countGpus(settings.info.resources) }, (_, index) => String(index)),
+    gpuFile: settings.gpuFile,
     gpuSpecDirs: settings.gpuSpecDirs ?? [],
     knownIds: settings.knownIds,
     ...(options.issueToken === undefined ? {} : { issuesTokens: true }),

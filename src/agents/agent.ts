@@ -2,6 +2,7 @@
 // inputs changed are checkpointed together, and only then are the batch's effects performed, so that tasks survive a
 // crash of the agent.
 
+import type { GpuListing } from "../contract/devices/gpu-api.ts";
 import type { ExecutorCall, ResourceStatistics } from "../contract/types.ts";
 import { errorMessage } from "../kernel/errors.ts";
 import type { ContainerId } from "../kernel/ids.ts";
@@ -23,6 +24,8 @@ import { Checker } from "./checks/checker.ts";
 import { FetchQueue } from "./fetcher/fetch-queue.ts";
 import type { ContainerFiles } from "./files/container-files.ts";
 import { UploadRoom } from "./files/upload-room.ts";
+import { GpuInventory } from "./gpus/inventory.ts";
+import type { GpuCall } from "./gpus/withdrawals.ts";
 import { LaunchHealth } from "./launch-health.ts";
 import { LaunchQueue } from "./launch-queue.ts";
 import {
@@ -90,6 +93,7 @@ class AgentDriver implements Agent {
   readonly #streams = new Map<string, ExecutorStream>();
   readonly #launches: LaunchQueue;
   readonly #launchHealth: LaunchHealth;
+  readonly #gpus: GpuInventory | undefined;
   readonly #fetches: FetchQueue;
   readonly #checker: Checker;
   readonly #admission: AgentAdmission;
@@ -118,6 +122,8 @@ class AgentDriver implements Agent {
       steadyMs: () => this.#readClocks().steadyMs,
       onInput: (input) => this.#enqueueInput(input),
     });
+    const onChange = () => this.#enqueueInput({ kind: "tick" });
+    this.#gpus = options.gpus && new GpuInventory(this.#core, { ...options, host: options.gpus, onChange });
     this.#launchHealth = new LaunchHealth(options);
     this.#launches = new LaunchQueue({
       ...options,
@@ -125,6 +131,7 @@ class AgentDriver implements Agent {
         joinNamespaceGroup(this.#core, options.runtime.namespaceGroups, container),
       withLayerLimit: (container, spec) =>
         withFillRoom(this.#core, this.#room, container, this.#diskWatch.withLayerLimit(container, spec)),
+      checkGpus: async (spec) => await this.#gpus?.check(spec),
       isRunning: () => this.#phase === "running",
       onInput: (input) => {
         if (input.kind === "launch-failed") this.#launchHealth.onLaunchFailed(input.code);
@@ -145,6 +152,8 @@ class AgentDriver implements Agent {
         ? {}
         : { backoffMsMax: options.settings.masterBackoffMsMax }),
       launchProblem: () => this.#launchHealth.problem(),
+      gpuProblem: () => this.#gpus?.problem(),
+      onRefused: () => this.#gpus?.onRefused() === true,
       namespaceUsage: () => [
         ...this.#diskWatch.usage(),
         ...groupUsage(this.#core, options.runtime.namespaceGroups),
@@ -208,6 +217,7 @@ class AgentDriver implements Agent {
     loadRecords(this.#core, this.#checkpoints.recovered);
     await this.#options.backups?.start({ core: this.#core, containers: this.containers, room: this.#room });
     await this.#options.runtime.start((exit) => this.#enqueueInput({ kind: "exited", exit }));
+    if (this.#gpus !== undefined) await this.#gpus.start();
     await this.#checkCompatibility();
     await this.#options.images?.start(this.#options.runtime.images);
     const found = await this.#recoverContainers();
@@ -271,6 +281,14 @@ class AgentDriver implements Agent {
     return { ...summarize(this.#core), link: this.#link.status(), recovering: this.isRecovering };
   }
 
+  listGpus(): GpuListing {
+    return this.#gpus?.list() ?? { gpus: [], notices: [] };
+  }
+
+  changeGpu(call: GpuCall): Promise<CallReply> {
+    return this.#request((requestId) => ({ kind: "gpu-call", requestId, call }));
+  }
+
   get isRecovering(): boolean {
     return this.#phase !== "running";
   }
@@ -326,7 +344,8 @@ class AgentDriver implements Agent {
   async #checkCompatibility(): Promise<void> {
     const { findIncompatibility, runtime } = this.#options;
     if (findIncompatibility === undefined) return;
-    const reason = await findIncompatibility(await listRunningWorkloads(this.#core, runtime));
+    const { resources = [] } = this.#core.settings.info;
+    const reason = await findIncompatibility(await listRunningWorkloads(this.#core, runtime), resources);
     if (reason === null) return;
     await this.stop();
     throw new AgentRejected(reason);
@@ -400,6 +419,7 @@ class AgentDriver implements Agent {
     const { onDnsConfig, images, usageHistory } = this.#options;
     onDnsConfig?.(frame.names ?? null);
     this.#mover?.onRegistered();
+    this.#gpus?.onRegistered();
     images?.connect(frame.agentId, (report) => {
       // An older master would send images to an agent that can hold only uploads.
       if (this.#options.runtime.images === undefined ? frame.takesUploads : frame.takesImages)
@@ -443,6 +463,7 @@ class AgentDriver implements Agent {
       await this.#save(changes);
       this.#options.backups?.wake();
       for (const effect of effects) this.#perform(effect);
+      if (this.#gpus?.isOutdated && this.#core.shutdown === null) this.#link.registerAgain();
       this.#launches.cancelTerminating();
       await this.#purgeSecrets();
       await this.#exitIfDone();
@@ -466,6 +487,7 @@ class AgentDriver implements Agent {
     const inputs = this.#inputs;
     this.#inputs = [];
     for (const input of inputs) handle(this.#core, input, this.#readClocks());
+    this.#gpus?.updateOffer();
     return takeOutput(this.#core);
   }
 
@@ -506,6 +528,7 @@ class AgentDriver implements Agent {
     this.#phase = "stopped";
     this.#launches.cancelTerminating();
     this.#checker.stop();
+    this.#gpus?.stop();
     this.#mover?.advance([]);
     this.#stopNamespaceWatch?.();
     this.#timer?.cancel();
@@ -600,6 +623,9 @@ class AgentDriver implements Agent {
   }
 
   #register(attempt: number): void {
+    // A `resume` frame has no resources.
+    if (this.#gpus?.isOutdated) this.#link.registerAgain();
+    this.#gpus?.onRegistering();
     const clusterNetwork = this.#options.clusterNetwork?.register();
     const frame = {
       ...buildRegistration(this.#core, this.#options.version),

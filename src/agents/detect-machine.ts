@@ -20,8 +20,6 @@ export interface DetectedMachine {
   readonly memMb: number;
   readonly diskMb: number;
   readonly ports: { readonly begin: number; readonly end: number };
-  /** Absent if there are none. */
-  readonly gpus?: number;
 }
 
 /** @param workDir an existing directory on the file system whose space is offered */
@@ -43,7 +41,6 @@ export function detectedResources(machine: DetectedMachine): readonly Resource[]
     scalar("mem", machine.memMb),
     scalar("disk", machine.diskMb),
     { name: "ports", type: "RANGES", ranges: { range: [machine.ports] } },
-    ...((machine.gpus ?? 0) > 0 ? [scalar("gpus", machine.gpus ?? 0)] : []),
   ];
 }
 

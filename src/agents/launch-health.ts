@@ -37,8 +37,8 @@ export class LaunchHealth {
   }
 
   onLaunchFailed(code: RuntimeFailureCode): void {
-    // A launch that got as far as its command has passed all that the probe tests.
-    if (code !== "command-not-found") this.#schedule();
+    // A launch that got as far as its command has passed all that the probe tests. The probe uses no GPU.
+    if (code !== "command-not-found" && code !== "gpu-unavailable") this.#schedule();
   }
 
   /** Resolves when no container of a probe is left. */

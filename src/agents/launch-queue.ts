@@ -3,6 +3,7 @@
 
 import { DELEGATED_NETWORK_VARIABLE } from "../contract/container-options/delegated-network.ts";
 import { errorMessage } from "../kernel/errors.ts";
+import type { ContainerId } from "../kernel/ids.ts";
 import type { AgentOptions } from "./agent-types.ts";
 import { type ContainerRecord, kindOf } from "./checkpoints/records.ts";
 import { LAUNCHES_IN_FLIGHT_MAX } from "./limits.ts";
@@ -20,6 +21,8 @@ export interface LaunchQueueOptions {
   readonly networks: Networks;
   readonly issueToken?: AgentOptions["issueToken"];
   readonly joinNamespace?: (container: ContainerRecord) => Promise<void>;
+  /** Rejects if one of the GPUs is unusable. */
+  readonly checkGpus?: (spec: ContainerSpec) => Promise<void>;
   /** Once the agent has stopped, queued launches are not started. */
   readonly isRunning: () => boolean;
   readonly onInput: (input: Input) => void;
@@ -93,6 +96,7 @@ export class LaunchQueue {
     if (!this.#shouldLaunch(launch)) return { kind: "launch-cancelled", id };
     try {
       if (policy?.violation != null) throw new Error(policy.violation);
+      if (container.spec.gpus !== undefined) await this.#checkGpus(container.spec);
       // A command that runs inside another container uses that container's sandbox.
       if (container.spec.inside === undefined)
         await this.#options.sandboxes.create(sandbox, user, policy?.boundUser !== undefined);
@@ -113,14 +117,25 @@ export class LaunchQueue {
       return { kind: "started", id, pid, image: await this.#options.runtime.imageOf?.(id) };
     } catch (error) {
       if (error instanceof LaunchCancelled) return { kind: "launch-cancelled", id };
-      const code = error instanceof RuntimeFailure ? error.code : "launch-failed";
-      return {
-        kind: "launch-failed",
-        id,
-        code,
-        message: errorMessage(error),
-      };
+      return container.spec.gpus === undefined
+        ? toFailure(id, error)
+        : await this.#failWithGpus(container, error);
     }
+  }
+
+  async #checkGpus(spec: ContainerSpec): Promise<void> {
+    const refusal = spec.gpus?.refusal;
+    if (refusal !== undefined) throw new RuntimeFailure(refusal.code, refusal.message);
+    // Sessions and health checks must still run in a container whose GPU is withdrawn.
+    if (spec.inside === undefined) await this.#options.checkGpus?.(spec);
+  }
+
+  /** A GPU can fail during the launch, and only a scan tells that from a fault of the task. */
+  #failWithGpus({ containerId: id, spec }: ContainerRecord, error: unknown): Promise<Input> {
+    return this.#checkGpus(spec).then(
+      () => toFailure(id, error),
+      (fault: unknown) => toFailure(id, fault),
+    );
   }
 
   /** The token is added only here, so that it is never checkpointed. */
@@ -185,4 +200,9 @@ export class LaunchQueue {
       });
     }
   }
+}
+
+function toFailure(id: ContainerId, error: unknown): Input {
+  const code = error instanceof RuntimeFailure ? error.code : "launch-failed";
+  return { kind: "launch-failed", id, code, message: errorMessage(error) };
 }

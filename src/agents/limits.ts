@@ -168,3 +168,10 @@ export const RETAINED_VOLUMES_PER_FRAME_MAX = 500;
 
 /** How long an agent that stops keeps carrying connections to its containers' ports. Milliseconds. */
 export const TUNNEL_DRAIN_MS_MAX = 2_000;
+
+/** How often the agent compares its GPUs with the CDI specs and the machine. */
+export const GPU_SCAN_MS = 2_000;
+/** The longest wait before the agent again registers with fewer GPUs, after the masters have refused that. */
+export const GPU_REDUCTION_RETRY_MS_MAX = 60_000;
+/** The length of an operator's reason for withdrawing a GPU. */
+export const GPU_REASON_CHARACTERS_MAX = 100;

@@ -51,6 +51,10 @@ export interface MasterLinkOptions {
   /** Reported with every pong. */
   readonly launchProblem?: () => string | undefined;
   /** Reported with every pong. */
+  readonly gpuProblem?: () => string | undefined;
+  /** The master refused the registration. Returns true if the next one will differ, so that it is sent at once. */
+  readonly onRefused?: () => boolean;
+  /** Reported with every pong. */
   readonly diskStatus?: () => DiskStatus | null;
   /** Reported with every pong. */
   readonly namespaceUsage?: () => readonly NamespaceAgentUsage[];
@@ -135,6 +139,21 @@ export class MasterLink {
     this.#write(
       resumable !== null && resumable.agentId === frame.agentId ? toResumeFrame(frame, resumable) : frame,
     );
+  }
+
+  /** Tells the master of changed resources or attributes, which takes a full registration on a new connection. */
+  registerAgain(): void {
+    this.#resumable = null;
+    if (!this.#registered) return;
+    this.#writeStatuses();
+    this.#redial();
+  }
+
+  #redial(): void {
+    const address = this.#address;
+    if (address === null || this.#stopped) return;
+    this.#closeConnection();
+    this.#dial(address);
   }
 
   /** Drops the frame unless registered. Important frames are resent after the next registration. */
@@ -284,12 +303,14 @@ export class MasterLink {
     const disk = this.#options.diskStatus?.()?.pressure ?? "none";
     const dns = this.#options.isDnsBlocked?.() === true ? ({ isDnsBlocked: true } as const) : {};
     const launchProblem = this.#options.launchProblem?.();
+    const gpuProblem = this.#options.gpuProblem?.();
     const namespaceUsage = this.#options.namespaceUsage?.() ?? [];
     this.#write({
       kind: "pong",
       ...(disk === "none" ? {} : { disk }),
       ...dns,
       ...(launchProblem !== undefined && { launchProblem }),
+      ...(gpuProblem !== undefined && { gpuProblem }),
       ...(namespaceUsage.length > 0 && { namespaceUsage }),
     });
   }
@@ -321,6 +342,10 @@ export class MasterLink {
    * changed.
    */
   #onNotAdmitted(reason: string, refused: boolean): void {
+    if (refused && this.#options.onRefused?.() === true) {
+      this.#redial();
+      return;
+    }
     this.#options.logger.warn("the master rejected this agent", { master: this.#address, reason });
     if (refused && !this.#wasRegistered) {
       this.stop();

@@ -16,6 +16,7 @@ import type { NamespacePolicy } from "../contract/workload-policy/violation.ts";
 import type { LaunchFailureCode } from "../kernel/declarations/launch-failure.ts";
 import type { ContainerId } from "../kernel/ids.ts";
 import type { ContainerFiles, LayerSpec } from "./files/container-files.ts";
+import type { GpuIdentity } from "./gpus/model.ts";
 import type { LocalImages } from "./images/local-images.ts";
 
 export type RuntimeName = "containerd" | "process";
@@ -267,6 +268,11 @@ export interface ContainerSpec {
     readonly devices: readonly string[];
     /** The GPUs that may be added while the container runs. */
     readonly possible?: readonly string[];
+    /** The identities of `devices` and of `possible`. Absent in the records of older releases. */
+    readonly held?: readonly GpuIdentity[];
+    readonly allowed?: readonly GpuIdentity[];
+    /** Set if the launch must fail. */
+    readonly refusal?: { readonly code: RuntimeFailureCode; readonly message: string };
   };
   readonly limits: ContainerLimits;
   /** Set for a custom executor. Its cleanup command runs before its exit is reported. */

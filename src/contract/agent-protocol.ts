@@ -81,6 +81,8 @@ export type FromAgent =
       readonly isDnsBlocked?: true;
       /** Why the agent cannot launch any task. */
       readonly launchProblem?: string;
+      /** Which GPUs the agent does not offer, and why. */
+      readonly gpuProblem?: string;
       readonly namespaceUsage?: readonly NamespaceAgentUsage[];
     }
   | UsageReport

@@ -17,12 +17,16 @@ export const TASK_CGROUP_LABEL = "TEPUI_TASK_CGROUP";
 /** The agent adds it to a task of such an executor: the CDI names of the task's GPUs, separated by commas. */
 export const TASK_GPUS_LABEL = "TEPUI_TASK_GPUS";
 
-/** For such an executor on an agent with GPUs: `AgentGpus` as JSON. */
+/** For such an executor on an agent that has GPUs or may find some later: `AgentGpus` as JSON. */
 export const GPUS_VARIABLE = "TEPUI_AGENT_GPUS";
 export interface AgentGpus {
   /** By their Container Device Interface (CDI) names. */
   readonly devices: readonly string[];
   readonly specDirs: readonly string[];
+  /** How many GPUs the agent offers, including those in use. All if omitted. */
+  readonly offered?: number;
+  /** The path of a file in which the agent keeps this object up to date. */
+  readonly file?: string;
 }
 
 /** The delegated cgroup's path, relative to the root of each hierarchy. */

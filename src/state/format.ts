@@ -130,3 +130,6 @@ export const KILL_REASONS_SINCE = 13;
 
 /** The first format with the event ActionSkipped. */
 export const SKIPS_SINCE = 13;
+
+/** The first format with the agent condition `gpus-withdrawn`. */
+export const GPU_CONDITION_SINCE = 13;

@@ -38,7 +38,7 @@ export const FULL_ONLY: readonly string[] = [
   "test/system/scheduling/{gangs,offer-policy,placement,restarts,unused-grants,whatif-fidelity}.test.ts",
   "test/system/security/{oidc-login,rotation,secured-cluster,setup}.test.ts",
   "test/system/services/{clients,config-files,data,diagnosis,http-routing,placement}.test.ts",
-  "test/system/upgrades/{log-format,passwords,secrets,workloads}.test.ts",
+  "test/system/upgrades/{gpus,log-format,passwords,secrets,workloads}.test.ts",
   "test/system/volumes/older-release.test.ts",
   "test/system/web-ui/{errands,namespaces,queue,recording,task-page}.test.ts",
   "test/system/workflows/{snakemake,submissions}.test.ts",

@@ -145,6 +145,15 @@ export const AGENT_DOCS: RouteDocs<AgentRoute> = {
       body: content("application/octet-stream"),
     },
   ),
+  "GET /tepui/v1/agent/gpus": ok("List the GPUs, and why any are not offered", UNSPECIFIED),
+  "POST /tepui/v1/agent/gpus/withdraw": ok("Give a GPU no new tasks", UNSPECIFIED, {
+    query: { gpu: [STRING, "The GPU's name or id."], reason: [STRING, "A note for the problem list."] },
+    required: ["gpu"],
+  }),
+  "POST /tepui/v1/agent/gpus/return": ok("Offer a withdrawn GPU again", UNSPECIFIED, {
+    query: { gpu: [STRING, "The GPU's name or id."] },
+    required: ["gpu"],
+  }),
   "GET /tepui/v1/agent/reachability": ok(
     "Test TCP connections from this agent to its masters",
     typed("Reachability"),

@@ -23,6 +23,7 @@ import type { TaskChecks } from "../checks/health.ts";
 
 export { isTerminal } from "../../kernel/task-states.ts";
 
+import type { GpuIdentity, GpuRecord } from "../gpus/model.ts";
 import type {
   ContainerImage,
   ContainerLimits,
@@ -63,6 +64,8 @@ export interface TaskRecord {
   attaching?: boolean;
   /** Set if the task's executor runs its own containers. Other tasks have the GPUs of their container. */
   gpus?: readonly string[];
+  /** The identities of its GPUs, in the order of their names. */
+  heldGpus?: readonly GpuIdentity[];
   /** The latest state, whether or not it has been sent. Initially TASK_STAGING. */
   state: TaskState;
   /** Not yet acknowledged, oldest first; the first is the one in flight. */
@@ -148,6 +151,8 @@ export interface ContainerRecord {
   limits?: ContainerLimits;
   /** The current GPUs after a change. If absent, those in `spec` apply. */
   gpus?: readonly string[];
+  /** The identities of its GPUs, in the order of their names. */
+  heldGpus?: readonly GpuIdentity[];
   /** Paths of the persistent volumes that the container uses, if any. */
   volumes?: readonly string[];
   /** Why the agent stops the container for its disk usage, unless it has exceeded its own allocation. */
@@ -275,11 +280,13 @@ export type StoredRecord =
   | RegistrationRecord
   | Resource
   | MachineIdentity
+  | GpuRecord
   | NamespacePolicy
   | CompletedRecord;
 
 export const AGENT_KEY = "agent";
 export const REGISTRATION_KEY = "registration";
+export const GPUS_KEY = "gpus";
 export const MACHINE_IDENTITY_KEY = "place";
 export const policyKey = (namespace: string): string => `policy/${namespace}`;
 export const volumeKey = (path: string): string => `volume/${path}`;

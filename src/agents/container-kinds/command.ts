@@ -26,7 +26,7 @@ import {
   setSteadyDeadline,
   tasksIn,
 } from "../supervisor/core.ts";
-import { dropTask } from "../supervisor/drop-task.ts";
+import { dropForGpu, dropTask } from "../supervisor/drop-task.ts";
 import { resizeExecutor } from "../supervisor/resizing.ts";
 import { enqueueStatus } from "../supervisor/status-streams.ts";
 import { agentStatus, commandStatus, droppedState, type StatusFields } from "../supervisor/statuses.ts";
@@ -99,7 +99,8 @@ function sendTerminalUpdate(
       enqueueStatus(core, task, agentStatus(core, task, vanished));
       return;
     case "not-launched":
-      enqueueStatus(core, task, agentStatus(core, task, asMisplaced(core, task, notLaunched(outcome))));
+      if (outcome.code === "gpu-unavailable") dropForGpu(core, task, outcome.message);
+      else enqueueStatus(core, task, agentStatus(core, task, asMisplaced(core, task, notLaunched(outcome))));
       return;
     case "cancelled":
       enqueueStatus(core, task, agentStatus(core, task, killedDuringLaunch));

@@ -2,11 +2,11 @@
 // tasks.
 import type { TaskStatusReason } from "../../contract/types.ts";
 import { type ContainerRecord, isTerminal, type TaskRecord } from "../checkpoints/records.ts";
+import { currentSpec } from "../gpus/assignment.ts";
 import type { ContainerExit } from "../runtime.ts";
 import { allocatedDiskMb } from "../sandboxes/disk-consumers.ts";
 import { type Core, emitEffect, tasksIn } from "../supervisor/core.ts";
-import { dropTask } from "../supervisor/drop-task.ts";
-import { currentSpec } from "../supervisor/gpus.ts";
+import { dropForGpu, dropTask } from "../supervisor/drop-task.ts";
 import { resizeExecutor } from "../supervisor/resizing.ts";
 import { enqueueStatus } from "../supervisor/status-streams.ts";
 import { agentStatus, type StatusFields } from "../supervisor/statuses.ts";
@@ -30,7 +30,7 @@ export const executorHooks: LifecycleHooks = {
     const { containerId: id, pid, limits } = container;
     if (limits?.shrinks === true) emitEffect(core, { do: "resize", id, pid, limits });
     // A GPU change may have been checkpointed but not applied.
-    if (container.gpus !== undefined) {
+    if (container.gpus !== undefined && container.spec.gpus?.possible !== undefined) {
       emitEffect(core, { do: "update-gpus", spec: currentSpec(core, container), pid: container.pid });
     }
   },
@@ -61,6 +61,8 @@ function sendTerminalUpdate(
   outcome: ContainerOutcome,
 ): void {
   if (outcome.kind === "dropped") dropTask(core, task, "REASON_AGENT_RESTARTED");
+  else if (outcome.kind === "not-launched" && outcome.code === "gpu-unavailable")
+    dropForGpu(core, task, outcome.message);
   else enqueueStatus(core, task, agentStatus(core, task, terminalStatusFields(core, container, outcome)));
 }
 

@@ -7,8 +7,8 @@ import type { SandboxPaths } from "../../contract/container-options/volumes.ts";
 import { parseExecutorLabels } from "../../contract/executor-labels.ts";
 import { isLocalDriver } from "../../contract/named-volumes.ts";
 import type { CommandInfo, ContainerInfo, ExecutorInfo, Resource, TaskInfo } from "../../contract/types.ts";
+import { countGpus, FRACTIONAL_GPUS, validateGpus } from "../gpus/assignment.ts";
 import type { RuntimeName } from "../runtime.ts";
-import { countGpus, FRACTIONAL_GPUS, validateGpus } from "../supervisor/gpus.ts";
 import { validateCommandInfo } from "./command.ts";
 import { layerRequestOf } from "./layer.ts";
 

@@ -14,6 +14,7 @@ import { legacyState } from "../views/legacy-state.ts";
 import type { Json } from "../views/resources.ts";
 import { AGENT_LOG_PATH, type AgentApi } from "./api.ts";
 import { CONTROL_HANDLERS } from "./container-control.ts";
+import { GPU_HANDLERS } from "./gpu-endpoints.ts";
 import { LAYER_HANDLERS } from "./layer-endpoints.ts";
 import { serveLogs } from "./logs-endpoint.ts";
 import { metricsSnapshot, metricsText } from "./metrics.ts";
@@ -52,6 +53,7 @@ export const PATH_HANDLERS: Readonly<Record<AgentPath, PathHandler>> = {
   "/files/download": files("/files/download"),
   "/files/debug": json(attachedFiles),
   ...CONTROL_HANDLERS,
+  ...GPU_HANDLERS,
   ...LAYER_HANDLERS,
   ...UPLOAD_HANDLERS,
   "/tepui/v1/agent/logs": serveLogs,

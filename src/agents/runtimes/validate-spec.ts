@@ -21,11 +21,11 @@ export function assertEnoughGpus(spec: ContainerSpec): void {
   if (error !== null) throw new RuntimeFailure("launch-failed", error);
 }
 
-/** The master allocates no more GPUs than the agent advertises, so a shortage means that the agent is misconfigured. */
+/** The agent drops a task for which no GPU is free, so a shortage means that a running executor cannot get the free ones. */
 function validateGpus({ gpus = { wished: 0, devices: [] } }: ContainerSpec): string | null {
   const { wished, devices } = gpus;
   if (devices.length >= wished) return null;
-  return `${wished} GPUs were requested but only ${devices.length} are free: check --resources and --cdi-spec-dirs of this agent`;
+  return `${wished} GPUs were requested but only ${devices.length} are free: an executor can get only the GPUs that the agent had at its launch`;
 }
 
 /** Returns the reason why Linux could not execute the command, or null if it is valid. */

@@ -13,6 +13,7 @@ import {
   unsupportedExecParameters,
 } from "../container-spec/taskless-spec.ts";
 import { unsupportedFeatures } from "../container-spec/unsupported.ts";
+import { countGpus } from "../gpus/assignment.ts";
 import { KILL_GRACE_MS, NESTED_DEPTH_MAX } from "../limits.ts";
 import { denyNesting } from "../policy/bound-users.ts";
 import { denyMemberLaunch, policyOf } from "../policy/launch-policy.ts";
@@ -30,7 +31,6 @@ import {
 } from "./core.ts";
 import type { CallReply } from "./effects.ts";
 import { fetchAndLaunch } from "./fetch-and-launch.ts";
-import { countGpus } from "./gpus.ts";
 import { urisToFetch } from "./new-records.ts";
 import { terminateContainer } from "./termination.ts";
 import { addWaitingClient, respondToLaunch } from "./waiting-clients.ts";

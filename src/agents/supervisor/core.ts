@@ -18,6 +18,7 @@ import {
   containerKey,
   executorKey,
   frameworkKey,
+  GPUS_KEY,
   MACHINE_IDENTITY_KEY,
   type MachineIdentity,
   REGISTRATION_KEY,
@@ -30,6 +31,7 @@ import {
   type VolumeRecord,
   volumeKey,
 } from "../checkpoints/records.ts";
+import type { GpuRecord, GpuState } from "../gpus/model.ts";
 import type { ContainerExit, RuntimeName } from "../runtime.ts";
 import { History } from "../views/history.ts";
 import { replaceConverted } from "../volumes/converted.ts";
@@ -55,10 +57,12 @@ export interface SupervisorSettings {
   readonly port: number;
   /** Where a sandbox appears in a container with an image. */
   readonly sandboxMount: string;
-  /** Names of the GPUs available to containers; none if omitted. */
+  /** The CDI names of the GPUs of an agent that does not scan its machine. */
   readonly gpus?: readonly string[];
   /** The directories of the CDI specs that describe them. */
   readonly gpuSpecDirs?: readonly string[];
+  /** See `AgentGpus.file`. */
+  readonly gpuFile?: string | undefined;
   /**
    * Set with --stay-registered: the ids under which the work directory has run tasks. The agent then takes over what
    * they left, and keeps its own id after a shutdown.
@@ -89,7 +93,9 @@ export interface WaitingClient {
 }
 
 export interface Core {
-  readonly settings: SupervisorSettings;
+  /** Only the GPUs in `info` change. */
+  settings: SupervisorSettings;
+  readonly gpus: GpuState;
   readonly random: Random;
   readonly logger: Logger;
   now: ClockReading;
@@ -154,6 +160,11 @@ export function createCore(settings: SupervisorSettings, random: Random, logger:
   const dirty: Core["dirty"] = new Map();
   return {
     settings,
+    gpus: {
+      scan: null,
+      all: (settings.gpus ?? []).map((name) => ({ name, nodes: [] })),
+      record: { withdrawn: [], registered: 0, hadSpecs: false },
+    },
     random,
     logger,
     now: { wallMs: 0, steadyMs: 0, monotonicMs: 0 },
@@ -213,6 +224,7 @@ function loadRecord(core: Core, key: string, record: unknown): void {
   else if (kind === "policy") core.policies.set(key.slice(kind.length + 1), record as NamespacePolicy);
   else if (kind === "task") indexTask(core, record as TaskRecord);
   else if (key === MACHINE_IDENTITY_KEY) core.registeredMachine = record as MachineIdentity;
+  else if (key === GPUS_KEY) core.gpus.record = record as GpuRecord;
   else if (key === REGISTRATION_KEY) core.registration = (record as RegistrationRecord).registration;
   else if (kind === "converted") core.converted.set(key, record as Resource);
   else if (kind === "volume") core.volumes.set((record as VolumeRecord).path, record as VolumeRecord);
@@ -304,6 +316,12 @@ export function saveVolume(core: Core, volume: VolumeRecord): void {
 export function forgetVolume(core: Core, path: string): void {
   core.volumes.delete(path);
   core.dirty.set(volumeKey(path), null);
+}
+
+export function saveGpuRecord({ gpus, dirty }: Core, change: Partial<GpuRecord>): void {
+  if (Object.entries(change).every(([key, value]) => gpus.record[key as keyof GpuRecord] === value)) return;
+  gpus.record = { ...gpus.record, ...change };
+  dirty.set(GPUS_KEY, gpus.record);
 }
 
 export function saveRegistration(core: Core, registration: string): void {

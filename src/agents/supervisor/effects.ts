@@ -8,6 +8,7 @@ import type { ContainerRecord } from "../checkpoints/records.ts";
 import type { CheckOutcome } from "../checks/outcome.ts";
 import type { CheckKind, Probe } from "../checks/probe.ts";
 import type { FromMaster } from "../frames.ts";
+import type { GpuCall } from "../gpus/withdrawals.ts";
 import type {
   ContainerExit,
   ContainerImage,
@@ -72,6 +73,7 @@ export type Input =
       readonly streamId: string | null;
     }
   | { readonly kind: "container-call"; readonly requestId: number; readonly call: ContainerCall }
+  | { readonly kind: "gpu-call"; readonly requestId: number; readonly call: GpuCall }
   | { readonly kind: "executor-disconnected"; readonly streamId: string }
   | { readonly kind: "volume-created"; readonly path: string; readonly limitMb?: number }
   | { readonly kind: "volume-removed"; readonly path: string }

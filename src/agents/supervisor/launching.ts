@@ -11,6 +11,7 @@ import { validateChecks } from "../checks/validation.ts";
 import { commandSpec, executorSpec } from "../container-spec/container-spec.ts";
 import { unsupportedFeatures } from "../container-spec/unsupported.ts";
 import type { LaunchTasks } from "../frames.ts";
+import { assignTaskGpus, countGpus, currentSpec, lacksGpus, NO_FREE_GPU } from "../gpus/assignment.ts";
 import { EXECUTOR_SHUTDOWN_GRACE_MS, KILL_GRACE_MS } from "../limits.ts";
 import { delegationOf } from "../networks/joined-spec.ts";
 import { allocatedRole } from "../policy/launch-policy.ts";
@@ -37,9 +38,8 @@ import {
   sendToExecutor,
   tasksIn,
 } from "./core.ts";
-import { dropTask } from "./drop-task.ts";
+import { dropForGpu, dropTask } from "./drop-task.ts";
 import { fetchAndLaunch } from "./fetch-and-launch.ts";
-import { assignTaskGpus, countGpus, currentSpec } from "./gpus.ts";
 import {
   createPlacement,
   failForSecret,
@@ -205,12 +205,16 @@ function inGroup(group: string | undefined): Pick<TaskRecord, "group"> {
 
 /** Sends a task to its executor. Does nothing until the executor has subscribed. */
 export function deliverTask(core: Core, container: ContainerRecord, task: TaskRecord): void {
-  if (task.delivered || !core.streamOf.has(container.containerId)) return;
+  if (task.delivered || isTerminal(task.state) || !core.streamOf.has(container.containerId)) return;
+  const tasks = task.group === undefined ? [task] : liveGroupTasks(core, container, task.group);
+  if (lacksGpus(core, container, tasks)) {
+    for (const member of tasks) dropForGpu(core, member, `Not launched: ${NO_FREE_GPU}`);
+    return;
+  }
   if (task.attaching === true) {
     attachVolumes(core, container, task);
     return;
   }
-  const tasks = task.group === undefined ? [task] : liveGroupTasks(core, container, task.group);
   if (tasks.some(({ attaching }) => attaching === true)) return;
   const infos = tasks.map((member) => assignTaskGpus(core, container, member));
   for (const member of tasks) {

@@ -2,11 +2,11 @@
 
 import { type ContainerRecord, isTerminal, kindOf } from "../checkpoints/records.ts";
 import { executorLimits, podLimits, sharesMemory } from "../container-spec/resource-limits.ts";
+import { updateExecutorGpus } from "../gpus/assignment.ts";
 import { withinNamespace } from "../policy/namespace-limits.ts";
 import type { ContainerLimits } from "../runtime.ts";
 import { tasksWithin } from "../views/agent-state.ts";
 import { type Core, emitEffect, nestedContainers, saveContainer, tasksIn } from "./core.ts";
-import { updateExecutorGpus } from "./gpus.ts";
 
 /** Call when a task is added or terminates, and when its container starts running. */
 export function resizeExecutor(core: Core, container: ContainerRecord): void {

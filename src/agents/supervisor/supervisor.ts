@@ -11,6 +11,7 @@ import type { ContainerRecord, VolumeIdentity } from "../checkpoints/records.ts"
 import { isTerminal } from "../checkpoints/records.ts";
 import { onCheckCompleted, onCheckDue } from "../checks/checks.ts";
 import { extendTask } from "../container-kinds/command.ts";
+import { handleGpuCall } from "../gpus/withdrawals.ts";
 import { SANDBOX_SWEEP_MS, SANDBOXES_RETAINED_MAX } from "../limits.ts";
 import { networkJoined } from "../networks/recovery.ts";
 import { replacePolicies, setPolicy } from "../policy/policies.ts";
@@ -136,6 +137,9 @@ function dispatch(core: Core, input: Input): void {
       if (reply !== null) emitEffect(core, { do: "reply", requestId: input.requestId, reply });
       return;
     }
+    case "gpu-call":
+      emitEffect(core, { do: "reply", requestId: input.requestId, reply: handleGpuCall(core, input.call) });
+      return;
     case "executor-disconnected":
       onStreamClosed(core, input.streamId);
       return;

@@ -8,6 +8,7 @@ import { assertNever } from "../../kernel/assert.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
 import { ok } from "../../kernel/result.ts";
 import { isSameVolume, isTerminal, type VolumeIdentity, type VolumeRecord } from "../checkpoints/records.ts";
+import { assignGpus } from "../gpus/assignment.ts";
 import { VOLUME_RETRY_MS } from "../limits.ts";
 import { launchPolicy } from "../policy/launch-policy.ts";
 import { applyNamespaceLimits } from "../policy/namespace-limits.ts";
@@ -19,7 +20,6 @@ import {
   saveVolume,
   tasksIn,
 } from "../supervisor/core.ts";
-import { assignGpus } from "../supervisor/gpus.ts";
 import { changeConverted, replaceConverted } from "./converted.ts";
 import { locateVolume, type VolumeLocation, type VolumeUse, volumeSizes } from "./paths.ts";
 

@@ -468,14 +468,22 @@ export class AgentSessions {
       disk,
       isDnsBlocked,
       launchProblem,
+      gpuProblem,
       namespaceUsage,
-    }: { disk?: unknown; isDnsBlocked?: unknown; launchProblem?: unknown; namespaceUsage?: unknown },
+    }: {
+      disk?: unknown;
+      isDnsBlocked?: unknown;
+      launchProblem?: unknown;
+      gpuProblem?: unknown;
+      namespaceUsage?: unknown;
+    },
   ): void {
     session.liveness.recordPong();
     if (session.agentId !== null) {
       this.health?.reportDisk("agent", session.agentId, disk);
       this.health?.reportDns(session.agentId, isDnsBlocked === true);
-      this.health?.reportLaunches(session.agentId, launchProblem);
+      this.health?.reportProblem("cannot-launch", session.agentId, launchProblem);
+      this.health?.reportProblem("gpus-withdrawn", session.agentId, gpuProblem);
       this.context.namespaceReports?.report(session.agentId, namespaceUsage);
     }
     const { registration } = session;

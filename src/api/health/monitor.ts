@@ -3,6 +3,7 @@ import { type DiskPressure, parseDiskPressure } from "../../contract/metrics/dis
 import { type AgentId, asId } from "../../kernel/ids.ts";
 import type { MemberView } from "../../master/members.ts";
 import { TimerGroup } from "../../master/timers.ts";
+import { GPU_CONDITION_SINCE } from "../../state/format.ts";
 import {
   CONDITIONS_SINCE,
   type Condition,
@@ -15,6 +16,8 @@ import { CONDITION_CHECK_MS, CONDITION_REASON_CHARACTERS_MAX, MASTER_DISK_POLL_M
 import { ConditionFilter } from "./condition-filter.ts";
 
 type Subject = Condition["subject"];
+/** The conditions for which an agent reports a reason. */
+type ProblemType = "cannot-launch" | "gpus-withdrawn";
 
 export interface HealthMonitorOptions extends Pick<BaseContext, "master" | "clock"> {
   /** Resolves to null if the master does not respond. */
@@ -31,8 +34,11 @@ export class HealthMonitor {
   readonly #disks = { master: new Map<string, DiskPressure>(), agent: new Map<string, DiskPressure>() };
   /** The agents that cannot bind the port of their containers' name server. */
   readonly #dnsBlocked = new Set<string>();
-  /** Why an agent cannot launch tasks, by its id. */
-  readonly #launchProblems = new Map<string, string>();
+  /** The reasons, by agent id. */
+  readonly #problems: Record<ProblemType, Map<string, string>> = {
+    "cannot-launch": new Map(),
+    "gpus-withdrawn": new Map(),
+  };
   #lackingKeys: readonly string[] = [];
   /** The commit index at the previous check. A follower that does not have it yet is lagging. */
   #previousCommit = 0;
@@ -49,7 +55,7 @@ export class HealthMonitor {
       if (type === "disk-full" || (type === "disk-low" && !this.#disks[subject].has(id)))
         this.reportDisk(subject, id, type === "disk-full" ? "full" : "low");
       else if (type === "dns-blocked") this.#dnsBlocked.add(id);
-      else if (type === "cannot-launch") this.reportLaunches(id, reason);
+      else if (type === "cannot-launch" || type === "gpus-withdrawn") this.reportProblem(type, id, reason);
     this.#lackingKeys = [...this.#options.master.state().conditions.values()]
       .filter(({ type }) => type === "store-key-missing")
       .map(({ id }) => id);
@@ -63,13 +69,13 @@ export class HealthMonitor {
     this.#disks.master.clear();
     this.#disks.agent.clear();
     this.#dnsBlocked.clear();
-    this.#launchProblems.clear();
+    for (const problems of Object.values(this.#problems)) problems.clear();
   }
 
-  reportLaunches(agentId: string, problem: unknown): void {
-    if (typeof problem !== "string") this.#launchProblems.delete(agentId);
+  reportProblem(type: ProblemType, agentId: string, problem: unknown): void {
+    if (typeof problem !== "string") this.#problems[type].delete(agentId);
     else
-      this.#launchProblems.set(
+      this.#problems[type].set(
         agentId,
         problem.slice(0, CONDITION_REASON_CHARACTERS_MAX).replace(/\p{Surrogate}$/u, ""),
       );
@@ -106,7 +112,10 @@ export class HealthMonitor {
       ...this.#diskConditions("master", (id) => members.some((member) => member.id === id)),
       ...this.#diskConditions("agent", (id) => state.agents.has(asId<AgentId>(id))),
       ...(state.format < DNS_CONDITION_SINCE ? [] : this.#dnsConditions(state.agents)),
-      ...(state.format < LAUNCH_CONDITION_SINCE ? [] : this.#launchConditions(state.agents)),
+      ...(state.format < LAUNCH_CONDITION_SINCE
+        ? []
+        : this.#problemConditions("cannot-launch", state.agents)),
+      ...(state.format < GPU_CONDITION_SINCE ? [] : this.#problemConditions("gpus-withdrawn", state.agents)),
       ...(state.format < STORE_KEY_CONDITION_SINCE ? [] : this.#lackingKeys).map(
         (id) => ({ subject: "master", id, type: "store-key-missing" }) as const,
       ),
@@ -122,10 +131,10 @@ export class HealthMonitor {
     return [...this.#dnsBlocked].map((id) => ({ subject: "agent", id, type: "dns-blocked" }));
   }
 
-  #launchConditions(agents: ReadonlyMap<string, unknown>): readonly Condition[] {
-    const problems = this.#launchProblems;
+  #problemConditions(type: ProblemType, agents: ReadonlyMap<string, unknown>): readonly Condition[] {
+    const problems = this.#problems[type];
     for (const id of problems.keys()) if (!agents.has(id)) problems.delete(id);
-    return [...problems].map(([id, reason]) => ({ subject: "agent", id, type: "cannot-launch", reason }));
+    return [...problems].map(([id, reason]) => ({ subject: "agent", id, type, reason }));
   }
 
   /** A full disk is also low, so that a change between the two levels never reads as a recovery. */

@@ -3,6 +3,7 @@
 
 import type { Permission } from "../auth/permissions.ts";
 import { CONTROL_PATHS } from "../container-control.ts";
+import { GPU_PATHS } from "../devices/gpu-api.ts";
 import { LAYER_PATHS } from "../layers/api.ts";
 import type { AgentCallType, ExecutorCallType } from "../types.ts";
 import { UPLOAD_PATHS } from "../uploads/api.ts";
@@ -137,6 +138,9 @@ export const AGENT_PATHS = [
   { path: UPLOAD_PATHS.uploads, methods: ["GET", "PUT"], ...CONTAINER_FILES },
   { path: UPLOAD_PATHS.files, ...CONTAINER_FILES },
   { path: UPLOAD_PATHS.configFile, methods: ["PUT"], ...CONTAINER_FILES },
+  { path: GPU_PATHS.list, needs: ["view_flags"], requiresRecovery: true },
+  { path: GPU_PATHS.withdraw, methods: ["POST"], needs: ["deactivate_agents"], requiresRecovery: true },
+  { path: GPU_PATHS.return, methods: ["POST"], needs: ["reactivate_agents"], requiresRecovery: true },
   /** Whether the agent can connect to its masters. */
   { path: "/tepui/v1/agent/reachability", needs: ["get_endpoints"] },
   /** The agent state that `tepui state` prints. */

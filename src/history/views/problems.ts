@@ -11,6 +11,7 @@ import { builtInFrameworks } from "../../state/built-in/health.ts";
 import { claimConflicts } from "../../state/claims/conflicts.ts";
 import { lostMajority } from "../../state/health/agent-loss.ts";
 import { describeCondition } from "../../state/health/conditions.ts";
+import { gpuConditions } from "../../state/health/gpus.ts";
 import { imagesOf } from "../../state/images/catalog.ts";
 import { REMOVAL_PAUSE_AGENTS_MIN } from "../../state/limits.ts";
 import type { Agent, ClusterState } from "../../state/model.ts";
@@ -73,6 +74,7 @@ const KINDS = {
   "volume-drained": ["volumes", "volumes are on a drained agent"],
   "agent-disconnected": ["agents", "agents are disconnected"],
   "dns-blocked": ["agents", "agents cannot serve DNS to their containers"],
+  "gpus-withdrawn": ["agents", "agents do not offer all of their GPUs"],
   "deployment-stuck": ["services", "services have a stuck deployment"],
   "not-spread": ["services", "services run all their instances on one agent"],
   "grant-unused": ["queue", "workloads did not use the resources that they were granted"],
@@ -135,6 +137,7 @@ export function problemsView(
     ...diskProblems(state),
     ...launchProblems(state),
     ...dnsProblems(state),
+    ...gpuProblems(state),
     ...volumeProblems(state),
     ...drainedVolumeProblems(state),
     ...backupProblems(state, wallMs),
@@ -265,6 +268,17 @@ function launchProblems(state: ClusterState): readonly Problem[] {
     );
     return [{ kind: "cannot-launch", severity: "critical", text, view: "agents", id, since }];
   });
+}
+
+function gpuProblems(state: ClusterState): readonly Problem[] {
+  return gpuConditions(state).map(({ id, since, text }) => ({
+    kind: "gpus-withdrawn",
+    severity: "warning",
+    text: sentence(`Agent ${text}`),
+    view: "agents",
+    id,
+    since,
+  }));
 }
 
 function dnsProblems(state: ClusterState): readonly Problem[] {

@@ -17,9 +17,12 @@ export function agentResources(machine: DetectedMachine, configured: string | nu
   if (configured === null) return detected;
   const resources = configuredResources(configured);
   const names = new Set(resources.map(({ name }) => name));
-  // Parsing drops `gpus:0`, which turns the detected GPUs off.
-  if (/(^|[;"])\s*gpus\s*[:("]/.test(configured)) names.add("gpus");
   return [...resources, ...detected.filter(({ name }) => !names.has(name))];
+}
+
+/** Reads the text, because parsing drops `gpus:0`, which turns the detected GPUs off. */
+export function configuresGpus(configured: string | null): boolean {
+  return /(^|[;"])\s*gpus\s*[:("]/.test(configured ?? "");
 }
 
 /** @throws Error if the text is invalid */

@@ -24,6 +24,7 @@ import type { Runtime } from "../../agents/runtime.ts";
 import { AgentCgroups } from "../../agents/runtimes/cgroups/agent-cgroups.ts";
 import { createUsageMeters } from "../../agents/runtimes/cgroups/usage-meter.ts";
 import { createCompositeRuntime } from "../../agents/runtimes/composite-runtime.ts";
+import { DEFAULT_CDI_DIRS } from "../../agents/runtimes/containerd/default-paths.ts";
 import type { Isolation } from "../../agents/runtimes/containerd/spec/isolation.ts";
 import { probeLaunch } from "../../agents/runtimes/launch-probe.ts";
 import { createProcessRuntime } from "../../agents/runtimes/process/process-runtime.ts";
@@ -44,11 +45,11 @@ import type { FaultDomain } from "../../state/model.ts";
 import { type AgentAccessConfig, type OpenedAgentAccess, openAgentAccess } from "../auth/agent-access.ts";
 import { certificateFiles, watchExpiries } from "../auth/expiries.ts";
 import { warnIfInsecure } from "../auth/insecure-warning.ts";
-import { agentResources } from "../config/agent-resources.ts";
+import { agentResources, configuresGpus } from "../config/agent-resources.ts";
 import { domainInfo } from "../config/domain.ts";
 import { openClusterImages } from "../containers/cluster-images.ts";
 import { networkDirectories, openClusterNetwork } from "../containers/cluster-network.ts";
-import { findGpus, type Gpus, NO_GPUS, withGpuType } from "../containers/gpus.ts";
+import { createGpuHost } from "../containers/gpus.ts";
 import { type ImageGcOptions, startImageCollector } from "../containers/image-collector.ts";
 import { openContainerDnsRelay } from "../dns/container-relay.ts";
 import type { RelayPlace } from "../dns/relay-client.ts";
@@ -151,11 +152,7 @@ export async function runAgent(config: AgentConfig): Promise<RunningAgent> {
   await chmod(meta, 0o700);
   const lock = await lockDir(workDirectory);
   warnIfNoFlock(lock, workDirectory, config.logger);
-  const gpus =
-    config.runtime.kind === "process"
-      ? NO_GPUS
-      : await findGpus(config.logger, config.runtime.isolation?.cdiDirs);
-  const machine = { ...(await detectMachine(workDirectory)), gpus: gpus.devices.length };
+  const machine = await detectMachine(workDirectory);
   const clusterImages = await openClusterImages(workDirectory, tls, config.logger);
   const runtime = await buildRuntime(config, join(workDirectory, "runtime"), clusterImages.images);
   const identity = await readMachineIdentity();
@@ -197,7 +194,6 @@ export async function runAgent(config: AgentConfig): Promise<RunningAgent> {
     images: clusterImages.images,
     logs,
     machine,
-    gpus,
     workDirectory,
     runtime,
     machineIdentity: identity,
@@ -307,7 +303,6 @@ interface AgentParts
   readonly clusterNetwork: ClusterNetwork;
   readonly logs: TaskLogs;
   readonly machine: DetectedMachine;
-  readonly gpus: Gpus;
   readonly workDirectory: string;
   readonly machineIdentity: MachineIdentity;
   readonly knownIds: readonly string[] | undefined;
@@ -318,19 +313,12 @@ interface AgentParts
 
 function buildAgent(
   config: AgentConfig,
-  {
-    machine,
-    gpus,
-    workDirectory,
-    machineIdentity: identity,
-    knownIds,
-    steadyMs,
-    onLeft,
-    ...parts
-  }: AgentParts,
+  { machine, workDirectory, machineIdentity: identity, knownIds, steadyMs, onLeft, ...parts }: AgentParts,
 ): Agent {
   const resources = agentResources(machine, config.resources);
-  const attributes = withGpuType(config.attributes, gpus);
+  const attributes = config.attributes;
+  const gpuSpecDirs =
+    config.runtime.kind === "process" ? [] : (config.runtime.isolation?.cdiDirs ?? DEFAULT_CDI_DIRS);
   return createAgent({
     clock: nodeClock,
     steadyMs,
@@ -359,6 +347,7 @@ function buildAgent(
       random: nodeRandom(),
       logger: config.logger,
     }),
+    gpus: createGpuHost(gpuSpecDirs, !configuresGpus(config.resources)),
     probes: networkProbes,
     logger: config.logger,
     masters: knownMasters(config.masters).addresses,
@@ -380,11 +369,12 @@ function buildAgent(
       knownIds,
       sandboxMount: SANDBOX_MOUNT,
       gcDiskHeadroom: config.gcDiskHeadroom ?? 0,
-      gpus: gpus.devices,
-      gpuSpecDirs: gpus.specDirs,
+      gpuSpecDirs,
+      gpuFile: gpuSpecDirs.length === 0 ? undefined : join(workDirectory, "gpus.json"),
       ...(config.diskWatchMs == null ? {} : { diskWatchMs: config.diskWatchMs }),
     },
-    findIncompatibility: (workloads) => findRestartConflict(workloads, { resources, port: config.port }),
+    findIncompatibility: (workloads, offered) =>
+      findRestartConflict(workloads, { resources: offered, port: config.port }),
     onExit: ({ reason, failed, refused }) => {
       if (refused === true) config.logger.error("agent rejected by the master", { reason });
       else config.logger.info("agent stopped", { reason });

@@ -13,6 +13,16 @@ export function parseGpuType(text: string): string | undefined {
   return type === "" || type.length >= GPU_TYPE_CHARACTERS_MAX ? undefined : type;
 }
 
+/** Such as `mig-a100_sxm4_80gb`. The model is one word, so that a request for an `a100` gets no slice of one. */
+export function sliceType(model: string | undefined): string {
+  return model === undefined ? "mig" : `mig-${model.replaceAll("-", "_")}`;
+}
+
+/** Whether a CDI name, such as `nvidia.com/gpu=0`, means GPUs. NVIDIA's management device is for monitoring tools. */
+export function isGpuDevice(name: string): boolean {
+  return /^(?!management\.)[^/]+\/gpu(\.(non)?coherent)?=/.test(name.trim());
+}
+
 /** In RE2 syntax. `a100` and `a100-80gb` select `a100-sxm4-80gb`, and `a10` does not. */
 export function gpuTypePattern(type: string): string {
   return `(?i)${wordsPattern(type)}`;

@@ -21,6 +21,8 @@ export type LaunchFailureCode =
   | "command-not-found"
   | "volume-unavailable"
   | "layer-missing"
+  /** The agent has withdrawn the GPU since the offer. The task is dropped, and can be launched again. */
+  | "gpu-unavailable"
   | "launch-failed";
 
 /** Why a task ended, where the state and reason of its status do not tell. Later releases may add codes. */

@@ -14,6 +14,7 @@ export function conditionKey({ subject, id, type }: Condition): string {
 
 export function isRecorded({ conditions }: Pick<ClusterState, "conditions">, condition: Condition): boolean {
   const recorded = conditions.get(conditionKey(condition));
+  if (condition.type === "gpus-withdrawn" && recorded?.reason !== condition.reason) return false;
   return recorded !== undefined && recorded.voters?.join() === condition.voters?.join();
 }
 
@@ -68,6 +69,10 @@ export const CONDITION_PREDICATES: Readonly<
     ConditionCleared: "serves DNS to its containers again",
   },
   "cannot-launch": { ConditionRaised: "cannot launch tasks", ConditionCleared: "can launch tasks again" },
+  "gpus-withdrawn": {
+    ConditionRaised: "does not offer all of its GPUs",
+    ConditionCleared: "offers all of its GPUs again",
+  },
   "store-key-missing": {
     ConditionRaised: "lacks a store key that secrets are encrypted with",
     ConditionCleared: "no longer lacks a store key",

@@ -20,9 +20,10 @@ export interface Condition {
     | "disk-low"
     | "disk-full"
     | "dns-blocked"
+    | "gpus-withdrawn"
     | "store-key-missing"
     | "cannot-launch";
-  /** For `cannot-launch`: the cause that the agent reported first. */
+  /** For `cannot-launch`: the cause that the agent reported first. For `gpus-withdrawn`: the current causes. */
   readonly reason?: string;
   /** For a master that is down or lagging: the voters of the Raft group, which the state does not have otherwise. */
   readonly voters?: readonly string[];
@@ -33,7 +34,7 @@ export interface RecordedCondition extends Condition {
 }
 
 export type ConditionEvent =
-  /** Also replaces the voters of a condition that is already raised. */
+  /** Also replaces the voters or the reason of a condition that is already raised. */
   | { readonly kind: "ConditionRaised"; readonly condition: Condition }
   | { readonly kind: "ConditionCleared"; readonly condition: Condition };
 

@@ -152,3 +152,6 @@ export const REASON_WORK = 100;
 
 /** The master holds a task's dynamic ports only if fewer than this many would be left on the agent. */
 export const SPARE_PORTS_MIN = 100;
+
+/** How many agents with withdrawn GPUs the reason for a wait names. */
+export const GPU_AGENTS_NAMED_MAX = 3;

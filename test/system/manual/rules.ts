@@ -46,6 +46,7 @@ export const RULES: readonly Rule[] = [
     command: /^tepui docker |^docker |--allow (user-namespaces|docker-socket)/,
     skip: "needs Docker's clients; `npm run test:docker` runs it",
   },
+  { command: /^tepui agents (gpus|\w+-gpu) /, skip: "needs GPUs; kubernetes/gpus.test.ts has stand-ins" },
   { command: /^tepui .* --gpus /, skip: "would wait for GPUs; scheduling/gangs.test.ts has stand-ins" },
   { command: /^tepui service run web .*--cpus 0\.1 -p 80$/, skip: "part of the Kubernetes example" },
   { command: /^tepui namespace create |^tepui tokens create .*--namespace/, admin: true, last: 1 },

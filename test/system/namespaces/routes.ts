@@ -259,6 +259,10 @@ export function agentPaths(work: Work): Probes {
     ...all("filtered", "/health, /version, /state, /containers, /monitor/statistics, /files/debug"),
     ...all("filtered", "/monitor/statistics.json, /tepui/v1/agent/state"),
     ...all("other", "/metrics, /metrics/snapshot, /system/stats.json, /tepui/v1/agent/reachability"),
+    ...all(
+      "cluster",
+      "/tepui/v1/agent/gpus, POST /tepui/v1/agent/gpus/withdraw, POST /tepui/v1/agent/gpus/return",
+    ),
     ...all("cluster", "/flags, /logging/toggle"),
     ...all("developer", "/tepui/v1/agent/tunnel", {
       suffixes: [`?container=${work.containerId}&port=80&protocol=tcp`],

@@ -1,4 +1,6 @@
 // Tests container options end to end, from the Mesos messages to what a program in a real container sees.
+
+import { execFileSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { chmod, mkdir, mkdtemp, readdir, readFile, readlink, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -6,9 +8,9 @@ import { dirname, join } from "node:path";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { commandSpec } from "../../../src/agents/container-spec/container-spec.ts";
 import { unsupportedFeatures } from "../../../src/agents/container-spec/unsupported.ts";
+import { createGpuScanner } from "../../../src/agents/gpus/scanner.ts";
 import type { ContainerSpec } from "../../../src/agents/runtime.ts";
 import { type ContainerdDaemon, startContainerd } from "../../../src/agents/runtimes/containerd/daemon.ts";
-import { cdiGpus } from "../../../src/agents/runtimes/containerd/devices/cdi.ts";
 import type { CommandInfo, ContainerInfo, Parameter, TaskInfo } from "../../../src/contract/types.ts";
 import { buildBusyboxArchive } from "../../../src/host/containers/busybox-image.ts";
 import { silentLogger } from "../../../src/kernel/ports.ts";
@@ -247,7 +249,10 @@ test("mounts host, sandbox, image and secret volumes", async () => {
 
 test("exposes CDI devices and allowlisted devices", async () => {
   const dirs = [join(directory, "cdi")];
-  expect(await cdiGpus(dirs)).toEqual({ gpus: ["example.com/gpu=0", "example.com/gpu=1"], errors: [] });
+  expect(await createGpuScanner(dirs)()).toMatchObject({
+    gpus: [{ name: "example.com/gpu=0" }, { name: "example.com/gpu=1" }],
+    notices: [],
+  });
   const script = "ls /dev/gpu* /dev/allowed /usr/lib/gpu; echo $GPU $DRIVER; cat /dev/gpu0 | wc -c";
   const resources = [{ name: "gpus", type: "SCALAR", scalar: { value: 1 } } as const];
   expect((await run({ value: script }, mesos(), { resources })).output.split("\n")).toEqual([
@@ -256,6 +261,20 @@ test("exposes CDI devices and allowlisted devices", async () => {
   const container = docker({ device: "example.com/gpu=1" });
   expect((await run({ value: "head -c 3 /dev/gpu1 | wc -c" }, container)).output).toBe("3\n");
   await expect(run({ value: "true" }, docker({ device: "example.com/gpu=7" }))).rejects.toThrow("gpu=7");
+});
+
+test("gives a CDI device of mode 0660 to the container's user, unless the spec names an owner", async () => {
+  const hostPath = join(directory, "private-device");
+  execFileSync("mknod", ["-m", "660", hostPath, "c", "1", "5"]);
+  const deviceNodes = [
+    { path: "/dev/own", hostPath },
+    { path: "/dev/other", hostPath, uid: 7, gid: 44, fileMode: 0o20640 },
+  ];
+  const spec = { kind: "example.com/card", devices: [{ name: "0", containerEdits: { deviceNodes } }] };
+  await writeFile(join(directory, "cdi/card.json"), JSON.stringify(spec));
+  const value = "head -c 3 /dev/own | wc -c; stat -c '%u:%g %a' /dev/own /dev/other";
+  const { output } = await run({ value }, docker({ device: "example.com/card=0", user: "1000:1001" }));
+  expect(output).toBe("3\n1000:1001 660\n7:44 640\n");
 });
 
 test("adds GPUs to a running container and removes released ones", async () => {

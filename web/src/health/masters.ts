@@ -52,6 +52,7 @@ export interface MastersView {
       | "disk-low"
       | "disk-full"
       | "dns-blocked"
+      | "gpus-withdrawn"
       | "store-key-missing"
       | "cannot-launch";
     readonly since: number;

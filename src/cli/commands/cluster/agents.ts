@@ -23,6 +23,7 @@ import {
   STARTS_AFTER_DRAIN,
   waitForRestart,
 } from "./drain-volumes.ts";
+import { changeGpu, type GpuFlags, listGpus } from "./gpus.ts";
 import { invite, inviteSettings } from "./invite.ts";
 import { fetchNetworks } from "./network.ts";
 
@@ -139,7 +140,35 @@ export function agentsCommand(): Command {
   )
     .argument(AGENT_ARGUMENT, AGENT_ARGUMENT_HELP)
     .action(release);
+  addGpuCommands(command);
   return command;
+}
+
+function addGpuCommands(command: Command): void {
+  addSubcommand(command, "gpus", "list an agent's GPUs, and why any are not offered")
+    .argument(AGENT_ARGUMENT, AGENT_ARGUMENT_HELP)
+    .action(async (agentName: string, flags: GpuFlags) => listGpus(await addressOf(agentName, flags), flags));
+  const reason = { flags: "--reason <text>", description: "a note for the problem list" };
+  const changes = [
+    ["withdraw", "stop offering a GPU; a task that has it keeps running", [reason]],
+    ["return", "resume offering a GPU that an operator has withdrawn", []],
+  ] as const;
+  for (const [action, description, settings] of changes)
+    addSubcommand(command, `${action}-gpu`, description, [...operatorSettings, ...settings])
+      .argument(AGENT_ARGUMENT, AGENT_ARGUMENT_HELP)
+      .argument("<gpu>", "the GPU's number or ID, as listed by tepui agents gpus")
+      .action(async (agentName: string, gpu: string, flags: GpuFlags) =>
+        changeGpu(await addressOf(agentName, flags), action, gpu, flags),
+      );
+}
+
+async function addressOf(agentName: string, flags: OperatorFlags): Promise<string> {
+  const state = await fetchAgentsState(flags);
+  const agentId = resolveAgentId(agentName, state);
+  const pid = state.slaves.find(({ id }) => id === agentId)?.pid;
+  if (pid === undefined)
+    throw new Error(`agent "${agentName}" not found or unreachable; see ${LIST_COMMAND}`);
+  return pid.replace(/^.*@/, "");
 }
 
 function addSubcommand(

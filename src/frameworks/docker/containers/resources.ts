@@ -1,6 +1,7 @@
 // Converts Docker's resource options to the requests and limits of a task. A limit is also the request, unless the
 // container has a reservation.
 import type { TaskInfo } from "../../../contract/types.ts";
+import { isGpuDevice } from "../../../kernel/agents/gpu-type.ts";
 import type { DeviceRequest, HostConfig } from "./api-types.ts";
 import { CONTAINER_CPUS_DEFAULT, CONTAINER_MEMORY_MB_DEFAULT } from "./limits.ts";
 
@@ -50,6 +51,6 @@ export function gpuTypeOf({ DeviceRequests = [] }: HostConfig): string | undefin
   return DeviceRequests.find((request) => gpuCount(request) > 0 && request.Options?.type)?.Options?.type;
 }
 
-function gpuCount({ Driver, Count = 0 }: DeviceRequest): number {
-  return Driver === "cdi" ? 0 : Math.abs(Count);
+function gpuCount({ Driver, Count = 0, DeviceIDs = [] }: DeviceRequest): number {
+  return Driver === "cdi" ? DeviceIDs.filter(isGpuDevice).length : Math.abs(Count);
 }

@@ -6,6 +6,7 @@ import { parseLogOption } from "../../../contract/container-options/log-options.
 import { applyRunOptions, type InvalidOption } from "../../../contract/container-options/run-options.ts";
 import { parseSignal } from "../../../contract/container-options/signals.ts";
 import type { MountPropagation, RunOptions, RunOptionsMount } from "../../../contract/types.ts";
+import { isGpuDevice } from "../../../kernel/agents/gpu-type.ts";
 import { omitUndefined } from "../../shared/tasks/omit-undefined.ts";
 import type { ContainerDefinition, ContainerMount } from "../model.ts";
 import type { HostConfig } from "./api-types.ts";
@@ -73,7 +74,9 @@ export function runOptionsOf(definition: ContainerDefinition): RunOptions {
       hard: Hard,
     })),
     devices: devices(host),
-    cdi_devices: host.DeviceRequests?.flatMap(({ DeviceIDs = [] }) => DeviceIDs.map((id) => id.trim())),
+    cdi_devices: host.DeviceRequests?.flatMap(({ DeviceIDs = [] }) =>
+      DeviceIDs.filter((id) => !isGpuDevice(id)).map((id) => id.trim()),
+    ),
   });
 }
 

@@ -29,3 +29,5 @@ export const RESTART_DELAY_MS_MAX = 60_000;
 export const RESTART_DELAY_RESET_MS = 10_000;
 /** Before a start that the masters refused at a limit of its namespace is repeated. */
 export const NAMESPACE_LIMIT_RETRY_MS = 5_000;
+/** The wait after a launch whose GPU was withdrawn, in which the agent reduces its offer. */
+export const GPU_RETRY_MS = 2_000;

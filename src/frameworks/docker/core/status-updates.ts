@@ -5,7 +5,7 @@ import { isAtNamespaceLimit, taskEndOf } from "../../../kernel/declarations/laun
 import { isTerminal } from "../../../kernel/task-states.ts";
 import type { Run } from "../model.ts";
 import { launchFailureOf } from "./launch-failures.ts";
-import { LOST_LAUNCHES_MAX, NAMESPACE_LIMIT_RETRY_MS } from "./limits.ts";
+import { GPU_RETRY_MS, LOST_LAUNCHES_MAX, NAMESPACE_LIMIT_RETRY_MS } from "./limits.ts";
 import { handleProbe, isProbe } from "./lost-agents.ts";
 import type { Task, Tracked } from "./model.ts";
 import { STOPPED_WHILE_STARTING, unreachableRefusal } from "./operations.ts";
@@ -159,6 +159,8 @@ function handleFailedLaunch(step: Step, before: Tracked, task: Task, status: Tas
   if (task.stop !== undefined) {
     save(step, container, abandonGoal(container));
     step.outcomes.push([id, { kind: "failed", ...STOPPED_WHILE_STARTING }]);
+  } else if (taskEndOf(status).cause === "gpu-unavailable" && container.goal === "start") {
+    save(step, container, { error: `waiting: ${status.message}`, restartAt: step.nowMs + GPU_RETRY_MS });
   } else if (isLost && lostLaunches < LOST_LAUNCHES_MAX) {
     step.state.lostLaunches.set(id, lostLaunches);
     save(step, container, {});

@@ -62,3 +62,5 @@ export const DECLINE_VOLUME_SECONDS = 2;
 export const NAMESPACE_LIMIT_RETRY_MS = 15_000;
 /** The largest gang whose tasks get the list of all peers. The lists of a larger one may not fit into a launch. */
 export const GANG_PEERS_MAX = 128;
+/** The wait after a launch whose GPU was withdrawn, in which the agent reduces its offer. */
+export const GPU_RETRY_MS = 2_000;

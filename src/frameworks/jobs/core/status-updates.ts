@@ -15,7 +15,7 @@ import { isTerminal } from "../../../kernel/task-states.ts";
 import { toSteady, withSkew } from "../../runtime/steady-time.ts";
 import type { RestartSpec, RunSpec } from "../definitions/types.ts";
 import { volumeRequestsOfJob } from "../definitions/volumes.ts";
-import { LOST_LAUNCHES_MAX, NAMESPACE_LIMIT_RETRY_MS, UNREACHABLE_MS_MAX } from "./limits.ts";
+import { GPU_RETRY_MS, LOST_LAUNCHES_MAX, NAMESPACE_LIMIT_RETRY_MS, UNREACHABLE_MS_MAX } from "./limits.ts";
 import type { JobsState, RunState, Task } from "./model.ts";
 import { endingReason, finishAttempt, isEnding, killTasks, refreshWaiting, stopRun } from "./runs.ts";
 import { recordRunSkip } from "./skips.ts";
@@ -260,6 +260,8 @@ function afterFailure(step: Step, { run }: RunState, task: Task, status: TaskSta
     return { ...task, ...UNSTARTED, phase: "waiting", retryAt: wallMs + NAMESPACE_LIMIT_RETRY_MS };
   }
   if (isWrongArchitecture(status)) return { ...task, ...UNSTARTED, phase: "waiting" };
+  if (taskEndOf(status).cause === "gpu-unavailable")
+    return { ...task, ...UNSTARTED, phase: "waiting", retryAt: wallMs + GPU_RETRY_MS };
   if (neverStarted(task, status)) {
     const lost = task.lost + 1;
     if (lost >= LOST_LAUNCHES_MAX) skipRetry("retries-exhausted");

@@ -57,6 +57,8 @@ export function containerdConfiguration({
         // For device plugins. containerd 1.6 lacks CDI, and containerd 2 enables it by default.
         ...(since("1.7") && !since("2.0") ? { enable_cdi: true } : {}),
         ...(since("1.7") && gpus !== undefined ? { cdi_spec_dirs: gpus.specDirs } : {}),
+        // Without CDI, this gives a device to the user of the container, as CDI does.
+        ...(!since("1.7") && gpus !== undefined ? { device_ownership_from_security_context: true } : {}),
         netns_mounts_under_state_dir: true,
         // As in the agent's own containers, and by default since containerd 2.
         enable_unprivileged_ports: true,

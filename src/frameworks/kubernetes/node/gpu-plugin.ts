@@ -13,6 +13,7 @@ import type { AgentGpus } from "../../../contract/executor-labels.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import type { Logger } from "../../../kernel/ports.ts";
 import { GrpcServer, type StreamMethod, type UnaryMethod } from "../etcd/grpc.ts";
+import { currentGpus } from "./gpu-inventory.ts";
 import type { GpuTurns } from "./gpu-turns.ts";
 import { PLUGIN_POLL_MS } from "./limits.ts";
 
@@ -47,13 +48,21 @@ interface GpuPluginOptions {
   readonly logger: Logger;
 }
 
+interface DeviceList {
+  gpus: AgentGpus;
+  /** Each sends the list on one of the kubelet's streams. */
+  readonly watchers: Set<() => void>;
+}
+
 /** Resolves after the signal. A kubelet removes the plugins' sockets when it starts, and the plugin then registers again. */
 export async function runGpuPlugin(options: GpuPluginOptions, signal: AbortSignal): Promise<void> {
   const { directory, logger } = options;
-  const [grpc, path] = [createService(options), join(directory, SOCKET)];
+  const list: DeviceList = { gpus: options.gpus, watchers: new Set() };
+  const [grpc, path] = [createService(options, list), join(directory, SOCKET)];
   let server: Server | undefined;
   let isRegistered = false;
   while (!signal.aborted) {
+    await refresh(list);
     if (!(isRegistered && existsSync(path)) && existsSync(join(directory, "kubelet.sock"))) {
       try {
         isRegistered = false;
@@ -90,13 +99,26 @@ function register({ gpus, directory }: GpuPluginOptions): Promise<void> {
   ).finally(() => client.close());
 }
 
-function createService(options: GpuPluginOptions): GrpcServer {
-  const devices = options.gpus.devices.map((_, index) => ({ id: String(index), health: "Healthy" }));
-  const list: StreamMethod = (responses) => ({
-    onMessage: () => responses.send(encode("Devices", { devices })),
-    onDrain: () => undefined,
-    onClose: () => undefined,
-  });
+async function refresh(list: DeviceList): Promise<void> {
+  const before = JSON.stringify(list.gpus);
+  list.gpus = await currentGpus(list.gpus);
+  if (JSON.stringify(list.gpus) !== before) for (const send of list.watchers) send();
+}
+
+/** The ids only count the GPUs. The kubelet leaves unhealthy devices out of the Node's allocatable resources. */
+function devicesOf({ devices, offered = devices.length }: AgentGpus): readonly object[] {
+  return Array.from({ length: Math.max(devices.length, offered) }, (_, index) => ({
+    id: String(index),
+    health: index < offered ? "Healthy" : "Unhealthy",
+  }));
+}
+
+function createService(options: GpuPluginOptions, list: DeviceList): GrpcServer {
+  const watch: StreamMethod = (responses) => {
+    const send = () => void responses.send(encode("Devices", { devices: devicesOf(list.gpus) }));
+    list.watchers.add(send);
+    return { onMessage: send, onDrain: () => undefined, onClose: () => void list.watchers.delete(send) };
+  };
   const allocate: UnaryMethod = async (request) => {
     const { containers } = root.lookupType("Allocate").decode(request) as unknown as {
       readonly containers: readonly { readonly ids: readonly string[] }[];
@@ -109,7 +131,7 @@ function createService(options: GpuPluginOptions): GrpcServer {
       ["/v1beta1.DevicePlugin/GetDevicePluginOptions", async () => new Uint8Array()],
       ["/v1beta1.DevicePlugin/Allocate", allocate],
     ]),
-    new Map([["/v1beta1.DevicePlugin/ListAndWatch", list]]),
+    new Map([["/v1beta1.DevicePlugin/ListAndWatch", watch]]),
   );
 }
 

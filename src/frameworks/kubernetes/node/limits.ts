@@ -25,6 +25,8 @@ export const PODS_HEADROOM_MB = 32;
 export const PODS_LIMIT_RETRY_MS = 1000;
 /** How often the device plugin checks whether the kubelet has restarted. */
 export const PLUGIN_POLL_MS = 200;
+/** How often a node without GPUs checks whether its agent has found some. */
+export const GPUS_POLL_MS = 1_000;
 
 /** How often the executor reads the pods' peak memory. The kubelet looks for exited containers once per second. */
 export const PEAK_MEMORY_POLL_MS = 250;

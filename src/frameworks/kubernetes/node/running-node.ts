@@ -18,6 +18,7 @@ import { enforcePolicies } from "../network/policy/enforcer.ts";
 import type { Configure, PodReport, PodTaskData } from "../protocol.ts";
 import { killPodProcesses, type NodeCgroup } from "./cgroups.ts";
 import type { NodeSettings } from "./configuration.ts";
+import { waitForGpus } from "./gpu-inventory.ts";
 import { GpuTurns } from "./gpu-turns.ts";
 import { NODE_READY_TIMEOUT_MS, START_FAILURES_MAX } from "./limits.ts";
 import { CNI_CACHE, DEVICE_PLUGINS } from "./paths.ts";
@@ -168,7 +169,8 @@ export class RunningNode implements ExecutorHandlers {
   }
 
   async #serveGpus(): Promise<void> {
-    const { gpus, versions } = this.#node.settings;
+    const { gpus: initial, versions } = this.#node.settings;
+    const gpus = initial && (await waitForGpus(initial, this.#stopping.signal));
     if (gpus === undefined) return;
     const { runGpuPlugin } = await import("./gpu-plugin.ts");
     const [turns, { logger }] = [this.#turns, this.#node.context];

@@ -96,8 +96,9 @@ export function isOver(status: TaskStatus): boolean {
 }
 
 /** The launch was lost or its offer was already invalid. Both are normal after a master failover. */
-function isLostLaunch({ state, reason }: TaskStatus): boolean {
-  return state === "TASK_UNKNOWN" || reason === "REASON_INVALID_OFFERS";
+function isLostLaunch(status: TaskStatus): boolean {
+  if (taskEndOf(status).cause === "gpu-unavailable") return true;
+  return status.state === "TASK_UNKNOWN" || status.reason === "REASON_INVALID_OFFERS";
 }
 
 /**

@@ -25,11 +25,13 @@ import {
 } from "../../../placement/refusal-text.ts";
 import { traitsOfResource } from "../../../placement/resources/metadata.ts";
 import { countIn } from "../../../placement/room.ts";
+import { gpuConditions } from "../../health/gpus.ts";
 import { frameworkOf } from "../../lookups.ts";
 import type { ClusterState } from "../../model.ts";
 import { offersOn, unusedIn } from "../../placement/gpu-offers.ts";
 import { siteOf } from "../../placement/sites.ts";
 import { DemandFit } from "../demand/fit.ts";
+import { GPU_AGENTS_NAMED_MAX } from "../limits.ts";
 import type { Demand } from "../model.ts";
 
 /** Waiting tasks of one kind, or those of a dry run. */
@@ -88,6 +90,13 @@ export function agentReasons(
       `${absenceText(facts.agent)}, and the task ${obstacle.isPinned ? "can run only" : "would fit"} there`;
     return waitReason(facts, { cause: absence || cause, remedy }, each.isPermanent);
   });
+}
+
+/** Withdrawn GPUs are not among the agents' resources, so no refusal mentions them. */
+export function withWithdrawnGpus(state: ClusterState, { needs }: Work, reason: WaitReason): WaitReason {
+  if (!needs.resources.some(({ name }) => name === "gpus")) return reason;
+  const named = gpuConditions(state).slice(0, GPU_AGENTS_NAMED_MAX);
+  return { ...reason, details: [...reason.details, ...named.map(({ text }) => `agent ${text}`)] };
 }
 
 /** Whether every suitable agent is out of service. @param reasons the result of `agentReasons` */

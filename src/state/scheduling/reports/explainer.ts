@@ -33,6 +33,7 @@ import {
   gangReason,
   statedWork,
   type Work,
+  withWithdrawnGpus,
 } from "./agent-reasons.ts";
 import { reportWait } from "./queue-report.ts";
 import type { WaitReport } from "./queue-report-model.ts";
@@ -104,7 +105,10 @@ export class Explainer {
     const waiting = stated && this.view.waitingOf(stated.frameworkId, stated.demand);
     const place = waiting && reportWait(this.#state, this.view, waiting);
     const permanent = this.permanentReason(work);
-    const reasons: WaitReasons = permanent ? [permanent] : this.#temporaryReasons(work, waiting, place);
+    const [first, ...others]: WaitReasons = permanent
+      ? [permanent]
+      : this.#temporaryReasons(work, waiting, place);
+    const reasons: WaitReasons = [withWithdrawnGpus(this.#whole, work, first), ...others];
     this.#work += this.#whole.agents.size;
     return {
       reasons,

@@ -4,6 +4,7 @@ import { createAgent } from "../../../../src/agents/agent.ts";
 import type { Agent, AgentSettings } from "../../../../src/agents/agent-types.ts";
 import type { CheckOutcome } from "../../../../src/agents/checks/outcome.ts";
 import type { ServerProbe } from "../../../../src/agents/checks/probe.ts";
+import type { GpuHost } from "../../../../src/agents/gpus/model.ts";
 import type { Fetcher, Sandboxes } from "../../../../src/agents/ports.ts";
 import type { RuntimeName } from "../../../../src/agents/runtime.ts";
 import type { VolumeTransfers } from "../../../../src/agents/volumes/moves/types.ts";
@@ -60,6 +61,7 @@ export class Rig {
   readonly sandboxes: string[] = [];
   sandboxBytes = 0;
   transfers: VolumeTransfers | undefined;
+  gpus: GpuHost | undefined;
   readonly removedSandboxes: string[] = [];
   /** The available fraction of the sandboxes' disk. */
   freeFraction: () => number = () => 1;
@@ -99,6 +101,7 @@ export class Rig {
       sandboxes: this.#sandboxes(),
       volumes: this.volumes.mount(isAlive),
       transfers: this.transfers,
+      gpus: this.gpus,
       fetcher: { fetch: (request, signal) => this.fetch(request, signal) },
       networks: this.networks,
       probes: {

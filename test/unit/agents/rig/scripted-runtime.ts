@@ -46,6 +46,8 @@ export class ScriptedMachine {
   readonly attached: VolumeMount[] = [];
   /** If set, attaching volumes fails with this message. */
   attachFailure: string | null = null;
+  /** If set, launches fail after their pull. */
+  launchFailure: Error | null = null;
   readonly resized: (ContainerLimits & { readonly id: ContainerId })[] = [];
   readonly signals: { readonly id: ContainerId; readonly signal: string; readonly atMs: number }[] = [];
   /** How long recovering a container takes. */
@@ -123,6 +125,7 @@ export class ScriptedMachine {
 
   async #launch(spec: ContainerSpec, isAlive: () => boolean, report: (exit: ContainerExit) => void) {
     const [verb = "", first = "", second] = (spec.argv.at(-1) ?? "").split(":");
+    if (this.launchFailure !== null) throw this.launchFailure;
     if (verb === "fail") throw new RuntimeFailure(first as RuntimeFailureCode, `scripted ${first}`);
     if (verb === "slow" || verb === "undying")
       await new Promise<void>((done) => this.clock.after(Number(first), done));

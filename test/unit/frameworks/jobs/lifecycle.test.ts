@@ -169,6 +169,18 @@ describe("a retry", () => {
     },
   );
 
+  it("of a launch whose GPU was withdrawn is delayed, and not limited", async () => {
+    const { core, taskId } = await startRun();
+    const labels = { labels: [{ key: "tepui.launch.failure", value: "gpu-unavailable" }] };
+    for (let launches = 0, id = taskId; launches < 25; launches++) {
+      await core.status(id, "TASK_DROPPED", { labels });
+      expect(await core.launch()).toEqual([]);
+      await core.clock.advance(2 * SECOND);
+      [id = ""] = await core.launch();
+      expect(id).not.toBe("");
+    }
+  });
+
   it("of a dropped launch is limited", async () => {
     const { core, taskId } = await startRun();
     let launches = 0;

@@ -1,51 +1,89 @@
-// Looks up the container edits of devices, and the agent's GPUs, in Container Device Interface (CDI) specs.
-import { type ContainerEdits, readCdi } from "../../../../contract/devices/cdi-specs.ts";
-import { RuntimeFailure } from "../../../runtime.ts";
+// Looks up the container edits of devices in Container Device Interface (CDI) specs.
+import {
+  type CdiDevice,
+  type CdiRegistry,
+  type ContainerEdits,
+  readCdi,
+} from "../../../../contract/devices/cdi-specs.ts";
+import { isGpuDevice } from "../../../../kernel/agents/gpu-type.ts";
+import { type GpuIdentity, isSameGpu } from "../../../gpus/model.ts";
+import { findFaults } from "../../../gpus/scanner.ts";
+import { type DescribedGpu, describeGpus } from "../../../gpus/specs.ts";
+import { type ContainerSpec, RuntimeFailure } from "../../../runtime.ts";
+import { devicesAt, type OciDevice } from "./host-devices.ts";
 
-/** @throws RuntimeFailure if no CDI spec describes one of the devices */
-export async function editsFor(
-  names: readonly string[],
-  dirs: readonly string[],
-): Promise<readonly ContainerEdits[]> {
-  const { shared, own } = await editsByScope(names, dirs);
-  return [...shared, ...own];
-}
+export type DeviceOwner = Pick<OciDevice, "uid" | "gid">;
 
 /**
- * Returns the spec-level and the device-level edits separately.
+ * Returns the devices that a new container gets, and the GPUs that it may get later. GPUs are found by their identity,
+ * because a spec can change between their assignment and the end of an image pull.
  * @throws RuntimeFailure if no CDI spec describes one of the devices
  */
-export async function editsByScope(
-  names: readonly string[],
+export async function cdiDevicesOf(
+  { gpus, linux }: ContainerSpec,
   dirs: readonly string[],
-): Promise<{ readonly shared: readonly ContainerEdits[]; readonly own: readonly ContainerEdits[] }> {
-  if (names.length === 0) return { shared: [], own: [] };
-  const { devices, errors } = await readCdi(dirs);
-  const parts = names.map((name) => {
-    const found = devices.get(name);
-    if (found !== undefined) return found;
-    const others = errors.length === 0 ? "" : `; invalid files: ${errors.join("; ")}`;
-    const text = `no CDI spec in ${dirs.join(", ")} describes the device "${name}"${others}`;
-    throw new RuntimeFailure("launch-failed", text);
-  });
+): Promise<{ readonly given: readonly CdiDevice[]; readonly possible: readonly CdiDevice[] }> {
+  const { cdiDevices = [] } = linux ?? {};
+  if (gpus === undefined && cdiDevices.length === 0) return { given: [], possible: [] };
+  const registry = await readCdi(dirs);
+  const all = describeGpus(registry);
+  const assigned = findGpus(all, gpus?.devices, gpus?.held);
+  if (assigned.length < (gpus?.devices.length ?? 0))
+    throw new RuntimeFailure("gpu-unavailable", "no CDI spec describes the assigned GPU any longer");
+  // The agent has assigned the GPUs that the container names.
+  const others = cdiDevices.filter((name) => gpus === undefined || !isGpuDevice(name));
   return {
-    shared: [...new Set(parts.map(({ shared }) => shared))],
-    own: [...new Set(parts.map(({ own }) => own))],
+    given: [
+      ...others.map((name) => deviceNamed(registry, name, dirs)),
+      ...assigned.map(({ device }) => device),
+    ],
+    possible: await usableDevices(findGpus(all, gpus?.possible, gpus?.allowed)),
   };
 }
 
+/** @param identities undefined for a container of an older release, which recorded only the names */
+export function findGpus(
+  all: readonly DescribedGpu[],
+  names: readonly string[] = [],
+  identities?: readonly GpuIdentity[],
+): readonly DescribedGpu[] {
+  return all.filter((gpu) => identities?.some((each) => isSameGpu(each, gpu)) ?? names.includes(gpu.name));
+}
+
+export async function usableDevices(gpus: readonly DescribedGpu[]): Promise<readonly CdiDevice[]> {
+  const faults = await findFaults(gpus);
+  return gpus.filter((_, index) => faults[index] === undefined).map(({ device }) => device);
+}
+
+function deviceNamed({ devices, errors }: CdiRegistry, name: string, dirs: readonly string[]): CdiDevice {
+  const found = devices.get(name);
+  if (found !== undefined) return found;
+  const others = errors.length === 0 ? "" : `; invalid files: ${errors.join("; ")}`;
+  throw new RuntimeFailure(
+    "launch-failed",
+    `no CDI spec in ${dirs.join(", ")} describes the device "${name}"${others}`,
+  );
+}
+
 /**
- * Returns one fully qualified name per GPU, skipping aliases and the "all" device, and a message for each invalid file.
+ * As in CDI's library, a node belongs to the container's user unless the spec names an owner.
+ * @throws RuntimeFailure if a device does not exist
  */
-export async function cdiGpus(
-  dirs: readonly string[],
-): Promise<{ readonly gpus: readonly string[]; readonly errors: readonly string[] }> {
-  const { devices, errors } = await readCdi(dirs);
-  const found = new Map<string, string>();
-  for (const [name, { own }] of devices) {
-    const [kind = "", device = ""] = name.split("=");
-    const content = JSON.stringify(own);
-    if (kind.endsWith("/gpu") && device !== "all" && !found.has(content)) found.set(content, name);
-  }
-  return { gpus: [...found.values()], errors };
+export async function nodesOf(
+  edits: readonly ContainerEdits[],
+  user: DeviceOwner,
+): Promise<readonly OciDevice[]> {
+  const nodes = edits.flatMap(({ deviceNodes = [] }) => deviceNodes);
+  const found = nodes.map(
+    async ({ path, hostPath = path, permissions, fileMode, uid = user.uid, gid = user.gid }) => {
+      const devices = await devicesAt({ source: hostPath, target: path, access: permissions || "rwm" });
+      return devices.map((device) => ({
+        ...device,
+        uid,
+        gid,
+        fileMode: (fileMode ?? device.fileMode) & 0o777,
+      }));
+    },
+  );
+  return (await Promise.all(found)).flat();
 }

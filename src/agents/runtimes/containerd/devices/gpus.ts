@@ -2,35 +2,21 @@
 // candidate GPUs from the start. Access is controlled by the device nodes in the container's /dev, which the container
 // cannot create itself.
 import { execFile } from "node:child_process";
-import { chown, readdir, unlink } from "node:fs/promises";
+import { lchown, readdir, readFile, unlink } from "node:fs/promises";
 import { basename, dirname } from "node:path";
 import { promisify } from "node:util";
 import { capabilitiesOf } from "../../../../contract/container-options/capabilities.ts";
 import type { LinuxOptions } from "../../../../contract/container-options/types.ts";
-import type { ContainerEdits } from "../../../../contract/devices/cdi-specs.ts";
+import { readCdi } from "../../../../contract/devices/cdi-specs.ts";
+import { describeGpus } from "../../../gpus/specs.ts";
 import { type ContainerSpec, RuntimeFailure } from "../../../runtime.ts";
 import { assertEnoughGpus } from "../../validate-spec.ts";
 import { openBelow } from "../../volumes.ts";
-import { deviceRequests } from "../spec/isolation.ts";
-import { editsByScope, editsFor } from "./cdi.ts";
-import { devicesAt, type OciDevice } from "./host-devices.ts";
+import { type DeviceOwner, findGpus, nodesOf, usableDevices } from "./cdi.ts";
+import type { OciDevice } from "./host-devices.ts";
 
 const run = promisify(execFile);
 const MKNOD = "CAP_MKNOD";
-
-/**
- * Devices that the cgroup allows but that have no node in the container yet.
- * @param dirs CDI spec directories
- */
-export async function hiddenGpus(
-  { gpus }: ContainerSpec,
-  dirs: readonly string[],
-): Promise<readonly OciDevice[]> {
-  if (gpus?.possible === undefined) return [];
-  const { own } = await editsByScope(gpus.possible, dirs);
-  const visible = await pathsOf(gpus.devices, dirs);
-  return (await nodesOf(own)).filter(({ path }) => !visible.has(path));
-}
 
 export function withoutMknod(linux: LinuxOptions): LinuxOptions {
   if (linux.privileged === true) return linux;
@@ -57,17 +43,18 @@ export async function updateGpuNodes(
     );
   }
   assertEnoughGpus(spec);
-  const visible = await pathsOf(gpus.devices, dirs);
-  const { own } = await editsByScope(gpus.possible, dirs);
-  for (const device of await nodesOf(own)) await setDeviceNode(pid, device, visible.has(device.path));
+  const all = describeGpus(await readCdi(dirs));
+  const edits = findGpus(all, gpus.devices, gpus.held).flatMap(({ device }) => [device.shared, device.own]);
+  const visible = new Set(edits.flatMap(({ deviceNodes = [] }) => deviceNodes.map(({ path }) => path)));
+  const possible = (await usableDevices(findGpus(all, gpus.possible, gpus.allowed))).map(({ own }) => own);
+  for (const device of await nodesOf(possible, await userOf(pid)))
+    await setDeviceNode(pid, device, visible.has(device.path));
 }
 
-async function pathsOf(names: readonly string[], dirs: readonly string[]): Promise<ReadonlySet<string>> {
-  return new Set((await nodesOf(await editsFor(names, dirs))).map(({ path }) => path));
-}
-
-async function nodesOf(edits: readonly ContainerEdits[]): Promise<readonly OciDevice[]> {
-  return (await Promise.all(deviceRequests(edits).map(devicesAt))).flat();
+async function userOf(pid: number): Promise<DeviceOwner> {
+  const [, uid, gid] =
+    /^Uid:\s+(\d+).*\nGid:\s+(\d+)/m.exec(await readFile(`/proc/${pid}/status`, "latin1")) ?? [];
+  return { uid: Number(uid ?? 0), gid: Number(gid ?? 0) };
 }
 
 /** Does not follow symlinks, which the container could have created. */
@@ -82,7 +69,7 @@ async function setDeviceNode(pid: number, device: OciDevice, isVisible: boolean)
     if (exists && !isVisible) await unlink(file);
     if (exists || !isVisible) return;
     await run("mknod", ["-m", fileMode.toString(8), file, type, `${major}`, `${minor}`]);
-    await chown(file, uid, gid);
+    await lchown(file, uid, gid);
   } finally {
     await dir.close();
   }

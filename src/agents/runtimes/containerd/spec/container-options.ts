@@ -8,8 +8,8 @@ import type { ContainerSpec } from "../../../runtime.ts";
 import type { Account } from "../../accounts.ts";
 import type { Mount } from "../client/methods.ts";
 import { DEFAULT_CDI_DIRS } from "../default-paths.ts";
-import { editsByScope } from "../devices/cdi.ts";
-import { hiddenGpus, withoutMknod } from "../devices/gpus.ts";
+import { cdiDevicesOf, nodesOf } from "../devices/cdi.ts";
+import { withoutMknod } from "../devices/gpus.ts";
 import type { ReadyImage } from "../images/image-store.ts";
 import { cgroupPathOf, type Session } from "../session.ts";
 import { linuxOptionsOf } from "./bound-user.ts";
@@ -41,12 +41,11 @@ export async function containerOptions(
   const isBare = linux.isBare === true;
   const command = argvOf(spec, image);
   await chownSandbox(sandbox, account);
-  const cdiNames = [...(linux.cdiDevices ?? []), ...(spec.gpus?.devices ?? [])];
-  const cdiDirs = session.isolation.cdiDirs ?? DEFAULT_CDI_DIRS;
+  const { given, possible } = await cdiDevicesOf(spec, session.isolation.cdiDirs ?? DEFAULT_CDI_DIRS);
   // Apply the spec-level edits (drivers, libraries) of GPUs that may be added later, too.
-  const { shared } = await editsByScope([...cdiNames, ...(spec.gpus?.possible ?? [])], cdiDirs);
-  const { own } = await editsByScope(cdiNames, cdiDirs);
-  const edits = [...shared, ...own];
+  const shared = [...given, ...possible].map((device) => device.shared);
+  const edits = [...new Set([...shared, ...given.map(({ own }) => own)])];
+  const hidden = possible.filter((device) => !given.includes(device)).map(({ own }) => own);
   const { argv, mounts } =
     linux.hasInit === true ? await withInitProcess(command) : { argv: command, mounts: [] };
   const imageVolumes = await prepareImageVolumes(image, root, account);
@@ -73,8 +72,8 @@ export async function containerOptions(
     ],
     linux,
     ipc: linux.podIpc === undefined ? undefined : await podIpc(session, linux.podIpc),
-    devices: await devicesOf(session.isolation, linux, edits),
-    hiddenDevices: await hiddenGpus(spec, cdiDirs),
+    devices: await devicesOf(session.isolation, linux, await nodesOf(edits, account)),
+    hiddenDevices: await nodesOf(hidden, account),
     hooks: edits.flatMap(({ hooks = [] }) => hooks),
     seccomp: await seccompFilterFor(session.isolation, linux),
     hostFiles,

@@ -8,7 +8,6 @@ import {
   type LinuxOptions,
   USER_NAMESPACES_PROFILE,
 } from "../../../../contract/container-options/types.ts";
-import type { ContainerEdits } from "../../../../contract/devices/cdi-specs.ts";
 import { RuntimeFailure } from "../../../runtime.ts";
 import { allDevices, devicesAt, type OciDevice } from "../devices/host-devices.ts";
 import { defaultFilter, type SeccompFilter } from "./seccomp.ts";
@@ -30,22 +29,13 @@ export interface Isolation {
 export async function devicesOf(
   isolation: Isolation,
   linux: LinuxOptions,
-  edits: readonly ContainerEdits[],
+  cdiNodes: readonly OciDevice[],
 ): Promise<readonly OciDevice[]> {
-  const requested = [...(isolation.allowedDevices ?? []), ...(linux.devices ?? []), ...deviceRequests(edits)];
+  const requested = [...(isolation.allowedDevices ?? []), ...(linux.devices ?? [])];
   const found = (await Promise.all(requested.map(devicesAt))).flat();
   const all = linux.privileged === true ? await allDevices() : [];
   // For duplicate paths, the last entry wins.
-  return [...new Map([...all, ...found].map((device) => [device.path, device])).values()];
-}
-
-export function deviceRequests(edits: readonly ContainerEdits[]): readonly DeviceMapping[] {
-  const nodes = edits.flatMap(({ deviceNodes = [] }) => deviceNodes);
-  return nodes.map(({ path, hostPath = path, permissions = "rwm" }) => ({
-    source: hostPath,
-    target: path,
-    access: permissions,
-  }));
+  return [...new Map([...all, ...found, ...cdiNodes].map((device) => [device.path, device])).values()];
 }
 
 /**

@@ -260,3 +260,11 @@ test("a container's demand names its image, whose architecture limits the agents
   const { container } = await createWith({});
   expect(describeContainer(container).containerImages).toEqual(["web"]);
 });
+
+test("the CDI name of a GPU requests a GPU instead of that device", async () => {
+  const DeviceRequests = [{ Driver: "cdi", DeviceIDs: ["nvidia.com/gpu=0", "a.b/c=d"] }];
+  const { container, onAgent, warnings } = await createWith({ DeviceRequests });
+  expect(requestsOf(container)).toMatchObject({ gpus: 1 });
+  expect(onAgent).toMatchObject({ linux: { cdiDevices: ["a.b/c=d"] } });
+  expect(warnings).toEqual([expect.stringContaining("which the agent chooses")]);
+});

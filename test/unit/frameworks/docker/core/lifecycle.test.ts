@@ -91,6 +91,18 @@ describe("placement", () => {
     expect(await (await started).outcome).toEqual({ kind: "started" });
   });
 
+  test("a start whose GPU was withdrawn waits for another", async () => {
+    const world = await newWorld(1);
+    const { onLaunch } = world.cluster;
+    const labels = { labels: [{ key: "tepui.launch.failure", value: "gpu-unavailable" }] };
+    world.cluster.onLaunch = ({ id }) => world.cluster.setTaskState(id, "TASK_DROPPED", { labels });
+    const started = world.run("web");
+    await world.advance(30_000);
+    world.cluster.onLaunch = onLaunch;
+    await world.advance(3_000);
+    expect(await (await started).outcome).toEqual({ kind: "started" });
+  });
+
   test("a layer draws every later start to its agent", async () => {
     const world = await newWorld();
     void world.create("web", { runMs: 10 });

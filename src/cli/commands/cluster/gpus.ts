@@ -1,0 +1,54 @@
+// `tepui agents gpus`, `withdraw-gpu` and `return-gpu`. Each agent has its own inventory, so the commands ask the agents.
+import { GPU_PATHS, type GpuListing, type ListedGpu } from "../../../contract/devices/gpu-api.ts";
+import { credentialsFor, queryAgent } from "../../client/agents.ts";
+import { expectOk, request } from "../../client/http.ts";
+import type { OperatorFlags } from "../../flags/client-settings.ts";
+import { table } from "../../output/table.ts";
+import { print, printJson } from "../../output/terminal.ts";
+
+export interface GpuFlags extends OperatorFlags {
+  readonly reason?: string;
+}
+
+/** @param agent `host:port` */
+export async function listGpus(agent: string, flags: GpuFlags): Promise<void> {
+  printListing(await fetchListing(agent), flags);
+}
+
+export async function changeGpu(
+  agent: string,
+  action: "withdraw" | "return",
+  gpu: string,
+  flags: GpuFlags,
+): Promise<void> {
+  const query = new URLSearchParams({ gpu, reason: flags.reason ?? "" });
+  const listing = await queryAgent(agent, `${GPU_PATHS[action]}?${query}`, {}).catch(
+    async (error: unknown) => {
+      // An older agent also responds with 404.
+      await fetchListing(agent);
+      throw error;
+    },
+  );
+  printListing(listing as GpuListing, flags);
+}
+
+async function fetchListing(agent: string): Promise<GpuListing> {
+  const response = await request(`http://${agent}${GPU_PATHS.list}`, {
+    credentials: await credentialsFor(agent),
+  });
+  if (response.status === 404) throw new Error("the agent's release has no GPU inventory; upgrade the agent");
+  return JSON.parse(expectOk(response));
+}
+
+function printListing(listing: GpuListing, { json }: GpuFlags): void {
+  const { gpus, notices } = listing;
+  const rows = gpus.map((gpu) => [gpu.name ?? "(absent)", gpu.id, gpu.type ?? "", stateOf(gpu)]);
+  const lines = rows.length === 0 ? ["The agent has no GPUs."] : table(["GPU", "ID", "TYPE", "STATE"], rows);
+  if (json === true) printJson(listing);
+  else print([...lines, ...notices.map((notice) => `Warning: ${notice}`)]);
+}
+
+function stateOf({ isInUse, withdrawn }: ListedGpu): string {
+  if (withdrawn === null) return isInUse ? "in use" : "free";
+  return `${isInUse ? "in use, then not" : "not"} offered: ${withdrawn}`;
+}
