@@ -40,6 +40,25 @@ export function parseUnixUsers(json: unknown): Result<Bindings, string> {
   return ok([...users].map(([principal, user]) => ({ principal, user })));
 }
 
+/** A null user removes the principal's binding. */
+export interface BindingChange {
+  readonly principal: string;
+  readonly user: string | null;
+}
+
+export function parseBindingChange(json: unknown): Result<BindingChange, string> {
+  const { principal, user } = isObject(json) ? json : { principal: null, user: null };
+  if (typeof principal !== "string") return err('"unixUser" needs a "principal"');
+  if (user === null) return ok({ principal, user });
+  const checked = parseUnixUsers([json]);
+  return checked.ok ? ok({ principal, user: String(user) }) : checked;
+}
+
+export function withBinding(bindings: Bindings | undefined, { principal, user }: BindingChange): Bindings {
+  const others = (bindings ?? []).filter((each) => each.principal !== principal);
+  return user === null ? others : [...others, { principal, user }];
+}
+
 /** Returns why the member may not run or access a task of that user, or undefined if it may. */
 export function denyUnixUser(
   principal: string | null,

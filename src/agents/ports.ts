@@ -29,7 +29,7 @@ export interface Sandboxes {
   /**
    * Creates the directory and its parents, makes the user its owner and points the `latest` symlink at it. Resolves to
    * the absolute path. Rejects with a message for the framework (unknown user, disk full). Idempotent.
-   * @param isPrivate other users cannot enter it
+   * @param isPrivate only the agent can enter it, until the runtime gives it to the user
    */
   create(relativePath: string, user: string | null, isPrivate?: boolean): Promise<string>;
   /** Returns a sandbox's absolute path, whether or not it exists. */

@@ -40,6 +40,8 @@ export interface NamespaceInfo {
 export interface NamespaceChanges {
   /** The rules to change. */
   readonly policy?: Partial<WorkloadPolicy>;
+  /** Changes one binding of an existing namespace, and keeps the others. A null user removes the binding. */
+  readonly unixUser?: { readonly principal: string; readonly user: string | null };
   /** Replaces the guarantees. */
   readonly guarantees?: ResourceAmounts;
   /** Replaces the limits. */

@@ -1,6 +1,6 @@
 // Writes files into a sandbox that has no other writer yet. Rejects paths and symlinks that lead outside it, and never
 // writes through a symlink.
-import { link, lstat, lutimes, mkdir, open, symlink, unlink } from "node:fs/promises";
+import { link, lstat, lutimes, mkdir, open, readlink, symlink, unlink } from "node:fs/promises";
 import { join } from "node:path";
 import { staysInside } from "../../contract/container-options/uris.ts";
 import { hasCode } from "../../kernel/errors.ts";
@@ -65,8 +65,10 @@ export class SandboxWriter {
   async hardLink(path: string, target: string): Promise<void> {
     const parts = splitPath(target);
     await this.#makeDirs(parts.slice(0, -1), target);
-    const absolutePath = await this.#prepareTarget(path);
-    await link(join(this.#root, parts.join("/")), absolutePath);
+    const source = join(this.#root, parts.join("/"));
+    // A relative symlink leads elsewhere from another directory.
+    if ((await lstat(source)).isSymbolicLink()) await this.link(path, await readlink(source));
+    else await link(source, await this.#prepareTarget(path));
   }
 
   async *#withinBudget(content: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {

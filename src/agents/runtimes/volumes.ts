@@ -30,6 +30,7 @@ const DIR_FLAGS = constants.O_RDONLY | constants.O_DIRECTORY | constants.O_NOFOL
 /** O_NONBLOCK prevents blocking if the file has been replaced with a FIFO. */
 const FILE_FLAGS = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
 const DIR_MODE = 0o755;
+const PRIVATE_DIR_MODE = 0o700;
 
 /** What a container with an image adds to the preparation of its volumes. */
 interface ImageAccess {
@@ -124,7 +125,8 @@ export async function linkMounts(spec: ContainerSpec, owner: Account | undefined
     const parts = mount.target.split("/");
     const name = parts.pop() ?? "";
     await withVolumeError({ source, target: mount.target }, async () => {
-      if (mount.kind === "sandbox") await (await openMount(mount, owner)).close();
+      if (mount.kind === "sandbox")
+        await (await openMount(mount, owner, spec.policy?.boundUser !== undefined)).close();
       await stat(source);
       const dir = await openBelow(spec.sandbox, parts, owner);
       try {
@@ -177,17 +179,20 @@ async function link(source: string, path: string): Promise<void> {
 
 /**
  * Opens a file or directory in a sandbox without following symlinks. Creates a directory if the path does not exist.
+ * @param isPrivate other users cannot enter a new directory, although they can enter a pod's sandbox
  */
 export async function openMount(
   { sandbox, path }: Pick<SandboxMount, "sandbox" | "path">,
   owner: Account | undefined,
+  isPrivate = false,
 ): Promise<FileHandle> {
   const parts = path.split("/");
   const name = parts.pop() ?? "";
   const parent = await openBelow(sandbox, parts, owner);
   try {
     const found = await lstat(`${pathOf(parent)}/${name}`).catch(() => undefined);
-    if (found?.isFile() !== true) return await openOrCreate(`${pathOf(parent)}/${name}`, owner);
+    if (found?.isFile() !== true)
+      return await openOrCreate(`${pathOf(parent)}/${name}`, owner, isPrivate ? PRIVATE_DIR_MODE : DIR_MODE);
     return await open(`${pathOf(parent)}/${name}`, FILE_FLAGS);
   } finally {
     await parent.close();
@@ -212,8 +217,8 @@ export async function openBelow(
   return dir;
 }
 
-async function openOrCreate(path: string, owner: Account | undefined): Promise<FileHandle> {
-  const isNew = await mkdir(path, { mode: DIR_MODE }).then(
+async function openOrCreate(path: string, owner: Account | undefined, mode = DIR_MODE): Promise<FileHandle> {
+  const isNew = await mkdir(path, { mode }).then(
     () => true,
     (error: NodeJS.ErrnoException) => {
       if (error.code !== "EEXIST") throw error;

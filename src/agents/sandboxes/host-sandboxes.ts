@@ -1,6 +1,7 @@
 // Sandboxes as host directories, owned by the task's user, with a `latest` symlink beside them.
+
 import { chmodSync, chownSync, existsSync, mkdirSync, renameSync, symlinkSync } from "node:fs";
-import { readdir, readFile, rm, statfs } from "node:fs/promises";
+import { readdir, readFile, statfs } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import { assert } from "../../kernel/assert.ts";
 import { FORMER_IDS_MAX } from "../limits.ts";
@@ -9,6 +10,7 @@ import { currentUserName } from "../runtimes/accounts.ts";
 import { diskUsage } from "../runtimes/disk-usage.ts";
 import { findHostUser } from "../runtimes/host-users.ts";
 import { mountPoints, rejectIfMounted } from "../runtimes/mount-points.ts";
+import { removeTree } from "./untrusted-tree.ts";
 
 const DIR_MODE = 0o755;
 const PRIVATE_DIR_MODE = 0o700;
@@ -39,7 +41,7 @@ export function createHostSandboxes(workDir: string, logs?: ContainerLogs): Sand
     async remove(relativePath) {
       const path = absolute(relativePath);
       await rejectIfMounted(path, await readMounts());
-      await rm(path, { recursive: true, force: true });
+      await removeTree(path);
       await logs?.remove(path);
     },
     usage: (relativePath) => diskUsage(absolute(relativePath)),
@@ -54,9 +56,12 @@ export function createHostSandboxes(workDir: string, logs?: ContainerLogs): Sand
 /** Uses synchronous calls: they do not wait for the disk, and the thread pool would cost ten times as much. */
 async function create(path: string, user: string | null, isPrivate: boolean): Promise<string> {
   mkdirSync(path, { recursive: true, mode: DIR_MODE });
+  const isRoot = process.getuid?.() === 0;
+  // A launch that the agent's restart interrupted may have given the sandbox to its user.
+  if (isPrivate && isRoot) chownSync(path, 0, 0);
   if (isPrivate) chmodSync(path, PRIVATE_DIR_MODE);
   // The owner stays unchanged for a user that exists only in the image. The runtime validates that user.
-  const account = user !== null && process.getuid?.() === 0 ? await findHostUser(user) : undefined;
+  const account = user !== null && isRoot && !isPrivate ? await findHostUser(user) : undefined;
   if (account !== undefined) chownSync(path, account.uid, account.gid);
   updateLatestLink(path);
   return path;

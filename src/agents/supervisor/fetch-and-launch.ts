@@ -1,6 +1,7 @@
 // A new container's URIs are fetched first, then its volumes are prepared, then it is launched. The record keeps the
 // URIs until the fetch completes, so a restarted agent fetches them again.
 
+import { hasUnixUsers } from "../../access/unix-users.ts";
 import type { ContainerRecord } from "../checkpoints/records.ts";
 import { recordBoundUser } from "../policy/bound-users.ts";
 import { launchPolicy, policyOf } from "../policy/launch-policy.ts";
@@ -15,7 +16,9 @@ export function fetchAndLaunch(core: Core, container: ContainerRecord): void {
     saveContainer(core, container);
   }
   if (namespace !== undefined) recordBoundUser(core, namespace, container);
+  // The owner of a pod's sandbox could replace the sandboxes of its tasks with symlinks.
+  const owner = hasUnixUsers(namespace?.policy) ? null : (container.spec.user ?? null);
   if (container.uris !== undefined)
     emitEffect(core, { do: "fetch", container, ...launchPolicy(core, container) });
-  else launchWithVolumes(core, container.containerId, container.spec.user ?? null);
+  else launchWithVolumes(core, container.containerId, owner);
 }

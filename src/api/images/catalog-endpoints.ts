@@ -2,6 +2,7 @@
 
 import type { ImageDetails, ImageInfo } from "../../contract/images/api.ts";
 import { familiarName, parseImageTag } from "../../contract/images/references.ts";
+import { namespaceOwner } from "../../kernel/namespaced-names.ts";
 import { digestsOf, imagesOf, withoutUploads } from "../../state/images/catalog.ts";
 import type { ClusterImage, ImageCommand } from "../../state/images/types.ts";
 import { type ApiContext, confirmReply, replyToOutcome } from "../context.ts";
@@ -118,11 +119,14 @@ function remove(
 /** @param onDone returns the response's body */
 export async function submit(
   context: ApiContext,
-  { target }: PathRequest,
+  { target, principal }: PathRequest,
   command: ImageCommand,
   onDone: () => object,
 ): Promise<Reply> {
-  const outcome = await context.master.submit(command);
+  const unixUser = principal?.memberships?.find(
+    ({ namespace }) => namespaceOwner(namespace) === command.owner,
+  )?.unixUser;
+  const outcome = await context.master.submit(unixUser === undefined ? command : { ...command, unixUser });
   return await replyToOutcome(context, outcome, json(outcome.kind === "done" ? onDone() : {}), target);
 }
 

@@ -1,10 +1,12 @@
 // Changes the catalog of cluster images. The API has already resolved references and applied the workload policy.
+
 import { limitMessage } from "../../access/maxima.ts";
 import { namespacesOfOwner } from "../../kernel/namespaced-names.ts";
 import { accepted, type Decision, dropped, rejected } from "../decide/decision.ts";
 import { mastersTooOld } from "../decide/format.ts";
 import { UPLOADS_SINCE } from "../format.ts";
 import type { ClusterState } from "../model.ts";
+import { checkBoundChange } from "./bound-users.ts";
 import { applyImageEvent, hasTag, imagesOf } from "./catalog.ts";
 import { IMAGE_TAGS_MAX, OWNER_IMAGE_CONFIG_BYTES_MAX, OWNER_IMAGES_MAX } from "./limits.ts";
 import { imagesMb } from "./size.ts";
@@ -24,6 +26,8 @@ export function decideImages(state: ClusterState, command: ImageCommand): Decisi
   const events = eventsOf(before, command);
   if (typeof events === "string") return rejected("image-unknown", `No such image: ${events}`);
   const after = events.reduce((images, event) => applyImageEvent(images, event, state.wall), before);
+  const denial = command.unixUser === undefined ? null : checkBoundChange(command.unixUser, before, after);
+  if (denial !== null) return rejected("operation-conflict", denial);
   const excess =
     checkLimits(after) ??
     (command.kind === "add-images" ? checkSize(state, command.owner, before, after) : null);

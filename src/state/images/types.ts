@@ -28,8 +28,10 @@ export interface ImageChange {
   readonly user?: string;
 }
 
-export type ImageCommand = ImageChange &
-  (
+export type ImageCommand = ImageChange & {
+  /** That of the client's membership in the namespace. It is not stored. */
+  readonly unixUser?: string | null;
+} & (
     | { readonly kind: "add-images"; readonly images: readonly NewImage[] }
     | { readonly kind: "tag-image"; readonly id: string; readonly tag: string }
     | { readonly kind: "untag-image"; readonly tag: string }

@@ -1,7 +1,8 @@
 // Decides the creation, change and deletion of namespaces. A namespace and its quota change in one log entry.
 
+import { UNIX_USERS_MAX } from "../../access/limits.ts";
 import { namespaceNameOf } from "../../access/namespaces.ts";
-import { hasUnixUsers } from "../../access/unix-users.ts";
+import { hasUnixUsers, withBinding } from "../../access/unix-users.ts";
 import { DEFAULT_WORKLOAD_POLICY } from "../../access/workload-policy.ts";
 import { describeRemains } from "../../kernel/declarations/remains.ts";
 import { asId, type RoleName } from "../../kernel/ids.ts";
@@ -38,7 +39,8 @@ import type { NamespaceCommand, NamespaceSettings } from "./types.ts";
 /** How many objects of each kind a refusal names. */
 const NAMES_SHOWN = 5;
 
-export function decideNamespace(state: ClusterState, command: NamespaceCommand): Decision {
+export function decideNamespace(state: ClusterState, given: NamespaceCommand): Decision {
+  const command = withAllBindings(state, given);
   if (
     "policy" in command &&
     command.policy.userNamespaces !== undefined &&
@@ -75,9 +77,21 @@ export function decideNamespace(state: ClusterState, command: NamespaceCommand):
   }
 }
 
+/** Applies the change of one binding to the current ones, so that concurrent changes are all kept. */
+function withAllBindings(state: ClusterState, command: NamespaceCommand): NamespaceCommand {
+  if (command.kind !== "update-namespace" || command.unixUser === undefined) return command;
+  const current = command.policy.unixUsers ?? state.namespaces.get(command.name)?.policy.unixUsers;
+  return { ...command, policy: { ...command.policy, unixUsers: withBinding(current, command.unixUser) } };
+}
+
 function checkUnixUsers(state: ClusterState, { name, policy: changes }: NamespaceSettings): Decision | null {
   if (changes.unixUsers !== undefined && state.format < UNIX_USERS_SINCE)
     return rejected("namespace-conflict", NOT_FINALIZED);
+  if ((changes.unixUsers?.length ?? 0) > UNIX_USERS_MAX)
+    return rejected(
+      "namespace-conflict",
+      `A namespace can have at most ${UNIX_USERS_MAX} bindings (UNIX_USERS_MAX)`,
+    );
   const policy = { ...state.namespaces.get(name)?.policy, ...changes };
   return policy.privileged === true && hasUnixUsers(policy)
     ? rejected(

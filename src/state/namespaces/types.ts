@@ -1,5 +1,7 @@
 // The commands of namespaces.
+
 import type { MemberRef, NamespaceMember } from "../../access/namespaces.ts";
+import type { BindingChange } from "../../access/unix-users.ts";
 import type { WorkloadPolicy } from "../../access/workload-policy.ts";
 import type { QuotaAmounts } from "../events.ts";
 
@@ -20,7 +22,7 @@ export type NamespaceCommand =
       /** Takes over the remains of a deleted namespace of the name. */
       readonly adopt?: boolean;
     } & NamespaceSettings)
-  | ({ readonly kind: "update-namespace" } & NamespaceSettings)
+  | ({ readonly kind: "update-namespace"; readonly unixUser?: BindingChange } & NamespaceSettings)
   | { readonly kind: "delete-namespace"; readonly name: string }
   | {
       readonly kind: "set-namespace-member";

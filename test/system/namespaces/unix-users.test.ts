@@ -1,6 +1,8 @@
 // On a secured cluster with shared home directories, members run as their own Unix users and bring their own files.
+
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { buildBusyboxArchive } from "../../../src/host/containers/busybox-image.ts";
 import type { Environment } from "../../machines/machine.ts";
 import { type SetupCluster, startSetupCluster } from "../../machines/setup-cluster.ts";
 import type { Site } from "../../machines/site.ts";
@@ -12,6 +14,7 @@ const BOUND = "is bound to the Unix user kim";
 let cluster: SetupCluster;
 let kim: Environment;
 let lee: Environment;
+let warnings: string;
 
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 180_000 });
 
@@ -43,13 +46,51 @@ beforeAll(async () => {
     cluster.member("kim", "lab", "admin"),
     cluster.member("lee", "lab", "developer"),
   ]);
-  expect(await run(cluster.admin, "tepui namespace bind-user lab kim kim 2>&1")).toContain(
-    "until they are bound: lab:lee",
+  await run(cluster.admin, "tepui namespace create ops --allow host-mounts=/var/lib");
+  await run(
+    lee,
+    `tepui service run early ${CONTAINER} -- 'exec sleep 600'
+    tepui job run planted --user kim --cron '0 3 1 1 *' -- true`,
   );
+  warnings = await run(cluster.admin, "tepui namespace bind-user lab kim kim 2>&1");
   await run(cluster.admin, "tepui namespace bind-user lab lee lee");
 });
 
 afterAll(() => cluster?.destroy());
+
+test("the first binding names what it does not cover, with commands that work", async () => {
+  for (const line of [
+    /until they are bound: lab:lee/,
+    /service \S+early cannot launch/,
+    /planted runs as kim/,
+  ])
+    expect(warnings).toMatch(line);
+  const remedies = warnings.match(/tepui (stop|namespace update ops) .*/g) ?? [];
+  expect(remedies).toHaveLength(2);
+  await run(cluster.admin, remedies.join("\n"));
+  expect(await run(cluster.admin, "tepui namespace bind-user lab kim kim 2>&1")).not.toContain(
+    "namespace ops",
+  );
+});
+
+test("a member sets only image tags of their own", async () => {
+  await buildBusyboxArchive(join(cluster.workstation.home, "app.tar"));
+  await run(lee, "tepui image load app.tar --tag localhost/lee/app");
+  for (const command of ["tag localhost/lee/app busybox", "rm localhost/lee/app"])
+    expect(await refusal(kim, `tepui image ${command}`)).toContain("starts with localhost/kim/");
+  await run(lee, "tepui image rm localhost/lee/app");
+});
+
+test("an upload belongs to the user of the image", async () => {
+  await buildBusyboxArchive(join(cluster.workstation.home, "user.tar"), { User: "4321" });
+  const output = await run(
+    cluster.admin,
+    `mkdir -p work/data && echo 1 > work/data/input && chmod 600 work/data/input
+    tepui image load --namespace ops user.tar --tag localhost/user
+    tepui job submit --namespace ops -f --upload work --image localhost/user --mem 32 -- 'touch new data/new data/input && echo uid=$(id -u)'`,
+  );
+  expect(output).toContain("uid=4321");
+});
 
 test.each([
   ["container", `job submit -f ${CONTAINER}`],

@@ -1,4 +1,5 @@
 // The decisions that keep a bound member from acting as another Unix user.
+
 import { expect, test } from "vitest";
 import { parseAcls } from "../../../src/access/acls.ts";
 import { authorize } from "../../../src/access/authorizer.ts";
@@ -7,8 +8,10 @@ import { UNIX_USERS_MAX } from "../../../src/access/limits.ts";
 import { createMembershipLookup } from "../../../src/access/memberships.ts";
 import { parseUnixUsers } from "../../../src/access/unix-users.ts";
 import { DEFAULT_WORKLOAD_POLICY, type WorkloadPolicy } from "../../../src/access/workload-policy.ts";
+import { describeUpload } from "../../../src/agents/images/upload-store.ts";
 import { linuxOptionsOf } from "../../../src/agents/runtimes/containerd/spec/bound-user.ts";
 import { runTaskRequest } from "../../../src/api/scheduler/authorization.ts";
+import { exposureWarnings } from "../../../src/cli/commands/namespace/unix-users.ts";
 import type { TaskInfo } from "../../../src/contract/types.ts";
 import { checkTaskPolicy } from "../../../src/contract/workload-policy/check-task.ts";
 import { authorize as authorizeDocker } from "../../../src/frameworks/docker/hosting/access.ts";
@@ -16,10 +19,13 @@ import { requirementsOfJob } from "../../../src/frameworks/jobs/api/authorizatio
 import { checkAdministration } from "../../../src/frameworks/kubernetes/api/authorization.ts";
 import { Gate } from "../../../src/frameworks/shared/auth/gate.ts";
 import { UNIX_USERS_SINCE } from "../../../src/state/format.ts";
+import { decideImages } from "../../../src/state/images/decide.ts";
+import type { ImageCommand } from "../../../src/state/images/types.ts";
 import type { FrameworkSpec } from "../../../src/state/model.ts";
 import { decideNamespace } from "../../../src/state/namespaces/decide.ts";
 import { ManualClock } from "../api/support/manual-clock.ts";
 import { Cluster } from "../state/support/cluster.ts";
+import { digestOf, newImage, tagOf } from "../state/support/images.ts";
 
 const unixUsers = ["kim", "lee"].map((name) => ({ principal: name, user: name }));
 const POLICY = { ...DEFAULT_WORKLOAD_POLICY, hostNetwork: true, plainProcesses: true, unixUsers };
@@ -147,4 +153,48 @@ test("a binding names a user other than root, and their number is limited", () =
   const parse = (length: number) =>
     parseUnixUsers(Array.from({ length }, (_, i) => ({ principal: `p${i}`, user: "kim" }))).ok;
   expect([parse(UNIX_USERS_MAX), parse(UNIX_USERS_MAX + 1)]).toEqual([true, false]);
+});
+
+const LEES_UPLOAD = describeUpload({ digest: digestOf(9), bytes: 1 }, "lee");
+const tagging = (tag: string) => ({ kind: "tag-image", id: digestOf(2), tag });
+const pulled = (number: number, name: string) =>
+  newImage(number, [], { tags: [{ name, pulled: digestOf(number) }] });
+
+test.each<[string, object, boolean]>([
+  ["sets a tag of their own", tagging("localhost/kim/app:1"), true],
+  ["moves a colleague's tag", tagging("localhost/lee/app:1"), false],
+  ["hides a registry's tag", tagging(tagOf("python:3")), false],
+  ["loads over a pulled tag", { kind: "add-images", images: [newImage(4, ["base:1"])] }, false],
+  ["pulls a tag again", { kind: "add-images", images: [pulled(4, tagOf("base:1"))] }, true],
+  ["pulls over an operator's tag", { kind: "add-images", images: [pulled(4, tagOf("tools:1"))] }, false],
+  ["removes an operator's tag", { kind: "untag-image", tag: tagOf("tools:1") }, false],
+  ["removes a colleague's image", { kind: "remove-images", ids: [digestOf(1)] }, false],
+  ["removes a colleague's upload", { kind: "remove-images", ids: [LEES_UPLOAD.id] }, false],
+])("a bound member %s", (_name, command, isAllowed) => {
+  const cluster = new Cluster();
+  const lees = newImage(1, [], { tags: [{ name: "localhost/lee/app:1" }] });
+  cluster.do({ kind: "raise-format", format: UNIX_USERS_SINCE });
+  cluster.do({
+    kind: "add-images",
+    owner: "",
+    images: [lees, newImage(2, ["tools:1"]), pulled(3, tagOf("base:1")), LEES_UPLOAD],
+  });
+  const isAccepted = (client: object) =>
+    decideImages(cluster.state, { ...command, ...client, owner: "" } as ImageCommand).kind !== "rejected";
+  expect([{ unixUser: "kim" }, { unixUser: null }, {}].map(isAccepted)).toEqual([isAllowed, false, true]);
+});
+
+test("the namespaces without bindings that reach the same files are named with the rule to deny", () => {
+  const all = Object.entries({
+    lab: { unixUsers, hostMounts: ["/srv/home"] },
+    bound: { unixUsers, hostMounts: ["/srv/home"] },
+    above: { hostMounts: ["/srv", "/opt"] },
+    beside: { hostMounts: ["/srv/homepage"] },
+    plain: { plainProcesses: true },
+  }).map(([name, rules]) => ({ name, policy: { ...DEFAULT_WORKLOAD_POLICY, ...rules } }));
+  expect(exposureWarnings("lab", all).map((line) => line.split("namespace update ")[1])).toEqual([
+    "above --deny host-mounts=/srv",
+    "plain --deny plain-processes",
+  ]);
+  expect(["plain", "beside"].map((name) => exposureWarnings(name, all).length)).toEqual([2, 0]);
 });

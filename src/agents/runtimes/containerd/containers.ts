@@ -1,13 +1,14 @@
 // The lifecycle of one container in containerd: snapshot, container object, task and cleanup.
 
-import { access, appendFile, readdir, stat, writeFile } from "node:fs/promises";
+import { access, readdir, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { status } from "@grpc/grpc-js";
 import { asId, type ContainerId } from "../../../kernel/ids.ts";
 import type { Clock } from "../../../kernel/ports.ts";
-import { chownContents } from "../../fetcher/sandbox-files.ts";
+import { logToSandbox } from "../../fetcher/sandbox-files.ts";
 import { assertHostPaths, assertUser } from "../../policy/host-checks.ts";
 import { type ContainerSpec, RuntimeFailure, type TerminalSize, type WithoutSlot } from "../../runtime.ts";
+import { chownContents } from "../../sandboxes/untrusted-tree.ts";
 import { cgroupPids, peakMemoryIn, readText, removeCgroups } from "../cgroups/cgroups.ts";
 import { outOfMemoryIn } from "../cgroups/namespace-cgroups.ts";
 import { SETTLE_POLL_MS, SETTLE_ROUNDS } from "../limits.ts";
@@ -75,8 +76,7 @@ export async function ensureImage(
   }
   // A bare container's stderr has only its own output. A full disk must not fail the launch here.
   const report = async (line: string): Promise<void> => {
-    if (spec.linux?.isBare !== true)
-      await appendFile(join(spec.sandbox, "stderr"), `${line}\n`).catch(() => undefined);
+    if (spec.linux?.isBare !== true) await logToSandbox(spec.sandbox, line);
   };
   // Checked here for image archives, and again before mounting, because a pull can be slow.
   await assertHostPaths(spec.policy);
@@ -206,8 +206,7 @@ async function prepareContainer(
   assertUser(spec.policy, account, true);
   await assertHostPaths(spec.policy);
   // The fetcher does not know the image's users.
-  if (spec.hasUpload === true && account.uid !== 0 && (await stat(spec.sandbox)).uid === 0)
-    await chownContents(spec.sandbox, account);
+  if (spec.hasUpload === true && account.uid !== 0) await chownContents(spec.sandbox, account);
   await prepareOutput(join(spec.sandbox, "stdout"), account);
   await prepareOutput(join(spec.sandbox, "stderr"), account);
   const prepared = await prepareContainerVolumes(session, spec, account, context);

@@ -1,18 +1,21 @@
 // Sets up a container's stdio. Output goes through the output script to the sandbox files. A terminal also has an input
 // FIFO, which a wrapper script holds open because containerd would hang up the terminal on EOF. Without a
 // terminal, containerd connects an input FIFO only if the output goes to FIFOs too, so the agent starts the script.
+
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, constants, openSync } from "node:fs";
-import { writeFile } from "node:fs/promises";
+import { open, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { ContainerId } from "../../../kernel/ids.ts";
+import { APPEND_FLAGS } from "../../fetcher/sandbox-files.ts";
 import { type ContainerSpec, RuntimeFailure } from "../../runtime.ts";
 import { createFifos } from "../pipes.ts";
 import { quote } from "../process/shim-script.ts";
 import { createTerminalFiles, type TerminalFiles, terminalFiles } from "../terminals.ts";
 import { logUri } from "./output-script.ts";
 import type { Session } from "./session.ts";
+import { pinHandle, pinsDirOf } from "./volumes/pins.ts";
 
 export interface ContainerStdio {
   readonly stdin: string;
@@ -32,7 +35,8 @@ export async function withStdio<Task>(
   spec: ContainerSpec,
   create: (stdio: ContainerStdio) => Promise<Task>,
 ): Promise<Task> {
-  if (spec.hasInput !== true) return await create(await prepareStdio(session, spec));
+  const outputDir = spec.policy?.boundUser === undefined ? spec.sandbox : await pinOutput(session, spec);
+  if (spec.hasInput !== true) return await create(await prepareStdio(session, spec, outputDir));
   const dir = terminalDir(session, spec.id);
   const { inputFifo: stdin, flushed } = terminalFiles(dir);
   const [stdout, stderr] = [join(dir, "stdout"), join(dir, "stderr")];
@@ -40,11 +44,26 @@ export async function withStdio<Task>(
   // The script must not read EOF before containerd has opened the FIFOs, and must read it if the launch fails.
   const writers = [stdout, stderr].map((path) => openSync(path, constants.O_RDWR));
   try {
-    await startOutputScript([session.outputScript, spec.sandbox, flushed], [stdout, stderr]);
+    await startOutputScript([session.outputScript, outputDir, flushed], [stdout, stderr]);
     return await create({ stdin, stdout, stderr, terminal: false });
   } finally {
     for (const fd of writers) closeSync(fd);
   }
+}
+
+/** The output script runs as root and follows symlinks, so it gets the files in a directory that the user cannot change. */
+async function pinOutput(session: Session, { id, sandbox }: ContainerSpec): Promise<string> {
+  const dir = pinsDirOf(session, id);
+  for (const name of ["stdout", "stderr"]) {
+    const file = await open(join(sandbox, name), APPEND_FLAGS, 0o644);
+    try {
+      if (!(await file.stat()).isFile()) throw new Error(`the sandbox's ${name} is not a regular file`);
+      await pinHandle(file, join(dir, name), true);
+    } finally {
+      await file.close();
+    }
+  }
+  return dir;
 }
 
 const COPY_AND_MARK = `trap '' HUP PIPE TERM; /bin/sh "$1" "$2"; : >"$3"`;
@@ -70,9 +89,13 @@ async function startOutputScript(args: readonly string[], fifos: readonly string
   }
 }
 
-async function prepareStdio(session: Session, spec: ContainerSpec): Promise<ContainerStdio> {
+async function prepareStdio(
+  session: Session,
+  spec: ContainerSpec,
+  outputDir: string,
+): Promise<ContainerStdio> {
   if (spec.terminal === undefined) {
-    const output = logUri(session.outputScript, spec.sandbox);
+    const output = logUri(session.outputScript, outputDir);
     return { stdin: "", stdout: output, stderr: output, terminal: false };
   }
   const dir = terminalDir(session, spec.id);
@@ -81,7 +104,7 @@ async function prepareStdio(session: Session, spec: ContainerSpec): Promise<Cont
   await writeFile(script, terminalScript(session.outputScript, files), { mode: 0o600 });
   return {
     stdin: files.inputFifo,
-    stdout: logUri(script, spec.sandbox),
+    stdout: logUri(script, outputDir),
     stderr: "",
     terminal: true,
   };

@@ -1,7 +1,8 @@
 // The files that the agent provides to custom executors outside their sandboxes: a script that runs the agent's own
 // `tepui`, and a private directory for each executor.
+
 import { chmodSync, chownSync, existsSync, mkdirSync, renameSync, writeFileSync } from "node:fs";
-import { readFile, rm } from "node:fs/promises";
+import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import {
   AGENT_PATH_VARIABLE,
@@ -9,6 +10,7 @@ import {
   PRIVATE_DIR_VARIABLE,
 } from "../../../contract/executor-labels.ts";
 import type { ContainerId } from "../../../kernel/ids.ts";
+import { removeTree } from "../../sandboxes/untrusted-tree.ts";
 import type { Account } from "../accounts.ts";
 import { mountPoints, rejectIfMounted } from "../mount-points.ts";
 import { quote } from "./shim-script.ts";
@@ -55,7 +57,7 @@ export async function removePrivateDir({ directory }: ExecutorFilesOptions, id: 
   const dir = join(directory, id);
   if (!existsSync(dir)) return;
   await rejectIfMounted(dir, mountPoints(await readFile("/proc/self/mountinfo", "utf8")), dir);
-  await rm(dir, { recursive: true, force: true });
+  await removeTree(dir);
 }
 
 function writeCommand({ directory, command }: ExecutorFilesOptions): void {

@@ -215,7 +215,14 @@ class ProcessRuntime implements Runtime {
     const command = this.#command(withVariables, state, program, identity, network);
     const dir = state.records.dirOf(spec.id);
     const pipesOutput = spec.terminal === undefined && spec.io?.terminal == null;
-    const script = shimScript({ id: spec.id, dir, cgroups: ownCgroups(launch), pipesOutput, ...command });
+    const script = shimScript({
+      id: spec.id,
+      dir,
+      cgroups: ownCgroups(launch),
+      pipesOutput,
+      sandboxOwner: sandboxOwnerOf(spec, identity),
+      ...command,
+    });
     if (!(await state.records.create(spec.id, launch, script))) {
       throw new RuntimeFailure("launch-failed", `container ${spec.id} already exists`);
     }
@@ -599,6 +606,11 @@ async function withLimits<T>(work: () => Promise<T>): Promise<T> {
     const text = `cannot set limits: ${(error as Error).message}`;
     throw new RuntimeFailure("launch-failed", text, { cause: error });
   }
+}
+
+/** Other users own their sandboxes from the start. */
+function sandboxOwnerOf({ policy, inside }: ContainerSpec, identity: Identity | undefined) {
+  return policy?.boundUser !== undefined && inside === undefined ? identity?.account : undefined;
 }
 
 function terminalOf({ terminal, io }: ContainerSpec): { readonly terminal?: TerminalSize } {

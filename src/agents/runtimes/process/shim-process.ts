@@ -1,11 +1,13 @@
 // Starts a shim and waits until its command is about to run. A shim with a terminal or attached streams is a direct
 // child of the agent. All others are started by the ShimLauncher.
+
 import { type ChildProcess, spawn } from "node:child_process";
-import { closeSync, constants, fchownSync, openSync } from "node:fs";
+import { closeSync, fchownSync, openSync } from "node:fs";
 import { join } from "node:path";
 import type { Readable } from "node:stream";
 import type { ContainerId } from "../../../kernel/ids.ts";
 import type { Clock } from "../../../kernel/ports.ts";
+import { APPEND_FLAGS } from "../../fetcher/sandbox-files.ts";
 import { RuntimeFailure, type TerminalSize } from "../../runtime.ts";
 import type { Account } from "../accounts.ts";
 import { SHIM_START_TIMEOUT_MS } from "../limits.ts";
@@ -60,13 +62,6 @@ export async function startShim(start: ShimStart, context: LaunchContext): Promi
     for (const file of output) closeSync(file);
   }
 }
-
-/**
- * In a pod, another task may own the parent directory and replace the file with a symlink, or with a FIFO that would
- * block the open.
- */
-const APPEND_FLAGS =
-  constants.O_WRONLY | constants.O_APPEND | constants.O_CREAT | constants.O_NOFOLLOW | constants.O_NONBLOCK;
 
 /** Node cannot create pseudoterminals. script(1) creates one and copies between it and its own streams. */
 const scriptArgs = (script: string) => ["-qfec", `/bin/sh ${quote(script)}`, "/dev/null"];

@@ -14,6 +14,8 @@ export interface ShimOptions extends CommandOptions {
   readonly cgroups: readonly string[];
   /** The shim's stdout and stderr are files, which reopening would truncate, or sockets, which cannot be reopened. */
   readonly pipesOutput: boolean;
+  /** Gets the shim's working directory only now, when root has opened the output files in it. */
+  readonly sandboxOwner?: Account | undefined;
 }
 
 /** The settings with which a shell execs the command. */
@@ -61,6 +63,7 @@ const RECORD_FUNCTION = `record() { echo "$1 $2 $3 $4 $5 $6${" 0".repeat(15)} \$
 export function shimScript(options: ShimOptions): string {
   const started = quote(`${options.dir}/started`);
   const exit = quote(`${options.dir}/exit`);
+  const owner = options.sandboxOwner;
   return [
     "trap : HUP INT PIPE TERM",
     ...(options.pipesOutput ? pipeLines(quote(options.dir)) : []),
@@ -69,6 +72,7 @@ export function shimScript(options: ShimOptions): string {
     "(",
     `read -r self </proc/self/stat || exit ${SHIM_FAILED_CODE}`,
     `record $self >${started} || exit ${SHIM_FAILED_CODE}`,
+    ...(owner === undefined ? [] : [`chown ${owner.uid}:${owner.gid} . || exit ${SHIM_FAILED_CODE}`]),
     ...confinementLines(options),
     // The agent may have exited in the meantime.
     `trap '' PIPE`,

@@ -11,6 +11,7 @@ import {
 import type { NamespaceChanges, NamespaceInfo, NewNamespace } from "../../../contract/namespace-listing.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { clusterTarget, queryLeader, sendToLeader } from "../../client/masters.ts";
+import { fetchTasks } from "../../client/tasks.ts";
 import { type OperatorFlags, operatorSettings, serviceSettings } from "../../flags/client-settings.ts";
 import { type NamespaceFlags, withNamespace } from "../../flags/namespace-scope.ts";
 import { type Amounts, parseAmounts } from "../../flags/resource-amounts.ts";
@@ -30,7 +31,7 @@ import { printNamespace, printNamespaces } from "./output.ts";
 import { parseRuleFlag, policyChanges, RULE_LIST } from "./policy-flags.ts";
 import { policyWarnings } from "./policy-warnings.ts";
 import { removeNamespace } from "./remove.ts";
-import { bindingNotes, changedBindings } from "./unix-users.ts";
+import { bindingChange, bindingNotes, exposureWarnings } from "./unix-users.ts";
 
 const PATH = "/tepui/v1/namespaces";
 const NAME_HELP = "name of the namespace";
@@ -221,6 +222,7 @@ async function create(name: string, flags: CreateFlags): Promise<void> {
   if (flags.limit === undefined && Object.keys(created.limits).length === 0)
     print(unboundedQuotaNote(created.name, created.policy.max?.share), process.stderr);
   await warnAboutStore(flags);
+  if (flags.allow !== undefined) await warnAboutExposure(created.name, flags);
   const client = (await queryLeader("/tepui/v1/whoami", clusterTarget(flags))) as {
     readonly name: string | null;
   };
@@ -242,9 +244,10 @@ async function update(name: string, flags: ChangeFlags): Promise<void> {
     throw new Error(
       "specify --guarantee, --limit, --max, --default-time-limit, --max-time-limit, --allow or --deny",
     );
-  const { policy } = await fetchNamespace(name, flags);
-  await sendChanges(flags, "PUT", pathOf(name), changesOf(policy, flags));
+  const before = await fetchNamespace(name, flags);
+  await sendChanges(flags, "PUT", pathOf(name), changesOf(before.policy, flags));
   await show(name, flags);
+  if (flags.allow !== undefined) await warnAboutExposure(before.name, flags);
   if (flags.max !== undefined) await warnAboutStore(flags);
 }
 
@@ -324,7 +327,7 @@ async function bindUser(
   flags: OperatorFlags,
 ): Promise<void> {
   const before = await fetchNamespace(name, flags);
-  await sendChanges(flags, "PUT", pathOf(name), { policy: changedBindings(before, member, user) });
+  await sendChanges(flags, "PUT", pathOf(name), { unixUser: bindingChange(before, member, user) });
   const after = await fetchNamespace(name, flags);
   const outcome = user === undefined ? "has no Unix user" : `runs tasks as ${user}`;
   report(
@@ -332,8 +335,14 @@ async function bindUser(
     { namespace: name, member, user: user ?? null },
     `${member} ${outcome} in namespace ${name}.`,
   );
-  for (const note of [...bindingNotes(before, after), ...(await policyWarnings(after.name, flags))])
-    print(note, process.stderr);
+  const tasks = await fetchTasks({ ...clusterTarget(flags), namespace: after.name });
+  const definitions = await policyWarnings(after.name, flags, user?.trim());
+  for (const note of [...bindingNotes(before, after, tasks), ...definitions]) print(note, process.stderr);
+  await warnAboutExposure(after.name, flags);
+}
+
+async function warnAboutExposure(name: string, flags: OperatorFlags): Promise<void> {
+  for (const warning of exposureWarnings(name, await fetchAll(flags))) print(warning, process.stderr);
 }
 
 async function release(member: string, flags: OperatorFlags): Promise<void> {

@@ -1,22 +1,24 @@
 // The bindings of `tepui namespace bind-user` and `unbind-user`, and what an operator must know after a change.
+
 import { formatMember } from "../../../access/namespaces.ts";
-import { hasUnixUsers, unixUserOf } from "../../../access/unix-users.ts";
+import { type BindingChange, hasUnixUsers, unixUserOf } from "../../../access/unix-users.ts";
 import type { NamespaceInfo, WorkloadPolicy } from "../../../contract/namespace-listing.ts";
+import { isWithinAny } from "../../../contract/workload-policy/host-paths.ts";
+import type { ClusterTask } from "../../client/tasks.ts";
 
 /**
  * @param user undefined removes the member's binding
  * @throws Error unless the text names one principal
  */
-export function changedBindings(
+export function bindingChange(
   namespace: NamespaceInfo,
   member: string,
   user: string | undefined,
-): Pick<WorkloadPolicy, "unixUsers"> {
+): BindingChange {
   const principal = resolvePrincipal(namespace, member.trim());
   if (user === undefined && unixUserOf(namespace.policy, principal) === undefined)
     throw new Error(`${principal} is not bound to a Unix user`);
-  const others = (namespace.policy.unixUsers ?? []).filter((each) => each.principal !== principal);
-  return { unixUsers: user === undefined ? others : [...others, { principal, user: user.trim() }] };
+  return { principal, user: user?.trim() ?? null };
 }
 
 function resolvePrincipal({ name, members, policy }: NamespaceInfo, text: string): string {
@@ -43,6 +45,7 @@ function principalsOf(members: NamespaceInfo["members"]): readonly string[] {
 export function bindingNotes(
   before: NamespaceInfo,
   { name, members, policy }: NamespaceInfo,
+  tasks: readonly Pick<ClusterTask, "id" | "isOver">[],
 ): readonly string[] {
   if (!hasUnixUsers(policy))
     return [
@@ -50,11 +53,72 @@ export function bindingNotes(
     ];
   const developers = principalsOf(members.filter(({ role }) => role !== "viewer"));
   const unbound = developers.filter((principal) => unixUserOf(policy, principal) === undefined);
-  const hasOlderTasks = !hasUnixUsers(before.policy) && Object.keys(before.allocated).length > 0;
+  const running = tasks.flatMap(({ id, isOver }) => (isOver ? [] : id));
+  const former = usersOf(before.policy).filter((user) => !usersOf(policy).includes(user));
   return [
     ...(unbound.length > 0
       ? [`Warning: these members cannot run tasks until they are bound: ${unbound.join(", ")}`]
       : []),
-    ...(hasOlderTasks ? [`Warning: running tasks keep their users; see tepui ps --namespace ${name}`] : []),
+    ...(hasUnixUsers(before.policy) ? [] : firstBindingNotes(name, running)),
+    ...(running.length === 0 ? [] : former).map(
+      (user) =>
+        `Warning: the tasks of ${user} keep running as that user. Find them with: tepui ps --namespace ${name}`,
+    ),
+  ];
+}
+
+function usersOf({ unixUsers = [] }: WorkloadPolicy): readonly string[] {
+  return unixUsers.map(({ user }) => user);
+}
+
+function firstBindingNotes(name: string, running: readonly string[]): readonly string[] {
+  return [
+    ...running.map(
+      (id) =>
+        `Warning: task ${id} keeps its user, which may be root. Stop it with: tepui stop --namespace ${name} ${id}`,
+    ),
+    `Any member may have created the existing image tags and waiting runs of namespace ${name}, so review them.`,
+    "Members still share the namespace's secrets, configs and named volumes.",
+  ];
+}
+
+/** Names the namespaces without bindings that reach the files of one with bindings, if either is the changed one. */
+export function exposureWarnings(
+  changed: string,
+  all: readonly Pick<NamespaceInfo, "name" | "policy">[],
+): readonly string[] {
+  const bound = all.filter(({ policy }) => hasUnixUsers(policy));
+  return bound.flatMap((exposed) =>
+    all.flatMap(({ name, policy }) => {
+      if (hasUnixUsers(policy) || (name !== changed && exposed.name !== changed)) return [];
+      const flags = exposingRules(policy, exposed.policy).map((rule) => `--deny ${rule}`);
+      return flags.length === 0
+        ? []
+        : `Warning: namespace ${name} has no bindings, so its tasks may reach the files of the users of namespace ${exposed.name}. ` +
+            `Bind its members too, or run: tepui namespace update ${name} ${flags.join(" ")}`;
+    }),
+  );
+}
+
+/** The users of plain processes can have files anywhere, and any file server may be the one with the home directories. */
+function exposingRules(
+  policy: WorkloadPolicy,
+  { hostMounts, plainProcesses }: WorkloadPolicy,
+): readonly string[] {
+  const paths = policy.hostMounts.filter(
+    (path) =>
+      plainProcesses || isWithinAny(hostMounts, path) || hostMounts.some((each) => isWithinAny([path], each)),
+  );
+  return [
+    ...paths.map((path) => `host-mounts=${path}`),
+    ...(policy.sharedStorage ?? []).flatMap((server) =>
+      server === "tmpfs" ? [] : `shared-storage=${server}`,
+    ),
+    ...policy.capabilities.flatMap((name) =>
+      /^(?:ALL|DAC_READ_SEARCH|SYS_(?:ADMIN|MODULE|RAWIO))$/.test(name) ? `capabilities=${name}` : [],
+    ),
+    ...(policy.plainProcesses ? ["plain-processes"] : []),
+    ...(policy.privileged ? ["privileged"] : []),
+    ...(policy.devices ? ["devices"] : []),
   ];
 }

@@ -1,10 +1,25 @@
 // Sandboxes on the real file system, and detection of the machine's resources.
-import { lstat, mkdir, mkdtemp, readdir, readlink, rm, stat, writeFile } from "node:fs/promises";
+
+import {
+  lstat,
+  mkdir,
+  mkdtemp,
+  readdir,
+  readlink,
+  rename,
+  rm,
+  stat,
+  symlink,
+  writeFile,
+} from "node:fs/promises";
 import { tmpdir, totalmem } from "node:os";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
 import { detectedResources, detectMachine } from "../../../../src/agents/detect-machine.ts";
+import { logToSandbox } from "../../../../src/agents/fetcher/sandbox-files.ts";
+import { SandboxWriter } from "../../../../src/agents/fetcher/sandbox-writer.ts";
 import { createHostSandboxes } from "../../../../src/agents/sandboxes/host-sandboxes.ts";
+import { visitContents } from "../../../../src/agents/sandboxes/untrusted-tree.ts";
 
 const dirs: string[] = [];
 afterEach(async () => {
@@ -61,4 +76,30 @@ test("offers memory minus the system's reserve, and Mesos' default port range", 
   expect(machine.ip).toMatch(/^\d+\.\d+\.\d+\.\d+$/);
   expect(detectedResources(machine).map(({ name }) => name)).toEqual(["cpus", "mem", "disk", "ports"]);
   expect(detectedResources(machine)[3]?.ranges).toEqual({ range: [{ begin: 31_000, end: 32_000 }] });
+});
+
+test("a removal stays in a directory that is replaced with a symlink meanwhile", async () => {
+  const [sandbox, outside] = [await workDir(), await workDir()];
+  await mkdir(join(sandbox, "dir"));
+  for (const dir of [join(sandbox, "dir"), outside]) await writeFile(join(dir, "file"), "");
+  await visitContents(sandbox, async (path, isDirectory) => {
+    if (isDirectory) return;
+    await rename(join(sandbox, "dir"), join(sandbox, "moved"));
+    await symlink(outside, join(sandbox, "dir"));
+    await rm(path);
+  });
+  expect([await readdir(outside), await readdir(join(sandbox, "moved"))]).toEqual([["file"], []]);
+});
+
+test("an archive's hard link cannot make a symlink lead out of the sandbox", async () => {
+  const writer = new SandboxWriter(await workDir(), { reserve: async () => undefined } as never);
+  await writer.link("dir/link", "../file");
+  await expect(writer.hardLink("stderr", "dir/link")).rejects.toThrow("leads out of the sandbox");
+});
+
+test("the agent does not log through a symlink", async () => {
+  const [sandbox, outside] = [await workDir(), await workDir()];
+  await symlink(join(outside, "file"), join(sandbox, "stderr"));
+  await logToSandbox(sandbox, "line");
+  expect(await readdir(outside)).toEqual([]);
 });

@@ -87,3 +87,34 @@ it("sends agents the policies on registration and on every change", async () => 
   await call(port, "/tepui/v1/namespaces", { name: "bank" });
   expect((await agent.nextOf("policy")).namespace).toBe("bank");
 });
+
+function putShop(port: number, changes: object) {
+  return sendRequest(port, {
+    method: "PUT",
+    path: "/tepui/v1/namespaces/shop",
+    body: JSON.stringify(changes),
+  });
+}
+
+it("refuses a bound user's task and an upload on an agent of the previous release", async () => {
+  const { port, agent } = await startCluster(true);
+  agent.send({ kind: "images-held", key: "k", digests: [] });
+  const unixUsers = [{ principal: "kim", user: "app" }];
+  await putShop(port, { policy: { plainProcesses: true, hostNetwork: true, unixUsers } });
+  const stream = await launch(port, "shop", "LAUNCH");
+  expect((await stream.nextOf("UPDATE")).update.status.message).toContain("upgrade the agent");
+  const ticket = (action: string) => call(port, "/tepui/v1/images/tickets", { action });
+  await expect.poll(async () => (await ticket("load")).status).toBe(200);
+  expect((await ticket("upload")).text).toContain("No connected agent can store an upload");
+});
+
+it("keeps all of several simultaneous changes of bindings", async () => {
+  const { port, master } = await startApi();
+  await call(port, "/tepui/v1/namespaces", { name: "shop" });
+  const bind = (principal: string, user?: string | null) => putShop(port, { unixUser: { principal, user } });
+  await bind("ada", "ada");
+  await Promise.all([bind("kim", "kim"), bind("lee", "lee"), bind("ada", null)]);
+  for (const user of ["root", undefined]) expect((await bind("kim", user)).status).toBe(400);
+  const bindings = master.state().namespaces.get("shop")?.policy.unixUsers;
+  expect(bindings?.map(({ user }) => user).sort()).toEqual(["kim", "lee"]);
+});

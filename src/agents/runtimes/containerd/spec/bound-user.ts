@@ -2,7 +2,7 @@
 // directory as root, so none of these paths may lead through a directory that the user could not enter. The rules
 // depend only on what the user cannot change, because a symlink could be replaced after the check.
 import { realpath, stat } from "node:fs/promises";
-import { dirname, resolve } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { unavailableWithUnixUsers } from "../../../../access/unix-users.ts";
 import { capabilitiesOf } from "../../../../contract/container-options/capabilities.ts";
 import type { LinuxOptions } from "../../../../contract/container-options/types.ts";
@@ -22,6 +22,17 @@ export function linuxOptionsOf({ linux = {}, policy }: ContainerSpec): LinuxOpti
   if (policy?.boundUser === undefined) return linux;
   const bounding = capabilitiesOf(linux).filter((name) => HARMLESS_CAPABILITIES.includes(name));
   return { ...linux, capabilities: { bounding } };
+}
+
+/**
+ * runc creates missing mount points as root, also those that no task requests, such as /etc/hosts. If the host's
+ * directories are not mounted yet, no symlink in the image can lead it there.
+ */
+export function mountedLast(spec: ContainerSpec): readonly string[] {
+  if (spec.policy?.boundUser === undefined) return [];
+  return (spec.mounts ?? []).flatMap(({ kind, target }) =>
+    kind === "host" ? pathInContainer(spec, target) : [],
+  );
 }
 
 /**
@@ -77,7 +88,7 @@ async function checkTargets(
   const mountPoints = [...targets, spec.sandboxMount, "/proc", "/dev"].filter((path) => path !== "/dev/shm");
   for (const path of [workingDir, ...mountPoints]) {
     const steps = await resolveInImage(root, path, false);
-    const outer = mountPoints.find((point) => resolve("/", path).startsWith(`${resolve(point)}/`));
+    const outer = mountPoints.find((point) => resolve("/", path).startsWith(join(resolve(point), "/")));
     const isIndirect =
       path.split("/").includes("..") || steps.some(({ entry }) => entry?.stats.isSymbolicLink());
     if (outer === undefined && !isIndirect) continue;

@@ -12,7 +12,7 @@ import { cdiDevicesOf, nodesOf } from "../devices/cdi.ts";
 import { withoutMknod } from "../devices/gpus.ts";
 import type { ReadyImage } from "../images/image-store.ts";
 import { cgroupPathOf, type Session } from "../session.ts";
-import { linuxOptionsOf } from "./bound-user.ts";
+import { linuxOptionsOf, mountedLast } from "./bound-user.ts";
 import { etcFileMounts } from "./etc-files.ts";
 import { resolveUser } from "./image-accounts.ts";
 import { argvOf } from "./image-command.ts";
@@ -61,6 +61,7 @@ export async function containerOptions(
     ),
     sandbox,
     sandboxMount,
+    mountedLast: mountedLast(spec),
     workingDir: workingDirOf(spec, image),
     volumes: spec.volumes ?? [],
     imageVolumes: linux.hasReadOnlyRoot === true ? imageVolumes : [],

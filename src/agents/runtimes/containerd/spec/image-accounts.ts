@@ -1,8 +1,8 @@
 // Resolves a user from an image's /etc/passwd and /etc/group.
 
-import { constants } from "node:fs";
 import { type FileHandle, open, readFile } from "node:fs/promises";
 import { errorMessage } from "../../../../kernel/errors.ts";
+import { APPEND_FLAGS } from "../../../fetcher/sandbox-files.ts";
 import { RuntimeFailure } from "../../../runtime.ts";
 import { type Account, findAccount } from "../../accounts.ts";
 import { MAX_ACCOUNT_FILE_BYTES } from "../../limits.ts";
@@ -52,11 +52,7 @@ async function readAccountFile(mounts: readonly Mount[], path: string, image: st
 export async function prepareOutput(path: string, owner: Account): Promise<void> {
   let file: FileHandle | undefined;
   try {
-    file = await open(
-      path,
-      constants.O_WRONLY | constants.O_APPEND | constants.O_CREAT | constants.O_NOFOLLOW,
-      0o644,
-    );
+    file = await open(path, APPEND_FLAGS, 0o644);
     await file.chown(owner.uid, owner.gid);
   } catch (error) {
     throw new RuntimeFailure("launch-failed", `cannot write ${path}: ${(error as Error).message}`, {

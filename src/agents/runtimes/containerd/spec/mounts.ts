@@ -18,7 +18,7 @@ import { ignoreNotFound } from "../client/connection.ts";
 import { prepareSnapshot, removeSnapshot } from "../client/methods.ts";
 import { ensureLaunchImage } from "../images/launch-image.ts";
 import type { Session } from "../session.ts";
-import { pinsDirOf } from "../volumes/pins.ts";
+import { pinHandle, pinsDirOf } from "../volumes/pins.ts";
 
 export interface OciMount {
   readonly destination: string;
@@ -74,7 +74,9 @@ async function prepare(
     case "host":
       return [await prepareHostMount(mount)];
     case "sandbox":
-      return [await prepareSandboxMount(mount, account)];
+      return spec.policy?.boundUser === undefined
+        ? [await prepareSandboxMount(mount, account)]
+        : [await pinSandboxMount(mount, account, join(pinsDirOf(session, spec.id), `sandbox-${index}`))];
     case "storage": {
       const { options, ...rest } = bind(storagePathOf(session, spec.id, index), mount.readOnly);
       const flags = mount.storage.options.filter((option) => /^no(?:suid|dev|exec)$/.test(option));
@@ -111,6 +113,17 @@ function bind(source: string, readOnly: boolean, propagation?: HostMount["propag
 async function prepareSandboxMount(mount: SandboxMount, account: Account): Promise<Prepared> {
   await (await openMount(mount, account)).close();
   return bind(join(mount.sandbox, mount.path), mount.readOnly);
+}
+
+/** A bound user may have other processes on the agent, which could replace the path before runc mounts it. */
+async function pinSandboxMount(mount: SandboxMount, account: Account, pin: string): Promise<Prepared> {
+  const source = await openMount(mount, account, true);
+  try {
+    await pinHandle(source, pin, (await source.stat()).isFile());
+  } finally {
+    await source.close();
+  }
+  return bind(pin, mount.readOnly);
 }
 
 /** The container's user owns the file, and only the agent can access its directory. */

@@ -31,6 +31,8 @@ export interface OciOptions {
   /** Mounted first, so that every other mount takes precedence. */
   readonly imageVolumes?: readonly OciMount[];
   readonly mounts: readonly OciMount[];
+  /** The destinations that are mounted after all others. */
+  readonly mountedLast?: readonly string[];
   readonly linux: LinuxOptions;
   /** The pod's shared IPC namespace; undefined for a private one or the host's. */
   readonly ipc: PodIpc | undefined;
@@ -184,10 +186,11 @@ function mountsOf(options: OciOptions): readonly OciMount[] {
   ];
   // Mount parents before children, or the children would be hidden.
   const depth = ({ destination }: OciMount) => destination.split("/").length;
+  const rank = ({ destination }: OciMount) => (options.mountedLast?.includes(destination) ? 1 : 0);
   return [
     ...(options.imageVolumes ?? []),
     ...systemMounts(options),
-    ...containerMounts.sort((a, b) => depth(a) - depth(b)),
+    ...containerMounts.sort((a, b) => rank(a) - rank(b) || depth(a) - depth(b)),
   ];
 }
 

@@ -1,7 +1,9 @@
 // /tepui/v1/namespaces, /namespaces/NAME, and its /members/MEMBER and /remains. Requests are authorized before the
 // namespace is looked up, so that a member cannot tell another namespace from a missing one.
+
 import { canBeConfined, ownRefsOf } from "../../../../access/memberships.ts";
 import { formatMember, type MemberRef, parseMember } from "../../../../access/namespaces.ts";
+import { parseBindingChange } from "../../../../access/unix-users.ts";
 import { DEFAULT_MAXIMA } from "../../../../access/workload-policy.ts";
 import type { Permission, Principal } from "../../../../contract/auth/permissions.ts";
 import { tryDecodeUri } from "../../../../kernel/uri.ts";
@@ -95,14 +97,20 @@ export async function putNamespace(context: ApiContext, request: PathRequest): P
   if (path === null) return UNKNOWN_PATH;
   const { name, member } = path;
   if (member !== null) return await setMember(context, request, name, member);
-  const fields = parseBody(request.body, SETTINGS_FIELDS);
+  const fields = parseBody(request.body, [...SETTINGS_FIELDS, "unixUser"]);
   if (!fields.ok) return badRequest(fields.error);
   const changesQuota = fields.value.guarantees !== undefined || fields.value.limits !== undefined;
   const denial = authorize(context, request, name, permissionsFor(changesQuota));
   if (denial !== null) return denial;
   const settings = parseSettings(name, fields.value, quotaOf(context.master.state(), name));
   if (!settings.ok) return badRequest(settings.error);
-  return await submit(context, request, { kind: "update-namespace", ...settings.value });
+  const binding = fields.value.unixUser === undefined ? undefined : parseBindingChange(fields.value.unixUser);
+  if (binding?.ok === false) return badRequest(binding.error);
+  return await submit(context, request, {
+    kind: "update-namespace",
+    ...settings.value,
+    ...(binding && { unixUser: binding.value }),
+  });
 }
 
 async function setMember(
