@@ -65,6 +65,7 @@ export const START_TOLERANCE_MS = 5_000;
 /** A log with this many tasks is worth the start of a second thread. */
 export const PARALLEL_TASKS_MIN = 1_000;
 
+/** The agents that one `tepui whatif` can add. */
 export const ADDED_AGENTS_MAX = 10_000;
 
 /** The alternatives that the message about an unknown role or agent lists. */

@@ -42,6 +42,7 @@ const TESTED_ELSEWHERE: Readonly<Record<string, string>> = {
   NAMESPACE_FINISHED_TASKS_MAX: "frameworks/jobs/bounds.test.ts",
   FINISHED_SUBMISSIONS_MAX: "frameworks/jobs/submissions.test.ts",
   RUNS_PER_REQUEST_MAX: "frameworks/jobs/api.test.ts",
+  MISSED_RUNS_COUNTED_MAX: "frameworks/jobs/causes.test.ts",
   JOB_SCHEDULES_MAX: "frameworks/jobs/bounds.test.ts",
   RUN_PARAMETERS_CHARACTERS_MAX: "frameworks/jobs/api.test.ts",
   WAITING_RUNS_MAX: "frameworks/jobs/waiting.test.ts",

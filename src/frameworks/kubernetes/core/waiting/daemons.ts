@@ -31,7 +31,8 @@ export function reserveForDaemons(step: Step): void {
     const missing = daemonsFor(state, site).filter(([key]) => !placed.has(`${key} ${site.name}`));
     const known = node.readySince === undefined ? undefined : node.daemonsMissingSince;
     node.daemonsMissingSince = new Map(missing.map(([key]) => [key, known?.get(key) ?? now]));
-    const waitMsOf = (key: string) => (pending.has(`${key} ${site.name}`) ? PENDING_DAEMON_WAIT_MS : DAEMON_WAIT_MS);
+    const waitMsOf = (key: string) =>
+      pending.has(`${key} ${site.name}`) ? PENDING_DAEMON_WAIT_MS : DAEMON_WAIT_MS;
     const awaited = missing.filter(([key]) => now < (known?.get(key) ?? now) + waitMsOf(key));
     reserve(state, site, state.offers.get(site.agentId)?.free ?? [], awaited);
     reserveAllocatable(state, site, awaited);
