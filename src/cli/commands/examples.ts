@@ -266,6 +266,10 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   "namespace update": [
     ["Allow tasks to mount a host directory", "tepui namespace update shop --allow host-mounts=/data"],
   ],
+  "namespace bind-user": [
+    ["Run kim's tasks as the Unix user kpark", "tepui namespace bind-user lab kim kpark"],
+  ],
+  "namespace unbind-user": [["Remove kim's binding", "tepui namespace unbind-user lab kim"]],
   "namespace add-member": [
     [
       "Let an OpenID Connect group view the namespace",

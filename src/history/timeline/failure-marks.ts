@@ -6,7 +6,7 @@ import type { Instance, InstanceTask } from "../../frameworks/services/model.ts"
 import { SERVICES_RECORDS } from "../../frameworks/services/store/records.ts";
 import { asId } from "../../kernel/ids.ts";
 import type { MarkContent } from "./model.ts";
-import type { StoreChange } from "./store-change.ts";
+import type { KeyChange, StoreChange } from "./store-change.ts";
 import { atPath } from "./subjects.ts";
 
 type Failure = Pick<RecordedFailure, "taskId" | "agentId" | "host" | "state" | "message" | "neverStarted">;
@@ -19,14 +19,18 @@ const ACTIONS = new Map([
   ["TASK_KILLED", "failed its health check"],
 ]);
 
-export function failureMarks(change: StoreChange): readonly MarkContent[] {
+export function failureMarks(
+  change: StoreChange,
+  failures: readonly KeyChange[],
+  instances: () => readonly KeyChange[],
+): readonly MarkContent[] {
   const recorded = new Map<string, readonly [last: Failure, previous: Failure | undefined]>();
-  for (const { id, before, after } of change.changes("failure/")) {
+  for (const { id, before, after } of failures) {
     const [previous, last] = [before, after].map((text) => tryDecode(SERVICES_RECORDS.failure, text));
     if (last !== undefined && last.taskId !== previous?.taskId) recorded.set(id, [last, previous]);
   }
   if (recorded.size === 0) return [];
-  const others = change.changes("instance/").flatMap(({ before, after }) => {
+  const others = instances().flatMap(({ before, after }) => {
     const [old, next] = [before, after].map((text) => tryDecode(SERVICES_RECORDS.instance, text));
     const marked = old && recorded.get(old.specId)?.map((each) => each?.taskId);
     if (old === undefined || marked === undefined || tasksOf(old).some(({ id }) => marked.includes(id)))

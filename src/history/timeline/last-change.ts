@@ -4,9 +4,9 @@ import type { ClusterState, Framework, Task } from "../../state/model.ts";
 import { findAnyFramework } from "../../state/visibility/acl-objects.ts";
 import { findSubjects, type WhySubject } from "../../state/why.ts";
 import { podReasons } from "../views/pool/kubernetes.ts";
-import { type Inflate, readRecord, readRecords } from "../views/store-records.ts";
+import type { Inflate } from "../views/store-records.ts";
 import type { Subject } from "./model.ts";
-import { atPath, ownedCluster, ownedContainer, ownedJob, ownerOfTask } from "./subjects.ts";
+import { ownedCluster, ownerOfTask, workloadsNamed } from "./subjects.ts";
 import { type MarkSource, markSelector, marksBetween, type TimelineLine, toDetailedLine } from "./view.ts";
 
 export interface LastChange {
@@ -54,20 +54,6 @@ export function workloadMatcher(
 
 function keyOf({ type, id }: Subject): string {
   return `${type} ${id}`;
-}
-
-/** A container is identified by its id, because Compose creates its replacement under a temporary name. */
-function workloadsNamed(state: ClusterState, path: string, inflate: Inflate): readonly Subject[] {
-  const isService = readRecord(state, "marathon", `wanted//${path}`, inflate) !== undefined;
-  const isJob = readRecord(state, "jobs", `job/${path}`, inflate) !== undefined;
-  const containers = [...readRecords(state, "docker", "container-state/", inflate)]
-    .map(([id, each]) => ownedContainer(id, each, undefined).subject)
-    .filter(({ name }) => name === path);
-  return [
-    ...(isService ? [atPath("service", `/${path}`).subject] : []),
-    ...(isJob ? [ownedJob(path).subject] : []),
-    ...containers,
-  ];
 }
 
 /** A pod belongs to its cluster, because the history omits Kubernetes' objects. */

@@ -33,7 +33,7 @@ export function serviceMarks(change: StoreChange): readonly MarkContent[] {
   return [
     ...versions.map((each) => ({ ...versionMark(change, each, versionName), by: authors.get(each.after) })),
     ...change.changes("autoscaler/").flatMap((each) => autoscalingMark(each) ?? []),
-    ...failureMarks(change),
+    ...failureMarks(change, change.changes("failure/"), () => change.changes("instance/")),
     ...skipMarks(change.changes("skips/"), SERVICES_RECORDS.skips, (id) => atPath("service", id)),
     ...change.changes("instance/").flatMap((each) => replacementMark(change, each) ?? []),
     ...change.changes("deployment/").flatMap((each) => completionMarks(change, each)),

@@ -10,6 +10,7 @@ import type { ClusterState, Framework, Task } from "../../state/model.ts";
 import { shownValue } from "../../state/stores.ts";
 import { frameworkAclObject } from "../../state/visibility/acl-objects.ts";
 import { launchTitle } from "../views/pool/workloads.ts";
+import { type Inflate, readRecord, readRecords } from "../views/store-records.ts";
 import type { MarkContent, Subject } from "./model.ts";
 
 export type Owned = Pick<MarkContent, "subject" | "access" | "parent">;
@@ -93,4 +94,18 @@ export function ownedContainer(
     parent:
       project === undefined ? undefined : { type: "project", id: prefix + project, name: prefix + project },
   };
+}
+
+/** A container is identified by its id, because Compose creates its replacement under a temporary name. */
+export function workloadsNamed(state: ClusterState, path: string, inflate: Inflate): readonly Subject[] {
+  const isService = readRecord(state, "marathon", `wanted//${path}`, inflate) !== undefined;
+  const isJob = readRecord(state, "jobs", `job/${path}`, inflate) !== undefined;
+  const containers = [...readRecords(state, "docker", "container-state/", inflate)]
+    .map(([id, each]) => ownedContainer(id, each, undefined).subject)
+    .filter(({ name }) => name === path);
+  return [
+    ...(isService ? [atPath("service", `/${path}`).subject] : []),
+    ...(isJob ? [ownedJob(path).subject] : []),
+    ...containers,
+  ];
 }

@@ -52,7 +52,7 @@ const REASONS = {
     text: "did not stop an instance because its replacement could not start",
     lasts: true,
   },
-  "instance-pinned": {
+  "pinned-instance": {
     text: "did not move an instance off a draining agent because of its volume or restart policy",
     noun: "agent",
     lasts: true,

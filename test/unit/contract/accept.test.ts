@@ -11,7 +11,7 @@ import { packValue } from "../../../src/state/codec/packing.ts";
 import { CONVERSIONS_PER_ACCEPT_MAX, TASKS_PER_ACCEPT_MAX } from "../../../src/state/limits.ts";
 import type { ClusterState } from "../../../src/state/model.ts";
 
-const state = { offers: new Map(), frameworks: new Map() } as ClusterState;
+const state = { offers: new Map(), frameworks: new Map(), namespaces: new Map() } as ClusterState;
 const resources = ["cpus", "mem"].map((name): Resource => ({ name, type: "SCALAR", scalar: { value: 1 } }));
 
 function launch(fields: Partial<TaskInfo>): OfferOperation {

@@ -192,7 +192,7 @@ describe.each([10, FORMAT_VERSION])("in format %i", (format) => {
     const job = {
       kind: "job",
       id: "shop.report",
-      value: { run: { volumes: [], docker: { image: `r@${digest("5")}` } } },
+      value: { run: { volumes: [], artifacts: [], docker: { image: `r@${digest("5")}` } } },
     };
     put(cluster, "jobs", {
       key: "job/shop.report",

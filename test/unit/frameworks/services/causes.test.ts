@@ -62,7 +62,7 @@ test.each<[string, Parameters<typeof running>[0], (world: World) => unknown]>([
     { unreachableStrategy: "disabled" },
     (world) => world.cluster.disconnectAgent(agentOf(world)),
   ],
-  ["instance-pinned", NEVER, (world) => world.cluster.scheduleMaintenance([agentOf(world)])],
+  ["pinned-instance", NEVER, (world) => world.cluster.scheduleMaintenance([agentOf(world)])],
   ["host-silent", {}, (world) => failCheck(world, { isSpared: true })],
 ])("the skip %s is stored until the service is deleted", async (reason, fields, act) => {
   const world = await running(fields);

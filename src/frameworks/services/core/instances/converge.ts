@@ -139,7 +139,7 @@ function scale(core: Core, spec: RunSpec): void {
   const [leaving, staying] = partition(groups.live, (each) => mustMove(core, spec, each));
   const pinned =
     core.draining.size + core.maintenance.size > 0 && staying.find((each) => isLeaving(core, each));
-  if (pinned) recordSkip(core, pinned.specId, "instance-pinned", pinned.place?.host);
+  if (pinned) recordSkip(core, pinned.specId, "pinned-instance", pinned.place?.host);
   const count = wantedCount(spec, groups);
   if (leaving.length === 0) {
     retireSurplus(core, spec, staying, staying.length - count);
