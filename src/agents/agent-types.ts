@@ -11,8 +11,7 @@ import type { ContainerRecord, MachineIdentity } from "./checkpoints/records.ts"
 import type { ContainerFiles } from "./files/container-files.ts";
 import type { UploadRoom } from "./files/upload-room.ts";
 import { countGpus } from "./gpus/assignment.ts";
-import type { GpuHost } from "./gpus/model.ts";
-import type { GpuCall } from "./gpus/withdrawals.ts";
+import type { GpuCall, GpuHost } from "./gpus/model.ts";
 import type { ClusterImages } from "./images/cluster-images.ts";
 import {
   EXECUTOR_REGISTRATION_MS_MAX,

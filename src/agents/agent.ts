@@ -25,7 +25,7 @@ import { FetchQueue } from "./fetcher/fetch-queue.ts";
 import type { ContainerFiles } from "./files/container-files.ts";
 import { UploadRoom } from "./files/upload-room.ts";
 import { GpuInventory } from "./gpus/inventory.ts";
-import type { GpuCall } from "./gpus/withdrawals.ts";
+import type { GpuCall } from "./gpus/model.ts";
 import { LaunchHealth } from "./launch-health.ts";
 import { LaunchQueue } from "./launch-queue.ts";
 import {

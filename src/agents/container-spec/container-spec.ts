@@ -10,7 +10,7 @@ import { hasFlag } from "../../contract/container-options/docker-values.ts";
 import { parseNetworkSpec } from "../../contract/container-options/network-spec.ts";
 import { mountsInSandbox } from "../../contract/container-options/sandbox-mounts.ts";
 import type { LinuxOptions } from "../../contract/container-options/types.ts";
-import { uploadIdOf } from "../../contract/container-options/uris.ts";
+import { uploadIdOf } from "../../contract/container-options/upload-uri.ts";
 import type { SandboxPaths } from "../../contract/container-options/volumes.ts";
 import { durationMs, formatMesosDuration } from "../../contract/durations.ts";
 import { parseExecutorLabels } from "../../contract/executor-labels.ts";

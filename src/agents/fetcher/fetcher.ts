@@ -5,13 +5,8 @@ import { createReadStream } from "node:fs";
 import { stat } from "node:fs/promises";
 import { basename, dirname } from "node:path";
 import { addAbortSignal, type Readable } from "node:stream";
-import {
-  isArchive,
-  outputPath,
-  parseSource,
-  redactQuery,
-  uploadIdOf,
-} from "../../contract/container-options/uris.ts";
+import { uploadIdOf } from "../../contract/container-options/upload-uri.ts";
+import { isArchive, outputPath, parseSource, redactQuery } from "../../contract/container-options/uris.ts";
 import { redactUri } from "../../contract/redact-uri.ts";
 import type { CommandInfoURI } from "../../contract/types.ts";
 import { errorMessage } from "../../kernel/errors.ts";

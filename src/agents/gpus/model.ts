@@ -80,3 +80,10 @@ export function shortName(name: string): string {
 export function hasName({ name, aliases = [], formerNames = [] }: Gpu, wanted: string): boolean {
   return [name, ...aliases, ...formerNames].some((each) => each === wanted || shortName(each) === wanted);
 }
+
+export interface GpuCall {
+  readonly do: "withdraw" | "return";
+  /** A name or an id, as listed. */
+  readonly gpu: string;
+  readonly reason?: string;
+}

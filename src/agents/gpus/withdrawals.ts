@@ -6,14 +6,15 @@ import { type Core, saveGpuRecord } from "../supervisor/core.ts";
 import type { CallReply } from "../supervisor/effects.ts";
 import { hasSpecs } from "./assignment.ts";
 import { covers, heldBy, liveHolders, whyWithdrawn } from "./holders.ts";
-import { type Gpu, type GpuIdentity, hasName, identityOf, overlaps, shortName } from "./model.ts";
-
-export interface GpuCall {
-  readonly do: "withdraw" | "return";
-  /** A name or an id, as listed. */
-  readonly gpu: string;
-  readonly reason?: string;
-}
+import {
+  type Gpu,
+  type GpuCall,
+  type GpuIdentity,
+  hasName,
+  identityOf,
+  overlaps,
+  shortName,
+} from "./model.ts";
 
 /** Idempotent. A task that has the GPU keeps it. */
 export function handleGpuCall(core: Core, { do: action, gpu: text, reason = "" }: GpuCall): CallReply {

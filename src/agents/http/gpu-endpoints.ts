@@ -2,7 +2,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { GPU_PATHS } from "../../contract/devices/gpu-api.ts";
 import { respondJson, sendText } from "../../http/responses.ts";
-import type { GpuCall } from "../gpus/withdrawals.ts";
+import type { GpuCall } from "../gpus/model.ts";
 import type { AgentApi } from "./api.ts";
 
 export const GPU_HANDLERS = {

@@ -8,7 +8,7 @@ import type { ContainerRecord } from "../checkpoints/records.ts";
 import type { CheckOutcome } from "../checks/outcome.ts";
 import type { CheckKind, Probe } from "../checks/probe.ts";
 import type { FromMaster } from "../frames.ts";
-import type { GpuCall } from "../gpus/withdrawals.ts";
+import type { GpuCall } from "../gpus/model.ts";
 import type {
   ContainerExit,
   ContainerImage,

@@ -2,7 +2,7 @@
 import type { WorkloadPolicy } from "../../access/workload-policy.ts";
 import type { RunGroup, RunTask } from "../../contract/agent-protocol.ts";
 import { normalizeReference } from "../../contract/container-options/image-reference.ts";
-import { uploadIdOf } from "../../contract/container-options/uris.ts";
+import { uploadIdOf } from "../../contract/container-options/upload-uri.ts";
 import type { LaunchImage, LaunchImages } from "../../contract/images/frames.ts";
 import type { ContainerInfo, Image, TaskInfo } from "../../contract/types.ts";
 import { launchedWorkload } from "../../contract/workload-policy/check-task.ts";

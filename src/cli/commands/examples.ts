@@ -163,6 +163,11 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   "members remove": [["Remove a master", "tepui members remove m1"]],
   "members transfer": [["Make m2 the leader", "tepui members transfer m2"]],
   "agents list": [["List the agents", "tepui agents list"]],
+  "agents gpus": [["List an agent's GPUs", "tepui agents gpus gpu-host-1"]],
+  "agents withdraw-gpu": [
+    ["Stop offering a faulty GPU", "tepui agents withdraw-gpu gpu-host-1 2 --reason overheats"],
+  ],
+  "agents return-gpu": [["Offer it again", "tepui agents return-gpu gpu-host-1 2"]],
   "agents invite": [
     ["Create an invitation that is valid for two hours", "tepui agents invite --hours 2"],
     ["Print user data for one more machine", "tepui agents invite --cloud-init"],

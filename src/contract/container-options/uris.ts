@@ -7,16 +7,6 @@ export type Source =
   /** A file on the agent's machine. */
   | { readonly kind: "file"; readonly path: string };
 
-/** The URI of an uploaded directory. @param id its id in the catalog of images */
-export function uploadUri(id: string): string {
-  return id.replace("sha256:", "upload://");
-}
-
-/** The inverse of `uploadUri`. Returns undefined for any other URI. */
-export function uploadIdOf(uri: string): string | undefined {
-  return /^upload:\/\/[0-9a-f]{64}$/.test(uri) ? uri.replace("upload://", "sha256:") : undefined;
-}
-
 /** @throws Error whose message does not include the URI */
 export function parseSource(value: string): Source {
   const scheme = /^([a-z][a-z0-9+.-]*):\/\//i.exec(value)?.[1]?.toLowerCase();

@@ -1,7 +1,7 @@
 // The client of the cluster's images. It does not need a subscribed framework.
 
 import type { Readable } from "node:stream";
-import { uploadUri } from "../../contract/container-options/uris.ts";
+import { uploadUri } from "../../contract/container-options/upload-uri.ts";
 import type {
   AddedImage,
   ImageDetails,

@@ -5,7 +5,7 @@ import type { BaseContext } from "../../../src/api/base-context.ts";
 import { ImageHolders } from "../../../src/api/images/holders.ts";
 import { withImages } from "../../../src/api/images/lookup.ts";
 import { UploadSweeper } from "../../../src/api/images/upload-sweeper.ts";
-import { uploadUri } from "../../../src/contract/container-options/uris.ts";
+import { uploadUri } from "../../../src/contract/container-options/upload-uri.ts";
 import type { ImageOrder } from "../../../src/contract/images/frames.ts";
 import {
   ARCHIVE_IMAGES_MAX,

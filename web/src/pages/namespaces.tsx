@@ -65,7 +65,7 @@ function NamespaceCards({
   readonly hasChart: boolean;
 }) {
   const { name } = namespace;
-  const { max: _max, ...rules } = namespace.policy;
+  const { max: _max, unixUsers = [], timeLimits = {}, ...rules } = namespace.policy;
   return (
     <section className="cards namespace" aria-label={name}>
       <article className="role wide">
@@ -85,7 +85,16 @@ function NamespaceCards({
       <article>
         <h2>Workload policy</h2>
         <PropertyList
-          items={Object.entries<Rule>(rules).map(([rule, value]) => [ruleName(rule), formatRule(value)])}
+          items={Object.entries<Rule>({
+            ...rules,
+            ...(unixUsers.length > 0 && {
+              unixUsers: unixUsers.map(({ principal, user }) => `${principal} as ${user}`),
+            }),
+            ...(timeLimits.defaultSeconds !== undefined && {
+              defaultTimeLimit: `${timeLimits.defaultSeconds} s`,
+            }),
+            ...(timeLimits.maxSeconds !== undefined && { maxTimeLimit: `${timeLimits.maxSeconds} s` }),
+          }).map(([rule, value]) => [ruleName(rule), formatRule(value)])}
         />
       </article>
     </section>

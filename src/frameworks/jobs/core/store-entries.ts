@@ -1,7 +1,7 @@
 // The persisted state of the jobs framework: one entry per store key.
 
 import { pathOfJob } from "../../../contract/auth/service-rules.ts";
-import { uploadIdOf } from "../../../contract/container-options/uris.ts";
+import { uploadIdOf } from "../../../contract/container-options/upload-uri.ts";
 import {
   type Declaration,
   digestsIn,
