@@ -17,6 +17,7 @@ const TASK_PAGES = [
     "key-value-store",
     "containers",
     "fair-sharing",
+    "gpus",
   ],
   ...["cluster-history", "monitoring", "using-the-cli", "troubleshooting", "authentication"],
   ...["../reference/acls", "audit-log", "operations", "upgrading", "backup-and-recovery"],
