@@ -57,7 +57,6 @@ export class Ledger {
   readonly #rooms = new Map<AgentId, Resources>();
   /** The unreserved scalars that no task uses, in thousandths by name. Maintained only if a role has a quota. */
   readonly #unused: Map<string, number>;
-  readonly #tasks = new Map<AgentId, readonly Task[]>();
   readonly #nothing = emptyNode(null, null);
 
   constructor(state: ClusterState) {
@@ -165,22 +164,6 @@ export class Ledger {
     const [nodeA, nodeB] = this.diverging(a, b);
     if (nodeA === undefined || nodeB === undefined) return 0;
     return this.share(nodeA) / nodeA.weight - this.share(nodeB) / nodeB.weight;
-  }
-
-  /** Every demand of a pass reads these. */
-  tasksOn(agentId: AgentId): readonly Task[] {
-    const known = this.#tasks.get(agentId);
-    if (known !== undefined) return known;
-    const tasks: Task[] = [];
-    for (const [frameworkId, ids] of this.state.agents.get(agentId)?.tasks ?? []) {
-      const all = this.state.frameworks.get(frameworkId)?.tasks;
-      for (const id of ids.keys()) {
-        const task = all?.get(id);
-        if (task !== undefined) tasks.push(task);
-      }
-    }
-    this.#tasks.set(agentId, tasks);
-    return tasks;
   }
 
   /** Returns the tasks of the task's gang on all agents, or undefined if it has none. */

@@ -358,7 +358,6 @@ export class Search {
   #candidatesOn(agentId: AgentId): Candidate[] {
     const { ledger } = this.#shares;
     const candidates: Candidate[] = [];
-    const mayHaveAny = this.#mayHaveCandidatesOn(agentId);
     const source = {
       ledger,
       agentId,
@@ -368,7 +367,7 @@ export class Search {
     };
     for (const [frameworkId, taskIds] of this.#taskIdsFor(agentId)) {
       if (this.#options.hold === undefined && !this.#frameworks.has(frameworkId)) continue;
-      if (mayHaveAny)
+      if (this.#mayHaveCandidates(frameworkId, taskIds))
         addCandidates(candidates, source, frameworkOf(ledger.state, frameworkId), taskIds.keys());
       this.work += taskIds.size;
     }
@@ -378,11 +377,12 @@ export class Search {
   }
 
   /** Most demand may preempt only lower priorities of its own role, and most agents have none. */
-  #mayHaveCandidatesOn(agentId: AgentId): boolean {
+  #mayHaveCandidates(frameworkId: FrameworkId, taskIds: ReadonlyMap<TaskId, true>): boolean {
     const { isEntitled, debts, demand } = this.claimant;
     if (isEntitled || debts.length > 0) return true;
     const { hold, now } = this.#options;
-    for (const task of this.#shares.ledger.tasksOn(agentId)) {
+    for (const taskId of taskIds.keys()) {
+      const task = taskOf(this.#shares.ledger.state, frameworkId, taskId);
       if ((task.priority ?? 0) < demand.priority && task.role === demand.role) return true;
       if (hold !== undefined && evictionOf(task, hold.id, now) !== null) return true;
     }
