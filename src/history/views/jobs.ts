@@ -63,9 +63,10 @@ export type JobRow = ReturnType<typeof jobRow> & {
 export function* jobRows(state: ClusterState, inflate: Inflate): Generator<JobRow> {
   const progress = new Map(readRecords(state, STORE, "progress/", inflate));
   const runs = runsByJob(state, inflate);
-  const placed = new Set([...readRecords(state, STORE, "task/", inflate)].map(([key]) => key.split("/")[0]));
+  const live = [...readRecords(state, STORE, "task/", inflate)].filter(([, { phase }]) => phase === "live");
+  const running = new Set(live.map(([key]) => key.split("/")[0]));
   const rowOf = (job: Definition, counts: Progress | undefined, own: readonly Run[]) => {
-    const isWaiting = own.some((run) => run.end === undefined && !placed.has(run.id));
+    const isWaiting = own.some((run) => run.end === undefined && !running.has(run.id));
     return { ...jobRow(job, counts, own), ...(isWaiting ? { state: "waiting" } : {}) };
   };
   const jobs = new Map(readRecords(state, STORE, "job/", inflate));
@@ -184,7 +185,6 @@ export function jobDetail(state: ClusterState, id: string, inflate: Inflate, has
 
 function runRow(run: Run, tasks: readonly Task[], hasTasks: boolean) {
   const { id, jobId, createdAt, cause, end, work } = run;
-  const isWaiting = end === undefined && tasks.length === 0;
   const { counts, failedIndices, failures } = summarizeTasks(run, tasks);
   const taskRow = ({ index, attempt, idBase = 0, state, host, message, ...task }: Task) => ({
     id: `${jobId}_${id}.${index}.${idBase + attempt}`,
@@ -196,7 +196,7 @@ function runRow(run: Run, tasks: readonly Task[], hasTasks: boolean) {
   });
   return {
     id,
-    state: end?.outcome ?? (isWaiting ? "waiting" : "running"),
+    state: end?.outcome ?? (counts.running === 0 ? "waiting" : "running"),
     cause: cause.kind,
     ...(run.createdBy !== undefined && { owner: run.createdBy }),
     startedAt: createdAt,

@@ -147,3 +147,9 @@ test("a developer cancels a colleague's run after a warning, and a viewer cannot
   await dialog.getByRole("button", { name: "Cancel run" }).click();
   await held.waitFor({ state: "detached" });
 });
+
+test("a job can be edited, and a submission cannot", async () => {
+  await page.goto("jobs");
+  await page.getByRole("row", { name: /shop.wide.+Edit/ }).waitFor();
+  expect(await page.getByRole("row", { name: /shop.later/ }).textContent()).not.toContain("Edit");
+});

@@ -116,6 +116,21 @@ test("finds a job's failed task after the masters have dropped it", () => {
   });
 });
 
+test.each([
+  ["live", "running"],
+  ["waiting", "waiting"],
+  ["succeeded", "waiting"],
+])("an active run whose only launched task is %s is %s", (phase, state) => {
+  const { store, job } = setUp("jobs", []);
+  const work = { instances: 2 };
+  store({
+    "job/sweep": { id: "sweep", dependencies: [], schedules: [], run: work },
+    "run/r1": { id: "r1", jobId: "sweep", work, cause: {} },
+    "task/r1/0": { index: 0, attempt: 1, phase, state: "TASK_RUNNING" },
+  });
+  expect(job("sweep")).toMatchObject({ state, history: [{ state }] });
+});
+
 test("counts the tasks of a large run, and lists its early failures before the tasks that succeeded", () => {
   const { store, workload, job } = setUp("jobs", []);
   const work = { instances: 10_000 };

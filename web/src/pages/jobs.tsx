@@ -30,6 +30,7 @@ interface JobRow {
   readonly lastRunAt: number | null;
   readonly cpus: number;
   readonly mem: number;
+  readonly isOneOff?: true;
 }
 
 const JOB_COLUMNS: readonly Column<JobRow>[] = [
@@ -75,7 +76,7 @@ const JOB_COLUMNS: readonly Column<JobRow>[] = [
     isNumber: true,
     width: 0.7,
     isOptional: true,
-    render: ({ id }) => <EditLink kind="jobs" id={id} isInTable />,
+    render: ({ id, isOneOff }) => !isOneOff && <EditLink kind="jobs" id={id} isInTable />,
   },
 ];
 
@@ -99,7 +100,6 @@ export function JobsPage() {
 }
 
 interface Job extends JobRow {
-  readonly isOneOff?: true;
   readonly history: readonly Run[];
 }
 
