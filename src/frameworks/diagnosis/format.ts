@@ -59,17 +59,18 @@ const KIND_NAMES = {
 } as const;
 
 export function describeDiagnosis(diagnosis: Diagnosis): DiagnosisReport {
-  const { kind, name, wanted, running, run } = diagnosis;
+  const { kind, name, wanted, running, run, stopMessage } = diagnosis;
   const exit = formatExit(diagnosis);
   const causes = diagnosis.causes.map((cause) => ({
     ...cause,
     label: isAtLimit(cause) ? "waiting at a limit" : LABELS[cause.kind],
     text: formatCause(cause) + (cause.kind === "run-failed" && run === undefined ? exit : ""),
   }));
-  const counts = run?.outcome ?? formatCounts(running, wanted);
+  const counts = stopMessage ?? run?.outcome ?? formatCounts(running, wanted);
   const subject = run === undefined ? KIND_NAMES[kind] : `Run ${run.id} of`;
   // The diagnosis of a Kubernetes cluster has only skips.
-  const verdict = causes.length === 0 && kind !== "kubernetes" ? ", no problem found" : "";
+  const verdict =
+    causes.length === 0 && kind !== "kubernetes" && stopMessage === undefined ? ", no problem found" : "";
   return {
     ...diagnosis,
     causes,

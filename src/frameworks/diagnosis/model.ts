@@ -11,6 +11,8 @@ export interface Diagnosis {
   readonly name: string;
   /** Set if the diagnosis is about one run of the job. */
   readonly run?: { readonly id: string; readonly outcome: string | null };
+  /** Who or what stopped that run. */
+  readonly stopMessage?: string;
   /** The exit code and the peak memory of that run or of the last one, if none is active. */
   readonly exit?: TaskExit;
   /** The desired instance count. Null for jobs, containers, and for services that run on every agent. */

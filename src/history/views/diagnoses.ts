@@ -161,6 +161,8 @@ export function jobDiagnosis(
     ...found,
     ...(ended && { exit: exitOfRun(ended.run, ended.tasks) }),
     ...(only && { run: { id: only.id, outcome: only.end?.outcome ?? null } }),
+    ...(only?.end?.outcome === "stopped" &&
+      only.end.message !== undefined && { stopMessage: only.end.message }),
     ...(isJob && runs.length === 0 && { causes: [...found.causes, ...dependencyCauses(state, id, inflate)] }),
   };
   const { work } = runs[0]?.run ?? last ?? {};

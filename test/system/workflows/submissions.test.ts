@@ -61,7 +61,9 @@ test("held and dependent submissions say why they wait, and survive a restart", 
     await cluster.stop(server, "services", "SIGKILL");
     await cluster.start(server, "services");
   }
-  await expect.poll(() => kim(`tepui job show ${first}`), POLL).toMatch(/held +7 .*300 s.*held by lab:kim/s);
+  await expect
+    .poll(() => kim(`tepui job show ${first}`), POLL)
+    .toMatch(/held +7 .*Time limit: 5m.*held by lab:kim/s);
   for (const command of [`why ${first} ${second}`, "queue"])
     expect(await kim(`tepui ${command}`)).toMatch(
       new RegExp(`held by lab:kim.*starts when run ${first}`, "s"),
@@ -79,6 +81,21 @@ test("a running submission is extended beyond its time limit", async () => {
   const id = await kim(`tepui job submit --time-limit 10 -- 'touch ${started}; sleep 14'`);
   await kim(`until [ -e ${started} ]; do sleep 0.2; done; tepui job update ${id} --time-limit 1m`);
   expect(await kim(`tepui job wait ${id}`)).toContain("succeeded");
+});
+
+test("the queue has the id with which to cancel a submission, and why names who did", async () => {
+  const id = await kim("tepui job submit spare --hold -- true");
+  expect.soft(await kim("tepui queue spare")).toMatch(new RegExp(`job +${id} .+ on hold `));
+  expect.soft(await lee(`tepui job update ${id} --priority 1`)).toContain("including your colleagues'");
+  expect.soft(await kim(`tepui job update ${id} --priority -1`)).toBe(`${id} updated`);
+  expect.soft(await lee(`tepui job cancel ${id} || tepui job stop ${id}`)).not.toContain("unknown command");
+  expect.soft(await kim(`tepui why ${id}`)).toContain("/lab/spare: stopped by lab:lee.");
+});
+
+test("a namespace prints its time limits, and an empty list of jobs points to submissions", async () => {
+  expect.soft(await admin("tepui namespace create new --max-time-limit 1h")).toMatch(/\n\nTime limit of/);
+  expect.soft(await admin("tepui job ls --namespace new")).toContain("tepui job runs");
+  expect.soft(await admin("tepui namespace bind-user new new:kim daemon")).toContain("bound user will fail");
 });
 
 test("purging the namespace deletes its submissions", async () => {

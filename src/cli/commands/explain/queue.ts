@@ -83,22 +83,27 @@ export function tryFetchQueue(masters: readonly string[], query: Query): Promise
 
 export function queueLines({ now, total, rows }: QueuePage): readonly Line[] {
   if (total === 0) return ["No work is waiting."];
+  // Submissions can share a name, so only the id identifies one.
+  const hasRuns = rows.some(({ kind }) => kind === "job");
+  const runCell = (text: string | null) => (hasRuns ? [text ?? "-"] : []);
   const cells = rows.map((row) => [
     `${row.position ?? "-"}`,
     row.name,
     row.kind,
+    ...runCell(row.kind === "job" ? row.id : null),
     `${row.count ?? "-"}${row.isGang ? " (gang)" : ""}`,
     formatResources(row.resources),
     row.owner ?? "-",
     `${row.priority ?? "-"}`,
     row.waitMs === null ? "-" : formatSpan(row.waitMs),
-    formatStart(row.expectedStart, now),
+    row.reason === "on-hold" ? "on hold" : formatStart(row.expectedStart, now),
     row.message,
   ]);
   const headers = [
     "POSITION",
     "NAME",
     "KIND",
+    ...runCell("RUN"),
     "TASKS",
     "EACH",
     "OWNER",

@@ -1,6 +1,7 @@
 // `tepui job ls`, `show` and `runs`: jobs and the results of their runs.
 
 import type { Command } from "commander";
+import { formatTimeLimit } from "../../../access/time-limits.ts";
 import { pathOfJob } from "../../../contract/auth/service-rules.ts";
 import { configLines } from "../../../host/definitions/config-summary.ts";
 import { isRunId, jobName } from "../../../kernel/built-in/task-ids.ts";
@@ -84,7 +85,11 @@ async function list(filter: string | undefined, flags: ServiceFlags): Promise<vo
   if (flags.json === true) printJson(matching);
   else if (matching.length > 0) print(jobsTable(matching));
   else
-    print(filter === undefined ? "No jobs are defined. Create one with tepui job run." : "No matching jobs.");
+    print(
+      filter === undefined
+        ? "No jobs are defined. Create one with tepui job run, or list submissions with tepui job runs."
+        : "No matching jobs.",
+    );
 }
 
 function jobsTable(jobs: readonly JobView[]): readonly Line[] {
@@ -149,8 +154,8 @@ async function runLines(
     "",
     `Command:    ${command}`,
     `Tasks:      ${formatCounts(run)}`,
-    `Per task:   ${cpus} CPUs, ${mem} MB${gpus > 0 ? `, ${gpus} GPUs` : ""}`,
-    `Time limit: ${timeLimitSeconds === null ? "none" : `${timeLimitSeconds} s`}`,
+    `Per task:   ${cpus} ${cpus === 1 ? "CPU" : "CPUs"}, ${mem} MB${gpus > 0 ? `, ${gpus} ${gpus === 1 ? "GPU" : "GPUs"}` : ""}`,
+    `Time limit: ${formatTimeLimit(timeLimitSeconds ?? undefined)}`,
     ...(isActive(run) ? [] : [`Finished:   ${formatTimestamp(run.completedAt)} UTC`]),
     ...(reason === undefined ? [] : ["", ...messageLines(`waiting: ${reason}`)]),
     ...expectedStartLines(isWaiting ? await tryFetchQueue(master, { kind: "job", id }) : undefined),

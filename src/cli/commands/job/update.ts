@@ -69,5 +69,9 @@ async function change(
       printNotice(`the running tasks of run ${id} continue with their priority and resources`);
     print(`${id} ${action}`);
   }
+  if ((changes.priority ?? 0) > 0 && result.runs.some(({ counts }) => counts?.waiting))
+    printNotice(
+      "with preemption, a waiting run may kill tasks of a lower priority in its role, including your colleagues'",
+    );
   throwErrors(result);
 }

@@ -48,7 +48,7 @@ export function printNamespace(namespace: NamespaceInfo): void {
   });
   print(table(["LIMIT", "MAXIMUM", "USED"], limitRows));
   if (defaultTimeLimit(policy) !== undefined)
-    print(`\nTime limit of batch tasks: ${describeTimeLimits(policy)}`);
+    print(["", `Time limit of batch tasks: ${describeTimeLimits(policy)}`]);
   print("");
   print(
     table(

@@ -77,6 +77,8 @@ function firstBindingNotes(name: string, running: readonly string[]): readonly s
       (id) =>
         `Warning: task ${id} keeps its user, which may be root. Stop it with: tepui stop --namespace ${name} ${id}`,
     ),
+    "Waiting runs without a bound user will fail, so their owners must submit them again.",
+    "Members can no longer read the logs and files of earlier tasks that ran as another user, such as root.",
     `Any member may have created the existing image tags and waiting runs of namespace ${name}, so review them.`,
     "Members still share the namespace's secrets, configs and named volumes.",
   ];
