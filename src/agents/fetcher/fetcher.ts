@@ -12,6 +12,7 @@ import type { CommandInfoURI } from "../../contract/types.ts";
 import { errorMessage } from "../../kernel/errors.ts";
 import { addressCheck, assertHostPaths } from "../policy/host-checks.ts";
 import type { Fetcher, FetchRequest } from "../ports.ts";
+import { withSandbox } from "../sandboxes/untrusted-path.ts";
 import { chownContents } from "../sandboxes/untrusted-tree.ts";
 import { CacheFullError, type Download, DownloadCache } from "./download-cache.ts";
 import { extract } from "./extract.ts";
@@ -19,7 +20,7 @@ import { extractTar } from "./extract-tar.ts";
 import { type FileSource, fileSource, findHostAccount } from "./file-source.ts";
 import { createHttpSource, type HttpSource } from "./http-source.ts";
 import { FETCH_CACHE_BYTES_MAX, FETCH_STALL_MS } from "./limits.ts";
-import { logToSandbox, removeFetched } from "./sandbox-files.ts";
+import { assertNoOtherWriter, logToSandbox, removeFetched } from "./sandbox-files.ts";
 import { SandboxWriter } from "./sandbox-writer.ts";
 import { withProgress, withStallTimeout } from "./stall.ts";
 import { WriteBudget, type WriteBudgetOptions } from "./write-budget.ts";
@@ -65,7 +66,14 @@ class SandboxFetcher implements Fetcher {
     this.#http = createHttpSource(options.environment ?? process.env);
   }
 
-  async fetch(
+  fetch(request: FetchRequest, signal: AbortSignal): Promise<void> {
+    return withSandbox(request.sandbox, async (sandbox) => {
+      if (sandbox !== request.sandbox) await assertNoOtherWriter(sandbox);
+      await this.#fetchAll({ ...request, sandbox }, signal);
+    });
+  }
+
+  async #fetchAll(
     { sandbox, user, uris, policy, reserve, granted }: FetchRequest,
     signal: AbortSignal,
   ): Promise<void> {
@@ -174,7 +182,7 @@ class SandboxFetcher implements Fetcher {
     const source = parseSource(uri.value.trim());
     if (source.kind === "file") {
       await assertHostPaths(policy, [source.path]);
-      return fileSource(source.path, user, signal);
+      return fileSource(source.path, user, policy, signal);
     }
     const content = await this.#http(source.url, signal, addressCheck(policy));
     return { content, mode: FILE_MODE, bytes: Number(content.headers["content-length"] ?? 0) };

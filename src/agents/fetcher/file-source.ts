@@ -1,8 +1,10 @@
 // Reads a local file with the permissions of the task's user, so that an agent running as root does not expose other
 // users' files.
-import { createReadStream } from "node:fs";
-import { stat } from "node:fs/promises";
+import { type FileHandle, open, stat } from "node:fs/promises";
 import { userInfo } from "node:os";
+import { addAbortSignal } from "node:stream";
+import { withHostPath } from "../policy/host-checks.ts";
+import type { LaunchPolicy } from "../runtime.ts";
 import type { Account } from "../runtimes/accounts.ts";
 import { findHostUser } from "../runtimes/host-users.ts";
 import { programOutput } from "./program-output.ts";
@@ -21,13 +23,14 @@ export interface FileSource {
 export async function fileSource(
   path: string,
   user: string | null,
+  policy: LaunchPolicy | undefined,
   signal: AbortSignal,
 ): Promise<FileSource> {
   const found = await stat(path).catch(() => undefined);
   if (found !== undefined && !found.isFile()) throw new Error("not a regular file");
   const account = await findHostAccount(user);
   const content =
-    account === null ? createReadStream(path, { signal }) : readAs(account ?? NOBODY, path, signal);
+    account === null ? readAsAgent(path, policy, signal) : readAs(account ?? NOBODY, path, signal);
   return { content, mode: 0o644 | ((found?.mode ?? 0) & 0o111), bytes: found?.size ?? 0 };
 }
 
@@ -37,6 +40,20 @@ export async function findHostAccount(user: string | null): Promise<Account | nu
   if (user === null || agentUser.uid !== 0) return null;
   const account = await findHostUser(user);
   return account?.uid === 0 ? null : account;
+}
+
+async function* readAsAgent(
+  path: string,
+  policy: LaunchPolicy | undefined,
+  signal: AbortSignal,
+): AsyncIterable<Uint8Array> {
+  const file = await withHostPath(policy, path, openRegularFile);
+  yield* addAbortSignal(signal, file.createReadStream());
+}
+
+async function openRegularFile(path: string): Promise<FileHandle> {
+  if (!(await stat(path)).isFile()) throw new Error("not a regular file");
+  return await open(path);
 }
 
 function readAs({ uid, gid, groups }: Account, path: string, signal: AbortSignal): AsyncIterable<Uint8Array> {

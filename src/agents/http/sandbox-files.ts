@@ -1,11 +1,12 @@
 // Serves sandbox files by their real path or by a virtual one: /frameworks/F/executors/E/runs/latest/…. Nothing outside
 // the sandboxes is served, even if a task creates or swaps symlinks during a request.
 import { constants, type Stats } from "node:fs";
-import { type FileHandle, lstat, open, readdir, readFile, readlink, realpath, stat } from "node:fs/promises";
+import { type FileHandle, lstat, open, readdir, readFile, realpath, stat } from "node:fs/promises";
 import { join, sep } from "node:path";
 import type { FileError, FileSource, ListedFile, OpenedFile } from "../../http/file-source.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
 import { FILES_LISTED_MAX } from "../limits.ts";
+import { withResolvedPath } from "../sandboxes/untrusted-path.ts";
 
 /**
  * Whether the client may read a path.
@@ -91,33 +92,20 @@ export async function openInSandboxes(
   return null;
 }
 
-/**
- * Opens the path, then asks the kernel where the open file is (agents run on Linux). A check by path, before or after
- * the open, would be racy, because the task can swap a symlink in between.
- */
-async function openWithin(root: string, candidate: string): Promise<OpenedEntry | null> {
-  if (!(await isFileOrDir(candidate))) return null;
-  // O_NONBLOCK avoids waiting for a writer if the path has been replaced by a FIFO.
-  const handle = await open(candidate, constants.O_RDONLY | constants.O_NONBLOCK).catch(() => null);
-  if (handle === null) return null;
-  try {
-    const stats = await handle.stat();
-    const realPath = await readlink(`/proc/self/fd/${handle.fd}`);
-    if (realPath.startsWith(root + sep)) return { handle, stats, realPath };
-  } catch (error) {
-    await handle.close();
-    throw error;
-  }
-  await handle.close();
-  return null;
-}
+/** Without O_NONBLOCK, a task's lease on the file would block the open. */
+const READ_FLAGS = constants.O_RDONLY | constants.O_NONBLOCK;
 
-/** Checked before opening, because opening a device can have side effects. */
-async function isFileOrDir(path: string): Promise<boolean> {
-  return stat(path).then(
-    (found) => found.isFile() || found.isDirectory(),
-    () => false,
-  );
+async function openWithin(root: string, candidate: string): Promise<OpenedEntry | null> {
+  const realPath = await realpath(candidate);
+  if (!realPath.startsWith(root + sep)) return null;
+  const openEntry = async (path: string) => {
+    const stats = await stat(path);
+    // Opening a device can have side effects, and opening a FIFO would block.
+    return stats.isFile() || stats.isDirectory()
+      ? { handle: await open(path, READ_FLAGS), stats, realPath }
+      : null;
+  };
+  return await withResolvedPath(realPath, openEntry, { from: root });
 }
 
 /** A virtual path contains no agent id, so every id that this agent has had is tried. */

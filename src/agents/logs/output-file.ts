@@ -1,5 +1,5 @@
 // Operations on a task's `stdout` or `stderr`. The task can replace the file and, in a nested sandbox, its directory,
-// so the agent acts only on a descriptor whose location it has verified.
+// so the agent acts only on a descriptor that it has opened without following symlinks.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import {
@@ -14,7 +14,10 @@ import {
   type Stats,
   watch,
 } from "node:fs";
+import { dirname, relative } from "node:path";
 import { text } from "node:stream/consumers";
+import { outermostSandbox } from "../sandboxes/layout.ts";
+import { Cursor } from "../volumes/uploads/cursor.ts";
 import { LOG_LINE_BYTES_MAX } from "./limits.ts";
 
 const NEWLINE = 0x0a;
@@ -36,11 +39,24 @@ export function statOutput(path: string): Stats | undefined {
 export function openOutput(path: string, access: number): number {
   // Checked before opening, because opening a device can have side effects.
   if (statOutput(path) === undefined) throw new Error(`${path} is not a regular file`);
-  const fd = openSync(path, access | constants.O_NOFOLLOW | constants.O_NONBLOCK);
+  const fd = openInSandbox(path, access | constants.O_NOFOLLOW | constants.O_NONBLOCK);
   const stats = fstatSync(fd);
   if (stats.isFile() && stats.nlink === 1 && readlinkSync(`/proc/self/fd/${fd}`) === path) return fd;
   closeSync(fd);
   throw new Error(`${path} is a link`);
+}
+
+function openInSandbox(path: string, flags: number): number {
+  const outermost = outermostSandbox(dirname(path));
+  if (outermost === dirname(path)) return openSync(path, flags);
+  const cursor = new Cursor(outermost);
+  try {
+    const entry = cursor.entry(relative(outermost, path));
+    if (entry === undefined) throw new Error(`${path} is a link`);
+    return openSync(entry, flags);
+  } finally {
+    cursor.close();
+  }
 }
 
 /** Returns null if the file cannot be watched, for example because inotify is out of watches. */

@@ -1,40 +1,73 @@
 // The policy checks that depend on this machine: symlinks, user ids and download addresses. Each throws an Error with
 // the violation's message.
-import { lstat, realpath } from "node:fs/promises";
 import { BlockList, isIPv6 } from "node:net";
-import { basename, dirname, join } from "node:path";
 import { checkRoot } from "../../contract/workload-policy/check-container.ts";
 import { isWithinAny } from "../../contract/workload-policy/host-paths.ts";
 import { type Denial, violation } from "../../contract/workload-policy/violation.ts";
 import type { LaunchPolicy } from "../runtime.ts";
+import {
+  type PathOptions,
+  resolvePath,
+  type UsePath,
+  withResolvedPath,
+  withSandbox,
+} from "../sandboxes/untrusted-path.ts";
 
 function deny({ namespace }: LaunchPolicy, denial: Denial): never {
   throw new Error(violation(namespace.name, denial).message);
 }
 
-/** Checks that no symlink leads out of the allowed directories. */
+/** Refuses a launch early if a symlink leads out of the allowed directories. Use the paths through `withHostPath`. */
 export async function assertHostPaths(
   launch: LaunchPolicy | undefined,
   paths: readonly string[] = launch?.hostPaths ?? [],
 ): Promise<void> {
-  if (launch === undefined || paths.length === 0) return;
-  const allowed = await Promise.all(launch.namespace.policy.hostMounts.map(resolvePath));
-  const directories = allowed.filter((directory) => directory !== null);
-  for (const path of paths) {
-    const resolved = await resolvePath(path);
-    if (resolved !== null && isWithinAny(directories, resolved)) continue;
-    // The message omits the link's target, which the user may not be allowed to know.
-    const what = `the host path '${path}', which has a symlink out of the allowed directories`;
-    deny(launch, { rule: "host-mounts", what, value: "DIRECTORY" });
-  }
+  if (launch !== undefined) for (const path of paths) await resolveAllowed(launch, path);
 }
 
-/** Like realpath, but the end of the path may be missing. Returns null for a dangling symlink. */
-async function resolvePath(path: string): Promise<string | null> {
-  const resolved = await realpath(path).catch(() => null);
-  if (resolved !== null || (await lstat(path).catch(() => null)) !== null) return resolved;
-  const parent = dirname(path) === path ? null : await resolvePath(dirname(path));
-  return parent === null ? null : join(parent, basename(path));
+async function resolveAllowed(launch: LaunchPolicy, path: string): Promise<string> {
+  const allowed = await Promise.all(launch.namespace.policy.hostMounts.map(resolvePath));
+  const directories = allowed.filter((directory) => directory !== null);
+  const resolved = await resolvePath(path);
+  if (resolved !== null && isWithinAny(directories, resolved)) return resolved;
+  // The message omits the link's target, which the user may not be allowed to know.
+  const what = `the host path '${path}', which has a symlink out of the allowed directories`;
+  deny(launch, { rule: "host-mounts", what, value: "DIRECTORY" });
+}
+
+/** Returns the path without symlinks, or null if the policy allows it wherever it leads. */
+export async function resolveHostPath(
+  launch: LaunchPolicy | undefined,
+  path: string,
+): Promise<string | null> {
+  if (launch === undefined) return null;
+  const { hostMounts } = launch.namespace.policy;
+  return hostMounts.includes(path) || isWithinAny(hostMounts, "/")
+    ? null
+    : await resolveAllowed(launch, path);
+}
+
+/** `use` gets the very file that was checked against the policy, or the path itself if it needs no check. */
+export async function withHostPath<T>(
+  launch: LaunchPolicy | undefined,
+  path: string,
+  use: UsePath<T>,
+  options?: PathOptions,
+): Promise<T> {
+  const resolved = await resolveHostPath(launch, path);
+  return await (resolved === null ? use(path) : withResolvedPath(resolved, use, options));
+}
+
+/** A mount's source is a host path, a sandbox, or a volume's directory, which no task can replace. */
+export function withMountSource<T>(
+  launch: LaunchPolicy | undefined,
+  path: string,
+  use: UsePath<T>,
+  options?: PathOptions,
+): Promise<T> {
+  return launch?.hostPaths.includes(path)
+    ? withHostPath(launch, path, use, options)
+    : withSandbox(path, use, options);
 }
 
 /** Checks the ids that a process is about to get. On the host, the group root counts as root too. */

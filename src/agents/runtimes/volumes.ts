@@ -9,7 +9,6 @@ import {
   open,
   readlink,
   realpath,
-  rm,
   stat,
   symlink,
   unlink,
@@ -18,9 +17,18 @@ import { dirname, join } from "node:path";
 import type { SandboxMount, SecretMount } from "../../contract/container-options/types.ts";
 import { isUploadPath } from "../../contract/uploads/api.ts";
 import { errorMessage } from "../../kernel/errors.ts";
-import { type ContainerSpec, RuntimeFailure, type VolumeMount, type WithRoom } from "../runtime.ts";
+import { withMountSource } from "../policy/host-checks.ts";
+import {
+  type ContainerSpec,
+  type LaunchPolicy,
+  RuntimeFailure,
+  type VolumeMount,
+  type WithRoom,
+} from "../runtime.ts";
+import { withSandbox } from "../sandboxes/untrusted-path.ts";
 import { withVolumePath } from "../volumes/contents/beneath.ts";
 import { type CopyFromImage, fillIfEmpty } from "../volumes/contents/fill.ts";
+import { orElse } from "../volumes/contents/handles.ts";
 import { ensureVolumeData, exclusively } from "../volumes/named-data.ts";
 import { finishUpload } from "../volumes/uploads/journal.ts";
 import type { Account } from "./accounts.ts";
@@ -125,8 +133,7 @@ export async function linkMounts(spec: ContainerSpec, owner: Account | undefined
     const parts = mount.target.split("/");
     const name = parts.pop() ?? "";
     await withVolumeError({ source, target: mount.target }, async () => {
-      if (mount.kind === "sandbox")
-        await (await openMount(mount, owner, spec.policy?.boundUser !== undefined)).close();
+      if (mount.kind === "sandbox") await (await openMount(mount, owner, spec.policy)).close();
       await stat(source);
       const dir = await openBelow(spec.sandbox, parts, owner);
       try {
@@ -149,7 +156,7 @@ async function writeConfigFile(
   await withVolumeError({ source: `${sandbox}/${target}`, target }, async () => {
     const dir = await openBelow(sandbox, parts, owner);
     try {
-      await rm(`${pathOf(dir)}/${name}`, { force: true });
+      await unlink(`${pathOf(dir)}/${name}`).catch(orElse(undefined, "ENOENT"));
       const file = await open(`${pathOf(dir)}/${name}`, "wx", 0o400);
       try {
         await file.writeFile(Buffer.from(data, "base64"));
@@ -179,16 +186,17 @@ async function link(source: string, path: string): Promise<void> {
 
 /**
  * Opens a file or directory in a sandbox without following symlinks. Creates a directory if the path does not exist.
- * @param isPrivate other users cannot enter a new directory, although they can enter a pod's sandbox
+ * A bound user's new directory is private, because other users can enter a pod's sandbox.
  */
 export async function openMount(
   { sandbox, path }: Pick<SandboxMount, "sandbox" | "path">,
   owner: Account | undefined,
-  isPrivate = false,
+  policy: LaunchPolicy | undefined,
 ): Promise<FileHandle> {
+  const isPrivate = policy?.boundUser !== undefined;
   const parts = path.split("/");
   const name = parts.pop() ?? "";
-  const parent = await openBelow(sandbox, parts, owner);
+  const parent = await withMountSource(policy, sandbox, (root) => openBelow(root, parts, owner));
   try {
     const found = await lstat(`${pathOf(parent)}/${name}`).catch(() => undefined);
     if (found?.isFile() !== true)
@@ -205,7 +213,7 @@ export async function openBelow(
   parts: readonly string[],
   owner: Account | undefined,
 ): Promise<FileHandle> {
-  let dir = await open(root, constants.O_RDONLY | constants.O_DIRECTORY);
+  let dir = await withSandbox(root, (path) => open(path, constants.O_RDONLY | constants.O_DIRECTORY));
   for (const part of parts) {
     const parent = dir;
     try {

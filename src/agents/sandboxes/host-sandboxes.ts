@@ -10,6 +10,8 @@ import { currentUserName } from "../runtimes/accounts.ts";
 import { diskUsage } from "../runtimes/disk-usage.ts";
 import { findHostUser } from "../runtimes/host-users.ts";
 import { mountPoints, rejectIfMounted } from "../runtimes/mount-points.ts";
+import { orElse } from "../volumes/contents/handles.ts";
+import { PATH_IS_GONE, withSandbox } from "./untrusted-path.ts";
 import { removeTree } from "./untrusted-tree.ts";
 
 const DIR_MODE = 0o755;
@@ -41,7 +43,9 @@ export function createHostSandboxes(workDir: string, logs?: ContainerLogs): Sand
     async remove(relativePath) {
       const path = absolute(relativePath);
       await rejectIfMounted(path, await readMounts());
-      await removeTree(path);
+      await withSandbox(dirname(path), (parent) => removeTree(join(parent, basename(path)))).catch(
+        orElse(undefined, ...PATH_IS_GONE),
+      );
       await logs?.remove(path);
     },
     usage: (relativePath) => diskUsage(absolute(relativePath)),
@@ -53,8 +57,14 @@ export function createHostSandboxes(workDir: string, logs?: ContainerLogs): Sand
   };
 }
 
-/** Uses synchronous calls: they do not wait for the disk, and the thread pool would cost ten times as much. */
 async function create(path: string, user: string | null, isPrivate: boolean): Promise<string> {
+  await withSandbox(path, (dir) => createDir(dir, user, isPrivate), { creates: true });
+  await withSandbox(dirname(path), async (parent) => updateLatestLink(parent, path));
+  return path;
+}
+
+/** Uses synchronous calls: they do not wait for the disk, and the thread pool would cost ten times as much. */
+async function createDir(path: string, user: string | null, isPrivate: boolean): Promise<void> {
   mkdirSync(path, { recursive: true, mode: DIR_MODE });
   const isRoot = process.getuid?.() === 0;
   // A launch that the agent's restart interrupted may have given the sandbox to its user.
@@ -63,15 +73,13 @@ async function create(path: string, user: string | null, isPrivate: boolean): Pr
   // The owner stays unchanged for a user that exists only in the image. The runtime validates that user.
   const account = user !== null && isRoot && !isPrivate ? await findHostUser(user) : undefined;
   if (account !== undefined) chownSync(path, account.uid, account.gid);
-  updateLatestLink(path);
-  return path;
 }
 
 /** Replaces any existing `latest` link atomically. */
-function updateLatestLink(path: string): void {
-  const latest = join(dirname(path), "latest");
+function updateLatestLink(parent: string, path: string): void {
+  const latest = join(parent, "latest");
   if (trySymlink(path, latest)) return;
-  const tempLink = join(dirname(path), `.latest-${basename(path)}`);
+  const tempLink = join(parent, `.latest-${basename(path)}`);
   // The temporary link may remain from an agent that was killed.
   trySymlink(path, tempLink);
   renameSync(tempLink, latest);

@@ -25,3 +25,11 @@ export const NESTED_SANDBOXES = "containers";
 export function nestedSandboxPath(parent: string, containerId: string): string {
   return `${parent}/${NESTED_SANDBOXES}/${containerId}`;
 }
+
+/** The agent chooses a UUID for every container. */
+const NESTED_PATH = /^(.*?\/(?:runs|containers)\/[\da-f-]{36})(?:\/containers\/[^/]+)*(?:\/containers)?$/s;
+
+/** The top-level sandbox around a nested sandbox or around its parent directory. Any other path is returned unchanged. */
+export function outermostSandbox(absolutePath: string): string {
+  return NESTED_PATH.exec(absolutePath)?.[1] ?? absolutePath;
+}

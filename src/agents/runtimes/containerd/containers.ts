@@ -42,7 +42,7 @@ import { cgroupDirsOf, type Session } from "./session.ts";
 import { admitBoundUser } from "./spec/bound-user.ts";
 import { containerOptions, workingDirOf } from "./spec/container-options.ts";
 import { prepareOutput, resolveUser } from "./spec/image-accounts.ts";
-import { checkSandboxMounts, removeMounts } from "./spec/mounts.ts";
+import { pinSandbox, removeMounts } from "./spec/mounts.ts";
 import { OCI_SPEC_TYPE, type OciOptions, ociSpec } from "./spec/oci-spec.ts";
 import { removePodIpc } from "./spec/pod-ipc.ts";
 import { terminalDir, withStdio } from "./stdio.ts";
@@ -131,7 +131,6 @@ export async function startContainer(
       session.connection.call(createTask, { containerId: spec.id, rootfs: mounts, ...stdio }),
     );
     if (spec.terminal !== undefined) await resizeTerminalOf(session, spec.id, spec.terminal);
-    await checkSandboxMounts(mounted, pid);
     await checkNestedMounts(nested, pid);
     await removePins(pinsDirOf(session, spec.id), true);
     await session.records.write(spec.id, {
@@ -205,15 +204,23 @@ async function prepareContainer(
     (await resolveUser(spec.user ?? image.settings.user, image.name, mounts));
   assertUser(spec.policy, account, true);
   await assertHostPaths(spec.policy);
+  const sandbox = await pinSandbox(session, spec);
   // The fetcher does not know the image's users.
-  if (spec.hasUpload === true && account.uid !== 0) await chownContents(spec.sandbox, account);
-  await prepareOutput(join(spec.sandbox, "stdout"), account);
-  await prepareOutput(join(spec.sandbox, "stderr"), account);
+  if (spec.hasUpload === true && account.uid !== 0) await chownContents(sandbox, account);
+  await prepareOutput(join(sandbox, "stdout"), account);
+  await prepareOutput(join(sandbox, "stderr"), account);
   const prepared = await prepareContainerVolumes(session, spec, account, context);
   const hostFiles = spec.joined === undefined ? await existing(HOST_FILES) : [];
   return {
     ...prepared,
-    options: await containerOptions(session, prepared.spec, image, mounts, account, hostFiles),
+    options: await containerOptions(
+      session,
+      { ...prepared.spec, sandbox },
+      image,
+      mounts,
+      account,
+      hostFiles,
+    ),
   };
 }
 

@@ -5,17 +5,18 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, constants, openSync } from "node:fs";
-import { open, writeFile } from "node:fs/promises";
+import { mkdir, open, rm, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { ContainerId } from "../../../kernel/ids.ts";
 import { APPEND_FLAGS } from "../../fetcher/sandbox-files.ts";
 import { type ContainerSpec, RuntimeFailure } from "../../runtime.ts";
+import { sharedPathOf, withSandbox } from "../../sandboxes/untrusted-path.ts";
 import { createFifos } from "../pipes.ts";
 import { quote } from "../process/shim-script.ts";
 import { createTerminalFiles, type TerminalFiles, terminalFiles } from "../terminals.ts";
 import { logUri } from "./output-script.ts";
 import type { Session } from "./session.ts";
-import { pinHandle, pinsDirOf } from "./volumes/pins.ts";
+import { pinsDirOf } from "./volumes/pins.ts";
 
 export interface ContainerStdio {
   readonly stdin: string;
@@ -35,7 +36,37 @@ export async function withStdio<Task>(
   spec: ContainerSpec,
   create: (stdio: ContainerStdio) => Promise<Task>,
 ): Promise<Task> {
-  const outputDir = spec.policy?.boundUser === undefined ? spec.sandbox : await pinOutput(session, spec);
+  const dir = pinsDirOf(session, spec.id);
+  await mkdir(dir, { recursive: true, mode: 0o700 });
+  return await withOutputLink(spec, dir, "stdout", () =>
+    withOutputLink(spec, dir, "stderr", () => withStreams(session, spec, dir, create)),
+  );
+}
+
+/** The output script runs as root and follows symlinks, so it gets a link to the open file, which no task can change. */
+async function withOutputLink<T>(
+  { sandbox }: ContainerSpec,
+  dir: string,
+  name: string,
+  use: () => Promise<T>,
+): Promise<T> {
+  const file = await withSandbox(sandbox, (path) => open(join(path, name), APPEND_FLAGS, 0o644));
+  try {
+    if (!(await file.stat()).isFile()) throw new Error(`the sandbox's ${name} is not a regular file`);
+    await symlink(sharedPathOf(file), join(dir, name));
+    // The link must be gone before another file gets the descriptor's number.
+    return await use().finally(() => rm(join(dir, name), { force: true }));
+  } finally {
+    await file.close();
+  }
+}
+
+async function withStreams<Task>(
+  session: Session,
+  spec: ContainerSpec,
+  outputDir: string,
+  create: (stdio: ContainerStdio) => Promise<Task>,
+): Promise<Task> {
   if (spec.hasInput !== true) return await create(await prepareStdio(session, spec, outputDir));
   const dir = terminalDir(session, spec.id);
   const { inputFifo: stdin, flushed } = terminalFiles(dir);
@@ -49,21 +80,6 @@ export async function withStdio<Task>(
   } finally {
     for (const fd of writers) closeSync(fd);
   }
-}
-
-/** The output script runs as root and follows symlinks, so it gets the files in a directory that the user cannot change. */
-async function pinOutput(session: Session, { id, sandbox }: ContainerSpec): Promise<string> {
-  const dir = pinsDirOf(session, id);
-  for (const name of ["stdout", "stderr"]) {
-    const file = await open(join(sandbox, name), APPEND_FLAGS, 0o644);
-    try {
-      if (!(await file.stat()).isFile()) throw new Error(`the sandbox's ${name} is not a regular file`);
-      await pinHandle(file, join(dir, name), true);
-    } finally {
-      await file.close();
-    }
-  }
-  return dir;
 }
 
 const COPY_AND_MARK = `trap '' HUP PIPE TERM; /bin/sh "$1" "$2"; : >"$3"`;

@@ -22,6 +22,7 @@ import {
   type TerminalSize,
   type VolumeMount,
 } from "../../runtime.ts";
+import { withSandbox } from "../../sandboxes/untrusted-path.ts";
 import { AgentCgroups } from "../cgroups/agent-cgroups.ts";
 import { peakMemoryIn, removeEmptyCgroups } from "../cgroups/cgroups.ts";
 import { createDelegation, type Delegation } from "../cgroups/delegation.ts";
@@ -203,7 +204,9 @@ class ProcessRuntime implements Runtime {
     if (spec.inside !== undefined && spec.io === undefined) {
       const cgroups = await this.#parentCgroups(spec.inside, state);
       const command = this.#command(spec, state, program, identity, network);
-      return await state.execs.launch(spec.id, { ...command, cgroups, sandbox: spec.sandbox });
+      return await withSandbox(spec.sandbox, (sandbox) =>
+        state.execs.launch(spec.id, { ...command, cgroups, sandbox }),
+      );
     }
     const delegation =
       spec.limits.delegates && (await withLimits(async () => this.#cgroups.delegation(spec.id)));
@@ -233,7 +236,9 @@ class ProcessRuntime implements Runtime {
       await this.#linkVolumes(spec, identity);
       await linkMounts(spec, identity?.account);
       await this.#prepareExecutor(spec, dir, command);
-      return await this.#run(spec, state, launch, identity);
+      return await withSandbox(spec.sandbox, (sandbox) =>
+        this.#run({ ...spec, sandbox }, state, launch, identity),
+      );
     } catch (error) {
       await this.remove(spec.id);
       throw error;

@@ -2,9 +2,10 @@
 // Only the two agents see its key and its values, so a task cannot construct two blocks with the same digest.
 import { createCipheriv, type KeyObject } from "node:crypto";
 import { constants } from "node:fs";
-import { type FileHandle, open, readlink, realpath } from "node:fs/promises";
+import { type FileHandle, open, realpath } from "node:fs/promises";
 import { O_PATH } from "../../files/file-tree.ts";
-import { childOf, inside, orElse } from "../contents/handles.ts";
+import { PATH_BYTES } from "../../files/limits.ts";
+import { inside, orElse, withDirectory } from "../contents/handles.ts";
 import { BLOCK_BYTES, BLOCKS_PER_READ } from "./limits.ts";
 
 export const KEY_BYTES = 16;
@@ -54,16 +55,22 @@ export async function openPlainFile(
   path: string,
   flags: number,
 ): Promise<FileHandle | undefined> {
-  const name = childOf(await realpath(dir, "buffer"), Buffer.from(path, "latin1"));
-  const missing = orElse(undefined, "ENOENT", "ENOTDIR", "ELOOP", "ENAMETOOLONG");
-  const inode = await open(name, O_PATH | constants.O_NOFOLLOW).catch(missing);
+  const names = path.split("/");
+  if (path.length > PATH_BYTES || names.some((name) => ["", ".", ".."].includes(name))) return undefined;
+  const missing = orElse(undefined, "ENOENT", "ENAMETOOLONG");
+  const inode = await openInode(await realpath(dir, "buffer"), names).catch(missing);
   if (inode === undefined) return undefined;
   try {
     const stats = await inode.stat();
-    const isPlain =
-      stats.isFile() && stats.nlink === 1 && name.equals(await readlink(inside(inode), "buffer"));
+    const isPlain = stats.isFile() && stats.nlink === 1;
     return isPlain ? await open(inside(inode), flags).catch(orElse(undefined, "EACCES")) : undefined;
   } finally {
     await inode.close();
   }
+}
+
+function openInode(path: Buffer, [name, ...rest]: readonly string[]): Promise<FileHandle | undefined> {
+  return name === undefined
+    ? open(path, O_PATH | constants.O_NOFOLLOW)
+    : withDirectory(path, (dir) => openInode(inside(dir, Buffer.from(name, "latin1")), rest));
 }

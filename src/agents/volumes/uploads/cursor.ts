@@ -14,19 +14,23 @@ export class Cursor {
   readonly #root: number;
   readonly #open: { readonly name: string; readonly fd: number }[] = [];
 
-  private constructor(root: number) {
-    this.#root = root;
+  /** @param root a directory, whose last component must not be a symlink */
+  constructor(root: string) {
+    this.#root = openSync(root, DIRECTORY_FLAGS);
   }
 
-  /** @param root a directory, whose last component must not be a symlink */
   static async with<T>(root: string, use: (cursor: Cursor) => Promise<T>): Promise<T> {
-    const cursor = new Cursor(openSync(root, DIRECTORY_FLAGS));
+    const cursor = new Cursor(root);
     try {
       return await use(cursor);
     } finally {
-      cursor.#closeFrom(0);
-      closeSync(cursor.#root);
+      cursor.close();
     }
+  }
+
+  close(): void {
+    this.#closeFrom(0);
+    closeSync(this.#root);
   }
 
   /**

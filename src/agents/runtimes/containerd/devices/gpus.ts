@@ -68,7 +68,9 @@ async function setDeviceNode(pid: number, device: OciDevice, isVisible: boolean)
     const exists = (await readdir(dirPath)).includes(basename(path));
     if (exists && !isVisible) await unlink(file);
     if (exists || !isVisible) return;
-    await run("mknod", ["-m", fileMode.toString(8), file, type, `${major}`, `${minor}`]);
+    // `mknod -m` sets the mode in a second step, which may follow a symlink.
+    const script = `umask ${(~fileMode & 0o777).toString(8)} && exec mknod "$@"`;
+    await run("/bin/sh", ["-c", script, "sh", file, type, `${major}`, `${minor}`]);
     await lchown(file, uid, gid);
   } finally {
     await dir.close();

@@ -10,6 +10,7 @@ import { errorMessage } from "../../../../kernel/errors.ts";
 import { namespaceOwner } from "../../../../kernel/namespaced-names.ts";
 import type { ImagePeers, LocalImages } from "../../../images/local-images.ts";
 import { RuntimeFailure, type WithoutSlot } from "../../../runtime.ts";
+import { withResolvedPath } from "../../../sandboxes/untrusted-path.ts";
 import { CONCURRENT_PULLS_MAX, IMAGE_IN_USE_MS } from "../../limits.ts";
 import { Semaphore } from "../../semaphore.ts";
 import { type Connection, ignoreAlreadyExists, isNotFound, isStatus } from "../client/connection.ts";
@@ -56,7 +57,12 @@ export interface ImageStore {
     withoutSlot: WithoutSlot,
     report?: ProgressListener,
     dockerConfig?: string,
-    namespace?: { readonly scope: string; readonly imagesMb: number | undefined },
+    namespace?: {
+      readonly scope: string;
+      readonly imagesMb: number | undefined;
+      /** The path of an image archive as it was checked against the policy. */
+      readonly resolvedArchive?: string | null;
+    },
   ): Promise<ReadyImage>;
   /** Like `ensure` for a cluster image, which it fetches from another agent if necessary. */
   ensureHeld(reference: string, image: LaunchImage, withoutSlot: WithoutSlot): Promise<ReadyImage>;
@@ -105,7 +111,14 @@ export function createImageStore(
     const byTag = digest === undefined ? undefined : await findOnce(normalizeReference(tagged));
     return byTag !== undefined && byTag.digest === digest ? byTag : await findOnce(name);
   };
-  const archiveOnce = singleFlight((path) => ensureArchive(connection, platform, path, known, find));
+  const archiveOnce = singleFlight(async (key) => {
+    const [path, resolved]: [string, string | null] = JSON.parse(key);
+    const ensure = (source: string) => ensureArchive(connection, platform, { path, source }, known, find);
+    if (resolved === null) return await ensure(path);
+    // Reports a missing archive as a missing image.
+    await archiveVersion(path, resolved);
+    return await withResolvedPath(resolved, ensure);
+  });
   const pullOnce = singleFlight(async (pullKey) => {
     const { name, dockerConfig, owner, imagesMb }: Pull = JSON.parse(pullKey);
     const checkSize = (bytes: number) => {
@@ -131,8 +144,8 @@ export function createImageStore(
   });
   return {
     ensure: async (image, pull, withoutSlot, report = () => undefined, dockerConfig, asker) => {
-      const { scope: namespace, imagesMb } = asker ?? {};
-      if (isArchivePath(image)) return await archiveOnce(image);
+      const { scope: namespace, imagesMb, resolvedArchive = null } = asker ?? {};
+      if (isArchivePath(image)) return await archiveOnce(JSON.stringify([image, resolvedArchive]));
       const shared = normalizeReference(image);
       if (isReservedName(shared)) throw notFound(image, "the name is reserved");
       const name =
@@ -239,20 +252,21 @@ async function ensureReference(
 
 /**
  * An imported image is named by its digest, because two archives may contain the same image name.
+ * @param source the file to read for `path`
  * @param known names of imported images, keyed by the archive's path, size, mtime and inode
  */
 async function ensureArchive(
   connection: Connection,
   platform: Platform,
-  path: string,
+  { path, source }: { readonly path: string; readonly source: string },
   known: Map<string, string>,
   find: (name: string) => Promise<ReadyImage | undefined>,
 ): Promise<ReadyImage> {
-  const version = await archiveVersion(path);
+  const version = await archiveVersion(path, source);
   const imported = known.get(version);
   const cached = imported === undefined ? undefined : await find(imported);
   if (cached !== undefined) return cached;
-  const archive = await openArchive(path, platform).catch((error: unknown) => {
+  const archive = await openArchive(source, platform).catch((error: unknown) => {
     throw unusable(path, error);
   });
   try {
@@ -267,9 +281,9 @@ async function ensureArchive(
   }
 }
 
-async function archiveVersion(path: string): Promise<string> {
+async function archiveVersion(path: string, source: string): Promise<string> {
   try {
-    const { size, mtimeMs, ino } = await stat(path);
+    const { size, mtimeMs, ino } = await stat(source);
     return JSON.stringify([path, size, mtimeMs, ino]);
   } catch (error) {
     throw notFound(path, `cannot read the image archive on this agent: ${(error as Error).message}`);

@@ -2,6 +2,7 @@
 // agent's own or the registry's.
 import { isArchivePath } from "../../../../contract/container-options/image-reference.ts";
 import type { NamespacePolicy } from "../../../../contract/workload-policy/violation.ts";
+import { resolveHostPath } from "../../../policy/host-checks.ts";
 import { type ContainerSpec, RuntimeFailure, type WantedImage, type WithoutSlot } from "../../../runtime.ts";
 import { MissingPlatform } from "./documents.ts";
 import type { ImageStore, ReadyImage } from "./image-store.ts";
@@ -37,6 +38,7 @@ async function ensureAnyImage(
   const namespace = policy && {
     scope: cacheScopeOf(policy.namespace),
     imagesMb: policy.namespace.policy.max?.images,
+    resolvedArchive: policy.hostPaths.includes(name) ? await resolveHostPath(policy, name) : null,
   };
   const [, held] = clusterImages?.find(([reference]) => reference === name) ?? [];
   if (held === undefined) return await store.ensure(name, pull, withoutSlot, report, logins, namespace);

@@ -1,13 +1,15 @@
 // Opens the file system of a running container, or of a layer without one.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { type FileHandle, open, readFile, readlink, writeFile } from "node:fs/promises";
+import { type FileHandle, open, readFile, writeFile } from "node:fs/promises";
 import { dirname, posix, relative } from "node:path";
 import { text } from "node:stream/consumers";
 import { isNetworkType } from "../../../../contract/container-options/storage.ts";
 import type { FileSettings } from "../../../files/container-files.ts";
 import { FileError } from "../../../files/file-error.ts";
-import { FileTree, hostPath, ignoreMissing, O_PATH, type TreeMount } from "../../../files/file-tree.ts";
+import { FileTree, hostPath, O_PATH, type TreeMount } from "../../../files/file-tree.ts";
+import { PATH_IS_GONE, withResolvedPath } from "../../../sandboxes/untrusted-path.ts";
+import { orElse } from "../../../volumes/contents/handles.ts";
 import { belongsToContainer } from "../../proc.ts";
 import type { Mount } from "../client/methods.ts";
 import { layersOf } from "../spec/image-paths.ts";
@@ -112,8 +114,10 @@ async function createPath(tree: FileTree, path: string, isFile: boolean): Promis
 
 /** Returns null if the source is gone, or has been replaced with a symlink or another volume. */
 async function openSource(handles: Handles, { source, identity }: LayerMount): Promise<FileHandle | null> {
-  const handle = await handles.open(source).catch(ignoreMissing);
-  if (handle === undefined || (await readlink(hostPath({ handle }))) !== source) return null;
+  const handle = await withResolvedPath(source, (path) => handles.open(path)).catch(
+    orElse(null, ...PATH_IS_GONE),
+  );
+  if (handle === null) return null;
   return identity === undefined || identity === identityOf(await handle.stat({ bigint: true }))
     ? handle
     : null;

@@ -2,7 +2,7 @@
 // with the container.
 
 import { mkdir, open, readdir, rm, stat, writeFile } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import type {
   HostMount,
   ImageMount,
@@ -11,14 +11,16 @@ import type {
   SecretMount,
 } from "../../../../contract/container-options/types.ts";
 import { pushAll } from "../../../../kernel/lists.ts";
+import { withMountSource } from "../../../policy/host-checks.ts";
 import { type ContainerSpec, RuntimeFailure } from "../../../runtime.ts";
+import { sharedPathOf, withSandbox } from "../../../sandboxes/untrusted-path.ts";
 import type { Account } from "../../accounts.ts";
 import { openMount } from "../../volumes.ts";
 import { ignoreNotFound } from "../client/connection.ts";
 import { prepareSnapshot, removeSnapshot } from "../client/methods.ts";
 import { ensureLaunchImage } from "../images/launch-image.ts";
 import type { Session } from "../session.ts";
-import { pinHandle, pinsDirOf } from "../volumes/pins.ts";
+import { pinsDirOf, pinTree } from "../volumes/pins.ts";
 
 export interface OciMount {
   readonly destination: string;
@@ -70,13 +72,12 @@ async function prepare(
   mount: Mount,
   index: number,
 ): Promise<readonly Prepared[]> {
+  const pin = join(pinsDirOf(session, spec.id), `${mount.kind}-${index}`);
   switch (mount.kind) {
     case "host":
-      return [await prepareHostMount(mount)];
+      return [await prepareHostMount(spec, mount, pin)];
     case "sandbox":
-      return spec.policy?.boundUser === undefined
-        ? [await prepareSandboxMount(mount, account)]
-        : [await pinSandboxMount(mount, account, join(pinsDirOf(session, spec.id), `sandbox-${index}`))];
+      return [await prepareSandboxMount(spec, mount, account, pin)];
     case "storage": {
       const { options, ...rest } = bind(storagePathOf(session, spec.id, index), mount.readOnly);
       const flags = mount.storage.options.filter((option) => /^no(?:suid|dev|exec)$/.test(option));
@@ -93,10 +94,23 @@ async function prepare(
   }
 }
 
-async function prepareHostMount({ source, readOnly, isMade, propagation }: HostMount): Promise<Prepared> {
-  if (isMade) await mkdir(source, { recursive: true }).catch(ignoreExisting);
-  await stat(source);
-  return bind(source, readOnly, propagation);
+async function prepareHostMount(
+  { policy }: ContainerSpec,
+  { source, readOnly, isMade, propagation }: HostMount,
+  pin: string,
+): Promise<Prepared> {
+  const prepareSource = async (path: string) => {
+    // A pin would stop the propagation to the host, which only privileged containers may request.
+    if (path !== source && propagation !== "shared") return await pinTree(path, pin);
+    if (isMade) await mkdir(path, { recursive: true }).catch(ignoreExisting);
+    await stat(path);
+    return source;
+  };
+  return bind(
+    await withMountSource(policy, source, prepareSource, { creates: isMade }),
+    readOnly,
+    propagation,
+  );
 }
 
 /** mkdir fails with EEXIST if the source is a file. */
@@ -109,21 +123,21 @@ function bind(source: string, readOnly: boolean, propagation?: HostMount["propag
   return { type: "bind", source, options };
 }
 
-/** Does not follow symlinks. `checkSandboxMounts` verifies the path again before the command starts. */
-async function prepareSandboxMount(mount: SandboxMount, account: Account): Promise<Prepared> {
-  await (await openMount(mount, account)).close();
-  return bind(join(mount.sandbox, mount.path), mount.readOnly);
+/** Returns a path of the container's sandbox that no task can replace before runc mounts it. */
+export function pinSandbox(session: Session, { id, sandbox }: ContainerSpec): Promise<string> {
+  return withSandbox(sandbox, async (path) =>
+    path === sandbox ? path : await pinTree(path, join(pinsDirOf(session, id), "sandbox")),
+  );
 }
 
-/** A bound user may have other processes on the agent, which could replace the path before runc mounts it. */
-async function pinSandboxMount(mount: SandboxMount, account: Account, pin: string): Promise<Prepared> {
-  const source = await openMount(mount, account, true);
-  try {
-    await pinHandle(source, pin, (await source.stat()).isFile());
-  } finally {
-    await source.close();
-  }
-  return bind(pin, mount.readOnly);
+async function prepareSandboxMount(
+  { policy }: ContainerSpec,
+  mount: SandboxMount,
+  account: Account,
+  pin: string,
+): Promise<Prepared> {
+  const source = await openMount(mount, account, policy);
+  return bind(await pinTree(sharedPathOf(source), pin).finally(() => source.close()), mount.readOnly);
 }
 
 /** The container's user owns the file, and only the agent can access its directory. */
@@ -199,28 +213,4 @@ export async function removeMounts(session: Session, id: string): Promise<void> 
     await ignoreNotFound(session.connection.call(removeSnapshot, { snapshotter: session.snapshotter, key }));
   }
   await rm(dir, { recursive: true, force: true });
-}
-
-/**
- * Guards against a TOCTOU race: another process with access to the sandbox could replace a path with a symlink out of
- * the sandbox between the check and the mount.
- * @param pid the container's init process, which has not yet executed the command
- */
-export async function checkSandboxMounts(spec: ContainerSpec, pid: number): Promise<void> {
-  for (const mount of spec.mounts ?? []) {
-    if (mount.kind !== "sandbox") continue;
-    const found = await openMount(mount, undefined);
-    try {
-      const expected = await found.stat();
-      const actual = await stat(`/proc/${pid}/root${pathInContainer(spec, mount.target)}`);
-      if (actual.ino === expected.ino && actual.dev === expected.dev) continue;
-    } finally {
-      await found.close();
-    }
-    const path = join(mount.sandbox, mount.path);
-    throw new RuntimeFailure(
-      "volume-unavailable",
-      `${dirname(path)} changed while ${path} was being mounted`,
-    );
-  }
 }

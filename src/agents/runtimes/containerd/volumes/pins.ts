@@ -1,8 +1,8 @@
-// Mounts that the agent makes on the host for runc to bind into a container: a subpath that no rename can replace, or shared
+// Mounts that the agent makes on the host for runc to bind into a container: a source that no rename can replace, or shared
 // storage. They are in a directory of their own, which is never deleted recursively, so no cleanup can reach their data.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { type FileHandle, mkdir, readdir, rmdir, unlink, writeFile } from "node:fs/promises";
+import { type FileHandle, mkdir, readdir, rmdir, stat, unlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { hasCode } from "../../../../kernel/errors.ts";
@@ -26,6 +26,17 @@ export async function createMountPoint(path: string, isFile: boolean): Promise<v
 export async function pinHandle(handle: FileHandle, path: string, isFile: boolean): Promise<void> {
   await createMountPoint(path, isFile);
   await runMount("mount", ["--bind", "/proc/self/fd/3", path], { handle });
+}
+
+/**
+ * Like `pinHandle`, with the mounts below the source. The pin is a slave, or its removal would also unmount the originals.
+ * @param source the path of a descriptor
+ * @returns the pin's path
+ */
+export async function pinTree(source: string, path: string): Promise<string> {
+  await createMountPoint(path, !(await stat(source)).isDirectory());
+  await runMount("mount", ["--rbind", "--make-rslave", source, path]);
+  return path;
 }
 
 /** Runs mount(8) or umount(8) without helper programs. @throws Error with the reason that it printed */

@@ -1,16 +1,15 @@
 // The work on shared storage, which runs in a process of its own (see storage-process.ts).
 import { lookup } from "node:dns/promises";
 import { constants } from "node:fs";
-import { open, readlink, rm, statfs, writeFile } from "node:fs/promises";
+import { open, rm, statfs, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Storage } from "../../../../contract/container-options/types.ts";
 import { hasCode } from "../../../../kernel/errors.ts";
 import { O_PATH, type Owner } from "../../../files/file-tree.ts";
-import { assertHostPaths } from "../../../policy/host-checks.ts";
+import { withHostPath } from "../../../policy/host-checks.ts";
 import type { LaunchPolicy } from "../../../runtime.ts";
 import { type OpenOptions, type VolumePath, withVolumePath } from "../../../volumes/contents/beneath.ts";
 import { fillIfEmpty } from "../../../volumes/contents/fill.ts";
-import { inside } from "../../../volumes/contents/handles.ts";
 import type { Mount } from "../client/methods.ts";
 import { copyFromImage } from "../spec/copy-from-image.ts";
 import { createMountPoint, pinHandle, runMount } from "./pins.ts";
@@ -59,12 +58,11 @@ async function mount(job: MountJob): Promise<void> {
 
 /** The policy is checked for the very directory that is mounted. */
 async function bindDirectory({ storage: { device }, path, policy }: MountJob): Promise<void> {
-  await assertHostPaths(policy, [device]);
-  const dir = await open(device, O_PATH | constants.O_DIRECTORY).catch((error: unknown) => {
+  const openDir = (found: string) => open(found, O_PATH | constants.O_DIRECTORY);
+  const dir = await withHostPath(policy, device, openDir).catch((error: unknown) => {
     throw hasCode(error, "ENOENT", "ENOTDIR") ? new Error("this agent has no such directory") : error;
   });
   try {
-    await assertHostPaths(policy, [await readlink(inside(dir))]);
     await pinHandle(dir, path, false);
   } finally {
     await dir.close();

@@ -1,0 +1,202 @@
+// While root prepares a task, no symlink in the sandbox, in a host path or in the image leads it elsewhere.
+
+import { execFileSync, spawn } from "node:child_process";
+import { once } from "node:events";
+import { constants } from "node:fs";
+import { appendFile, chmod, mkdir, mkdtemp, readdir, rename, stat, symlink } from "node:fs/promises";
+import { dirname, join, relative } from "node:path";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { DEFAULT_WORKLOAD_POLICY } from "../../../src/access/workload-policy.ts";
+import { sandboxFileSource } from "../../../src/agents/http/sandbox-files.ts";
+import { openOutput } from "../../../src/agents/logs/output-file.ts";
+import type { ContainerSpec, RuntimeName } from "../../../src/agents/runtime.ts";
+import { type ContainerdDaemon, startContainerd } from "../../../src/agents/runtimes/containerd/daemon.ts";
+import type { Session } from "../../../src/agents/runtimes/containerd/session.ts";
+import { pinSandbox, prepareMounts } from "../../../src/agents/runtimes/containerd/spec/mounts.ts";
+import { withStdio } from "../../../src/agents/runtimes/containerd/stdio.ts";
+import { pinsDirOf, removePins } from "../../../src/agents/runtimes/containerd/volumes/pins.ts";
+import { createHostSandboxes } from "../../../src/agents/sandboxes/host-sandboxes.ts";
+import { nestedSandboxPath, sandboxPath } from "../../../src/agents/sandboxes/layout.ts";
+import { openPlainFile } from "../../../src/agents/volumes/moves/block-digests.ts";
+import { buildBusyboxArchive } from "../../../src/host/containers/busybox-image.ts";
+import { silentLogger } from "../../../src/kernel/ports.ts";
+import { tarOf } from "../../support/archives.ts";
+import { ensurePrograms } from "../../support/programs.ts";
+import { makeRuntime } from "./make-runtime.ts";
+import { createWorkspace, newContainerId, readOutput, realClock, startWatched } from "./support.ts";
+
+const NOBODY = { uid: 65_534, gid: 65_534, groups: [] };
+const workspace = await createWorkspace();
+const { directory } = workspace;
+const image = join(directory, "image.tar");
+const session = { directory, outputScript: "script" } as Session;
+let daemon: ContainerdDaemon;
+
+beforeAll(async () => {
+  await ensurePrograms(["containerd", "runc", "busybox"]);
+  await chmod(directory, 0o755);
+  await buildBusyboxArchive(image, {}, [
+    tarOf([{ path: "etc/hosts", type: "SymbolicLink", linkpath: "/home/created" }]),
+  ]);
+  daemon = await startContainerd({
+    directory: join(directory, "daemon"),
+    logger: silentLogger,
+    clock: realClock,
+  });
+});
+
+afterAll(async () => {
+  await daemon.stop();
+  await workspace.remove();
+});
+
+async function boundSpec(changes: Partial<ContainerSpec> = {}): Promise<ContainerSpec> {
+  const namespace = { name: "lab", policy: DEFAULT_WORKLOAD_POLICY };
+  const spec = await workspace.spec({
+    argv: ["/bin/sh", "-c", "touch file && stat -c %u:%a ."],
+    user: "nobody",
+    policy: { namespace, boundUser: "nobody", violation: null, hostPaths: [], clusterRanges: [] },
+    ...changes,
+  });
+  await createHostSandboxes(directory).create(relative(directory, spec.sandbox), "nobody", true);
+  onTestFinished(() => removePins(pinsDirOf(session, spec.id)));
+  return spec;
+}
+
+/** A task of a pod, in no namespace. */
+async function nestedSpec(changes: Partial<ContainerSpec> = {}): Promise<ContainerSpec> {
+  const [sandboxes, id] = [createHostSandboxes(directory), newContainerId()];
+  const pod = sandboxPath("S", "F", "E", newContainerId());
+  await sandboxes.create(pod, "nobody");
+  const sandbox = await sandboxes.create(nestedSandboxPath(pod, id), "nobody");
+  onTestFinished(() => removePins(pinsDirOf(session, id)));
+  const argv = ["/bin/sh", "-c", "touch file && stat -c %u:%a ."];
+  return await workspace.spec({ id, sandbox, argv, user: "65534:65534", ...changes });
+}
+
+async function outputOf(name: RuntimeName, spec: ContainerSpec): Promise<string> {
+  const { runtime, exitOf } = await startWatched(
+    makeRuntime({ name, directory: join(directory, name), address: daemon.address }),
+  );
+  try {
+    await runtime.launch(spec);
+    await exitOf(spec.id);
+    await runtime.remove(spec.id);
+  } finally {
+    await runtime.stop();
+  }
+  return (await readOutput(spec, "stdout")).trim();
+}
+
+async function replaceWithLink(path: string, target: string): Promise<void> {
+  await rename(path, `${path}.old`);
+  await symlink(target, path);
+}
+
+function sharedMount({ sandbox }: ContainerSpec) {
+  return { kind: "sandbox", sandbox, path: "shared", target: "/shared", readOnly: false } as const;
+}
+
+test("a bound user's process gets its sandbox only when it starts", async () => {
+  const spec = await boundSpec();
+  expect((await stat(spec.sandbox)).uid).toBe(0);
+  expect(await outputOf("process", spec)).toBe("65534:700");
+});
+
+test("a container's output does not follow a symlink that appears during the launch", async () => {
+  const [spec, outside] = [await nestedSpec(), await mkdtemp(join(directory, "outside"))];
+  await appendFile(join(spec.sandbox, "stdout"), "");
+  await withStdio(session, spec, async ({ stdout }) => {
+    await replaceWithLink(join(spec.sandbox, "stdout"), join(outside, "file"));
+    await appendFile(`${new URL(stdout).searchParams.get("script")}/stdout`, "output");
+  });
+  expect(await readdir(outside)).toEqual([]);
+});
+
+test("nor does a volume in the sandbox", async () => {
+  const spec = await nestedSpec();
+  const [mount] = await prepareMounts(session, { ...spec, mounts: [sharedMount(spec)] }, NOBODY);
+  await replaceWithLink(join(spec.sandbox, "shared"), directory);
+  expect(await readdir(mount?.source ?? "")).toEqual([]);
+});
+
+test("nor does a nested sandbox", async () => {
+  const spec = await nestedSpec();
+  const source = await pinSandbox(session, spec);
+  await replaceWithLink(spec.sandbox, directory);
+  expect(await readdir(source)).toEqual([]);
+});
+
+test("nor does a host mount, and the mounts below it stay on the host", async () => {
+  const allowed = await mkdtemp(join(directory, "allowed"));
+  const source = join(allowed, "data");
+  execFileSync("mount", ["-t", "tmpfs", "--make-shared", "tmpfs", allowed]);
+  onTestFinished(() => void execFileSync("umount", ["--lazy", allowed]));
+  await mkdir(join(source, "disk"), { recursive: true });
+  execFileSync("mount", ["-t", "tmpfs", "tmpfs", join(source, "disk")]);
+  await appendFile(join(source, "disk/file"), "");
+  const namespace = { name: "lab", policy: { ...DEFAULT_WORKLOAD_POLICY, hostMounts: [directory] } };
+  const spec = await nestedSpec({
+    image,
+    argv: ["/bin/ls", "/data/disk"],
+    policy: { namespace, violation: null, hostPaths: [source, image], clusterRanges: [] },
+    mounts: [{ kind: "host", source, target: "/data", readOnly: false, isMade: true }],
+  });
+  expect(await outputOf("containerd", spec)).toBe("file");
+  const [mount] = await prepareMounts(session, spec, NOBODY);
+  await replaceWithLink(source, directory);
+  expect(await readdir(`${mount?.source}/disk`)).toEqual(["file"]);
+  await removePins(pinsDirOf(session, spec.id));
+  expect(await readdir(`${source}.old/disk`)).toEqual(["file"]);
+});
+
+test.each([
+  ["process", {}],
+  ["containerd", { image }],
+] as const)("the %s runtime uses a nested sandbox only inside its parent's", async (name, changes) => {
+  expect(await outputOf(name, await nestedSpec(changes))).toBe("65534:755");
+  const [spec, outside] = [await nestedSpec(changes), await mkdtemp(join(directory, "outside"))];
+  await mkdir(join(outside, spec.id));
+  await replaceWithLink(dirname(spec.sandbox), outside);
+  await expect(outputOf(name, spec)).rejects.toThrow("out of the parent container's sandbox");
+  expect(await readdir(join(outside, spec.id))).toEqual([]);
+});
+
+test("a file that has a sandbox's path in another mount namespace is not served, moved or rotated", async () => {
+  const [{ id, sandbox }, outside] = [await nestedSpec(), await mkdtemp(join(directory, "outside"))];
+  const [pod, stdout] = [join(sandbox, "../.."), join(sandbox, "stdout")];
+  await mkdir(join(outside, "containers", id), { recursive: true });
+  await appendFile(join(outside, "containers", id, "stdout"), "private");
+  const other = spawn("unshare", [
+    "--mount",
+    "sh",
+    "-c",
+    'mount --bind "$0" "$1" && echo && read -r _',
+    outside,
+    pod,
+  ]);
+  onTestFinished(() => void other.stdin.end());
+  await once(other.stdout, "data");
+  await replaceWithLink(sandbox, `/proc/${other.pid}/root${sandbox}`);
+  expect.soft(await sandboxFileSource(directory).open(stdout)).toMatchObject({ ok: false });
+  const path = `containers/${id}/stdout`;
+  const original = await openPlainFile(outside, path, constants.O_RDONLY);
+  expect(await original?.readFile("utf8").finally(() => original.close())).toBe("private");
+  expect.soft(await openPlainFile(pod, path, constants.O_RDONLY)).toBeUndefined();
+  expect(() => openOutput(stdout, constants.O_RDONLY)).toThrow("is a link");
+});
+
+test("a container with a terminal has its output, and its volume in the sandbox is private", async () => {
+  const spec = await boundSpec({ image, terminal: { rows: 24, columns: 80 }, workingFolder: "/shared" });
+  expect(await outputOf("containerd", { ...spec, mounts: [sharedMount(spec)] })).toBe("65534:700");
+});
+
+test("an image's symlink creates no mount point in a host mount", async () => {
+  const source = await mkdtemp(join(directory, "homes"));
+  const spec = await boundSpec({
+    image,
+    mounts: [{ kind: "host", source, target: "/home", readOnly: false, isMade: false }],
+  });
+  expect(await outputOf("containerd", spec)).toBe("65534:700");
+  expect(await readdir(source)).toEqual([]);
+});
