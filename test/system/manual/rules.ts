@@ -52,7 +52,7 @@ export const RULES: readonly Rule[] = [
   { command: /^tepui namespace create |^tepui tokens create .*--namespace/, admin: true, last: 1 },
   // An unused guarantee would keep the later examples from getting offers.
   { command: /^tepui namespace create shop /, fill: [/$/, " && tepui quota remove shop"] },
-  { command: /^tepui tokens create .*--namespace/, on: "up", skip: NO_AUTHENTICATION },
+  { command: /^tepui tokens create (ci |.*--namespace)/, on: "up", skip: NO_AUTHENTICATION },
   { command: /^tepui (master|agent) [^#]*…/, skip: "a fragment of a server's command line" },
   { command: /^tepui rotate /, skip: "needs its files copied between the steps; rotation.test.ts runs it" },
   { command: /^tepui (store reencrypt|upgrade)/, admin: true },
