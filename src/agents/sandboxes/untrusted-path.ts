@@ -77,6 +77,11 @@ export function sharedPathOf({ fd }: { readonly fd: number }): string {
   return `/proc/${process.pid}/fd/${fd}`;
 }
 
+/** An agent that is not root has its tasks' permissions. If Node has file capabilities, it also hides its descriptors. */
+export function sharesDescriptors(): boolean {
+  return process.getuid?.() === 0;
+}
+
 async function openEntry(entry: string, creates: boolean): Promise<number> {
   const flags = O_PATH | constants.O_NOFOLLOW;
   // O_DIRECTORY also triggers an automount.

@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { constants } from "node:fs";
 import { appendFile, chmod, mkdir, mkdtemp, readdir, rename, stat, symlink } from "node:fs/promises";
 import { dirname, join, relative } from "node:path";
-import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { DEFAULT_WORKLOAD_POLICY } from "../../../src/access/workload-policy.ts";
 import { sandboxFileSource } from "../../../src/agents/http/sandbox-files.ts";
 import { openOutput } from "../../../src/agents/logs/output-file.ts";
@@ -15,6 +15,7 @@ import type { Session } from "../../../src/agents/runtimes/containerd/session.ts
 import { pinSandbox, prepareMounts } from "../../../src/agents/runtimes/containerd/spec/mounts.ts";
 import { withStdio } from "../../../src/agents/runtimes/containerd/stdio.ts";
 import { pinsDirOf, removePins } from "../../../src/agents/runtimes/containerd/volumes/pins.ts";
+import { ShimLauncher } from "../../../src/agents/runtimes/process/shim-launcher.ts";
 import { createHostSandboxes } from "../../../src/agents/sandboxes/host-sandboxes.ts";
 import { nestedSandboxPath, sandboxPath } from "../../../src/agents/sandboxes/layout.ts";
 import { openPlainFile } from "../../../src/agents/volumes/moves/block-digests.ts";
@@ -110,6 +111,19 @@ test("a container's output does not follow a symlink that appears during the lau
     await replaceWithLink(join(spec.sandbox, "stdout"), join(outside, "file"));
     await appendFile(`${new URL(stdout).searchParams.get("script")}/stdout`, "output");
   });
+  expect(await readdir(outside)).toEqual([]);
+});
+
+test("nor does a plain process's output", async () => {
+  const [spec, outside] = [await nestedSpec(), await mkdtemp(join(directory, "outside"))];
+  const spy = vi.spyOn(ShimLauncher.prototype, "launch");
+  spy.mockImplementation(async function (this: ShimLauncher, launch) {
+    spy.mockRestore();
+    await replaceWithLink(join(spec.sandbox, "stderr"), join(outside, "file"));
+    await this.launch(launch);
+  });
+  expect(await outputOf("process", spec)).toBe("65534:755");
+  expect(await readdir(spec.sandbox)).toContain("stderr.old");
   expect(await readdir(outside)).toEqual([]);
 });
 

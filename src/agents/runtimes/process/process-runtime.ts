@@ -22,7 +22,7 @@ import {
   type TerminalSize,
   type VolumeMount,
 } from "../../runtime.ts";
-import { withSandbox } from "../../sandboxes/untrusted-path.ts";
+import { sharesDescriptors, type UsePath, withSandbox } from "../../sandboxes/untrusted-path.ts";
 import { AgentCgroups } from "../cgroups/agent-cgroups.ts";
 import { peakMemoryIn, removeEmptyCgroups } from "../cgroups/cgroups.ts";
 import { createDelegation, type Delegation } from "../cgroups/delegation.ts";
@@ -204,7 +204,7 @@ class ProcessRuntime implements Runtime {
     if (spec.inside !== undefined && spec.io === undefined) {
       const cgroups = await this.#parentCgroups(spec.inside, state);
       const command = this.#command(spec, state, program, identity, network);
-      return await withSandbox(spec.sandbox, (sandbox) =>
+      return await withWorkingDir(spec, (sandbox) =>
         state.execs.launch(spec.id, { ...command, cgroups, sandbox }),
       );
     }
@@ -236,7 +236,7 @@ class ProcessRuntime implements Runtime {
       await this.#linkVolumes(spec, identity);
       await linkMounts(spec, identity?.account);
       await this.#prepareExecutor(spec, dir, command);
-      return await withSandbox(spec.sandbox, (sandbox) =>
+      return await withWorkingDir(spec, (sandbox) =>
         this.#run({ ...spec, sandbox }, state, launch, identity),
       );
     } catch (error) {
@@ -611,6 +611,10 @@ async function withLimits<T>(work: () => Promise<T>): Promise<T> {
     const text = `cannot set limits: ${(error as Error).message}`;
     throw new RuntimeFailure("launch-failed", text, { cause: error });
   }
+}
+
+function withWorkingDir<T>({ sandbox }: ContainerSpec, use: UsePath<T>): Promise<T> {
+  return sharesDescriptors() ? withSandbox(sandbox, use) : use(sandbox);
 }
 
 /** Other users own their sandboxes from the start. */

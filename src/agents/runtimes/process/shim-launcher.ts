@@ -3,6 +3,7 @@ import type { ContainerId } from "../../../kernel/ids.ts";
 import type { Clock, Timer } from "../../../kernel/ports.ts";
 import { RuntimeFailure } from "../../runtime.ts";
 import { SHIM_RECOVERY_GRACE_MS, SHIM_START_TIMEOUT_MS } from "../limits.ts";
+import { sendSignal } from "../proc.ts";
 import { type HelperShell, openShell } from "./helper-shell.ts";
 import { quote, SHIM_STATUS_FD } from "./shim-script.ts";
 
@@ -19,6 +20,8 @@ export interface ShimLaunch {
   readonly script: string;
   /** The working directory, which contains the `stdout` and `stderr` files. */
   readonly sandbox: string;
+  /** Paths of the open output files, whose names the sandbox's owner could replace with symlinks. */
+  readonly output?: readonly string[];
 }
 
 interface Pending {
@@ -48,7 +51,7 @@ export class ShimLauncher {
   /** Resolves when the command is about to run. Rejects with a RuntimeFailure if the shim exits first. */
   launch(launch: ShimLaunch): Promise<void> {
     const { id } = launch;
-    const { input } = this.#open();
+    const { input, process: shell } = this.#open();
     return new Promise((resolve, reject) => {
       const settle = (then: () => void) => () => {
         this.#pending.get(id)?.timer.cancel();
@@ -57,9 +60,11 @@ export class ShimLauncher {
       };
       const failed = (reason: string) =>
         settle(() => reject(new RuntimeFailure("launch-failed", `the task's shim failed: ${reason}`)))();
-      const timer = this.#options.clock.after(SHIM_START_TIMEOUT_MS, () =>
-        failed("it did not start in time"),
-      );
+      const timer = this.#options.clock.after(SHIM_START_TIMEOUT_MS, () => {
+        // The shell must not open the descriptors' paths after other files have got their numbers.
+        if (shell.pid !== undefined && this.#shell?.process === shell) sendSignal([-shell.pid], "SIGKILL");
+        failed("it did not start in time");
+      });
       this.#pending.set(id, { timer, started: settle(resolve), failed });
       input.write(this.#line(launch));
     });
@@ -70,8 +75,9 @@ export class ShimLauncher {
     this.#shell = null;
   }
 
-  #line({ id, script, sandbox }: ShimLaunch): string {
-    const command = `cd ${quote(sandbox)} && apart /bin/sh ${quote(script)} </dev/null >>stdout 2>>stderr`;
+  #line({ id, script, sandbox, output = [] }: ShimLaunch): string {
+    const [out = "stdout", err = "stderr"] = output;
+    const command = `cd ${quote(sandbox)} && apart /bin/sh ${quote(script)} </dev/null >>${out} 2>>${err}`;
     // Skip launches that were queued when the agent crashed, because the restarted agent may have abandoned them.
     return `kill -0 ${process.pid} && { (${command}) || echo "ended ${id} $?" >&${SHIM_STATUS_FD}; }\n`;
   }

@@ -9,6 +9,7 @@ import type { ContainerId } from "../../../kernel/ids.ts";
 import type { Clock } from "../../../kernel/ports.ts";
 import { APPEND_FLAGS } from "../../fetcher/sandbox-files.ts";
 import { RuntimeFailure, type TerminalSize } from "../../runtime.ts";
+import { sharedPathOf, sharesDescriptors } from "../../sandboxes/untrusted-path.ts";
 import type { Account } from "../accounts.ts";
 import { SHIM_START_TIMEOUT_MS } from "../limits.ts";
 import type { SpawnThrottle } from "../spawn-throttle.ts";
@@ -45,7 +46,8 @@ export async function startShim(start: ShimStart, context: LaunchContext): Promi
   const { terminal } = start;
   try {
     if (terminal === undefined) {
-      await shimLauncher.launch(start);
+      const paths = output.map((fd) => sharedPathOf({ fd }));
+      await shimLauncher.launch(sharesDescriptors() ? { ...start, output: paths } : start);
       return undefined;
     }
     await spawnThrottle.pass();
