@@ -13,18 +13,31 @@ export interface GpuConfig {
   readonly offersAll: boolean;
 }
 
-/** An agent has one type, so it offers either whole cards or MIG slices, unless its type says `mixed`. */
+/** The word `cards` or `slices` in the agent's type limits it to those. Cards come first, so tasks get them first. */
 export function managedGpus({ gpus, cards }: GpuScan, { info, offersAll }: GpuConfig): readonly Gpu[] {
   const length = countGpus(info.resources);
   if (!offersAll && length === 0) return [];
   if (gpus.length === 0)
     return Array.from({ length }, (_, at) => cards[at] ?? { name: String(at), nodes: [] });
-  const type = configuredType(info)?.text?.value ?? "";
-  const wantsSlices = /\bmig\b/i.test(type);
-  const isWanted = ({ isSlice = false }: Gpu) => isSlice === wantsSlices;
-  if (/\bmixed\b/i.test(type) || !gpus.some(isWanted)) return gpus;
-  const fault = `the agent offers only its ${wantsSlices ? "MIG slices" : "whole cards"}; the attribute gpu-type:mixed offers cards and slices together`;
-  return gpus.map((gpu) => (isWanted(gpu) ? gpu : { ...gpu, fault }));
+  const choice = migChoiceOf(info) ?? "mixed";
+  const isWanted = ({ isSlice }: Gpu) => choice === "mixed" || choice === (isSlice ? "slices" : "cards");
+  const fault = `the agent offers only its ${choice}, because of its attribute gpu-type`;
+  return gpus
+    .toSorted((a, b) => Number(a.isSlice === true) - Number(b.isSlice === true))
+    .map((gpu) => (isWanted(gpu) ? gpu : { ...gpu, fault }));
+}
+
+/** An agent has one type, which cannot describe both cards and slices. */
+export function mixedGpuNotices({ gpus: { all }, settings }: Core): readonly string[] {
+  const isMixed = all.some(({ isSlice }) => isSlice) && all.some(({ isSlice }) => !isSlice);
+  if (!isMixed || migChoiceOf(settings.info) !== undefined) return [];
+  return [
+    "a task may get a MIG slice instead of a whole card: add -cards, -slices or -mixed to the attribute gpu-type",
+  ];
+}
+
+function migChoiceOf(info: AgentInfo): string | undefined {
+  return /\b(cards|slices|mixed)\b/.exec(configuredType(info)?.text?.value.toLowerCase() ?? "")?.[0];
 }
 
 /**

@@ -51,6 +51,12 @@ export function gpuTypeOf({ DeviceRequests = [] }: HostConfig): string | undefin
   return DeviceRequests.find((request) => gpuCount(request) > 0 && request.Options?.type)?.Options?.type;
 }
 
+/** The agent chooses the GPU for any name but `all`, because the client does not know which machine it will get. */
+export function isAnyGpu(name: string): boolean {
+  return isGpuDevice(name) && !name.trim().endsWith("=all");
+}
+
+/** All GPUs count as one, because their number is unknown before the placement. */
 function gpuCount({ Driver, Count = 0, DeviceIDs = [] }: DeviceRequest): number {
   return Driver === "cdi" ? DeviceIDs.filter(isGpuDevice).length : Math.abs(Count);
 }

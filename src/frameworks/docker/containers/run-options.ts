@@ -6,10 +6,10 @@ import { parseLogOption } from "../../../contract/container-options/log-options.
 import { applyRunOptions, type InvalidOption } from "../../../contract/container-options/run-options.ts";
 import { parseSignal } from "../../../contract/container-options/signals.ts";
 import type { MountPropagation, RunOptions, RunOptionsMount } from "../../../contract/types.ts";
-import { isGpuDevice } from "../../../kernel/agents/gpu-type.ts";
 import { omitUndefined } from "../../shared/tasks/omit-undefined.ts";
 import type { ContainerDefinition, ContainerMount } from "../model.ts";
 import type { HostConfig } from "./api-types.ts";
+import { isAnyGpu } from "./resources.ts";
 
 export const HOST_GATEWAY = /[:=]host-gateway$/;
 
@@ -75,7 +75,7 @@ export function runOptionsOf(definition: ContainerDefinition): RunOptions {
     })),
     devices: devices(host),
     cdi_devices: host.DeviceRequests?.flatMap(({ DeviceIDs = [] }) =>
-      DeviceIDs.filter((id) => !isGpuDevice(id)).map((id) => id.trim()),
+      DeviceIDs.filter((id) => !isAnyGpu(id)).map((id) => id.trim()),
     ),
   });
 }

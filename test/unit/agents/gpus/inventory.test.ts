@@ -100,12 +100,28 @@ test("MIG slices have their own type, which a request for their card's model doe
 });
 
 test.each([
-  ["", "1", "only its whole cards"],
-  ["gpu-type:mig-1g", "7 mig-1g", "only its MIG slices"],
+  ["", "8", "may get a MIG slice"],
+  ["gpu-type:mig-1g", "8 mig-1g", "may get a MIG slice"],
+  ["gpu-type:a100-Cards", "1 a100-Cards", "only its cards"],
+  ["gpu-type:mig-slices", "7 mig-slices", "only its slices"],
   ["gpu-type:mixed", "8 mixed", undefined],
 ])("with a card, seven slices and the attributes %j, offers %s", async (attributes, offer, problem) => {
   const { host } = await bootWith([card(0), ...SLICES], "cpus:1", attributes);
   expect([host.offer(), await host.problem()]).toEqual([offer, problem && expect.stringContaining(problem)]);
+});
+
+test("a task gets a free card before a slice", async () => {
+  const { host } = await bootWith([...SLICES, card(0)]);
+  expect((await host.launch("a", 1))?.gpus?.devices).toEqual(["nvidia.com/gpu=0"]);
+});
+
+test("a container that requests one GPU and names all gets all, and no others are offered until it ends", async () => {
+  const { host } = await bootWith();
+  expect((await host.launch("a", 1, naming("nvidia.com/gpu=all")))?.gpus?.devices).toHaveLength(4);
+  expect(host.offer()).toBe("1");
+  await host.finishAll();
+  await host.sync();
+  expect(host.offer()).toBe("4");
 });
 
 test("takes the type from AMD's driver, and has none for different models", async () => {

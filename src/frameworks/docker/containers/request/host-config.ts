@@ -5,9 +5,10 @@ import { newDraft } from "../../../../contract/container-options/draft.ts";
 import { describeInvalidOption } from "../../../../contract/container-options/run-options.ts";
 import type { Parameter } from "../../../../contract/types.ts";
 import { ipVersionOf } from "../../../../kernel/address.ts";
-import { isGpuDevice, parseGpuType } from "../../../../kernel/agents/gpu-type.ts";
+import { parseGpuType } from "../../../../kernel/agents/gpu-type.ts";
 import type { ContainerDefinition } from "../../model.ts";
 import type { DeviceRequest, HostConfig, RestartPolicy } from "../api-types.ts";
+import { isAnyGpu } from "../resources.ts";
 import { findInvalidField, HOST_GATEWAY } from "../run-options.ts";
 import { invalid, type Warn } from "./decode.ts";
 
@@ -127,7 +128,7 @@ function validateDeviceRequest(
   for (const name of Object.keys(Options))
     if (name !== "type" || Driver === "cdi")
       warn(`The device option ${name} is ignored: the only option is the type of GPUs`);
-  if (Driver === "cdi" && DeviceIDs?.some(isGpuDevice))
+  if (Driver === "cdi" && DeviceIDs?.some(isAnyGpu))
     warn("Each CDI name of a GPU requests one GPU, which the agent chooses. Use --gpus to set a count");
   if (Driver === "cdi") return;
   if (Options.type !== undefined && parseGpuType(Options.type) === undefined)

@@ -268,3 +268,10 @@ test("the CDI name of a GPU requests a GPU instead of that device", async () => 
   expect(onAgent).toMatchObject({ linux: { cdiDevices: ["a.b/c=d"] } });
   expect(warnings).toEqual([expect.stringContaining("which the agent chooses")]);
 });
+
+test("the CDI name of all GPUs selects an agent with a GPU, which gets the name", async () => {
+  const DeviceIDs = ["nvidia.com/gpu=all"];
+  const { container, onAgent } = await createWith({ DeviceRequests: [{ Driver: "cdi", DeviceIDs }] });
+  expect(requestsOf(container)).toMatchObject({ gpus: 1 });
+  expect(onAgent).toMatchObject({ linux: { cdiDevices: DeviceIDs } });
+});
