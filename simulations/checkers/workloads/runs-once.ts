@@ -1,6 +1,7 @@
 // Nothing runs twice, across failovers, restores and clock steps: a task, a Docker container, a task of a job's run, or an
 // occurrence of a schedule.
 import type { Event } from "../../../src/state/events.ts";
+import { isTerminal } from "../../../src/state/statuses.ts";
 import type { SimContainer } from "../../../src/testkit/virtual/sim-runtime.ts";
 import { CRON } from "../../actors/users/jobs.ts";
 import { ownerOf } from "../../actors/users/objects.ts";
@@ -10,18 +11,20 @@ const check: Check = createCheck("runs-once");
 
 export class RunsOnce {
   readonly #byTask = new Map<string, SimContainer>();
-  /** The latest container of each Docker container and of each index of a run. */
-  readonly #latest = new Map<string, SimContainer>();
+  /** The containers that may be running, of each Docker container and of each index of a run. */
+  readonly #running = new Map<string, readonly SimContainer[]>();
   /** The unit of each task that has started since the last restore. */
   readonly #attempts = new Map<string, string>();
   /** The indexes of runs whose success is in the log. */
   readonly #succeeded = new Set<string>();
   /** The run of each occurrence of the only schedule, by time. */
   readonly #occurrences = new Map<string, string | undefined>();
-  /** The agent of each task. */
+  /** The agent of each task that has neither ended nor been unreachable. */
   readonly #agents = new Map<string, string>();
-  /** The tasks whose agent has been marked unreachable. A gang starts again without them. */
-  readonly #unreachable = new Set<string>();
+  /** The position of each task's launch among all launches. */
+  readonly #launches = new Map<string, number>();
+  /** The number of launches at the time when each task became unreachable. */
+  readonly #unreachable = new Map<string, number>();
 
   get started(): number {
     return this.#byTask.size;
@@ -38,10 +41,7 @@ export class RunsOnce {
   }
 
   observe(event: Event): void {
-    if (event.kind === "TaskLaunched") this.#agents.set(event.taskId, event.agentId);
-    if (event.kind === "AgentUnreachable")
-      for (const [taskId, agentId] of this.#agents)
-        if (agentId === event.agentId) this.#unreachable.add(taskId);
+    this.#trackReachability(event);
     // A job that is created again starts at its leader's time, which may be behind.
     if (event.kind === "StoreChanged" && event.deleted.includes(`job/${CRON}`)) this.#occurrences.clear();
     if (event.kind !== "TaskStatusUpdated" || event.status.state !== "TASK_FINISHED") return;
@@ -60,12 +60,14 @@ export class RunsOnce {
     check(!this.#byTask.has(taskId), "a task starts twice", details(this.#byTask.get(taskId)));
     this.#byTask.set(taskId, container);
     const unit = unitOf(container);
-    if (this.#isLeftBehind(container)) return;
-    const other = this.#latest.get(unit);
-    const isAlone = other?.life.alive !== true || this.#isLeftBehind(other);
-    check(isAlone, `a ${ownerOf(container)?.kind} runs twice`, details(other));
-    check(!this.#succeeded.has(unit), "a task that has succeeded runs again", details(other));
-    this.#latest.set(unit, container);
+    const running = (this.#running.get(unit) ?? []).filter(({ life }) => life.alive);
+    // The launch of the older attempt can reach its agent late.
+    const other = running.find(
+      (each) => !this.#mayReplace(container, each) && !this.#mayReplace(each, container),
+    );
+    check(other === undefined, `a ${ownerOf(container)?.kind} runs twice`, details(other));
+    check(!this.#succeeded.has(unit), "a task that has succeeded runs again", details());
+    this.#running.set(unit, [...running, container]);
     // All tasks of a gang start again if one is retried.
     if (spec.environment.RANK === undefined) this.#attempts.set(taskId, unit);
     const { TEPUI_RUN: run, TEPUI_SCHEDULED_AT: at } = spec.environment;
@@ -75,8 +77,28 @@ export class RunsOnce {
     this.#occurrences.set(at, run);
   }
 
-  #isLeftBehind({ taskId, spec }: SimContainer): boolean {
-    return spec.environment.RANK !== undefined && this.#unreachable.has(taskId);
+  #trackReachability(event: Event): void {
+    if (event.kind === "TaskLaunched") {
+      this.#agents.set(event.taskId, event.agentId);
+      this.#launches.set(event.taskId, this.#launches.size);
+    }
+    if (event.kind === "TaskStatusUpdated" && isTerminal(event.status.state))
+      this.#agents.delete(event.taskId);
+    if (event.kind !== "AgentUnreachable") return;
+    for (const [taskId, agentId] of this.#agents) {
+      if (agentId !== event.agentId) continue;
+      this.#agents.delete(taskId);
+      this.#unreachable.set(taskId, this.#launches.size);
+    }
+  }
+
+  /** The only permitted overlap: a gang's container without mounts was unreachable before its successor was launched. */
+  #mayReplace(successor: SimContainer, { taskId, spec }: SimContainer): boolean {
+    const { environment, image, volumes = [], mounts = [] } = spec;
+    if (environment.RANK === undefined || image === undefined || volumes.length + mounts.length > 0)
+      return false;
+    const since = this.#unreachable.get(taskId);
+    return since !== undefined && since <= (this.#launches.get(successor.taskId) ?? this.#launches.size);
   }
 }
 

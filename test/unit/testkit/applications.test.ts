@@ -284,3 +284,25 @@ test("why names the instances that an update waits for", async () => {
     expect(cluster.why("db")).toContain("2 must stop before the replacements start");
   });
 });
+
+test.each([
+  [
+    "a gang with a named volume",
+    { gang: true, volumes: [{ name: "data", containerPath: "/data" }] },
+    "its data is on",
+  ],
+  ["a job that waits for its agent", { unreachableStrategy: "disabled" }, "unreachableStrategy"],
+])("%s has no second attempt during or after a long partition", async (_, fields, reason) => {
+  await run({ agents: 2 }, async (cluster) => {
+    const spec = { ...RUN, cmd: "sleep 9999", docker: { image: "app" }, restart: { policy: "ON_FAILURE" } };
+    await cluster.apply({ id: "train", run: { ...spec, instances: 2, ...fields } });
+    await cluster.startJob("train");
+    await cluster.until(() => cluster.tasks({ state: "TASK_RUNNING" }).length === 2);
+    const on = cluster.containers()[0]?.agent ?? "";
+    await cluster.run("7m", { faults: [{ fault: "partition", on, at: 0, for: "7m" }] });
+    const why = cluster.why("train");
+    await cluster.run("1m");
+    expect(cluster.tasks().map(({ state }) => state)).toEqual(["TASK_RUNNING", "TASK_RUNNING"]);
+    expect(why).toContain(reason);
+  });
+});

@@ -50,6 +50,13 @@ export const runSpecSettings: readonly Setting[] = [
     parse: wholeNumber(0, COUNT_MAX),
   },
   {
+    flags: "--unreachable-timeout <time>",
+    description:
+      'count a task as lost when its agent has been unreachable this long, although it may still run; or "never"',
+    defaultText: "5m; 0 for a gang of containers with retries and no writable mount",
+    parse: (text) => (text.trim().toLowerCase() === "never" ? "never" : parseSeconds(text)),
+  },
+  {
     flags: "--time-limit <time>",
     description: "kill a task and count it as failed after this long, such as 10m",
     parse: parseSeconds,
@@ -95,6 +102,7 @@ export interface RunSpecFlags
   readonly instances: number;
   readonly parallel?: number;
   readonly retries?: number;
+  readonly unreachableTimeout?: number | "never";
   readonly timeLimit?: number;
   readonly backfill?: boolean;
   readonly gracePeriod?: number;
@@ -130,6 +138,7 @@ export function toRunSpec(args: readonly string[], flags: RunSpecFlags): Partial
   return {
     ...withSecrets(toWorkloadFields(args, flags), flags),
     ...toGangFields(flags),
+    ...toUnreachableStrategy(flags),
     ...(flags.uploadUri !== undefined && { artifacts: [{ uri: flags.uploadUri }] }),
     instances,
     priority,
@@ -147,6 +156,13 @@ export function toRunSpec(args: readonly string[], flags: RunSpecFlags): Partial
       : {
           docker: { ...toDockerSpec(image, flags), ...(flags.pull === true ? { forcePullImage: true } : {}) },
         }),
+  };
+}
+
+function toUnreachableStrategy({ unreachableTimeout: timeout }: RunSpecFlags): Partial<RunSpec> {
+  if (timeout === undefined) return {};
+  return {
+    unreachableStrategy: timeout === "never" ? "disabled" : { inactiveAfterSeconds: Math.ceil(timeout) },
   };
 }
 

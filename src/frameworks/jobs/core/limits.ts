@@ -48,7 +48,7 @@ export const SLEEP_MS_MAX = 10_000;
 export const RECONCILE_INTERVAL_MS = 5_000;
 /** The interval at which REVIVE is repeated while runs are waiting, in case the call was lost. */
 export const REVIVE_INTERVAL_MS = 60_000;
-/** An unreachable task is considered lost after this time, unless its gang can start again without it. */
+/** By default, an unreachable task is considered lost after this time. Gangs have further rules. */
 export const UNREACHABLE_MS_MAX = 5 * 60_000;
 /** A task fails after this many consecutive launches that never reached an agent. */
 export const LOST_LAUNCHES_MAX = 20;

@@ -27,9 +27,10 @@ export function defineJob(
   const existing = state.jobs.get(id);
   if (existing !== undefined && mode === "create") return err({ kind: "already-exists" });
   if (existing === undefined && mode === "replace") return err({ kind: "job-not-found" });
-  // The previous release would run the job without its ulimits.
+  // The previous release would ignore these fields.
   const rejection =
     (definition.run.ulimits && checkFinalized(ports, "ulimits outside docker.parameters")) ??
+    (definition.run.unreachableStrategy && checkFinalized(ports, "jobs with an unreachableStrategy")) ??
     validateDefinition(state, definition);
   if (rejection !== null) return err(rejection);
   writes.push({ kind: "job", id, value: definition });

@@ -14,7 +14,7 @@ import { maxOf } from "../../../kernel/lists.ts";
 import { isTerminal } from "../../../kernel/task-states.ts";
 import { toSteady, withSkew } from "../../runtime/steady-time.ts";
 import type { RestartSpec, RunSpec } from "../definitions/types.ts";
-import { volumeRequestsOfJob } from "../definitions/volumes.ts";
+import { mayWriteSharedFiles, volumeRequestsOfJob } from "../definitions/volumes.ts";
 import { GPU_RETRY_MS, LOST_LAUNCHES_MAX, NAMESPACE_LIMIT_RETRY_MS, UNREACHABLE_MS_MAX } from "./limits.ts";
 import type { JobsState, RunState, Task } from "./model.ts";
 import { endingReason, finishAttempt, isEnding, killTasks, refreshWaiting, stopRun } from "./runs.ts";
@@ -114,6 +114,12 @@ function markUnreachable(step: Step, runState: RunState, task: Task): void {
   else if (task.unreachableSince === undefined) {
     saveTask(step, runState, lost);
     setUnreachableAlarm(step.state, runState, lost);
+    const timeout = unreachableTimeout(runState, lost.unreachableSince);
+    if (typeof timeout !== "number")
+      recordRunSkip(step, runState.run, skipAt(step.wallMs, timeout, task.host));
+  } else if (runState.run.stopping !== undefined) {
+    // The masters respond to a kill with this status, and a stop can shorten the timeout.
+    setUnreachableAlarm(step.state, runState, lost);
   }
 }
 
@@ -125,21 +131,27 @@ export function setUnreachableAlarm(
 ): void {
   if (unreachableSince === undefined) return;
   const at = giveUpAt(runState, unreachableSince);
-  setAlarm(state, { at, kind: "unreachable", runId: runState.run.id, index });
+  if (Number.isFinite(at)) setAlarm(state, { at, kind: "unreachable", runId: runState.run.id, index });
 }
 
-/**
- * A gang's other tasks are idle without this one, so the gang starts again at once, as a service does. It waits only if it
- * would otherwise fail, or if its volume is on that agent.
- */
 function giveUpAt(runState: RunState, unreachableSince: number): number {
+  const timeout = unreachableTimeout(runState, unreachableSince);
+  return typeof timeout === "number" ? unreachableSince + timeout : Number.POSITIVE_INFINITY;
+}
+
+/** Returns milliseconds, or the reason why the run waits for the agent without a timeout. */
+function unreachableTimeout(runState: RunState, since: number): number | SkipReason {
   const { run } = runState;
-  const isImmediate =
-    run.work.gang === true &&
-    volumeRequestsOfJob(run.jobId, run.work).length === 0 &&
-    (isEnding(runState) ||
-      retryObstacle(run.work.restart, 0, toSteady(run, run.createdAt), unreachableSince) === null);
-  return unreachableSince + (isImmediate ? 0 : UNREACHABLE_MS_MAX);
+  const { gang, restart, unreachableStrategy: strategy } = run.work;
+  if (strategy === "disabled") return "replacement-disabled";
+  const mayRetry = retryObstacle(restart, 0, toSteady(run, run.createdAt), since) === null;
+  const isDispensable = gang === true && (mayRetry || isEnding(runState));
+  // The next attempt needs the same agent, where it would start while the old tasks are still being killed.
+  if (isDispensable && run.stopping === undefined && volumeRequestsOfJob(run.jobId, run.work).length > 0)
+    return "data-unreachable";
+  if (strategy !== undefined) return strategy.inactiveAfterSeconds * SECOND_MS;
+  // A gang's other tasks are idle meanwhile, so it waits only to keep two attempts from writing to the same files.
+  return isDispensable && !mayWriteSharedFiles(run.work) ? 0 : UNREACHABLE_MS_MAX;
 }
 
 /** Asks the masters first, because the agent may have returned while the scheduler was down or disconnected. */

@@ -152,6 +152,14 @@ const constraint = object<JobConstraint>({
   value: optional(text()),
 });
 
+const unreachableTimeout = object<{ readonly inactiveAfterSeconds: number }>({
+  inactiveAfterSeconds: required(seconds),
+});
+const unreachableStrategy: Schema<NonNullable<RunSpec["unreachableStrategy"]>> = {
+  read: (json, path, issues) =>
+    (typeof json === "string" ? oneOf("disabled") : unreachableTimeout).read(json, path, issues),
+};
+
 export const runSpec = object<RunSpec>({
   cmd: optional(nonEmptyText),
   args: optional(list(text())),
@@ -175,6 +183,7 @@ export const runSpec = object<RunSpec>({
   maxLaunchDelay: optional(positive),
   taskKillGracePeriodSeconds: optional(seconds),
   restart: withDefault(restart, DEFAULT_RESTART),
+  unreachableStrategy: optional(unreachableStrategy),
   instances: withDefault(integer({ min: 1, max: RUN_TASKS_MAX }), 1),
   parallel: optional(positive),
   timeLimitSeconds: optional(positive),

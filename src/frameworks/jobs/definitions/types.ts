@@ -75,6 +75,8 @@ export interface RunSpec {
   readonly maxLaunchDelay?: number;
   readonly taskKillGracePeriodSeconds?: number;
   readonly restart: RestartSpec;
+  /** When an unreachable task counts as lost. With `disabled`, the run waits until the agent returns or is marked gone. */
+  readonly unreachableStrategy?: "disabled" | { readonly inactiveAfterSeconds: number };
   /** The number of tasks. Their indexes start at 0. */
   readonly instances: number;
   /** The maximum number of concurrent tasks. Default: all. */

@@ -36,3 +36,13 @@ export function volumeRequestsOfJob(id: string, runSpec: RunSpec): readonly Volu
 export function jobUsesVolumeOptions(runSpec: RunSpec): boolean {
   return hasVolumeOptions(scopedVolumes("/job", containerOfJob(runSpec)));
 }
+
+/** Whether a task can write outside its sandbox. Any directory of a host may be a network file system. */
+export function mayWriteSharedFiles({ docker, ucr, volumes }: RunSpec): boolean {
+  return (
+    (docker ?? ucr) === undefined ||
+    docker?.privileged === true ||
+    volumes.some(({ secret, mode }) => secret === undefined && mode !== "RO") ||
+    (docker?.parameters ?? []).some(({ key }) => ["volume", "mount"].includes(key.trim()))
+  );
+}

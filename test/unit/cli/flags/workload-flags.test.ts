@@ -58,3 +58,11 @@ test("--ulimit works with and without an image", () => {
   expect(run).toMatchObject({ docker: { parameters: [{ key: "ulimit", value: "memlock=-1" }] } });
   expect(run).not.toHaveProperty("ulimits");
 });
+
+test.each([
+  [0, { inactiveAfterSeconds: 0 }],
+  ["never", "disabled"],
+] as const)("--unreachable-timeout %s sets a job's strategy", (unreachableTimeout, unreachableStrategy) => {
+  const all = { ...flags, master: [], instances: 1, priority: 0, timezone: "UTC", unreachableTimeout };
+  expect(toJobDefinition("a", ["true"], all).run).toMatchObject({ unreachableStrategy });
+});

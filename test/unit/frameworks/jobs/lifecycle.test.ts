@@ -281,8 +281,13 @@ describe("an unreachable task", () => {
 });
 
 describe("a gang with an unreachable task", () => {
-  async function startGang(run: Partial<RunSpec>) {
-    const { core, runId } = await startRun({ gang: true, instances: 2, ...run });
+  async function startGang(run: Partial<RunSpec>, hasImage = true) {
+    const { core, runId } = await startRun({
+      gang: true,
+      instances: 2,
+      ...(hasImage && { docker: { image: "app" } }),
+      ...run,
+    });
     // A gang is placed twice for each launch.
     const launch = async () => [
       ...new Set((await core.offer(["a0"], { demand_id: runId })).map(({ taskId }) => taskId)),
@@ -308,6 +313,29 @@ describe("a gang with an unreachable task", () => {
       expect(core.sent("kill")).toMatchObject([{ taskId: lost, reason: { cause: "superseded" } }]);
     },
   );
+
+  const host = { containerPath: "/data", hostPath: "/mnt" };
+  const named = { containerPath: "/data", name: "data" };
+  const nfs = { ...named, driverOptions: { type: "nfs", device: "nas:/data" } };
+
+  it.each<[string, number | undefined, Partial<RunSpec>]>([
+    ["a read-only mount", 0, { volumes: [{ ...nfs, mode: "RO" }] }],
+    ["shared storage", 5, { volumes: [nfs] }],
+    ["a host directory", 5, { volumes: [host] }],
+    ["no image", 5, {}],
+    ["a timeout of 0", 0, { volumes: [nfs], unreachableStrategy: { inactiveAfterSeconds: 0 } }],
+    ["a longer timeout", 7, { unreachableStrategy: { inactiveAfterSeconds: 420 } }],
+    ["no timeout", undefined, { unreachableStrategy: "disabled" }],
+  ])("with %s, gives the task up after %s minutes", async (name, minutes, run) => {
+    const { core, lost } = await startGang({ restart: RESTART_ON_FAILURE, ...run }, name !== "no image");
+    const killedAt: number[] = [];
+    for (let minute = 0; minute < 9; minute++) {
+      if (core.sent("kill").length > 0) killedAt.push(minute);
+      await core.clock.advance(MINUTE);
+      await core.status(lost, "TASK_UNREACHABLE");
+    }
+    expect(killedAt[0]).toBe(minutes);
+  });
 
   it("waits for the agent if it has no retries, until a preemption restarts it anyway", async () => {
     const { core, launch, lost, peer } = await startGang({});

@@ -148,6 +148,8 @@ test("what the previous release would misread is refused until the upgrade is fi
   world.extraPorts = { logFormat: () => 12 };
   restart();
   await expect(submit("once")).rejects.toThrow("tepui upgrade finalize");
+  const patient = job("patient", { run: { unreachableStrategy: "disabled" } });
+  await expect(as("kim", () => jobs().define(patient, "create"))).rejects.toThrow("tepui upgrade finalize");
   const limited = job("limited", { run: { ulimits: ["memlock=-1"] } });
   await expect(as("kim", () => jobs().define(limited, "create"))).rejects.toThrow("tepui upgrade finalize");
   await as("kim", () => jobs().define(job("huge", { run: { cpus: 99 } }), "create"));
